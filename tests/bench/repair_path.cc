@@ -243,5 +243,10 @@ int main_of(int argc, char** argv) {
 }  // namespace kv
 
 int main(int argc, char** argv) {
-  return kv::main_of(argc, argv);
+  try {
+    return kv::main_of(argc, argv);
+  } catch (const std::exception& error) {
+    std::fprintf(stderr, "repair_path: %s\n", error.what());
+    return 1;
+  }
 }
