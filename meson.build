@@ -18,6 +18,11 @@ compiler = meson.get_compiler('cpp')
 add_project_arguments(
   compiler.get_supported_arguments([
     '-Wconversion', '-Wshadow', '-fno-omit-frame-pointer',
+    # The rooms are position-independent code. Without this, g++ inlines none of their functions into
+    # another, since a shared library might replace it.
+    '-fno-semantic-interposition',
+    # On x86, g++ clears and copies a message with `rep stos` and `rep movs`, which start slowly.
+    '-mstringop-strategy=libcall',
     # A false alarm of g++ 12 in optimised std::string code, and one where a unity build includes a
     # .cc whose class has members of types that are its own.
     '-Wno-restrict', '-Wno-subobject-linkage',
