@@ -43,16 +43,20 @@ inline void make_room(std::string& to, size_t bytes) {
 }
 
 template <typename Number>
+void store_big_endian(char* to, Number number) {
+  const uint64_t bytes = __builtin_bswap64(uint64_t{number} << (64 - 8 * sizeof(Number)));
+  std::memcpy(to, &bytes, sizeof(Number));
+}
+template <typename Number>
 void append_big_endian(std::string& to, Number number) {
-  for (size_t i = sizeof(Number); i-- > 0;)
-    to.push_back(static_cast<char>(static_cast<uint8_t>(number >> (8 * i))));
+  char bytes[sizeof(Number)];
+  store_big_endian(bytes, number);
+  to.append(bytes, sizeof(bytes));
 }
 template <typename Number>
 Number load_big_endian(const char* from) {
-  uint64_t number = 0;
-  for (size_t i = 0; i < sizeof(Number); ++i)
-    number = number << 8 | static_cast<unsigned char>(from[i]);
-  return static_cast<Number>(number);
+  return static_cast<Number>(__builtin_bswap64(load_word<Number>(from)) >>
+                             (64 - 8 * sizeof(Number)));
 }
 
 inline void append_varint(std::string& to, uint64_t value) {

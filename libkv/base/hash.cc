@@ -1,5 +1,7 @@
 #include "libkv/base/hash.h"
 
+// Keys are short: a call into the shared library would cost as much as their hash.
+#define XXH_INLINE_ALL
 #include <xxhash.h>
 
 namespace kv {

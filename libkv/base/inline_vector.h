@@ -31,10 +31,10 @@ class InlineVector {
 
   InlineVector() {}
   InlineVector(std::initializer_list<T> values) { assign(values.begin(), values.end()); }
-  InlineVector(const InlineVector& other) { assign(other.begin(), other.end()); }
+  InlineVector(const InlineVector& other) { copy(other); }
   InlineVector(InlineVector&& other) noexcept { take(other); }
   InlineVector& operator=(const InlineVector& other) {
-    if (this != &other) assign(other.begin(), other.end());
+    if (this != &other) copy(other);
     return *this;
   }
   InlineVector& operator=(InlineVector&& other) noexcept {
@@ -66,9 +66,9 @@ class InlineVector {
 
   void clear() { size_ = 0; }
   void reserve(size_t wanted) {
-    if (wanted > capacity_) grow_to(std::max<size_t>(wanted, size_t{2} * capacity_));
+    if (wanted > capacity_) grow_for(wanted);
   }
-  void push_back(const T& value) {
+  [[gnu::always_inline]] void push_back(const T& value) {
     const T kept = value;  // It may lie in this vector, which is about to grow.
     reserve(size_ + 1);
     data()[size_++] = kept;
@@ -90,17 +90,24 @@ class InlineVector {
   }
 
  private:
-  void grow_to(size_t capacity) {
+  [[gnu::noinline]] void grow_for(size_t wanted) {
+    const size_t capacity = std::max<size_t>(wanted, size_t{2} * capacity_);
     auto grown = std::make_unique<T[]>(capacity);
     std::copy(begin(), end(), grown.get());
     heap_ = std::move(grown);
     KV_ASSERT(capacity <= UINT32_MAX);
     capacity_ = static_cast<uint32_t>(capacity);
   }
+  // Both copy all inline bytes, used or not: a copy of a fixed size needs no call.
+  void copy(const InlineVector& other) {
+    if (heap_ || other.heap_) return assign(other.begin(), other.end());
+    size_ = other.size_;
+    if (size_ > 0) std::memcpy(inline_, other.inline_, sizeof(inline_));
+  }
   void take(InlineVector& other) {
     heap_ = std::move(other.heap_);
     size_ = std::exchange(other.size_, 0);
-    if (!heap_) std::memcpy(inline_, other.inline_, size_ * sizeof(T));
+    if (size_ > 0) std::memcpy(inline_, other.inline_, sizeof(inline_));
     capacity_ = std::exchange(other.capacity_, static_cast<uint32_t>(kInline));
   }
 

@@ -127,9 +127,9 @@ CausalContext decode_context(MsgpackReader& reader) {
 }
 
 std::string context_to_text(const CausalContext& context) {
-  std::string bytes;
-  MsgpackWriter writer(&bytes);
+  MsgpackWriter writer;
   encode_context(context, writer);
+  const std::string bytes = writer.take();
   return std::string(kTextPrefix) + base64url(bytes + checksum_of(bytes));
 }
 

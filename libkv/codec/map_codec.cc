@@ -276,8 +276,7 @@ std::vector<T> decode_list(MsgpackReader& reader, T (*decode)(MsgpackReader&), s
 }  // namespace
 
 std::string encode_map(const ClusterMap& map) {
-  std::string bytes;
-  MsgpackWriter writer(&bytes);
+  MsgpackWriter writer;
   // Later fields are there as far as one of them says something.
   const bool has_dropped = !map.dropped.empty() || map.moves_paused;
   const bool has_clients = !map.clients.empty() || has_dropped;
@@ -293,11 +292,11 @@ std::string encode_map(const ClusterMap& map) {
   encode_list(map.keyspaces, encode_keyspace, writer);
   writer.text(map.reason);
   if (has_clients) encode_list(map.clients, encode_client, writer);
-  if (!has_dropped) return bytes;
+  if (!has_dropped) return writer.take();
   writer.array(map.dropped.size());
   for (const KeyspaceId id : map.dropped) writer.unsigned_integer(id);
   if (map.moves_paused) writer.boolean(true);
-  return bytes;
+  return writer.take();
 }
 
 Result<ClusterMap> decode_map(BytesView bytes) {

@@ -5,6 +5,8 @@
 #include <cstring>
 #include <string>
 
+#include "libkv/base/byte_coding.h"
+
 namespace kv {
 
 namespace {
@@ -77,7 +79,8 @@ MsgpackReader::Kind MsgpackReader::next() const {
   return kind;
 }
 
-MsgpackReader::Head MsgpackReader::head_with_number(Kind kind, unsigned width, uint64_t added) {
+inline MsgpackReader::Head MsgpackReader::head_with_number(Kind kind, unsigned width,
+                                                           uint64_t added) {
   if (remaining() < width) {
     stop(State::damaged);
     return {};
@@ -125,20 +128,6 @@ MsgpackReader::Head MsgpackReader::head() {
   return head_with_number(kind, (lead & 1u) == 0 ? 2 : 4);
 }
 
-bool MsgpackReader::try_nil() {
-  if (next() != Kind::nil) return false;
-  ++at_;
-  return true;
-}
-
-bool MsgpackReader::boolean() {
-  if (next() != Kind::boolean) {
-    stop(State::damaged);
-    return false;
-  }
-  return head().number != 0;
-}
-
 MsgpackReader::Head MsgpackReader::head_of(Kind kind) {
   const char* from = at_;
   const Head found = head();
@@ -148,7 +137,16 @@ MsgpackReader::Head MsgpackReader::head_of(Kind kind) {
   return {};
 }
 
-uint64_t MsgpackReader::unsigned_integer(uint64_t max) {
+uint64_t MsgpackReader::long_unsigned(uint64_t max) {
+  // Away from the end, one load serves all four widths.
+  if (const unsigned form = lead() - 0xcc; form < 4 && remaining() > sizeof(uint64_t)) {
+    const unsigned width = 1u << form;
+    const uint64_t number = load_big_endian<uint64_t>(at_ + 1) >> (64 - 8 * width);
+    at_ += 1 + width;
+    if (number <= max) return number;
+    stop(State::damaged);
+    return 0;
+  }
   const Head value = head_of(Kind::unsigned_integer);
   if (ok() && value.number <= max) return value.number;
   stop(State::damaged);
@@ -177,7 +175,9 @@ double MsgpackReader::real() {
 }
 
 BytesView MsgpackReader::payload(Kind kind, size_t size_max) {
-  const Head size = head_of(kind);
+  const bool is_short = kind == Kind::bytes && lead() == 0xc4;
+  if (is_short) ++at_;
+  const Head size = is_short ? head_with_number(kind, 1) : head_of(kind);
   if (!ok() || size.number > remaining() || size.number > size_max) {
     stop(State::damaged);
     return {};
@@ -204,19 +204,8 @@ size_t MsgpackReader::count(Kind kind, size_t element_bytes_min, size_t count_ma
   return counted.number;
 }
 
-size_t MsgpackReader::array(size_t element_bytes_min, size_t count_max) {
-  return count(Kind::array, element_bytes_min, count_max);
-}
-
 size_t MsgpackReader::map(size_t count_max) {
   return count(Kind::map, 2, count_max);
-}
-
-size_t MsgpackReader::fields(size_t known) {
-  const size_t present = array();
-  if (ok() && present >= known) return present - known;
-  stop(State::damaged);
-  return 0;
 }
 
 uint64_t MsgpackReader::format(uint64_t newest) {
@@ -226,8 +215,14 @@ uint64_t MsgpackReader::format(uint64_t newest) {
   return ok() ? found : 0;
 }
 
-void MsgpackReader::skip(size_t count) {
-  for (size_t i = 0; i < count && ok(); ++i) skip_value(0);
+void MsgpackReader::skip_values(size_t count, size_t depth) {
+  for (size_t i = 0; i < count && ok(); ++i) {
+    if (kKinds[lead()] == Kind::unsigned_integer) {
+      unsigned_integer();
+    } else {
+      skip_value(depth);
+    }
+  }
 }
 
 void MsgpackReader::skip_value(size_t depth) {
@@ -242,8 +237,7 @@ void MsgpackReader::skip_value(size_t depth) {
     case Kind::map: {
       if (depth == limits::nesting_max) return stop(State::damaged);
       const size_t values = kind == Kind::array ? array() : 2 * map();
-      for (size_t i = 0; i < values && ok(); ++i) skip_value(depth + 1);
-      return;
+      return skip_values(values, depth + 1);
     }
     default:
       head();

@@ -66,7 +66,9 @@ class MsgpackReader {
   /// `format`, as the rest cannot be understood.
   uint64_t format(uint64_t newest);
   /// Passes over `count` values. Nesting is limited to `limits::nesting_max`.
-  void skip(size_t count = 1);
+  void skip(size_t count = 1) {
+    if (count > 0) skip_values(count, 0);
+  }
 
   bool ok() const { return state_ == State::good; }
   bool at_end() const { return at_ == end_; }
@@ -87,6 +89,9 @@ class MsgpackReader {
     uint64_t number = 0;  ///< The value, its bits, or its length or count.
   };
 
+  /// The next byte; at the end or after an error, one that starts no value.
+  unsigned lead() const { return ok() && !at_end() ? static_cast<unsigned char>(*at_) : 0xc1; }
+  uint64_t long_unsigned(uint64_t max);
   /// Consumes the next value's head (all of it if it has no payload). Kind::nothing on an error.
   Head head();
   /// The same, of this kind; else an error.
@@ -95,6 +100,7 @@ class MsgpackReader {
   /// Consumes a payload.
   BytesView payload(Kind kind, size_t size_max);
   size_t count(Kind kind, size_t element_bytes_min, size_t count_max);
+  void skip_values(size_t count, size_t depth);
   void skip_value(size_t depth);
   void stop(State state) {
     if (state_ == State::good) state_ = state;
@@ -105,5 +111,45 @@ class MsgpackReader {
   const char* end_;
   State state_ = State::good;
 };
+
+// Most values of a message take one byte. These read them without a call.
+
+inline bool MsgpackReader::try_nil() {
+  if (lead() != 0xc0) return false;
+  ++at_;
+  return true;
+}
+
+inline bool MsgpackReader::boolean() {
+  const unsigned byte = lead();
+  if (byte == 0xc2 || byte == 0xc3) {
+    ++at_;
+  } else {
+    refuse();
+  }
+  return byte == 0xc3;
+}
+
+inline uint64_t MsgpackReader::unsigned_integer(uint64_t max) {
+  const unsigned byte = lead();
+  if (byte >= 0x80 || byte > max) return long_unsigned(max);
+  ++at_;
+  return byte;
+}
+
+inline size_t MsgpackReader::array(size_t element_bytes_min, size_t count_max) {
+  const size_t few = lead() ^ 0x90;
+  if (few >= 16 || few > count_max || few * element_bytes_min >= remaining())
+    return count(Kind::array, element_bytes_min, count_max);
+  ++at_;
+  return few;
+}
+
+inline size_t MsgpackReader::fields(size_t known) {
+  const size_t present = array();
+  if (present >= known) return present - known;
+  refuse();
+  return 0;
+}
 
 }  // namespace kv

@@ -1,7 +1,9 @@
 #include "libkv/codec/msgpack_writer.h"
 
+#include <algorithm>
 #include <bit>
 #include <cstring>
+#include <utility>
 
 #include "libkv/base/assert.h"
 #include "libkv/base/byte_coding.h"
@@ -10,21 +12,42 @@ namespace kv {
 
 namespace {
 constexpr uint64_t kLengthMax = 0xffff'ffff;  // Of the format.
+constexpr size_t kAheadBytes = 512;           // The buffer is lengthened in such steps.
+}  // namespace
+
+void MsgpackWriter::grow(size_t bytes) {
+  const size_t needed = size_ + bytes;
+  const size_t wanted = needed + kAheadBytes;
+  buffer_.resize(needed <= buffer_.capacity() ? std::min(wanted, buffer_.capacity()) : wanted);
 }
 
-void MsgpackWriter::number(unsigned lead, uint64_t value, unsigned width) {
+std::string MsgpackWriter::take() {
+  buffer_.resize(std::exchange(size_, 0));
+  return std::exchange(buffer_, {});
+}
+
+void MsgpackWriter::encoded(BytesView value) {
+  if (value.size() <= buffer_.size() - size_) {
+    value.copy(buffer_.data() + size_, value.size());
+  } else {
+    buffer_.resize(size_);
+    make_room(buffer_, value.size());
+    buffer_.append(value);
+  }
+  size_ += value.size();
+}
+
+inline void MsgpackWriter::number(unsigned lead, uint64_t value, unsigned width) {
   static_assert(std::endian::native == std::endian::little);
-  char bytes[9];
-  bytes[0] = static_cast<char>(lead);
-  const uint64_t leading = __builtin_bswap64(value << (64 - 8 * width));
-  std::memcpy(bytes + 1, &leading, sizeof(leading));
-  out_->append(bytes, 1 + width);
+  if (buffer_.size() - size_ <= sizeof(value)) grow(1 + sizeof(value));
+  char* const at = buffer_.data() + size_;
+  size_ += 1 + width;
+  *at = static_cast<char>(lead);
+  store_word(at + 1, __builtin_bswap64(value << (64 - 8 * width)));
 }
 
-void MsgpackWriter::unsigned_integer(uint64_t value) {
-  if (value < 0x80) {
-    byte(static_cast<unsigned>(value));
-  } else if (value <= 0xff) {
+void MsgpackWriter::long_unsigned(uint64_t value) {
+  if (value <= 0xff) {
     number(0xcc, value, 1);
   } else if (value <= 0xffff) {
     number(0xcd, value, 2);
@@ -71,7 +94,7 @@ void MsgpackWriter::text(BytesView value) {
   } else {
     number(0xdb, size, 4);
   }
-  out_->append(value);
+  encoded(value);
 }
 
 void MsgpackWriter::bytes(BytesView value) {
@@ -84,30 +107,12 @@ void MsgpackWriter::bytes(BytesView value) {
   } else {
     number(0xc6, size, 4);
   }
-  make_room(*out_, size);
-  out_->append(value);
+  encoded(value);
 }
 
-void MsgpackWriter::array(size_t count) {
+void MsgpackWriter::long_count(unsigned lead, size_t count) {
   KV_ASSERT(count <= kLengthMax);
-  if (count < 16) {
-    byte(0x90 | static_cast<unsigned>(count));
-  } else if (count <= 0xffff) {
-    number(0xdc, count, 2);
-  } else {
-    number(0xdd, count, 4);
-  }
-}
-
-void MsgpackWriter::map(size_t count) {
-  KV_ASSERT(count <= kLengthMax);
-  if (count < 16) {
-    byte(0x80 | static_cast<unsigned>(count));
-  } else if (count <= 0xffff) {
-    number(0xde, count, 2);
-  } else {
-    number(0xdf, count, 4);
-  }
+  count <= 0xffff ? number(lead, count, 2) : number(lead + 1, count, 4);
 }
 
 }  // namespace kv

@@ -34,8 +34,7 @@ void encode_sibling(const Sibling& sibling, MsgpackWriter& writer) {
   writer.bytes(sibling.value.view());
 }
 
-Sibling decode_sibling(MsgpackReader& reader, const SharedBytes& owner) {
-  Sibling sibling;
+void decode_sibling(MsgpackReader& reader, const SharedBytes& owner, Sibling& sibling) {
   const size_t extra = reader.fields(kSiblingFields);
   sibling.dot.actor = Actor::from_packed(reader.unsigned_integer());
   sibling.dot.counter = reader.unsigned_integer();
@@ -49,7 +48,6 @@ Sibling decode_sibling(MsgpackReader& reader, const SharedBytes& owner) {
   if (!value.empty()) sibling.value = owner.slice(value);
   reader.skip(extra);
   if (sibling.dot.counter == 0 || sibling.attempt == 0) reader.refuse();
-  return sibling;
 }
 
 }  // namespace
@@ -94,25 +92,22 @@ Record decode_record(MsgpackReader& reader, const SharedBytes& owner) {
   const size_t count = reader.array(kSiblingBytesMin);
   record.siblings.reserve(count);
   for (size_t i = 0; i < count && reader.ok(); ++i) {
-    Sibling sibling = decode_sibling(reader, owner);
-    if (i > 0 && !(record.siblings.back().dot < sibling.dot)) reader.refuse();
-    record.siblings.push_back(std::move(sibling));
+    decode_sibling(reader, owner, record.siblings.emplace_back());
+    if (i > 0 && !(record.siblings[i - 1].dot < record.siblings[i].dot)) reader.refuse();
   }
   if (record.kind == RecordKind::linearizable && extra > 0) {
     record.ballot = decode_ballot(reader);
     --extra;
   }
   reader.skip(extra);
-  if (!reader.ok()) return {};
+  if (!reader.ok()) record = {};
   return record;
 }
 
 std::string encode_record(const Record& record) {
-  std::string bytes;
-  bytes.reserve(record.value_bytes() + kSiblingBytesUsual * (1 + record.siblings.size()));
-  MsgpackWriter writer(&bytes);
+  MsgpackWriter writer(record.value_bytes() + kSiblingBytesUsual * (1 + record.siblings.size()));
   encode_record(record, writer);
-  return bytes;
+  return writer.take();
 }
 
 Result<Record> decode_record(const SharedBytes& bytes) {
@@ -123,10 +118,8 @@ Result<Record> decode_record(const SharedBytes& bytes) {
 }
 
 std::string encode_stored_record(const StoredRecord& stored) {
-  std::string bytes;
   const Record& record = stored.record;
-  bytes.reserve(record.value_bytes() + kSiblingBytesUsual * (2 + record.siblings.size()));
-  MsgpackWriter writer(&bytes);
+  MsgpackWriter writer(record.value_bytes() + kSiblingBytesUsual * (2 + record.siblings.size()));
   writer.array(kStoredFields);
   writer.unsigned_integer(kRecordFormat);
   encode_record(record, writer);
@@ -137,7 +130,7 @@ std::string encode_stored_record(const StoredRecord& stored) {
   }
   writer.unsigned_integer(stored.mark ? stored.mark->incarnation : 0);
   writer.unsigned_integer(stored.round);
-  return bytes;
+  return writer.take();
 }
 
 Result<BytesView> record_of_stored(BytesView bytes) {

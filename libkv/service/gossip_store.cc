@@ -127,8 +127,7 @@ Status GossipStore::commit(const Persist& persist, WallTime wall) {
 }
 
 Status GossipStore::stage(const AcceptorRow& row, WallTime, MetaTransaction* transaction) {
-  std::string bytes;
-  MsgpackWriter writer(&bytes);
+  MsgpackWriter writer;
   writer.array(6);
   writer.unsigned_integer(row.epoch);
   write_ballot(row.promised, writer);
@@ -137,13 +136,12 @@ Status GossipStore::stage(const AcceptorRow& row, WallTime, MetaTransaction* tra
     writer.bytes(encode_map(*row.accepted));
   else
     writer.nil();
-  transaction->put(kTable, "acceptor", std::move(bytes));
+  transaction->put(kTable, "acceptor", writer.take());
   return {};
 }
 
 Status GossipStore::stage(const StartRow& row, WallTime, MetaTransaction* transaction) {
-  std::string bytes;
-  MsgpackWriter writer(&bytes);
+  MsgpackWriter writer;
   writer.array(6);
   writer.unsigned_integer(row.incarnation);
   writer.unsigned_integer(row.start_number);
@@ -152,7 +150,7 @@ Status GossipStore::stage(const StartRow& row, WallTime, MetaTransaction* transa
   writer.unsigned_integer(row.run);
   writer.boolean(row.knew);
   writer.boolean(row.behind);
-  transaction->put(kStarts, padded(row.member, 5), std::move(bytes));
+  transaction->put(kStarts, padded(row.member, 5), writer.take());
   return {};
 }
 
@@ -168,13 +166,12 @@ Status GossipStore::stage(const OwnStartRow& row, WallTime, MetaTransaction* tra
 }
 
 Status GossipStore::stage(const DecidedRow& row, WallTime wall, MetaTransaction* transaction) {
-  std::string entry;
-  MsgpackWriter writer(&entry);
+  MsgpackWriter writer;
   writer.array(2);
   writer.integer(microseconds_of(wall));
   writer.bytes(row.map->reason);
   transaction->put(kTable, "map", encode_map(*row.map));
-  transaction->put(kHistory, padded(row.map->epoch, 20), std::move(entry));
+  transaction->put(kHistory, padded(row.map->epoch, 20), writer.take());
   KV_ASSIGN(const auto rows, meta_.rows(kHistory));
   for (size_t i = 0; i + kHistoryMax <= rows.size(); ++i) {
     transaction->remove(kHistory, rows[i].key);

@@ -5,10 +5,10 @@
 namespace kv {
 
 void FieldWriter::write_pair_of_words(uint64_t high, uint64_t low) {
-  std::string bytes;
-  append_big_endian(bytes, high);
-  append_big_endian(bytes, low);
-  writer_.bytes(bytes);
+  char bytes[16];
+  store_big_endian(bytes, high);
+  store_big_endian(bytes + 8, low);
+  writer_.bytes({bytes, sizeof(bytes)});
 }
 
 void FieldWriter::write(const MapPointer& value) {

@@ -8,8 +8,7 @@ namespace kv {
 namespace {
 
 std::string encode_head(const FrameHead& head, size_t count) {
-  std::string bytes;
-  MsgpackWriter writer(&bytes);
+  MsgpackWriter writer;
   writer.array(4);
   writer.unsigned_integer(kProtocolVersion);
   if (head.cluster.is_none()) {
@@ -20,21 +19,27 @@ std::string encode_head(const FrameHead& head, size_t count) {
   }
   writer.unsigned_integer(head.epoch);
   writer.array(count);
-  return bytes;
+  return writer.take();
 }
 
 }  // namespace
 
+void FrameBuilder::begin() {
+  constexpr size_t kFirstBytes = 512;
+  static constexpr char kRoom[kHeadBytesMax] = {};
+  writer_ = MsgpackWriter(kFirstBytes);
+  writer_.encoded({kRoom, kHeadBytesMax});
+}
+
 Frame FrameBuilder::take(const FrameHead& head) {
-  if (bytes_.empty()) bytes_.assign(kHeadBytesMax, '\0');
+  if (count_ == 0) begin();
   const std::string encoded = encode_head(head, count_);
   KV_ASSERT(encoded.size() <= kHeadBytesMax);
-  const size_t begin = kHeadBytesMax - encoded.size();
-  bytes_.replace(begin, encoded.size(), encoded);
-  auto owner = std::make_shared<const std::string>(std::move(bytes_));
-  bytes_.clear();
+  const size_t first = kHeadBytesMax - encoded.size();
+  auto owner = std::make_shared<std::string>(writer_.take());
+  owner->replace(first, encoded.size(), encoded);
   count_ = 0;
-  const BytesView view = BytesView(*owner).substr(begin);
+  const BytesView view = BytesView(*owner).substr(first);
   return Frame(std::move(owner), view);
 }
 
@@ -84,8 +89,7 @@ void FrameParser::check(const char* what) {
 }
 
 template <typename M>
-void encode_message(const M& message, std::string* out) {
-  MsgpackWriter writer(out);
+void encode_message(const M& message, MsgpackWriter& writer) {
   FieldWriter(writer).write_struct(message, kMessageNumber<M>);
 }
 
@@ -95,7 +99,7 @@ void decode_fields(MsgpackReader& reader, const Frame& frame, size_t field_count
 }
 
 #define KV_INSTANTIATE_(number, name)                                                        \
-  template void encode_message(const msg::name& message, std::string* out);                  \
+  template void encode_message(const msg::name& message, MsgpackWriter& writer);             \
   template void decode_fields(MsgpackReader& reader, const Frame& frame, size_t field_count, \
                               msg::name* message);
 KV_MESSAGES(KV_INSTANTIATE_)

@@ -17,6 +17,7 @@
 #include "libkv/base/limits.h"
 #include "libkv/base/result.h"
 #include "libkv/codec/msgpack_reader.h"
+#include "libkv/codec/msgpack_writer.h"
 #include "libkv/model/ids.h"
 #include "libkv/protocol/messages/messages.h"
 #include "libkv/transport/frame.h"
@@ -37,7 +38,7 @@ class FrameBuilder {
   template <typename M>
   void add(const M& message);
   size_t count() const { return count_; }
-  size_t bytes() const { return bytes_.size(); }
+  size_t bytes() const { return writer_.written().size(); }
   bool empty() const { return count_ == 0; }
   /// The frame with all that was added; the builder is empty again.
   Frame take(const FrameHead& head);
@@ -45,21 +46,23 @@ class FrameBuilder {
  private:
   /// Room is left at the front for the longest head, so that nothing is moved at the end.
   static constexpr size_t kHeadBytesMax = 1 + 1 + 18 + 9 + 5;
-  std::string bytes_;
+  void begin();
+
+  MsgpackWriter writer_;
   size_t count_ = 0;
 };
 
 /// Encodes one message: `[number, field, …]`.
 template <typename M>
-void encode_message(const M& message, std::string* out);
+void encode_message(const M& message, MsgpackWriter& writer);
 /// Decodes the fields after the number. Errors stick to the reader.
 template <typename M>
 void decode_fields(MsgpackReader& reader, const Frame& frame, size_t field_count, M* message);
 
 template <typename M>
 void FrameBuilder::add(const M& message) {
-  if (bytes_.empty()) bytes_.assign(kHeadBytesMax, '\0');
-  encode_message(message, &bytes_);
+  if (count_ == 0) begin();
+  encode_message(message, writer_);
   ++count_;
 }
 

@@ -16,10 +16,9 @@ namespace {
 
 template <typename Write>
 std::string written(Write write) {
-  std::string bytes;
-  MsgpackWriter writer(&bytes);
+  MsgpackWriter writer;
   write(writer);
-  return bytes;
+  return writer.take();
 }
 
 template <typename T>
@@ -195,6 +194,32 @@ TEST(Msgpack, SkipAgreesWithTheReferenceOnRandomBytes) {
     }
   }
   EXPECT_GT(agreed_good, 1000);
+}
+
+TEST(Msgpack, ALongRunOfValuesIsWhatTheReferenceWrites) {
+  Random random(7);
+  MsgpackWriter writer(20);
+  for (int run = 0; run < 20; ++run) {
+    msgpack::sbuffer expected;
+    std::vector<std::pair<uint64_t, std::string>> values;
+    for (int i = 0; i < 500; ++i) {
+      const uint64_t shift = random.below(64);
+      const uint64_t number = random.next() >> shift;
+      const std::string text(random.below(i % 50 == 0 ? 100'000 : 20), 'x');
+      writer.unsigned_integer(number);
+      writer.text(text);
+      msgpack::pack(expected, number);
+      msgpack::pack(expected, text);
+      values.emplace_back(number, text);
+    }
+    const std::string bytes = writer.take();
+    ASSERT_TRUE(bytes == BytesView(expected.data(), expected.size()));
+    MsgpackReader reader(bytes);
+    for (const auto& [number, text] : values) {
+      ASSERT_EQ(reader.unsigned_integer(), number);
+      ASSERT_TRUE(reader.text() == text);
+    }
+  }
 }
 
 }  // namespace

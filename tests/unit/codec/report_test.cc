@@ -90,9 +90,9 @@ TEST(Report, DecodeUndoesEncodeAndJsonAgreesWithTheReference) {
   Random random(3);
   for (int i = 0; i < 2000; ++i) {
     const Report report = random_report(random, 4);
-    std::string bytes;
-    MsgpackWriter writer(&bytes);
+    MsgpackWriter writer;
     encode_report(report, writer);
+    const std::string bytes = writer.take();
     MsgpackReader reader(bytes);
     ASSERT_EQ(decode_report(reader), report) << i;
     ASSERT_TRUE(reader.finish("report"));
