@@ -20,6 +20,8 @@ Status check_operation(const WriteBatch::Operation& operation) {
 }  // namespace
 
 Status check_limits(const WriteBatch& batch) {
+  static_assert(limits::engine_key_bytes_max <= limits::engine_value_bytes_max);
+  if (batch.payload_bytes() <= limits::engine_key_bytes_max) return {};
   if (batch.payload_bytes() > limits::engine_batch_bytes_max)
     return too_large("a batch", batch.payload_bytes(), limits::engine_batch_bytes_max);
   Status status;

@@ -3,6 +3,8 @@
 // kind 0 removes, kind 1 puts. Operations stand one after another.
 #include "libkv/storage/write_batch.h"
 
+#include <algorithm>
+
 #include "libkv/base/byte_coding.h"
 
 namespace kv {
@@ -10,9 +12,13 @@ namespace kv {
 namespace {
 constexpr char kRemove = 0;
 constexpr char kPut = 1;
+constexpr size_t kSmallBytes = 4096;  // A first put up to this size takes one allocation.
 }  // namespace
 
 void WriteBatch::put(BytesView key, BytesView value) {
+  constexpr size_t kBesideBytes = 16;  // The kind and two lengths.
+  if (bytes_.empty())
+    bytes_.reserve(std::min(key.size() + value.size(), kSmallBytes) + kBesideBytes);
   bytes_.push_back(kPut);
   append_sized(bytes_, key);
   append_sized(bytes_, value);

@@ -157,12 +157,8 @@ size_t FingerprintTree::Inner::separators_up_to(BytesView key, bool inclusive) c
   if (order != 0) return order < 0 ? 0 : count;
   const uint64_t slice = key_slice(key, prefix);
   size_t from = 0;
-  for (size_t left = count; left > 0;) {
-    const size_t half = left / 2;
-    const bool above = slices()[from + half] < slice;
-    from = above ? from + half + 1 : from;
-    left = above ? left - half - 1 : half;
-  }
+  // Counting has no branch to mispredict, and there are at most kFanMax.
+  for (size_t i = 0; i < count; ++i) from += slices()[i] < slice ? 1 : 0;
   if (from == count || slices()[from] != slice) return from;
   size_t to = from + 1;
   while (to < count && slices()[to] == slice) ++to;
@@ -281,6 +277,10 @@ FingerprintTree::Leaf* FingerprintTree::descend(const Place& place, Path& path) 
     const size_t child = inner->child_for(place);
     path.steps[path.depth++] = {inner, child};
     node = inner->children()[child].load(std::memory_order_acquire);
+    // A search reads a node's lines one after the other. Fetched together, they cost one miss.
+    if (inner->level > 2) continue;
+    for (size_t at = kCacheLine; at < sizeof(Leaf); at += kCacheLine)
+      __builtin_prefetch(reinterpret_cast<const char*>(node) + at);
   }
   return static_cast<Leaf*>(node);
 }

@@ -120,6 +120,11 @@ std::optional<Entry> Block::find(BytesView key, uint64_t key_hash, Sequence sequ
 // as that one did: only the others are compared, behind what is known to be the same.
 std::optional<Entry> Block::find_from(uint32_t offset, BytesView key, Sequence sequence,
                                       bool* corrupt) const {
+  // Each entry says where the next one lies, so the walk would wait for one line after the other.
+  constexpr size_t kLineBytes = 64, kAheadBytes = 1536;
+  const size_t ahead = std::min<size_t>(entries_end_, offset + kAheadBytes);
+  for (size_t at = offset + kLineBytes; at < ahead; at += kLineBytes)
+    __builtin_prefetch(bytes_.data() + at);
   size_t matched = 0;  // How much of `key` the entry before begins with.
   size_t length = 0;   // Of that entry's key.
   for (Parsed entry; offset < entries_end_; offset = entry.next) {
