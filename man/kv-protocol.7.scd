@@ -293,8 +293,8 @@ first release, which answers _invalid_.
 
 *ClientScan* answers one page in key order (bytes compared as unsigned). _from_ is inclusive,
 _to_ exclusive, empty meaning no bound. While _more_ is true ask again, with _from_ set to
-_next_, or if _reverse_ is true with _to_ set to _next_. _records\_max_ 0 means 1,000, which is
-also the most; a page also ends at about 1 MiB, or after 10,000 keys looked at. So it may be
+_next_, or if _reverse_ is true with _to_ set to _next_. _records\_max_ 0 means 1,000, and 4,000
+is the most; a page also ends at about 1 MiB, or after 10,000 keys looked at. So it may be
 short, or empty, with _more_ true. With _keys\_only_ the records have no siblings. Ignore
 _round_.
 
@@ -567,7 +567,7 @@ its partition is the token's highest _partition bits_ bits. No client needs this
 |  nesting
 :  16
 |  page of a scan
-:  1,000 records, about 1 MiB
+:  4,000 records, about 1 MiB
 |  time left
 :  1 hour
 |  operations in flight at a coordinator

@@ -47,7 +47,9 @@ inline constexpr size_t requests_in_flight_max = 65'536;
 inline constexpr size_t operations_bytes_max = 256u << 20;  ///< Of keys and values in flight.
 /// A replica tells the size of a larger record before it sends it.
 inline constexpr uint64_t large_record_bytes = 2u << 20;
-inline constexpr size_t scan_page_records_max = 1'000;
+inline constexpr size_t scan_page_records_default = 1'000;
+/// Each page seeks in every partition and table, so long scans ask for large pages.
+inline constexpr size_t scan_page_records_max = 4'000;
 inline constexpr size_t scan_page_bytes_max = 1u << 20;
 inline constexpr size_t repair_keys_per_page = 1'000;
 

@@ -29,9 +29,8 @@ void ScanMerge::add(Space space, Round round, Round floor,
 }
 
 bool ScanMerge::comes_after(size_t a, size_t b) const {
-  const BytesView name_a = cursors_[a].name;
-  const BytesView name_b = cursors_[b].name;
-  if (name_a != name_b) return reverse_ ? name_a < name_b : name_a > name_b;
+  const int order = cursors_[a].name.compare(cursors_[b].name);
+  if (order != 0) return reverse_ ? order < 0 : order > 0;
   return a > b;
 }
 

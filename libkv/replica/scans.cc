@@ -86,10 +86,10 @@ void Scans::begin(const Asked& asked) {
   if (planned != Answer::ok) return refuse(asked, planned);
   ++core_.counters.scan_pages;
   ++running_;
-  ScanMerge::Bounds bounds{limits::scan_page_records_max, limits::scan_page_bytes_max,
+  ScanMerge::Bounds bounds{limits::scan_page_records_default, limits::scan_page_bytes_max,
                            request.outlined ? 0 : request.record_bytes_max, request.outlined};
   if (request.records_max > 0)
-    bounds.records_max = std::min<size_t>(bounds.records_max, request.records_max);
+    bounds.records_max = std::min<size_t>(limits::scan_page_records_max, request.records_max);
   auto page = std::make_shared<Result<ScanMerge::Page>>();
   auto unread = std::make_shared<std::optional<PartitionKey>>();
   const std::shared_ptr<const EngineSnapshot> snapshot = core_.store.engine.snapshot();

@@ -25,10 +25,9 @@ void ScanMachine::start(const Moment& at, CoordinatorActions* actions) {
   // Linearizable keys have none.
   const bool is_register = plan_.keyspace->kind == KeyspaceKind::cp;
   hints_count_ = !request_.strict && !plan_.keyspace->strict && !is_register;
-  records_max_ = settings_.records_max;
-  if (request_.records_max != 0) {
-    records_max_ = std::min<size_t>(records_max_, request_.records_max);
-  }
+  const size_t asked =
+      request_.records_max != 0 ? request_.records_max : limits::scan_page_records_default;
+  records_max_ = std::min(settings_.records_max, asked);
   begin_plan(step);
   settle(step);
 }

@@ -39,7 +39,7 @@ namespace kv {
 struct ScanSettings {
   size_t records_max = limits::scan_page_records_max;
   size_t bytes_max = limits::scan_page_bytes_max;
-  size_t looked_at_max = 10 * limits::scan_page_records_max;
+  size_t looked_at_max = 10 * limits::scan_page_records_default;
   unsigned replans_max = 3;
   unsigned sends_max = 2;  ///< Of one page's request to one member.
 };

@@ -243,6 +243,13 @@ TEST_F(ReadTest, InDoubtOfALossItMintsNothingAndCountsForNoStrictRead) {
   EXPECT_TRUE(scan("", "").refilling.empty());
 }
 
+TEST_F(ReadTest, AScanPageIsLargerOnlyIfAsked) {
+  open();
+  for (int i = 0; i < 4'001; ++i) mint(std::to_string(i), "v");
+  EXPECT_EQ(scan("", "").records.size(), 1'000u);
+  EXPECT_EQ(scan("", "", 9'000).records.size(), 4'000u);
+}
+
 TEST_F(ReadTest, AScanIsBoundedInBytes) {
   open();
   settings.value_bytes_max = limits::scan_page_bytes_max;
