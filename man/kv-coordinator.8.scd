@@ -43,6 +43,9 @@ kv-node unreachable.
 At most 65,536 operations are in flight, and at most 256 MiB of their keys and values; beyond that
 it answers _busy_.
 
+While messages follow each other within 80 microseconds, each daemon polls for the next one before it
+sleeps. That shortens a get and takes processor time. With longer gaps, polling all but stops.
+
 # OPTIONS
 
 *--config* _FILE_

@@ -14,6 +14,9 @@ namespace kv {
 namespace {
 /// Of a request's id: its tries count in these.
 constexpr unsigned kTryBits = 8;
+/// Fewer requests are not worth a frame and a wake of their own.
+constexpr size_t kEarlyRequestsMin = 32;
+constexpr size_t kFramesInFlight = 4;
 }  // namespace
 
 Client::Client(ClientOptions options, Clock& clock, uint64_t seed)
@@ -41,26 +44,39 @@ void Client::start(ClientMessage message, std::function<void(ClientReply)> done)
   }
   ClientRequest::Setting setting{options_.endpoints, preferred_, number << kTryBits, &random_,
                                  host_clock_};
-  auto machine =
-      std::make_unique<ClientRequest>(options_.requests, std::move(setting), std::move(message));
+  auto machine = std::make_unique<ClientRequest>(options_.requests, setting, std::move(message));
   ClientRequest& started = *machine;
   const Instant now = clock_.now();
-  requests_[number] = {
-      std::move(machine), std::move(done), Instant::max(), {}, now, std::move(traced_key), {}};
+  requests_.emplace_hint(
+      requests_.end(), number,
+      Request{
+          std::move(machine), std::move(done), Instant::max(), {}, now, std::move(traced_key), {}});
   ClientActions actions;
   started.start(now, &actions);
   starting_ = number;
   perform(number, std::move(actions));
   starting_ = 0;
+  send_early(preferred_);
 }
 
-void Client::perform(uint64_t number, ClientActions actions) {
+/// If all requests travelled in one frame, client, coordinator and kv-nodes would work one after
+/// the other. Several frames keep them busy at the same time.
+void Client::send_early(size_t endpoint) {
+  if (gathered_[endpoint].size() < std::max(kEarlyRequestsMin, requests_.size() / kFramesInFlight))
+    return;
+  // Failures are left to flush(), as start() calls nobody back.
+  if (links_[endpoint].is_hung_up()) return;
+  gathered_[endpoint].clear();
+  links_[endpoint].write_ahead();
+}
+
+void Client::perform(uint64_t number, ClientActions&& actions) {
   const auto found = requests_.find(number);
   if (found == requests_.end() || found->second.reply) return;
   found->second.wake = actions.wake_at.value_or(Instant::max());
   next_wake_ = std::min(next_wake_, found->second.wake);
   if (actions.reply && number == starting_) {
-    found->second.reply = std::move(actions.reply);
+    found->second.reply = std::make_unique<ClientReply>(std::move(*actions.reply));
     next_wake_ = found->second.wake = clock_.now();
     return;
   }
@@ -73,7 +89,7 @@ void Client::perform(uint64_t number, ClientActions actions) {
   if (actions.send) send(number, std::move(*actions.send));
 }
 
-void Client::send(uint64_t number, ClientActions::ToCoordinator to) {
+void Client::send(uint64_t number, ClientActions::ToCoordinator&& to) {
   CoordinatorLink& link = links_[to.endpoint];
   if (const Status reached = link.reach(); !reached)
     return cannot_connect(number, to.endpoint, reached.error());
@@ -88,11 +104,11 @@ void Client::gather(uint64_t number, size_t endpoint, const ClientMessage& messa
   std::visit([&](const auto& m) { links_[endpoint].gather(m); }, message);
 }
 
-void Client::hold(Request& request, ClientActions::ToCoordinator to) {
+void Client::hold(Request& request, ClientActions::ToCoordinator&& to) {
   const Instant now = clock_.now();
   // Where there is nobody else to ask, as long as the request has patience.
   const Instant until = links_.size() > 1 ? now + CoordinatorLink::kSilence : Instant::max();
-  request.held = Held{to.endpoint, std::move(to.message), now, until};
+  request.held = std::make_unique<Held>(Held{to.endpoint, std::move(to.message), now, until});
   next_wake_ = std::min(next_wake_, until);
 }
 
@@ -193,6 +209,8 @@ void Client::wait(Duration limit, int also) {
   for (const CoordinatorLink& link : links_)
     if (const auto awaited = link.awaited()) waited.push_back(*awaited);
   if (also >= 0) waited.push_back({also, POLLIN, 0});
+  const auto is_ready = [&waited] { return ::poll(waited.data(), waited.size(), 0) > 0; };
+  if (requests_.size() == 1 && busy_poll_.await(clock_, wake - clock_.now(), is_ready)) return;
   const Duration left = std::max(wake - clock_.now(), Duration::zero());
   const timespec timeout{std::chrono::duration_cast<std::chrono::seconds>(left).count(),
                          (left % 1s).count()};
@@ -273,7 +291,7 @@ void Client::take(const Frame& frame, size_t endpoint) {
   if (parser.status()) static_cast<void>(parser.for_each(Receiver{*this, endpoint}));
 }
 
-void Client::on_reply(msg::RequestId id, ClientReply reply) {
+void Client::on_reply(msg::RequestId id, ClientReply&& reply) {
   tell(id, [&reply](ClientRequest& machine, Instant now, ClientActions* actions) {
     machine.on_reply(std::move(reply), now, actions);
   });
@@ -305,7 +323,7 @@ void Client::tick(uint64_t number, Instant now) {
   }
   ClientActions actions;
   if (request.reply) {
-    actions.reply = std::exchange(request.reply, std::nullopt);
+    actions.reply = std::move(*std::exchange(request.reply, nullptr));
   } else {
     request.machine->on_tick(now, &actions);
   }

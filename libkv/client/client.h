@@ -21,6 +21,7 @@
 #include <string>
 #include <vector>
 
+#include "libkv/base/busy_poll.h"
 #include "libkv/base/environment.h"
 #include "libkv/base/random.h"
 #include "libkv/client/coordinator_link.h"
@@ -59,6 +60,7 @@ class Client {
   /// may take; a put needs its put id.
   void start(ClientMessage message, std::function<void(ClientReply)> done);
   size_t in_flight() const { return requests_.size(); }
+  Instant now() const { return clock_.now(); }
   /// Sends what was started, takes what has come, and waits for more, at most `limit`, or until
   /// `also`, a descriptor, can be read.
   void turn(Duration limit, int also = -1);
@@ -86,18 +88,18 @@ class Client {
     std::unique_ptr<ClientRequest> machine;
     std::function<void(ClientReply)> done;
     Instant wake = Instant::max();
-    std::optional<Held> held;
+    std::unique_ptr<Held> held;
     Instant begun{};
     std::string traced_key;
-    std::optional<ClientReply> reply;  ///< Over as soon as it was started: told by the next turn.
+    std::unique_ptr<ClientReply> reply;  ///< Over as soon as it was started: told by the next turn.
   };
   struct Receiver;
   class Told;
 
-  void perform(uint64_t number, ClientActions actions);
-  void send(uint64_t number, ClientActions::ToCoordinator to);
+  void perform(uint64_t number, ClientActions&& actions);
+  void send(uint64_t number, ClientActions::ToCoordinator&& to);
   void gather(uint64_t number, size_t endpoint, const ClientMessage& message);
-  void hold(Request& request, ClientActions::ToCoordinator to);
+  void hold(Request& request, ClientActions::ToCoordinator&& to);
   void cannot_connect(uint64_t number, size_t endpoint, const Error& why);
   std::vector<uint64_t> held_at(size_t endpoint) const;
   bool is_another_hopeful(size_t endpoint) const;
@@ -106,12 +108,13 @@ class Client {
   void opened(size_t endpoint);
   void broken(size_t endpoint);
   void hung_up(size_t endpoint);
+  void send_early(size_t endpoint);
   void flush();
   void wait(Duration limit, int also);
   void receive();
   void receive_from(size_t endpoint);
   void take(const Frame& frame, size_t endpoint);
-  void on_reply(msg::RequestId id, ClientReply reply);
+  void on_reply(msg::RequestId id, ClientReply&& reply);
   template <typename Tell>
   void tell(msg::RequestId id, Tell&& tell);
   void tick();
@@ -122,6 +125,7 @@ class Client {
   const ClientOptions options_;
   Clock& clock_;
   Random random_;
+  BusyPoll busy_poll_;
   const uint64_t client_id_;
   const uint64_t host_clock_;
   uint64_t last_put_ = 0;

@@ -73,12 +73,18 @@ void CoordinatorLink::close() {
   is_open_ = false;
   gathered_ = {};
   waiting_.clear();
+  written_ = {};
+}
+
+void CoordinatorLink::write_ahead() {
+  if (!is_open_ || !written_) return;
+  if (!gathered_.empty()) waiting_.push_back(gathered_.take({}));
+  written_ = write();
 }
 
 Status CoordinatorLink::flush() {
-  if (!is_open_) return {};
-  if (!gathered_.empty()) waiting_.push_back(gathered_.take({}));
-  const Status written = write();
+  write_ahead();
+  const Status written = written_;
   if (!written) close();
   return written;
 }

@@ -53,6 +53,8 @@ class CoordinatorLink {
   void gather(const Message& message);
   /// Writes what was gathered, as far as the socket takes it.
   Status flush();
+  /// The same, but the next flush() reports a failure.
+  void write_ahead();
   Result<std::optional<Frame>> try_receive();
 
   /// What to wait for; nothing if it is closed.
@@ -69,6 +71,7 @@ class CoordinatorLink {
   CurveKeys keys_;
   size_t keys_tried_ = 1;  ///< Since it was open.
   std::unique_ptr<ZmtpConnection> link_;
+  Status written_;  ///< Of the last write to this connection.
   bool is_open_ = false;
   Instant begun_{};           ///< Connecting.
   Instant pause_end_{};       ///< After a failure to connect.

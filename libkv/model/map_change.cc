@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "libkv/base/limits.h"
+#include "libkv/base/planted.h"
 #include "libkv/model/placement_table.h"
 #include "libkv/model/ttl.h"
 
@@ -298,7 +299,9 @@ Result<ClusterMap> with_state(const ClusterMap& map, MemberNumber member, Member
                                                      : " takes its share";
   ClusterMap next = successor_of(map, name_of(member) + what);
   KV_ASSIGN(MemberInfo * info, find_member(&next, member));
-  if (info->state == MemberState::dead) return refusal(name_of(member) + " was declared dead");
+  // Its copies have missed purges: deleted values would return with it.
+  if (info->state == MemberState::dead && !KV_PLANTED(revive_the_dead))
+    return refusal(name_of(member) + " was declared dead");
   info->state = state;
   return next;
 }

@@ -19,7 +19,6 @@ room_sources += files(
   'ring_moves.cc',
   'ring_report.cc',
   'short_nodes.cc',
-  'slot_members.cc',
   'token.cc',
   'value_outline.cc',
   'version_vector.cc',

@@ -13,7 +13,10 @@
 namespace kv {
 
 /// The member that reads and mints for a slot: a successor does neither before read-new.
-MemberNumber reader_of(const Slot& slot);
+inline MemberNumber reader_of(const Slot& slot) {
+  return slot.stage == SlotStage::read_new && slot.successor != 0 ? slot.successor : slot.owner;
+}
+
 /// Members of one slot, an owner and a successor at most, as a value without allocation.
 class SlotMembers {
  public:
@@ -34,6 +37,11 @@ class SlotMembers {
 };
 
 /// The members that must acknowledge a write for the slot to count.
-SlotMembers members_of(const Slot& slot);
+inline SlotMembers members_of(const Slot& slot) {
+  SlotMembers members;
+  members.push_back(slot.owner);
+  if (slot.successor != 0) members.push_back(slot.successor);
+  return members;
+}
 
 }  // namespace kv

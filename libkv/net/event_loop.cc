@@ -90,7 +90,13 @@ Duration EventLoop::time_to_wait(const LoopHandler& handler, Duration limit) {
 /// Waits, notes who is readable, and tells whether completions wait.
 bool EventLoop::take_events(Duration limit) {
   bool completions = false;
-  for (const uint64_t token : poller_.wait(limit)) {
+  std::span<const uint64_t> tokens;
+  const auto is_ready = [&] {
+    tokens = poller_.wait(Duration::zero());
+    return !tokens.empty();
+  };
+  if (!busy_poll_.await(clock_, limit, is_ready)) tokens = poller_.wait(limit);
+  for (const uint64_t token : tokens) {
     if (token < NetTransport::kFirstForeignToken) transport_.mark_ready(token);
     if (token == kCompletionToken) completions = true;
     if (token == kStopToken) take_stop();

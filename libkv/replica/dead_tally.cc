@@ -21,11 +21,12 @@ WallTime death_of(const Sibling& sibling) {
 
 /// None: it lives, or it is not counted.
 std::optional<WallTime> DeadTally::death_of(const Record& record) const {
-  std::optional<WallTime> last;
+  if (record.siblings.empty()) return std::nullopt;
+  WallTime last{};
   for (const Sibling& sibling : record.siblings) {
     if (!sibling.tombstone && !sibling.expiry) return std::nullopt;
     if (sibling.timestamp < began_) return std::nullopt;
-    last = std::max(last.value_or(WallTime()), kv::death_of(sibling));
+    last = std::max(last, kv::death_of(sibling));
   }
   return last;
 }

@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "libkv/base/planted.h"
 #include "libkv/replica/formats/key_layout.h"
 
 namespace kv {
@@ -91,6 +92,7 @@ void MovedCopies::drop(const Partitions& found) {
 }
 
 Status MovedCopies::drop_copy(const PartitionKey& partition) {
+  if (KV_PLANTED(keep_moved_copies)) return {};
   KV_TRY(core_.drop_copy(partition));
   return end_refilling(partition);
 }

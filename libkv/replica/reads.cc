@@ -30,9 +30,9 @@ struct Reads::FetchStep {
 
 Reads::Reads(ReplicaCore& core) : core_(core), self_(std::make_shared<Reads*>(this)) {}
 
-void Reads::look_up(const std::string& key, LookedUp then) {
+void Reads::look_up(std::string key, LookedUp then) {
   if (gathers_) {
-    gathered_.push_back({key, std::move(then)});
+    gathered_.push_back({std::move(key), std::move(then)});
     if (gathered_.size() >= limits::reads_together_max) answer_gathered();
     return;
   }
@@ -98,8 +98,8 @@ void Reads::begin_read(const std::shared_ptr<ReadStep>& step) {
   step->round = core_.partitions.round_of(partition);
   step->wants_hint = core_.partitions.hint_tally.may_hold(partition);
   if (!step->placed.standing.holds_own()) return read_hint(step);
-  const std::string key = record_key(Space::own, partition, request.keyspace, request.key.view());
-  look_up(key, [this, step](const Result<Lookup>& found) {
+  std::string key = record_key(Space::own, partition, request.keyspace, request.key.view());
+  look_up(std::move(key), [this, step](const Result<Lookup>& found) {
     if (!found) core_.note_unread(step->placed.partition, found.error());
     if (!found) return tell_read(*step, answer_of(found.error()));
     if (found->value) {
@@ -113,9 +113,9 @@ void Reads::begin_read(const std::shared_ptr<ReadStep>& step) {
 
 void Reads::read_hint(const std::shared_ptr<ReadStep>& step) {
   if (!step->wants_hint) return finish_read(step);
-  const std::string key = record_key(Space::hint, step->placed.partition, step->request.keyspace,
-                                     step->request.key.view());
-  look_up(key, [this, step](const Result<Lookup>& found) {
+  std::string key = record_key(Space::hint, step->placed.partition, step->request.keyspace,
+                               step->request.key.view());
+  look_up(std::move(key), [this, step](const Result<Lookup>& found) {
     if (!found) return tell_read(*step, answer_of(found.error()));
     if (found->value) {
       const auto hint = decode_stored_hint(*found->value);
@@ -167,7 +167,7 @@ void Reads::go_on() {
   }
 }
 
-void Reads::tell_read(const ReadStep& step, Answer answer) {
+void Reads::tell_read(ReadStep& step, Answer answer) {
   if (step.search) return tell_found(step, answer);
   msg::ReadDone done = answer_to(step.request, answer, core_.epoch());
   if (answer == Answer::ok) {
@@ -177,7 +177,7 @@ void Reads::tell_read(const ReadStep& step, Answer answer) {
     const uint64_t bytes_max = step.request.record_bytes_max;
     done.has_record = !step.request.digest_only && (bytes_max == 0 || bytes <= bytes_max);
     if (!done.has_record && bytes > limits::large_record_bytes) done.record_bytes = bytes;
-    if (done.has_record) done.record = step.record;
+    if (done.has_record) done.record = std::move(step.record);
     done.refilling =
         step.placed.standing.filling || core_.partitions.in_doubt ||
         (step.placed.standing.slot && core_.partitions.refilling.contains(step.placed.partition) &&

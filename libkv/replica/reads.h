@@ -70,7 +70,7 @@ class Reads {
   };
   /// Calls `then` now, with those that are gathered, or when the disk has answered. busy: too many
   /// wait for it.
-  void look_up(const std::string& key, LookedUp then);
+  void look_up(std::string key, LookedUp then);
   void look_up_on_disk(const std::string& key, LookedUp then);
   void look_up_together(std::vector<Wanted> wanted);
 
@@ -79,7 +79,7 @@ class Reads {
   void finish_read(const std::shared_ptr<ReadStep>& step);
   bool is_durable(const ReadStep& step) const;
   void tell_when_taken(const std::shared_ptr<ReadStep>& step, Answer answer);
-  void tell_read(const ReadStep& step, Answer answer);
+  void tell_read(ReadStep& step, Answer answer);
   void tell_found(const ReadStep& step, Answer answer);
   void fetched_one(const std::shared_ptr<FetchStep>& step, size_t index,
                    const Result<Lookup>& found);

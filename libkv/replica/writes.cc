@@ -302,8 +302,7 @@ void Writes::acknowledge(const Step<msg::Merge>& step, const Record& held, const
   merged.older = older_siblings(step.request.record, held);
   merged.older_remain = !merged.older.empty();
   merged.digest = written.digest;
-  auto tell = [this, asker = step.asker, merged = std::move(merged)](const Status& durable) {
-    msg::Merged told = merged;
+  auto tell = [this, asker = step.asker, told = std::move(merged)](const Status& durable) mutable {
     told.answer = durable ? Answer::ok : Answer::io;
     told.epoch = core_.epoch();
     core_.answers.answer(asker, told);

@@ -150,6 +150,7 @@ bool CoordinatorService::knows(BytesView key) const {
 // be judged by an earlier moment.
 void CoordinatorService::on_frame(PeerId from, Frame frame, Instant) {
   const Instant now = environment_.clock.now();
+  wall_ = environment_.clock.wall();
   const Receiver receiver{*this, from, now};
   // Judged for each frame: what was taken away holds for connections that stand, too.
   if (const std::string key = transport_.key_of(from); !key.empty()) {
@@ -203,7 +204,7 @@ bool CoordinatorService::admit(const Request& request, PeerId client, const Keys
   return true;
 }
 
-void CoordinatorService::begin_put(PeerId client, msg::ClientPut request, Instant now) {
+void CoordinatorService::begin_put(PeerId client, msg::ClientPut&& request, Instant now) {
   ++counters_.puts;
   const Keyspace* keyspace = nullptr;
   if (!admit(request, client, &keyspace)) return;
@@ -247,7 +248,7 @@ void CoordinatorService::begin_put(PeerId client, msg::ClientPut request, Instan
   begin_keyed<PutMachine>(settings_.put, client, std::move(request), *keyspace, now);
 }
 
-void CoordinatorService::begin_get(PeerId client, msg::ClientGet request, Instant now) {
+void CoordinatorService::begin_get(PeerId client, msg::ClientGet&& request, Instant now) {
   ++counters_.gets;
   const Keyspace* keyspace = nullptr;
   if (!admit(request, client, &keyspace)) return;
@@ -289,7 +290,7 @@ void CoordinatorService::join_rounds(PeerId client, RegisterRequest request,
   CoordinatorActions actions = no_actions();
   std::get<std::unique_ptr<RegisterMachine>>(operation.machine)
       ->add(std::move(asked), moment(now), &actions);
-  perform(number, operation, std::move(actions), now);
+  perform(number, operation, actions, now);
 }
 
 void CoordinatorService::begin_rounds(std::vector<RegisterMachine::Asked> asked,
@@ -375,7 +376,7 @@ void CoordinatorService::begin(uint64_t number, PeerId client, std::unique_ptr<M
     if (started.request().traced) traces_.begin(number, client, started.request().id, now);
   CoordinatorActions actions = no_actions();
   started.start(moment(now), &actions);
-  perform(number, operation, std::move(actions), now);
+  perform(number, operation, actions, now);
 }
 
 /// Null: it has gone. Valid until it ends.
@@ -405,7 +406,7 @@ void CoordinatorService::set_bytes(Operation& operation, size_t bytes) {
 }
 
 template <typename Answered>
-void CoordinatorService::route(Answered answered, Instant now) {
+void CoordinatorService::route(Answered&& answered, Instant now) {
   const uint64_t number = answered.id >> kRequestIdBits;
   Operation* const operation = find(number);
   if (operation == nullptr) {
@@ -418,10 +419,10 @@ void CoordinatorService::route(Answered answered, Instant now) {
   std::visit(
       [&](auto& machine) {
         if constexpr (requires { machine->on_answer(answered, moment(now), &actions); })
-          machine->on_answer(std::move(answered), moment(now), &actions);
+          machine->on_answer(std::forward<Answered>(answered), moment(now), &actions);
       },
       operation->machine);
-  perform(number, *operation, std::move(actions), now);
+  perform(number, *operation, actions, now);
 }
 
 /// An empty one, with room.
@@ -450,7 +451,7 @@ void CoordinatorService::send(const std::vector<ToNode>& requests,
   }
 }
 
-void CoordinatorService::perform(uint64_t number, Operation& operation, CoordinatorActions actions,
+void CoordinatorService::perform(uint64_t number, Operation& operation, CoordinatorActions& actions,
                                  Instant now) {
   std::vector<msg::RequestId> not_sent;
   send(actions.to_nodes, &not_sent);
@@ -498,7 +499,7 @@ void CoordinatorService::tell_not_sent(uint64_t number, const std::vector<msg::R
     CoordinatorActions more;
     std::visit([&](auto& machine) { machine->on_not_sent(id, moment(now), &more); },
                operation->machine);
-    perform(number, *operation, std::move(more), now);
+    perform(number, *operation, more, now);
   }
 }
 
@@ -563,7 +564,7 @@ void CoordinatorService::replan(uint64_t number, Instant now) {
         }
       },
       operation.machine);
-  perform(number, operation, std::move(actions), now);
+  perform(number, operation, actions, now);
 }
 
 /// Before anything is minted at a kv-node its clock must be known; mints tell it from then on.
@@ -594,6 +595,7 @@ Instant CoordinatorService::next_wake() const {
 }
 
 void CoordinatorService::on_tick(Instant now) {
+  wall_ = environment_.clock.wall();
   watch_.on_tick(now);
   admin_.on_tick(now);
   for (const auto& [client, late] : handover_.on_tick(now)) reply(client, late);
@@ -606,12 +608,13 @@ void CoordinatorService::on_tick(Instant now) {
     Operation& operation = *find(number);
     CoordinatorActions actions;
     std::visit([&](auto& machine) { machine->on_tick(moment(now), &actions); }, operation.machine);
-    perform(number, operation, std::move(actions), now);
+    perform(number, operation, actions, now);
   }
 }
 
 void CoordinatorService::end_of_turn(Instant) {
   outbox_.flush();
+  wakes_.drop_ended([this](uint64_t number) { return !operations_.contains(number); });
 }
 
 bool CoordinatorService::owes_answers() const {
@@ -636,7 +639,7 @@ void CoordinatorService::abandon_all() {
                            &actions);
         },
         operation->machine);
-    perform(number, *operation, std::move(actions), now);
+    perform(number, *operation, actions, now);
   }
   outbox_.flush();
 }

@@ -91,7 +91,7 @@ class CoordinatorService final : public LoopHandler {
     WakeQueue::Wake wake;
   };
 
-  Moment moment(Instant now) { return {now, environment_.clock.wall()}; }
+  Moment moment(Instant now) const { return {now, wall_}; }
   template <typename Reply>
   void refuse(PeerId client, msg::RequestId id, Answer answer, std::string detail);
   template <typename Request>
@@ -99,8 +99,8 @@ class CoordinatorService final : public LoopHandler {
   template <typename M, typename Request, typename Settings>
   void begin_keyed(const Settings& settings, PeerId client, Request request,
                    const Keyspace& keyspace, Instant now);
-  void begin_put(PeerId client, msg::ClientPut request, Instant now);
-  void begin_get(PeerId client, msg::ClientGet request, Instant now);
+  void begin_put(PeerId client, msg::ClientPut&& request, Instant now);
+  void begin_get(PeerId client, msg::ClientGet&& request, Instant now);
   void join_rounds(PeerId client, RegisterRequest request, const Keyspace& keyspace, Instant now);
   void begin_rounds(std::vector<RegisterMachine::Asked> asked, const Keyspace& keyspace,
                     Instant now);
@@ -113,9 +113,9 @@ class CoordinatorService final : public LoopHandler {
   void end(uint64_t number, Operation& operation, bool needs_round, Instant now);
   void set_bytes(Operation& operation, size_t bytes);
   template <typename Answered>
-  void route(Answered answered, Instant now);
+  void route(Answered&& answered, Instant now);
   CoordinatorActions no_actions();
-  void perform(uint64_t number, Operation& operation, CoordinatorActions actions, Instant now);
+  void perform(uint64_t number, Operation& operation, CoordinatorActions& actions, Instant now);
   void tell_not_sent(uint64_t number, const std::vector<msg::RequestId>& ids, Instant now);
   void send(const std::vector<ToNode>& requests, std::vector<msg::RequestId>* not_sent);
   void reply(PeerId client, const ClientReply& reply);
@@ -144,6 +144,7 @@ class CoordinatorService final : public LoopHandler {
   CoordinatorActions spare_;  ///< Keeps the room of its lists for the next event.
   std::set<uint64_t> replanning_;
   uint64_t next_operation_;
+  WallTime wall_{};  ///< Read once for each frame and tick.
   bool takes_no_more_ = false;
   Instant clocks_due_ = Instant::max();  ///< From the first view on.
   CoordinatorCounters counters_;

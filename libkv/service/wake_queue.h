@@ -50,6 +50,11 @@ class WakeQueue {
     }
     return 0;
   }
+  /// Removes leading entries of operations that have ended, so that they wake nobody.
+  template <typename HasEnded>
+  void drop_ended(const HasEnded& has_ended) {
+    while (!queue_.empty() && has_ended(queue_.top().second)) queue_.pop();
+  }
 
  private:
   using Entry = std::pair<Instant, uint64_t>;

@@ -1,14 +1,15 @@
 // kv_sim: the whole cluster in one thread, under simulated time, network and disks, from a seed.
 //
 //   kv_sim --seed S [--seeds N] [--hours H] [--seconds T] [--no-faults] [--twice] [--trace]
-//          [--only CLASS,CLASS…] [--world NAME] [--stop] [--watch KEY]
+//          [--only CLASS,CLASS…] [--world NAME] [--moves] [--stop] [--watch KEY]
 //
 // Each seed is a cluster of its own; `--hours` and `--seconds` say how long each has faults.
 // `--twice` runs each seed again and compares the traces. `--only` names the classes of faults (as
 // in the line of figures), which are then frequent. `--world` names the world (sim_world.h); else
-// the seed has one. `--stop` ends everything at the first violation. `--watch` prints every message
-// about a key, such as `strict/1003`. Prints what was violated and the command that shows it again;
-// the last line is one of figures. Exits 1 if anything was violated.
+// the seed has one. `--moves` has members come and go, in any world. `--stop` ends everything at
+// the first violation. `--watch` prints every message about a key, such as `strict/1003`. Prints
+// what was violated and the command that shows it again; the last line is one of figures. Exits 1
+// if anything was violated.
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
@@ -25,7 +26,7 @@ struct Options {
   uint64_t seed = 1;
   uint64_t seeds = 1;
   double seconds = 30;
-  bool faults = true, twice = false, trace = false, stop = false;
+  bool faults = true, twice = false, trace = false, stop = false, moves = false;
   const kv::SimWorld* world = nullptr;
   std::string watched, only;
 };
@@ -55,7 +56,7 @@ int usage(const char* what) {
   std::fprintf(stderr,
                "kv_sim: %s\nusage: kv_sim --seed S [--seeds N] [--hours H] [--seconds T] "
                "[--no-faults] [--twice] [--trace]\n"
-               "       [--only CLASS,…] [--world NAME] [--stop] [--watch KEY]\n",
+               "       [--only CLASS,…] [--world NAME] [--moves] [--stop] [--watch KEY]\n",
                what);
   return 64;
 }
@@ -69,6 +70,8 @@ bool parse(int argc, char** argv, Options* options) {
       options->twice = true;
     } else if (name == "--trace") {
       options->trace = true;
+    } else if (name == "--moves") {
+      options->moves = true;
     } else if (name == "--stop") {
       options->stop = true;
     } else {
@@ -130,6 +133,7 @@ void run_one(uint64_t seed, const Options& options, Totals* totals) {
   run.watched = options.watched;
   run.only = options.only;
   run.world = options.world;
+  run.moves = options.moves;
   run.stop = options.stop;
   kv::SimRunResult result = kv::run_seed(run);
   if (options.twice) {
@@ -148,12 +152,12 @@ void run_one(uint64_t seed, const Options& options, Totals* totals) {
                 result.violations[i].c_str());
   if (!result.violations.empty())
     std::printf(
-        "seed %llu: %zu violations; again: kv_sim --seed %llu --seconds %g%s%s%s%s%s --trace\n",
+        "seed %llu: %zu violations; again: kv_sim --seed %llu --seconds %g%s%s%s%s%s%s --trace\n",
         static_cast<unsigned long long>(seed), result.violations.size(),
         static_cast<unsigned long long>(seed), options.seconds,
         options.faults ? "" : " --no-faults", options.only.empty() ? "" : " --only ",
         options.only.c_str(), options.world == nullptr ? "" : " --world ",
-        options.world == nullptr ? "" : options.world->name);
+        options.world == nullptr ? "" : options.world->name, options.moves ? " --moves" : "");
   std::fflush(stdout);
 }
 

@@ -39,3 +39,10 @@ test('kv_sim-disks', kv_sim, suite: 'sim', timeout: 600,
          '--only', 'wipe,roll_back,partition,member_kill'])
 test('kv_sim-deaths', kv_sim, suite: 'sim', timeout: 600,
   args: ['--world', 'deaths', '--seed', '1', '--seeds', '15', '--seconds', '40'])
+test('kv_sim-repair', kv_sim, suite: 'sim', timeout: 600,
+  args: ['--world', 'repair', '--seed', '1', '--seeds', '6', '--seconds', '20'])
+# The other worlds move partitions by themselves.
+foreach world : ['hints', 'amnesia', 'strict', 'halves', 'retries', 'rot', 'repair']
+  test('kv_sim-moves-' + world, kv_sim, suite: 'sim', timeout: 600,
+    args: ['--world', world, '--moves', '--seed', '1', '--seeds', '2', '--seconds', '20'])
+endforeach

@@ -241,7 +241,7 @@ void SimClient::begin(ClientMessage message, Instant now) {
   setting.base = next_base_;
   setting.random = &random_;
   setting.clock = kSimClock;
-  request_.emplace(ClientRequestSettings{}, std::move(setting), std::move(message));
+  request_.emplace(ClientRequestSettings{}, setting, std::move(message));
   ClientActions actions;
   request_->start(now, &actions);
   perform(std::move(actions), now);

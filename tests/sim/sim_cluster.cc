@@ -231,6 +231,7 @@ FirstMapOptions SimCluster::first_map_options() {
     registers.kind = KeyspaceKind::cp;
     options.keyspaces.push_back(registers);
   }
+  if (options_.lone) options.keyspaces.push_back({.name = "lone", .n = 1, .strict = true});
   if (options_.grows) options.keyspaces.push_back({.name = "narrow", .n = 2, .strict = true});
   return options;
 }

@@ -29,6 +29,7 @@ struct SimClusterOptions {
   bool trace = false;        ///< Print what happens.
   std::string watched;       ///< And every message about this key.
   bool registers = false;    ///< There is a linearizable keyspace, too.
+  bool lone = false;         ///< A strict keyspace with one copy.
   bool grows = false;        ///< There is a keyspace `narrow`, whose copies become three.
 };
 
@@ -38,6 +39,7 @@ struct SimKeyspace {
   unsigned n = 0, r = 0, w = 0;
   bool strict = false;
   bool linearizable = false;
+  bool lone = false;   ///< A strict keyspace with one copy.
   bool grows = false;  ///< `n` is what it grows to. Requests leave the quorums to it.
 };
 

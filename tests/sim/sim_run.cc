@@ -66,8 +66,10 @@ SimClusterOptions SimRun::cluster_options() {
   // Drawn apart, so that what a seed draws else stays the same.
   const bool is_any = std::string(world_.name) == "any";
   options.outsiders = is_any && Random(options_.seed ^ 77).chance(0.5) ? 2 : world_.outsiders;
+  if (options_.moves) options.outsiders = 2;
   options.tells_breaks = is_any && Random(options_.seed ^ 78).chance(0.5);
   options.registers = world_.registers;
+  options.lone = world_.lone;
   options.grows = world_.grows;
   options.trace = options_.trace;
   options.watched = options_.watched;

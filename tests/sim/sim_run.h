@@ -14,6 +14,7 @@ namespace kv {
 struct SimRunOptions {
   uint64_t seed = 1;
   Duration time = 60s;  ///< Of faults and clients.
+  bool moves = false;   ///< Members come and go, whatever the world.
   bool faults = true;
   bool trace = false;
   std::string only = {};            ///< Classes of faults (Nemesis), in place of the world's.

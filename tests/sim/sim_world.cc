@@ -134,6 +134,23 @@ SimWorld moves() {
   return world;
 }
 
+/// Partitions with one copy move while members learn of new maps late. No other copy hides a wrong
+/// step of a move.
+SimWorld lone() {
+  SimWorld world = moves();
+  world.name = "lone";
+  world.faults = "partition,member_change";
+  world.strike_pause_max = 1s;
+  world.grows = false;
+  world.lone = true;
+  world.keyspace = "lone";
+  world.memory_engine = 1;
+  world.clients_min = 20;
+  world.clients_max = 30;
+  world.scans = world.overrides = world.big_values = 0;
+  return world;
+}
+
 /// Members that are lost for good, one at a time, while others come and go.
 SimWorld deaths() {
   SimWorld world = moves();
@@ -200,10 +217,23 @@ SimWorld rot() {
   return world;
 }
 
-const std::array<SimWorld, 11>& worlds() {
-  static const std::array<SimWorld, 11> all = {any(),       hints(),  amnesia(), strict(),
-                                               retries(),   halves(), moves(),   purges(),
-                                               registers(), rot(),    deaths()};
+/// Anti-entropy alone makes copies equal. Nobody reads, so there is no read repair, and three
+/// members have no fallback for a hint.
+SimWorld repair() {
+  SimWorld world{.name = "repair"};
+  world.faults = "loss,partition,member_kill,power_loss,wipe";
+  world.strike_pause_max = 2s;
+  world.members_max = 3;
+  world.keys_min = 100;
+  world.keys_max = 200;
+  world.writes = 1;
+  return world;
+}
+
+const std::array<SimWorld, 13>& worlds() {
+  static const std::array<SimWorld, 13> all = {
+      any(),    hints(),     amnesia(), strict(), retries(), halves(), moves(),
+      purges(), registers(), rot(),     deaths(), repair(),  lone()};
   return all;
 }
 

@@ -76,10 +76,9 @@ std::string seconds_text(Duration duration) {
 
 ClientRequest::ClientRequest(const ClientRequestSettings& settings, Setting setting,
                              ClientMessage message)
-    : settings_(settings), setting_(std::move(setting)), message_(std::move(message)) {
+    : settings_(settings), setting_(setting), message_(std::move(message)) {
   KV_ASSERT(!setting_.endpoints.empty() && setting_.first < setting_.endpoints.size());
   KV_ASSERT(setting_.random != nullptr);
-  outcomes_.resize(setting_.endpoints.size());
   next_endpoint_ = setting_.first;
   pause_ = settings_.pause_min;
 }
@@ -99,7 +98,8 @@ void ClientRequest::next_try(Instant now, ClientActions* actions) {
   if (is_write() && !tries_.empty() && left < too_short && !may_be_stored())
     return give_up(actions);
   const auto number = static_cast<uint32_t>(tries_.size());
-  ClientMessage message = message_;
+  const size_t endpoint = next_endpoint_++ % setting_.endpoints.size();
+  ClientMessage& message = actions->send.emplace(endpoint, message_).message;
   std::visit(
       [&](auto& m) {
         m.id = setting_.base + number;
@@ -114,11 +114,9 @@ void ClientRequest::next_try(Instant now, ClientActions* actions) {
   if (put != nullptr) patience = std::max(patience, 4 * patience_for(put->value.size()));
   due_ = now + std::min(left, patience);
   if (put != nullptr) describe_try(put, now);
-  const size_t endpoint = next_endpoint_++ % setting_.endpoints.size();
   tries_.push_back({endpoint, true, *due_});
   awaited_ = true;
   sent_ = now;
-  actions->send = ClientActions::ToCoordinator{endpoint, std::move(message)};
   wake(actions);
 }
 
@@ -137,8 +135,13 @@ void ClientRequest::describe_try(msg::ClientPut* put, Instant now) const {
   }
 }
 
+ClientRequest::Outcome& ClientRequest::last_outcome() {
+  outcomes_.resize(setting_.endpoints.size());
+  return outcomes_[tries_.back().endpoint];
+}
+
 void ClientRequest::set_outcome(const std::string& what, std::optional<Answer> hopeless) {
-  Outcome& outcome = outcomes_[tries_.back().endpoint];
+  Outcome& outcome = last_outcome();
   if (is_write() && tries_.back().may_be_received) outcome.doubt = what;
   outcome.what = what;
   outcome.hopeless = hopeless;
@@ -146,7 +149,7 @@ void ClientRequest::set_outcome(const std::string& what, std::optional<Answer> h
 
 /// A read's silent try does not take away what the coordinator said before: that names the cause.
 void ClientRequest::set_silence(const std::string& what) {
-  const std::string& word = outcomes_[tries_.back().endpoint].word;
+  const std::string& word = last_outcome().word;
   set_outcome(is_write() || word.empty() ? what : word + ", then " + what);
 }
 
@@ -270,7 +273,7 @@ void ClientRequest::give_up(ClientActions* actions, Answer answer) {
   say(msg::ScanDone());
 }
 
-void ClientRequest::finish(ClientReply reply, ClientActions* actions) {
+void ClientRequest::finish(ClientReply&& reply, ClientActions* actions) {
   std::visit(
       [this](auto& done) {
         // The request itself is at fault, but an earlier try may have got further than this one.

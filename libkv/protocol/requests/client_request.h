@@ -18,10 +18,12 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string>
 #include <variant>
 #include <vector>
 
+#include "libkv/base/inline_vector.h"
 #include "libkv/base/random.h"
 #include "libkv/base/result.h"
 #include "libkv/protocol/messages/client_messages.h"
@@ -39,7 +41,8 @@ struct ClientRequestSettings {
 
 struct ClientActions {
   struct ToCoordinator {
-    size_t endpoint = 0;
+    ToCoordinator(size_t to, const ClientMessage& sent) : endpoint(to), message(sent) {}
+    size_t endpoint;
     ClientMessage message;
   };
   std::optional<ToCoordinator> send;
@@ -53,7 +56,7 @@ class ClientRequest {
   /// begin, such as the one that answered last. Ids of the tries are `base + try`; time left and
   /// try number are filled in. REQUIRES: endpoints is not empty, first < endpoints.size().
   struct Setting {
-    std::vector<std::string> endpoints;
+    std::span<const std::string> endpoints;  ///< Outlive the request.
     size_t first = 0;
     msg::RequestId base = 0;
     Random* random = nullptr;  ///< Outlives the request.
@@ -91,10 +94,11 @@ class ClientRequest {
   void describe_try(msg::ClientPut* put, Instant now) const;
   void try_again_later(Instant now, ClientActions* actions);
   void set_outcome(const std::string& what, std::optional<Answer> hopeless = std::nullopt);
+  Outcome& last_outcome();
   void set_silence(const std::string& what);
   std::optional<Answer> hopeless() const;
   void give_up(ClientActions* actions, Answer answer = Answer::unavailable);
-  void finish(ClientReply reply, ClientActions* actions);
+  void finish(ClientReply&& reply, ClientActions* actions);
   bool may_be_stored() const;
   std::string tried() const;
   void wake(ClientActions* actions) const;
@@ -105,8 +109,8 @@ class ClientRequest {
   Instant begun_{};
   Instant deadline_{};
 
-  std::vector<Try> tries_;
-  std::vector<Outcome> outcomes_;  ///< By endpoint.
+  InlineVector<Try, 2> tries_;
+  std::vector<Outcome> outcomes_;  ///< By endpoint; empty until a try has failed.
   size_t next_endpoint_ = 0;
   bool awaited_ = false;        ///< The newest try is neither answered nor given up.
   std::optional<Instant> due_;  ///< Patience over, or pause over.

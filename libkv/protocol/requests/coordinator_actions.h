@@ -28,7 +28,7 @@ constexpr unsigned kRequestIdBits = 16;  ///< Of an operation's own requests.
 
 struct ToNode {
   template <typename M>
-  ToNode(MemberNumber member, M request) : to(member), message(std::move(request)) {}
+  ToNode(MemberNumber member, M&& request) : to(member), message(std::forward<M>(request)) {}
 
   MemberNumber to = 0;
   std::variant<msg::Mint, msg::Merge, msg::Read, msg::ScanPage, msg::Owe, msg::FindPut,
@@ -98,8 +98,8 @@ struct Step {
     return std::max<Duration>((deadline - at.now) / parts, std::chrono::milliseconds(1));
   }
   template <typename M>
-  void send(MemberNumber to, M message) const {
-    out.to_nodes.emplace_back(to, std::move(message));
+  void send(MemberNumber to, M&& message) const {
+    out.to_nodes.emplace_back(to, std::forward<M>(message));
   }
   void note_answered(MemberNumber member, Instant sent, bool durable,
                      const msg::NodeTime& told = {}) const {
@@ -119,6 +119,9 @@ inline std::optional<Instant> earlier(std::optional<Instant> a, std::optional<In
   if (!a) return b;
   if (!b) return a;
   return *a < *b ? a : b;
+}
+inline Instant earlier(Instant a, const std::optional<Instant>& b) {
+  return b && *b < a ? *b : a;
 }
 
 }  // namespace kv

@@ -24,18 +24,15 @@ bool is_empty_digest(const Hash128& digest) {
 
 GetMachine::GetMachine(const GetSettings& settings, msg::ClientGet request, Plan plan,
                        msg::RequestId base)
-    : settings_(settings),
-      request_(std::move(request)),
-      plan_(std::make_unique<const Plan>(std::move(plan))),
-      ids_(base) {
-  KV_ASSERT(plan_->keyspace->kind == KeyspaceKind::ap);
+    : settings_(settings), request_(std::move(request)), plan_(std::move(plan)), ids_(base) {
+  KV_ASSERT(plan_.keyspace->kind == KeyspaceKind::ap);
 }
 
 void GetMachine::start(const Moment& at, CoordinatorActions* actions) {
   const Step step{at, ids_, *actions};
   deadline_ = deadline_of(request_.time_left, at.now);
   give_up_ = deadline_ + settings_.grace;
-  strict_ = request_.strict || plan_->keyspace->strict;
+  strict_ = request_.strict || plan_.keyspace->strict;
   begin_plan(step);
   settle(step);
 }
@@ -43,10 +40,10 @@ void GetMachine::start(const Moment& at, CoordinatorActions* actions) {
 void GetMachine::begin_plan(const Step& step) {
   if (request_.r == static_cast<uint8_t>(msg::Quorum::each))
     return fail(Answer::invalid, "each-quorum is for writes; reads take local-quorum", step);
-  const auto rule = quorum_for(*plan_, request_.r, 'R');
+  const auto rule = quorum_for(plan_, request_.r, 'R');
   if (!rule) return fail(Answer::invalid, rule.error().what, step);
   rule_ = *rule;
-  stand_ins_count_ = !strict_ && !is_by_dc(quorum_asked(*plan_->keyspace, request_.r, 'R'));
+  stand_ins_count_ = !strict_ && !is_by_dc(quorum_asked(*plan_.keyspace, request_.r, 'R'));
   merged_.reset();
   repairs_.clear();
   repaired_all_slots_ = false;
@@ -58,38 +55,41 @@ void GetMachine::begin_plan(const Step& step) {
 // those that are not live; slots that only this coordinator doubts; last, those that are not up.
 void GetMachine::make_sources() {
   sources_.clear();
-  std::vector<Candidate> readers;
-  for (size_t i = 0; i < plan_->list.slots.size(); ++i) {
-    if (!counts_slot(i)) continue;
-    const MemberNumber reader = reader_of(plan_->list.slots[i]);
-    const bool is_known = std::any_of(readers.begin(), readers.end(),
-                                      [reader](const Candidate& c) { return c.member == reader; });
-    if (!is_known) readers.push_back(plan_->candidate(reader));
+  sources_.reserve(plan_.list.slots.size());
+  InlineVector<const Candidate*, 8> readers;
+  const auto is_before = [](const Candidate* a, const Candidate* b) {
+    return is_read_before(*a, *b);
+  };
+  for (size_t i = 0; i < plan_.list.slots.size(); ++i) {
+    const Candidate* reader = &plan_.candidate(reader_of(plan_.list.slots[i]));
+    if (!counts_slot(i) || std::count(readers.begin(), readers.end(), reader) > 0) continue;
+    readers.insert(std::upper_bound(readers.begin(), readers.end(), reader, is_before), reader);
   }
-  sort_for_reading(&readers);
   const auto add = [this](const Candidate& candidate, std::optional<size_t> slot) {
-    Source source;
+    Source& source = sources_.emplace_back();
     source.candidate = candidate;
     source.slot = slot;
-    sources_.push_back(std::move(source));
   };
   const auto add_slots = [&](bool live) {
-    for (const Candidate& candidate : readers) {
+    for (const Candidate* reader : readers) {
+      const Candidate& candidate = *reader;
       if (candidate.live != live) continue;
-      for (size_t i = 0; i < plan_->list.slots.size(); ++i) {
-        if (counts_slot(i) && reader_of(plan_->list.slots[i]) == candidate.member)
-          add(candidate, i);
+      for (size_t i = 0; i < plan_.list.slots.size(); ++i) {
+        if (counts_slot(i) && reader_of(plan_.list.slots[i]) == candidate.member) add(candidate, i);
       }
     }
   };
   add_slots(true);
-  const auto sites = stand_ins_count_ ? mint_sites(*plan_, true) : MintSites();
+  const bool may_be_hinted =
+      std::any_of(plan_.candidates.begin(), plan_.candidates.end(),
+                  [](const Candidate& each) { return !each.live || !each.clock.is_known(); });
+  const auto sites = stand_ins_count_ && may_be_hinted ? mint_sites(plan_, true) : MintSites();
   if (!sites.empty()) {
-    const size_t n = plan_->list.slots.size();
-    const PutLayout layout(*plan_, {QuorumRule(n, n), true}, sites[0]);
+    const size_t n = plan_.list.slots.size();
+    const PutLayout layout(plan_, {QuorumRule(n, n), true}, sites[0]);
     for (size_t i = 0; i < n; ++i) {
       const MemberNumber hint_at = layout.slots()[i].hint_at;
-      if (hint_at != 0 && counts_slot(i)) add(plan_->candidate(hint_at), std::nullopt);
+      if (hint_at != 0 && counts_slot(i)) add(plan_.candidate(hint_at), std::nullopt);
     }
   }
   add_slots(false);
@@ -131,9 +131,9 @@ size_t GetMachine::expected() const {
 void GetMachine::send_read(Source& source, bool full, const Step& step) {
   msg::Read read;
   read.id = source.ask(step);
-  read.epoch = plan_->epoch();
+  read.epoch = plan_.epoch();
   read.time_left = step.until(deadline_);
-  read.keyspace = plan_->keyspace->id;
+  read.keyspace = plan_.keyspace->id;
   read.key = request_.key;
   read.digest_only = !full;
   read.durable = strict_;
@@ -169,8 +169,7 @@ GetMachine::Source* GetMachine::source_of(msg::RequestId id) {
   return nullptr;
 }
 
-void GetMachine::on_answer(const msg::ReadDone& done, const Moment& at,
-                           CoordinatorActions* actions) {
+void GetMachine::on_answer(msg::ReadDone done, const Moment& at, CoordinatorActions* actions) {
   const Step step{at, ids_, *actions};
   Source* source = source_of(done.id);
   const bool awaited = source != nullptr && source->state == State::waiting;
@@ -180,7 +179,7 @@ void GetMachine::on_answer(const msg::ReadDone& done, const Moment& at,
                                    is_too_large || is_empty_digest(done.digest));
   if (!answers) return settle(step);
   step.note_answered(source->candidate.member, source->sent, strict_);
-  const bool is_sound = !done.has_record || is_of_kind(done.record, plan_->keyspace->record_kind());
+  const bool is_sound = !done.has_record || is_of_kind(done.record, plan_.keyspace->record_kind());
   if (done.answer != Answer::ok || !is_sound) {
     refuse(*source, is_sound ? done.answer : Answer::invalid, done.epoch, step);
     return settle(step);
@@ -191,7 +190,7 @@ void GetMachine::on_answer(const msg::ReadDone& done, const Moment& at,
   source->refilling = done.refilling;
   source->digest = done.digest;
   source->round = done.round;
-  if (done.has_record) source->record = done.record;
+  if (done.has_record) source->record = std::move(done.record);
   if (!done.has_record && done.record_bytes > 0) wait_for_large(*source, done.record_bytes, step);
   if (!done.has_record && is_empty_digest(done.digest)) source->record = Record();
   // One that does not count leaves its place to another.
@@ -215,7 +214,7 @@ void GetMachine::refuse(Source& source, Answer answer, Epoch epoch, const Step& 
   source.corrupt = answer == Answer::corrupt;
   last_refusal_ = told_by(source.candidate.member, answer);
   const bool newer_map =
-      epoch > plan_->epoch() && (answer == Answer::stale_epoch || answer == Answer::not_replica);
+      epoch > plan_.epoch() && (answer == Answer::stale_epoch || answer == Answer::not_replica);
   if (newer_map && !replied_) next_plan_.want(epoch, step);
   if (is_reading()) ask_next(step);
 }
@@ -229,7 +228,7 @@ void GetMachine::on_answer(const msg::Merged& merged, const Moment& at,
     repair.due.reset();
     repair.acknowledged |= merged.answer == Answer::ok;
     repair.failed = !repair.acknowledged;
-    if (!replied_ && merged.answer == Answer::stale_epoch && merged.epoch > plan_->epoch())
+    if (!replied_ && merged.answer == Answer::stale_epoch && merged.epoch > plan_.epoch())
       next_plan_.want(merged.epoch, step);
     break;
   }
@@ -289,7 +288,7 @@ void GetMachine::source_is_late(Source& source, const Step& step) {
   // Nobody is left to ask. By now it may be known who does not answer, and who stands in for them.
   if (expected() < rule_.needed() && stand_ins_count_ && source.candidate.up) {
     wants_stand_ins_ = true;
-    if (!step.out.replan) step.out.replan = plan_->epoch();
+    if (!step.out.replan) step.out.replan = plan_.epoch();
   }
   const bool again = source.candidate.up && source.sends < settings_.sends_max;
   if (again) send_read(source, source.full, step);
@@ -297,7 +296,7 @@ void GetMachine::source_is_late(Source& source, const Step& step) {
 
 /// Adds the members that the new plan names to those that are asked already.
 void GetMachine::add_stand_ins(Plan plan, const Step& step) {
-  plan_ = std::make_unique<const Plan>(std::move(plan));
+  plan_ = std::move(plan);
   std::vector<Source> asked = std::exchange(sources_, {});
   make_sources();
   for (Source& source : std::exchange(sources_, std::move(asked))) {
@@ -310,15 +309,15 @@ void GetMachine::add_stand_ins(Plan plan, const Step& step) {
 }
 
 void GetMachine::replan(Plan plan, const Moment& at, CoordinatorActions* actions) {
-  KV_ASSERT(plan.list.epoch >= plan_->list.epoch);
+  KV_ASSERT(plan.list.epoch >= plan_.list.epoch);
   const Step step{at, ids_, *actions};
   const bool wants_stand_ins = std::exchange(wants_stand_ins_, false);
   if (replied_) return settle(step);
   if (!next_plan_.take()) {
-    if (wants_stand_ins && plan.epoch() == plan_->epoch()) add_stand_ins(std::move(plan), step);
+    if (wants_stand_ins && plan.epoch() == plan_.epoch()) add_stand_ins(std::move(plan), step);
     return settle(step);
   }
-  plan_ = std::make_unique<const Plan>(std::move(plan));
+  plan_ = std::move(plan);
   begin_plan(step);
   settle(step);
 }
@@ -342,7 +341,8 @@ void GetMachine::settle(const Step& step) {
   look_for_end();
   if (replied_ && step.now() >= give_up_) finished_ = true;
   step.out.finished = finished_;
-  step.out.wake_at = finished_ ? std::nullopt : next_wake();
+  step.out.wake_at.reset();
+  if (!finished_) step.out.wake_at = next_wake();
 }
 
 void GetMachine::look_for_end() {
@@ -430,10 +430,10 @@ void GetMachine::merge_answers() {
 void GetMachine::reply_record(const Step& step) {
   msg::GetDone done;
   done.id = request_.id;
-  done.epoch = plan_->epoch();
+  done.epoch = plan_.epoch();
   done.replicas = static_cast<uint8_t>(counted());
   done.needed = static_cast<uint8_t>(rule_.needed());
-  done.record.kind = plan_->keyspace->record_kind();
+  done.record.kind = plan_.keyspace->record_kind();
   done.record.context = merged_->context;
   for (size_t index : visible_siblings(*merged_, step.at.wall)) {
     done.record.siblings.push_back(merged_->siblings[index]);
@@ -445,7 +445,7 @@ void GetMachine::reply_record(const Step& step) {
 }
 
 std::string GetMachine::facts() const {
-  QuorumFacts facts{counted(), rule_.needed(), "answered", 'R', plan_->epoch()};
+  QuorumFacts facts{counted(), rule_.needed(), "answered", 'R', plan_.epoch()};
   if (merged_) {
     facts.reached = slots_holding();
     facts.did = "hold it durably";
@@ -459,7 +459,7 @@ void GetMachine::fail_short(const Step& step) {
   const auto corrupt = std::count_if(sources_.begin(), sources_.end(), [](const Source& source) {
     return source.corrupt && source.slot.has_value();
   });
-  const size_t slots = plan_->list.slots.size();
+  const size_t slots = plan_.list.slots.size();
   if (counted() >= rule_.needed() && !slot_is(State::answered))
     last_refusal_ = "only stand-ins answered, and none has the key";
   fail(shortfall(slots, static_cast<size_t>(corrupt), rule_.needed()), facts(), step);
@@ -471,7 +471,7 @@ void GetMachine::fail(Answer answer, const std::string& why, const Step& step) {
   done.id = request_.id;
   done.answer = answer;
   done.detail = why;
-  done.epoch = plan_->epoch();
+  done.epoch = plan_.epoch();
   done.replicas = static_cast<uint8_t>(counted());
   done.needed = static_cast<uint8_t>(rule_.needed());
   replied_ = true;
@@ -479,8 +479,8 @@ void GetMachine::fail(Answer answer, const std::string& why, const Step& step) {
   step.out.reply = std::move(done);
 }
 
-std::optional<Instant> GetMachine::next_wake() const {
-  std::optional<Instant> wake = replied_ ? give_up_ : deadline_;
+Instant GetMachine::next_wake() const {
+  Instant wake = replied_ ? give_up_ : deadline_;
   for (const Source& source : sources_) wake = earlier(wake, source.due);
   for (const Repair& repair : repairs_) wake = earlier(wake, repair.due);
   return wake;
@@ -504,7 +504,7 @@ bool GetMachine::holds(MemberNumber member) const {
 
 // Up, or not but it has answered this get.
 bool GetMachine::is_heard(MemberNumber member) const {
-  return plan_->candidate(member).up ||
+  return plan_.candidate(member).up ||
          std::any_of(sources_.begin(), sources_.end(), [member](const Source& source) {
            return source.candidate.member == member && source.state == State::answered;
          });
@@ -512,8 +512,8 @@ bool GetMachine::is_heard(MemberNumber member) const {
 
 size_t GetMachine::slots_holding() const {
   size_t holding = 0;
-  for (size_t i = 0; i < plan_->list.slots.size(); ++i) {
-    const Slot& slot = plan_->list.slots[i];
+  for (size_t i = 0; i < plan_.list.slots.size(); ++i) {
+    const Slot& slot = plan_.list.slots[i];
     const Slot reader_alone{reader_of(slot), 0, SlotStage::stable};
     const SlotMembers members = members_of(merged_->is_empty() ? reader_alone : slot);
     const bool holds_it = std::all_of(members.begin(), members.end(),
@@ -543,7 +543,7 @@ void GetMachine::look_at_strict(const Step& step) {
 
 // First at the slots that were read; when one of them is late or refuses, at the others as well.
 void GetMachine::start_strict_repair(bool all_slots, const Step& step) {
-  for (size_t i = 0; i < plan_->list.slots.size(); ++i) {
+  for (size_t i = 0; i < plan_.list.slots.size(); ++i) {
     if (!counts_slot(i)) continue;
     bool read = false;
     bool excluded = false;
@@ -553,7 +553,7 @@ void GetMachine::start_strict_repair(bool all_slots, const Step& step) {
       excluded = source.corrupt || source.refilling;
     }
     if (excluded || (!read && !all_slots)) continue;
-    for (MemberNumber member : members_of(plan_->list.slots[i])) {
+    for (MemberNumber member : members_of(plan_.list.slots[i])) {
       if ((all_slots || is_heard(member)) && !holds(member)) repair(member, step);
     }
   }
@@ -582,14 +582,14 @@ void GetMachine::repair(MemberNumber member, const Step& step) {
 void GetMachine::send_repair(Repair& repair, const Step& step) {
   msg::Merge merge;
   merge.id = repair.ask(step);
-  merge.epoch = plan_->epoch();
+  merge.epoch = plan_.epoch();
   merge.time_left = step.until(give_up_);
-  merge.keyspace = plan_->keyspace->id;
+  merge.keyspace = plan_.keyspace->id;
   merge.key = request_.key;
   merge.record = *merged_;
   merge.round = merged_round_;
   Duration patience =
-      plan_->candidate(repair.member).durable_patience + patience_for(merge.record.value_bytes());
+      plan_.candidate(repair.member).durable_patience + patience_for(merge.record.value_bytes());
   if (!replied_) patience = std::min(patience, step.part_until(deadline_, 2));
   repair.due = step.now() + patience;
   step.send(repair.member, std::move(merge));
@@ -616,7 +616,7 @@ void GetMachine::owe_corrupt(const Step& step) {
   }
   if (members.empty() || !holder) return;
   owed_sent_ = true;
-  owe_id_ = send_owe(*plan_, *holder, std::move(members), step);
+  owe_id_ = send_owe(plan_, *holder, std::move(members), step);
 }
 
 }  // namespace kv

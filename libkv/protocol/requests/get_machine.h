@@ -32,7 +32,6 @@
 // call.
 #pragma once
 
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -58,7 +57,7 @@ class GetMachine {
   GetMachine(const GetSettings& settings, msg::ClientGet request, Plan plan, msg::RequestId base);
 
   void start(const Moment& at, CoordinatorActions* actions);
-  void on_answer(const msg::ReadDone& done, const Moment& at, CoordinatorActions* actions);
+  void on_answer(msg::ReadDone done, const Moment& at, CoordinatorActions* actions);
   void on_answer(const msg::Merged& merged, const Moment& at, CoordinatorActions* actions);
   void on_answer(const msg::Done& done, const Moment& at, CoordinatorActions* actions);
   void on_not_sent(msg::RequestId id, const Moment& at, CoordinatorActions* actions);
@@ -132,11 +131,11 @@ class GetMachine {
   void fail(Answer answer, const std::string& why, const Step& step);
   void fail_short(const Step& step);
   std::string facts() const;
-  std::optional<Instant> next_wake() const;
+  Instant next_wake() const;
 
   GetSettings settings_;
   msg::ClientGet request_;
-  std::unique_ptr<const Plan> plan_;
+  Plan plan_;
   RequestIds ids_;
 
   QuorumRule rule_{1, 1};

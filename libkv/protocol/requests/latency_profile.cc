@@ -1,5 +1,8 @@
 #include "libkv/protocol/requests/latency_profile.h"
 
+#include <algorithm>
+#include <bit>
+
 #include "libkv/base/assert.h"
 
 namespace kv {
@@ -17,7 +20,9 @@ Duration upper_edge(size_t bucket) {
 }  // namespace
 
 void LatencyProfile::add(Duration latency) {
-  size_t bucket = 0;
+  // Starts at the greatest power of two that is not above the latency.
+  const auto units = static_cast<uint64_t>(std::max<int64_t>(latency.count(), 0)) >> kFirstShift;
+  size_t bucket = std::min<size_t>(2 * std::bit_width(units / 2), kBuckets - 1);
   while (bucket + 1 < kBuckets && upper_edge(bucket) < latency) ++bucket;
   ++counts_[bucket];
   if (++total_ < kSamplesMax) return;

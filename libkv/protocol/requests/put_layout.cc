@@ -24,8 +24,10 @@ size_t slot_to_stand_in_for(const Plan& plan) {
 
 MintSites mint_sites(const Plan& plan, bool hints_count) {
   MintSites sites;
+  size_t fallbacks = 0;
   const auto add_slots = [&](auto&& wanted) {
-    for (size_t i = 0; i < plan.list.slots.size(); ++i) {
+    const size_t possible = plan.list.slots.size() + fallbacks;
+    for (size_t i = 0; i < plan.list.slots.size() && sites.size() < possible; ++i) {
       const MemberNumber reader = reader_of(plan.list.slots[i]);
       const Candidate& candidate = plan.candidate(reader);
       const bool is_known = std::any_of(sites.begin(), sites.end(), [reader](const MintSite& site) {
@@ -40,6 +42,7 @@ MintSites mint_sites(const Plan& plan, bool hints_count) {
       const Candidate& candidate = plan.candidate(member);
       if (!candidate.clock.is_known() || !candidate.live || candidate.near != near) continue;
       sites.push_back({member, slot_to_stand_in_for(plan), true});
+      ++fallbacks;
     }
   };
   add_slots([](const Candidate& c) { return c.live && c.near && !c.cold; });

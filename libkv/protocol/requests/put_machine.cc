@@ -416,7 +416,8 @@ void PutMachine::settle(const Step& step) {
   }
   if (replied_ && step.now() >= give_up_) finished_ = true;
   step.out.finished = finished_;
-  step.out.wake_at = finished_ ? std::nullopt : next_wake();
+  step.out.wake_at.reset();
+  if (!finished_) step.out.wake_at = next_wake();
 }
 
 void PutMachine::look_at_spread(const Step& step) {
@@ -520,14 +521,14 @@ CausalContext PutMachine::context_to_show() const {
   return context;
 }
 
-std::optional<Instant> PutMachine::next_wake() const {
-  std::optional<Instant> wake = replied_ ? give_up_ : deadline_;
+Instant PutMachine::next_wake() const {
+  Instant wake = replied_ ? give_up_ : deadline_;
   if (!replied_) {
     for (const MintAttempt& attempt : attempts_) wake = earlier(wake, attempt.due);
     wake = earlier(wake, sounding_.due);
     if (search_) wake = earlier(wake, search_->wake_at());
   }
-  if (spread_) wake = earlier(wake, spread_->wake_at());
+  if (spread_) wake = std::min(wake, spread_->wake_at());
   return wake;
 }
 

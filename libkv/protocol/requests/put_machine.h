@@ -142,7 +142,7 @@ class PutMachine {
   std::string facts() const;
   bool may_be_stored() const;
   CausalContext context_to_show() const;
-  std::optional<Instant> next_wake() const;
+  Instant next_wake() const;
 
   PutSettings settings_;
   msg::ClientPut request_;

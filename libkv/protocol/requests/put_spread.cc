@@ -336,10 +336,10 @@ bool PutSpread::on_done(const msg::Done& done, const Step& step) {
   return true;
 }
 
-std::optional<Instant> PutSpread::wake_at() const {
-  std::optional<Instant> wake;
+Instant PutSpread::wake_at() const {
+  Instant wake = Instant::max();
   for (const Copy& copy : copies_) wake = earlier(wake, copy.due);
-  if (owe_id_) wake = earlier(wake, owe_due_);
+  if (owe_id_) wake = std::min(wake, owe_due_);
   return wake;
 }
 

@@ -66,7 +66,7 @@ class PutSpread {
   /// `; member 2: busy` for each place that refused and is not durable; for the client's message.
   std::string refusals() const;
   bool is_settled() const;
-  std::optional<Instant> wake_at() const;
+  Instant wake_at() const;  ///< Instant::max(): at no time.
 
  private:
   struct Copy : Asking {

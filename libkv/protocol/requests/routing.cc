@@ -173,12 +173,15 @@ Candidate Routing::candidate(MemberNumber member, Instant now) const {
   return candidate;
 }
 
-void sort_for_reading(std::vector<Candidate>* candidates) {
+bool is_read_before(const Candidate& a, const Candidate& b) {
   const auto rank = [](const Candidate& c) {
     return std::make_tuple(!c.up, !c.live, !c.near, c.cold, c.quick);
   };
-  std::stable_sort(candidates->begin(), candidates->end(),
-                   [&](const Candidate& a, const Candidate& b) { return rank(a) < rank(b); });
+  return rank(a) < rank(b);
+}
+
+void sort_for_reading(std::vector<Candidate>* candidates) {
+  std::stable_sort(candidates->begin(), candidates->end(), is_read_before);
 }
 
 }  // namespace kv

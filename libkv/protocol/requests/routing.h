@@ -141,6 +141,7 @@ class Routing {
 
 /// Live before doubted before not up, near before far, warm before cold, then by median latency,
 /// then as they stood: the order in which a get asks.
+bool is_read_before(const Candidate& a, const Candidate& b);
 void sort_for_reading(std::vector<Candidate>* candidates);
 
 }  // namespace kv

@@ -1,4 +1,5 @@
 unit_tests += {'base': files(
+  'busy_poll_test.cc',
   'hash_test.cc',
   'histogram_test.cc',
   'inline_vector_test.cc',

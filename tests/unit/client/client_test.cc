@@ -183,5 +183,30 @@ TEST_F(ClientTest, WhatIsOverAtOnceIsToldByTheNextTurn) {
   EXPECT_LT(passed(), 10s);
 }
 
+TEST_F(ClientTest, ManyRequestsLeaveBeforeTheNextTurn) {
+  other.serve([this](int peer) { coordinate(peer, &answers, 2); });
+  start({other.endpoint()});
+  ASSERT_EQ(get(5s).answer, Answer::ok);
+  for (int i = 0; i < 40; ++i) client->start(a_put(5s), [](const ClientReply&) { ADD_FAILURE(); });
+  client.reset();
+  other.finish();
+  EXPECT_EQ(answers.puts.size(), 32u);
+}
+
+TEST_F(ClientTest, ManyPutsForAClosedConnectionAreUnavailableAndNotUnknown) {
+  other.serve([this](int peer) { coordinate(peer, &answers, 1); });
+  start({other.endpoint()});
+  ASSERT_EQ(get(5s).answer, Answer::ok);
+  other.finish();
+  std::map<Answer, int> counts;
+  for (int i = 0; i < 100; ++i)
+    client->start(a_put(300ms), [&](const ClientReply& reply) {
+      ++counts[std::get<msg::PutDone>(reply).answer];
+    });
+  EXPECT_TRUE(counts.empty());
+  while (client->in_flight() > 0) client->turn(1s);
+  EXPECT_EQ(counts[Answer::unavailable], 100);
+}
+
 }  // namespace
 }  // namespace kv

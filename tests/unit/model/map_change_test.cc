@@ -33,6 +33,12 @@ class MapChangeTest : public ::testing::Test {
   ClusterMap map_;
 };
 
+TEST_F(MapChangeTest, AMemberThatWasDeclaredDeadStaysSo) {
+  map_ = *with_state(map_, 2, MemberState::dead);
+  for (const MemberState state : {MemberState::active, MemberState::standby, MemberState::leaving})
+    EXPECT_FALSE(with_state(map_, 2, state));
+}
+
 // Its data may still lie somewhere.
 TEST_F(MapChangeTest, NoKeyspaceHasTheNumberOfADroppedOne) {
   std::set<KeyspaceId> all = {map_.keyspace("default")->id};

@@ -8,7 +8,7 @@ namespace {
 class Client {
  public:
   explicit Client(ClientMessage message)
-      : random_(1), request_({}, {{"ipc:a", "ipc:b"}, 0, 100, &random_}, std::move(message)) {
+      : random_(1), request_({}, {endpoints_, 0, 100, &random_}, std::move(message)) {
     request_.start(now_, &act());
   }
 
@@ -39,6 +39,7 @@ class Client {
 
  private:
   Instant now_;
+  const std::vector<std::string> endpoints_{"ipc:a", "ipc:b"};
   Random random_;
   ClientRequest request_;
 };

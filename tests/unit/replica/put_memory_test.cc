@@ -6,16 +6,10 @@
 #include <gtest/gtest.h>
 
 #include "libkv/base/random.h"
+#include "tests/kit/hand_clock.h"
 
 namespace kv::test {
 namespace {
-
-class HandClock final : public Clock {
- public:
-  Instant now() override { return time; }
-  WallTime wall() override { return {}; }
-  Instant time{1h};
-};
 
 TEST(MarkOfPut, TellsKeyspaceKeyAndPutApart) {
   const uint64_t mark = mark_of_put(7, "k", {1, 2});

@@ -64,5 +64,14 @@ TEST(WakeQueue, WhoHasGoneIsNotWokenNorWhoWantsItNoMore) {
   EXPECT_EQ(woken.take_due(at(4)), 2u);
 }
 
+TEST(WakeQueue, EndedOperationsDoNotWakeTheLoop) {
+  Woken woken;
+  woken.set(1, at(1));
+  woken.set(2, at(2));
+  woken.queue.drop_ended([](uint64_t operation) { return operation == 1; });
+  EXPECT_EQ(woken.queue.next(), at(2));
+  EXPECT_EQ(woken.take_due(at(2)), 2u);
+}
+
 }  // namespace
 }  // namespace kv
