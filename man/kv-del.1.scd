@@ -28,6 +28,11 @@ them) and goes to the file of *--rejects*. Two records of one key in one stream 
 either order. At the end a line on stderr says how many were read, stored (that is, deleted) and
 rejected, in how many seconds, and how many a second; on a terminal the same is shown meanwhile.
 
+A stream starts with eight records under way. That number grows to 2,048, or 8 MiB, while answers
+come quickly or members are down. It shrinks when answers slow down. Replicas read each value that is
+replaced or deleted. So if many large values suddenly follow small ones, some records may run out of
+time; a longer *--timeout* helps.
+
 # OPTIONS
 
 *--prefix* _P_

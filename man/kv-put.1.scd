@@ -37,6 +37,11 @@ read, and goes there. Two records of one key in one stream may be stored in eith
 on stderr says how many were read, stored and rejected, in how many seconds, and how many a second;
 on a terminal the same is shown meanwhile.
 
+A stream starts with eight records under way. That number grows to 2,048, or 8 MiB, while answers
+come quickly or members are down. It shrinks when answers slow down. Replicas read each value that is
+replaced or deleted. So if many large values suddenly follow small ones, some records may run out of
+time; a longer *--timeout* helps.
+
 # OPTIONS
 
 *--value* _TEXT_

@@ -9,6 +9,7 @@ room_sources += files(
   'cluster_status.cc',
   'cluster_survey.cc',
   'condition.cc',
+  'congestion_limit.cc',
   'context_file.cc',
   'delete_command.cc',
   'disagreements.cc',
