@@ -8,7 +8,7 @@ load setup
 # $work/stored, what failed in $work/failed.
 serve_until_stopped() {
   local batch=0 i
-  while [[ ! -e $work/stop ]]; do
+  while [[ ! -e $work/stop && -d $KV_CLUSTER_DIR ]]; do
     batch=$((batch + 1))
     eval "$(kv-cluster env)" # The members that there are now.
     for ((i = 0; i < 100; i++)); do
@@ -76,21 +76,55 @@ copies() {
   assert_equal "$(wc -l <"$work/lost")" 0
 }
 
-@test "a move goes on though who fills, who gives and who leads are killed" {
+# strike MEMBER…: kills and restarts daemons of each, in an order that the seed decides.
+strike() {
+  local member daemon
+  for member in "$@"; do
+    for daemon in kv-node kv-repair kv-gossip; do echo "$RANDOM $member $daemon"; done
+  done >strikes
+  while read -r _ member daemon <&4; do
+    kv-cluster kill "$member" "$daemon"
+    kv-cluster start "$member" "$daemon"
+  done 4< <(sort -n strikes)
+}
+
+@test "moves go on under load though the joiner, the leaver and the leader are killed" {
   start_cluster 3
-  local i
-  for ((i = 0; i < 3000; i++)); do printf 'k%04d\t%0500d\n' "$i" "$i"; done >pairs
+  RANDOM=7
+  awk 'BEGIN { for (i = 0; i < 20000; i++) printf "old-%05d\t%0500d\n", i, i }' >pairs
   kv-put --tsv <pairs
+  begin_serving
+  kv-member pause --yes
   kv-cluster add &
   local adding=$!
-  for i in 1 2 3 1 2 3; do
-    kv-cluster kill "$i" kv-repair 2>/dev/null || true
-    kv-cluster start "$i" kv-repair
-  done
+  is_added() { [[ $(copies) == '64 64 64 0' ]]; }
+  await 60 is_added
+  kv-member resume --yes
+  strike 1 4
   wait "$adding"
   kv-wait --settled --timeout 60s
   assert_equal "$(copies)" '48 48 48 48'
-  kv-scan --tsv | sort | cmp - <(sort pairs)
+  kv-member remove 2 --yes
+  strike 1 2
+  kv-cluster remove 2
+  end_serving
+  assert_equal "$(copies)" '64 64 64'
+  kv-scan --tsv --prefix old- | cmp - pairs
+}
+
+@test "a member that is wiped under load gets every key again" {
+  start_cluster 3
+  begin_serving
+  await 30 grep -qs key-000020 "$work/stored"
+  kv-cluster kill 2
+  kv-cluster wipe 2
+  kv-cluster start 2
+  local batch=$(($(wc -l <"$work/stored") / 100 + 20))
+  await 60 grep -q "$(printf 'key-%06d' "$batch")" "$work/stored"
+  end_serving
+  kv-cluster kill 1
+  kv-cluster kill 3
+  kv-scan --tsv --r 1 --timeout 60s | sort | cmp - "$work/expected"
 }
 
 # A member that may serve 200 requests a second: three cannot take what all the readers ask for.

@@ -422,6 +422,12 @@ assert len(x.parse(sys.argv[1]).getElementsByTagName("path")) > 3' out
     assert_exit 3 kv-put --keyspace default --w each-quorum "$key" x --timeout 2s
   done
   assert_exit 2 kv-get --r each-quorum k
+  # The dark data centre comes back, and gets what it has missed.
+  for member in 2 4 6; do kv-cluster start "$member"; done
+  kv-wait --settled --timeout 90s
+  for member in 1 3 5; do kv-cluster kill "$member"; done
+  KV_ENDPOINT=ipc://$(kv-cluster dir 2)/coordinator
+  assert_equal "$(kv-get --keyspace near k --timeout 10s)" w
 }
 
 @test "kv-wait: needs one condition" {
