@@ -5,7 +5,7 @@
 load setup
 
 # Puts batches of unique keys, and reads one of each back, until $work/stop is there. What was put is in
-# $work/stored, what failed in $work/failed.
+# $work/stored, what failed in $work/failed. $work/acknowledged has the pairs that were not rejected.
 serve_until_stopped() {
   local batch=0 i
   while [[ ! -e $work/stop && -d $KV_CLUSTER_DIR ]]; do
@@ -14,7 +14,14 @@ serve_until_stopped() {
     for ((i = 0; i < 100; i++)); do
       printf 'key-%06d-%03d\tvalue %d of batch %d\n' "$batch" "$i" "$i" "$batch"
     done >"$work/batch"
-    kv-put --tsv <"$work/batch" 2>>"$work/said" || echo "put of batch $batch: $?" >>"$work/failed"
+    if kv-put --tsv --rejects "$work/rejects" <"$work/batch" 2>>"$work/said"; then
+      cat "$work/batch" >>"$work/acknowledged"
+    else
+      echo "put of batch $batch: $?" >>"$work/failed"
+      if [[ -s $work/rejects ]]; then
+        grep -vFf <(jq -r .key "$work/rejects") "$work/batch" >>"$work/acknowledged" || true
+      fi
+    fi
     cat "$work/batch" >>"$work/stored"
     [[ $(kv-get "key-$(printf '%06d' "$batch")-007" 2>>"$work/said") == "value 7 of batch $batch" ]] ||
       echo "get of batch $batch" >>"$work/failed"
@@ -24,6 +31,7 @@ serve_until_stopped() {
 begin_serving() {
   work=$BATS_TEST_TMPDIR
   : >"$work/failed"
+  : >"$work/acknowledged"
   serve_until_stopped &
   server=$!
 }
@@ -37,6 +45,26 @@ end_serving() {
   kv-wait --settled --timeout 60s
   sort "$work/stored" >"$work/expected"
   kv-scan --tsv --prefix key- | sort | cmp - "$work/expected"
+}
+
+has_acknowledged() {
+  (($(wc -l <"$work/acknowledged") >= $1))
+}
+
+# await_puts COUNT: waits until COUNT more puts are acknowledged.
+await_puts() {
+  await 120 has_acknowledged $(($(wc -l <"$work/acknowledged") + $1))
+}
+
+# A kill may leave a put unknown, so only acknowledged puts must be there. $work/found gets all pairs.
+end_serving_after_kills() {
+  touch "$work/stop"
+  wait "$server"
+  eval "$(kv-cluster env)"
+  kv-wait --settled --timeout 120s
+  kv-scan --tsv --prefix key- --timeout 60s | sort >"$work/found"
+  assert_equal "$(sort "$work/acknowledged" | comm -23 - "$work/found" | head -n 5)" ''
+  assert_equal "$(sort "$work/stored" | comm -13 - "$work/found" | head -n 5)" ''
 }
 
 # COPIES of each member, in the order of their numbers.
@@ -76,55 +104,70 @@ copies() {
   assert_equal "$(wc -l <"$work/lost")" 0
 }
 
-# strike MEMBER…: kills and restarts daemons of each, in an order that the seed decides.
+is_moving() {
+  kv-ring --json | jq -e 'any(.placements[].rows[].slots[]; .successor)' >/dev/null
+}
+
+# True while partitions move to member 4. If the join has ended, it is started again.
+keep_joining() {
+  if [[ $(copies) == '48 48 48 48' ]]; then
+    kv-member standby 4 --yes --wait --timeout 60s
+    kv-member active 4 --yes --timeout 60s
+  fi
+  is_moving
+}
+
+# strike CONDITION MEMBER…: kills and restarts daemons of each, in an order that the seed decides.
+# Each kill waits for CONDITION. Puts are acknowledged while the daemon is down.
 strike() {
-  local member daemon
+  local condition=$1 member daemon
+  shift
   for member in "$@"; do
     for daemon in kv-node kv-repair kv-gossip; do echo "$RANDOM $member $daemon"; done
   done >strikes
   while read -r _ member daemon <&4; do
+    await 120 "$condition"
     kv-cluster kill "$member" "$daemon"
+    await_puts 100
     kv-cluster start "$member" "$daemon"
   done 4< <(sort -n strikes)
 }
 
 @test "moves go on under load though the joiner, the leaver and the leader are killed" {
-  start_cluster 3
-  RANDOM=7
+  start_cluster 3 --standby 1
+  echo "KV_KILL_SEED=${KV_KILL_SEED:=7}"
+  RANDOM=$KV_KILL_SEED
   awk 'BEGIN { for (i = 0; i < 20000; i++) printf "old-%05d\t%0500d\n", i, i }' >pairs
   kv-put --tsv <pairs
   begin_serving
-  kv-member pause --yes
-  kv-cluster add &
-  local adding=$!
-  is_added() { [[ $(copies) == '64 64 64 0' ]]; }
-  await 60 is_added
-  kv-member resume --yes
-  strike 1 4
-  wait "$adding"
+  kv-member active 4 --yes --timeout 60s
+  strike keep_joining 1 4
   kv-wait --settled --timeout 60s
   assert_equal "$(copies)" '48 48 48 48'
-  kv-member remove 2 --yes
-  strike 1 2
+  # Member 3 fetches nothing without its kv-repair, so the removal outlasts the kills.
+  kv-cluster kill 3 kv-repair
+  kv-member remove 2 --yes --timeout 60s
+  strike is_moving 1 2
+  kv-cluster start 3 kv-repair
+  has_left() { [[ $(copies) == '64 64 64' ]]; }
+  await 120 has_left
   kv-cluster remove 2
-  end_serving
-  assert_equal "$(copies)" '64 64 64'
+  end_serving_after_kills
   kv-scan --tsv --prefix old- | cmp - pairs
 }
 
 @test "a member that is wiped under load gets every key again" {
   start_cluster 3
   begin_serving
-  await 30 grep -qs key-000020 "$work/stored"
+  await_puts 2000
   kv-cluster kill 2
   kv-cluster wipe 2
   kv-cluster start 2
-  local batch=$(($(wc -l <"$work/stored") / 100 + 20))
-  await 60 grep -q "$(printf 'key-%06d' "$batch")" "$work/stored"
-  end_serving
+  await_puts 2000
+  end_serving_after_kills
   kv-cluster kill 1
   kv-cluster kill 3
-  kv-scan --tsv --r 1 --timeout 60s | sort | cmp - "$work/expected"
+  kv-scan --tsv --r 1 --timeout 60s | sort | cmp - "$work/found"
 }
 
 # A member that may serve 200 requests a second: three cannot take what all the readers ask for.
