@@ -40,13 +40,14 @@ key has copies.
 *replace*: member _N_ leaves, and the one at _ENDPOINT_ joins. _N_ must still run.
 
 *weight*: the member gets _W_ times as many partitions as one of weight 1. With 0 it gets none.
+Set the same *weight* in its kv.toml, or *kv-status*(1) reports the difference.
 
 *dead*: the member is off for good. Nobody waits for it any more, and its copies are made anew
 from the others. Only say so of a machine that is really off: one that runs on, cut off from
 the rest, would still answer reads with R = 1 from its old copy. What only this member had is
 lost: puts that were acknowledged by it alone (W = 1), keyspaces with N = 1, and puts whose other copy another member has
-lost and still refills. The last two must be agreed to by *--last-copies*. A member that is alive is refused. *plan*
-shows why *dead* would be refused.
+lost and still refills. The last two must be agreed to by *--last-copies*. A member that is alive is refused, and so is
+one without which no majority of the voters is left. *plan* shows why *dead* would be refused.
 
 *standby*: the member hands its partitions to the others, and stays, without any. *active*: it takes its
 share. *kv-scale*(1) does both by the load.

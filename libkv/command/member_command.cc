@@ -156,7 +156,8 @@ class MemberCommand {
                 "member " + std::to_string(member) + " does not leave: there is nothing to undo");
   }
 
-  /// Refuses to give up a member that is alive, or that has the only copy of something.
+  /// Refuses to give up a member that is alive, has the only copy of something, or is needed for a
+  /// majority of the voters.
   Status check_is_off(MemberNumber member, const ClusterMap& map, Instant deadline) {
     const std::string number = std::to_string(member);
     const std::string keyspaces = listed_last_copies(map, member);
@@ -174,7 +175,13 @@ class MemberCommand {
       if (session_.clock().now() >= deadline) return fail(ErrorKind::invalid, alive);
       LongWait(session_.clock()).pause();
     }
-    return {};
+    // Such a change could be agreed only by the member's return, and would then give it up.
+    const auto left = std::count_if(map.voters.begin(), map.voters.end(), [&](MemberNumber voter) {
+      return voter != member && !map.is_dead(voter);
+    });
+    if (2 * static_cast<size_t>(left) > map.voters.size()) return {};
+    return fail(ErrorKind::invalid,
+                "without member " + number + " no majority of the voters is left: start it again");
   }
 
   /// Refuses to give up a member that may have the last whole copy of something.

@@ -70,19 +70,31 @@ std::vector<MemberNumber> next_voters(const ClusterMap& map, const std::set<Memb
     staying += stays ? 1 : 0;
     if (stays && may_vote) candidates.push_back(member);
   }
+  const auto is_silent = [&ready](MemberNumber member) { return ready.count(member) == 0; };
+  // If the voters become fewer, silent ones give up their places first.
+  const size_t places = voters_of(candidates.size());
+  size_t spare = places < map.voters.size() ? candidates.size() - places : 0;
+  std::erase_if(candidates, [&](const MemberInfo& member) {
+    if (spare == 0 || !is_silent(member.number)) return false;
+    --spare;
+    return true;
+  });
   const std::vector<MemberNumber> wanted = choose_voters(candidates, map.voters);
   // Too few members are up to take all the places: the voters stay until more are.
   if (wanted.size() < std::min(map.voters.size(), voters_of(staying))) return map.voters;
   if (wanted.empty()) return map.voters;
   const std::vector<MemberNumber> come = without(wanted, map.voters);
-  const std::vector<MemberNumber> go = without(map.voters, wanted);
+  std::vector<MemberNumber> go = without(map.voters, wanted);
+  std::stable_partition(go.begin(), go.end(), is_silent);
   const size_t coming = std::min<size_t>(come.size(), go.empty() ? 2 : 1);
   const size_t going = std::min<size_t>(go.size(), come.empty() ? 2 : 1);
   const std::vector<MemberNumber> gone(go.begin(), go.begin() + static_cast<long>(going));
   std::vector<MemberNumber> voters = without(map.voters, gone);
   voters.insert(voters.end(), come.begin(), come.begin() + static_cast<long>(coming));
   std::sort(voters.begin(), voters.end());
-  return voters;
+  // A change without a live majority of the new voters would hold up all other changes.
+  const auto silent = static_cast<size_t>(std::count_if(voters.begin(), voters.end(), is_silent));
+  return 2 * silent < voters.size() ? voters : map.voters;
 }
 
 }  // namespace kv

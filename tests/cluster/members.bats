@@ -156,6 +156,32 @@ strike() {
   kv-scan --tsv --prefix old- | cmp - pairs
 }
 
+@test "a voter leaves while two of five are down, and the map can still be changed" {
+  start_cluster 5 --partitions 8
+  kv-cluster kill 2
+  kv-cluster kill 3
+  kv-member remove 1 --yes --timeout 30s
+  has_live_voters() { kv-ring --json | jq -e '.voters == [3, 4, 5]'; }
+  await 60 has_live_voters
+  kv-member undo 1 --yes --timeout 30s
+}
+
+@test "the last majority of the voters is not declared dead" {
+  start_cluster 2 --partitions 8
+  kv-cluster kill 1
+  assert_exit 2 kv-member dead 1 --yes --timeout 60s
+  assert_message 'no majority of the voters is left'
+}
+
+@test "kv-cluster add does not take the number of a dead member" {
+  start_cluster 3 --partitions 8
+  kv-cluster kill 3
+  kv-member dead 3 --yes --timeout 60s
+  kv-cluster remove 3
+  kv-cluster add
+  assert_equal "$(kv-member --json | jq '.[] | select(.member == 4).slots')" 8
+}
+
 @test "a member that is wiped under load gets every key again" {
   start_cluster 3
   begin_serving
@@ -372,10 +398,11 @@ assert_refused() {
   seq 1000 | sed 's/.*/k&\tv&/' | kv-put --tsv --keyspace single
   kv-member pause --yes
   (assert_exit 3 kv-cluster remove 3) &
+  local removing=$!
   await 10 eval 'kv-member --json | jq -e ".[2].state == \"leaving\""'
   kv-status 2>/dev/null | grep -x 'trouble: moves of partitions are paused: kv-member resume'
   kv-member undo 3 --yes
-  wait $!
+  wait "$removing"
   kv-member resume --yes
   assert_equal "$(kv-cluster pids | grep -c '^3 ')" 4
   assert_equal "$(kv-scan --count --keyspace single)" 1000

@@ -52,6 +52,15 @@ TEST(Voters, WhoLeavesGivesWayToOneOther) {
   EXPECT_EQ(map.voters, (Numbers{3, 4, 5}));
 }
 
+TEST(Voters, FewerVotersKeepALiveMajority) {
+  ClusterMap map = map_of(5, {1, 2, 3, 4, 5});
+  map.members[0].state = MemberState::leaving;
+  EXPECT_EQ(next_voters(map, {1, 4, 5}), (Numbers{3, 4, 5}));
+  EXPECT_EQ(next_voters(map, {1, 2, 4, 5}), (Numbers{2, 4, 5}));
+  map.members[3].state = MemberState::leaving;
+  EXPECT_EQ(next_voters(map, {1, 4, 5}), map.voters);
+}
+
 TEST(Voters, OneThatIsSilentStays) {
   EXPECT_EQ(next_voters(map_of(3, {1, 2, 3}), {1}), (Numbers{1, 2, 3}));
 }
