@@ -255,12 +255,13 @@ puts_until() {
   seq 500 | sed 's/.*/k&\tv/' | kv-put --keyspace sessions --tsv
   kv-put stays here
   puts_until over >failed &
+  local writer=$!
   await 10 kv-get --keyspace sessions later-5
   assert_exit 2 kv-keyspace empty sessions
   assert_exit 0 kv-keyspace empty sessions --yes
   kv-put --keyspace sessions over now
   : >over
-  wait $!
+  wait "$writer"
   assert_equal "$(cat failed)" 0
   assert_equal "$(kv-scan --keyspace sessions --prefix k --count)" 0
   assert_equal "$(kv-get --keyspace sessions over) $(kv-get stays)" 'now here'
