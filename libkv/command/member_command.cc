@@ -175,6 +175,8 @@ class MemberCommand {
       if (session_.clock().now() >= deadline) return fail(ErrorKind::invalid, alive);
       LongWait(session_.clock()).pause();
     }
+    // During the wait, another member may have learnt that it lost its data.
+    if (!options_.last_copies) KV_TRY(check_refills(member, map));
     // Such a change could be agreed only by the member's return, and would then give it up.
     const auto left = std::count_if(map.voters.begin(), map.voters.end(), [&](MemberNumber voter) {
       return voter != member && !map.is_dead(voter);

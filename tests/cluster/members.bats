@@ -417,11 +417,12 @@ assert_refused() {
   kv-cluster start 4
   # What only these two had is lacking until member 3 is back.
   is_refused() {
-    ! kv-member dead 3 --yes --timeout 5s >out 2>err && grep -q 'partitions, which member 4 refills' err
+    kv-member plan dead 3 >plan &&
+      grep -q '^note: this is refused now: member 3 may have the last copy of some keys in [0-9]* partitions' plan
   }
   await 30 is_refused
-  kv-member plan dead 3 >plan
-  grep -q '^note: this is refused now: member 3 may have the last copy of some keys in [0-9]* partitions' plan
+  assert_exit 2 kv-member dead 3 --yes --timeout 5s
+  assert_message 'partitions, which member 4 refills'
   assert_equal "$(kv-member --json | jq -r '.[2].state')" active
   kv-member dead 3 --yes --last-copies
   assert_equal "$(kv-member --json | jq -r '.[2].state')" dead
