@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "libkv/base/assert.h"
+#include "libkv/base/contains.h"
 #include "libkv/base/planted.h"
 #include "libkv/protocol/requests/owe.h"
 #include "libkv/protocol/requests/put_layout.h"
@@ -62,7 +63,7 @@ void GetMachine::make_sources() {
   };
   for (size_t i = 0; i < plan_.list.slots.size(); ++i) {
     const Candidate* reader = &plan_.candidate(reader_of(plan_.list.slots[i]));
-    if (!counts_slot(i) || std::count(readers.begin(), readers.end(), reader) > 0) continue;
+    if (!counts_slot(i) || contains(readers, reader)) continue;
     readers.insert(std::upper_bound(readers.begin(), readers.end(), reader, is_before), reader);
   }
   const auto add = [this](const Candidate& candidate, std::optional<size_t> slot) {
