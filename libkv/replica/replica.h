@@ -90,6 +90,9 @@ class Replica {
   /// On a full disk values are refused with no_space, and deletes are taken.
   void note_full_disk(bool is_full) { core_.store.disk_is_full = is_full; }
 
+  /// The engine has met a broken block: all partitions are read through soon, and then mended.
+  void look_for_damage() { core_.damage_met = true; }
+
   /// This process's clock, for coordinators.
   msg::NodeTime time() { return core_.time(); }
 

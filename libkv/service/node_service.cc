@@ -136,7 +136,10 @@ void NodeService::watch_memory(Instant now) {
 
 void NodeService::watch_disk(Instant now) {
   reserve_.on_time(now);
-  disk_is_full_ = reserve_.is_full() || engine_.stats().merges_lack_room;
+  const EngineStats stats = engine_.stats();
+  if (std::exchange(damaged_in_jobs_, stats.damaged_in_jobs) != stats.damaged_in_jobs)
+    replica_->look_for_damage();
+  disk_is_full_ = reserve_.is_full() || stats.merges_lack_room;
   engine_.want_room(disk_is_full_);
   watch_.note_full_disk(disk_is_full_);
   replica_->note_full_disk(disk_is_full_);

@@ -105,7 +105,8 @@ class NodeService final : public LoopHandler, private ReplicaAnswers, private Re
   DispatchCounters frames_;
   MemoryWatch memory_;
   DiskReserve reserve_;
-  bool disk_is_full_ = false;  ///< As it was told last.
+  uint64_t damaged_in_jobs_ = 0;  // As the engine last counted.
+  bool disk_is_full_ = false;     ///< As it was told last.
 
   Instant next_tick_{};
   Instant next_show_{};

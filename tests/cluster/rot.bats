@@ -23,6 +23,11 @@ all_are_mended() {
   [[ $(mended_partitions) == 8 ]]
 }
 
+member_2_meets_damage() {
+  kv-scan --r 3 --count >/dev/null 2>&1 || true
+  grep -q partition_unreadable "$KV_CLUSTER_DIR/member-2/kv-node.log"
+}
+
 # Killed, the others leave member 2 alone.
 assert_member_2_has() {
   kv-wait --settled --timeout 120s
@@ -47,7 +52,8 @@ assert_member_2_has() {
 
   # Its damaged copies do not count, and the others are two of three.
   cut -f 1 pairs | kv-get --tsv --timeout 60s - | cmp - pairs
-  # One broken block has the whole disk read through.
+  # The coordinator may have asked only the others. One broken block has the whole disk read through.
+  await 60 member_2_meets_damage
   await 150 all_are_mended
   assert_member_2_has pairs
   kv-cluster start 1
@@ -76,4 +82,22 @@ all_copies_have() {
   # It ended at the first one. The kv-node reads its whole disk through for others.
   await 120 all_copies_have pairs
   grep -q partition_mended "$KV_CLUSTER_DIR/member-2/kv-node.log"
+}
+
+@test "a compaction that meets a damaged block has it mended, though no client reads it" {
+  export KV_NODE_MEMORY=64MiB
+  start_cluster 3 --partitions 2
+  head -c 3M /dev/urandom | base64 -w 4000 | awk '{ printf "key-%06d\t%s\n", NR, $0 }' >pairs
+  kv-put --tsv --w 3 <pairs
+  await 60 compgen -G "$KV_CLUSTER_DIR/member-2/data/node/*.sst"
+  kv-wait --settled --timeout 60s
+  kv-cluster stop 2
+  flip_in_each_table 2
+  kv-cluster start 2
+  kv-wait --settled --timeout 60s
+  # These keys lie behind the damaged blocks, so their puts do not read them.
+  head -c 15M /dev/urandom | base64 -w 4000 | awk '{ printf "later-%06d\t%s\n", NR, $0 }' |
+    tee -a pairs | kv-put --tsv --timeout 60s
+  await 60 grep -q partition_mended "$KV_CLUSTER_DIR/member-2/kv-node.log"
+  await 120 all_copies_have pairs
 }

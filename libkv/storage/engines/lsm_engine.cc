@@ -144,6 +144,7 @@ void LsmEngine::job_failed(const char* job, const Error& error, bool is_final) {
   const bool is_told = std::exchange(told_, error.kind) == error.kind;
   if (!is_told || is_final || error.kind == ErrorKind::corrupt)
     environment_.log.error("storage_job_failed", {{"job", job}, {"what", error.what}});
+  if (error.kind == ErrorKind::corrupt) ++counted_.damaged_in_jobs;
   if (is_final) log_.fail_with(error);
 }
 
