@@ -120,7 +120,7 @@ class FieldReader {
   /// REQUIRES: the reader reads from `owner`'s bytes; views into it are kept alive by it.
   FieldReader(MsgpackReader& reader, const SharedBytes& owner) : reader_(reader), owner_(owner) {}
 
-  /// A message whose array head (of `count` values) and leading number were read already.
+  /// A struct with `count` fields. Its array head, and the number of a message, were read already.
   template <typename Struct>
   void read_fields(Struct& value, size_t count) {
     Struct::fields(value, [&](auto&... fields) {
@@ -132,15 +132,6 @@ class FieldReader {
   }
 
  private:
-  template <typename Struct>
-  void read_struct(Struct& value) {
-    Struct::fields(value, [&](auto&... fields) {
-      const size_t extra = reader_.fields(sizeof...(fields));
-      (read(fields), ...);
-      reader_.skip(extra);
-    });
-  }
-
   void read(bool& value) { value = reader_.boolean(); }
   void read(std::string& value) { value = std::string(bytes_or_text()); }
   void read(SharedBytes& value) { value = owner_.slice(bytes_or_text()); }
@@ -179,7 +170,7 @@ class FieldReader {
     } else if constexpr (std::is_unsigned_v<T>) {
       value = static_cast<T>(reader_.unsigned_integer(static_cast<T>(~T{0})));
     } else {
-      read_struct(value);
+      read_fields(value, reader_.array());
     }
   }
   static constexpr uint64_t enum_max(PutMode) { return static_cast<uint64_t>(PutMode::sibling); }

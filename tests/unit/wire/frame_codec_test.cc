@@ -204,5 +204,19 @@ TEST(FrameCodec, ValuesAreWindowsIntoTheFrame) {
   EXPECT_LT(taken.value.data(), frame.data() + frame.size());
 }
 
+TEST(FrameCodec, StructsWithinAMessageMayLackTheirLaterFieldsToo) {
+  // [1, nil, 0, [Fetched: id 5, ok, epoch 1, [[ok, RECORD, round 7]]]]
+  const Frame frame{std::string("\x94\x01\xc0\x00\x91\x95\x4a\x05\x00\x01\x91\x93\x00", 13) +
+                    encode_record(Record()) + "\x07"};
+  struct Taken {
+    msg::Fetched fetched;
+    void on(msg::Fetched&& told) { fetched = std::move(told); }
+  } taken;
+  ASSERT_TRUE(FrameParser(frame).for_each(taken));
+  ASSERT_EQ(taken.fetched.records.size(), 1u);
+  EXPECT_EQ(taken.fetched.records[0].round, 7u);
+  EXPECT_FALSE(taken.fetched.records[0].silent);
+}
+
 }  // namespace
 }  // namespace kv
