@@ -121,6 +121,9 @@ class Engine {
   /// `wants`: values are refused for want of room on the disk. As long as they are, deleted and
   /// replaced values leave it at once, though that rewrites much for little.
   virtual void want_room(bool /*wants*/) {}
+  /// The caller has removed a pair of so many bytes. Where many were, on_tick() has them leave the
+  /// disk, also while writes go on.
+  virtual void note_removed(uint64_t /*bytes*/) {}
 
   virtual EngineStats stats() const = 0;
   virtual const RecoveryReport& recovery() const = 0;

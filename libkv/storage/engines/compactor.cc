@@ -34,6 +34,15 @@ bool Compactor::start_idle(const VersionPtr& version, MergeGain wanted) {
   return true;
 }
 
+void Compactor::start_level0(const VersionPtr& version) {
+  if (auto plan = picker_.pick_level0(*version)) begin(std::move(*plan), version);
+}
+
+bool Compactor::start_freeing(const VersionPtr& version) {
+  if (auto plan = picker_.pick_freeing(*version, MergeGain::much)) begin(std::move(*plan), version);
+  return is_running();
+}
+
 /// What drops of ranges free costs nothing, and what they leave to tidy comes last.
 std::optional<CompactionPlan> Compactor::choose(const Version& version) const {
   if (auto plan = plan_discard(version)) return plan;

@@ -38,6 +38,10 @@ class Compactor {
   void start(const VersionPtr& version);
   /// The same for what is worth merging when nothing is written. False: nothing is.
   bool start_idle(const VersionPtr& version, MergeGain wanted);
+  /// Merges level 0, however little it holds. REQUIRES: none runs.
+  void start_level0(const VersionPtr& version);
+  /// Sinks a lower table that frees much. False: there is none. REQUIRES: none runs.
+  bool start_freeing(const VersionPtr& version);
   bool is_running() const { return compaction_ != nullptr; }
   /// The next step comes now, if it waits for the end of a rest.
   void hurry();

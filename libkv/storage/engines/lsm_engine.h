@@ -76,6 +76,7 @@ class LsmEngine final : public Engine {
   void withhold_memory(uint64_t bytes) override;
   void trim_memory() override;
   void want_room(bool wants) override;
+  void note_removed(uint64_t bytes) override;
   EngineStats stats() const override;
   const RecoveryReport& recovery() const override { return report_; }
   Status close() override;
@@ -123,6 +124,11 @@ class LsmEngine final : public Engine {
 
   // Memory that is taken ahead, or given back.
   void ready_block();
+
+  // lsm_reclaim.cc
+  enum class Reclaim { none, level0, below };  ///< What is merged next.
+  void reclaim_on_tick(Instant now);
+  bool is_reclaim_due(Instant now) const;
 
   // lsm_tidy.cc
   void tidy_on_tick(Instant now);
@@ -200,6 +206,9 @@ class LsmEngine final : public Engine {
   bool wants_room_ = false;         // Values are refused until there is more.
   Sequence tidied_at_ = 0;          // What had been written when last looked.
   std::optional<Instant> tidy_at_;  // Absent: all is tidy.
+  Reclaim reclaim_ = Reclaim::none;
+  uint64_t removed_bytes_ = 0;  // Since the last reclaim began.
+  Instant removed_at_{};
   EngineStats counted_;
   BlockReads block_reads_;
   Compactor compactor_;

@@ -68,6 +68,7 @@ void LsmEngine::on_tick(Instant now) {
   retry_if_due();
   compactor_.on_tick(now);
   if (flush_at_ && now >= *flush_at_) release_held_flush();
+  reclaim_on_tick(now);
   tidy_on_tick(now);
 }
 

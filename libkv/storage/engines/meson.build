@@ -12,6 +12,7 @@ room_sources += files(
   'lsm_open.cc',
   'lsm_pace.cc',
   'lsm_reads.cc',
+  'lsm_reclaim.cc',
   'lsm_tidy.cc',
   'multi_lookup.cc',
   'point_lookup.cc',

@@ -223,6 +223,11 @@ std::optional<CompactionPlan> CompactionPicker::pick_idle(const Version& version
     const Weight upper = weight(top->upper), lower = weight(top->lower);
     if (lower.bytes <= kIdleRewriteMax * upper.bytes || may_free(upper, lower, wanted)) return top;
   }
+  return pick_freeing(version, wanted);
+}
+
+std::optional<CompactionPlan> CompactionPicker::pick_freeing(const Version& version,
+                                                             MergeGain wanted) const {
   for (size_t level = 1; !version.is_deepest(level); ++level) {
     for (const TablePtr& table : version.level(level)) {
       if (!may_free_below(version, level, table->info(), wanted)) continue;

@@ -46,6 +46,8 @@ class CompactionPicker {
   /// for little, and tables that may free much below.
   /// Ends: what it merges it does not find again.
   std::optional<CompactionPlan> pick_idle(const Version& version, MergeGain wanted) const;
+  /// The same without level 0.
+  std::optional<CompactionPlan> pick_freeing(const Version& version, MergeGain wanted) const;
   /// Returns true if a merge of the two frees as much as is wanted, were each entry of `upper` a
   /// newer version of one below. Only much shorter ones can: those of deleted records are.
   static bool may_free(const Weight& upper, const Weight& lower, MergeGain wanted);

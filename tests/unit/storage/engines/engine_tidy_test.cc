@@ -235,5 +235,39 @@ TEST_F(EngineTidyTest, TablesEndWhereGroupsDo) {
   EXPECT_LT(mixed[1] * 2, mixed[0]) << "groups that lie in two tables of a level";
 }
 
+TEST_F(EngineTidyTest, RemovedValuesLeaveWhileWritesGoOn) {
+  Random random(1);
+  const auto apply = [this](const std::string& key, const std::optional<std::string>& value) {
+    WriteBatch batch;
+    value ? batch.put(key, *value) : batch.remove(key);
+    history.add(engine().apply(batch, Durability::always).value(), batch);
+    world.run_until_idle();
+  };
+  const auto bytes_after_writes = [&] {
+    for (int i = 0; i < 60; ++i) {
+      if (i % 10 == 0) apply("z", "v");
+      tick_at(now() + 100ms);
+    }
+    uint64_t bytes = 0;
+    for (const TableInfo& table : tables()) bytes += table.file_bytes;
+    return bytes;
+  };
+  // Small pairs keep the removals a small share of all entries.
+  for (int i = 0; i < 200; ++i) apply("a" + std::to_string(i), "v");
+  constexpr uint64_t kValues = 12, kValueBytes = 4'000;
+  for (uint64_t i = 0; i < kValues; ++i) {
+    std::string value;
+    while (value.size() < kValueBytes) append_word<uint64_t>(value, random.next());
+    apply("k" + std::to_string(i), value);
+  }
+  for (uint64_t i = 0; i < kValues; ++i) apply("k" + std::to_string(i), std::nullopt);
+  engine().note_removed(kValueBytes);
+  const uint64_t before = bytes_after_writes();
+  ASSERT_GT(before, kValues * kValueBytes / 2) << "one value is not worth a merge";
+  engine().note_removed((kValues - 1) * kValueBytes);
+  EXPECT_LT(bytes_after_writes(), before / 3);
+  check();
+}
+
 }  // namespace
 }  // namespace kv
