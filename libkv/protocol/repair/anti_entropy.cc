@@ -145,6 +145,7 @@ void AntiEntropy::on_owed(const msg::OwedTold& answer, Instant now, RepairAction
     }
   }
   refilling_ = std::move(refilling);
+  std::erase_if(refills_begun_, [this](const auto& each) { return !refilling_.contains(each); });
   // What a comparison of roots has found equal meanwhile needs no exchange, and is told here.
   for (const msg::OwedRepair& owed : answer.owed) pay_debts(owed.partition, actions);
   for (const PartitionKey& partition : answer.refilling) tell_if_level(partition, actions);
@@ -251,6 +252,21 @@ bool AntiEntropy::is_left_to_peer(const Task& task) const {
          view_.is_up(task.other, DaemonKind::repair);
 }
 
+/// True if the copy has not begun to refill, and a source in the own rack or data centre is to
+/// come.
+bool AntiEntropy::waits_for_nearer(const Task& task) const {
+  if (!refilling_.contains(task.partition) || refills_begun_.contains(task.partition)) return false;
+  const auto distance = [this](MemberNumber member) {
+    const MemberInfo *own = view_.map->member(self_), *other = view_.map->member(member);
+    if (own == nullptr || other == nullptr || own->labels.dc != other->labels.dc) return 2;
+    return own->labels.rack != other->labels.rack ? 1 : 0;
+  };
+  return std::ranges::any_of(sources(task.partition), [&](MemberNumber source) {
+    return distance(source) < distance(task.other) && view_.is_up(source, DaemonKind::node) &&
+           queued_.contains({task.partition, self_, source});
+  });
+}
+
 Pace& AntiEntropy::pace_of(MemberNumber member) {
   return paces_.try_emplace(member, settings_.exchanges).first->second;
 }
@@ -269,7 +285,7 @@ void AntiEntropy::pump(Instant now, RepairActions* actions) {
     const bool is_compared = std::any_of(
         running_.begin(), running_.end(),
         [&task](const Running& running) { return running.task.partition == task.partition; });
-    if (is_compared || running_.size() >= at_once) {
+    if (is_compared || running_.size() >= at_once || waits_for_nearer(task)) {
       queue_.push_back(task);
       continue;
     }
@@ -301,6 +317,7 @@ void AntiEntropy::look_again_if_due(Instant now) {
 
 void AntiEntropy::begin(const Task& task, Instant now, RepairActions* actions) {
   ++counters_.exchanges;
+  if (refilling_.contains(task.partition)) refills_begun_.insert(task.partition);
   auto exchange =
       std::make_unique<PartitionExchange>(task.partition, task.one, task.other, view_.epoch(),
                                           slots_of(task.partition), &ids_, settings_.exchange, now);

@@ -19,7 +19,7 @@
 //
 // Of two members, both compare: each one's own kv-repair. A copy that refills is compared by its
 // member's alone, and one that a successor fills by that successor's, with its slot's owner: so
-// nothing comes twice.
+// nothing comes twice. Of several sources the nearest comes first, and leaves little to the others.
 //
 // Pure.
 #pragma once
@@ -129,6 +129,7 @@ class AntiEntropy {
   bool is_equal_since(const Task& task, Instant since) const;
   PartitionExchange::Slots slots_of(const PartitionKey& partition) const;
   bool is_left_to_peer(const Task& task) const;
+  bool waits_for_nearer(const Task& task) const;
   Pace& pace_of(MemberNumber member);
   bool lacks_something(const Task& task) const;
   void look_again_if_due(Instant now);
@@ -165,6 +166,7 @@ class AntiEntropy {
   std::map<Pair, Debt> debts_;                 ///< What is owed to whom, as last listed.
   size_t fillers_ = 0;                         ///< Members that fill copies, by the map.
   std::map<PartitionKey, Instant> refilling_;  ///< Since when it is known to refill.
+  std::set<PartitionKey> refills_begun_;       ///< Their nearest source was tried.
   std::map<PartitionKey, Damage> damaged_;
   std::map<Task, Instant> equal_at_;  ///< When the exchange or comparison began.
   msg::RequestId owed_id_ = 0;

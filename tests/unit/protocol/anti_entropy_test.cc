@@ -46,6 +46,11 @@ class AntiEntropyWorld {
     row.changed = ++map.epoch;
     view_.map = std::make_shared<const ClusterMap>(std::move(map));
   }
+  void set_dc(MemberNumber member, const std::string& dc) {
+    ClusterMap map = *view_.map;
+    map.members[member - 1u].labels.dc = dc;
+    view_.map = std::make_shared<const ClusterMap>(std::move(map));
+  }
   void set_daemons(MemberNumber member, uint8_t daemons_up) {
     view_.liveness[member].daemons_up = daemons_up;
   }
@@ -519,6 +524,23 @@ TEST(AntiEntropy, ADamagedCopyIsMendedOnceAllOthersAreWhole) {
   while (mended == 0 && now - kNow < 1h) mended = exchange(Copy::whole, Copy::refilling);
   EXPECT_EQ(mended, 1u);
   EXPECT_GE(now - kNow, AntiEntropy::Settings().mend_with_one_after);
+}
+
+TEST(AntiEntropy, ACopyRefillsFromItsOwnDataCentreFirst) {
+  for (const size_t far : {1, 2}) {
+    AntiEntropyWorld world;
+    world.set_dc(world.slot(far), "far");
+    const MemberNumber self = world.slot(0);
+    AntiEntropy machine = world.machine(self);
+    RepairActions actions;
+    machine.on_view(world.view(), kNow, &actions);
+    msg::OwedTold told;
+    told.id = AntiEntropyWorld::sent<msg::OwedList>(actions).at(0).second.id;
+    told.refilling = {world.partition()};
+    machine.on_owed(told, kNow, &actions);
+    EXPECT_EQ(AntiEntropyWorld::answer_equal_leaves(&machine, kNow, &actions),
+              (std::vector<MemberNumber>{self, world.slot(3 - far), self, world.slot(far)}));
+  }
 }
 
 }  // namespace
