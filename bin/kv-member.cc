@@ -20,6 +20,8 @@ int main(int argc, char** argv) {
               {"--wait", "", "return when everything has moved", &options.wait},
               {"--standby", "", "add: it gets no partitions before it is made active",
                &options.standby},
+              {"--weight", "W", "add: its weight, in place of that in its kv.toml",
+               &options.weight},
               {"--last-copies", "", "dead: give up keys that perhaps no other member has",
                &options.last_copies},
               {"--json", "", "print JSON: an array for list, else the plan", &options.json},

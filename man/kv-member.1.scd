@@ -99,6 +99,9 @@ All members must run this version before the first change of members.
 *--last-copies*
 	*dead*: go on although some keys have, or may have, no other copy. They are lost.
 
+*--weight* _W_
+	With *add* and *replace*: the newcomer has this weight, in place of that in its kv.toml.
+
 *--standby*
 	*add*, *replace*: the new member gets no partitions before it is made active.
 

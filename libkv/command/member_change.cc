@@ -27,7 +27,6 @@ constexpr std::array kActions = {
     std::pair("label", Action::label),     std::pair("endpoint", Action::endpoint),
     std::pair("pause", Action::pause),     std::pair("resume", Action::resume),
 };
-constexpr uint32_t kWeightMax = 1000;
 
 tl::unexpected<Error> refusal(std::string what) {
   return fail(ErrorKind::invalid, std::move(what));

@@ -27,6 +27,8 @@
 
 namespace kv {
 
+inline constexpr uint32_t kWeightMax = 1000;
+
 struct MemberChange {
   enum class Action {
     add,

@@ -104,6 +104,7 @@ class MemberCommand {
                                              Report(), session_.settings().timeout));
     const Report* members = told.report.find("members");
     if (members == nullptr) return fail(ErrorKind::unavailable, "no members were told");
+    if (flag_at(told.report, {"moves_paused"})) messages_.say("moves are paused: kv-member resume");
     if (options_.json) return print(messages_, json_line(*members));
     TextTable table({"MEMBER", "STATE", "SEEN", "DC", "RACK", "HOST", "WEIGHT", "COPIES"});
     for (const Report& row : members->elements())
@@ -164,7 +165,9 @@ class MemberCommand {
     if (!keyspaces.empty() && !options_.last_copies)
       return fail(ErrorKind::invalid, "nobody but member " + number + " has some of the keys in " +
                                           keyspaces +
-                                          ": start it again, or give them up with --last-copies");
+                                          ": start it again, or give them up with --last-copies; "
+                                          "while it runs, kv-member remove " +
+                                          number + " moves them");
     if (!options_.last_copies) KV_TRY(check_refills(member, map));
     const std::string alive = "member " + number +
                               " is alive: stop it first, or let it hand on what it has (kv-member "
@@ -220,6 +223,7 @@ class MemberCommand {
                         session_.clock(), deadline,
                         wanted->action == MemberChange::Action::endpoint ? cluster : ClusterId()));
     wanted->newcomer = introduced.member;
+    if (options_.weight) wanted->newcomer->weight = static_cast<uint32_t>(*options_.weight);
     if (options_.standby) wanted->newcomer->state = MemberState::standby;
     return {};
   }
@@ -336,6 +340,10 @@ Result<ExitCode> run(MemberOptions options, const ClientFlags& flags, const Mess
   }
   if (options.standby && change.endpoint.empty())
     return fail(ErrorKind::invalid, "--standby is for add and replace");
+  const bool joins = !change.endpoint.empty() && change.action != MemberChange::Action::endpoint;
+  if (options.weight && !joins) return fail(ErrorKind::invalid, "--weight is for add and replace");
+  if (options.weight > kWeightMax)
+    return fail(ErrorKind::invalid, "--weight: at most " + std::to_string(kWeightMax));
   if (options.svg && (lists || !options.dry_run || options.json))
     return fail(ErrorKind::invalid, "--svg draws a plan: kv-member plan CHANGE --svg");
   KV_ASSIGN(Session session, Session::open(flags));

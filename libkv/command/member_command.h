@@ -2,6 +2,8 @@
 // --wait, waits until everything has moved. The moves go on without it.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,8 +18,9 @@ struct MemberOptions {
   bool yes = false;                ///< Do not ask.
   bool dry_run = false;            ///< Show the plan, and change nothing.
   bool wait = false;
-  bool standby = false;      ///< add: it gets no partitions yet.
-  bool last_copies = false;  ///< dead: although keys may have no other copy.
+  bool standby = false;            ///< add: it gets no partitions yet.
+  std::optional<uint64_t> weight;  ///< add: in place of that in its settings.
+  bool last_copies = false;        ///< dead: although keys may have no other copy.
   bool json = false, svg = false;
 };
 

@@ -110,10 +110,14 @@ std::string partitions_text(const Report& ring, const Report& placement, size_t 
   return out;
 }
 
-std::string keyspaces_of(const Report& ring, uint64_t n) {
+std::string keyspaces_of(const Report& ring, const Report& placement) {
   std::string names;
-  for (const Report& keyspace : elements_at(ring, {"keyspaces"}))
-    if (number_at(keyspace, {"n"}) == n) names += " " + text_at(keyspace, {"name"});
+  for (const Report& keyspace : elements_at(ring, {"keyspaces"})) {
+    // The first release tells no placement, and has one for each N.
+    const char* by = keyspace.find("placement") != nullptr ? "placement" : "n";
+    if (number_at(keyspace, {by}) == number_at(placement, {by}))
+      names += " " + text_at(keyspace, {"name"});
+  }
   return names.empty() ? " none" : names;
 }
 
@@ -125,7 +129,7 @@ std::string ring_text(const Report& ring, size_t columns) {
                     "\n";
   for (const Report& placement : elements_at(ring, {"placements"})) {
     const uint64_t n = number_at(placement, {"n"});
-    out += "\nN=" + std::to_string(n) + ", keyspaces:" + keyspaces_of(ring, n) + "\n";
+    out += "\nN=" + std::to_string(n) + ", keyspaces:" + keyspaces_of(ring, placement) + "\n";
     out += shares_text(ring, placement) + "\n" + partitions_text(ring, placement, columns);
   }
   return out;

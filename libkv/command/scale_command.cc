@@ -101,9 +101,13 @@ class Scaling {
     const Instant enough = session_.clock().now() + options_.settings.window + options_.interval;
     for (;;) {
       const Instant next = session_.clock().now() + options_.interval;
-      if (const Status looked = look(); !looked) messages_.say(looked.error().what);
+      const Status looked = look();
+      if (!looked) messages_.say(looked.error().what);
       if (!told_) return ExitCode::local;
-      if (options_.once && !retiring_ && session_.clock().now() >= enough) return ExitCode::done;
+      // A slow first look starts the window late.
+      const bool waits = looked && !counts_.empty() && !policy_.has_seen_window();
+      const bool is_over = session_.clock().now() >= enough && !waits;
+      if (options_.once && !retiring_ && is_over) return ExitCode::done;
       const Duration pause = std::max<Duration>(next - session_.clock().now(), 1ms);
       ::poll(nullptr, 0, static_cast<int>(pause / 1ms));
     }

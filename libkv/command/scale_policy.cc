@@ -51,8 +51,7 @@ ScaleDecision ScalePolicy::decide(const ScaleSample& sample) {
   while (seen_.size() > 1 && seen_[1].at <= sample.at - settings_.window) seen_.pop_front();
   if (sample.moves && sample.away == 0) return {What::stay, "partitions are still moving"};
   if (sample.at < quiet_until_) return {What::stay, "the last change was just now"};
-  if (seen_.front().at > sample.at - settings_.window)
-    return {What::stay, "the load has not been watched for long enough"};
+  if (!has_seen_window()) return {What::stay, "the load has not been watched for long enough"};
   const std::string load = text_of(sample, serving, settings_);
   double most = 0;
   for (size_t i = 0; i < kScaleLoads; ++i) {

@@ -63,6 +63,10 @@ class ScalePolicy {
   explicit ScalePolicy(const ScaleSettings& settings) : settings_(settings) {}
 
   ScaleDecision decide(const ScaleSample& sample);
+  /// True once the samples span a whole window.
+  bool has_seen_window() const {
+    return !seen_.empty() && seen_.front().at <= seen_.back().at - settings_.window;
+  }
   /// The last decision could not be carried out: the next one need not wait.
   void nothing_changed() { quiet_until_ = {}; }
 

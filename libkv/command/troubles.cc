@@ -96,6 +96,22 @@ void look_at_ways(const ClusterSurvey& survey, const MemberSurvey& member,
   }
 }
 
+void look_at_voters(const ClusterSurvey& survey, std::vector<std::string>* found) {
+  const auto& voters = elements_at(survey.ring, {"voters"});
+  std::vector<MemberNumber> away;
+  for (const Report& voter : voters) {
+    const auto number = static_cast<MemberNumber>(voter.as_unsigned().value_or(0));
+    bool is_alive = false;
+    for_each_view(survey, number, [&](MemberNumber, const Report& row) {
+      is_alive = is_alive || text_at(row, {"liveness"}) == "alive";
+    });
+    if (!is_alive) away.push_back(number);
+  }
+  if (!away.empty() && 2 * away.size() >= voters.size())
+    found->push_back("the voters have no majority without member " + listed(away) +
+                     ": members and keyspaces cannot change");
+}
+
 }  // namespace
 
 bool has_nobody_to_ask(const MemberSurvey& member) {
@@ -139,6 +155,7 @@ std::vector<std::string> troubles(const ClusterSurvey& survey) {
     look_at_purges(member, &found);
     look_at_ways(survey, member, &found);
   }
+  look_at_voters(survey, &found);
   return found;
 }
 

@@ -168,6 +168,24 @@ KeyspaceId new_keyspace_id(const ClusterMap& map) {
   return id;
 }
 
+/// A placement outlives its keyspaces, and must not keep members from going. Where too few stay for
+/// an unused one, it keeps a single slot of each row.
+void narrow_unused_placements(ClusterMap* map) {
+  for (Placement& placement : map->placements) {
+    const bool is_used = std::ranges::count(map->keyspaces, placement.id, &Keyspace::placement) > 0;
+    if (is_used || compute_table(placement, map->partition_bits, owners_in(*map), placement.table,
+                                 limits::fallbacks_default))
+      continue;
+    placement.n = 1;
+    placement.counts.clear();
+    placement.grows = false;
+    for (PartitionRow& row : placement.table) {
+      row.slots.resize(1);
+      row.changed = map->epoch;
+    }
+  }
+}
+
 void drop_data(KeyspaceId id, ClusterMap* map) {
   map->dropped.push_back(id);
   if (map->dropped.size() > limits::dropped_keyspaces_max) map->dropped.erase(map->dropped.begin());
@@ -257,6 +275,7 @@ Result<ClusterMap> without_keyspace(const ClusterMap& map, const std::string& na
   }
   drop_data(keyspace->id, &next);
   std::erase_if(next.keyspaces, [&name](const Keyspace& each) { return each.name == name; });
+  narrow_unused_placements(&next);
   return next;
 }
 
@@ -303,6 +322,7 @@ Result<ClusterMap> with_state(const ClusterMap& map, MemberNumber member, Member
   if (info->state == MemberState::dead && !KV_PLANTED(revive_the_dead))
     return refusal(name_of(member) + " was declared dead");
   info->state = state;
+  narrow_unused_placements(&next);
   return next;
 }
 
@@ -311,6 +331,7 @@ Result<ClusterMap> with_weight(const ClusterMap& map, MemberNumber member, uint3
       successor_of(map, name_of(member) + " has the weight " + std::to_string(weight));
   KV_ASSIGN(MemberInfo * info, find_member(&next, member));
   info->weight = weight;
+  narrow_unused_placements(&next);
   return next;
 }
 
@@ -318,6 +339,7 @@ Result<ClusterMap> with_labels(const ClusterMap& map, MemberNumber member, const
   ClusterMap next = successor_of(map, name_of(member) + " has other labels");
   KV_ASSIGN(MemberInfo * info, find_member(&next, member));
   info->labels.update(labels);
+  narrow_unused_placements(&next);
   KV_TRY(check(next));
   return next;
 }

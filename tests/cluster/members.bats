@@ -292,6 +292,7 @@ has_active() {
   assert_refused 'there is no member 9' kv-member remove 9 --yes
   assert_refused 'there is no action grow' kv-member grow 4
   assert_refused 'not NUMBER=ENDPOINT' kv-member add 4
+  assert_refused '--weight is for add' kv-member remove 1 --weight 2
   assert_refused 'remove needs a MEMBER' kv-member remove
   assert_refused 'for one member at a time' kv-member remove 1 2
   assert_refused 'there is nothing to undo' kv-member undo 1 --yes
@@ -479,4 +480,36 @@ assert_refused() {
   kv-cluster start 4
   kv-wait --ready --timeout 30s
   kv-scan --keyspace solo --tsv | sort | cmp - <(sort pairs)
+}
+
+@test "a dropped keyspace with a copy on every member keeps none from leaving" {
+  start_cluster 4 --partitions 8
+  kv-keyspace create wide --n 4
+  seq -f $'key-%g\tvalue' 100 | tee pairs | KV_KEYSPACE=wide kv-put --tsv
+  kv-put --tsv <pairs
+  assert_exit 2 kv-member plan remove 4
+  kv-keyspace drop wide --yes
+  timeout 120 kv-member remove 4 --yes --wait
+  kv-wait --settled --timeout 60s
+  [[ $(kv-scan --count) == 100 ]]
+}
+
+@test "a member joins with the weight that add gives it" {
+  start_cluster 3 --partitions 8
+  local gossip=ipc://$KV_CLUSTER_DIR/new/gossip pid code=0
+  mkdir "$KV_CLUSTER_DIR/new"
+  sed -e 's/member-3/new/g' -e 's/= 3$/= 4/' -e 's/^host = .*/host = "new"/' \
+    "$(kv-cluster dir 3)/kv.toml" >new.toml
+  timeout 60 kv-gossip --config new.toml >gossip.log 2>&1 3>&- &
+  pid=$!
+  await 20 test -S "${gossip#ipc://}"
+  kv-member add "4=$gossip" --weight 2 --yes || code=$?
+  kill "$pid"
+  wait "$pid" || true
+  assert_equal "$code" 0
+  await 20 has_weights '[1,1,1,2]'
+}
+
+has_weights() {
+  [[ $(kv-member --json | jq -c 'map(.weight)') == "$1" ]]
 }

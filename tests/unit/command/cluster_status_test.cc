@@ -430,5 +430,20 @@ TEST(Disagreements, ACoordinatorWithoutItsGossip) {
   EXPECT_EQ(disagreements(survey).size(), 1u);
 }
 
+TEST(ClusterStatus, VotersWithoutAMajorityAreNamed) {
+  ClusterSurvey survey = sample_survey();
+  survey.ring.set("voters", Report::array().append(1).append(2).append(3));
+  const auto alive_up_to = [&survey](int last) {
+    Report rows = Report::array();
+    for (int i = 1; i <= 3; ++i)
+      rows.append(Report::object().set("member", i).set("liveness", i <= last ? "alive" : "down"));
+    for (MemberSurvey& member : survey.members) member.cluster->set("members", rows);
+    return troubles(survey);
+  };
+  EXPECT_EQ(alive_up_to(2), Texts());
+  EXPECT_EQ(alive_up_to(1), Texts{"the voters have no majority without member 2 and 3: members and "
+                                  "keyspaces cannot change"});
+}
+
 }  // namespace
 }  // namespace kv
