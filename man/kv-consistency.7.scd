@@ -311,6 +311,10 @@ minute, elsewhere a day. A member that is down holds the purges of its partition
 declared dead (*kv-member*(1)); *kv-status*(1) names it. A copy that missed a purge, because its disk was set back, is
 dropped and filled again from the others.
 
+A key's context gains a pair with each crash or move of a member that mints for it. A purge trims a context of more than
+32 pairs to those that its values need, within a day. It passes over a key that was written in the last five
+seconds, so a key that never rests keeps its pairs. Contexts that clients hold stay valid.
+
 # SCANS
 
 A page of a scan looks at R copies of every key in it, as a get does. A strict scan with

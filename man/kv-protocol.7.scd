@@ -481,7 +481,8 @@ node of _within_ a u16, whose lowest bit is its first child's, and the short has
 little-endian. Another salt shows what one has missed.
 
 *LeafKeysTold* answers *DeadKeys*, too, and *Done* answers *Purge* and *Mend*. _clients_ is the number of clients'
-requests that the kv-node had in the last second: a kv-repair gives way to them.
+requests that the kv-node had in the last second: a kv-repair gives way to them. In a purge, a _digest_ with its high
+word inverted names a record that lives: its context loses the pairs that no sibling needs.
 
 To and from a kv-gossip. A _member_ struct is the map's, with its texts as bin; a _ballot_ is
 an array of counter u64 and member u16:

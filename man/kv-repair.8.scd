@@ -40,7 +40,9 @@ far they are, and has the steps that are due agreed by the voters.
 
 *Purges.* The same kv-repair has what was deleted or has expired dropped everywhere, once all copies agree on it
 (*kv-consistency*(7)). Every ten seconds it asks where much is dead. _records\_purged_ and _purges\_wait\_for_ in its
-report say how far it is.
+report say how far it is. It trims long contexts the same way; each kv-node counts them in _clocks\_trimmed_.
+Beside clients it works for a fifth of the time, unless
+records die faster than that purges them.
 
 If no kv-repair runs, reads and writes go on; hints, moves and purges wait where they are.
 

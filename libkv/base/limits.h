@@ -78,6 +78,7 @@ inline constexpr uint64_t leaves_worth_a_flush = 65'536;  ///< Keys under trees 
 inline constexpr Duration purge_age = 5s;              ///< Later deletes may still be on their way.
 inline constexpr uint64_t purge_dead_min = 16;         ///< Of a partition, for a purge of its own.
 inline constexpr Duration purge_sweep_interval = 24h;  ///< For what died unseen.
+inline constexpr size_t clock_pairs_max = 32;          ///< A purge trims longer clocks.
 inline constexpr size_t purge_keys_max = 8'192;        ///< Of a partition at a time.
 inline constexpr Duration map_wait_max = 1s;
 inline constexpr Duration judgement_wait_max = 3s;    ///< For the voters' word on a start.

@@ -1,4 +1,5 @@
 room_sources += files(
+  'clock_trim.cc',
   'cluster_map.cc',
   'cluster_map_check.cc',
   'ids.cc',

@@ -28,12 +28,22 @@ class DeadTally {
   uint64_t dead(const PartitionKey& partition, WallTime now);
   /// Counts by placement; a placement without dead records is missing.
   std::map<PlacementId, uint64_t> dead(WallTime now);
+  /// A record with a long clock was written.
+  void note_long_clock(const PartitionKey& partition, WallTime now) {
+    partitions_[partition].long_clock_at = now;
+  }
+  /// When the last one was; 1970 if none was.
+  WallTime long_clock_at(const PartitionKey& partition) const {
+    const auto found = partitions_.find(partition);
+    return found == partitions_.end() ? WallTime{} : found->second.long_clock_at;
+  }
   void forget(const PartitionKey& partition) { partitions_.erase(partition); }
 
  private:
   struct Partition {
     int64_t dead = 0;  ///< Until `settled`. Below zero where uncounted ones have gone.
     WallTime settled{};
+    WallTime long_clock_at{};
     std::map<WallTime, int64_t> dying;  ///< By when.
   };
   std::optional<WallTime> death_of(const Record& record) const;

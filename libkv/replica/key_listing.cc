@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "libkv/codec/record_codec.h"
+#include "libkv/model/clock_trim.h"
 #include "libkv/replica/range_walk.h"
 
 namespace kv {
@@ -28,7 +29,9 @@ struct Listed {
         to_agree.push_back({parsed->keyspace, SharedBytes::copy_of(parsed->name)});
       return true;
     }
-    if (listing.takes_record && !listing.takes_record(stored.record)) return true;
+    const bool is_taken = !listing.takes_record || listing.takes_record(stored.record);
+    const bool trim = !is_taken && listing.is_to_trim && listing.is_to_trim(stored.record);
+    if (!is_taken && !trim) return true;
     const Hash128 digest = digest_of(stored.record);
     if (listing.held && listing.held->meet(parsed->keyspace, parsed->name, digest)) return true;
     more = keys.size() + unlike.size() == listing.keys_max;
@@ -37,7 +40,7 @@ struct Listed {
     if (listing.held) {
       unlike.push_back({parsed->keyspace, std::move(key), stored.record.newest_timestamp()});
     } else {
-      keys.push_back({parsed->keyspace, std::move(key), digest});
+      keys.push_back({parsed->keyspace, std::move(key), trim ? trim_digest(digest) : digest});
     }
     return true;
   }

@@ -20,6 +20,7 @@ struct KeyListing {
   // Called beside the loop; an empty one takes everything.
   std::function<bool(const ParsedRecordKey&)> takes_key;
   std::function<bool(const Record&)> takes_record;
+  std::function<bool(const Record&)> is_to_trim;   ///< Of those not taken: by trim_digest().
   std::function<bool(const Record&)> is_to_agree;  ///< Told apart: LeafKeysTold::to_agree.
   std::optional<HeldKeys> held;                    ///< By the asker: these are not listed.
   std::function<void()> ended;  ///< Called on the loop, if all keys are in the list. May be empty.

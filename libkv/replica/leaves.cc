@@ -77,7 +77,8 @@ Leaves::Change Leaves::plan(const PartitionKey& partition, KeyspaceId keyspace, 
                             const std::optional<Hash128>& after, WriteBatch* batch) const {
   Change change{partition, MerkleTree::leaf_of(token, partition_bits_), {}};
   if (after) change.difference += {leaf_hash(keyspace, token, *after), 1};
-  if (before) change.difference -= {leaf_hash(keyspace, token, *before), 1};
+  if (before && !KV_PLANTED(leaf_keeps_the_old))
+    change.difference -= {leaf_hash(keyspace, token, *before), 1};
   const auto found = partitions_.find(partition);
   if (found != partitions_.end() && found->second.strikes_marks) {
     strike_leaf_marks(partition, batch);

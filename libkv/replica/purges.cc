@@ -6,6 +6,7 @@
 
 #include "libkv/base/planted.h"
 #include "libkv/codec/record_codec.h"
+#include "libkv/model/clock_trim.h"
 #include "libkv/model/register.h"
 #include "libkv/replica/answer_to.h"
 #include "libkv/replica/key_listing.h"
@@ -14,16 +15,22 @@ namespace kv {
 
 namespace {
 
+/// A partition is worth a walk if one in so many of its records is dead.
+constexpr uint64_t kDeadOneIn = 8;
+
 bool has_expired_unagreed(const Record& record, WallTime now) {
   return record.kind == RecordKind::linearizable && has_expired(record, now);
+}
+
+bool is_unchanged_since(const Record& record, WallTime then) {
+  return record.newest_timestamp() <= then;
 }
 
 /// The record was dead at `then`, and has not changed since. A linearizable value that has expired
 /// is replaced by a tombstone first, in a round.
 bool is_long_dead(const Record& record, WallTime then) {
   return !has_expired_unagreed(record, then) && record.is_dead(then) &&
-         std::all_of(record.siblings.begin(), record.siblings.end(),
-                     [then](const Sibling& sibling) { return sibling.timestamp <= then; });
+         is_unchanged_since(record, then);
 }
 
 }  // namespace
@@ -38,6 +45,23 @@ bool Purges::is_sweep_due(const PartitionKey& partition, Instant now) {
     at->second = now + Duration(static_cast<int64_t>(core_.random.below(interval)));
   }
   return now >= at->second;
+}
+
+/// A purge leaves records alone that are newer than this: their puts may still be tried again.
+WallTime Purges::old_enough() const {
+  return core_.environment.clock.wall() -
+         std::chrono::duration_cast<std::chrono::microseconds>(core_.settings.purge_age);
+}
+
+/// A long clock was written since the last walk. One key is worth few walks over its partition.
+bool Purges::is_trim_due(const PartitionKey& partition) const {
+  constexpr int kWalksPerSweep = 24;
+  const auto found = listed_until_.find(partition);
+  const WallTime listed = found == listed_until_.end() ? WallTime{} : found->second;
+  const WallTime written = core_.partitions.dead.long_clock_at(partition);
+  const WallTime then = old_enough();
+  return listed < written && written <= then &&
+         then - listed >= core_.settings.purge_sweep_interval / kWalksPerSweep;
 }
 
 void Purges::on(Asker asker, const msg::PurgeStatus& request, Instant) {
@@ -58,9 +82,9 @@ void Purges::on(Asker asker, const msg::PurgeStatus& request, Instant) {
       if (!standing.slot) continue;
       const MerkleTree* tree = core_.store.leaves.tree(partition);
       const uint64_t dead = core_.partitions.dead.dead(partition, wall);
-      const bool is_much =
-          dead >= core_.settings.purge_dead_min && tree != nullptr && dead * 4 >= tree->keys();
-      if (is_much || is_sweep_due(partition, now))
+      const bool is_much = dead >= core_.settings.purge_dead_min && tree != nullptr &&
+                           dead * kDeadOneIn >= tree->keys();
+      if (is_much || is_sweep_due(partition, now) || is_trim_due(partition))
         told.dead.push_back({partition, std::max<uint64_t>(dead, 1)});
     }
   }
@@ -82,9 +106,7 @@ void Purges::on(Asker asker, const msg::DeadKeys& request, Instant deadline) {
   if (answer == Answer::ok && core_.walks >= limits::range_walks_max / 2) answer = Answer::busy;
   if (answer != Answer::ok)
     return core_.answers.answer(asker, answer_to(request, answer, core_.epoch()));
-  const WallTime then =
-      core_.environment.clock.wall() -
-      std::chrono::duration_cast<std::chrono::microseconds>(core_.settings.purge_age);
+  const WallTime then = old_enough();
   KeyListing listing;
   listing.asker = asker;
   listing.id = request.id;
@@ -93,7 +115,11 @@ void Purges::on(Asker asker, const msg::DeadKeys& request, Instant deadline) {
   listing.deadline = deadline;
   listing.takes_record = [then](const Record& record) { return is_long_dead(record, then); };
   listing.is_to_agree = [then](const Record& record) { return has_expired_unagreed(record, then); };
-  listing.ended = [this, partition = request.partition] {
+  listing.is_to_trim = [then, pairs_max = core_.settings.clock_pairs_max](const Record& record) {
+    return has_long_clock(record, pairs_max) && is_unchanged_since(record, then);
+  };
+  listing.ended = [this, then, partition = request.partition] {
+    listed_until_[partition] = then;
     sweep_at_[partition] = core_.now() + core_.settings.purge_sweep_interval;
   };
   list_keys(core_, std::move(listing));
@@ -139,7 +165,8 @@ Answer Purges::purge_one(const PartitionKey& partition, const msg::KeyDigest& ke
   const auto stored = decode_stored_record(*found->value);
   if (!stored) return answer_of(stored.error());
   const Hash128 digest = digest_of(stored->record);
-  if (!(digest == key.digest)) return Answer::ok;
+  const bool trims = key.digest == trim_digest(digest);
+  if (!trims && key.digest != digest && !KV_PLANTED(purge_changed_records)) return Answer::ok;
   // A promise outlives its record: else an accept that is long on its way would bring one back.
   const Ballot& ballot = stored->record.ballot;
   if (!ballot.is_none() && !KV_PLANTED(purge_promises)) {
@@ -147,16 +174,25 @@ Answer Purges::purge_one(const PartitionKey& partition, const msg::KeyDigest& ke
     if (!core_.promises->covers(ballot.time)) return Answer::busy;
   }
   WriteBatch batch;
-  batch.remove(engine_key);
-  const Leaves::Change leaf =
-      core_.store.leaves.plan(partition, key.keyspace, token_of(key.keyspace, key.key.view()),
-                              digest, std::nullopt, &batch);
+  StoredRecord left;
+  std::optional<Hash128> digest_left;
+  if (trims) {
+    left = *stored;
+    trim_clock(&left, core_.partitions.member);
+    digest_left = digest_of(left.record);
+    batch.put(engine_key, encode_stored_record(left));
+  } else {
+    batch.remove(engine_key);
+  }
+  const Leaves::Change leaf = core_.store.leaves.plan(
+      partition, key.keyspace, token_of(key.keyspace, key.key.view()), digest, digest_left, &batch);
   const auto applied = core_.store.apply(batch);
   if (!applied) return answer_of(applied.error());
-  core_.note_dropped(key.keyspace, key.key.view(), stored->record, Record());
-  core_.partitions.dead.changed(partition, stored->record, Record());
+  core_.note_dropped(key.keyspace, key.key.view(), stored->record, left.record);
+  core_.partitions.dead.changed(partition, stored->record, left.record);
   core_.store.leaves.changed(leaf);
-  ++core_.counters.purged;
+  if (!trims) core_.store.engine.note_removed(engine_key.size() + found->value->size());
+  ++(trims ? core_.counters.clocks_trimmed : core_.counters.purged);
   return Answer::ok;
 }
 

@@ -1,5 +1,5 @@
 // A kv-node's part in a purge (protocol/repair/purger.h): it tells how much is dead, lists dead
-// records, and drops those that all copies have agreed on.
+// records, and drops those that all copies have agreed on. Long clocks are trimmed the same way.
 //
 // Records that were read before a purge are refused after it. A copy itself may be older, too:
 // where a disk was set back, or a partition comes back to a member that still had its old copy.
@@ -35,13 +35,16 @@ class Purges {
                                        const std::vector<PartitionKey>& held,
                                        const MapPointer& before);
   bool is_sweep_due(const PartitionKey& partition, Instant now);
+  bool is_trim_due(const PartitionKey& partition) const;
+  WallTime old_enough() const;
   void finish_one(const std::shared_ptr<Purging>& purging, Answer answer);
   Answer purge_one(const PartitionKey& partition, const msg::KeyDigest& key,
                    const std::string& engine_key, const Result<Lookup>& found);
 
   ReplicaCore& core_;
   std::map<PartitionKey, Instant> sweep_at_;
-  bool waits_ = false;  // For partitions to refill, or to be dropped.
+  std::map<PartitionKey, WallTime> listed_until_;  // Older records were in the last whole list.
+  bool waits_ = false;                             // For partitions to refill, or to be dropped.
 };
 
 }  // namespace kv

@@ -133,7 +133,7 @@ Duration Replica::time_left(const msg::Mint& request) {
 /// Where one block has rotted others may have, which nobody has read yet.
 void Replica::check_partitions(Instant now) {
   if (next_check_ == Instant{}) next_check_ = now + core_.settings.check_interval;
-  if (std::exchange(core_.damage_met, false) && to_look_through_ == 0) {
+  if (to_look_through_ == 0 && std::exchange(core_.damage_met, false)) {
     to_look_through_ = core_.partitions.held().size();
     next_check_ = now;
   }

@@ -35,6 +35,7 @@ struct ReplicaSettings {
   Duration purge_age = limits::purge_age;
   Duration purge_sweep_interval = limits::purge_sweep_interval;
   uint64_t purge_dead_min = limits::purge_dead_min;
+  size_t clock_pairs_max = limits::clock_pairs_max;
   /// A page of a scan has a block of each source of each partition while it is read.
   size_t scan_pages_at_once = limits::scan_pages_at_once;
   /// An asker that leaves so much untaken gets no page of a scan.
@@ -47,7 +48,7 @@ struct ReplicaCounters {
   uint64_t refused = 0;  ///< What coordinators and exchanges of copies asked, and did not get.
   uint64_t refused_stale_round = 0;
   uint64_t hints_refused = 0, hints_struck = 0, hints_grown = 0, hints_promoted = 0;
-  uint64_t purged = 0;
+  uint64_t purged = 0, clocks_trimmed = 0;
   uint64_t leaves_differing = 0;
   // Of this moment.
   uint64_t hints = 0, hints_unreadable = 0, hint_bytes = 0, owed = 0, refilling = 0, filling = 0;

@@ -324,6 +324,7 @@ Report NodeService::status() const {
   report.set("refused", counters.refused);
   report.set("hints", counters.hints).set("hint_bytes", counters.hint_bytes);
   report.set("hints_struck", counters.hints_struck).set("purged", counters.purged);
+  report.set("clocks_trimmed", counters.clocks_trimmed);
   report.set("hints_unreadable", counters.hints_unreadable);
   report.set("owed", counters.owed).set("refilling", counters.refilling);
   report.set("filling", counters.filling);

@@ -29,3 +29,24 @@ waits_for_member_3() {
   kv-wait --settled --timeout 60s
   [[ $(kv-scan --count) == 50 ]] || fail "there are $(kv-scan --count)"
 }
+
+clocks_are_trimmed() {
+  [[ $(kv-metrics | grep -c '^kv_node_clocks_trimmed.* 1$') == 1 ]]
+}
+
+@test "a context that has grown with each crash is trimmed, and the long one still covers what it saw" {
+  start_cluster 1 --partitions 2
+  local crash long short
+  for crash in {1..33}; do
+    kv-cluster kill 1 kv-node
+    kv-cluster start 1 kv-node
+    await 30 kv-put key "value $crash"
+  done
+  long=$(kv-get --jsonl key | jq -r .context)
+  await 60 clocks_are_trimmed
+  short=$(kv-get --jsonl key | jq -r .context)
+  ((${#short} * 5 < ${#long})) || fail "$long became $short"
+  [[ $(kv-get key) == 'value 33' ]]
+  kv-put --context "$long" key next
+  [[ $(kv-get key) == next ]]
+}

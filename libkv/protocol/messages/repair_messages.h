@@ -262,7 +262,8 @@ struct PurgeStatusTold {
   KV_FIELDS(a, b, c, d, e, f)
 };
 
-/// The keys of a partition whose records are dead, and their digests. Answered by LeafKeysTold.
+/// The keys of a partition whose records are dead, and their digests; with trim_digest() those that
+/// have long clocks. Answered by LeafKeysTold.
 struct DeadKeys {
   using Told = struct LeafKeysTold;
   RequestId id = 0;
@@ -272,8 +273,8 @@ struct DeadKeys {
   KV_FIELDS(a, b, c, d)
 };
 
-/// Drops these records where they are still the same. `epoch`: of the map that closed the purge.
-/// Answered by Done, when durable.
+/// Drops or trims these records where they are still the same. `epoch`: of the map that closed the
+/// purge. Answered by Done, when durable.
 struct Purge {
   using Told = struct Done;
   RequestId id = 0;

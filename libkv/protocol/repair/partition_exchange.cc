@@ -277,7 +277,7 @@ void PartitionExchange::compare_keys(RepairActions* actions) {
       to_send_.push_back({{a[i].keyspace, a[i].key}, kNever});
       ++i;
     } else if (!has_a || name_of(b[j]) < name_of(a[i])) {
-      to_fetch_.push_back({b[j].keyspace, b[j].key});
+      if (!KV_PLANTED(exchange_one_way)) to_fetch_.push_back({b[j].keyspace, b[j].key});
       ++j;
     } else {
       const msg::KeyName name{a[i].keyspace, a[i].key};

@@ -5,9 +5,11 @@
 #include <tuple>
 #include <utility>
 
+#include "libkv/base/contains.h"
 #include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
 #include "libkv/protocol/repair/map_leader.h"
+#include "libkv/protocol/repair/pace.h"
 
 namespace kv {
 
@@ -71,21 +73,23 @@ void Purger::on_view(const View& view, Instant now, RepairActions* actions) {
 
 void Purger::on_tick(Instant now, RepairActions* actions) {
   if (now < wake_) return;
-  if (phase_ != Phase::resting && now >= run_until_) return rest(now, settings_.interval);
+  const bool may_give_up = phase_ != Phase::resting && phase_ != Phase::dropping;
+  if (may_give_up && now >= run_until_) return rest(now, settings_.interval);
   switch (phase_) {
     case Phase::resting:
       return look(now, actions);
     case Phase::looking:
       return choose(now, actions);
     case Phase::listing:  // Members that are silent so long are left out.
-      return begin_step(Phase::raising, now, actions);
+      return asked_.empty() ? list_more(now, actions) : begin_step(Phase::raising, now, actions);
     case Phase::raising:
     case Phase::closing:
       return propose(now, actions);
     case Phase::draining:  // Silent members are asked again with the others.
       return asked_.empty() ? ask_all(now, actions) : judge_drained(now, actions);
     case Phase::dropping:
-      return rest(now, settings_.interval);
+      skip_pages_of_the_silent();
+      return drop_more(now, actions);
   }
 }
 
@@ -146,15 +150,20 @@ void Purger::choose(Instant now, RepairActions* actions) {
   std::vector<std::pair<uint64_t, PartitionKey>> most;
   for (const auto& [partition, records] : dead) most.emplace_back(records, partition);
   std::sort(most.begin(), most.end(), std::greater<>());
-  uint64_t total = 0;
+  uint64_t total = 0, all = 0;
   for (const auto& [records, partition] : most) {
     const PartitionRow* row = view_.map->row(partition);
     if (row == nullptr || !is_whole(*row)) continue;
-    if (runs_.size() >= settings_.partitions_max || total >= settings_.records_max) break;
+    all += records;
+    if (runs_.size() >= settings_.partitions_max || total >= settings_.records_max) continue;
     total += std::min<uint64_t>(records, limits::purge_keys_max);
     runs_[partition] = {row->changed, row->round + 1, 0, std::nullopt};
     to_list_.push_back(partition);
   }
+  // It hurries from when the backlog grows until it is gone.
+  const uint64_t earlier = std::exchange(backlog_, all - total);
+  falls_behind_ = earlier > 0 && backlog_ > 0 && (falls_behind_ || backlog_ > earlier);
+  clients_ = 0;
   if (runs_.empty()) return rest(now, settings_.interval);
   phase_ = Phase::listing;
   list_more(now, actions);
@@ -164,14 +173,16 @@ void Purger::choose(Instant now, RepairActions* actions) {
 
 void Purger::list_more(Instant now, RepairActions* actions) {
   wake_ = now + settings_.answer_timeout;
-  std::set<PartitionKey> walked;
-  for (const auto& [id, question] : asked_) walked.insert(question.partition);
-  while (walked.size() < settings_.lists_at_once && !to_list_.empty()) {
+  step_began_ = now;
+  // The next run takes the partitions that are left.
+  if (now + settings_.run_max / 2 >= run_until_) backlog_ += std::exchange(to_list_, {}).size();
+  size_t walked = 0;
+  while (walked < settings_.lists_at_once && !to_list_.empty()) {
     const PartitionKey partition = to_list_.front();
     to_list_.pop_front();
     const auto run = runs_.find(partition);
     if (run == runs_.end()) continue;
-    walked.insert(partition);
+    ++walked;
     for (const MemberNumber member : holders_of(*view_.map->row(partition))) {
       const msg::RequestId id = ids_.next();
       asked_[id] = {member, partition, view_.epoch()};
@@ -188,6 +199,8 @@ void Purger::on_keys(msg::LeafKeysTold told, Instant now, RepairActions* actions
   if (asked == asked_.end()) return;
   const Question question = asked->second;
   asked_.erase(asked);
+  if (told.more && backlog_ == 0) backlog_ = 1;  // No tally knows what died before a start.
+  clients_ = std::max(clients_, told.clients);
   const auto run = runs_.find(question.partition);
   if (run != runs_.end()) {
     // Listed by another map it could be by another row.
@@ -199,20 +212,31 @@ void Purger::on_keys(msg::LeafKeysTold told, Instant now, RepairActions* actions
       if (is_first)
         std::move(told.to_agree.begin(), told.to_agree.end(),
                   std::back_inserter(actions->to_agree));
-      listed.agreed = listed.agreed ? common(*listed.agreed, told.keys) : std::move(told.keys);
+      listed.agreed = listed.agreed && !KV_PLANTED(purge_unagreed)
+                          ? common(*listed.agreed, told.keys)
+                          : std::move(told.keys);
       --listed.lists_missing;
     }
   }
-  list_more(now, actions);
+  if (asked_.empty() && !gives_way(now)) list_more(now, actions);
+}
+
+/// True if a rest follows the step that has ended.
+bool Purger::gives_way(Instant now) {
+  // Records go on dying, so lists and drops rest only in the first quarter of their time.
+  const bool is_late = now + settings_.run_max * 3 / 4 >= run_until_;
+  wake_ = now + rest_after(now - step_began_, falls_behind_ || is_late ? 0 : clients_);
+  return wake_ > now;
 }
 
 // The rounds.
 
 void Purger::begin_step(Phase phase, Instant now, RepairActions* actions) {
   phase_ = phase;
+  run_until_ = now + settings_.run_max;
   asked_.clear();
   std::erase_if(runs_, [](const auto& entry) {
-    return entry.second.lists_missing > 0 || entry.second.agreed->empty();
+    return entry.second.lists_missing > 0 || !entry.second.agreed || entry.second.agreed->empty();
   });
   if (runs_.empty()) return rest(now, settings_.interval);
   propose(now, actions);
@@ -285,46 +309,57 @@ void Purger::judge_drained(Instant now, RepairActions* actions) {
 
 void Purger::drop(Instant now, RepairActions* actions) {
   phase_ = Phase::dropping;
-  wake_ = now + settings_.answer_timeout;
   for (auto& [partition, run] : runs_) {
     const std::vector<msg::KeyDigest>& agreed = *run.agreed;
-    purged_ += agreed.size();
-    for (size_t from = 0; from < agreed.size(); from += limits::repair_keys_per_page) {
-      const size_t to = std::min(agreed.size(), from + limits::repair_keys_per_page);
+    for (size_t from = 0; from < agreed.size(); from += settings_.keys_per_page) {
+      const size_t to = std::min(agreed.size(), from + settings_.keys_per_page);
       msg::Purge purge;
       purge.epoch = view_.epoch();
       purge.partition = partition;
       purge.keys.assign(agreed.begin() + static_cast<std::ptrdiff_t>(from),
                         agreed.begin() + static_cast<std::ptrdiff_t>(to));
-      for (const MemberNumber member : holders_of(*view_.map->row(partition)))
-        to_drop_[member].push_back(purge);
+      to_drop_.push_back({std::move(purge), holders_of(*view_.map->row(partition))});
     }
   }
   runs_.clear();
-  std::vector<MemberNumber> members;
-  for (const auto& [member, purges] : to_drop_) members.push_back(member);
-  for (const MemberNumber member : members) drop_more(member, actions);
+  drop_more(now, actions);
 }
 
-void Purger::drop_more(MemberNumber member, RepairActions* actions) {
-  const auto purges = to_drop_.find(member);
-  msg::Purge purge = std::move(purges->second.front());
-  purges->second.pop_front();
-  if (purges->second.empty()) to_drop_.erase(purges);
-  purge.id = ids_.next();
-  asked_[purge.id] = {member, purge.partition, purge.epoch};
-  actions->sends.push_back({member, std::move(purge)});
+/// All copies drop a page at the same time, or anti-entropy would bring it back from the slowest.
+/// No member gets two pages at once.
+void Purger::drop_more(Instant now, RepairActions* actions) {
+  // One run may not have taken all dead records.
+  if (to_drop_.empty())
+    return rest(now, backlog_ > 0 ? settings_.retry_interval : settings_.interval);
+  wake_ = now + settings_.answer_timeout;
+  step_began_ = now;
+  std::set<MemberNumber> busy;
+  const auto is_busy = [&busy](MemberNumber member) { return busy.contains(member); };
+  for (auto page = to_drop_.begin(); page != to_drop_.end();) {
+    if (std::ranges::any_of(page->holders, is_busy)) {
+      ++page;
+      continue;
+    }
+    msg::Purge& purge = page->purge;
+    purged_ += purge.keys.size();
+    for (const MemberNumber member : page->holders) {
+      busy.insert(member);
+      purge.id = ids_.next();
+      asked_[purge.id] = {member, purge.partition, purge.epoch};
+      actions->sends.push_back({member, purge});
+    }
+    page = to_drop_.erase(page);
+  }
+}
+
+void Purger::skip_pages_of_the_silent() {
+  for (const auto& asked : std::exchange(asked_, {}))
+    std::erase_if(to_drop_,
+                  [&](const Page& page) { return contains(page.holders, asked.second.member); });
 }
 
 void Purger::on_done(const msg::Done& done, Instant now, RepairActions* actions) {
-  const auto asked = asked_.find(done.id);
-  if (asked == asked_.end()) return;
-  const MemberNumber member = asked->second.member;
-  asked_.erase(asked);
-  wake_ = now + settings_.answer_timeout;
-  if (to_drop_.count(member) != 0) drop_more(member, actions);
-  // One run may not have taken all dead records.
-  if (asked_.empty()) rest(now, settings_.retry_interval);
+  if (asked_.erase(done.id) != 0 && asked_.empty() && !gives_way(now)) drop_more(now, actions);
 }
 
 }  // namespace kv

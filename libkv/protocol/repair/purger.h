@@ -5,12 +5,15 @@
 //   listing     all slots list their dead records, after their logs are synced; those that all have
 //               with the same digest are agreed
 //   raising     a map change raises the rounds of these partitions: records that are read from now
-//   on
-//               carry the new round
+//               on carry the new round
 //   draining    until all slots, successors, fallbacks and leaving members hold that map, and no
 //               hint for the partition
 //   closing     a map change makes the round the floor: records that were read before are refused
 //   dropping    each slot drops the agreed records that are still the same
+//
+// Long clocks are listed, agreed and trimmed alike (model/clock_trim.h).
+//
+// Walks and drops give way to clients (pace.h), unless records die faster than they are purged.
 //
 // Two map changes serve many partitions. A partition whose row has changed since its records were
 // listed begins anew another time, and so does all where the leader dies: members keep no state of
@@ -42,6 +45,7 @@ class Purger {
     size_t partitions_max = 256;      ///< At a time.
     size_t records_max = 400'000;     ///< The same, about.
     size_t lists_at_once = 2;         ///< Partitions that are walked over.
+    size_t keys_per_page = 250;       ///< A kv-node serves no client while it drops them.
   };
   Purger(MemberNumber self, RepairRequestIds ids, const Settings& settings)
       : self_(self), ids_(ids), settings_(settings) {}
@@ -54,7 +58,7 @@ class Purger {
   void on_done(const msg::Done& done, Instant now, RepairActions* actions);
   Instant next_wake() const { return wake_; }
 
-  /// Records that every slot was asked to drop.
+  /// Records that every slot was asked to drop or trim.
   uint64_t purged() const { return purged_; }
   /// Members without which some of what is dead could not be purged.
   const std::set<MemberNumber>& waits_for() const { return waits_for_; }
@@ -66,6 +70,10 @@ class Purger {
     Round round = 0;    ///< That this purge raises it to.
     size_t lists_missing = 0;
     std::optional<std::vector<msg::KeyDigest>> agreed;  ///< By all who have listed so far.
+  };
+  struct Page {
+    msg::Purge purge;
+    std::vector<MemberNumber> holders;
   };
   struct Question {
     MemberNumber member = 0;
@@ -85,7 +93,9 @@ class Purger {
   void judge_drained(Instant now, RepairActions* actions);
   bool is_drained(const PartitionKey& partition, const PartitionRow& row) const;
   void drop(Instant now, RepairActions* actions);
-  void drop_more(MemberNumber member, RepairActions* actions);
+  void drop_more(Instant now, RepairActions* actions);
+  void skip_pages_of_the_silent();
+  bool gives_way(Instant now);
   void rest(Instant now, Duration pause);
 
   const MemberNumber self_;
@@ -100,7 +110,11 @@ class Purger {
   std::map<PartitionKey, Run> runs_;
   std::deque<PartitionKey> to_list_;
   msg::RequestId proposal_ = 0;
-  std::map<MemberNumber, std::deque<msg::Purge>> to_drop_;
+  std::deque<Page> to_drop_;
+  Instant step_began_{};  // The walks or drops that are under way.
+  uint32_t clients_ = 0;  // The most that a kv-node has told of in this run.
+  uint64_t backlog_ = 0;  // Dead records that this run leaves to later ones.
+  bool falls_behind_ = false;
   std::set<MemberNumber> waits_for_;
   uint64_t purged_ = 0;
 };

@@ -423,6 +423,7 @@ void GetMachine::merge_answers() {
     if (source.state != State::answered) continue;
     if (source.record) merged_ = merge(*merged_, *source.record);
     round = std::min(round.value_or(source.round), source.round);
+    if (KV_PLANTED(take_the_last_round)) round = source.round;
   }
   merged_digest_ = digest_of(*merged_);
   merged_round_ = round.value_or(0);

@@ -35,7 +35,7 @@ class PurgerTest : public LeaderTest<Purger> {
     msg::PurgeStatusTold told;
     told.id = ask.id;
     told.epoch = map_.epoch;
-    if (!dead_[member].empty()) told.dead.push_back({kPartition, dead_[member].size()});
+    if (!dead_[member].empty()) told.dead.push_back({kPartition, dead_[member].size() + unlisted_});
     if (hints_.count(member) != 0) told.behind.push_back(kPartition);
     const PartitionRow& row = *map_.row(kPartition);
     if (row.round > row.floor && old_gossip_ != member) told.begun.push_back(kPartition);
@@ -46,6 +46,7 @@ class PurgerTest : public LeaderTest<Purger> {
     told.id = ask.id;
     told.epoch = ask.epoch + (member == listed_by_later_map_ ? 1 : 0);
     told.keys = dead_[member];
+    told.clients = clients_;
     if (other_leads_ && member == slots_[0]) {
       for (PartitionRow& row : map_.placements[0].table) ++row.round;
       ++map_.epoch;
@@ -57,12 +58,16 @@ class PurgerTest : public LeaderTest<Purger> {
     EXPECT_EQ(map_.row(kPartition)->floor, map_.row(kPartition)->round);
     for (const msg::KeyDigest& dropped : ask.keys)
       dropped_[member].emplace_back(dropped.key.view());
+    now_ += drop_time_;
     machine_.on_done({ask.id, Answer::ok, map_.epoch, ""}, now_, actions);
   }
 
   std::vector<MemberNumber> slots_;
   std::map<MemberNumber, std::vector<msg::KeyDigest>> dead_;
   std::set<MemberNumber> hints_;
+  uint32_t clients_ = 0;
+  uint64_t unlisted_ = 0;  ///< Dead records beyond the lists.
+  Duration drop_time_{};
   MemberNumber silent_ = 0;
   MemberNumber old_gossip_ = 0;
   bool other_leads_ = false;  ///< Another purger raises the rounds while this one lists.
@@ -195,6 +200,24 @@ TEST_F(PurgerTest, AListByAnotherMapCountsForNothing) {
   pass(10s);
   EXPECT_TRUE(reasons_.empty());
   EXPECT_TRUE(dropped_.empty());
+}
+
+TEST_F(PurgerTest, ItGivesWayToClientsUntilItFallsBehind) {
+  for (const MemberNumber slot : slots_)
+    for (int i = 100; i < 600; ++i) dead_[slot].push_back(key(std::to_string(i)));
+  clients_ = 1'000;
+  drop_time_ = 1ms;
+  unlisted_ = 100'000;
+  look();
+  pass(10s);
+  pass(11ms);
+  for (const MemberNumber slot : slots_) EXPECT_EQ(dropped_[slot].size(), 250u);
+  pass(1ms);
+  for (const MemberNumber slot : slots_) EXPECT_EQ(dropped_[slot].size(), 500u);
+  pass(12ms);
+  unlisted_ *= 2;
+  pass(1s);
+  EXPECT_EQ(dropped_[slots_[0]].size(), 1'000u);
 }
 
 }  // namespace

@@ -252,5 +252,51 @@ TEST_F(PurgesTest, ACopyThatIsBehindHoldsAPurgeUpUntilItIsLevel) {
   EXPECT_EQ(status().behind.size(), 3u);
 }
 
+class TrimTest : public PurgesTest {
+ protected:
+  /// Member 2 overwrites what this one has minted, and has seen 40 more actors.
+  void SetUp() override {
+    open();
+    first = mint("k", "first").record;
+    last = foreign(2, 1, "last");
+    last.siblings[0].timestamp = first.newest_timestamp();
+    Record grown = last;
+    grown.context.join(first.context);
+    for (Birth birth = 1; birth <= 40; ++birth) grown.context.see(Dot{Actor(3, birth), 1});
+    merge("k", grown);
+  }
+  Record first, last;
+};
+
+TEST_F(TrimTest, ALongClockIsTrimmedOnceItHasRested) {
+  EXPECT_TRUE(status().dead.empty());
+  pass(7s);
+  EXPECT_EQ(status().dead.size(), 1u);
+  const auto keys = dead_keys("k").keys;
+  ASSERT_EQ(keys.size(), 1u);
+  EXPECT_NE(keys[0].digest, read("k").digest) << "nobody is to take it for a dead one";
+  EXPECT_EQ(purge("k", keys), Answer::ok);
+  EXPECT_EQ(read("k").record, last);
+  EXPECT_EQ(told_leaves(), computed_leaves());
+  EXPECT_EQ(replica->counters().clocks_trimmed, 1u);
+  EXPECT_TRUE(status().dead.empty());
+  EXPECT_TRUE(dead_keys("k").keys.empty());
+}
+
+TEST_F(TrimTest, AContextFromBeforeCoversNoLaterPut) {
+  pass(7s);
+  ASSERT_EQ(purge("k", dead_keys("k").keys), Answer::ok);
+  EXPECT_FALSE(first.context.covers(mint("k", "next").record.siblings.at(0).dot));
+}
+
+TEST_F(TrimTest, ARecordThatHasChangedKeepsItsClock) {
+  pass(7s);
+  const auto keys = dead_keys("k").keys;
+  const Record changed = mint("k", "next").record;
+  EXPECT_EQ(purge("k", keys), Answer::ok);
+  EXPECT_EQ(read("k").record, changed);
+  EXPECT_TRUE(dead_keys("k").keys.empty()) << "its put may still be tried again";
+}
+
 }  // namespace
 }  // namespace kv::test
