@@ -18,7 +18,10 @@ kv_sim_world_dep = declare_dependency(link_with: kv_sim_world, include_directori
 # The cluster simulator.
 kv_sim = executable('kv_sim', files(
     'kv_sim.cc',
+    'merge_judge.cc',
     'nemesis.cc',
+    'purge_judge.cc',
+    'ring_judge.cc',
     'sim_client.cc',
     'sim_cluster.cc',
     'sim_daemon.cc',
@@ -39,6 +42,8 @@ test('kv_sim-disks', kv_sim, suite: 'sim', timeout: 600,
          '--only', 'wipe,roll_back,partition,member_kill'])
 test('kv_sim-deaths', kv_sim, suite: 'sim', timeout: 600,
   args: ['--world', 'deaths', '--seed', '1', '--seeds', '15', '--seconds', '40'])
+test('kv_sim-steps', kv_sim, suite: 'sim', timeout: 600,
+  args: ['--world', 'steps', '--seed', '1', '--seeds', '10', '--seconds', '30'])
 test('kv_sim-repair', kv_sim, suite: 'sim', timeout: 600,
   args: ['--world', 'repair', '--seed', '1', '--seeds', '6', '--seconds', '20'])
 # The other worlds move partitions by themselves.

@@ -7,8 +7,8 @@ namespace kv {
 namespace {
 
 // What share of seeds has each class, in the order of FaultClass; members change wherever there are
-// some that may join, and die for good where the world says so.
-constexpr std::array<double, kFaultClasses - 2> kShares = {
+// some that may join, and die for good or crash at a map where the world says so.
+constexpr std::array<double, kFaultClasses - 3> kShares = {
     0.5, 0.4, 0.4, 0.5, 0.4, 0.4, 0.5, 0.4, 0.3, 0.5, 0.2, 0.2, 0.2, 0.2, 0.3, 0.1, 0.2, 0.3};
 constexpr double kBeyondBudgetShare = 0.1;
 constexpr Duration kDownMax = 8s;
@@ -18,10 +18,10 @@ constexpr Duration kCutMax = 10s;
 
 const char* to_string(FaultClass fault) {
   static constexpr std::array<const char*, kFaultClasses> kNames = {
-      "loss",      "duplication", "straggling",  "partition",     "one_way",
-      "stall",     "daemon_kill", "member_kill", "clean_stop",    "power_loss",
-      "wipe",      "roll_back",   "rot",         "failed_calls",  "slow_disk",
-      "full_disk", "clock_jump",  "map_change",  "member_change", "death"};
+      "loss",          "duplication",  "straggling",  "partition",  "one_way",    "stall",
+      "daemon_kill",   "member_kill",  "clean_stop",  "power_loss", "wipe",       "roll_back",
+      "rot",           "failed_calls", "slow_disk",   "full_disk",  "clock_jump", "map_change",
+      "member_change", "death",        "crash_at_map"};
   return kNames[static_cast<size_t>(fault)];
 }
 
@@ -146,6 +146,8 @@ void Nemesis::strike(FaultClass fault) {
       return change_members();
     case FaultClass::death:
       return lose_for_good(30);
+    case FaultClass::crash_at_map:
+      return crash_at_map(any_member(), std::nullopt);
     default:
       return;
   }
@@ -203,6 +205,21 @@ void Nemesis::kill_daemon() {
   member.kill(kind);
   cluster_.scheduler().after(between(10ms, 3s), [this, &member, alive = alive_] {
     if (*alive) start_or_replace(member);
+  });
+}
+
+/// The member loses power within a few milliseconds after its kv-gossip takes the next map. So
+/// crashes meet every step of moves and purges, however short it is.
+void Nemesis::crash_at_map(SimMember& member, std::optional<Epoch> held) {
+  cluster_.scheduler().after(between(100us, 3ms), [this, &member, held, alive = alive_] {
+    if (!*alive || !running_ || down_[member.number()] || !member.runs_all()) return;
+    const MapPointer& map = member.daemon(DaemonKind::gossip)->gossip()->map();
+    if (map == nullptr) return;
+    if (!held || map->epoch == held) return crash_at_map(member, map->epoch);
+    count(FaultClass::crash_at_map);
+    down_[member.number()] = true;
+    lose_power(member);
+    start_later(member, between(50ms, 2s));
   });
 }
 

@@ -10,6 +10,7 @@
 #include <array>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -40,8 +41,9 @@ enum class FaultClass {
   map_change,
   member_change,
   death,
+  crash_at_map,
 };
-inline constexpr size_t kFaultClasses = 20;
+inline constexpr size_t kFaultClasses = 21;
 const char* to_string(FaultClass fault);
 using FaultCounts = std::array<uint64_t, kFaultClasses>;
 
@@ -81,6 +83,7 @@ class Nemesis {
                    bool one_way, Duration time);
   void isolate(const SimMember& member, Duration time);
   void kill_daemon();
+  void crash_at_map(SimMember& member, std::optional<Epoch> held);
   void kill_member(FaultClass fault);
   void lose_power_everywhere();
   void lose_power_in_a_write(SimMember& member, Duration down);

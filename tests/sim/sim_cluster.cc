@@ -7,6 +7,7 @@
 #include "libkv/model/map_change.h"
 #include "libkv/model/ring_moves.h"
 #include "libkv/replica/formats/key_layout.h"
+#include "libkv/service/packing.h"
 
 namespace kv {
 
@@ -38,6 +39,23 @@ MemberInfo member_info(MemberNumber number) {
   return info;
 }
 
+/// A member whose change conflicts most with what is under way: a dead one, or a successor that is
+/// read already. 0 if there is none.
+MemberNumber member_in_transit(const ClusterMap& map) {
+  for (const MemberInfo& member : map.members)
+    if (member.state == MemberState::dead) return member.number;
+  for (const PartitionRow& row : map.placements.front().table)
+    for (const Slot& slot : row.slots)
+      if (slot.stage == SlotStage::read_new) return slot.successor;
+  return 0;
+}
+
+/// Shows a frame's messages to a witness, compressed ones too.
+template <typename Witness>
+void show(const Frame& frame, Witness&& witness) {
+  static_cast<void>(FrameParser(frame).for_each(Unpacking(witness)));
+}
+
 }  // namespace
 
 void SimTrace::write(LogLevel level, std::string_view line) {
@@ -62,10 +80,9 @@ SimCluster::SimCluster(const SimClusterOptions& options)
   if (options.tells_breaks) network_.tell_breaks();
   network_.observe(
       [this](SimHost from, SimHost to, const Frame& frame) { observe(from, to, frame); });
-  network_.observe_repeats([this](const Frame& frame) {
-    FrameParser parser(frame);
-    static_cast<void>(parser.for_each(RepeatWitness{history_}));
-  });
+  network_.observe_arrivals(
+      [this](SimHost from, SimHost to, const Frame& frame) { observe_arrival(from, to, frame); });
+  network_.observe_repeats([this](const Frame& frame) { show(frame, RepeatWitness{history_}); });
   make_members(options);
 }
 
@@ -85,7 +102,8 @@ void SimCluster::make_members(const SimClusterOptions& options) {
                          member_info(static_cast<MemberNumber>(i)),
                          {},
                          options.memory_engine,
-                         small_engine()};
+                         small_engine(),
+                         options.hasty_purges};
     for (unsigned other = 1; other <= all; ++other)
       if (other != i)
         world.seeds.push_back(
@@ -99,26 +117,67 @@ void SimCluster::make_members(const SimClusterOptions& options) {
   }
 }
 
-/// Parses what the judge must see.
-struct MintWitness {
-  History& history;
+/// Parses what the judges must see.
+struct SimCluster::Witness {
+  SimCluster& cluster;
   SimHost from, to;
-  Instant now;
+  History& history = cluster.history_;
+  Instant now = cluster.scheduler_.now();
+  MemberNumber sender = static_cast<MemberNumber>(from);
+
   void on(msg::Mint&& mint) const { history.saw_mint(from, mint); }
-  void on(msg::MintMade&& made) const { history.saw_made(to, made, now); }
+  void on(msg::MintMade&& made) const {
+    history.saw_made(to, made, now);
+    cluster.purge_judge_.saw_record(sender, made.record, made.round);
+  }
   void on(msg::MintDurable&& durable) const { history.saw_durable(to, from, durable); }
-  void on(msg::Merge&& merge) const { history.saw_merge(from, merge, now); }
-  void on(msg::Merged&& merged) const { history.saw_merged(to, from, merged); }
+  void on(msg::Merge&& merge) const {
+    history.saw_merge(from, merge, now);
+    cluster.purge_judge_.saw_record(sender, merge.record, merge.round);
+  }
+  void on(msg::Merged&& merged) const {
+    history.saw_merged(to, from, merged);
+    cluster.merge_judge_.saw_merged(to, sender, merged);
+  }
   void on(msg::Read&& read) const { history.saw_read(from, read); }
-  void on(msg::Purge&& purge) const { history.saw_purge(purge, now); }
-  void on(msg::ReadDone&& done) const { history.saw_read_done(to, done); }
+  void on(msg::ReadDone&& done) const {
+    history.saw_read_done(to, done);
+    cluster.purge_judge_.saw_record(sender, done.record, done.round);
+  }
+  void on(msg::LeafKeysTold&& told) const { cluster.purge_judge_.saw_listed(sender, told); }
+  void on(msg::Purge&& purge) const {
+    history.saw_purge(purge, now);
+    cluster.purge_judge_.saw_purge(static_cast<MemberNumber>(to), purge);
+  }
+  void on(msg::HintStrikes&& strikes) const { cluster.merge_judge_.saw_strikes(from, strikes); }
+  void on(msg::MapPush&& push) const { cluster.ring_judge_.saw_map(push.map); }
+  void on(msg::ViewTold&& told) const { cluster.ring_judge_.saw_map(told.map); }
 };
+
+/// Null unless a kv-node runs there.
+const Replica* SimCluster::replica_at(SimHost host) const {
+  return host <= members_.size() ? members_[host - 1]->replica() : nullptr;
+}
+
+void SimCluster::observe_arrival(SimHost from, SimHost to, const Frame& frame) {
+  struct MergeWitness {
+    MergeJudge& judge;
+    SimHost from;
+    MemberNumber member;
+    Epoch held;
+    void on(msg::Merge&& merge) const { judge.saw_arrive(from, member, held, merge); }
+  };
+  const Replica* replica = replica_at(to);
+  if (replica == nullptr) return;
+  show(frame, MergeWitness{merge_judge_, from, static_cast<MemberNumber>(to), replica->epoch()});
+}
 
 void SimCluster::observe(SimHost from, SimHost to, const Frame& frame) {
   trace_.mix(hash64(frame.view(), (uint64_t{from} << 32) | to),
              static_cast<uint64_t>(scheduler_.now().time_since_epoch().count()));
-  FrameParser parser(frame);
-  static_cast<void>(parser.for_each(MintWitness{history_, from, to, scheduler_.now()}));
+  if (const Replica* replica = replica_at(from))
+    ring_judge_.saw_serving(static_cast<MemberNumber>(from), replica->epoch());
+  show(frame, Witness{*this, from, to});
   if (!options_.watched.empty()) print_watched(from, to, frame);
 }
 
@@ -212,9 +271,8 @@ struct KeyWitness {
 };
 
 void SimCluster::print_watched(SimHost from, SimHost to, const Frame& frame) {
-  FrameParser parser(frame);
   KeyWitness witness{options_.watched, watched_ids_, from, to, {}};
-  static_cast<void>(parser.for_each(witness));
+  show(frame, witness);
   if (!witness.line.empty())
     std::printf("%12.6f %u>%u%s\n", seconds_of(scheduler_.now() - SimScheduler::kStart), from, to,
                 witness.line.c_str());
@@ -347,7 +405,10 @@ Result<ClusterMap> SimCluster::with_other_members(const ClusterMap& held, Random
   const bool may_grow = narrow != nullptr && held.placement(narrow->placement)->n < kGrownCopies;
   if (may_grow && random.chance(0.3))
     return with_changed_keyspace(held, "narrow", {.n = kGrownCopies});
-  SimMember& member = *members_[random.below(members_.size())];
+  size_t chosen = random.below(members_.size());
+  if (const MemberNumber other = member_in_transit(held); other != 0 && random.chance(0.7))
+    chosen = other - 1u;
+  SimMember& member = *members_[chosen];
   const MemberInfo* info = held.member(member.number());
   const SimDaemon* gossip = member.daemon(DaemonKind::gossip);
   if (info == nullptr) {

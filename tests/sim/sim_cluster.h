@@ -1,4 +1,4 @@
-// A simulated cluster: members, their network, an operator, and the judge who sees every message.
+// A simulated cluster: members, their network, an operator, and the judges who see every message.
 // Everything that happens goes into a hash, by which two runs of a seed are compared.
 //
 // Single-threaded.
@@ -12,6 +12,9 @@
 #include "libkv/protocol/membership/first_map.h"
 #include "tests/sim/history.h"
 #include "tests/sim/linear_history.h"
+#include "tests/sim/merge_judge.h"
+#include "tests/sim/purge_judge.h"
+#include "tests/sim/ring_judge.h"
 #include "tests/sim/sim_member.h"
 #include "tests/sim/sim_operator.h"
 
@@ -24,13 +27,14 @@ struct SimClusterOptions {
   bool tells_breaks = false;  ///< Processes learn which others have died.
   unsigned partitions = 16;
   bool memory_engine = false;
-  Duration clocks_apart{0};  ///< Wall clocks differ by up to this.
-  double drift_max = 0;      ///< And run apart by up to this much a second.
-  bool trace = false;        ///< Print what happens.
-  std::string watched;       ///< And every message about this key.
-  bool registers = false;    ///< There is a linearizable keyspace, too.
-  bool lone = false;         ///< A strict keyspace with one copy.
-  bool grows = false;        ///< There is a keyspace `narrow`, whose copies become three.
+  Duration clocks_apart{0};   ///< Wall clocks differ by up to this.
+  double drift_max = 0;       ///< And run apart by up to this much a second.
+  bool trace = false;         ///< Print what happens.
+  std::string watched;        ///< And every message about this key.
+  bool registers = false;     ///< There is a linearizable keyspace, too.
+  bool lone = false;          ///< A strict keyspace with one copy.
+  bool hasty_purges = false;  ///< As SimWorld says.
+  bool grows = false;         ///< There is a keyspace `narrow`, whose copies become three.
 };
 
 /// What a client needs to know of a keyspace.
@@ -96,7 +100,10 @@ class SimCluster {
   bool has_outsiders() const { return options_.outsiders > 0; }
 
  private:
+  struct Witness;
   void observe(SimHost from, SimHost to, const Frame& frame);
+  void observe_arrival(SimHost from, SimHost to, const Frame& frame);
+  const Replica* replica_at(SimHost host) const;
   void print_watched(SimHost from, SimHost to, const Frame& frame);
   void make_members(const SimClusterOptions& options);
   FirstMapOptions first_map_options();
@@ -114,6 +121,10 @@ class SimCluster {
   SimNetwork network_;
   History history_;
   LinearHistory linear_history_;
+  MapLog maps_;
+  RingJudge ring_judge_{maps_, history_};
+  MergeJudge merge_judge_{maps_, history_};
+  PurgeJudge purge_judge_{maps_, history_};
   SimOperator operator_;
   std::vector<std::unique_ptr<SimMember>> members_;
   std::vector<SimKeyspace> keyspaces_;

@@ -40,6 +40,12 @@ Status SimDaemon::open(const SimDaemonWorld& world, DaemonKind kind) {
     case DaemonKind::repair: {
       RepairSettings settings;
       settings.purges.interval = 1s;
+      if (world.hasty_purges) {
+        settings.purges.interval = 200ms;
+        settings.purges.answer_timeout = 2s;
+        settings.purges.run_max = 20s;
+        settings.purges.lists_at_once = 16;
+      }
       other_ = std::make_unique<RepairService>(environment_, process_, world.self, settings);
       return {};
     }
@@ -60,6 +66,7 @@ Status SimDaemon::open_node(const SimDaemonWorld& world) {
   settings.replica.purge_age = History::kPurgeAge;
   settings.replica.purge_sweep_interval = 10s;
   settings.replica.purge_dead_min = 1;
+  if (world.hasty_purges) settings.replica.clock_pairs_max = 1;
   KV_ASSIGN(node_,
             NodeService::open(environment_, process_, *directory_, *engine_, world.self, settings));
   return {};

@@ -29,6 +29,7 @@ struct SimDaemonWorld {
   std::vector<Endpoint> seeds;  ///< kv-gossips of other members.
   bool memory_engine = false;
   EngineOptions engine;
+  bool hasty_purges = false;  ///< As SimWorld says.
 };
 
 class SimDaemon {

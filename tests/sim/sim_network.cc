@@ -163,7 +163,9 @@ void SimNetwork::carry_once(uint64_t from_process, uint64_t to_process, Frame fr
   scheduler_.after(delay(), [this, from_process, to_process, frame = std::move(frame)] {
     const auto to = processes_.find(to_process);
     if (to == processes_.end() || processes_.count(from_process) == 0) return;
-    if (to->second->handler_ != nullptr) to->second->deliver(from_process, frame);
+    if (to->second->handler_ == nullptr) return;
+    if (arrival_observer_) arrival_observer_(hosts_.at(from_process), to->second->host_, frame);
+    to->second->deliver(from_process, frame);
   });
 }
 

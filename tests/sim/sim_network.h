@@ -105,6 +105,10 @@ class SimNetwork {
   void observe(std::function<void(SimHost from, SimHost to, const Frame&)> observer) {
     observer_ = std::move(observer);
   }
+  /// Sees every frame as it arrives.
+  void observe_arrivals(std::function<void(SimHost from, SimHost to, const Frame&)> observer) {
+    arrival_observer_ = std::move(observer);
+  }
   /// Sees those that arrive twice.
   void observe_repeats(std::function<void(const Frame&)> observer) {
     repeat_observer_ = std::move(observer);
@@ -131,7 +135,7 @@ class SimNetwork {
   std::map<uint64_t, SimHost> hosts_;  // Of the dead, too.
   std::map<Endpoint, uint64_t> listening_;
   uint64_t next_process_ = 1;
-  std::function<void(SimHost, SimHost, const Frame&)> observer_;
+  std::function<void(SimHost, SimHost, const Frame&)> observer_, arrival_observer_;
   std::function<void(const Frame&)> repeat_observer_;
   Counters counters_;
 };

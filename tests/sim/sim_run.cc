@@ -5,6 +5,7 @@
 
 #include <sqlite3.h>
 
+#include "libkv/replica/formats/key_layout.h"
 #include "tests/sim/sim_client.h"
 
 namespace kv {
@@ -38,6 +39,7 @@ class SimRun {
   void finish_clients();
   void read_everything();
   void check_leaves();
+  void check_moved_copies();
   SimRunResult result() const;
 
   bool run_faults();
@@ -69,6 +71,7 @@ SimClusterOptions SimRun::cluster_options() {
   if (options_.moves) options.outsiders = 2;
   options.tells_breaks = is_any && Random(options_.seed ^ 78).chance(0.5);
   options.registers = world_.registers;
+  options.hasty_purges = world_.hasty_purges;
   options.lone = world_.lone;
   options.grows = world_.grows;
   options.trace = options_.trace;
@@ -160,6 +163,21 @@ void SimRun::check_leaves() {
   }
 }
 
+/// No member keeps records of a partition that has moved away.
+void SimRun::check_moved_copies() {
+  const MapPointer map = cluster_.newest_map();
+  for (auto& member : cluster_.members()) {
+    SimDaemon* node = member->daemon(DaemonKind::node);
+    if (map == nullptr || node == nullptr || member->replica()->epoch() != map->epoch) continue;
+    for (auto row = node->engine()->iterate(space_range(Space::own)); row->valid(); row->next()) {
+      const PartitionKey partition = partition_of_key(row->key()).value();
+      if (holders_in(*map->row(partition)).contains(member->number())) continue;
+      return cluster_.history().stale(member_name(member->number()) + ": kept: partition " +
+                                      std::to_string(partition.partition) + " has moved away");
+    }
+  }
+}
+
 /// False: stopped at a violation.
 bool SimRun::run_faults() {
   constexpr Duration kStep = 500ms;
@@ -194,6 +212,7 @@ SimRunResult SimRun::run() {
   for (const std::string& what : cluster_.linear_history().violations())
     cluster_.history().violation(what);
   check_leaves();
+  check_moved_copies();
   return result();
 }
 

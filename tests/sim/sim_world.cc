@@ -180,6 +180,30 @@ SimWorld purges() {
   return world;
 }
 
+/// Moves and purges follow each other closely. Members learn of their steps late, or crash in them.
+SimWorld steps() {
+  SimWorld world = purges();
+  world.name = "steps";
+  world.faults = "straggling,partition,stall,slow_disk,member_change,crash_at_map";
+  world.network_share = 0.02;
+  world.strike_pause_max = 1500ms;
+  world.between_two_share = 0.9;
+  world.outsiders = 2;
+  world.hasty_purges = true;
+  world.memory_engine = 0.8;
+  return world;
+}
+
+/// Disks are set back to before a purge, or lost.
+SimWorld graves() {
+  SimWorld world = steps();
+  world.name = "graves";
+  world.faults = "straggling,roll_back,wipe,crash_at_map";
+  world.strike_pause_max = 5s;
+  world.outsiders = 0;
+  return world;
+}
+
 /// Linearizable keys, few and contended.
 SimWorld registers() {
   SimWorld world{.name = "registers"};
@@ -230,10 +254,10 @@ SimWorld repair() {
   return world;
 }
 
-const std::array<SimWorld, 13>& worlds() {
-  static const std::array<SimWorld, 13> all = {
-      any(),    hints(),     amnesia(), strict(), retries(), halves(), moves(),
-      purges(), registers(), rot(),     deaths(), repair(),  lone()};
+const std::array<SimWorld, 15>& worlds() {
+  static const std::array<SimWorld, 15> all = {
+      any(),       hints(), amnesia(), strict(), retries(), halves(), moves(), purges(),
+      registers(), rot(),   deaths(),  repair(), lone(),    steps(),  graves()};
   return all;
 }
 

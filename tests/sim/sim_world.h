@@ -26,6 +26,7 @@ struct SimWorld {
   bool registers = false;      ///< There is a linearizable keyspace, `cp`.
   bool grows = false;          ///< There is a keyspace whose copies become more.
   bool lone = false;           ///< There is a strict keyspace with one copy, `lone`.
+  bool hasty_purges = false;   ///< One follows another, and they trim every clock that they can.
   unsigned outsiders = 0;      ///< Members that may join later.
   double memory_engine = 0.4;  ///< The share of seeds that have it.
   unsigned clients_min = 2, clients_max = 5;

@@ -1,0 +1,106 @@
+#include "tests/sim/ring_judge.h"
+
+#include <bit>
+
+#include "libkv/base/contains.h"
+
+namespace kv {
+
+namespace {
+
+std::set<MemberNumber> listed_by(const PartitionRow& row) {
+  std::set<MemberNumber> listed = holders_in(row);
+  listed.insert(row.fallbacks.begin(), row.fallbacks.end());
+  listed.insert(row.leaving.begin(), row.leaving.end());
+  return listed;
+}
+
+}  // namespace
+
+void RingJudge::saw_serving(MemberNumber member, Epoch epoch) {
+  // Without any map it is a new machine under an old number.
+  if (epoch != 0 && epoch < maps_.reached(member) && !history_.may_lose_copies())
+    history_.stale(member_name(member) + ": forgot: it serves by map " + std::to_string(epoch) +
+                   " after map " + std::to_string(maps_.reached(member)));
+  maps_.note_reached(member, epoch);
+}
+
+void RingJudge::saw_map(const MapPointer& map) {
+  const MapPointer before = maps_.newest();
+  if (map == nullptr || !maps_.add(map)) return;
+  for (const MemberInfo& member : map->members) {
+    if (member.state == MemberState::dead) {
+      dead_until_[member.number] = map->epoch;
+    } else if (before != nullptr && before->is_dead(member.number)) {
+      history_.stale(member_name(member.number) + ": risen: by map " + std::to_string(map->epoch));
+    }
+  }
+  for (const Placement& placement : map->placements)
+    for (PartitionId id = 0; id < placement.table.size(); ++id) {
+      const PartitionKey partition{placement.id, id};
+      judge_quorums(partition, placement.table[id]);
+      if (before != nullptr && before->row(partition) != nullptr)
+        judge_listed(partition, *before->row(partition), placement.table[id]);
+    }
+}
+
+bool RingJudge::could_serve(MemberNumber member, const Plan& plan) const {
+  const bool is_off = dead_until_.contains(member) && dead_until_.at(member) >= plan.from;
+  return !is_off && maps_.reached(member) < plan.until;
+}
+
+/// Tries every set of slots as a write quorum.
+bool RingJudge::are_apart(const Plan& write, const Plan& read) const {
+  const size_t n = write.slots.size();
+  if (read.slots.size() != n) return false;  // R and W change with N.
+  std::vector<MemberNumber> readers;
+  for (const Slot& slot : read.slots)
+    if (could_serve(reader_of(slot), read)) readers.push_back(reader_of(slot));
+  for (unsigned quorum = 1; quorum < 1u << n; ++quorum) {
+    std::vector<MemberNumber> missing = readers;
+    bool is_possible = true;
+    for (size_t i = 0; i < n; ++i) {
+      if ((quorum >> i & 1) == 0) continue;
+      for (const MemberNumber member : members_of(write.slots[i])) {
+        is_possible = is_possible && could_serve(member, write);
+        std::erase(missing, member);
+      }
+    }
+    if (is_possible && missing.size() + static_cast<size_t>(std::popcount(quorum)) > n) return true;
+  }
+  return false;
+}
+
+/// Members only advance, so two earlier plans cannot come apart later.
+void RingJudge::judge_quorums(const PartitionKey& partition, const PartitionRow& row) {
+  std::vector<Plan>& plans = plans_[partition];
+  if (!plans.empty() && plans.back().from == row.changed) return;
+  if (!plans.empty()) plans.back().until = row.changed;
+  const Plan next{row.slots, row.changed};
+  for (const Plan& earlier : plans)
+    if (are_apart(next, earlier) || are_apart(earlier, next))
+      say(partition, "apart: from quorums by map " + std::to_string(earlier.from));
+  plans.push_back(next);
+}
+
+void RingJudge::judge_listed(const PartitionKey& partition, const PartitionRow& before,
+                             const PartitionRow& row) {
+  const std::set<MemberNumber> listed = listed_by(row);
+  for (const MemberNumber member : listed_by(before)) {
+    const PartitionRow* held = maps_.row(maps_.reached(member), partition);
+    const bool is_off = dead_until_.contains(member) && dead_until_[member] >= before.changed;
+    if (held == nullptr || is_off) continue;
+    if (!listed.contains(member) && contains(held->fallbacks, member))
+      say(partition, "unlisted: " + member_name(member));
+    if (row.floor > before.floor && held->round < row.floor)
+      say(partition, "undrained: " + member_name(member));
+  }
+}
+
+void RingJudge::say(const PartitionKey& partition, const std::string& what) {
+  history_.stale("map " + std::to_string(maps_.newest()->epoch) + ", partition " +
+                 std::to_string(partition.placement) + "/" + std::to_string(partition.partition) +
+                 ": " + what);
+}
+
+}  // namespace kv
