@@ -47,6 +47,16 @@ bool Purges::is_sweep_due(const PartitionKey& partition, Instant now) {
   return now >= at->second;
 }
 
+/// A restart has lost the count of the dead. So all partitions are walked over soon after it, at a
+/// thousand records a second. Returns the share of them that is due by now.
+double Purges::share_to_sweep(Instant now) const {
+  constexpr Duration kFirstAfter = 30s;
+  constexpr double kRecordsPerSecond = 1'000;
+  if (core_.incarnation.start_number() <= 1 || core_.store.leaves.building() > 0) return 0;
+  return seconds_of(now - core_.began - kFirstAfter) * kRecordsPerSecond /
+         static_cast<double>(core_.store.leaves.keys() + 1);
+}
+
 /// A purge leaves records alone that are newer than this: their puts may still be tried again.
 WallTime Purges::old_enough() const {
   return core_.environment.clock.wall() -
@@ -68,6 +78,7 @@ void Purges::on(Asker asker, const msg::PurgeStatus& request, Instant) {
   msg::PurgeStatusTold told = answer_to(request, Answer::ok, core_.epoch());
   const WallTime wall = core_.environment.clock.wall();
   const Instant now = core_.now();
+  const double to_sweep = share_to_sweep(now) * core_.partitions.map->partitions();
   for (const Placement& placement : core_.partitions.map->placements) {
     for (PartitionId id = 0; id < placement.table.size(); ++id) {
       const PartitionKey partition{placement.id, id};
@@ -84,7 +95,8 @@ void Purges::on(Asker asker, const msg::PurgeStatus& request, Instant) {
       const uint64_t dead = core_.partitions.dead.dead(partition, wall);
       const bool is_much = dead >= core_.settings.purge_dead_min && tree != nullptr &&
                            dead * kDeadOneIn >= tree->keys();
-      if (is_much || is_sweep_due(partition, now) || is_trim_due(partition))
+      const bool is_uncounted = id < to_sweep && !listed_until_.contains(partition);
+      if (is_much || is_sweep_due(partition, now) || is_trim_due(partition) || is_uncounted)
         told.dead.push_back({partition, std::max<uint64_t>(dead, 1)});
     }
   }

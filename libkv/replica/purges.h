@@ -35,6 +35,7 @@ class Purges {
                                        const std::vector<PartitionKey>& held,
                                        const MapPointer& before);
   bool is_sweep_due(const PartitionKey& partition, Instant now);
+  double share_to_sweep(Instant now) const;
   bool is_trim_due(const PartitionKey& partition) const;
   WallTime old_enough() const;
   void finish_one(const std::shared_ptr<Purging>& purging, Answer answer);

@@ -135,6 +135,19 @@ TEST_F(PurgesTest, MuchThatIsDeadIsTold) {
   EXPECT_EQ(dead, 21u);
 }
 
+TEST_F(PurgesTest, EachPartitionIsWalkedOverOnceAfterARestart) {
+  open();
+  remove("k");
+  pass(31s);
+  EXPECT_TRUE(status().dead.empty());
+  stop_and_open();
+  EXPECT_TRUE(status().dead.empty());
+  pass(31s);
+  EXPECT_EQ(status().dead.size(), 4u);
+  EXPECT_EQ(dead_keys("k").keys.size(), 1u);
+  EXPECT_EQ(status().dead.size(), 3u);
+}
+
 TEST_F(PurgesTest, WhatWasReadBeforeAPurgeIsRefusedAfterIt) {
   open();
   replica->set_map(purging(6, 3, 0));
