@@ -83,8 +83,7 @@ time; a longer *--timeout* helps.
 
 *--ttl* _DURATION_
 	Let the value expire after this time, such as _30m_ or _7d_, and at most 36500d. In a stream this
-	holds for each value, but in *--jsonl* not for one that has a _ttl_ of its own. Without it a value does not
-	expire, even if the one that it replaces did, or if *kv-scan* or *kv-get* printed it with an _expiry_.
+	holds for each value, but in *--jsonl* not for one that has a _ttl_ of its own. Without it a value has its keyspace's ttl, or none, even if the one that it replaces did, or if *kv-scan* or *kv-get* printed it with an _expiry_.
 
 *--w* _N_
 	Wait for N replicas in place of the keyspace's W: 1 up to its N. Or a word: *one*, *quorum* (a
@@ -269,7 +268,7 @@ $ kv-scan --keys -0 --prefix site/ | kv-get -0 --to back -
 $ diff -r site back/site
 ```
 
-Copy a keyspace to another cluster (what expires here does not expire there):
+Copy a keyspace to another cluster (the copies have that keyspace's ttl, or none):
 
 ```
 $ kv-scan --jsonl >all && KV_ENDPOINT=tcp://127.0.0.1:8003 kv-put --jsonl <all

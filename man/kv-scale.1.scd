@@ -107,6 +107,9 @@ in each other's way.
 *2*
 	Bad usage or settings.
 
+*3*
+	With *--once*: no member has answered.
+
 *8*
 	stdout cannot be written, or _FILE_ cannot be read.
 

@@ -16,7 +16,7 @@ bytes. It asks for a page at a time and prints as the pages come, so it may be s
 *--keys* a key a line.
 
 What it prints, *kv-put* reads in the same format. No format has the time at which a value
-expires (*kv-put --ttl*): a copy made so does not expire, unless *kv-put* is given a *--ttl* again,
+expires (*kv-put --ttl*): a copy made so has its keyspace's ttl, or none, unless *kv-put* is given a *--ttl* again,
 which then holds for all of it. *kv-get --meta* shows the times.
 
 *--prefix*, *--from* and *--to* may be combined: keys that satisfy all of them are printed.

@@ -36,7 +36,7 @@ a new one comes at the end.
 |  SLOTS
 :  How many places it has in the partitions of the map, of all keyspaces.
 |  KEYS
-:  How many keys it holds as an owner; one that was deleted counts until that is forgotten. Those of
+:  How many keys it holds as an owner; one that was deleted or has expired counts until it is purged. Those of
    partitions that are being read after a start, or cannot be read (_trees\_building_,
    _trees\_unreadable_ in *--json*), are not in it.
 |  DISK

@@ -18,7 +18,7 @@ If there is no such key, _CMD_ reads nothing, and its output is stored as the fi
 of *jq* is, nothing is stored, which is told on stderr, and the exit code is 0. An empty
 output for a key that is there is an empty value. _CMD_ may run several times; what it does beside its output happens
 each time. If it fails, nothing is stored. A value's time to live is not kept: without *--ttl* the new
-value does not expire. The time that _CMD_ takes has no limit.
+value has its keyspace's ttl, or none. The time that _CMD_ takes has no limit.
 
 Where very many change one key all the time, some may not get their turn within *--timeout*: exit code 5.
 

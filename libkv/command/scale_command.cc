@@ -107,6 +107,9 @@ class Scaling {
       // A slow first look starts the window late.
       const bool waits = looked && !counts_.empty() && !policy_.has_seen_window();
       const bool is_over = session_.clock().now() >= enough && !waits;
+      if (options_.once && is_over && counts_.empty())
+        return fail(looked ? ErrorKind::unavailable : looked.error().kind,
+                    "no member has told its load");
       if (options_.once && !retiring_ && is_over) return ExitCode::done;
       const Duration pause = std::max<Duration>(next - session_.clock().now(), 1ms);
       ::poll(nullptr, 0, static_cast<int>(pause / 1ms));

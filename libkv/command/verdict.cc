@@ -126,6 +126,14 @@ struct Failing {
   size_t count() const { return reads.size() + writes.size(); }
 };
 
+/// True if the placement's keyspaces were dropped, and others are left.
+bool is_unused(const Report& ring, uint64_t placement) {
+  const auto& keyspaces = elements_at(ring, {"keyspaces"});
+  return !keyspaces.empty() && std::ranges::none_of(keyspaces, [placement](const Report& keyspace) {
+    return number_at(keyspace, {"placement"}, placement) == placement;
+  });
+}
+
 Failing failing_with(const ClusterSurvey& survey, const Members& up, const Members& takers) {
   Failing failing;
   const Report& ring = survey.ring;
@@ -136,6 +144,7 @@ Failing failing_with(const ClusterSurvey& survey, const Members& up, const Membe
     dc_of[number_at(member, {"member"})] = text_at(member, {"dc"});
   for (const Report& placement : elements_at(ring, {"placements"})) {
     const uint64_t id = number_at(placement, {"placement"});
+    if (is_unused(ring, id)) continue;
     for (const Report& row : elements_at(placement, {"rows"})) {
       const uint64_t partition = number_at(row, {"partition"});
       // Counts what these members have, but for those copies.

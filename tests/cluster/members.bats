@@ -492,6 +492,12 @@ assert_refused() {
   timeout 120 kv-member remove 4 --yes --wait
   kv-wait --settled --timeout 60s
   [[ $(kv-scan --count) == 100 ]]
+  assert_equal "$(kv-status --json | jq .verdict.partitions)" 8
+}
+
+@test "kv-scale --once fails if nobody answers" {
+  assert_exit 3 kv-scale --once --target 10 --window 100ms --interval 100ms --timeout 200ms \
+    --endpoint "ipc://$KV_CLUSTER_DIR/nobody"
 }
 
 @test "a member joins with the weight that add gives it" {

@@ -43,10 +43,11 @@ clocks_are_trimmed() {
     await 30 kv-put key "value $crash"
   done
   long=$(kv-get --jsonl key | jq -r .context)
+  kv-get --context seen key
   await 60 clocks_are_trimmed
   short=$(kv-get --jsonl key | jq -r .context)
   ((${#short} * 5 < ${#long})) || fail "$long became $short"
   [[ $(kv-get key) == 'value 33' ]]
-  kv-put --context "$long" key next
+  kv-put --context seen key next
   [[ $(kv-get key) == next ]]
 }
