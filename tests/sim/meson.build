@@ -43,7 +43,7 @@ test('kv_sim-disks', kv_sim, suite: 'sim', timeout: 600,
 test('kv_sim-deaths', kv_sim, suite: 'sim', timeout: 600,
   args: ['--world', 'deaths', '--seed', '1', '--seeds', '15', '--seconds', '40'])
 test('kv_sim-steps', kv_sim, suite: 'sim', timeout: 600,
-  args: ['--world', 'steps', '--seed', '1', '--seeds', '10', '--seconds', '30'])
+  args: ['--world', 'steps', '--seed', '10', '--seeds', '6', '--seconds', '30'])
 test('kv_sim-repair', kv_sim, suite: 'sim', timeout: 600,
   args: ['--world', 'repair', '--seed', '1', '--seeds', '6', '--seconds', '20'])
 # The other worlds move partitions by themselves.

@@ -1,6 +1,7 @@
 #include "tests/sim/ring_judge.h"
 
 #include <bit>
+#include <utility>
 
 #include "libkv/base/contains.h"
 
@@ -18,10 +19,11 @@ std::set<MemberNumber> listed_by(const PartitionRow& row) {
 }  // namespace
 
 void RingJudge::saw_serving(MemberNumber member, Epoch epoch) {
+  const Epoch before = std::exchange(serving_[member], epoch);
   // Without any map it is a new machine under an old number.
-  if (epoch != 0 && epoch < maps_.reached(member) && !history_.may_lose_copies())
+  if (epoch != 0 && epoch < before && !history_.may_lose_copies())
     history_.stale(member_name(member) + ": forgot: it serves by map " + std::to_string(epoch) +
-                   " after map " + std::to_string(maps_.reached(member)));
+                   " after map " + std::to_string(before));
   maps_.note_reached(member, epoch);
 }
 

@@ -44,6 +44,7 @@ class RingJudge {
   MapLog& maps_;
   History& history_;
   std::map<PartitionKey, std::vector<Plan>> plans_;
+  std::map<MemberNumber, Epoch> serving_;
   std::map<MemberNumber, Epoch> dead_until_;  // The last map that calls it dead.
 };
 

@@ -422,8 +422,9 @@ void GetMachine::merge_answers() {
   for (const Source& source : sources_) {
     if (source.state != State::answered) continue;
     if (source.record) merged_ = merge(*merged_, *source.record);
-    round = std::min(round.value_or(source.round), source.round);
-    if (KV_PLANTED(take_the_last_round)) round = source.round;
+    const Round so_far = round.value_or(source.round);
+    round = KV_PLANTED(take_the_highest_round) ? std::max(so_far, source.round)
+                                               : std::min(so_far, source.round);
   }
   merged_digest_ = digest_of(*merged_);
   merged_round_ = round.value_or(0);

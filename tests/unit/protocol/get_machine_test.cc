@@ -42,9 +42,10 @@ class GetMachineTest : public ::testing::Test {
     record.context.see(sibling.dot);
     return record;
   }
-  void answer(const msg::Read& read, const Record& record) {
+  void answer(const msg::Read& read, const Record& record, Round round = 0) {
     msg::ReadDone done;
     done.id = read.id;
+    done.round = round;
     done.epoch = ring_.map.epoch;
     done.digest = digest_of(record);
     done.has_record = !read.digest_only;
@@ -95,6 +96,13 @@ TEST_F(GetMachineTest, AReplicaThatRefusedItsRepairDoesNotCount) {
   answer(elsewhere[0], Answer::ok);
   ASSERT_TRUE(actions_.reply);
   EXPECT_EQ(std::get<msg::GetDone>(*actions_.reply).answer, Answer::ok);
+}
+
+// One replica was read before a purge, the other after it. The second must refuse the repair.
+TEST_F(GetMachineTest, ARepairTravelsWithTheLowestRoundOfItsParts) {
+  for (const msg::Read& read : sent<msg::Read>())
+    answer(read, read.digest_only ? Record() : record_of(1), read.digest_only ? 4 : 3);
+  EXPECT_EQ(sent<msg::Merge>().at(0).round, 3u);
 }
 
 // Nobody is left who could answer: the client need not wait for its deadline.
