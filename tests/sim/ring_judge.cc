@@ -54,7 +54,6 @@ bool RingJudge::could_serve(MemberNumber member, const Plan& plan) const {
 /// Tries every set of slots as a write quorum.
 bool RingJudge::are_apart(const Plan& write, const Plan& read) const {
   const size_t n = write.slots.size();
-  if (read.slots.size() != n) return false;  // R and W change with N.
   std::vector<MemberNumber> readers;
   for (const Slot& slot : read.slots)
     if (could_serve(reader_of(slot), read)) readers.push_back(reader_of(slot));
@@ -68,7 +67,10 @@ bool RingJudge::are_apart(const Plan& write, const Plan& read) const {
         std::erase(missing, member);
       }
     }
-    if (is_possible && missing.size() + static_cast<size_t>(std::popcount(quorum)) > n) return true;
+    const auto w = static_cast<size_t>(std::popcount(quorum));
+    const bool must_meet =
+        read.slots.size() == n ? missing.size() + w > n : w == write.w && missing.size() >= read.r;
+    if (is_possible && must_meet) return true;
   }
   return false;
 }
@@ -78,7 +80,14 @@ void RingJudge::judge_quorums(const PartitionKey& partition, const PartitionRow&
   std::vector<Plan>& plans = plans_[partition];
   if (!plans.empty() && plans.back().from == row.changed) return;
   if (!plans.empty()) plans.back().until = row.changed;
-  const Plan next{row.slots, row.changed};
+  Plan next{row.slots, row.changed};
+  for (const Keyspace& keyspace : maps_.newest()->keyspaces) {
+    if (keyspace.placement != partition.placement ||
+        size_t{keyspace.r} + keyspace.w <= row.slots.size())
+      continue;
+    next.r = keyspace.r;
+    next.w = keyspace.w;
+  }
   for (const Plan& earlier : plans)
     if (are_apart(next, earlier) || are_apart(earlier, next))
       say(partition, "apart: from quorums by map " + std::to_string(earlier.from));

@@ -2,7 +2,7 @@
 // milliseconds, so a client seldom meets a wrong one. This judge needs no client.
 //
 //   apart      a write quorum and a read quorum with R + W > N could both be had, by any two maps,
-//              and have no member in common
+//              and have no member in common; also while N rises
 //   unlisted   a member could still take hints for a partition whose row does not list it
 //   undrained  a purge is closed while a listed member still reads by the round before
 //   risen      a member that was declared dead is not dead any more
@@ -33,6 +33,7 @@ class RingJudge {
   struct Plan {
     std::vector<Slot> slots;
     Epoch from = 0, until = ~Epoch{0};
+    size_t r = 0, w = 0;  ///< Of a keyspace with R + W > N. They change with N.
   };
   bool could_serve(MemberNumber member, const Plan& plan) const;
   bool are_apart(const Plan& write, const Plan& read) const;
