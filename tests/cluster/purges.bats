@@ -43,7 +43,7 @@ clocks_are_trimmed() {
     await 30 kv-put key "value $crash"
   done
   long=$(kv-get --jsonl key | jq -r .context)
-  kv-get --context seen key
+  echo "$long" >seen
   await 60 clocks_are_trimmed
   short=$(kv-get --jsonl key | jq -r .context)
   ((${#short} * 5 < ${#long})) || fail "$long became $short"
