@@ -23,7 +23,7 @@ void MergeJudge::saw_arrive(SimHost asker, MemberNumber member, Epoch held,
                          merge.round < (merge.hint_for.empty() ? row->floor : row->round));
   const Sent sent{asker, merge.key.view(), digest_of(merge.record).low};
   Arrived& arrived = arrived_[{asker, member, merge.id}];
-  // Of a merge that arrives twice, the answer may be that to the first.
+  // A merge may arrive twice, and the answer may belong to its first arrival.
   const bool was_in_time = arrived.sent == sent && !arrived.is_outdated;
   arrived = {sent, merge.epoch, is_outdated && !was_in_time};
 }

@@ -30,7 +30,7 @@ class MergeJudge {
   void saw_strikes(SimHost fallback, const msg::HintStrikes& strikes);
 
  private:
-  /// Who sent which record of which key.
+  /// The sender, the key and the digest of the record.
   using Sent = std::tuple<SimHost, std::string, uint64_t>;
   struct Arrived {
     Sent sent;
