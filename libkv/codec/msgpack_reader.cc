@@ -154,7 +154,8 @@ uint64_t MsgpackReader::long_unsigned(uint64_t max) {
 }
 
 int64_t MsgpackReader::integer() {
-  if (next() == Kind::unsigned_integer) return static_cast<int64_t>(unsigned_integer(INT64_MAX));
+  if (kKinds[lead()] == Kind::unsigned_integer || next() == Kind::unsigned_integer)
+    return static_cast<int64_t>(unsigned_integer(INT64_MAX));
   if (next() != Kind::negative_integer) {
     stop(State::damaged);
     return 0;

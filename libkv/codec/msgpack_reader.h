@@ -90,7 +90,9 @@ class MsgpackReader {
   };
 
   /// The next byte; at the end or after an error, one that starts no value.
-  unsigned lead() const { return ok() && !at_end() ? static_cast<unsigned char>(*at_) : 0xc1; }
+  [[gnu::always_inline]] unsigned lead() const {
+    return state_ == State::good && at_ != end_ ? static_cast<unsigned char>(*at_) : 0xc1;
+  }
   uint64_t long_unsigned(uint64_t max);
   /// Consumes the next value's head (all of it if it has no payload). Kind::nothing on an error.
   Head head();
@@ -114,13 +116,13 @@ class MsgpackReader {
 
 // Most values of a message take one byte. These read them without a call.
 
-inline bool MsgpackReader::try_nil() {
+[[gnu::always_inline]] inline bool MsgpackReader::try_nil() {
   if (lead() != 0xc0) return false;
   ++at_;
   return true;
 }
 
-inline bool MsgpackReader::boolean() {
+[[gnu::always_inline]] inline bool MsgpackReader::boolean() {
   const unsigned byte = lead();
   if (byte == 0xc2 || byte == 0xc3) {
     ++at_;
@@ -130,14 +132,15 @@ inline bool MsgpackReader::boolean() {
   return byte == 0xc3;
 }
 
-inline uint64_t MsgpackReader::unsigned_integer(uint64_t max) {
+[[gnu::always_inline]] inline uint64_t MsgpackReader::unsigned_integer(uint64_t max) {
   const unsigned byte = lead();
   if (byte >= 0x80 || byte > max) return long_unsigned(max);
   ++at_;
   return byte;
 }
 
-inline size_t MsgpackReader::array(size_t element_bytes_min, size_t count_max) {
+[[gnu::always_inline]] inline size_t MsgpackReader::array(size_t element_bytes_min,
+                                                          size_t count_max) {
   const size_t few = lead() ^ 0x90;
   if (few >= 16 || few > count_max || few * element_bytes_min >= remaining())
     return count(Kind::array, element_bytes_min, count_max);
@@ -145,7 +148,7 @@ inline size_t MsgpackReader::array(size_t element_bytes_min, size_t count_max) {
   return few;
 }
 
-inline size_t MsgpackReader::fields(size_t known) {
+[[gnu::always_inline]] inline size_t MsgpackReader::fields(size_t known) {
   const size_t present = array();
   if (present >= known) return present - known;
   refuse();

@@ -13,6 +13,7 @@ namespace kv {
 namespace {
 constexpr uint64_t kLengthMax = 0xffff'ffff;  // Of the format.
 constexpr size_t kAheadBytes = 512;           // The buffer is lengthened in such steps.
+constexpr size_t kKeptBytesMax = 64u << 10;
 }  // namespace
 
 void MsgpackWriter::grow(size_t bytes) {
@@ -24,6 +25,11 @@ void MsgpackWriter::grow(size_t bytes) {
 std::string MsgpackWriter::take() {
   buffer_.resize(std::exchange(size_, 0));
   return std::exchange(buffer_, {});
+}
+
+void MsgpackWriter::clear() {
+  size_ = 0;
+  if (buffer_.capacity() > kKeptBytesMax) std::string().swap(buffer_);
 }
 
 void MsgpackWriter::encoded(BytesView value) {
@@ -58,11 +64,9 @@ void MsgpackWriter::long_unsigned(uint64_t value) {
   }
 }
 
-void MsgpackWriter::integer(int64_t value) {
+void MsgpackWriter::negative_integer(int64_t value) {
   const auto bits = static_cast<uint64_t>(value);
-  if (value >= 0) {
-    unsigned_integer(bits);
-  } else if (value >= -32) {
+  if (value >= -32) {
     byte(static_cast<unsigned>(bits & 0xff));
   } else if (value >= INT8_MIN) {
     number(0xd0, bits, 1);

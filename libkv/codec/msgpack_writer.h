@@ -17,14 +17,20 @@ class MsgpackWriter {
   explicit MsgpackWriter(size_t expected_bytes) { buffer_.reserve(expected_bytes); }
 
   void nil() { byte(0xc0); }
-  void boolean(bool value) { byte(value ? 0xc3 : 0xc2); }
-  void unsigned_integer(uint64_t value) { value < 0x80 ? byte(value) : long_unsigned(value); }
-  void integer(int64_t value);
+  [[gnu::always_inline]] void boolean(bool value) { byte(value ? 0xc3 : 0xc2); }
+  [[gnu::always_inline]] void unsigned_integer(uint64_t value) {
+    value < 0x80 ? byte(value) : long_unsigned(value);
+  }
+  void integer(int64_t value) {
+    value >= 0 ? unsigned_integer(static_cast<uint64_t>(value)) : negative_integer(value);
+  }
   void real(double value);  ///< Always 64 bits.
   void text(BytesView value);
   void bytes(BytesView value);
   /// `count` values follow.
-  void array(size_t count) { count < 16 ? byte(0x90 | count) : long_count(0xdc, count); }
+  [[gnu::always_inline]] void array(size_t count) {
+    count < 16 ? byte(0x90 | count) : long_count(0xdc, count);
+  }
   /// `count` pairs of values follow.
   void map(size_t count) { count < 16 ? byte(0x80 | count) : long_count(0xde, count); }
   /// Appends bytes that are msgpack already.
@@ -34,13 +40,16 @@ class MsgpackWriter {
   BytesView written() const { return {buffer_.data(), size_}; }
   /// Returns the written bytes without a copy. The writer is empty again.
   std::string take();
+  /// The writer is empty again. It keeps its room, unless that is large.
+  void clear();
 
  private:
-  void byte(uint64_t value) {
+  [[gnu::always_inline]] void byte(uint64_t value) {
     if (size_ == buffer_.size()) grow(1);
     buffer_[size_++] = static_cast<char>(value);
   }
   void long_unsigned(uint64_t value);
+  void negative_integer(int64_t value);
   /// `lead` is that of the 16-bit form; the 32-bit form has the next one.
   void long_count(unsigned lead, size_t count);
   /// `lead`, then the value's lowest `width` bytes in network order.

@@ -120,9 +120,14 @@ Result<Record> decode_record(const SharedBytes& bytes) {
 std::string encode_stored_record(const StoredRecord& stored) {
   const Record& record = stored.record;
   MsgpackWriter writer(record.value_bytes() + kSiblingBytesUsual * (2 + record.siblings.size()));
+  encode_stored_record(stored, writer);
+  return writer.take();
+}
+
+void encode_stored_record(const StoredRecord& stored, MsgpackWriter& writer) {
   writer.array(kStoredFields);
   writer.unsigned_integer(kRecordFormat);
-  encode_record(record, writer);
+  encode_record(stored.record, writer);
   if (stored.mark) {
     writer.unsigned_integer(stored.mark->birth);
   } else {
@@ -130,7 +135,6 @@ std::string encode_stored_record(const StoredRecord& stored) {
   }
   writer.unsigned_integer(stored.mark ? stored.mark->incarnation : 0);
   writer.unsigned_integer(stored.round);
-  return writer.take();
 }
 
 Result<BytesView> record_of_stored(BytesView bytes) {

@@ -41,6 +41,7 @@ std::string encode_record(const Record& record);
 Result<Record> decode_record(const SharedBytes& bytes);
 
 std::string encode_stored_record(const StoredRecord& stored);
+void encode_stored_record(const StoredRecord& stored, MsgpackWriter& writer);
 /// Errors: corrupt, format.
 Result<StoredRecord> decode_stored_record(const SharedBytes& bytes);
 /// The encoded record in it. Errors: corrupt, format.
