@@ -1,6 +1,7 @@
 #include "libkv/storage/engines/multi_lookup.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "libkv/base/planted.h"
@@ -10,8 +11,7 @@ namespace kv {
 
 namespace {
 
-/// As many lines as a core has room for on their way at once, about.
-constexpr size_t kTogether = 16;
+constexpr size_t kTogether = FingerprintTree::kKeysTogether;
 
 /// The section of one of the tables that may hold a key, if it is in memory.
 struct Candidate {
@@ -21,11 +21,12 @@ struct Candidate {
 
 /// How far a key has come.
 struct Probe {
-  Probe(size_t key_index, uint64_t key_hash) : index(key_index), hash(key_hash) {}
+  explicit Probe(size_t key_index) : index(key_index) {}
 
   size_t index;
-  uint64_t hash;
-  std::vector<Candidate> candidates;  // Newest first; then only those whose filters say "may be".
+  uint64_t hash = 0;
+  // Its candidates, newest first. `first` passes over those whose filters say no.
+  size_t first = 0, end = 0;
   size_t block_number = 0;
   std::shared_ptr<const Block> block;
   LookupCounts counts;
@@ -48,8 +49,13 @@ class MultiLookup {
   // Each step leaves only those that need the next one.
   void run_together(size_t begin, size_t end) {
     probes_.clear();
-    for (size_t i = begin; i < end; ++i)
-      if (!look_in_memtables(i)) probes_.emplace_back(i, key_hash(keys_[i]));
+    candidates_.clear();
+    probes_.reserve(kTogether);
+    for (size_t i = begin; i < end; ++i) probes_.emplace_back(i);
+    look_in(view_.active);
+    for (const auto& memtable : view_.waiting) look_in(memtable);
+    if (probes_.empty()) return;
+    candidates_.reserve(4 * kTogether);
     step([this](Probe& probe) { return gather_candidates(probe); });
     step([this](Probe& probe) { return ask_filters(probe); });
     step([this](Probe& probe) { return take_block(probe); });
@@ -64,33 +70,45 @@ class MultiLookup {
     std::erase_if(probes_, [&](Probe& probe) { return !next(probe); });
   }
 
-  bool look_in_memtables(size_t index) {
-    auto found = look_up_in_memtables(view_, keys_[index], at_);
-    if (!found) return false;
-    cache_.counters().memtable_hits.fetch_add(1, std::memory_order_relaxed);
-    answers_[index] = std::move(*found);
-    return true;
+  void look_in(const std::shared_ptr<Memtable>& memtable) {
+    std::array<BytesView, kTogether> keys;
+    std::array<std::optional<Entry>, kTogether> entries;
+    for (size_t i = 0; i < probes_.size(); ++i) keys[i] = keys_[probes_[i].index];
+    memtable->find_many({keys.data(), probes_.size()}, at_, entries.data());
+    const size_t before = probes_.size();
+    step([&](const Probe& probe) {
+      const auto& entry = entries[static_cast<size_t>(&probe - probes_.data())];
+      if (entry) answers_[probe.index] = lookup_of(*entry, memtable, view_);
+      return !entry;
+    });
+    cache_.counters().memtable_hits.fetch_add(before - probes_.size(), std::memory_order_relaxed);
   }
 
   bool gather_candidates(Probe& probe) {
-    view_.version->each_candidate(keys_[probe.index], [&](const TablePtr& table, int level) {
-      if (view_.masks_in(table->info(), keys_[probe.index])) return true;
-      SectionPtr section = cache_.find(*table, keys_[probe.index], at_);
+    const BytesView key = keys_[probe.index];
+    probe.hash = key_hash(key);
+    probe.first = candidates_.size();
+    view_.version->each_candidate(key, [&](const TablePtr& table, int level) {
+      if (view_.masks_in(table->info(), key)) return true;
+      SectionPtr section = cache_.find(*table, key, at_);
       if (section != nullptr) section->prefetch_filter(probe.hash);
-      probe.candidates.push_back({std::move(section), level});
+      candidates_.push_back({std::move(section), level});
       return true;
     });
+    probe.end = candidates_.size();
     return true;
   }
 
+  const SectionPtr& section_of(const Probe& probe) const {
+    return candidates_[probe.first].section;
+  }
+
   bool ask_filters(Probe& probe) {
-    auto candidate = probe.candidates.begin();
-    while (candidate != probe.candidates.end() && candidate->section != nullptr &&
-           !candidate->section->may_hold(probe.hash, probe.counts))
-      ++candidate;
-    probe.candidates.erase(probe.candidates.begin(), candidate);
-    if (probe.candidates.empty()) return answer(probe, Lookup());
-    const SectionPtr& section = probe.candidates.front().section;
+    while (probe.first != probe.end && section_of(probe) != nullptr &&
+           !section_of(probe)->may_hold(probe.hash, probe.counts))
+      ++probe.first;
+    if (probe.first == probe.end) return answer(probe, Lookup());
+    const SectionPtr& section = section_of(probe);
     if (section == nullptr) return miss(probe);
     probe.block_number = section->block_for(keys_[probe.index], at_);
     if (probe.block_number == section->blocks()) return look_up_alone(probe);
@@ -100,7 +118,7 @@ class MultiLookup {
 
   bool take_block(Probe& probe) {
     if (shares_block(probe)) return true;
-    auto block = probe.candidates.front().section->cached_block(probe.block_number, probe.counts);
+    auto block = section_of(probe)->cached_block(probe.block_number, probe.counts);
     if (!block) return answer(probe, fail(block.error()));
     if (*block == nullptr) return miss(probe);
     probe.block = std::move(*block);
@@ -112,7 +130,7 @@ class MultiLookup {
     for (const Probe& earlier : probes_) {
       if (&earlier == &probe) return false;
       if (earlier.block == nullptr || earlier.block_number != probe.block_number ||
-          earlier.candidates.front().section != probe.candidates.front().section)
+          section_of(earlier) != section_of(probe))
         continue;
       probe.block = earlier.block;
       ++probe.counts.cache_hits;
@@ -123,7 +141,7 @@ class MultiLookup {
 
   bool find_entry(Probe& probe) {
     const BytesView key = keys_[probe.index];
-    const Candidate& candidate = probe.candidates.front();
+    const Candidate& candidate = candidates_[probe.first];
     auto found = candidate.section->find_in(probe.block, {key, probe.hash, at_}, probe.counts);
     if (!found) return answer(probe, fail(found.error()));
     if (found->outcome != TableLookup::Outcome::found && !KV_PLANTED(first_table_answers))
@@ -161,6 +179,7 @@ class MultiLookup {
   const Sequence at_;
   const std::span<Result<Lookup>> answers_;
   std::vector<Probe> probes_;
+  std::vector<Candidate> candidates_;
   std::vector<size_t> missing_;
 };
 

@@ -11,15 +11,12 @@ namespace kv {
 
 namespace {
 
-/// True if `table` answers; then `lookup` is set.
-bool look_up_in_memtable(const ReadView& view, const std::shared_ptr<Memtable>& table,
-                         BytesView key, Sequence at, Lookup* lookup) {
-  const auto entry = table->find(key, at);
-  if (!entry) return false;
-  lookup->found_in = FoundIn::memtable;
-  if (entry->kind == EntryKind::value && !view.masks(key, entry->sequence))
-    lookup->value = SharedBytes(table, entry->value);
-  return true;
+/// What the memtables say of `key`, a removal included; nothing if they do not know it.
+std::optional<Lookup> look_up_in_memtables(const ReadView& view, BytesView key, Sequence at) {
+  if (const auto entry = view.active->find(key, at)) return lookup_of(*entry, view.active, view);
+  for (const auto& memtable : view.waiting)
+    if (const auto entry = memtable->find(key, at)) return lookup_of(*entry, memtable, view);
+  return std::nullopt;
 }
 
 /// A table that may hold the key, and its section where it would be, if that is pinned.
@@ -119,12 +116,12 @@ std::optional<Result<Lookup>> look_up_in_tables(const ReadView& view, TableCache
 
 }  // namespace
 
-std::optional<Lookup> look_up_in_memtables(const ReadView& view, BytesView key, Sequence at) {
+Lookup lookup_of(const Entry& entry, const std::shared_ptr<Memtable>& table, const ReadView& view) {
   Lookup lookup;
-  if (look_up_in_memtable(view, view.active, key, at, &lookup)) return lookup;
-  for (const auto& memtable : view.waiting)
-    if (look_up_in_memtable(view, memtable, key, at, &lookup)) return lookup;
-  return std::nullopt;
+  lookup.found_in = FoundIn::memtable;
+  if (entry.kind == EntryKind::value && !view.masks(entry.key, entry.sequence))
+    lookup.value = SharedBytes(table, entry.value);
+  return lookup;
 }
 
 std::optional<Result<Lookup>> look_up(const ReadView& view, TableCache& cache, BytesView key,

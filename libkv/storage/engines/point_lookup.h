@@ -28,7 +28,7 @@ struct LookupStop {
 std::optional<Result<Lookup>> look_up(const ReadView& view, TableCache& cache, BytesView key,
                                       Sequence at, ReadMode mode, LookupStop* stop = nullptr);
 
-/// What the memtables say of `key`, a removal included; nothing if they do not know it.
-std::optional<Lookup> look_up_in_memtables(const ReadView& view, BytesView key, Sequence at);
+/// The answer that an entry of one of the view's memtables gives.
+Lookup lookup_of(const Entry& entry, const std::shared_ptr<Memtable>& table, const ReadView& view);
 
 }  // namespace kv

@@ -14,6 +14,8 @@ const ChainedEntry* ChainedEntry::create(Arena& arena, const Entry& entry,
   const size_t before = older != nullptr ? sizeof(older) : 0;
   char* memory =
       arena.allocate(before + sizeof(ChainedEntry) + entry.key.size() + entry.value.size());
+  // The arena hands its memory out in order, and none of it is in a cache.
+  for (size_t ahead = 512; ahead < 768; ahead += 64) __builtin_prefetch(memory + ahead, 1);
   std::memcpy(memory, &older, before);
   const auto* made = new (memory + before) ChainedEntry(entry, older);
   char* bytes = memory + before + sizeof(ChainedEntry);

@@ -68,6 +68,10 @@ struct FingerprintTree::Leaf : Node {
   Leaf() : Node{0} {}
   /// Where `key` is, or nullptr.
   std::atomic<const ChainedEntry*>* find(BytesView key, uint8_t fingerprint);
+  /// Begins to fetch the entries that find() is to look at.
+  void prefetch(uint8_t fingerprint);
+  template <typename IsWanted>
+  std::atomic<const ChainedEntry*>* find_if(uint8_t fingerprint, const IsWanted& is_wanted);
   void append(const ChainedEntry* entry, uint8_t fingerprint);
   uint8_t fingerprint(size_t slot) const {
     const uint64_t word = fingerprints[slot / 8].load(std::memory_order_relaxed);
@@ -75,7 +79,9 @@ struct FingerprintTree::Leaf : Node {
   }
 };
 
-std::atomic<const ChainedEntry*>* FingerprintTree::Leaf::find(BytesView key, uint8_t fingerprint) {
+template <typename IsWanted>
+std::atomic<const ChainedEntry*>* FingerprintTree::Leaf::find_if(uint8_t fingerprint,
+                                                                 const IsWanted& is_wanted) {
   constexpr uint64_t kLows = 0x0101010101010101, kHighs = 0x8080808080808080;
   const size_t used = count.load(std::memory_order_acquire);
   for (size_t word = 0; word * 8 < used; ++word) {
@@ -86,10 +92,21 @@ std::atomic<const ChainedEntry*>* FingerprintTree::Leaf::find(BytesView key, uin
     for (; matches != 0; matches &= matches - 1) {
       const size_t slot = word * 8 + static_cast<size_t>(std::countr_zero(matches)) / 8;
       if (slot >= used) return nullptr;
-      if (slots[slot].load(std::memory_order_acquire)->key() == key) return &slots[slot];
+      if (is_wanted(*slots[slot].load(std::memory_order_acquire))) return &slots[slot];
     }
   }
   return nullptr;
+}
+
+std::atomic<const ChainedEntry*>* FingerprintTree::Leaf::find(BytesView key, uint8_t fingerprint) {
+  return find_if(fingerprint, [key](const ChainedEntry& entry) { return entry.key() == key; });
+}
+
+void FingerprintTree::Leaf::prefetch(uint8_t fingerprint) {
+  find_if(fingerprint, [](const ChainedEntry& entry) {
+    entry.prefetch();
+    return false;
+  });
 }
 
 void FingerprintTree::Leaf::append(const ChainedEntry* entry, uint8_t fingerprint) {
@@ -166,6 +183,7 @@ size_t FingerprintTree::Inner::separators_up_to(BytesView key, bool inclusive) c
     return inclusive ? separator->key() <= key : separator->key() < key;
   };
   const auto* begin = separators();
+  for (size_t i = from; i < to; ++i) begin[i]->prefetch();
   return static_cast<size_t>(std::partition_point(begin + from, begin + to, is_up_to) - begin);
 }
 
@@ -291,6 +309,31 @@ const ChainedEntry* FingerprintTree::find(BytesView key) const {
   return slot != nullptr ? slot->load(std::memory_order_acquire) : nullptr;
 }
 
+void FingerprintTree::find_many(std::span<const BytesView> keys, const ChainedEntry** found) const {
+  KV_ASSERT(keys.size() <= kKeysTogether);
+  std::array<Node*, kKeysTogether> nodes;
+  nodes.fill(root_.load(std::memory_order_acquire));
+  for (size_t level = nodes[0]->level; level > 0; --level) {
+    const size_t bytes = level > 1 ? Inner::bytes(kFanMax - 1) : sizeof(Leaf);
+    for (size_t i = 0; i < keys.size(); ++i) {
+      const auto* inner = static_cast<const Inner*>(nodes[i]);
+      nodes[i] =
+          inner->children()[inner->separators_up_to(keys[i], true)].load(std::memory_order_acquire);
+      for (size_t at = 0; at < bytes; at += kCacheLine)
+        __builtin_prefetch(reinterpret_cast<const char*>(nodes[i]) + at);
+    }
+  }
+  std::array<uint8_t, kKeysTogether> fingerprints;
+  for (size_t i = 0; i < keys.size(); ++i) {
+    fingerprints[i] = fingerprint_of(keys[i]);
+    static_cast<Leaf*>(nodes[i])->prefetch(fingerprints[i]);
+  }
+  for (size_t i = 0; i < keys.size(); ++i) {
+    const auto* slot = static_cast<Leaf*>(nodes[i])->find(keys[i], fingerprints[i]);
+    found[i] = slot != nullptr ? slot->load(std::memory_order_acquire) : nullptr;
+  }
+}
+
 void FingerprintTree::insert(const Entry& entry) {
   Path path;
   Leaf* leaf = descend({Place::Where::at, entry.key}, path);
@@ -298,11 +341,11 @@ void FingerprintTree::insert(const Entry& entry) {
 }
 
 void FingerprintTree::insert_sorted(std::span<const Entry* const> entries) {
-  constexpr size_t kTogether = 16;
   Path path;
   Leaf* leaf = nullptr;
   for (size_t at = 0; at < entries.size(); ++at) {
-    if (at % kTogether == 0) touch(entries.subspan(at, std::min(kTogether, entries.size() - at)));
+    if (at % kKeysTogether == 0)
+      touch(entries.subspan(at, std::min(kKeysTogether, entries.size() - at)));
     const Entry& entry = *entries[at];
     if (leaf == nullptr || !path.ends_above(entry.key)) {
       path.depth = 0;

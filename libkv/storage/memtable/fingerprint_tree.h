@@ -54,6 +54,8 @@ class FingerprintTree {
  public:
   /// A full leaf: with the header its fingerprints fill a cache line.
   static constexpr size_t kLeafSlots = 56;
+  /// A core can wait for about so many cache lines at once.
+  static constexpr size_t kKeysTogether = 16;
 
   /// A key's newest version. `slice` orders those of a page that it tells apart.
   struct Ranked {
@@ -90,6 +92,9 @@ class FingerprintTree {
 
   /// The key's newest version, or nullptr.
   const ChainedEntry* find(BytesView key) const;
+  /// The same for up to kKeysTogether keys. They descend side by side, so that their waits for
+  /// memory overlap.
+  void find_many(std::span<const BytesView> keys, const ChainedEntry** found) const;
   /// The leaf in which `key` is or would be; sorted from the first key that is not below it on, as
   /// who seeks a key mostly goes on behind it.
   void load(BytesView key, Page& page) const;

@@ -1,6 +1,7 @@
 #include "libkv/storage/memtable/memtable.h"
 
 #include <algorithm>
+#include <array>
 #include <vector>
 
 #include "libkv/base/assert.h"
@@ -112,6 +113,13 @@ class MemtableIterator final : public EntryIterator {
   Entry entry_;
 };
 
+std::optional<Entry> version_at(const ChainedEntry* entry, Sequence at) {
+  while (entry != nullptr && entry->sequence() > at && !KV_PLANTED(point_reads_see_the_newest))
+    entry = entry->older();
+  if (entry == nullptr) return std::nullopt;
+  return entry->entry();
+}
+
 }  // namespace
 
 void Memtable::add(const Entry& entry) {
@@ -142,11 +150,14 @@ void Memtable::add_drop(RangeDrop drop) {
 }
 
 std::optional<Entry> Memtable::find(BytesView key, Sequence at) const {
-  const ChainedEntry* entry = entries_.find(key);
-  while (entry != nullptr && entry->sequence() > at && !KV_PLANTED(point_reads_see_the_newest))
-    entry = entry->older();
-  if (entry == nullptr) return std::nullopt;
-  return entry->entry();
+  return version_at(entries_.find(key), at);
+}
+
+void Memtable::find_many(std::span<const BytesView> keys, Sequence at,
+                         std::optional<Entry>* found) const {
+  std::array<const ChainedEntry*, FingerprintTree::kKeysTogether> newest;
+  entries_.find_many(keys, newest.data());
+  for (size_t i = 0; i < keys.size(); ++i) found[i] = version_at(newest[i], at);
 }
 
 std::unique_ptr<EntryIterator> Memtable::iterator() const {
