@@ -35,8 +35,12 @@ size_t DurableQueue::place_of(BytesView key) {
 }
 
 bool DurableQueue::is_durable(BytesView key) const {
-  const Sequence durable = engine_.durable_sequence();
-  return !failure_ && last_drop_ <= durable && written_[place_of(key)] <= durable;
+  return !failure_ && is_unchanged_since(key, engine_.durable_sequence());
+}
+
+bool DurableQueue::is_unchanged_since(BytesView key, Sequence sequence) const {
+  if (last_applied_ <= sequence) return true;
+  return last_drop_ <= sequence && written_[place_of(key)] <= sequence;
 }
 
 Result<Sequence> DurableQueue::drop_range(const KeyRange& range, Durability durability) {

@@ -34,8 +34,10 @@ class KeyTurns {
   KeyTurns& operator=(const KeyTurns&) = delete;
 
   /// What the key holds, if nobody is before the caller and no disk is needed: the caller's turn
-  /// is now, until it returns to the loop. Else nothing: use run().
-  std::optional<Result<Lookup>> at_once(const std::string& key);
+  /// is now, until it returns to the loop. Else nothing: use run(). `known`: what the key holds, if
+  /// the caller has looked it up.
+  std::optional<Result<Lookup>> at_once(const std::string& key,
+                                        std::optional<Result<Lookup>> known = std::nullopt);
   /// Runs the step now or later. False if too many are parked: the step is dropped.
   bool run(const std::string& key, Step step);
 

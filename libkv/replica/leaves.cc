@@ -61,15 +61,29 @@ void Leaves::set_partitions(unsigned partition_bits, const std::vector<Partition
     if (needs_walk && !partition.walked) wanted_.push_back(key);
   }
   partitions_ = std::move(kept);
+  by_number_.clear();
+  for (auto& [key, partition] : partitions_) {
+    if (by_number_.empty() || by_number_.back().first != key.placement)
+      by_number_.emplace_back(key.placement, size_t{1} << partition_bits);
+    by_number_.back().second[key.partition] = &partition;
+  }
   begin_reading();
   begin_next();
 }
 
-void Leaves::prefetch(const PartitionKey& partition, Token token) const {
-  const auto found = partitions_.find(partition);
-  if (found == partitions_.end() || !found->second.tree) return;
-  const MerkleTree& tree = *found->second.tree;
-  tree.prefetch(tree.leaf_of(token));
+Leaves::Partition* Leaves::find(const PartitionKey& key) const {
+  for (const auto& [placement, partitions] : by_number_)
+    if (placement == key.placement && key.partition < partitions.size())
+      return partitions[key.partition];
+  return nullptr;
+}
+
+void Leaves::prefetch(const PartitionKey& key, Token token) const {
+  const Partition* const partition = find(key);
+  if (partition == nullptr || !partition->tree) return;
+  const uint32_t leaf = partition->tree->leaf_of(token);
+  partition->tree->prefetch(leaf);
+  partition->stale.prefetch(leaf);
 }
 
 Leaves::Change Leaves::plan(const PartitionKey& partition, KeyspaceId keyspace, Token token,
@@ -79,19 +93,19 @@ Leaves::Change Leaves::plan(const PartitionKey& partition, KeyspaceId keyspace, 
   if (after) change.difference += {leaf_hash(keyspace, token, *after), 1};
   if (before && !KV_PLANTED(leaf_keeps_the_old))
     change.difference -= {leaf_hash(keyspace, token, *before), 1};
-  const auto found = partitions_.find(partition);
-  if (found != partitions_.end() && found->second.strikes_marks) {
+  const Partition* const found = find(partition);
+  if (found != nullptr && found->strikes_marks) {
     strike_leaf_marks(partition, batch);
-  } else if (found == partitions_.end() || found->second.strikes_old_mark) {
+  } else if (found == nullptr || found->strikes_old_mark) {
     strike_old_leaf_mark(partition, batch);
   }
   return change;
 }
 
 void Leaves::changed(const Change& change) {
-  const auto found = partitions_.find(change.partition);
-  if (found == partitions_.end()) return;
-  Partition& partition = found->second;
+  Partition* const found = find(change.partition);
+  if (found == nullptr) return;
+  Partition& partition = *found;
   partition.strikes_old_mark = partition.strikes_marks = false;
   if (!KV_PLANTED(leaf_row_left_behind)) partition.stale.add(change.leaf);
   for (auto* tree : {&partition.tree, &partition.fresh}) {

@@ -67,7 +67,7 @@ class Leaves {
               const std::optional<Hash128>& before, const std::optional<Hash128>& after,
               WriteBatch* batch) const;
   /// A change of this key is about to be planned.
-  void prefetch(const PartitionKey& partition, Token token) const;
+  void prefetch(const PartitionKey& key, Token token) const;
   /// The batch was applied, and nothing else since the change was planned.
   void changed(const Change& change);
 
@@ -104,6 +104,7 @@ class Leaves {
    public:
     explicit Stale(uint32_t leaf_count) : words_((leaf_count + 63) / 64) {}
     void add(uint32_t leaf) { words_[leaf / 64] |= uint64_t{1} << leaf % 64; }
+    void prefetch(uint32_t leaf) const { __builtin_prefetch(&words_[leaf / 64], 1); }
     /// All of them, with what they are now; then there are none.
     LeafRows::Changed take(const MerkleTree& tree);
 
@@ -128,6 +129,7 @@ class Leaves {
     Checked checked;
   };
   struct UnflushedWalk;
+  Partition* find(const PartitionKey& key) const;
   void begin_reading();
   void begin_next();
   void begin_walk_over_rows(const PartitionKey& key);
@@ -153,6 +155,8 @@ class Leaves {
   unsigned partition_bits_ = 0;
   bool started_ = false;
   std::map<PartitionKey, Partition> partitions_;
+  // The same for writes, which would spend a twentieth of their time in the map.
+  std::vector<std::pair<PlacementId, std::vector<Partition*>>> by_number_;
   std::set<PartitionKey> written_;   // Flushes of this life have, or will have, rows of these.
   std::deque<PartitionKey> wanted_;  // To be walked, one after another.
   bool running_ = false;

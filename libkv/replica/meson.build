@@ -11,6 +11,7 @@ room_sources += files(
   'key_listing.cc',
   'key_turns.cc',
   'leaves.cc',
+  'lookahead.cc',
   'map_gate.cc',
   'mending.cc',
   'moved_copies.cc',

@@ -30,33 +30,11 @@ struct Reads::FetchStep {
 
 Reads::Reads(ReplicaCore& core) : core_(core), self_(std::make_shared<Reads*>(this)) {}
 
-void Reads::look_up(std::string key, LookedUp then) {
-  if (gathers_) {
-    gathered_.push_back({std::move(key), std::move(then)});
-    if (gathered_.size() >= limits::reads_together_max) answer_gathered();
-    return;
-  }
+template <typename Then>
+void Reads::look_up(const std::string& key, Then&& then) {
+  if (const auto ahead = core_.lookahead.take(key)) return then(*ahead);
   if (const auto cached = core_.store.engine.get_if_cached(key)) return then(*cached);
-  look_up_on_disk(key, std::move(then));
-}
-
-// What is answered may ask for more: its hint.
-void Reads::answer_gathered() {
-  while (!gathered_.empty()) look_up_together(std::exchange(gathered_, {}));
-}
-
-void Reads::look_up_together(std::vector<Wanted> wanted) {
-  std::vector<BytesView> keys;
-  keys.reserve(wanted.size());
-  for (const Wanted& one : wanted) keys.emplace_back(one.key);
-  const auto answers = core_.store.engine.get_many_if_cached(keys);
-  for (size_t i = 0; i < wanted.size(); ++i) {
-    if (answers[i]) {
-      wanted[i].then(*answers[i]);
-    } else {
-      look_up_on_disk(wanted[i].key, std::move(wanted[i].then));
-    }
-  }
+  look_up_on_disk(key, std::forward<Then>(then));
 }
 
 void Reads::look_up_on_disk(const std::string& key, LookedUp then) {
@@ -98,8 +76,8 @@ void Reads::begin_read(const std::shared_ptr<ReadStep>& step) {
   step->round = core_.partitions.round_of(partition);
   step->wants_hint = core_.partitions.hint_tally.may_hold(partition);
   if (!step->placed.standing.holds_own()) return read_hint(step);
-  std::string key = record_key(Space::own, partition, request.keyspace, request.key.view());
-  look_up(std::move(key), [this, step](const Result<Lookup>& found) {
+  const std::string key = record_key(Space::own, partition, request.keyspace, request.key.view());
+  look_up(key, [this, step](const Result<Lookup>& found) {
     if (!found) core_.note_unread(step->placed.partition, found.error());
     if (!found) return tell_read(*step, answer_of(found.error()));
     if (found->value) {
@@ -113,9 +91,9 @@ void Reads::begin_read(const std::shared_ptr<ReadStep>& step) {
 
 void Reads::read_hint(const std::shared_ptr<ReadStep>& step) {
   if (!step->wants_hint) return finish_read(step);
-  std::string key = record_key(Space::hint, step->placed.partition, step->request.keyspace,
-                               step->request.key.view());
-  look_up(std::move(key), [this, step](const Result<Lookup>& found) {
+  const std::string key = record_key(Space::hint, step->placed.partition, step->request.keyspace,
+                                     step->request.key.view());
+  look_up(key, [this, step](const Result<Lookup>& found) {
     if (!found) return tell_read(*step, answer_of(found.error()));
     if (found->value) {
       const auto hint = decode_stored_hint(*found->value);
@@ -245,6 +223,7 @@ void Reads::on(Asker asker, const msg::Fetch& request, Instant) {
   step->answer.records.resize(count);
   step->missing = count + 1;  // One for this loop, so that it ends only once.
   for (size_t i = 0; i < count; ++i) {
+    if (i % limits::requests_together_max == 0) look_ahead(request, i);
     const msg::KeyName& name = request.keys[i];
     msg::FetchedRecord& told = step->answer.records[i];
     Placed placed;
@@ -265,7 +244,21 @@ void Reads::on(Asker asker, const msg::Fetch& request, Instant) {
               fetched_one(step, i, found);
             });
   }
+  core_.lookahead.clear();
   if (--step->missing == 0) finish_fetch(step);
+}
+
+void Reads::look_ahead(const msg::Fetch& request, size_t from) {
+  core_.lookahead.clear();
+  for (size_t i = from; i < std::min(request.keys.size(), from + limits::requests_together_max);
+       ++i) {
+    const msg::KeyName& name = request.keys[i];
+    Placed placed;
+    if (core_.partitions.place(request.epoch, name.keyspace, name.key.view(), &placed) ==
+        Answer::ok)
+      core_.lookahead.add(Space::own, placed.partition, name.keyspace, name.key.view());
+  }
+  core_.lookahead.look_up();
 }
 
 void Reads::fetched_one(const std::shared_ptr<FetchStep>& step, size_t index,

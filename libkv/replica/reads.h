@@ -1,6 +1,5 @@
 // Reads of single keys: for coordinators, for repairs, for explain. What memory can answer is
-// answered at once; what needs the disk comes later and holds nothing up. What one frame asks for
-// is looked up together, as long as nothing comes between that could change it.
+// answered at once; what needs the disk comes later and holds nothing up.
 //
 //   slot       own data, joined with a hint that it still has from its time as a fallback
 //   fallback   the hint
@@ -48,15 +47,6 @@ class Reads {
   void explain(KeyspaceId keyspace, const SharedBytes& key,
                std::function<void(const KeyFacts&)> done);
 
-  /// From here to end_gather() the keys that are asked for wait for each other, so that they are
-  /// looked up together.
-  void begin_gather() { gathers_ = true; }
-  void end_gather() {
-    answer_gathered();
-    gathers_ = false;
-  }
-  /// Answers what waits so. Before every change of what it could find.
-  void answer_gathered();
   /// Askers may have taken answers: reads go on that waited for that.
   void go_on();
 
@@ -64,15 +54,11 @@ class Reads {
   struct ReadStep;
   struct FetchStep;
   using LookedUp = std::function<void(const Result<Lookup>&)>;
-  struct Wanted {
-    std::string key;
-    LookedUp then;
-  };
-  /// Calls `then` now, with those that are gathered, or when the disk has answered. busy: too many
-  /// wait for it.
-  void look_up(std::string key, LookedUp then);
+  /// Calls `then` now, or when the disk has answered. busy: too many wait for it.
+  template <typename Then>
+  void look_up(const std::string& key, Then&& then);
   void look_up_on_disk(const std::string& key, LookedUp then);
-  void look_up_together(std::vector<Wanted> wanted);
+  void look_ahead(const msg::Fetch& request, size_t from);
 
   void begin_read(const std::shared_ptr<ReadStep>& step);
   void read_hint(const std::shared_ptr<ReadStep>& step);
@@ -87,8 +73,6 @@ class Reads {
 
   ReplicaCore& core_;
   size_t on_disk_ = 0;
-  bool gathers_ = false;
-  std::vector<Wanted> gathered_;
   std::vector<std::shared_ptr<ReadStep>> later_;  // Of large records, for askers that take none.
   std::shared_ptr<Reads*> self_;                  // What the engine's completions look at.
 };

@@ -23,6 +23,9 @@
 #include <map>
 #include <memory>
 #include <type_traits>
+#include <utility>
+#include <variant>
+#include <vector>
 
 #include "libkv/base/planted.h"
 #include "libkv/replica/answer_to.h"
@@ -43,6 +46,11 @@
 #include "libkv/replica/writes.h"
 
 namespace kv {
+
+/// The requests that come by the thousand, each for one key.
+template <typename Request>
+concept GatheredRequest = std::is_same_v<Request, msg::Mint> ||
+    std::is_same_v<Request, msg::Merge> || std::is_same_v<Request, msg::Read>;
 
 class Replica {
  public:
@@ -65,14 +73,22 @@ class Replica {
   Instant next_wake() const { return core_.store.write_gate.next_wake(); }
   void on_room_time(Instant now) { core_.store.write_gate.on_time(now); }
 
-  /// Called before and after the requests of one frame. Its reads are looked up together; a write
-  /// among them finds those before it answered.
-  void begin_frame() { reads_.begin_gather(); }
-  void end_frame() { reads_.end_gather(); }
+  /// As on(), but the request may wait for those that follow it, so that their keys are looked up
+  /// together. The order of all requests is kept.
+  template <GatheredRequest Request>
+  void gather(Asker asker, Request request) {
+    gathered_.emplace_back(asker, std::move(request));
+    if (gathered_.size() >= limits::requests_together_max) serve_gathered();
+  }
+  /// Call it at the end of each frame.
+  void serve_gathered();
 
   /// Serves the request, at once or when the map has come that it was planned with.
   template <typename Request>
-  void on(Asker asker, const Request& request);
+  void on(Asker asker, const Request& request) {
+    serve_gathered();
+    serve(asker, request);
+  }
 
   /// What to show to the voters at the start; until they have judged a kept incarnation (or the
   /// wait for it is over and a new one is drawn) every mint is answered `busy`.
@@ -127,6 +143,10 @@ class Replica {
           const ReplicaSettings& settings, ReplicaAnswers& answers, ReplicaSignals& signals,
           Incarnation incarnation);
 
+  template <typename Request>
+  void serve(Asker asker, const Request& request);
+  template <typename Request>
+  void look_ahead(const Request& request);
   Duration time_left(const msg::Mint& request);
   template <typename Request>
   Duration time_left(const Request& request) {
@@ -153,6 +173,7 @@ class Replica {
   Purges purges_;
   Registers registers_;
   Mending mending_;
+  std::vector<std::pair<Asker, std::variant<msg::Mint, msg::Merge, msg::Read>>> gathered_;
   MapGate gate_;
   const WaitingRequests waiting_;  // For a newer map.
   Epoch wanted_ = 0;               // The newest map that a waiting request was planned with.
@@ -176,7 +197,7 @@ constexpr bool kIsOfClients =
     std::is_same_v<Request, msg::ScanPage> || std::is_same_v<Request, msg::RegisterStep>;
 
 template <typename Request>
-void Replica::on(Asker asker, const Request& request) {
+void Replica::serve(Asker asker, const Request& request) {
   if constexpr (kIsOfClients<Request>) core_.clients.note();
   const Duration left = std::min(time_left(request), limits::request_timeout_max);
   const Instant deadline = core_.now() + left;
@@ -194,14 +215,10 @@ void Replica::on(Asker asker, const Request& request) {
   }
 }
 
-// What is gathered was asked for earlier, and must not find what this changes.
 template <typename Request>
 void Replica::take_up(Asker asker, const Request& request, Instant deadline) {
   const auto offer = [&]<typename Part>(Part& part) {
-    if constexpr (Serves<Part, Request>) {
-      if (!std::is_same_v<Part, Reads> && !KV_PLANTED(read_past_writes)) reads_.answer_gathered();
-      part.on(asker, request, deadline);
-    }
+    if constexpr (Serves<Part, Request>) part.on(asker, request, deadline);
   };
   const auto offer_all = [&]<typename... Parts>(Parts&... parts) {
     static_assert((Serves<Parts, Request> + ...) == 1, "one part serves it");

@@ -12,6 +12,7 @@
 #include "libkv/replica/client_load.h"
 #include "libkv/replica/incarnation.h"
 #include "libkv/replica/key_turns.h"
+#include "libkv/replica/lookahead.h"
 #include "libkv/replica/partition_states.h"
 #include "libkv/replica/promises.h"
 #include "libkv/replica/put_memory.h"
@@ -121,6 +122,7 @@ struct ReplicaCore {
   size_t walks = 0;  ///< Scans and listings that run or wait, at most limits::range_walks_max.
   PartitionStates partitions;
   ReplicaStore store;
+  Lookahead lookahead{store.engine, store.durable};
 
  private:
   Leaves::Hooks leaves_hooks();

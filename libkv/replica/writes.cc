@@ -12,6 +12,10 @@
 
 namespace kv {
 
+namespace {
+constexpr size_t kKeptValueBytes = 16u << 10;
+}  // namespace
+
 // Admission. Everything that can be refused without knowing what lies there.
 
 Answer Writes::admit_role(const PartitionKey& partition, const Standing& standing,
@@ -109,9 +113,9 @@ void Writes::enter(Asker asker, const Request& request, std::shared_ptr<const Re
   }
   if (answer != Answer::ok) return refuse(asker, request, answer);
   place.name = request.key;
-  if (place.space == Space::own) core_.store.leaves.prefetch(place.partition, place.token);
   place.engine_key = record_key(place.space, place.partition, place.keyspace, request.key.view());
-  if (const auto found = core_.turns.at_once(place.engine_key)) {
+  if (const auto found =
+          core_.turns.at_once(place.engine_key, core_.lookahead.take(place.engine_key))) {
     return (this->*run)({asker, request, std::move(place)}, *found);
   }
   // What has waited for room is kept already.
@@ -186,7 +190,7 @@ void Writes::run_mint(const Step<msg::Mint>& step, const Result<Lookup>& found) 
   const auto written = write(step.place, *held, after, request.owed);
   if (!written) return refuse(step.asker, request, answer_of(written.error()));
   ++core_.counters.mints;
-  tell_made(step, after.stored, false);
+  tell_made(step, std::move(after.stored), false);
   core_.store.durable.when_durable(written->sequence, mint_durable(step));
 }
 
@@ -219,11 +223,11 @@ Answer Writes::mint_into(StoredRecord* stored, const Place& place, const msg::Mi
   return Answer::ok;
 }
 
-void Writes::tell_made(const Step<msg::Mint>& step, const StoredRecord& stored, bool repeated) {
+void Writes::tell_made(const Step<msg::Mint>& step, StoredRecord stored, bool repeated) {
   msg::MintMade made;
   made.id = step.request.id;
   made.epoch = core_.epoch();
-  made.record = stored.record;
+  made.record = std::move(stored.record);
   made.round = step.place.space == Space::hint ? stored.round
                                                : core_.partitions.round_of(step.place.partition);
   made.repeated = repeated;
@@ -240,9 +244,7 @@ void Writes::tell_repeated(const Step<msg::Mint>& step, const StoredRecord& held
 }
 
 DurableQueue::Then Writes::mint_durable(const Step<msg::Mint>& step) {
-  return [this, asker = step.asker, id = step.request.id](const Status& durable) {
-    core_.answers.answer(asker, msg::MintDurable{id, durable ? Answer::ok : Answer::io});
-  };
+  return tell_when_durable({step.asker, step.request.id, true, {}, nullptr});
 }
 
 // Merging.
@@ -297,20 +299,38 @@ bool Writes::join_hint(StoredHint* hint, bool existed, const msg::Merge& request
 }
 
 void Writes::acknowledge(const Step<msg::Merge>& step, const Record& held, const Written& written) {
-  msg::Merged merged;
-  merged.id = step.request.id;
-  merged.names_older = true;
-  merged.older = older_siblings(step.request.record, held);
-  merged.older_remain = !merged.older.empty();
-  merged.digest = written.digest;
-  auto tell = [this, asker = step.asker, told = std::move(merged)](const Status& durable) mutable {
-    told.answer = durable ? Answer::ok : Answer::io;
-    told.epoch = core_.epoch();
-    core_.answers.answer(asker, told);
-  };
+  CausalContext older = older_siblings(step.request.record, held);
+  auto tell = tell_when_durable(
+      {step.asker, step.request.id, false, written.digest,
+       older.empty() ? nullptr : std::make_unique<CausalContext>(std::move(older))});
   // What was found unchanged may itself not be durable yet.
   if (written.sequence == 0) return core_.store.durable.when_all_durable(std::move(tell));
   core_.store.durable.when_durable(written.sequence, std::move(tell));
+}
+
+/// The durable queue calls in the order of its waiters. So the call need not hold the
+/// acknowledgement, which would cost an allocation.
+DurableQueue::Then Writes::tell_when_durable(Acknowledgement acknowledgement) {
+  unsent_.push_back(std::move(acknowledgement));
+  return [this](const Status& durable) {
+    tell(unsent_.front(), durable ? Answer::ok : Answer::io);
+    unsent_.pop_front();
+  };
+}
+
+void Writes::tell(const Acknowledgement& acknowledgement, Answer answer) {
+  if (acknowledgement.is_of_mint)
+    return core_.answers.answer(acknowledgement.asker,
+                                msg::MintDurable{acknowledgement.id, answer});
+  msg::Merged merged;
+  merged.id = acknowledgement.id;
+  merged.answer = answer;
+  merged.epoch = core_.epoch();
+  merged.names_older = true;
+  merged.older_remain = acknowledgement.older != nullptr;
+  if (merged.older_remain) merged.older = *acknowledgement.older;
+  merged.digest = acknowledgement.digest;
+  core_.answers.answer(acknowledgement.asker, merged);
 }
 
 void Writes::take_over(const PartitionKey& partition, KeyspaceId keyspace, const SharedBytes& name,
@@ -349,12 +369,20 @@ void Writes::run_take_over(const Place& place, const Record& incoming, const Res
 Result<Writes::Written> Writes::write(const Place& place, const Held& before,
                                       const StoredHint& after, const msg::Members& owed) {
   const bool is_hint = place.space == Space::hint;
-  std::string bytes = is_hint ? encode_stored_hint(after) : encode_stored_record(after.stored);
-  const size_t stored_bytes = bytes.size();
-  if (is_hint) KV_TRY(check_hint_budget(place, before, after, stored_bytes));
-  WriteBatch batch;
-  batch.put(place.engine_key, bytes);
-  std::string().swap(bytes);  // A large one is there often enough while it is written.
+  WriteBatch large;  // Its room is not kept.
+  WriteBatch& batch = after.stored.record.value_bytes() <= kKeptValueBytes ? batch_ : large;
+  batch.clear();
+  size_t stored_bytes = 0;
+  if (is_hint) {
+    const std::string bytes = encode_stored_hint(after);
+    stored_bytes = bytes.size();
+    KV_TRY(check_hint_budget(place, before, after, stored_bytes));
+    batch.put(place.engine_key, bytes);
+  } else {
+    encode_stored_record(after.stored, encoded_);
+    batch.put(place.engine_key, encoded_.written());
+    encoded_.clear();
+  }
   incur(place.partition, owed, &batch);
   const Hash128 digest = digest_of(after.stored.record);
   if (is_hint) {
@@ -399,6 +427,7 @@ Result<Sequence> Writes::write_owed(const PartitionKey& partition, const msg::Me
 }
 
 void Writes::incur(const PartitionKey& partition, const msg::Members& members, WriteBatch* batch) {
+  if (members.empty()) return;
   const PartitionRow* row = core_.partitions.map->row(partition);
   msg::Members slots;
   for (const MemberNumber member : members) {

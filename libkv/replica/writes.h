@@ -12,11 +12,13 @@
 // Lives on the loop's thread.
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 
+#include "libkv/codec/msgpack_writer.h"
 #include "libkv/replica/formats/key_layout.h"
 #include "libkv/replica/formats/stored_hint.h"
 #include "libkv/replica/replica_core.h"
@@ -63,6 +65,14 @@ class Writes {
     Sequence sequence;
     Hash128 digest;  ///< Of the record as it is now.
   };
+  /// MintDurable or Merged, while it waits for the log.
+  struct Acknowledgement {
+    Asker asker;
+    msg::RequestId id = 0;
+    bool is_of_mint = false;
+    Hash128 digest;
+    std::unique_ptr<CausalContext> older;  ///< Null: no older sibling remains.
+  };
 
   template <typename Request>
   void begin(Asker asker, const Request& request, Instant deadline,
@@ -88,13 +98,15 @@ class Writes {
   Answer mint_into(StoredRecord* stored, const Place& place, const msg::Mint& request,
                    bool* repeated);
   void tell_repeated(const Step<msg::Mint>& step, const StoredRecord& held);
-  void tell_made(const Step<msg::Mint>& step, const StoredRecord& stored, bool repeated);
+  void tell_made(const Step<msg::Mint>& step, StoredRecord stored, bool repeated);
   DurableQueue::Then mint_durable(const Step<msg::Mint>& step);
 
   void run_merge(const Step<msg::Merge>& step, const Result<Lookup>& found);
   bool join(StoredHint* hint, const Record& incoming);
   bool join_hint(StoredHint* hint, bool existed, const msg::Merge& request);
   void acknowledge(const Step<msg::Merge>& step, const Record& held, const Written& written);
+  DurableQueue::Then tell_when_durable(Acknowledgement acknowledgement);
+  void tell(const Acknowledgement& acknowledgement, Answer answer);
   void run_take_over(const Place& place, const Record& incoming, const Result<Lookup>& found,
                      const std::function<void(Answer)>& then);
 
@@ -108,6 +120,10 @@ class Writes {
 
   ReplicaCore& core_;
   const WaitingRequests waiting_;  // For room, or for their key.
+  std::deque<Acknowledgement> unsent_;
+  // Both keep their room for the next write.
+  MsgpackWriter encoded_;
+  WriteBatch batch_;
 };
 
 }  // namespace kv

@@ -71,7 +71,11 @@ struct NodeService::Receiver {
   /// All that the replica serves.
   template <NodeRequest Request>
   void on(Request&& request) {
-    service.replica_->on(asker(), request);
+    if constexpr (GatheredRequest<Request>) {
+      service.replica_->gather(asker(), std::forward<Request>(request));
+    } else {
+      service.replica_->on(asker(), request);
+    }
   }
   void on(msg::ViewTold&& told) {
     if (!service.watch_.on_view_told(told, now)) return;
@@ -91,10 +95,9 @@ struct NodeService::Receiver {
 void NodeService::on_frame(PeerId from, Frame frame, Instant now) {
   engine_.begin_turn();
   const uint64_t foreign = frames_.wrong_cluster;
-  replica_->begin_frame();
   const Epoch epoch =
       dispatch(frame, directory_.cluster(), environment_.log, &frames_, Receiver{*this, from, now});
-  replica_->end_frame();
+  replica_->serve_gathered();
   if (frames_.wrong_cluster != foreign) return on_frame_of_another_cluster(from, frame);
   watch_.want(epoch);
 }

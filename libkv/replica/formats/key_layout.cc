@@ -11,7 +11,6 @@ constexpr size_t kNameBegin = kPartitionPrefixBytes + 4;
 
 std::string partition_prefix(Space space, const PartitionKey& partition) {
   std::string key;
-  key.reserve(kNameBegin + 32);
   key.push_back(static_cast<char>(space));
   append_big_endian(key, partition.placement);
   append_big_endian(key, partition.partition);
@@ -31,12 +30,22 @@ KeyRange range_of_prefix(const std::string& prefix) {
 
 }  // namespace
 
+void set_record_key(std::string* key, Space space, const PartitionKey& partition,
+                    KeyspaceId keyspace, BytesView name) {
+  KV_ASSERT(space == Space::own || space == Space::hint);
+  key->resize(kNameBegin + name.size());
+  char* const bytes = key->data();
+  bytes[0] = static_cast<char>(space);
+  store_big_endian(bytes + 1, partition.placement);
+  store_big_endian(bytes + 1 + sizeof(PlacementId), partition.partition);
+  store_big_endian(bytes + kPartitionPrefixBytes, keyspace);
+  name.copy(bytes + kNameBegin, name.size());
+}
+
 std::string record_key(Space space, const PartitionKey& partition, KeyspaceId keyspace,
                        BytesView name) {
-  KV_ASSERT(space == Space::own || space == Space::hint);
-  std::string key = partition_prefix(space, partition);
-  append_big_endian(key, keyspace);
-  key.append(name);
+  std::string key;
+  set_record_key(&key, space, partition, keyspace, name);
   return key;
 }
 

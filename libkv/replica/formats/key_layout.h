@@ -31,6 +31,9 @@ inline constexpr size_t kPartitionPrefixBytes = 1 + 2 + 4;
 /// The engine key of a user key's record. REQUIRES: space is own or hint.
 std::string record_key(Space space, const PartitionKey& partition, KeyspaceId keyspace,
                        BytesView name);
+/// The same in `key`, whose room is used again.
+void set_record_key(std::string* key, Space space, const PartitionKey& partition,
+                    KeyspaceId keyspace, BytesView name);
 std::string owed_key(const PartitionKey& partition, MemberNumber member);
 std::string leaf_key(const PartitionKey& partition, uint32_t leaf);
 /// REQUIRES: space is refilling, round or leaf: then the mark of the partition's leaves.
