@@ -35,7 +35,7 @@ Client::Client(ClientOptions options, Clock& clock, uint64_t seed)
 Client::~Client() = default;
 
 void Client::start(ClientMessage message, std::function<void(ClientReply)> done) {
-  const uint64_t number = ++last_request_;
+  const uint64_t number = requests_.next_number();
   std::string traced_key;
   if (options_.on_trace) {
     std::visit([](auto& m) { m.traced = 1; }, message);
@@ -44,15 +44,12 @@ void Client::start(ClientMessage message, std::function<void(ClientReply)> done)
   }
   ClientRequest::Setting setting{options_.endpoints, preferred_, number << kTryBits, &random_,
                                  host_clock_};
-  auto machine = std::make_unique<ClientRequest>(options_.requests, setting, std::move(message));
-  ClientRequest& started = *machine;
-  const Instant now = clock_.now();
-  requests_.emplace_hint(
-      requests_.end(), number,
-      Request{
-          std::move(machine), std::move(done), Instant::max(), {}, now, std::move(traced_key), {}});
+  Request& request = requests_.add(options_.requests, setting, std::move(message));
+  request.done = std::move(done);
+  request.begun = clock_.now();
+  request.traced_key = std::move(traced_key);
   ClientActions actions;
-  started.start(now, &actions);
+  request.machine.start(request.begun, &actions);
   starting_ = number;
   perform(number, std::move(actions));
   starting_ = 0;
@@ -71,18 +68,18 @@ void Client::send_early(size_t endpoint) {
 }
 
 void Client::perform(uint64_t number, ClientActions&& actions) {
-  const auto found = requests_.find(number);
-  if (found == requests_.end() || found->second.reply) return;
-  found->second.wake = actions.wake_at.value_or(Instant::max());
-  next_wake_ = std::min(next_wake_, found->second.wake);
+  Request* const request = requests_.find(number);
+  if (request == nullptr || request->reply) return;
+  request->wake = actions.wake_at.value_or(Instant::max());
+  next_wake_ = std::min(next_wake_, request->wake);
   if (actions.reply && number == starting_) {
-    found->second.reply = std::make_unique<ClientReply>(std::move(*actions.reply));
-    next_wake_ = found->second.wake = clock_.now();
+    request->reply = std::make_unique<ClientReply>(std::move(*actions.reply));
+    next_wake_ = request->wake = clock_.now();
     return;
   }
   if (actions.reply) {
-    const auto done = std::move(found->second.done);
-    requests_.erase(found);
+    const auto done = std::move(request->done);
+    requests_.remove(number);
     done(std::move(*actions.reply));
     return;
   }
@@ -117,14 +114,16 @@ void Client::cannot_connect(uint64_t number, size_t endpoint, const Error& why) 
   request.held.reset();
   prefer_another(endpoint);
   ClientActions actions;
-  request.machine->on_connect_failed(endpoint, why, clock_.now(), &actions);
+  request.machine.on_connect_failed(endpoint, why, clock_.now(), &actions);
   perform(number, std::move(actions));
 }
 
 std::vector<uint64_t> Client::held_at(size_t endpoint) const {
-  std::vector<uint64_t> numbers;
-  for (const auto& [number, request] : requests_)
-    if (request.held && request.held->endpoint == endpoint) numbers.push_back(number);
+  std::vector<uint64_t> numbers = requests_.numbers();
+  std::erase_if(numbers, [&](uint64_t number) {
+    const auto& held = requests_.at(number).held;
+    return !held || held->endpoint != endpoint;
+  });
   return numbers;
 }
 
@@ -171,14 +170,12 @@ void Client::opened(size_t endpoint) {
 
 void Client::broken(size_t endpoint) {
   prefer_another(endpoint);
-  std::vector<uint64_t> numbers;
-  for (const auto& [number, request] : requests_) numbers.push_back(number);
-  for (const uint64_t number : numbers) {
-    const auto found = requests_.find(number);
-    if (found == requests_.end()) continue;
+  for (const uint64_t number : requests_.numbers()) {
+    Request* const request = requests_.find(number);
+    if (request == nullptr) continue;
     ClientActions actions;
-    actions.wake_at = found->second.wake;
-    found->second.machine->on_disconnected(endpoint, clock_.now(), &actions);
+    actions.wake_at = request->wake;
+    request->machine.on_disconnected(endpoint, clock_.now(), &actions);
     perform(number, std::move(actions));
   }
 }
@@ -198,7 +195,7 @@ void Client::flush() {
 /// that nobody has read yet.
 void Client::hung_up(size_t endpoint) {
   for (const uint64_t number : std::exchange(gathered_[endpoint], {}))
-    if (requests_.contains(number))
+    if (requests_.find(number) != nullptr)
       cannot_connect(number, endpoint, {ErrorKind::unavailable, "connection closed"});
   receive_from(endpoint);
 }
@@ -251,11 +248,11 @@ void Client::receive_from(size_t endpoint) {
 template <typename Tell>
 void Client::tell(msg::RequestId id, Tell&& tell) {
   const uint64_t number = id >> kTryBits;
-  const auto found = requests_.find(number);
-  if (found == requests_.end()) return;
+  Request* const request = requests_.find(number);
+  if (request == nullptr) return;
   ClientActions actions;
-  actions.wake_at = found->second.wake;
-  tell(*found->second.machine, clock_.now(), &actions);
+  actions.wake_at = request->wake;
+  tell(request->machine, clock_.now(), &actions);
   perform(number, std::move(actions));
 }
 
@@ -273,10 +270,10 @@ struct Client::Receiver {
     client.on_reply(id, std::move(done));
   }
   void on(msg::Traced&& traced) {
-    const auto found = client.requests_.find(traced.id >> kTryBits);
-    if (found != client.requests_.end() && client.options_.on_trace)
-      client.options_.on_trace({found->second.traced_key, client.options_.endpoints[endpoint],
-                                client.clock_.now() - found->second.begun, std::move(traced)});
+    const Request* const request = client.requests_.find(traced.id >> kTryBits);
+    if (request != nullptr && client.options_.on_trace)
+      client.options_.on_trace({request->traced_key, client.options_.endpoints[endpoint],
+                                client.clock_.now() - request->begun, std::move(traced)});
   }
   void on(msg::Underway&& underway) {
     client.tell(underway.id, [&](ClientRequest& machine, Instant now, ClientActions* actions) {
@@ -302,7 +299,8 @@ void Client::tick() {
   if (now < next_wake_) return;
   next_wake_ = Instant::max();
   std::vector<uint64_t> due;
-  for (const auto& [number, request] : requests_) {
+  for (const uint64_t number : requests_.numbers()) {
+    const Request& request = requests_.at(number);
     const Instant wake = request.held ? std::min(request.wake, request.held->until) : request.wake;
     if (wake <= now) {
       due.push_back(number);
@@ -311,7 +309,7 @@ void Client::tick() {
     }
   }
   for (const uint64_t number : due)
-    if (requests_.contains(number)) tick(number, now);
+    if (requests_.find(number) != nullptr) tick(number, now);
 }
 
 void Client::tick(uint64_t number, Instant now) {
@@ -325,7 +323,7 @@ void Client::tick(uint64_t number, Instant now) {
   if (request.reply) {
     actions.reply = std::move(*std::exchange(request.reply, nullptr));
   } else {
-    request.machine->on_tick(now, &actions);
+    request.machine.on_tick(now, &actions);
   }
   perform(number, std::move(actions));
 }

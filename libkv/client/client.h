@@ -15,7 +15,6 @@
 #pragma once
 
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -25,6 +24,7 @@
 #include "libkv/base/environment.h"
 #include "libkv/base/random.h"
 #include "libkv/client/coordinator_link.h"
+#include "libkv/client/numbered_table.h"
 #include "libkv/model/report.h"
 #include "libkv/protocol/messages/admin_messages.h"
 #include "libkv/protocol/requests/client_request.h"
@@ -85,7 +85,11 @@ class Client {
     Instant until{};  ///< Then another coordinator is asked.
   };
   struct Request {
-    std::unique_ptr<ClientRequest> machine;
+    Request(const ClientRequestSettings& settings, const ClientRequest::Setting& setting,
+            ClientMessage&& message)
+        : machine(settings, setting, std::move(message)) {}
+
+    ClientRequest machine;
     std::function<void(ClientReply)> done;
     Instant wake = Instant::max();
     std::unique_ptr<Held> held;
@@ -129,12 +133,11 @@ class Client {
   const uint64_t client_id_;
   const uint64_t host_clock_;
   uint64_t last_put_ = 0;
-  uint64_t last_request_ = 0;
   uint64_t starting_ = 0;                        ///< The request within whose start() this is.
   size_t preferred_ = 0;                         ///< The endpoint that is asked first.
   std::vector<CoordinatorLink> links_;           ///< By endpoint.
   std::vector<std::vector<uint64_t>> gathered_;  ///< Requests that were not written yet; the same.
-  std::map<uint64_t, Request> requests_;
+  NumberedTable<Request> requests_;
   Instant next_wake_ = Instant::max();  ///< No request is to be woken before.
 };
 

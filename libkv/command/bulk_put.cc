@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "libkv/base/shared_copies.h"
 #include "libkv/cli/progress.h"
 #include "libkv/cli/units.h"
 #include "libkv/codec/context_codec.h"
@@ -129,7 +130,7 @@ class BulkPut {
   }
 
   void send(const KeyValue& record) {
-    Sent sent{reader_.place(), SharedBytes::copy_of(record.key), SharedBytes::copy_of(record.value),
+    Sent sent{reader_.place(), copies_.copy_of(record.key), copies_.copy_of(record.value),
               owned(record.context), owned(record.ttl)};
     Result<msg::ClientPut> put = compose_put(sent, record);
     if (!put) {
@@ -213,6 +214,7 @@ class BulkPut {
   RecordReader& reader_;
   const BulkPutOptions& options_;
   const Messages& messages_;
+  SharedCopies copies_;
   Window<Sent> window_;
   std::unique_ptr<ResumeFile> resume_;
   std::unique_ptr<RejectsFile> rejects_;

@@ -168,7 +168,7 @@ void ClientRequest::on_reply(ClientReply reply, Instant now, ClientActions* acti
   // A peer that answers a put as if it were a get has answered nothing.
   if (reply.index() != message_.index()) return wake(actions);
   const auto [id, answer, detail] =
-      std::visit([](const auto& m) { return std::make_tuple(m.id, m.answer, m.detail); }, reply);
+      std::visit([](const auto& m) { return std::make_tuple(m.id, m.answer, &m.detail); }, reply);
   const msg::RequestId number = id - setting_.base;
   if (number >= tries_.size()) return wake(actions);
   const Answer meant = is_known(answer) ? answer
@@ -180,7 +180,7 @@ void ClientRequest::on_reply(ClientReply reply, Instant now, ClientActions* acti
   if (is_refusal(meant)) its_try.may_be_received = false;
   if (is_write() ? !newest : (!newest && may_pass(meant))) return wake(actions);
   if (newest && awaited_ && !is_success(answer)) {
-    const std::string word = outcome_text(answer, detail);
+    const std::string word = outcome_text(answer, *detail);
     set_outcome(word);
     outcomes_[its_try.endpoint].word = word;
   }
