@@ -190,14 +190,14 @@ bool CoordinatorService::admit(const Request& request, PeerId client, const Keys
   if (self == nullptr || self->state == MemberState::dead)
     return no(Answer::no_map,
               "member " + std::to_string(self_.number) + " is not in the cluster any more");
-  const size_t open = operations_.size() + in_rounds_ + handover_.open();
+  const size_t open = operations() + in_rounds_ + handover_.open();
   if (open >= settings_.operations_max) {
     ++counters_.busy;
     return no(Answer::busy, std::to_string(open) + " operations are in flight");
   }
-  if (operations_bytes_ + bytes_of(request) > settings_.operations_bytes_max) {
+  if (operations_bytes() + bytes_of(request) > settings_.operations_bytes_max) {
     ++counters_.busy;
-    return no(Answer::busy, std::to_string(operations_bytes_) + " bytes are in flight");
+    return no(Answer::busy, std::to_string(operations_bytes()) + " bytes are in flight");
   }
   *keyspace = watch_.map()->keyspace(request.keyspace);
   if (*keyspace == nullptr) return no(Answer::not_found, "no keyspace " + request.keyspace);
@@ -245,7 +245,7 @@ void CoordinatorService::begin_put(PeerId client, msg::ClientPut&& request, Inst
   if (request.condition != ConditionKind::none)
     return no("keyspace " + request.keyspace +
               " has no conditional puts: kv-keyspace create --kind cp makes one that has");
-  begin_keyed<PutMachine>(settings_.put, client, std::move(request), *keyspace, now);
+  begin_keyed(put_groups_, settings_.put, client, std::move(request), *keyspace, now);
 }
 
 void CoordinatorService::begin_get(PeerId client, msg::ClientGet&& request, Instant now) {
@@ -266,7 +266,7 @@ void CoordinatorService::begin_get(PeerId client, msg::ClientGet&& request, Inst
                                                std::move(plan), number << kRequestIdBits);
     return begin(number, client, std::move(read), now);
   }
-  begin_keyed<GetMachine>(settings_.get, client, std::move(request), *keyspace, now);
+  begin_keyed(get_groups_, settings_.get, client, std::move(request), *keyspace, now);
 }
 
 /// One operation has the rounds of a key, and serves all who ask meanwhile.
@@ -350,14 +350,68 @@ void CoordinatorService::begin_scan(PeerId client, msg::ClientScan request, Inst
   begin(number, client, std::move(machine), now);
 }
 
-template <typename M, typename Request, typename Settings>
-void CoordinatorService::begin_keyed(const Settings& settings, PeerId client, Request request,
-                                     const Keyspace& keyspace, Instant now) {
+template <typename Group>
+void CoordinatorService::begin_keyed(GroupDesk<Group>& desk,
+                                     const typename Group::Settings& settings, PeerId client,
+                                     typename Group::Request&& request, const Keyspace& keyspace,
+                                     Instant now) {
+  const MapPointer& map = watch_.map();
+  if (const uint64_t number =
+          desk.begin(client, request, map, keyspace, moment(now), &group_actions_)) {
+    ++counters_.grouped;
+    return perform_in_group(number, {client, now, map->epoch}, now);
+  }
   const uint64_t number = next_operation_++;
-  Plan plan = plan_for(watch_.map(), keyspace, request.key.view(), routing_, now);
-  auto machine =
-      std::make_unique<M>(settings, std::move(request), std::move(plan), number << kRequestIdBits);
+  Plan plan = plan_for(map, keyspace, request.key.view(), routing_, now);
+  auto machine = std::make_unique<typename Group::Machine>(
+      settings, std::move(request), std::move(plan), number << kRequestIdBits);
   begin(number, client, std::move(machine), now);
+}
+
+void CoordinatorService::perform_in_group(uint64_t number, const GroupOrigin& origin, Instant now) {
+  CoordinatorActions& actions = group_actions_;
+  std::vector<msg::RequestId> not_sent;
+  send(actions.to_nodes, &not_sent);
+  for (const MemberNote& note : actions.notes) routing_.note(note, now);
+  if (actions.reply) {
+    note_latency(*actions.reply, now - origin.begun);
+    reply(origin.client, *actions.reply);
+  }
+  actions.to_nodes.clear();
+  actions.notes.clear();
+  actions.reply.reset();
+  actions.finished = false;
+  if (not_sent.empty()) return;
+  leave_group(number);
+  tell_not_sent(number, not_sent, now);
+}
+
+template <typename Group>
+void CoordinatorService::hand_over(GroupDesk<Group>& desk, uint64_t number) {
+  ++counters_.handed_over;
+  auto [handed, origin] = desk.hand_over(number);
+  Operation& operation = operations_[number];
+  operation.client = origin.client;
+  operation.begun = origin.begun;
+  operation.machine = std::move(handed.machine);
+  operation.epoch = origin.epoch;
+  operation.answered = handed.answered;
+  set_bytes(operation, handed.bytes);
+  wakes_.set(number, &operation.wake, handed.wake_at);
+}
+
+/// Gives the operation a machine, if it is in a group.
+void CoordinatorService::leave_group(uint64_t number) {
+  if (put_groups_.has(number)) hand_over(put_groups_, number);
+  if (get_groups_.has(number)) hand_over(get_groups_, number);
+}
+
+size_t CoordinatorService::operations() const {
+  return operations_.size() + put_groups_.requests() + get_groups_.requests();
+}
+
+size_t CoordinatorService::operations_bytes() const {
+  return operations_bytes_ + put_groups_.bytes() + get_groups_.bytes();
 }
 
 template <typename M>
@@ -408,6 +462,10 @@ void CoordinatorService::set_bytes(Operation& operation, size_t bytes) {
 template <typename Answered>
 void CoordinatorService::route(Answered&& answered, Instant now) {
   const uint64_t number = answered.id >> kRequestIdBits;
+  auto origin = put_groups_.take(answered, moment(now), &group_actions_);
+  if (!origin) origin = get_groups_.take(answered, moment(now), &group_actions_);
+  if (origin) return perform_in_group(number, *origin, now);
+  leave_group(number);
   Operation* const operation = find(number);
   if (operation == nullptr) {
     ++counters_.late_answers;
@@ -590,8 +648,9 @@ void CoordinatorService::on_view(Instant now) {
 }
 
 Instant CoordinatorService::next_wake() const {
-  return std::min(
-      {watch_.next_wake(), wakes_.next(), admin_.next_wake(), clocks_due_, handover_.next_wake()});
+  return std::min({watch_.next_wake(), wakes_.next(), put_groups_.next_wake(),
+                   get_groups_.next_wake(), admin_.next_wake(), clocks_due_,
+                   handover_.next_wake()});
 }
 
 void CoordinatorService::on_tick(Instant now) {
@@ -600,6 +659,8 @@ void CoordinatorService::on_tick(Instant now) {
   admin_.on_tick(now);
   for (const auto& [client, late] : handover_.on_tick(now)) reply(client, late);
   if (now >= clocks_due_) ask_clocks(now);
+  for (const uint64_t number : put_groups_.take_late(now)) hand_over(put_groups_, number);
+  for (const uint64_t number : get_groups_.take_late(now)) hand_over(get_groups_, number);
   const auto wake_of = [this](uint64_t number) {
     Operation* const operation = find(number);
     return operation == nullptr ? nullptr : &operation->wake;
@@ -615,10 +676,13 @@ void CoordinatorService::on_tick(Instant now) {
 void CoordinatorService::end_of_turn(Instant) {
   outbox_.flush();
   wakes_.drop_ended([this](uint64_t number) { return !operations_.contains(number); });
+  put_groups_.end_of_turn();
+  get_groups_.end_of_turn();
 }
 
 bool CoordinatorService::owes_answers() const {
   if (in_rounds_ > 0 || handover_.open() > 0) return true;
+  if (put_groups_.unanswered() > 0 || get_groups_.unanswered() > 0) return true;
   return std::any_of(operations_.begin(), operations_.end(), [](const auto& entry) {
     return entry.second.client != PeerId::none && !entry.second.answered;
   });
@@ -626,6 +690,8 @@ bool CoordinatorService::owes_answers() const {
 
 void CoordinatorService::abandon_all() {
   const Instant now = environment_.clock.now();
+  for (const uint64_t number : put_groups_.all()) hand_over(put_groups_, number);
+  for (const uint64_t number : get_groups_.all()) hand_over(get_groups_, number);
   std::vector<uint64_t> numbers;
   for (const auto& [number, operation] : operations_) numbers.push_back(number);
   std::sort(numbers.begin(), numbers.end());
@@ -647,12 +713,13 @@ void CoordinatorService::abandon_all() {
 Report CoordinatorService::status() const {
   Report report = Report::object();
   report.set("member", self_.number).set("epoch", watch_.view().epoch());
-  report.set("operations", operations_.size()).set("operations_bytes", operations_bytes_);
+  report.set("operations", operations()).set("operations_bytes", operations_bytes());
   report.set("puts", counters_.puts).set("gets", counters_.gets).set("scans", counters_.scans);
   report.set("ok", counters_.answers_ok).set("unavailable", counters_.answers_unavailable);
   report.set("unknown", counters_.answers_unknown).set("refused", counters_.answers_refused);
   report.set("busy", counters_.busy).set("late_answers", counters_.late_answers);
   report.set("replans", counters_.replans).set("not_sent", counters_.not_sent);
+  report.set("grouped", counters_.grouped).set("handed_over", counters_.handed_over);
   const auto microseconds = [](const LatencyProfile& profile, unsigned percent) {
     return static_cast<uint64_t>(microseconds_of(profile.percentile(percent, Duration::zero())));
   };

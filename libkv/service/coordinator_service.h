@@ -1,5 +1,6 @@
-// kv-coordinator: takes clients' requests, runs one machine for each, and talks to kv-nodes for
-// them. Keeps no data: any member's serves any key.
+// kv-coordinator: takes clients' requests, and talks to kv-nodes for them. Keeps no data: any
+// member's serves any key. Plain gets and puts run in groups (group_desk.h). Each other request has
+// a machine of its own, and so has one that meets trouble in its group.
 //
 //   client ── ClientPut/Get/Scan ──▶ operation = machine + who asked ──▶ Mint, Merge, Read, …
 //          ◀── PutDone/GetDone/… ──        ▲            │
@@ -15,14 +16,15 @@
 #include <variant>
 
 #include "libkv/base/environment.h"
-#include "libkv/protocol/requests/get_machine.h"
-#include "libkv/protocol/requests/put_machine.h"
+#include "libkv/protocol/requests/get_group.h"
+#include "libkv/protocol/requests/put_group.h"
 #include "libkv/protocol/requests/register_machine.h"
 #include "libkv/protocol/requests/register_read.h"
 #include "libkv/protocol/requests/routing.h"
 #include "libkv/protocol/requests/scan_machine.h"
 #include "libkv/service/admin_desk.h"
 #include "libkv/service/dispatch.h"
+#include "libkv/service/group_desk.h"
 #include "libkv/service/map_watch.h"
 #include "libkv/service/outbox.h"
 #include "libkv/service/register_desk.h"
@@ -51,6 +53,7 @@ struct CoordinatorCounters {
   uint64_t puts = 0, gets = 0, scans = 0;
   uint64_t answers_ok = 0, answers_unavailable = 0, answers_unknown = 0, answers_refused = 0;
   uint64_t busy = 0, late_answers = 0, replans = 0, not_sent = 0;
+  uint64_t grouped = 0, handed_over = 0;
 };
 
 class CoordinatorService final : public LoopHandler {
@@ -96,9 +99,15 @@ class CoordinatorService final : public LoopHandler {
   void refuse(PeerId client, msg::RequestId id, Answer answer, std::string detail);
   template <typename Request>
   bool admit(const Request& request, PeerId client, const Keyspace** keyspace);
-  template <typename M, typename Request, typename Settings>
-  void begin_keyed(const Settings& settings, PeerId client, Request request,
-                   const Keyspace& keyspace, Instant now);
+  template <typename Group>
+  void begin_keyed(GroupDesk<Group>& desk, const typename Group::Settings& settings, PeerId client,
+                   typename Group::Request&& request, const Keyspace& keyspace, Instant now);
+  void perform_in_group(uint64_t number, const GroupOrigin& origin, Instant now);
+  template <typename Group>
+  void hand_over(GroupDesk<Group>& desk, uint64_t number);
+  void leave_group(uint64_t number);
+  size_t operations() const;
+  size_t operations_bytes() const;
   void begin_put(PeerId client, msg::ClientPut&& request, Instant now);
   void begin_get(PeerId client, msg::ClientGet&& request, Instant now);
   void join_rounds(PeerId client, RegisterRequest request, const Keyspace& keyspace, Instant now);
@@ -144,7 +153,10 @@ class CoordinatorService final : public LoopHandler {
   CoordinatorActions spare_;  ///< Keeps the room of its lists for the next event.
   std::set<uint64_t> replanning_;
   uint64_t next_operation_;
-  WallTime wall_{};  ///< Read once for each frame and tick.
+  GroupDesk<PutGroup> put_groups_{settings_.put, routing_, next_operation_};
+  GroupDesk<GetGroup> get_groups_{settings_.get, routing_, next_operation_};
+  CoordinatorActions group_actions_;  ///< Empty between events.
+  WallTime wall_{};                   ///< Read once for each frame and tick.
   bool takes_no_more_ = false;
   Instant clocks_due_ = Instant::max();  ///< From the first view on.
   CoordinatorCounters counters_;

@@ -29,6 +29,8 @@ constexpr unsigned kRequestIdBits = 16;  ///< Of an operation's own requests.
 struct ToNode {
   template <typename M>
   ToNode(MemberNumber member, M&& request) : to(member), message(std::forward<M>(request)) {}
+  template <typename M>
+  ToNode(MemberNumber member, std::in_place_type_t<M> type) : to(member), message(type) {}
 
   MemberNumber to = 0;
   std::variant<msg::Mint, msg::Merge, msg::Read, msg::ScanPage, msg::Owe, msg::FindPut,
@@ -66,7 +68,18 @@ struct CoordinatorActions {
   bool needs_round = false;
   /// Others bid for the same key: one coordinator is to have all its rounds.
   bool outbid = false;
+
+  /// Appends an empty request, to be filled in before the next is added.
+  template <typename M>
+  M& add(MemberNumber to) {
+    return std::get<M>(to_nodes.emplace_back(to, std::in_place_type<M>).message);
+  }
 };
+
+/// While a client waits, one answer has no more than such a part of the time that is left.
+inline Duration part_of_time(Duration left, int parts) {
+  return std::max<Duration>(left / parts, std::chrono::milliseconds(1));
+}
 
 /// Draws an operation's request ids. REQUIRES: fewer than 2^16 are drawn; a put's and a get's
 /// bounds on attempts and sends see to that, a scan looks at what is left.
@@ -93,9 +106,8 @@ struct Step {
   Instant now() const { return at.now; }
   /// Zero once it has passed.
   Duration until(Instant moment) const { return std::max(Duration::zero(), moment - at.now); }
-  /// While a client waits, one answer has no more than such a part of the time that is left.
   Duration part_until(Instant deadline, int parts) const {
-    return std::max<Duration>((deadline - at.now) / parts, std::chrono::milliseconds(1));
+    return part_of_time(deadline - at.now, parts);
   }
   template <typename M>
   void send(MemberNumber to, M&& message) const {

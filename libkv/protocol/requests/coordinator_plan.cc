@@ -39,11 +39,16 @@ std::vector<MemberNumber> Plan::leave_out_full() {
 
 Plan plan_for(const MapPointer& map, const Keyspace& keyspace, BytesView key,
               const Routing& routing, Instant now) {
+  return plan_for(map, keyspace, preference_list(*map, keyspace, key), routing, now);
+}
+
+Plan plan_for(const MapPointer& map, const Keyspace& keyspace, const PreferenceList& list,
+              const Routing& routing, Instant now) {
   Plan plan;
   plan.map = map;
   plan.keyspace = map->keyspace(keyspace.id);
   KV_ASSERT(plan.keyspace != nullptr);
-  plan.list = preference_list(*map, *plan.keyspace, key);
+  plan.list = list;
   for (const Slot& slot : plan.list.slots) {
     for (MemberNumber member : members_of(slot)) {
       plan.candidates.push_back(routing.candidate(member, now));

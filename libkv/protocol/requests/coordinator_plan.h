@@ -31,6 +31,9 @@ struct Plan {
 /// REQUIRES: the map is there, and `keyspace` is one of it.
 Plan plan_for(const MapPointer& map, const Keyspace& keyspace, BytesView key,
               const Routing& routing, Instant now);
+/// The same for a key whose preference list is known.
+Plan plan_for(const MapPointer& map, const Keyspace& keyspace, const PreferenceList& list,
+              const Routing& routing, Instant now);
 
 /// Returns what a request asks for, or else its keyspace; `letter` is W for a put, R for a read.
 Quorum quorum_asked(const Keyspace& keyspace, uint8_t requested, char letter);

@@ -5,6 +5,7 @@
 
 #include "libkv/base/assert.h"
 #include "libkv/base/planted.h"
+#include "libkv/protocol/requests/put_messages.h"
 
 namespace kv {
 
@@ -50,7 +51,7 @@ void PutMachine::begin_plan(const Step& step) {
   full_.clear();
   if (!request_.tombstone && !KV_PLANTED(put_on_full_disks)) full_ = plan_.leave_out_full();
   strict_ = request_.strict || plan_.keyspace->strict;
-  hints_count_ = !strict_ && !is_by_dc(quorum_asked(*plan_.keyspace, request_.w, 'W'));
+  hints_count_ = counts_hints(*plan_.keyspace, request_.w, request_.strict);
   sites_ = mint_sites(plan_, hints_count_);
   const auto rule = quorum_for(plan_, request_.w, 'W');
   if (!rule) return fail(Answer::invalid, rule.error().what, step);
@@ -129,43 +130,21 @@ void PutMachine::mint_next(const Step& step) {
 }
 
 void PutMachine::send_mint(const MintSite& site, const Step& step) {
-  // Doubled by each one in vain, the first aside, which may have met the one that is slow: where
-  // all are behind they are not to be given more of it.
-  const unsigned doublings = std::min(mints_, 6U) - std::min(mints_, 1U);
-  const Candidate& candidate = plan_.candidate(site.member);
-  const Duration wanted = candidate.patience * (1 << doublings) +
-                          patience_for(request_.value.size()) * (1 << std::min(mints_, 3U));
-  const Duration patience = std::min(wanted, step.part_until(deadline_, 3));
-  // It may be made while a search asks for it, too: one that was only slow is found.
-  const Instant until = std::min(step.now() + 2 * patience, deadline_);
-
+  const MintTimes times = mint_times(plan_.candidate(site.member), request_.value.size(), mints_,
+                                     deadline_, step.now());
   ++mints_;
   MintAttempt& attempt = attempts_.emplace_back();
   attempt.number = last_number();
   attempt.site = site;
   attempt.plan_number = next_plan_.number();
-  attempt.due = step.now() + patience;
-  attempt.until = until;
+  attempt.due = times.due;
+  attempt.until = times.until;
 
   msg::Mint mint;
+  describe_mint(request_, plan_, site, times.until, step.now(), &mint);
   mint.id = attempt.ask(step);
-  mint.epoch = plan_.epoch();
-  mint.time_left = until - step.now();
-  mint.keyspace = plan_.keyspace->id;
-  mint.key = request_.key;
-  mint.mode = request_.mode;
-  mint.context = request_.context;
-  mint.put = request_.put;
   mint.attempt = attempt.number;
-  mint.tombstone = request_.tombstone;
-  mint.value = request_.value;
-  if (!request_.tombstone) {
-    mint.ttl = request_.ttl != Duration::zero() ? request_.ttl : plan_.keyspace->ttl;
-    mint.expires_at = request_.expires_at;
-  }
-  if (site.hint) mint.hint_for = members_of(plan_.list.slots[site.slot]).to_vector();
   mint.owed = layout_for(site).owed();
-  mint.until = candidate.clock.moment(until, step.now());
   if (KV_PLANTED(mint_at_two_slots) && sites_.size() > 1) {
     step.send(sites_[next_site_ % sites_.size()].member, mint);
   }
@@ -501,24 +480,13 @@ void PutMachine::reply(Answer answer, std::string detail, const Step& step) {
     done.slots = static_cast<uint8_t>(spread_->quorum().slots());
     done.hints = static_cast<uint8_t>(spread_->quorum().hints());
   }
-  if (answer == Answer::ok) done.context = context_to_show();
+  if (answer == Answer::ok) {
+    const MintAttempt& attempt = attempts_[*adopted_];
+    done.context = context_to_show(request_, attempt.record, attempt.number);
+  }
   replied_ = true;
   step.out.reply = std::move(done);
   if (spread_) spread_->after_reply(step);
-}
-
-// The writer may send this context with its next put. It must not cover siblings that the writer
-// has not been shown: where some survive beside this put, what the writer sent is joined with its
-// own put id only (a dot would cover all earlier ones of its actor).
-CausalContext PutMachine::context_to_show() const {
-  const MintAttempt& attempt = attempts_[*adopted_];
-  const bool alone =
-      std::all_of(attempt.record.siblings.begin(), attempt.record.siblings.end(),
-                  [this](const Sibling& sibling) { return sibling.put == request_.put; });
-  if (alone) return attempt.record.context;
-  CausalContext context = request_.context;
-  context.see(request_.put, attempt.number);
-  return context;
 }
 
 Instant PutMachine::next_wake() const {

@@ -141,7 +141,6 @@ class PutMachine {
   void reply(Answer answer, std::string detail, const Step& step);
   std::string facts() const;
   bool may_be_stored() const;
-  CausalContext context_to_show() const;
   Instant next_wake() const;
 
   PutSettings settings_;

@@ -5,6 +5,7 @@
 
 #include "libkv/base/assert.h"
 #include "libkv/protocol/requests/owe.h"
+#include "libkv/protocol/requests/put_messages.h"
 
 namespace kv {
 
@@ -54,8 +55,7 @@ void PutSpread::add(const Copy& copy, const Step& step) {
 
 // While the client waits, no more than half of its time goes to one answer.
 Duration PutSpread::patience_with(MemberNumber member, const Step& step) const {
-  const Duration patience =
-      terms_.plan->candidate(member).durable_patience + patience_for(terms_.record.value_bytes());
+  const Duration patience = copy_patience(terms_.plan->candidate(member), terms_.record);
   if (replied_) return patience;
   return std::min(patience, step.part_until(terms_.deadline, 2));
 }

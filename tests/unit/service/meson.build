@@ -3,6 +3,7 @@ unit_tests += {'service': files(
   'disk_reserve_test.cc',
   'gossip_service_test.cc',
   'gossip_store_test.cc',
+  'group_desk_test.cc',
   'node_memory_test.cc',
   'node_service_test.cc',
   'packing_test.cc',
