@@ -748,6 +748,21 @@ hints_are() {
   kv-scan --tsv | cmp - lines
 }
 
+@test "a stream runs in groups, and its puts go on alone when a kv-node stands still" {
+  start_cluster 3
+  counted() { kv-metrics | awk -v name="kv_coordinator_$1{" 'index($0, name) == 1 { sum += $2 } END { print sum + 0 }'; }
+  seq -f $'k%g\tfirst' 2000 | kv-put --tsv
+  assert [ "$(counted grouped)" -ge 1000 ]
+
+  before=$(counted handed_over)
+  kv-cluster pause 2 kv-node
+  seq -f $'k%g\tsecond' 2000 | kv-put --tsv --timeout 30s
+  kv-cluster resume 2 kv-node
+  assert [ "$(counted handed_over)" -gt "$before" ]
+  kv-wait --settled --timeout 60s
+  assert_equal "$(kv-scan --tsv --r all | cut -f 2 | uniq -c | xargs)" '2000 second'
+}
+
 @test "a stopped coordinator (SIGSTOP) is passed over, and a timeout is kept" {
   start_cluster 3
   seq -f 'k%04.0f' 1 300 >keys

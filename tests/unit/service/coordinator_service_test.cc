@@ -167,6 +167,34 @@ TEST_F(CoordinatorServiceTest, ALateCopyOfAPutThatIsAnsweredHoldsUpNoStop) {
   EXPECT_FALSE(service->owes_answers());
 }
 
+TEST_F(CoordinatorServiceTest, AGroupsPutsGoOnAloneWhenTheirMintsAreLate) {
+  ring = testing::SmallRing(3, 3, 2, 2);
+  start({});
+  put(1, 1);
+  put(2, 1);
+  EXPECT_LE(service->next_wake(), scheduler.now() + 100ms);
+  tick_after(99ms);
+  EXPECT_EQ(searches, 0u);
+  tick_after(100ms);
+  EXPECT_EQ(searches, 6u) << "each asks all three";
+}
+
+TEST_F(CoordinatorServiceTest, AStopAnswersTheRequestsOfGroups) {
+  start({});
+  put(1, 1);
+  msg::ClientGet get;
+  get.id = 2;
+  get.time_left = 5s;
+  get.keyspace = "t";
+  get.key = SharedBytes("k");
+  give(kClient, get);
+  service->abandon_all();
+  end_turn();
+  EXPECT_EQ(puts.at(1).answer, Answer::unknown);
+  EXPECT_EQ(gets.at(2).answer, Answer::unavailable);
+  EXPECT_FALSE(service->owes_answers());
+}
+
 /// What it would be sent might wait for it for long, and leave the put in doubt.
 TEST_F(CoordinatorServiceTest, ANodeToWhichThereIsNoConnectionIsNotAsked) {
   start({});
