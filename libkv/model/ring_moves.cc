@@ -7,6 +7,7 @@
 #include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
 #include "libkv/model/placement_table.h"
+#include "libkv/model/slot_members.h"
 #include "libkv/model/voters.h"
 
 namespace kv {
@@ -14,16 +15,6 @@ namespace kv {
 namespace {
 
 using Members = std::vector<MemberNumber>;
-
-/// Owners and successors.
-Members holders_of(const std::vector<Slot>& slots) {
-  Members holders;
-  for (const Slot& slot : slots) {
-    holders.push_back(slot.owner);
-    if (slot.successor != 0) holders.push_back(slot.successor);
-  }
-  return holders;
-}
 
 /// A member that has two slots of a row.
 bool has_slots_to_give(const PartitionRow& row) {

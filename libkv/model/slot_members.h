@@ -44,4 +44,12 @@ inline SlotMembers members_of(const Slot& slot) {
   return members;
 }
 
+/// The owners and successors of the slots, in slot order. A member with two slots is named twice.
+inline std::vector<MemberNumber> holders_of(const std::vector<Slot>& slots) {
+  std::vector<MemberNumber> holders;
+  for (const Slot& slot : slots)
+    for (const MemberNumber member : members_of(slot)) holders.push_back(member);
+  return holders;
+}
+
 }  // namespace kv

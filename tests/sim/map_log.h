@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
 #include <string>
 
 #include "libkv/model/preference_list.h"
@@ -45,14 +44,6 @@ class MapLog {
   std::map<Epoch, MapPointer> maps_;
   std::map<MemberNumber, Epoch> reached_;
 };
-
-/// Owners and successors.
-inline std::set<MemberNumber> holders_in(const PartitionRow& row) {
-  std::set<MemberNumber> holders;
-  for (const Slot& slot : row.slots)
-    for (const MemberNumber member : members_of(slot)) holders.insert(member);
-  return holders;
-}
 
 inline std::string member_name(MemberNumber member) {
   return "member " + std::to_string(member);

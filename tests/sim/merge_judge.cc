@@ -5,12 +5,11 @@ namespace kv {
 namespace {
 
 /// The members of the owner's slot; all slots, if it has none any more.
-std::set<MemberNumber> heirs_of(MemberNumber owner, const PartitionRow& row) {
-  std::set<MemberNumber> heirs;
+std::vector<MemberNumber> heirs_of(MemberNumber owner, const PartitionRow& row) {
+  std::vector<Slot> slots;
   for (const Slot& slot : row.slots)
-    if (const SlotMembers members = members_of(slot); members.contains(owner))
-      heirs.insert(members.begin(), members.end());
-  return heirs.empty() ? holders_in(row) : heirs;
+    if (members_of(slot).contains(owner)) slots.push_back(slot);
+  return holders_of(slots.empty() ? row.slots : slots);
 }
 
 }  // namespace

@@ -10,7 +10,8 @@ namespace kv {
 namespace {
 
 std::set<MemberNumber> listed_by(const PartitionRow& row) {
-  std::set<MemberNumber> listed = holders_in(row);
+  const std::vector<MemberNumber> holders = holders_of(row.slots);
+  std::set<MemberNumber> listed(holders.begin(), holders.end());
   listed.insert(row.fallbacks.begin(), row.fallbacks.end());
   listed.insert(row.leaving.begin(), row.leaving.end());
   return listed;

@@ -5,6 +5,7 @@
 
 #include <sqlite3.h>
 
+#include "libkv/base/contains.h"
 #include "libkv/replica/formats/key_layout.h"
 #include "tests/sim/sim_client.h"
 
@@ -171,7 +172,7 @@ void SimRun::check_moved_copies() {
     if (map == nullptr || node == nullptr || member->replica()->epoch() != map->epoch) continue;
     for (auto row = node->engine()->iterate(space_range(Space::own)); row->valid(); row->next()) {
       const PartitionKey partition = partition_of_key(row->key()).value();
-      if (holders_in(*map->row(partition)).contains(member->number())) continue;
+      if (contains(holders_of(map->row(partition)->slots), member->number())) continue;
       return cluster_.history().stale(member_name(member->number()) + ": kept: partition " +
                                       std::to_string(partition.partition) + " has moved away");
     }

@@ -8,6 +8,7 @@
 #include "libkv/base/contains.h"
 #include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
+#include "libkv/model/slot_members.h"
 #include "libkv/protocol/repair/map_leader.h"
 #include "libkv/protocol/repair/pace.h"
 
@@ -15,17 +16,8 @@ namespace kv {
 
 namespace {
 
-std::vector<MemberNumber> holders_of(const PartitionRow& row) {
-  std::vector<MemberNumber> holders;
-  for (const Slot& slot : row.slots) {
-    holders.push_back(slot.owner);
-    if (slot.successor != 0) holders.push_back(slot.successor);
-  }
-  return holders;
-}
-
 std::vector<MemberNumber> listed_in(const PartitionRow& row) {
-  std::vector<MemberNumber> listed = holders_of(row);
+  std::vector<MemberNumber> listed = holders_of(row.slots);
   listed.insert(listed.end(), row.fallbacks.begin(), row.fallbacks.end());
   listed.insert(listed.end(), row.leaving.begin(), row.leaving.end());
   return listed;
@@ -183,7 +175,7 @@ void Purger::list_more(Instant now, RepairActions* actions) {
     const auto run = runs_.find(partition);
     if (run == runs_.end()) continue;
     ++walked;
-    for (const MemberNumber member : holders_of(*view_.map->row(partition))) {
+    for (const MemberNumber member : holders_of(view_.map->row(partition)->slots)) {
       const msg::RequestId id = ids_.next();
       asked_[id] = {member, partition, view_.epoch()};
       ++run->second.lists_missing;
@@ -318,7 +310,7 @@ void Purger::drop(Instant now, RepairActions* actions) {
       purge.partition = partition;
       purge.keys.assign(agreed.begin() + static_cast<std::ptrdiff_t>(from),
                         agreed.begin() + static_cast<std::ptrdiff_t>(to));
-      to_drop_.push_back({std::move(purge), holders_of(*view_.map->row(partition))});
+      to_drop_.push_back({std::move(purge), holders_of(view_.map->row(partition)->slots)});
     }
   }
   runs_.clear();
