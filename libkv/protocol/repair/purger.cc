@@ -346,8 +346,9 @@ void Purger::drop_more(Instant now, RepairActions* actions) {
 
 void Purger::skip_pages_of_the_silent() {
   for (const auto& asked : std::exchange(asked_, {}))
-    std::erase_if(to_drop_,
-                  [&](const Page& page) { return contains(page.holders, asked.second.member); });
+    std::erase_if(to_drop_, [&](const Page& page) {
+      return contains(page.holders, asked.second.member) && !KV_PLANTED(wait_for_the_silent);
+    });
 }
 
 void Purger::on_done(const msg::Done& done, Instant now, RepairActions* actions) {

@@ -58,6 +58,7 @@ class PurgerTest : public LeaderTest<Purger> {
     EXPECT_EQ(map_.row(kPartition)->floor, map_.row(kPartition)->round);
     for (const msg::KeyDigest& dropped : ask.keys)
       dropped_[member].emplace_back(dropped.key.view());
+    if (member == silent_at_drops_) return;
     now_ += drop_time_;
     machine_.on_done({ask.id, Answer::ok, map_.epoch, ""}, now_, actions);
   }
@@ -69,6 +70,7 @@ class PurgerTest : public LeaderTest<Purger> {
   uint64_t unlisted_ = 0;  ///< Dead records beyond the lists.
   Duration drop_time_{};
   MemberNumber silent_ = 0;
+  MemberNumber silent_at_drops_ = 0;
   MemberNumber old_gossip_ = 0;
   bool other_leads_ = false;  ///< Another purger raises the rounds while this one lists.
   MemberNumber listed_by_later_map_ = 0;
@@ -200,6 +202,22 @@ TEST_F(PurgerTest, AListByAnotherMapCountsForNothing) {
   pass(10s);
   EXPECT_TRUE(reasons_.empty());
   EXPECT_TRUE(dropped_.empty());
+}
+
+// Each page would wait for the member again, and anti-entropy would bring its records back.
+TEST_F(PurgerTest, PagesOfAMemberThatFallsSilentAreLeftToTheNextRun) {
+  for (const MemberNumber slot : slots_)
+    for (int i = 100; i < 600; ++i) dead_[slot].push_back(key(std::to_string(i)));
+  silent_at_drops_ = slots_[1];
+  look();
+  pass(10s);
+  pass(30s);
+  for (const MemberNumber slot : slots_) EXPECT_EQ(dropped_[slot].size(), 250u);
+  EXPECT_EQ(machine_.purged(), 250u);
+  silent_at_drops_ = 0;
+  dropped_.clear();
+  pass(10s);
+  for (const MemberNumber slot : slots_) EXPECT_EQ(dropped_[slot].size(), 500u);
 }
 
 TEST_F(PurgerTest, ItGivesWayToClientsUntilItFallsBehind) {
