@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "libkv/base/planted.h"
 #include "libkv/codec/record_codec.h"
 #include "libkv/model/clock_trim.h"
 #include "libkv/replica/range_walk.h"
@@ -84,6 +85,10 @@ void list_keys(ReplicaCore& core, KeyListing listing) {
       told.unlike = std::move(listed->unlike);
       told.clients = core.clients.per_second();
       if (!told.more && asked.ended) asked.ended();
+    }
+    if (asked.takes_record && KV_PLANTED(list_before_sync)) {
+      core.answers.answer(asked.asker, told);
+      return false;
     }
     core.store.durable.when_all_durable(
         [&core, asker = asked.asker, told = std::move(told)](const Status& durable) {

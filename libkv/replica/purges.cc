@@ -29,6 +29,8 @@ bool is_unchanged_since(const Record& record, WallTime then) {
 /// The record was dead at `then`, and has not changed since. A linearizable value that has expired
 /// is replaced by a tombstone first, in a round.
 bool is_long_dead(const Record& record, WallTime then) {
+  if (KV_PLANTED(list_the_half_dead) && std::ranges::any_of(record.siblings, &Sibling::tombstone))
+    return is_unchanged_since(record, then);
   return !has_expired_unagreed(record, then) && record.is_dead(then) &&
          is_unchanged_since(record, then);
 }
@@ -88,7 +90,9 @@ void Purges::on(Asker asker, const msg::PurgeStatus& request, Instant) {
       // Uncounted hints are delivered, too, and would be refused after the purge.
       const bool may_have_hints = !core_.partitions.hint_tally.is_counted() ||
                                   core_.partitions.hint_tally.may_deliver(partition);
-      if (is_behind || (standing.any() && may_have_hints)) told.behind.push_back(partition);
+      const bool waits_for_hints =
+          standing.any() && may_have_hints && !KV_PLANTED(close_over_hints);
+      if (is_behind || waits_for_hints) told.behind.push_back(partition);
       if (standing.any() && row.round > row.floor) told.begun.push_back(partition);
       if (!standing.slot) continue;
       const MerkleTree* tree = core_.store.leaves.tree(partition);

@@ -1,20 +1,63 @@
 #include "tests/sim/purge_judge.h"
 
+#include <algorithm>
+
 namespace kv {
 
-void PurgeJudge::saw_listed(MemberNumber member, const msg::LeafKeysTold& told) {
-  for (const msg::KeyDigest& key : told.keys) listed_.emplace(member, key.digest.low);
+namespace {
+
+bool lives_for_ever(const Sibling& sibling) {
+  return !sibling.tombstone && !sibling.expiry;
+}
+
+}  // namespace
+
+void PurgeJudge::saw_asked(SimHost asker, MemberNumber member, const msg::DeadKeys& ask,
+                           Sequence written) {
+  // A question may arrive twice, and the answer may belong to either arrival.
+  Sequence& least = asked_.try_emplace({asker, member, ask.id}, written).first->second;
+  least = std::min(least, written);
+}
+
+void PurgeJudge::saw_asked(SimHost asker, MemberNumber member, const msg::LeafKeys& ask) {
+  asked_.erase({asker, member, ask.id});
+}
+
+void PurgeJudge::saw_listed(SimHost asker, MemberNumber member, const msg::LeafKeysTold& told,
+                            Sequence durable) {
+  for (const msg::KeyDigest& key : told.keys)
+    listed_.try_emplace({member, key.digest.low}, told.epoch);
+  const auto asked = asked_.find({asker, member, told.id});
+  if (asked == asked_.end() || told.keys.empty() || durable >= asked->second) return;
+  history_.stale(member_name(member) + ": unsynced: it lists dead records after write " +
+                 std::to_string(asked->second) + ", and its log is durable up to write " +
+                 std::to_string(durable));
+}
+
+void PurgeJudge::judge_listed(MemberNumber member, const msg::Purge& purge,
+                              const msg::KeyDigest& key) {
+  const std::string name(key.key.view());
+  const auto listed = listed_.find({member, key.digest.low});
+  if (listed == listed_.end())
+    return history_.stale(name + ": unagreed: " + member_name(member) + " has not listed it");
+  const PartitionRow* then = maps_.row(listed->second, purge.partition);
+  const PartitionRow* now = maps_.row(purge.epoch, purge.partition);
+  if (then != nullptr && now != nullptr && now->floor <= then->round)
+    history_.stale(name + ": early: listed in round " + std::to_string(then->round) +
+                   ", and purged with the floor at " + std::to_string(now->floor));
 }
 
 void PurgeJudge::saw_purge(MemberNumber member, const msg::Purge& purge) {
   const PartitionRow* row = maps_.row(purge.epoch, purge.partition);
   for (const msg::KeyDigest& key : purge.keys) {
     const std::string name(key.key.view());
-    if (!listed_.contains({member, key.digest.low}))
-      history_.stale(name + ": unagreed: " + member_name(member) + " has not listed it");
+    judge_listed(member, purge, key);
     const auto found = records_.find(key.digest.low);
     if (row == nullptr || found == records_.end()) continue;
-    const Record& record = found->second;
+    const auto& [whole_digest, record] = found->second;
+    const bool is_dropped = key.digest == whole_digest;  // Else its clock is trimmed.
+    if (is_dropped && std::ranges::any_of(record.siblings, lives_for_ever))
+      history_.stale(name + ": alive: " + member_name(member) + " is to drop a value");
     for (const auto& [actor, last] : record.context.actors())
       for (Dot dot{actor, 1}; dot.counter <= last; ++dot.counter)
         if (std::ranges::count(record.siblings, dot, &Sibling::dot) == 0)
@@ -24,8 +67,9 @@ void PurgeJudge::saw_purge(MemberNumber member, const msg::Purge& purge) {
 
 void PurgeJudge::saw_record(MemberNumber member, const Record& record, Round round) {
   if (record.kind == RecordKind::linearizable) return;
-  if (const auto [kept, is_new] = records_.try_emplace(digest_of(record).low, record); is_new)
-    for (Sibling& sibling : kept->second.siblings) sibling.value = {};
+  const Hash128 digest = digest_of(record);
+  if (const auto [kept, is_new] = records_.try_emplace(digest.low, digest, record); is_new)
+    for (Sibling& sibling : kept->second.second.siblings) sibling.value = {};
   for (const Sibling& sibling : record.siblings) {
     const auto buried = buried_.find(sibling.dot);
     if (sibling.tombstone || buried == buried_.end() || round < buried->second.first) continue;

@@ -144,7 +144,10 @@ struct SimCluster::Witness {
     history.saw_read_done(to, done);
     cluster.purge_judge_.saw_record(sender, done.record, done.round);
   }
-  void on(msg::LeafKeysTold&& told) const { cluster.purge_judge_.saw_listed(sender, told); }
+  void on(msg::LeafKeysTold&& told) const {
+    if (const Engine* engine = cluster.engine_at(from))
+      cluster.purge_judge_.saw_listed(to, sender, told, engine->durable_sequence());
+  }
   void on(msg::Purge&& purge) const {
     history.saw_purge(purge, now);
     cluster.purge_judge_.saw_purge(static_cast<MemberNumber>(to), purge);
@@ -159,17 +162,30 @@ const Replica* SimCluster::replica_at(SimHost host) const {
   return host <= members_.size() ? members_[host - 1]->replica() : nullptr;
 }
 
+/// Null unless a kv-node runs there.
+Engine* SimCluster::engine_at(SimHost host) const {
+  if (replica_at(host) == nullptr) return nullptr;
+  return members_[host - 1]->daemon(DaemonKind::node)->engine();
+}
+
 void SimCluster::observe_arrival(SimHost from, SimHost to, const Frame& frame) {
-  struct MergeWitness {
-    MergeJudge& judge;
+  struct ArrivalWitness {
+    SimCluster& cluster;
     SimHost from;
     MemberNumber member;
     Epoch held;
-    void on(msg::Merge&& merge) const { judge.saw_arrive(from, member, held, merge); }
+    void on(msg::Merge&& merge) const {
+      cluster.merge_judge_.saw_arrive(from, member, held, merge);
+    }
+    void on(msg::LeafKeys&& ask) const { cluster.purge_judge_.saw_asked(from, member, ask); }
+    void on(msg::DeadKeys&& ask) const {
+      const Sequence written = cluster.engine_at(member)->snapshot()->sequence();
+      cluster.purge_judge_.saw_asked(from, member, ask, written);
+    }
   };
   const Replica* replica = replica_at(to);
   if (replica == nullptr) return;
-  show(frame, MergeWitness{merge_judge_, from, static_cast<MemberNumber>(to), replica->epoch()});
+  show(frame, ArrivalWitness{*this, from, static_cast<MemberNumber>(to), replica->epoch()});
 }
 
 void SimCluster::observe(SimHost from, SimHost to, const Frame& frame) {

@@ -104,6 +104,7 @@ class SimCluster {
   void observe(SimHost from, SimHost to, const Frame& frame);
   void observe_arrival(SimHost from, SimHost to, const Frame& frame);
   const Replica* replica_at(SimHost host) const;
+  Engine* engine_at(SimHost host) const;
   void print_watched(SimHost from, SimHost to, const Frame& frame);
   void make_members(const SimClusterOptions& options);
   FirstMapOptions first_map_options();

@@ -122,7 +122,7 @@ void Purger::on_status(const msg::PurgeStatusTold& told, Instant now, RepairActi
 bool Purger::is_whole(const PartitionRow& row) {
   bool whole = true;
   for (const MemberNumber member : listed_in(row)) {
-    if (words_.count(member) != 0) continue;
+    if (words_.count(member) != 0 || KV_PLANTED(purge_without_the_absent)) continue;
     waits_for_.insert(member);
     whole = false;
   }
@@ -176,6 +176,9 @@ void Purger::list_more(Instant now, RepairActions* actions) {
     if (run == runs_.end()) continue;
     ++walked;
     for (const MemberNumber member : holders_of(view_.map->row(partition)->slots)) {
+      if (KV_PLANTED(list_without_successors) &&
+          std::ranges::count(view_.map->row(partition)->slots, member, &Slot::owner) == 0)
+        continue;
       const msg::RequestId id = ids_.next();
       asked_[id] = {member, partition, view_.epoch()};
       ++run->second.lists_missing;
@@ -274,7 +277,7 @@ bool Purger::is_drained(const PartitionKey& partition, const PartitionRow& row) 
   const std::vector<MemberNumber> listed = listed_in(row);
   return std::all_of(listed.begin(), listed.end(), [&](MemberNumber member) {
     const auto word = words_.find(member);
-    if (word == words_.end()) return false;
+    if (word == words_.end()) return KV_PLANTED(purge_without_the_absent);
     const auto& [behind, begun] = std::tie(word->second.behind, word->second.begun);
     return std::find(behind.begin(), behind.end(), partition) == behind.end() &&
            std::find(begun.begin(), begun.end(), partition) != begun.end();
@@ -294,6 +297,7 @@ void Purger::judge_drained(Instant now, RepairActions* actions) {
   std::erase_if(runs_, [this](const auto& entry) {
     return !is_drained(entry.first, *view_.map->row(entry.first));
   });
+  if (KV_PLANTED(drop_before_the_floor)) return drop(now, actions);
   begin_step(Phase::closing, now, actions);
 }
 
