@@ -98,7 +98,7 @@ Round PartitionStates::round_of(const PartitionKey& partition) const {
 Round PartitionStates::floor_of(const PartitionKey& partition, bool as_hint) const {
   const PartitionRow* row = map ? map->row(partition) : nullptr;
   if (row == nullptr || KV_PLANTED(take_earlier_rounds)) return 0;
-  return as_hint ? row->round : row->floor;
+  return as_hint && !KV_PLANTED(take_earlier_hints) ? row->round : row->floor;
 }
 
 Instant PartitionStates::stands_since(const PartitionKey& partition, Instant start) const {

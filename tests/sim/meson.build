@@ -22,6 +22,7 @@ kv_sim = executable('kv_sim', files(
     'nemesis.cc',
     'purge_judge.cc',
     'ring_judge.cc',
+    'round_judge.cc',
     'sim_client.cc',
     'sim_cluster.cc',
     'sim_daemon.cc',
@@ -46,6 +47,8 @@ test('kv_sim-steps', kv_sim, suite: 'sim', timeout: 600,
   args: ['--world', 'steps', '--seed', '10', '--seeds', '6', '--seconds', '30'])
 test('kv_sim-repair', kv_sim, suite: 'sim', timeout: 600,
   args: ['--world', 'repair', '--seed', '1', '--seeds', '6', '--seconds', '20'])
+test('kv_sim-rounds', kv_sim, suite: 'sim', timeout: 600,
+  args: ['--world', 'rounds', '--seed', '2', '--seeds', '4', '--seconds', '20'])
 # The other worlds move partitions by themselves.
 foreach world : ['hints', 'amnesia', 'strict', 'halves', 'retries', 'rot', 'repair']
   test('kv_sim-moves-' + world, kv_sim, suite: 'sim', timeout: 600,

@@ -7,8 +7,8 @@ namespace kv {
 namespace {
 
 // What share of seeds has each class, in the order of FaultClass; members change wherever there are
-// some that may join, and die for good or crash at a map where the world says so.
-constexpr std::array<double, kFaultClasses - 3> kShares = {
+// some that may join. The last three classes occur where the world says so.
+constexpr std::array<double, kFaultClasses - 4> kShares = {
     0.5, 0.4, 0.4, 0.5, 0.4, 0.4, 0.5, 0.4, 0.3, 0.5, 0.2, 0.2, 0.2, 0.2, 0.3, 0.1, 0.2, 0.3};
 constexpr double kBeyondBudgetShare = 0.1;
 constexpr Duration kDownMax = 8s;
@@ -18,10 +18,10 @@ constexpr Duration kCutMax = 10s;
 
 const char* to_string(FaultClass fault) {
   static constexpr std::array<const char*, kFaultClasses> kNames = {
-      "loss",          "duplication",  "straggling",  "partition",  "one_way",    "stall",
-      "daemon_kill",   "member_kill",  "clean_stop",  "power_loss", "wipe",       "roll_back",
-      "rot",           "failed_calls", "slow_disk",   "full_disk",  "clock_jump", "map_change",
-      "member_change", "death",        "crash_at_map"};
+      "loss",          "duplication",  "straggling",   "partition",  "one_way",    "stall",
+      "daemon_kill",   "member_kill",  "clean_stop",   "power_loss", "wipe",       "roll_back",
+      "rot",           "failed_calls", "slow_disk",    "full_disk",  "clock_jump", "map_change",
+      "member_change", "death",        "crash_at_map", "late_round"};
   return kNames[static_cast<size_t>(fault)];
 }
 
@@ -148,6 +148,8 @@ void Nemesis::strike(FaultClass fault) {
       return lose_for_good(30);
     case FaultClass::crash_at_map:
       return crash_at_map(any_member(), std::nullopt);
+    case FaultClass::late_round:
+      return raise_rounds();
     default:
       return;
   }
@@ -527,6 +529,13 @@ void Nemesis::change_map() {
 void Nemesis::change_members() {
   count(FaultClass::member_change);
   cluster_.change_members(any_member(), random_.next());
+}
+
+/// A leader begins purges and goes no further. One member learns of the new rounds late.
+void Nemesis::raise_rounds() {
+  count(FaultClass::late_round);
+  any_member().stall(DaemonKind::gossip, between(300ms, 1s));
+  cluster_.begin_purges(any_member());
 }
 
 void Nemesis::slow_a_disk() {

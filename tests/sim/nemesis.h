@@ -42,8 +42,9 @@ enum class FaultClass {
   member_change,
   death,
   crash_at_map,
+  late_round,
 };
-inline constexpr size_t kFaultClasses = 21;
+inline constexpr size_t kFaultClasses = 22;
 const char* to_string(FaultClass fault);
 using FaultCounts = std::array<uint64_t, kFaultClasses>;
 
@@ -97,6 +98,7 @@ class Nemesis {
   void fill_a_disk();
   void change_map();
   void change_members();
+  void raise_rounds();
   void restart_later(SimMember& member, Duration after);
   void slow_a_disk();
   void start_later(SimMember& member, Duration after);

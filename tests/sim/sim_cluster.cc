@@ -129,11 +129,13 @@ struct SimCluster::Witness {
   void on(msg::MintMade&& made) const {
     history.saw_made(to, made, now);
     cluster.purge_judge_.saw_record(sender, made.record, made.round);
+    cluster.round_judge_.saw_told(to, made.record, made.round);
   }
   void on(msg::MintDurable&& durable) const { history.saw_durable(to, from, durable); }
   void on(msg::Merge&& merge) const {
     history.saw_merge(from, merge, now);
     cluster.purge_judge_.saw_record(sender, merge.record, merge.round);
+    cluster.round_judge_.saw_merge(from, merge);
   }
   void on(msg::Merged&& merged) const {
     history.saw_merged(to, from, merged);
@@ -143,6 +145,18 @@ struct SimCluster::Witness {
   void on(msg::ReadDone&& done) const {
     history.saw_read_done(to, done);
     cluster.purge_judge_.saw_record(sender, done.record, done.round);
+    cluster.round_judge_.saw_told(to, done.record, done.round);
+  }
+  void on(msg::PutFound&& found) const {
+    cluster.round_judge_.saw_told(to, found.record, found.round);
+  }
+  void on(msg::Fetched&& fetched) const {
+    for (const msg::FetchedRecord& told : fetched.records)
+      cluster.round_judge_.saw_told(to, told.record, told.round);
+  }
+  void on(msg::HintsListed&& listed) const {
+    for (const msg::Hint& hint : listed.hints)
+      cluster.round_judge_.saw_told(to, hint.record, hint.round);
   }
   void on(msg::LeafKeysTold&& told) const {
     if (const Engine* engine = cluster.engine_at(from))
@@ -381,6 +395,16 @@ MapPointer SimCluster::newest_map() const {
 void SimCluster::change_members(const SimMember& through, uint64_t seed) {
   change_map(through, [this, seed](const ClusterMap& held) {
     return with_other_members(held, Random(seed));
+  });
+}
+
+void SimCluster::begin_purges(const SimMember& through) {
+  change_map(through, [](const ClusterMap& held) -> Result<ClusterMap> {
+    PurgeStep step;
+    for (const Placement& placement : held.placements)
+      for (PartitionId id = 0; id < placement.table.size(); ++id)
+        step.begun.push_back({placement.id, id});
+    return with_purges(held, step);
   });
 }
 

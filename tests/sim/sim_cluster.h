@@ -15,6 +15,7 @@
 #include "tests/sim/merge_judge.h"
 #include "tests/sim/purge_judge.h"
 #include "tests/sim/ring_judge.h"
+#include "tests/sim/round_judge.h"
 #include "tests/sim/sim_member.h"
 #include "tests/sim/sim_operator.h"
 
@@ -80,6 +81,8 @@ class SimCluster {
   void rotate_slots(const SimMember& through, uint64_t seed);
   /// Proposes, through that member, that one joins, leaves, or has another weight. May fail.
   void change_members(const SimMember& through, uint64_t seed);
+  /// Proposes, through that member, to raise the purge round of every partition. May fail.
+  void begin_purges(const SimMember& through);
   /// Proposes, through that member, that another one is dead. May fail.
   void declare_dead(const SimMember& through, MemberNumber dead);
   /// Whether the others could take over what it has.
@@ -126,6 +129,7 @@ class SimCluster {
   RingJudge ring_judge_{maps_, history_};
   MergeJudge merge_judge_{maps_, history_};
   PurgeJudge purge_judge_{maps_, history_};
+  RoundJudge round_judge_{history_};
   SimOperator operator_;
   std::vector<std::unique_ptr<SimMember>> members_;
   std::vector<SimKeyspace> keyspaces_;

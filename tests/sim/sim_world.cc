@@ -254,10 +254,30 @@ SimWorld repair() {
   return world;
 }
 
-const std::array<SimWorld, 15>& worlds() {
-  static const std::array<SimWorld, 15> all = {
-      any(),       hints(), amnesia(), strict(), retries(), halves(), moves(), purges(),
-      registers(), rot(),   deaths(),  repair(), lone(),    steps(),  graves()};
+/// Purge rounds rise often, and members learn of them late. Copies differ, so gets merge parts of
+/// several rounds.
+SimWorld rounds() {
+  SimWorld world{.name = "rounds"};
+  world.faults = "loss,straggling,slow_disk,late_round";
+  world.network_share = 0.15;
+  world.strike_pause_max = 500ms;
+  world.members_max = 5;
+  world.hasty_purges = true;
+  world.memory_engine = 1;
+  world.clients_min = 30;
+  world.clients_max = 40;
+  world.keys_min = 3;
+  world.keys_max = 6;
+  world.writes = 0.4;
+  world.scans = world.big_values = 0;
+  world.client_pause_max = 100ms;
+  return world;
+}
+
+const std::array<SimWorld, 16>& worlds() {
+  static const std::array<SimWorld, 16> all = {
+      any(),       hints(), amnesia(), strict(), retries(), halves(), moves(),  purges(),
+      registers(), rot(),   deaths(),  repair(), lone(),    steps(),  graves(), rounds()};
   return all;
 }
 

@@ -132,7 +132,7 @@ void HintReplay::pump(Instant now, RepairActions* actions) {
     merge.keyspace = hint.keyspace;
     merge.key = hint.key;
     merge.record = hint.record;
-    merge.round = hint.round;
+    merge.round = hint.round + (KV_PLANTED(raise_rounds_of_hints) ? 1 : 0);
     sent_[merge.id] = {index, to, now};
     ++in_flight_[to];
     actions->sends.push_back({to, std::move(merge)});
