@@ -49,6 +49,8 @@ test('kv_sim-repair', kv_sim, suite: 'sim', timeout: 600,
   args: ['--world', 'repair', '--seed', '1', '--seeds', '6', '--seconds', '20'])
 test('kv_sim-rounds', kv_sim, suite: 'sim', timeout: 600,
   args: ['--world', 'rounds', '--seed', '2', '--seeds', '4', '--seconds', '20'])
+test('kv_sim-verdicts', kv_sim, suite: 'sim', timeout: 600,
+  args: ['--world', 'verdicts', '--seed', '2', '--seeds', '3', '--seconds', '20'])
 # The other worlds move partitions by themselves.
 foreach world : ['hints', 'amnesia', 'strict', 'halves', 'retries', 'rot', 'repair']
   test('kv_sim-moves-' + world, kv_sim, suite: 'sim', timeout: 600,

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "libkv/base/planted.h"
+
 namespace kv {
 
 namespace {
@@ -353,7 +355,12 @@ void Nemesis::lose_for_good(unsigned tries) {
   note_store_lost(member);
   destroyed_ = &member;
   down_[member.number()] = true;
-  member.wipe();
+  // The operator's word that the machine is off is all that keeps it from serving its old copy.
+  if (KV_PLANTED(declare_the_living_dead)) {
+    isolate(member, 1h);
+  } else {
+    member.wipe();
+  }
   declare_dead(member);
 }
 

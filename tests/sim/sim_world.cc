@@ -254,6 +254,23 @@ SimWorld repair() {
   return world;
 }
 
+/// Members are declared dead while clients write to all copies and read from one.
+SimWorld verdicts() {
+  SimWorld world = strict();
+  world.name = "verdicts";
+  world.faults = "death";
+  world.strike_pause_max = 1s;
+  world.members_min = 4;
+  world.members_max = 5;
+  world.memory_engine = 1;
+  world.keys_min = 8;
+  world.keys_max = 16;
+  world.scans = 0;
+  world.overrides = 1;
+  world.client_pause_max = 30ms;
+  return world;
+}
+
 /// Purge rounds rise often, and members learn of them late. Copies differ, so gets merge parts of
 /// several rounds.
 SimWorld rounds() {
@@ -274,10 +291,10 @@ SimWorld rounds() {
   return world;
 }
 
-const std::array<SimWorld, 16>& worlds() {
-  static const std::array<SimWorld, 16> all = {
-      any(),       hints(), amnesia(), strict(), retries(), halves(), moves(),  purges(),
-      registers(), rot(),   deaths(),  repair(), lone(),    steps(),  graves(), rounds()};
+const std::array<SimWorld, 17>& worlds() {
+  static const std::array<SimWorld, 17> all = {
+      any(), hints(),  amnesia(), strict(), retries(), halves(), moves(),    purges(), registers(),
+      rot(), deaths(), repair(),  lone(),   steps(),   graves(), verdicts(), rounds()};
   return all;
 }
 
