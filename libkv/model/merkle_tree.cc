@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "libkv/base/assert.h"
+#include "libkv/base/planted.h"
 
 namespace kv {
 
@@ -116,6 +117,7 @@ uint64_t MerkleTree::hash_of_children(unsigned level, uint32_t index) const {
   for (uint32_t child = first; child < end; ++child) {
     children[child - first] = node(level + 1, child);
   }
+  if (KV_PLANTED(hash_without_a_child)) children.back() = 0;
   const bool nothing =
       std::all_of(children.begin(), children.end(), [](uint64_t hash) { return hash == 0; });
   return nothing ? 0 : hash_of_words(children);

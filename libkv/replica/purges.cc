@@ -183,6 +183,8 @@ Answer Purges::purge_one(const PartitionKey& partition, const msg::KeyDigest& ke
   const Hash128 digest = digest_of(stored->record);
   const bool trims = key.digest == trim_digest(digest);
   if (!trims && key.digest != digest && !KV_PLANTED(purge_changed_records)) return Answer::ok;
+  if (trims && KV_PLANTED(never_trim)) return Answer::ok;
+  if (!trims && KV_PLANTED(never_drop)) return Answer::ok;
   // A promise outlives its record: else an accept that is long on its way would bring one back.
   const Ballot& ballot = stored->record.ballot;
   if (!ballot.is_none() && !KV_PLANTED(purge_promises)) {

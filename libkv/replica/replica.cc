@@ -161,7 +161,7 @@ void Replica::check_partitions(Instant now) {
     to_look_through_ = core_.partitions.held().size();
     next_check_ = now;
   }
-  if (now < next_check_ || !check_next_partition()) return;
+  if (now < next_check_ || KV_PLANTED(never_check_leaves) || !check_next_partition()) return;
   if (to_look_through_ > 0) --to_look_through_;
   next_check_ =
       now + (to_look_through_ > 0 ? limits::partition_check_pause : core_.settings.check_interval);

@@ -21,6 +21,7 @@ kv_sim = executable('kv_sim', files(
     'merge_judge.cc',
     'nemesis.cc',
     'purge_judge.cc',
+    'repair_trials.cc',
     'ring_judge.cc',
     'round_judge.cc',
     'sim_client.cc',
@@ -49,6 +50,8 @@ test('kv_sim-repair', kv_sim, suite: 'sim', timeout: 600,
   args: ['--world', 'repair', '--seed', '1', '--seeds', '6', '--seconds', '20'])
 test('kv_sim-rounds', kv_sim, suite: 'sim', timeout: 600,
   args: ['--world', 'rounds', '--seed', '2', '--seeds', '4', '--seconds', '20'])
+test('kv_sim-trials', kv_sim, suite: 'sim', timeout: 600,
+  args: ['--world', 'trials', '--seed', '3', '--seeds', '2', '--seconds', '5'])
 test('kv_sim-verdicts', kv_sim, suite: 'sim', timeout: 600,
   args: ['--world', 'verdicts', '--seed', '2', '--seeds', '3', '--seconds', '20'])
 # The other worlds move partitions by themselves.

@@ -116,7 +116,7 @@ void SimClient::begin_put(const SimKeyspace& keyspace, unsigned number, Instant 
     put.value = SharedBytes(std::move(value));
   }
   // Values whose key a scan must show do not expire either.
-  if (number % 2 == 0 && !put.tombstone && random_.chance(0.05))
+  if (number % 2 == 0 && !put.tombstone && random_.chance(options_.expiries))
     put.ttl = random_.chance(0.5) ? 2s : 30s;
   put.strict = random_.chance(0.1);
   const unsigned w = quorum(keyspace.w, keyspace, &put.w);

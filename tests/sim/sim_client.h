@@ -31,6 +31,7 @@ struct SimClientOptions {
   double scans = 0.05;  ///< Of the reads.
   double overrides = 0.15;
   double big_values = 0.1;    ///< Of the writes.
+  double expiries = 0.05;     ///< Of the values of keys that may be deleted.
   std::string keyspace = {};  ///< To which most requests go.
 };
 

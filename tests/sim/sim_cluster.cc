@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "libkv/base/contains.h"
 #include "libkv/base/hash.h"
 #include "libkv/model/map_change.h"
 #include "libkv/model/ring_moves.h"
@@ -476,6 +477,17 @@ Result<ClusterMap> SimCluster::with_other_members(const ClusterMap& held, Random
   KV_ASSIGN(ClusterMap next, with_state(held, member.number(), MemberState::leaving));
   KV_TRY(plan_moves(next));
   return next;
+}
+
+void SimCluster::owe_everything(const SimMember& debtor) {
+  const MapPointer map = newest_map();
+  msg::Owe owe{next_id_++, map->epoch, {}, {}};
+  for (const Placement& placement : map->placements)
+    for (PartitionId id = 0; id < placement.table.size(); ++id)
+      if (contains(holders_of(placement.table[id].slots), debtor.number()))
+        owe.partitions.push_back({placement.id, id});
+  for (const MemberInfo& member : map->members) owe.members.push_back(member.number);
+  operator_.send(debtor.info().endpoint(DaemonKind::node), owe);
 }
 
 std::vector<Endpoint> SimCluster::coordinators() const {

@@ -85,6 +85,9 @@ class SimCluster {
   void begin_purges(const SimMember& through);
   /// Proposes, through that member, that another one is dead. May fail.
   void declare_dead(const SimMember& through, MemberNumber dead);
+  /// Tells the member that it owes the other slots a repair of each of its partitions.
+  /// REQUIRES: a kv-gossip runs.
+  void owe_everything(const SimMember& debtor);
   /// Whether the others could take over what it has.
   bool can_lose(MemberNumber member) const;
   /// The newest map that a kv-gossip holds; null if none runs.

@@ -19,6 +19,9 @@
 
 namespace kv {
 
+/// Hasty purges trim every clock that is longer.
+inline constexpr size_t kHastyClockPairsMax = 1;
+
 /// What the daemons of a member have in common.
 struct SimDaemonWorld {
   SimScheduler& scheduler;

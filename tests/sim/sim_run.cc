@@ -7,6 +7,7 @@
 
 #include "libkv/base/contains.h"
 #include "libkv/replica/formats/key_layout.h"
+#include "tests/sim/repair_trials.h"
 #include "tests/sim/sim_client.h"
 
 namespace kv {
@@ -107,6 +108,7 @@ void SimRun::make_clients() {
     options.scans = world_.scans;
     options.overrides = world_.overrides;
     options.big_values = world_.big_values;
+    options.expiries = world_.expiries;
     options.keyspace = world_.keyspace;
     clients_.push_back(std::make_unique<SimClient>(cluster_, options));
     clients_.back()->run();
@@ -214,6 +216,7 @@ SimRunResult SimRun::run() {
     cluster_.history().violation(what);
   check_leaves();
   check_moved_copies();
+  if (world_.tries_repair) try_repair(cluster_);
   return result();
 }
 

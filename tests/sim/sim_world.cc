@@ -254,6 +254,18 @@ SimWorld repair() {
   return world;
 }
 
+/// Tables are written without faults. Then a copy is damaged while no client runs.
+SimWorld trials() {
+  SimWorld world = repair();
+  world.name = "trials";
+  world.faults = "straggling";
+  world.memory_engine = 0;
+  world.hasty_purges = true;
+  world.expiries = 0;
+  world.tries_repair = true;
+  return world;
+}
+
 /// Members are declared dead while clients write to all copies and read from one.
 SimWorld verdicts() {
   SimWorld world = strict();
@@ -291,10 +303,10 @@ SimWorld rounds() {
   return world;
 }
 
-const std::array<SimWorld, 17>& worlds() {
-  static const std::array<SimWorld, 17> all = {
-      any(), hints(),  amnesia(), strict(), retries(), halves(), moves(),    purges(), registers(),
-      rot(), deaths(), repair(),  lone(),   steps(),   graves(), verdicts(), rounds()};
+const std::array<SimWorld, 18>& worlds() {
+  static const std::array<SimWorld, 18> all = {
+      any(), hints(),  amnesia(), strict(), retries(), halves(), moves(),  purges(),   registers(),
+      rot(), deaths(), repair(),  lone(),   steps(),   graves(), trials(), verdicts(), rounds()};
   return all;
 }
 

@@ -27,6 +27,7 @@ struct SimWorld {
   bool grows = false;          ///< There is a keyspace whose copies become more.
   bool lone = false;           ///< There is a strict keyspace with one copy, `lone`.
   bool hasty_purges = false;   ///< One follows another, and they trim every clock that they can.
+  bool tries_repair = false;   ///< The run ends with the trials of repair_trials.h.
   unsigned outsiders = 0;      ///< Members that may join later.
   double memory_engine = 0.4;  ///< The share of seeds that have it.
   unsigned clients_min = 2, clients_max = 5;
@@ -35,6 +36,7 @@ struct SimWorld {
   double writes = 0;          ///< Of requests; zero: the seed decides.
   double siblings = 0.05, contexts = 0.5, deletes = 0.15, big_values = 0.1;  ///< Of writes.
   double scans = 0.05;                                                       ///< Of reads.
+  double expiries = 0.05;       ///< Of the values of keys that may be deleted.
   double overrides = 0.15;      ///< Requests with a quorum of their own.
   Duration client_pause_max{};  ///< Zero: the seed decides.
 };

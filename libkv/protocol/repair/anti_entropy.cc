@@ -97,6 +97,7 @@ void AntiEntropy::on_tick(Instant now, RepairActions* actions) {
     // A quarter of chance keeps members from comparing in step.
     const auto spread = static_cast<uint64_t>(settings_.interval.count() / 4) + 1;
     at = now + settings_.interval + Duration(static_cast<int64_t>(random_.below(spread)));
+    if (KV_PLANTED(compare_without_schedule)) at = Instant::max();
     compare_with(peer, partitions, now, actions);
   }
   for (Running& running : running_) running.exchange->on_tick(now, actions);
@@ -131,7 +132,7 @@ void AntiEntropy::on_owed(const msg::OwedTold& answer, Instant now, RepairAction
     const auto known = debts_.find(pair);
     const bool same = known != debts_.end() && known->second.mark == owed.mark;
     debts[pair] = {owed.mark, same ? known->second.since : now};
-    enqueue_debt(pair, debts[pair].since);
+    if (!KV_PLANTED(leave_debts_to_the_schedule)) enqueue_debt(pair, debts[pair].since);
   }
   debts_ = std::move(debts);
   std::map<PartitionKey, Instant> refilling;
@@ -421,7 +422,7 @@ bool AntiEntropy::may_mend(const PartitionKey& partition, const Damage& damage, 
 
 void AntiEntropy::note_damage(const Running& ended, Instant now, RepairActions* actions) {
   const auto& [partition, one, other] = ended.task;
-  if (one != self_ || !ended.exchange->found_own_damage()) return;
+  if (one != self_ || !ended.exchange->found_own_damage() || KV_PLANTED(never_mend)) return;
   Damage& damage = damaged_.try_emplace(partition, Damage{{}, {}, now, 0}).first->second;
   damage.seen[other] = {now, ended.exchange->peer_refills()};
   if (now < damage.mend_at || (!may_mend(partition, damage, now) && !KV_PLANTED(mend_alone)))
