@@ -27,8 +27,8 @@ int main(int argc, char** argv) {
               {"--tsv", "", "several keys: KEY TAB VALUE, escaped; keys on stdin are, too",
                &options.tsv},
               {"--r", "N",
-               "wait for N replicas instead of the keyspace's R; or one, quorum, all or "
-               "local-quorum",
+               "wait for N replicas instead of the keyspace's R; or one, quorum, all, local-quorum "
+               "or each-quorum",
                &options.r},
               {"--strict", "", "count only what the key's own slots hold durably", &options.strict},
               {"--to", "DIR", "write each value into a file below DIR, which its key names",

@@ -133,9 +133,9 @@ int main(int argc, char** argv) {
             &words.placement},
            {"--r", "R",
             "create, alter: replicas a read waits for: a number, one, quorum (a majority of N; the "
-            "default), all or local-quorum",
+            "default), all, local-quorum or each-quorum",
             &words.r},
-           {"--w", "W", "create, alter: the same for a write, or each-quorum", &words.w},
+           {"--w", "W", "create, alter: the same for a write", &words.w},
            {"--strict", "", "create, alter: only owners count, never stand-ins",
             &words.keyspace.strict},
            {"--lww", "", "create: the last write wins; no siblings, and concurrent writes are lost",

@@ -28,8 +28,8 @@ int main(int argc, char** argv) {
               {"--tsv", "", "KEY TAB VALUE, escaped (as without any of these)", &options.tsv},
               {"--siblings", "", "with --jsonl: a line for each sibling", &options.siblings},
               {"--r", "N",
-               "wait for N replicas instead of the keyspace's R; or one, quorum, all or "
-               "local-quorum",
+               "wait for N replicas instead of the keyspace's R; or one, quorum, all, local-quorum "
+               "or each-quorum",
                &options.r},
               {"--strict", "", "count only what the slots hold durably", &options.strict},
           },

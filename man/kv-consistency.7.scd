@@ -137,6 +137,10 @@ alone (*--r local-quorum*, *--w local-quorum*). Such gets see all puts that wait
 centre made with *--w local-quorum*; only the key's own replicas count for these, never stand-ins. Of the others' puts they
 may miss the newest, for as long as the way between takes.
 
+A get or scan with *--r each-quorum* waits for a majority of the key's own replicas in every data centre. It sees all puts
+that waited for *--w local-quorum*, in whichever data centre. While one data centre has no majority it is *unavailable*, and
+the message names that data centre.
+
 "With fallbacks" means: if the cluster has members beyond the N slots, and enough of them
 live. Three members with N = 3 have none; there a sloppy quorum survives what a strict one
 does. A sloppy get whose slots are all down has only fallbacks to ask. It finds what was put since; a key

@@ -41,7 +41,8 @@ of the backup and not on that of the restore.
 
 *--r* _N_
 	Need N replicas of each key in place of the keyspace's R: 1 up to its N. Or a word: *one*, *quorum* (a
-	majority), *all*, or *local-quorum*, a majority of those in the coordinator's data centre.
+	majority), *all*, or *local-quorum*, a majority of those in the coordinator's data centre; *each-quorum*: a majority in
+	each data centre.
 
 *--sloppy*
 	Count stand-ins with their hints, and members that are still being filled, as replicas.

@@ -57,7 +57,8 @@ How many replicas are asked, and what follows from it, is told in *kv-consistenc
 
 *--r* _N_
 	Wait for N replicas in place of the keyspace's R: 1 up to its N. Or a word: *one*, *quorum* (a
-	majority), *all*, or *local-quorum*, a majority of those in the coordinator's data centre.
+	majority), *all*, or *local-quorum*, a majority of those in the coordinator's data centre; *each-quorum*: a majority in
+	each data centre.
 
 *--strict*
 	Count only what the key's own slots hold durably, no hints.

@@ -61,11 +61,12 @@ before. All members must run a version that has *drop*.
 	centres as there are.
 
 *--r* _R_
-	*create*, *alter*: replicas a read waits for: a number, *one*, *quorum* (a majority of N; the default), *all*, or
-	*local-quorum*: a majority of the copies in the coordinator's data centre. *kv-consistency*(7) says what each promises.
+	*create*, *alter*: replicas a read waits for: a number, *one*, *quorum* (a majority of N; the default), *all*,
+	*local-quorum* (a majority of the copies in the coordinator's data centre), or *each-quorum* (a majority in each data
+	centre). *kv-consistency*(7) says what each promises.
 
 *--w* _W_
-	*create*, *alter*: the same for a write, or *each-quorum*: a majority in each data centre. All members must run a
+	*create*, *alter*: the same for a write. All members must run a
 	version that has quorums by data centre: an older one waits for a majority of N, and may remove them from the map.
 
 *--strict*

@@ -36,7 +36,8 @@ The merged value expires when the last of the siblings would have, or never if o
 
 *--r* _N_
 	Wait for N replicas of a get in place of the keyspace's R: 1 up to its N. Or a word: *one*, *quorum* (a
-	majority), *all*, or *local-quorum*, a majority of those in the coordinator's data centre.
+	majority), *all*, or *local-quorum*, a majority of those in the coordinator's data centre; *each-quorum*: a majority in
+	each data centre.
 
 *--w* _N_
 	Wait for N replicas of a put in place of the keyspace's W: 1 up to its N. Or a word: *one*, *quorum* (a

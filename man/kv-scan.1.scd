@@ -81,7 +81,8 @@ such a key without a value, and by a last record without a key (*\\N* and null a
 
 *--r* _N_
 	Wait for N replicas of every key in place of the keyspace's R: 1 up to its N. Or a word: *one*, *quorum* (a
-	majority), *all*, or *local-quorum*, a majority of those in the coordinator's data centre.
+	majority), *all*, or *local-quorum*, a majority of those in the coordinator's data centre; *each-quorum*: a majority in
+	each data centre.
 
 *--strict*
 	Count only what the keys' own slots hold durably, no hints.

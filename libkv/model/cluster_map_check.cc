@@ -179,10 +179,10 @@ Status check_keyspace(const ClusterMap& map, const Keyspace& keyspace) {
     return breach(name + " has R " + std::to_string(keyspace.r) + " and W " +
                   std::to_string(keyspace.w) + " with N " + std::to_string(placement->n));
   }
-  const bool reads_by_dc = !keyspace.r_quorum || keyspace.r_quorum == Quorum::local;
-  const bool writes_by_dc =
-      !keyspace.w_quorum || keyspace.w_quorum == Quorum::local || keyspace.w_quorum == Quorum::each;
-  if (!reads_by_dc || !writes_by_dc) return breach(name + " has a quorum of no known kind");
+  for (const auto& quorum : {keyspace.r_quorum, keyspace.w_quorum}) {
+    if (quorum && quorum != Quorum::local && quorum != Quorum::each)
+      return breach(name + " has a quorum of no known kind");
+  }
   if (keyspace.ttl < Duration::zero()) return breach(name + " has a negative time to live");
   if (keyspace.kind == KeyspaceKind::cp && keyspace.last_write_wins) {
     return breach(name + " is linearizable and last-write-wins at once");

@@ -120,8 +120,6 @@ Result<Replicas> replicas(char letter, uint64_t asked, uint64_t n) {
   const auto quorum = asked <= UINT8_MAX ? static_cast<Quorum>(asked) : Quorum::keyspace;
   if (quorum == Quorum::majority) return Replicas{majority};
   if (quorum == Quorum::all) return Replicas{static_cast<uint8_t>(n)};
-  if (quorum == Quorum::each && letter == 'R')
-    return refusal("each-quorum is for writes; reads take local-quorum");
   if (quorum == Quorum::local || quorum == Quorum::each) return Replicas{majority, quorum};
   if (asked < 1 || asked > n)
     return refusal(std::string(1, letter) + "=" + std::to_string(asked) +

@@ -394,12 +394,44 @@ puts_until() {
 assert len(x.parse(sys.argv[1]).getElementsByTagName("path")) > 3' out
 }
 
+@test "a read with each-quorum needs a majority in every data centre" {
+  start_cluster 6 --dc 2 --partitions 8
+  kv-keyspace create both --placement dc1=3,dc2=3 --r each-quorum
+  assert_equal "$(kv-keyspace show both --json | jq -r .r_quorum)" each-quorum
+  assert_equal "$(kv-keyspace alter default --r each-quorum --json | jq -r .r_quorum)" each-quorum
+  export KV_KEYSPACE=both
+  KV_ENDPOINT=ipc://$(kv-cluster dir 1)/coordinator
+  kv-put --w all k v --timeout 10s
+  # Members 2, 4 and 6 are in dc2. Each data centre can do without one.
+  kv-cluster kill 2
+  kv-cluster kill 5
+  assert_equal "$(kv-get k --timeout 10s)" v
+  assert_equal "$(kv-get --r each-quorum --strict k --timeout 10s)" v
+  assert_equal "$(kv-scan --keys --timeout 10s)" k
+  # Four of six copies are a majority, but only one of them is in dc2.
+  kv-cluster start 5
+  kv-cluster kill 4
+  assert_equal "$(kv-get --r quorum k --timeout 10s)" v
+  assert_dc2_is_missed
+  kv-cluster kill 6
+  assert_dc2_is_missed
+  assert_equal "$(kv-get --r local-quorum k --timeout 10s)" v
+}
+
+assert_dc2_is_missed() {
+  assert_exit 3 kv-get k --timeout 2s
+  assert_message 'no majority in data centre dc2'
+  assert_exit 3 kv-get --r each-quorum --strict k --timeout 2s
+  assert_message 'no majority in data centre dc2'
+  assert_exit 3 kv-scan --r each-quorum --keys --timeout 2s
+  assert_message 'no majority in data centre dc2'
+}
+
 @test "R and W by data centre: local-quorum goes on without the other one, each-quorum does not" {
   start_cluster 6 --dc 2 --partitions 8
   kv-keyspace create both --placement dc1=3,dc2=3
   kv-keyspace create near --placement dc1=3,dc2=3 --r local-quorum --w local-quorum
   kv-keyspace create safe --placement dc1=3,dc2=3 --w 2 >out
-  assert_exit 2 kv-keyspace create odd --r each-quorum
   kv-keyspace alter safe --w each-quorum | awk 'NR == 2 { print $4, $5 }' | grep -x '4 each-quorum'
   assert_equal "$(kv-keyspace show near --json | jq -r .w_quorum)" local-quorum
   export KV_KEYSPACE=both
@@ -422,7 +454,6 @@ assert len(x.parse(sys.argv[1]).getElementsByTagName("path")) > 3' out
   for key in 1 2 3 4 5 6; do
     assert_exit 3 kv-put --keyspace default --w each-quorum "$key" x --timeout 2s
   done
-  assert_exit 2 kv-get --r each-quorum k
   # The dark data centre comes back, and gets what it has missed.
   for member in 2 4 6; do kv-cluster start "$member"; done
   kv-wait --settled --timeout 90s

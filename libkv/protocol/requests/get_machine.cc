@@ -1,6 +1,7 @@
 #include "libkv/protocol/requests/get_machine.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "libkv/base/assert.h"
@@ -39,8 +40,6 @@ void GetMachine::start(const Moment& at, CoordinatorActions* actions) {
 }
 
 void GetMachine::begin_plan(const Step& step) {
-  if (request_.r == static_cast<uint8_t>(msg::Quorum::each))
-    return fail(Answer::invalid, "each-quorum is for writes; reads take local-quorum", step);
   const auto rule = quorum_for(plan_, request_.r, 'R');
   if (!rule) return fail(Answer::invalid, rule.error().what, step);
   rule_ = *rule;
@@ -49,7 +48,7 @@ void GetMachine::begin_plan(const Step& step) {
   repairs_.clear();
   repaired_all_slots_ = false;
   make_sources();
-  for (size_t i = 0; i < rule_.needed(); ++i) ask_next(step);
+  ask_enough(step);
 }
 
 // Live slots, nearest and quickest first; the fallbacks at which a put would leave the hints for
@@ -103,30 +102,45 @@ bool GetMachine::needs_full() const {
   });
 }
 
+const GetMachine::Part& GetMachine::part_of(const Source& source) const {
+  const auto parts = rule_.parts();
+  return *std::find_if(parts.begin(), parts.end(),
+                       [&source](const Part& part) { return source.is_in(part); });
+}
+
+// Goes by the order of the sources, so that the nearest one sends the record.
+void GetMachine::ask_enough(const Step& step) {
+  for (const Source& source : sources_) {
+    if (source.state == State::unasked && !expects_enough(part_of(source)))
+      ask_next(part_of(source), step);
+  }
+}
+
 // Those that are not up stand last, and are asked together: most likely they are dead, and the
 // client should not wait for one after the other.
-void GetMachine::ask_next(const Step& step) {
+void GetMachine::ask_next(const Part& part, const Step& step) {
   for (Source& source : sources_) {
-    if (source.state != State::unasked) continue;
+    if (source.state != State::unasked || !source.is_in(part)) continue;
     send_read(source, needs_full(), step);
     if (source.candidate.up) return;
   }
 }
 
 // Beside one that is late, and may yet answer.
-void GetMachine::hedge(const Step& step) {
-  const auto next = std::find_if(sources_.begin(), sources_.end(), [](const Source& source) {
-    return source.state == State::unasked;
+void GetMachine::hedge(const Part& part, const Step& step) {
+  const auto next = std::find_if(sources_.begin(), sources_.end(), [&part](const Source& source) {
+    return source.state == State::unasked && source.is_in(part);
   });
-  if (next != sources_.end() && next->candidate.up) ask_next(step);
+  if (next != sources_.end() && next->candidate.up) ask_next(part, step);
 }
 
 // Those that count, and those that may come to count soon.
-size_t GetMachine::expected() const {
-  return counted() + static_cast<size_t>(
-                         std::count_if(sources_.begin(), sources_.end(), [](const Source& source) {
-                           return source.state == State::waiting && !source.timed_out;
-                         }));
+bool GetMachine::expects_enough(const Part& part) const {
+  const auto expected = std::count_if(sources_.begin(), sources_.end(), [&](const Source& source) {
+    const bool is_awaited = source.state == State::waiting && !source.timed_out;
+    return source.is_in(part) && (is_awaited || counts(source));
+  });
+  return expected >= part.needed;
 }
 
 void GetMachine::send_read(Source& source, bool full, const Step& step) {
@@ -158,9 +172,18 @@ bool GetMachine::counts(const Source& source) const {
   return stand_ins_count_ || (source.slot && (!source.refilling || KV_PLANTED(count_refilling)));
 }
 
+size_t GetMachine::counted(const Part& part) const {
+  return static_cast<size_t>(std::count_if(sources_.begin(), sources_.end(), [&](const Source& s) {
+    return s.is_in(part) && counts(s);
+  }));
+}
+
+// Spare answers of one data centre do not count for another.
 size_t GetMachine::counted() const {
-  return static_cast<size_t>(std::count_if(sources_.begin(), sources_.end(),
-                                           [this](const Source& s) { return counts(s); }));
+  if (rule_.parts().size() == 1) return counted(rule_.parts()[0]);
+  size_t sum = 0;
+  for (const Part& part : rule_.parts()) sum += std::min<size_t>(counted(part), part.needed);
+  return sum;
 }
 
 GetMachine::Source* GetMachine::source_of(msg::RequestId id) {
@@ -195,7 +218,7 @@ void GetMachine::on_answer(msg::ReadDone done, const Moment& at, CoordinatorActi
   if (!done.has_record && done.record_bytes > 0) wait_for_large(*source, done.record_bytes, step);
   if (!done.has_record && is_empty_digest(done.digest)) source->record = Record();
   // One that does not count leaves its place to another.
-  if (!counts(*source) && is_reading()) ask_next(step);
+  if (!counts(*source) && is_reading()) ask_next(part_of(*source), step);
   settle(step);
 }
 
@@ -217,7 +240,7 @@ void GetMachine::refuse(Source& source, Answer answer, Epoch epoch, const Step& 
   const bool newer_map =
       epoch > plan_.epoch() && (answer == Answer::stale_epoch || answer == Answer::not_replica);
   if (newer_map && !replied_) next_plan_.want(epoch, step);
-  if (is_reading()) ask_next(step);
+  if (is_reading()) ask_next(part_of(source), step);
 }
 
 void GetMachine::on_answer(const msg::Merged& merged, const Moment& at,
@@ -275,19 +298,20 @@ void GetMachine::source_is_late(Source& source, const Step& step) {
   const Instant patience_over =
       source.sent + std::max(source.candidate.patience, source.candidate.hedge_after + 1ms) +
       patience_for(source.record_bytes);
+  const Part& part = part_of(source);
   if (!source.hedged) {
     source.hedged = true;
     source.due = patience_over;
-    if (is_reading()) hedge(step);
+    if (is_reading()) hedge(part, step);
     if (step.now() < patience_over) return;
   }
   source.due.reset();
   source.timed_out = true;
   step.note_timed_out(source.candidate.member);
   if (!is_reading()) return;
-  if (expected() < rule_.needed()) ask_next(step);
+  if (!expects_enough(part)) ask_next(part, step);
   // Nobody is left to ask. By now it may be known who does not answer, and who stands in for them.
-  if (expected() < rule_.needed() && stand_ins_count_ && source.candidate.up) {
+  if (!expects_enough(part) && stand_ins_count_ && source.candidate.up) {
     wants_stand_ins_ = true;
     if (!step.out.replan) step.out.replan = plan_.epoch();
   }
@@ -306,7 +330,7 @@ void GetMachine::add_stand_ins(Plan plan, const Step& step) {
     });
     if (is_new) sources_.push_back(std::move(source));
   }
-  for (size_t i = expected(); is_reading() && i < rule_.needed(); ++i) ask_next(step);
+  if (is_reading()) ask_enough(step);
 }
 
 void GetMachine::replan(Plan plan, const Moment& at, CoordinatorActions* actions) {
@@ -357,18 +381,27 @@ void GetMachine::look_for_end() {
   if (!reads_awaited && !repairs_awaited && !owe_id_) finished_ = true;
 }
 
-bool GetMachine::may_still_answer() const {
-  return std::any_of(sources_.begin(), sources_.end(), [](const Source& source) {
+bool GetMachine::may_still_answer(const Part& part) const {
+  return std::any_of(sources_.begin(), sources_.end(), [&part](const Source& source) {
+    if (!source.is_in(part)) return false;
     const bool is_lost = source.timed_out && !source.candidate.up;
     return source.state == State::unasked || (source.state == State::waiting && !is_lost);
   });
+}
+
+// Returns a part that has too few answers and expects no more, or null.
+const GetMachine::Part* GetMachine::lost_part() const {
+  for (const Part& part : rule_.parts()) {
+    if (counted(part) < part.needed && !may_still_answer(part)) return &part;
+  }
+  return nullptr;
 }
 
 void GetMachine::progress(const Step& step) {
   if (next_plan_.is_awaited()) return;
   if (!merged_) {
     if (counted() < rule_.needed()) {
-      if (!may_still_answer()) fail_short(step);
+      if (lost_part() != nullptr) fail_short(step);
       return;
     }
     if (fetch_differing(step)) return;
@@ -391,8 +424,9 @@ bool GetMachine::slot_is(State state) const {
 /// Fallbacks hold what was put while a slot was away, and no more: that they have nothing says
 /// nothing of the key.
 void GetMachine::ask_slots(const Step& step) {
-  while (slot_is(State::unasked)) ask_next(step);
-  if (!may_still_answer()) fail_short(step);
+  const Part all{rule_.slots()};
+  while (slot_is(State::unasked)) ask_next(all, step);
+  if (!may_still_answer(all)) fail_short(step);
 }
 
 bool GetMachine::is_known(const Hash128& digest) const {
@@ -450,22 +484,40 @@ void GetMachine::reply_record(const Step& step) {
 std::string GetMachine::facts() const {
   QuorumFacts facts{counted(), rule_.needed(), "answered", 'R', plan_.epoch()};
   if (merged_) {
-    facts.reached = slots_holding();
+    facts.reached = rule_.reached(slots_holding());
     facts.did = "hold it durably";
   }
   std::string text = to_string(facts);
+  if (rule_.parts().size() > 1) text += dc_without_majority();
   if (!last_refusal_.empty()) text += "; " + last_refusal_;
   return text;
 }
 
+// A lost part comes first: the answers of the others may still be on their way.
+std::string GetMachine::dc_without_majority() const {
+  const Part* found = merged_ ? nullptr : lost_part();
+  for (const Part& part : rule_.parts()) {
+    const size_t reached = merged_ ? rule_.reached(slots_holding() & part.slots) : counted(part);
+    if (found == nullptr && reached < part.needed) found = &part;
+  }
+  if (found == nullptr) return "";
+  const Slot& slot = plan_.list.slots[static_cast<size_t>(std::countr_zero(found->slots))];
+  return "; " + no_majority_in(plan_.map->member(reader_of(slot))->labels.dc);
+}
+
 void GetMachine::fail_short(const Step& step) {
-  const auto corrupt = std::count_if(sources_.begin(), sources_.end(), [](const Source& source) {
-    return source.corrupt && source.slot.has_value();
-  });
-  const size_t slots = plan_.list.slots.size();
+  Answer answer = Answer::unavailable;
+  for (const Part& part : rule_.parts()) {
+    const auto corrupt = std::count_if(sources_.begin(), sources_.end(), [&](const Source& source) {
+      return source.corrupt && source.slot && source.is_in(part);
+    });
+    const auto slots = static_cast<size_t>(std::popcount(part.slots));
+    if (answer != Answer::corrupt)
+      answer = shortfall(slots, static_cast<size_t>(corrupt), part.needed);
+  }
   if (counted() >= rule_.needed() && !slot_is(State::answered))
     last_refusal_ = "only stand-ins answered, and none has the key";
-  fail(shortfall(slots, static_cast<size_t>(corrupt), rule_.needed()), facts(), step);
+  fail(answer, facts(), step);
 }
 
 void GetMachine::fail(Answer answer, const std::string& why, const Step& step) {
@@ -513,22 +565,21 @@ bool GetMachine::is_heard(MemberNumber member) const {
          });
 }
 
-size_t GetMachine::slots_holding() const {
-  size_t holding = 0;
+QuorumRule::Slots GetMachine::slots_holding() const {
+  unsigned holding = 0;
   for (size_t i = 0; i < plan_.list.slots.size(); ++i) {
     const Slot& slot = plan_.list.slots[i];
     const Slot reader_alone{reader_of(slot), 0, SlotStage::stable};
     const SlotMembers members = members_of(merged_->is_empty() ? reader_alone : slot);
     const bool holds_it = std::all_of(members.begin(), members.end(),
                                       [this](MemberNumber member) { return holds(member); });
-    holding += counts_slot(i) && holds_it ? 1 : 0;
+    holding |= holds_it ? 1u << i : 0;
   }
-  return holding;
+  return static_cast<QuorumRule::Slots>(holding);
 }
 
 void GetMachine::look_at_strict(const Step& step) {
-  if (slots_holding() >= rule_.needed() || KV_PLANTED(skip_strict_repair))
-    return reply_record(step);
+  if (rule_.is_met(slots_holding()) || KV_PLANTED(skip_strict_repair)) return reply_record(step);
   if (repairs_.empty()) start_strict_repair(false, step);
   const auto awaited = [this] {
     return std::any_of(repairs_.begin(), repairs_.end(),

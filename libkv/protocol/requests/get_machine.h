@@ -20,6 +20,8 @@
 // - Where hints count (sloppy), a live fallback is read in place of each slot that is down, and
 //   counts towards R. If all slots were asked and are too few, a new plan says who stands in for
 //   those that have died meanwhile. Strictly, only slots count, and none that is refilling.
+// - With each-quorum every data centre is a part of the quorum, and needs its own majority. A late
+//   or refusing slot is replaced only within its part.
 // - A moving slot is read at its reader, but holds something durably (strict) only when owner and
 //   successor both do.
 // - A slot that gossip does not say is up is asked last, once, and with a short patience: when the
@@ -70,6 +72,7 @@ class GetMachine {
   const msg::ClientGet& request() const { return request_; }
 
  private:
+  using Part = QuorumRule::Part;
   enum class State { unasked, waiting, answered, refused };
   struct Source : Asking {
     Candidate candidate;
@@ -84,6 +87,8 @@ class GetMachine {
     std::optional<Record> record;
     Round round = 0;
     uint64_t record_bytes = 0;  ///< Of a large record, once it has told that.
+    /// Fallbacks are read only where the quorum has a single part.
+    bool is_in(const Part& part) const { return !slot || part.has(*slot); }
   };
   struct Repair : Asking {
     MemberNumber member = 0;
@@ -96,12 +101,15 @@ class GetMachine {
   void add_stand_ins(Plan plan, const Step& step);
   bool counts_slot(size_t slot) const { return (rule_.slots() >> slot & 1) != 0; }
   bool is_reading() const { return !replied_ && !merged_ && !next_plan_.is_awaited(); }
-  void ask_next(const Step& step);
-  void hedge(const Step& step);
-  size_t expected() const;
+  const Part& part_of(const Source& source) const;
+  void ask_enough(const Step& step);
+  void ask_next(const Part& part, const Step& step);
+  void hedge(const Part& part, const Step& step);
+  bool expects_enough(const Part& part) const;
   void send_read(Source& source, bool full, const Step& step);
   bool needs_full() const;
   bool counts(const Source& source) const;
+  size_t counted(const Part& part) const;
   size_t counted() const;
   Source* source_of(msg::RequestId id);
   void wait_for_large(Source& source, uint64_t bytes, const Step& step);
@@ -118,7 +126,7 @@ class GetMachine {
   void start_strict_repair(bool all_slots, const Step& step);
   bool holds(MemberNumber member) const;
   bool is_heard(MemberNumber member) const;
-  size_t slots_holding() const;
+  QuorumRule::Slots slots_holding() const;
   void repair_stale(const Step& step);
   void repair(MemberNumber member, const Step& step);
   void send_repair(Repair& repair, const Step& step);
@@ -126,11 +134,13 @@ class GetMachine {
   void owe_corrupt(const Step& step);
   bool slot_is(State state) const;
   void ask_slots(const Step& step);
-  bool may_still_answer() const;
+  bool may_still_answer(const Part& part) const;
+  const Part* lost_part() const;
   void reply_record(const Step& step);
   void fail(Answer answer, const std::string& why, const Step& step);
   void fail_short(const Step& step);
   std::string facts() const;
+  std::string dc_without_majority() const;
   Instant next_wake() const;
 
   GetSettings settings_;

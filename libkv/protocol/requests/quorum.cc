@@ -27,6 +27,10 @@ std::string to_string(const QuorumFacts& facts) {
          std::to_string(facts.epoch) + ")";
 }
 
+std::string no_majority_in(const std::string& dc) {
+  return "no majority in " + (dc.empty() ? "the data centre without a name" : "data centre " + dc);
+}
+
 Answer shortfall(size_t slots, size_t corrupt, size_t needed) {
   return slots < needed + corrupt ? Answer::corrupt : Answer::unavailable;
 }

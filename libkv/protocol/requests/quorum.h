@@ -37,6 +37,7 @@ class QuorumRule {
   struct Part {
     Slots slots = 0;
     uint8_t needed = 0;
+    bool has(size_t slot) const { return (slots >> slot & 1) != 0; }
   };
   QuorumRule() = default;
   QuorumRule(size_t n, size_t needed) {
@@ -44,6 +45,7 @@ class QuorumRule {
   }
   void add(Part part) { parts_.push_back(part); }
 
+  std::span<const Part> parts() const { return {parts_.begin(), parts_.end()}; }
   size_t needed() const;
   Slots slots() const;  ///< That count.
   /// How many of those that are done count.
@@ -74,6 +76,8 @@ struct QuorumFacts {
   Epoch epoch = 0;
 };
 std::string to_string(const QuorumFacts& facts);
+/// `no majority in data centre dc2`. `dc` is a label, and may be empty.
+std::string no_majority_in(const std::string& dc);
 
 /// What it means that too few of a key's slots answered: *unavailable*; but *corrupt* where too few
 /// have sound data, for then waiting and trying again mends nothing.

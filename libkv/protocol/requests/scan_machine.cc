@@ -33,12 +33,9 @@ void ScanMachine::start(const Moment& at, CoordinatorActions* actions) {
 }
 
 void ScanMachine::begin_plan(const Step& step) {
-  const Quorum asked = quorum_asked(*plan_.keyspace, request_.r, 'R');
-  if (asked == Quorum::each)
-    return fail(Answer::invalid, "each-quorum is for writes; reads take local-quorum", step);
-  local_ = asked == Quorum::local;
-  if (local_) hints_count_ = false;
-  const uint8_t number = local_ ? 1 : request_.r;
+  asked_ = quorum_asked(*plan_.keyspace, request_.r, 'R');
+  if (is_by_dc(asked_)) hints_count_ = false;
+  const uint8_t number = is_by_dc(asked_) ? 1 : request_.r;
   const auto needed = replicas_needed({number, plan_.keyspace->r, plan_.placement->n, 'R'});
   if (!needed) return fail(Answer::invalid, needed.error().what, step);
   needed_ = *needed;
@@ -393,15 +390,22 @@ std::string ScanMachine::facts() const {
     if (!stream.waiting) answering[member] = &stream.refilling;
   }
   const size_t lacking = partitions_lacking(plan_, quorum(), answering);
-  std::string facts =
-      std::to_string(lacking) + " of " + std::to_string(plan_.placement->table.size()) +
-      " partitions lack " +
-      (local_ ? "a majority of the replicas here (R=local-quorum, epoch "
-              : std::to_string(needed_) + " replicas that answer (R=" + std::to_string(needed_) +
-                    ", epoch ") +
-      std::to_string(plan_.map->epoch) + ")";
+  const std::string r = is_by_dc(asked_) ? to_string(asked_) : std::to_string(needed_);
+  std::string facts = std::to_string(lacking) + " of " +
+                      std::to_string(plan_.placement->table.size()) + " partitions lack " +
+                      needed_text() + " (R=" + r + ", epoch " + std::to_string(plan_.map->epoch) +
+                      ")";
+  if (asked_ == Quorum::each)
+    for (const std::string& dc : dcs_lacking(plan_, quorum(), answering))
+      facts += "; " + no_majority_in(dc);
   if (!last_refusal_.empty()) facts += "; " + last_refusal_;
   return facts;
+}
+
+std::string ScanMachine::needed_text() const {
+  if (asked_ == Quorum::local) return "a majority of the replicas here";
+  if (asked_ == Quorum::each) return "a majority of the replicas in each data centre";
+  return std::to_string(needed_) + " replicas that answer";
 }
 
 bool ScanMachine::page_is_full() const {

@@ -88,7 +88,7 @@ class ScanMachine {
   bool is_sound(const Stream& stream, const std::vector<msg::KeyRecord>& records) const;
   bool can_do_without(MemberNumber member, const std::set<MemberNumber>& lost) const;
   void lose(MemberNumber member, const Step& step);
-  ScanQuorum quorum() const { return {needed_, local_, hints_count_, with_spares_, gone_}; }
+  ScanQuorum quorum() const { return {needed_, asked_, hints_count_, with_spares_, gone_}; }
 
   void settle(const Step& step);
   void advance(const Step& step);
@@ -107,6 +107,7 @@ class ScanMachine {
   void finish_page(bool more, const Step& step);
   void fail(Answer answer, const std::string& why, const Step& step);
   std::string facts() const;
+  std::string needed_text() const;
 
   ScanSettings settings_;
   msg::ClientScan request_;
@@ -114,7 +115,7 @@ class ScanMachine {
   RequestIds ids_;
 
   size_t needed_ = 1;
-  bool local_ = false;
+  Quorum asked_ = Quorum::keyspace;
   bool hints_count_ = false;
   bool with_spares_ = false;  ///< Wished for, or some that were asked had lost something.
   size_t records_max_ = 1;

@@ -1,10 +1,12 @@
 #include "libkv/protocol/requests/scan_plan.h"
 
 #include <algorithm>
+#include <array>
+#include <span>
 
 #include "libkv/base/assert.h"
 #include "libkv/base/planted.h"
-#include "libkv/protocol/requests/quorum.h"
+#include "libkv/protocol/requests/coordinator_plan.h"
 
 namespace kv {
 
@@ -14,27 +16,40 @@ bool is_live(const ScanPlan& plan, const ScanQuorum& quorum, MemberNumber member
   return plan.candidates.at(member).live && quorum.gone.count(member) == 0;
 }
 
-bool counts_slot(const ScanPlan& plan, const ScanQuorum& quorum, const Slot& slot) {
-  return !quorum.local || plan.candidates.at(reader_of(slot)).near;
+/// Slots of one row, and how many of them must answer.
+struct RowPart {
+  std::array<MemberNumber, limits::copies_max> members{};
+  size_t slots = 0, needed = 0;
+
+  void add(MemberNumber reader) { members.at(slots++) = reader; }
+  std::span<const MemberNumber> readers() const { return {members.data(), slots}; }
+};
+
+/// A row is one part, but with each-quorum one for each data centre.
+InlineVector<RowPart, 2> parts_of(const ScanPlan& plan, const ScanQuorum& quorum,
+                                  const PartitionRow& row) {
+  InlineVector<RowPart, 2> parts;
+  parts.push_back({});
+  for (const Slot& slot : row.slots) {
+    const MemberNumber reader = reader_of(slot);
+    if (quorum.asked == Quorum::local && !plan.candidates.at(reader).near) continue;
+    const auto takes_it = [&](const RowPart& part) {
+      return quorum.asked != Quorum::each || part.slots == 0 ||
+             plan.candidates.at(part.readers()[0]).dc == plan.candidates.at(reader).dc;
+    };
+    if (std::none_of(parts.begin(), parts.end(), takes_it)) parts.push_back({});
+    std::find_if(parts.begin(), parts.end(), takes_it)->add(reader);
+  }
+  for (RowPart& part : parts)
+    part.needed = is_by_dc(quorum.asked) ? part.slots / 2 + 1 : quorum.needed;
+  return parts;
 }
 
-/// How many of a row's slots that count must answer.
-size_t needed_of(const ScanPlan& plan, const ScanQuorum& quorum, const PartitionRow& row) {
-  if (!quorum.local) return quorum.needed;
-  const auto here = std::count_if(row.slots.begin(), row.slots.end(), [&](const Slot& slot) {
-    return counts_slot(plan, quorum, slot);
-  });
-  return static_cast<size_t>(here) / 2 + 1;
-}
-
-void ask_of_row(const ScanPlan& plan, const ScanQuorum& quorum, const PartitionRow& row,
-                std::set<MemberNumber>* asked) {
-  const size_t needed = needed_of(plan, quorum, row);
+void ask_of_part(const ScanPlan& plan, const ScanQuorum& quorum, const PartitionRow& row,
+                 const RowPart& part, std::set<MemberNumber>* asked) {
   size_t counted = 0;
   size_t down = 0;
-  for (const Slot& slot : row.slots) {
-    if (!counts_slot(plan, quorum, slot)) continue;
-    const MemberNumber reader = reader_of(slot);
+  for (const MemberNumber reader : part.readers()) {
     if (is_live(plan, quorum, reader)) {
       asked->insert(reader);
       ++counted;
@@ -50,10 +65,8 @@ void ask_of_row(const ScanPlan& plan, const ScanQuorum& quorum, const PartitionR
     ++standing_in;
   }
   for (const bool up : {true, false}) {
-    if (slots > 0 && counted + std::min(standing_in, down) >= needed) return;
-    for (const Slot& slot : row.slots) {
-      if (!counts_slot(plan, quorum, slot)) continue;
-      const MemberNumber reader = reader_of(slot);
+    if (slots > 0 && counted + std::min(standing_in, down) >= part.needed) return;
+    for (const MemberNumber reader : part.readers()) {
       const Candidate& candidate = plan.candidates.at(reader);
       if (candidate.live || candidate.up != up || quorum.gone.count(reader) != 0) continue;
       asked->insert(reader);
@@ -67,36 +80,34 @@ void ask_of_row(const ScanPlan& plan, const ScanQuorum& quorum, const PartitionR
 /// that is down keeps all its members and fallbacks.
 void leave_out_spares(const ScanPlan& plan, const ScanQuorum& quorum,
                       std::set<MemberNumber>* asked) {
-  std::vector<int> spare;  ///< Of each partition, how many slots may be left out.
-  std::map<MemberNumber, std::vector<PartitionId>> answers_for;  ///< One for each of its slots.
+  std::vector<int> spare;  ///< For each part of each row: how many slots may be left out.
+  std::map<MemberNumber, std::vector<size_t>> answers_for;  ///< A part for each of its slots.
   for (const PartitionRow& row : plan.placement->table) {
-    size_t counted = 0, live = 0;
-    for (const Slot& slot : row.slots) {
-      if (!counts_slot(plan, quorum, slot)) continue;
-      ++counted;
-      live += is_live(plan, quorum, reader_of(slot)) ? 1 : 0;
-      answers_for[reader_of(slot)].push_back(static_cast<PartitionId>(spare.size()));
+    for (const RowPart& part : parts_of(plan, quorum, row)) {
+      size_t live = 0;
+      for (const MemberNumber reader : part.readers()) {
+        live += is_live(plan, quorum, reader) ? 1 : 0;
+        answers_for[reader].push_back(spare.size());
+      }
+      const bool is_whole = live == part.slots;
+      if (!is_whole)
+        for (const MemberNumber fallback : row.fallbacks)
+          answers_for[fallback].push_back(spare.size());
+      spare.push_back(is_whole && live > part.needed ? static_cast<int>(live - part.needed) : 0);
     }
-    const bool is_whole = live == counted;
-    if (!is_whole)
-      for (const MemberNumber fallback : row.fallbacks)
-        answers_for[fallback].push_back(static_cast<PartitionId>(spare.size()));
-    const size_t needed = needed_of(plan, quorum, row);
-    spare.push_back(is_whole && live > needed ? static_cast<int>(live - needed) : 0);
   }
   std::vector<Candidate> order;
   for (const MemberNumber member : *asked) order.push_back(plan.candidates.at(member));
   sort_for_reading(&order);
   for (auto last = order.rbegin(); last != order.rend(); ++last) {
-    const std::vector<PartitionId>& partitions = answers_for[last->member];
-    for (const PartitionId partition : partitions) --spare[partition];
+    const std::vector<size_t>& parts = answers_for[last->member];
+    for (const size_t part : parts) --spare[part];
     const bool can_go =
-        std::all_of(partitions.begin(), partitions.end(),
-                    [&spare](PartitionId partition) { return spare[partition] >= 0; });
+        std::all_of(parts.begin(), parts.end(), [&spare](size_t part) { return spare[part] >= 0; });
     if (can_go) {
       asked->erase(last->member);
     } else {
-      for (const PartitionId partition : partitions) ++spare[partition];
+      for (const size_t part : parts) ++spare[part];
     }
   }
 }
@@ -104,6 +115,21 @@ void leave_out_spares(const ScanPlan& plan, const ScanQuorum& quorum,
 bool counts_for(const Answering& answering, MemberNumber member, PartitionId partition) {
   const auto found = answering.find(member);
   return found != answering.end() && found->second->count(partition) == 0;
+}
+
+bool is_lacking(const ScanPlan& plan, const ScanQuorum& quorum, const Answering& answering,
+                PartitionId partition, const RowPart& part) {
+  size_t slots = 0, fallbacks = 0;
+  for (const MemberNumber reader : part.readers()) {
+    if (counts_for(answering, reader, partition)) ++slots;
+  }
+  for (const MemberNumber fallback : plan.placement->table[partition].fallbacks) {
+    if (quorum.hints_count && counts_for(answering, fallback, partition)) ++fallbacks;
+  }
+  // A fallback stands in for a slot that did not answer, not beside those that did; and it has
+  // only what was put meanwhile.
+  const size_t standing_in = std::min(fallbacks, part.slots - slots);
+  return (slots == 0 && !KV_PLANTED(absent_by_fallbacks)) || slots + standing_in < part.needed;
 }
 
 }  // namespace
@@ -129,7 +155,10 @@ ScanPlan scan_plan_for(const MapPointer& map, const Keyspace& keyspace, const Ro
 
 std::set<MemberNumber> members_to_ask(const ScanPlan& plan, const ScanQuorum& quorum) {
   std::set<MemberNumber> asked;
-  for (const PartitionRow& row : plan.placement->table) ask_of_row(plan, quorum, row, &asked);
+  for (const PartitionRow& row : plan.placement->table) {
+    for (const RowPart& part : parts_of(plan, quorum, row))
+      ask_of_part(plan, quorum, row, part, &asked);
+  }
   if (!quorum.with_spares) leave_out_spares(plan, quorum, &asked);
   return asked;
 }
@@ -138,24 +167,25 @@ size_t partitions_lacking(const ScanPlan& plan, const ScanQuorum& quorum,
                           const Answering& answering) {
   size_t lacking = 0;
   for (PartitionId partition = 0; partition < plan.placement->table.size(); ++partition) {
-    const PartitionRow& row = plan.placement->table[partition];
-    size_t slots = 0, counted = 0;
-    for (const Slot& slot : row.slots) {
-      if (!counts_slot(plan, quorum, slot)) continue;
-      ++counted;
-      if (counts_for(answering, reader_of(slot), partition)) ++slots;
-    }
-    size_t fallbacks = 0;
-    for (MemberNumber fallback : row.fallbacks) {
-      if (quorum.hints_count && counts_for(answering, fallback, partition)) ++fallbacks;
-    }
-    // A fallback stands in for a slot that did not answer, not beside those that did; and it has
-    // only what was put meanwhile.
-    const size_t standing_in = std::min(fallbacks, counted - slots);
-    const bool is_lacking = slots == 0 && !KV_PLANTED(absent_by_fallbacks);
-    if (is_lacking || slots + standing_in < needed_of(plan, quorum, row)) ++lacking;
+    const auto parts = parts_of(plan, quorum, plan.placement->table[partition]);
+    const bool lacks = std::any_of(parts.begin(), parts.end(), [&](const RowPart& part) {
+      return is_lacking(plan, quorum, answering, partition, part);
+    });
+    lacking += lacks ? 1 : 0;
   }
   return lacking;
+}
+
+std::set<std::string> dcs_lacking(const ScanPlan& plan, const ScanQuorum& quorum,
+                                  const Answering& answering) {
+  KV_ASSERT(quorum.asked == Quorum::each);
+  std::set<std::string> dcs;
+  for (PartitionId partition = 0; partition < plan.placement->table.size(); ++partition) {
+    for (const RowPart& part : parts_of(plan, quorum, plan.placement->table[partition]))
+      if (is_lacking(plan, quorum, answering, partition, part))
+        dcs.insert(plan.map->member(part.readers()[0])->labels.dc);
+  }
+  return dcs;
 }
 
 bool speaks_for(const ScanPlan& plan, MemberNumber member, PartitionId partition,

@@ -2,11 +2,13 @@
 // members look from here. Whom to ask, and whether those who answered are enough.
 //
 // A page is complete where, for every partition, R of its slots answered; where hints count, a
-// fallback stands in for each slot that is down, but for the last. Pure.
+// fallback stands in for each slot that is down, but for the last. With each-quorum a partition
+// needs a majority of its slots in every data centre. Pure.
 #pragma once
 
 #include <map>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "libkv/model/view.h"
@@ -27,7 +29,7 @@ ScanPlan scan_plan_for(const MapPointer& map, const Keyspace& keyspace, const Ro
 
 struct ScanQuorum {
   size_t needed = 1;
-  bool local = false;  ///< In place of that: a majority of the slots in this data centre.
+  Quorum asked = Quorum::keyspace;  ///< `local` and `each` count in place of `needed`.
   bool hints_count = false;
   bool with_spares = false;            ///< Also members that are not needed.
   const std::set<MemberNumber>& gone;  ///< Asked, and failed to answer.
@@ -44,6 +46,9 @@ using Answering = std::map<MemberNumber, const std::set<PartitionId>*>;
 /// How many partitions lack R.
 size_t partitions_lacking(const ScanPlan& plan, const ScanQuorum& quorum,
                           const Answering& answering);
+/// Returns the data centres in which a partition lacks its majority. REQUIRES: each-quorum.
+std::set<std::string> dcs_lacking(const ScanPlan& plan, const ScanQuorum& quorum,
+                                  const Answering& answering);
 
 /// Whether what the member says of the partition is to be believed: it is a reader of it, or, where
 /// hints count, a fallback.

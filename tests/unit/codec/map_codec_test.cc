@@ -87,7 +87,7 @@ TEST(MapCodec, QuorumsByDataCentreAreThereOnlyWhereTheyAreUsed) {
   EXPECT_EQ(*decode_map(encode_map(map)), map);
   EXPECT_EQ(encode_map(map).size(), without + 3);
   map.keyspaces[0].r_quorum = Quorum::each;
-  EXPECT_FALSE(decode_map(encode_map(map)).has_value()) << "reads do not take it";
+  EXPECT_EQ(decode_map(encode_map(map)), map);
 }
 
 TEST(MapCodec, ARowThatWasNeverPurgedIsAsItWas) {

@@ -100,7 +100,9 @@ TEST_F(MapChangeTest, RAndWMayBeCountedByDataCentre) {
   EXPECT_EQ(made.r_quorum, Quorum::local);
   EXPECT_EQ(made.w_quorum, Quorum::each);
   EXPECT_EQ(made.r, 2) << "for members that do not know it";
-  EXPECT_FALSE(with_keyspace(map_, {.name = "b", .r = number(Quorum::each)}));
+  const auto each = with_keyspace(map_, {.name = "b", .r = number(Quorum::each)});
+  ASSERT_TRUE(each);
+  EXPECT_EQ(each->keyspace("b")->r_quorum, Quorum::each);
   map_ = *with_changed_keyspace(map_, "a", {.r = 1, .w = number(Quorum::all)});
   const Keyspace changed = *map_.keyspace("a");
   EXPECT_EQ(std::pair(changed.r, changed.w), std::pair(uint8_t{1}, uint8_t{3}));

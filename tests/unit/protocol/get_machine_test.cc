@@ -145,13 +145,14 @@ TEST_F(GetMachineTest, ThatTheOthersCannotBeHadIsSaidInAQuarterOfTheClientsTime)
 /// Slots 1, 2 and 3; 4 and 5 stand in for those that are down.
 class SloppyGetTest : public GetMachineTest {
  protected:
-  SloppyGetTest() : GetMachineTest(testing::SmallRing{5, 3, 2, 2, false}) {}
+  explicit SloppyGetTest(const testing::SmallRing& ring = {5, 3, 2, 2, false})
+      : GetMachineTest(ring) {}
   void begin(std::initializer_list<MemberNumber> down) {
     for (const MemberNumber member : down) ring_.set_up(member, false);
     routing_.on_view(ring_.publish());
     // Nobody stands in whose clock is not known.
-    for (MemberNumber member = 1; member <= 5; ++member)
-      routing_.hear_clock(member, {1, 1s}, at_.now);
+    for (const MemberInfo& member : ring_.map.members)
+      routing_.hear_clock(member.number, {1, 1s}, at_.now);
     machine_ =
         std::make_unique<GetMachine>(GetSettings(), get_, ring_.plan(routing_, at_.now), 1u << 16);
     machine_->start(at_, &next());
@@ -190,6 +191,98 @@ TEST_F(SloppyGetTest, NobodyStandsInWhereADataCentresMajorityIsAskedFor) {
   tell(1, record_of(1));
   for (int ticks = 0; ticks < 100 && !outcome(); ++ticks) pass();
   EXPECT_EQ(outcome(), Answer::unavailable);
+}
+
+/// Slots 1, 2 and 3 are here, slots 4, 5 and 6 in dc2. Member 7 is a fallback in dc2.
+class EachQuorumGetTest : public SloppyGetTest {
+ protected:
+  EachQuorumGetTest() : SloppyGetTest({7, 6, 2, 2, false}) {
+    for (MemberNumber member = 4; member <= 7; ++member) ring_.member(member).labels.dc = "dc2";
+    get_.r = static_cast<uint8_t>(Quorum::each);
+  }
+  std::string asked() const {
+    std::string members;
+    for (const auto& [member, read] : asked_) members += std::to_string(member);
+    return members;
+  }
+  void refuse(MemberNumber member, Answer answer) {
+    msg::ReadDone done;
+    done.id = asked_.at(member).id;
+    done.answer = answer;
+    machine_->on_answer(done, at_, &next());
+    keep();
+  }
+  std::string detail() const { return std::get<msg::GetDone>(*actions_.reply).detail; }
+};
+
+TEST_F(EachQuorumGetTest, AMajorityOfEachDataCentreAnswersAndANearOneSendsTheRecord) {
+  begin({});
+  ASSERT_EQ(asked(), "1245");
+  for (const auto& [member, read] : asked_) EXPECT_EQ(read.digest_only, member != 1) << member;
+  for (const MemberNumber member : msg::Members{1, 2, 4}) tell(member, record_of(1));
+  EXPECT_EQ(outcome(), std::nullopt);
+  tell(5, record_of(1));
+  EXPECT_EQ(outcome(), Answer::ok);
+}
+
+TEST_F(EachQuorumGetTest, ARefusalIsReplacedInItsDataCentre) {
+  begin({});
+  ASSERT_EQ(asked(), "1245");
+  refuse(4, Answer::busy);
+  EXPECT_EQ(asked(), "12456");
+}
+
+TEST_F(EachQuorumGetTest, AHedgeStaysInItsDataCentre) {
+  begin({});
+  ASSERT_EQ(asked(), "1245");
+  for (const MemberNumber member : msg::Members{1, 2, 4}) tell(member, record_of(1));
+  pass();
+  ASSERT_EQ(asked(), "12456");
+  tell(6, record_of(1));
+  EXPECT_EQ(outcome(), Answer::ok);
+}
+
+TEST_F(EachQuorumGetTest, ASpareAnswerDoesNotCountForAnotherDataCentre) {
+  begin({});
+  ASSERT_EQ(asked(), "1245");
+  pass();
+  for (const MemberNumber member : msg::Members{1, 2, 3, 4}) tell(member, record_of(1));
+  EXPECT_EQ(outcome(), std::nullopt);
+}
+
+TEST_F(EachQuorumGetTest, ADarkDataCentreIsNamedSoon) {
+  begin({4, 5, 6});
+  ASSERT_EQ(asked(), "12456");
+  const Instant begun = at_.now;
+  tell(1, record_of(1));
+  tell(2, record_of(1));
+  for (int ticks = 0; ticks < 100 && !outcome(); ++ticks) pass();
+  ASSERT_EQ(outcome(), Answer::unavailable);
+  EXPECT_EQ(detail(), "2 of 4 replicas answered (R=4, epoch 41); no majority in data centre dc2");
+  EXPECT_LT(at_.now - begun, 1s);
+}
+
+TEST_F(EachQuorumGetTest, TooFewSoundCopiesInOneDataCentreAreCorrupt) {
+  begin({});
+  ASSERT_EQ(asked(), "1245");
+  refuse(4, Answer::corrupt);
+  refuse(5, Answer::corrupt);
+  tell(6, record_of(1));
+  ASSERT_EQ(outcome(), Answer::corrupt);
+  EXPECT_NE(detail().find("data centre dc2"), std::string::npos) << detail();
+}
+
+TEST_F(EachQuorumGetTest, AStrictGetWaitsUntilAMajorityOfEachDataCentreHoldsTheRecord) {
+  get_.strict = true;
+  begin({});
+  ASSERT_EQ(asked(), "1245");
+  pass();
+  for (const MemberNumber member : msg::Members{1, 2, 3, 4}) tell(member, record_of(1));
+  tell(5, {});
+  ASSERT_EQ(outcome(), std::nullopt) << "four hold it, but only one of them in dc2";
+  ASSERT_EQ(sent<msg::Merge>().size(), 1u);
+  answer(sent<msg::Merge>()[0], Answer::ok);
+  EXPECT_EQ(outcome(), Answer::ok);
 }
 
 // They have what was put meanwhile, and the slot has all.

@@ -16,8 +16,8 @@ namespace {
 // Members with keys, answering pages as a kv-node does; a page has two records at most.
 class ScanWorld {
  public:
-  ScanWorld(MemberNumber members, uint8_t r, bool strict = false)
-      : ring(members, 3, r, 2, strict), routing_(1, RoutingSettings()) {}
+  ScanWorld(MemberNumber members, uint8_t r, bool strict = false, uint8_t n = 3)
+      : ring(members, n, r, 2, strict), routing_(1, RoutingSettings()) {}
 
   testing::SmallRing ring;
   std::map<MemberNumber, std::map<std::string, Record>> held;
@@ -278,6 +278,39 @@ TEST(ScanMachine, NoMoreThanAreNeededAreAsked) {
   scan.everywhere = true;
   EXPECT_EQ(world.page(scan).answer, Answer::ok);
   EXPECT_EQ(world.asked.size(), 3u);
+}
+
+/// Slots 1, 2 and 3 are here. Slots 4, 5 and 6 are in dc2, and a majority of them has a newer
+/// value.
+ScanWorld two_data_centres() {
+  ScanWorld world(7, 2, false, 6);
+  for (MemberNumber member = 4; member <= 7; ++member) world.ring.member(member).labels.dc = "dc2";
+  for (MemberNumber member = 1; member <= 6; ++member) world.put(member, "a", member < 5 ? 1 : 2);
+  return world;
+}
+
+TEST(ScanMachine, EachQuorumReadsAMajorityOfEachDataCentre) {
+  msg::ClientScan scan;
+  scan.r = static_cast<uint8_t>(Quorum::each);
+  ScanWorld world = two_data_centres();
+  EXPECT_EQ(world.all(scan), "a=a2 ");
+  EXPECT_EQ(world.asked, (std::set<MemberNumber>{1, 2, 4, 5}));
+  world = two_data_centres();
+  world.silent_after[5] = 0;
+  EXPECT_EQ(world.all(scan), "a=a2 ");
+  EXPECT_EQ(world.asked, (std::set<MemberNumber>{1, 2, 4, 5, 6}));
+}
+
+TEST(ScanMachine, EachQuorumNamesTheDataCentreWithoutAMajority) {
+  msg::ClientScan scan;
+  scan.r = static_cast<uint8_t>(Quorum::each);
+  ScanWorld world = two_data_centres();
+  world.take_down(4);
+  world.take_down(5);
+  EXPECT_EQ(world.all(scan),
+            "2 of 2 partitions lack a majority of the replicas in each data centre "
+            "(R=each-quorum, epoch 41); no majority in data centre dc2");
+  EXPECT_EQ(world.asked.count(7), 0u) << "nobody stands in";
 }
 
 TEST(ScanMachine, WhoWasSparedIsAskedWhereAnotherHasLostSomething) {
