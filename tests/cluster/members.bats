@@ -398,7 +398,7 @@ assert_refused() {
   kv-keyspace create single --n 1
   seq 1000 | sed 's/.*/k&\tv&/' | kv-put --tsv --keyspace single
   kv-member pause --yes
-  (assert_exit 3 kv-cluster remove 3) &
+  (assert_exit 5 kv-cluster remove 3) &
   local removing=$!
   await 10 eval 'kv-member --json | jq -e ".[2].state == \"leaving\""'
   kv-status 2>/dev/null | grep -x 'trouble: moves of partitions are paused: kv-member resume'
@@ -440,7 +440,7 @@ assert_refused() {
   assert_not_exist "$KV_CLUSTER_DIR/member-5"
   assert_not_exist "$KV_CLUSTER_DIR/member-4"
   # One that has not gone yet is still asked to.
-  assert_exit 3 kv-cluster remove 3
+  assert_exit 2 kv-cluster remove 3
   assert_equal "$(kv-cluster pids | grep -c '^3 ')" 4
 }
 
