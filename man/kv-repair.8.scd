@@ -34,6 +34,10 @@ A repair that is owed is looked for every second.
 So copies become equal without anybody reading them; *kv-wait --settled* waits for that, and
 *kv-status*(1) shows what is still to do.
 
+A copy that has lost data refills from its own rack or data centre first. *kv-metrics*(1) shows how many records
+kv-repair has copied (_kv\_repair\_records\_moved_), and how many of them went from one data centre to another
+(_kv\_repair\_records\_moved\_between\_dcs_).
+
 *Moves.* Where members have come or gone (*kv-member*(1)), the kv-repair of a partition's next owner
 fetches what that one lacks. The kv-repair of the lowest member that runs asks all kv-nodes how
 far they are, and has the steps that are due agreed by the voters.

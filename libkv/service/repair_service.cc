@@ -230,6 +230,7 @@ Report RepairService::status(Instant now) const {
   report.set("hints_timed_out", hints.timed_out).set("hints_struck", hints.struck);
   report.set("comparisons", trees.comparisons).set("exchanges", trees.exchanges);
   report.set("exchanges_failed", trees.failed).set("records_moved", trees.records_moved);
+  report.set("records_moved_between_dcs", trees.records_moved_between_dcs);
   report.set("bytes_moved", trees.bytes_moved).set("debts_paid", trees.debts_paid);
   report.set("leads_moves", mover_.leads()).set("map_changes", mover_.changes());
   Report waits_for = Report::array();

@@ -196,6 +196,34 @@ strike() {
   kv-scan --tsv --r 1 --timeout 60s | sort | cmp - "$work/found"
 }
 
+# sum_of METRIC: over all members. Fails if no member has it.
+sum_of() {
+  kv-metrics | awk -v name="$1{" 'index($1, name) == 1 { sum += $2; found = 1 } END { print sum; exit !found }'
+}
+
+@test "a wiped member refills from its own data centre" {
+  start_cluster 3 --dc 2 --partitions 16
+  seq -f $'key-%g\tvalue' 10000 | kv-put --tsv --w all
+  kv-wait --settled --timeout 60s
+  # Member 1 is in the data centre of member 3. Member 2 is in the other one.
+  kv-cluster kill 3
+  kv-cluster wipe 3
+  kv-cluster start 3
+  is_refilled() { kv-status --json | jq -e '.members[2] | .keys == 10000 and .refilling == 0'; }
+  await 60 is_refilled
+  kv-wait --settled --timeout 60s
+  local moved far
+  moved=$(sum_of kv_repair_records_moved)
+  far=$(sum_of kv_repair_records_moved_between_dcs)
+  ((moved >= 10000 && far <= 1000)) || fail "$far of $moved records crossed data centres"
+  # Member 2 has no source nearby, and the counter shows it.
+  kv-cluster kill 2
+  kv-cluster wipe 2
+  kv-cluster start 2
+  has_crossed() { (($(sum_of kv_repair_records_moved_between_dcs) >= 10000)); }
+  await 60 has_crossed
+}
+
 # A member that may serve 200 requests a second: three cannot take what all the readers ask for.
 @test "load rises and standby members join, load falls and they stand by again" {
   start_cluster 3 --standby 2

@@ -253,6 +253,11 @@ bool AntiEntropy::is_left_to_peer(const Task& task) const {
          view_.is_up(task.other, DaemonKind::repair);
 }
 
+bool AntiEntropy::is_between_dcs(const Task& task) const {
+  const MemberInfo *one = view_.map->member(task.one), *other = view_.map->member(task.other);
+  return one != nullptr && other != nullptr && one->labels.dc != other->labels.dc;
+}
+
 /// True if the copy has not begun to refill, and a source in the own rack or data centre is to
 /// come.
 bool AntiEntropy::waits_for_nearer(const Task& task) const {
@@ -380,6 +385,8 @@ void AntiEntropy::reap(Instant now, RepairActions* actions) {
     const Running ended = std::move(running_[i]);
     running_.erase(running_.begin() + static_cast<std::ptrdiff_t>(i));
     counters_.records_moved += ended.exchange->records_moved();
+    if (is_between_dcs(ended.task))
+      counters_.records_moved_between_dcs += ended.exchange->records_moved();
     counters_.bytes_moved += ended.exchange->bytes_moved();
     if (ended.exchange->state() == PartitionExchange::State::failed) {
       ++counters_.failed;

@@ -66,6 +66,7 @@ class AntiEntropy {
   struct Counters {
     uint64_t comparisons = 0, exchanges = 0, failed = 0, debts_paid = 0;
     uint64_t records_moved = 0, bytes_moved = 0;
+    uint64_t records_moved_between_dcs = 0;
   };
   const Counters& counters() const { return counters_; }
   /// Compares all shared partitions at once, and not only when that is due.
@@ -129,6 +130,7 @@ class AntiEntropy {
   bool is_equal_since(const Task& task, Instant since) const;
   PartitionExchange::Slots slots_of(const PartitionKey& partition) const;
   bool is_left_to_peer(const Task& task) const;
+  bool is_between_dcs(const Task& task) const;
   bool waits_for_nearer(const Task& task) const;
   Pace& pace_of(MemberNumber member);
   bool lacks_something(const Task& task) const;
