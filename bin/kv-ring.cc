@@ -35,8 +35,9 @@ int main(int argc, char** argv) {
   const auto ring = kv::ask_first(session->client(), session->clock(), "ring", kv::Report(),
                                   session->settings().timeout);
   if (!ring) return kv::to_int(kv::tell_failure(messages, ring.error()));
-  const std::string text = json  ? kv::json_line(ring->report)
-                           : svg ? kv::ring_svg(ring->report)
-                                 : kv::ring_text(ring->report);
+  const kv::Report shown = kv::ring_in_use(ring->report);
+  const std::string text = json  ? kv::json_line(shown)
+                           : svg ? kv::ring_svg(shown)
+                                 : kv::ring_text(shown);
   return kv::to_int(kv::print(messages, text));
 }

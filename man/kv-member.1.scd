@@ -24,7 +24,7 @@ kv-member - add, remove and replace members while the cluster serves
 
 Changes who belongs to a cluster. Each change first shows its plan: how many copies of
 partitions move, about how many bytes that is and how long it takes, and how many copies each member has before and
-after. It asks whether to go on, and then has the change agreed by the voters. The partitions
+after. Only copies that a keyspace uses are counted. It asks whether to go on, and then has the change agreed by the voters. The partitions
 move in the background; reads and writes go on. *kv-ring*(1) shows what moves.
 
 *list* prints a row for each member. It is what the command does without a word.

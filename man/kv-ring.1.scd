@@ -12,7 +12,7 @@ kv-ring - show which members own which partitions
 
 Keys are spread by hash over a fixed number of partitions, and each partition has N slots,
 each owned by a member. For each N that a keyspace uses, *kv-ring* prints the members'
-shares and then the partitions.
+shares and then the partitions. A placement whose keyspaces were all dropped is left out, in every format.
 
 In the table of shares SLOTS is how many slots a member owns, SHARE their part of all,
 and FIRST in how many partitions it comes first.

@@ -241,8 +241,8 @@ Result<ClusterMap> apply(const MemberChange& change, const ClusterMap& map) {
 
 Result<Report> plan_report(const ClusterMap& present, const ClusterMap& next,
                            const std::optional<CopySize>& copy) {
-  KV_ASSIGN(const MovePlan plan, plan_moves(next));
-  std::map<MemberNumber, size_t> before = slots_of(present);
+  KV_ASSIGN(const MovePlan plan, plan_moves(without_unused_placements(next)));
+  std::map<MemberNumber, size_t> before = slots_of(without_unused_placements(present));
   size_t slots = 0, received = 0;
   Report members = Report::array();
   for (const auto& [member, after] : plan.slots) {

@@ -14,6 +14,7 @@
 #include "libkv/command/ring_svg.h"
 #include "libkv/command/session.h"
 #include "libkv/command/text_table.h"
+#include "libkv/model/map_change.h"
 #include "libkv/model/ring_report.h"
 
 namespace kv {
@@ -23,10 +24,11 @@ namespace {
 /// Counts the copies that are still to be filled. A member that answers says how many it has filled
 /// of those that it began.
 size_t unfilled(const ClusterMap& map, const std::optional<ClusterSurvey>& found) {
-  const Result<MovePlan> plan = plan_moves(map);
+  const ClusterMap shown = without_unused_placements(map);
+  const Result<MovePlan> plan = plan_moves(shown);
   size_t left = plan ? plan->slots_moved : 0;
   if (!found) return left;
-  const std::map<MemberNumber, size_t> begun_by = copies_begun(map);
+  const std::map<MemberNumber, size_t> begun_by = copies_begun(shown);
   for (const MemberSurvey& member : found->members) {
     const auto begun = begun_by.find(member.member);
     const Report* filling = member.status ? find_at(*member.status, {"node", "filling"}) : nullptr;
@@ -230,7 +232,7 @@ class MemberCommand {
 
   /// The ring as it is, and who is to take over what.
   Result<ExitCode> draw(const ClusterMap& next) {
-    KV_ASSIGN(const MovePlan plan, plan_moves(next));
+    KV_ASSIGN(const MovePlan plan, plan_moves(without_unused_placements(next)));
     KV_ASSIGN(Informed told, ask_first(session_.client(), session_.clock(), "ring", Report(),
                                        session_.settings().timeout));
     std::set<uint64_t> known;

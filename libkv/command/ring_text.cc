@@ -118,10 +118,18 @@ std::string keyspaces_of(const Report& ring, const Report& placement) {
     if (number_at(keyspace, {by}) == number_at(placement, {by}))
       names += " " + text_at(keyspace, {"name"});
   }
-  return names.empty() ? " none" : names;
+  return names;
 }
 
 }  // namespace
+
+Report ring_in_use(Report ring) {
+  Report used = Report::array();
+  for (const Report& placement : elements_at(ring, {"placements"}))
+    if (!keyspaces_of(ring, placement).empty()) used.append(placement);
+  ring.set("placements", std::move(used));
+  return ring;
+}
 
 std::string ring_text(const Report& ring, size_t columns) {
   std::string out = "cluster " + text_at(ring, {"cluster"}) + " epoch " +

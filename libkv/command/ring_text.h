@@ -7,6 +7,9 @@
 
 namespace kv {
 
+/// Returns a coordinator's answer to the verb `ring` without the placements that no keyspace uses.
+Report ring_in_use(Report ring);
+
 /// `ring`: a coordinator's answer to the verb `ring`. Lines are at most `columns` wide, unless one
 /// partition alone is wider. For each placement a table of shares, then the partitions in rows,
 /// each row beginning with the number of its first one. A partition is its slots' owners in their

@@ -170,9 +170,8 @@ KeyspaceId new_keyspace_id(const ClusterMap& map) {
 /// an unused one, it keeps a single slot of each row.
 void narrow_unused_placements(ClusterMap* map) {
   for (Placement& placement : map->placements) {
-    const bool is_used = std::ranges::count(map->keyspaces, placement.id, &Keyspace::placement) > 0;
-    if (is_used || compute_table(placement, map->partition_bits, owners_in(*map), placement.table,
-                                 limits::fallbacks_default))
+    if (is_used(*map, placement) || compute_table(placement, map->partition_bits, owners_in(*map),
+                                                  placement.table, limits::fallbacks_default))
       continue;
     placement.n = 1;
     placement.counts.clear();
@@ -375,6 +374,15 @@ Result<ClusterMap> without_client(const ClusterMap& map, const std::string& name
       next.clients, [&name](const ClientAccess& client) { return client.name == name; });
   if (removed == 0) return refusal("there is no client " + name);
   return next;
+}
+
+bool is_used(const ClusterMap& map, const Placement& placement) {
+  return std::ranges::count(map.keyspaces, placement.id, &Keyspace::placement) > 0;
+}
+
+ClusterMap without_unused_placements(ClusterMap map) {
+  std::erase_if(map.placements, [&map](const Placement& each) { return !is_used(map, each); });
+  return map;
 }
 
 ClusterMap with_purges(const ClusterMap& map, const PurgeStep& step) {

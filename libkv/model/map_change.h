@@ -81,6 +81,11 @@ Result<ClusterMap> with_client(const ClusterMap& map, const ClientAccess& client
 /// Errors: invalid (there is none of that name).
 Result<ClusterMap> without_client(const ClusterMap& map, const std::string& name);
 
+/// True if a keyspace has this placement. A placement stays in the map after its last keyspace.
+bool is_used(const ClusterMap& map, const Placement& placement);
+/// The map as people are shown it. Not to be proposed.
+ClusterMap without_unused_placements(ClusterMap map);
+
 /// A purge's change of the partitions' rounds.
 struct PurgeStep {
   std::vector<PartitionKey> begun;   ///< Their round rises.

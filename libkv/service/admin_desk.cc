@@ -289,6 +289,7 @@ Report AdminDesk::cluster() const {
     size_t owned = 0;
     size_t minted = 0;
     for (const Placement& placement : map.placements) {
+      if (!is_used(map, placement)) continue;
       for (const PartitionRow& partition : placement.table) {
         for (size_t s = 0; s < partition.slots.size(); ++s) {
           owned += partition.slots[s].owner == member.number ? 1 : 0;

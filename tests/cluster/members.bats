@@ -523,6 +523,23 @@ assert_refused() {
   assert_equal "$(kv-status --json | jq .verdict.partitions)" 8
 }
 
+@test "the placement of a dropped keyspace is in no ring and no plan" {
+  start_cluster 4 --partitions 8
+  kv-member plan remove 4 >before
+  kv-keyspace create pairs --n 2
+  has_placements() { [[ $(kv-ring --json | jq -c '[.placements[].n]') == "$1" ]]; }
+  await 10 has_placements '[3,2]'
+  kv-keyspace drop pairs --yes
+  await 10 has_placements '[3]'
+  assert_equal "$(kv-ring | grep '^N=')" 'N=3, keyspaces: default'
+  assert_equal "$(kv-ring --svg | grep -c 'N *= *2')" 0
+  assert_equal "$(kv-member plan remove 4 --svg | grep -c 'N *= *2')" 0
+  kv-member plan remove 4 >after
+  # The estimate of bytes and time may differ.
+  assert_equal "$(sed 's/, about.*//' after)" "$(sed 's/, about.*//' before)"
+  assert_equal "$(copies)" '6 6 6 6'
+}
+
 @test "kv-scale --once fails if nobody answers" {
   assert_exit 3 kv-scale --once --target 10 --window 100ms --interval 100ms --timeout 200ms \
     --endpoint "ipc://$KV_CLUSTER_DIR/nobody"

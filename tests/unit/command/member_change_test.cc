@@ -45,6 +45,17 @@ TEST(MemberChange, CopiesOfOneKeyDoNotMeetOnAHost) {
       << refused.error().what;
 }
 
+TEST(MemberChange, APlanLeavesOutPlacementsWithoutKeyspaces) {
+  const auto plan_of = [](const ClusterMap& map) {
+    return plan_text(*plan_report(map, *changed(map, {"remove", "4"}), std::nullopt));
+  };
+  const ClusterMap before = testing::map_of_hosts({"h1", "h2", "h3", "h4"});
+  ClusterMap map = *with_keyspace(before, {.name = "pairs", .n = 2});
+  EXPECT_NE(plan_of(map), plan_of(before));
+  map.keyspaces.pop_back();
+  EXPECT_EQ(plan_of(map), plan_of(before));
+}
+
 TEST(MemberChange, LabelsNeedMembersAndNames) {
   const ClusterMap map = map_with_a_shared_host();
   for (const std::vector<std::string>& words : {std::vector<std::string>{"label", "1"},

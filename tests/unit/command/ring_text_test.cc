@@ -69,7 +69,13 @@ TEST(RingText, MarksWhatIsDownSuspectedAndMoving) {
            Report::array().append(Report::object().set("n", 2).set("rows", std::move(rows))));
   const std::string text = ring_text(ring);
   EXPECT_NE(text.find("\n0 1>3?,2!\n"), std::string::npos) << text;
-  EXPECT_NE(text.find("N=2, keyspaces: none\n"), std::string::npos) << text;
+}
+
+TEST(RingText, APlacementWithoutKeyspacesIsLeftOut) {
+  const Report used = ring_of(2);
+  Report ring = used;
+  ring["placements"].append(Report::object().set("placement", 2).set("n", 2));
+  EXPECT_EQ(ring_text(ring_in_use(ring)), ring_text(used));
 }
 
 }  // namespace
