@@ -82,6 +82,9 @@ All steps that are due become one change of the cluster map. All kv-repairs can 
 first that runs does. So a move goes on whoever dies, and waits only while the member that
 hands on, or the one that takes over, is away.
 
+A member's own kv-repair fills its new copies and delivers its hints. While that daemon is down, those partitions wait
+and the others go on. *--wait* and *kv-status*(1) name the daemon.
+
 All members must run this version before the first change of members.
 
 # OPTIONS
@@ -94,7 +97,7 @@ All members must run this version before the first change of members.
 
 *--wait*
 	Return when everything has moved. Every ten seconds stderr tells how many copies are filled, how fast, and how
-	much time is left, and which members that are down it waits for. If it is interrupted, the moves go on.
+	much time is left, and which members or kv-repairs that are down it waits for. If it is interrupted, the moves go on.
 
 *--last-copies*
 	*dead*: go on although some keys have, or may have, no other copy. They are lost.

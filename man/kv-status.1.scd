@@ -61,7 +61,7 @@ cluster does not hear another part.
 A line beginning with *trouble:* stands for what somebody should look into: a kv-node that takes
 no writes, and why (a full disk, a sync that failed); one that found damage in its files when it
 started; partitions with blocks, or hints, that cannot be read. kv-node(8) says what to do. Such
-lines also name the voters whose absence keeps the cluster map from changing,
+lines also name the voters whose absence keeps the cluster map from changing, a kv-repair that moves wait for,
 a member that holds up the purge of what was deleted, a clock that differs from the others' by more than a second, and settings in a member's
 kv.toml that the cluster map does not have. The map counts.
 

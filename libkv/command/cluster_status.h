@@ -54,6 +54,10 @@ std::vector<std::string> disagreements(const ClusterSurvey& survey);
 /// writes, it was found damaged, or cannot be read through; and of its settings and its clock.
 std::vector<std::string> troubles(const ClusterSurvey& survey);
 
+/// One phrase for each kv-repair that does not answer, while moves need it to fill copies or to
+/// deliver hints.
+std::vector<std::string> repairs_awaited(const ClusterSurvey& survey);
+
 /// It has no cluster map, and its settings name nobody who would give it one.
 bool has_nobody_to_ask(const MemberSurvey& member);
 /// Returns the members whose clocks differ from the others' by over a second, and by how many

@@ -322,6 +322,8 @@ class MemberCommand {
                 " is down, and what it is to give or to take waits for it: start it, or, if it is "
                 "lost, kv-member dead " +
                 std::to_string(member.number);
+    if (found)
+      for (const std::string& awaited : repairs_awaited(*found)) text += "; " + awaited;
     return text + (map.moves_paused ? "; moves are paused: kv-member resume" : "");
   }
 

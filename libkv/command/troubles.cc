@@ -112,7 +112,31 @@ void look_at_voters(const ClusterSurvey& survey, std::vector<std::string>* found
                      ": members and keyspaces cannot change");
 }
 
+/// True if a row lists the member as leaving: it stays there until its hints are delivered.
+bool leaves_a_row(const Report& ring, MemberNumber member) {
+  for (const Report& placement : elements_at(ring, {"placements"}))
+    for (const Report& row : elements_at(placement, {"rows"}))
+      for (const Report& leaving : elements_at(row, {"leaving"}))
+        if (leaving.as_unsigned() == member) return true;
+  return false;
+}
+
 }  // namespace
+
+std::vector<std::string> repairs_awaited(const ClusterSurvey& survey) {
+  std::vector<std::string> found;
+  for (const MemberSurvey& member : survey.members) {
+    if (!member.status || find_at(*member.status, {"repair", "error"}) == nullptr) continue;
+    const uint64_t filling = number_at(*member.status, {"node", "filling"});
+    const uint64_t hints = number_at(*member.status, {"node", "hints"});
+    if (filling == 0 && (hints == 0 || !leaves_a_row(survey.ring, member.member))) continue;
+    found.push_back("moves wait for member " + std::to_string(member.member) +
+                    "'s kv-repair, which does not answer: it has " +
+                    (filling > 0 ? counted(filling, "partition") + " to fill"
+                                 : counted(hints, "hint") + " to deliver"));
+  }
+  return found;
+}
 
 bool has_nobody_to_ask(const MemberSurvey& member) {
   const Report* gossip = member.status ? find_at(*member.status, {"gossip"}) : nullptr;
@@ -142,6 +166,7 @@ std::vector<std::string> troubles(const ClusterSurvey& survey) {
   std::vector<std::string> found;
   if (flag_at(survey.ring, {"moves_paused"}))
     found.emplace_back("moves of partitions are paused: kv-member resume");
+  for (std::string& text : repairs_awaited(survey)) found.push_back(std::move(text));
   for (const auto& [member, apart] : clocks_apart(survey))
     found.push_back("member " + std::to_string(member) + "'s clock is " +
                     length_text(std::abs(apart)) + (apart < 0 ? " behind" : " ahead of") +

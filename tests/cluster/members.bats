@@ -488,6 +488,33 @@ assert_refused() {
   KV_ENDPOINT=$gone,$KV_ENDPOINT kv-keyspace create late
 }
 
+# Member 2 leaves while the kv-repair of member 3 is away. Members 1, 3 and 4 get four copies each.
+# remove_without_repair HALT RESUME: two commands of kv-cluster.
+remove_without_repair() {
+  start_cluster 4 --partitions 16
+  seq -f $'key-%g\tvalue' 1000 | kv-put --tsv
+  kv-cluster "$1" 3 kv-repair
+  timeout 90 kv-member remove 2 --yes --wait >out 2>err 3>&- &
+  local waiting=$! named="moves wait for member 3's kv-repair, which does not answer: it has 4 partitions"
+  is_held_up_alone() { [[ $(copies) == '16 4 12 16' ]]; }
+  # The leader's pauses for slow copies would add up to 30 s.
+  await 25 is_held_up_alone
+  kv-status >status || true
+  grep "^trouble: $named" status
+  await 30 grep -q "$named" err
+  kv-cluster "$2" 3 kv-repair
+  wait "$waiting"
+  assert_equal "$(copies)" '16 16 16'
+}
+
+@test "a stopped kv-repair holds up only the moves to its member, and is named" {
+  remove_without_repair stop start
+}
+
+@test "a kv-repair that hangs holds up only the moves to its member, and is named" {
+  remove_without_repair pause resume
+}
+
 @test "without a key's own replicas it is unavailable, and not missing" {
   start_cluster 4 --partitions 16
   kv-keyspace create solo --n 1

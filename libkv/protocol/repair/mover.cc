@@ -69,8 +69,7 @@ void Mover::decide(Instant now, RepairActions* actions) {
   if (!leads() || proposal_ != 0) return;
   if (pause_ == Duration::zero()) lengthen_pause(now);
   if (RingStep back = turn_back(); back.next) return propose(std::move(*back.next), now, actions);
-  RingStep step = take_steps(*view_.map, words_);
-  take_back_copies(&step);
+  RingStep step = due_steps();
   const bool is_patient = step.waiting > 0 && now < partly_at_;
   if (is_patient) return;
   if (step.waiting > 0) lengthen_pause(now);
@@ -78,6 +77,20 @@ void Mover::decide(Instant now, RepairActions* actions) {
   if (RingStep begun = begin_more(); begun.next)
     return propose(std::move(*begun.next), now, actions);
   if (step.waiting == 0 && all_told()) rest(now);
+}
+
+/// `waiting` leaves out the work of kv-repairs that are down. Their return changes the view.
+RingStep Mover::due_steps() const {
+  RingStep step = take_steps(*view_.map, words_);
+  const auto is_stalled = [this](const auto& entry) { return !has_repair(entry.first); };
+  if (step.waiting > 0 && std::any_of(words_.begin(), words_.end(), is_stalled)) {
+    MoveWords as_if_done = words_;
+    for (auto& entry : as_if_done)
+      if (is_stalled(entry)) entry.second = {};
+    step.waiting = take_steps(*view_.map, as_if_done).waiting;
+  }
+  take_back_copies(&step);
+  return step;
 }
 
 /// True if each kv-node that is up has answered for this map. One that does not hold it yet is
@@ -93,7 +106,7 @@ bool Mover::all_told() const {
 void Mover::take_back_copies(RingStep* step) const {
   std::set<PartitionKey> rows;
   for (const auto& [member, word] : words_) {
-    step->waiting += word.silent.size();
+    if (has_repair(member)) step->waiting += word.silent.size();
     rows.insert(word.returning.begin(), word.returning.end());
   }
   if (rows.empty()) return;

@@ -11,7 +11,9 @@
 // them loses each compare-and-set, and plans anew.
 //
 // Each change of rows makes requests plan anew, so few of them take many steps: where some
-// partitions are done and others are not, it waits, and longer each time.
+// partitions are done and others are not, it waits, and longer each time. It does not wait for the
+// rows of a member whose kv-repair is down: only that daemon fills its copies and delivers its
+// hints.
 //
 // Pure.
 #pragma once
@@ -57,6 +59,8 @@ class Mover {
   void ask(Instant now, RepairActions* actions);
   void decide(Instant now, RepairActions* actions);
   bool all_told() const;
+  RingStep due_steps() const;
+  bool has_repair(MemberNumber member) const { return view_.is_up(member, DaemonKind::repair); }
   void take_back_copies(RingStep* step) const;
   void lengthen_pause(Instant now);
   std::set<MemberNumber> ready() const;

@@ -98,6 +98,21 @@ TEST(ClusterStatus, MembersThatDoNotReachEachOtherAreNoQuorum) {
   EXPECT_EQ(number_at(status_of(survey), {"verdict", "reads_fail"}), 2u);
 }
 
+TEST(ClusterStatus, AStoppedRepairIsNamedWhereMovesWaitForIt) {
+  ClusterSurvey survey = sample_survey();
+  Report& status = *survey.members[2].status;
+  status["node"].set("filling", 2).set("hints", 5);
+  EXPECT_EQ(troubles(survey), Texts());
+  status.set("repair", Report::object().set("error", "unavailable"));
+  const std::string waits = "moves wait for member 3's kv-repair, which does not answer: it has ";
+  EXPECT_EQ(troubles(survey), Texts{waits + "2 partitions to fill"});
+  status["node"].set("filling", 0);
+  EXPECT_EQ(troubles(survey), Texts()) << "no move needs these hints";
+  const Report row = Report::object().set("leaving", Report::array().append(3));
+  survey.ring["placements"].append(Report::object().set("rows", Report::array().append(row)));
+  EXPECT_EQ(troubles(survey), Texts{waits + "5 hints to deliver"});
+}
+
 TEST(ClusterStatus, AKeyspaceMayCountByDataCentre) {
   ClusterSurvey survey = sample_survey();
   Report members = Report::array();

@@ -102,6 +102,27 @@ TEST_F(MoverTest, WaitsForThoseThatStillFillButNotForever) {
   EXPECT_TRUE(proposed_);
 }
 
+TEST_F(MoverTest, AStoppedRepairHoldsUpOnlyTheCopiesOfItsMember) {
+  const auto go_on = [this] {
+    while (proposed_) show(*std::exchange(proposed_, std::nullopt));
+  };
+  show(*with_member(map_, member(4)));
+  go_on();
+  up_[3].daemons_up = 0x7;  // Its kv-repair does not run.
+  for (PartitionId id = 0; id < map_.partitions(); ++id) filling_[3].push_back({1, id});
+  show(*with_state(map_, 2, MemberState::leaving));
+  go_on();
+  const auto begun = copies_begun(map_);
+  ASSERT_EQ(begun.size(), 1u);
+  EXPECT_EQ(moves_left(map_).slots, begun.at(3));
+  up_[3].daemons_up = 0xf;
+  look();
+  filling_.clear();
+  pass(1s);
+  go_on();
+  EXPECT_TRUE(is_at_rest(map_));
+}
+
 TEST_F(MoverTest, MovesForAChangeThatIsUndoneAreTurnedBackAtOnce) {
   const auto go_on = [this] {
     while (proposed_) show(*std::exchange(proposed_, std::nullopt));
