@@ -43,7 +43,8 @@ int main(int argc, char** argv) {
       .notes =
           "Each look prints a line: seconds, requests a second, active members, standby members, "
           "the\n"
-          "p99 in ms, percent of the fullest disk; stay, grow or shrink, and why.",
+          "p99 in ms, percent of the fullest disk; stay, grow or shrink, and why.\n"
+          "The member that leaves serves the lowest rate for its weight; former standbys go first.",
   };
   kv::add_client_options(program, flags, false);
   if (const auto code = kv::parse_command_line(program, argc, argv)) return kv::to_int(*code);

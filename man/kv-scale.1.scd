@@ -13,7 +13,7 @@ kv-scale - let members join and stand by as the load asks for
 Watches up to three loads, each beside a limit: how many requests a second a member serves, how long clients
 wait, and how full the members' disks are. If one of them has been above its limit for a whole window, a
 member that stands by joins, and gets its share of the partitions. If by each of them the others would have
-less than a part of the limit without it, the last member hands its partitions on and stands by. Members stand by that
+less than a part of the limit without it, the least useful member hands its partitions on and stands by. Members stand by that
 were added with *kv-member add --standby*.
 
 ```
@@ -26,8 +26,13 @@ were added with *kv-member add --standby*.
 So a member that has just joined does not leave at the same load. After each change, and while partitions
 move, nothing else is done. While a member is away none leaves, and others may join in its place.
 
+The least useful member is the one whose kv-node served the fewest reads and writes a second for its weight, on average
+over the window. Standbys that this run of *kv-scale* let join go before all others. Among equals the highest number goes.
+A member is passed over if the others cannot hold all copies without it, or only in fewer data centres or racks.
+
 It prints a line for each look: seconds, requests a second, active members, members that stand by, the highest
-p99 of a coordinator in ms, how full the fullest disk is in percent, *stay*, *grow* or *shrink*, and why.
+p99 of a coordinator in ms, how full the fullest disk is in percent, *stay*, *grow* or *shrink*, and why. A line with *shrink* names
+the member, its rate and its weight, except with *--replay*.
 
 Run it on one host, by the unit _kv-scale.service_, or with *--once* by a timer. Two of them would only get
 in each other's way.

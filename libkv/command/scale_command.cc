@@ -92,6 +92,12 @@ Result<ExitCode> replay(const ScaleOptions& options) {
   return ExitCode::done;
 }
 
+/// Returns by how much a member's counter has risen since `last`, and stores the new count.
+uint64_t rise_of(MemberNumber member, uint64_t count, std::map<MemberNumber, uint64_t>* last) {
+  const uint64_t before = std::exchange(last->try_emplace(member, count).first->second, count);
+  return count >= before ? count - before : count;
+}
+
 class Scaling {
  public:
   Scaling(Session& session, const ScaleOptions& options, const Messages& messages)
@@ -134,9 +140,9 @@ class Scaling {
     }
     sample.moves = moves_left(held.map).slots > 0;
     ScaleDecision decision = policy_.decide(sample);
-    const Status done = decision.what == What::stay || options_.dry_run
-                            ? Status()
-                            : act(std::move(held), &decision);
+    const Status done = decision.what == What::grow     ? grow(std::move(held), &decision)
+                        : decision.what == What::shrink ? shrink(std::move(held), &decision)
+                                                        : Status();
     told_ = tell(line_of(sample, decision, options_.json));
     return done;
   }
@@ -160,6 +166,7 @@ class Scaling {
     const Instant now = session_.clock().now();
     const auto answers = ask_each(session_.client().keys(), questions,
                                   std::min<Duration>(session_.settings().timeout, 2s));
+    const double seconds = seconds_of(now - std::exchange(looked_at_, now));
     uint64_t begun = 0;
     answering_.clear();
     for (size_t i = 0; i < answers.size(); ++i) {
@@ -169,10 +176,9 @@ class Scaling {
       uint64_t count = 0;
       for (const char* what : {"puts", "gets", "scans"})
         count += number_at(*answers[i], {"coordinator", what});
-      const auto [last, is_new] = counts_.try_emplace(member, count);
-      const uint64_t fresh = is_new ? 0 : count >= last->second ? count - last->second : count;
+      const uint64_t fresh = rise_of(member, count, &counts_);
       begun += fresh;
-      last->second = count;
+      measure_node(map.members[i], *answers[i], seconds, sample);
       // A coordinator that is not asked goes on telling its last latencies.
       for (const char* latency : {"get_us_p99", "put_us_p99"})
         if (fresh >= kTellingRequests)
@@ -187,26 +193,59 @@ class Scaling {
         sample->disk = std::max(sample->disk, 100 * used / std::max(used + free, 1.0));
       }
     }
-    const double seconds = seconds_of(now - std::exchange(looked_at_, now));
     sample->rate = seconds > 0 ? static_cast<double>(begun) / seconds : 0;
   }
 
-  Status act(HeldMap held, ScaleDecision* decision) {
-    const bool grows = decision->what == What::grow;
-    const MemberNumber member = grows ? standby_of(held.map) : least_useful_of(held.map);
+  /// Adds the rate of an active member's kv-node to the sample.
+  void measure_node(const MemberInfo& member, const Report& status, double seconds,
+                    ScaleSample* sample) {
+    if (find_at(status, {"node", "reads"}) == nullptr) return;
+    uint64_t count = 0;
+    for (const char* what : {"reads", "mints", "merges"})
+      count += number_at(status, {"node", what});
+    const auto fresh = static_cast<double>(rise_of(member.number, count, &served_));
+    if (member.state == MemberState::active && seconds > 0)
+      sample->members.push_back({member.number, member.weight, fresh / seconds});
+  }
+
+  Status grow(HeldMap held, ScaleDecision* decision) {
+    if (options_.dry_run) return {};
+    const MemberNumber member = standby_of(held.map);
     if (member == 0) {
-      if (!options_.hooks) policy_.nothing_changed();
-      *decision = {What::stay, decision->reason + ", but " +
-                                   (grows ? "no member stands by" : "none can be done without")};
-      return grows ? run_hook("add", "") : Status();
+      stay("no member stands by", has_hook("add"), decision);
+      return run_hook("add", "");
     }
-    const std::string number = std::to_string(member);
-    decision->reason += ": member " + number + (grows ? " joins" : " stands by");
-    const MemberState state = grows ? MemberState::active : MemberState::standby;
+    decision->reason += ": member " + std::to_string(member) + " joins";
+    KV_TRY(set_state(std::move(held), member, MemberState::active));
+    policy_.note_joined(member);
+    return {};
+  }
+
+  Status shrink(HeldMap held, ScaleDecision* decision) {
+    const auto leaver =
+        policy_.least_useful([&](MemberNumber member) { return can_stand_by(held.map, member); });
+    if (!leaver) {
+      stay("none can be done without", options_.hooks.has_value(), decision);
+      return {};
+    }
+    decision->reason +=
+        ": member " + std::to_string(leaver->member) + " stands by: " + leaver->reason;
+    if (options_.dry_run) return {};
+    KV_TRY(set_state(std::move(held), leaver->member, MemberState::standby));
+    if (has_hook("remove")) retiring_ = leaver->member;
+    return {};
+  }
+
+  /// The decision cannot be carried out. With `pauses` the next one waits as after a change.
+  void stay(const std::string& why, bool pauses, ScaleDecision* decision) {
+    if (!pauses) policy_.nothing_changed();
+    *decision = {What::stay, decision->reason + ", but " + why};
+  }
+
+  Status set_state(HeldMap held, MemberNumber member, MemberState state) {
     KV_ASSIGN(changed_, change_map(session_, std::move(held), [&](const ClusterMap& map) {
                 return with_state(map, member, state);
               }));
-    if (!grows && options_.hooks) retiring_ = member;
     return {};
   }
 
@@ -221,15 +260,7 @@ class Scaling {
     return 0;
   }
 
-  /// The last one that the others can do without.
-  static MemberNumber least_useful_of(const ClusterMap& map) {
-    for (auto member = map.members.rbegin(); member != map.members.rend(); ++member) {
-      if (member->state != MemberState::active) continue;
-      const auto next = with_state(map, member->number, MemberState::standby);
-      if (next && plan_moves(*next)) return member->number;
-    }
-    return 0;
-  }
+  bool has_hook(const std::string& /*name*/) const { return options_.hooks.has_value(); }
 
   Status run_hook(const std::string& name, const std::string& member) {
     if (!options_.hooks) return {};
@@ -246,6 +277,7 @@ class Scaling {
   const Messages& messages_;
   ScalePolicy policy_;
   std::map<MemberNumber, uint64_t> counts_;  ///< Requests, as last told.
+  std::map<MemberNumber, uint64_t> served_;  ///< Operations of the kv-nodes, as last told.
   std::vector<MemberNumber> answering_;
   Epoch changed_ = 0;                     ///< The map of the last change.
   std::optional<MemberNumber> retiring_;  ///< Came to stand by, and has partitions yet.

@@ -1,8 +1,13 @@
 #include "libkv/command/scale_policy.h"
 
 #include <algorithm>
+#include <cmath>
 #include <cstdio>
+#include <tuple>
 #include <utility>
+
+#include "libkv/model/map_change.h"
+#include "libkv/model/ring_moves.h"
 
 namespace kv {
 
@@ -28,7 +33,59 @@ std::string text_of(const ScaleSample& sample, double serving, const ScaleSettin
   return text;
 }
 
+/// Returns how many data centres and racks the copies of a key can be spread over.
+std::pair<size_t, size_t> spread_of(const ClusterMap& map) {
+  std::set<std::string> dcs;
+  std::set<std::pair<std::string, std::string>> racks;
+  for (const MemberInfo& member : map.members) {
+    if (member.state != MemberState::active || member.weight == 0) continue;
+    dcs.insert(member.labels.dc);
+    racks.emplace(member.labels.dc, member.labels.rack);
+  }
+  size_t copies = 0;
+  for (const Placement& placement : map.placements)
+    if (is_used(map, placement)) copies = std::max<size_t>(copies, placement.n);
+  return {std::min(dcs.size(), copies), std::min(racks.size(), copies)};
+}
+
 }  // namespace
+
+bool can_stand_by(const ClusterMap& map, MemberNumber member) {
+  const auto next = with_state(map, member, MemberState::standby);
+  return next && spread_of(*next) == spread_of(map) && plan_moves(*next);
+}
+
+double ScalePolicy::mean_rate_of(MemberNumber member) const {
+  double sum = 0, samples = 0;
+  for (const Seen& seen : seen_) {
+    const auto load = std::ranges::find(seen.members, member, &MemberLoad::member);
+    if (load == seen.members.end()) continue;
+    sum += load->rate;
+    ++samples;
+  }
+  return sum / std::max(samples, 1.0);
+}
+
+std::optional<ScaleLeaver> ScalePolicy::least_useful(
+    const std::function<bool(MemberNumber)>& can_go) const {
+  std::vector<MemberLoad> order = seen_.back().members;
+  for (MemberLoad& load : order) load.rate = mean_rate_of(load.member);
+  // Rates are rounded, so that noise does not decide in an idle cluster: the last member goes.
+  const auto usefulness = [this](const MemberLoad& load) {
+    const double for_weight = load.weight == 0 ? 0 : std::round(load.rate / load.weight);
+    return std::tuple(!joined_.contains(load.member), for_weight, -load.member);
+  };
+  std::ranges::sort(order, {}, usefulness);
+  for (const MemberLoad& load : order) {
+    if (!can_go(load.member)) continue;
+    return ScaleLeaver{load.member,
+                       "it serves " + rounded(load.rate) + " operations/s at weight " +
+                           std::to_string(load.weight) + ", the least of the " +
+                           (joined_.contains(load.member) ? "former standbys" : "members") +
+                           " that can go"};
+  }
+  return std::nullopt;
+}
 
 ScaleDecision ScalePolicy::decided(ScaleDecision::What what, Instant now, std::string reason) {
   quiet_until_ = now + settings_.pause;
@@ -46,7 +103,7 @@ ScaleDecision ScalePolicy::decide(const ScaleSample& sample) {
   using What = ScaleDecision::What;
   const uint64_t answering = sample.active - std::min(sample.active, sample.away);
   const auto serving = static_cast<double>(std::max<uint64_t>(answering, 1));
-  seen_.push_back({sample.at, loads_of(sample, serving)});
+  seen_.push_back({sample.at, loads_of(sample, serving), sample.members});
   // One sample from before the window's begin shows that all of it was seen.
   while (seen_.size() > 1 && seen_[1].at <= sample.at - settings_.window) seen_.pop_front();
   if (sample.moves && sample.away == 0) return {What::stay, "partitions are still moving"};

@@ -14,6 +14,9 @@
 // Members that are away serve nothing: others may join meanwhile, also if moves wait for those, and
 // none leaves.
 //
+// The least useful member leaves: the one whose kv-node served the fewest operations a second for
+// its weight during the window. Members that this policy let join go before the others.
+//
 // Pure. Not thread-safe.
 #pragma once
 
@@ -21,9 +24,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
+#include <optional>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "libkv/base/time.h"
+#include "libkv/model/cluster_map.h"
 
 namespace kv {
 
@@ -41,6 +49,13 @@ struct ScaleSettings {
   uint64_t members_max = 1000;
 };
 
+/// An active member in one sample.
+struct MemberLoad {
+  MemberNumber member = 0;
+  uint32_t weight = 1;
+  double rate = 0;  ///< Reads and writes a second that its kv-node serves.
+};
+
 struct ScaleSample {
   Instant at{};
   double rate = 0;  ///< Requests a second, of all members together.
@@ -50,6 +65,7 @@ struct ScaleSample {
   bool moves = false;  ///< Partitions are on their way.
   uint64_t away = 0;   ///< Active members that do not answer.
   bool is_untold = false;  ///< Of a member it is not known how full its disk is.
+  std::vector<MemberLoad> members = {};
 };
 
 struct ScaleDecision {
@@ -57,6 +73,14 @@ struct ScaleDecision {
   What what = What::stay;
   std::string reason;
 };
+
+struct ScaleLeaver {
+  MemberNumber member = 0;
+  std::string reason;
+};
+
+/// True if the other members can take all copies, in as many data centres and racks as before.
+bool can_stand_by(const ClusterMap& map, MemberNumber member);
 
 class ScalePolicy {
  public:
@@ -69,19 +93,27 @@ class ScalePolicy {
   }
   /// The last decision could not be carried out: the next one need not wait.
   void nothing_changed() { quiet_until_ = {}; }
+  /// A standby has joined after a decision to grow.
+  void note_joined(MemberNumber member) { joined_.insert(member); }
+  /// Returns the least useful member of the last sample that can go; none if no member can.
+  /// REQUIRES: decide() was called.
+  std::optional<ScaleLeaver> least_useful(const std::function<bool(MemberNumber)>& can_go) const;
 
  private:
   using Loads = std::array<double, kScaleLoads>;
   struct Seen {
     Instant at;
     Loads loads;  ///< Of all members together, as parts of a member's limits.
+    std::vector<MemberLoad> members;
   };
+  double mean_rate_of(MemberNumber member) const;
   Loads loads_of(const ScaleSample& sample, double serving) const;
   ScaleDecision decided(ScaleDecision::What what, Instant now, std::string reason);
 
   const ScaleSettings settings_;
   std::deque<Seen> seen_;  ///< Samples of the window.
   Instant quiet_until_{};
+  std::set<MemberNumber> joined_;
 };
 
 }  // namespace kv

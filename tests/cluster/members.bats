@@ -240,7 +240,7 @@ HOOK
   kv-scale --target 200 --interval 300ms --window 1s --pause 2s --hooks ./hooks >scale.log &
   local scaling=$! readers=() i
   for i in 1 2 3; do
-    read_until_stopped &
+    read_until_stopped k &
     readers+=("$!")
   done
   await 60 has_active 5
@@ -252,9 +252,30 @@ HOOK
   wait "$scaling" || true
   [[ ! -s failed ]] || fail "$(head -n 3 failed)"
   assert_equal "$(awk '$7 != "stay" { print $7 }' scale.log | paste -sd ' ')" 'grow grow shrink shrink'
-  assert_equal "$(cat removed)" $'5 0\n4 0'
+  assert_equal "$(sort removed)" $'4 0\n5 0'
   # The same looks can be judged again, by another target.
   assert_equal "$(kv-scale --target 100000 --replay scale.log | awk '$7 == "grow"' | wc -l)" 0
+}
+
+@test "the member that serves least stands by, and kv-scale says why" {
+  start_cluster 4 --partitions 16
+  # Only one key is read, and member 2 has no copy of it.
+  local key
+  for key in {1..100}; do
+    if kv-explain "$key" --json | jq -e '.slots | index(2) == null'; then break; fi
+  done
+  kv-keyspace alter default --r all
+  kv-put "$key" v
+  read_until_stopped "$key" &
+  local reading=$! scale=(kv-scale --once --target 100000000 --interval 300ms --window 1s)
+  "${scale[@]}" --dry-run >dry.log
+  "${scale[@]}" >scale.log
+  touch stop
+  wait "$reading"
+  local reason='member 2 stands by: it serves [0-9.]* operations/s at weight 1, the least of the members'
+  grep "$reason" scale.log
+  grep "$reason" dry.log
+  assert_equal "$(kv-member --json | jq -r '.[1].state')" standby
 }
 
 has_removed() {
@@ -262,8 +283,8 @@ has_removed() {
 }
 
 read_until_stopped() {
-  while [[ ! -e stop ]]; do
-    seq 500 | sed 's/.*/k/' | kv-get --tsv - >/dev/null 2>>failed || echo "get: $?" >>failed
+  while [[ ! -e stop && -d $KV_CLUSTER_DIR ]]; do
+    seq 500 | sed "s/.*/$1/" | kv-get --tsv - >/dev/null 2>>failed || echo "get: $?" >>failed
   done
 }
 

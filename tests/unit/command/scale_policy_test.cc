@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/kit/map_of_hosts.h"
+
 namespace kv {
 namespace {
 
@@ -78,7 +80,7 @@ TEST_F(ScalePolicyTest, WhileAMemberIsAwayOthersMayJoinAndNoneLeaves) {
 }
 
 TEST_F(ScalePolicyTest, NothingFlapsAtAnyLoad) {
-  for (double rate = 0; rate < 700; rate += 10) {
+  for (int rate = 0; rate < 700; rate += 10) {
     run(rate, 20min);
     EXPECT_EQ(run(rate, 60min), "") << rate << " requests/s by " << active_;
   }
@@ -96,6 +98,56 @@ TEST_F(ScalePolicyTest, WaitsWhilePartitionsMove) {
   moves_ = false;
   EXPECT_EQ(run(900, 10s), "+");
   EXPECT_EQ(run(900, 110s), "");
+}
+
+class LeastUsefulTest : public ScalePolicyTest {
+ protected:
+  void see(const std::vector<MemberLoad>& members) {
+    now_ += 10s;
+    policy_.decide({.at = now_, .active = members.size(), .members = members});
+  }
+  ScaleLeaver leaver(MemberNumber needed = 0) const {
+    return policy_.least_useful([needed](MemberNumber member) { return member != needed; })
+        .value_or(ScaleLeaver());
+  }
+};
+
+TEST_F(LeastUsefulTest, TheLowestRateForItsWeightGoes) {
+  see({{1, 1, 50}, {2, 3, 90}, {3, 1, 40}, {4, 1, 60}});
+  EXPECT_EQ(leaver().member, 2);
+  EXPECT_EQ(leaver().reason,
+            "it serves 90 operations/s at weight 3, the least of the members that can go");
+  EXPECT_EQ(leaver(2).member, 3);
+  EXPECT_FALSE(policy_.least_useful([](MemberNumber) { return false; }));
+}
+
+TEST_F(LeastUsefulTest, TheWholeWindowCounts) {
+  for (int i = 0; i < 5; ++i) see({{1, 1, 10}, {2, 1, 50}});
+  see({{1, 1, 10}, {2, 1, 0}});
+  EXPECT_EQ(leaver().member, 1);
+}
+
+TEST_F(LeastUsefulTest, FormerStandbysGoFirst) {
+  policy_.note_joined(2);
+  policy_.note_joined(3);
+  see({{1, 1, 10}, {2, 1, 50}, {3, 1, 60}});
+  EXPECT_EQ(leaver().member, 2);
+  EXPECT_NE(leaver().reason.find("former standbys"), std::string::npos);
+}
+
+TEST_F(LeastUsefulTest, InAnIdleClusterTheLastMemberGoes) {
+  see({{1, 1, 0}, {2, 1, 0.1}, {3, 1, 0.2}});
+  EXPECT_EQ(leaver().member, 3);
+}
+
+TEST(CanStandBy, CopiesKeepTheirHostsRacksAndDataCentres) {
+  ClusterMap map = testing::map_of_hosts({"h1", "h2", "h3", "h4", "h5"});
+  map.members[3].labels.rack = "r2";
+  map.members[4].labels.dc = "dc2";
+  EXPECT_TRUE(can_stand_by(map, 1));
+  EXPECT_FALSE(can_stand_by(map, 4));
+  EXPECT_FALSE(can_stand_by(map, 5));
+  EXPECT_FALSE(can_stand_by(testing::map_of_hosts({"h1", "h2", "h3"}), 3));
 }
 
 }  // namespace
