@@ -33,7 +33,9 @@ int main(int argc, char** argv) {
               {"--replay", "FILE", "decide by an earlier output, without a cluster",
                &options.replay},
               {"--hooks", "DIR",
-               "run DIR/add where no member stands by, and DIR/remove N when N has come to",
+               "run DIR/add where no member stands by, and DIR/remove N when N has handed on its "
+               "partitions "
+               "(scale.d beside the settings file)",
                &options.hooks},
               {"--json", "", "print a JSON object for each look", &options.json},
           },

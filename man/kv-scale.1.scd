@@ -81,6 +81,10 @@ in each other's way.
 	Where no member stands by, run _DIR_/add, which may make a machine and add it. When member N stands by
 	and has handed on all its partitions, run _DIR_/remove N, which may remove it and give its machine back.
 
+	Without this option _DIR_ is _scale.d_ beside the settings file, if it exists: /etc/kv/scale.d for
+	_kv-scale.service_. There either hook may be missing. That directory is refused if everybody may write to it, or if its
+	owner is not root, this user or the owner of the settings file. Hooks of the unit run as user kv, in its sandbox.
+
 *--json*
 	Print a JSON object for each look: _seconds_, _rate_, _members_, _standbys_, _latency\_ms_, _disk\_percent_,
 	_decision_, _reason_.

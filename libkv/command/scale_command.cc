@@ -8,6 +8,8 @@
 #include <sstream>
 
 #include <poll.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "libkv/command/ask_coordinators.h"
 #include "libkv/command/filter.h"
@@ -98,10 +100,34 @@ uint64_t rise_of(MemberNumber member, uint64_t count, std::map<MemberNumber, uin
   return count >= before ? count - before : count;
 }
 
+/// Returns --hooks, or else scale.d beside the settings file; empty if there is neither.
+Result<std::string> hooks_directory(const ScaleOptions& options, const std::string& settings_file) {
+  if (options.hooks) return *options.hooks;
+  // Without a slash in the path, the prefix is empty.
+  std::string path = settings_file.substr(0, settings_file.rfind('/') + 1) + "scale.d";
+  struct stat directory {
+  }, settings{};
+  if (::stat(settings_file.c_str(), &settings) != 0 || ::stat(path.c_str(), &directory) != 0 ||
+      !S_ISDIR(directory.st_mode))
+    return std::string();
+  // The settings may lie in a directory such as /tmp, where anybody can put programs beside them.
+  const uid_t owner = directory.st_uid;
+  const bool is_trusted = owner == 0 || owner == ::geteuid() || owner == settings.st_uid;
+  if (is_trusted && (directory.st_mode & S_IWOTH) == 0) return path;
+  return fail(
+      ErrorKind::invalid,
+      path + ": other users can change these hooks: chown or chmod it, or name it with --hooks");
+}
+
 class Scaling {
  public:
-  Scaling(Session& session, const ScaleOptions& options, const Messages& messages)
-      : session_(session), options_(options), messages_(messages), policy_(options.settings) {}
+  Scaling(Session& session, const ScaleOptions& options, std::string hooks,
+          const Messages& messages)
+      : session_(session),
+        options_(options),
+        hooks_(std::move(hooks)),
+        messages_(messages),
+        policy_(options.settings) {}
 
   Result<ExitCode> run() {
     const Instant enough = session_.clock().now() + options_.settings.window + options_.interval;
@@ -225,7 +251,7 @@ class Scaling {
     const auto leaver =
         policy_.least_useful([&](MemberNumber member) { return can_stand_by(held.map, member); });
     if (!leaver) {
-      stay("none can be done without", options_.hooks.has_value(), decision);
+      stay("none can be done without", !hooks_.empty(), decision);
       return {};
     }
     decision->reason +=
@@ -260,20 +286,23 @@ class Scaling {
     return 0;
   }
 
-  bool has_hook(const std::string& /*name*/) const { return options_.hooks.has_value(); }
+  /// The default directory need not have both hooks.
+  bool has_hook(const std::string& name) const {
+    return options_.hooks ||
+           (!hooks_.empty() && ::access((hooks_ + "/" + name).c_str(), F_OK) == 0);
+  }
 
   Status run_hook(const std::string& name, const std::string& member) {
-    if (!options_.hooks) return {};
-    const auto output = run_filter({"exec \"$0\" \"$@\"",
-                                    {*options_.hooks + "/" + name, member},
-                                    limits::value_bytes_max_default},
-                                   "");
+    if (!has_hook(name)) return {};
+    const auto output = run_filter(
+        {"exec \"$0\" \"$@\"", {hooks_ + "/" + name, member}, limits::value_bytes_max_default}, "");
     if (!output) return fail(output.error());
     return {};
   }
 
   Session& session_;
   const ScaleOptions& options_;
+  const std::string hooks_;  ///< Their directory. Empty: there is none.
   const Messages& messages_;
   ScalePolicy policy_;
   std::map<MemberNumber, uint64_t> counts_;  ///< Requests, as last told.
@@ -300,7 +329,8 @@ Result<ExitCode> run(ScaleOptions options, const ClientFlags& flags, const Messa
   options.settings.low = static_cast<double>(options.low_percent) / 100;
   if (options.replay) return replay(options);
   KV_ASSIGN(Session session, Session::open(flags));
-  return Scaling(session, options, messages).run();
+  KV_ASSIGN(std::string hooks, hooks_directory(options, session.settings().file));
+  return Scaling(session, options, std::move(hooks), messages).run();
 }
 
 }  // namespace

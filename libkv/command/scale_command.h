@@ -21,7 +21,8 @@ struct ScaleOptions {
   bool dry_run = false;     ///< Decide, and change nothing.
   bool json = false;
   std::optional<std::string> replay;  ///< A file of earlier looks, printed without --json.
-  std::optional<std::string> hooks;   ///< A directory with the programs `add` and `remove`.
+  /// A directory with the programs `add` and `remove`. None: scale.d beside the settings file.
+  std::optional<std::string> hooks;
 };
 
 ExitCode run_scale(ScaleOptions options, const ClientFlags& flags, const Messages& messages);

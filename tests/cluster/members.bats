@@ -278,6 +278,31 @@ HOOK
   assert_equal "$(kv-member --json | jq -r '.[1].state')" standby
 }
 
+@test "kv-scale finds its hooks beside the settings file, unless --hooks names others" {
+  start_cluster 4 --partitions 8
+  mkdir -p etc/scale.d other
+  touch etc/kv.toml
+  printf '#!/bin/sh\necho beside >>ran\n' >etc/scale.d/add
+  printf '#!/bin/sh\necho named >>ran\n' >other/add
+  chmod 755 etc/scale.d etc/scale.d/add other/add
+  local scale=(kv-scale --config etc/kv.toml --once --interval 300ms --window 600ms)
+  kv-put k v
+  read_until_stopped k &
+  local reading=$!
+  "${scale[@]}" --target 1
+  "${scale[@]}" --target 1 --hooks other
+  touch stop
+  wait "$reading"
+  assert_equal "$(cat ran)" $'beside\nnamed'
+  # A hook that is missing there is no error.
+  assert_exit 0 "${scale[@]}" --target 100000000
+  grep -q ' shrink ' out
+  assert_equal "$(cat err)" ''
+  chmod o+w etc/scale.d
+  assert_exit 2 "${scale[@]}" --target 1
+  assert_message 'other users can change these hooks'
+}
+
 has_removed() {
   [[ -e removed && $(wc -l <removed) == "$1" ]]
 }
