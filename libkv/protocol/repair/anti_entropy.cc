@@ -173,7 +173,8 @@ void AntiEntropy::on_roots(const msg::TreeRootsTold& answer, Instant now, Repair
     auto& roots = own ? comparison.own : comparison.theirs;
     for (const msg::TreeRoot& root : answer.roots) {
       roots[root.partition] = root.root;
-      if (!own && root.refilling) comparison.refilling.insert(root.partition);
+      if (root.refilling)
+        (own ? comparison.own_refilling : comparison.refilling).insert(root.partition);
     }
     if (comparison.own_told && comparison.peer_told) finish_comparison(peer);
     break;
@@ -198,9 +199,13 @@ void AntiEntropy::finish_comparison(MemberNumber peer) {
     if (theirs->second == root) {
       equal_at_[{partition, self_, peer}] = comparison.asked;
       doubts_.erase({partition, self_, peer});
-    } else {
-      enqueue({partition, self_, peer}, false);
+      continue;
     }
+    // The node lists a refill a moment after its roots show it. Far sources wait for that list.
+    const Task task{partition, self_, peer};
+    const bool is_unlisted =
+        comparison.own_refilling.contains(partition) && !refilling_.contains(partition);
+    if (!is_unlisted || !has_nearer_source(task)) enqueue(task, false);
   }
 }
 
@@ -244,13 +249,44 @@ PartitionExchange::Slots AntiEntropy::slots_of(const PartitionKey& partition) co
   return slots;
 }
 
-/// The peer's copy refills, which its own kv-repair sees to.
+/// The peer's copy refills, and its own kv-repair or that of a nearer source sees to it.
 bool AntiEntropy::is_left_to_peer(const Task& task) const {
   const bool is_own_whole =
       refilling_.count(task.partition) == 0 && filled_slot(task.partition) == nullptr;
-  return task.one == self_ && is_own_whole &&
-         refill_themselves_.count({task.partition, task.other}) != 0 &&
-         view_.is_up(task.other, DaemonKind::repair);
+  if (task.one != self_ || !is_own_whole ||
+      !refill_themselves_.contains({task.partition, task.other}))
+    return false;
+  return std::ranges::any_of(other_slots(task.partition), [&](MemberNumber member) {
+    const bool is_nearer =
+        member == task.other || distance(member, task.other) < distance(self_, task.other);
+    return is_nearer && view_.is_up(member, DaemonKind::node) &&
+           view_.is_up(member, DaemonKind::repair);
+  });
+}
+
+/// 0 within a rack, 1 within a data centre, else 2.
+int AntiEntropy::distance(MemberNumber a, MemberNumber b) const {
+  const MemberInfo *one = view_.map->member(a), *other = view_.map->member(b);
+  if (one == nullptr || other == nullptr || one->labels.dc != other->labels.dc) return 2;
+  return one->labels.rack != other->labels.rack ? 1 : 0;
+}
+
+/// True if the copy refills, and that was first listed a moment ago.
+bool AntiEntropy::has_just_begun(const PartitionKey& partition, Instant now) const {
+  const auto since = refilling_.find(partition);
+  return since != refilling_.end() && now - since->second < settings_.near_source_wait;
+}
+
+/// True if a source that is nearer than the task's peer is up, or only suspected: a kv-gossip that
+/// has just started suspects all members that it has not heard yet.
+bool AntiEntropy::has_nearer_source(const Task& task) const {
+  return std::ranges::any_of(sources(task.partition), [&](MemberNumber source) {
+    const auto seen = view_.liveness.find(source);
+    const bool is_suspected =
+        seen != view_.liveness.end() && seen->second.liveness == Liveness::suspect;
+    return distance(self_, source) < distance(self_, task.other) &&
+           (is_suspected || view_.is_up(source, DaemonKind::node));
+  });
 }
 
 bool AntiEntropy::is_between_dcs(const Task& task) const {
@@ -260,15 +296,12 @@ bool AntiEntropy::is_between_dcs(const Task& task) const {
 
 /// True if the copy has not begun to refill, and a source in the own rack or data centre is to
 /// come.
-bool AntiEntropy::waits_for_nearer(const Task& task) const {
+bool AntiEntropy::waits_for_nearer(const Task& task, Instant now) const {
   if (!refilling_.contains(task.partition) || refills_begun_.contains(task.partition)) return false;
-  const auto distance = [this](MemberNumber member) {
-    const MemberInfo *own = view_.map->member(self_), *other = view_.map->member(member);
-    if (own == nullptr || other == nullptr || own->labels.dc != other->labels.dc) return 2;
-    return own->labels.rack != other->labels.rack ? 1 : 0;
-  };
+  if (has_just_begun(task.partition, now)) return has_nearer_source(task);
   return std::ranges::any_of(sources(task.partition), [&](MemberNumber source) {
-    return distance(source) < distance(task.other) && view_.is_up(source, DaemonKind::node) &&
+    return distance(self_, source) < distance(self_, task.other) &&
+           view_.is_up(source, DaemonKind::node) &&
            queued_.contains({task.partition, self_, source});
   });
 }
@@ -291,7 +324,7 @@ void AntiEntropy::pump(Instant now, RepairActions* actions) {
     const bool is_compared = std::any_of(
         running_.begin(), running_.end(),
         [&task](const Running& running) { return running.task.partition == task.partition; });
-    if (is_compared || running_.size() >= at_once || waits_for_nearer(task)) {
+    if (is_compared || running_.size() >= at_once || waits_for_nearer(task, now)) {
       queue_.push_back(task);
       continue;
     }
@@ -390,6 +423,7 @@ void AntiEntropy::reap(Instant now, RepairActions* actions) {
     counters_.bytes_moved += ended.exchange->bytes_moved();
     if (ended.exchange->state() == PartitionExchange::State::failed) {
       ++counters_.failed;
+      if (has_just_begun(ended.task.partition, now)) refills_begun_.erase(ended.task.partition);
       pace_of(ended.task.other).on_failure();
       note_damage(ended, now, actions);
       continue;

@@ -20,6 +20,7 @@
 // Of two members, both compare: each one's own kv-repair. A copy that refills is compared by its
 // member's alone, and one that a successor fills by that successor's, with its slot's owner: so
 // nothing comes twice. Of several sources the nearest comes first, and leaves little to the others.
+// While the kv-repair of a refilling copy is down, the nearest sources refill it.
 //
 // Pure.
 #pragma once
@@ -48,6 +49,9 @@ class AntiEntropy {
     Duration mend_with_one_after = 5min;  ///< Where other copies refill.
     Pace::Bounds exchanges = {1, 2, 8};   ///< At once: fewer while the nodes have much to do.
     Duration second_look_after = 1s;      ///< Where only the trees tell that copies differ.
+    /// At the start of a refill, far sources wait so long for a near one that is suspected or
+    /// fails.
+    Duration near_source_wait = 3s;
     PartitionExchange::Settings exchange;
   };
   AntiEntropy(MemberNumber self, RepairRequestIds ids, Settings settings, uint64_t seed);
@@ -117,6 +121,7 @@ class AntiEntropy {
     msg::RequestId own_id = 0, peer_id = 0;
     std::map<PartitionKey, uint64_t> own, theirs;
     std::set<PartitionKey> refilling;  ///< Theirs.
+    std::set<PartitionKey> own_refilling;
     bool own_told = false, peer_told = false;
     Instant asked{};
   };
@@ -131,7 +136,10 @@ class AntiEntropy {
   PartitionExchange::Slots slots_of(const PartitionKey& partition) const;
   bool is_left_to_peer(const Task& task) const;
   bool is_between_dcs(const Task& task) const;
-  bool waits_for_nearer(const Task& task) const;
+  int distance(MemberNumber a, MemberNumber b) const;
+  bool has_just_begun(const PartitionKey& partition, Instant now) const;
+  bool has_nearer_source(const Task& task) const;
+  bool waits_for_nearer(const Task& task, Instant now) const;
   Pace& pace_of(MemberNumber member);
   bool lacks_something(const Task& task) const;
   void look_again_if_due(Instant now);

@@ -54,6 +54,7 @@ class AntiEntropyWorld {
   void set_daemons(MemberNumber member, uint8_t daemons_up) {
     view_.liveness[member].daemons_up = daemons_up;
   }
+  void suspect(MemberNumber member) { view_.liveness[member].liveness = Liveness::suspect; }
   void set_up(MemberNumber member, bool up) {
     view_.liveness[member].liveness = up ? Liveness::alive : Liveness::down;
   }
@@ -541,6 +542,70 @@ TEST(AntiEntropy, ACopyRefillsFromItsOwnDataCentreFirst) {
     EXPECT_EQ(AntiEntropyWorld::answer_equal_leaves(&machine, kNow, &actions),
               (std::vector<MemberNumber>{self, world.slot(3 - far), self, world.slot(far)}));
   }
+}
+
+// A kv-gossip that has just started suspects all that it has not heard yet, and a node may refuse
+// for a moment while the map changes.
+TEST(AntiEntropy, AFarSourceWaitsAMomentForANearOneThatIsSuspectedOrRefuses) {
+  for (const bool is_suspected : {true, false}) {
+    AntiEntropyWorld world;
+    world.set_dc(world.slot(1), "far");
+    if (is_suspected) world.suspect(world.slot(2));
+    AntiEntropy machine = world.machine(world.slot(0));
+    RepairActions actions;
+    machine.on_view(world.view(), kNow, &actions);
+    msg::OwedTold told;
+    told.id = AntiEntropyWorld::sent<msg::OwedList>(actions).at(0).second.id;
+    told.refilling = {world.partition()};
+    machine.on_owed(told, kNow, &actions);
+    const auto far_is_asked = [&] {
+      return std::ranges::any_of(AntiEntropyWorld::sent<msg::TreeLeaves>(actions),
+                                 [&](const auto& sent) { return sent.first == world.slot(1); });
+    };
+    for (const auto& [to, ask] : AntiEntropyWorld::sent<msg::TreeLeaves>(actions)) {
+      msg::TreeLeavesTold refused;
+      refused.id = ask.id;
+      refused.answer = Answer::busy;
+      machine.on_leaves(refused, kNow, &actions);
+    }
+    EXPECT_FALSE(far_is_asked()) << is_suspected;
+    machine.on_tick(kNow + 3s, &actions);
+    EXPECT_TRUE(far_is_asked()) << is_suspected;
+  }
+}
+
+/// Runs the machine of slot 0. Only the root of slot 1 differs from its own, and `refilling` says
+/// by its roots that it refills. Returns true if an exchange begins.
+bool exchanges_after_roots(const AntiEntropyWorld& world, MemberNumber refilling) {
+  AntiEntropy machine = world.machine(world.slot(0));
+  RepairActions asked, actions;
+  machine.on_view(world.view(), kNow, &asked);
+  for (const auto& [to, ask] : AntiEntropyWorld::sent<msg::TreeRoots>(asked)) {
+    const msg::TreeRoot root = {world.partition(), to == world.slot(1) ? 6u : 5u, to == refilling};
+    machine.on_roots({ask.id, Answer::ok, 1, {root}}, kNow, &actions);
+  }
+  return !AntiEntropyWorld::sent<msg::TreeLeaves>(actions).empty();
+}
+
+// After a start, the roots tell of a refill up to a second before the node lists it.
+TEST(AntiEntropy, ARefillThatIsNotListedYetTakesNoFarSource) {
+  AntiEntropyWorld world;
+  EXPECT_TRUE(exchanges_after_roots(world, world.slot(0)));
+  world.set_dc(world.slot(1), "far");
+  EXPECT_FALSE(exchanges_after_roots(world, world.slot(0)));
+  world.set_up(world.slot(2), false);
+  EXPECT_TRUE(exchanges_after_roots(world, world.slot(0)));
+}
+
+TEST(AntiEntropy, ACopyWithoutItsOwnRepairIsRefilledByTheNearestMember) {
+  AntiEntropyWorld world;
+  const uint8_t no_repair = 0xf & ~(1u << static_cast<int>(DaemonKind::repair));
+  world.set_daemons(world.slot(1), no_repair);
+  EXPECT_TRUE(exchanges_after_roots(world, world.slot(1)));
+  world.set_dc(world.slot(0), "far");
+  EXPECT_FALSE(exchanges_after_roots(world, world.slot(1)));
+  world.set_daemons(world.slot(2), no_repair);
+  EXPECT_TRUE(exchanges_after_roots(world, world.slot(1)));
 }
 
 }  // namespace
