@@ -22,7 +22,7 @@ GetGroup::GetGroup(const Settings& settings, GroupTerms terms, std::vector<Entry
   const Plan& plan = terms_.plan;
   const auto& slots = plan.list.slots;
   const auto rule = quorum_for(plan, terms_.quorum, 'R');
-  if (!rule || quorum_asked(*plan.keyspace, terms_.quorum, 'R') == Quorum::each) return;
+  if (!rule || rule->parts().size() > 1) return;
   // A strict get must see a moving slot's record at both of its members.
   const auto moves = [](const Slot& slot) { return slot.successor != 0; };
   if (strict_ && std::any_of(slots.begin(), slots.end(), moves)) return;

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "libkv/base/assert.h"
-#include "libkv/base/contains.h"
 #include "libkv/base/planted.h"
+#include "libkv/protocol/requests/get_messages.h"
 #include "libkv/protocol/requests/owe.h"
 #include "libkv/protocol/requests/put_layout.h"
 
@@ -56,15 +56,7 @@ void GetMachine::begin_plan(const Step& step) {
 void GetMachine::make_sources() {
   sources_.clear();
   sources_.reserve(plan_.list.slots.size());
-  InlineVector<const Candidate*, 8> readers;
-  const auto is_before = [](const Candidate* a, const Candidate* b) {
-    return is_read_before(*a, *b);
-  };
-  for (size_t i = 0; i < plan_.list.slots.size(); ++i) {
-    const Candidate* reader = &plan_.candidate(reader_of(plan_.list.slots[i]));
-    if (!counts_slot(i) || contains(readers, reader)) continue;
-    readers.insert(std::upper_bound(readers.begin(), readers.end(), reader, is_before), reader);
-  }
+  const Readers readers = readers_of(plan_, rule_.slots());
   const auto add = [this](const Candidate& candidate, std::optional<size_t> slot) {
     Source& source = sources_.emplace_back();
     source.candidate = candidate;
@@ -467,15 +459,9 @@ void GetMachine::merge_answers() {
 void GetMachine::reply_record(const Step& step) {
   msg::GetDone done;
   done.id = request_.id;
-  done.epoch = plan_.epoch();
   done.replicas = static_cast<uint8_t>(counted());
   done.needed = static_cast<uint8_t>(rule_.needed());
-  done.record.kind = plan_.keyspace->record_kind();
-  done.record.context = merged_->context;
-  for (size_t index : visible_siblings(*merged_, step.at.wall)) {
-    done.record.siblings.push_back(merged_->siblings[index]);
-  }
-  if (done.record.siblings.empty()) done.answer = Answer::not_found;
+  show_record(*merged_, plan_, step.at.wall, &done);
   replied_ = true;
   step.out.reply = std::move(done);
   repair_stale(step);
