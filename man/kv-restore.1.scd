@@ -19,7 +19,8 @@ more, and its last line says how many keys were different.
 
 Values that have expired since the dump was made are left out. The others expire at the same instant as before,
 or, where a member of the first release takes the put, later by the time that this takes. Instants that differ by up to a
-second count as the same.
+second count as the same. The keyspace's own time to live does not shorten them. If it has one, a value without an
+expiry is restored to expire in the year 2100.
 
 A keyspace made with *--lww* keeps one of a key's siblings.
 
@@ -62,7 +63,7 @@ the restore, the new value is a sibling, too.
 	key counts as settled from the first one on that was unavailable or unknown, or had no keyspace, so that it is
 	tried again. A dump with fewer keys than _FILE_ says is refused (exit 2): it is not the same. If _FILE_ was
 	there, *--keep-existing* takes a key that has some of the dump's siblings and nothing else for
-	unfinished, and adds the others.
+	unfinished, and adds the others. _FILE_ stays after the end: remove it before another restore.
 
 *--w* _N_
 	Wait for N replicas in place of the keyspace's W: 1 up to its N. Or a word: *one*, *quorum* (a

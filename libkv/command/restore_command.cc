@@ -11,8 +11,10 @@
 #include "libkv/cli/units.h"
 #include "libkv/command/answers.h"
 #include "libkv/command/dump_format.h"
+#include "libkv/command/keyspaces.h"
 #include "libkv/command/missing_keyspace.h"
 #include "libkv/command/outcome.h"
+#include "libkv/command/report_path.h"
 #include "libkv/command/resume_file.h"
 #include "libkv/command/session.h"
 #include "libkv/command/settled_keys.h"
@@ -26,6 +28,9 @@ constexpr uint64_t kMessagesMax = 10;
 /// An older member takes the time that is left, and not the instant: by so much two expiry instants
 /// may differ and yet be of one value.
 constexpr Duration kExpirySlack = 1s;
+/// A put without an expiry gets its keyspace's time to live. So this one stands for none: the year
+/// 2100.
+constexpr WallTime kNever{4'102'444'800s};
 
 struct Restored {
   uint64_t number = 0;
@@ -54,8 +59,7 @@ std::string summary(const Figures& figures, Duration took) {
 }
 
 bool is_near(const std::optional<WallTime>& a, const std::optional<WallTime>& b) {
-  if (!a || !b) return a == b;
-  return (*a < *b ? *b - *a : *a - *b) <= kExpirySlack;
+  return std::chrono::abs(a.value_or(kNever) - b.value_or(kNever)) <= kExpirySlack;
 }
 
 bool has(const std::vector<DumpedSibling>& siblings, const Sibling& wanted) {
@@ -174,7 +178,19 @@ class Restore {
       ++figures_.kept;
       return settle(key->number);
     }
+    if (const Status known = learn_ttl(); !known) return refuse(*key, known.error());
     put(key, done.record.context);
+  }
+
+  Status learn_ttl() {
+    if (keyspace_has_ttl_) return {};
+    const auto& settings = session_.settings();
+    KV_ASSIGN(const Report all,
+              list_keyspaces(session_.client(), session_.clock(), settings.timeout));
+    KV_ASSIGN(const Report keyspace, keyspace_of(all, settings.keyspace));
+    const Report* const ttl = find_at(keyspace, {"ttl_seconds"});
+    keyspace_has_ttl_ = ttl != nullptr && ttl->as_real().value_or(0) > 0;
+    return {};
   }
 
   void put(const RestoredPointer& key, const CausalContext& there) {
@@ -187,7 +203,8 @@ class Restore {
       put.value = sibling.value;
       put.w = options_.w.count;
       put.strict = options_.strict;
-      if (sibling.expiry) session_.expire_at(*sibling.expiry, &put);
+      if (sibling.expiry || keyspace_has_ttl_ == true)
+        session_.expire_at(sibling.expiry.value_or(kNever), &put);
       if (siblings.size() > 1) {
         put.mode = PutMode::over_context;
         put.context = there;
@@ -272,8 +289,9 @@ class Restore {
   SettledKeys settled_;
   std::unique_ptr<ResumeFile> resume_;
   bool is_resumed_ = false;
-  bool lacks_keyspace_ = false;  ///< It does not exist: no more of the dump is read.
-  Status local_;                 ///< The first failure of the file of --resume.
+  std::optional<bool> keyspace_has_ttl_;  ///< Asked before the first put.
+  bool lacks_keyspace_ = false;           ///< It does not exist: no more of the dump is read.
+  Status local_;                          ///< The first failure of the file of --resume.
   SharedBytes last_key_;
   Figures figures_;
   ExitCode code_ = ExitCode::done;

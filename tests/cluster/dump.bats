@@ -101,6 +101,18 @@ siblings_of() {
   kv-dump 2>err | cmp - before
 }
 
+@test "a keyspace's time to live does not take away a restored value that had none" {
+  start_cluster 1 --partitions 8
+  kv-put forever value
+  kv-dump >before 2>err
+  kv-keyspace create brief --ttl 500ms
+  export KV_KEYSPACE=brief
+  assert_exit 0 kv-restore <before
+  assert_regex "$(kv-get --meta forever | jq -r .expiry)" '^2100-01-01'
+  assert_exit 0 kv-restore <before
+  grep -q 'restored 0, unchanged 1' err
+}
+
 @test "expiry: what has expired is left out, and the rest expires when it would have" {
   start_cluster 3 --partitions 16
   kv-put --ttl 1h long value
