@@ -14,7 +14,8 @@ kv-del - delete keys
 
 Deletes each _KEY_, one after the other. With *-* in place of the keys, or with a format, it deletes all
 keys on stdin. Without a format each line is a key, taken as it is. *kv-scan --keys* writes each of these
-formats. Deleting a key that is not there succeeds, too (exit 0).
+formats. Do not forget its *--keys*: with *-0*, each value would be taken for a key, and that key deleted.
+Without a format, *kv-del* warns of the first line that looks like a pair. Deleting a key that is not there succeeds, too (exit 0).
 
 With *--prefix* it deletes all keys that begin with _P_. On a terminal it first counts them and asks.
 

@@ -129,7 +129,17 @@ class BulkPut {
     return put;
   }
 
+  void warn_if_pair(BytesView key) {
+    if (key.find('\t') == BytesView::npos && !key.starts_with("{\"key")) return;
+    warns_of_pairs_ = false;
+    progress_.clear();
+    messages_.say(
+        reader_.place_text(reader_.place()),
+        "looks like a pair, and is taken whole as a key; kv-scan --keys writes keys alone");
+  }
+
   void send(const KeyValue& record) {
+    if (warns_of_pairs_) warn_if_pair(record.key);
     Sent sent{reader_.place(), copies_.copy_of(record.key), copies_.copy_of(record.value),
               owned(record.context), owned(record.ttl)};
     Result<msg::ClientPut> put = compose_put(sent, record);
@@ -222,7 +232,8 @@ class BulkPut {
   Status failed_;
   bool is_stuck_ =
       false;  ///< A record failed that is worth another try: nothing after it is settled.
-  bool lacks_keyspace_ = false;  ///< It does not exist, which was told.
+  bool lacks_keyspace_ = false;                    ///< It does not exist, which was told.
+  bool warns_of_pairs_ = options_.warns_of_pairs;  ///< Once.
   Progress progress_;
   const Instant began_;
 };

@@ -24,6 +24,7 @@ struct BulkPutOptions {
   bool strict = false;
   std::optional<std::string> rejects;  ///< A file to be written.
   bool names_keys = false;             ///< Messages tell keys, not places in the input.
+  bool warns_of_pairs = false;         ///< Keys come as lines, which could be kv-scan's pairs.
   /// A file with the number of records that are settled; read first, kept up to date.
   std::optional<std::string> resume;
 };

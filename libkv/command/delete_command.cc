@@ -33,7 +33,7 @@ Status check_prefix(const DeleteOptions& options) {
   // An unset variable in a script is not to empty the keyspace.
   if (options.prefix->empty())
     return fail(ErrorKind::invalid,
-                "--prefix: an empty one is every key's, and kv-keyspace drop removes them all");
+                "--prefix: an empty one is every key's, and kv-keyspace empty removes them all");
   return {};
 }
 
@@ -66,6 +66,7 @@ Result<BulkPutOptions> bulk_options(const DeleteOptions& options) {
   bulk.rejects = options.rejects;
   bulk.resume = options.resume;
   bulk.names_keys = options.prefix.has_value();
+  bulk.warns_of_pairs = stream_format(options) == RecordFormat::lines;
   KV_ASSIGN(bulk.condition, read_condition(options.condition));
   if (options.context) {
     KV_ASSIGN(bulk.context, read_context(*options.context));

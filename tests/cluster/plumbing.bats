@@ -748,6 +748,19 @@ hints_are() {
   kv-scan --tsv | cmp - lines
 }
 
+@test "kv-del - warns once if it is given pairs in place of keys" {
+  start_cluster 1 --partitions 8
+  printf 'a\t1\nb\t2\n' | kv-put --tsv
+  for format in --tsv --jsonl; do
+    kv-scan "$format" >pairs
+    assert_exit 0 kv-del - <pairs
+    assert_equal "$(grep -c 'line 1: looks like a pair' err) $(wc -l <err)" '1 2'
+  done
+  kv-scan --keys >keys
+  assert_exit 0 kv-del - <keys
+  assert_equal "$(wc -l <err) $(kv-scan --count)" '1 0'
+}
+
 @test "a stream runs in groups, and its puts go on alone when a kv-node stands still" {
   start_cluster 3
   counted() { kv-metrics | awk -v name="kv_coordinator_$1{" 'index($0, name) == 1 { sum += $2 } END { print sum + 0 }'; }
