@@ -72,6 +72,7 @@ class GroupDesk {
     WakeQueue::Wake wake;
   };
   static constexpr size_t kSpareRoomsMax = 32;
+  static constexpr uint64_t kOperationsMax = uint64_t{1} << (63 - kRequestIdBits);
 
   Held* find(uint64_t key);
   Held* holder_of(uint64_t number);
@@ -125,6 +126,8 @@ auto GroupDesk<Group>::group_for(PeerId client, const Request& request, const Ma
         held->group.entries().size() < kGroupRequestsMax)
       return held;
   }
+  // Groups use numbers up within years. The first ones have long ended by then.
+  if (next_operation_ >= kOperationsMax) next_operation_ = 1;
   key = (next_operation_ + kGroupRequestsMax - 1) / kGroupRequestsMax;
   GroupTerms terms{plan_for(map, keyspace, list, routing_, at.now), Group::quorum_of(request),
                    request.strict, at, key * kGroupRequestsMax << kRequestIdBits};

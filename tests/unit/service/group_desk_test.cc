@@ -370,6 +370,11 @@ TEST_F(GroupingTest, PartitionsWithOtherMembersHaveOtherGroups) {
   EXPECT_GT(partitions.size(), 1u);
 }
 
+TEST_F(GroupingTest, NumbersBeginAnewBeforeTheyOverflowAnId) {
+  next_operation = (uint64_t{1} << (64 - kRequestIdBits)) - 1;
+  EXPECT_TRUE(desk.has(group_of("k") * kGroupRequestsMax));
+}
+
 TEST_F(GroupingTest, AFullGroupIsFollowedByAnother) {
   const uint64_t first = group_of("k");
   for (size_t i = 1; i < kGroupRequestsMax; ++i) EXPECT_EQ(group_of("k"), first);
