@@ -5,6 +5,7 @@
 #include "libkv/cli/options.h"
 #include "libkv/command/cluster_status.h"
 #include "libkv/command/keyspaces.h"
+#include "libkv/command/map_proposal.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/session.h"
@@ -48,7 +49,8 @@ kv::Status check(const Words& words) {
   return {};
 }
 
-kv::Result<kv::Report> alter(kv::Session& session, const Words& words) {
+kv::Result<kv::Report> alter(kv::Session& session, const Words& words,
+                             const kv::Messages& messages) {
   kv::KeyspaceChange change;
   change.n = words.keyspace.n;
   change.r = words.keyspace.r;
@@ -59,7 +61,16 @@ kv::Result<kv::Report> alter(kv::Session& session, const Words& words) {
     return kv::fail(
         kv::ErrorKind::invalid,
         "alter: nothing to change; there are --n, --r, --w, --strict, --sloppy and --ttl");
-  return kv::change_keyspace(session, *words.name, change);
+  KV_ASSIGN(const kv::HeldMap before, kv::held_map(session));
+  KV_ASSIGN(kv::Report changed, kv::change_keyspace(session, *words.name, change));
+  const kv::Keyspace* own = before.map.keyspace(*words.name);
+  if (own == nullptr || !change.n || *change.n == before.map.placement(own->placement)->n)
+    return changed;
+  for (const kv::Keyspace& other : before.map.keyspaces)
+    if (&other != own && other.placement == own->placement)
+      messages.say("keyspace " + other.name +
+                   " shares its partitions, and has N=" + std::to_string(*change.n) + ", too");
+  return changed;
 }
 
 /// Drops a keyspace, or empties it.
@@ -91,7 +102,7 @@ kv::ExitCode remove_keys(kv::Session& session, const Words& words, const kv::Mes
   return kv::ExitCode::done;
 }
 
-kv::Result<kv::Report> perform(kv::Session& session, Words& words) {
+kv::Result<kv::Report> perform(kv::Session& session, Words& words, const kv::Messages& messages) {
   const kv::Duration timeout = session.settings().timeout;
   if (words.action == "create") {
     words.keyspace.name = *words.name;
@@ -102,7 +113,7 @@ kv::Result<kv::Report> perform(kv::Session& session, Words& words) {
     }
     return kv::create_keyspace(session.client(), session.clock(), words.keyspace, timeout);
   }
-  if (words.action == "alter") return alter(session, words);
+  if (words.action == "alter") return alter(session, words, messages);
   KV_ASSIGN(const kv::Report all, kv::list_keyspaces(session.client(), session.clock(), timeout));
   if (words.action == "list") return all;
   KV_ASSIGN(kv::Report one, kv::keyspace_of(all, *words.name));
@@ -166,7 +177,7 @@ int main(int argc, char** argv) {
   if (!session) return kv::to_int(kv::tell_failure(messages, session.error()));
   if (words.action == "drop" || words.action == "empty")
     return kv::to_int(remove_keys(*session, words, messages));
-  const auto told = perform(*session, words);
+  const auto told = perform(*session, words, messages);
   if (!told) return kv::to_int(kv::tell_failure(messages, told.error()));
   if (const std::string waits = kv::what_waits_text(*told); !waits.empty()) messages.say(waits);
   if (json) return kv::to_int(kv::print(messages, kv::json_line(*told)));

@@ -28,7 +28,8 @@ put before keeps its time.
 
 N can only rise: a cluster that began on one member gets its three copies so. The new copies are made in the
 background, and *kv-ring*(1) shows them: 1,1>2,1 is a partition whose second copy is on its way to member 2. Until
-then, fewer members than W may hold a write. Keyspaces of the same N share their partitions, and all get the new N; R and W that were a majority stay one. All members must
+then, fewer members than W may hold a write. Keyspaces that were made with the same N share their partitions. All
+of them get the new N, and *alter* names them. R and W that were a majority stay one; other numbers stay as they are. All members must
 run a version that has *alter --n*.
 
 *empty* removes all keys of a keyspace at once, however many they are; its settings and its clients' rights stay. A

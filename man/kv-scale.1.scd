@@ -26,13 +26,14 @@ were added with *kv-member add --standby*.
 So a member that has just joined does not leave at the same load. After each change, and while partitions
 move, nothing else is done. While a member is away none leaves, and others may join in its place.
 
-The least useful member is the one whose kv-node served the fewest reads and writes a second for its weight, on average
-over the window. Standbys that this run of *kv-scale* let join go before all others. Among equals the highest number goes.
+The least useful member is the one whose kv-node served the fewest reads and writes a second, on average over the
+window. Standbys that this run of *kv-scale* let join go before all others. Rates within a tenth count as equal, and
+among equals the highest number goes. If there is a hook _remove_, the member whose label _host_ is this host's name stays.
 A member is passed over if the others cannot hold all copies without it, or only in fewer data centres or racks.
 
 It prints a line for each look: seconds, requests a second, active members, members that stand by, the highest
 p99 of a coordinator in ms, how full the fullest disk is in percent, *stay*, *grow* or *shrink*, and why. A line with *shrink* names
-the member, its rate and its weight, except with *--replay*.
+the member and its rate, except with *--replay*.
 
 Run it on one host, by the unit _kv-scale.service_, or with *--once* by a timer. Two of them would only get
 in each other's way.
@@ -82,8 +83,9 @@ in each other's way.
 	and has handed on all its partitions, run _DIR_/remove N, which may remove it and give its machine back.
 
 	Without this option _DIR_ is _scale.d_ beside the settings file, if it exists: /etc/kv/scale.d for
-	_kv-scale.service_. There either hook may be missing. That directory is refused if everybody may write to it, or if its
-	owner is not root, this user or the owner of the settings file. Hooks of the unit run as user kv, in its sandbox.
+	_kv-scale.service_. There either hook may be missing. That directory and its hooks are refused if they are links, if their group
+	or everybody may write to them, or if their owner is not root, this user or the owner of the settings file.
+	Hooks of the unit run as user kv, in its sandbox.
 
 *--json*
 	Print a JSON object for each look: _seconds_, _rate_, _members_, _standbys_, _latency\_ms_, _disk\_percent_,

@@ -9,6 +9,7 @@
 
 #include <poll.h>
 #include <sys/stat.h>
+#include <sys/utsname.h>
 #include <unistd.h>
 
 #include "libkv/command/ask_coordinators.h"
@@ -100,23 +101,36 @@ uint64_t rise_of(MemberNumber member, uint64_t count, std::map<MemberNumber, uin
   return count >= before ? count - before : count;
 }
 
+/// The settings may lie in a directory such as /tmp, where anybody can put programs beside them.
+/// Errors: invalid, if `path` is a link, or others than root, this user and the owner of the
+/// settings can change it.
+Status check_trusted(const std::string& path, const std::string& settings_file) {
+  struct stat hook = {}, settings = {};
+  if (::lstat(path.c_str(), &hook) == 0 && ::stat(settings_file.c_str(), &settings) == 0) {
+    const uid_t owner = hook.st_uid;
+    const bool has_trusted_owner = owner == 0 || owner == ::geteuid() || owner == settings.st_uid;
+    if (has_trusted_owner && !S_ISLNK(hook.st_mode) && (hook.st_mode & (S_IWGRP | S_IWOTH)) == 0)
+      return {};
+  }
+  return fail(ErrorKind::invalid, path +
+                                      ": other users can change these hooks, or it is a link: "
+                                      "chown or chmod it, or use --hooks");
+}
+
 /// Returns --hooks, or else scale.d beside the settings file; empty if there is neither.
 Result<std::string> hooks_directory(const ScaleOptions& options, const std::string& settings_file) {
   if (options.hooks) return *options.hooks;
   // Without a slash in the path, the prefix is empty.
   std::string path = settings_file.substr(0, settings_file.rfind('/') + 1) + "scale.d";
-  struct stat directory {
-  }, settings{};
-  if (::stat(settings_file.c_str(), &settings) != 0 || ::stat(path.c_str(), &directory) != 0 ||
-      !S_ISDIR(directory.st_mode))
+  if (::access(settings_file.c_str(), F_OK) != 0 || ::access(path.c_str(), F_OK) != 0)
     return std::string();
-  // The settings may lie in a directory such as /tmp, where anybody can put programs beside them.
-  const uid_t owner = directory.st_uid;
-  const bool is_trusted = owner == 0 || owner == ::geteuid() || owner == settings.st_uid;
-  if (is_trusted && (directory.st_mode & S_IWOTH) == 0) return path;
-  return fail(
-      ErrorKind::invalid,
-      path + ": other users can change these hooks: chown or chmod it, or name it with --hooks");
+  KV_TRY(check_trusted(path, settings_file));
+  return path;
+}
+
+bool is_on_this_host(const MemberInfo& member) {
+  utsname system = {};
+  return ::uname(&system) == 0 && member.labels.host == system.nodename;
 }
 
 class Scaling {
@@ -231,7 +245,7 @@ class Scaling {
       count += number_at(status, {"node", what});
     const auto fresh = static_cast<double>(rise_of(member.number, count, &served_));
     if (member.state == MemberState::active && seconds > 0)
-      sample->members.push_back({member.number, member.weight, fresh / seconds});
+      sample->members.push_back({member.number, fresh / seconds});
   }
 
   Status grow(HeldMap held, ScaleDecision* decision) {
@@ -248,8 +262,11 @@ class Scaling {
   }
 
   Status shrink(HeldMap held, ScaleDecision* decision) {
-    const auto leaver =
-        policy_.least_useful([&](MemberNumber member) { return can_stand_by(held.map, member); });
+    const auto leaver = policy_.least_useful([&](MemberNumber member) {
+      const bool takes_own_machine =
+          has_hook("remove") && is_on_this_host(*held.map.member(member));
+      return !takes_own_machine && can_stand_by(held.map, member);
+    });
     if (!leaver) {
       stay("none can be done without", !hooks_.empty(), decision);
       return {};
@@ -294,6 +311,7 @@ class Scaling {
 
   Status run_hook(const std::string& name, const std::string& member) {
     if (!has_hook(name)) return {};
+    if (!options_.hooks) KV_TRY(check_trusted(hooks_ + "/" + name, session_.settings().file));
     const auto output = run_filter(
         {"exec \"$0\" \"$@\"", {hooks_ + "/" + name, member}, limits::value_bytes_max_default}, "");
     if (!output) return fail(output.error());

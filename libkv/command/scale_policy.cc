@@ -70,21 +70,23 @@ std::optional<ScaleLeaver> ScalePolicy::least_useful(
     const std::function<bool(MemberNumber)>& can_go) const {
   std::vector<MemberLoad> order = seen_.back().members;
   for (MemberLoad& load : order) load.rate = mean_rate_of(load.member);
-  // Rates are rounded, so that noise does not decide in an idle cluster: the last member goes.
   const auto usefulness = [this](const MemberLoad& load) {
-    const double for_weight = load.weight == 0 ? 0 : std::round(load.rate / load.weight);
-    return std::tuple(!joined_.contains(load.member), for_weight, -load.member);
+    return std::pair(!joined_.contains(load.member), load.rate);
   };
   std::ranges::sort(order, {}, usefulness);
-  for (const MemberLoad& load : order) {
-    if (!can_go(load.member)) continue;
-    return ScaleLeaver{load.member,
-                       "it serves " + rounded(load.rate) + " operations/s at weight " +
-                           std::to_string(load.weight) + ", the least of the " +
-                           (joined_.contains(load.member) ? "former standbys" : "members") +
-                           " that can go"};
-  }
-  return std::nullopt;
+  const auto least = std::ranges::find_if(order, can_go, &MemberLoad::member);
+  if (least == order.end()) return std::nullopt;
+  // Noise must not decide: among those that serve about as little, the last member goes.
+  MemberLoad equal = *least;
+  equal.rate += std::max(1.0, least->rate / 10);
+  std::vector<MemberLoad> equals(
+      least, std::ranges::upper_bound(order, usefulness(equal), {}, usefulness));
+  std::ranges::sort(equals, std::greater(), &MemberLoad::member);
+  const MemberLoad leaver = *std::ranges::find_if(equals, can_go, &MemberLoad::member);
+  return ScaleLeaver{
+      leaver.member,
+      "it serves " + rounded(leaver.rate) + " operations/s, about the least of the " +
+          (joined_.contains(leaver.member) ? "former standbys" : "members") + " that can go"};
 }
 
 ScaleDecision ScalePolicy::decided(ScaleDecision::What what, Instant now, std::string reason) {

@@ -14,8 +14,9 @@
 // Members that are away serve nothing: others may join meanwhile, also if moves wait for those, and
 // none leaves.
 //
-// The least useful member leaves: the one whose kv-node served the fewest operations a second for
-// its weight during the window. Members that this policy let join go before the others.
+// The least useful member leaves: the one whose kv-node served the fewest operations a second
+// during the window. Rates within a tenth are equal. Members that this policy let join go before
+// the others.
 //
 // Pure. Not thread-safe.
 #pragma once
@@ -52,7 +53,6 @@ struct ScaleSettings {
 /// An active member in one sample.
 struct MemberLoad {
   MemberNumber member = 0;
-  uint32_t weight = 1;
   double rate = 0;  ///< Reads and writes a second that its kv-node serves.
 };
 

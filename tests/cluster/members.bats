@@ -104,6 +104,30 @@ copies() {
   assert_equal "$(wc -l <"$work/lost")" 0
 }
 
+@test "kv-member replace and endpoint: a running member gives way to another, and no request fails" {
+  start_cluster 3 --partitions 16
+  # Member 4 runs, and belongs to no cluster.
+  kv-cluster add --standby
+  kv-member remove 4 --yes --wait --timeout 60s
+  kv-cluster stop 4
+  kv-cluster wipe 4
+  kv-cluster start 4
+  begin_serving
+  await_puts 200
+  kv-member replace "2=ipc://$KV_CLUSTER_DIR/member-4/gossip" --yes --wait --timeout 120s
+  kv-cluster remove 2
+  end_serving
+  assert_equal "$(kv-member --json | jq -r '[.[].member] | join(" ")')" '1 3 4'
+  assert_equal "$(copies)" '16 16 16'
+
+  kv-cluster stop 4
+  sed -i 's|member-4/node"|member-4/moved"|' "$KV_CLUSTER_DIR/member-4/kv.toml"
+  kv-cluster start 4
+  assert_exit 3 kv-get --r all --strict --timeout 1s key-000001-007
+  kv-member endpoint "4=ipc://$KV_CLUSTER_DIR/member-4/gossip" --yes
+  await 30 kv-get --r all --strict key-000001-007
+}
+
 is_moving() {
   kv-ring --json | jq -e 'any(.placements[].rows[].slots[]; .successor)' >/dev/null
 }
@@ -272,7 +296,7 @@ HOOK
   "${scale[@]}" >scale.log
   touch stop
   wait "$reading"
-  local reason='member 2 stands by: it serves [0-9.]* operations/s at weight 1, the least of the members'
+  local reason='member 2 stands by: it serves [0-9.]* operations/s, about the least of the members'
   grep "$reason" scale.log
   grep "$reason" dry.log
   assert_equal "$(kv-member --json | jq -r '.[1].state')" standby
@@ -298,6 +322,16 @@ HOOK
   assert_exit 0 "${scale[@]}" --target 100000000
   grep -q ' shrink ' out
   assert_equal "$(cat err)" ''
+  # The hook would take away the machine that kv-scale runs on.
+  printf '#!/bin/sh\necho "removed $1" >>ran\n' >etc/scale.d/remove
+  chmod 775 etc/scale.d/remove
+  kv-wait --settled --timeout 60s
+  kv-member label 4 "host=$(uname -n)" --yes
+  kv-member active 4 --yes --wait --timeout 60s
+  assert_exit 0 "${scale[@]}" --target 100000000
+  grep -q 'member 3 stands by' out
+  assert_message 'scale.d/remove: other users can change these hooks'
+  assert_equal "$(cat ran)" $'beside\nnamed'
   chmod o+w etc/scale.d
   assert_exit 2 "${scale[@]}" --target 1
   assert_message 'other users can change these hooks'
@@ -394,7 +428,10 @@ assert_refused() {
   assert_message 'copies need as many members'
   kv-cluster add 2
   eval "$(kv-cluster env)"
-  assert_equal "$(kv-keyspace alter default --n 3 --json | jq -c '[.n, .r, .w]')" '[3,2,2]'
+  kv-keyspace create twin --n 1
+  assert_exit 0 kv-keyspace alter default --n 3 --json
+  assert_equal "$(jq -c '[.n, .r, .w]' out)" '[3,2,2]'
+  assert_message 'keyspace twin shares its partitions, and has N=3, too'
   # The moves that spread the new copies begin by themselves.
   kv-wait --settled --timeout 120s
   assert_equal "$(kv-ring --json | jq -c '[.placements[0].rows[].slots | map(.owner) | unique | length] | unique')" '[3]'

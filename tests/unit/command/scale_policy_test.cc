@@ -112,32 +112,38 @@ class LeastUsefulTest : public ScalePolicyTest {
   }
 };
 
-TEST_F(LeastUsefulTest, TheLowestRateForItsWeightGoes) {
-  see({{1, 1, 50}, {2, 3, 90}, {3, 1, 40}, {4, 1, 60}});
+TEST_F(LeastUsefulTest, TheLowestRateGoes) {
+  see({{1, 50}, {2, 30}, {3, 40}, {4, 60}});
   EXPECT_EQ(leaver().member, 2);
   EXPECT_EQ(leaver().reason,
-            "it serves 90 operations/s at weight 3, the least of the members that can go");
+            "it serves 30 operations/s, about the least of the members that can go");
   EXPECT_EQ(leaver(2).member, 3);
   EXPECT_FALSE(policy_.least_useful([](MemberNumber) { return false; }));
 }
 
 TEST_F(LeastUsefulTest, TheWholeWindowCounts) {
-  for (int i = 0; i < 5; ++i) see({{1, 1, 10}, {2, 1, 50}});
-  see({{1, 1, 10}, {2, 1, 0}});
+  for (int i = 0; i < 5; ++i) see({{1, 10}, {2, 50}});
+  see({{1, 10}, {2, 0}});
   EXPECT_EQ(leaver().member, 1);
 }
 
 TEST_F(LeastUsefulTest, FormerStandbysGoFirst) {
   policy_.note_joined(2);
   policy_.note_joined(3);
-  see({{1, 1, 10}, {2, 1, 50}, {3, 1, 60}});
+  see({{1, 10}, {2, 50}, {3, 60}});
   EXPECT_EQ(leaver().member, 2);
   EXPECT_NE(leaver().reason.find("former standbys"), std::string::npos);
 }
 
 TEST_F(LeastUsefulTest, InAnIdleClusterTheLastMemberGoes) {
-  see({{1, 1, 0}, {2, 1, 0.1}, {3, 1, 0.2}});
+  see({{1, 0}, {2, 0.1}, {3, 0.2}});
   EXPECT_EQ(leaver().member, 3);
+}
+
+TEST_F(LeastUsefulTest, UnderEvenLoadTheLastMemberGoes) {
+  see({{1, 980}, {2, 1010}, {3, 1030}, {4, 1500}});
+  EXPECT_EQ(leaver().member, 3);
+  EXPECT_EQ(leaver(3).member, 2);
 }
 
 TEST(CanStandBy, CopiesKeepTheirHostsRacksAndDataCentres) {
