@@ -144,7 +144,8 @@ the message names that data centre.
 "With fallbacks" means: if the cluster has members beyond the N slots, and enough of them
 live. Three members with N = 3 have none; there a sloppy quorum survives what a strict one
 does. A sloppy get whose slots are all down has only fallbacks to ask. It finds what was put since; a key
-that they do not have is *unavailable*, and not missing.
+that they do not have is *unavailable*, and not missing. Nor does a copy that refills tell that a key is missing: the
+other slots are asked, whatever R is. Only if all of them refill does their word count.
 
 # HISTORIES
 

@@ -206,6 +206,23 @@ strike() {
   assert_equal "$(kv-member --json | jq '.[] | select(.member == 4).slots')" 8
 }
 
+@test "no key is missing to a get while a wiped member waits for its copies" {
+  start_cluster 4 --partitions 16
+  seq -f $'k%04g\tv' 2000 >pairs
+  kv-put --tsv <pairs
+  kv-wait --settled --timeout 60s
+  for member in 2 3 4; do kv-cluster stop "$member" kv-repair; done
+  kv-cluster kill 1
+  kv-cluster wipe 1
+  for daemon in kv-gossip kv-node kv-coordinator; do kv-cluster start 1 "$daemon"; done
+  refills() { kv-metrics | grep -q '^kv_node_refilling{member="1"} [1-9]'; }
+  await 60 refills
+  cut -f 1 pairs | kv-get --tsv --r 1 - | cmp - pairs
+  # A stand-in and the empty copy make up R = 2.
+  kv-cluster stop 2
+  cut -f 1 pairs | kv-get --tsv - | cmp - pairs
+}
+
 @test "a member that is wiped under load gets every key again" {
   start_cluster 3
   begin_serving

@@ -398,7 +398,7 @@ void GetMachine::progress(const Step& step) {
     }
     if (fetch_differing(step)) return;
     merge_answers();
-    if (merged_->is_empty() && !slot_is(State::answered) && !KV_PLANTED(absent_by_fallbacks)) {
+    if (merged_->is_empty() && !may_tell_absence() && !KV_PLANTED(absent_by_fallbacks)) {
       merged_.reset();
       return ask_slots(step);
     }
@@ -413,8 +413,19 @@ bool GetMachine::slot_is(State state) const {
   });
 }
 
-/// Fallbacks hold what was put while a slot was away, and no more: that they have nothing says
-/// nothing of the key.
+/// A fallback holds only what was put while a slot was away, and a copy that refills has lost keys.
+/// So "no such key" needs a whole copy, unless every copy refills.
+bool GetMachine::may_tell_absence() const {
+  bool have_all_answered = true;
+  for (const Source& source : sources_) {
+    if (!source.slot) continue;
+    const bool has_answered = source.state == State::answered;
+    if (has_answered && (!source.refilling || KV_PLANTED(absent_by_a_refill))) return true;
+    have_all_answered &= has_answered;
+  }
+  return have_all_answered;
+}
+
 void GetMachine::ask_slots(const Step& step) {
   const Part all{rule_.slots()};
   while (slot_is(State::unasked)) ask_next(all, step);
@@ -501,8 +512,10 @@ void GetMachine::fail_short(const Step& step) {
     if (answer != Answer::corrupt)
       answer = shortfall(slots, static_cast<size_t>(corrupt), part.needed);
   }
-  if (counted() >= rule_.needed() && !slot_is(State::answered))
-    last_refusal_ = "only stand-ins answered, and none has the key";
+  if (counted() >= rule_.needed() && !may_tell_absence()) {
+    last_refusal_ = slot_is(State::answered) ? "no whole copy answered, and none has the key"
+                                             : "only stand-ins answered, and none has the key";
+  }
   fail(answer, facts(), step);
 }
 

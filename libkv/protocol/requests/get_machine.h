@@ -22,6 +22,7 @@
 //   those that have died meanwhile. Strictly, only slots count, and none that is refilling.
 // - With each-quorum every data centre is a part of the quorum, and needs its own majority. A late
 //   or refusing slot is replaced only within its part.
+// - "No such key" needs the answer of a slot that does not refill.
 // - A moving slot is read at its reader, but holds something durably (strict) only when owner and
 //   successor both do.
 // - A slot that gossip does not say is up is asked last, once, and with a short patience: when the
@@ -133,6 +134,7 @@ class GetMachine {
   void repair_is_late(Repair& repair, const Step& step);
   void owe_corrupt(const Step& step);
   bool slot_is(State state) const;
+  bool may_tell_absence() const;
   void ask_slots(const Step& step);
   bool may_still_answer(const Part& part) const;
   const Part* lost_part() const;

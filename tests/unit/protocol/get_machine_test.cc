@@ -167,6 +167,15 @@ class SloppyGetTest : public GetMachineTest {
     answer(asked_[member], record);
     keep();
   }
+  void tell_refilling(MemberNumber member) {
+    msg::ReadDone done;
+    done.id = asked_.at(member).id;
+    done.digest = digest_of(Record());
+    done.has_record = !asked_.at(member).digest_only;
+    done.refilling = true;
+    machine_->on_answer(done, at_, &next());
+    keep();
+  }
   void pass() {
     at_.now = std::max(at_.now, *actions_.wake_at);
     machine_->on_tick(at_, &next());
@@ -178,6 +187,32 @@ class SloppyGetTest : public GetMachineTest {
   }
   std::map<MemberNumber, msg::Read> asked_;
 };
+
+TEST_F(SloppyGetTest, ACopyThatRefillsDoesNotTellThatAKeyIsMissing) {
+  get_.r = 1;
+  begin({});
+  tell_refilling(1);
+  ASSERT_FALSE(outcome());
+  tell(2, record_of(1));
+  ASSERT_FALSE(outcome()) << "it has told a digest";
+  tell(2, record_of(1));
+  EXPECT_EQ(outcome(), Answer::ok);
+}
+
+TEST_F(SloppyGetTest, WithoutAWholeCopyAKeyIsUnavailableAndNotMissing) {
+  begin({2, 3});
+  tell_refilling(1);
+  tell(4, Record());
+  for (int ticks = 0; ticks < 100 && !outcome(); ++ticks) pass();
+  EXPECT_EQ(outcome(), Answer::unavailable);
+}
+
+TEST_F(SloppyGetTest, AKeyIsMissingIfEveryCopyRefillsAndLacksIt) {
+  begin({});
+  for (const MemberNumber member : {MemberNumber{1}, MemberNumber{2}, MemberNumber{3}})
+    tell_refilling(member);
+  EXPECT_EQ(outcome(), Answer::not_found);
+}
 
 // Slots 1 and 2 are here, 3 is in another data centre, and 4 and 5 stand in.
 TEST_F(SloppyGetTest, NobodyStandsInWhereADataCentresMajorityIsAskedFor) {
