@@ -10,11 +10,8 @@ namespace kv {
 KeyTurns::KeyTurns(Engine& engine, size_t parked_max)
     : engine_(engine), parked_max_(parked_max), self_(std::make_shared<KeyTurns*>(this)) {}
 
-std::optional<Result<Lookup>> KeyTurns::at_once(const std::string& key,
-                                                std::optional<Result<Lookup>> known) {
-  const bool is_taken = !queues_.empty() && queues_.count(key) != 0;
-  if (is_taken && !KV_PLANTED(overtake_parked_steps)) return std::nullopt;
-  return known ? std::move(known) : engine_.get_if_cached(key);
+bool KeyTurns::is_free(const std::string& key) const {
+  return queues_.empty() || !queues_.contains(key) || KV_PLANTED(overtake_parked_steps);
 }
 
 bool KeyTurns::run(const std::string& key, Step step) {

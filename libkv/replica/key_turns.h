@@ -33,11 +33,9 @@ class KeyTurns {
   KeyTurns(const KeyTurns&) = delete;
   KeyTurns& operator=(const KeyTurns&) = delete;
 
-  /// What the key holds, if nobody is before the caller and no disk is needed: the caller's turn
-  /// is now, until it returns to the loop. Else nothing: use run(). `known`: what the key holds, if
-  /// the caller has looked it up.
-  std::optional<Result<Lookup>> at_once(const std::string& key,
-                                        std::optional<Result<Lookup>> known = std::nullopt);
+  /// True if nobody is before the caller: its turn is now, until it returns to the loop. If not, or
+  /// if it needs the disk, it uses run().
+  bool is_free(const std::string& key) const;
   /// Runs the step now or later. False if too many are parked: the step is dropped.
   bool run(const std::string& key, Step step);
 

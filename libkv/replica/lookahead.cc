@@ -18,14 +18,14 @@ void Lookahead::look_up() {
   looked_up_at_ = writes_.last_applied();
 }
 
-std::optional<Result<Lookup>> Lookahead::take(BytesView key) {
+std::optional<Result<Lookup>> Lookahead::get_if_cached(BytesView key) {
   for (size_t i = next_; i < answers_.size(); ++i) {
     if (views_[i] != key) continue;
     next_ = i + 1;
     if (!writes_.is_unchanged_since(key, looked_up_at_) && !KV_PLANTED(look_past_writes)) break;
     return std::move(answers_[i]);
   }
-  return std::nullopt;
+  return engine_.get_if_cached(key);
 }
 
 void Lookahead::clear() {

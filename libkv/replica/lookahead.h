@@ -1,7 +1,7 @@
 // Looks up the keys of the next requests together, before any of them is served. A lookup mostly
 // waits for memory, and the engine can overlap the waits of several.
 //
-//   add(a) add(b) add(a)  look_up()  take(a) → write a   take(b)   take(a): written since, nothing
+//   add(a) add(b) add(a)  look_up()  get(a) → write a   get(b)   get(a): looked up anew
 //
 // An answer is handed out only while its key is unchanged. So each request finds what it would have
 // found by itself. Lives on the loop's thread.
@@ -22,11 +22,11 @@ class Lookahead {
   /// Both must outlive it. Every write to the engine goes through `writes`.
   Lookahead(Engine& engine, const DurableQueue& writes) : engine_(engine), writes_(writes) {}
 
-  /// Adds a record's key. They are taken in the same order; some may be left out.
+  /// Adds a record's key. They are asked for in the same order; some may be left out.
   void add(Space space, const PartitionKey& partition, KeyspaceId keyspace, BytesView name);
   void look_up();
-  /// Returns what the key holds. Nothing: the caller asks the engine itself.
-  std::optional<Result<Lookup>> take(BytesView key);
+  /// As Engine::get_if_cached(), which it calls if the key was not looked up, or was written since.
+  std::optional<Result<Lookup>> get_if_cached(BytesView key);
   /// Forgets all keys, and lets go of their values.
   void clear();
 

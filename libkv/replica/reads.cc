@@ -32,8 +32,7 @@ Reads::Reads(ReplicaCore& core) : core_(core), self_(std::make_shared<Reads*>(th
 
 template <typename Then>
 void Reads::look_up(const std::string& key, Then&& then) {
-  if (const auto ahead = core_.lookahead.take(key)) return then(*ahead);
-  if (const auto cached = core_.store.engine.get_if_cached(key)) return then(*cached);
+  if (const auto cached = core_.lookahead.get_if_cached(key)) return then(*cached);
   look_up_on_disk(key, std::forward<Then>(then));
 }
 

@@ -114,9 +114,9 @@ void Writes::enter(Asker asker, const Request& request, std::shared_ptr<const Re
   if (answer != Answer::ok) return refuse(asker, request, answer);
   place.name = request.key;
   place.engine_key = record_key(place.space, place.partition, place.keyspace, request.key.view());
-  if (const auto found =
-          core_.turns.at_once(place.engine_key, core_.lookahead.take(place.engine_key))) {
-    return (this->*run)({asker, request, std::move(place)}, *found);
+  if (core_.turns.is_free(place.engine_key)) {
+    if (const auto found = core_.lookahead.get_if_cached(place.engine_key))
+      return (this->*run)({asker, request, std::move(place)}, *found);
   }
   // What has waited for room is kept already.
   if (kept == nullptr) kept = waiting_.keep(request);

@@ -82,12 +82,12 @@ TEST_F(KeyTurnsTest, NobodyOvertakesWhoIsParkedThoughTheKeyIsInMemoryByNow) {
   KeyTurns turns(engine, 10);
   ASSERT_TRUE(turns.run("k", write("a", "k", "A")));
   engine.cold.clear();
-  EXPECT_FALSE(turns.at_once("k"));
+  EXPECT_FALSE(turns.is_free("k"));
   ASSERT_TRUE(turns.run("k", note("b")));
   EXPECT_EQ(ran, "");
   engine.answer_read();
   EXPECT_EQ(ran, "a b=A ");
-  EXPECT_TRUE(turns.at_once("k"));
+  EXPECT_TRUE(turns.is_free("k"));
 }
 
 // What was found may have gone with a range that was dropped since.
