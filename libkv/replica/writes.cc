@@ -299,10 +299,10 @@ bool Writes::join_hint(StoredHint* hint, bool existed, const msg::Merge& request
 }
 
 void Writes::acknowledge(const Step<msg::Merge>& step, const Record& held, const Written& written) {
-  CausalContext older = older_siblings(step.request.record, held);
-  auto tell = tell_when_durable(
-      {step.asker, step.request.id, false, written.digest,
-       older.empty() ? nullptr : std::make_unique<CausalContext>(std::move(older))});
+  Acknowledgement merged{step.asker, step.request.id, false, written.digest, nullptr};
+  if (CausalContext older = older_siblings(step.request.record, held); !older.empty())
+    merged.older = std::make_unique<CausalContext>(std::move(older));
+  auto tell = tell_when_durable(std::move(merged));
   // What was found unchanged may itself not be durable yet.
   if (written.sequence == 0) return core_.store.durable.when_all_durable(std::move(tell));
   core_.store.durable.when_durable(written.sequence, std::move(tell));

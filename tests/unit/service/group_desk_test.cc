@@ -210,7 +210,7 @@ class Twins {
     const size_t index = world_.one_in(4) ? world_.random.below(on_the_way_.size()) : 0;
     const Message answer = on_the_way_[index];
     if (!world_.one_in(25)) on_the_way_.erase(on_the_way_.begin() + static_cast<ptrdiff_t>(index));
-    if (!world_.one_in(25)) std::visit([this](const auto& each) { deliver(each); }, answer);
+    if (!world_.one_in(25)) std::visit([this](const auto& each) { this->deliver(each); }, answer);
   }
 
   void tick() {
