@@ -1,10 +1,8 @@
-// Polls briefly before a thread sleeps, as long as that pays.
+// Polls for a few microseconds before a thread sleeps, as long as that pays.
 //
 // A get passes four sockets, and waking an idle processor takes longer than the work at each. A
 // poll saves the wake if the next event comes soon. Each poll in vain doubles the number of waits
-// that go without one, and each that succeeds halves it. So a process with little load, or with
-// distant peers, hardly ever polls. The time suffices for a round of dozens of gets between peers
-// that still sleep; with less, all of them would go on sleeping.
+// that go without one, so a process with little load, or with distant peers, hardly ever polls.
 // Linux adapts its halt polling of virtual processors in a similar way.
 //
 // Yields the processor between looks. Not thread-safe.
@@ -19,8 +17,8 @@ namespace kv {
 
 class BusyPoll {
  public:
-  static constexpr Duration kTimeMax = 200us;
-  static constexpr unsigned kLooksMax = 1024;
+  static constexpr Duration kTimeMax = 80us;
+  static constexpr unsigned kLooksMax = 256;
   static constexpr unsigned kPauseMax = 1024;  ///< Waits without a poll.
 
   /// Returns true once `is_ready()` does. False: the caller sleeps, for `limit` at most.
@@ -35,7 +33,7 @@ class BusyPoll {
     // A yield to a busy process ends late, and counts as in vain: a sleeper is woken sooner.
     for (unsigned looks = 0; looks < kLooksMax && clock.now() < end; ++looks) {
       if (is_ready()) {
-        if (looks > 0) pause_ /= 2;
+        if (looks > 0) pause_ = pause_ * 7 / 8;
         return true;
       }
       std::this_thread::yield();

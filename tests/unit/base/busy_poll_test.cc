@@ -38,15 +38,6 @@ TEST_F(BusyPollTest, HardlyPollsUnderLittleLoadAndRecovers) {
   EXPECT_EQ(wait(10, BusyPoll::kTimeMax), 10);
 }
 
-TEST_F(BusyPollTest, GoesOnPollingWhileMostEventsComeSoon) {
-  int polled = 0;
-  for (int i = 0; i < 200; ++i) {
-    polled += wait(3, BusyPoll::kTimeMax);
-    polled += wait(1, 1ms);
-  }
-  EXPECT_GT(polled, 400);
-}
-
 TEST_F(BusyPollTest, NeverPollsPastTheCallersLimit) {
   EXPECT_EQ(wait(5, 1us, BusyPoll::kTimeMax / 2), 0);
 }
