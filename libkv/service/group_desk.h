@@ -19,7 +19,7 @@
 
 namespace kv {
 
-/// Who has sent a group's requests, and when.
+/// The client that sent a group's requests, and the moment at which they began.
 struct GroupOrigin {
   PeerId client = PeerId::none;
   Instant begun{};

@@ -26,7 +26,7 @@ class GetGroup {
   struct Entry {
     explicit Entry(Request&& get) : request(std::move(get)) {}
 
-    Instant due{};  ///< The group waits no longer than this.
+    Instant due{};  ///< Then it is late, and is handed over.
     size_t bytes = 0;
     uint8_t answered = 0;  ///< A bit for each reader.
     bool is_open = true;

@@ -26,7 +26,7 @@ class PutGroup {
   struct Entry {
     explicit Entry(Request&& put) : request(std::move(put)) {}
 
-    Instant due{};  ///< The group waits no longer than this.
+    Instant due{};  ///< Then it is late, and is handed over.
     Instant made_at{};
     size_t bytes = 0;
     uint16_t durable = 0;  ///< A bit for each copy.

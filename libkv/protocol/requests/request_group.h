@@ -1,4 +1,4 @@
-// What the requests of a group have in common (put_group.h, get_group.h).
+// The terms that the requests of a group share (put_group.h, get_group.h).
 //
 // A group serves the requests of one frame that have the same keyspace, quorum and preference list.
 // They share one plan and one timer, and each keeps only a few words of its own. A group knows the

@@ -11,7 +11,7 @@ namespace kv {
 
 namespace {
 
-/// What the memtables say of `key`, a removal included; nothing if they do not know it.
+/// Returns the memtables' answer for `key`, a removal included; nothing if they do not know it.
 std::optional<Lookup> look_up_in_memtables(const ReadView& view, BytesView key, Sequence at) {
   if (const auto entry = view.active->find(key, at)) return lookup_of(*entry, view.active, view);
   for (const auto& memtable : view.waiting)
