@@ -442,10 +442,11 @@ A kv-repair also sends, to kv-nodes:
 69 TreeLeaves     id, epoch u64, partition {, level u8, within list of u32,
                   salt u64, leaves list of u32}
 70 TreeLeavesTold id, answer, epoch u64, leaves list of [u32, u64], refilling bool
-                  {, level u8, short_nodes bytes}
+                  {, level u8, short_nodes bytes, streams bool, keys u64}
 71 LeafKeys       id, epoch u64, partition, leaves list of u32, after_keyspace u32,
                   after bytes, keys_max u32
-                  {, held list of u64, last_keyspace u32, last bytes, salt u64}
+                  {, held list of u64, last_keyspace u32, last bytes, salt u64,
+                  all_leaves bool}
 72 LeafKeysTold   id, answer, epoch u64, keys list of [keyspace u32, key, digest hash],
                   more bool {, to_agree list of [keyspace u32, key], compared bool,
                   lacked list of u32, unlike list of [keyspace u32, key, newest time],
@@ -469,6 +470,11 @@ A kv-repair also sends, to kv-nodes:
 83 Purge          id, epoch u64, partition,
                   keys list of [keyspace u32, key, digest hash]
 84 Mend           id, epoch u64, partition
+85 StreamPage     id, epoch u64, partition, after [keyspace u32, key],
+                  last [keyspace u32, key], records_max u32, held list of u64
+86 StreamPageTold id, answer, epoch u64, round u64,
+                  records list of [keyspace u32, key, record], more bool,
+                  end [keyspace u32, key], clients u32
 ```
 
 _held_ has what each key that the asker holds adds to its leaf (see *kv-format*(5)), up to the key _last_. A kv-node that
@@ -479,6 +485,10 @@ Where _salt_ is not 0, hashes are short: the low four bytes of _hash_ over two u
 they are 0. (The hash 0, of no key, stays 0.) _held_ then has such, and in place of _leaves_ stands _short_nodes_: for each
 node of _within_ a u16, whose lowest bit is its first child's, and the short hash of each child that is not 0, as u32; all
 little-endian. Another salt shows what one has missed.
+
+A kv-node that sets _streams_ tells the number of _keys_ in its copy, and knows *StreamPage* and _all\_leaves_. A page has
+the records behind _after_ and up to _last_, in key order. Keyspace 0 with an empty key sets no bound. The page leaves out
+linearizable records and those in _held_. With _more_, the next page begins behind _end_.
 
 *LeafKeysTold* answers *DeadKeys*, too, and *Done* answers *Purge* and *Mend*. _clients_ is the number of clients'
 requests that the kv-node had in the last second: a kv-repair gives way to them. In a purge, a _digest_ with its high

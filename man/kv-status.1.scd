@@ -49,7 +49,7 @@ a new one comes at the end.
 :  Partitions whose data it lost and has not back yet.
 |  PROVEN
 :  How long ago all its partitions were last found equal to all other copies; or
-   *12/64*: so many have been, since its kv-repair started.
+   *12/64*: so many have been, since its kv-repair started. *kv-repair-now --show* has a row for each partition.
 
 What a member has not told is *-*.
 

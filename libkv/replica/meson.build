@@ -33,6 +33,7 @@ room_sources += files(
   'scans.cc',
   'standing.cc',
   'start_rows.cc',
+  'stream_pages.cc',
   'tree_answers.cc',
   'write_gate.cc',
   'writes.cc',

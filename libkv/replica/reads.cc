@@ -99,7 +99,8 @@ void Reads::read_hint(const std::shared_ptr<ReadStep>& step) {
       if (!hint) return tell_read(*step, answer_of(hint.error()));
       if (!core_.partitions.is_stale(step->placed.partition, *hint)) {
         step->record = merge(step->record, hint->stored.record);
-        step->round = std::min(step->round, hint->stored.round);
+        if (!KV_PLANTED(read_hints_in_the_own_round))
+          step->round = std::min(step->round, hint->stored.round);
       }
     }
     finish_read(step);

@@ -48,6 +48,7 @@ Replica::Replica(Environment& environment, Engine& engine, MetaStore& meta, Memb
       reads_(core_),
       scans_(core_),
       trees_(core_),
+      streams_(core_),
       hints_(core_),
       owed_(core_),
       damage_(core_),

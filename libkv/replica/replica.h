@@ -42,6 +42,7 @@
 #include "libkv/replica/registers.h"
 #include "libkv/replica/replica_core.h"
 #include "libkv/replica/scans.h"
+#include "libkv/replica/stream_pages.h"
 #include "libkv/replica/tree_answers.h"
 #include "libkv/replica/writes.h"
 
@@ -164,6 +165,7 @@ class Replica {
   Reads reads_;
   Scans scans_;
   TreeAnswers trees_;
+  StreamPages streams_;
   HintAnswers hints_;
   OwedAnswers owed_;
   Damage damage_;
@@ -224,7 +226,8 @@ void Replica::take_up(Asker asker, const Request& request, Instant deadline) {
     static_assert((Serves<Parts, Request> + ...) == 1, "one part serves it");
     (offer(parts), ...);
   };
-  offer_all(writes_, reads_, scans_, trees_, hints_, owed_, purges_, registers_, mending_);
+  offer_all(writes_, reads_, scans_, trees_, streams_, hints_, owed_, purges_, registers_,
+            mending_);
 }
 
 template <typename Request>

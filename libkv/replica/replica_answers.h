@@ -24,7 +24,7 @@ using AnswerView =
                  const msg::ScanPageDone*, const msg::Done*, const msg::HintsListed*,
                  const msg::TreeRootsTold*, const msg::TreeLeavesTold*, const msg::LeafKeysTold*,
                  const msg::Fetched*, const msg::OwedTold*, const msg::MoveStatusTold*,
-                 const msg::PurgeStatusTold*>;
+                 const msg::PurgeStatusTold*, const msg::StreamPageTold*>;
 
 /// Called on the loop, also while a request is being handed in; must not call the replica. A Mint
 /// is answered by MintMade and, if that says ok, by MintDurable; everything else by one answer.

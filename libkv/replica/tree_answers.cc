@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "libkv/base/planted.h"
 #include "libkv/model/short_nodes.h"
 #include "libkv/replica/answer_to.h"
 #include "libkv/replica/key_listing.h"
@@ -65,6 +66,8 @@ void TreeAnswers::on(Asker asker, const msg::TreeLeaves& request, Instant) {
           encode_short_nodes(request.within, std::exchange(told.leaves, {}), request.salt);
   }
   told.refilling = is_refilling(request.partition);
+  told.streams = true;
+  told.keys = tree->keys();
   answer_when_durable(asker, request, std::move(told));
 }
 
@@ -90,11 +93,13 @@ void TreeAnswers::on(Asker asker, const msg::LeafKeys& request, Instant deadline
   listing.keys_max = limits::repair_keys_per_page;
   if (request.keys_max > 0) listing.keys_max = std::min<size_t>(listing.keys_max, request.keys_max);
   listing.deadline = deadline;
-  listing.takes_key = [leaves = request.leaves,
-                       bits = core_.partitions.map->partition_bits](const ParsedRecordKey& key) {
-    const uint32_t leaf = leaf_of_key(bits, key.keyspace, key.name);
-    return std::binary_search(leaves.begin(), leaves.end(), leaf);
-  };
+  if (!request.all_leaves && !KV_PLANTED(list_equal_leaves)) {
+    listing.takes_key = [leaves = request.leaves,
+                         bits = core_.partitions.map->partition_bits](const ParsedRecordKey& key) {
+      const uint32_t leaf = leaf_of_key(bits, key.keyspace, key.name);
+      return std::binary_search(leaves.begin(), leaves.end(), leaf);
+    };
+  }
   list_keys(core_, std::move(listing));
 }
 

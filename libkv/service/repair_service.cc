@@ -75,6 +75,11 @@ struct RepairService::Receiver {
       service.anti_entropy_.on_fetched(std::move(fetched), now, actions);
     });
   }
+  void on(msg::StreamPageTold&& page) {
+    act([&](RepairActions* actions) {
+      service.anti_entropy_.on_page(std::move(page), now, actions);
+    });
+  }
   void on(msg::OwedTold&& told) {
     act([&](RepairActions* actions) { service.anti_entropy_.on_owed(told, now, actions); });
   }
@@ -231,6 +236,7 @@ Report RepairService::status(Instant now) const {
   report.set("comparisons", trees.comparisons).set("exchanges", trees.exchanges);
   report.set("exchanges_failed", trees.failed).set("records_moved", trees.records_moved);
   report.set("records_moved_between_dcs", trees.records_moved_between_dcs);
+  report.set("records_streamed", trees.records_streamed);
   report.set("bytes_moved", trees.bytes_moved).set("debts_paid", trees.debts_paid);
   report.set("leads_moves", mover_.leads()).set("map_changes", mover_.changes());
   Report waits_for = Report::array();

@@ -130,6 +130,11 @@ class Comparer final : public Messenger {
       machine_.on_keys(std::move(told), now, actions);
     });
   }
+  void on(msg::StreamPageTold&& page) {
+    act([&](Instant now, RepairActions* actions) {
+      machine_.on_page(std::move(page), now, actions);
+    });
+  }
   void on(msg::Fetched&& told) {
     act([&](Instant now, RepairActions* actions) {
       machine_.on_fetched(std::move(told), now, actions);

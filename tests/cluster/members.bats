@@ -265,6 +265,34 @@ sum_of() {
   await 60 has_crossed
 }
 
+@test "a fill goes on after a crash, and what has arrived is not sent again" {
+  start_cluster 3 --partitions 4
+  seq -f $'key-%g\tvalue' 100000 | LC_ALL=C sort >pairs
+  kv-put --tsv --w all <pairs
+  kv-cluster kill 3
+  kv-cluster wipe 3
+  # Beside clients a fill is slow enough to be cut short.
+  kv-bench --workload get --records 10 --rate 2000 --seconds 120 >/dev/null 2>&1 3>&- &
+  local readers=$! arrived streamed
+  keys_of_3() { kv-status --json | jq '.members[2].keys // 0'; }
+  has_begun() { (($(keys_of_3) >= 5000)); }
+  kv-cluster start 3
+  await 60 has_begun
+  arrived=$(keys_of_3)
+  kv-cluster kill 3 kv-repair
+  kv-cluster kill 3 kv-node
+  kill "$readers"
+  ((arrived < 90000)) || fail "the fill was over before the crash"
+  kv-cluster start 3
+  kv-wait --settled --timeout 120s
+  # The counters of member 3 began anew. A page that was not synced is sent again.
+  streamed=$(sum_of kv_repair_records_streamed)
+  ((streamed > 0 && streamed <= 100000 - arrived + 2000)) || fail "$streamed streamed after $arrived"
+  kv-cluster kill 1
+  kv-cluster kill 2
+  kv-scan --tsv --r 1 --timeout 60s | cmp - pairs
+}
+
 # A member that may serve 200 requests a second: three cannot take what all the readers ask for.
 @test "load rises and standby members join, load falls and they stand by again" {
   start_cluster 3 --standby 2

@@ -17,6 +17,7 @@ kv_sim_world_dep = declare_dependency(link_with: kv_sim_world, include_directori
 
 # The cluster simulator.
 kv_sim = executable('kv_sim', files(
+    'cost_judge.cc',
     'kv_sim.cc',
     'merge_judge.cc',
     'nemesis.cc',
@@ -52,6 +53,10 @@ test('kv_sim-rounds', kv_sim, suite: 'sim', timeout: 600,
   args: ['--world', 'rounds', '--seed', '2', '--seeds', '4', '--seconds', '20'])
 test('kv_sim-trials', kv_sim, suite: 'sim', timeout: 600,
   args: ['--world', 'trials', '--seed', '3', '--seeds', '2', '--seconds', '5'])
+test('kv_sim-leaders', kv_sim, suite: 'sim', timeout: 600,
+  args: ['--world', 'leaders', '--seed', '1', '--seeds', '4', '--seconds', '20'])
+test('kv_sim-fills', kv_sim, suite: 'sim', timeout: 600,
+  args: ['--world', 'fills', '--seed', '1', '--seeds', '3', '--seconds', '20'])
 test('kv_sim-verdicts', kv_sim, suite: 'sim', timeout: 600,
   args: ['--world', 'verdicts', '--seed', '2', '--seeds', '3', '--seconds', '20'])
 # The other worlds move partitions by themselves.

@@ -81,6 +81,7 @@ class RepairTrials {
   bool owe_repairs();
   bool lose_records();
   bool rot_a_block();
+  bool age_proofs();
 
  private:
   bool comes_true(Duration limit, const std::function<bool()>& condition);
@@ -179,11 +180,29 @@ bool RepairTrials::rot_a_block() {
   return is_mended || violated(*victim_, "unmended: its values are not as before a block rotted");
 }
 
+bool RepairTrials::age_proofs() {
+  constexpr Duration kAway = 15s;
+  SimMember &away = *cluster_.members().at(1), &asked = *cluster_.members().at(0);
+  away.kill(DaemonKind::node);
+  cluster_.run_for(kAway);
+  const Report proofs = cluster_.ask(asked, DaemonKind::repair, "proofs");
+  const Report* partitions = proofs.find("partitions");
+  if (partitions == nullptr) return violated(asked, "boasted: it tells of no proofs");
+  for (const Report& partition : partitions->elements()) {
+    const auto seconds = partition.find("seconds_since_proven_equal")->as_real();
+    if (!partition.find("away")->elements().empty() && seconds && *seconds < seconds_of(kAway))
+      return violated(asked, "boasted: it tells of a proof while a copy was away");
+  }
+  return true;
+}
+
 }  // namespace
 
 void try_repair(SimCluster& cluster) {
   RepairTrials trials(cluster);
-  if (trials.await_purges() && trials.owe_repairs() && trials.lose_records()) trials.rot_a_block();
+  if (trials.await_purges() && trials.owe_repairs() && trials.lose_records() &&
+      trials.rot_a_block())
+    trials.age_proofs();
 }
 
 }  // namespace kv

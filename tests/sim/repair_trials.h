@@ -4,6 +4,7 @@
 //
 //   unpurged   a deleted record or a long clock stays
 //   unpaid     a repair is owed, and waits for the schedule
+//   boasted    a copy is away, and its partition counts as proven equal since
 //   unchecked  records vanish from an engine, and the background check tells of no leaf
 //   unproven   the check has corrected the leaves, and the schedule does not bring the records back
 //   unmended   a block of a table rots, and the copy is not made whole from the others

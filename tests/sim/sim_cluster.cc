@@ -104,7 +104,8 @@ void SimCluster::make_members(const SimClusterOptions& options) {
                          {},
                          options.memory_engine,
                          small_engine(),
-                         options.hasty_purges};
+                         options.hasty_purges,
+                         options.all_purge};
     for (unsigned other = 1; other <= all; ++other)
       if (other != i)
         world.seeds.push_back(
@@ -124,8 +125,11 @@ struct SimCluster::Witness {
   SimHost from, to;
   History& history = cluster.history_;
   Instant now = cluster.scheduler_.now();
-  MemberNumber sender = static_cast<MemberNumber>(from);
+  MemberNumber sender = static_cast<MemberNumber>(from), receiver = static_cast<MemberNumber>(to);
 
+  void on(msg::ClientPut&& put) const { cluster.round_judge_.saw_put(from, to, put); }
+  void on(msg::PutDone&& done) const { cluster.round_judge_.saw_put_done(from, to, done, now); }
+  void on(msg::FindPut&& search) const { cluster.round_judge_.saw_search(from, search); }
   void on(msg::Mint&& mint) const { history.saw_mint(from, mint); }
   void on(msg::MintMade&& made) const {
     history.saw_made(to, made, now);
@@ -136,7 +140,7 @@ struct SimCluster::Witness {
   void on(msg::Merge&& merge) const {
     history.saw_merge(from, merge, now);
     cluster.purge_judge_.saw_record(sender, merge.record, merge.round);
-    cluster.round_judge_.saw_merge(from, merge);
+    cluster.round_judge_.saw_merge(from, receiver, merge);
   }
   void on(msg::Merged&& merged) const {
     history.saw_merged(to, from, merged);
@@ -147,6 +151,7 @@ struct SimCluster::Witness {
     history.saw_read_done(to, done);
     cluster.purge_judge_.saw_record(sender, done.record, done.round);
     cluster.round_judge_.saw_told(to, done.record, done.round);
+    cluster.round_judge_.saw_read(sender, done);
   }
   void on(msg::PutFound&& found) const {
     cluster.round_judge_.saw_told(to, found.record, found.round);
@@ -159,13 +164,22 @@ struct SimCluster::Witness {
     for (const msg::Hint& hint : listed.hints)
       cluster.round_judge_.saw_told(to, hint.record, hint.round);
   }
+  void on(msg::StreamPage&& ask) const { cluster.cost_judge_.saw_asked(from, receiver, ask, now); }
+  void on(msg::StreamPageTold&& page) const {
+    cluster.cost_judge_.saw_page(to, sender, page, now);
+    for (const msg::StreamedRecord& streamed : page.records)
+      cluster.round_judge_.saw_told(to, streamed.record, page.round);
+  }
+  void on(msg::LeafKeys&& ask) const { cluster.cost_judge_.saw_asked(from, receiver, ask); }
+  void on(msg::DeadKeys&& ask) const { cluster.cost_judge_.saw_asked(from, receiver, ask); }
   void on(msg::LeafKeysTold&& told) const {
+    cluster.cost_judge_.saw_listed(to, sender, told);
     if (const Engine* engine = cluster.engine_at(from))
       cluster.purge_judge_.saw_listed(to, sender, told, engine->durable_sequence());
   }
   void on(msg::Purge&& purge) const {
     history.saw_purge(purge, now);
-    cluster.purge_judge_.saw_purge(static_cast<MemberNumber>(to), purge);
+    cluster.purge_judge_.saw_purge(receiver, purge);
   }
   void on(msg::HintStrikes&& strikes) const { cluster.merge_judge_.saw_strikes(from, strikes); }
   void on(msg::MapPush&& push) const { cluster.ring_judge_.saw_map(push.map); }
@@ -191,6 +205,9 @@ void SimCluster::observe_arrival(SimHost from, SimHost to, const Frame& frame) {
     Epoch held;
     void on(msg::Merge&& merge) const {
       cluster.merge_judge_.saw_arrive(from, member, held, merge);
+    }
+    void on(msg::Merged&& merged) const {
+      cluster.round_judge_.saw_merged(member, merged, cluster.scheduler_.now());
     }
     void on(msg::LeafKeys&& ask) const { cluster.purge_judge_.saw_asked(from, member, ask); }
     void on(msg::DeadKeys&& ask) const {
@@ -488,6 +505,14 @@ void SimCluster::owe_everything(const SimMember& debtor) {
         owe.partitions.push_back({placement.id, id});
   for (const MemberInfo& member : map->members) owe.members.push_back(member.number);
   operator_.send(debtor.info().endpoint(DaemonKind::node), owe);
+}
+
+Report SimCluster::ask(const SimMember& member, DaemonKind daemon, const std::string& verb) {
+  const msg::RequestId id = next_id_++;
+  operator_.send(member.info().endpoint(daemon), msg::Ask{id, 5s, verb, {}});
+  run_for(kPoll);
+  const auto told = operator_.told.extract(id);
+  return told ? told.mapped().report : Report();
 }
 
 std::vector<Endpoint> SimCluster::coordinators() const {

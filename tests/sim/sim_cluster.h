@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "libkv/protocol/membership/first_map.h"
+#include "tests/sim/cost_judge.h"
 #include "tests/sim/history.h"
 #include "tests/sim/linear_history.h"
 #include "tests/sim/merge_judge.h"
@@ -35,6 +36,7 @@ struct SimClusterOptions {
   bool registers = false;     ///< There is a linearizable keyspace, too.
   bool lone = false;          ///< A strict keyspace with one copy.
   bool hasty_purges = false;  ///< As SimWorld says.
+  bool all_purge = false;     ///< The same.
   bool grows = false;         ///< There is a keyspace `narrow`, whose copies become three.
 };
 
@@ -88,6 +90,8 @@ class SimCluster {
   /// Tells the member that it owes the other slots a repair of each of its partitions.
   /// REQUIRES: a kv-gossip runs.
   void owe_everything(const SimMember& debtor);
+  /// The report of a daemon for a verb; null if it does not answer soon.
+  Report ask(const SimMember& member, DaemonKind daemon, const std::string& verb);
   /// Whether the others could take over what it has.
   bool can_lose(MemberNumber member) const;
   /// The newest map that a kv-gossip holds; null if none runs.
@@ -132,7 +136,8 @@ class SimCluster {
   RingJudge ring_judge_{maps_, history_};
   MergeJudge merge_judge_{maps_, history_};
   PurgeJudge purge_judge_{maps_, history_};
-  RoundJudge round_judge_{history_};
+  RoundJudge round_judge_{maps_, history_};
+  CostJudge cost_judge_{maps_, history_};
   SimOperator operator_;
   std::vector<std::unique_ptr<SimMember>> members_;
   std::vector<SimKeyspace> keyspaces_;

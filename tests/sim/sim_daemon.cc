@@ -39,7 +39,12 @@ Status SimDaemon::open(const SimDaemonWorld& world, DaemonKind kind) {
     }
     case DaemonKind::repair: {
       RepairSettings settings;
+      // A partition has few keys here. Streams and exchanges are to take several pages.
+      settings.anti_entropy.exchange.keys_per_page = 8;
+      settings.anti_entropy.exchange.records_per_fetch = 4;
+      settings.anti_entropy.exchange.stream_from = 2;
       settings.purges.interval = 1s;
+      settings.purges.always_leads = world.all_purge;
       if (world.hasty_purges) {
         settings.purges.interval = 200ms;
         settings.purges.answer_timeout = 2s;

@@ -33,6 +33,7 @@ struct SimDaemonWorld {
   bool memory_engine = false;
   EngineOptions engine;
   bool hasty_purges = false;  ///< As SimWorld says.
+  bool all_purge = false;     ///< The same.
 };
 
 class SimDaemon {

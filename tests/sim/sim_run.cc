@@ -74,6 +74,7 @@ SimClusterOptions SimRun::cluster_options() {
   options.tells_breaks = is_any && Random(options_.seed ^ 78).chance(0.5);
   options.registers = world_.registers;
   options.hasty_purges = world_.hasty_purges;
+  options.all_purge = world_.all_purge;
   options.lone = world_.lone;
   options.grows = world_.grows;
   options.trace = options_.trace;

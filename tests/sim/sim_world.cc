@@ -194,6 +194,16 @@ SimWorld steps() {
   return world;
 }
 
+/// Purges of several leaders overlap at every step.
+SimWorld leaders() {
+  SimWorld world = steps();
+  world.name = "leaders";
+  world.faults = "straggling,partition,stall,daemon_kill,member_change,crash_at_map";
+  world.outsiders = 1;
+  world.all_purge = true;
+  return world;
+}
+
 /// Disks are set back to before a purge, or lost.
 SimWorld graves() {
   SimWorld world = steps();
@@ -254,6 +264,21 @@ SimWorld repair() {
   return world;
 }
 
+/// Copies with many keys are streamed beside busy clients, and crashes cut the streams short.
+SimWorld fills() {
+  SimWorld world = repair();
+  world.name = "fills";
+  world.faults = "straggling,wipe,daemon_kill,power_loss,late_round";
+  world.hasty_purges = true;
+  world.memory_engine = 0.7;
+  world.clients_min = 5;
+  world.clients_max = 8;
+  world.writes = 0.7;
+  world.big_values = 0;
+  world.client_pause_max = 20ms;
+  return world;
+}
+
 /// Tables are written without faults. Then a copy is damaged while no client runs.
 SimWorld trials() {
   SimWorld world = repair();
@@ -303,10 +328,27 @@ SimWorld rounds() {
   return world;
 }
 
-const std::array<SimWorld, 18>& worlds() {
-  static const std::array<SimWorld, 18> all = {
-      any(), hints(),  amnesia(), strict(), retries(), halves(), moves(),  purges(),   registers(),
-      rot(), deaths(), repair(),  lone(),   steps(),   graves(), trials(), verdicts(), rounds()};
+/// Tables of several levels hold records that are deleted and purged later.
+SimWorld layers() {
+  SimWorld world = trials();
+  world.name = "layers";
+  world.tries_repair = false;
+  world.clients_min = 8;
+  world.clients_max = 12;
+  world.keys_min = 400;
+  world.keys_max = 600;
+  world.keyspace = "default";
+  world.deletes = 0.5;
+  world.big_values = 1;
+  world.client_pause_max = 20ms;
+  return world;
+}
+
+const std::array<SimWorld, 21>& worlds() {
+  static const std::array<SimWorld, 21> all = {
+      any(),    hints(),     amnesia(),  strict(), retries(), halves(), moves(),
+      purges(), registers(), rot(),      deaths(), repair(),  lone(),   steps(),
+      graves(), trials(),    verdicts(), rounds(), leaders(), fills(),  layers()};
   return all;
 }
 

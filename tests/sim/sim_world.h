@@ -27,6 +27,7 @@ struct SimWorld {
   bool grows = false;          ///< There is a keyspace whose copies become more.
   bool lone = false;           ///< There is a strict keyspace with one copy, `lone`.
   bool hasty_purges = false;   ///< One follows another, and they trim every clock that they can.
+  bool all_purge = false;      ///< Every kv-repair leads purges, all the time.
   bool tries_repair = false;   ///< The run ends with the trials of repair_trials.h.
   unsigned outsiders = 0;      ///< Members that may join later.
   double memory_engine = 0.4;  ///< The share of seeds that have it.

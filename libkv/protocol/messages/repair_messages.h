@@ -103,8 +103,10 @@ struct TreeLeavesTold {
   bool refilling = false;                             ///< The copy lacks something that it had.
   uint8_t level = 0;  ///< That these are nodes of; 0: they are leaves, whatever was asked for.
   std::string short_nodes;  ///< With TreeLeaves::salt: in place of `leaves`.
-  KV_FIELDS(a, b, c, d, e, f, g)
-  static constexpr size_t kLaterFields = 3;
+  bool streams = false;     ///< It knows StreamPage and LeafKeys::all_leaves, and tells `keys`.
+  uint64_t keys = 0;        ///< Of the whole copy.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i)
+  static constexpr size_t kLaterFields = 5;
 };
 
 /// Keys and digests of some leaves, in key order from `after` (exclusive). Those that the asker
@@ -120,10 +122,11 @@ struct LeafKeys {
   uint32_t keys_max = 0;
   std::vector<uint64_t> held;  ///< The leaf_hash() of each key that the asker holds, up to `last`.
   KeyspaceId last_keyspace = 0;
-  std::string last;   ///< The last key to look at; 0 and empty: to the end.
-  uint64_t salt = 0;  ///< Not 0: `held` has short hashes (short_hash()).
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k)
-  static constexpr size_t kLaterFields = 4;
+  std::string last;         ///< The last key to look at; 0 and empty: to the end.
+  uint64_t salt = 0;        ///< Not 0: `held` has short hashes (short_hash()).
+  bool all_leaves = false;  ///< In place of `leaves`.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l)
+  static constexpr size_t kLaterFields = 5;
 };
 struct KeyName {
   KeyspaceId keyspace = 0;
@@ -182,6 +185,37 @@ struct Fetched {
   uint32_t clients = 0;  ///< Requests of clients that the node had in the last second.
   KV_FIELDS(a, b, c, d, e)
   static constexpr size_t kLaterFields = 1;
+};
+
+/// A partition's records in key order, but for linearizable ones and those that the asker holds.
+/// Answered by StreamPageTold.
+struct StreamPage {
+  using Told = struct StreamPageTold;
+  RequestId id = 0;
+  Epoch epoch = 0;
+  PartitionKey partition;
+  KeyName after;               ///< Exclusive; 0 and empty: from the start.
+  KeyName last;                ///< Inclusive; 0 and empty: to the end.
+  uint32_t records_max = 0;    ///< To look at.
+  std::vector<uint64_t> held;  ///< As in LeafKeys, and whole.
+  KV_FIELDS(a, b, c, d, e, f, g)
+};
+struct StreamedRecord {
+  KeyspaceId keyspace = 0;
+  SharedBytes key;
+  Record record;
+  KV_FIELDS(a, b, c)
+};
+struct StreamPageTold {
+  RequestId id = 0;
+  Answer answer = Answer::ok;
+  Epoch epoch = 0;
+  Round round = 0;
+  std::vector<StreamedRecord> records;
+  bool more = false;     ///< The partition may go on behind `end`.
+  KeyName end;           ///< With `more`: the page reaches up to this key.
+  uint32_t clients = 0;  ///< Requests of clients that the node had in the last second.
+  KV_FIELDS(a, b, c, d, e, f, g, h)
 };
 
 /// What a node owes: partitions whose copy at a member is to be made equal, and its own partitions

@@ -403,6 +403,12 @@ void AntiEntropy::on_fetched(msg::Fetched answer, Instant now, RepairActions* ac
   reap(now, actions);
 }
 
+void AntiEntropy::on_page(msg::StreamPageTold answer, Instant now, RepairActions* actions) {
+  if (PartitionExchange* exchange = awaiting(answer.id))
+    exchange->on_page(std::move(answer), now, actions);
+  reap(now, actions);
+}
+
 void AntiEntropy::on_merged(const msg::Merged& answer, Instant now, RepairActions* actions) {
   if (PartitionExchange* exchange = awaiting(answer.id)) exchange->on_merged(answer, now, actions);
   reap(now, actions);
@@ -418,6 +424,7 @@ void AntiEntropy::reap(Instant now, RepairActions* actions) {
     const Running ended = std::move(running_[i]);
     running_.erase(running_.begin() + static_cast<std::ptrdiff_t>(i));
     counters_.records_moved += ended.exchange->records_moved();
+    counters_.records_streamed += ended.exchange->records_streamed();
     if (is_between_dcs(ended.task))
       counters_.records_moved_between_dcs += ended.exchange->records_moved();
     counters_.bytes_moved += ended.exchange->bytes_moved();
@@ -542,7 +549,8 @@ std::map<PartitionKey, Instant> AntiEntropy::proven_equal() const {
         if (equal == equal_at_.end()) {
           all = false;
         } else {
-          oldest = std::min(oldest, equal->second);
+          const bool replaces = KV_PLANTED(prove_with_the_last);
+          oldest = replaces ? equal->second : std::min(oldest, equal->second);
         }
       }
       if (all) proven[partition] = oldest;

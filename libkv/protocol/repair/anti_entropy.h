@@ -62,6 +62,7 @@ class AntiEntropy {
   void on_leaves(const msg::TreeLeavesTold& answer, Instant now, RepairActions* actions);
   void on_keys(msg::LeafKeysTold answer, Instant now, RepairActions* actions);
   void on_fetched(msg::Fetched answer, Instant now, RepairActions* actions);
+  void on_page(msg::StreamPageTold answer, Instant now, RepairActions* actions);
   void on_merged(const msg::Merged& answer, Instant now, RepairActions* actions);
   void on_owed(const msg::OwedTold& answer, Instant now, RepairActions* actions);
   void on_done(const msg::Done& answer, Instant now);
@@ -70,7 +71,7 @@ class AntiEntropy {
   struct Counters {
     uint64_t comparisons = 0, exchanges = 0, failed = 0, debts_paid = 0;
     uint64_t records_moved = 0, bytes_moved = 0;
-    uint64_t records_moved_between_dcs = 0;
+    uint64_t records_moved_between_dcs = 0, records_streamed = 0;
   };
   const Counters& counters() const { return counters_; }
   /// Compares all shared partitions at once, and not only when that is due.

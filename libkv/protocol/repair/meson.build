@@ -3,5 +3,6 @@ room_sources += files(
   'hint_replay.cc',
   'mover.cc',
   'partition_exchange.cc',
+  'partition_stream.cc',
   'purger.cc',
 )

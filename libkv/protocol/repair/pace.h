@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "libkv/base/planted.h"
 #include "libkv/base/time.h"
 
 namespace kv {
@@ -39,13 +40,19 @@ class Pace {
   Duration best_{};
 };
 
+/// `clients`: their requests a second at a node. A few are no reason to hold back.
+inline bool serves_clients(uint32_t clients) {
+  constexpr uint32_t kFewClients = 100;
+  return clients >= kFewClients;
+}
+
 /// The rest after a step that took so long, at a node with so many requests of clients a second.
 /// Beside clients each piece of repair works for a fifth of the time: on a busy machine a step
 /// takes longer, and so does the rest. Where one member leaves, all others fill copies, and each
 /// reads from the others: so many share what one alone would do.
 inline Duration rest_after(Duration step, uint32_t clients, size_t fillers = 1) {
-  constexpr uint32_t kFewClients = 100;
-  return clients < kFewClients ? Duration::zero() : std::min<Duration>(step * 4 * fillers, 2s);
+  if (!serves_clients(clients) || KV_PLANTED(repair_without_rest)) return Duration::zero();
+  return std::min<Duration>(step * 4 * fillers, 2s);
 }
 
 }  // namespace kv

@@ -66,7 +66,16 @@ PartitionExchange::Side* PartitionExchange::answered(msg::RequestId id, Instant 
   return side;
 }
 
+Instant PartitionExchange::next_wake() const {
+  if (stream_ && stream_->rests_until()) return *stream_->rests_until();
+  return rests_until_.value_or(Instant::max());
+}
+
 void PartitionExchange::on_tick(Instant now, RepairActions* actions) {
+  if (stream_ && stream_->rests_until()) {
+    stream_->on_tick(now, actions);
+    return after_stream_step(now, actions);
+  }
   if (rests_until_) {
     if (now < *rests_until_) return;
     rests_until_.reset();
@@ -159,12 +168,44 @@ void PartitionExchange::compare_nodes(RepairActions* actions) {
   }
   if (differing_.empty()) {
     state_ = State::equal;
+  } else if (begin_stream(actions)) {
+    return;
   } else if (level == 0) {
     take_differing_leaves(actions);
   } else {
     level_ = static_cast<uint8_t>(level + 1);
     ask_nodes(actions);
   }
+}
+
+/// Returns false if neither copy lacks enough for a stream.
+bool PartitionExchange::begin_stream(RepairActions* actions) {
+  constexpr uint64_t kLackedShare = 8;
+  const msg::TreeLeavesTold &own = *sides_[0].nodes, &peers = *sides_[1].nodes;
+  if (stream_ || level_ != 1 || !own.streams || !peers.streams) return false;
+  const auto [fewer, more] = std::minmax(own.keys, peers.keys);
+  if (more - fewer < std::max(settings_.stream_from, more / kLackedShare)) return false;
+  const size_t source = own.keys > peers.keys ? 0 : 1;
+  stream_.emplace(PartitionStream::Course{partition_, sides_[source].member,
+                                          sides_[1 - source].member, epoch_, slots_.fillers},
+                  ids_,
+                  PartitionStream::Settings{settings_.keys_per_page, settings_.records_per_fetch,
+                                            settings_.answer_timeout});
+  stream_->start(last_answer_, actions);
+  return true;
+}
+
+void PartitionExchange::after_stream_step(Instant now, RepairActions* actions) {
+  last_answer_ = now;
+  if (!stream_->has_ended()) return;
+  differing_ = {0};
+  ask_nodes(actions);
+}
+
+void PartitionExchange::on_page(msg::StreamPageTold answer, Instant now, RepairActions* actions) {
+  if (!stream_awaits(answer.id)) return;
+  stream_->on_page(std::move(answer), now, actions);
+  after_stream_step(now, actions);
 }
 
 void PartitionExchange::take_differing_leaves(RepairActions* actions) {
@@ -219,6 +260,10 @@ void PartitionExchange::ask_peers_keys(RepairActions* actions) {
 }
 
 void PartitionExchange::on_keys(msg::LeafKeysTold answer, Instant now, RepairActions* actions) {
+  if (stream_awaits(answer.id)) {
+    stream_->on_keys(answer, now, actions);
+    return after_stream_step(now, actions);
+  }
   Side* side = answered(answer.id, now);
   if (side == nullptr) return;
   side->clients = answer.clients;
@@ -461,7 +506,8 @@ void PartitionExchange::merge_fetched(RepairActions* actions) {
       failed_once_ = true;
       continue;
     }
-    const Round round = std::min(mine.round, theirs.round);
+    const Round round = KV_PLANTED(exchange_the_highest_round) ? std::max(mine.round, theirs.round)
+                                                               : std::min(mine.round, theirs.round);
     const Record merged = merge(mine.record, theirs.record);
     if (!(merged == mine.record))
       send_merge(sides_[0], fetching_[i], theirs.record, round, actions);
@@ -487,6 +533,10 @@ msg::RequestId PartitionExchange::send_merge(Side& to, const msg::KeyName& name,
 }
 
 void PartitionExchange::on_merged(const msg::Merged& answer, Instant now, RepairActions* actions) {
+  if (stream_awaits(answer.id)) {
+    stream_->on_merged(answer, now, actions);
+    return after_stream_step(now, actions);
+  }
   if (answered(answer.id, now) == nullptr) return;
   KV_ASSERT(merges_waiting_ > 0);
   if (answer.answer != Answer::ok) failed_once_ = true;

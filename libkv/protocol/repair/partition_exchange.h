@@ -7,6 +7,9 @@
 //        ──▶ own records that are newer merged into the peer's copy
 //        ──▶ the others from both ──▶ each merged into the other's copy ──▶ done
 //
+// Where one copy has far fewer keys, the other is first streamed into it (partition_stream.h). The
+// descent then begins anew.
+//
 // To list keys a kv-node walks over its whole copy, and puts that are on their way make leaves
 // differ for a moment. So an exchange can only look which leaves differ, if they are few, and a
 // later one mends no others.
@@ -33,6 +36,7 @@
 #include <utility>
 #include <vector>
 
+#include "libkv/protocol/repair/partition_stream.h"
 #include "libkv/protocol/repair/repair_actions.h"
 
 namespace kv {
@@ -45,6 +49,8 @@ class PartitionExchange {
     uint32_t keys_per_page = 1000;
     uint32_t records_per_fetch = 64;
     size_t doubted_max = 64;  ///< Leaves that puts on their way may make differ.
+    /// A copy is streamed into one that lacks so many keys, and an eighth of them.
+    uint64_t stream_from = 256;
   };
   /// `owners`: of the slots, those that are up, each as often as it has one; a majority of all
   /// `slots` decides. `lost`: slots whose owner is dead. `fillers`: members that fill copies now,
@@ -70,8 +76,10 @@ class PartitionExchange {
   State state() const { return state_; }
   /// REQUIRES: in_doubt.
   const std::vector<uint32_t>& differing_leaves() const { return differing_; }
-  uint64_t records_moved() const { return records_moved_; }
-  uint64_t bytes_moved() const { return bytes_moved_; }  ///< Of their keys and values.
+  uint64_t records_streamed() const { return stream_ ? stream_->records_moved() : 0; }
+  uint64_t records_moved() const { return records_moved_ + records_streamed(); }
+  /// Of their keys and values.
+  uint64_t bytes_moved() const { return bytes_moved_ + (stream_ ? stream_->bytes_moved() : 0); }
   /// The peer's copy lacked something that it once had.
   bool peer_refills() const { return sides_[1].refills; }
   /// Failed, as the own copy has a block that cannot be read, and the peer's has none.
@@ -83,15 +91,16 @@ class PartitionExchange {
   /// Returns who answered last, and how long that took.
   const Trip& last_trip() const { return last_trip_; }
   /// Whether the answer with this id is awaited here.
-  bool awaits(msg::RequestId id) const { return awaited_.count(id) != 0; }
+  bool awaits(msg::RequestId id) const { return stream_awaits(id) || awaited_.count(id) != 0; }
 
   void on_leaves(const msg::TreeLeavesTold& answer, Instant now, RepairActions* actions);
   void on_keys(msg::LeafKeysTold answer, Instant now, RepairActions* actions);
   void on_fetched(msg::Fetched answer, Instant now, RepairActions* actions);
+  void on_page(msg::StreamPageTold answer, Instant now, RepairActions* actions);
   void on_merged(const msg::Merged& answer, Instant now, RepairActions* actions);
   void on_tick(Instant now, RepairActions* actions);
   /// When it goes on after a rest; far away while it does not rest.
-  Instant next_wake() const { return rests_until_.value_or(Instant::max()); }
+  Instant next_wake() const;
 
  private:
   struct Side {
@@ -118,6 +127,9 @@ class PartitionExchange {
   bool asks_short() const { return salt_ != 0 && (level_ != 0 || suspected_); }
   bool normalize(msg::TreeLeavesTold* told) const;
   void compare_nodes(RepairActions* actions);
+  bool begin_stream(RepairActions* actions);
+  bool stream_awaits(msg::RequestId id) const { return stream_ && stream_->awaits(id); }
+  void after_stream_step(Instant now, RepairActions* actions);
   void take_differing_leaves(RepairActions* actions);
   void ask_own_keys(RepairActions* actions);
   void ask_peers_keys(RepairActions* actions);
@@ -153,6 +165,7 @@ class PartitionExchange {
   uint64_t salt_ = 0;                    ///< Of short hashes; 0: they are whole.
   std::vector<uint32_t> differing_{0u};  ///< Nodes of the level above; at last, leaves.
   std::optional<std::vector<uint32_t>> suspected_;  ///< Absent: any leaf that differs is mended.
+  std::optional<PartitionStream> stream_;  ///< It stays when it has ended: there is no second.
   Name after_;
   Name page_end_;
   bool more_keys_ = false;

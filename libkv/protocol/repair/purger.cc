@@ -89,7 +89,9 @@ void Purger::on_tick(Instant now, RepairActions* actions) {
 
 void Purger::look(Instant now, RepairActions* actions) {
   wake_ = now + settings_.interval;
-  if (!leads_map_changes(view_, self_)) return waits_for_.clear();
+  const bool leads =
+      settings_.always_leads ? view_.map != nullptr : leads_map_changes(view_, self_);
+  if (!leads) return waits_for_.clear();
   phase_ = Phase::looking;
   run_until_ = now + settings_.run_max;
   ask_all(now, actions);

@@ -46,6 +46,7 @@ class Purger {
     size_t records_max = 400'000;     ///< The same, about.
     size_t lists_at_once = 2;         ///< Partitions that are walked over.
     size_t keys_per_page = 250;       ///< A kv-node serves no client while it drops them.
+    bool always_leads = false;  ///< For the simulator, which shows that several leaders do no harm.
   };
   Purger(MemberNumber self, RepairRequestIds ids, const Settings& settings)
       : self_(self), ids_(ids), settings_(settings) {}

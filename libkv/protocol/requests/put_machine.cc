@@ -289,7 +289,8 @@ void PutMachine::adopt(size_t index, const Step& step) {
   for (size_t i = 0; i < index; ++i) {
     if (attempts_[i].state != AttemptState::made) continue;
     terms.record = merge(terms.record, attempts_[i].record);
-    terms.round = std::min(terms.round, attempts_[i].round);
+    if (!KV_PLANTED(spread_in_the_last_round))
+      terms.round = std::min(terms.round, attempts_[i].round);
   }
   terms.rule = rule_;
   terms.hints_count = hints_count_;
@@ -408,7 +409,8 @@ void PutMachine::look_at_spread(const Step& step) {
     if (!next_plan_.is_awaited() && step.now() < deadline_) cover_older(step);
     return;
   }
-  if (spread_->is_of_earlier_round() && searches_ < settings_.searches_max) {
+  if (spread_->is_of_earlier_round() && searches_ < settings_.searches_max &&
+      !KV_PLANTED(never_read_again)) {
     // To be read again: those who have the put know the later round by now, or soon.
     attempts_[*adopted_].state = AttemptState::silent;
     has_searched_ = false;

@@ -7,7 +7,7 @@
 namespace kv {
 
 namespace {
-constexpr unsigned kDoublingsMax = 6;
+constexpr unsigned kPatienceDoublingsMax = 6;
 }
 
 void PutSearch::start(const Step& step) {
@@ -44,7 +44,7 @@ void PutSearch::ask_silent(const Step& step) {
     step.send(place.member, std::move(find));
   }
   if (count(Word::none) == 0) return due_.reset();
-  due_ = step.now() + patience * (1 << std::min(rounds_, kDoublingsMax));
+  due_ = step.now() + patience * (1 << std::min(rounds_, kPatienceDoublingsMax));
   // Unless the put is strict, a doubt ends the search. That is when the earlier attempts' time is
   // over, but not before healthy members have had time to answer.
   if (!terms_.strict) due_ = std::min(*due_, std::max(step.now() + patience, terms_.earlier_over));

@@ -12,6 +12,7 @@ unit_tests += {'protocol': files(
   'mover_test.cc',
   'node_clock_test.cc',
   'partition_exchange_test.cc',
+  'partition_stream_test.cc',
   'purger_test.cc',
   'put_get_world_test.cc',
   'put_machine_test.cc',

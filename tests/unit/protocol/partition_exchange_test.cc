@@ -285,6 +285,33 @@ TEST(PartitionExchange, OnlyTheWayToWhatDiffersIsTold) {
   }
 }
 
+/// The member that a stream fills, given the keys of the members 1 and 2; 0 if none begins.
+MemberNumber streamed_into(uint64_t own_keys, uint64_t peers_keys, bool peer_streams = true) {
+  RepairActions actions;
+  RepairRequestIds ids{1};
+  PartitionExchange exchange({1, 0}, 1, 2, 5, {}, &ids, {}, Instant());
+  exchange.start(&actions);
+  for (const RepairActions::Send& asked : std::exchange(actions.sends, {})) {
+    msg::TreeLeavesTold told;
+    told.id = std::get<msg::TreeLeaves>(asked.message).id;
+    told.level = 1;
+    told.leaves = {{0, asked.to}};
+    told.streams = asked.to == 1 || peer_streams;
+    told.keys = asked.to == 1 ? own_keys : peers_keys;
+    exchange.on_leaves(told, Instant(), &actions);
+  }
+  const auto* keys = std::get_if<msg::LeafKeys>(&actions.sends.at(0).message);
+  return keys != nullptr && keys->all_leaves ? actions.sends[0].to : 0;
+}
+
+TEST(PartitionExchange, ACopyThatLacksManyKeysGetsAStream) {
+  EXPECT_EQ(streamed_into(0, 1000), 1);
+  EXPECT_EQ(streamed_into(1000, 500), 2);
+  EXPECT_EQ(streamed_into(0, 100), 0);
+  EXPECT_EQ(streamed_into(99'000, 100'000), 0);
+  EXPECT_EQ(streamed_into(1000, 0, false), 0);
+}
+
 TEST(PartitionExchange, FailsWhereShortNodesDoNotParse) {
   RepairActions actions;
   RepairRequestIds ids(1);

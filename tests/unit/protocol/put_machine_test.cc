@@ -143,6 +143,27 @@ TEST_F(PutMachineTest, WhoHasGoneIsNotWaitedForWhereHintsCount) {
   }
 }
 
+TEST_F(PutMachineTest, TwoAttemptsAreSpreadWithTheLowerOfTheirRounds) {
+  ring_.map.keyspaces[0].strict = false;
+  ring_.publish();
+  next();
+  begin();
+  msg::MintMade first = made(take<msg::Mint>().id);
+  first.round = 3;
+  at_.now = *actions_.wake_at;
+  machine_->on_tick(at_, &next());
+  for (const ToNode& request : std::vector(actions_.to_nodes)) {
+    msg::PutFound cannot_tell;
+    cannot_tell.id = std::get<msg::FindPut>(request.message).id;
+    machine_->on_answer(cannot_tell, at_, &next());
+  }
+  msg::MintMade second = made(take<msg::Mint>().id);
+  second.round = 4;
+  machine_->on_answer(first, at_, &next());
+  machine_->on_answer(second, at_, &next());
+  EXPECT_EQ(take<msg::Merge>().round, 3u);
+}
+
 // Its client may have gone on by then, and somebody may have written what it would cover.
 TEST_F(PutMachineTest, APutCoversNothingMoreAfterItsDeadline) {
   const msg::RequestId minted = take<msg::Mint>().id;

@@ -19,6 +19,7 @@ unit_tests += {'replica': files(
   'read_test.cc',
   'registers_test.cc',
   'scan_merge_test.cc',
+  'stream_pages_test.cc',
   'waiting_requests_test.cc',
   'write_gate_test.cc',
 )}

@@ -1,0 +1,114 @@
+#include "libkv/replica/stream_pages.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "libkv/base/planted.h"
+#include "libkv/codec/record_codec.h"
+#include "libkv/replica/answer_to.h"
+#include "libkv/replica/formats/key_layout.h"
+#include "libkv/replica/held_keys.h"
+#include "libkv/replica/range_walk.h"
+
+namespace kv {
+
+namespace {
+
+bool is_set(const msg::KeyName& name) {
+  return name.keyspace != 0 || !name.key.empty();
+}
+
+KeyRange range_of(const msg::StreamPage& request) {
+  const auto behind = [&request](const msg::KeyName& name) {
+    return key_after(record_key(Space::own, request.partition, name.keyspace, name.key.view()));
+  };
+  KeyRange range = partition_range(Space::own, request.partition);
+  if (is_set(request.after)) range.from = behind(request.after);
+  if (is_set(request.last)) range.to = behind(request.last);
+  return range;
+}
+
+}  // namespace
+
+/// It is filled beside the loop.
+struct StreamPages::Page {
+  msg::StreamPageTold told;
+  std::optional<HeldKeys> held;
+  size_t records_left = 0;  // To look at.
+  size_t bytes = 0;
+
+  Result<bool> visit(BytesView key, BytesView value) {
+    const auto parsed = parse_record_key(key);
+    if (!parsed) return fail(ErrorKind::corrupt, "a key of own data does not parse");
+    KV_ASSIGN(StoredRecord stored, decode_stored_record(SharedBytes::copy_of(value)));
+    const bool is_left_out =
+        (stored.record.kind == RecordKind::linearizable && !KV_PLANTED(stream_registers)) ||
+        (held && held->meet(parsed->keyspace, parsed->name, digest_of(stored.record)));
+    if (!is_left_out) {
+      bytes += key.size() + value.size();
+      told.records.push_back(
+          {parsed->keyspace, SharedBytes::copy_of(parsed->name), std::move(stored.record)});
+    }
+    if (--records_left > 0 && bytes < limits::frame_bytes_target) return true;
+    told.more = true;
+    told.end = {parsed->keyspace, SharedBytes::copy_of(parsed->name)};
+    return false;
+  }
+};
+
+Answer StreamPages::admit(const msg::StreamPage& request) const {
+  Standing standing;
+  const Answer placed = core_.partitions.place(request.epoch, request.partition, &standing);
+  if (placed != Answer::ok) return placed;
+  if (!standing.holds_own()) return Answer::not_replica;
+  const KeyRange range = range_of(request);
+  if (request.records_max == 0 || request.held.size() > limits::repair_keys_per_page ||
+      range.from >= range.to)
+    return Answer::invalid;
+  return core_.walks < limits::range_walks_max ? Answer::ok : Answer::busy;
+}
+
+void StreamPages::on(Asker asker, const msg::StreamPage& request, Instant) {
+  const auto page = std::make_shared<Page>();
+  page->told = answer_to(request, admit(request), core_.epoch());
+  if (page->told.answer != Answer::ok) {
+    ++core_.counters.refused;
+    return core_.answers.answer(asker, page->told);
+  }
+  // The walk sees the records as they are now, so this is their round.
+  page->told.round = core_.partitions.round_of(request.partition);
+  page->told.clients = core_.clients.per_second();
+  page->told.more = is_set(request.last);
+  page->told.end = request.last;
+  page->records_left = std::min<size_t>(request.records_max, limits::repair_keys_per_page);
+  if (!request.held.empty()) page->held.emplace(request.held, 0);
+  RangeWalk walk;
+  walk.range = range_of(request);
+  walk.slice_keys = limits::walk_slice_keys;
+  walk.visit = [page](BytesView key, BytesView value) { return page->visit(key, value); };
+  walk.paused = [this, asker, page, partition = request.partition](bool ended,
+                                                                   const Status& status) {
+    if (!ended) return true;
+    --core_.walks;
+    if (!status) {
+      core_.note_unread(partition, status.error());
+      page->told.answer = answer_of(status.error());
+    }
+    finish(asker, std::move(page->told));
+    return false;
+  };
+  ++core_.walks;
+  begin_walk(core_.store.engine, core_.store.tasks, std::move(walk));
+}
+
+void StreamPages::finish(Asker asker, msg::StreamPageTold told) {
+  core_.store.durable.when_all_durable(
+      [this, asker, told = std::move(told)](const Status& durable) mutable {
+        if (!durable) told.answer = Answer::io;
+        if (told.answer != Answer::ok) told.records.clear();
+        core_.answers.answer(asker, told);
+      });
+}
+
+}  // namespace kv
