@@ -47,8 +47,8 @@ Gets and puts that arrive together and go to the same members run as a group, wh
 processor time. A request leaves its group if an answer is late, is a refusal, or shows that copies
 differ. *kv-metrics*(1) counts both: *kv\_coordinator\_grouped* and *kv\_coordinator\_handed\_over*.
 
-While messages follow each other within 80 microseconds, each daemon polls for the next one before it
-sleeps. That shortens a get and takes processor time. With longer gaps, polling all but stops.
+While messages follow each other within 200 microseconds (80 with more than 16 connections), each daemon polls for the
+next one before it sleeps. That shortens a get and takes processor time. With longer gaps, polling all but stops.
 
 # OPTIONS
 

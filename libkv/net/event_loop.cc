@@ -16,6 +16,7 @@ namespace {
 constexpr uint64_t kSignalToken = NetTransport::kFirstForeignToken;
 constexpr uint64_t kStopToken = kSignalToken + 1;
 constexpr uint64_t kCompletionToken = kSignalToken + 2;
+constexpr size_t kFewPeers = 16;
 }  // namespace
 
 StopSignals::StopSignals(bool wanted) {
@@ -95,7 +96,8 @@ bool EventLoop::take_events(Duration limit) {
     tokens = poller_.wait(Duration::zero());
     return !tokens.empty();
   };
-  if (!busy_poll_.await(clock_, limit, is_ready)) tokens = poller_.wait(limit);
+  const auto& manner = transport_.inbound_peers() <= kFewPeers ? BusyPoll::kLong : BusyPoll::kShort;
+  if (!busy_poll_.await(clock_, limit, is_ready, manner)) tokens = poller_.wait(limit);
   for (const uint64_t token : tokens) {
     if (token < NetTransport::kFirstForeignToken) transport_.mark_ready(token);
     if (token == kCompletionToken) completions = true;

@@ -54,11 +54,15 @@ void Reads::look_up_on_disk(const std::string& key, LookedUp then) {
 // Reading for coordinators.
 
 void Reads::on(Asker asker, const msg::Read& request, Instant deadline) {
-  auto step = std::make_shared<ReadStep>();
+  auto step = spare_step_ ? std::move(spare_step_) : std::make_shared<ReadStep>();
   step->asker = asker;
   step->request = request;
   step->deadline = deadline;
   begin_read(step);
+  if (step.use_count() > 1) return;  // It waits.
+  step->request.key = {};
+  step->record = {};
+  spare_step_ = std::move(step);
 }
 
 void Reads::begin_read(const std::shared_ptr<ReadStep>& step) {
@@ -75,8 +79,8 @@ void Reads::begin_read(const std::shared_ptr<ReadStep>& step) {
   step->round = core_.partitions.round_of(partition);
   step->wants_hint = core_.partitions.hint_tally.may_hold(partition);
   if (!step->placed.standing.holds_own()) return read_hint(step);
-  const std::string key = record_key(Space::own, partition, request.keyspace, request.key.view());
-  look_up(key, [this, step](const Result<Lookup>& found) {
+  set_record_key(&key_, Space::own, partition, request.keyspace, request.key.view());
+  look_up(key_, [this, step](const Result<Lookup>& found) {
     if (!found) core_.note_unread(step->placed.partition, found.error());
     if (!found) return tell_read(*step, answer_of(found.error()));
     if (found->value) {

@@ -73,6 +73,9 @@ class Reads {
 
   ReplicaCore& core_;
   size_t on_disk_ = 0;
+  // Most reads are answered at once. They use these again, and allocate neither.
+  std::shared_ptr<ReadStep> spare_step_;
+  std::string key_;
   std::vector<std::shared_ptr<ReadStep>> later_;  // Of large records, for askers that take none.
   std::shared_ptr<Reads*> self_;                  // What the engine's completions look at.
 };
