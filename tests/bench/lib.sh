@@ -1,8 +1,8 @@
 # What the benches of whole clusters share: a directory and a cluster of their own, which go at the
-# end, and medians.
+# end, and medians. KV_BIN names another build directory than build/, by its absolute path.
 # shellcheck shell=bash
 project=$(cd "$(dirname "$0")/../.." && pwd)
-export PATH=$project/build/bin:$project/scripts:$PATH
+export PATH=${KV_BIN:-$project/build}/bin:$project/scripts:$PATH
 work=$(mktemp -d /tmp/kv-bench.XXXXXX)
 export KV_CLUSTER_DIR=$work/kv
 beside=()  # Processes that are to end with the bench.
