@@ -28,11 +28,11 @@ code.
 
 It reads every copy that can be reached, and merges them. Unlike *kv-scan*(1) it is *strict* by default: R of
 the members that own a key must answer, and must have all of their data. A sloppy scan also counts a member
-that was wiped and is still being filled from the others. If another member is down at the same time, keys
-could be missing from a dump that looks whole. A strict dump then fails as *unavailable* (exit 3), on the day
+that was wiped and is still being filled, beside one whole copy. If another member is down at the same time, the newest
+keys could be missing from a dump that looks whole. A strict dump then fails as *unavailable* (exit 3), on the day
 of the backup and not on that of the restore.
 
-*--sloppy* dumps what can be read. It is for a cluster that cannot be repaired.
+*--sloppy* needs one whole copy of each partition. It is for a cluster that cannot be repaired.
 
 # OPTIONS
 

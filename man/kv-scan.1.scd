@@ -22,7 +22,8 @@ which then holds for all of it. *kv-get --meta* shows the times.
 *--prefix*, *--from* and *--to* may be combined: keys that satisfy all of them are printed.
 
 It is no snapshot: what is put or deleted while it runs may be in it or not. A key that is
-there all the time is in it, in every format that can show it.
+there all the time is in it, in every format that can show it. A copy that refills is not enough for that: each partition
+needs one whole copy, or the scan fails as unavailable.
 
 Without *--siblings*, a key with siblings is printed without a value: *--tsv* has *\\N* in its place, and
 *--jsonl* null. *-0* has no place for that, and leaves the key out. The key is named on stderr, and the exit code is 5.

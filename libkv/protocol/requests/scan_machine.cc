@@ -166,8 +166,7 @@ bool ScanMachine::take_page(MemberNumber member, Stream& stream, msg::ScanPageDo
   stream.due.reset();
   stream.record_bytes = 0;
   stream.exhausted = done.exhausted;
-  stream.refilling.clear();
-  if (!hints_count_) stream.refilling.insert(done.refilling.begin(), done.refilling.end());
+  stream.refilling = {done.refilling.begin(), done.refilling.end()};
   coverage_known_ = false;
   if (!done.records.empty()) stream.cursor = start_after(done.records.back().key.view());
   stream.page = std::move(done.records);
@@ -398,6 +397,8 @@ std::string ScanMachine::facts() const {
   if (asked_ == Quorum::each)
     for (const std::string& dc : dcs_lacking(plan_, quorum(), answering))
       facts += "; " + no_majority_in(dc);
+  for (const auto& [member, refilling] : answering)
+    if (!refilling->empty()) facts += "; " + told_by(member, Answer::refilling);
   if (!last_refusal_.empty()) facts += "; " + last_refusal_;
   return facts;
 }

@@ -112,24 +112,23 @@ void leave_out_spares(const ScanPlan& plan, const ScanQuorum& quorum,
   }
 }
 
-bool counts_for(const Answering& answering, MemberNumber member, PartitionId partition) {
-  const auto found = answering.find(member);
-  return found != answering.end() && found->second->count(partition) == 0;
-}
-
 bool is_lacking(const ScanPlan& plan, const ScanQuorum& quorum, const Answering& answering,
                 PartitionId partition, const RowPart& part) {
-  size_t slots = 0, fallbacks = 0;
+  size_t slots = 0, whole = 0, fallbacks = 0;
   for (const MemberNumber reader : part.readers()) {
-    if (counts_for(answering, reader, partition)) ++slots;
+    const auto found = answering.find(reader);
+    if (found == answering.end()) continue;
+    const bool is_whole = !found->second->contains(partition);
+    whole += is_whole || KV_PLANTED(absent_by_a_refill) ? 1 : 0;
+    slots += is_whole || quorum.hints_count ? 1 : 0;
   }
   for (const MemberNumber fallback : plan.placement->table[partition].fallbacks) {
-    if (quorum.hints_count && counts_for(answering, fallback, partition)) ++fallbacks;
+    if (quorum.hints_count && answering.contains(fallback)) ++fallbacks;
   }
-  // A fallback stands in for a slot that did not answer, not beside those that did; and it has
-  // only what was put meanwhile.
+  // A fallback stands in for a slot that did not answer, not beside those that did. It has only
+  // what was put meanwhile, and a copy that refills has only a part: somebody must have the whole.
   const size_t standing_in = std::min(fallbacks, part.slots - slots);
-  return (slots == 0 && !KV_PLANTED(absent_by_fallbacks)) || slots + standing_in < part.needed;
+  return (whole == 0 && !KV_PLANTED(absent_by_fallbacks)) || slots + standing_in < part.needed;
 }
 
 }  // namespace

@@ -350,7 +350,8 @@ TEST(ScanMachine, OneThatLostDataOnTheWayCountsNoMore) {
   ScanWorld world = five_keys(3, true);
   world.change_later_pages = [](msg::ScanPageDone* done) { done->refilling = {0, 1}; };
   EXPECT_EQ(world.all({}),
-            "a=a1 b=b2 | 2 of 2 partitions lack 3 replicas that answer (R=3, epoch 41)");
+            "a=a1 b=b2 | 2 of 2 partitions lack 3 replicas that answer (R=3, epoch 41); member 2: "
+            "it lost data and is fetching it");
 }
 
 TEST(ScanMachine, WithoutAQuorumOnTheWayThePageEndsAtTheFrontier) {
