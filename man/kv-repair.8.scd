@@ -34,9 +34,10 @@ A repair that is owed is looked for every second.
 So copies become equal without anybody reading them; *kv-wait --settled* waits for that, and
 *kv-status*(1) shows what is still to do.
 
-*Filling.* A copy that lacks an eighth of its keys, and at least 256, first gets the records of a full copy as a stream in
-key order. They are merged with what clients write meanwhile. After a crash, records that have arrived are not sent again.
-Linearizable keys are left to the comparison that follows.
+*Filling.* A copy that lacks an eighth of its keys, and at least 256, first gets the records of a full copy. Its member's
+kv-repair streams them in key order. They are merged with what clients write meanwhile. After a crash, records that have arrived are not sent again.
+Linearizable keys are left to the comparison that follows. A copy that has lost data is whole again once it is equal to
+all others, so a member that is down holds that up. *kv-status*(1) names it.
 
 A copy that has lost data refills from its own rack or data centre first. *kv-metrics*(1) shows how many records
 kv-repair has copied (_kv\_repair\_records\_moved_), how many of them in streams (_kv\_repair\_records\_streamed_),

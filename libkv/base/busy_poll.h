@@ -5,9 +5,9 @@
 // that go without one, so a process with little load, or with distant peers, hardly ever polls.
 // Linux adapts its halt polling of virtual processors in a similar way.
 //
-// A long poll outlasts a round of dozens of gets. It suits a daemon with few peers. Where many
-// threads want the processor, a thread that yields waits behind all of them, and a sleeper does
-// not. So a yield that ends late costs many waits without a poll.
+// A long poll covers the time that peers need for dozens of gets. It suits a daemon with few peers.
+// Where many threads want the processor, a thread that yields waits behind all of them, and a
+// sleeper does not. So a yield that ends late costs many waits without a poll.
 //
 // Yields the processor between looks. Not thread-safe.
 #pragma once

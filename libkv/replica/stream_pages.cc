@@ -15,6 +15,9 @@ namespace kv {
 
 namespace {
 
+/// A stream has two pages on their way, and one more is being read.
+constexpr size_t kPageBytesMax = limits::fetch_bytes_max / 4;
+
 bool is_set(const msg::KeyName& name) {
   return name.keyspace != 0 || !name.key.empty();
 }
@@ -35,22 +38,25 @@ KeyRange range_of(const msg::StreamPage& request) {
 struct StreamPages::Page {
   msg::StreamPageTold told;
   std::optional<HeldKeys> held;
-  size_t records_left = 0;  // To look at.
+  // Both count the records that the asker holds, too.
+  size_t records_left = 0;
   size_t bytes = 0;
 
   Result<bool> visit(BytesView key, BytesView value) {
     const auto parsed = parse_record_key(key);
     if (!parsed) return fail(ErrorKind::corrupt, "a key of own data does not parse");
     KV_ASSIGN(StoredRecord stored, decode_stored_record(SharedBytes::copy_of(value)));
-    const bool is_left_out =
-        (stored.record.kind == RecordKind::linearizable && !KV_PLANTED(stream_registers)) ||
-        (held && held->meet(parsed->keyspace, parsed->name, digest_of(stored.record)));
-    if (!is_left_out) {
-      bytes += key.size() + value.size();
+    if (stored.record.kind == RecordKind::linearizable && !KV_PLANTED(stream_registers)) {
+      // The whole keyspace is passed over. No key is empty.
+      told.end = {parsed->keyspace + 1, {}};
+      told.more = told.end.keyspace != 0;
+      return false;
+    }
+    if (!held || !held->meet(parsed->keyspace, parsed->name, digest_of(stored.record)))
       told.records.push_back(
           {parsed->keyspace, SharedBytes::copy_of(parsed->name), std::move(stored.record)});
-    }
-    if (--records_left > 0 && bytes < limits::frame_bytes_target) return true;
+    bytes += key.size() + value.size();
+    if (--records_left > 0 && bytes < kPageBytesMax) return true;
     told.more = true;
     told.end = {parsed->keyspace, SharedBytes::copy_of(parsed->name)};
     return false;

@@ -187,8 +187,8 @@ struct Fetched {
   static constexpr size_t kLaterFields = 1;
 };
 
-/// A partition's records in key order, but for linearizable ones and those that the asker holds.
-/// Answered by StreamPageTold.
+/// A partition's records in key order. Linearizable ones are left out, and so are those that the
+/// asker holds. Answered by StreamPageTold.
 struct StreamPage {
   using Told = struct StreamPageTold;
   RequestId id = 0;
@@ -197,7 +197,7 @@ struct StreamPage {
   KeyName after;               ///< Exclusive; 0 and empty: from the start.
   KeyName last;                ///< Inclusive; 0 and empty: to the end.
   uint32_t records_max = 0;    ///< To look at.
-  std::vector<uint64_t> held;  ///< As in LeafKeys, and whole.
+  std::vector<uint64_t> held;  ///< The leaf_hash() of each key that the asker holds.
   KV_FIELDS(a, b, c, d, e, f, g)
 };
 struct StreamedRecord {

@@ -404,8 +404,15 @@ void AntiEntropy::on_fetched(msg::Fetched answer, Instant now, RepairActions* ac
 }
 
 void AntiEntropy::on_page(msg::StreamPageTold answer, Instant now, RepairActions* actions) {
-  if (PartitionExchange* exchange = awaiting(answer.id))
+  if (PartitionExchange* exchange = awaiting(answer.id)) {
+    const bool is_beside_clients = serves_clients(answer.clients);
     exchange->on_page(std::move(answer), now, actions);
+    for (const MemberNumber member : {self_, exchange->peer()}) {
+      Pace& pace = pace_of(member);
+      is_beside_clients ? pace.on_answer_beside_clients()
+                        : pace.on_answer(exchange->last_trip().time);
+    }
+  }
   reap(now, actions);
 }
 

@@ -30,6 +30,8 @@ class Pace {
       window_ = std::min(window_ + 1, bounds_.max);
     }
   }
+  /// Work that rests beside clients is not to make up for it by a wider window.
+  void on_answer_beside_clients() { window_ = bounds_.first; }
   void on_failure() { shrink(); }
 
  private:

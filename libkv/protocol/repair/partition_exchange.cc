@@ -178,19 +178,18 @@ void PartitionExchange::compare_nodes(RepairActions* actions) {
   }
 }
 
-/// Returns false if neither copy lacks enough for a stream.
+/// Returns false unless the own copy lacks enough for a stream. The peer's copy is left to the
+/// peer's kv-repair: several streams into one copy would each bring everything.
 bool PartitionExchange::begin_stream(RepairActions* actions) {
   constexpr uint64_t kLackedShare = 8;
   const msg::TreeLeavesTold &own = *sides_[0].nodes, &peers = *sides_[1].nodes;
   if (stream_ || level_ != 1 || !own.streams || !peers.streams) return false;
-  const auto [fewer, more] = std::minmax(own.keys, peers.keys);
-  if (more - fewer < std::max(settings_.stream_from, more / kLackedShare)) return false;
-  const size_t source = own.keys > peers.keys ? 0 : 1;
-  stream_.emplace(PartitionStream::Course{partition_, sides_[source].member,
-                                          sides_[1 - source].member, epoch_, slots_.fillers},
-                  ids_,
-                  PartitionStream::Settings{settings_.keys_per_page, settings_.records_per_fetch,
-                                            settings_.answer_timeout});
+  if (own.keys + std::max(settings_.stream_from, peers.keys / kLackedShare) > peers.keys)
+    return false;
+  stream_.emplace(
+      PartitionStream::Course{partition_, peer_, sides_[0].member, epoch_, slots_.fillers}, ids_,
+      PartitionStream::Settings{settings_.keys_per_page, settings_.records_per_fetch,
+                                settings_.answer_timeout});
   stream_->start(last_answer_, actions);
   return true;
 }
@@ -204,6 +203,7 @@ void PartitionExchange::after_stream_step(Instant now, RepairActions* actions) {
 
 void PartitionExchange::on_page(msg::StreamPageTold answer, Instant now, RepairActions* actions) {
   if (!stream_awaits(answer.id)) return;
+  last_trip_ = {peer_, now - stream_->asked_at()};
   stream_->on_page(std::move(answer), now, actions);
   after_stream_step(now, actions);
 }

@@ -7,8 +7,8 @@
 //        ──▶ own records that are newer merged into the peer's copy
 //        ──▶ the others from both ──▶ each merged into the other's copy ──▶ done
 //
-// Where one copy has far fewer keys, the other is first streamed into it (partition_stream.h). The
-// descent then begins anew.
+// Where the own copy has far fewer keys, the peer's is first streamed into it (partition_stream.h).
+// The descent then begins anew.
 //
 // To list keys a kv-node walks over its whole copy, and puts that are on their way make leaves
 // differ for a moment. So an exchange can only look which leaves differ, if they are few, and a
@@ -49,7 +49,7 @@ class PartitionExchange {
     uint32_t keys_per_page = 1000;
     uint32_t records_per_fetch = 64;
     size_t doubted_max = 64;  ///< Leaves that puts on their way may make differ.
-    /// A copy is streamed into one that lacks so many keys, and an eighth of them.
+    /// The own copy gets a stream if it lacks so many keys, and an eighth of them.
     uint64_t stream_from = 256;
   };
   /// `owners`: of the slots, those that are up, each as often as it has one; a majority of all

@@ -40,16 +40,14 @@ void PartitionStream::go_on(Instant now, RepairActions* actions) {
     return;
   }
   if (merging_.size() >= (is_beside_clients() ? 1 : kPagesAtOnce)) return;
-  if (step_began_) {
-    const uint32_t clients = std::max(source_clients_, target_clients_);
-    const Duration rest = rest_after(now - *step_began_, clients, course_.fillers);
-    step_began_.reset();
-    if (rest > Duration::zero()) {
-      rests_until_ = now + rest;
-      return;
-    }
+  const uint32_t clients = std::max(source_clients_, target_clients_);
+  const Duration rest = rest_after(now - asked_at_, clients, course_.fillers);
+  if (!std::exchange(is_rested_, true) && rest > Duration::zero()) {
+    rests_until_ = now + rest;
+    return;
   }
-  step_began_ = now;
+  is_rested_ = false;
+  asked_at_ = now;
   held_.empty() && target_has_more_ ? ask_keys(actions) : ask_page(actions);
 }
 

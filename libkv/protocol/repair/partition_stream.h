@@ -1,9 +1,8 @@
 // Streams a partition's records in key order, from a full copy into one that lacks many.
 //
-//   the target's next keys ──▶ a page of the source's records, but for those ──▶ merged at the
-//   target
-//            ▲                            ▲                                             │
-//            └─── when they are passed ───┴───── the next page is read meanwhile ───────┘
+//   list the target's keys ──▶ read a page of what it lacks ──▶ merge that at the target
+//             ▲                             ▲                            │
+//             └── if all are passed ────────┴── meanwhile ───────────────┘
 //
 // The stream keeps no state on any disk. One that begins anew after a crash learns from the target
 // what has arrived, and that does not travel again. Records are merged, so clients may write all
@@ -48,6 +47,8 @@ class PartitionStream {
   uint64_t bytes_moved() const { return bytes_moved_; }  ///< Of their keys and values.
 
   bool awaits(msg::RequestId id) const;
+  /// When it last asked for keys or for a page.
+  Instant asked_at() const { return asked_at_; }
   // Each REQUIRES: awaits(answer.id).
   void on_keys(const msg::LeafKeysTold& answer, Instant now, RepairActions* actions);
   void on_page(msg::StreamPageTold answer, Instant now, RepairActions* actions);
@@ -91,7 +92,9 @@ class PartitionStream {
   msg::RequestId asked_ = 0;     ///< For keys or for a page; 0: neither is awaited.
   std::deque<Merges> merging_;
   uint32_t source_clients_ = 0, target_clients_ = 0;  ///< Their requests a second.
-  std::optional<Instant> step_began_, rests_until_;
+  Instant asked_at_{};
+  bool is_rested_ = true;
+  std::optional<Instant> rests_until_;
   bool has_ended_ = false;
   uint64_t records_moved_ = 0, bytes_moved_ = 0;
 };

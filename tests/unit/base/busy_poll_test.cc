@@ -38,7 +38,7 @@ TEST_F(BusyPollTest, HardlyPollsUnderLittleLoadAndRecovers) {
   EXPECT_EQ(wait(10, BusyPoll::kShort.time_max), 10);
 }
 
-TEST_F(BusyPollTest, OnlyALongPollOutlastsARoundOfGets) {
+TEST_F(BusyPollTest, OnlyALongPollSeesALaterEvent) {
   const auto comes = [this](const BusyPoll::Manner& manner) {
     const Instant due = clock.time + 150us;
     return BusyPoll().await(

@@ -304,12 +304,12 @@ MemberNumber streamed_into(uint64_t own_keys, uint64_t peers_keys, bool peer_str
   return keys != nullptr && keys->all_leaves ? actions.sends[0].to : 0;
 }
 
-TEST(PartitionExchange, ACopyThatLacksManyKeysGetsAStream) {
+TEST(PartitionExchange, AnOwnCopyThatLacksManyKeysGetsAStream) {
   EXPECT_EQ(streamed_into(0, 1000), 1);
-  EXPECT_EQ(streamed_into(1000, 500), 2);
+  EXPECT_EQ(streamed_into(1000, 500), 0);
   EXPECT_EQ(streamed_into(0, 100), 0);
   EXPECT_EQ(streamed_into(99'000, 100'000), 0);
-  EXPECT_EQ(streamed_into(1000, 0, false), 0);
+  EXPECT_EQ(streamed_into(0, 1000, false), 0);
 }
 
 TEST(PartitionExchange, FailsWhereShortNodesDoNotParse) {

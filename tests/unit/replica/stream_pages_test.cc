@@ -64,20 +64,29 @@ TEST_F(StreamPagesTest, WhatTheAskerHoldsIsLeftOut) {
   EXPECT_EQ(told.end.key.view(), keys[2]);
 }
 
-TEST_F(StreamPagesTest, LinearizableKeysAreLeftOut) {
+TEST_F(StreamPagesTest, AKeyspaceOfLinearizableKeysIsPassedOverInOneStep) {
   StoredRecord stored;
   stored.record = foreign(2, 1, "v");
   stored.record.kind = RecordKind::linearizable;
-  store.rows[record_key(Space::own, partition("k"), kCpKeyspace, "c")] =
+  for (const char* key : {"c", "d"})
+    store.rows[record_key(Space::own, partition("k"), kCpKeyspace, key)] =
+        encode_stored_record(stored);
+  stored.record.kind = RecordKind::causal;
+  store.rows[record_key(Space::own, partition("k"), kOtherKeyspace, "a")] =
       encode_stored_record(stored);
   open();
   const std::vector<std::string> keys = have(2);
-  EXPECT_EQ(keys_of(page(request_for(100))), keys);
+  const msg::StreamPageTold first = page(request_for(100));
+  EXPECT_EQ(keys_of(first), keys);
+  ASSERT_TRUE(first.more);
+  msg::StreamPage next = request_for(1);
+  next.after = first.end;
+  EXPECT_EQ(keys_of(page(next)), std::vector<std::string>{"a"});
 }
 
 TEST_F(StreamPagesTest, LargeRecordsEndAPageEarly) {
   open();
-  have(5, std::string(limits::frame_bytes_target / 2, 'v'));
+  have(5, std::string(limits::fetch_bytes_max / 8, 'v'));
   const msg::StreamPageTold told = page(request_for(100));
   EXPECT_EQ(told.records.size(), 2u);
   EXPECT_TRUE(told.more);
