@@ -21,6 +21,7 @@ int main(int argc, char** argv) {
                    {"kv-dump --prefix user: | kv-restore --keyspace copy", "a part of it, copied"},
                    {"kv-dump | KV_ENDPOINT=… kv-restore", "to another cluster"}},
       .notes = "A dump is no snapshot: what is put while it is made may be in it or not.",
+      .stray_hint = "the dump goes to stdout: kv-dump >FILE",
   };
   kv::add_client_options(program, flags);
   kv::add_trace_option(program, flags);

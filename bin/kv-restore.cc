@@ -24,6 +24,7 @@ int main(int argc, char** argv) {
       .notes =
           "Exit: 0 all is as the dump has it, 2 no dump, 3 unavailable, 4 unknown, 6 the dump is\n"
           "damaged or cut, 8 a local failure.",
+      .stray_hint = "the dump comes from stdin: kv-restore <FILE",
   };
   kv::add_client_options(program, flags);
   kv::add_trace_option(program, flags);

@@ -39,6 +39,7 @@ int main(int argc, char** argv) {
                    {"kv-scan --count --prefix user:", "how many users"},
                    {"kv-scan --meta | sort -t $'\\t' -k 2,2nr | head", "the largest values"}},
       .notes = "What it prints, kv-put reads in the same format.",
+      .stray_hint = "--prefix takes the beginning of keys",
   };
   kv::add_client_options(program, flags);
   kv::add_trace_option(program, flags);

@@ -313,9 +313,10 @@ another hides.
 Tombstones and expired values leave the disk by a *purge*: once every copy has the same, and nothing older can come
 back from a hint, a repair or a member that was away. No clock decides it. It takes about half a minute where an
 eighth of a partition, and at least 16 records, are dead; elsewhere a day. A kv-node that was restarted looks for dead
-records at a thousand records a second. Files shrink once a fifth of their bytes is purged, or nothing is written.
+records at a thousand records a second. The value of a deleted key needs no purge, and goes at the next compaction. An
+expired value keeps its space until its purge. Files shrink once a fifth of their bytes is purged, or nothing is written.
 A member that is down holds the purges of its partitions up until it is back, or is
-declared dead (*kv-member*(1)); *kv-status*(1) names it. A copy that missed a purge, because its disk was set back, is
+declared dead (*kv-member*(1)); *kv-status*(1) names it once a purge is due. A copy that missed a purge, because its disk was set back, is
 dropped and filled again from the others.
 
 A key's context gains a pair with each crash or move of a member that mints for it. A purge trims a context of more than

@@ -89,7 +89,7 @@ before. All members must run a version that has *drop*.
 *--json*
 	Print JSON: an array for *list*, an object for *create* and *show*. With *show* it has _dead\_records_, about how
 	many deleted and expired records wait to be purged from the partitions of this N, and _purges\_wait\_for_, the members
-	without which that cannot be. A kv-node counts only records that were written since it started.
+	for which a purge that is due waits. Few dead records wait for up to a day (*kv-consistency*(7)). A kv-node counts only records that were written since it started.
 
 *--endpoint* _LIST_
 	The coordinators to try, in order, separated by commas; over *KV_ENDPOINT* and the

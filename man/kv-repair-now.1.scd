@@ -28,7 +28,9 @@ Writes go on. A copy that lacks what is written meanwhile is compared again.
 	Only partitions of this keyspace.
 
 *--show*
-	Begin nothing: print when each copy was last proven equal to all others.
+	Begin nothing: print when each copy was last proven equal to all others. *-* means not since its kv-repair started.
+	The copies of a member that does not answer are left out. PLACEMENT is the number of the table of partitions;
+	keyspaces with the same N and data centres share one.
 
 *--json*
 	Print JSON: an object with _copies_ and _seconds_; with *--show* an array, with an object for each copy.
@@ -78,7 +80,7 @@ Writes go on. A copy that lacks what is written meanwhile is compared again.
 ```
 $ kv-repair-now
 $ kv-repair-now --keyspace carts --json
-$ kv-repair-now --show | sort -k 4 -n | tail
+$ kv-repair-now --show | awk '$4 == "-" || $4 + 0 > 60'
 ```
 
 # SEE ALSO

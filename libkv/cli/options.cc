@@ -149,7 +149,9 @@ Status store_arguments(const Program& program, const std::vector<std::string>& w
   ArgumentCursor cursor{words};
   for (const Argument& argument : program.arguments) KV_TRY(cursor.fill(argument));
   if (!cursor.at_end()) {
-    return fail(ErrorKind::invalid, "unexpected argument '" + printable(words[cursor.next]) + "'");
+    return fail(ErrorKind::invalid,
+                "unexpected argument '" + printable(words[cursor.next]) + "'" +
+                    (program.stray_hint.empty() ? "" : "; " + program.stray_hint));
   }
   return {};
 }

@@ -65,7 +65,8 @@ struct Program {
   std::vector<Argument> arguments = {};
   std::vector<Option> options = {};
   std::vector<Example> examples = {};
-  std::string notes = {};  ///< Paragraphs after the options, if any.
+  std::string notes = {};       ///< Paragraphs after the options, if any.
+  std::string stray_hint = {};  ///< Follows the message for an argument too many.
 };
 
 /// The text of `--help`.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "libkv/command/ask_coordinators.h"
@@ -57,6 +58,7 @@ class RepairNow {
     // from the begin to the question may be from before the begin.
     Instant asked = begun;
     size_t before = 0;
+    const char* verb = "repair";
     for (LongWait wait(session_.clock());;) {
       const Instant now = session_.clock().now();
       const size_t proven = count_since(proofs, asked - begun);
@@ -71,7 +73,8 @@ class RepairNow {
       if (wait.is_due()) messages_.say(counted(proven, proofs.size()));
       wait.pause();
       asked = session_.clock().now();
-      KV_ASSIGN(proofs, ask("proofs", left));
+      // The first comparisons are too close to the begin to count for sure. The second ones do.
+      KV_ASSIGN(proofs, ask(std::exchange(verb, "proofs"), left));
     }
   }
 
@@ -191,13 +194,18 @@ class RepairNow {
   Result<ExitCode> show(const std::vector<Proof>& proofs) {
     Report all = Report::array();
     TextTable table({"MEMBER", "PLACEMENT", "PARTITION", "PROVEN"});
+    std::set<uint64_t> away;
     for (const Proof& proof : proofs) {
+      away.insert(proof.away.begin(), proof.away.end());
       all.append(with_proof(Report::object().set("member", proof.member), proof));
       table.add(
           {std::to_string(proof.member), std::to_string(proof.placement),
            std::to_string(proof.partition),
            proof.seconds ? std::to_string(static_cast<uint64_t>(*proof.seconds)) + "s" : "-"});
     }
+    for (const uint64_t member : away)
+      messages_.say("member " + std::to_string(member) +
+                    " is away, so its partitions are not compared");
     return print(messages_, options_.json ? json_line(all) : table.text());
   }
 

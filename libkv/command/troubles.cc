@@ -1,5 +1,7 @@
 #include <algorithm>
 #include <cstdlib>
+#include <set>
+#include <utility>
 
 #include "libkv/command/cluster_status.h"
 #include "libkv/command/report_path.h"
@@ -78,9 +80,34 @@ void look_at_purges(const MemberSurvey& member, std::vector<std::string>* found)
       member.status ? find_at(*member.status, {"repair", "purges_wait_for"}) : nullptr;
   if (waits_for == nullptr) return;
   for (const Report& other : waits_for->elements())
-    found->push_back("what was deleted or has expired stays on the disks: member " +
+    found->push_back("deleted and expired keys are not purged: member " +
                      std::to_string(other.as_unsigned().value_or(0)) +
                      " is away, or runs an older version");
+}
+
+/// A refill ends once the copy is equal to every other one: a write may stand on any of them alone.
+void look_at_refills(const ClusterSurvey& survey, const MemberSurvey& member,
+                     std::vector<std::string>* found) {
+  if (!member.status) return;
+  std::set<std::pair<uint64_t, uint64_t>> refilling;
+  for (const Report& copy : elements_at(*member.status, {"node", "copies_refilling"}))
+    if (!flag_at(copy, {"silent"}))
+      refilling.emplace(number_at(copy, {"placement"}), number_at(copy, {"partition"}));
+  if (refilling.empty()) return;
+  std::set<MemberNumber> sources;
+  for (const Report& placement : elements_at(survey.ring, {"placements"}))
+    for (const Report& row : elements_at(placement, {"rows"}))
+      if (refilling.contains({number_at(placement, {"placement"}), number_at(row, {"partition"})}))
+        for (const Report& slot : elements_at(row, {"slots"}))
+          sources.insert(static_cast<MemberNumber>(number_at(slot, {"owner"})));
+  for (const Report& row : elements_at(survey.ring, {"members"})) {
+    const auto other = static_cast<MemberNumber>(number_at(row, {"member"}));
+    if (other != member.member && sources.contains(other) && text_at(row, {"state"}) != "dead" &&
+        !is_heard(survey, other, "kv-node"))
+      found->push_back("member " + std::to_string(member.member) +
+                       " cannot finish its refill while member " + std::to_string(other) +
+                       " is away");
+  }
 }
 
 void look_at_ways(const ClusterSurvey& survey, const MemberSurvey& member,
@@ -178,6 +205,7 @@ std::vector<std::string> troubles(const ClusterSurvey& survey) {
     look_for_map(member, &found);
     look_at_settings(survey, member, &found);
     look_at_purges(member, &found);
+    look_at_refills(survey, member, &found);
     look_at_ways(survey, member, &found);
   }
   look_at_voters(survey, &found);

@@ -206,7 +206,7 @@ strike() {
   assert_equal "$(kv-member --json | jq '.[] | select(.member == 4).slots')" 8
 }
 
-@test "no key is missing to a get while a wiped member waits for its copies" {
+@test "no key is missing to a get or a scan while a wiped member waits for its copies" {
   start_cluster 4 --partitions 16
   seq -f $'k%04g\tv' 2000 >pairs
   kv-put --tsv <pairs
@@ -221,6 +221,12 @@ strike() {
   # A stand-in and the empty copy make up R = 2.
   kv-cluster stop 2
   cut -f 1 pairs | kv-get --tsv - | cmp - pairs
+  kv-scan --tsv --r 1 | cmp - pairs
+  await 30 sh -c 'kv-status 2>&1 | grep -q "trouble: member 1 cannot finish its refill while member 2 is away"'
+  # The empty copy alone is no answer.
+  kv-cluster stop 3 kv-node
+  kv-cluster stop 4 kv-node
+  assert_exit 3 kv-scan --count --r 1 --timeout 2s
 }
 
 @test "a member that is wiped under load gets every key again" {
@@ -285,7 +291,7 @@ sum_of() {
   ((arrived < 90000)) || fail "the fill was over before the crash"
   kv-cluster start 3
   kv-wait --settled --timeout 120s
-  # The counters of member 3 began anew. A page that was not synced is sent again.
+  # Only member 3 streams, and its counters began anew. A page that was not synced is sent again.
   streamed=$(sum_of kv_repair_records_streamed)
   ((streamed > 0 && streamed <= 100000 - arrived + 2000)) || fail "$streamed streamed after $arrived"
   kv-cluster kill 1

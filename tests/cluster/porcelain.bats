@@ -369,6 +369,16 @@ puts_until() {
   assert_message 'of 16 copies are proven equal, and no more in'
   assert_exit 3 kv-repair-now
   assert_message 'at a member that is away: 3'
+  assert_exit 0 kv-repair-now --show
+  assert_message 'member 3 is away'
+}
+
+@test "kv-repair-now --keyspace: only the copies of that keyspace" {
+  start_cluster 3 --partitions 8
+  kv-keyspace create pairs --n 2
+  kv-wait --settled --timeout 60s
+  assert_exit 0 kv-repair-now --keyspace pairs --json
+  assert_equal "$(field copies out)" 16
 }
 
 @test "kv-top: rates and latencies of each member" {

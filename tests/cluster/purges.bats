@@ -9,7 +9,7 @@ each_holds() { # RECORDS
 }
 
 waits_for_member_3() {
-  kv-status 2>/dev/null | grep -q 'stays on the disks: member 3 is away'
+  kv-status 2>/dev/null | grep -q 'are not purged: member 3 is away'
 }
 
 @test "the dead leave every disk once the member that was down is back, and stay dead" {
@@ -28,6 +28,26 @@ waits_for_member_3() {
   await 90 each_holds 50
   kv-wait --settled --timeout 60s
   [[ $(kv-scan --count) == 50 ]] || fail "there are $(kv-scan --count)"
+}
+
+@test "a member returns with a disk from before a purge, and nothing deleted returns with it" {
+  start_cluster 3 --partitions 16
+  local directory=$KV_CLUSTER_DIR/member-3/data
+  seq -f $'old-%g\tvalue' 600 | kv-put --tsv --w all
+  seq -f $'new-%g\tvalue' 50 | kv-put --tsv --w all
+  kv-cluster stop 3
+  cp -a "$directory/node" earlier
+  kv-cluster start 3
+  seq -f 'old-%g' 600 | kv-del -
+  await 90 each_holds 50
+  kv-cluster stop 3
+  rm -r "$directory/node"
+  mv earlier "$directory/node"
+  kv-cluster start 3
+  kv-wait --settled --timeout 60s
+  kv-repair-now --timeout 60s
+  each_holds 50 || fail "$(kv-status)"
+  assert_equal "$(kv-scan --count --r all)" 50
 }
 
 clocks_are_trimmed() {

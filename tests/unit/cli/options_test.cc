@@ -134,6 +134,8 @@ TEST(Options, SaysWhatIsWrong) {
   auto program = f.program();
   program.arguments.pop_back();
   EXPECT_EQ(parse_words(program, {"a", "b"}).error().what, "unexpected argument 'b'");
+  program.stray_hint = "it takes one";
+  EXPECT_EQ(parse_words(program, {"a", "b"}).error().what, "unexpected argument 'b'; it takes one");
 }
 
 TEST(Options, HelpAndVersionWinOverMissingArguments) {

@@ -324,9 +324,8 @@ TEST(ClusterStatus, WhoHoldsAPurgeUpIsNamed) {
   (*survey.members[0].status)["repair"].set("purges_wait_for", Report::array());
   EXPECT_EQ(troubles(survey), Texts());
   (*survey.members[0].status)["repair"].set("purges_wait_for", Report::array().append(3));
-  EXPECT_EQ(troubles(survey),
-            Texts{"what was deleted or has expired stays on the disks: member 3 is "
-                  "away, or runs an older version"});
+  EXPECT_EQ(troubles(survey), Texts{"deleted and expired keys are not purged: member 3 is "
+                                    "away, or runs an older version"});
 }
 
 TEST(ClusterStatus, WhatADiskDoesNotGiveBackIsInTheReport) {
