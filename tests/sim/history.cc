@@ -234,8 +234,8 @@ void History::saw_purge(const msg::Purge& purge, Instant now) {
 }
 
 /// Whether the put was dead, and old enough, when the key was last purged.
-bool History::is_purged(const KeyHistory& history, const Put& put) {
-  if (!history.purged || put.begun + kPurgeAge / 2 > *history.purged) return false;
+bool History::is_purged(const KeyHistory& history, const Put& put) const {
+  if (!history.purged || put.begun + purged_no_sooner_ > *history.purged) return false;
   const bool expired =
       put.ttl != Duration::zero() && put.begun + put.ttl < *history.purged + kExpirySlack;
   return put.tombstone || expired;

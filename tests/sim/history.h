@@ -55,8 +55,10 @@ class History {
   bool may_lose_copies() const { return copies_lost_ > 0; }
   /// By how much a value may be shown too long: what clocks are apart, and a put's time left.
   static constexpr Duration kExpirySlack = 40s;
-  /// A delete is purged no sooner.
+  /// A delete is purged no sooner, by the clocks of the slots.
   static constexpr Duration kPurgeAge = 1s;
+  /// A delete looks older than it is where a slow clock has stamped it, and its minter has left.
+  void note_clocks_apart() { purged_no_sooner_ = {}; }
   /// Only falsehood is a violation from now on: more copies may be lost than anything survives.
   void judge_falsehood_only() { falsehood_only_ = true; }
 
@@ -165,7 +167,7 @@ class History {
 
   static bool covers_put(const Put& by, const PutId& id, const Put& put,
                          Instant until = Instant::max());
-  static bool is_purged(const KeyHistory& history, const Put& put);
+  bool is_purged(const KeyHistory& history, const Put& put) const;
   std::set<PutId> accounted_for(const KeyHistory& history, const Record& visible) const;
   static bool is_made_again(const Put& put);
   void judge_again(const std::string& key, const KeyHistory& history);
@@ -196,6 +198,7 @@ class History {
   std::map<std::pair<SimHost, msg::RequestId>, AskedToMerge> asked_to_merge_;
   std::map<std::pair<SimHost, msg::RequestId>, std::string> asked_to_read_;
   std::map<std::pair<std::string, Dot>, std::pair<PutId, Attempt>> made_;
+  Duration purged_no_sooner_ = kPurgeAge / 2;
   unsigned copies_lost_ = 0;
   bool falsehood_only_ = false;
   Figures figures_;

@@ -78,6 +78,7 @@ SimCluster::SimCluster(const SimClusterOptions& options)
       trace_(scheduler_, options.trace),
       network_(scheduler_, random_.next()),
       operator_(network_) {
+  if (options.clocks_apart > Duration::zero()) history_.note_clocks_apart();
   if (options.tells_breaks) network_.tell_breaks();
   network_.observe(
       [this](SimHost from, SimHost to, const Frame& frame) { observe(from, to, frame); });
