@@ -24,7 +24,7 @@ constexpr Duration kBusy = 1s;
 
 }  // namespace
 
-KeyScan::KeyScan(Session& session, const KeyRange& range, msg::ClientScan request,
+KeyScan::KeyScan(Session& session, const ScanRange& range, msg::ClientScan request,
                  std::optional<uint64_t> keys_max)
     : session_(session), request_(std::move(request)), left_(keys_max.value_or(~uint64_t{0})) {
   request_.from = range.from.value_or("");

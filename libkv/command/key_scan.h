@@ -15,7 +15,7 @@
 namespace kv {
 
 /// The keys that satisfy all that is set.
-struct KeyRange {
+struct ScanRange {
   std::optional<std::string> prefix;
   std::optional<std::string> from;  ///< Included.
   std::optional<std::string> to;    ///< Excluded.
@@ -25,7 +25,7 @@ class KeyScan {
  public:
   /// `request`: how to scan. Its keyspace, r, strict, reverse, keys_only and outlined hold. The
   /// session must outlive the scan.
-  KeyScan(Session& session, const KeyRange& range, msg::ClientScan request,
+  KeyScan(Session& session, const ScanRange& range, msg::ClientScan request,
           std::optional<uint64_t> keys_max = std::nullopt);
 
   /// A page of the next keys, in order; none at the end. Other requests of the session go on while

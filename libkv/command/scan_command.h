@@ -13,7 +13,7 @@
 namespace kv {
 
 struct ScanOptions {
-  KeyRange range;
+  ScanRange range;
   std::optional<uint64_t> limit;
   bool reverse = false, keys_only = false;
   bool count = false;  ///< Print how many keys there are, alone.
