@@ -47,7 +47,7 @@ class PartitionStream {
   uint64_t bytes_moved() const { return bytes_moved_; }  ///< Of their keys and values.
 
   bool awaits(msg::RequestId id) const;
-  /// When it last asked for keys or for a page.
+  /// The time of its last request for keys or for a page.
   Instant asked_at() const { return asked_at_; }
   // Each REQUIRES: awaits(answer.id).
   void on_keys(const msg::LeafKeysTold& answer, Instant now, RepairActions* actions);

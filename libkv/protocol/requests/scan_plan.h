@@ -41,7 +41,7 @@ struct ScanQuorum {
 /// that are not up.
 std::set<MemberNumber> members_to_ask(const ScanPlan& plan, const ScanQuorum& quorum);
 
-/// Who answers now, each with the partitions of which its copy refills.
+/// The members that answer now, each with the partitions in which its copy refills.
 using Answering = std::map<MemberNumber, const std::set<PartitionId>*>;
 /// How many partitions lack R.
 size_t partitions_lacking(const ScanPlan& plan, const ScanQuorum& quorum,
