@@ -42,6 +42,7 @@ Status SimDaemon::open(const SimDaemonWorld& world, DaemonKind kind) {
       // A partition has few keys here. Streams and exchanges are to take several pages.
       settings.anti_entropy.exchange.keys_per_page = 8;
       settings.anti_entropy.exchange.records_per_fetch = 4;
+      settings.anti_entropy.exchange.records_beside_clients = 4;
       settings.anti_entropy.exchange.stream_from = 2;
       settings.purges.interval = 1s;
       settings.purges.always_leads = world.all_purge;

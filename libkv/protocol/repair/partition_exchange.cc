@@ -188,7 +188,7 @@ bool PartitionExchange::begin_stream(RepairActions* actions) {
     return false;
   stream_.emplace(
       PartitionStream::Course{partition_, peer_, sides_[0].member, epoch_, slots_.fillers}, ids_,
-      PartitionStream::Settings{settings_.keys_per_page, settings_.records_per_fetch,
+      PartitionStream::Settings{settings_.keys_per_page, settings_.records_beside_clients,
                                 settings_.answer_timeout});
   stream_->start(last_answer_, actions);
   return true;

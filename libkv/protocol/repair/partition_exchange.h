@@ -51,6 +51,7 @@ class PartitionExchange {
     size_t doubted_max = 64;  ///< Leaves that puts on their way may make differ.
     /// The own copy gets a stream if it lacks so many keys, and an eighth of them.
     uint64_t stream_from = 256;
+    uint32_t records_beside_clients = 256;  ///< In a page of a stream.
   };
   /// `owners`: of the slots, those that are up, each as often as it has one; a majority of all
   /// `slots` decides. `lost`: slots whose owner is dead. `fillers`: members that fill copies now,

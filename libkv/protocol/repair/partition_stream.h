@@ -29,7 +29,7 @@ class PartitionStream {
  public:
   struct Settings {
     uint32_t records_per_page = 1000;
-    uint32_t records_beside_clients = 64;
+    uint32_t records_beside_clients = 256;
     Duration merge_time = 5s;
   };
   struct Course {
