@@ -83,6 +83,18 @@ Result<ClusterSurvey> survey_once_noticed(Client& client, Clock& clock,
   }
 }
 
+std::set<Copy> refilling_copies(const ClusterSurvey& survey, bool silent) {
+  std::set<Copy> copies;
+  for (const MemberSurvey& member : survey.members) {
+    if (!member.status) continue;
+    for (const Report& copy : elements_at(*member.status, {"node", "copies_refilling"}))
+      if (silent || !flag_at(copy, {"silent"}))
+        copies.emplace(member.member, number_at(copy, {"placement"}),
+                       number_at(copy, {"partition"}));
+  }
+  return copies;
+}
+
 bool is_heard(const ClusterSurvey& survey, MemberNumber member, const char* daemon) {
   bool runs = false;
   for_each_view(survey, member, [&](MemberNumber, const Report& row) {

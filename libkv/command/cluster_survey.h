@@ -4,7 +4,9 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "libkv/command/ask_coordinators.h"
@@ -63,6 +65,12 @@ void for_each_view(const ClusterSurvey& survey, MemberNumber subject, Visit visi
       if (number_at(row, {"member"}) == subject) visit(observer.member, row);
   }
 }
+
+/// A member, a placement and a partition.
+using Copy = std::tuple<uint64_t, uint64_t, uint64_t>;
+/// Returns the copies that have lost something, and get it from the others; with `silent` also
+/// those that have it again, and take part in no round for linearizable keys yet.
+std::set<Copy> refilling_copies(const ClusterSurvey& survey, bool silent);
 
 /// Returns true if anybody hears that the member runs this daemon.
 bool is_heard(const ClusterSurvey& survey, MemberNumber member, const char* daemon);

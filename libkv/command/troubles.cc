@@ -87,17 +87,14 @@ void look_at_purges(const MemberSurvey& member, std::vector<std::string>* found)
 
 /// A refill ends once the copy is equal to every other one: a write may stand on any of them alone.
 void look_at_refills(const ClusterSurvey& survey, const MemberSurvey& member,
-                     std::vector<std::string>* found) {
-  if (!member.status) return;
-  std::set<std::pair<uint64_t, uint64_t>> refilling;
-  for (const Report& copy : elements_at(*member.status, {"node", "copies_refilling"}))
-    if (!flag_at(copy, {"silent"}))
-      refilling.emplace(number_at(copy, {"placement"}), number_at(copy, {"partition"}));
-  if (refilling.empty()) return;
+                     const std::set<Copy>& refilling, std::vector<std::string>* found) {
+  const auto first = refilling.lower_bound({member.member, 0, 0});
+  if (first == refilling.end() || std::get<0>(*first) != member.member) return;
   std::set<MemberNumber> sources;
   for (const Report& placement : elements_at(survey.ring, {"placements"}))
     for (const Report& row : elements_at(placement, {"rows"}))
-      if (refilling.contains({number_at(placement, {"placement"}), number_at(row, {"partition"})}))
+      if (refilling.contains(
+              {member.member, number_at(placement, {"placement"}), number_at(row, {"partition"})}))
         for (const Report& slot : elements_at(row, {"slots"}))
           sources.insert(static_cast<MemberNumber>(number_at(slot, {"owner"})));
   for (const Report& row : elements_at(survey.ring, {"members"})) {
@@ -198,6 +195,7 @@ std::vector<std::string> troubles(const ClusterSurvey& survey) {
     found.push_back("member " + std::to_string(member) + "'s clock is " +
                     length_text(std::abs(apart)) + (apart < 0 ? " behind" : " ahead of") +
                     " the others': values with a ttl expire at the wrong time");
+  const std::set<Copy> refilling = refilling_copies(survey, false);
   for (const MemberSurvey& member : survey.members) {
     const Report* node = member.status ? find_at(*member.status, {"node"}) : nullptr;
     if (node != nullptr)
@@ -205,7 +203,7 @@ std::vector<std::string> troubles(const ClusterSurvey& survey) {
     look_for_map(member, &found);
     look_at_settings(survey, member, &found);
     look_at_purges(member, &found);
-    look_at_refills(survey, member, &found);
+    look_at_refills(survey, member, refilling, &found);
     look_at_ways(survey, member, &found);
   }
   look_at_voters(survey, &found);

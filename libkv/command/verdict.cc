@@ -5,7 +5,6 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <tuple>
 #include <vector>
 
 #include "libkv/command/cluster_status.h"
@@ -98,23 +97,6 @@ Members takers_of(const Report& members) {
     if (flag_at(row, {"disk_is_full"}) || !text_at(row, {"storage", "refusing"}).empty())
       takers.erase(number_at(row, {"member"}));
   return takers;
-}
-
-/// A member, a placement and a partition.
-using Copy = std::tuple<uint64_t, uint64_t, uint64_t>;
-
-/// Returns the copies that have lost something, and get it from the others; with `silent` also
-/// those that have it again, and take part in no round for linearizable keys yet.
-std::set<Copy> refilling_copies(const ClusterSurvey& survey, bool silent) {
-  std::set<Copy> copies;
-  for (const MemberSurvey& member : survey.members) {
-    if (!member.status) continue;
-    for (const Report& copy : elements_at(*member.status, {"node", "copies_refilling"}))
-      if (silent || !flag_at(copy, {"silent"}))
-        copies.emplace(member.member, number_at(copy, {"placement"}),
-                       number_at(copy, {"partition"}));
-  }
-  return copies;
 }
 
 /// In which partitions reads or writes cannot succeed at a keyspace's own R and W; a partition

@@ -18,18 +18,9 @@ namespace {
 /// A stream has two pages on their way, and one more is being read.
 constexpr size_t kPageBytesMax = limits::fetch_bytes_max / 4;
 
-bool is_set(const msg::KeyName& name) {
-  return name.keyspace != 0 || !name.key.empty();
-}
-
 KeyRange range_of(const msg::StreamPage& request) {
-  const auto behind = [&request](const msg::KeyName& name) {
-    return key_after(record_key(Space::own, request.partition, name.keyspace, name.key.view()));
-  };
-  KeyRange range = partition_range(Space::own, request.partition);
-  if (is_set(request.after)) range.from = behind(request.after);
-  if (is_set(request.last)) range.to = behind(request.last);
-  return range;
+  return records_between(request.partition, {request.after.keyspace, request.after.key.view()},
+                         {request.last.keyspace, request.last.key.view()});
 }
 
 }  // namespace
@@ -85,7 +76,7 @@ void StreamPages::on(Asker asker, const msg::StreamPage& request, Instant) {
   // The walk sees the records as they are now, so this is their round.
   page->told.round = core_.partitions.round_of(request.partition);
   page->told.clients = core_.clients.per_second();
-  page->told.more = is_set(request.last);
+  page->told.more = request.last.keyspace != 0 || !request.last.key.empty();
   page->told.end = request.last;
   page->records_left = std::min<size_t>(request.records_max, limits::repair_keys_per_page);
   if (!request.held.empty()) page->held.emplace(request.held, 0);

@@ -82,13 +82,8 @@ void TreeAnswers::on(Asker asker, const msg::LeafKeys& request, Instant deadline
   KeyListing listing;
   listing.asker = asker;
   listing.id = request.id;
-  listing.range = partition_range(Space::own, request.partition);
-  const auto move_behind = [&](std::string* bound, KeyspaceId keyspace, const std::string& key) {
-    if (keyspace != 0 || !key.empty())
-      *bound = key_after(record_key(Space::own, request.partition, keyspace, key));
-  };
-  move_behind(&listing.range.from, request.after_keyspace, request.after);
-  move_behind(&listing.range.to, request.last_keyspace, request.last);
+  listing.range = records_between(request.partition, {request.after_keyspace, request.after},
+                                  {request.last_keyspace, request.last});
   if (!request.held.empty()) listing.held.emplace(request.held, request.salt);
   listing.keys_max = limits::repair_keys_per_page;
   if (request.keys_max > 0) listing.keys_max = std::min<size_t>(listing.keys_max, request.keys_max);

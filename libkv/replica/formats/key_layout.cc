@@ -86,6 +86,18 @@ KeyRange keyspace_range(Space space, const PartitionKey& partition, KeyspaceId k
   return range_of_prefix(record_key(space, partition, keyspace, {}));
 }
 
+KeyRange records_between(const PartitionKey& partition, std::pair<KeyspaceId, BytesView> after,
+                         std::pair<KeyspaceId, BytesView> last) {
+  const auto move_behind = [&partition](std::string* bound, KeyspaceId keyspace, BytesView name) {
+    if (keyspace != 0 || !name.empty())
+      *bound = key_after(record_key(Space::own, partition, keyspace, name));
+  };
+  KeyRange range = partition_range(Space::own, partition);
+  move_behind(&range.from, after.first, after.second);
+  move_behind(&range.to, last.first, last.second);
+  return range;
+}
+
 std::string key_after(std::string key) {
   key.push_back('\0');
   return key;

@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "libkv/base/bytes.h"
 #include "libkv/model/ids.h"
@@ -46,6 +47,10 @@ std::string hints_lost_key();
 KeyRange space_range(Space space);
 KeyRange partition_range(Space space, const PartitionKey& partition);
 KeyRange keyspace_range(Space space, const PartitionKey& partition, KeyspaceId keyspace);
+/// The own records of a partition behind `after`, up to and with `last`. An empty name in keyspace
+/// 0 sets no bound.
+KeyRange records_between(const PartitionKey& partition, std::pair<KeyspaceId, BytesView> after,
+                         std::pair<KeyspaceId, BytesView> last);
 /// The first key behind `key` and all that is at or before it.
 std::string key_after(std::string key);
 
