@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# scripts/build and .ci/run, in a tree of one file that compiles with a warning.
+# The scripts that build, and .ci/run, in a tree of one file that compiles with a warning.
 
 load setup
 
@@ -36,4 +36,18 @@ setup() {
   printf '#!/bin/sh\necho "CI is $CI"\n' >"$tree/scripts/test"
   assert_exit 0 env -u CI "$tree/.ci/run"
   assert_equal "$(<out)" 'CI is true'
+}
+
+@test "a profiled build that a signal ends is removed, and only a finished one is packaged" {
+  mkdir stubs
+  # shellcheck disable=SC2016 # The stubs' words.
+  printf '#!/bin/sh\nmkdir -p "$2" && touch "$2/build.ninja"\n' >stubs/meson
+  # shellcheck disable=SC2016
+  printf '#!/bin/sh\ntest -d "$2" && kill "$PPID"\n' >stubs/ninja
+  chmod +x stubs/*
+  assert_exit 143 env PATH="$PWD/stubs:$PATH" "$tree/scripts/build-profiled"
+  assert [ ! -e "$tree/build-profiled" ]
+  stubs/meson setup "$tree/build-profiled"
+  assert_exit 2 "$tree/scripts/package" --profiled
+  grep -q 'has not finished' err
 }
