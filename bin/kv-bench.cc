@@ -1,5 +1,7 @@
 // kv-bench: how many operations a second, and how long each takes.
+#include <atomic>
 #include <chrono>
+#include <csignal>
 #include <optional>
 #include <string>
 
@@ -15,6 +17,7 @@ namespace {
 
 constexpr uint64_t kClientsMax = 100'000;
 constexpr uint64_t kThreadsMax = 1'024;
+constexpr uint64_t kConnectionsMax = 1'000;
 constexpr uint64_t kRecordsMax = 1'000'000'000;
 constexpr uint64_t kSecondsDefault = 10;
 constexpr uint64_t kSecondsMax = 86'400 * 7;
@@ -25,6 +28,7 @@ struct Words {
   uint64_t value_bytes = 1'000;
   uint64_t clients = 1;
   uint64_t threads = 1;
+  uint64_t connections = 1;
   uint64_t rate = 0;
   std::optional<uint64_t> seconds;
   kv::Replicas r, w;
@@ -42,6 +46,7 @@ kv::Status check(const Words& words) {
   KV_TRY(within("--value-bytes", words.value_bytes, 0, kv::limits::value_bytes_max_default));
   KV_TRY(within("--clients", words.clients, 1, kClientsMax));
   KV_TRY(within("--threads", words.threads, 1, kThreadsMax));
+  KV_TRY(within("--connections", words.connections, 1, kConnectionsMax));
   KV_TRY(within("--seconds", words.seconds.value_or(1), 1, kSecondsMax));
   return within("--rate", words.rate, 0, 1'000'000'000);
 }
@@ -56,6 +61,7 @@ kv::BenchOptions options_of(const Words& words, const kv::ClientSettings& settin
   options.value_bytes = words.value_bytes;
   options.clients = words.clients;
   options.threads = words.threads;
+  options.connections = words.connections;
   options.rate = words.rate;
   const bool is_load = words.workload == "load";
   options.duration = std::chrono::seconds(words.seconds.value_or(is_load ? 0 : kSecondsDefault));
@@ -67,6 +73,24 @@ kv::BenchOptions options_of(const Words& words, const kv::ClientSettings& settin
 kv::BenchSetting setting_of(const kv::BenchOptions& options) {
   return {options.workload.name, options.keyspace, options.records, options.value_bytes,
           options.clients,       options.threads,  options.rate};
+}
+
+std::atomic<bool> is_stopped = false;
+volatile std::sig_atomic_t stop_signal = 0;
+
+/// SIGINT and SIGTERM end the run early. The second one ends the process.
+void catch_stop_signals() {
+  for (const int signal : {SIGINT, SIGTERM}) {
+    struct sigaction action {};
+    ::sigaction(signal, nullptr, &action);
+    if (action.sa_handler == SIG_IGN) continue;
+    action.sa_handler = [](int caught) {
+      stop_signal = caught;
+      is_stopped = true;
+    };
+    action.sa_flags = static_cast<int>(SA_RESETHAND | SA_RESTART);
+    ::sigaction(signal, &action, nullptr);
+  }
 }
 
 }  // namespace
@@ -84,8 +108,9 @@ int main(int argc, char** argv) {
                   {"--value-bytes", "V", "size of a value (1000)", &words.value_bytes},
                   {"--clients", "C", "logical clients, each with one operation in flight (1)",
                    &words.clients},
-                  {"--threads", "T", "threads, each with a connection, to share the clients (1)",
-                   &words.threads},
+                  {"--threads", "T", "threads to share the clients (1)", &words.threads},
+                  {"--connections", "N", "connections of each thread, to share its clients (1)",
+                   &words.connections},
                   {"--seconds", "S", "how long (10; load: until all is loaded)", &words.seconds},
                   {"--rate", "OPS",
                    "begin so many operations a second, done or not; latencies count from when "
@@ -116,10 +141,13 @@ int main(int argc, char** argv) {
 
   kv::BenchOptions options = options_of(words, session->settings());
   options.keys = session->client().keys();
+  options.stop = &is_stopped;
+  catch_stop_signals();
   const kv::BenchFigures figures = kv::run_bench(options);
   const kv::Report report = kv::report_of(setting_of(options), figures);
   const kv::ExitCode printed =
       kv::print(messages, words.json ? kv::json_line(report) : kv::bench_text(report));
   if (!figures.first_error.empty()) messages.say("the first error: " + figures.first_error);
+  if (is_stopped) std::raise(stop_signal);  // The shell is to see what has ended the run.
   return kv::to_int(kv::combine(printed, figures.code()));
 }

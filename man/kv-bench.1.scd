@@ -10,8 +10,8 @@ kv-bench - measure operations a second and how long each takes
 
 # DESCRIPTION
 
-Runs logical clients in one process, each with one operation in flight, over one
-connection a thread, and prints how many operations were done, how many a second, and the
+Runs logical clients in one process, each with one operation in flight, and
+prints how many operations were done, how many a second, and the
 mean, median, 99th and 99.9th percentile and maximum of their latencies in microseconds:
 in all, and by kind of operation. Failed operations are counted apart, by the exit code
 that a command would have ended with; they are in no latency.
@@ -20,6 +20,9 @@ Without *--rate* each client begins its next operation when the one before is do
 operations are due at even intervals whether the cluster keeps up or not; each latency counts
 from when the operation was due, so that the time spent queueing is seen, and what was
 due and could not be begun because all clients were busy is told at the end.
+
+SIGINT or SIGTERM ends the run early. *kv-bench* waits for the operations in flight, prints the
+figures, and then dies of that signal. The same signal again ends it at once.
 
 The workloads, whose letters are those of YCSB:
 
@@ -64,8 +67,13 @@ bytes, which do not compress. Nothing is removed at the end: use a keyspace of i
 	Logical clients (1).
 
 *--threads* _T_
-	Threads that share the clients, each with a connection of its own (1). The first
+	Threads that share the clients (1). The first
 	prefers the first endpoint, the second the second, and so on.
+
+*--connections* _N_
+	Connections of each thread (1). Clients that share a connection send their requests
+	together, which is much cheaper. With one connection a client, each is like a program of
+	its own.
 
 *--seconds* _S_
 	How long to begin new operations (10; *load*: until all is loaded).

@@ -48,7 +48,8 @@ processor time. A request leaves its group if an answer is late, is a refusal, o
 differ. *kv-metrics*(1) counts both: *kv\_coordinator\_grouped* and *kv\_coordinator\_handed\_over*.
 
 While messages follow each other within 200 microseconds (80 with more than 16 connections), each daemon polls for the
-next one before it sleeps. That shortens a get and takes processor time. With longer gaps, polling all but stops.
+next one before it sleeps. That shortens a get and takes processor time. With longer gaps, polling all but stops. A client
+with one request in flight polls for its answer in the same way, for up to 80 microseconds.
 
 # OPTIONS
 

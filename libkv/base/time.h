@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <ctime>
 
 namespace kv {
 
@@ -41,6 +42,11 @@ inline int64_t microseconds_of(Duration d) {
 }
 inline double seconds_of(Duration d) {
   return std::chrono::duration<double>(d).count();
+}
+/// A timeout for the system's calls. A negative one is zero.
+inline timespec timespec_of(Duration d) {
+  if (d < Duration::zero()) return {};
+  return {std::chrono::duration_cast<std::chrono::seconds>(d).count(), (d % 1s).count()};
 }
 
 }  // namespace kv

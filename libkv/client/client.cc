@@ -200,17 +200,19 @@ void Client::hung_up(size_t endpoint) {
   receive_from(endpoint);
 }
 
+void Client::add_awaited(std::vector<pollfd>* awaited) const {
+  for (const CoordinatorLink& link : links_)
+    if (const auto descriptor = link.awaited()) awaited->push_back(*descriptor);
+}
+
 void Client::wait(Duration limit, int also) {
   const Instant wake = std::min(clock_.now() + limit, next_wake_);
   std::vector<pollfd> waited;
-  for (const CoordinatorLink& link : links_)
-    if (const auto awaited = link.awaited()) waited.push_back(*awaited);
+  add_awaited(&waited);
   if (also >= 0) waited.push_back({also, POLLIN, 0});
   const auto is_ready = [&waited] { return ::poll(waited.data(), waited.size(), 0) > 0; };
   if (requests_.size() == 1 && busy_poll_.await(clock_, wake - clock_.now(), is_ready)) return;
-  const Duration left = std::max(wake - clock_.now(), Duration::zero());
-  const timespec timeout{std::chrono::duration_cast<std::chrono::seconds>(left).count(),
-                         (left % 1s).count()};
+  const timespec timeout = timespec_of(wake - clock_.now());
   ::ppoll(waited.data(), waited.size(), &timeout, nullptr);
 }
 

@@ -65,6 +65,13 @@ class Client {
   /// `also`, a descriptor, can be read.
   void turn(Duration limit, int also = -1);
 
+  /// Adds the descriptors that turn() would wait for, so that one poll can serve several clients.
+  /// A turn is due when one of them is ready, and at next_wake().
+  void add_awaited(std::vector<pollfd>* awaited) const;
+  Instant next_wake() const { return next_wake_; }
+  /// Sends what was started, and neither reads nor waits. It may end a request whose send fails.
+  void flush();
+
   // One request, waited for.
   msg::PutDone put(msg::ClientPut request);
   msg::GetDone get(msg::ClientGet request);
@@ -113,7 +120,6 @@ class Client {
   void broken(size_t endpoint);
   void hung_up(size_t endpoint);
   void send_early(size_t endpoint);
-  void flush();
   void wait(Duration limit, int also);
   void receive();
   void receive_from(size_t endpoint);

@@ -1,3 +1,3 @@
 room_sources += files(
-  'client.cc', 'coordinator_link.cc',
+  'client.cc', 'client_pool.cc', 'coordinator_link.cc',
 )

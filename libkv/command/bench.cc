@@ -2,11 +2,12 @@
 
 #include <algorithm>
 #include <atomic>
+#include <deque>
 #include <thread>
 #include <utility>
 
 #include "libkv/base/posix_environment.h"
-#include "libkv/client/client.h"
+#include "libkv/client/client_pool.h"
 #include "libkv/command/answers.h"
 
 namespace kv {
@@ -17,8 +18,14 @@ namespace {
 struct Shared {
   explicit Shared(uint64_t there) : inserts(there) {}
   BenchInserts inserts;
-  std::atomic<uint64_t> next_due{0};  ///< With a rate: the number of the next operation.
-  std::atomic<bool> hopeless{false};  ///< Bad input, or denied: nothing will succeed.
+  std::atomic<uint64_t> next_due{0};             ///< With a rate: the number of the next operation.
+  std::atomic<bool> hopeless{false};             ///< Bad input, or denied: nothing will succeed.
+  std::atomic<Instant> stopped{Instant::max()};  ///< The first thread saw BenchOptions::stop.
+
+  void note_stop(Instant now) {
+    Instant never = Instant::max();
+    stopped.compare_exchange_strong(never, now);
+  }
 };
 
 /// One thread's clients.
@@ -29,8 +36,10 @@ class Bencher {
         shared_(shared),
         begin_(begin),
         end_(options.duration == Duration::zero() ? Instant::max() : begin + options.duration),
-        client_({rotated(options.endpoints, thread), {}, options.keys}, clock_, system_entropy()),
+        connections_(clock_),
         chooser_(options.workload, options.records, shared.inserts, system_entropy()) {
+    for (size_t i = 0; i < std::min<uint64_t>(options.connections, clients); ++i)
+      connections_.add({rotated(options.endpoints, thread), {}, options.keys}, system_entropy());
     for (size_t i = 0; i < clients; ++i) idle_.push_back(i);
     begun_.resize(clients);
   }
@@ -39,8 +48,8 @@ class Bencher {
     for (;;) {
       write_back();
       const Duration wait = begin_operations(clock_.now());
-      if (client_.in_flight() == 0 && over_) break;
-      client_.turn(std::min<Duration>(wait, 50ms));
+      if (connections_.in_flight() == 0 && over_) break;
+      connections_.turn(std::min<Duration>(wait, 50ms));
     }
     figures_.took = last_done_ - begin_;
     return figures_;
@@ -59,6 +68,8 @@ class Bencher {
     return endpoints;
   }
 
+  Client& client_of(size_t who) { return connections_[who % connections_.size()]; }
+
   // The second halves of read-modify-writes: not from within a reply's call.
   void write_back() {
     for (const size_t who : std::exchange(lost_races_, {})) get(who);
@@ -73,7 +84,8 @@ class Bencher {
 
   /// Lets idle clients begin what is due; returns how long until there may be more to begin.
   Duration begin_operations(Instant now) {
-    if (shared_.hopeless || now >= end_) over_ = true;
+    if (options_.stop != nullptr && *options_.stop) shared_.note_stop(now);
+    if (shared_.hopeless || now >= std::min(end_, shared_.stopped.load())) over_ = true;
     while (!over_ && !idle_.empty()) {
       Instant intended = now;
       if (options_.rate != 0) {
@@ -91,8 +103,8 @@ class Bencher {
         over_ = true;
         break;
       }
-      const size_t who = idle_.back();
-      idle_.pop_back();
+      const size_t who = idle_.front();
+      idle_.pop_front();
       begun_[who] = {*step, intended};
       begin_step(who);
     }
@@ -125,7 +137,7 @@ class Bencher {
     auto get = request<msg::ClientGet>(options_.keyspace);
     get.key = SharedBytes(bench_key(begun_[who].step.record));
     get.r = options_.r;
-    client_.start(std::move(get), [this, who](ClientReply reply) {
+    client_of(who).start(std::move(get), [this, who](ClientReply reply) {
       auto& got = std::get<msg::GetDone>(reply);
       if (got.answer != Answer::ok || begun_[who].step.verb == BenchVerb::read)
         return finish(who, got.answer, got.detail);
@@ -139,9 +151,9 @@ class Bencher {
     put.value = SharedBytes(bench_value(options_.value_bytes, chooser_.random()));
     put.mode = mode;
     put.context = std::move(context);
-    put.put = client_.next_put_id();
+    put.put = client_of(who).next_put_id();
     put.w = options_.w;
-    client_.start(std::move(put), [this, who](ClientReply reply) {
+    client_of(who).start(std::move(put), [this, who](ClientReply reply) {
       const auto& done = std::get<msg::PutDone>(reply);
       finish(who, done.answer, done.detail);
     });
@@ -152,7 +164,7 @@ class Bencher {
     scan.from = bench_key(begun_[who].step.record);
     scan.records_max = begun_[who].step.scan_records;
     scan.r = options_.r;
-    client_.start(std::move(scan), [this, who](ClientReply reply) {
+    client_of(who).start(std::move(scan), [this, who](ClientReply reply) {
       const auto& done = std::get<msg::ScanDone>(reply);
       finish(who, done.answer, done.detail);
     });
@@ -184,10 +196,10 @@ class Bencher {
   const Instant begin_;
   const Instant end_;
   SystemClock clock_;
-  Client client_;
+  ClientPool connections_;
   StepChooser chooser_;
   std::vector<Begun> begun_;  // By logical client.
-  std::vector<size_t> idle_;
+  std::deque<size_t> idle_;   // They take turns, so that a low rate uses every connection, too.
   std::vector<std::pair<size_t, CausalContext>> modified_;  // Read, to be written back.
   std::vector<size_t> lost_races_;                          // They begin anew.
   bool over_ = false;
@@ -214,8 +226,8 @@ BenchFigures run_bench(const BenchOptions& options) {
   for (uint64_t t = 1; t < count; ++t) all.merge(figures[t]);
   // What was due within the time and was begun by nobody.
   if (options.rate != 0 && !shared.hopeless && options.duration > Duration::zero()) {
-    const auto due =
-        static_cast<uint64_t>(seconds_of(options.duration) * static_cast<double>(options.rate));
+    const Duration time = std::min(begin + options.duration, shared.stopped.load()) - begin;
+    const auto due = static_cast<uint64_t>(seconds_of(time) * static_cast<double>(options.rate));
     all.missed = due - std::min(due, shared.next_due.load());
   }
   return all;

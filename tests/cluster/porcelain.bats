@@ -506,6 +506,26 @@ assert_dc2_is_missed() {
   assert [ "$(field missed out)" -gt 0 ]
 }
 
+has_sockets() { (($(find "/proc/$1/fd" -lname 'socket:*' | wc -l) >= $2)); }
+has_stored() { [[ $(kv-scan --prefix bench: --limit 1) ]]; }
+
+@test "kv-bench: clients share several connections, and a signal ends the run with its figures" {
+  start_cluster 1
+  kv-bench --workload put --records 100 --clients 16 --connections 8 --rate 200 --seconds 120 --json >out 3>&- &
+  local bench=$! code=0
+  await 20 has_sockets "$bench" 8
+  await 20 has_stored
+  kill "$bench"
+  wait "$bench" || code=$?
+  assert_equal "$code" 143
+  assert [ "$(field operations out)" -gt 0 ]
+  assert [ "$(field missed out)" -lt 10000 ]
+  assert_equal "$(field errors out)" '{}'
+  assert_exit 0 kv-bench --workload load --records 300 --clients 16 --connections 5 --threads 2 --json
+  assert_equal "$(field operations out)" 300
+  assert_exit 2 kv-bench --connections 0
+}
+
 @test "kv-bench: errors decide the exit code" {
   start_cluster 3
   assert_exit 1 kv-bench --workload c --records 10 --seconds 1
