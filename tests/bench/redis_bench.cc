@@ -1,9 +1,11 @@
 // The yardstick beside kv-bench: the same work on a Redis server, over its unix socket. A put is
-// SET and WAIT 1 in one write, acknowledged when both are answered; a get is GET. One thread, C
-// connections with one operation in flight each.
+// SET and WAIT 1 in one write, acknowledged when both are answered; a get is GET. One thread. The
+// clients of a connection send their commands in one write, with one WAIT for all. A lone client
+// polls before it sleeps, as kv's does.
 //
-// usage: redis_bench SOCKET put|get CLIENTS SECONDS RECORDS VALUE_BYTES
+// usage: redis_bench SOCKET put|get CLIENTS SECONDS RECORDS VALUE_BYTES CONNECTIONS
 // Prints one JSON object: ops_per_second, p50_us, p99_us, max_us.
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
@@ -15,6 +17,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "libkv/base/busy_poll.h"
 #include "libkv/base/histogram.h"
 #include "libkv/base/posix_environment.h"
 #include "libkv/base/random.h"
@@ -24,7 +27,6 @@ namespace {
 struct Connection {
   int fd = -1;
   size_t lines_wanted = 0;  // Of replies, counted by their CRLFs.
-  size_t lines_seen = 0;
   kv::Instant began;
 };
 
@@ -44,64 +46,79 @@ std::string bulk(const std::string& text) {
   return "$" + std::to_string(text.size()) + "\r\n" + text + "\r\n";
 }
 
-void begin(Connection& connection, bool put, const std::string& key, const std::string& value,
-           kv::Instant now) {
-  const std::string request = put ? "*3\r\n" + bulk("SET") + bulk(key) + bulk(value) + "*3\r\n" +
-                                        bulk("WAIT") + bulk("1") + bulk("0")
-                                  : "*2\r\n" + bulk("GET") + bulk(key);
-  connection.lines_wanted = 2;  // +OK and :N; or $LENGTH and the bytes.
-  connection.lines_seen = 0;
+struct Work {
+  bool put = false;
+  size_t depth = 1;  // Clients of a connection.
+  uint64_t records = 1;
+  std::string value;
+  kv::Random random{1};
+};
+
+void begin(Connection& connection, Work& work, kv::Instant now) {
+  std::string request;
+  for (size_t i = 0; i < work.depth; ++i) {
+    request += work.put ? "*3\r\n$3\r\nSET\r\n" : "*2\r\n$3\r\nGET\r\n";
+    request += bulk("user" + std::to_string(work.random.below(work.records)));
+    if (work.put) request += bulk(work.value);
+  }
+  if (work.put) request += "*3\r\n" + bulk("WAIT") + bulk("1") + bulk("0");
+  // +OK for each and :N; or $LENGTH and the bytes for each.
+  connection.lines_wanted = work.put ? work.depth + 1 : 2 * work.depth;
   connection.began = now;
   if (::write(connection.fd, request.data(), request.size()) !=
       static_cast<ssize_t>(request.size()))
     std::exit(8);
 }
 
-bool finished(Connection& connection) {
+bool finished(Connection& connection, bool put) {
   char buffer[65536];
   const ssize_t count = ::read(connection.fd, buffer, sizeof buffer);
   if (count <= 0) std::exit(8);
-  // A value may hold a lone CR or LF, but these are letters; a nil is one line.
-  if (connection.lines_seen == 0 && buffer[0] == '$' && buffer[1] == '-')
-    connection.lines_wanted = 1;
-  for (ssize_t i = 0; i < count; ++i) connection.lines_seen += buffer[i] == '\n' ? 1 : 0;
-  return connection.lines_seen >= connection.lines_wanted;
+  // Values are letters. A minus is of an error, or of a nil, which has one line less.
+  const auto minuses = std::count(buffer, buffer + count, '-');
+  if (put && minuses > 0) std::exit(8);
+  const auto lines = static_cast<size_t>(std::count(buffer, buffer + count, '\n') + minuses);
+  connection.lines_wanted -= std::min(lines, connection.lines_wanted);
+  return connection.lines_wanted == 0;
 }
 
 }  // namespace
 
 int main(int argc, char** argv) {
-  if (argc != 7) {
-    std::fprintf(stderr, "usage: redis_bench SOCKET put|get CLIENTS SECONDS RECORDS VALUE_BYTES\n");
+  if (argc != 8) {
+    std::fprintf(
+        stderr,
+        "usage: redis_bench SOCKET put|get CLIENTS SECONDS RECORDS VALUE_BYTES CONNECTIONS\n");
     return 2;
   }
-  const bool put = std::string(argv[2]) == "put";
   const size_t clients = std::strtoul(argv[3], nullptr, 10);
   const auto seconds = std::chrono::seconds(std::strtol(argv[4], nullptr, 10));
-  const uint64_t records = std::strtoull(argv[5], nullptr, 10);
-  const std::string value(std::strtoul(argv[6], nullptr, 10), 'v');
+  std::vector<Connection> connections(std::max(1UL, std::strtoul(argv[7], nullptr, 10)));
+  Work work{std::string(argv[2]) == "put", std::max(1UL, clients / connections.size()),
+            std::strtoull(argv[5], nullptr, 10),
+            std::string(std::strtoul(argv[6], nullptr, 10), 'v')};
   kv::SystemClock clock;
-  kv::Random random(1);
+  kv::BusyPoll busy_poll;
   kv::Histogram latencies;
-  const auto next_key = [&] { return "user" + std::to_string(random.below(records)); };
-  std::vector<Connection> connections(clients);
   std::vector<pollfd> polled;
   const kv::Instant start = clock.now();
   for (Connection& connection : connections) {
     connection.fd = connect_to(argv[1]);
     polled.push_back({connection.fd, POLLIN, 0});
-    begin(connection, put, next_key(), value, clock.now());
+    begin(connection, work, clock.now());
   }
   uint64_t done = 0;
   kv::Instant now = start;
+  const auto is_ready = [&polled] { return ::poll(polled.data(), polled.size(), 0) > 0; };
   while (now - start < seconds) {
-    ::poll(polled.data(), polled.size(), 1000);
+    if (clients > 1 || !busy_poll.await(clock, std::chrono::seconds(1), is_ready))
+      ::poll(polled.data(), polled.size(), 1000);
     now = clock.now();
-    for (size_t i = 0; i < clients; ++i) {
-      if ((polled[i].revents & POLLIN) == 0 || !finished(connections[i])) continue;
-      latencies.record(now - connections[i].began);
-      ++done;
-      begin(connections[i], put, next_key(), value, now);
+    for (size_t i = 0; i < connections.size(); ++i) {
+      if ((polled[i].revents & POLLIN) == 0 || !finished(connections[i], work.put)) continue;
+      for (size_t each = 0; each < work.depth; ++each) latencies.record(now - connections[i].began);
+      done += work.depth;
+      begin(connections[i], work, now);
     }
   }
   std::printf("{\"ops_per_second\":%.0f,\"p50_us\":%.1f,\"p99_us\":%.1f,\"max_us\":%.1f}\n",

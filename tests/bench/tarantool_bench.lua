@@ -1,14 +1,17 @@
--- The yardstick beside kv-bench: the same work on Tarantool. One connection, C fibers with one operation
--- in flight each.
+-- The yardstick beside kv-bench: the same work on Tarantool. C fibers with one operation in flight each
+-- share the connections.
 --
--- usage: tarantool tarantool_bench.lua SOCKET put|get CLIENTS SECONDS RECORDS VALUE_BYTES
+-- usage: tarantool tarantool_bench.lua SOCKET put|get CLIENTS SECONDS RECORDS VALUE_BYTES CONNECTIONS
 -- Prints one JSON object: ops_per_second, p50_us, p99_us.
 local clock, fiber, json = require('clock'), require('fiber'), require('json')
 local path, work = arg[1], arg[2]
 local clients, seconds, records, value_bytes =
     tonumber(arg[3]), tonumber(arg[4]), tonumber(arg[5]), tonumber(arg[6])
-local records_space = require('net.box').connect(path, {wait_connected = 10}).space.records
-assert(records_space ~= nil, 'no such space yet')
+local spaces = {}
+for connection = 1, tonumber(arg[7]) do
+    spaces[connection] = require('net.box').connect(path, {wait_connected = 10}).space.records
+    assert(spaces[connection] ~= nil, 'no such space yet')
+end
 
 local value = string.rep('v', value_bytes)
 local latencies = {}
@@ -16,6 +19,7 @@ local begun = clock.monotonic()
 local workers = {}
 for client = 1, clients do
     workers[client] = fiber.new(function()
+        local records_space = spaces[client % #spaces + 1]
         repeat
             local key, asked = 'key-' .. math.random(records), clock.monotonic()
             if work == 'put' then

@@ -1,9 +1,10 @@
 // The yardstick beside kv-bench: the same work on an etcd cluster, over gRPC. Gets are
-// linearizable, as they are by default. One thread, a connection to each member, C operations in
-// flight.
+// linearizable, as they are by default. One thread, C operations in flight, and at least a
+// connection to each member.
 //
-// usage: etcd_bench ADDRESS[,ADDRESS…] put|get CLIENTS SECONDS RECORDS VALUE_BYTES
+// usage: etcd_bench ADDRESS[,ADDRESS…] put|get CLIENTS SECONDS RECORDS VALUE_BYTES CONNECTIONS
 // Prints one JSON object: ops_per_second, p50_us, p99_us, max_us.
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <memory>
@@ -24,11 +25,15 @@ using Member = etcdserverpb::KV::Stub;
 
 class Bench {
  public:
-  Bench(const std::string& addresses, bool puts, uint64_t records, size_t value_bytes)
+  Bench(const std::string& addresses, bool puts, uint64_t records, size_t value_bytes,
+        size_t connections)
       : puts_(puts), records_(records), value_(value_bytes, 'v') {
-    for (const std::string& address : kv::split_list(addresses))
-      members_.push_back(etcdserverpb::KV::NewStub(
-          grpc::CreateChannel(address, grpc::InsecureChannelCredentials())));
+    grpc::ChannelArguments apart;  // Channels to one address would share a connection.
+    apart.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
+    const auto all = kv::split_list(addresses);
+    for (size_t i = 0; i < std::max(connections, all.size()); ++i)
+      members_.push_back(etcdserverpb::KV::NewStub(grpc::CreateCustomChannel(
+          all[i % all.size()], grpc::InsecureChannelCredentials(), apart)));
   }
 
   void run(size_t clients, kv::Duration time) {
@@ -106,12 +111,13 @@ class Bench {
 }  // namespace
 
 int main(int argc, char** argv) {
-  if (argc != 7) {
-    std::fprintf(stderr,
-                 "usage: etcd_bench ADDRESS[,…] put|get CLIENTS SECONDS RECORDS VALUE_BYTES\n");
+  if (argc != 8) {
+    std::fprintf(
+        stderr,
+        "usage: etcd_bench ADDRESS[,…] put|get CLIENTS SECONDS RECORDS VALUE_BYTES CONNECTIONS\n");
     return 2;
   }
   const auto number = [&](int at) { return std::strtoull(argv[at], nullptr, 10); };
-  Bench(argv[1], std::string(argv[2]) == "put", number(5), number(6))
+  Bench(argv[1], std::string(argv[2]) == "put", number(5), number(6), number(7))
       .run(number(3), std::chrono::seconds(number(4)));
 }
