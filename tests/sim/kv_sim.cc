@@ -1,15 +1,16 @@
 // kv_sim: the whole cluster in one thread, under simulated time, network and disks, from a seed.
 //
 //   kv_sim --seed S [--seeds N] [--hours H] [--seconds T] [--no-faults] [--twice] [--trace]
-//          [--only CLASS,CLASS…] [--world NAME] [--moves] [--stop] [--watch KEY]
+//          [--only CLASS,CLASS…] [--world NAME] [--moves] [--stop] [--watch KEY] [--overlaps]
 //
 // Each seed is a cluster of its own; `--hours` and `--seconds` say how long each has faults.
 // `--twice` runs each seed again and compares the traces. `--only` names the classes of faults (as
 // in the line of figures), which are then frequent. `--world` names the world (sim_world.h); else
 // the seed has one. `--moves` has members come and go, in any world. `--stop` ends everything at
-// the first violation. `--watch` prints every message about a key, such as `strict/1003`. Prints
-// what was violated and the command that shows it again; the last line is one of figures. Exits 1
-// if anything was violated.
+// the first violation. `--watch` prints every message about a key, such as `strict/1003`.
+// `--overlaps` demands that the purges of two leaders have overlapped. Prints what was violated and
+// the command that shows it again; the last line is one of figures. Exits 1 if anything was
+// violated.
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
@@ -26,7 +27,7 @@ struct Options {
   uint64_t seed = 1;
   uint64_t seeds = 1;
   double seconds = 30;
-  bool faults = true, twice = false, trace = false, stop = false, moves = false;
+  bool faults = true, twice = false, trace = false, stop = false, moves = false, overlaps = false;
   const kv::SimWorld* world = nullptr;
   std::string watched, only;
 };
@@ -53,11 +54,12 @@ extern "C" void on_abort(int) {
 }
 
 int usage(const char* what) {
-  std::fprintf(stderr,
-               "kv_sim: %s\nusage: kv_sim --seed S [--seeds N] [--hours H] [--seconds T] "
-               "[--no-faults] [--twice] [--trace]\n"
-               "       [--only CLASS,…] [--world NAME] [--moves] [--stop] [--watch KEY]\n",
-               what);
+  std::fprintf(
+      stderr,
+      "kv_sim: %s\nusage: kv_sim --seed S [--seeds N] [--hours H] [--seconds T] "
+      "[--no-faults] [--twice] [--trace]\n"
+      "       [--only CLASS,…] [--world NAME] [--moves] [--stop] [--watch KEY] [--overlaps]\n",
+      what);
   return 64;
 }
 
@@ -72,6 +74,8 @@ bool parse(int argc, char** argv, Options* options) {
       options->trace = true;
     } else if (name == "--moves") {
       options->moves = true;
+    } else if (name == "--overlaps") {
+      options->overlaps = true;
     } else if (name == "--stop") {
       options->stop = true;
     } else {
@@ -113,6 +117,7 @@ void add(const kv::SimRunResult& result, Totals* totals) {
   totals->figures.puts += result.figures.puts;
   totals->figures.made_again += result.figures.made_again;
   totals->figures.purged += result.figures.purged;
+  totals->figures.overlaps += result.figures.overlaps;
   totals->figures.acknowledged += result.figures.acknowledged;
   totals->figures.checked += result.figures.checked;
   totals->figures.unknown += result.figures.unknown;
@@ -192,6 +197,10 @@ int main(int argc, char** argv) {
   Totals totals;
   for (uint64_t seed = options.seed; seed < options.seed + options.seeds; ++seed)
     if (!options.stop || totals.violations == 0) run_one(seed, options, &totals);
+  if (options.overlaps && totals.figures.overlaps == 0) {
+    std::puts("no purges of two leaders have overlapped");
+    ++totals.violations;
+  }
   print(totals);
   return totals.violations == 0 ? 0 : 1;
 }

@@ -54,7 +54,7 @@ test('kv_sim-rounds', kv_sim, suite: 'sim', timeout: 600,
 test('kv_sim-trials', kv_sim, suite: 'sim', timeout: 600,
   args: ['--world', 'trials', '--seed', '3', '--seeds', '2', '--seconds', '5'])
 test('kv_sim-leaders', kv_sim, suite: 'sim', timeout: 600,
-  args: ['--world', 'leaders', '--seed', '1', '--seeds', '4', '--seconds', '20'])
+  args: ['--world', 'leaders', '--seed', '1', '--seeds', '4', '--seconds', '20', '--overlaps'])
 test('kv_sim-fills', kv_sim, suite: 'sim', timeout: 600,
   args: ['--world', 'fills', '--seed', '1', '--seeds', '3', '--seconds', '20'])
 test('kv_sim-verdicts', kv_sim, suite: 'sim', timeout: 600,

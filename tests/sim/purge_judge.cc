@@ -17,6 +17,7 @@ void PurgeJudge::saw_asked(SimHost asker, MemberNumber member, const msg::DeadKe
   // A question may arrive twice, and the answer may belong to either arrival.
   Sequence& least = asked_.try_emplace({asker, member, ask.id}, written).first->second;
   least = std::min(least, written);
+  last_lister_[ask.partition] = asker;
 }
 
 void PurgeJudge::saw_asked(SimHost asker, MemberNumber member, const msg::LeafKeys& ask) {
@@ -47,7 +48,8 @@ void PurgeJudge::judge_listed(MemberNumber member, const msg::Purge& purge,
                    ", and purged with the floor at " + std::to_string(now->floor));
 }
 
-void PurgeJudge::saw_purge(MemberNumber member, const msg::Purge& purge) {
+void PurgeJudge::saw_purge(SimHost leader, MemberNumber member, const msg::Purge& purge) {
+  if (last_lister_[purge.partition] != leader) history_.note_overlap();
   const PartitionRow* row = maps_.row(purge.epoch, purge.partition);
   for (const msg::KeyDigest& key : purge.keys) {
     const std::string name(key.key.view());

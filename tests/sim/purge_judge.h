@@ -32,7 +32,7 @@ class PurgeJudge {
                   Sequence durable);
   /// A kv-repair that has started anew may use the id of a question for dead keys again.
   void saw_asked(SimHost asker, MemberNumber member, const msg::LeafKeys& ask);
-  void saw_purge(MemberNumber member, const msg::Purge& purge);
+  void saw_purge(SimHost leader, MemberNumber member, const msg::Purge& purge);
   /// A member has sent a record.
   void saw_record(MemberNumber member, const Record& record, Round round);
 
@@ -42,6 +42,7 @@ class PurgeJudge {
   const MapLog& maps_;
   History& history_;
   std::map<std::tuple<SimHost, MemberNumber, msg::RequestId>, Sequence> asked_;
+  std::map<PartitionKey, SimHost> last_lister_;
   // Actors are drawn for each key, so digests and dots need no key beside them.
   std::map<std::pair<MemberNumber, uint64_t>, Epoch> listed_;  // First by which map.
   std::map<uint64_t, std::pair<Hash128, Record>> records_;     // Without their values.
