@@ -1,10 +1,12 @@
 // kv-bench: how many operations a second, and how long each takes.
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <csignal>
 #include <optional>
 #include <string>
 
+#include "libkv/base/descriptor_limit.h"
 #include "libkv/base/limits.h"
 #include "libkv/cli/options.h"
 #include "libkv/command/bench.h"
@@ -41,6 +43,20 @@ kv::Status within(const char* option, uint64_t value, uint64_t min, uint64_t max
                                               std::to_string(min) + " and " + std::to_string(max));
 }
 
+/// Of all threads. A client uses only one.
+uint64_t connections_of(const Words& words) {
+  return std::min(words.threads * words.connections, words.clients);
+}
+
+kv::Status check_descriptors(const Words& words) {
+  constexpr uint64_t kOthers = 16;
+  const uint64_t needed = connections_of(words) + kOthers, limit = kv::raise_descriptor_limit();
+  if (needed <= limit) return {};
+  return kv::fail(kv::ErrorKind::invalid, "the connections need " + std::to_string(needed) +
+                                              " open files, and ulimit -n allows " +
+                                              std::to_string(limit));
+}
+
 kv::Status check(const Words& words) {
   KV_TRY(within("--records", words.records, 1, kRecordsMax));
   KV_TRY(within("--value-bytes", words.value_bytes, 0, kv::limits::value_bytes_max_default));
@@ -48,7 +64,8 @@ kv::Status check(const Words& words) {
   KV_TRY(within("--threads", words.threads, 1, kThreadsMax));
   KV_TRY(within("--connections", words.connections, 1, kConnectionsMax));
   KV_TRY(within("--seconds", words.seconds.value_or(1), 1, kSecondsMax));
-  return within("--rate", words.rate, 0, 1'000'000'000);
+  KV_TRY(within("--rate", words.rate, 0, 1'000'000'000));
+  return check_descriptors(words);
 }
 
 kv::BenchOptions options_of(const Words& words, const kv::ClientSettings& settings) {
@@ -70,9 +87,9 @@ kv::BenchOptions options_of(const Words& words, const kv::ClientSettings& settin
   return options;
 }
 
-kv::BenchSetting setting_of(const kv::BenchOptions& options) {
+kv::BenchSetting setting_of(const kv::BenchOptions& options, uint64_t connections) {
   return {options.workload.name, options.keyspace, options.records, options.value_bytes,
-          options.clients,       options.threads,  options.rate};
+          options.clients,       options.threads,  options.rate,    connections};
 }
 
 std::atomic<bool> is_stopped = false;
@@ -144,7 +161,7 @@ int main(int argc, char** argv) {
   options.stop = &is_stopped;
   catch_stop_signals();
   const kv::BenchFigures figures = kv::run_bench(options);
-  const kv::Report report = kv::report_of(setting_of(options), figures);
+  const kv::Report report = kv::report_of(setting_of(options, connections_of(words)), figures);
   const kv::ExitCode printed =
       kv::print(messages, words.json ? kv::json_line(report) : kv::bench_text(report));
   if (!figures.first_error.empty()) messages.say("the first error: " + figures.first_error);

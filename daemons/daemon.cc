@@ -4,9 +4,9 @@
 #include <csignal>
 #include <utility>
 
-#include <sys/resource.h>
 #include <sys/stat.h>
 
+#include "libkv/base/descriptor_limit.h"
 #include "libkv/base/posix_environment.h"
 #include "libkv/base/stderr_log.h"
 #include "libkv/base/thread_executor.h"
@@ -33,16 +33,6 @@ MemberInfo member_of(const MemberSettings& settings) {
   member.endpoints[static_cast<int>(DaemonKind::coordinator)] = settings.coordinator_endpoint;
   member.endpoints[static_cast<int>(DaemonKind::repair)] = settings.repair_endpoint;
   return member;
-}
-
-/// How many the process may have, files and connections together: as many as it can get, where a
-/// shell gives some 1,024 to who does not ask.
-size_t raise_descriptor_limit() {
-  constexpr size_t kUsual = 1024;
-  rlimit limit{};
-  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return kUsual;
-  const rlim_t before = std::exchange(limit.rlim_cur, limit.rlim_max);
-  return ::setrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_cur : before;
 }
 
 /// No number of connections may keep the storage from opening a file.

@@ -71,7 +71,8 @@ bytes, which do not compress. Nothing is removed at the end: use a keyspace of i
 	prefers the first endpoint, the second the second, and so on.
 
 *--connections* _N_
-	Connections of each thread (1). Clients that share a connection send their requests
+	Connections of each thread (1), up to 1000 and at most one a client. *ulimit -Hn* must allow
+	them all. Clients that share a connection send their requests
 	together, which is much cheaper. With one connection a client, each is like a program of
 	its own.
 
@@ -90,7 +91,7 @@ bytes, which do not compress. Nothing is removed at the end: use a keyspace of i
 *--json*
 	Print one JSON object: the settings, _seconds_, _operations_,
 	_operations_per_second_, _latency_us_ (_count_, _mean_, _p50_, _p99_, _p999_, _max_),
-	the same for each of _verbs_, _errors_ by exit code, _missed_.
+	the same for each of _verbs_, _errors_ by exit code, _missed_, and the _connections_ of all threads.
 
 *--keyspace* _NAME_
 	The keyspace; over *KV_KEYSPACE* and the file (default).

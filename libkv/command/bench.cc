@@ -14,6 +14,11 @@ namespace kv {
 
 namespace {
 
+Duration time_for(uint64_t operations, uint64_t rate) {
+  const double seconds = static_cast<double>(operations) / static_cast<double>(rate);
+  return std::chrono::duration_cast<Duration>(std::chrono::duration<double>(seconds));
+}
+
 /// What the threads of a run share.
 struct Shared {
   explicit Shared(uint64_t there) : inserts(there) {}
@@ -77,11 +82,6 @@ class Bencher {
       put(who, PutMode::over_context, std::move(context));
   }
 
-  Instant due(uint64_t number) const {
-    const double seconds = static_cast<double>(number) / static_cast<double>(options_.rate);
-    return begin_ + std::chrono::duration_cast<Duration>(std::chrono::duration<double>(seconds));
-  }
-
   /// Lets idle clients begin what is due; returns how long until there may be more to begin.
   Duration begin_operations(Instant now) {
     if (options_.stop != nullptr && *options_.stop) shared_.note_stop(now);
@@ -90,7 +90,7 @@ class Bencher {
       Instant intended = now;
       if (options_.rate != 0) {
         uint64_t number = shared_.next_due.load();
-        intended = due(number);
+        intended = begin_ + time_for(number, options_.rate);
         if (intended >= end_) {
           over_ = true;
           break;
@@ -229,6 +229,9 @@ BenchFigures run_bench(const BenchOptions& options) {
     const Duration time = std::min(begin + options.duration, shared.stopped.load()) - begin;
     const auto due = static_cast<uint64_t>(seconds_of(time) * static_cast<double>(options.rate));
     all.missed = due - std::min(due, shared.next_due.load());
+    // The last operation's interval counts, too. A load may be over long before its time.
+    const uint64_t begun = shared.next_due.load();
+    all.took = std::max(all.took, std::min(time, time_for(begun, options.rate)));
   }
   return all;
 }

@@ -89,7 +89,8 @@ Report report_of(const BenchSetting& setting, const BenchFigures& figures) {
   report.set("seconds", seconds).set("operations", figures.done());
   report.set("operations_per_second", seconds > 0 ? std::round(done / seconds * 10) / 10 : 0.0);
   report.set("latency_us", report_of(together)).set("verbs", std::move(verbs));
-  return report.set("errors", std::move(errors)).set("missed", figures.missed);
+  report.set("errors", std::move(errors)).set("missed", figures.missed);
+  return report.set("connections", setting.connections);
 }
 
 std::string bench_text(const Report& report) {
@@ -103,7 +104,10 @@ std::string bench_text(const Report& report) {
     std::replace(label.begin(), label.end(), '_', '-');
     out += (out.empty() ? "" : " ") + label + " " + shown_at(report, {name});
   }
-  out += std::string(head) + "\n";
+  out += head;
+  if (number_at(report, {"connections"}) > number_at(report, {"threads"}))
+    out += " connections " + shown_at(report, {"connections"});
+  out += "\n";
   TextTable table({"VERB", "OPS", "OPS/S", "MEAN_US", "P50_US", "P99_US", "P99.9_US", "MAX_US"});
   table.add(row_of("all", *report.find("latency_us"), seconds));
   for (const auto& [verb, latency] : report.find("verbs")->members())

@@ -31,6 +31,7 @@ struct BenchFigures {
 struct BenchSetting {
   std::string workload, keyspace;
   uint64_t records = 0, value_bytes = 0, clients = 0, threads = 0, rate = 0;
+  uint64_t connections = 1;  ///< Of all threads.
 };
 
 /// workload, …, seconds, operations, operations_per_second, latency_us {count, mean, p50, p99,

@@ -504,6 +504,8 @@ assert_dc2_is_missed() {
   assert_equal "$(($(field operations out) + $(field missed out)))" 100
   assert_exit 0 kv-bench --workload get --records 100 --clients 1 --rate 10000000 --seconds 1 --json
   assert [ "$(field missed out)" -gt 0 ]
+  assert_exit 0 kv-bench --workload get --records 100 --rate 1 --seconds 1 --json
+  jq -e '.seconds >= 1 and .operations_per_second <= 1' out
 }
 
 has_sockets() { (($(find "/proc/$1/fd" -lname 'socket:*' | wc -l) >= $2)); }
@@ -523,7 +525,11 @@ has_stored() { [[ $(kv-scan --prefix bench: --limit 1) ]]; }
   assert_equal "$(field errors out)" '{}'
   assert_exit 0 kv-bench --workload load --records 300 --clients 16 --connections 5 --threads 2 --json
   assert_equal "$(field operations out)" 300
+  assert_equal "$(field connections out)" 10
   assert_exit 2 kv-bench --connections 0
+  assert_exit 0 prlimit --nofile=32:256 kv-bench --workload load --records 300 --clients 64 --connections 64
+  assert_exit 2 prlimit --nofile=32:32 kv-bench --workload load --records 300 --clients 64 --connections 64
+  assert_message 'ulimit -n allows 32'
 }
 
 @test "kv-bench: errors decide the exit code" {
