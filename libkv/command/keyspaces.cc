@@ -184,7 +184,8 @@ std::string what_waits_text(const Report& keyspace) {
     members.push_back(static_cast<MemberNumber>(member.as_unsigned().value_or(0)));
   if (members.empty()) return "";
   return "about " + std::to_string(number_at(keyspace, {"dead_records"})) +
-         " deleted or expired records stay on the disks: their purge waits for member " +
+         " deleted or expired records of the keyspaces with this N stay on the disks: their purge "
+         "waits for member " +
          listed(members);
 }
 
