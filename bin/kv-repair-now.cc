@@ -11,10 +11,14 @@ int main(int argc, char** argv) {
       .options = {{"--member", "N", "only copies of this member", &options.member},
                   {"--partition", "P", "only this partition", &options.partition},
                   {"--keyspace", "NAME", "only partitions of this keyspace", &options.keyspace},
+                  {"--verify", "",
+                   "first read the copies from the disks, and have damaged blocks mended",
+                   &options.verify},
                   {"--show", "", "begin nothing: show when each copy was last proven equal",
                    &options.show},
                   {"--json", "", "print JSON", &options.json}},
       .examples = {{"kv-repair-now", "everything, now"},
+                   {"kv-repair-now --verify --member 3", "after errors of its disk"},
                    {"kv-repair-now --show", "when each copy was proven equal last"}},
       .notes =
           "kv-repair does the same by itself all the time. Exit: 0 all are equal; 1 there is no "

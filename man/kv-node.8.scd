@@ -196,7 +196,11 @@ kv-node is started again, as a failed sync does.)
 Damage in one place, a bad checksum or a bad sector, is told to who reads there (exit code 6 of *kv-get*(1),
 where no other replica has the key). All other partitions go on as ever. The one in which it lies counts as
 refilling: until it is level with the others this kv-node mints no writes there, and takes none at all for a
-key whose newest version it cannot read; the other replicas do.
+key whose newest version it cannot read; the other replicas do. *kv-repair*(8) then fetches the block's keys from them.
+The broken block stays in its file until a compaction rewrites that, and *kv-fsck*(1) reports it until then.
+
+To find damage that nobody reads, a kv-node reads one partition through every 30 minutes. After any damage it reads them
+all. *kv-repair-now --verify* has that done at once.
 
 # EXIT STATUS
 

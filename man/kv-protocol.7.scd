@@ -373,11 +373,16 @@ coordinator:
 *roots*
 	The root hash of every partition at this member's kv-node.
 
+*verify*
+	With the argument begin, this member's kv-node reads its copies from the disk. The arguments placement and partition
+	choose some. Answers with the numbers of _copies_, of those _left_ and of the _damaged_, and with the number of the
+	kv-node's _start_. A new start has forgotten the request.
+
 *proofs*
 	When this member's copy of each partition was last found equal to all others, and which
 	members with a copy are away. *repair*: the same, and all copies are compared now.
 
-A kv-node knows _status_, _explain_ and _roots_; a kv-gossip _status_, _members_ and
+A kv-node knows _status_, _explain_, _roots_ and _verify_; a kv-gossip _status_, _members_ and
 _map-history_; a kv-repair _status_, _proofs_ and _repair_. An unknown verb is answered _invalid_. New names may
 appear in any of these maps.
 

@@ -16,6 +16,9 @@ files were restored.
 
 Writes go on. A copy that lacks what is written meanwhile is compared again.
 
+A comparison looks at Merkle trees, and reads no records where they are equal. So it misses a block that has rotted unread.
+*--verify* finds that.
+
 # OPTIONS
 
 *--member* _N_
@@ -27,13 +30,19 @@ Writes go on. A copy that lacks what is written meanwhile is compared again.
 *--keyspace* _NAME_
 	Only partitions of this keyspace.
 
+*--verify*
+	First have each kv-node read its copies from the disk. Members with damaged blocks are named. The command then waits
+	until those copies are mended and equal; that needs the other copies to be whole. The reading does not give way to
+	clients, and empties the block cache. With *--member*, one member at a time bears it. Where partitions have only one copy,
+	use *kv-fsck*(1).
+
 *--show*
 	Begin nothing: print when each copy was last proven equal to all others. *-* means not since its kv-repair started.
 	The copies of a member that does not answer are left out. PLACEMENT is the number of the table of partitions;
 	keyspaces with the same N and data centres share one.
 
 *--json*
-	Print JSON: an object with _copies_ and _seconds_; with *--show* an array, with an object for each copy.
+	Print JSON: an object with _copies_, _seconds_ and, with *--verify*, the number of _damaged_ copies; with *--show* an array, with an object for each copy.
 
 *--endpoint* _LIST_
 	The coordinators to try, in order, separated by commas; over *KV_ENDPOINT* and the
@@ -80,6 +89,7 @@ Writes go on. A copy that lacks what is written meanwhile is compared again.
 ```
 $ kv-repair-now
 $ kv-repair-now --keyspace carts --json
+$ kv-repair-now --verify --member 3
 $ kv-repair-now --show | awk '$4 == "-" || $4 + 0 > 60'
 ```
 

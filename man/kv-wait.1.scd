@@ -25,7 +25,7 @@ service: with one member of three away, reads and writes go on, and *kv-wait --r
 no member holds hints, owes repairs or refills, every Merkle tree is built, and all copies are equal. Paused moves are
 waited for, too, until *kv-member resume*. A client that is no admin (*kv-access*(1)) sees only moves that have begun. While clients write, some copy is always a
 moment behind: then it counts that all copies have been compared, and made equal, since the wait began, which takes
-some seconds. Damage on a disk that nobody has read yet is not seen: *kv-fsck*(1) finds it.
+some seconds. Damage on a disk that nobody has read yet is not seen: *kv-repair-now --verify* finds it.
 
 # OPTIONS
 

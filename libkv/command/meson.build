@@ -52,6 +52,7 @@ room_sources += files(
   'top_command.cc',
   'update_command.cc',
   'verdict.cc',
+  'verify_copies.cc',
   'wait.cc',
   'workload.cc',
   'zipfian.cc',

@@ -13,6 +13,7 @@
 #include "libkv/command/report_path.h"
 #include "libkv/command/session.h"
 #include "libkv/command/text_table.h"
+#include "libkv/command/verify_copies.h"
 
 namespace kv {
 
@@ -44,10 +45,12 @@ class RepairNow {
       : session_(session),
         options_(options),
         messages_(messages),
-        gives_up_after_(gives_up_after) {}
+        started_(session.clock().now()),
+        deadline_(gives_up_after ? started_ + *gives_up_after : Instant::max()) {}
 
   Result<ExitCode> run() {
     KV_TRY(find_members());
+    if (options_.verify) KV_TRY(verify());
     const Instant begun = session_.clock().now();
     KV_ASSIGN(std::vector<Proof> proofs, ask(options_.show ? "proofs" : "repair"));
     if (proofs.empty())
@@ -62,11 +65,11 @@ class RepairNow {
     for (LongWait wait(session_.clock());;) {
       const Instant now = session_.clock().now();
       const size_t proven = count_since(proofs, asked - begun);
-      if (proven == proofs.size()) return end(proofs, now - begun);
+      if (proven == proofs.size()) return end(proofs, now - started_);
       if (proven > before) progress = now;
       before = std::max(before, proven);
       KV_TRY(check_away(proofs, asked - begun));
-      const Duration left = gives_up_after_ ? begun + *gives_up_after_ - now : Duration::max();
+      const Duration left = deadline_ - now;
       if (left <= Duration::zero() || now - progress >= kPatience)
         return fail(ErrorKind::unavailable, counted(proven, proofs.size()) + ", and no more in " +
                                                 std::to_string((now - progress) / 1s) + " s");
@@ -107,6 +110,8 @@ class RepairNow {
       const uint64_t number = number_at(row, {"member"});
       if (options_.member && *options_.member != number) continue;
       questions_.push_back({text_at(row, {"endpoint"}), "", Report()});
+      if (number_at(row, {"slots"}) > 0 && text_at(row, {"state"}) != "dead")
+        copies_.members[number] = questions_.back().endpoint;
     }
     if (questions_.empty())
       return fail(ErrorKind::not_found,
@@ -114,7 +119,13 @@ class RepairNow {
     if (!options_.keyspace) return {};
     KV_ASSIGN(const Report keyspaces, list_keyspaces(session_.client(), session_.clock(), timeout));
     KV_ASSIGN(const Report keyspace, keyspace_of(keyspaces, *options_.keyspace));
-    placement_ = number_at(keyspace, {"placement"});
+    copies_.placement = number_at(keyspace, {"placement"});
+    return {};
+  }
+
+  Status verify() {
+    copies_.partition = options_.partition;
+    KV_ASSIGN(damaged_, verify_copies(session_, copies_, deadline_, messages_));
     return {};
   }
 
@@ -136,6 +147,8 @@ class RepairNow {
       for (const Report& row : told->elements()) add(number_at(*answer, {"member"}), row, &proofs);
     }
     if (any) return proofs;
+    if (options_.member && !silence.empty() && kind == ErrorKind::unavailable)
+      silence = "member " + std::to_string(*options_.member) + " does not answer: " + silence;
     return fail(kind,
                 silence.empty() ? "no kv-repair answers, or all run an older version" : silence);
   }
@@ -143,7 +156,7 @@ class RepairNow {
   void add(uint64_t member, const Report& row, std::vector<Proof>* proofs) const {
     Proof proof{member, number_at(row, {"placement"}), number_at(row, {"partition"}), {}, {}};
     if (options_.partition && *options_.partition != proof.partition) return;
-    if (placement_ && *placement_ != proof.placement) return;
+    if (copies_.placement && *copies_.placement != proof.placement) return;
     const Report* seconds = row.find("seconds_since_proven_equal");
     if (seconds != nullptr) proof.seconds = seconds->as_real();
     const Report* away = row.find("away");
@@ -182,11 +195,12 @@ class RepairNow {
   }
 
   Result<ExitCode> end(const std::vector<Proof>& proofs, Duration took) {
-    if (options_.json)
-      return print(
-          messages_,
-          json_line(
-              Report::object().set("copies", proofs.size()).set("seconds", seconds_of(took))));
+    if (options_.json) {
+      Report report =
+          Report::object().set("copies", proofs.size()).set("seconds", seconds_of(took));
+      if (options_.verify) report.set("damaged", damaged_);
+      return print(messages_, json_line(report));
+    }
     messages_.say(counted(proofs.size(), proofs.size()));
     return ExitCode::done;
   }
@@ -212,15 +226,18 @@ class RepairNow {
   Session& session_;
   const RepairOptions& options_;
   const Messages& messages_;
-  const std::optional<Duration> gives_up_after_;
+  const Instant started_, deadline_;
+  CopiesToVerify copies_;
+  uint64_t damaged_ = 0;
   std::vector<Question> questions_;
-  std::optional<uint64_t> placement_;
 };
 
 }  // namespace
 
 ExitCode run_repair(const RepairOptions& options, const ClientFlags& flags,
                     const Messages& messages) {
+  if (options.show && options.verify)
+    return tell_usage(messages, "--show begins nothing, so it does not go with --verify");
   auto session = Session::open(flags);
   if (!session) return tell_failure(messages, session.error());
   std::optional<Duration> gives_up_after;

@@ -16,6 +16,7 @@ struct RepairOptions {
   std::optional<uint64_t> member, partition;  ///< Left out: all.
   std::optional<std::string> keyspace;        ///< Its partitions only.
   bool show = false;                          ///< Begin nothing: show when each was proven equal.
+  bool verify = false;                        ///< First read the copies from the disks.
   bool json = false;
 };
 

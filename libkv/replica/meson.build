@@ -17,6 +17,7 @@ room_sources += files(
   'moved_copies.cc',
   'owed.cc',
   'owed_answers.cc',
+  'partition_checks.cc',
   'partition_states.cc',
   'promises.cc',
   'purges.cc',

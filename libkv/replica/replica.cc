@@ -58,6 +58,7 @@ Replica::Replica(Environment& environment, Engine& engine, MetaStore& meta, Memb
       purges_(core_),
       registers_(core_),
       mending_(core_),
+      checks_(core_),
       gate_(limits::map_waiters_max),
       waiting_(core_.settings.waiting_bytes_max) {}
 
@@ -122,7 +123,7 @@ void Replica::on_tick() {
     next_retry_ = now + limits::unreadable_retry_interval;
     core_.store.leaves.retry_unreadable();
   }
-  check_partitions(now);
+  checks_.on_time(now);
 }
 
 void Replica::on_start_judged(bool known) {
@@ -154,39 +155,6 @@ Duration Replica::time_left(const msg::Mint& request) {
 }
 
 // Upkeep.
-
-/// Where one block has rotted others may have, which nobody has read yet.
-void Replica::check_partitions(Instant now) {
-  if (next_check_ == Instant{}) next_check_ = now + core_.settings.check_interval;
-  if (to_look_through_ == 0 && std::exchange(core_.damage_met, false)) {
-    to_look_through_ = core_.partitions.held().size();
-    next_check_ = now;
-  }
-  if (now < next_check_ || KV_PLANTED(never_check_leaves) || !check_next_partition()) return;
-  if (to_look_through_ > 0) --to_look_through_;
-  next_check_ =
-      now + (to_look_through_ > 0 ? limits::partition_check_pause : core_.settings.check_interval);
-}
-
-bool Replica::check_next_partition() {
-  const std::vector<PartitionKey> held = core_.partitions.held();
-  if (held.empty() || core_.store.leaves.walks() > 0) return false;
-  // A start begins anywhere, so that no partition's turn depends on how seldom there is one.
-  if (next_checked_ == PartitionKey{}) next_checked_ = held[core_.random.below(held.size())];
-  auto at = std::lower_bound(held.begin(), held.end(), next_checked_);
-  if (at == held.end()) at = held.begin();
-  const bool begun = core_.store.leaves.check(
-      *at, [this, partition = *at](const Result<std::vector<uint32_t>>& differing) {
-        if (!differing || differing->empty()) return;
-        core_.counters.leaves_differing += differing->size();
-        core_.environment.log.error("leaves_differ", {{"placement", partition.placement},
-                                                      {"partition", partition.partition},
-                                                      {"leaves", differing->size()},
-                                                      {"first", differing->front()}});
-      });
-  if (begun) next_checked_ = {at->placement, at->partition + 1};
-  return begun;
-}
 
 std::map<PartitionKey, bool> Replica::lacking() const {
   std::map<PartitionKey, bool> copies;

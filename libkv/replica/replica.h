@@ -37,6 +37,7 @@
 #include "libkv/replica/mending.h"
 #include "libkv/replica/moved_copies.h"
 #include "libkv/replica/owed_answers.h"
+#include "libkv/replica/partition_checks.h"
 #include "libkv/replica/purges.h"
 #include "libkv/replica/reads.h"
 #include "libkv/replica/registers.h"
@@ -124,9 +125,8 @@ class Replica {
                std::function<void(const KeyFacts&)> done) {
     reads_.explain(keyspace, key, std::move(done));
   }
-  /// Recomputes the leaves of one partition after another, one each call, beside the writes; a leaf
-  /// that differs is logged, counted and replaced. False: nothing to check, or one is running.
-  bool check_next_partition();
+  std::vector<PartitionKey> held() const { return core_.partitions.held(); }
+  PartitionChecks& checks() { return checks_; }
   ReplicaCounters counters() const;
   /// The partitions whose copy has lost something that is not here again yet; true: it is, and the
   /// copy only takes part in no round for linearizable keys yet.
@@ -158,7 +158,6 @@ class Replica {
   void take_up(Asker asker, const Request& request, Instant deadline);
   template <typename Request>
   void wait_for_map(Asker asker, const Request& request, Instant deadline);
-  void check_partitions(Instant now);
 
   ReplicaCore core_;
   Writes writes_;
@@ -175,14 +174,12 @@ class Replica {
   Purges purges_;
   Registers registers_;
   Mending mending_;
+  PartitionChecks checks_;
   std::vector<std::pair<Asker, std::variant<msg::Mint, msg::Merge, msg::Read>>> gathered_;
   MapGate gate_;
   const WaitingRequests waiting_;  // For a newer map.
   Epoch wanted_ = 0;               // The newest map that a waiting request was planned with.
-  PartitionKey next_checked_;      // Where the background check goes on.
   Instant next_retry_{};           // Of partitions that could not be read through.
-  Instant next_check_{};  // Of a partition's leaves; the first is due an interval after a start.
-  size_t to_look_through_ = 0;  // Partitions that are checked one soon after the other.
 };
 
 /// Whether `part` serves such requests.

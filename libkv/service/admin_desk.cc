@@ -63,7 +63,7 @@ void AdminDesk::on_ask(PeerId from, const msg::Ask& ask, Report own, Instant now
   if (ask.verb == "ring") return tell(from, ask.id, Answer::ok, "", ring());
   if (ask.verb == "keyspaces") return tell(from, ask.id, Answer::ok, "", keyspaces());
   if (ask.verb == "explain") return gather_explain(from, ask, now);
-  if (ask.verb == "roots") return forward(own_node_, from, ask, now);
+  if (ask.verb == "roots" || ask.verb == "verify") return forward(own_node_, from, ask, now);
   if (ask.verb == "proofs" || ask.verb == "repair") return forward(own_repair_, from, ask, now);
   if (ask.verb == "keyspace-create") return create_keyspace(from, ask, now);
   if (ask.verb == "propose") return propose_map(from, ask, now);

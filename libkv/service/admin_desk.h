@@ -7,6 +7,7 @@
 //   ring               the table: slots, fallbacks, leaving of each partition
 //   explain            a key: token, partition, slots, and what each replica has
 //   roots              the root hash of each partition at this member's kv-node
+//   verify             has this member's kv-node read partitions through, and tells how far it is
 //   keyspaces          all keyspaces with their settings
 //   keyspace-create    a new keyspace: agreed by the voters before it answers
 //   map                the cluster map, encoded: who changes it makes the next one himself

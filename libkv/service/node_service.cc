@@ -254,11 +254,30 @@ void NodeService::on_ask(PeerId from, const msg::Ask& ask) {
   told.id = ask.id;
   if (ask.verb == "status") {
     told.report = status();
+  } else if (ask.verb == "verify") {
+    told.report = verify(ask.arguments);
   } else {
     told.answer = Answer::invalid;
     told.detail = "kv-node knows no verb " + ask.verb;
   }
   outbox_.add(from, told);
+}
+
+Report NodeService::verify(const Report& arguments) {
+  const auto takes = [&arguments](const char* name, uint64_t number) {
+    const Report* only = arguments.find(name);
+    return only == nullptr || only->as_unsigned() == number;
+  };
+  std::vector<PartitionKey> partitions = replica_->held();
+  std::erase_if(partitions, [&takes](const PartitionKey& key) {
+    return !takes("placement", key.placement) || !takes("partition", key.partition);
+  });
+  if (arguments.find("begin") != nullptr) replica_->checks().ask(partitions);
+  const PartitionChecks::Progress progress = replica_->checks().progress(partitions);
+  Report report = Report::object().set("start", replica_->incarnation().start_number());
+  return report.set("copies", progress.copies)
+      .set("left", progress.left)
+      .set("damaged", progress.damaged);
 }
 
 void NodeService::explain(PeerId from, const msg::Ask& ask) {

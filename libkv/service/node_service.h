@@ -90,6 +90,7 @@ class NodeService final : public LoopHandler, private ReplicaAnswers, private Re
   void on_frame_of_another_cluster(PeerId from, const Frame& frame);
   void on_ask(PeerId from, const msg::Ask& ask);
   void explain(PeerId from, const msg::Ask& ask);
+  Report verify(const Report& arguments);
   void tell_roots(PeerId from, const msg::Ask& ask);
   Report status() const;
 

@@ -84,6 +84,29 @@ all_copies_have() {
   grep -q partition_mended "$KV_CLUSTER_DIR/member-2/kv-node.log"
 }
 
+@test "kv-repair-now --verify finds and mends a block that has rotted behind the cache" {
+  start_cluster 3 --partitions 8
+  head -c 8M /dev/urandom | base64 -w 4000 | awk '{ printf "key-%06d\t%s\n", NR, $0 }' >pairs
+  kv-put --tsv --w 3 <pairs
+  await 60 compgen -G "$KV_CLUSTER_DIR/member-2/data/node/*.sst"
+  kv-wait --settled --timeout 60s
+  assert_exit 0 kv-repair-now --verify --json
+  assert_equal "$(jq -c '[.copies, .damaged]' out)" '[24,0]'
+  cut -f 1 pairs | kv-get --tsv --r 3 --timeout 60s - | cmp - pairs
+  flip_in_each_table 2
+  assert_exit 0 kv-repair-now --verify --member 1 --partition 3
+  grep -q '1 of 1 copies are read through' err
+  assert_exit 0 kv-repair-now --verify --json
+  grep -q 'member 2 has damaged blocks in ' err
+  assert [ "$(jq .damaged out)" -gt 0 ]
+  assert_exit 0 kv-repair-now --verify --json
+  assert_equal "$(jq .damaged out)" 0
+  assert_member_2_has pairs
+  assert_exit 3 kv-repair-now --verify
+  assert_message 'member 1 cannot verify its copies'
+  assert_exit 2 kv-repair-now --verify --show
+}
+
 @test "a compaction that meets a damaged block has it mended, though no client reads it" {
   export KV_NODE_MEMORY=64MiB
   start_cluster 3 --partitions 2

@@ -157,7 +157,7 @@ void SimRun::check_leaves() {
     Replica* replica = member->replica();
     if (replica == nullptr) continue;
     for (size_t i = 0; i < cluster_.map().placements.size() * cluster_.map().partitions(); ++i) {
-      (void)replica->check_next_partition();  // Its own check may be running.
+      (void)replica->checks().check_next();  // Its own check may be running.
       cluster_.run_for(5ms);
     }
     if (const uint64_t differing = replica->counters().leaves_differing; differing != 0)

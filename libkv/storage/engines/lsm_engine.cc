@@ -413,6 +413,10 @@ void LsmEngine::withhold_memory(uint64_t bytes) {
   cache_->balance();
 }
 
+void LsmEngine::empty_cache() {
+  cache_->drop_blocks();
+}
+
 /// Not behind a flush or a merge: they are what memory is short by.
 void LsmEngine::trim_memory() {
   if (closed_ || std::exchange(trimming_, true)) return;

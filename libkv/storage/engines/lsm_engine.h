@@ -75,6 +75,7 @@ class LsmEngine final : public Engine {
   void checkpoint(CheckpointTarget target, std::function<void(Result<Sequence>)> done) override;
   void withhold_memory(uint64_t bytes) override;
   void trim_memory() override;
+  void empty_cache() override;
   void want_room(bool wants) override;
   void note_removed(uint64_t bytes) override;
   EngineStats stats() const override;

@@ -210,6 +210,12 @@ void TableCache::balance() {
   blocks_.resize(budget_->cache_max());
 }
 
+void TableCache::drop_blocks() {
+  const std::lock_guard lock(balance_mutex_);
+  blocks_.resize(0);
+  blocks_.resize(budget_->cache_max());
+}
+
 size_t TableCache::open_tables() {
   const std::lock_guard lock(mutex_);
   return tables_.size() + pins_->tables.load();

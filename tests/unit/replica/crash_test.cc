@@ -136,7 +136,7 @@ struct CrashTest : ::testing::TestWithParam<OpenEngine> {
   void check_leaves() {
     for (int i = 0; i < 1 << kPartitionBits; ++i) {
       run_until([&] { return life->replica->counters().tree_walks == 0; });
-      ASSERT_TRUE(life->replica->check_next_partition());
+      ASSERT_TRUE(life->replica->checks().check_next());
       write_something_quietly(i);
     }
     run_until([&] { return life->replica->counters().tree_walks == 0; });

@@ -280,7 +280,7 @@ TEST_F(LeavesTest, AfterDamageOnAFullDiskNeither) {
   run();
   EXPECT_EQ(told_leaves(), computed_leaves());
   for (int i = 0; i < 4; ++i) {
-    EXPECT_TRUE(replica->check_next_partition());
+    EXPECT_TRUE(replica->checks().check_next());
     run();
   }
   EXPECT_EQ(replica->counters().leaves_differing, 0u);
@@ -296,7 +296,7 @@ TEST_F(LeavesTest, WhatCouldNotBeReadIsNotStoredAsItWas) {
   engine->damaged = {own_key("k7")};
   engine->refuse_with = ErrorKind::no_space;
   for (int i = 0; i < 4; ++i) {
-    EXPECT_TRUE(replica->check_next_partition());
+    EXPECT_TRUE(replica->checks().check_next());
     run();
   }
   EXPECT_EQ(replica->counters().trees_unreadable, 1u);
@@ -715,7 +715,7 @@ TEST_F(LeavesTest, TheCheckFindsWhatChangedBehindItsBack) {
   for (int i = 0; i < 20; ++i) mint("k" + std::to_string(i), "v");
   const auto check_all = [&] {
     for (int i = 0; i < 4; ++i) {
-      EXPECT_TRUE(replica->check_next_partition());
+      EXPECT_TRUE(replica->checks().check_next());
       merge("during" + std::to_string(i), foreign(2, 1, "the check"));
       run();
     }
@@ -730,6 +730,37 @@ TEST_F(LeavesTest, TheCheckFindsWhatChangedBehindItsBack) {
   EXPECT_EQ(replica->counters().leaves_differing, 1u);
   EXPECT_EQ(told_leaves(), computed_leaves());
   expect_the_next_start_reads_them();
+}
+
+TEST_F(LeavesTest, ChecksThatAreAskedForFollowEachOtherAndCountDamage) {
+  open();
+  for (int i = 0; i < 50; ++i) mint("k" + std::to_string(i), "v");
+  const std::vector<PartitionKey> all = replica->held();
+  engine->damaged = {own_key("k7")};
+  EXPECT_TRUE(replica->checks().check_next());  // It may have passed the damage too early.
+  replica->checks().ask(all);
+  EXPECT_EQ(replica->checks().progress(all).left, 4u);
+  run();
+  pass(100ms);
+  run();
+  EXPECT_EQ(replica->checks().progress(all).left, 0u);
+  EXPECT_EQ(replica->checks().progress(all).damaged, 1u);
+  engine->damaged.clear();
+  replica->checks().ask(all);
+  run();
+  EXPECT_EQ(replica->checks().progress(all).left, 0u);
+  EXPECT_EQ(replica->checks().progress(all).damaged, 0u);
+}
+
+TEST_F(LeavesTest, NobodyWaitsForTheCheckOfAPartitionThatHasMovedAway) {
+  open();
+  const std::vector<PartitionKey> all = replica->held();
+  replica->checks().ask(all);
+  replica->set_map(map_with_rows(6, [](PartitionRow& row) { row.slots[0].owner = 6; }));
+  run();
+  pass(100ms);
+  EXPECT_EQ(replica->checks().progress(all).copies, 0u);
+  EXPECT_EQ(replica->checks().progress(all).left, 0u);
 }
 
 TEST_F(LeavesTest, APartitionThatIsGivenAgainIsBuiltAnew) {
