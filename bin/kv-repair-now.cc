@@ -23,7 +23,8 @@ int main(int argc, char** argv) {
       .notes =
           "kv-repair does the same by itself all the time. Exit: 0 all are equal; 1 there is no "
           "such\n"
-          "member, partition or keyspace; 3 a member with a copy is away, or does not answer.",
+          "member, partition or keyspace; 3 a member with a copy is away, or does not answer;\n"
+          "6 --verify has found damage where N is 1.",
   };
   kv::add_client_options(program, flags, false);
   for (kv::Option& option : program.options)

@@ -375,7 +375,7 @@ coordinator:
 
 *verify*
 	With the argument begin, this member's kv-node reads its copies from the disk. The arguments placement and partition
-	choose some. Answers with the numbers of _copies_, of those _left_ and of the _damaged_, and with the number of the
+	choose some. Answers with the numbers of _copies_, of those _left_ and of the _damaged_, of the damaged that are _alone_, and with the number of the
 	kv-node's _start_. A new start has forgotten the request.
 
 *proofs*

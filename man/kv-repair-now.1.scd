@@ -33,8 +33,8 @@ A comparison looks at Merkle trees, and reads no records where they are equal. S
 *--verify*
 	First have each kv-node read its copies from the disk. Members with damaged blocks are named. The command then waits
 	until those copies are mended and equal; that needs the other copies to be whole. The reading does not give way to
-	clients, and empties the block cache. With *--member*, one member at a time bears it. Where partitions have only one copy,
-	use *kv-fsck*(1).
+	clients. It empties the block cache, and drops the tables from the page cache. With *--member*, only one member bears that.
+	It takes as long as the disks need, unless *--timeout* is given. A kv-node that is restarted begins anew.
 
 *--show*
 	Begin nothing: print when each copy was last proven equal to all others. *-* means not since its kv-repair started.
@@ -76,6 +76,9 @@ A comparison looks at Merkle trees, and reads no records where they are equal. S
 
 *3*
 	No coordinator answered; or a member with a copy is away; or nothing more was proven equal for a minute.
+
+*6*
+	*--verify* has found damage where N is 1, so no other copy can mend it: *kv-fsck*(1).
 
 *7*
 	Denied: no coordinator can be reached from here, as its socket is another user's, or its

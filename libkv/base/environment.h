@@ -61,6 +61,8 @@ class File {
   /// A hint that the range may go to the disk now, so that a later sync has less to wait for.
   /// Promises nothing, and tells of no failure: sync() does.
   virtual void begin_writeback(uint64_t /*offset*/, uint64_t /*length*/) {}
+  /// A hint that the system may drop the file's synced pages, so that reads go to the disk.
+  virtual void drop_cached() {}
   /// fdatasync. A failure is final: the caller must not retry and believe a later success
   /// (Rebello et al., "Can Applications Recover from fsync Failures?", 2020).
   virtual Status sync() = 0;

@@ -84,6 +84,10 @@ void PosixFile::begin_writeback(uint64_t offset, uint64_t length) {
                           static_cast<off64_t>(length), SYNC_FILE_RANGE_WRITE);
 }
 
+void PosixFile::drop_cached() {
+  (void)::posix_fadvise(descriptor_.get(), 0, 0, POSIX_FADV_DONTNEED);
+}
+
 Status PosixFile::sync() {
   if (uninterrupted([&] { return ::fdatasync(descriptor_.get()); }) != 0)
     return fail(posix_error(path_, "sync", errno));

@@ -20,6 +20,7 @@ class PosixFile : public File {
   std::optional<RawFile> raw() const override { return RawFile{descriptor(), 1, path()}; }
   Status write_at(uint64_t offset, BytesView bytes) override;
   void begin_writeback(uint64_t offset, uint64_t length) override;
+  void drop_cached() override;
   Status sync() override;
   Status truncate(uint64_t size_bytes) override;
   Result<bool> reserve(uint64_t size_bytes) override;

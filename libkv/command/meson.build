@@ -13,6 +13,7 @@ room_sources += files(
   'context_file.cc',
   'delete_command.cc',
   'disagreements.cc',
+  'disk_reading.cc',
   'dump_command.cc',
   'dump_format.cc',
   'explanation.cc',

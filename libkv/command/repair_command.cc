@@ -50,10 +50,39 @@ class RepairNow {
 
   Result<ExitCode> run() {
     KV_TRY(find_members());
-    if (options_.verify) KV_TRY(verify());
+    if (!options_.verify) return compare();
+    copies_.partition = options_.partition;
+    KV_ASSIGN(verified_, verify_copies(session_, copies_, deadline_, messages_));
+    const Result<ExitCode> compared = compare();
+    const ExitCode code = compared ? *compared : tell_failure(messages_, compared.error());
+    return verified_.alone > 0 ? combine(code, ExitCode::corrupt) : code;
+  }
+
+  /// Returns when all copies of each partition were last found equal: the latest that any member
+  /// tells.
+  Result<std::vector<Proof>> latest() {
+    if (questions_.empty()) KV_TRY(find_members());
+    KV_ASSIGN(const std::vector<Proof> proofs, ask("proofs", kLatestTimeout));
+    std::map<std::pair<uint64_t, uint64_t>, Proof> found;
+    for (const Proof& proof : proofs) {
+      Proof& latest = found.try_emplace({proof.placement, proof.partition}, proof).first->second;
+      if (proof.seconds)
+        latest.seconds = std::min(latest.seconds.value_or(*proof.seconds), *proof.seconds);
+    }
+    std::vector<Proof> all;
+    for (auto& [partition, proof] : found) all.push_back(std::move(proof));
+    return all;
+  }
+  /// Asks these coordinators in place of all members'.
+  void ask_at(const std::vector<Endpoint>& coordinators) {
+    for (const Endpoint& endpoint : coordinators) questions_.push_back({endpoint, "", Report()});
+  }
+
+ private:
+  Result<ExitCode> compare() {
     const Instant begun = session_.clock().now();
     KV_ASSIGN(std::vector<Proof> proofs, ask(options_.show ? "proofs" : "repair"));
-    if (proofs.empty())
+    if (proofs.empty() && verified_.copies == 0)
       return fail(ErrorKind::not_found, "there is no such partition with another copy");
     if (options_.show) return show(proofs);
     Instant progress = begun;
@@ -81,27 +110,6 @@ class RepairNow {
     }
   }
 
-  /// Returns when all copies of each partition were last found equal: the latest that any member
-  /// tells.
-  Result<std::vector<Proof>> latest() {
-    if (questions_.empty()) KV_TRY(find_members());
-    KV_ASSIGN(const std::vector<Proof> proofs, ask("proofs", kLatestTimeout));
-    std::map<std::pair<uint64_t, uint64_t>, Proof> found;
-    for (const Proof& proof : proofs) {
-      Proof& latest = found.try_emplace({proof.placement, proof.partition}, proof).first->second;
-      if (proof.seconds)
-        latest.seconds = std::min(latest.seconds.value_or(*proof.seconds), *proof.seconds);
-    }
-    std::vector<Proof> all;
-    for (auto& [partition, proof] : found) all.push_back(std::move(proof));
-    return all;
-  }
-  /// Asks these coordinators in place of all members'.
-  void ask_at(const std::vector<Endpoint>& coordinators) {
-    for (const Endpoint& endpoint : coordinators) questions_.push_back({endpoint, "", Report()});
-  }
-
- private:
   Status find_members() {
     const Duration timeout = session_.settings().timeout;
     KV_ASSIGN(const Informed told,
@@ -110,7 +118,8 @@ class RepairNow {
       const uint64_t number = number_at(row, {"member"});
       if (options_.member && *options_.member != number) continue;
       questions_.push_back({text_at(row, {"endpoint"}), "", Report()});
-      if (number_at(row, {"slots"}) > 0 && text_at(row, {"state"}) != "dead")
+      const std::string state = text_at(row, {"state"});
+      if (state != "dead" && (state != "standby" || number_at(row, {"slots"}) > 0))
         copies_.members[number] = questions_.back().endpoint;
     }
     if (questions_.empty())
@@ -120,12 +129,6 @@ class RepairNow {
     KV_ASSIGN(const Report keyspaces, list_keyspaces(session_.client(), session_.clock(), timeout));
     KV_ASSIGN(const Report keyspace, keyspace_of(keyspaces, *options_.keyspace));
     copies_.placement = number_at(keyspace, {"placement"});
-    return {};
-  }
-
-  Status verify() {
-    copies_.partition = options_.partition;
-    KV_ASSIGN(damaged_, verify_copies(session_, copies_, deadline_, messages_));
     return {};
   }
 
@@ -198,10 +201,10 @@ class RepairNow {
     if (options_.json) {
       Report report =
           Report::object().set("copies", proofs.size()).set("seconds", seconds_of(took));
-      if (options_.verify) report.set("damaged", damaged_);
+      if (options_.verify) report.set("damaged", verified_.damaged);
       return print(messages_, json_line(report));
     }
-    messages_.say(counted(proofs.size(), proofs.size()));
+    if (!proofs.empty()) messages_.say(counted(proofs.size(), proofs.size()));
     return ExitCode::done;
   }
 
@@ -228,7 +231,7 @@ class RepairNow {
   const Messages& messages_;
   const Instant started_, deadline_;
   CopiesToVerify copies_;
-  uint64_t damaged_ = 0;
+  CopyCounts verified_;
   std::vector<Question> questions_;
 };
 

@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "libkv/cli/message.h"
+#include "libkv/command/disk_reading.h"
 #include "libkv/command/session.h"
 
 namespace kv {
@@ -16,9 +17,9 @@ struct CopiesToVerify {
   std::optional<uint64_t> placement, partition;  ///< Left out: all.
 };
 
-/// Returns the number of damaged copies, and names their members. kv-repair mends them by itself.
+/// Names the members with damaged copies. kv-repair mends those by itself.
 /// Errors: denied; unavailable: a member does not answer, or `deadline` has passed.
-Result<uint64_t> verify_copies(Session& session, const CopiesToVerify& copies, Instant deadline,
-                               const Messages& messages);
+Result<CopyCounts> verify_copies(Session& session, const CopiesToVerify& copies, Instant deadline,
+                                 const Messages& messages);
 
 }  // namespace kv

@@ -48,18 +48,23 @@ bool PartitionChecks::is_held(const PartitionKey& partition) const {
 }
 
 void PartitionChecks::ask(const std::vector<PartitionKey>& partitions) {
-  core_.store.engine.empty_cache();
   for (const PartitionKey& partition : partitions) {
     damaged_.erase(partition);
     if (is_held(partition)) asked_.insert(partition);
   }
-  check_asked();
+  ++emptying_;
+  core_.store.tasks.run(
+      Lane::read, [&engine = core_.store.engine] { engine.empty_cache(); },
+      [this] {
+        --emptying_;
+        check_asked();
+      });
 }
 
 /// A partition stays asked for until its check ends. One that cannot begin is tried at each tick.
 void PartitionChecks::check_asked() {
   while (!asked_.empty() && !is_held(*asked_.begin())) asked_.erase(asked_.begin());
-  if (asked_.empty()) return;
+  if (asked_.empty() || emptying_ > 0) return;
   const PartitionKey partition = *asked_.begin();
   (void)core_.store.leaves.check(partition, [this, partition](const auto& differing) {
     note(partition, differing);
@@ -76,7 +81,9 @@ PartitionChecks::Progress PartitionChecks::progress(
     if (!is_held(partition)) continue;
     ++progress.copies;
     progress.left += asked_.count(partition);
-    progress.damaged += damaged_.count(partition);
+    if (!damaged_.contains(partition)) continue;
+    ++progress.damaged;
+    if (core_.partitions.map->row(partition)->slots.size() == 1) ++progress.alone;
   }
   return progress;
 }

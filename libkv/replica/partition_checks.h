@@ -23,12 +23,13 @@ class PartitionChecks {
   /// Checks the partition whose turn it is. False: there is none, or a walk is running.
   bool check_next();
 
-  /// Has these partitions read from the disk, and not from the block cache.
+  /// Has these partitions read from the disk, and not from a cache.
   void ask(const std::vector<PartitionKey>& partitions);
   struct Progress {
     size_t copies = 0;   ///< Of the partitions, those that this member holds.
     size_t left = 0;     ///< Asked for, and not read through yet.
     size_t damaged = 0;  ///< Found so since they were asked for. They may be mended by now.
+    size_t alone = 0;    ///< Of the damaged, those that no other member has a copy of.
   };
   Progress progress(const std::vector<PartitionKey>& partitions) const;
 
@@ -41,6 +42,7 @@ class PartitionChecks {
   PartitionKey next_;           // Whose turn it is.
   Instant next_due_{};          // The first is due an interval after a start.
   size_t to_look_through_ = 0;  // After damage.
+  size_t emptying_ = 0;         // Tasks that empty the caches.
   std::set<PartitionKey> asked_, damaged_;
 };
 

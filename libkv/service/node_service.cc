@@ -275,6 +275,7 @@ Report NodeService::verify(const Report& arguments) {
   if (arguments.find("begin") != nullptr) replica_->checks().ask(partitions);
   const PartitionChecks::Progress progress = replica_->checks().progress(partitions);
   Report report = Report::object().set("start", replica_->incarnation().start_number());
+  report.set("alone", progress.alone);
   return report.set("copies", progress.copies)
       .set("left", progress.left)
       .set("damaged", progress.damaged);

@@ -117,7 +117,8 @@ class Engine {
   /// Gives the system, in the background, what is kept of memory that nobody uses: by the engine,
   /// and by the process's allocator.
   virtual void trim_memory() {}
-  /// Drops the cached blocks, so that the next reads see what the files hold.
+  /// Drops the tables' blocks from the block cache and the page cache, so that the next reads see
+  /// what the disk holds. Blocking; on any thread.
   virtual void empty_cache() {}
 
   /// `wants`: values are refused for want of room on the disk. As long as they are, deleted and

@@ -107,6 +107,29 @@ all_copies_have() {
   assert_exit 2 kv-repair-now --verify --show
 }
 
+bytes_read_by() { awk '/^read_bytes/ { print $2 }' "/proc/$1/io"; }
+
+@test "kv-repair-now --verify reads the disk itself, and damage without another copy is exit 6" {
+  start_cluster 3 --partitions 8
+  kv-keyspace create single --n 1 --r 1 --w 1
+  head -c 24M /dev/urandom | base64 -w 4000 | awk '{ printf "key-%06d\t%s\n", NR, $0 }' |
+    kv-put --tsv --keyspace single --timeout 60s
+  await 60 compgen -G "$KV_CLUSTER_DIR/member-2/data/node/*.sst"
+  local node before tables=("$KV_CLUSTER_DIR"/member-2/data/node/*.sst)
+  read -r node _ <"$KV_CLUSTER_DIR/member-2/kv-node.pid"
+  await 60 kv-sst --verify "${tables[0]}" # It is written to its end.
+  sync "${tables[0]}"
+  cat "${tables[@]}" >/dev/null
+  before=$(bytes_read_by "$node")
+  assert_exit 0 kv-repair-now --verify --keyspace single
+  if [[ $(stat -f -c %T "${tables[0]}") != tmpfs ]]; then
+    assert [ "$(bytes_read_by "$node")" -gt $((before + 500000)) ]
+  fi
+  flip_in_each_table 2
+  assert_exit 6 kv-repair-now --verify
+  grep -q 'cannot be mended, as N is 1' err
+}
+
 @test "a compaction that meets a damaged block has it mended, though no client reads it" {
   export KV_NODE_MEMORY=64MiB
   start_cluster 3 --partitions 2

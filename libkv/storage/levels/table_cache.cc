@@ -211,6 +211,12 @@ void TableCache::balance() {
 }
 
 void TableCache::drop_blocks() {
+  // A table that cannot be opened has been compacted away, or the next read tells why.
+  for (const std::string& name : files_.list(directory_).value_or(std::vector<std::string>())) {
+    if (!numbered_file(name, ".sst")) continue;
+    if (const auto file = files_.open(directory_ + "/" + name, OpenMode::read))
+      (*file)->drop_cached();
+  }
   const std::lock_guard lock(balance_mutex_);
   blocks_.resize(0);
   blocks_.resize(budget_->cache_max());

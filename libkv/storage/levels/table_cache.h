@@ -69,7 +69,7 @@ class TableCache {
   /// Gives the block cache what the others leave of the budget. To be called when they have grown:
   /// open() does it for the tables.
   void balance();
-  /// Empties the block cache.
+  /// Empties the block cache, and drops the tables from the page cache. Blocking.
   void drop_blocks();
 
   std::string path_of(uint64_t number) const { return directory_ + "/" + table_file_name(number); }

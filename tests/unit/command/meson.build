@@ -2,6 +2,7 @@ unit_tests += {'command': files(
   'answers_test.cc',
   'cluster_status_test.cc',
   'congestion_limit_test.cc',
+  'disk_reading_test.cc',
   'dump_format_test.cc',
   'explanation_test.cc',
   'file_tree_test.cc',

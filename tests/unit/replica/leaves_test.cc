@@ -756,10 +756,12 @@ TEST_F(LeavesTest, NobodyWaitsForTheCheckOfAPartitionThatHasMovedAway) {
   open();
   const std::vector<PartitionKey> all = replica->held();
   replica->checks().ask(all);
-  replica->set_map(map_with_rows(6, [](PartitionRow& row) { row.slots[0].owner = 6; }));
+  bool is_first = true;
+  replica->set_map(map_with_rows(6, [&is_first](PartitionRow& row) {
+    if (std::exchange(is_first, false)) row.slots[0].owner = 6;
+  }));
   run();
-  pass(100ms);
-  EXPECT_EQ(replica->checks().progress(all).copies, 0u);
+  EXPECT_EQ(replica->checks().progress(all).copies, 3u);
   EXPECT_EQ(replica->checks().progress(all).left, 0u);
 }
 
