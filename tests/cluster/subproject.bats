@@ -1,18 +1,21 @@
 #!/usr/bin/env bats
 # libkv in a program of somebody else: examples/client, as its meson.build says.
 
+# The shared setup replaces HOME, but the compiler cache is in the caller's.
+callers_home=$HOME
 load setup
 
-@test "a program that has libkv as a subproject is built, and stores and reads a value" {
-  local project=$BATS_TEST_DIRNAME/../..
-  cp -r "$project/examples/client" example
-  mkdir example/subprojects
-  ln -s "$(realpath "$project")" example/subprojects/kv
-  # These options build it quickest.
-  meson setup example/build example -Doptimization=0 -Ddebug=false -Dunity=on -Dunity_size=8 >setup.log ||
-    { cat setup.log; false; }
-  ninja -C example/build example >build.log || { tail -n 40 build.log; false; }
+# scripts/test builds the program beforehand and names it in KV_EXAMPLE_PROGRAM. In a run by hand it is
+# built here, where BATS_TEST_TIMEOUT does not apply.
+setup_file() {
+  if [[ -z ${KV_EXAMPLE_PROGRAM-} ]]; then
+    KV_EXAMPLE_PROGRAM=$(HOME=$callers_home "$project/tests/subproject_build")
+    export KV_EXAMPLE_PROGRAM
+  fi
+}
+
+@test "a program that has libkv as a subproject stores and reads a value" {
   start_cluster 1
-  assert_equal "$(example/build/example "$KV_ENDPOINT" greeting hello)" hello
+  assert_equal "$("$KV_EXAMPLE_PROGRAM" "$KV_ENDPOINT" greeting hello)" hello
   assert_equal "$(kv-get greeting)" hello
 }
