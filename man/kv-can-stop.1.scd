@@ -11,9 +11,12 @@ kv-can-stop - say whether reads and writes go on without a member
 # DESCRIPTION
 
 Judges by the members that run now and reach each other, and by each keyspace's own R and W, whether reads and writes would
-succeed in all partitions if _MEMBER_ were stopped. If not, it names the partitions on stderr. They fail as well where a copy
-refills, and _MEMBER_ still has something for others, which it may have alone: *kv-wait --settled* waits for that. A way that was
-cut less than 20 seconds ago may still count.
+succeed in all partitions if _MEMBER_ were stopped. If not, it names the partitions on stderr. A network path that was
+cut less than 20 seconds ago may still count as working.
+
+The answer is also no if _MEMBER_ may hold the only copy of an acknowledged put. That can happen while another copy of the
+partition refills, or belongs to a member whose start the voters have not judged. *kv-wait --settled* waits until that is over.
+Members that were declared dead do not count.
 
 A member whose kv-coordinator does not answer counts as stopped, although its kv-node serves: nobody else tells whether its
 copies refill. *kv-can-stop* names it on stderr.

@@ -145,7 +145,7 @@ the message names that data centre.
 live. Three members with N = 3 have none; there a sloppy quorum survives what a strict one
 does. A sloppy get whose slots are all down has only fallbacks to ask. It finds what was put since; a key
 that they do not have is *unavailable*, and not missing. Nor does a copy that refills tell that a key is missing: the
-other slots are asked, whatever R is. Only if all of them refill does their word count.
+other slots are asked, whatever R is. If all of them refill, a sloppy get accepts their answers (*WHEN DATA IS LOST*).
 
 # HISTORIES
 
@@ -295,20 +295,29 @@ $ kv-scan --keys --prefix job: | while read -r job; do
   done
 ```
 
-*Time.* A value with *--ttl* is gone for everybody once one coordinator finds that its time is over. A clock that is
-ahead frees a lock early.
+*Time.* A value with *--ttl* is gone for everybody once one coordinator finds that it has expired by the cluster's time
+(*TIME*).
 
 *After losses.* A copy that lost its data is filled with what a majority holds. It counts again after a change of the
-cluster map, which the members make by themselves. Where a majority of the copies is lost at once, the key
-is unavailable until one of their members is declared dead (*kv-member*(1)). Then what is left counts, and changes that
-were acknowledged may be missing.
+cluster map, which the members make by themselves. If a majority of the copies is lost at once, the key
+is unavailable until an admin runs *kv-member accept-loss*, or declares one of their members dead. Then the remaining copies
+count, and acknowledged changes may be missing.
+
+# TIME
+
+Timestamps and expiry use the *cluster's time*, which is the median of the members' clocks. One wrong clock among three or
+more therefore loses no write, hides no key and frees no lock early. A member that hears too few clocks keeps its last
+agreed offset. A cluster of one member uses its host's clock. *kv-status*(1) reports a clock that differs from the others.
+
+In a keyspace made with *--lww*, the write with the highest timestamp wins. A replica stamps a new write later than the value
+that it holds, even if that value's timestamp lies in the future, so the key stays writable.
 
 # DELETES AND EXPIRY
 
-A delete stores a tombstone, so that copies which missed it learn of it. A value with *--ttl*
-turns into a tombstone by itself, at an instant that the minting replica sets. A coordinator
-judges by its own clock whether that has come, so where clocks differ, one may still show what
-another hides.
+A delete stores a tombstone, so that copies which missed it learn of it. A plain delete (one without a context) removes every
+value that the replicas report before it is acknowledged, whatever their timestamps are. A plain put replaces what the minting
+replica holds, and those values at other replicas that have older timestamps. A value with *--ttl* becomes a tombstone at an
+instant that the minting replica sets.
 
 Tombstones and expired values leave the disk by a *purge*: once every copy has the same, and nothing older can come
 back from a hint, a repair or a member that was away. No clock decides it. It takes about half a minute where an
@@ -316,8 +325,8 @@ eighth of a partition, and at least 16 records, are dead; elsewhere a day. A kv-
 records at a thousand records a second. The value of a deleted key needs no purge, and goes at the next compaction. An
 expired value keeps its space until its purge. Files shrink once a fifth of their bytes is purged, or nothing is written.
 A member that is down holds the purges of its partitions up until it is back, or is
-declared dead (*kv-member*(1)); *kv-status*(1) names it once a purge is due. A copy that missed a purge, because its disk was set back, is
-dropped and filled again from the others.
+declared dead (*kv-member*(1)); *kv-status*(1) names it once a purge is due. A copy that missed a purge, because its directory was
+rolled back, serves nothing. It is dropped and refilled once another member has a whole copy, and kept if none has.
 
 A key's context gains a pair with each crash or move of a member that mints for it. A purge trims a context of more than
 32 pairs to those that its values need, within a day. It passes over a key that was written in the last five
@@ -331,15 +340,51 @@ nothing, and it is no snapshot: keys put while it runs may be in it or not.
 
 # WHEN DATA IS LOST
 
-A put that was acknowledged with W = w survives the loss of any w - 1 of the disks that held
-it. A member whose disk was wiped or set back does not mint under its old name and does not
-count for strict reads until it has been made level with the others.
+A put that was acknowledged with W = w survives the loss of any w - 1 of the disks that held it. To replace a disk, stop the
+member, empty its directory and start it. Run *kv-wait --settled* before you replace the next one.
 
-Not noticed is a disk set back to a moment since kv-node's last start, since that looks like
-a mere crash: strict reads may then miss what was acknowledged after that moment, and a put
-may be lost. Never put a snapshot of a running member's disk back under it. Stop the member,
-empty its directory and start it: it fills from the others. Wipe one member at a time, and wait until the cluster
-is settled (*kv-wait --settled*) before the next.
+*Empty and old directories.* The voters record each start of a kv-node. Until a majority of them has confirmed that the
+directory continues the last recorded start, the member counts for no strict or cp request. That wait has no time limit, but
+sloppy requests resume after three seconds. If the voters are lost, *kv-member vouch* replaces their verdict. A directory
+that was wiped, restored or mounted late is *behind*: its copies refill from the other members before they count again.
+
+*Known losses.* A refill needs a whole copy as its source. If every copy of a partition has lost data (with N = 1, the only
+one), the refill does not end. Strict and cp requests to that partition fail, and so does *kv-dump*(1) without *--sloppy*.
+Sloppy requests use what is left, and scans print a warning. *kv-status*(1) names the partitions and keyspaces until an admin
+runs *kv-member accept-loss*.
+
+# WHICH PROCESS IS A MEMBER
+
+An answer counts only for the member that gave it. If a member's address leads to another member, that one refuses the
+request, and the intended member counts as unreachable.
+
+A daemon is *displaced* if another process answers as its member at the address in the cluster map, or if it listens at
+another address and the map's does not lead to it. A displaced daemon serves no data and casts no vote. So a copy of a member's
+directories that is started elsewhere cannot change the original cluster.
+
+A member that was declared dead counts towards no quorum at any coordinator that has the new map. Its own daemons stop serving
+when they receive that map.
+
+# LIMITS
+
+- kv cannot detect a directory restored from a snapshot taken after that daemon's last start.
+- An old directory is not detected while every voter that saw a later start is down or unreachable, but it is once one of
+  them returns.
+- An old directory is never detected if every voter that saw a later start is rolled back with it, such as the only voter of
+  a cluster of one or two members.
+- A copy of a member cannot tell that it is a copy if the member's address in the map leads to the copy itself, as the same
+  address does in another network or container.
+- A member that was declared dead and runs cut off from all others still serves gets with R = 1 and puts with W = 1 through
+  its own coordinator, though only sloppy ones after a restart.
+- A plain delete may remove a put that overlaps it, which a delete with a context does only in an *--lww* keyspace.
+- If timestamps mislead a plain put, the older value stays as a visible sibling, or wins in an *--lww* keyspace.
+- Values can expire early or late if two clocks are wrong, or if a member's own clock is wrong and it has neither seen three
+  clocks since its start nor heard the cluster's time from a peer.
+- The members' times may differ by about half a second, so a lock can become free that much early.
+- Members of versions before 0.3.0 name no member in their frames, use their own clocks and apply none of these checks, and
+  an older *kv-member* checks a change only before it asks for confirmation.
+- After R, W or strictness is altered, gets may miss earlier puts until the cluster has settled.
+- *kv-member accept-loss* and *kv-member vouch* replace kv's checks with the admin's judgement.
 
 # SEE ALSO
 

@@ -40,6 +40,10 @@ _unavailable_. For a put it is asked by a read first, so that nothing is stored 
 reached. Once it answers it counts as up for two seconds. So the death of a kv-gossip makes no
 kv-node unreachable.
 
+It also answers _no\_map_ while it is displaced (*kv-gossip*(8)), or once it knows that its member was declared dead. It
+sends no request to a dead member. In a cluster of three or more, it answers _busy_ for up to two seconds after its member's
+start, until it knows the cluster's time.
+
 At most 65,536 operations are in flight, and at most 256 MiB of their keys and values; beyond that
 it answers _busy_.
 
@@ -90,9 +94,10 @@ key=value pairs. A value with spaces, quotes, *=* or control bytes stands in dou
 with \\" \\\\ and \\xNN as escapes.
 
 ```
-2026-11-21T02:44:07.203118Z info listening daemon=kv-coordinator member=1 endpoint=ipc:///run/kv/member-1/coordinator.sock version=0.2.0
+2026-11-21T02:44:07.203118Z info listening daemon=kv-coordinator member=1 endpoint=ipc:///run/kv/member-1/coordinator.sock version=0.3.0
 ```
 
+*kv-gossip*(8), *ADDRESSES*, describes the events that report a wrong address.
 
 # EXIT STATUS
 

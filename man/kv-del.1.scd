@@ -20,8 +20,9 @@ Without a format, *kv-del* warns of the first line that looks like a pair. Delet
 With *--prefix* it deletes all keys that begin with _P_. On a terminal it first counts them and asks.
 
 A delete is a put of a tombstone, so that replicas which missed it learn of it. Without a
-context it deletes what is there. With *--context* it deletes exactly what that get has shown;
-what others have put since stays.
+context it deletes every value that the replicas report, whatever its timestamp, so it may also remove a put that overlaps
+it. With *--context* it deletes exactly what that get has shown, and what others have put since stays. In an *--lww* keyspace
+it deletes that, too.
 
 Of a stream, records are sent in batches, many being on their way at once, in bounded memory. A record
 that is bad, refused or unknown costs only itself: it is told on stderr (the first ten of

@@ -22,7 +22,7 @@ the time is in it once. It holds one page of the keyspace in memory at a time.
 
 At the end a line on stderr says how many keys and bytes there were; on a terminal the same is shown
 meanwhile. If a page fails, the dump lacks its end, and *kv-restore* reports it as cut. So check the exit
-code.
+code. A dump also fails (exit 3) if its keyspace is emptied or recreated while it runs.
 
 ## Which copies it reads
 
@@ -32,7 +32,14 @@ that was wiped and is still being filled, beside one whole copy. If another memb
 keys could be missing from a dump that looks whole. A strict dump then fails as *unavailable* (exit 3), on the day
 of the backup and not on that of the restore.
 
-*--sloppy* needs one whole copy of each partition. It is for a cluster that cannot be repaired.
+A strict dump also fails while a partition has no whole copy (*kv-member accept-loss*), or depends on members whose start the
+voters have not judged. Two options rescue data from a cluster that cannot be repaired:
+
+- *--r 1* also reads a copy whose start has not been judged, if no other copy answers.
+- *--sloppy* does the same, and also reads what is left of a partition whose copies have all lost data.
+
+If the dump had to rely on such copies, it warns on stderr that keys may be missing or old, and exits 0. Do not let it replace
+a good backup.
 
 # OPTIONS
 
@@ -80,7 +87,8 @@ of the backup and not on that of the restore.
 	Usage, a malformed setting, no such keyspace, R above N.
 
 *3*
-	Unavailable: for some partition too few replicas answered in time. The dump is cut.
+	Unavailable: for some partition too few replicas answered in time, or no whole copy is left; or the keyspace was emptied.
+	The dump is cut.
 
 *6*
 	Too many replicas found the data corrupt: the others are too few, and trying again

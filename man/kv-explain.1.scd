@@ -21,12 +21,12 @@ did not answer), the
 LEAF of the partition's Merkle tree that covers the key, the DIGEST of the record, how many
 SIBLINGS it has, and its causal CONTEXT. NOTE says *DIFFERS* where a slot's record is not
 the one most slots have (on a tie, the one of the earliest slot), *refilling* where the
-member lost data of this partition and is fetching it, *hint* where it holds a record for
+member lost data of this partition and is fetching it, or awaits the verdict on its start, *hint* where it holds a record for
 a member that was away.
 
 Below, each sibling of each copy: its dot, its size or *deleted*, and when it was written,
-by the clock of the member that took the write; of one that was put with *--ttl* also when it
-*expires*, or *expired*, by the clock of the member that holds it. Reads take a value that has
+in the cluster's time; of one that was put with *--ttl* also when it
+*expires*, or *expired*. Reads take a value that has
 expired for a deleted one.
 
 Of a linearizable key its *version* stands there in place of a dot, and the *ballot* of the round that made it:

@@ -146,16 +146,21 @@ Numbers in values are decimal unless another form is named. A row that is not th
 :  how often the kv-node has started here
 |  incarnation
 :  judged\_start
-:  the last start of which the voters' verdict was taken in
+:  the last start that had a verdict; written only by versions before 0.3.0
 |  incarnation
 :  clean\_at
 :  only after a clean stop: the log's last sequence
+|  own\_starts
+:  lineage
+:  msgpack: [base, judged, [number, name, ...]]. The directory continues every start up to the number _base_, and the
+   listed ones (at most 64, the present one last). A name is 64 random bits. _judged_ is the number of the last start that had
+   a verdict, or 0
 |  registers
 :  ceiling
 :  microseconds since 1970: every ballot for a linearizable key that was promised or accepted here has an earlier time
 |  map
 :  newest
-:  a cluster map: *kv-protocol*(7)
+:  a cluster map: *kv-protocol*(7). While N rises, it has the target N, R and W, too
 |  gossip
 :  start
 :  how often the kv-gossip has started here
@@ -165,16 +170,22 @@ Numbers in values are decimal unless another form is named. A row that is not th
 |  gossip
 :  acceptor
 :  msgpack: [epoch, promised counter, its member, accepted counter, its member, map as bin, or nil]
+|  gossip
+:  capabilities
+:  msgpack: [member, bits, ...], the capabilities that each member last reported (*kv-protocol*(7))
 |  history
 :  epoch, 20 decimal digits
 :  msgpack: [microseconds since 1970, reason as bin]; of the last 256 epochs
 |  starts
 :  member, 5 decimal digits
 :  msgpack: [incarnation, start number, [retired incarnation, ...], run, knew, behind], the last two booleans; older
-   rows end behind the third
+   rows end behind the third. This is the last start of the member's kv-node; _run_ is its name
+|  store\_starts
+:  member, 5 decimal digits
+:  the same for the member's kv-gossip
 
-The tables _engine_, _sstable_, _range\_drop_, _incarnation_, _registers_ and _map_ are kv-node's, _gossip_, _history_ and _starts_
-kv-gossip's. A table is made with its first row.
+The tables _engine_, _sstable_, _range\_drop_, _incarnation_, _registers_ and _map_ are kv-node's, _gossip_, _history_, _starts_ and
+_store\_starts_ kv-gossip's. Both have _own\_starts_. A table is made with its first row.
 
 *MANIFEST ROW*: what is known of a table.
 

@@ -17,7 +17,10 @@ Every member runs one. The kv-gossips of a cluster
 - keep the cluster map: members, voters, the table of slots, keyspaces. A change of it is made
   only if a majority of the voters (one to seven of the members) agrees. Any voter or other
   member may be asked for one;
-- spread the map: its epoch rides on every heartbeat, and who is behind asks for it.
+- spread the map: its epoch rides on every heartbeat, and who is behind asks for it;
+- agree on the cluster's time, the median of the members' clocks (*kv-consistency*(7));
+- record what each member's version supports, and refuse a change of the map that a member would misread. If an older program
+  proposes a map without the fields that it does not know, they restore those fields.
 
 The other daemons of the member *watch* their kv-gossip: they tell it that they run, and it tells
 them the map and who is alive, at once when either changes.
@@ -35,7 +38,11 @@ A member is *suspect* when its heartbeat has not risen for longer than its past 
 and it has not answered; where two members are left, one is enough. The death of a single
 daemon is told by its own member, within a second, without suspicion.
 
-Without the voters the cluster goes on by the last map; only changes of the map must wait.
+The voters also record each start of a kv-node and of a kv-gossip, to detect old directories (*kv-node*(8)). A kv-gossip votes
+on maps only after a majority has confirmed its own start.
+
+Without a majority of the voters the cluster continues with the last map. Changes of the map must wait, and a member that
+restarts serves only sloppy requests.
 Without its own kv-gossip a daemon goes on by the last thing it was told.
 
 Before *kv-init*(1) there is no map, and a kv-gossip only answers who it is. The same holds for one
@@ -44,6 +51,20 @@ votes again once the others have agreed on a map with its new store, which it as
 
 What it decides is on its disk before it is said. After a failed commit it goes on gossiping,
 but neither votes nor records starts until it is started again.
+
+# ADDRESSES
+
+All four daemons make the following checks, and *kv-status*(1) reports what they find.
+
+Each frame between daemons names the member that it is for. A daemon refuses a frame for another member and logs
+_frame\_for\_another\_member_. The sender logs _endpoint\_leads\_to\_another\_member_. Correct the host name, or run
+*kv-member endpoint*.
+
+Each daemon also checks who answers at its own endpoint in the cluster map. It is *displaced* if another process answers there
+as its member, or if its kv.toml has another endpoint and the map's does not lead to it. A displaced daemon logs _displaced_
+with the reason. It serves no data, casts no vote and shows no start, but it answers *kv-status*(1) and *kv-member endpoint*.
+If it is a copy of a member, stop it. If the member has moved, run *kv-member endpoint*. The daemon logs
+_endpoint\_confirmed_ when it is no longer displaced.
 
 # OPTIONS
 
@@ -81,7 +102,7 @@ key=value pairs. A value with spaces, quotes, *=* or control bytes stands in dou
 with \\" \\\\ and \\xNN as escapes.
 
 ```
-2026-11-21T02:44:07.203118Z info listening daemon=kv-gossip member=1 endpoint=ipc:///run/kv/member-1/gossip.sock version=0.2.0
+2026-11-21T02:44:07.203118Z info listening daemon=kv-gossip member=1 endpoint=ipc:///run/kv/member-1/gossip.sock version=0.3.0
 ```
 
 Events worth an alarm:
@@ -92,6 +113,10 @@ Events worth an alarm:
 :  Its disk failed: no votes until a restart.
 |  store\_was\_rolled\_back
 :  Its directory is an older one than it had: it votes no more until a map change names it anew.
+|  start\_vouched\_for
+:  An admin has run *kv-member vouch*.
+|  displaced, endpoint\_leads\_to\_another\_member, frame\_for\_another\_member
+:  An address leads to the wrong process: see *ADDRESSES*.
 |  cluster\_not\_bound
 :  A map of another cluster came in.
 |  frame\_of\_another\_cluster
@@ -138,12 +163,11 @@ _DIRECTORY/gossip/LOCK_
 	Locked while a kv-gossip uses the directory.
 
 _DIRECTORY/gossip/meta.sqlite_
-	What the directory is, its start number, promises and votes, the map, its history, and the
-	starts of the members' kv-nodes.
+	The directory's identity and starts, promises and votes, the map and its history, and the members' starts and
+	capabilities.
 
-_DIRECTORY_ is the setting _directory_. Never put an older copy of it back: votes given since
-would be given twice. That is found out where others remember a later start; it then votes no
-more under its old name.
+_DIRECTORY_ is the setting _directory_. An older copy of it has forgotten votes. The voters detect such a copy, and it
+votes again only after a new map names it. *kv-consistency*(7), *LIMITS*, lists the cases that they cannot detect.
 
 _/etc/kv/kv.toml_, _~/.config/kv/kv.toml_
 	The settings, if no other file is named.

@@ -24,13 +24,17 @@ which needs a majority of the voters. A name has 1 to 64 of A-Z a-z 0-9 \_ . - a
 begin with . or -.
 
 *alter* changes N, R, W, *--strict* or the time to live of one, while it is used. The kind stays. A value that was
-put before keeps its time.
+put before keeps its time. After a change of R, W or strictness, gets may miss earlier puts until the copies are equal
+(*kv-wait --settled*).
 
-N can only rise: a cluster that began on one member gets its three copies so. The new copies are made in the
-background, and *kv-ring*(1) shows them: 1,1>2,1 is a partition whose second copy is on its way to member 2. Until
-then, fewer members than W may hold a write. Keyspaces that were made with the same N share their partitions. All
-of them get the new N, and *alter* names them. R and W that were a majority stay one; other numbers stay as they are. All members must
-run a version that has *alter --n*.
+N can only rise. Keyspaces that were made with the same N share their partitions, so all of them get the new N, and *alter*
+names them. An R or W that was a majority stays one, and if R + W was above N, it stays above N.
+
+The cluster adds one copy at a time in the background, and resumes after a crash. Each step waits until all members that hold
+the partitions run, and until no partition moves. *kv-ring*(1) shows the progress: 1,1>2,1 is a partition whose second copy is on
+its way to member 2. Until it arrives, one member counts twice, so fewer members than W may hold a write. R and W may be higher
+than their final values during the steps, so that reads still see acknowledged writes. *show* prints the final values; *--json*
+has the present ones in _now_. To cancel the remaining steps, run *alter --n* with the N in _now_.
 
 *empty* removes all keys of a keyspace at once, however many they are; its settings and its clients' rights stay. A
 put that is on its way meanwhile may be removed, too. If a member does not answer, *empty* names it: keys put through
@@ -39,7 +43,10 @@ that member are removed until it hears of the change.
 *drop* removes a keyspace with all its keys. A new keyspace of the same name is empty.
 
 On a terminal both ask first. The data leaves the disks by itself, and cannot be brought back; *kv-dump*(1) makes a copy
-before. All members must run a version that has *drop*.
+before. If the keyspace is emptied or recreated while the question is open, nothing is removed.
+
+A change that a member of an older version would misread is refused, and the message names that member (*kv-member*(1),
+*MIXED VERSIONS*). Raising N needs version 0.3.0 on all members. *drop*, *empty*, *--kind cp* and quorums by data centre need 0.2.0.
 
 *list* prints a row for each; *show*, and *create* and *alter* when they are done, a row for one. Columns for the time to live, *--lww* and
 *--placement* stand there if a keyspace has any. If a member that is away keeps deleted and expired records on the disks, *show* says so on stderr.
@@ -50,7 +57,7 @@ before. All members must run a version that has *drop*.
 	*create*: how it behaves. *ap*, the default, stays writable whenever a replica or a
 	stand-in can be reached, and keeps siblings. *cp* makes each key linearizable: a majority of its
 	copies agrees on every change, and without one it is unavailable. It has no R, W or siblings, and takes
-	conditions (*kv-put --if-absent*, *kv-update*(1)). All members must run a version that has it.
+	conditions (*kv-put --if-absent*, *kv-update*(1)).
 	*kv-consistency*(7) compares the two.
 
 *--n* _N_
@@ -67,8 +74,7 @@ before. All members must run a version that has *drop*.
 	centre). *kv-consistency*(7) says what each promises.
 
 *--w* _W_
-	*create*, *alter*: the same for a write. All members must run a
-	version that has quorums by data centre: an older one waits for a majority of N, and may remove them from the map.
+	*create*, *alter*: the same for a write.
 
 *--strict*
 	*create*, *alter*: only the owners of a key count towards R and W, never stand-ins.
@@ -77,7 +83,7 @@ before. All members must run a version that has *drop*.
 	*alter*: stand-ins count again.
 
 *--lww*
-	*create*: the last write wins, by the minting replicas' clocks. There are no siblings. Of two
+	*create*: the last write wins, by timestamps in the cluster's time. There are no siblings. Of two
 	writers that did not know of each other one is lost, although both were told that it is done.
 
 *--ttl* _DURATION_
@@ -90,6 +96,7 @@ before. All members must run a version that has *drop*.
 	Print JSON: an array for *list*, an object for *create* and *show*. With *show* it has _dead\_records_, about how
 	many deleted and expired records wait to be purged from the partitions of this N, and _purges\_wait\_for_, the members
 	for which a purge that is due waits. Few dead records wait for up to a day (*kv-consistency*(7)). A kv-node counts only records that were written since it started.
+	While N rises, _now_ has the present _n_, _r_ and _w_.
 
 *--endpoint* _LIST_
 	The coordinators to try, in order, separated by commas; over *KV_ENDPOINT* and the
@@ -119,7 +126,7 @@ before. All members must run a version that has *drop*.
 
 *2*
 	Bad usage or settings; *create*: a bad name, a name that is taken, N above the number
-	of members, R or W above N, R or W for *cp*.
+	of members, R or W above N, R or W for *cp*; a member's version would misread the change.
 
 *3*
 	No coordinator answered, or no majority of the voters: nothing was changed.

@@ -18,6 +18,8 @@ kv-member - add, remove and replace members while the cluster serves
 *kv-member* [options] *label* _N_… [*dc*=_NAME_] [*rack*=_NAME_] [*host*=_NAME_]++
 *kv-member* [options] *endpoint* _N_=_ENDPOINT_++
 *kv-member* [options] *pause* | *resume*++
+*kv-member* [options] *accept-loss*++
+*kv-member* [options] *vouch* _N_++
 *kv-member* [options] *plan* _CHANGE_
 
 # DESCRIPTION
@@ -26,6 +28,9 @@ Changes who belongs to a cluster. Each change first shows its plan: how many cop
 partitions move, about how many bytes that is and how long it takes, and how many copies each member has before and
 after. Only copies that a keyspace uses are counted. It asks whether to go on, and then has the change agreed by the voters. The partitions
 move in the background; reads and writes go on. *kv-ring*(1) shows what moves.
+
+The safety checks run again on the cluster map that the change replaces. If another change has made the plan unsafe in the
+meantime, nothing is changed (exit 2).
 
 *list* prints a row for each member. It is what the command does without a word.
 
@@ -42,12 +47,13 @@ key has copies.
 *weight*: the member gets _W_ times as many partitions as one of weight 1. With 0 it gets none.
 Set the same *weight* in its kv.toml, or *kv-status*(1) reports the difference.
 
-*dead*: the member is off for good. Nobody waits for it any more, and its copies are made anew
-from the others. Only say so of a machine that is really off: one that runs on, cut off from
-the rest, would still answer reads with R = 1 from its old copy. What only this member had is
+*dead*: the member is off for good. It counts towards no quorum, and its copies are rebuilt from the others. If its daemons
+run again, they serve nothing once they have the new map. Make sure that the machine is off: while it is cut off from all
+others, it still serves requests with R = 1 or W = 1 through its own coordinator. What only this member had is
 lost: puts that were acknowledged by it alone (W = 1), keyspaces with N = 1, and puts whose other copy another member has
 lost and still refills. The last two must be agreed to by *--last-copies*. A member that is alive is refused, and so is
-one without which no majority of the voters is left. *plan* shows why *dead* would be refused.
+one without which no majority of the voters is left. *plan* shows why *dead* would be refused. If W copies of a partition
+would then be dead, the plan warns that the latest puts may be lost.
 
 *standby*: the member hands its partitions to the others, and stays, without any. *active*: it takes its
 share. *kv-scale*(1) does both by the load.
@@ -61,13 +67,41 @@ member a *standby* before, and *active* after it. Several members get the same l
 go to another data centre together, as a host's name counts within its data centre.
 
 *endpoint*: the member has other addresses. Change its *kv.toml*(5) first, and start its daemons again. _ENDPOINT_ is
-where its kv-gossip answers now; that tells the other three.
+where its kv-gossip answers now; that tells the other three. Until the change is made, the member's daemons are
+displaced and serve no data (*kv-gossip*(8)). The change is refused while another process answers as member _N_ at the old
+endpoint, or if a new endpoint belongs to another member.
 
 With encryption *add*, *replace* and *endpoint* need the cluster's key, as a member's kv-gossip lets nobody else in: run
 them on a member's host, or name the key's file in *KV_KEY_FILE*.
 
 *pause*: no partition begins to move, and none that moves is filled, until *resume*. Writes still go to both members of
 those that move.
+
+# RECOVERY
+
+Both actions override a safety check. They print what is at risk and ask first. *kv-status*(1) says when one is needed.
+
+*accept-loss* applies to partitions in which every copy has lost data, or, for cp keyspaces, a majority has. Strict and cp
+requests to them fail until the loss is accepted. The command lists the partitions and keyspaces, merges what their copies
+hold, and waits until the result counts as whole. Keys that all copies lack are given up. Every member that holds such a copy
+must run and have the voters' verdict on its start, or be declared dead.
+
+*accept-loss* also adopts an old directory. If a member has run without its volume, the volume counts as old when it returns,
+although with N = 1 it has the only data. Stop the member, mount the volume, start the member, and then accept the loss. Writes
+that only the temporary directory had are lost, so keys may have old values or return after a delete.
+
+*vouch*: member _N_ counts and votes without the voters' verdict on its start. Use it only if a majority of the voters is lost.
+It also restores the vote of a voter whose kv-gossip directory was lost. If the member's directory is not the one that it
+last ran with, strict and cp gets may return old values. If an absent voter has a newer cluster map, that voter must never run
+again. The command is refused if the member counts already, if a majority of the voters runs, or if another member has a newer
+map. An empty directory still has to refill.
+
+# MIXED VERSIONS
+
+Each member announces what its version supports. A change that some member would misread is refused (exit 2), and the message
+names that member. A member that has never reported its version counts as too old; one that is down keeps the version that it
+last reported. *dead*, *remove* and *replace* are never refused for this reason. *add* refuses a new member whose version would
+misread the cluster map.
 
 # HOW A PARTITION MOVES
 
@@ -85,8 +119,6 @@ hands on, or the one that takes over, is away.
 A member's own kv-repair fills its new copies and delivers its hints. While that daemon is down, those partitions wait
 and the others go on. *--wait* and *kv-status*(1) name the daemon.
 
-All members must run this version before the first change of members.
-
 # OPTIONS
 
 *--yes*
@@ -100,7 +132,8 @@ All members must run this version before the first change of members.
 	much time is left, and which members or kv-repairs that are down it waits for. If it is interrupted, the moves go on.
 
 *--last-copies*
-	*dead*: go on although some keys have, or may have, no other copy. They are lost.
+	*dead*: go on although some keys have, or may have, no other copy. They are lost. The plan names their keyspaces,
+	and the command accepts the loss in those partitions, as *accept-loss* does.
 
 *--weight* _W_
 	With *add* and *replace*: the newcomer has this weight, in place of that in its kv.toml.
@@ -111,7 +144,7 @@ All members must run this version before the first change of members.
 *--json*
 	Print JSON: an array for *list*, else the plan: _epoch_, _change_, _slots_, _slots\_moved_,
 	_bytes\_moved_ and _seconds_ (null if not known), _warnings_, _members_ (each with _member_, _slots_,
-	_slots\_after_).
+	_slots\_after_). *accept-loss* prints _partitions_ (each with _placement_ and _partition_), and *vouch* prints _member_.
 
 *--svg*
 	*plan*: draw the ring in place of the table, as *kv-ring*(1) does: who owns what, and who is to take
@@ -145,14 +178,15 @@ All members must run this version before the first change of members.
 
 *2*
 	Bad usage or settings; there is no such member, or there is one already; the new one belongs
-	to a cluster; too few members would stay.
+	to a cluster; too few members would stay; a safety or version check has refused the change.
 
 *3*
 	No coordinator answered, the new member did not, or no majority of the voters: nothing was
-	changed.
+	changed. *accept-loss*, *vouch*: a member that is needed does not answer or is not ready.
 
 *4*
-	No answer in time; the change may have been made. *list* tells.
+	No answer in time; the change may have been made. *list* tells. *accept-loss*: the copies are still being merged; if a
+	kv-node restarts before that ends, run the command again.
 
 *5*
 	With *--wait*, of *remove*, *replace* and *standby*: another change has undone this one meanwhile.
@@ -187,4 +221,4 @@ $ kv-member add 4=ipc:///run/kv/4/gossip
 
 # SEE ALSO
 
-*kv*(7), *kv-scale*(1), *kv-can-stop*(1), *kv-ring*(1), *kv-status*(1), *kv-wait*(1), *kv-init*(1)
+*kv*(7), *kv-consistency*(7), *kv-scale*(1), *kv-can-stop*(1), *kv-ring*(1), *kv-status*(1), *kv-wait*(1), *kv-init*(1)

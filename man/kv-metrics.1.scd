@@ -14,6 +14,9 @@ Asks all members how they are and prints every number in Prometheus's text forma
 the way to the number in the member's status: *kv\_node\_mints{member="1"}*. A yes is 1, a no is 0.
 *kv\_up* says of each member whether it has answered.
 
+*kv\_node\_start\_judged* and *kv\_gossip\_start\_judged* are 1 once the voters have confirmed that daemon's start.
+*kv\_node\_verdict\_is\_overdue* is 1 while a kv-node has waited more than three seconds for that.
+
 Counters begin at 0 when their daemon starts. Names stay; new ones may come.
 
 # OPTIONS

@@ -29,12 +29,18 @@ appends the result to its log. The others merge what it made. Each answers a wri
 its log is synced to disk; what arrives while a sync runs shares the next one.
 
 It starts without a map, and serves from the moment its kv-gossip has told it one; it keeps the
-newest one it serves by, so that a restart never makes it older. At a start it shows its *start
-number* and *incarnation* to the voters through its kv-gossip: so a directory that was wiped
-or set back to an earlier state is found out. Until the voters have judged it, or 3 seconds
-are over, it answers every put _busy_; coordinators mint elsewhere meanwhile. If the voters know a
-later start of this member, every partition is *refilling*: it takes writes, but neither mints
-nor counts for strict reads until *kv-repair*(8) has made it level with the other slots.
+newest one it serves by, so that a restart never makes it older. It serves no data while it is displaced (*kv-gossip*(8)),
+or once it knows that its member was declared dead.
+
+Each start draws a random name. kv-node shows the voters that name and those of the directory's earlier starts. Until a
+majority has confirmed that the directory continues the last start that they recorded, the node counts for no strict or cp
+request, and no move, purge or refill relies on it. This wait has no time limit, but sloppy requests may use the node after 3
+seconds. *kv-member vouch* replaces the verdict if the voters are lost.
+
+If a voter knows a start that the directory lacks, the directory was wiped or rolled back. That verdict takes effect whenever
+it arrives. Every partition is then *refilling*: it takes writes, but does not count for strict reads, and mints a sloppy put
+only if no other replica can. The refill ends when *kv-repair*(8) has brought the copy in sync with the other replicas, of
+which one must be whole. If none is, as with N = 1, it lasts until *kv-member accept-loss*.
 
 After a failed write or sync of its log it accepts no more writes until it is started
 again; reads go on. A block whose checksum fails is answered as corrupt, never as absent.
@@ -137,7 +143,7 @@ key=value pairs. A value with spaces, quotes, *=* or control bytes stands in dou
 with \\" \\\\ and \\xNN as escapes.
 
 ```
-2026-11-21T02:44:07.203118Z info listening daemon=kv-node member=1 endpoint=ipc:///run/kv/member-1/node.sock version=0.2.0
+2026-11-21T02:44:07.203118Z info listening daemon=kv-node member=1 endpoint=ipc:///run/kv/member-1/node.sock version=0.3.0
 ```
 
 Events worth an alarm:
@@ -159,6 +165,12 @@ Events worth an alarm:
 :  A newer map could not be stored; it is not served by.
 |  data\_lost
 :  The voters know a later start: the directory was wiped or set back. It is refilled.
+|  losses\_not\_noted, verdict\_not\_noted
+:  The voters' verdict could not be stored.
+|  loss\_accepted, start\_vouched\_for
+:  An admin has run *kv-member accept-loss* or *kv-member vouch*.
+|  displaced, endpoint\_leads\_to\_another\_member, frame\_for\_another\_member
+:  An address leads to the wrong process: see *kv-gossip*(8).
 |  amnesia\_met
 :  A replica knew more of this member's writes than it did itself: a new incarnation.
 |  incarnation\_not\_drawn
@@ -195,9 +207,10 @@ kv-node is started again, as a failed sync does.)
 
 Damage in one place, a bad checksum or a bad sector, is told to who reads there (exit code 6 of *kv-get*(1),
 where no other replica has the key). All other partitions go on as ever. The one in which it lies counts as
-refilling: until it is level with the others this kv-node mints no writes there, and takes none at all for a
+refilling: until it is level with the others this kv-node mints writes there only as a last resort, and takes none at all for a
 key whose newest version it cannot read; the other replicas do. *kv-repair*(8) then fetches the block's keys from them.
 The broken block stays in its file until a compaction rewrites that, and *kv-fsck*(1) reports it until then.
+If no other copy is whole, the partition keeps refilling, and *kv-status*(1) reports a loss.
 
 To find damage that nobody reads, a kv-node reads one partition through every 30 minutes. After any damage it reads them
 all. *kv-repair-now --verify* has that done at once.
@@ -242,7 +255,7 @@ _DIRECTORY/node/LOCK_
 
 _DIRECTORY/node/meta.sqlite_
 	What the directory is (daemon, member, cluster, format), the manifest of live files, the
-	incarnation, the newest map.
+	incarnation, the names of its starts, the newest map.
 
 _DIRECTORY/node/meta.sqlite-journal_
 	SQLite's journal, for changes of the metadata. It stays when it is not needed.

@@ -107,6 +107,10 @@ msgpack's unsigned forms; any width that holds it will do.
 - Numbers of messages and of answers are never given a second meaning.
 - _Hello_ tells capabilities, a set of bits. A peer that never said hello is served as one
   without capabilities. Saying it is optional.
+- The capabilities 2, 4 and 8 describe a member's version. 2 (since 0.2.0): moves, purges, cp keyspaces, quorums by data
+  centre, clients and dropped keyspaces. 4 (0.3.0): N rises in steps. 8 (0.3.0): it judges the starts of kv-gossips. Version
+  0.2.0 announces none, and is recognised by _software_. A map that needs a capability is refused until every member that is
+  not dead has reported it.
 - With capability 1 a peer takes *Packed*: a frame of _frame\_bytes_ bytes, compressed by zstd, whose messages
   stand for this one. Members on different hosts pack what their copies lack. A frame in a packed one may not be packed again.
 
@@ -201,10 +205,10 @@ msgpack's unsigned forms; any width that holds it will do.
 :  Planned with a map that is too old.
 |  12
 :  refilling
-:  A replica that lost data is not level yet.
+:  A replica has lost data and is not in sync yet, or its start has no verdict.
 |  13
 :  not\_replica
-:  By its map the node does not stand for the key.
+:  By its map the node does not hold the key; or it is displaced or declared dead.
 |  14
 :  too\_many\_siblings
 :  The put would leave more than 100 siblings, or 4 MiB of them. Final.
@@ -216,7 +220,7 @@ msgpack's unsigned forms; any width that holds it will do.
 :  It belongs to another cluster.
 |  17
 :  no\_map
-:  There is no map yet: before *kv-init*(1), or just started.
+:  There is no map yet: before *kv-init*(1), or just started. Or the coordinator is displaced or declared dead.
 |  18
 :  stale\_round
 :  Read before a purge that has happened there.
@@ -229,7 +233,8 @@ _unknown_ for a write.
 
 ```
  1 Hello        id u64, capabilities u64, software text
- 2 HelloDone    id u64, capabilities u64, software text, member u16, epoch u64 {, now moment}
+ 2 HelloDone    id u64, capabilities u64, software text, member u16, epoch u64
+                {, now moment, process u64}
  6 Packed       frame_bytes u32, compressed bytes
 
 16 ClientPut    id u64, time_left duration, keyspace text, key bytes, mode u8,
@@ -248,23 +253,23 @@ _unknown_ for a write.
 
 20 ClientScan   id u64, time_left duration, keyspace text, from bytes, to bytes,
                 reverse bool, keys_only bool, records_max u32, r u8, strict bool
-                {, takes_word bool, outlined bool, everywhere bool, traced u64}
+                {, takes_word bool, outlined bool, everywhere bool, traced u64, salvage bool}
 21 ScanDone     id u64, answer, detail text, epoch u64,
                 records list of [key bytes, record record, round u64],
-                more bool, next bytes {, outlined bool}
+                more bool, next bytes {, outlined bool, keyspace u32, doubtful u32}
 
 22 Underway  id u64, time duration
 23 Traced    id u64, took duration,
              steps list of [member u16, what text, asked duration, answered duration, answer]
 ```
 
-_detail_ is a phrase for a person, empty with _ok_.
+_detail_ is a phrase for a person, empty with _ok_. _process_ is a random number that the daemon drew at its start.
 
 *ClientPut* stores _value_, or deletes the key if _tombstone_ is true (then send an empty
 value; deleting what is not there is _ok_). _mode_:
 
 	0	over what is there: covers all siblings the minting replica holds, and older ones
-		that other replicas hold. The context is empty.
+		that other replicas hold; a delete covers all that they report. The context is empty.
 	1	over the context: covers exactly what _context_ covers, as an earlier answer gave it.
 	2	sibling: covers nothing.
 
@@ -298,7 +303,12 @@ is the most; a page also ends at about 1 MiB, or after 10,000 keys looked at. So
 short, or empty, with _more_ true. With _keys\_only_ the records have no siblings. Ignore
 _round_.
 
-A page is read from as many replicas as R says; with _everywhere_ from all that are up.
+A page is read from as many replicas as R says; with _everywhere_ from all that are up. If no better copy answers,
+a sloppy scan or one with _salvage_ counts copies whose start has no verdict. Unless _strict_ is set, it also reads partitions
+whose copies have all lost data. _doubtful_ is the number of partitions that were read in either way.
+
+_keyspace_ is the keyspace's id. If it changes between two pages, the keyspace was emptied or recreated, and the scan is
+incomplete.
 
 With _outlined_ a sibling has, in place of its value, the value's size (u64) and hash (two u64, the high half first),
 little-endian. The answer says so by _outlined_, too: without it the values are there.
@@ -343,7 +353,8 @@ coordinator:
 	A map: cluster, epoch, partitions, reason, asked\_member, voters, members (each:
 	member, liveness, dc, rack, host, weight, daemons, endpoint, slots, first\_slots) and
 	keyspaces. _endpoint_ is the member's coordinator: this is how a client learns of all
-	of them from one.
+	of them from one. _wall\_time_ is the host's clock and _cluster\_time_ the cluster's, in microseconds since 1970.
+	_displaced_ has the reason if this coordinator is displaced.
 
 *ring*
 	The same, and placements: each with its id, n, and a row for each partition (slots,
@@ -351,17 +362,26 @@ coordinator:
 
 *keyspaces*
 	An array: name, id, kind, n, r, w, strict, lww, created\_epoch; r\_quorum and w\_quorum where they are counted by
-	data centre.
+	data centre. While N rises, n, r and w are the targets, and _now_ has the present n, r and w.
 
 *keyspace-create*
 	Arguments name and, if wanted, n, r, w (integers; 253 and 252 as in the map), strict (boolean). Answers with
 	_epoch_ once a majority of the voters has agreed; _unknown_ if they did not answer in
 	time.
 
+*map*
+	The encoded cluster _map_, this _member_, and the _capabilities_ that its coordinator and kv-gossip share.
+
+*propose*
+	Proposes the argument _map_ as the next cluster map. _capabilities_ are those of the program that made it: fields that
+	such a program would skip are restored.
+
 *status*
 	This member's four daemons: member, epoch, gossip\_lost, and a map of counters for
 	each of coordinator, node, gossip, repair. A daemon that did not answer has _error_ and
-	_detail_ in place of counters.
+	_detail_ in place of counters. node and gossip have _start\_judged_, and node has _verdict\_is\_overdue_.
+	Any daemon may have _displaced_ (the reason), _misrouted_ (its own frames that reached another member: _meant_,
+	_answered_) and _misaddressed_ (frames that it refused: _meant_, _sender_).
 
 *coordinator*
 	The coordinator's own counters only.
@@ -382,7 +402,15 @@ coordinator:
 	When this member's copy of each partition was last found equal to all others, and which
 	members with a copy are away. *repair*: the same, and all copies are compared now.
 
-A kv-node knows _status_, _explain_, _roots_ and _verify_; a kv-gossip _status_, _members_ and
+*accept-loss*
+	The argument is an array of maps with placement and partition. The refills of these copies at this member's kv-node may
+	end without a whole source. A new start forgets the request.
+
+*vouch*
+	This member's kv-node and kv-gossip count without the voters' verdict. The report has the answer of each, as _node_ and
+	_gossip_.
+
+A kv-node knows _status_, _explain_, _roots_, _verify_, _accept-loss_ and _vouch_; a kv-gossip _status_, _members_, _vouch_ and
 _map-history_; a kv-repair _status_, _proofs_ and _repair_. An unknown verb is answered _invalid_. New names may
 appear in any of these maps.
 
@@ -393,6 +421,15 @@ kv-node that is asked with an epoch older than the last change of the partition 
 _stale\_epoch_; one that meets a newer epoch waits for that map first. Frames here carry the
 cluster id.
 
+```
+ 7 Envelope       from u16, to u16
+ 8 Misaddressed   meant u16, member u16
+```
+
+An *Envelope* is the first message of a frame between daemons. It names the sending member and the intended one. A daemon of
+another member handles nothing in that frame, and answers *Misaddressed* with its own number in _member_. Frames without an
+envelope, as clients and versions before 0.3.0 send them, are accepted.
+
 To and from a kv-node:
 
 ```
@@ -400,21 +437,23 @@ To and from a kv-node:
 32 Mint           id, epoch u64, time_left duration, keyspace u32, key bytes, mode u8,
                   context, put putid, attempt u32, tombstone bool, value bytes,
                   ttl duration, hint_for list of u16, owed list of u16 {, until moment,
-                  expires_at time}
+                  expires_at time, last_resort bool}
 33 MintMade       id, answer, epoch u64, record, round u64, repeated bool {, now moment, stops bool}
 34 MintDurable    id, answer
 35 Merge          id, epoch u64, time_left duration, keyspace u32, key bytes, record,
                   round u64, hint_for list of u16, owed list of u16
+                  {, tentative bool, deletes bool}
 36 Merged         id, answer, epoch u64, older_remain bool, older context, digest hash
                   {, names_older bool}
 37 Read           id, epoch u64, time_left duration, keyspace u32, key bytes,
                   digest_only bool, durable bool {, record_bytes_max u64}
 38 ReadDone       id, answer, epoch u64, round u64, digest hash, has_record bool,
-                  record, refilling bool {, record_bytes u64}
+                  record, refilling bool {, record_bytes u64, unjudged bool}
 39 ScanPage       id, epoch u64, time_left duration, keyspace u32, from bytes, to bytes,
                   reverse bool, records_max u32 {, record_bytes_max u64, outlined bool}
 40 ScanPageDone   id, answer, epoch u64, records list of [key, record, round],
-                  exhausted bool, refilling list of u32 {, record_bytes u64, outlined bool}
+                  exhausted bool, refilling list of u32
+                  {, record_bytes u64, outlined bool, unjudged list of u32}
 41 Owe            id, epoch u64, partitions list of partition, members list of u16
 42 FindPut        id, epoch u64, time_left duration, keyspace u32, key bytes, put putid,
                   attempt u32, earlier_left duration, begun moment
@@ -423,6 +462,10 @@ To and from a kv-node:
                   ballot, record
 45 RegisterTold   id, answer, epoch u64, time u64, record, round u64
 ```
+
+With _last\_resort_, a copy that refills or has no verdict may mint a sloppy put. A kv-node without a verdict takes only
+_tentative_ merges, which count for no strict quorum and release no hint. _deletes_ marks a plain delete: _older_ then names
+every value that remains. _unjudged_ marks copies that are reported as refilling only because the verdict is overdue.
 
 Linearizable keys are written by *RegisterStep* alone: _verb_ 0 reads, 1 has the kv-node promise to refuse lower
 ballots, 2 has it hold the record. The answer *conflict* means that a higher ballot was promised. _time_ is the highest
@@ -443,11 +486,11 @@ A kv-repair also sends, to kv-nodes:
 66 HintStrikes    id, epoch u64, strikes list of [keyspace u32, key, owner u16, digest hash]
 67 TreeRoots      id, epoch u64, partitions list of partition
 68 TreeRootsTold  id, answer, epoch u64,
-                  roots list of [partition, root u64, refilling bool]
+                  roots list of [partition, root u64, refilling bool] {, in_doubt bool}
 69 TreeLeaves     id, epoch u64, partition {, level u8, within list of u32,
                   salt u64, leaves list of u32}
 70 TreeLeavesTold id, answer, epoch u64, leaves list of [u32, u64], refilling bool
-                  {, level u8, short_nodes bytes, streams bool, keys u64}
+                  {, level u8, short_nodes bytes, streams bool, keys u64, in_doubt bool}
 71 LeafKeys       id, epoch u64, partition, leaves list of u32, after_keyspace u32,
                   after bytes, keys_max u32
                   {, held list of u64, last_keyspace u32, last bytes, salt u64,
@@ -461,9 +504,10 @@ A kv-repair also sends, to kv-nodes:
                   [answer, record, round u64 {, silent bool}] {, clients u32}
 75 OwedList       id
 76 OwedTold       id, answer, epoch u64, owed list of [partition, member u16, mark u64],
-                  refilling list of partition
+                  refilling list of partition {, life u64, incomplete list of partition,
+                  accepted list of partition, outdated list of partition}
 77 OwedPaid       id, epoch u64, paid list of [partition, member u16, mark u64],
-                  level list of partition
+                  level list of partition {, life u64}
 78 MoveStatus     id, epoch u64
 79 MoveStatusTold id, answer, epoch u64, filling list of partition,
                   hints list of partition
@@ -480,7 +524,12 @@ A kv-repair also sends, to kv-nodes:
 86 StreamPageTold id, answer, epoch u64, round u64,
                   records list of [keyspace u32, key, record], more bool,
                   end [keyspace u32, key], clients u32
+87 DropCopy       id, epoch u64, partitions list of partition
 ```
+
+_in\_doubt_ means that the kv-node's start has no verdict, so being equal to it proves nothing. _life_ changes with each start
+and each verdict "behind"; *OwedPaid* with another one than the present or 0 is refused. _incomplete_ copies need a whole source,
+unless their loss is _accepted_. _outdated_ copies have missed a purge; *DropCopy* drops them once a whole copy was seen elsewhere.
 
 _held_ has what each key that the asker holds adds to its leaf (see *kv-format*(5)), up to the key _last_. A kv-node that
 has _compared_ them tells only the keys that are not among them, in _unlike_, and _lacked_ has the places in _held_ of those
@@ -495,7 +544,7 @@ A kv-node that sets _streams_ tells the number of _keys_ in its copy, and knows 
 the records behind _after_ and up to _last_, in key order. Keyspace 0 with an empty key sets no bound. The page leaves out
 linearizable records and those in _held_. With _more_, the next page begins behind _end_.
 
-*LeafKeysTold* answers *DeadKeys*, too, and *Done* answers *Purge* and *Mend*. _clients_ is the number of clients'
+*LeafKeysTold* answers *DeadKeys*, too, and *Done* answers *Purge*, *Mend* and *DropCopy*. _clients_ is the number of clients'
 requests that the kv-node had in the last second: a kv-repair gives way to them. In a purge, a _digest_ with its high
 word inverted names a record that lives: its context loses the pairs that no sibling needs.
 
@@ -505,7 +554,8 @@ an array of counter u64 and member u16:
 ```
  96 Heartbeats    from u16, epoch u64, rows list of
                   [member u16, start u64, counter u64, daemons_up u8,
-                   suspicions list of [suspecter u16, start u64, counter u64]]
+                   suspicions list of [suspecter u16, start u64, counter u64]
+                   {, capabilities u64}] {, clock time, cluster_time time}
  97 MapPull       have u64
  98 MapPush       map
  99 Prepare       id, epoch u64, ballot, cluster hash
@@ -513,25 +563,38 @@ an array of counter u64 and member u16:
                   accepted map, decided map
 101 Accept        id, epoch u64, ballot, map
 102 Accepted      id, voter u16, store_id u64, accepted bool, ballot, decided map
-103 Propose       id, time_left duration, map
+103 Propose       id, time_left duration, map {, capabilities u64}
 104 Proposed      id, answer, epoch u64, detail text
-105 Watch         daemon u8, member u16, epoch u64, liveness_version u64, disk_is_full bool
+105 Watch         daemon u8, member u16, epoch u64, liveness_version u64
+                  {, disk_is_full bool, capabilities u64, is_displaced bool, sent_at duration}
 106 ViewTold      epoch u64, map, liveness_version u64,
                   members list of [member u16, liveness u8, daemons_up u8]
+                  {, capabilities u64, time_source u8, cluster_time time, watch_sent_at duration}
 107 StartShown    id, member u16, incarnation u64, start_number u64, incarnation_is_new bool,
-                  run u64, judged_start u64 {, was_judged bool}
-108 StartJudged   id, known bool, yes u8, answered u8, voters u8, behind bool
+                  run u64, judged_start u64 {, was_judged bool, base u64, names list of u64}
+108 StartJudged   id, known bool, yes u8, answered u8, voters u8, behind bool {, latest u64}
 109 StartVote     id, member u16, incarnation u64, start_number u64, incarnation_is_new bool,
-                  run u64, judged_start u64 {, was_judged bool}
-110 StartVoted    id, voter u16, yes bool, behind bool, knew bool
+                  run u64, judged_start u64 {, was_judged bool, base u64, names list of u64}
+110 StartVoted    id, voter u16, yes bool, behind bool, knew bool {, latest u64}
 111 Introduce     id
-112 Introduced    id, member member, cluster hash, epoch u64
+112 Introduced    id, member member, cluster hash, epoch u64 {, process u64}
+113 StoreVote     vote [the fields of StartVote]
+114 StartRecords  records list of
+                  [member u16, daemon u8, incarnation u64, start_number u64, run u64]
 ```
 
 _daemons\_up_ has bit 0 for kv-node, 1 for kv-gossip, 2 for kv-coordinator, 3 for kv-repair, and
 bit 4 if the kv-node takes deletes only, as its disk is full, and bit 5 if its kv.toml has other endpoints, labels or
 weight than the map;
 _daemon_ is one of these numbers. _liveness_ is 0 alive, 1 suspect, 2 down.
+
+_clock_ is the sender's own clock and _cluster\_time_ the agreed time, in microseconds since 1970, or 0 if unknown.
+_time\_source_ tells a daemon what to use: 0 its host's clock; 1 nothing yet, as kv-gossip waits for other clocks; 2 the offset
+that it has; 3 _cluster\_time_. _watch\_sent\_at_ returns the last _sent\_at_, which bounds the delay of the answer.
+
+_run_ is the random name of a start. The directory continues all starts up to the number _base_, and those in _names_. If a
+voter holds another start, it answers _behind_, with that start's number in _latest_. *StoreVote* asks the same about the start
+of a kv-gossip, and *StartVoted* answers it. *StartRecords* passes a voter's starts to a new voter, and has no answer.
 
 # THE CLUSTER MAP
 
@@ -544,16 +607,18 @@ member     [number, dc, rack, host, endpoints, weight, state, store id]
              endpoints: array of four, by daemon number; state: 0 active, 1 standby, 2 leaving,
              3 dead
 voters     array of member numbers
-placement  [id, n, counts, table, grows]
+placement  [id, n, counts, table, grows, target n]
              counts: flat array, dc, copies, ...; table: a row for each partition; grows: missing,
-             or true while members have two slots of a row, as N was raised
+             or true while members have two slots of a row, as N was raised; target n: the N that was
+             asked for, present only while N rises
 row        [changed, owners, fallbacks, leaving, moves, purge round, floor]
              moves: flat array, slot index, successor, stage, ...
              the last two: missing if nothing was ever purged there
 keyspace   [id, name, kind, placement, r, w, flags, ttl in nanoseconds, created,
-            r quorum, w quorum]
-             kind: 0 AP, 1 CP; flags: 1 strict, 2 last write wins; the last two: missing, or 0,
-             or, in place of r and w, 253 local-quorum and 252 each-quorum
+            r quorum, w quorum, target r, target w]
+             kind: 0 AP, 1 CP; flags: 1 strict, 2 last write wins; the quorums: missing, or 0,
+             or, in place of r and w, 253 local-quorum and 252 each-quorum; the targets: R and W
+             after the last step, present only while N rises
 client     [name, public key (bin 32), role, names of keyspaces]
              role: 0 read, 1 write, 2 admin; no keyspaces: all
 ```

@@ -37,7 +37,8 @@ So copies become equal without anybody reading them; *kv-wait --settled* waits f
 *Filling.* A copy that lacks an eighth of its keys, and at least 256, first gets the records of a full copy. Its member's
 kv-repair streams them in key order. They are merged with what clients write meanwhile. After a crash, records that have arrived are not sent again.
 Linearizable keys are left to the comparison that follows. A copy that has lost data is whole again once it is equal to
-all others, so a member that is down holds that up. *kv-status*(1) names it.
+all others, so a member that is down holds that up, and so does one whose start the voters have not judged. At least one
+of the other copies must be whole. If none is, the refill lasts until *kv-member accept-loss*. *kv-status*(1) reports each case.
 
 A copy that has lost data refills from its own rack or data centre first. *kv-metrics*(1) shows how many records
 kv-repair has copied (_kv\_repair\_records\_moved_), how many of them in streams (_kv\_repair\_records\_streamed_),
@@ -46,7 +47,8 @@ and how many went from one data centre to another
 
 *Moves.* Where members have come or gone (*kv-member*(1)), the kv-repair of a partition's next owner
 fetches what that one lacks. The kv-repair of the lowest member that runs asks all kv-nodes how
-far they are, and has the steps that are due agreed by the voters.
+far they are, and has the steps that are due agreed by the voters. It raises N in the same way, one copy at a time
+(*kv-keyspace*(1)).
 
 *Purges.* The same kv-repair has what was deleted or has expired dropped everywhere, once all copies agree on it
 (*kv-consistency*(7)). Every ten seconds it asks where much is dead. _records\_purged_ and _purges\_wait\_for_ in its
@@ -54,7 +56,8 @@ report say how far it is. It trims long contexts the same way; each kv-node coun
 Beside clients it works for a fifth of the time, unless
 records die faster than that purges them.
 
-If no kv-repair runs, reads and writes go on; hints, moves and purges wait where they are.
+If no kv-repair runs, reads and writes go on; hints, moves and purges wait where they are. A kv-repair does nothing while it is
+displaced, or once it knows that its member was declared dead.
 
 # OPTIONS
 
@@ -92,9 +95,10 @@ key=value pairs. A value with spaces, quotes, *=* or control bytes stands in dou
 with \\" \\\\ and \\xNN as escapes.
 
 ```
-2026-11-21T02:44:07.203118Z info listening daemon=kv-repair member=1 endpoint=ipc:///run/kv/member-1/repair.sock version=0.2.0
+2026-11-21T02:44:07.203118Z info listening daemon=kv-repair member=1 endpoint=ipc:///run/kv/member-1/repair.sock version=0.3.0
 ```
 
+*kv-gossip*(8), *ADDRESSES*, describes the events that report a wrong address.
 
 # EXIT STATUS
 

@@ -22,8 +22,11 @@ which then holds for all of it. *kv-get --meta* shows the times.
 *--prefix*, *--from* and *--to* may be combined: keys that satisfy all of them are printed.
 
 It is no snapshot: what is put or deleted while it runs may be in it or not. A key that is
-there all the time is in it, in every format that can show it. A copy that refills is not enough for that: each partition
-needs one whole copy, or the scan fails as unavailable.
+there all the time is in it, in every format that can show it. Each partition needs one whole copy for that, or the
+scan fails as unavailable. It also fails if the keyspace is emptied or recreated while it runs.
+
+As a last resort, a sloppy scan reads copies whose start the voters have not judged, and partitions whose copies have all lost
+data. It then warns on stderr that keys may be missing or old; the exit code does not change. With *--strict* it fails instead.
 
 Without *--siblings*, a key with siblings is printed without a value: *--tsv* has *\\N* in its place, and
 *--jsonl* null. *-0* has no place for that, and leaves the key out. The key is named on stderr, and the exit code is 5.
@@ -136,7 +139,7 @@ If several things went wrong, the gravest decides: 7, 8, 2, 6, 4, 3, 5, 1.
 	Usage, a malformed setting, no such keyspace, R above N, a record the format cannot show.
 
 *3*
-	Unavailable: for some partition too few replicas answered in time.
+	Unavailable: for some partition too few replicas answered in time; or the keyspace was emptied.
 
 *5*
 	A key has siblings.

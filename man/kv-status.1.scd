@@ -58,12 +58,22 @@ not say alike: the cluster they belong to, the epoch of any of their daemons, wh
 alive. For a moment after a change such lines are normal. If they stay, part of the
 cluster does not hear another part.
 
-A line beginning with *trouble:* stands for what somebody should look into: a kv-node that takes
-no writes, and why (a full disk, a sync that failed); one that found damage in its files when it
-started; partitions with blocks, or hints, that cannot be read. kv-node(8) says what to do. Such
-lines also name the voters whose absence keeps the cluster map from changing, a kv-repair that moves wait for,
-a member that holds up the purge of what was deleted, a clock that differs from the others' by more than a second, and settings in a member's
-kv.toml that the cluster map does not have. The map counts.
+A line beginning with *trouble:* reports something that needs an admin:
+
+- A kv-node takes no writes (a full disk, a failed sync), found damage at its start, or cannot read blocks or hints. See
+  *kv-node*(8).
+- No whole copy of a partition is left, or most copies of a cp partition have lost data. The line names the partitions and
+  keyspaces. Restore any missing data directory, then run *kv-member accept-loss*.
+- A member counts for no strict or cp request, because no majority of the voters has judged its start. Start the voters, or
+  run *kv-member vouch* if they are lost.
+- A daemon is displaced, or a member's address leads to another member. See *kv-gossip*(8).
+- Absent voters keep the cluster map from changing, moves are paused or wait for a kv-repair, or a member holds up a purge.
+- A clock differs from the others by more than a second. With three or more members it is outvoted; correct it before a second
+  clock goes wrong.
+- A member's kv.toml has settings that differ from the cluster map. The map takes precedence.
+
+The verdict does not count members that were declared dead. For strict and cp keyspaces it also leaves out members whose start
+has not been judged.
 
 # OPTIONS
 

@@ -17,15 +17,17 @@ the end of the time cut off does not count, for a member would be called silent 
 time.
 
 *Ready*: every member of the map answers, all four daemons of each run, the voters
-have taken note of every kv-node's start, every member sees every member alive, and all are at the same epoch. It is the condition after starting a
+have judged the start of every kv-node and kv-gossip, the coordinator that is asked is not displaced, every member sees every member alive, and all are at the same epoch. It is the condition after starting a
 cluster, and between two steps of a rolling restart. It is more than what is needed for
 service: with one member of three away, reads and writes go on, and *kv-wait --ready* waits.
 
-*Settled*: ready; no partition moves, is still to move or has copies that are still to be spread, and no member leaves;
+*Settled*: ready; no partition moves, is still to move or has copies that are still to be spread, no N is still rising, and no member leaves;
 no member holds hints, owes repairs or refills, every Merkle tree is built, and all copies are equal. Paused moves are
 waited for, too, until *kv-member resume*. A client that is no admin (*kv-access*(1)) sees only moves that have begun. While clients write, some copy is always a
 moment behind: then it counts that all copies have been compared, and made equal, since the wait began, which takes
 some seconds. Damage on a disk that nobody has read yet is not seen: *kv-repair-now --verify* finds it.
+
+A cluster with a known loss does not settle until an admin runs *kv-member accept-loss*. *kv-wait* names the partitions.
 
 # OPTIONS
 

@@ -86,6 +86,18 @@ member's and others'. Every daemon watches its own member's kv-gossip.
 *alive, suspect, down*
 	What the kv-gossips think of a member.
 
+*refilling*
+	A copy that has lost data and is fetching it from the others. A copy that has lost nothing is *whole*.
+
+*verdict on a start*
+	The voters' decision whether a daemon's directory is the one that it last ran with. A start that has one is *judged*.
+
+*displaced*
+	A daemon that serves nothing, because its address in the cluster map does not lead to it.
+
+*cluster's time*
+	The median of the members' clocks. Timestamps and expiry use it.
+
 # COMMANDS
 
 Plumbing, whose output is stable to the byte: *kv-get*(1), *kv-put*(1), *kv-del*(1), *kv-scan*(1).
