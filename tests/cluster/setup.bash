@@ -26,7 +26,8 @@ setup() {
   cd "$BATS_TEST_TMPDIR" || return 1
 }
 
-teardown() {
+# Stops the cluster in $KV_CLUSTER_DIR, and removes it.
+remove_cluster() {
   local member daemon
   # A failed test is told by its logs.
   if [[ -z ${BATS_TEST_COMPLETED-} ]]; then
@@ -41,4 +42,8 @@ teardown() {
   fi
   kv-cluster down --purge
   rm -rf "$KV_CLUSTER_DIR"
+}
+
+teardown() {
+  remove_cluster
 }

@@ -1,0 +1,87 @@
+# shellcheck shell=bash
+# Helpers for the tests of operators' mistakes (mistakes_*.bats).
+
+# shellcheck source=tests/cluster/setup.bash
+source "$BATS_TEST_DIRNAME/setup.bash"
+
+# coordinator MEMBER: prints the endpoint of its kv-coordinator.
+coordinator() {
+  echo "ipc://$KV_CLUSTER_DIR/member-$1/coordinator"
+}
+
+# data MEMBER: prints the path of its data directory.
+data() {
+  echo "$KV_CLUSTER_DIR/member-$1/data"
+}
+
+# pairs COUNT VALUE: prints the keys k001, k002, … with this value, as kv-scan --tsv does.
+pairs() {
+  seq -f "k%03g"$'\t'"$2" "$1"
+}
+
+# assert_holds KEYSPACE COUNT VALUE [OPTION…]: the keyspace holds exactly `pairs COUNT VALUE`.
+assert_holds() {
+  kv-scan --tsv --keyspace "$1" "${@:4}" >found
+  pairs "$2" "$3" | diff - found
+}
+
+# assert_gets KEYSPACE COUNT VALUE [OPTION…]: a get of each of these keys returns the value.
+assert_gets() {
+  seq -f 'k%03g' "$2" | kv-get --tsv --keyspace "$1" "${@:4}" - >found
+  pairs "$2" "$3" | diff - found
+}
+
+# assert_fails COMMAND…: the write is not acknowledged: it is unavailable, or its result is unknown.
+assert_fails() {
+  local code=0
+  "$@" >out 2>err || code=$?
+  [[ $code == [34] ]] || fail "exit $code, not 3 or 4, from: $*: $(<err)"
+}
+
+# reports MEMBER FILTER: the jq filter is true for the status of the member's daemons.
+reports() {
+  "$BATS_TEST_DIRNAME/ask" "$(coordinator "$1")" status | jq -e "$2" >/dev/null
+}
+
+# status_is FILTER: the jq filter is true for kv-status --json.
+status_is() {
+  { kv-status --json --timeout 2s 2>/dev/null || true; } | jq -e "$1" >/dev/null
+}
+
+# has_trouble REGEX: kv-status reports such a trouble.
+has_trouble() {
+  status_is "any(.troubles[]; test(\"$1\"))"
+}
+
+assert_no_trouble() {
+  assert_equal "$(kv-status --json | jq -c .troubles)" '[]'
+}
+
+# has_logged MEMBER DAEMON EVENT
+has_logged() {
+  grep -q "$3" "$KV_CLUSTER_DIR/member-$1/$2.log"
+}
+
+# back_up MEMBER: stops it, copies its data directory to ./backup-MEMBER, and starts it again.
+back_up() {
+  kv-cluster stop "$1"
+  cp -a "$(data "$1")" "backup-$1"
+  kv-cluster start "$1"
+  kv-wait --ready
+}
+
+# restore MEMBER [SUBDIRECTORY]: replaces a stopped member's data with ./backup-MEMBER.
+restore() {
+  local directory
+  directory=$(data "$1")${2:+/$2}
+  rm -r "$directory"
+  mv "backup-$1${2:+/$2}" "$directory"
+}
+
+# boot_without_volume MEMBER: restarts it with an empty directory. Its data is in ./backup-MEMBER.
+boot_without_volume() {
+  kv-cluster stop "$1"
+  mv "$(data "$1")" "backup-$1"
+  mkdir "$(data "$1")"
+  kv-cluster start "$1"
+}

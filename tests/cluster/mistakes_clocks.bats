@@ -1,0 +1,90 @@
+#!/usr/bin/env bats
+# The clock of one member among three is wrong.
+
+load mistakes
+
+# with_clock OFFSET COMMAND…: runs it with a wall clock that is off by OFFSET, such as +2d.
+with_clock() {
+  type faketime >/dev/null || skip 'there is no faketime'
+  FAKETIME_DONT_FAKE_MONOTONIC=1 faketime -m -f "$@"
+}
+
+# set_clock MEMBER OFFSET: restarts the member with a wrong clock.
+set_clock() {
+  with_clock "$2" kv-cluster restart "$1"
+  kv-wait --ready
+  await 30 has_trouble "member $1's clock is "
+}
+
+@test "a plain delete removes values that a replica with a slow clock has missed" {
+  local member
+  start_cluster 3 --partitions 8
+  kv-keyspace create strict --strict
+  export KV_KEYSPACE=strict
+  # Without kv-repair, member 3 still lacks the puts when it handles the deletes.
+  for member in 1 2 3; do kv-cluster kill "$member" kv-repair; done
+  kv-cluster kill 3 kv-node
+  pairs 100 value | kv-put --tsv
+  with_clock -1h kv-cluster start 3 kv-node
+  await 30 reports 3 '.node.start_judged'
+  await 30 status_is 'all(.members[]; .daemons["kv-node"])'
+  seq -f 'k%03g' 100 | kv-del --w all --endpoint "$(coordinator 3)" -
+  assert_equal "$(kv-scan --count --r all)" 0
+  for member in 1 2 3; do kv-cluster start "$member" kv-repair; done
+  kv-wait --settled
+  assert_equal "$(kv-scan --count --r all)" 0
+}
+
+@test "lww keys that were written while a clock was ahead can be written and deleted afterwards" {
+  start_cluster 3 --partitions 8
+  kv-keyspace create lww --lww
+  export KV_KEYSPACE=lww
+  set_clock 1 +2d
+  pairs 60 first | kv-put --tsv --endpoint "$(coordinator 1)"
+  pairs 60 second | kv-put --tsv --endpoint "$(coordinator 2)"
+  assert_holds lww 60 second
+  pairs 60 third | kv-put --tsv --endpoint "$(coordinator 1)"
+  kv-cluster restart 1
+  kv-wait --settled
+  pairs 60 fourth | kv-put --tsv
+  assert_holds lww 60 fourth --r all
+  kv-del --prefix k --yes
+  assert_equal "$(kv-scan --count --r all)" 0
+  assert_no_trouble
+}
+
+@test "a dump through a member whose clock is ahead has every key that has not expired" {
+  start_cluster 3 --partitions 8
+  kv-keyspace create copy
+  pairs 100 value | kv-put --tsv --ttl 1h --w all
+  set_clock 3 +2h
+  kv-dump --endpoint "$(coordinator 3)" >dump
+  kv-restore --keyspace copy --endpoint "$(coordinator 3)" <dump
+  assert_holds copy 100 value --endpoint "$(coordinator 1)"
+  assert_gets default 100 value --endpoint "$(coordinator 3)" --r all
+  # A value that is put through that member expires on time.
+  kv-put --endpoint "$(coordinator 3)" --ttl 1s brief value
+  await 30 assert_exit 1 kv-get --endpoint "$(coordinator 1)" brief
+  has_trouble "member 3's clock is .* ahead of the others', and is outvoted"
+}
+
+@test "a lock with a ttl is not granted twice when a clock is ahead" {
+  local member lock
+  start_cluster 3 --partitions 8
+  kv-keyspace create cp --kind cp
+  export KV_KEYSPACE=cp
+  for lock in k00{1..8}; do kv-put --if-absent --ttl 1h "$lock" alice; done
+  set_clock 3 +2h
+  for member in 3 1; do
+    for lock in k00{1..8}; do
+      assert_exit 5 kv-put --endpoint "$(coordinator "$member")" --if-absent --ttl 1h "$lock" bob
+    done
+  done
+  # With only two clocks left, member 3 keeps the time that was agreed.
+  kv-cluster kill 2
+  await 30 status_is '.members[1].seen.down == 2'
+  for lock in k00{1..8}; do
+    assert_exit 5 kv-put --endpoint "$(coordinator 3)" --if-absent --ttl 1h "$lock" bob
+  done
+  assert_gets cp 8 alice --endpoint "$(coordinator 3)"
+}

@@ -1,0 +1,317 @@
+#!/usr/bin/env bats
+# Operators' mistakes with data directories: old ones come back, and the last replicas are lost.
+
+load mistakes
+
+# lose_node_data MEMBER…: removes the kv-node directories of stopped members. They keep their votes.
+lose_node_data() {
+  local member
+  for member in "$@"; do
+    rm -r "$(data "$member")/node"
+  done
+}
+
+# Leaves member 3 running alone from a backup. Only member 2 has the value `new` of the keys.
+start_alone_from_backup() {
+  local keyspace
+  start_cluster 3 --partitions 4
+  kv-keyspace create cp --kind cp
+  kv-keyspace create strict --strict
+  for keyspace in cp strict default; do pairs 20 old | kv-put --tsv --keyspace "$keyspace"; done
+  kv-wait --settled
+  back_up 3
+  kv-cluster stop 1
+  for keyspace in cp strict; do pairs 20 new | kv-put --tsv --keyspace "$keyspace"; done
+  kv-cluster down
+  restore 3
+  kv-cluster start 3
+}
+
+@test "a volume that is mounted again after a boot without it does not count until it has refilled" {
+  start_cluster 3 --partitions 4
+  kv-keyspace create cp --kind cp
+  export KV_KEYSPACE=cp
+  kv-put balance old
+  kv-wait --settled
+  boot_without_volume 3
+  kv-wait --settled
+  kv-cluster stop 2
+  kv-put balance new
+  kv-put --if-absent ticket alice
+  kv-cluster stop 3
+  restore 3
+  # Only member 1 has the last two puts now.
+  kv-cluster stop 1 kv-node
+  kv-cluster start 2
+  kv-cluster start 3
+  await 30 reports 3 '.node.start_judged'
+  assert_exit 3 kv-get --timeout 1s balance
+  assert_fails kv-put --timeout 1s --if-absent ticket bob
+  has_logged 3 kv-node data_lost
+
+  kv-cluster start 1
+  kv-wait --settled
+  kv-cluster stop 1 kv-node
+  assert_equal "$(kv-get balance) $(kv-get ticket)" 'new alice'
+  assert_exit 5 kv-put --if-absent ticket bob
+}
+
+@test "a restored member that starts first serves only sloppy requests, and refills when the others start" {
+  start_alone_from_backup
+  await 30 reports 3 '.node.verdict_is_overdue'
+  await 30 has_trouble 'member 3 counts for no strict or cp request.*kv-member vouch 3'
+  assert_equal "$(kv-get --r 1 k001)" old
+  kv-put --w 1 alone value
+  # The member must not stop waiting for its verdict. Version 0.2.0 did so after 20 seconds.
+  assert_exit 1 kv-wait --ready --timeout 20s
+  assert_exit 3 kv-get --timeout 1s --keyspace strict --r 1 k001
+  assert_fails kv-put --timeout 1s --keyspace strict --w 1 other value
+  assert_exit 3 kv-get --timeout 1s --keyspace cp k001
+  assert_exit 3 kv-dump --timeout 1s --keyspace strict
+  assert_exit 0 kv-dump --keyspace strict --r 1
+  grep 'warning: 4 partitions were read from copies that .* have no verdict' err
+  grep ' 20 keys' err
+
+  # Members 1 and 3 are a majority of the replicas, and both have the old values.
+  kv-cluster start 1
+  await 30 has_logged 3 kv-node data_lost
+  assert_exit 3 kv-get --timeout 1s --keyspace cp k001
+  assert_exit 3 kv-get --timeout 1s --keyspace strict k001
+
+  kv-cluster start 2
+  kv-wait --settled
+  assert_gets cp 20 new
+  assert_holds strict 20 new --prefix k
+  assert_equal "$(kv-get --r all alone)" value
+  assert_no_trouble
+}
+
+@test "kv-member vouch is refused while the voters run" {
+  start_cluster 3 --partitions 4
+  assert_exit 2 kv-member vouch 3 --yes
+  assert_message 'member 3 counts already'
+  assert_exit 2 kv-member vouch 9 --yes
+  assert_message 'there is no member 9'
+  # Without its kv-gossip's socket, member 3's kv-node cannot reach the voters.
+  kv-cluster stop 3 kv-node
+  mv "$KV_CLUSTER_DIR/member-3/gossip" "$KV_CLUSTER_DIR/member-3/hidden"
+  kv-cluster start 3 kv-node
+  assert_exit 2 kv-member vouch 3 --yes
+  assert_message 'a majority of the voters runs, and will judge member 3'
+  reports 3 '.node.start_judged == false'
+  mv "$KV_CLUSTER_DIR/member-3/hidden" "$KV_CLUSTER_DIR/member-3/gossip"
+  kv-wait --ready
+}
+
+@test "kv-member vouch restores a cluster of two whose only voter was wiped" {
+  start_cluster 2 --partitions 4
+  status_is '.voters == [1]'
+  kv-keyspace create strict --strict
+  pairs 20 value | kv-put --tsv --keyspace strict
+  kv-cluster kill 1
+  kv-cluster wipe 1
+  kv-cluster start 1
+  await 30 has_trouble 'member 1 counts for no strict or cp request.*kv-member vouch 1'
+  assert_exit 3 kv-get --timeout 1s --keyspace strict k001
+  assert_exit 2 kv-member vouch 1 </dev/null
+  assert_message 'nothing was changed'
+  assert_exit 0 kv-member plan vouch 1
+  reports 1 '.node.start_judged == false'
+
+  assert_exit 0 kv-member vouch 1 --yes
+  grep "member 1 will count and vote without the voters' verdict" out
+  kv-wait --settled
+  assert_holds strict 20 value --r all
+  status_is 'all(.members[]; .keys == 20)'
+  # The map can be changed again.
+  kv-keyspace create later
+  assert_no_trouble
+}
+
+@test "a member whose kv-gossip directory alone is restored forgets its votes, and keeps its data" {
+  start_cluster 3 --partitions 4
+  back_up 3
+  kv-keyspace create cp --kind cp
+  pairs 20 value | kv-put --tsv --keyspace cp
+  kv-wait --settled
+  kv-cluster down
+  restore 3 gossip
+  kv-cluster start 3
+  kv-cluster start 1
+  # Member 3 may have forgotten votes, so members 1 and 3 are not a majority of the voters.
+  await 30 reports 3 '.gossip.store_was_rolled_back'
+  assert_fails kv-keyspace create early --timeout 1s
+
+  kv-cluster start 2
+  kv-wait --settled
+  await 30 reports 3 '.gossip.voter'
+  refute has_logged 3 kv-node data_lost
+  kv-cluster kill 1
+  assert_gets cp 20 value
+  kv-keyspace create later
+}
+
+@test "the loss of an only replica fails strict reads and dumps until it is accepted" {
+  local lost left
+  start_cluster 3 --partitions 4
+  kv-keyspace create one --n 1
+  export KV_KEYSPACE=one
+  pairs 40 value | kv-put --tsv
+  kv-wait --settled
+  left=$((40 - $(kv-status --json | jq '.members[2].keys')))
+  boot_without_volume 3
+  kv-wait --ready
+  assert_exit 3 kv-dump --timeout 1s
+  has_trouble 'no whole copy is left of partitions? [0-9, ]+ of keyspace one: .*kv-member accept-loss'
+  assert_exit 1 kv-wait --settled --timeout 1s
+  grep 'kv-member accept-loss' err
+
+  # Sloppy requests succeed.
+  assert_exit 0 kv-scan --tsv
+  assert_equal "$(wc -l <out)" "$left"
+  lost=$(pairs 40 value | comm -23 - out | head -n 1 | cut -f 1)
+  assert_exit 1 kv-get "$lost"
+  assert_exit 3 kv-get --timeout 1s --strict "$lost"
+  kv-put "$lost" again
+  assert_equal "$(kv-get "$lost")" again
+  assert_exit 0 kv-dump --sloppy
+  grep 'warning: .* have lost data' err
+
+  # Neither a restart nor a plan ends the report.
+  kv-cluster restart 3
+  kv-wait --ready
+  assert_exit 0 kv-member plan accept-loss
+  assert_exit 2 kv-member accept-loss </dev/null
+  assert_exit 3 kv-dump --timeout 1s
+
+  assert_exit 0 kv-member accept-loss --yes
+  grep 'no whole copy is left of .* keyspace one' out
+  assert_exit 0 kv-dump
+  assert_message " $((left + 1)) keys"
+  assert_equal "$(kv-get --strict "$lost")" again
+  kv-wait --settled
+  assert_no_trouble
+  assert_exit 0 kv-member accept-loss --yes
+  assert_message 'there is nothing to accept'
+}
+
+@test "the volume of an only replica that comes back late is adopted with its keys" {
+  start_cluster 3 --partitions 4
+  kv-keyspace create one --n 1
+  pairs 40 value | kv-put --tsv --keyspace one
+  boot_without_volume 3
+  kv-wait --ready
+  kv-cluster stop 3
+  restore 3
+  kv-cluster start 3
+  kv-wait --ready
+  # The volume lacks whatever was written while the member ran without it.
+  assert_exit 3 kv-dump --timeout 1s --keyspace one
+  has_trouble 'no whole copy is left of .* keyspace one'
+  assert_holds one 40 value
+
+  kv-member accept-loss --yes
+  assert_holds one 40 value --strict
+  kv-wait --settled
+  assert_no_trouble
+}
+
+@test "a cp keyspace that lost most or all of its replicas is unavailable until the loss is accepted" {
+  start_cluster 3 --partitions 4
+  kv-keyspace create cp --kind cp
+  export KV_KEYSPACE=cp
+  pairs 20 value | kv-put --tsv
+  kv-wait --settled
+  kv-cluster down
+  lose_node_data 1 2
+  kv-cluster up 3 --partitions 4
+  assert_exit 3 kv-get --timeout 1s k001
+  assert_fails kv-put --timeout 1s --if-absent k001 other
+  has_trouble 'most copies have lost data in partitions 0, 1, 2, 3 of keyspace cp: '
+  kv-member accept-loss --yes
+  assert_gets cp 20 value
+  kv-wait --settled
+  assert_no_trouble
+
+  kv-cluster down
+  lose_node_data 1 2 3
+  kv-cluster up 3 --partitions 4
+  assert_exit 3 kv-get --timeout 1s k001
+  assert_fails kv-put --timeout 1s --if-absent k002 other
+  assert_exit 3 kv-dump --timeout 1s
+  has_trouble 'no whole copy is left of partitions 0, 1, 2, 3 of keyspace .*cp'
+  kv-member accept-loss --yes
+  assert_exit 1 kv-get k001
+  kv-put --if-absent k001 other
+  kv-wait --settled
+  assert_no_trouble
+}
+
+@test "a replica that missed a purge is kept while its partition has no whole replica" {
+  start_cluster 3 --partitions 2
+  pairs 20 value | kv-put --tsv --w all
+  seq -f $'old-%g\tvalue' 200 | kv-put --tsv --w all
+  back_up 3
+  seq -f 'old-%g' 200 | kv-del -
+  await 90 status_is 'all(.members[]; .keys == 20)'
+  kv-cluster down
+  lose_node_data 1 2
+  restore 3 node
+  kv-cluster up 3 --partitions 2
+  has_trouble 'no whole copy is left of partitions 0, 1 of keyspace default'
+  assert_exit 3 kv-dump --timeout 1s
+  status_is '.members[2].keys == 220'
+
+  kv-member accept-loss --yes
+  kv-wait --settled
+  assert_holds default 20 value --prefix k --strict --r all
+  assert_no_trouble
+}
+
+@test "a dump fails if its keyspace is emptied meanwhile" {
+  local dump code=0
+  start_cluster 1 --partitions 2
+  pairs 400 "$(printf '%050000d' 0)" | kv-put --tsv
+  # The dump is many pages long, and stalls at the full pipe.
+  mkfifo pipe
+  kv-dump >pipe 2>err 3>&- &
+  dump=$!
+  {
+    head -c 100000 >/dev/null
+    kv-keyspace empty default --yes
+    cat >/dev/null
+  } <pipe
+  wait "$dump" || code=$?
+  assert_equal "$code" 3
+  assert_message 'keyspace default was emptied or made anew meanwhile'
+}
+
+@test "kv-can-stop says no for the only holder of a put while another member refills" {
+  local member daemon wiped holder
+  start_cluster 3 --partitions 4
+  kv-wait --settled
+  # Without kv-repair, the refill does not end.
+  for member in 1 2 3; do kv-cluster kill "$member" kv-repair; done
+  kv-cluster pause 3 kv-node
+  kv-put --endpoint "$(coordinator 1)" key value
+  kv-cluster kill 3 kv-node
+  # One holder notes that member 3 lacks the put. That note is lost with its disk.
+  await 30 status_is 'any(.members[]; .owed > 0)'
+  wiped=$(kv-status --json | jq 'first(.members[] | select(.owed > 0)).member')
+  holder=$((3 - wiped))
+  kv-cluster start 3 kv-node
+  kv-cluster kill "$wiped"
+  kv-cluster wipe "$wiped"
+  for daemon in kv-gossip kv-node kv-coordinator; do kv-cluster start "$wiped" "$daemon"; done
+  await 30 reports "$wiped" '.node.start_judged and .node.refilling == 4'
+  await 30 reports 3 '.node.start_judged'
+  await 30 status_is 'all(.members[]; .daemons["kv-node"] and .seen.alive == 2)'
+  assert_exit 1 kv-can-stop "$holder"
+  grep "without member $holder reads or writes fail in 4 partitions" err
+
+  for member in 1 2 3; do kv-cluster start "$member"; done
+  kv-wait --settled
+  kv-can-stop "$holder"
+  kv-cluster stop "$holder"
+  assert_equal "$(kv-get key)" value
+}
