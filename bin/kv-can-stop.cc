@@ -5,20 +5,12 @@
 #include "libkv/cli/options.h"
 #include "libkv/cli/units.h"
 #include "libkv/command/cluster_status.h"
+#include "libkv/command/known_losses.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/session.h"
 
 namespace {
-
-constexpr size_t kShownMax = 20;
-
-std::string shown(const std::vector<uint64_t>& partitions) {
-  std::string text;
-  for (size_t i = 0; i < std::min(partitions.size(), kShownMax); ++i)
-    text += (i == 0 ? "" : ", ") + std::to_string(partitions[i]);
-  return partitions.size() > kShownMax ? text + ", …" : text;
-}
 
 /// Its kv-node serves, but only its kv-coordinator tells whether its copies are whole.
 void say_who_does_not_count(const kv::Messages& messages, const kv::Report& members,
@@ -72,7 +64,7 @@ int main(int argc, char** argv) {
   }
   if (lost.empty()) return kv::to_int(kv::ExitCode::done);
   messages.say("without member " + member + " reads or writes fail in " +
-               std::to_string(lost.size()) + " partitions: " + shown(lost));
+               std::to_string(lost.size()) + " partitions: " + kv::partitions_text(lost));
   say_who_does_not_count(messages, *status.find("members"), *number);
   return kv::to_int(kv::ExitCode::no);
 }

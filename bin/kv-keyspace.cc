@@ -64,8 +64,17 @@ kv::Result<kv::Report> alter(kv::Session& session, const Words& words,
   KV_ASSIGN(const kv::HeldMap before, kv::held_map(session));
   KV_ASSIGN(kv::Report changed, kv::change_keyspace(session, *words.name, change));
   const kv::Keyspace* own = before.map.keyspace(*words.name);
-  if (own == nullptr || !change.n || *change.n == before.map.placement(own->placement)->n)
+  if (own == nullptr) return changed;
+  const uint64_t n = before.map.placement(own->placement)->final_n();
+  if (!change.n || *change.n == n) {
+    const uint64_t r = kv::number_at(changed, {"r"});
+    const bool is_fresh = r + kv::number_at(changed, {"w"}) > n;
+    if (is_fresh && (r + own->final_w() <= n || (change.strict == true && !own->strict)))
+      messages.say(
+          "gets may miss puts from before this change until the copies are equal: kv-wait "
+          "--settled");
     return changed;
+  }
   for (const kv::Keyspace& other : before.map.keyspaces)
     if (&other != own && other.placement == own->placement)
       messages.say("keyspace " + other.name +
@@ -78,8 +87,9 @@ kv::ExitCode remove_keys(kv::Session& session, const Words& words, const kv::Mes
   const kv::Duration timeout = session.settings().timeout;
   const auto all = kv::list_keyspaces(session.client(), session.clock(), timeout);
   if (!all) return kv::tell_failure(messages, all.error());
-  if (const auto there = kv::keyspace_of(*all, *words.name); !there)
-    return kv::tell_failure(messages, there.error());
+  const auto there = kv::keyspace_of(*all, *words.name);
+  if (!there) return kv::tell_failure(messages, there.error());
+  const auto id = static_cast<kv::KeyspaceId>(kv::number_at(*there, {"id"}));
   if (!words.yes && !kv::can_ask())
     return kv::tell_usage(messages,
                           words.action + " asks first, and here is no terminal: --yes agrees");
@@ -91,10 +101,10 @@ kv::ExitCode remove_keys(kv::Session& session, const Words& words, const kv::Mes
     return kv::ExitCode::no;
   }
   if (drops) {
-    const kv::Status dropped = kv::drop_keyspace(session, *words.name);
+    const kv::Status dropped = kv::drop_keyspace(session, *words.name, id);
     return dropped ? kv::ExitCode::done : kv::tell_failure(messages, dropped.error());
   }
-  const auto late = kv::empty_keyspace(session, *words.name);
+  const auto late = kv::empty_keyspace(session, *words.name, id);
   if (!late) return kv::tell_failure(messages, late.error());
   if (!late->empty())
     messages.say("no answer from member " + kv::listed(*late) +

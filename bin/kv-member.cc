@@ -8,11 +8,12 @@ int main(int argc, char** argv) {
   kv::Program program{
       .name = "kv-member",
       .summary = "Add, remove and replace members while the cluster serves",
-      .arguments = {{"ACTION",
-                     "list, add N=ENDPOINT, remove N, replace N=ENDPOINT, weight N=W, dead N, "
-                     "standby N, active N, undo N, label N rack=NAME, endpoint N=ENDPOINT, pause "
-                     "or resume; plan before any of these only shows what it would do",
-                     &options.words}},
+      .arguments =
+          {{"ACTION",
+            "list, add N=ENDPOINT, remove N, replace N=ENDPOINT, weight N=W, dead N, "
+            "standby N, active N, undo N, label N rack=NAME, endpoint N=ENDPOINT, pause, "
+            "resume, accept-loss or vouch N; plan before any of these only shows what it would do",
+            &options.words}},
       .options =
           {
               {"--yes", "", "do not ask, as there is nobody without a terminal", &options.yes},
@@ -32,7 +33,8 @@ int main(int argc, char** argv) {
                    {"kv-member plan remove 2", "what would move"},
                    {"kv-member plan remove 2 --svg >plan.svg", "the same as a picture"},
                    {"kv-member dead 3", "its machine is off for good"},
-                   {"kv-member label 2 rack=r7", "it stands in another rack now"}},
+                   {"kv-member label 2 rack=r7", "it stands in another rack now"},
+                   {"kv-member accept-loss", "go on with what is left where no copy is whole"}},
       .notes =
           "ENDPOINT is that of the new member's kv-gossip. The moves go on without this command.\n"
           "Exit: 0 agreed, or moved with --wait; 1 not agreed to; 2 bad input, or it cannot be;\n"

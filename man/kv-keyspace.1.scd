@@ -32,7 +32,8 @@ names them. An R or W that was a majority stays one, and if R + W was above N, i
 
 The cluster adds one copy at a time in the background, and resumes after a crash. Each step waits until all members that hold
 the partitions run, and until no partition moves. *kv-ring*(1) shows the progress: 1,1>2,1 is a partition whose second copy is on
-its way to member 2. Until it arrives, one member counts twice, so fewer members than W may hold a write. R and W may be higher
+its way to member 2. Until it arrives, one member counts twice: fewer members than W may hold a write, and the partition may be
+unavailable while that member is down. R and W may be higher
 than their final values during the steps, so that reads still see acknowledged writes. *show* prints the final values; *--json*
 has the present ones in _now_. To cancel the remaining steps, run *alter --n* with the N in _now_.
 

@@ -135,5 +135,9 @@ inline constexpr Duration request_timeout_max = 3600s;
 inline constexpr Duration watch_interval = 100ms;
 inline constexpr Duration watch_lost_after = 600ms;
 inline constexpr Duration heartbeat_interval = 250ms;
+/// A daemon uses its host's clock while that is this close to the cluster's time.
+inline constexpr Duration clock_tolerance = 250ms;
+/// After its start, a member waits so long at most for the clocks of the others.
+inline constexpr Duration cluster_time_wait_max = 2s;
 
 }  // namespace kv::limits

@@ -1,6 +1,6 @@
 // Planted bugs: each invariant has one, switched on by name in the one test build that has
 // `-Dplanted=true`, so that a check which cannot fail is found out. Constant false in every other
-// build. Names: tests/sim/planted_test lists them with the seed that catches each.
+// build. Names: tests/sim/planted_bugs.txt lists them with the command that catches each.
 #pragma once
 
 namespace kv {

@@ -17,6 +17,7 @@ constexpr size_t kRowFields = 5;  ///< And two more once there was a purge.
 constexpr size_t kPurgeFields = 2;
 constexpr size_t kKeyspaceFields = 9;  ///< And two more for quorums by data centre.
 constexpr size_t kQuorumFields = 2;
+constexpr size_t kTargetFields = 2;  ///< Follow those while N rises.
 constexpr size_t kCountNumbers = 2;
 constexpr size_t kMoveNumbers = 3;
 constexpr size_t kClusterIdBytes = 16;
@@ -154,7 +155,8 @@ PartitionRow decode_row(MsgpackReader& reader) {
 }
 
 void encode_placement(const Placement& placement, MsgpackWriter& writer) {
-  writer.array(kPlacementFields + (placement.grows ? 1 : 0));
+  const bool rises = placement.target_n != 0;
+  writer.array(kPlacementFields + (placement.grows || rises ? 1 : 0) + (rises ? 1 : 0));
   writer.unsigned_integer(placement.id);
   writer.unsigned_integer(placement.n);
   writer.array(kCountNumbers * placement.counts.size());
@@ -164,7 +166,8 @@ void encode_placement(const Placement& placement, MsgpackWriter& writer) {
   }
   writer.array(placement.table.size());
   for (const PartitionRow& row : placement.table) encode_row(row, writer);
-  if (placement.grows) writer.boolean(true);
+  if (placement.grows || rises) writer.boolean(placement.grows);
+  if (rises) writer.unsigned_integer(placement.target_n);
 }
 
 Placement decode_placement(MsgpackReader& reader) {
@@ -186,13 +189,19 @@ Placement decode_placement(MsgpackReader& reader) {
     --extra;
     placement.grows = reader.boolean();
   }
+  if (extra > 0) {
+    --extra;
+    placement.target_n = static_cast<uint8_t>(reader.unsigned_integer(limits::copies_max));
+  }
   reader.skip(extra);
   return placement;
 }
 
 void encode_keyspace(const Keyspace& keyspace, MsgpackWriter& writer) {
-  const bool has_quorums = keyspace.r_quorum || keyspace.w_quorum;
-  writer.array(kKeyspaceFields + (has_quorums ? kQuorumFields : 0));
+  const bool has_targets = keyspace.target_r != 0 || keyspace.target_w != 0;
+  const bool has_quorums = keyspace.r_quorum || keyspace.w_quorum || has_targets;
+  writer.array(kKeyspaceFields + (has_quorums ? kQuorumFields : 0) +
+               (has_targets ? kTargetFields : 0));
   writer.unsigned_integer(keyspace.id);
   writer.text(keyspace.name);
   writer.unsigned_integer(static_cast<uint64_t>(keyspace.kind));
@@ -206,6 +215,9 @@ void encode_keyspace(const Keyspace& keyspace, MsgpackWriter& writer) {
   if (!has_quorums) return;
   for (const auto& quorum : {keyspace.r_quorum, keyspace.w_quorum})
     writer.unsigned_integer(static_cast<uint64_t>(quorum.value_or(Quorum::keyspace)));
+  if (!has_targets) return;
+  writer.unsigned_integer(keyspace.target_r);
+  writer.unsigned_integer(keyspace.target_w);
 }
 
 Keyspace decode_keyspace(MsgpackReader& reader) {
@@ -230,6 +242,11 @@ Keyspace decode_keyspace(MsgpackReader& reader) {
       const auto told = static_cast<Quorum>(reader.unsigned_integer(UINT8_MAX));
       if (told == Quorum::local || told == Quorum::each) *quorum = told;
     }
+  }
+  if (extra >= kTargetFields) {
+    extra -= kTargetFields;
+    keyspace.target_r = static_cast<uint8_t>(reader.unsigned_integer(limits::copies_max));
+    keyspace.target_w = static_cast<uint8_t>(reader.unsigned_integer(limits::copies_max));
   }
   reader.skip(extra);
   return keyspace;

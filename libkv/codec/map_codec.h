@@ -8,12 +8,14 @@
 //               keyspaces, reason, clients]      the last is missing where there are none
 //   member     [number, dc, rack, host, endpoints by daemon, weight, state, store id]
 //   placement  [id, n, counts, table]       counts: flat array, dc, copies, …; table: Q rows
+//                then `grows` and the target N, as far as one of them is set
 //   row        [changed, owners, fallbacks, leaving, moves, purge round, floor]
 //                the last two are missing where there was no purge
 //                moves: flat array, index of the slot, successor, stage, … (stable slots are not
 //                listed)
 //   keyspace   [id, name, kind, placement, r, w, flags, ttl in nanoseconds, created]
 //                flags  1: strict, 2: last write wins
+//                then the quorums of R and W, and the target R and W, as far as one is set
 //   client     [name, public key (32 bytes), role, names of keyspaces]
 #pragma once
 

@@ -53,17 +53,20 @@ class Dump {
   uint64_t bytes_ = 0;
 };
 
-Result<std::string> dump(const DumpOptions& options, const ClientFlags& flags) {
+Result<std::string> dump(const DumpOptions& options, const ClientFlags& flags,
+                         const Messages& messages) {
   KV_ASSIGN(Session session, Session::open(flags));
   auto request = session.request<msg::ClientScan>();
   request.r = options.r.count;
   request.strict = !options.sloppy;
   request.everywhere = true;
+  request.salvage = options.sloppy || options.r.count == 1;
   KeyScan scan(session, {.prefix = options.prefix, .from = {}, .to = {}}, request);
   Output output;
   Dump dump(session, output);
   KV_TRY(dump.run(scan));
   KV_TRY(output.finish());
+  scan.warn_if_doubtful(messages);
   return dump.summary();
 }
 
@@ -73,8 +76,13 @@ ExitCode run_dump(const DumpOptions& options, const ClientFlags& flags, const Me
   if (::isatty(1) != 0)
     return tell_failure(messages,
                         {ErrorKind::invalid, "a dump is not for a terminal: kv-dump >FILE"});
-  const Result<std::string> summary = dump(options, flags);
-  if (!summary) return tell_failure(messages, summary.error());
+  const Result<std::string> summary = dump(options, flags, messages);
+  if (!summary) {
+    Error error = summary.error();
+    if (error.what.find(in_words(Answer::refilling)) != std::string::npos)
+      error.what += "; kv-status says whether that will pass, and --sloppy dumps what is left";
+    return tell_failure(messages, error);
+  }
   messages.say(*summary);
   return ExitCode::done;
 }

@@ -62,6 +62,12 @@ Result<std::vector<msg::KeyRecord>> KeyScan::next() {
     msg::ScanDone page = wait_for_page();
     if (page.answer != Answer::ok && was_busy) continue;
     if (page.answer != Answer::ok) return fail(error_of_read(page.answer, page.detail));
+    if (page.keyspace != 0 && keyspace_ != 0 && page.keyspace != keyspace_)
+      return fail(ErrorKind::unavailable,
+                  "keyspace " + request_.keyspace +
+                      " was emptied or made anew meanwhile: the result is incomplete");
+    if (page.keyspace != 0) keyspace_ = page.keyspace;
+    doubtful_ = std::max(doubtful_, page.doubtful);
     left_ = page.more ? left_ - std::min<uint64_t>(left_, page.records.size()) : 0;
     (request_.reverse ? request_.to : request_.from) = page.next;
     if (left_ > 0) {
@@ -76,6 +82,14 @@ Result<std::vector<msg::KeyRecord>> KeyScan::next() {
     return std::move(page.records);
   }
   return std::vector<msg::KeyRecord>();
+}
+
+void KeyScan::warn_if_doubtful(const Messages& messages) const {
+  if (doubtful_ == 0) return;
+  messages.say("warning: " + std::to_string(doubtful_) +
+               (doubtful_ == 1 ? " partition was" : " partitions were") +
+               " read from copies that have lost data or have no verdict on their "
+               "start: keys may be missing or old (see kv-status)");
 }
 
 Result<uint64_t> count_keys(Session& session, KeyScan& scan) {

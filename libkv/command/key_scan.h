@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "libkv/base/result.h"
+#include "libkv/cli/message.h"
 #include "libkv/command/session.h"
 
 namespace kv {
@@ -30,8 +31,11 @@ class KeyScan {
 
   /// A page of the next keys, in order; none at the end. Other requests of the session go on while
   /// it waits, and the cluster works on the page after this one while the caller uses it. Errors:
-  /// as answers.h has them.
+  /// as answers.h has them; unavailable, if the keyspace was emptied since the first page.
   Result<std::vector<msg::KeyRecord>> next();
+
+  /// Warns if some partitions were read without a copy that is known to be whole.
+  void warn_if_doubtful(const Messages& messages) const;
 
  private:
   using Page = std::optional<msg::ScanDone>;
@@ -42,6 +46,8 @@ class KeyScan {
   std::shared_ptr<Page> asked_;  ///< The session's client shares it until it is answered.
   Instant asked_at_{};
   msg::ClientScan request_;
+  KeyspaceId keyspace_ = 0;  ///< As the first page had it; 0 from an older coordinator.
+  uint32_t doubtful_ = 0;
   uint64_t left_;  ///< Keys that are still wanted; 0 at the end of the range, too.
 };
 

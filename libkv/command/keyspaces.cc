@@ -114,15 +114,31 @@ Result<Report> change_keyspace(Session& session, const std::string& name,
   return keyspace_of(all, name);
 }
 
-Status drop_keyspace(Session& session, const std::string& name) {
-  return change_and_wait(session,
-                         [&name](const ClusterMap& map) { return without_keyspace(map, name); });
+namespace {
+
+Status check_is_the_same(const ClusterMap& map, const std::string& name, KeyspaceId id) {
+  const Keyspace* keyspace = map.keyspace(name);
+  if (keyspace == nullptr || keyspace->id == id) return {};
+  return fail(ErrorKind::invalid, "nothing was removed: keyspace " + name +
+                                      " was emptied or made anew meanwhile, and may have new keys");
 }
 
-Result<std::vector<MemberNumber>> empty_keyspace(Session& session, const std::string& name) {
+}  // namespace
+
+Status drop_keyspace(Session& session, const std::string& name, KeyspaceId id) {
+  return change_and_wait(session, [&](const ClusterMap& map) -> Result<ClusterMap> {
+    KV_TRY(check_is_the_same(map, name, id));
+    return without_keyspace(map, name);
+  });
+}
+
+Result<std::vector<MemberNumber>> empty_keyspace(Session& session, const std::string& name,
+                                                 KeyspaceId id) {
   const Instant deadline = session.clock().now() + session.settings().timeout;
   KV_ASSIGN(HeldMap held, held_map(session));
-  KV_ASSIGN(const Epoch epoch, change_map(session, std::move(held), [&name](const ClusterMap& map) {
+  KV_ASSIGN(const Epoch epoch,
+            change_map(session, std::move(held), [&](const ClusterMap& map) -> Result<ClusterMap> {
+              KV_TRY(check_is_the_same(map, name, id));
               return with_emptied_keyspace(map, name);
             }));
   while (true) {

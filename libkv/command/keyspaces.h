@@ -22,12 +22,14 @@ Result<Report> create_keyspace(Client& client, Clock& clock, const WantedKeyspac
 Result<Report> change_keyspace(Session& session, const std::string& name,
                                const KeyspaceChange& change);
 /// Drops it, with all its keys, and waits until no coordinator knows it. Errors: the same.
-Status drop_keyspace(Session& session, const std::string& name);
+/// `id`: of the keyspace that the admin has agreed to. Another one of its name is not dropped.
+Status drop_keyspace(Session& session, const std::string& name, KeyspaceId id);
 
 /// Removes all its keys, and waits until every member's coordinator knows it. Returns the members
 /// that did not say so in time: keys put through them until they hear of it are removed, too.
 /// Errors: the same.
-Result<std::vector<MemberNumber>> empty_keyspace(Session& session, const std::string& name);
+Result<std::vector<MemberNumber>> empty_keyspace(Session& session, const std::string& name,
+                                                 KeyspaceId id);
 
 /// An array of name, id, kind, n, r, w, strict, lww, created_epoch, ttl_seconds.
 Result<Report> list_keyspaces(Client& client, Clock& clock, Duration timeout);

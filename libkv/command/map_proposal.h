@@ -5,6 +5,7 @@
 #include <functional>
 
 #include "libkv/command/session.h"
+#include "libkv/model/capabilities.h"
 #include "libkv/model/cluster_map.h"
 
 namespace kv {
@@ -12,6 +13,8 @@ namespace kv {
 struct HeldMap {
   Endpoint endpoint;  ///< The coordinator that told it.
   ClusterMap map;
+  MemberNumber member = 0;        ///< Its member; 0 if an older version does not say.
+  Capabilities capabilities = 0;  ///< That it and its kv-gossip have.
 };
 /// Errors: as of ask_first().
 /// `may_be_old`: also of a member that was removed, and hears of no changes.

@@ -101,6 +101,10 @@ Result<ClusterMap> replace(const MemberChange& change, const ClusterMap& map) {
 
 }  // namespace
 
+Result<MemberNumber> parse_member_number(const std::string& text) {
+  return member_of(text);
+}
+
 Result<MemberChange> parse_member_change(const std::vector<std::string>& words) {
   if (words.empty()) return refusal("an ACTION is needed");
   const auto* action = std::find_if(kActions.begin(), kActions.end(),
@@ -108,7 +112,7 @@ Result<MemberChange> parse_member_change(const std::vector<std::string>& words) 
   if (action == kActions.end())
     return refusal("there is no action " + words[0] +
                    ": list, add, remove, replace, weight, dead, standby, active, undo, label, "
-                   "endpoint, pause or resume");
+                   "endpoint, pause, resume, accept-loss or vouch");
   const bool is_alone = action->second == Action::pause || action->second == Action::resume;
   const bool is_label = action->second == Action::label;
   if (is_label && words.size() < 3) return refusal(kLabelUsage);

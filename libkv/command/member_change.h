@@ -56,6 +56,9 @@ struct MemberChange {
 /// `words`: the action and what it is about. Errors: invalid.
 Result<MemberChange> parse_member_change(const std::vector<std::string>& words);
 
+/// Errors: invalid.
+Result<MemberNumber> parse_member_number(const std::string& text);
+
 /// The next map. REQUIRES: the newcomer is known, where there is one. Errors: invalid (there is no
 /// such member, or too few would stay).
 Result<ClusterMap> apply(const MemberChange& change, const ClusterMap& map);

@@ -3,18 +3,21 @@
 #include <algorithm>
 #include <set>
 
+#include "libkv/command/admin_word.h"
 #include "libkv/command/ask_gossip.h"
 #include "libkv/command/cluster_status.h"
 #include "libkv/command/cluster_survey.h"
 #include "libkv/command/long_wait.h"
 #include "libkv/command/map_proposal.h"
 #include "libkv/command/member_change.h"
+#include "libkv/command/member_guards.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/ring_svg.h"
 #include "libkv/command/session.h"
 #include "libkv/command/text_table.h"
 #include "libkv/model/map_change.h"
+#include "libkv/model/member_checks.h"
 #include "libkv/model/ring_report.h"
 
 namespace kv {
@@ -39,55 +42,9 @@ size_t unfilled(const ClusterMap& map, const std::optional<ClusterSurvey>& found
   return left;
 }
 
-/// The keyspaces of which the member has copies that no other has.
-std::string listed_last_copies(const ClusterMap& map, MemberNumber member) {
-  std::set<PlacementId> placements;
-  for (const Placement& placement : map.placements) {
-    for (const PartitionRow& row : placement.table) {
-      bool is_here = false, is_elsewhere = false;
-      for (const Slot& slot : row.slots) {
-        is_here = is_here || slot.owner == member;
-        is_elsewhere = is_elsewhere || (slot.owner != member && !map.is_dead(slot.owner));
-      }
-      if (is_here && !is_elsewhere) placements.insert(placement.id);
-    }
-  }
-  std::string names;
-  for (const Keyspace& keyspace : map.keyspaces)
-    if (placements.contains(keyspace.placement))
-      names += (names.empty() ? "" : ", ") + keyspace.name;
-  return names;
-}
-
-struct Refills {
-  std::set<PartitionKey> partitions;
-  std::set<MemberNumber> members;
-};
-
-/// Lists the partitions that another member refills and of which this one has a copy. What only
-/// these two had is there alone.
-Refills refills_beside(const ClusterMap& map, const ClusterSurvey& found, MemberNumber member) {
-  Refills refills;
-  for (const MemberSurvey& other : found.members) {
-    if (other.member == member || !other.status || map.is_dead(other.member)) continue;
-    for (const Report& copy : elements_at(*other.status, {"node", "copies_refilling"})) {
-      const PartitionKey key{static_cast<PlacementId>(number_at(copy, {"placement"})),
-                             static_cast<PartitionId>(number_at(copy, {"partition"}))};
-      const PartitionRow* row = map.row(key);
-      // A silent copy is whole again.
-      if (row == nullptr || flag_at(copy, {"silent"})) continue;
-      if (std::ranges::none_of(row->slots, [&](const Slot& slot) { return slot.owner == member; }))
-        continue;
-      refills.partitions.insert(key);
-      refills.members.insert(other.member);
-    }
-  }
-  return refills;
-}
-
 constexpr const char* kAloneWarning =
     "with fewer than three members one alone decides on the cluster map: if its disk is lost, "
-    "nothing can change the map any more";
+    "the map cannot change until an admin vouches for it";
 
 size_t staying(const ClusterMap& map) {
   return static_cast<size_t>(
@@ -121,30 +78,37 @@ class MemberCommand {
     KV_ASSIGN(HeldMap held, held_map(session_));
     if (!wanted.endpoint.empty()) KV_TRY(meet(&wanted, held.map.cluster, deadline));
     if (wanted.action == MemberChange::Action::undo) KV_TRY(check_leaves(wanted.member, held.map));
-    Status may_go;
-    if (wanted.action == MemberChange::Action::dead)
-      may_go = check_is_off(wanted.member, held.map,
-                            options_.dry_run ? session_.clock().now() : deadline);
+    const bool gives_up = wanted.action == MemberChange::Action::dead;
+    if (gives_up && options_.last_copies) {
+      KV_ASSIGN(dead_plan_.given_up, partitions_at_stake(session_, held.map, wanted.member));
+    }
+    const Status may_go =
+        guard(wanted, held.map, options_.dry_run ? session_.clock().now() : deadline);
     if (!options_.dry_run) KV_TRY(may_go);
     KV_ASSIGN(const ClusterMap next, apply(wanted, held.map));
     if (options_.svg) return draw(next);
     KV_ASSIGN(Report plan, plan_for(wanted, held.map, next));
+    if (gives_up) dead_plan_.at_risk = puts_at_risk(held.map, wanted.member);
+    if (!dead_plan_.at_risk.empty())
+      plan["warnings"].append("other members are dead, too: the latest puts in " +
+                              keyspaces_in(held.map, dead_plan_.at_risk) +
+                              " may be at dead members alone, and are then lost");
+    if (!dead_plan_.given_up.empty())
+      plan["warnings"].append("keys of " + keyspaces_in(held.map, dead_plan_.given_up) +
+                              " may be lost in " + std::to_string(dead_plan_.given_up.size()) +
+                              " partitions");
     if (!may_go) plan["warnings"].append("this is refused now: " + may_go.error().what);
     const ExitCode shown = print(messages_, options_.json ? json_line(plan) : plan_text(plan));
     if (shown != ExitCode::done || options_.dry_run) return shown;
-    if (!options_.yes) {
-      if (!can_ask())
-        return fail(ErrorKind::invalid,
-                    "nothing was changed: it asks before, and here is no "
-                    "terminal; --yes agrees, --dry-run only shows the plan");
-      if (!agree(messages_, "go on?")) {
-        messages_.say("nothing was changed");
-        return ExitCode::no;
-      }
-    }
+    KV_ASSIGN(const bool agreed, is_agreed(options_, messages_));
+    if (!agreed) return ExitCode::no;
     KV_ASSIGN(const Epoch epoch, change_map(session_, std::move(held), [&](const ClusterMap& map) {
-                return apply(wanted, map);
+                return apply_as_agreed(wanted, map, next);
               }));
+    if (!dead_plan_.given_up.empty()) {
+      wait_for_epoch(epoch);
+      KV_TRY(accept_loss_in(session_, dead_plan_.given_up, messages_));
+    }
     if (!options_.wait) return ExitCode::done;
     KV_TRY(check_result(wanted, wait_until_moved(epoch)));
     return ExitCode::done;
@@ -159,72 +123,54 @@ class MemberCommand {
                 "member " + std::to_string(member) + " does not leave: there is nothing to undo");
   }
 
-  /// Refuses to give up a member that is alive, has the only copy of something, or is needed for a
-  /// majority of the voters.
-  Status check_is_off(MemberNumber member, const ClusterMap& map, Instant deadline) {
-    const std::string number = std::to_string(member);
-    const std::string keyspaces = listed_last_copies(map, member);
-    if (!keyspaces.empty() && !options_.last_copies)
-      return fail(ErrorKind::invalid, "nobody but member " + number + " has some of the keys in " +
-                                          keyspaces +
-                                          ": start it again, or give them up with --last-copies; "
-                                          "while it runs, kv-member remove " +
-                                          number + " moves them");
-    if (!options_.last_copies) KV_TRY(check_refills(member, map));
-    const std::string alive = "member " + number +
-                              " is alive: stop it first, or let it hand on what it has (kv-member "
-                              "remove " +
-                              number + ")";
-    // One that was stopped just now is still held to be alive.
-    while (is_alive(member)) {
-      if (session_.clock().now() >= deadline) return fail(ErrorKind::invalid, alive);
-      LongWait(session_.clock()).pause();
-    }
-    // During the wait, another member may have learnt that it lost its data.
-    if (!options_.last_copies) KV_TRY(check_refills(member, map));
-    // Such a change could be agreed only by the member's return, and would then give it up.
-    const auto left = std::count_if(map.voters.begin(), map.voters.end(), [&](MemberNumber voter) {
-      return voter != member && !map.is_dead(voter);
-    });
-    if (2 * static_cast<size_t>(left) > map.voters.size()) return {};
-    return fail(ErrorKind::invalid,
-                "without member " + number + " no majority of the voters is left: start it again");
+  /// Runs the checks that the change needs beside those of apply().
+  Status guard(const MemberChange& wanted, const ClusterMap& map, Instant deadline) {
+    if (wanted.action == MemberChange::Action::dead)
+      return check_is_off(session_, map, wanted.member, dead_plan_.given_up, deadline);
+    if (wanted.action == MemberChange::Action::endpoint)
+      return check_has_moved(session_, map, introduced_);
+    if (wanted.action == MemberChange::Action::add)
+      return check_version(session_, map, wanted.endpoint);
+    return {};
   }
 
-  /// Refuses to give up a member that may have the last whole copy of something.
-  Status check_refills(MemberNumber member, const ClusterMap& map) {
-    KV_ASSIGN(const ClusterSurvey found, survey(session_.client(), session_.clock(),
-                                                {.timeout = session_.settings().timeout}));
-    const Refills refills = refills_beside(map, found, member);
-    if (refills.partitions.empty()) return {};
-    const std::string number = std::to_string(member);
-    const std::vector<MemberNumber> others(refills.members.begin(), refills.members.end());
+  /// Returns the next map, unless the change is worse now than the plan that led to `agreed`.
+  Result<ClusterMap> apply_as_agreed(const MemberChange& wanted, const ClusterMap& map,
+                                     const ClusterMap& agreed) {
+    const auto checked = [&]() -> Result<ClusterMap> {
+      KV_TRY(guard(wanted, map, session_.clock().now()));
+      KV_ASSIGN(ClusterMap next, apply(wanted, map));
+      if (wanted.action == MemberChange::Action::dead) {
+        KV_TRY(check_as_planned(map, wanted.member, dead_plan_));
+      } else {
+        KV_TRY(plan_moves(without_unused_placements(next)));
+      }
+      if (staying(next) < std::min({size_t{3}, staying(map), staying(agreed)}))
+        return fail(ErrorKind::invalid, kAloneWarning);
+      return next;
+    };
+    Result<ClusterMap> next = checked();
+    if (next || next.error().kind != ErrorKind::invalid) return next;
     return fail(ErrorKind::invalid,
-                "member " + number + " may have the last copy of some keys in " +
-                    std::to_string(refills.partitions.size()) + " partitions, which member " +
-                    listed(others) + (others.size() == 1 ? " refills" : " refill") +
-                    ": start it again and wait (kv-wait --settled), or give them up with "
-                    "--last-copies");
+                "nothing was changed, as the cluster has changed since the plan was shown: " +
+                    next.error().what);
   }
 
-  bool is_alive(MemberNumber member) {
-    const auto told = ask_first(session_.client(), session_.clock(), "cluster", Report(),
-                                session_.settings().timeout);
-    if (!told) return false;
-    for (const Report& row : elements_at(told->report, {"members"}))
-      if (number_at(row, {"member"}) == member) return text_at(row, {"liveness"}) == "alive";
-    return false;
+  void wait_for_epoch(Epoch epoch) {
+    const Instant deadline = session_.clock().now() + session_.settings().timeout;
+    for (LongWait wait(session_.clock()); session_.clock().now() < deadline; wait.pause())
+      if (const auto held = held_map(session_); held && held->map.epoch >= epoch) return;
   }
 
   /// Asks who answers at the endpoint.
   Status meet(MemberChange* wanted, const ClusterId& cluster, Instant deadline) {
     // `replace` names who leaves: the newcomer has a number of its own.
     const bool replaces = wanted->action == MemberChange::Action::replace;
-    KV_ASSIGN(const msg::Introduced introduced,
+    KV_ASSIGN(introduced_,
               introduce(session_.client().keys(), replaces ? 0 : wanted->member, wanted->endpoint,
                         session_.clock(), deadline,
                         wanted->action == MemberChange::Action::endpoint ? cluster : ClusterId()));
-    wanted->newcomer = introduced.member;
+    wanted->newcomer = introduced_.member;
     if (options_.weight) wanted->newcomer->weight = static_cast<uint32_t>(*options_.weight);
     if (options_.standby) wanted->newcomer->state = MemberState::standby;
     return {};
@@ -330,7 +276,29 @@ class MemberCommand {
   Session& session_;
   const MemberOptions& options_;
   const Messages& messages_;
+  msg::Introduced introduced_;  ///< The answer at the change's endpoint.
+  DeadPlan dead_plan_;
 };
+
+/// `accept-loss` and `vouch`, which change no map.
+Result<ExitCode> run_on_word(const MemberOptions& options, const ClientFlags& flags,
+                             const Messages& messages) {
+  const std::vector<std::string>& words = options.words;
+  const bool vouches = words[0] == "vouch";
+  if (words.size() != (vouches ? 2 : 1))
+    return fail(ErrorKind::invalid,
+                vouches ? "vouch needs one MEMBER" : "accept-loss takes no argument");
+  if (options.standby || options.weight || options.svg || options.last_copies)
+    return fail(ErrorKind::invalid,
+                "--standby, --weight, --svg and --last-copies do not go with " + words[0]);
+  MemberNumber member = 0;
+  if (vouches) {
+    KV_ASSIGN(member, parse_member_number(words[1]));
+  }
+  KV_ASSIGN(Session session, Session::open(flags));
+  return vouches ? vouch(session, member, options, messages)
+                 : accept_loss(session, options, messages);
+}
 
 Result<ExitCode> run(MemberOptions options, const ClientFlags& flags, const Messages& messages) {
   if (!options.words.empty() && options.words[0] == "plan") {
@@ -338,6 +306,8 @@ Result<ExitCode> run(MemberOptions options, const ClientFlags& flags, const Mess
     options.words.erase(options.words.begin());
   }
   const bool lists = options.words.empty() || options.words == std::vector<std::string>{"list"};
+  if (!lists && (options.words[0] == "accept-loss" || options.words[0] == "vouch"))
+    return run_on_word(options, flags, messages);
   MemberChange change;
   if (!lists) {
     KV_ASSIGN(change, parse_member_change(options.words));

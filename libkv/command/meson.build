@@ -1,5 +1,6 @@
 room_sources += files(
   'access_command.cc',
+  'admin_word.cc',
   'answers.cc',
   'ask_coordinators.cc',
   'ask_gossip.cc',
@@ -23,9 +24,11 @@ room_sources += files(
   'init_command.cc',
   'key_scan.cc',
   'keyspaces.cc',
+  'known_losses.cc',
   'map_proposal.cc',
   'member_change.cc',
   'member_command.cc',
+  'member_guards.cc',
   'merge_command.cc',
   'metrics_text.cc',
   'missing_keyspace.cc',

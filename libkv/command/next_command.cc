@@ -2,6 +2,7 @@
 #include <cstdlib>
 
 #include "libkv/command/cluster_status.h"
+#include "libkv/command/known_losses.h"
 #include "libkv/command/report_path.h"
 
 namespace kv {
@@ -69,6 +70,13 @@ std::string next_command(const ClusterSurvey& survey, const Report& members) {
                 ? "kv-cluster restart " + number + " kv-gossip"
                 : on_its_host(row_of(member.member)) + "systemctl restart kv-gossip@" + number);
   }
+  for (const MemberSurvey& member : survey.members)
+    if (member.status && flag_at(*member.status, {"node", "verdict_is_overdue"}) &&
+        number_at(*member.status, {"epoch"}) != 0 &&
+        text_at(row_of(member.member), {"state"}) != "dead")
+      return "kv-member vouch " + std::to_string(member.member) +
+             ", if the voters cannot judge its start";
+  if (!known_losses(survey).empty()) return "kv-member accept-loss";
   if (const auto apart = clocks_apart(survey); !apart.empty())
     return on_its_host(row_of(apart[0].first)) + "timedatectl, as the clock of member " +
            std::to_string(apart[0].first) + " is wrong";

@@ -137,7 +137,7 @@ class Restore {
   }
 
   void begin(DumpedKey dumped) {
-    const WallTime now = session_.clock().wall();
+    const WallTime now = session_.cluster_time();
     std::erase_if(dumped.siblings, [now](const DumpedSibling& sibling) {
       return sibling.expiry && *sibling.expiry <= now;
     });

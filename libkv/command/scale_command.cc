@@ -286,9 +286,15 @@ class Scaling {
   }
 
   Status set_state(HeldMap held, MemberNumber member, MemberState state) {
-    KV_ASSIGN(changed_, change_map(session_, std::move(held), [&](const ClusterMap& map) {
-                return with_state(map, member, state);
-              }));
+    KV_ASSIGN(changed_, change_map(session_, std::move(held),
+                                   [&](const ClusterMap& map) -> Result<ClusterMap> {
+                                     KV_ASSIGN(ClusterMap next, with_state(map, member, state));
+                                     // An admin may have taken other members away since the
+                                     // decision.
+                                     if (state != MemberState::active)
+                                       KV_TRY(plan_moves(without_unused_placements(next)));
+                                     return next;
+                                   }));
     return {};
   }
 

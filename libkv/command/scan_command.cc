@@ -50,7 +50,10 @@ ExitCode print_records(KeyScan& scan, const ScanOptions& options, RecordWriter& 
       writer.miss();
       return combine(code, tell_failure(messages, page.error()));
     }
-    if (page->empty()) return code;
+    if (page->empty()) {
+      scan.warn_if_doubtful(messages);
+      return code;
+    }
     for (const msg::KeyRecord& found : *page) {
       const Status shown = write_record(found, options, writer);
       if (shown) continue;
@@ -83,6 +86,7 @@ Status check(const ScanOptions& options) {
 ExitCode print_count(Session& session, KeyScan& scan, const Messages& messages) {
   const auto count = count_keys(session, scan);
   if (!count) return tell_failure(messages, count.error());
+  scan.warn_if_doubtful(messages);
   return print(messages, std::to_string(*count) + "\n");
 }
 

@@ -5,6 +5,8 @@
 
 #include "libkv/base/process_memory.h"
 #include "libkv/cli/setting_text.h"
+#include "libkv/command/ask_coordinators.h"
+#include "libkv/command/report_path.h"
 #include "libkv/command/trace_text.h"
 
 namespace kv {
@@ -53,6 +55,15 @@ void Session::expire_at(WallTime instant, msg::ClientPut* put) const {
   constexpr auto kLifeMax = std::chrono::hours(24 * 365 * 100);  // That fits a Duration.
   put->expires_at = instant;
   put->ttl = std::clamp<std::chrono::microseconds>(instant - clock_->wall(), 1us, kLifeMax);
+}
+
+WallTime Session::cluster_time() {
+  if (!clock_offset_) {
+    const auto told = ask_first(*client_, *clock_, "cluster", Report(), settings_.timeout);
+    const auto time = static_cast<int64_t>(told ? number_at(told->report, {"cluster_time"}) : 0);
+    clock_offset_ = time != 0 ? wall_time_of(time) - clock_->wall() : 0us;
+  }
+  return clock_->wall() + *clock_offset_;
 }
 
 Result<Session> Session::open(const ClientFlags& flags) {

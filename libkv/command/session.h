@@ -38,11 +38,16 @@ class Session {
   /// The put's value is to expire at this instant.
   void expire_at(WallTime instant, msg::ClientPut* put) const;
 
+  /// Returns the cluster's time, by which values expire. The first call asks a coordinator; if none
+  /// tells it, this host's clock is used.
+  WallTime cluster_time();
+
  private:
   Session() = default;
   ClientSettings settings_;
   std::unique_ptr<Clock> clock_;
   std::unique_ptr<Client> client_;
+  std::optional<std::chrono::microseconds> clock_offset_;  ///< The cluster's time less this host's.
 };
 
 }  // namespace kv

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "libkv/command/cluster_status.h"
+#include "libkv/command/known_losses.h"
 #include "libkv/command/report_path.h"
 #include "libkv/model/ring_moves.h"
 
@@ -35,6 +36,10 @@ void missing_of_member(const MemberSurvey& member, std::vector<std::string>* mis
   if (judged != nullptr && !judged->as_boolean().value_or(true))
     missing->push_back(name_of(member.member) +
                        "'s kv-node has not yet heard from the voters about its start");
+  const Report* may_vote = find_at(*member.status, {"gossip", "start_judged"});
+  if (may_vote != nullptr && !may_vote->as_boolean().value_or(true))
+    missing->push_back(name_of(member.member) +
+                       "'s kv-gossip has not yet heard from the voters about its start");
   for (const Report& row : member.cluster->find("members")->elements()) {
     const std::string subject = "member " + shown_at(row, {"member"});
     const std::string liveness = text_at(row, {"liveness"});
@@ -169,6 +174,8 @@ bool was_proven_equal(const ClusterSurvey& survey, Duration within) {
 
 std::vector<std::string> missing_for_ready(const ClusterSurvey& survey) {
   std::vector<std::string> missing;
+  if (const std::string why = text_at(survey.ring, {"displaced"}); !why.empty())
+    missing.push_back(why);
   for (const MemberSurvey& member : survey.members) missing_of_member(member, &missing);
   // What members say differently that are all there: epochs above all.
   if (missing.empty()) missing = disagreements(survey);
@@ -177,6 +184,12 @@ std::vector<std::string> missing_for_ready(const ClusterSurvey& survey) {
 
 std::vector<std::string> missing_for_settled(const ClusterSurvey& survey, Duration waited) {
   std::vector<std::string> missing = missing_for_ready(survey);
+  for (const std::string& loss : describe(known_losses(survey), survey))
+    missing.push_back(loss + ": see kv-member accept-loss");
+  for (const Report& keyspace : elements_at(survey.ring, {"keyspaces"}))
+    if (keyspace.find("now") != nullptr)
+      missing.push_back("N of keyspace " + text_at(keyspace, {"name"}) + " is still rising to " +
+                        shown_at(keyspace, {"n"}));
   std::map<MemberNumber, RootsOfMember> roots;
   for (const MemberSurvey& member : survey.members) {
     owed_by_member(member, &missing);

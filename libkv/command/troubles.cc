@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "libkv/command/cluster_status.h"
+#include "libkv/command/known_losses.h"
 #include "libkv/command/report_path.h"
 
 namespace kv {
@@ -120,6 +121,42 @@ void look_at_ways(const ClusterSurvey& survey, const MemberSurvey& member,
   }
 }
 
+/// Reports daemons that are displaced, and endpoints that lead to other members.
+void look_at_identities(const ClusterSurvey& survey, std::vector<std::string>* found) {
+  std::set<std::string> texts;
+  if (const std::string why = text_at(survey.ring, {"displaced"}); !why.empty())
+    texts.insert(why + ". This report is of the members at the map's addresses");
+  for (const MemberSurvey& member : survey.members) {
+    if (!member.status) continue;
+    for (const char* daemon : {"gossip", "node", "coordinator", "repair"}) {
+      if (const std::string why = text_at(*member.status, {daemon, "displaced"}); !why.empty())
+        texts.insert(why);
+      for (const Report& mistake : elements_at(*member.status, {daemon, "misrouted"}))
+        texts.insert("the address of member " + shown_at(mistake, {"meant"}) + " leads to member " +
+                     shown_at(mistake, {"answered"}) +
+                     ": correct the host name, or run kv-member endpoint");
+    }
+  }
+  found->insert(found->end(), texts.begin(), texts.end());
+}
+
+bool is_declared_dead(const ClusterSurvey& survey, MemberNumber member) {
+  return std::ranges::any_of(elements_at(survey.ring, {"members"}), [member](const Report& row) {
+    return number_at(row, {"member"}) == member && text_at(row, {"state"}) == "dead";
+  });
+}
+
+void look_at_verdict(const MemberSurvey& member, std::vector<std::string>* found) {
+  if (!member.status || !flag_at(*member.status, {"node", "verdict_is_overdue"})) return;
+  if (number_at(*member.status, {"epoch"}) == 0 || find_at(*member.status, {"node", "displaced"}))
+    return;
+  const std::string number = std::to_string(member.member);
+  found->push_back("member " + number +
+                   " counts for no strict or cp request, as no majority of the voters has judged "
+                   "its start: start them, or, if they are lost, kv-member vouch " +
+                   number);
+}
+
 void look_at_voters(const ClusterSurvey& survey, std::vector<std::string>* found) {
   const auto& voters = elements_at(survey.ring, {"voters"});
   std::vector<MemberNumber> away;
@@ -188,19 +225,27 @@ std::vector<std::pair<MemberNumber, int64_t>> clocks_apart(const ClusterSurvey& 
 
 std::vector<std::string> troubles(const ClusterSurvey& survey) {
   std::vector<std::string> found;
+  look_at_identities(survey, &found);
+  for (const std::string& loss : describe(known_losses(survey), survey))
+    found.push_back(loss +
+                    ": strict and cp requests fail there; put back any data directory that "
+                    "is missing, then kv-member accept-loss");
   if (flag_at(survey.ring, {"moves_paused"}))
     found.emplace_back("moves of partitions are paused: kv-member resume");
   for (std::string& text : repairs_awaited(survey)) found.push_back(std::move(text));
   for (const auto& [member, apart] : clocks_apart(survey))
     found.push_back("member " + std::to_string(member) + "'s clock is " +
                     length_text(std::abs(apart)) + (apart < 0 ? " behind" : " ahead of") +
-                    " the others': values with a ttl expire at the wrong time");
+                    (survey.members.size() >= 3
+                         ? " the others', and is outvoted: set it before a second one goes wrong"
+                         : " the others': values with a ttl expire at the wrong time"));
   const std::set<Copy> refilling = refilling_copies(survey, false);
   for (const MemberSurvey& member : survey.members) {
     const Report* node = member.status ? find_at(*member.status, {"node"}) : nullptr;
     if (node != nullptr)
       look_at("member " + std::to_string(member.member) + "'s kv-node", *node, &found);
     look_for_map(member, &found);
+    if (!is_declared_dead(survey, member.member)) look_at_verdict(member, &found);
     look_at_settings(survey, member, &found);
     look_at_purges(member, &found);
     look_at_refills(survey, member, refilling, &found);

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "libkv/command/cluster_status.h"
+#include "libkv/command/known_losses.h"
 #include "libkv/command/report_path.h"
 #include "libkv/model/keyspace.h"
 
@@ -52,12 +53,17 @@ bool is_strict(const Report& keyspace) {
   return flag_at(keyspace, {"strict"}) || text_at(keyspace, {"kind"}) == "cp";
 }
 
+/// Returns the keyspace's `n`, `r` or `w` at this moment: while N rises, that of the present step.
+uint64_t present(const Report& keyspace, const std::string& which) {
+  return number_at(keyspace, {"now", which}, number_at(keyspace, {which}));
+}
+
 /// Returns true if the keyspace's own R or W (`which`) can be had.
 bool suffices(const Copies& copies, const Report& keyspace, const std::string& which) {
   const std::string quorum = text_at(keyspace, {which + "_quorum"});
   if (quorum.empty()) {
     const size_t stand_ins = is_strict(keyspace) ? 0 : copies.stand_ins;
-    return copies.slots + stand_ins >= number_at(keyspace, {which});
+    return copies.slots + stand_ins >= present(keyspace, which);
   }
   // Clients of a data centre that is dark altogether ask another one.
   const bool each = quorum == to_string(Quorum::each);
@@ -74,7 +80,7 @@ Members up_of(const Report& members) {
   Members up;
   for (const Report& row : members.elements())
     if (flag_at(row, {"daemons", "kv-node"}) && !flag_at(row, {"elsewhere"}) &&
-        number_at(row, {"epoch"}, 1) != 0)
+        text_at(row, {"state"}) != "dead" && number_at(row, {"epoch"}, 1) != 0)
       up.insert(number_at(row, {"member"}));
   return up;
 }
@@ -120,7 +126,10 @@ Failing failing_with(const ClusterSurvey& survey, const Members& up, const Membe
   Failing failing;
   const Report& ring = survey.ring;
   const std::set<Copy> refilling = refilling_copies(survey, false);
-  const std::set<Copy> silent = refilling_copies(survey, true);
+  const std::set<Copy> unjudged = unjudged_copies(survey);
+  std::set<Copy> uncounted = refilling, silent = refilling_copies(survey, true);
+  uncounted.insert(unjudged.begin(), unjudged.end());
+  silent.insert(unjudged.begin(), unjudged.end());
   std::map<uint64_t, std::string> dc_of;
   for (const Report& member : elements_at(ring, {"members"}))
     dc_of[number_at(member, {"member"})] = text_at(member, {"dc"});
@@ -137,6 +146,8 @@ Failing failing_with(const ClusterSurvey& survey, const Members& up, const Membe
       };
       const Copies readable = copies(up, {}), whole = copies(up, refilling);
       const Copies writable = copies(takers, {});
+      // If all copies refill, a sloppy read takes what they have.
+      const bool all_are_up = readable.slots == elements_at(row, {"slots"}).size();
       bool reads = true, writes = true;
       for (const Report& keyspace : elements_at(ring, {"keyspaces"})) {
         if (number_at(keyspace, {"placement"}, id) != id) continue;
@@ -146,8 +157,14 @@ Failing failing_with(const ClusterSurvey& survey, const Members& up, const Membe
         const bool takes_parts = !is_strict(keyspace) && keyspace.find("r_quorum") == nullptr;
         const bool is_read =
             is_cp ? suffices(copies(up, silent), keyspace, "r")
-                  : whole.slots > 0 && suffices(takes_parts ? readable : whole, keyspace, "r");
-        const bool is_written = suffices(is_cp ? copies(takers, silent) : writable, keyspace, "w");
+                  : (whole.slots > 0 || (takes_parts && all_are_up)) &&
+                        suffices(takes_parts ? readable : copies(up, uncounted), keyspace, "r");
+        // A strict put is minted at a whole copy, and only judged ones acknowledge it.
+        const bool is_written = is_cp ? suffices(copies(takers, silent), keyspace, "w")
+                                : is_strict(keyspace)
+                                    ? copies(takers, uncounted).slots > 0 &&
+                                          suffices(copies(takers, unjudged), keyspace, "w")
+                                    : suffices(writable, keyspace, "w");
         if (!is_read || !is_written) failing.keyspaces.insert(text_at(keyspace, {"name"}));
         reads = reads && is_read;
         writes = writes && is_written;
@@ -178,6 +195,39 @@ Failing failing_through(const ClusterSurvey& survey, const Members& up, const Me
     if (!best || through.count() < best->count()) best = std::move(through);
   }
   return std::move(*best);
+}
+
+}  // namespace
+
+namespace {
+
+/// Adds the partitions in which the member may have the only copy of a put, as another copy
+/// refills. A put is at W slots, so all of N - W + 1 whole copies must remain. Nobody may know what
+/// is owed: that note can have been on the disk that was lost.
+void add_sole_holdings(const ClusterSurvey& survey, const Members& up, uint64_t member,
+                       std::set<uint64_t>* lost) {
+  std::set<Copy> lacking = refilling_copies(survey, false);
+  lacking.merge(unjudged_copies(survey));
+  for (const Report& placement : elements_at(survey.ring, {"placements"})) {
+    const uint64_t id = number_at(placement, {"placement"});
+    uint64_t needed = 0;
+    for (const Report& keyspace : elements_at(survey.ring, {"keyspaces"}))
+      if (number_at(keyspace, {"placement"}, id) == id)
+        needed = std::max(needed, present(keyspace, "n") + 1 - present(keyspace, "w"));
+    for (const Report& row : elements_at(placement, {"rows"})) {
+      const uint64_t partition = number_at(row, {"partition"});
+      bool holds = false, another_lacks = false;
+      uint64_t whole = 0;
+      for (const Report& slot : elements_at(row, {"slots"})) {
+        const uint64_t owner = number_at(slot, {"owner"});
+        const bool lacks = lacking.contains({owner, id, partition});
+        holds = holds || (owner == member && !lacks);
+        another_lacks = another_lacks || (owner != member && lacks);
+        whole += up.contains(owner) && !lacks ? 1 : 0;
+      }
+      if (holds && another_lacks && whole < needed) lost->insert(partition);
+    }
+  }
 }
 
 }  // namespace
@@ -235,6 +285,7 @@ std::vector<uint64_t> lost_without(const ClusterSurvey& survey, const Report& me
       survey, up, takers, [&](const MemberSurvey& other) { return other.member != member; });
   std::set<uint64_t> lost(failing.reads.begin(), failing.reads.end());
   lost.insert(failing.writes.begin(), failing.writes.end());
+  add_sole_holdings(survey, up, member, &lost);
   // The member may alone have what it owes to one copy, where another one refills.
   if (owes)
     for (const auto& [other, placement, partition] : refilling_copies(survey, false))

@@ -71,6 +71,13 @@ bool ClusterMap::is_dead(MemberNumber number) const {
   return info != nullptr && info->state == MemberState::dead;
 }
 
+std::vector<MemberInfo> ClusterMap::active_members() const {
+  std::vector<MemberInfo> active;
+  for (const MemberInfo& info : members)
+    if (info.state == MemberState::active) active.push_back(info);
+  return active;
+}
+
 const Keyspace* ClusterMap::keyspace(const std::string& name) const {
   const auto found = std::find_if(keyspaces.begin(), keyspaces.end(),
                                   [&name](const Keyspace& k) { return k.name == name; });

@@ -90,9 +90,12 @@ struct Placement {
   uint8_t n = 3;
   std::vector<DataCentreCount> counts;  ///< Empty: as many data centres as the labels allow.
   std::vector<PartitionRow> table;      ///< Q rows, by partition.
-  /// N was raised: where a row has no member for a new slot yet, a member has two. Every slot
-  /// counts, so that nothing is lost by it; the moves end it (ring_moves.h).
+  /// N was raised: a member has two slots of a row until a move hands one to a new member.
   bool grows = false;
+  /// While N rises: the N that the admin has asked for (raise_copies.h). Else 0.
+  uint8_t target_n = 0;
+
+  uint8_t final_n() const { return target_n != 0 ? target_n : n; }
   friend bool operator==(const Placement&, const Placement&) = default;
 };
 
@@ -133,6 +136,7 @@ struct ClusterMap {
   const Keyspace* keyspace(const std::string& name) const;   ///< Null if there is none.
   const Keyspace* keyspace(KeyspaceId id) const;             ///< Null if there is none.
   const Placement* placement(PlacementId id) const;          ///< Null if there is none.
+  std::vector<MemberInfo> active_members() const;
   /// Null if the placement or the partition is unknown.
   const PartitionRow* row(const PartitionKey& key) const;
   friend bool operator==(const ClusterMap&, const ClusterMap&) = default;

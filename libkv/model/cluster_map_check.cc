@@ -156,6 +156,9 @@ Status check_placement(const ClusterMap& map, const Placement& placement) {
   if (placement.n < 1 || placement.n > limits::copies_max) {
     return breach("N is " + std::to_string(placement.n));
   }
+  if (placement.final_n() < placement.n || placement.final_n() > limits::copies_max) {
+    return breach("N is to rise to " + std::to_string(placement.target_n));
+  }
   KV_TRY(check_counts(placement));
   if (placement.table.size() != map.partitions()) {
     return breach(std::to_string(placement.table.size()) + " partitions, not " +
@@ -178,6 +181,9 @@ Status check_keyspace(const ClusterMap& map, const Keyspace& keyspace) {
   if (keyspace.r < 1 || keyspace.r > placement->n || keyspace.w < 1 || keyspace.w > placement->n) {
     return breach(name + " has R " + std::to_string(keyspace.r) + " and W " +
                   std::to_string(keyspace.w) + " with N " + std::to_string(placement->n));
+  }
+  if (std::max(keyspace.final_r(), keyspace.final_w()) > placement->final_n()) {
+    return breach(name + " is to have an R or W above N " + std::to_string(placement->final_n()));
   }
   for (const auto& quorum : {keyspace.r_quorum, keyspace.w_quorum}) {
     if (quorum && quorum != Quorum::local && quorum != Quorum::each)

@@ -36,6 +36,11 @@ struct Keyspace {
   bool last_write_wins = false;
   Duration ttl = Duration::zero();  ///< Zero: values do not expire by themselves.
   Epoch created = 0;
+  /// While N rises: the R and W that follow the last step (raise_copies.h). Else 0.
+  uint8_t target_r = 0, target_w = 0;
+
+  uint8_t final_r() const { return target_r != 0 ? target_r : r; }
+  uint8_t final_w() const { return target_w != 0 ? target_w : w; }
 
   RecordKind record_kind() const {
     if (kind == KeyspaceKind::cp) return RecordKind::linearizable;

@@ -3,9 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "libkv/base/contains.h"
 #include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
 #include "libkv/model/placement_table.h"
+#include "libkv/model/raise_copies.h"
+#include "libkv/model/slot_members.h"
 #include "libkv/model/ttl.h"
 
 namespace kv {
@@ -31,11 +34,16 @@ ClusterMap successor_of(const ClusterMap& map, std::string reason) {
   return next;
 }
 
-std::vector<MemberInfo> owners_in(const ClusterMap& map) {
-  std::vector<MemberInfo> owners;
-  for (const MemberInfo& member : map.members)
-    if (member.state == MemberState::active) owners.push_back(member);
-  return owners;
+Status check_endpoints_are_free(const ClusterMap& map, const MemberInfo& info) {
+  for (const MemberInfo& member : map.members) {
+    if (member.number == info.number) continue;
+    for (const std::string& endpoint : info.endpoints) {
+      if (!endpoint.empty() && std::ranges::count(member.endpoints, endpoint) > 0)
+        return refusal("member " + std::to_string(info.number) + " has an endpoint of member " +
+                       std::to_string(member.number) + ": " + endpoint);
+    }
+  }
+  return {};
 }
 
 /// The placement of that N and those counts, made on first use.
@@ -43,15 +51,16 @@ Result<PlacementId> placement_of(uint8_t n, const std::vector<DataCentreCount>& 
                                  ClusterMap* map, std::vector<std::string>* warnings) {
   PlacementId id = 1;
   for (const Placement& placement : map->placements) {
-    if (placement.n == n && placement.counts == counts) return placement.id;
+    if (placement.n == n && placement.counts == counts && placement.target_n == 0)
+      return placement.id;
     id = std::max<PlacementId>(id, static_cast<PlacementId>(placement.id + 1));
   }
   Placement placement;
   placement.id = id;
   placement.n = n;
   placement.counts = counts;
-  KV_ASSIGN(PlacementPlan plan, compute_table(placement, map->partition_bits, owners_in(*map), {},
-                                              limits::fallbacks_default));
+  KV_ASSIGN(PlacementPlan plan, compute_table(placement, map->partition_bits, map->active_members(),
+                                              {}, limits::fallbacks_default));
   placement.table = std::move(plan.table);
   for (PartitionRow& row : placement.table) row.changed = map->epoch;
   std::move(plan.warnings.begin(), plan.warnings.end(), std::back_inserter(*warnings));
@@ -87,26 +96,14 @@ uint64_t majority_of_copies(uint64_t n) {
   return n / 2 + 1;
 }
 
-/// Each row's new slots begin at members that have one already.
-Status raise_copies(uint64_t n, Placement* placement, const ClusterMap& map) {
-  const uint64_t before = placement->n;
-  if (n < before) return refusal("N is " + std::to_string(before) + ", and can only rise");
+Status check_raise(uint64_t n, const Placement& placement) {
+  if (n < placement.n)
+    return refusal("N is " + std::to_string(placement.n) + ", and can only rise");
   if (n > limits::copies_max)
     return refusal("N must be between 1 and " + std::to_string(limits::copies_max));
-  if (!placement->counts.empty())
+  if (!placement.counts.empty())
     return refusal(
         "its copies are counted by data centre; make another keyspace, and copy: kv-dump");
-  placement->n = static_cast<uint8_t>(n);
-  // Refused where there are too few hosts for it.
-  const auto possible = compute_table(*placement, map.partition_bits, owners_in(map),
-                                      placement->table, limits::fallbacks_default);
-  if (!possible) return fail(possible.error());
-  for (PartitionRow& row : placement->table) {
-    for (size_t i = before; i < n; ++i)
-      row.slots.push_back({row.slots[i % before].owner, 0, SlotStage::stable});
-    row.changed = map.epoch;
-  }
-  placement->grows = true;
   return {};
 }
 
@@ -142,17 +139,39 @@ Status set_replicas(const std::optional<uint64_t>& r, const std::optional<uint64
   return {};
 }
 
-/// R and W keep their promise: a majority stays one, and R + W stays above N.
+/// Sets the target R and W for another N. A majority stays one, and R + W stays above N.
 void follow_copies(uint64_t before, uint64_t n, Keyspace* keyspace) {
   const auto follow = [&](uint64_t replicas) {
-    return replicas == majority_of_copies(before) ? majority_of_copies(n) : replicas;
+    return replicas == majority_of_copies(before) ? majority_of_copies(n) : std::min(replicas, n);
   };
-  const bool overlapped = uint64_t{keyspace->r} + keyspace->w > before;
-  const uint64_t r = follow(keyspace->r);
-  uint64_t w = follow(keyspace->w);
+  const bool overlapped = uint64_t{keyspace->final_r()} + keyspace->final_w() > before;
+  const uint64_t r = follow(keyspace->final_r());
+  uint64_t w = follow(keyspace->final_w());
   if (overlapped) w = std::max(w, n + 1 - r);
-  keyspace->r = static_cast<uint8_t>(r);
-  keyspace->w = static_cast<uint8_t>(w);
+  keyspace->target_r = static_cast<uint8_t>(r);
+  keyspace->target_w = static_cast<uint8_t>(w);
+}
+
+/// Changes R and W while N rises, or together with N. They count in full after the last step.
+Status set_target_replicas(const KeyspaceChange& change, const Placement& placement, uint64_t n,
+                           Keyspace* keyspace) {
+  Keyspace wanted = *keyspace;
+  KV_TRY(set_replicas(change.r, change.w, n, &wanted));
+  keyspace->r_quorum = wanted.r_quorum;
+  keyspace->w_quorum = wanted.w_quorum;
+  if (change.r) keyspace->target_r = wanted.r;
+  if (change.w) keyspace->target_w = wanted.w;
+  if (n != placement.final_n()) return {};
+  keyspace->r = std::min(wanted.r, placement.n);
+  keyspace->w = std::min(wanted.w, placement.n);
+  return {};
+}
+
+void renew_rows_of(MemberNumber member, ClusterMap* map) {
+  for (Placement& placement : map->placements)
+    for (PartitionRow& row : placement.table)
+      if (contains(holders_of(row.slots), member) || contains(row.fallbacks, member))
+        row.changed = map->epoch;
 }
 
 std::string name_of(MemberNumber member) {
@@ -170,8 +189,10 @@ KeyspaceId new_keyspace_id(const ClusterMap& map) {
 /// an unused one, it keeps a single slot of each row.
 void narrow_unused_placements(ClusterMap* map) {
   for (Placement& placement : map->placements) {
-    if (is_used(*map, placement) || compute_table(placement, map->partition_bits, owners_in(*map),
-                                                  placement.table, limits::fallbacks_default))
+    if (is_used(*map, placement)) continue;
+    placement.target_n = 0;
+    if (compute_table(placement, map->partition_bits, map->active_members(), placement.table,
+                      limits::fallbacks_default))
       continue;
     placement.n = 1;
     placement.counts.clear();
@@ -242,17 +263,20 @@ Result<ClusterMap> with_changed_keyspace(const ClusterMap& map, const std::strin
   if (keyspace == next.keyspaces.end()) return refusal("there is no keyspace " + name);
   if (keyspace->kind == KeyspaceKind::cp && (change.r || change.w || change.strict))
     return refusal("keyspace " + name + " is linearizable: a majority always agrees");
-  const uint64_t before = map.placement(keyspace->placement)->n;
+  const Placement& placement = *map.placement(keyspace->placement);
+  const uint64_t before = placement.final_n();
   const uint64_t n = change.n.value_or(before);
   if (n != before) {
-    Placement* placement = nullptr;
-    for (Placement& each : next.placements)
-      if (each.id == keyspace->placement) placement = &each;
-    KV_TRY(raise_copies(n, placement, next));
+    KV_TRY(check_raise(n, placement));
     for (Keyspace& sharing : next.keyspaces)
-      if (sharing.placement == placement->id) follow_copies(before, n, &sharing);
+      if (sharing.placement == placement.id) follow_copies(before, n, &sharing);
   }
-  KV_TRY(set_replicas(change.r, change.w, n, &*keyspace));
+  if (n == before && placement.target_n == 0) {
+    KV_TRY(set_replicas(change.r, change.w, n, &*keyspace));
+  } else {
+    KV_TRY(set_target_replicas(change, placement, n, &*keyspace));
+  }
+  if (n != before) KV_TRY(begin_raise(placement.id, static_cast<uint8_t>(n), &next));
   if (change.ttl) KV_TRY(check_ttl(*change.ttl));
   keyspace->strict = change.strict.value_or(keyspace->strict);
   keyspace->ttl = change.ttl.value_or(keyspace->ttl);
@@ -292,14 +316,7 @@ Result<ClusterMap> with_member(const ClusterMap& map, const MemberInfo& newcomer
   const std::string name = name_of(newcomer.number);
   if (newcomer.number == 0 || map.member(newcomer.number) != nullptr)
     return refusal("there is a " + name + " already");
-  for (const MemberInfo& member : map.members) {
-    for (const std::string& endpoint : newcomer.endpoints) {
-      const auto* end = std::end(member.endpoints);
-      if (!endpoint.empty() && std::find(std::begin(member.endpoints), end, endpoint) != end)
-        return refusal(name_of(newcomer.number) + " has an endpoint of " + name_of(member.number) +
-                       ": " + endpoint);
-    }
-  }
+  KV_TRY(check_endpoints_are_free(map, newcomer));
   ClusterMap next = successor_of(map, name + " joins");
   const auto after = std::find_if(next.members.begin(), next.members.end(),
                                   [&](const auto& m) { return m.number > newcomer.number; });
@@ -319,6 +336,7 @@ Result<ClusterMap> with_state(const ClusterMap& map, MemberNumber member, Member
   if (info->state == MemberState::dead && !KV_PLANTED(revive_the_dead))
     return refusal(name_of(member) + " was declared dead");
   info->state = state;
+  if (state == MemberState::dead && !KV_PLANTED(count_the_dead)) renew_rows_of(member, &next);
   narrow_unused_placements(&next);
   return next;
 }
@@ -344,6 +362,7 @@ Result<ClusterMap> with_labels(const ClusterMap& map, MemberNumber member, const
 Result<ClusterMap> with_endpoints(const ClusterMap& map, const MemberInfo& moved) {
   ClusterMap next = successor_of(map, name_of(moved.number) + " has other endpoints");
   KV_ASSIGN(MemberInfo * info, find_member(&next, moved.number));
+  KV_TRY(check_endpoints_are_free(map, moved));
   std::copy(std::begin(moved.endpoints), std::end(moved.endpoints), std::begin(info->endpoints));
   KV_TRY(check(next));
   return next;

@@ -42,8 +42,8 @@ Status add_keyspace(const WantedKeyspace& wanted, ClusterMap* map,
 Result<ClusterMap> with_keyspace(const ClusterMap& map, const WantedKeyspace& wanted);
 
 /// A setting that is left out stays as it is. N can only rise, for all keyspaces that share the
-/// table: R and W that were a majority stay one, and R + W above N stays above it. The moves that
-/// follow make the new copies.
+/// table: R and W that were a majority stay one, and R + W above N stays above it. The new copies
+/// are made one after the other (raise_copies.h).
 struct KeyspaceChange {
   std::optional<uint64_t> n = {};
   std::optional<uint64_t> r = {}, w = {};  ///< Numbers, or those of a Quorum.
@@ -66,12 +66,14 @@ Result<ClusterMap> with_emptied_keyspace(const ClusterMap& map, const std::strin
 /// invalid (its number or an endpoint is another's, there are as many members as may be).
 Result<ClusterMap> with_member(const ClusterMap& map, const MemberInfo& newcomer);
 
+/// Declaring a member dead changes its rows, so that replicas refuse requests that still count it.
 /// Errors: invalid (there is no such member; it is dead, which is for good).
 Result<ClusterMap> with_state(const ClusterMap& map, MemberNumber member, MemberState state);
 Result<ClusterMap> with_weight(const ClusterMap& map, MemberNumber member, uint32_t weight);
 /// Empty labels stay as they are.
 Result<ClusterMap> with_labels(const ClusterMap& map, MemberNumber member, const Labels& labels);
-/// `moved`: the member as it introduces itself at its new address.
+/// `moved`: the member as it introduces itself at its new address. Errors: invalid (there is no
+/// such member; an endpoint is another member's).
 Result<ClusterMap> with_endpoints(const ClusterMap& map, const MemberInfo& moved);
 ClusterMap with_moves_paused(const ClusterMap& map, bool paused);
 

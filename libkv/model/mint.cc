@@ -130,7 +130,11 @@ MintOutcome mint(StoredRecord* stored, const MintRequest& request, const Minter&
 
   WallTime timestamp = now;
   const WallTime newest = newest_of(before, covered);
-  if (newest >= now && newest - now < minter.ahead_max) timestamp = newest + kTick;
+  // A last-write-wins key stays writable whatever clock has stamped what is stored. Only a client's
+  // context may not push the timestamp further ahead.
+  const bool is_stored = request.kind == RecordKind::last_write_wins &&
+                         newest == newest_of(before, {}) && newest < WallTime::max();
+  if (newest >= now && (newest - now < minter.ahead_max || is_stored)) timestamp = newest + kTick;
   if (request.kind == RecordKind::last_write_wins) {
     if (timestamp <= newest) return MintOutcome::too_far_ahead;
     after.context.see(timestamp);

@@ -67,10 +67,10 @@ enum class MintOutcome {
                       ///< or by the request's own context): nothing changed.
   too_many_siblings,  ///< Refused by the cap, as the put would leave more siblings (or bytes) than
                       ///< it allows and than there were: nothing changed.
-  too_far_ahead,  ///< Last-write-wins only: what is there, or the context, has a timestamp so far
-                  ///< ahead of `now` that none above it may be made: nothing changed.
-  amnesia,        ///< The context knows more of this member's actor than the member does:
-                  ///< nothing changed; draw a new incarnation and mint again.
+  too_far_ahead,      ///< Last-write-wins only: the context has a timestamp above the record's, and
+                      ///< more than `ahead_max` ahead of `now`: nothing changed.
+  amnesia,            ///< The context knows more of this member's actor than the member does:
+                      ///< nothing changed; draw a new incarnation and mint again.
 };
 
 /// Applies the put to `*stored`. An attempt n > 1 also covers (put, n-1).

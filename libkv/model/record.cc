@@ -190,6 +190,20 @@ CausalContext older_siblings(const Record& incoming, const Record& held) {
   return older;
 }
 
+CausalContext siblings_to_delete(const Record& incoming, const Record& held) {
+  CausalContext left = older_siblings(incoming, held);
+
+  for (const Sibling& sibling : held.siblings) {
+    if (sibling.tombstone) continue;
+    if (held.kind == RecordKind::last_write_wins) {
+      left.see(sibling.timestamp);
+    } else {
+      left.see(sibling.dot);
+    }
+  }
+  return left;
+}
+
 std::vector<size_t> visible_siblings(const Record& record, WallTime now) {
   if (record.siblings.size() == 1 && !record.siblings[0].is_dead(now)) return {0};
   std::vector<size_t> visible;

@@ -88,6 +88,11 @@ bool knows_put(const Record& record, const PutId& put);
 /// lives in `held`. A plain put is to cover them, too.
 CausalContext older_siblings(const Record& incoming, const Record& held);
 
+/// The same where `incoming` is a plain delete, which is also to cover
+/// every value in `held`, whatever its timestamp. For last-write-wins, the result has the timestamp
+/// that the tombstone must exceed. Empty if nothing is left to delete.
+CausalContext siblings_to_delete(const Record& incoming, const Record& held);
+
 /// The siblings that a client is shown: living ones in dot order, of those with the same bytes the
 /// one that lives longest, and no tombstone beside values. Indices into `record.siblings`.
 std::vector<size_t> visible_siblings(const Record& record, WallTime now);

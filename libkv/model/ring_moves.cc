@@ -7,6 +7,7 @@
 #include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
 #include "libkv/model/placement_table.h"
+#include "libkv/model/raise_copies.h"
 #include "libkv/model/slot_members.h"
 #include "libkv/model/voters.h"
 
@@ -97,6 +98,7 @@ class Steps final : private NextRing {
         if (!row->leaving.empty()) let_go(key, row);
         if (moves(*row)) step(key, row);
       }
+      raise(&placement);
     }
     follow_with_voters();
     let_members_go();
@@ -106,6 +108,16 @@ class Steps final : private NextRing {
  private:
   /// It holds the present map durably.
   bool holds_map(MemberNumber member) const { return words_.count(member) != 0; }
+
+  /// A step waits for every owner: one with two slots must not be away.
+  void raise(Placement* placement) {
+    if (!is_ready_for_step(map_, *map_.placement(placement->id)) || map_.moves_paused) return;
+    const bool is_last = placement->n == placement->target_n;
+    for (const PartitionRow& row : placement->table)
+      for (const Slot& slot : row.slots)
+        if (!is_last && !holds_map(slot.owner)) return;
+    if (take_raise_step(placement, &next_)) count(is_last ? "raises ended" : "raises of N by one");
+  }
 
   void let_go(const PartitionKey& key, PartitionRow* row) {
     std::erase_if(row->leaving, [&](MemberNumber member) {
@@ -359,13 +371,13 @@ void name_successors(const PartitionRow& wanted, PartitionRow* row) {
 }  // namespace
 
 Result<MovePlan> plan_moves(const ClusterMap& map) {
-  std::vector<MemberInfo> owners;
-  for (const MemberInfo& member : map.members)
-    if (member.state == MemberState::active) owners.push_back(member);
+  const std::vector<MemberInfo> owners = map.active_members();
   MovePlan plan;
   for (const MemberInfo& member : map.members) plan.slots[member.number] = 0;
   for (const Placement& placement : map.placements) {
-    KV_ASSIGN(const PlacementPlan table, compute_table(placement, map.partition_bits, owners,
+    Placement raised = placement;
+    raised.n = placement.final_n();
+    KV_ASSIGN(const PlacementPlan table, compute_table(raised, map.partition_bits, owners,
                                                        placement.table, limits::fallbacks_default));
     plan.slots_moved += table.slots_moved;
     plan.warnings.insert(plan.warnings.end(), table.warnings.begin(), table.warnings.end());
@@ -414,6 +426,8 @@ bool is_at_rest(const ClusterMap& map) {
     if (member.state == MemberState::leaving || member.state == MemberState::dead) return false;
     all.insert(member.number);
   }
+  for (const Placement& placement : map.placements)
+    if (placement.target_n != 0) return false;
   const MovesLeft left = moves_left(map);
   if (left.slots + left.leaving != 0) return false;
   if (!map.moves_paused) return !begin_moves(map, all).next;

@@ -44,7 +44,7 @@ struct RingStep {
 };
 
 /// Takes the steps that are due of moves that have begun; lets members go that have nothing left,
-/// and voters follow the members.
+/// voters follow the members, and N rise by the next step (raise_copies.h).
 RingStep take_steps(const ClusterMap& map, const MoveWords& words);
 
 /// Begins what leads to the table that the present members are to have (placement_table.h). Nobody

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <span>
 #include <vector>
 
 #include "libkv/base/assert.h"
@@ -42,6 +43,15 @@ inline SlotMembers members_of(const Slot& slot) {
   members.push_back(slot.owner);
   if (slot.successor != 0) members.push_back(slot.successor);
   return members;
+}
+
+/// Returns how many slots must agree on a linearizable key. While N rises a member has two slots;
+/// a majority then takes one slot more if it would otherwise have fewer disks than before.
+inline size_t majority_of(std::span<const Slot> slots) {
+  const bool is_doubled = std::ranges::any_of(slots, [slots](const Slot& slot) {
+    return std::ranges::count(slots, slot.owner, &Slot::owner) > 1;
+  });
+  return (slots.size() + (is_doubled ? 1 : 0)) / 2 + 1;
 }
 
 /// The owners and successors of the slots, in slot order. A member with two slots is named twice.

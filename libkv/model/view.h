@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 
+#include "libkv/base/planted.h"
 #include "libkv/model/cluster_map.h"
 
 namespace kv {
@@ -33,7 +34,9 @@ struct View {
   std::map<MemberNumber, MemberLiveness> liveness;
 
   Epoch epoch() const { return map ? map->epoch : 0; }
+  /// A member that was declared dead is never up, even if its daemons run.
   bool is_up(MemberNumber member, DaemonKind kind) const {
+    if (map && map->is_dead(member) && !KV_PLANTED(count_the_dead)) return false;
     const auto found = liveness.find(member);
     return found != liveness.end() && found->second.is_up(kind);
   }

@@ -32,7 +32,6 @@ Result<Incarnation> Incarnation::start(MetaStore& meta, const RecoveryReport& re
   KV_ASSIGN(const IncarnationRows kept, read_incarnation(meta));
   made.value_ = kept.value.value_or(0);
   made.start_number_ = kept.start_number.value_or(0) + 1;
-  made.judged_start_ = kept.judged_start.value_or(0);
 
   const bool keeps = kept.value && (lost_nothing(recovery, kept.clean_at) ||
                                     (KV_PLANTED(keep_mark_after_amnesia) && !recovery.created));
@@ -79,12 +78,6 @@ bool Incarnation::end_draw(bool is_written) {
   value_ = drawn_;
   is_new_ = true;
   return true;
-}
-
-MetaTransaction Incarnation::judged_row() const {
-  MetaTransaction row;
-  row.put(kIncarnationTable, kJudgedStart, std::to_string(start_number_));
-  return row;
 }
 
 MetaTransaction Incarnation::stop(Sequence last) {

@@ -44,8 +44,7 @@ class Incarnation {
 
   uint64_t value() const { return value_; }
   uint64_t start_number() const { return start_number_; }
-  /// The last start of which the voters' verdict was taken in; 0: none.
-  uint64_t judged_start() const { return judged_start_; }
+
   /// Drawn since this start: the voters are to record it, not to judge it.
   bool is_new() const { return is_new_; }
   /// Whether the node may mint under it.
@@ -65,11 +64,6 @@ class Incarnation {
   /// It is, or it could not be: then one is due as before. True if the new one counts now.
   bool end_draw(bool is_written);
 
-  /// The row which says that this start's verdict was taken in: for when all that it means for the
-  /// directory's data has been done, durably.
-  MetaTransaction judged_row() const;
-  void judged_row_written() { judged_start_ = start_number_; }
-
   /// Nothing is minted any more. The clean flag, or nothing: where another one was due, the next
   /// start must draw it. REQUIRES: all up to `last` is durable.
   MetaTransaction stop(Sequence last);
@@ -87,7 +81,7 @@ class Incarnation {
   uint64_t value_ = 0;
   uint64_t drawn_ = 0;  // While its row is being written.
   uint64_t start_number_ = 0;
-  uint64_t judged_start_ = 0;
+
   bool is_new_ = false;
 };
 

@@ -49,7 +49,11 @@ void OwedAnswers::on(Asker asker, const msg::OwedList& request, Instant) {
   for (const msg::OwedRepair& debt : core_.partitions.owed.list()) {
     if (!core_.partitions.hint_tally.may_deliver(debt.partition)) told.owed.push_back(debt);
   }
-  told.refilling = core_.partitions.refilling.list();
+  const PartitionStates& states = core_.partitions;
+  told.life = states.life;
+  told.accepted = {states.refilling.accepted().begin(), states.refilling.accepted().end()};
+  told.outdated = {states.outdated.begin(), states.outdated.end()};
+  told.refilling = told.incomplete = states.refilling.list();
   const std::vector<PartitionKey> filling = core_.partitions.filling.list();
   told.refilling.insert(told.refilling.end(), filling.begin(), filling.end());
   for (const auto& [partition, changed] : core_.partitions.refilling.returning())
@@ -60,9 +64,7 @@ void OwedAnswers::on(Asker asker, const msg::OwedList& request, Instant) {
 void OwedAnswers::on(Asker asker, const msg::MoveStatus& request, Instant) {
   msg::MoveStatusTold told = answer_to(request, Answer::ok, core_.epoch());
   told.filling = core_.partitions.filling.list();
-  // In doubt it may turn out to have lost everything.
-  for (const PartitionKey& partition :
-       core_.partitions.in_doubt ? core_.partitions.held() : core_.partitions.refilling.list())
+  for (const PartitionKey& partition : core_.partitions.refilling.list())
     if (has_registers(partition)) told.silent.push_back(partition);
   for (const auto& [partition, changed] : core_.partitions.refilling.returning())
     if (changed != 0) told.returning.push_back(partition);
@@ -121,6 +123,8 @@ void OwedAnswers::return_to_rounds() {
 }
 
 void OwedAnswers::on(Asker asker, const msg::OwedPaid& request, Instant) {
+  if (request.life != 0 && request.life != core_.partitions.life)
+    return core_.answers.answer(asker, answer_to(request, Answer::late, core_.epoch()));
   WriteBatch batch;
   Answer answer = Answer::ok;
   std::vector<msg::OwedRepair> paid;

@@ -28,6 +28,7 @@ Answer PartitionStates::place(Epoch planned, const PartitionKey& partition,
   const PartitionRow* row = map->row(partition);
   if (row == nullptr) return Answer::not_found;
   if (planned < row->changed && !KV_PLANTED(serve_older_plans)) return Answer::stale_epoch;
+  if (outdated.contains(partition)) return Answer::refilling;
   *standing = standing_of(*row, member);
   return Answer::ok;
 }

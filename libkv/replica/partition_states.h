@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <vector>
 
 #include "libkv/model/cluster_map.h"
@@ -32,7 +33,8 @@ struct PartitionStates {
 
   Epoch epoch() const { return map ? map->epoch : 0; }
 
-  /// no_map, invalid (the key), not_found (the keyspace), stale_epoch, or ok with `*placed`.
+  /// no_map, invalid (the key), not_found (the keyspace), stale_epoch, refilling (the copy is
+  /// outdated), or ok with `*placed`.
   /// REQUIRES: planned <= epoch().
   Answer place(Epoch planned, KeyspaceId keyspace, BytesView key, Placed* placed) const;
   /// The same for a partition.
@@ -64,6 +66,11 @@ struct PartitionStates {
     return in_doubt || refilling.is_silent(partition);
   }
 
+  /// True if only the overdue verdict keeps the copy from counting, so a sloppy read may use it.
+  bool is_merely_unjudged(const PartitionKey& partition) const {
+    return in_doubt && doubt_is_overdue && has_counted && !refilling.contains(partition);
+  }
+
   const MemberNumber member;
   MapPointer map;
   Rounds rounds;
@@ -71,6 +78,11 @@ struct PartitionStates {
   Refilling refilling;
   Filling filling;
   bool in_doubt = false;  ///< Whether it has lost anything is not known yet: as if it refilled.
+  bool doubt_is_overdue = false;  ///< A verdict usually comes sooner: sloppy requests go on.
+  bool has_counted = false;       ///< The directory has counted at an earlier start.
+  uint64_t life = 0;              ///< As in msg::OwedTold.
+  /// Copies that have missed a purge. They serve nothing until they are dropped or adopted.
+  std::set<PartitionKey> outdated;
   Owed owed;
   HintTally hint_tally;
 

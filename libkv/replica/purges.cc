@@ -7,6 +7,7 @@
 #include "libkv/base/planted.h"
 #include "libkv/codec/record_codec.h"
 #include "libkv/model/clock_trim.h"
+#include "libkv/model/map_change.h"
 #include "libkv/model/register.h"
 #include "libkv/replica/answer_to.h"
 #include "libkv/replica/key_listing.h"
@@ -230,46 +231,75 @@ void Purges::finish_one(const std::shared_ptr<Purging>& purging, Answer answer) 
 /// whose own is below the floor has missed one: its disk was set back, or it has come back to a
 /// member that still had it. Not where it is the only one: nobody else could refill it.
 void Purges::keep_up(const MapPointer& before) {
+  PartitionStates& states = core_.partitions;
   std::vector<PartitionKey> stale, kept_up;
+  WriteBatch marks;
   waits_ = false;
-  const std::vector<PartitionKey> held = core_.partitions.held();
-  for (const PartitionKey& partition : held) {
-    const PartitionRow& row = *core_.partitions.map->row(partition);
-    const Round here = core_.partitions.rounds.of(partition);
+  const std::set<PartitionKey> outdated = std::exchange(states.outdated, {});
+  for (const PartitionKey& partition : states.held()) {
+    const PartitionRow& row = *states.map->row(partition);
+    const Round here = states.rounds.of(partition);
     if (here >= row.round) continue;
-    if (here < row.floor && row.slots.size() > 1 && !KV_PLANTED(keep_stale_copies)) {
-      stale.push_back(partition);
-    } else if (core_.partitions.in_doubt || core_.partitions.refilling.contains(partition)) {
+    if (here < row.floor && states.refilling.accepted().contains(partition)) {
+      kept_up.push_back(partition);
+    } else if (here < row.floor && row.slots.size() > 1 && !KV_PLANTED(keep_stale_copies)) {
+      // A copy that is new here is being filled anyway.
+      const bool fills = standing_of(row, states.member).filling;
+      if (!fills || !is_new_here(partition, before)) states.refilling.mark(partition, &marks);
+      states.outdated.insert(partition);
+      const bool is_kept = outdated.contains(partition) && !drops_wait_;
+      const bool has_keyspace = is_used(*states.map, *states.map->placement(partition.placement));
+      if (!has_keyspace || (!is_kept && may_drop_at_once(partition))) stale.push_back(partition);
+    } else if (states.in_doubt || states.refilling.contains(partition)) {
       waits_ = true;  // It may lack deletes that this purge is about.
     } else {
       kept_up.push_back(partition);
     }
   }
-  for (const PartitionKey& partition : drop_stale(stale, held, before))
-    kept_up.push_back(partition);
+  const bool is_marked = marks.empty() || core_.store.apply(marks);
+  const std::vector<PartitionKey> dropped =
+      is_marked ? drop_stale(stale) : std::vector<PartitionKey>();
+  drops_wait_ = dropped.size() < stale.size();
+  kept_up.insert(kept_up.end(), dropped.begin(), dropped.end());
+  catch_up(kept_up);
+}
+
+void Purges::catch_up(const std::vector<PartitionKey>& partitions) {
   WriteBatch batch;
-  for (const PartitionKey& partition : kept_up)
+  for (const PartitionKey& partition : partitions) {
     core_.partitions.rounds.raise(partition, core_.partitions.map->row(partition)->round, &batch);
+    core_.partitions.outdated.erase(partition);
+  }
   // Should this fail, memory has it, and a restart finds the copies behind.
   if (!batch.empty()) (void)core_.store.apply(batch);
 }
 
-/// Returns the copies that were dropped; the others are tried again. They refill, unless they are
-/// new here: then they are being filled anyway.
-std::vector<PartitionKey> Purges::drop_stale(const std::vector<PartitionKey>& stale,
-                                             const std::vector<PartitionKey>& held,
-                                             const MapPointer& before) {
+bool Purges::is_new_here(const PartitionKey& partition, const MapPointer& before) const {
+  const PartitionRow* earlier = before ? before->row(partition) : nullptr;
+  return before && (earlier == nullptr || !is_slot(*earlier, core_.partitions.member));
+}
+
+/// True if the copy cannot be the last one that is left: it is empty, or still to be filled.
+bool Purges::may_drop_at_once(const PartitionKey& partition) const {
+  const PartitionRow& row = *core_.partitions.map->row(partition);
+  if (standing_of(row, core_.partitions.member).filling) return true;
+  const auto records = core_.store.engine.iterate(partition_range(Space::own, partition));
+  return (!records->valid() && records->status()) || KV_PLANTED(drop_the_last_copy);
+}
+
+void Purges::on(Asker asker, const msg::DropCopy& request, Instant) {
+  std::vector<PartitionKey> stale;
+  for (const PartitionKey& partition : core_.partitions.outdated)
+    if (std::ranges::binary_search(request.partitions, partition)) stale.push_back(partition);
+  catch_up(drop_stale(stale));
+  core_.answers.answer(asker, answer_to(request, Answer::ok, core_.epoch()));
+}
+
+/// Returns the copies that were dropped. REQUIRES: `stale` is sorted.
+std::vector<PartitionKey> Purges::drop_stale(const std::vector<PartitionKey>& stale) {
   std::vector<PartitionKey> dropped;
   if (stale.empty()) return dropped;
-  WriteBatch marks;
-  for (const PartitionKey& partition : stale) {
-    const PartitionRow* earlier = before ? before->row(partition) : nullptr;
-    const bool is_new =
-        before && (earlier == nullptr || !is_slot(*earlier, core_.partitions.member));
-    if (!is_new) core_.partitions.refilling.mark(partition, &marks);
-  }
-  waits_ = true;
-  if (!marks.empty() && !core_.store.apply(marks)) return dropped;
+  const std::vector<PartitionKey> held = core_.partitions.held();
   std::vector<PartitionKey> rest;
   std::set_difference(held.begin(), held.end(), stale.begin(), stale.end(),
                       std::back_inserter(rest));
@@ -288,7 +318,7 @@ std::vector<PartitionKey> Purges::drop_stale(const std::vector<PartitionKey>& st
 }
 
 void Purges::on_time() {
-  if (waits_) keep_up(core_.partitions.map);
+  if (waits_ || drops_wait_) keep_up(core_.partitions.map);
 }
 
 }  // namespace kv

@@ -164,6 +164,8 @@ void Reads::tell_read(ReadStep& step, Answer answer) {
         step.placed.standing.filling || core_.partitions.in_doubt ||
         (step.placed.standing.slot && core_.partitions.refilling.contains(step.placed.partition) &&
          !KV_PLANTED(serve_while_refilling));
+    done.unjudged =
+        !step.placed.standing.filling && core_.partitions.is_merely_unjudged(step.placed.partition);
   } else {
     ++core_.counters.refused;
   }

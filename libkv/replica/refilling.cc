@@ -31,12 +31,14 @@ Result<Refilling> Refilling::load(Engine& engine, UnreadableRows* unreadable) {
 void Refilling::mark(const PartitionKey& partition, WriteBatch* batch) {
   returning_.erase(partition);
   if (partitions_.insert(partition).second) {
+    accepted_.erase(partition);
     batch->put(partition_row_key(Space::refilling, partition), {});
   }
 }
 
 void Refilling::mark_all(WriteBatch* batch) {
   all_ = true;
+  accepted_.clear();
   batch->put(refilling_all_key(), {});
 }
 

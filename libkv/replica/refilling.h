@@ -57,7 +57,16 @@ class Refilling {
   void forget(const PartitionKey& partition) {
     partitions_.erase(partition);
     returning_.erase(partition);
+    accepted_.erase(partition);
   }
+
+  /// Notes that an admin has accepted the loss in this copy: its refill may end without a whole
+  /// source. The note is in memory only, and ends with the mark or with a new loss.
+  void accept_loss(const PartitionKey& partition) {
+    if (is_silent(partition)) accepted_.insert(partition);
+  }
+  const std::set<PartitionKey>& accepted() const { return accepted_; }
+
   /// In place of end() and forget() where there are linearizable keys. `changed`: its row's epoch.
   bool end_but_for_rounds(const PartitionKey& partition, Epoch changed, WriteBatch* batch) const;
   void await_change(const PartitionKey& partition, Epoch changed) {
@@ -83,6 +92,7 @@ class Refilling {
   bool hints_lost_ = false;
   std::set<PartitionKey> partitions_;
   std::map<PartitionKey, Epoch> returning_;
+  std::set<PartitionKey> accepted_;
 };
 
 }  // namespace kv

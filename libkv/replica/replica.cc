@@ -110,6 +110,7 @@ void Replica::on_tick() {
   core_.clients.on_time(now);
   core_.incarnation.on_time(now);
   core_.draw_incarnation_if_due();
+  core_.partitions.doubt_is_overdue = now - doubt_began_ >= core_.settings.judgement_wait_max;
   gate_.on_time(now);
   if (gate_.waiting() > 0 && wanted_ > core_.epoch()) core_.signals.map_wanted(wanted_);
   promotion_.on_time(now);
@@ -131,20 +132,32 @@ void Replica::on_start_judged(bool known) {
   core_.draw_incarnation_if_due();
 }
 
-Status Replica::end_doubt(bool lost) {
-  if (lost) KV_TRY(damage_.mark_all_refilling());
+void Replica::begin_in_doubt(bool has_counted) {
+  core_.partitions.in_doubt = true;
+  core_.partitions.doubt_is_overdue = false;
+  core_.partitions.has_counted = has_counted;
+  core_.partitions.life = core_.random.next() | 1;
+  doubt_began_ = core_.now();
+}
+
+void Replica::end_doubt() {
   core_.partitions.in_doubt = false;
   if (core_.partitions.map) purges_.keep_up(nullptr);
-  // Noted before the marks are durable, the verdict and they could be forgotten by one crash.
-  core_.store.durable.when_all_durable([this](const Status& durable) {
-    const auto noted = [this](const Status& status) {
-      if (status) return core_.incarnation.judged_row_written();
-      core_.environment.log.error("verdict_not_noted", {{"why", status.error().what}});
-    };
-    if (!durable) return noted(durable);
-    core_.store.commit(core_.incarnation.judged_row(), noted);
-  });
-  return {};
+}
+
+void Replica::note_behind(std::function<void(const Status&)> done) {
+  begin_in_doubt(false);
+  if (core_.store.stopping) return done(fail(ErrorKind::unavailable, "the node is stopping"));
+  if (!core_.incarnation.is_new() && core_.incarnation.on_amnesia())
+    core_.draw_incarnation_if_due();
+  if (const Status marked = damage_.mark_all_refilling(); !marked) return done(marked);
+  core_.store.durable.when_all_durable(std::move(done));
+}
+
+void Replica::accept_loss(const std::vector<PartitionKey>& partitions) {
+  for (const PartitionKey& partition : partitions)
+    core_.partitions.refilling.accept_loss(partition);
+  if (core_.partitions.map) purges_.keep_up(nullptr);
 }
 
 // The moment that the mint names, by this process's clock. One of an earlier run is past.

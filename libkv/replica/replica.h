@@ -98,12 +98,18 @@ class Replica {
   /// The voters' word. Not known: another one is drawn, and signalled.
   void on_start_judged(bool known);
 
-  /// Until the voters have said whether this directory is behind, nothing it answers is to count
-  /// for strict reads.
-  void begin_in_doubt() { core_.partitions.in_doubt = true; }
-  /// The voters have said it. `lost`: the directory is behind, and every partition refills. The
-  /// verdict counts as heard once that is durable. Errors: the engine's; then the doubt goes on.
-  Status end_doubt(bool lost);
+  /// Until the voters have confirmed this start, the node counts for no strict or cp request, and
+  /// for no repair, move or purge. `has_counted`: the directory has counted at an earlier start.
+  void begin_in_doubt(bool has_counted);
+  void end_doubt();
+  bool doubt_is_overdue() const {
+    return core_.partitions.in_doubt && core_.partitions.doubt_is_overdue;
+  }
+  /// The directory is behind: the doubt begins again, and every partition refills. Calls `done`
+  /// once that is durable, or with the engine's error.
+  void note_behind(std::function<void(const Status&)> done);
+  /// An admin accepts what these partitions have lost. Copies that have missed a purge are kept.
+  void accept_loss(const std::vector<PartitionKey>& partitions);
 
   /// On a full disk values are refused with no_space, and deletes are taken.
   void note_full_disk(bool is_full) { core_.store.disk_is_full = is_full; }
@@ -179,7 +185,8 @@ class Replica {
   MapGate gate_;
   const WaitingRequests waiting_;  // For a newer map.
   Epoch wanted_ = 0;               // The newest map that a waiting request was planned with.
-  Instant next_retry_{};           // Of partitions that could not be read through.
+  Instant doubt_began_{};
+  Instant next_retry_{};  // Of partitions that could not be read through.
 };
 
 /// Whether `part` serves such requests.
@@ -194,6 +201,12 @@ template <typename Request>
 constexpr bool kIsOfClients =
     std::is_same_v<Request, msg::Mint> || std::is_same_v<Request, msg::Read> ||
     std::is_same_v<Request, msg::ScanPage> || std::is_same_v<Request, msg::RegisterStep>;
+
+/// True for requests whose answers let a move, a purge or a refill go on.
+template <typename Request>
+constexpr bool kNeedsVerdict =
+    std::is_same_v<Request, msg::MoveStatus> || std::is_same_v<Request, msg::PurgeStatus> ||
+    std::is_same_v<Request, msg::DeadKeys> || std::is_same_v<Request, msg::OwedPaid>;
 
 template <typename Request>
 void Replica::serve(Asker asker, const Request& request) {
@@ -216,6 +229,8 @@ void Replica::serve(Asker asker, const Request& request) {
 
 template <typename Request>
 void Replica::take_up(Asker asker, const Request& request, Instant deadline) {
+  if (kNeedsVerdict<Request> && core_.partitions.in_doubt)
+    return core_.answers.answer(asker, answer_to(request, Answer::busy, core_.epoch()));
   const auto offer = [&]<typename Part>(Part& part) {
     if constexpr (Serves<Part, Request>) part.on(asker, request, deadline);
   };

@@ -29,7 +29,8 @@ Answer Scans::plan(const msg::ScanPage& request, std::vector<Source>* sources,
     const Standing standing = standing_of(row, core_.partitions.member);
     if (!standing.any()) continue;
     if (request.epoch < row.changed) return Answer::stale_epoch;
-    if (standing.holds_own()) add(request, Space::own, partition, sources);
+    if (standing.holds_own() && !core_.partitions.outdated.contains(partition))
+      add(request, Space::own, partition, sources);
     if (core_.partitions.hint_tally.may_hold(partition))
       add(request, Space::hint, partition, sources);
     if (standing.filling || core_.partitions.in_doubt ||
@@ -116,6 +117,19 @@ void Scans::begin(const Asked& asked) {
       });
 }
 
+std::vector<PartitionId> Scans::merely_unjudged(KeyspaceId id,
+                                                std::vector<PartitionId> refilling) const {
+  const PartitionStates& states = core_.partitions;
+  const Keyspace* keyspace = states.map->keyspace(id);
+  if (keyspace == nullptr) return {};
+  std::erase_if(refilling, [&](PartitionId partition) {
+    const PartitionKey key{keyspace->placement, partition};
+    return !states.is_merely_unjudged(key) ||
+           standing_of(*states.map->row(key), states.member).filling;
+  });
+  return refilling;
+}
+
 void Scans::finish(Asker asker, const msg::ScanPage& request, Result<ScanMerge::Page>* page,
                    const std::vector<PartitionId>& refilling, Instant deadline) {
   msg::ScanPageDone done = answer_to(request, Answer::ok, core_.epoch());
@@ -128,6 +142,7 @@ void Scans::finish(Asker asker, const msg::ScanPage& request, Result<ScanMerge::
     done.exhausted = (*page)->exhausted;
     done.record_bytes = (*page)->record_bytes;
     done.refilling = refilling;
+    done.unjudged = merely_unjudged(request.keyspace, refilling);
     done.outlined = request.outlined;
   }
   core_.answers.answer(asker, done);

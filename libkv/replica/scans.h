@@ -46,6 +46,7 @@ class Scans {
               std::vector<PartitionId>* refilling) const;
   void add(const msg::ScanPage& request, Space space, const PartitionKey& partition,
            std::vector<Source>* sources) const;
+  std::vector<PartitionId> merely_unjudged(KeyspaceId id, std::vector<PartitionId> refilling) const;
   void finish(Asker asker, const msg::ScanPage& request, Result<ScanMerge::Page>* page,
               const std::vector<PartitionId>& refilling, Instant deadline);
 

@@ -34,6 +34,7 @@ void TreeAnswers::answer_when_durable(Asker asker, const Request& request, Told 
 
 void TreeAnswers::on(Asker asker, const msg::TreeRoots& request, Instant) {
   msg::TreeRootsTold told = answer_to(request, Answer::ok, core_.epoch());
+  told.in_doubt = core_.partitions.in_doubt;
   for (const PartitionKey& partition : request.partitions) {
     if (place(request.epoch, partition) != Answer::ok) continue;
     const MerkleTree* tree = core_.store.leaves.tree(partition);
@@ -66,6 +67,7 @@ void TreeAnswers::on(Asker asker, const msg::TreeLeaves& request, Instant) {
           encode_short_nodes(request.within, std::exchange(told.leaves, {}), request.salt);
   }
   told.refilling = is_refilling(request.partition);
+  told.in_doubt = core_.partitions.in_doubt;
   told.streams = true;
   told.keys = tree->keys();
   answer_when_durable(asker, request, std::move(told));

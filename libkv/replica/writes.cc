@@ -35,17 +35,20 @@ Answer Writes::admit_content(const msg::Mint& request, const Placed& placed) con
   if (!core_.incarnation.is_ready()) return Answer::busy;
   if (!request.hint_for.empty()) return Answer::ok;
   if (!placed.standing.mints) return Answer::not_replica;
+  if (KV_PLANTED(serve_while_refilling)) return Answer::ok;
   // Whether it has lost what it would mint over is not known yet.
-  if (core_.partitions.in_doubt && !KV_PLANTED(serve_while_refilling)) return Answer::busy;
-  if (core_.partitions.refilling.contains(placed.partition) && !KV_PLANTED(serve_while_refilling)) {
-    return Answer::refilling;
-  }
-  return Answer::ok;
+  const PartitionStates& states = core_.partitions;
+  if (states.in_doubt && !states.doubt_is_overdue) return Answer::busy;
+  const bool is_whole = !states.in_doubt && !states.refilling.contains(placed.partition);
+  return is_whole || request.last_resort ? Answer::ok : Answer::refilling;
 }
 
 Answer Writes::admit_content(const msg::Merge& request, const Placed& placed) const {
   if (!request.record.is_empty() && request.record.kind != placed.kind) return Answer::invalid;
   if (core_.store.disk_is_full && request.record.value_bytes() > 0) return Answer::no_space;
+  // No voter may know of this start, and another directory could take its place unnoticed.
+  if (core_.partitions.in_doubt && !request.tentative && !KV_PLANTED(acknowledge_in_doubt))
+    return core_.partitions.doubt_is_overdue ? Answer::refilling : Answer::busy;
   // It was read before a purge that has happened here.
   const bool as_hint = !request.hint_for.empty();
   if (request.round < core_.partitions.floor_of(placed.partition, as_hint))
@@ -300,8 +303,10 @@ bool Writes::join_hint(StoredHint* hint, bool existed, const msg::Merge& request
 
 void Writes::acknowledge(const Step<msg::Merge>& step, const Record& held, const Written& written) {
   Acknowledgement merged{step.asker, step.request.id, false, written.digest, nullptr};
-  if (CausalContext older = older_siblings(step.request.record, held); !older.empty())
-    merged.older = std::make_unique<CausalContext>(std::move(older));
+  const Record& incoming = step.request.record;
+  CausalContext older =
+      step.request.deletes ? siblings_to_delete(incoming, held) : older_siblings(incoming, held);
+  if (!older.empty()) merged.older = std::make_unique<CausalContext>(std::move(older));
   auto tell = tell_when_durable(std::move(merged));
   // What was found unchanged may itself not be durable yet.
   if (written.sequence == 0) return core_.store.durable.when_all_durable(std::move(tell));
@@ -356,6 +361,7 @@ void Writes::run_take_over(const Place& place, const Record& incoming, const Res
   // The map may have taken the partition away again while the key was parked.
   const PartitionRow* row = core_.partitions.map->row(place.partition);
   if (row == nullptr || !is_slot(*row, core_.partitions.member)) return then(Answer::not_replica);
+  if (core_.partitions.outdated.contains(place.partition)) return then(Answer::busy);
   const auto held = decode(place, found);
   if (!held) return then(answer_of(held.error()));
   StoredHint after = held->hint;

@@ -39,8 +39,8 @@ AdminDesk::AdminDesk(Environment& environment, Transport& transport, const Membe
       self_(self),
       watch_(watch),
       outbox_(outbox),
-      own_node_(transport.connect(self.endpoint(DaemonKind::node))),
-      own_repair_(transport.connect(self.endpoint(DaemonKind::repair))),
+      own_node_(transport.connect(self.endpoint(DaemonKind::node)), self.number),
+      own_repair_(transport.connect(self.endpoint(DaemonKind::repair)), self.number),
       // Ids must not meet those of operations, whose lowest 16 bits count from 0 upward; a wrong
       // meeting would only be an answer that nobody waits for.
       next_(environment.entropy() | (uint64_t{1} << 63)) {}
@@ -62,19 +62,24 @@ void AdminDesk::on_ask(PeerId from, const msg::Ask& ask, Report own, Instant now
   if (ask.verb == "cluster") return tell(from, ask.id, Answer::ok, "", cluster());
   if (ask.verb == "ring") return tell(from, ask.id, Answer::ok, "", ring());
   if (ask.verb == "keyspaces") return tell(from, ask.id, Answer::ok, "", keyspaces());
-  if (ask.verb == "explain") return gather_explain(from, ask, now);
-  if (ask.verb == "roots" || ask.verb == "verify") return forward(own_node_, from, ask, now);
-  if (ask.verb == "proofs" || ask.verb == "repair") return forward(own_repair_, from, ask, now);
-  if (ask.verb == "keyspace-create") return create_keyspace(from, ask, now);
   if (ask.verb == "propose") return propose_map(from, ask, now);
   if (ask.verb == "map") {
     Report report = Report::object().set("map", encode_map(*watch_.map()));
+    report.set("member", self_.number).set("capabilities", watch_.capabilities());
     return tell(from, ask.id, Answer::ok, "", std::move(report));
   }
+  if (watch_.identity().is_displaced())
+    return tell(from, ask.id, Answer::no_map, watch_.identity().why_displaced(now));
+  if (ask.verb == "explain") return gather_explain(from, ask, now);
+  if (ask.verb == "roots" || ask.verb == "verify" || ask.verb == "accept-loss")
+    return forward(own_node_, from, ask, now);
+  if (ask.verb == "proofs" || ask.verb == "repair") return forward(own_repair_, from, ask, now);
+  if (ask.verb == "vouch") return vouch(from, ask, now);
+  if (ask.verb == "keyspace-create") return create_keyspace(from, ask, now);
   tell(from, ask.id, Answer::invalid, "kv-coordinator knows no verb " + ask.verb);
 }
 
-void AdminDesk::ask_into(Gathering& gathering, PeerId peer, const std::string& place,
+void AdminDesk::ask_into(Gathering& gathering, Addressee peer, const std::string& place,
                          const std::string& verb, const Report& arguments) {
   const msg::RequestId id = ++next_;
   gathering.awaited[id] = place;
@@ -109,7 +114,14 @@ Report AdminDesk::settings_that_differ() const {
   return found;
 }
 
-void AdminDesk::forward(PeerId to, PeerId from, const msg::Ask& ask, Instant now) {
+void AdminDesk::vouch(PeerId from, const msg::Ask& ask, Instant now) {
+  Gathering gathering{from, ask.id, Report::object(), {}, now + kWaitDefault};
+  ask_into(gathering, own_node_, "node", ask.verb, Report());
+  ask_into(gathering, watch_.gossip(), "gossip", ask.verb, Report());
+  start(std::move(gathering));
+}
+
+void AdminDesk::forward(Addressee to, PeerId from, const msg::Ask& ask, Instant now) {
   Gathering gathering{from, ask.id, Report::object(), {}, now + kWaitDefault};
   gathering.report.set("member", self_.number).set("epoch", watch_.view().epoch());
   ask_into(gathering, to, ask.verb, ask.verb, ask.arguments);
@@ -195,18 +207,24 @@ void AdminDesk::propose_keyspace(msg::RequestId id, Change& change, Instant now)
   }
   change.wants_epoch = 0;
   change.base = watch_.view().epoch();
-  outbox_.add(watch_.gossip(), msg::Propose{id, time_to_agree(change.deadline - now),
-                                            std::make_shared<const ClusterMap>(std::move(*next))});
+  outbox_.add(watch_.gossip(),
+              msg::Propose{id, time_to_agree(change.deadline - now),
+                           std::make_shared<const ClusterMap>(std::move(*next)), kOwnCapabilities});
 }
 
 void AdminDesk::propose_map(PeerId from, const msg::Ask& ask, Instant now) {
   const Report* bytes = ask.arguments.find("map");
   Result<ClusterMap> map = decode_map(bytes != nullptr ? bytes->as_text().value_or("") : "");
   if (!map) return tell(from, ask.id, Answer::invalid, map.error().what);
+  if (watch_.identity().is_displaced() && !watch_.identity().may_propose(*map, now))
+    return tell(from, ask.id, Answer::no_map, watch_.identity().why_displaced(now));
+  const Report* bits = ask.arguments.find("capabilities");
+  const Capabilities capabilities = bits != nullptr ? bits->as_unsigned().value_or(0) : 0;
   const msg::RequestId id = ++next_;
   changes_[id] = {from, ask.id, std::nullopt, now + time_of(ask), watch_.view().epoch(), 0};
-  outbox_.add(watch_.gossip(), msg::Propose{id, time_to_agree(time_of(ask)),
-                                            std::make_shared<const ClusterMap>(std::move(*map))});
+  outbox_.add(watch_.gossip(),
+              msg::Propose{id, time_to_agree(time_of(ask)),
+                           std::make_shared<const ClusterMap>(std::move(*map)), capabilities});
 }
 
 void AdminDesk::on_proposed(const msg::Proposed& proposed, Instant now) {
@@ -270,6 +288,9 @@ Report AdminDesk::cluster() const {
   report.set("asked_member", self_.number);
   if (map.moves_paused) report.set("moves_paused", true);
   report.set("wall_time", static_cast<uint64_t>(microseconds_of(clock_.wall())));
+  report.set("cluster_time", static_cast<uint64_t>(microseconds_of(watch_.clock().wall())));
+  if (watch_.identity().is_displaced())
+    report.set("displaced", watch_.identity().why_displaced(clock_.now()));
   report.set("voters", report_of_members(map.voters));
   Report members = Report::array();
   for (const MemberInfo& member : map.members) {

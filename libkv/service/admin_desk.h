@@ -8,6 +8,8 @@
 //   explain            a key: token, partition, slots, and what each replica has
 //   roots              the root hash of each partition at this member's kv-node
 //   verify             has this member's kv-node read partitions through, and tells how far it is
+//   accept-loss        has this member's kv-node accept what the listed partitions have lost
+//   vouch              has this member's kv-node and kv-gossip count without the voters' verdict
 //   keyspaces          all keyspaces with their settings
 //   keyspace-create    a new keyspace: agreed by the voters before it answers
 //   map                the cluster map, encoded: who changes it makes the next one himself
@@ -62,11 +64,12 @@ class AdminDesk {
   void tell(PeerId to, msg::RequestId id, Answer answer, std::string detail, Report report = {});
   void gather_status(PeerId from, const msg::Ask& ask, Report own, Instant now);
   void gather_explain(PeerId from, const msg::Ask& ask, Instant now);
-  void ask_into(Gathering& gathering, PeerId peer, const std::string& place,
+  void ask_into(Gathering& gathering, Addressee peer, const std::string& place,
                 const std::string& verb, const Report& arguments);
   void start(Gathering gathering);
   void finish(const Gathering& gathering);
-  void forward(PeerId to, PeerId from, const msg::Ask& ask, Instant now);
+  void forward(Addressee to, PeerId from, const msg::Ask& ask, Instant now);
+  void vouch(PeerId from, const msg::Ask& ask, Instant now);
   void create_keyspace(PeerId from, const msg::Ask& ask, Instant now);
   void propose_keyspace(msg::RequestId id, Change& change, Instant now);
   void propose_map(PeerId from, const msg::Ask& ask, Instant now);
@@ -79,8 +82,8 @@ class AdminDesk {
   const MemberInfo self_;
   MapWatch& watch_;
   Outbox& outbox_;
-  PeerId own_node_;
-  PeerId own_repair_;
+  Addressee own_node_;
+  Addressee own_repair_;
   std::map<uint64_t, Gathering> gatherings_;
   std::map<msg::RequestId, uint64_t> gathering_of_;
   std::map<msg::RequestId, Change> changes_;

@@ -56,8 +56,7 @@ CoordinatorService::CoordinatorService(Environment& environment, Transport& tran
       self_(self),
       settings_(settings),
       outbox_(transport),
-      watch_(DaemonKind::coordinator, self.number, self.endpoint(DaemonKind::gossip), nullptr,
-             transport, outbox_, environment.clock.now()),
+      watch_(environment, DaemonKind::coordinator, self, nullptr, transport, outbox_),
       routing_(self.number, settings.routing),
       admin_(environment, transport, self, watch_, outbox_),
       handover_(self.number, environment.entropy(), transport, watch_, outbox_),
@@ -82,11 +81,13 @@ struct CoordinatorService::Receiver {
   void on(msg::ScanPageDone&& answer) const { service.route(std::move(answer), now); }
   void on(msg::Done&& answer) const { service.route(std::move(answer), now); }
   void on(msg::ViewTold&& told) const {
-    if (service.watch_.on_view_told(told, now)) service.on_view(now);
+    const bool has_changed = service.watch_.on_view_told(told, now);
+    service.wall_ = service.watch_.clock().wall();
+    if (has_changed) service.on_view(now);
   }
   void on(msg::Hello&& hello) const {
-    service.outbox_.add(from, msg::HelloDone{hello.id, 0, "kv-coordinator " KV_VERSION,
-                                             service.self_.number, service.watch_.view().epoch()});
+    service.outbox_.add(
+        from, service.watch_.identity().introduce(hello.id, 0, service.watch_.view().epoch()));
   }
   void on(msg::HelloDone&& told) const { service.routing_.hear_clock(told.member, told.now, now); }
   void on(msg::Ask&& ask) const {
@@ -150,16 +151,18 @@ bool CoordinatorService::knows(BytesView key) const {
 // be judged by an earlier moment.
 void CoordinatorService::on_frame(PeerId from, Frame frame, Instant) {
   const Instant now = environment_.clock.now();
-  wall_ = environment_.clock.wall();
+  wall_ = watch_.clock().wall();
   const Receiver receiver{*this, from, now};
   // Judged for each frame: what was taken away holds for connections that stand, too.
   if (const std::string key = transport_.key_of(from); !key.empty()) {
     const ClientAccess* access = watch_.map() ? watch_.map()->client(key) : nullptr;
-    static_cast<void>(dispatch(frame, watch_.cluster(), environment_.log, &frames_,
-                               ClientReceiver{receiver, access}));
+    static_cast<void>(dispatch(
+        frame, watch_.cluster(), environment_.log, &frames_, [](const FrameHead&) { return true; },
+        ClientReceiver{receiver, access}));
     return;
   }
-  watch_.want(dispatch(frame, watch_.cluster(), environment_.log, &frames_, receiver));
+  watch_.want(dispatch(from, frame, now, watch_.identity(), watch_.cluster(), environment_.log,
+                       &frames_, receiver));
 }
 
 template <typename Reply>
@@ -187,9 +190,13 @@ bool CoordinatorService::admit(const Request& request, PeerId client, const Keys
   if (!watch_.map()) return no(Answer::no_map, "this coordinator has no cluster map yet");
   // Nobody tells a member that has gone who is up.
   const MemberInfo* self = watch_.map()->member(self_.number);
-  if (self == nullptr || self->state == MemberState::dead)
+  if (self == nullptr || (self->state == MemberState::dead && !KV_PLANTED(count_the_dead)))
     return no(Answer::no_map,
               "member " + std::to_string(self_.number) + " is not in the cluster any more");
+  if (watch_.identity().is_displaced())
+    return no(Answer::no_map, watch_.identity().why_displaced(environment_.clock.now()));
+  if (watch_.clock().is_pending())
+    return no(Answer::busy, "this member has just started, and waits for the others' clocks");
   const size_t open = operations() + in_rounds_ + handover_.open();
   if (open >= settings_.operations_max) {
     ++counters_.busy;
@@ -494,16 +501,20 @@ CoordinatorActions CoordinatorService::no_actions() {
 void CoordinatorService::send(const std::vector<ToNode>& requests,
                               std::vector<msg::RequestId>* not_sent) {
   for (const ToNode& request : requests) {
-    const PeerId peer = watch_.node(request.to);
+    const Addressee to = watch_.node(request.to);
+    const bool is_dead = watch_.map()->is_dead(request.to) && !KV_PLANTED(count_the_dead);
+    const PeerId peer = is_dead ? PeerId::none : to.peer;
     std::visit(
         [&](const auto& message) {
           // A search cannot do without a certain member: its question waits for the connection,
           // and only the dead are not waited for.
           constexpr bool kWaits = std::is_same_v<std::decay_t<decltype(message)>, msg::FindPut>;
-          const bool is_lost = peer == PeerId::none ||
-                               (kWaits ? transport_.is_dead(peer) : transport_.is_away(peer));
+          const bool is_lost =
+              peer == PeerId::none ||
+              (kWaits ? transport_.is_dead(peer)
+                      : transport_.is_away(peer) || watch_.identity().leads_elsewhere(request.to));
           if (is_lost) not_sent->push_back(message.id);
-          if (peer != PeerId::none && (kWaits || !is_lost)) outbox_.add(peer, message);
+          if (peer != PeerId::none && (kWaits || !is_lost)) outbox_.add(to, message);
         },
         request.message);
   }
@@ -654,7 +665,7 @@ Instant CoordinatorService::next_wake() const {
 }
 
 void CoordinatorService::on_tick(Instant now) {
-  wall_ = environment_.clock.wall();
+  wall_ = watch_.clock().wall();
   watch_.on_tick(now);
   admin_.on_tick(now);
   for (const auto& [client, late] : handover_.on_tick(now)) reply(client, late);
@@ -730,6 +741,7 @@ Report CoordinatorService::status() const {
   Report silent = Report::array();
   for (const MemberNumber member : routing_.silent(environment_.clock.now())) silent.append(member);
   report.set("silent", std::move(silent));
+  watch_.identity().report(environment_.clock.now(), &report);
   report.set("frames", frames_.frames).set("frames_refused", frames_.refused);
   return report;
 }

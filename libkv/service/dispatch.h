@@ -1,9 +1,10 @@
-// What every service does with a frame: parse it, refuse another cluster's, and hand its messages
-// to an object with one `on(msg::X)` for each type that it takes.
+// What every service does with a frame: parse it, refuse another cluster's or member's, and hand
+// its messages to an object with one `on(msg::X)` for each type that it takes.
 #pragma once
 
 #include "libkv/base/log.h"
 #include "libkv/model/ids.h"
+#include "libkv/service/identity.h"
 #include "libkv/service/packing.h"
 #include "libkv/wire/frame_codec.h"
 
@@ -15,11 +16,28 @@ struct DispatchCounters {
   uint64_t wrong_cluster = 0;
 };
 
-/// `own` may be none: then any cluster's frames are taken. Returns the epoch that the frame's
-/// sender has, 0 if the frame was refused.
+/// Takes the messages that concern a daemon's identity, and hands on all others.
 template <typename Handler>
+struct Identifying {
+  Identity& identity;
+  Handler& handler;
+  Instant now;
+
+  template <typename M>
+  requires TakesMessage<Handler, M>
+  void on(M&& message) { handler.on(std::forward<M>(message)); }
+  void on(msg::Misaddressed&& refusal) { identity.on_misaddressed(refusal, now); }
+  void on(msg::HelloDone&& answer) {
+    if (identity.take_probe_answer(answer, now)) return;
+    if constexpr (TakesMessage<Handler, msg::HelloDone>) handler.on(std::move(answer));
+  }
+};
+
+/// `own` may be none: then any cluster's frames are taken. `admits` is asked with the frame's head.
+/// Returns the epoch that the frame's sender has, 0 if the frame was refused.
+template <typename Admits, typename Handler>
 Epoch dispatch(const Frame& frame, const ClusterId& own, Log& log, DispatchCounters* counters,
-               Handler&& handler) {
+               Admits&& admits, Handler&& handler) {
   ++counters->frames;
   FrameParser parser(frame);
   if (!parser.status()) {
@@ -33,6 +51,7 @@ Epoch dispatch(const Frame& frame, const ClusterId& own, Log& log, DispatchCount
     log.warning("frame_of_another_cluster", {{"own", own.to_hex()}, {"theirs", theirs.to_hex()}});
     return 0;
   }
+  if (!admits(parser.head())) return 0;
   const Epoch epoch = parser.head().epoch;
   Unpacking unpacking(handler);
   Status status = parser.for_each(unpacking);
@@ -42,6 +61,16 @@ Epoch dispatch(const Frame& frame, const ClusterId& own, Log& log, DispatchCount
     log.warning("frame_refused", {{"reason", status.error().what}});
   }
   return epoch;
+}
+
+/// The same for a frame from a peer that is trusted like a member.
+template <typename Handler>
+Epoch dispatch(PeerId from, const Frame& frame, Instant now, Identity& identity,
+               const ClusterId& own, Log& log, DispatchCounters* counters, Handler&& handler) {
+  return dispatch(
+      frame, own, log, counters,
+      [&](const FrameHead& head) { return identity.admit(from, head, now); },
+      Identifying<std::remove_reference_t<Handler>>{identity, handler, now});
 }
 
 }  // namespace kv

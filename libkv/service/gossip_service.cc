@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "libkv/base/planted.h"
 #include "libkv/model/map_change.h"
 #include "libkv/model/member_settings.h"
 
@@ -24,7 +25,7 @@ Result<std::unique_ptr<GossipService>> GossipService::open(Environment& environm
                                                            const MemberInfo& self,
                                                            const GossipSettings& settings) {
   GossipStore store(directory.meta());
-  KV_ASSIGN(GossipStore::Contents contents, store.open());
+  KV_ASSIGN(GossipStore::Contents contents, store.open(environment.entropy()));
   if (contents.map) KV_TRY(directory.bind(contents.map->cluster));
   const Instant now = environment.clock.now();
   GossipActions actions;
@@ -45,6 +46,8 @@ GossipService::GossipService(Environment& environment, Transport& transport,
       store_(directory.meta()),
       outbox_(transport),
       peers_(transport),
+      identity_(environment, DaemonKind::gossip, self, outbox_, peers_),
+      store_is_new_(contents.start_number == 1),
       detector_(detector_settings(self.number, contents.start_number),
                 Random(environment.entropy()), contents.map, now),
       spread_({self.number, directory.store_id(), settings.seeds.size()},
@@ -55,6 +58,8 @@ GossipService::GossipService(Environment& environment, Transport& transport,
       starts_({self.number, directory.store_id()}, std::move(contents.starts), contents.map,
               actions),
       inquiry_({}, Random(environment.entropy()), contents.map),
+      own_start_(self.number, std::move(contents.lineage), Random(environment.entropy())),
+      capabilities_(self.number, std::move(contents.capabilities)),
       board_({self.number}) {
   for (const Endpoint& seed : settings.seeds) seeds_.push_back(transport.connect(seed));
   if (!contents.map) {
@@ -70,6 +75,9 @@ GossipService::GossipService(Environment& environment, Transport& transport,
   tell_differences(*contents.map);
   peers_.set_map(*contents.map);
   outbox_.set_head({contents.map->cluster, contents.map->epoch});
+  identity_.on_map(contents.map);
+  own_start_.on_map(*contents.map);
+  clocks_.on_map(*contents.map, now);
 }
 
 /// Takes the messages of one frame.
@@ -78,13 +86,13 @@ struct GossipService::Receiver {
   PeerId from;
   Instant now;
   GossipActions actions;
+  Epoch epoch = 0;  ///< Of the sender's map.
 
   AskerId asker() const { return AskerId{static_cast<uint64_t>(from)}; }
   void done() { service.perform(std::exchange(actions, {}), now); }
 
   void on(msg::Heartbeats&& heartbeats) {
-    service.detector_.on_heartbeats(heartbeats, now, actions);
-    service.spread_.on_heard(heartbeats.from, asker(), heartbeats.epoch, now, actions);
+    service.on_heartbeats(heartbeats, asker(), now, actions);
     done();
   }
   void on(msg::MapPull&& pull) {
@@ -96,6 +104,7 @@ struct GossipService::Receiver {
     done();
   }
   void on(msg::Prepare&& prepare) {
+    service.set_abstention(false);
     service.voter_.on_prepare(prepare, asker(), actions);
     done();
   }
@@ -104,6 +113,7 @@ struct GossipService::Receiver {
     done();
   }
   void on(msg::Accept&& accept) {
+    service.set_abstention(false);
     service.voter_.on_accept(accept, asker(), now, actions);
     done();
   }
@@ -112,7 +122,7 @@ struct GossipService::Receiver {
     done();
   }
   void on(msg::Propose&& propose) {
-    service.propose(propose, asker(), now, actions);
+    service.vet({std::move(propose), asker(), now}, now, actions);
     done();
   }
   void on(msg::Proposed&& proposed) {
@@ -120,16 +130,31 @@ struct GossipService::Receiver {
     done();
   }
   void on(msg::Watch&& watch) {
-    service.board_.on_watch(watch, asker(), service.news(), now, actions);
+    service.board_.on_watch(watch, asker(), service.news(now), now, actions);
     service.detector_.on_daemons_up(service.state_bits(), now, actions);
     done();
   }
   void on(msg::StartShown&& shown) {
-    service.inquiry_.on_shown(shown, asker(), now, actions);
+    if (!service.identity_.is_displaced()) service.inquiry_.on_shown(shown, asker(), now, actions);
     done();
   }
   void on(msg::StartVote&& vote) {
-    service.starts_.on_vote(vote, asker(), actions);
+    if (service.judges(vote, epoch, asker(), actions))
+      service.starts_.on_vote(vote, asker(), actions);
+    done();
+  }
+  void on(msg::StoreVote&& store) {
+    if (service.judges(store.vote, epoch, asker(), actions))
+      service.starts_.on_vote(store.vote, asker(), actions, DaemonKind::gossip);
+    done();
+  }
+  void on(msg::StartRecords&& records) {
+    service.starts_.on_records(records, actions);
+    done();
+  }
+  void on(msg::HelloDone&& answer) {
+    service.capabilities_.on_hello_done(answer);
+    service.look_at_capabilities(now, actions);
     done();
   }
   void on(msg::StartVoted&& voted) {
@@ -139,21 +164,49 @@ struct GossipService::Receiver {
   void on(msg::Introduce&& introduce) {
     MemberInfo self = service.self_;
     self.store_id = service.directory_.store_id();
-    service.outbox_.add(from, msg::Introduced{introduce.id, self, service.directory_.cluster(),
-                                              service.spread_.epoch()});
+    service.outbox_.add(from,
+                        msg::Introduced{introduce.id, self, service.directory_.cluster(),
+                                        service.spread_.epoch(), service.identity_.process()});
   }
   void on(msg::Hello&& hello) {
-    service.outbox_.add(from, msg::HelloDone{hello.id, 0, "kv-gossip " KV_VERSION,
-                                             service.self_.number, service.spread_.epoch()});
+    service.outbox_.add(from, service.identity_.introduce(hello.id, service.board_.capabilities(),
+                                                          service.spread_.epoch()));
   }
-  void on(msg::Ask&& ask) { service.on_ask(from, ask); }
+  void on(msg::Ask&& ask) { service.on_ask(from, ask, now); }
 };
 
 void GossipService::on_frame(PeerId from, Frame frame, Instant now) {
-  Receiver receiver{*this, from, now, {}};
+  Receiver receiver{*this, from, now, {}, FrameParser(frame).head().epoch};
   const uint64_t foreign = counters_.wrong_cluster;
-  dispatch(frame, directory_.cluster(), environment_.log, &counters_, receiver);
+  dispatch(from, frame, now, identity_, directory_.cluster(), environment_.log, &counters_,
+           receiver);
   if (counters_.wrong_cluster != foreign) tell_own_cluster(from, frame);
+}
+
+void GossipService::on_heartbeats(const msg::Heartbeats& heartbeats, AskerId asker, Instant now,
+                                  GossipActions& actions) {
+  spread_.on_heard(heartbeats.from, asker, heartbeats.epoch, now, actions);
+  if (identity_.is_displaced() || !spread_.held()) return;
+  // A member that the map does not lead to hears no heartbeats: only a reply tells it of a newer
+  // map. One that has just started needs clocks soon. A reply has no rows, and gets none back.
+  const bool lacks_time = heartbeats.clock != WallTime() && heartbeats.cluster_time == WallTime();
+  if (!heartbeats.rows.empty() && (heartbeats.epoch < spread_.epoch() || lacks_time))
+    actions.push_back(ReplyTo{asker, msg::Heartbeats{self_.number, spread_.epoch(), {}}});
+  detector_.on_heartbeats(heartbeats, now, actions);
+  if (detector_.table().find(heartbeats.from) == nullptr) return;
+  clocks_.on_heartbeats(heartbeats, now);
+  if (clocks_.source(now) != msg::TimeSource::agreed)
+    clocks_.agree(environment_.clock.wall(), environment_.clock.now());
+}
+
+/// A start is judged only once its member has this voter's map, which may declare it dead or give
+/// its number to another machine. Older versions show no names, and are judged at once.
+bool GossipService::judges(const msg::StartVote& vote, Epoch epoch, AskerId asker,
+                           GossipActions& actions) const {
+  if (identity_.is_displaced()) return false;
+  if (vote.names.empty() || epoch >= spread_.epoch()) return true;
+  actions.push_back(ReplyTo{asker, msg::Heartbeats{self_.number, spread_.epoch(), {}}});
+  return false;
 }
 
 // A daemon of this member with the directory of another cluster learns so from the head of a frame.
@@ -170,21 +223,80 @@ void GossipService::tell_own_cluster(PeerId from, const Frame& frame) {
 
 Instant GossipService::next_wake() const {
   return std::min({detector_.next_wake(), spread_.next_wake(), proposer_.next_wake(),
-                   relay_.next_wake(), inquiry_.next_wake(), board_.next_wake()});
+                   relay_.next_wake(), inquiry_.next_wake(), board_.next_wake(),
+                   identity_.next_wake()});
 }
 
 void GossipService::on_tick(Instant now) {
   GossipActions actions;
+  identity_.on_tick(now);
+  clocks_.agree(environment_.clock.wall(), environment_.clock.now());
   board_.on_tick(now);
+  detector_.announce(board_.capabilities());
   detector_.on_daemons_up(state_bits(), now, actions);
   detector_.on_tick(now, actions);
   spread_.on_tick(now, actions);
   proposer_.on_tick(now, actions);
   relay_.on_tick(now, actions);
   inquiry_.on_tick(now, actions);
-  proposer_.finish(voter_.orphan(now), now, actions);
-  name_own_store(now, actions);
+  if (!identity_.is_displaced()) {
+    starts_.on_tick(now, actions);
+    proposer_.finish(voter_.orphan(now), now, actions);
+    show_own_start(now, actions);
+    name_own_store(now, actions);
+  }
+  perform(std::exchange(actions, {}), now);
+  look_at_capabilities(now, actions);
   perform(std::move(actions), now);
+}
+
+void GossipService::look_at_capabilities(Instant now, GossipActions& actions) {
+  if (!spread_.held() || store_failed_) return;
+  if (capabilities_.look(detector_.table(), board_.capabilities(), now, actions))
+    own_start_.show_again();
+  for (WaitingProposal& proposal : std::exchange(waiting_proposals_, {}))
+    vet(std::move(proposal), now, actions);
+}
+
+void GossipService::show_own_start(Instant now, GossipActions& actions) {
+  if (store_failed_ || !identity_.may_serve() || !spread_.held()) return;
+  if (spread_.held()->member(self_.number) == nullptr) return;
+  // A kv-gossip has no incarnation: it always shows the same one as new.
+  if (const auto shown = own_start_.show(1, true, now))
+    inquiry_.on_shown(*shown, AskerId::nobody, now, actions, DaemonKind::gossip);
+}
+
+void GossipService::on_own_start_judged(const msg::StartJudged& judged, Instant now,
+                                        GossipActions& actions) {
+  if (!own_start_.awaits(judged)) return;
+  const StartCheck::Verdict verdict = own_start_.on_judged(judged, now);
+  if (verdict == StartCheck::Verdict::none) return;
+  if (verdict == StartCheck::Verdict::behind) {
+    if (!store_is_new_ && !KV_PLANTED(vote_from_an_old_store)) renew_store();
+    if (store_failed_) return;
+    own_start_.restart(own_start_.after_reset());
+  }
+
+  actions.push_back(Persist{own_start_.lineage()});
+}
+
+/// The store takes the id that the map names, and votes from now on.
+Status GossipService::vouch(Instant now) {
+  const MemberInfo* own = spread_.held() ? spread_.held()->member(self_.number) : nullptr;
+  if (own == nullptr || !identity_.may_serve() || store_failed_)
+    return fail(ErrorKind::invalid,
+                "its kv-gossip cannot vote: it has no map, is displaced or declared dead, or its "
+                "disk has failed");
+  environment_.log.warning("start_vouched_for", {{"epoch", spread_.epoch()}});
+  if (own->store_id != directory_.store_id()) KV_TRY(set_store_id(own->store_id));
+  own_start_.vouch();
+  store_is_new_ = false;
+  perform({Persist{own_start_.lineage()}}, now);
+  return {};
+}
+
+void GossipService::set_abstention(bool is_own_proposal) {
+  voter_.abstain(identity_.is_displaced() ? !is_own_proposal : !own_start_.is_judged());
 }
 
 // A store that was lost has been replaced by one with another id, and this member does not vote
@@ -192,14 +304,15 @@ void GossipService::on_tick(Instant now) {
 // without this vote.
 void GossipService::name_own_store(Instant now, GossipActions& actions) {
   const MapPointer& held = spread_.held();
-  if (!held || store_failed_ || now < next_naming_) return;
+  if (!held || store_failed_ || !own_start_.is_judged() || now < next_naming_) return;
   const MemberInfo* own = held->member(self_.number);
   if (own == nullptr || own->store_id == directory_.store_id()) return;
   next_naming_ = now + kNamingInterval;
   ClusterMap next = with_store(*held, self_.number, directory_.store_id());
   environment_.log.info("store_to_be_named", {{"epoch", next.epoch}});
   const msg::Propose propose_it{environment_.entropy(), kNamingInterval,
-                                std::make_shared<const ClusterMap>(std::move(next))};
+                                std::make_shared<const ClusterMap>(std::move(next)),
+                                kOwnCapabilities};
   propose(propose_it, AskerId::nobody, now, actions);
 }
 
@@ -225,26 +338,39 @@ bool GossipService::perform_one(const GossipAction& action, Instant now, GossipA
   } else if (const auto* adopted = std::get_if<Adopted>(&action)) {
     adopt(adopted->map, now, more);
   } else if (const auto* seed = std::get_if<SendToSeed>(&action)) {
-    std::visit([&](const auto& message) { outbox_.add(seeds_[seed->seed], message); },
-               seed->message);
-  } else if (const auto* send = std::get_if<Send>(&action)) {
-    if (send->to == self_.number) {
-      take_own(send->message, now, more);
-    } else {
-      const PeerId peer = peer_of(*send);
-      std::visit([&](const auto& message) { outbox_.add(peer, message); }, send->message);
-    }
+    transmit(seeds_[seed->seed], seed->message, now);
+  } else if (const auto* to_member = std::get_if<Send>(&action)) {
+    send(*to_member, now, more);
   } else if (const auto* reply = std::get_if<ReplyTo>(&action)) {
     if (reply->to == AskerId::nobody) {
       take_own(reply->message, now, more);
     } else {
-      const auto peer = PeerId{static_cast<uint64_t>(reply->to)};
-      std::visit([&](const auto& message) { outbox_.add(peer, message); }, reply->message);
+      transmit(PeerId{static_cast<uint64_t>(reply->to)}, reply->message, now);
     }
   } else {
     renew_store();
   }
   return true;
+}
+
+void GossipService::send(const Send& send, Instant now, GossipActions& more) {
+  if (send.to == self_.number) return take_own(send.message, now, more);
+  if (identity_.is_displaced() && std::holds_alternative<msg::Heartbeats>(send.message)) return;
+  const auto* store = std::get_if<msg::StoreVote>(&send.message);
+  if (store == nullptr || !capabilities_.judges_no_stores(send.to))
+    return transmit(peer_of(send), send.message, now);
+  // A voter of an older version would never answer. It counts as one that knows no start.
+  more.push_back(ReplyTo{AskerId::nobody, msg::StartVoted{store->vote.id, send.to, true}});
+}
+
+void GossipService::transmit(Addressee to, const GossipMessage& message, Instant now) {
+  const auto* heartbeats = std::get_if<msg::Heartbeats>(&message);
+  if (heartbeats == nullptr)
+    return std::visit([&](const auto& each) { outbox_.add(to, each); }, message);
+  msg::Heartbeats stamped = *heartbeats;
+  stamped.clock = environment_.clock.wall();
+  stamped.cluster_time = clocks_.time(now);
+  outbox_.add(to, stamped);
 }
 
 bool GossipService::commit(const Persist& persist) {
@@ -291,27 +417,36 @@ void GossipService::adopt(const MapPointer& map, Instant now, GossipActions& mor
   tell_differences(*map);
   peers_.set_map(*map);
   outbox_.set_head({map->cluster, map->epoch});
+  identity_.on_map(map);
+  own_start_.on_map(*map);
+  clocks_.on_map(*map, now);
   detector_.on_map(map, now);
   voter_.on_map(map);
   starts_.on_map(map, more);
   inquiry_.on_map(map);
   proposer_.on_map(map, now, more);
+  if (!identity_.is_displaced()) show_own_start(now, more);
 }
 
 // Votes given before the disk was rolled back are not known here any more. So the store gets
 // another id, and this member votes again once a map names it. (A store that was wiped looks the
 // same, where others remember that its kv-gossip was started more than once.)
 void GossipService::renew_store() {
-  store_was_old_ = true;
-  MetaTransaction transaction;
-  Status status = store_.forget_votes(&transaction);
-  if (status) status = directory_.renew_store_id(environment_.entropy(), std::move(transaction));
+  store_was_old_ = store_is_new_ = true;
+  const Status status = set_store_id(environment_.entropy());
   environment_.log.error("store_was_rolled_back",
                          {{"renewed", status ? "yes" : status.error().what}});
-  if (!status) return stop_voting();
+  if (!status) stop_voting();
+}
+
+Status GossipService::set_store_id(uint64_t store_id) {
+  MetaTransaction transaction;
+  KV_TRY(store_.forget_votes(&transaction));
+  KV_TRY(directory_.renew_store_id(store_id, std::move(transaction)));
   voter_.renew(directory_.store_id());
   starts_.renew(directory_.store_id());
   spread_.renew(directory_.store_id());
+  return {};
 }
 
 void GossipService::stop_voting() {
@@ -320,15 +455,17 @@ void GossipService::stop_voting() {
   starts_.stop();
 }
 
-PeerId GossipService::peer_of(const Send& send) {
+Addressee GossipService::peer_of(const Send& send) {
   if (!send.addresses) return peers_.peer(send.to, DaemonKind::gossip);
   const MemberInfo* member = send.addresses->member(send.to);
   const bool has_endpoint = member != nullptr && !member->endpoint(DaemonKind::gossip).empty();
-  return has_endpoint ? transport_.connect(member->endpoint(DaemonKind::gossip)) : PeerId::none;
+  if (!has_endpoint) return PeerId::none;
+  return {transport_.connect(member->endpoint(DaemonKind::gossip)), send.to};
 }
 
 // What it says to itself needs no frame.
 void GossipService::take_own(const GossipMessage& message, Instant now, GossipActions& more) {
+  set_abstention(true);
   if (const auto* prepare = std::get_if<msg::Prepare>(&message)) {
     voter_.on_prepare(*prepare, AskerId::nobody, more);
   }
@@ -344,9 +481,53 @@ void GossipService::take_own(const GossipMessage& message, Instant now, GossipAc
   if (const auto* vote = std::get_if<msg::StartVote>(&message)) {
     starts_.on_vote(*vote, AskerId::nobody, more);
   }
+  if (const auto* store = std::get_if<msg::StoreVote>(&message)) {
+    starts_.on_vote(store->vote, AskerId::nobody, more, DaemonKind::gossip);
+  }
+  if (const auto* judged = std::get_if<msg::StartJudged>(&message)) {
+    on_own_start_judged(*judged, now, more);
+  }
   if (const auto* voted = std::get_if<msg::StartVoted>(&message)) {
     inquiry_.on_voted(*voted, more);
   }
+}
+
+/// Restores what an older program has left out of a proposal, and refuses one that a member would
+/// misread (model/proposal_check.h).
+void GossipService::vet(WaitingProposal proposal, Instant now, GossipActions& actions) {
+  constexpr Duration kWaitForVersions = 1500ms;
+  constexpr size_t kWaitingMax = 16;
+  msg::Propose& asked = proposal.propose;
+  const auto refuse = [&](Answer answer, std::string why) {
+    actions.push_back(
+        ReplyTo{proposal.asker, msg::Proposed{asked.id, answer, spread_.epoch(), std::move(why)}});
+  };
+  const MapPointer& held = spread_.held();
+  if (!held || !asked.map || asked.map->cluster != held->cluster)
+    return propose(asked, proposal.asker, now, actions);
+  if (identity_.is_displaced() && !identity_.may_propose(*asked.map, now))
+    return refuse(Answer::no_map, identity_.why_displaced(now));
+  if (asked.map->epoch > held->epoch + 1)
+    return refuse(Answer::unavailable, "epoch " + std::to_string(held->epoch) + " is the one held");
+  // The proposer reports whether it was decided, or another one.
+  if (asked.map->epoch <= held->epoch) return propose(asked, proposal.asker, now, actions);
+  if ((asked.capabilities & kRaisesInSteps) == 0 && !KV_PLANTED(take_maps_as_they_come)) {
+    Result<ClusterMap> whole = with_skipped_fields(*held, *asked.map);
+    if (!whole) return refuse(Answer::invalid, whole.error().what);
+    asked.map = std::make_shared<const ClusterMap>(std::move(*whole));
+    asked.capabilities = kOwnCapabilities;
+  }
+  const auto objection = capabilities_.objection(*held, *asked.map);
+  const Duration waited = now - proposal.came;
+  if (!objection) {
+    asked.time_left -= waited;
+    return propose(asked, proposal.asker, now, actions);
+  }
+  // A member that has just started or joined is heard within a few heartbeats.
+  const bool waits = !objection->is_known && waiting_proposals_.size() < kWaitingMax &&
+                     waited < std::min(kWaitForVersions, asked.time_left / 2);
+  if (!waits) return refuse(Answer::invalid, objection->text);
+  waiting_proposals_.push_back(std::move(proposal));
 }
 
 // A voter leads it (even one that may not vote itself), and so does whoever is asked for the first
@@ -365,25 +546,33 @@ void GossipService::propose(const msg::Propose& propose, AskerId asker, Instant 
   relay_.on_propose(propose, asker, std::move(voters), now, actions);
 }
 
-WatchBoard::News GossipService::news() const {
-  return {spread_.held(), detector_.liveness_version(), detector_.liveness()};
+WatchBoard::News GossipService::news(Instant now) const {
+  // The turn may have stalled since it began, and the time must be that of the answer.
+  return {spread_.held(), detector_.liveness_version(), detector_.liveness(), clocks_.source(now),
+          clocks_.time(environment_.clock.now())};
 }
 
 void GossipService::tell_news(Instant now) {
   const uint64_t version = detector_.liveness_version();
-  if (spread_.epoch() == told_epoch_ && version == told_version_) return;
+  const msg::TimeSource source = clocks_.source(now);
+  if (spread_.epoch() == told_epoch_ && version == told_version_ && source == told_time_source_)
+    return;
+  told_time_source_ = source;
   told_epoch_ = spread_.epoch();
   told_version_ = version;
   GossipActions actions;
-  board_.on_news(news(), actions);
+  board_.on_news(news(now), actions);
   perform(std::move(actions), now);
 }
 
-void GossipService::on_ask(PeerId from, const msg::Ask& ask) {
+void GossipService::on_ask(PeerId from, const msg::Ask& ask, Instant now) {
   msg::Told told;
   told.id = ask.id;
   if (ask.verb == "status") {
-    told.report = status();
+    told.report = status(now);
+  } else if (ask.verb == "vouch") {
+    const Status vouched = vouch(now);
+    if (!vouched) told = {ask.id, Answer::invalid, vouched.error().what, {}};
   } else if (ask.verb == "members") {
     told.report = members();
   } else if (ask.verb == "map-history") {
@@ -401,11 +590,14 @@ void GossipService::on_ask(PeerId from, const msg::Ask& ask) {
   outbox_.add(from, told);
 }
 
-Report GossipService::status() const {
+Report GossipService::status(Instant now) const {
   Report report = Report::object();
   report.set("member", self_.number).set("epoch", spread_.epoch()).set("seeds", seeds_.size());
   report.set("start_number", detector_.start_number());
-  report.set("voter", voter_.may_vote()).set("proposing", !proposer_.is_idle());
+  const bool is_named = is_voter(spread_.held(), self_.number, directory_.store_id());
+  report.set("voter", is_named && !store_failed_ && !identity_.is_displaced());
+  report.set("start_judged", own_start_.is_judged()).set("proposing", !proposer_.is_idle());
+  identity_.report(now, &report);
   report.set("store_failed", store_failed_).set("store_was_rolled_back", store_was_old_);
   report.set("ill_health", detector_.ill_health());
   report.set("frames", counters_.frames).set("frames_refused", counters_.refused);

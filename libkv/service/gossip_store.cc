@@ -6,13 +6,17 @@
 #include "libkv/codec/msgpack_reader.h"
 #include "libkv/codec/msgpack_writer.h"
 #include "libkv/meta/decimal_row.h"
+#include "libkv/service/lineage_row.h"
 
 namespace kv {
 namespace {
 
 constexpr const char* kTable = "gossip";
 constexpr const char* kHistory = "history";
-constexpr const char* kStarts = "starts";
+
+const char* table_of_starts(DaemonKind daemon) {
+  return daemon == DaemonKind::node ? "starts" : "store_starts";
+}
 
 // Keys are ordered as bytes: numbers with leading zeros.
 std::string padded(uint64_t number, size_t width) {
@@ -81,11 +85,25 @@ Result<AcceptorRow> GossipStore::read_acceptor() {
   return row;
 }
 
-Result<std::vector<StartRow>> GossipStore::read_starts() {
-  KV_ASSIGN(const auto rows, meta_.rows(kStarts));
-  std::vector<StartRow> starts;
+Result<CapabilitiesRow> GossipStore::read_capabilities() {
+  const auto bytes = meta_.get(kTable, "capabilities");
+  if (!bytes && is_missing(bytes.error())) return CapabilitiesRow{};
+  if (!bytes) return fail(bytes.error());
+  MsgpackReader reader(*bytes);
+  CapabilitiesRow row;
+  for (size_t left = reader.array() / 2; left > 0; --left) {
+    const auto member = static_cast<MemberNumber>(reader.unsigned_integer(UINT16_MAX));
+    row.bits[member] = reader.unsigned_integer();
+  }
+  KV_TRY(reader.finish("metadata: the members' capabilities"));
+  return row;
+}
+
+Status GossipStore::read_starts(DaemonKind daemon, std::vector<StartRow>* starts) {
+  KV_ASSIGN(const auto rows, meta_.rows(table_of_starts(daemon)));
   for (const MetaStore::Row& row : rows) {
     StartRow start;
+    start.daemon = daemon;
     KV_ASSIGN(const uint64_t member, parse_number(row.key, "a member of a start"));
     start.member = static_cast<MemberNumber>(member);
     MsgpackReader reader(row.value);
@@ -104,17 +122,20 @@ Result<std::vector<StartRow>> GossipStore::read_starts() {
     }
     reader.skip(extra >= 3 ? extra - 3 : extra);
     KV_TRY(reader.finish("metadata: a start"));
-    starts.push_back(std::move(start));
+    starts->push_back(std::move(start));
   }
-  return starts;
+  return {};
 }
 
-Result<GossipStore::Contents> GossipStore::open() {
+Result<GossipStore::Contents> GossipStore::open(uint64_t start_name) {
   Contents contents;
   KV_ASSIGN(contents.start_number, read_start_number());
   KV_ASSIGN(contents.map, read_map());
   KV_ASSIGN(contents.acceptor, read_acceptor());
-  KV_ASSIGN(contents.starts, read_starts());
+  KV_TRY(read_starts(DaemonKind::node, &contents.starts));
+  KV_TRY(read_starts(DaemonKind::gossip, &contents.starts));
+  KV_ASSIGN(contents.capabilities, read_capabilities());
+  KV_ASSIGN(contents.lineage, begin_start(meta_, {}, start_name));
   ++contents.start_number;
   KV_TRY(commit(Persist{OwnStartRow{contents.start_number}}, WallTime{}));
   return contents;
@@ -150,13 +171,31 @@ Status GossipStore::stage(const StartRow& row, WallTime, MetaTransaction* transa
   writer.unsigned_integer(row.run);
   writer.boolean(row.knew);
   writer.boolean(row.behind);
-  transaction->put(kStarts, padded(row.member, 5), writer.take());
+  transaction->put(table_of_starts(row.daemon), padded(row.member, 5), writer.take());
   return {};
 }
 
 Status GossipStore::stage(const StartsForgotten&, WallTime, MetaTransaction* transaction) {
-  KV_ASSIGN(const auto rows, meta_.rows(kStarts));
-  for (const MetaStore::Row& row : rows) transaction->remove(kStarts, row.key);
+  for (const DaemonKind daemon : {DaemonKind::node, DaemonKind::gossip}) {
+    KV_ASSIGN(const auto rows, meta_.rows(table_of_starts(daemon)));
+    for (const MetaStore::Row& row : rows) transaction->remove(table_of_starts(daemon), row.key);
+  }
+  return {};
+}
+
+Status GossipStore::stage(const CapabilitiesRow& row, WallTime, MetaTransaction* transaction) {
+  MsgpackWriter writer;
+  writer.array(2 * row.bits.size());
+  for (const auto& [member, bits] : row.bits) {
+    writer.unsigned_integer(member);
+    writer.unsigned_integer(bits);
+  }
+  transaction->put(kTable, "capabilities", writer.take());
+  return {};
+}
+
+Status GossipStore::stage(const Lineage& lineage, WallTime, MetaTransaction* transaction) {
+  add_lineage_row(lineage, transaction);
   return {};
 }
 

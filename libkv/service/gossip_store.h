@@ -5,9 +5,14 @@
 //   gossip     start          decimal
 //              map            the newest decided map (codec/map_codec.h)
 //              acceptor       [epoch, promised counter, member, accepted counter, member, map|nil]
+//              capabilities   [member, bits, …]
 //   history    epoch, 20 digits   [microseconds since 1970 here, reason]; the last kHistoryMax
 //   starts     member, 5 digits   [incarnation, start number, [retired incarnation, …],
 //                             run, knew, behind]
+//
+//   store_starts   the same for the members' kv-gossips
+//
+// Its own lineage stands as lineage_row.h says.
 //
 // On disk: never change. Not thread-safe.
 #pragma once
@@ -36,12 +41,15 @@ class GossipStore {
     MapPointer map;
     AcceptorRow acceptor;
     std::vector<StartRow> starts;
+    CapabilitiesRow capabilities;
+    Lineage lineage;
   };
   /// `meta` must outlive it.
   explicit GossipStore(MetaStore& meta) : meta_(meta) {}
 
   /// Reads everything and durably raises the start number: contents hold the raised one.
-  Result<Contents> open();
+  /// `start_name`: a random number.
+  Result<Contents> open(uint64_t start_name);
   /// Durable when it returns.
   Status commit(const Persist& persist, WallTime wall);
   /// The last epochs, the oldest first.
@@ -51,7 +59,10 @@ class GossipStore {
 
  private:
   Result<AcceptorRow> read_acceptor();
-  Result<std::vector<StartRow>> read_starts();
+  Status read_starts(DaemonKind daemon, std::vector<StartRow>* starts);
+  Result<CapabilitiesRow> read_capabilities();
+  static Status stage(const CapabilitiesRow& row, WallTime wall, MetaTransaction* transaction);
+  static Status stage(const Lineage& lineage, WallTime wall, MetaTransaction* transaction);
   Result<MapPointer> read_map();
   Result<uint64_t> read_start_number();
   Status stage(const StartsForgotten& forgotten, WallTime wall, MetaTransaction* transaction);

@@ -40,8 +40,12 @@ Report report_of(const ClusterMap& map, const Keyspace& keyspace) {
   Report report = Report::object();
   report.set("name", keyspace.name).set("id", keyspace.id);
   report.set("kind", keyspace.kind == KeyspaceKind::cp ? "cp" : "ap");
-  report.set("n", placement != nullptr ? placement->n : 0).set("placement", keyspace.placement);
-  report.set("r", keyspace.r).set("w", keyspace.w).set("strict", keyspace.strict);
+  report.set("n", placement != nullptr ? placement->final_n() : 0)
+      .set("placement", keyspace.placement);
+  report.set("r", keyspace.final_r()).set("w", keyspace.final_w()).set("strict", keyspace.strict);
+  if (placement != nullptr && placement->target_n != 0)
+    report.set("now",
+               Report::object().set("n", placement->n).set("r", keyspace.r).set("w", keyspace.w));
   if (keyspace.r_quorum) report.set("r_quorum", to_string(*keyspace.r_quorum));
   if (keyspace.w_quorum) report.set("w_quorum", to_string(*keyspace.w_quorum));
   report.set("lww", keyspace.last_write_wins).set("created_epoch", keyspace.created);

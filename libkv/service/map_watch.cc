@@ -2,23 +2,27 @@
 
 namespace kv {
 
-MapWatch::MapWatch(DaemonKind daemon, MemberNumber self, const Endpoint& gossip, MapPointer held,
-                   Transport& transport, Outbox& outbox, Instant now)
-    : watch_({daemon, self}, std::move(held), now),
-      daemon_(daemon),
-      self_(self),
+MapWatch::MapWatch(Environment& environment, DaemonKind daemon, const MemberInfo& self,
+                   MapPointer held, Transport& transport, Outbox& outbox)
+    : watch_({daemon, self.number}, std::move(held), environment.clock.now()),
       outbox_(outbox),
       peers_(transport),
-      gossip_(transport.connect(gossip)) {
+      identity_(environment, daemon, self, outbox, peers_),
+      clock_(environment.clock),
+      gossip_(transport.connect(self.endpoint(DaemonKind::gossip)), self.number) {
   if (map()) take_map();
 }
 
 void MapWatch::take_map() {
   peers_.set_map(*map());
+  identity_.on_map(map());
   outbox_.set_head({map()->cluster, map()->epoch});
 }
 
 bool MapWatch::on_view_told(const msg::ViewTold& told, Instant now) {
+  was_told_ = true;
+  capabilities_ = told.capabilities & kOwnCapabilities;
+  clock_.on_view_told(told);
   const MapPointer before = map();
   const bool changed = watch_.on_view_told(told, now);
   if (map() != before) take_map();
@@ -30,10 +34,12 @@ void MapWatch::want(Epoch epoch) {
 }
 
 void MapWatch::on_tick(Instant now) {
+  identity_.on_tick(now);
+  watch_.note_displaced(identity_.is_displaced());
   std::vector<msg::Watch> watches;
   watch_.on_tick(now, watches);
   const bool ask = wanted_ && now >= asked_at_ + kAskAgainAfter;
-  if (watches.empty() && ask) watch_.ask_now(watches);
+  if (watches.empty() && ask) watch_.ask_now(now, watches);
   if (!watches.empty()) {
     asked_at_ = now;
     wanted_ = false;

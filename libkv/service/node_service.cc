@@ -15,15 +15,6 @@ namespace {
 /// Ids of requests that the service makes of its own replica: no peer's id has this bit.
 constexpr msg::RequestId kOwnRequest = uint64_t{1} << 63;
 constexpr Asker kSelf{~uint64_t{0}};
-/// After so many answers of less than a majority of the voters a start is taken as not behind.
-constexpr int kShowsAnsweredMax = 10;
-
-std::vector<std::pair<MemberNumber, uint64_t>> voter_stores(const ClusterMap& map) {
-  std::vector<std::pair<MemberNumber, uint64_t>> stores;
-  for (const MemberNumber voter : map.voters)
-    stores.emplace_back(voter, map.member(voter)->store_id);
-  return stores;
-}
 
 }  // namespace
 
@@ -33,11 +24,14 @@ Result<std::unique_ptr<NodeService>> NodeService::open(Environment& environment,
                                                        const MemberInfo& self,
                                                        const NodeSettings& settings) {
   KV_ASSIGN(const MapPointer held, read_stored_map(directory.meta()));
+  KV_ASSIGN(Lineage lineage, NodeStart::begin(directory.meta(), environment.entropy()));
   std::unique_ptr<NodeService> service(
       new NodeService(environment, transport, directory, engine, self, settings, held));
-  KV_ASSIGN(service->replica_, Replica::open(environment, engine, directory.meta(), self.number,
-                                             settings.replica, *service, *service));
-  service->replica_->begin_in_doubt();
+  KV_ASSIGN(service->replica_,
+            Replica::open(service->replica_environment_, engine, directory.meta(), self.number,
+                          settings.replica, *service, *service));
+  service->start_ = std::make_unique<NodeStart>(environment, directory.meta(), *service->replica_,
+                                                self.number, std::move(lineage));
   if (held) service->replica_->set_map(held);
   return service;
 }
@@ -52,13 +46,14 @@ NodeService::NodeService(Environment& environment, Transport& transport, DataDir
       self_(self),
       settings_(settings),
       outbox_(transport),
-      watch_(DaemonKind::node, self.number, self.endpoint(DaemonKind::gossip), std::move(held),
-             transport, outbox_, environment.clock.now()),
+      watch_(environment, DaemonKind::node, self, std::move(held), transport, outbox_),
+      replica_environment_{environment.files, watch_.clock(), environment.executor, environment.log,
+                           environment.entropy},
       memory_(settings.memory_bytes_max),
       reserve_(environment, {.directory = directory.path(),
                              .bytes = settings.disk_reserve_bytes,
                              .unflushed = [&engine] { return engine.stats().memtable_bytes; }}),
-      run_(environment.entropy() | 1),
+
       tasks_(environment.executor) {}
 
 /// Takes the messages of one frame.
@@ -71,23 +66,26 @@ struct NodeService::Receiver {
   /// All that the replica serves.
   template <NodeRequest Request>
   void on(Request&& request) {
-    if constexpr (GatheredRequest<Request>) {
+    if (!service.watch_.identity().may_serve()) {
+      const Epoch epoch = service.watch_.view().epoch();
+      service.outbox_.add(from, answer_to(request, Answer::not_replica, epoch));
+    } else if constexpr (GatheredRequest<Request>) {
       service.replica_->gather(asker(), std::forward<Request>(request));
     } else {
       service.replica_->on(asker(), request);
     }
   }
   void on(msg::ViewTold&& told) {
-    if (!service.watch_.on_view_told(told, now)) return;
-    service.show_start_to_new_voters();
-    service.take_newest_map();
+    if (service.watch_.on_view_told(told, now)) service.take_newest_map();
+    service.show_start(now);
   }
-  void on(msg::StartJudged&& judged) { service.on_judged(judged); }
+  void on(msg::StartJudged&& judged) { service.start_->on_judged(judged, now); }
   void on(msg::Hello&& hello) {
     service.outbox_.note_capabilities(from, hello.capabilities);
-    service.outbox_.add(from, msg::HelloDone{hello.id, msg::kTakesPacked, "kv-node " KV_VERSION,
-                                             service.self_.number, service.replica_->epoch(),
-                                             service.replica_->time()});
+    msg::HelloDone done =
+        service.watch_.identity().introduce(hello.id, msg::kTakesPacked, service.replica_->epoch());
+    done.now = service.replica_->time();
+    service.outbox_.add(from, done);
   }
   void on(msg::Ask&& ask) { service.on_ask(from, ask); }
 };
@@ -95,8 +93,8 @@ struct NodeService::Receiver {
 void NodeService::on_frame(PeerId from, Frame frame, Instant now) {
   engine_.begin_turn();
   const uint64_t foreign = frames_.wrong_cluster;
-  const Epoch epoch =
-      dispatch(frame, directory_.cluster(), environment_.log, &frames_, Receiver{*this, from, now});
+  const Epoch epoch = dispatch(from, frame, now, watch_.identity(), directory_.cluster(),
+                               environment_.log, &frames_, Receiver{*this, from, now});
   replica_->serve_gathered();
   if (frames_.wrong_cluster != foreign) return on_frame_of_another_cluster(from, frame);
   watch_.want(epoch);
@@ -105,7 +103,7 @@ void NodeService::on_frame(PeerId from, Frame frame, Instant now) {
 // A stranger's frame is nothing but refused. But where this member's own kv-gossip is of another
 // cluster, the directory is in the wrong place, and serving from it would never begin.
 void NodeService::on_frame_of_another_cluster(PeerId from, const Frame& frame) {
-  if (from != watch_.gossip() || !settings_.give_up) return;
+  if (from != watch_.gossip().peer || !settings_.give_up) return;
   settings_.give_up(Error{
       ErrorKind::wrong_cluster,
       directory_.path() + ": belongs to cluster " + directory_.cluster().to_hex() +
@@ -124,10 +122,9 @@ void NodeService::on_tick(Instant now) {
   next_tick_ = now + settings_.tick_interval;
   watch_memory(now);
   watch_disk(now);
-  if (map_again_at_ && now >= *map_again_at_) take_newest_map();
+  if (!map_again_at_ || now >= *map_again_at_) take_newest_map();
   replica_->on_tick();
-  const bool settled = all_hold_start_ && start_is_judged_ && losses_are_known_;
-  if (!settled && watch_.map() && now >= next_show_) show_start(now);
+  show_start(now);
 }
 
 void NodeService::watch_memory(Instant now) {
@@ -162,6 +159,8 @@ void NodeService::end_of_turn(Instant) {
 void NodeService::take_newest_map() {
   const MapPointer& map = watch_.map();
   if (map_is_being_kept_ || !map || map->epoch <= replica_->epoch()) return;
+  // A copy of a member must not follow the original's moves and purges.
+  if (watch_.identity().is_displaced()) return;
   MetaTransaction rows;
   if (const Status bound = directory_.add_binding(map->cluster, &rows); !bound)
     return on_map_kept(map, bound);
@@ -189,62 +188,18 @@ void NodeService::on_map_kept(const MapPointer& map, const Status& kept) {
   replica_->set_map(map);
 }
 
-/// A voter that is new, or whose store is, knows nothing of this start. It would take this
-/// directory, wiped later, for that of a new member.
-void NodeService::show_start_to_new_voters() {
-  if (!losses_are_known_ || !watch_.map() || voter_stores(*watch_.map()) == shown_to_) return;
-  start_is_judged_ = all_hold_start_ = false;
-  shows_answered_ = 0;
-  shown_id_ = 0;
-  next_show_ = Instant{};
-}
-
+/// Not before kv-gossip has reported the map and the time, which the verdict lets the node serve
+/// by.
 void NodeService::show_start(Instant now) {
-  const Incarnation& incarnation = replica_->incarnation();
-  if (shown_id_ == 0) shown_id_ = environment_.entropy() | 1;
-  // Once a majority holds it, who was away when it was shown is to hold it, too.
-  next_show_ =
-      now + (start_is_judged_ ? settings_.show_again_interval : settings_.show_start_interval);
-  shown_to_ = voter_stores(*watch_.map());
-  outbox_.add(
-      watch_.gossip(),
-      msg::StartShown{shown_id_, self_.number, incarnation.value(), incarnation.start_number(),
-                      incarnation.is_new(), run_, incarnation.judged_start(), start_was_judged_});
-}
-
-void NodeService::on_judged(const msg::StartJudged& judged) {
-  if (judged.id != shown_id_ || judged.answered == 0) return;
-  shown_id_ = 0;
-  ++shows_answered_;
-  if (!losses_are_known_) note_losses(judged);
-  // One drawn anew is recorded by a majority, or to be shown again.
-  start_is_judged_ = judged.known;
-  start_was_judged_ |= judged.known;
-  all_hold_start_ = judged.yes >= judged.voters;
-  if (!replica_->incarnation().is_new()) replica_->on_start_judged(judged.known);
-  show_start_to_new_voters();  // They may have changed since it was shown.
-}
-
-// Without a majority of the voters nothing is known; but where a majority is gone for good, it is
-// not waited for without end.
-void NodeService::note_losses(const msg::StartJudged& judged) {
-  const bool majority_spoke = judged.answered * 2 > judged.voters;
-  if (!judged.behind && !majority_spoke && shows_answered_ < kShowsAnsweredMax) return;
-  if (judged.behind) {
-    environment_.log.warning("data_lost",
-                             {{"start", replica_->incarnation().start_number()},
-                              {"why", "the voters know a later start of this member"}});
-  }
-  const Status noted = replica_->end_doubt(judged.behind);
-  losses_are_known_ = noted.has_value();
-  if (!noted) environment_.log.error("losses_not_noted", {{"why", noted.error().what}});
+  if (!watch_.map() || !watch_.was_told() || watch_.clock().is_pending()) return;
+  if (!watch_.identity().may_serve()) return;
+  start_->on_map(*watch_.map());
+  if (const auto shown = start_->show(now)) outbox_.add(watch_.gossip(), *shown);
 }
 
 void NodeService::incarnation_drawn(uint64_t incarnation, uint64_t start_number) {
   environment_.log.info("incarnation", {{"drawn", incarnation}, {"start", start_number}});
-  start_is_judged_ = start_was_judged_ = all_hold_start_ = false;
-  shown_id_ = 0;
-  next_show_ = Instant{};
+  start_->on_incarnation_drawn();
 }
 
 void NodeService::on_ask(PeerId from, const msg::Ask& ask) {
@@ -256,11 +211,32 @@ void NodeService::on_ask(PeerId from, const msg::Ask& ask) {
     told.report = status();
   } else if (ask.verb == "verify") {
     told.report = verify(ask.arguments);
+  } else if ((ask.verb == "accept-loss" || ask.verb == "vouch") && !watch_.identity().may_serve()) {
+    told.answer = Answer::invalid;
+    told.detail = "its kv-node is displaced or declared dead";
+  } else if (ask.verb == "accept-loss") {
+    accept_loss(ask.arguments);
+  } else if (ask.verb == "vouch") {
+    const Status vouched = start_->vouch();
+    if (!vouched) told = {ask.id, Answer::busy, vouched.error().what, {}};
   } else {
     told.answer = Answer::invalid;
     told.detail = "kv-node knows no verb " + ask.verb;
   }
   outbox_.add(from, told);
+}
+
+void NodeService::accept_loss(const Report& arguments) {
+  const auto number_of = [](const Report& copy, const char* name) {
+    const Report* number = copy.find(name);
+    return number != nullptr ? number->as_unsigned().value_or(UINT32_MAX) : UINT32_MAX;
+  };
+  std::vector<PartitionKey> partitions;
+  for (const Report& copy : arguments.elements())
+    partitions.push_back({static_cast<PlacementId>(number_of(copy, "placement")),
+                          static_cast<PartitionId>(number_of(copy, "partition"))});
+  environment_.log.warning("loss_accepted", {{"partitions", partitions.size()}});
+  replica_->accept_loss(partitions);
 }
 
 Report NodeService::verify(const Report& arguments) {
@@ -292,7 +268,7 @@ void NodeService::explain(PeerId from, const msg::Ask& ask) {
   }
   replica_->explain(static_cast<KeyspaceId>(*id), SharedBytes::copy_of(*name),
                     [this, from, ask_id = ask.id](const KeyFacts& facts) {
-                      Report report = key_report(facts, environment_.clock.wall());
+                      Report report = key_report(facts, watch_.clock().wall());
                       outbox_.add(from, msg::Told{ask_id, facts.answer, "", std::move(report)});
                     });
 }
@@ -339,9 +315,9 @@ Report NodeService::status() const {
   report.set("member", self_.number).set("epoch", replica_->epoch());
   report.set("cluster", directory_.cluster().to_hex());
   report.set("start", replica_->incarnation().start_number());
-  // Voters of an earlier version may never hold one that others have judged.
-  const bool is_heard = start_is_judged_ || shows_answered_ >= kShowsAnsweredMax;
-  report.set("start_judged", is_heard && losses_are_known_);
+  report.set("start_judged", start_->check().is_judged());
+  report.set("verdict_is_overdue", replica_->doubt_is_overdue());
+  watch_.identity().report(environment_.clock.now(), &report);
   report.set("mints", counters.mints).set("merges", counters.merges);
   report.set("reads", counters.reads).set("reads_on_disk", counters.reads_on_disk);
   report.set("refused", counters.refused);

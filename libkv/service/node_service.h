@@ -19,6 +19,7 @@
 #include "libkv/service/dispatch.h"
 #include "libkv/service/map_watch.h"
 #include "libkv/service/node_memory.h"
+#include "libkv/service/node_start.h"
 #include "libkv/service/outbox.h"
 #include "libkv/storage/engine.h"
 #include "libkv/transport/loop_handler.h"
@@ -32,9 +33,8 @@ struct NodeSettings {
   /// bounds it (node_memory.h).
   uint64_t memory_bytes_max = 0;
   std::function<uint64_t()> resident_bytes;
-  uint64_t disk_reserve_bytes = 0;       ///< Kept for deletes (disk_reserve.h).
-  Duration show_start_interval = 500ms;  ///< Until a majority of the voters holds the start.
-  Duration show_again_interval = 10s;    ///< Until all do.
+  uint64_t disk_reserve_bytes = 0;  ///< Kept for deletes (disk_reserve.h).
+
   /// Called when nothing can be served from this directory any more; may be empty.
   std::function<void(const Error&)> give_up;
 };
@@ -59,9 +59,7 @@ class NodeService final : public LoopHandler, private ReplicaAnswers, private Re
   uint64_t refused() const { return replica_->counters().refused; }
 
   Replica& replica() { return *replica_; }
-  /// A majority of the voters, as far as it knows them, holds this start: from now on they would
-  /// tell if this directory came back as it was before it.
-  bool start_is_recorded() const { return start_is_judged_; }
+  const StartCheck& start() const { return start_->check(); }
 
  private:
   struct Receiver;
@@ -82,11 +80,10 @@ class NodeService final : public LoopHandler, private ReplicaAnswers, private Re
   void watch_memory(Instant now);
   void watch_disk(Instant now);
   void take_newest_map();
-  void show_start_to_new_voters();
+
   void on_map_kept(const MapPointer& map, const Status& kept);
   void show_start(Instant now);
-  void on_judged(const msg::StartJudged& judged);
-  void note_losses(const msg::StartJudged& judged);
+  void accept_loss(const Report& arguments);
   void on_frame_of_another_cluster(PeerId from, const Frame& frame);
   void on_ask(PeerId from, const msg::Ask& ask);
   void explain(PeerId from, const msg::Ask& ask);
@@ -102,7 +99,9 @@ class NodeService final : public LoopHandler, private ReplicaAnswers, private Re
   const NodeSettings settings_;
   Outbox outbox_;
   MapWatch watch_;
+  Environment replica_environment_;  ///< Its clock tells the cluster's time.
   std::unique_ptr<Replica> replica_;
+  std::unique_ptr<NodeStart> start_;
   DispatchCounters frames_;
   MemoryWatch memory_;
   DiskReserve reserve_;
@@ -110,17 +109,7 @@ class NodeService final : public LoopHandler, private ReplicaAnswers, private Re
   bool disk_is_full_ = false;     ///< As it was told last.
 
   Instant next_tick_{};
-  Instant next_show_{};
-  bool start_is_judged_ = false;   ///< The voters have told whether this start is known.
-  bool start_was_judged_ = false;  ///< The same, or voters that others have followed.
-  bool all_hold_start_ = false;    ///< Each of the voters, at the last answer.
-  bool losses_are_known_ = false;  ///< They have told whether this directory is behind.
-  int shows_answered_ = 0;         ///< Since the voters changed.
-  const uint64_t run_;             ///< Of this process, told with its start.
-  msg::RequestId shown_id_ = 0;
-  /// The voters, and the stores of theirs, to which the start was shown last.
-  using VoterStores = std::vector<std::pair<MemberNumber, uint64_t>>;
-  VoterStores shown_to_;
+
   bool map_is_being_kept_ = false;
   std::optional<Instant> map_again_at_;  ///< It could not be kept, and that was told.
   std::unordered_map<msg::RequestId, std::pair<PeerId, msg::RequestId>> root_askers_;

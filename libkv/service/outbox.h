@@ -10,6 +10,7 @@
 #include <unordered_set>
 #include <vector>
 
+#include "libkv/service/peers.h"
 #include "libkv/transport/transport.h"
 #include "libkv/wire/frame_codec.h"
 
@@ -21,17 +22,20 @@ class Outbox {
 
   /// What leads every frame from now on.
   void set_head(const FrameHead& head) { head_ = head; }
-  const FrameHead& head() const { return head_; }
+  /// The member that envelopes name as the sender.
+  void set_sender(MemberNumber self) { self_ = self; }
+  /// The peer has sent a frame with an envelope, so replies to it get one, too.
+  void note_member(PeerId peer, MemberNumber member);
 
   /// Adds a message for a peer; PeerId::none drops it. A batch beyond limits::frame_bytes_target
   /// is sent at once.
   template <typename M>
-  void add(PeerId to, const M& message) {
-    if (to == PeerId::none) return;
+  void add(Addressee to, const M& message) {
+    if (to.peer == PeerId::none) return;
     FrameBuilder& builder = builder_for(to);
     builder.add(message);
     if (builder.bytes() >= limits::frame_bytes_target ||
-        builder.count() >= limits::frame_messages_max)
+        builder.count() + 1 >= limits::frame_messages_max)  // One more for the envelope.
       send(to, builder);
   }
 
@@ -45,13 +49,19 @@ class Outbox {
   uint64_t frames_dropped() const { return frames_dropped_; }
 
  private:
-  FrameBuilder& builder_for(PeerId to);
-  void send(PeerId to, FrameBuilder& builder);
+  struct Hash {
+    size_t operator()(const Addressee& to) const { return static_cast<size_t>(to.peer); }
+  };
+
+  FrameBuilder& builder_for(Addressee to);
+  void send(Addressee to, FrameBuilder& builder);
 
   Transport& transport_;
   FrameHead head_;
-  std::vector<PeerId> order_;  ///< Peers with something gathered: the order of sending.
-  std::unordered_map<uint64_t, FrameBuilder> gathered_;  ///< Never iterated.
+  MemberNumber self_ = 0;
+  std::vector<Addressee> order_;  ///< Peers with something gathered: the order of sending.
+  std::unordered_map<Addressee, FrameBuilder, Hash> gathered_;  ///< Never iterated.
+  std::unordered_map<PeerId, MemberNumber> members_;            ///< Never iterated.
   std::unordered_set<uint64_t> take_packed_;
   uint64_t frames_sent_ = 0;
   uint64_t frames_dropped_ = 0;

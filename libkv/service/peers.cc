@@ -18,12 +18,12 @@ void Peers::set_map(const ClusterMap& map) {
           member.endpoints[daemon];
 }
 
-PeerId Peers::peer(MemberNumber member, DaemonKind daemon) {
+Addressee Peers::peer(MemberNumber member, DaemonKind daemon) {
   const auto found = connections_.find({member, daemon});
   if (found == connections_.end() || found->second.endpoint.empty()) return PeerId::none;
   if (found->second.peer == PeerId::none)
     found->second.peer = transport_.connect(found->second.endpoint);
-  return found->second.peer;
+  return {found->second.peer, member};
 }
 
 }  // namespace kv

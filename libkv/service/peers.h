@@ -12,6 +12,14 @@
 
 namespace kv {
 
+/// A peer, and the member that a frame to it is meant for. Without a member, the frame is a reply.
+struct Addressee {
+  Addressee(PeerId the_peer, MemberNumber the_member = 0) : peer(the_peer), member(the_member) {}
+  PeerId peer;
+  MemberNumber member;
+  friend bool operator==(const Addressee&, const Addressee&) = default;
+};
+
 class Peers {
  public:
   explicit Peers(Transport& transport) : transport_(transport) {}
@@ -19,7 +27,7 @@ class Peers {
   /// A member that has gone, or moved to another endpoint, is disconnected.
   void set_map(const ClusterMap& map);
   /// The peer, connected on first use; none if the map does not know the member.
-  PeerId peer(MemberNumber member, DaemonKind daemon);
+  Addressee peer(MemberNumber member, DaemonKind daemon);
 
  private:
   struct Connection {

@@ -20,7 +20,7 @@ std::optional<MemberNumber> RegisterHandover::leader_of(const Keyspace& keyspace
     // One that has just died is still up by the view, but its kv-node has left the connection.
     const bool is_live = view.is_up(slot.owner, DaemonKind::node) &&
                          view.is_up(slot.owner, DaemonKind::coordinator) &&
-                         !transport_.is_away(watch_.node(slot.owner));
+                         !transport_.is_away(watch_.node(slot.owner).peer);
     if (!is_live) continue;
     return slot.owner;
   }

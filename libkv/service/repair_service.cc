@@ -21,8 +21,7 @@ RepairService::RepairService(Environment& environment, Transport& transport, con
       transport_(transport),
       self_(self),
       outbox_(transport),
-      watch_(DaemonKind::repair, self.number, self.endpoint(DaemonKind::gossip), nullptr, transport,
-             outbox_, environment.clock.now()),
+      watch_(environment, DaemonKind::repair, self, nullptr, transport, outbox_),
       hints_(self.number, RepairRequestIds(kHintMachine), settings.hints),
       anti_entropy_(self.number, RepairRequestIds(kAntiEntropyMachine), settings.anti_entropy,
                     environment.entropy()),
@@ -103,8 +102,8 @@ struct RepairService::Receiver {
   }
   void on(msg::HelloDone&& told) { service.outbox_.note_capabilities(from, told.capabilities); }
   void on(msg::Hello&& hello) {
-    service.outbox_.add(from, msg::HelloDone{hello.id, 0, "kv-repair " KV_VERSION,
-                                             service.self_.number, service.watch_.view().epoch()});
+    service.outbox_.add(
+        from, service.watch_.identity().introduce(hello.id, 0, service.watch_.view().epoch()));
   }
   void on(msg::Ask&& ask) {
     msg::Told told;
@@ -125,8 +124,8 @@ struct RepairService::Receiver {
 };
 
 void RepairService::on_frame(PeerId from, Frame frame, Instant now) {
-  const Epoch epoch =
-      dispatch(frame, watch_.cluster(), environment_.log, &counters_, Receiver{*this, from, now});
+  const Epoch epoch = dispatch(from, frame, now, watch_.identity(), watch_.cluster(),
+                               environment_.log, &counters_, Receiver{*this, from, now});
   watch_.want(epoch);
 }
 
@@ -166,17 +165,21 @@ bool RepairService::is_beyond_host(MemberNumber member) const {
 }
 
 void RepairService::perform(RepairActions actions) {
+  if (!watch_.identity().may_serve()) return;
   for (const RepairActions::Send& send : actions.sends) {
-    const PeerId to = watch_.node(send.to);
+    const Addressee to = watch_.node(send.to);
     // Said before each comparison, as the peer may have restarted with another version. Until it
     // answers it gets no packed frame, which an earlier version would pass over.
     if (is_beyond_host(send.to) && std::holds_alternative<msg::TreeRoots>(send.message)) {
-      outbox_.note_capabilities(to, 0);
+      outbox_.note_capabilities(to.peer, 0);
       outbox_.add(to, msg::Hello{0, msg::kTakesPacked, "kv-repair " KV_VERSION});
     }
     std::visit([&](const auto& message) { outbox_.add(to, message); }, send.message);
   }
-  for (const msg::Propose& propose : actions.proposals) outbox_.add(watch_.gossip(), propose);
+  for (msg::Propose& propose : actions.proposals) {
+    propose.capabilities = kOwnCapabilities;
+    outbox_.add(watch_.gossip(), propose);
+  }
   for (msg::KeyName& key : actions.to_agree)
     if (to_agree_.size() < kToAgreeMax) to_agree_.push_back(std::move(key));
   agree_more(environment_.clock.now());
@@ -200,7 +203,7 @@ void RepairService::agree_more(Instant now) {
     get.keyspace = keyspace->name;
     get.key = key.key;
     get.r = static_cast<uint8_t>(msg::Quorum::all);
-    outbox_.add(coordinator_, get);
+    outbox_.add({coordinator_, self_.number}, get);
     agreeing_[get.id] = now + kAgreeTime;
   }
 }
@@ -231,6 +234,7 @@ Report RepairService::status(Instant now) const {
   const auto& trees = anti_entropy_.counters();
   Report report = Report::object();
   report.set("member", self_.number).set("epoch", watch_.view().epoch());
+  watch_.identity().report(now, &report);
   report.set("hints_delivered", hints.delivered).set("hints_refused", hints.refused);
   report.set("hints_timed_out", hints.timed_out).set("hints_struck", hints.struck);
   report.set("comparisons", trees.comparisons).set("exchanges", trees.exchanges);

@@ -184,6 +184,7 @@ class FieldReader {
   static constexpr uint64_t enum_max(ConditionKind) {
     return static_cast<uint64_t>(ConditionKind::version);
   }
+  static constexpr uint64_t enum_max(msg::TimeSource) { return 0xff; }
   static constexpr uint64_t enum_max(DaemonKind) { return kDaemonKinds - 1; }
   static constexpr uint64_t enum_max(Liveness) { return static_cast<uint64_t>(Liveness::down); }
   BytesView bytes_or_text();

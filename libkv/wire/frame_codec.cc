@@ -18,7 +18,8 @@ std::string encode_head(const FrameHead& head, size_t count) {
     field_writer(head.cluster);
   }
   writer.unsigned_integer(head.epoch);
-  writer.array(count);
+  writer.array(count + (head.to != 0 ? 1 : 0));
+  if (head.to != 0) encode_message(msg::Envelope{head.from, head.to}, writer);
   return writer.take();
 }
 
@@ -70,7 +71,20 @@ FrameParser::FrameParser(const Frame& frame) : frame_(frame), reader_(frame.view
   }
   head_.epoch = reader_.unsigned_integer();
   left_ = reader_.array(1, limits::frame_messages_max);
+  if (left_ > 0) read_envelope();
   check("a frame");
+}
+
+void FrameParser::read_envelope() {
+  MsgpackReader ahead = reader_;
+  const size_t count = ahead.array();
+  if (count == 0 || ahead.unsigned_integer() != kMessageNumber<msg::Envelope>) return;
+  reader_ = ahead;
+  --left_;
+  msg::Envelope envelope;
+  decode_fields(reader_, frame_, count - 1, &envelope);
+  head_.from = envelope.from;
+  head_.to = envelope.to;
 }
 
 bool FrameParser::next(uint64_t* number, size_t* field_count) {

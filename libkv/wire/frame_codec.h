@@ -6,6 +6,9 @@
 //     epoch       of the newest map the sender has; 0 for none
 //     messages    array of messages, each [number, field, …] (protocol/messages/messages.h)
 //
+// In a frame between daemons the first message is an Envelope. It is a message, and no field of the
+// head, so that older versions skip it.
+//
 // On the wire: never change. A message of an unknown number is passed over. Hostile bytes are
 // refused whole: sizes, counts and nesting are limited (base/limits.h).
 #pragma once
@@ -30,6 +33,7 @@ inline constexpr uint64_t kProtocolVersion = 1;
 struct FrameHead {
   ClusterId cluster;
   Epoch epoch = 0;
+  MemberNumber from = 0, to = 0;  ///< The envelope. Both are 0 in a frame without one.
 };
 
 /// Gathers messages into one frame. Not thread-safe.
@@ -45,7 +49,7 @@ class FrameBuilder {
 
  private:
   /// Room is left at the front for the longest head, so that nothing is moved at the end.
-  static constexpr size_t kHeadBytesMax = 1 + 1 + 18 + 9 + 5;
+  static constexpr size_t kHeadBytesMax = 1 + 1 + 18 + 9 + 5 + 8;
   void begin();
 
   MsgpackWriter writer_;
@@ -89,6 +93,7 @@ class FrameParser {
  private:
   /// The next message's number and how many fields follow; false at the end or on an error.
   bool next(uint64_t* number, size_t* field_count);
+  void read_envelope();
   void check(const char* what);
 
   const Frame& frame_;

@@ -222,7 +222,7 @@ struct QueuedCluster {
   }
   void become_ready() {
     const auto is_ready = [](const Node& node) {
-      return node.service->start_is_recorded() &&
+      return node.service->start().is_judged() &&
              node.service->replica().incarnation().is_ready() &&
              node.service->replica().counters().trees_building == 0;
     };

@@ -155,7 +155,7 @@ assert_raise_ends_without_loss() {
   start_with_a_stale_member
   kv-keyspace alter cp --n 5
   # The first step waits for member 5.
-  assert_equal "$(kv-keyspace show cp --json | jq -c '[.n, .now.n]')" '[5,4]'
+  assert_equal "$(kv-keyspace show cp --json | jq -c '[.n, .now.n]')" '[5,3]'
   for member in 1 2 3 4; do kv-cluster kill "$member" kv-repair; done
   for member in 1 2 3 4; do kv-cluster start "$member" kv-repair; done
   assert_raise_ends_without_loss

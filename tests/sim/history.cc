@@ -51,6 +51,7 @@ void History::end_put(const std::string& key, const msg::ClientPut& put, const m
     entry.reply_context = done.context;
     entry.slots = done.slots;
     entry.copies = unsigned{done.slots} + done.hints;
+    if (entry.terms.grows && entry.copies > 1) --entry.copies;  // Two slots may be on one disk.
     check_backing(key, put.put, entry, done);
   } else if (done.answer == Answer::unknown) {
     ++figures_.unknown;
@@ -125,7 +126,9 @@ void History::note_wider_cover(const std::string& key, const Record& record, Ins
   if (found == history->second.puts.end()) return;
   Put& put = found->second;
   if (put.acknowledged || put.mode != PutMode::over_what_is_there) return;
-  if (!put.covers.empty() && put.covers.back().context.covers(record.context)) return;
+  const bool is_known = !put.covers.empty() && put.covers.back().context.covers(record.context) &&
+                        put.covers.back().kept.size() <= record.siblings.size();
+  if (is_known) return;
   Cover cover{now, record.context, {}};
   for (const Sibling& sibling : record.siblings) cover.kept.push_back(sibling.dot);
   put.covers.push_back(std::move(cover));
@@ -236,8 +239,8 @@ void History::saw_purge(const msg::Purge& purge, Instant now) {
 /// Whether the put was dead, and old enough, when the key was last purged.
 bool History::is_purged(const KeyHistory& history, const Put& put) const {
   if (!history.purged || put.begun + purged_no_sooner_ > *history.purged) return false;
-  const bool expired =
-      put.ttl != Duration::zero() && put.begun + put.ttl < *history.purged + kExpirySlack;
+  const bool expired = put.ttl != Duration::zero() &&
+                       (expiry_is_excused_ || put.begun + put.ttl < *history.purged + kExpirySlack);
   return put.tombstone || expired;
 }
 
@@ -358,7 +361,7 @@ bool History::replaces(const KeyHistory& history, const PutId& plain_id, const P
     if (&other != &plain && covers_put(other, plain_id, plain, plain.acknowledged_at)) return false;
   for (const auto& [attempt, mints] : plain.mints)
     for (const Mint& mint : mints)
-      if (mint.timestamp <= left.timestamp) return false;
+      if (!plain.tombstone && mint.timestamp <= left.timestamp) return false;
   const unsigned slots = plain.terms.strict ? std::min(plain.slots, plain.terms.w) : plain.slots;
   return put.slots + slots > plain.terms.n + copies_lost_;
 }
@@ -388,6 +391,7 @@ void History::end_strict_get(const std::string& key, const msg::GetDone& done,
   ++figures_.gets_checked;
   KeyHistory& history = keys_[key];
   check_strict(key, done.record, get, "get");
+  check_deleted(key, done.record, get);
   // Nobody need know a record that was purged, and not all slots drop it at the same moment.
   static constexpr Duration kPurgeTime = 20s;
   const auto is_before_purge = [&history](const StrictGet& earlier) {
@@ -399,6 +403,23 @@ void History::end_strict_get(const std::string& key, const msg::GetDone& done,
       say(key + ": stale: a strict get went backwards, from " + to_string(context) + " to " +
           to_string(done.record.context));
   history.strict_gets.emplace_back(get, done.record.context);
+}
+
+void History::check_deleted(const std::string& key, const Record& visible, const StrictGet& read) {
+  const KeyHistory& history = keys_[key];
+  for (const Sibling& sibling : visible.siblings) {
+    const auto found = history.puts.find(sibling.put);
+    if (found == history.puts.end()) continue;
+    const Put& put = found->second;
+    if (!put.acknowledged || put.sent_twice || is_made_again(put)) continue;
+    for (const auto& [id, plain] : history.puts) {
+      const bool binds = plain.tombstone && plain.acknowledged_at <= read.began &&
+                         binds_strict(plain, read.r, read.n);
+      if (binds && replaces(history, id, put, sibling))
+        say(key + ": undeleted: put " + shown(sibling.put) + " is shown after the plain delete " +
+            shown(id));
+    }
+  }
 }
 
 void History::saw_strict_row(const std::string& key, const Record& visible, const StrictGet& scan) {
@@ -434,7 +455,8 @@ void History::saw_visible(const std::string& key, const Record& visible, Instant
     const Put& put = found->second.puts.at(sibling.put);
     if (put.tombstone || !(put.value == sibling.value))
       violation(key + ": false: put " + shown(sibling.put) + " is shown with other bytes");
-    if (put.ttl != Duration::zero() && now > put.begun + put.ttl + kExpirySlack)
+    if (put.ttl != Duration::zero() && now > put.begun + put.ttl + kExpirySlack &&
+        !expiry_is_excused_)
       violation(key + ": false: put " + shown(sibling.put) + " is shown long after its expiry");
   }
 }

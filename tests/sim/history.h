@@ -12,6 +12,8 @@
 //   again     a strict put that was made more than once
 //   left      in the end, a value beside a plain put that began after it was acknowledged and is
 //             newer, at a slot that held both: a plain overwrite leaves nothing older
+//   undeleted a strict get shows a value that was acknowledged before an acknowledged plain delete
+//             began, whatever their timestamps
 //   stale     a strict get or a row of a strict scan that began after an acknowledged put and does
 //             not know it (their quorums overlapping), or a get that knows less than an earlier one
 //   false     a value shown for a key for which no client wrote it
@@ -59,6 +61,11 @@ class History {
   static constexpr Duration kPurgeAge = 1s;
   /// A delete looks older than it is where a slow clock has stamped it, and its minter has left.
   void note_clocks_apart() { purged_no_sooner_ = {}; }
+  /// A member without the cluster's time has gone by a wrong clock: values may expire at any time.
+  void excuse_expiry() {
+    expiry_is_excused_ = true;
+    note_clocks_apart();
+  }
   /// Only falsehood is a violation from now on: more copies may be lost than anything survives.
   void judge_falsehood_only() { falsehood_only_ = true; }
 
@@ -190,6 +197,7 @@ class History {
   static bool is_shown(const Record& visible, const PutId& id, const Put& put);
   void check_strict(const std::string& key, const Record& visible, const StrictGet& read,
                     const char* what);
+  void check_deleted(const std::string& key, const Record& visible, const StrictGet& read);
   bool binds_strict(const Put& put, unsigned r, unsigned n) const;
   void say(std::string what) {
     if (!falsehood_only_) violation(std::move(what));
@@ -203,6 +211,7 @@ class History {
   Duration purged_no_sooner_ = kPurgeAge / 2;
   unsigned copies_lost_ = 0;
   bool falsehood_only_ = false;
+  bool expiry_is_excused_ = false;
   Figures figures_;
   std::vector<std::string> violations_;
 };

@@ -17,9 +17,11 @@ kv_sim_world_dep = declare_dependency(link_with: kv_sim_world, include_directori
 
 # The cluster simulator.
 kv_sim = executable('kv_sim', files(
+    'clock_judge.cc',
     'cost_judge.cc',
     'kv_sim.cc',
     'merge_judge.cc',
+    'mistakes.cc',
     'nemesis.cc',
     'purge_judge.cc',
     'repair_trials.cc',
@@ -59,6 +61,12 @@ test('kv_sim-fills', kv_sim, suite: 'sim', timeout: 600,
   args: ['--world', 'fills', '--seed', '1', '--seeds', '3', '--seconds', '20'])
 test('kv_sim-verdicts', kv_sim, suite: 'sim', timeout: 600,
   args: ['--world', 'verdicts', '--seed', '2', '--seeds', '3', '--seconds', '20'])
+test('kv_sim-mistakes', kv_sim, suite: 'sim', timeout: 600,
+  args: ['--world', 'mistakes', '--seed', '1', '--seeds', '12', '--seconds', '40'])
+foreach world : ['restores', 'raises', 'clocks']
+  test('kv_sim-' + world, kv_sim, suite: 'sim', timeout: 600,
+    args: ['--world', world, '--seed', '1', '--seeds', '3', '--seconds', '30'])
+endforeach
 # The other worlds move partitions by themselves.
 foreach world : ['hints', 'amnesia', 'strict', 'halves', 'retries', 'rot', 'repair']
   test('kv_sim-moves-' + world, kv_sim, suite: 'sim', timeout: 600,

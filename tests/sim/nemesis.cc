@@ -9,8 +9,8 @@ namespace kv {
 namespace {
 
 // What share of seeds has each class, in the order of FaultClass; members change wherever there are
-// some that may join. The last three classes occur where the world says so.
-constexpr std::array<double, kFaultClasses - 4> kShares = {
+// some that may join. The later classes occur where the world says so.
+constexpr std::array<double, static_cast<size_t>(FaultClass::member_change)> kShares = {
     0.5, 0.4, 0.4, 0.5, 0.4, 0.4, 0.5, 0.4, 0.3, 0.5, 0.2, 0.2, 0.2, 0.2, 0.3, 0.1, 0.2, 0.3};
 constexpr double kBeyondBudgetShare = 0.1;
 constexpr Duration kDownMax = 8s;
@@ -20,10 +20,12 @@ constexpr Duration kCutMax = 10s;
 
 const char* to_string(FaultClass fault) {
   static constexpr std::array<const char*, kFaultClasses> kNames = {
-      "loss",          "duplication",  "straggling",   "partition",  "one_way",    "stall",
-      "daemon_kill",   "member_kill",  "clean_stop",   "power_loss", "wipe",       "roll_back",
-      "rot",           "failed_calls", "slow_disk",    "full_disk",  "clock_jump", "map_change",
-      "member_change", "death",        "crash_at_map", "late_round"};
+      "loss",         "duplication", "straggling",    "partition",      "one_way",
+      "stall",        "daemon_kill", "member_kill",   "clean_stop",     "power_loss",
+      "wipe",         "roll_back",   "rot",           "failed_calls",   "slow_disk",
+      "full_disk",    "clock_jump",  "map_change",    "member_change",  "death",
+      "crash_at_map", "late_round",  "old_directory", "wrong_endpoint", "member_copy",
+      "dead_returns", "admin_race",  "raise_copies",  "wrong_clock"};
   return kNames[static_cast<size_t>(fault)];
 }
 
@@ -54,7 +56,8 @@ void Nemesis::enable(const std::string& only) {
 
 bool Nemesis::destroys() const {
   return has(FaultClass::wipe) || has(FaultClass::roll_back) || has(FaultClass::rot) ||
-         has(FaultClass::death);
+         has(FaultClass::death) || has(FaultClass::old_directory) ||
+         has(FaultClass::dead_returns) || has(FaultClass::admin_race);
 }
 
 std::string Nemesis::classes() const {
@@ -79,6 +82,8 @@ DaemonKind Nemesis::any_daemon() {
 
 void Nemesis::start() {
   running_ = true;
+  if (has(FaultClass::wrong_clock) && !has(FaultClass::clock_jump) && !cluster_.has_clocks_apart())
+    cluster_.clock_judge().begin();
   set_network_faults();
   for (auto& member : cluster_.members()) take_snapshot(*member);
   strike_later();
@@ -147,7 +152,20 @@ void Nemesis::strike(FaultClass fault) {
     case FaultClass::member_change:
       return change_members();
     case FaultClass::death:
-      return lose_for_good(30);
+    case FaultClass::dead_returns:
+      return lose_for_good(fault, 30);
+    case FaultClass::old_directory:
+      return mistakes_.bring_back_a_directory();
+    case FaultClass::wrong_endpoint:
+      return mistakes_.mislead_an_endpoint();
+    case FaultClass::member_copy:
+      return mistakes_.run_a_copy();
+    case FaultClass::admin_race:
+      return mistakes_.race_two_admins();
+    case FaultClass::raise_copies:
+      return mistakes_.raise_copies();
+    case FaultClass::wrong_clock:
+      return mistakes_.set_a_clock_wrong();
     case FaultClass::crash_at_map:
       return crash_at_map(any_member(), std::nullopt);
     case FaultClass::late_round:
@@ -339,41 +357,47 @@ void Nemesis::note_destroyed(SimMember& member) {
 }
 
 /// A machine is lost as soon as the others can do without it, and its operator says so. In its
-/// place comes an empty one, which may join.
-void Nemesis::lose_for_good(unsigned tries) {
+/// place comes an empty one, which may join; with `dead_returns` the machine itself starts again.
+void Nemesis::lose_for_good(FaultClass fault, unsigned tries) {
   SimMember& member = any_member();
   const bool are_whole = destroyed_ == nullptr && rotten_ == nullptr && owes_nothing();
   if (down_[member.number()] || !are_whole || !spares_the_voters(member) ||
       !cluster_.can_lose(member.number())) {
     if (tries == 0) return;
-    cluster_.scheduler().after(100ms, [this, tries, alive = alive_] {
-      if (*alive && running_) lose_for_good(tries - 1);
+    cluster_.scheduler().after(100ms, [this, fault, tries, alive = alive_] {
+      if (*alive && running_) lose_for_good(fault, tries - 1);
     });
     return;
   }
-  count(FaultClass::death);
+  count(fault);
   note_store_lost(member);
   destroyed_ = &member;
   down_[member.number()] = true;
   // The operator's word that the machine is off is all that keeps it from serving its old copy.
   if (KV_PLANTED(declare_the_living_dead)) {
     isolate(member, 1h);
+  } else if (fault == FaultClass::dead_returns) {
+    member.kill_all();
   } else {
     member.wipe();
   }
-  declare_dead(member);
+  declare_dead(member, fault == FaultClass::dead_returns);
 }
 
 /// Again and again, as the change may fail, until its copies are made anew and no map names it.
-void Nemesis::declare_dead(SimMember& member) {
-  cluster_.scheduler().after(between(200ms, 1s), [this, &member, alive = alive_] {
+void Nemesis::declare_dead(SimMember& member, bool returns) {
+  const Duration pause = returns ? between(20ms, 200ms) : between(200ms, 1s);
+  cluster_.scheduler().after(pause, [this, &member, returns, alive = alive_] {
     if (!*alive || !down_[member.number()]) return;
     const MapPointer map = cluster_.newest_map();
     const MemberInfo* info = map != nullptr ? map->member(member.number()) : nullptr;
     if (info != nullptr && info->state != MemberState::dead)
       cluster_.declare_dead(any_member(), member.number());
     const bool is_over = map != nullptr && info == nullptr && owes_nothing(&member);
-    if (!is_over) return declare_dead(member);
+    if (returns && info != nullptr && info->state == MemberState::dead)
+      static_cast<void>(member.start_all());
+    if (!is_over) return declare_dead(member, returns);
+    if (returns) member.wipe();
     destroyed_ = nullptr;
     down_[member.number()] = false;
     start_or_replace(member);
@@ -414,6 +438,7 @@ void Nemesis::destroy(SimMember& member, FaultClass fault, Duration down_max) {
   // what is promised of strict reads rests on its being noticed.
   if (fault == FaultClass::roll_back && !beyond_budget_ && !would_be_noticed(member)) {
     member.kill(DaemonKind::node);
+    member.kill(DaemonKind::gossip);
     return start_later(member, between(50ms, 1s));
   }
   count(fault);
@@ -464,17 +489,21 @@ void Nemesis::note_store_lost(SimMember& member) {
 }
 
 void Nemesis::take_snapshot(SimMember& member) {
-  const Replica* replica = member.replica();
-  if (replica == nullptr) return;
-  snapshots_[member.number()] = {member.disk().snapshot(), replica->incarnation().start_number()};
+  const StartCheck *node = member.start_of(DaemonKind::node),
+                   *gossip = member.start_of(DaemonKind::gossip);
+  if (node == nullptr || gossip == nullptr) return;
+  snapshots_[member.number()] = {member.disk().snapshot(), node->lineage().present().name,
+                                 gossip->lineage().present().name};
 }
 
 bool Nemesis::would_be_noticed(const SimMember& member) const {
   const auto snapshot = snapshots_.find(member.number());
-  if (snapshot == snapshots_.end() || !member.runs(DaemonKind::node)) return false;
-  NodeService* node = member.daemon(DaemonKind::node)->node();
-  return node->start_is_recorded() &&
-         node->replica().incarnation().start_number() > snapshot->second.start_number;
+  const auto is_later = [&member](DaemonKind daemon, uint64_t start) {
+    const StartCheck* check = member.start_of(daemon);
+    return check != nullptr && check->is_held_by_all() && check->lineage().present().name != start;
+  };
+  return snapshot != snapshots_.end() && is_later(DaemonKind::node, snapshot->second.node_start) &&
+         is_later(DaemonKind::gossip, snapshot->second.gossip_start);
 }
 
 void Nemesis::rot_a_block(SimMember& member) {
@@ -556,6 +585,7 @@ void Nemesis::stop_and_heal() {
   running_ = false;
   cluster_.network().set_faults(NetworkFaults{});
   cluster_.network().heal_all();
+  mistakes_.heal();
   // What is rotten is replaced by its operator: it fills from the others.
   if (rotten_ != nullptr) {
     rotten_->wipe();

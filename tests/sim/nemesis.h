@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "tests/sim/mistakes.h"
 #include "tests/sim/sim_cluster.h"
 #include "tests/sim/sim_world.h"
 
@@ -43,8 +44,16 @@ enum class FaultClass {
   death,
   crash_at_map,
   late_round,
+  // The operator's mistakes (mistakes.h).
+  old_directory,
+  wrong_endpoint,
+  member_copy,
+  dead_returns,
+  admin_race,
+  raise_copies,
+  wrong_clock,
 };
-inline constexpr size_t kFaultClasses = 22;
+inline constexpr size_t kFaultClasses = 29;
 const char* to_string(FaultClass fault);
 using FaultCounts = std::array<uint64_t, kFaultClasses>;
 
@@ -69,6 +78,8 @@ class Nemesis {
   std::string classes() const;
 
  private:
+  friend class Mistakes;
+
   bool has(FaultClass fault) const { return enabled_[static_cast<size_t>(fault)]; }
   void count(FaultClass fault) { ++counts_[static_cast<size_t>(fault)]; }
   Duration between(Duration min, Duration max);
@@ -106,8 +117,8 @@ class Nemesis {
   void note_destroyed(SimMember& member);
   void watch_destroyed();
   bool owes_nothing(const SimMember* but = nullptr) const;
-  void lose_for_good(unsigned tries);
-  void declare_dead(SimMember& member);
+  void lose_for_good(FaultClass fault, unsigned tries);
+  void declare_dead(SimMember& member, bool returns = false);
   void take_snapshot(SimMember& member);
   bool spares_the_voters(const SimMember& member) const;
   bool may_vote(SimMember& voter, const ClusterMap& map) const;
@@ -130,9 +141,10 @@ class Nemesis {
   std::map<MemberNumber, bool> down_;             // Held down until its start is due.
   struct Snapshot {
     DiskImage image;
-    uint64_t start_number = 0;  // Of the kv-node's start in which it was taken.
+    uint64_t node_start = 0, gossip_start = 0;  // The names of the starts in which it was taken.
   };
   std::map<MemberNumber, Snapshot> snapshots_;  // To roll back to.
+  Mistakes mistakes_{*this, cluster_};
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

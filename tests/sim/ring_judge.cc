@@ -28,7 +28,14 @@ void RingJudge::saw_serving(MemberNumber member, Epoch epoch) {
   maps_.note_reached(member, epoch);
 }
 
+void RingJudge::saw_asked(MemberNumber member, Epoch epoch) {
+  if (maps_.of(epoch) != nullptr && maps_.of(epoch)->is_dead(member))
+    history_.stale(member_name(member) + ": counted: it is dead by map " + std::to_string(epoch));
+}
+
 void RingJudge::saw_map(const MapPointer& map) {
+  if (map != nullptr && maps_.of(map->epoch) != nullptr && *maps_.of(map->epoch) != *map)
+    history_.stale("map " + std::to_string(map->epoch) + ": forked: " + map->reason);
   const MapPointer before = maps_.newest();
   if (map == nullptr || !maps_.add(map)) return;
   for (const MemberInfo& member : map->members) {
@@ -42,6 +49,8 @@ void RingJudge::saw_map(const MapPointer& map) {
     for (PartitionId id = 0; id < placement.table.size(); ++id) {
       const PartitionKey partition{placement.id, id};
       judge_quorums(partition, placement.table[id]);
+      const auto is_dead = [&map](const Slot& slot) { return map->is_dead(reader_of(slot)); };
+      if (std::ranges::all_of(placement.table[id].slots, is_dead)) say(partition, "abandoned");
       if (before != nullptr && before->row(partition) != nullptr)
         judge_listed(partition, *before->row(partition), placement.table[id]);
     }

@@ -6,6 +6,9 @@
 //   unlisted   a member could still take hints for a partition whose row does not list it
 //   undrained  a purge is closed while a listed member still reads by the round before
 //   risen      a member that was declared dead is not dead any more
+//   counted    a replica is asked by a map that declares it dead
+//   abandoned  every copy of a partition is at a dead member
+//   forked     two different maps have the same epoch
 //   forgot     a kv-node is back at an older map than it has served by, and has lost no disk
 #pragma once
 
@@ -27,6 +30,8 @@ class RingJudge {
   void saw_map(const MapPointer& map);
   /// The member's kv-node serves by this map now.
   void saw_serving(MemberNumber member, Epoch epoch);
+  /// A coordinator has sent the member a request that it planned with this map.
+  void saw_asked(MemberNumber member, Epoch epoch);
 
  private:
   /// A row from one change to the next.

@@ -16,6 +16,7 @@ namespace {
 
 constexpr uint8_t kGrownCopies = 3;
 
+constexpr SimHost kFirstCopyHost = 50'000;
 constexpr Duration kFormTimeout = 60s;
 constexpr Duration kPoll = 250ms;
 
@@ -90,6 +91,7 @@ SimCluster::SimCluster(const SimClusterOptions& options)
 
 SimCluster::~SimCluster() {
   for (auto& member : members_) member->kill_all();
+  for (auto& copy : copies_) copy->kill_all();
 }
 
 void SimCluster::make_members(const SimClusterOptions& options) {
@@ -129,11 +131,23 @@ struct SimCluster::Witness {
   MemberNumber sender = static_cast<MemberNumber>(from), receiver = static_cast<MemberNumber>(to);
 
   void on(msg::ClientPut&& put) const { cluster.round_judge_.saw_put(from, to, put); }
-  void on(msg::PutDone&& done) const { cluster.round_judge_.saw_put_done(from, to, done, now); }
+  void on(msg::PutDone&& done) const {
+    cluster.round_judge_.saw_put_done(from, to, done, now);
+    if (from >= kFirstCopyHost && from < kOperatorHost && done.answer == Answer::ok)
+      history.stale("a copy of a member has acknowledged a delete");
+  }
+  void on(msg::RegisterStep&& step) const {
+    cluster.ring_judge_.saw_asked(receiver, step.epoch);
+    cluster.clock_judge_.saw_record(from, step.record, now);
+  }
   void on(msg::FindPut&& search) const { cluster.round_judge_.saw_search(from, search); }
-  void on(msg::Mint&& mint) const { history.saw_mint(from, mint); }
+  void on(msg::Mint&& mint) const {
+    history.saw_mint(from, mint);
+    cluster.ring_judge_.saw_asked(receiver, mint.epoch);
+  }
   void on(msg::MintMade&& made) const {
     history.saw_made(to, made, now);
+    cluster.clock_judge_.saw_record(from, made.record, now);
     cluster.purge_judge_.saw_record(sender, made.record, made.round);
     cluster.round_judge_.saw_told(to, made.record, made.round);
   }
@@ -147,7 +161,10 @@ struct SimCluster::Witness {
     history.saw_merged(to, from, merged);
     cluster.merge_judge_.saw_merged(to, sender, merged);
   }
-  void on(msg::Read&& read) const { history.saw_read(from, read); }
+  void on(msg::Read&& read) const {
+    history.saw_read(from, read);
+    cluster.ring_judge_.saw_asked(receiver, read.epoch);
+  }
   void on(msg::ReadDone&& done) const {
     history.saw_read_done(to, done);
     cluster.purge_judge_.saw_record(sender, done.record, done.round);
@@ -184,7 +201,10 @@ struct SimCluster::Witness {
   }
   void on(msg::HintStrikes&& strikes) const { cluster.merge_judge_.saw_strikes(from, strikes); }
   void on(msg::MapPush&& push) const { cluster.ring_judge_.saw_map(push.map); }
-  void on(msg::ViewTold&& told) const { cluster.ring_judge_.saw_map(told.map); }
+  void on(msg::ViewTold&& told) const {
+    cluster.ring_judge_.saw_map(told.map);
+    cluster.clock_judge_.saw_view(from, told, now);
+  }
 };
 
 /// Null unless a kv-node runs there.
@@ -340,6 +360,11 @@ FirstMapOptions SimCluster::first_map_options() {
   }
   if (options_.lone) options.keyspaces.push_back({.name = "lone", .n = 1, .strict = true});
   if (options_.grows) options.keyspaces.push_back({.name = "narrow", .n = 2, .strict = true});
+  if (options_.rises) {
+    const uint64_t w = options_.seed % 2 + 1;
+    options.keyspaces.push_back({.name = "rising_cp", .n = 2, .kind = KeyspaceKind::cp});
+    options.keyspaces.push_back({.name = "rising", .n = 2, .r = 2, .w = w, .strict = true});
+  }
   return options;
 }
 
@@ -364,6 +389,11 @@ Status SimCluster::form() {
   if (options_.grows) {
     keyspaces_.back().grows = true;
     keyspaces_.back().n = kGrownCopies;
+  }
+  if (options_.rises) {
+    // Its R + W is above N at every step.
+    keyspaces_.back().grows = true;
+    keyspaces_.back().n = keyspaces_.back().r = kRisenCopies;
   }
   const msg::RequestId id = next_id_++;
   operator_.send(members_[0]->info().endpoint(DaemonKind::gossip),
@@ -395,7 +425,7 @@ void SimCluster::rotate_slots(const SimMember& through, uint64_t seed) {
         std::rotate(row.slots.begin(), row.slots.begin() + 1, row.slots.end());
         row.changed = next->epoch;
       }
-    operator_.send(gossip, msg::Propose{next_id_++, 10s, std::move(next)});
+    operator_.send(gossip, msg::Propose{next_id_++, 10s, std::move(next), kOwnCapabilities});
   });
   operator_.send(gossip, msg::MapPull{});
 }
@@ -448,15 +478,43 @@ bool SimCluster::can_lose(MemberNumber member) const {
 
 void SimCluster::change_map(const SimMember& through,
                             std::function<Result<ClusterMap>(const ClusterMap&)> change) {
-  const Endpoint gossip = through.info().endpoint(DaemonKind::gossip);
-  operator_.on_next_map([this, gossip, change = std::move(change)](const MapPointer& held) {
-    Result<ClusterMap> next = change(*held);
-    if (!next) return;
-    trace_.info("members_change", {{"epoch", next->epoch}, {"how", next->reason}});
-    operator_.send(gossip, msg::Propose{next_id_++, 10s,
-                                        std::make_shared<const ClusterMap>(std::move(*next))});
+  operator_.on_next_map([this, &through, change = std::move(change)](const MapPointer& held) {
+    if (Result<ClusterMap> next = change(*held)) propose(through, std::move(*next));
   });
-  operator_.send(gossip, msg::MapPull{});
+  operator_.send(through.info().endpoint(DaemonKind::gossip), msg::MapPull{});
+}
+
+void SimCluster::propose(const SimMember& through, ClusterMap next) {
+  trace_.info("members_change", {{"epoch", next.epoch}, {"how", next.reason}});
+  operator_.send(through.info().endpoint(DaemonKind::gossip),
+                 msg::Propose{next_id_++, 10s, std::make_shared<const ClusterMap>(std::move(next)),
+                              kOwnCapabilities});
+}
+
+SimMember& SimCluster::copy_of(SimMember& original) {
+  const SimDaemonWorld& like = original.world();
+  const SimHost host = kFirstCopyHost + static_cast<SimHost>(copies_.size());
+  MemberInfo self = like.self;
+  for (std::string& endpoint : self.endpoints) endpoint += "/copy-" + std::to_string(host);
+  disks_.push_back(std::make_unique<SimDisk>(random_.next()));
+  disks_.back()->restore(original.disk().snapshot());
+  const SimDaemonWorld world{
+      scheduler_,         network_,    *disks_.back(),    trace_,         self, like.seeds,
+      like.memory_engine, like.engine, like.hasty_purges, like.all_purge, host};
+  copies_.push_back(std::make_unique<SimMember>(world, SimMemberOptions{.seed = random_.next()}));
+  return *copies_.back();
+}
+
+void SimCluster::delete_through(const SimMember& member, const std::string& keyspace,
+                                const std::string& key) {
+  msg::ClientPut put;
+  put.id = next_id_++;
+  put.time_left = 2s;
+  put.keyspace = keyspace;
+  put.key = SharedBytes::copy_of(key);
+  put.put = {random_.next(), 1};
+  put.tombstone = true;
+  operator_.send(member.info().endpoint(DaemonKind::coordinator), put);
 }
 
 Result<ClusterMap> SimCluster::with_other_members(const ClusterMap& held, Random random) {
@@ -530,6 +588,9 @@ std::string SimCluster::unsettled() {
   for (const auto& member : members_) {
     const std::string name = "member " + std::to_string(member->number()) + ": ";
     if (!member->runs_all()) return name + "a daemon does not run";
+    if (newest_map()->member(member->number()) != nullptr &&
+        !member->start_of(DaemonKind::node)->is_judged())
+      return name + "its start has no verdict";
     const ReplicaCounters counters = member->replica()->counters();
     if (counters.hints != 0) return name + std::to_string(counters.hints) + " hints";
     if (counters.owed != 0) return name + std::to_string(counters.owed) + " owed repairs";

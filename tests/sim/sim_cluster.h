@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "libkv/protocol/membership/first_map.h"
+#include "tests/sim/clock_judge.h"
 #include "tests/sim/cost_judge.h"
 #include "tests/sim/history.h"
 #include "tests/sim/linear_history.h"
@@ -38,6 +39,7 @@ struct SimClusterOptions {
   bool hasty_purges = false;  ///< As SimWorld says.
   bool all_purge = false;     ///< The same.
   bool grows = false;         ///< There is a keyspace `narrow`, whose copies become three.
+  bool rises = false;  ///< There are keyspaces `rising` and `rising_cp`, whose N starts at 2.
 };
 
 /// What a client needs to know of a keyspace.
@@ -69,6 +71,8 @@ class SimTrace final : public Log {
 
 class SimCluster {
  public:
+  static constexpr unsigned kRisenCopies = 5;  ///< The highest N of the keyspace `rising`.
+
   explicit SimCluster(const SimClusterOptions& options);
   ~SimCluster();
 
@@ -87,6 +91,12 @@ class SimCluster {
   void begin_purges(const SimMember& through);
   /// Proposes, through that member, that another one is dead. May fail.
   void declare_dead(const SimMember& through, MemberNumber dead);
+  /// Proposes this map through that member. May fail.
+  void propose(const SimMember& through, ClusterMap next);
+  /// Returns a stopped copy of the member, with a host and endpoints of its own.
+  SimMember& copy_of(SimMember& original);
+  /// Sends a delete, of which the history knows nothing, to the member's coordinator.
+  void delete_through(const SimMember& member, const std::string& keyspace, const std::string& key);
   /// Tells the member that it owes the other slots a repair of each of its partitions.
   /// REQUIRES: a kv-gossip runs.
   void owe_everything(const SimMember& debtor);
@@ -101,12 +111,14 @@ class SimCluster {
   SimNetwork& network() { return network_; }
   SimTrace& trace() { return trace_; }
   History& history() { return history_; }
+  ClockJudge& clock_judge() { return clock_judge_; }
   LinearHistory& linear_history() { return linear_history_; }
   std::vector<std::unique_ptr<SimMember>>& members() { return members_; }
   const std::vector<SimKeyspace>& keyspaces() const { return keyspaces_; }
   std::vector<Endpoint> coordinators() const;
   /// The first one.
   const ClusterMap& map() const { return map_; }
+  bool has_clocks_apart() const { return options_.clocks_apart > Duration::zero(); }
   bool has_outsiders() const { return options_.outsiders > 0; }
 
  private:
@@ -138,8 +150,10 @@ class SimCluster {
   PurgeJudge purge_judge_{maps_, history_};
   RoundJudge round_judge_{maps_, history_};
   CostJudge cost_judge_{maps_, history_};
+  ClockJudge clock_judge_{history_};
   SimOperator operator_;
   std::vector<std::unique_ptr<SimMember>> members_;
+  std::vector<std::unique_ptr<SimMember>> copies_;
   std::vector<SimKeyspace> keyspaces_;
   ClusterMap map_;
   msg::RequestId next_id_ = 1;

@@ -7,7 +7,7 @@ namespace kv {
 
 SimDaemon::SimDaemon(const SimDaemonWorld& world, DaemonKind kind, const SimProcessOptions& options)
     : sim_environment_(world.scheduler, world.disk, world.log, options),
-      process_(world.network, world.self.number, world.self.endpoint(kind)),
+      process_(world.network, world.host, world.self.endpoint(kind)),
       executor_(sim_environment_.environment().executor, process_),
       environment_{sim_environment_.environment().files, sim_environment_.environment().clock,
                    executor_, world.log, sim_environment_.environment().entropy} {}

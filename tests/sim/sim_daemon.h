@@ -32,8 +32,9 @@ struct SimDaemonWorld {
   std::vector<Endpoint> seeds;  ///< kv-gossips of other members.
   bool memory_engine = false;
   EngineOptions engine;
-  bool hasty_purges = false;  ///< As SimWorld says.
-  bool all_purge = false;     ///< The same.
+  bool hasty_purges = false;   ///< As SimWorld says.
+  bool all_purge = false;      ///< The same.
+  SimHost host = self.number;  ///< A copy of a member has another one.
 };
 
 class SimDaemon {

@@ -29,6 +29,10 @@ Duration mean_delay(const SimProcessOptions& options, Lane lane) {
 
 }  // namespace
 
+WallTime true_wall_time(Instant now) {
+  return wall_time_of(kWallStartMicroseconds + microseconds_of(now - SimScheduler::kStart));
+}
+
 SimEnvironment::SimEnvironment(SimScheduler& scheduler, SimDisk& disk, Log& log,
                                const SimProcessOptions& options)
     : scheduler_(scheduler),

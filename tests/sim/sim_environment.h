@@ -23,6 +23,9 @@ namespace kv {
 /// The monotonic clock that clients and coordinators share.
 inline constexpr uint64_t kSimClock = 1;
 
+/// What a clock that is right shows at this moment.
+WallTime true_wall_time(Instant now);
+
 struct SimProcessOptions {
   uint64_t seed = 1;
   Duration wall_offset{0};

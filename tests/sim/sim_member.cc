@@ -92,6 +92,12 @@ Replica* SimMember::replica() const {
   return node != nullptr ? &node->node()->replica() : nullptr;
 }
 
+const StartCheck* SimMember::start_of(DaemonKind kind) const {
+  SimDaemon* running = daemon(kind);
+  if (running == nullptr) return nullptr;
+  return kind == DaemonKind::node ? &running->node()->start() : &running->gossip()->start();
+}
+
 void SimMember::stall(DaemonKind kind, Duration time) {
   if (!runs(kind)) return;
   world_.log.info(

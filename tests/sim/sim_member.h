@@ -49,6 +49,10 @@ class SimMember {
   SimDaemon* daemon(DaemonKind kind) const { return daemons_[static_cast<size_t>(kind)].get(); }
   /// The replica of a running kv-node, else null.
   Replica* replica() const;
+  /// The check of the start of a running kv-node or kv-gossip, else null.
+  const StartCheck* start_of(DaemonKind kind) const;
+  const SimDaemonWorld& world() const { return world_; }
+
   void stall(DaemonKind kind, Duration time);
   void set_disk_slowness(double factor);
   /// The host's wall clock jumps.

@@ -58,13 +58,14 @@ void SimProcess::disconnect(PeerId peer) {
 
 bool SimProcess::is_away(PeerId peer) const {
   const auto to = outgoing_.find(static_cast<uint64_t>(peer));
-  return network_.tells_breaks_ && to != outgoing_.end() && !network_.is_listening(to->second);
+  return network_.tells_breaks_ && to != outgoing_.end() &&
+         !network_.is_listening(network_.resolve(host_, to->second));
 }
 
 bool SimProcess::send(PeerId peer, Frame frame) {
   const auto outgoing = outgoing_.find(static_cast<uint64_t>(peer));
   if (outgoing != outgoing_.end()) {
-    const auto listening = network_.listening_.find(outgoing->second);
+    const auto listening = network_.listening_.find(network_.resolve(host_, outgoing->second));
     if (listening != network_.listening_.end()) network_.carry(*this, listening->second, frame);
     return true;  // Somebody may listen later; libzmq would queue it, we lose it.
   }
@@ -146,6 +147,11 @@ void SimNetwork::carry(SimProcess& from, uint64_t to_process, const Frame& frame
     if (repeat_observer_) repeat_observer_(frame);
     carry_once(from.id_, to_process, frame);
   }
+}
+
+const Endpoint& SimNetwork::resolve(SimHost from, const Endpoint& endpoint) const {
+  const auto misled = misled_.find(endpoint);
+  return misled == misled_.end() || misled->second.first == from ? endpoint : misled->second.second;
 }
 
 Duration SimNetwork::delay() {

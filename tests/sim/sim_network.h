@@ -99,6 +99,11 @@ class SimNetwork {
   void cut(SimHost from, SimHost to) { cuts_.insert({from, to}); }
   void heal(SimHost from, SimHost to) { cuts_.erase({from, to}); }
   void heal_all() { cuts_.clear(); }
+  /// For all hosts but `owner`, the endpoint leads to the process at `to`.
+  void mislead(SimHost owner, const Endpoint& endpoint, const Endpoint& to) {
+    misled_[endpoint] = {owner, to};
+  }
+  void lead_right() { misled_.clear(); }
   /// Whether a process listens there.
   bool is_listening(const Endpoint& endpoint) const { return listening_.count(endpoint) != 0; }
   /// Sees every frame that is sent to a process, living or dead, before any fault.
@@ -125,6 +130,7 @@ class SimNetwork {
   void carry(SimProcess& from, uint64_t to_process, const Frame& frame);
   void carry_once(uint64_t from_process, uint64_t to_process, Frame frame);
   Duration delay();
+  const Endpoint& resolve(SimHost from, const Endpoint& endpoint) const;
 
   SimScheduler& scheduler_;
   Random random_;
@@ -134,6 +140,7 @@ class SimNetwork {
   std::map<uint64_t, SimProcess*> processes_;
   std::map<uint64_t, SimHost> hosts_;  // Of the dead, too.
   std::map<Endpoint, uint64_t> listening_;
+  std::map<Endpoint, std::pair<SimHost, Endpoint>> misled_;
   uint64_t next_process_ = 1;
   std::function<void(SimHost, SimHost, const Frame&)> observer_, arrival_observer_;
   std::function<void(const Frame&)> repeat_observer_;

@@ -63,7 +63,7 @@ SimClusterOptions SimRun::cluster_options() {
   options.members = between(world_.members_min, world_.members_max);
   options.partitions = random_.chance(0.5) ? 16 : 4;
   options.memory_engine = random_.chance(world_.memory_engine);
-  if (options_.faults && random_.chance(0.5)) {
+  if (options_.faults && random_.chance(world_.clocks_apart_share)) {
     options.clocks_apart = 10s;
     options.drift_max = 1e-3;
   }
@@ -77,6 +77,7 @@ SimClusterOptions SimRun::cluster_options() {
   options.all_purge = world_.all_purge;
   options.lone = world_.lone;
   options.grows = world_.grows;
+  options.rises = world_.rises;
   options.trace = options_.trace;
   options.watched = options_.watched;
   shape_ = std::string(world_.name) + ": " + std::to_string(options.members) + " members, " +

@@ -344,11 +344,81 @@ SimWorld layers() {
   return world;
 }
 
-const std::array<SimWorld, 21>& worlds() {
-  static const std::array<SimWorld, 21> all = {
-      any(),    hints(),     amnesia(),  strict(), retries(), halves(), moves(),
-      purges(), registers(), rot(),      deaths(), repair(),  lone(),   steps(),
-      graves(), trials(),    verdicts(), rounds(), leaders(), fills(),  layers()};
+/// All of the operator's mistakes, beside the usual faults.
+SimWorld mistakes() {
+  SimWorld world = registers();
+  world.name = "mistakes";
+  world.faults =
+      "loss,straggling,partition,daemon_kill,old_directory,wrong_endpoint,member_copy,dead_returns,"
+      "admin_race,raise_copies,wrong_clock";
+  world.network_share = 0.03;
+  world.strike_pause_max = 1500ms;
+  world.members_min = 4;
+  world.members_max = 6;
+  world.outsiders = 0;
+  world.rises = true;
+  world.clocks_apart_share = 0;
+  world.memory_engine = 0.7;
+  world.keyspace = "";
+  world.client_pause_max = 60ms;
+  return world;
+}
+
+/// Old directories return, one after the other, in a small cluster.
+SimWorld restores() {
+  SimWorld world = mistakes();
+  world.name = "restores";
+  world.faults = "straggling,old_directory,map_change";
+  world.strike_pause_max = 1s;
+  world.members_min = 3;
+  world.members_max = 4;
+  world.rises = false;
+  world.keyspace = "cp";
+  return world;
+}
+
+/// N rises while members are down or cut off, and so miss writes. Keys are written seldom.
+SimWorld raises() {
+  SimWorld world = mistakes();
+  world.name = "raises";
+  world.faults = "loss,partition,raise_copies";
+  world.network_share = 0.2;
+  world.strike_pause_max = 3s;
+  world.between_two_share = 0.9;
+  world.members_min = world.members_max = 6;
+  world.memory_engine = 1;
+  world.keyspace = "rising";
+  world.keys_min = 20;
+  world.keys_max = 40;
+  world.clients_min = 10;
+  world.clients_max = 15;
+  world.client_pause_max = 20ms;
+  world.scans = world.big_values = 0;
+  return world;
+}
+
+/// One clock is wrong, while strict keys are deleted at copies that have missed their puts.
+SimWorld clocks() {
+  SimWorld world = strict();
+  world.name = "clocks";
+  world.faults = "loss,partition,daemon_kill,wrong_clock";
+  world.network_share = 0.2;
+  world.strike_pause_max = 1s;
+  world.registers = true;
+  world.clocks_apart_share = 0;
+  world.memory_engine = 1;
+  world.deletes = 0.5;
+  world.contexts = world.siblings = world.scans = 0;
+  world.client_pause_max = 20ms;
+  return world;
+}
+
+const std::array<SimWorld, 25>& worlds() {
+  static const std::array<SimWorld, 25> all = {
+      any(),      hints(),     amnesia(),  strict(), retries(), halves(), moves(),
+      purges(),   registers(), rot(),      deaths(), repair(),  lone(),   steps(),
+      graves(),   trials(),    verdicts(), rounds(), leaders(), fills(),  layers(),
+      mistakes(), restores(),  raises(),   clocks()};
   return all;
 }
 

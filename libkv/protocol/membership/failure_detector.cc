@@ -156,7 +156,7 @@ void FailureDetector::tell(MemberNumber to, GossipActions& actions) {
   message.from = settings_.self;
   message.epoch = epoch_;
   message.rows.reserve(std::min(settings_.rows_per_message_max, table_.rows().size() + 1));
-  message.rows.push_back({settings_.self, start_number_, counter_, daemons_up_, {}});
+  message.rows.push_back({settings_.self, start_number_, counter_, daemons_up_, {}, capabilities_});
   ++messages_;
   add_urgent_rows(message);
   add_rows_in_turn(message);

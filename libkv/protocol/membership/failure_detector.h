@@ -48,6 +48,9 @@ class FailureDetector {
   void on_heartbeats(const msg::Heartbeats& heartbeats, Instant now, GossipActions& actions);
   /// The daemons of this member that run, as bits by DaemonKind. A change is told at once.
   void on_daemons_up(uint8_t daemons_up, Instant now, GossipActions& actions);
+  /// Sets the bits that this member announces.
+  void announce(Capabilities capabilities) { capabilities_ = capabilities; }
+
   void on_tick(Instant now, GossipActions& actions);
   Instant next_wake() const { return next_tick_; }
 
@@ -83,6 +86,7 @@ class FailureDetector {
   uint64_t start_number_;
   uint64_t counter_ = 0;
   uint8_t daemons_up_;
+  Capabilities capabilities_ = kOwnCapabilities;
   uint64_t own_changes_ = 0;
 
   Instant next_tick_;

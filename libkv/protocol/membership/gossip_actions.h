@@ -9,10 +9,13 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <variant>
 #include <vector>
 
 #include "libkv/model/cluster_map.h"
+#include "libkv/protocol/membership/lineage.h"
+#include "libkv/protocol/messages/client_messages.h"
 #include "libkv/protocol/messages/gossip_messages.h"
 
 namespace kv {
@@ -24,7 +27,8 @@ enum class AskerId : uint64_t { nobody = 0 };
 using GossipMessage =
     std::variant<msg::Heartbeats, msg::MapPull, msg::MapPush, msg::Prepare, msg::Promise,
                  msg::Accept, msg::Accepted, msg::Propose, msg::Proposed, msg::Watch, msg::ViewTold,
-                 msg::StartShown, msg::StartJudged, msg::StartVote, msg::StartVoted>;
+                 msg::StartShown, msg::StartJudged, msg::StartVote, msg::StartVoted, msg::StoreVote,
+                 msg::StartRecords, msg::Hello>;
 
 /// A voter's state for the one epoch that it may vote on. Replaces the row before.
 struct AcceptorRow {
@@ -34,7 +38,8 @@ struct AcceptorRow {
   MapPointer accepted;
 };
 
-/// What a voter holds of a member's kv-node (start_registry.h). Replaces the member's row before.
+/// The last start that a voter holds of a member's kv-node or kv-gossip (start_registry.h).
+/// Replaces the row before.
 struct StartRow {
   MemberNumber member = 0;
   uint64_t incarnation = 0;
@@ -43,6 +48,12 @@ struct StartRow {
   uint64_t run = 0;               ///< Of the process that showed this start.
   bool knew = false;              ///< As it was told then: an earlier start of the member was held.
   bool behind = false;            ///< As it was told then.
+  DaemonKind daemon = DaemonKind::node;
+};
+
+/// The capabilities of all members that were ever heard (capability_table.h).
+struct CapabilitiesRow {
+  std::map<MemberNumber, Capabilities> bits;
 };
 /// All rows of starts are removed.
 struct StartsForgotten {};
@@ -58,7 +69,9 @@ struct OwnStartRow {
 };
 
 struct Persist {
-  std::variant<AcceptorRow, StartRow, StartsForgotten, DecidedRow, OwnStartRow> row;
+  std::variant<AcceptorRow, StartRow, StartsForgotten, DecidedRow, OwnStartRow, CapabilitiesRow,
+               Lineage>
+      row;
 };
 
 /// To a member's kv-gossip; to itself, if `to` is its own number: then it is taken in as if it had

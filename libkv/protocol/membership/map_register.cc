@@ -11,7 +11,7 @@ bool is_voter(const MapPointer& map, MemberNumber member, uint64_t store_id) {
   if (!map) return false;
   const bool named = std::find(map->voters.begin(), map->voters.end(), member) != map->voters.end();
   const MemberInfo* info = map->member(member);
-  if (!named || info == nullptr) return false;
+  if (!named || info == nullptr || info->state == MemberState::dead) return false;
   return info->store_id == store_id || KV_PLANTED(vote_after_store_loss);
 }
 
@@ -23,7 +23,7 @@ void Voter::on_map(MapPointer map) {
 }
 
 bool Voter::may_vote() const {
-  return !stopped_ && is_voter(held_, settings_.self, settings_.store_id);
+  return !stopped_ && !abstains_ && is_voter(held_, settings_.self, settings_.store_id);
 }
 
 // Before the first map everybody promises: whom that map names is seen when it is to be accepted.

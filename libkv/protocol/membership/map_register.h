@@ -40,7 +40,8 @@ constexpr size_t majority_of(size_t voters) {
   return voters / 2 + 1;
 }
 
-/// Whether `map` names `member` as a voter, with this store. False if `map` is null.
+/// Whether `map` names `member` as a voter, with this store, and not as dead. False if `map` is
+/// null.
 bool is_voter(const MapPointer& map, MemberNumber member, uint64_t store_id);
 
 /// One member's vote (Paxos: the acceptor).
@@ -68,6 +69,9 @@ class Voter {
     settings_.store_id = store_id;
     row_ = {};
   }
+  /// While it abstains it votes on no map but the first, and still reports decided ones.
+  void abstain(bool abstains) { abstains_ = abstains; }
+
   /// Whether it takes part in the next epoch.
   bool may_vote() const;
   /// The map that was accepted for the next epoch and has waited too long for its decision, or
@@ -86,6 +90,7 @@ class Voter {
   MapPointer held_;
   Instant accepted_at_;
   bool stopped_ = false;
+  bool abstains_ = false;
 };
 
 /// Leads proposals to their decision, one after the other. Any kv-gossip that holds the present map

@@ -97,6 +97,7 @@ void MemberTable::rise(MemberRow& row, const msg::HeartbeatRow& heard, bool dire
   }
   if (row.daemons_up != heard.daemons_up) ++changes_;
   row.risen = row.risen || direct || row.was_heard();
+  if (row.start != heard.start || heard.capabilities != 0) row.capabilities = heard.capabilities;
   row.start = heard.start;
   row.counter = heard.counter;
   row.daemons_up = heard.daemons_up;

@@ -34,6 +34,7 @@ struct MemberRow {
   uint64_t start = 0;
   uint64_t counter = 0;
   uint8_t daemons_up = 0;
+  Capabilities capabilities = 0;  ///< As this start of the member has announced them.
   /// Its heartbeat was seen to rise, or came from itself: a number told once by another proves
   /// nothing, it may be long dead.
   bool risen = false;
@@ -47,7 +48,9 @@ struct MemberRow {
 
   bool was_heard() const { return start != 0 || counter != 0; }
   bool is_suspected_by(MemberNumber suspecter) const;
-  msg::HeartbeatRow to_message() const { return {member, start, counter, daemons_up, suspicions}; }
+  msg::HeartbeatRow to_message() const {
+    return {member, start, counter, daemons_up, suspicions, capabilities};
+  }
 };
 
 class MemberTable {

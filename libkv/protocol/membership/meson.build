@@ -1,10 +1,15 @@
 room_sources += files(
+  'capability_table.cc',
+  'cluster_time.cc',
+  'endpoint_check.cc',
   'failure_detector.cc',
   'first_map.cc',
+  'lineage.cc',
   'map_register.cc',
   'map_spread.cc',
   'member_table.cc',
   'proposal_relay.cc',
+  'start_check.cc',
   'start_registry.cc',
   'view_watch.cc',
 )

@@ -1,15 +1,14 @@
-// The voters' memory of starts, by which a kv-node learns that its disk was rolled back although no
-// file betrays it.
+// The voters' memory of starts, by which a kv-node or kv-gossip learns that its directory is not
+// the one that it last had, although no file betrays that.
 //
-// Each start of a kv-node durably raises its start number and shows it, with its incarnation, to
-// the voters. A voter keeps one (incarnation, start number) a member and says yes only if the
-// incarnation is the one it holds and the number is higher: a disk that was rolled back shows a
-// number that was shown before. Unknown is no. An incarnation drawn anew at this start is
-// recorded instead of judged. Without a majority of yes the kv-node draws a new incarnation.
+// Each start is shown to the voters with the starts before it (lineage.h). A voter keeps the last
+// start of each daemon. If that is not among those shown, the directory is *behind*, and nothing is
+// recorded. Otherwise the voter records the start and says yes, provided that it holds the same
+// incarnation or that the incarnation was drawn anew. A kv-node that gets no majority for a kept
+// incarnation draws a new one. Older versions show no names, and are judged by their numbers.
 //
-// A voter that is new, or whose store is, knows of no starts. So each kv-node shows its start once
-// more when the voters change, as one that was judged: a voter that knows none of the member's
-// records it. Else a directory that was wiped later would look like that of a new member.
+// A voter that is new, or whose store is, knows of no starts. So the other voters hand their rows
+// to it, and each running daemon shows its start once more, as one that was judged.
 //
 // Frames may come late or twice. So an incarnation that was replaced is remembered as retired, and
 // an old announcement of it does not bring it back. And a process may show its start again, also
@@ -39,9 +38,16 @@ class StartRegistry {
   StartRegistry(const Settings& settings, std::vector<StartRow> durable, MapPointer held,
                 GossipActions& actions);
 
-  /// Not named as a voter any more: what it holds grows old unseen, so it is forgotten.
+  /// Hands its rows to new voters. If it is no voter any more it forgets them, as they would grow
+  /// old unseen.
   void on_map(MapPointer map, GossipActions& actions);
-  void on_vote(const msg::StartVote& vote, AskerId asker, GossipActions& actions);
+  void on_vote(const msg::StartVote& vote, AskerId asker, GossipActions& actions,
+               DaemonKind daemon = DaemonKind::node);
+  /// Takes over the starts of daemons of which it holds none.
+  void on_records(const msg::StartRecords& handed, GossipActions& actions);
+  /// Repeats the last hand-over a few times, as it is not acknowledged.
+  void on_tick(Instant now, GossipActions& actions);
+
   /// Answers no from now on: the store has failed.
   void stop() { stopped_ = true; }
   /// The store has another id from now on, and knows of no starts.
@@ -51,33 +57,44 @@ class StartRegistry {
   }
 
  private:
-  const StartRow* row_of(MemberNumber member) const;
-  void judge(const msg::StartVote& vote, msg::StartVoted& voted, GossipActions& actions);
+  struct HandOver {
+    msg::StartRecords rows;
+    std::vector<MemberNumber> to;
+    unsigned sends_left = 0;
+    Instant due{};
+  };
+
+  void begin_hand_over(const ClusterMap& next);
+  void judge(const msg::StartVote& vote, DaemonKind daemon, msg::StartVoted& voted,
+             GossipActions& actions);
   static bool is_taken(const msg::StartVote& vote, const StartRow* row);
   void forget_unless_voter(GossipActions& actions);
 
   Settings settings_;
-  std::map<MemberNumber, StartRow> rows_;
+  std::map<std::pair<MemberNumber, DaemonKind>, StartRow> rows_;
+  HandOver hand_over_;
   MapPointer held_;
   bool stopped_ = false;
 };
 
-/// The asker's side: carries a start that its own member's kv-node showed to the voters, and tells
-/// what a majority says.
+/// The asker's side: carries a start of its own member to the voters, and reports their verdict.
 class StartInquiry {
  public:
   struct Settings {
     Duration resend_after = 200ms;
     Duration give_up_after = 2s;
+    /// A majority that said yes waits so long for the others, one of which may know better.
+    Duration wait_for_all = 1s;
     size_t inquiries_max = 16;
   };
   StartInquiry(const Settings& settings, Random random, MapPointer held);
 
   void on_map(MapPointer map) { held_ = std::move(map); }
-  /// Answered by StartJudged: once a majority said yes that knew the member, or the asker is known
-  /// to be behind, or all have answered, or after give_up_after. Without a map there are no voters,
-  /// and the answer is no.
-  void on_shown(const msg::StartShown& shown, AskerId asker, Instant now, GossipActions& actions);
+  /// Answered by StartJudged: once a majority of other members' voters, which knew the member, said
+  /// yes; or a majority has answered and one says behind; or all have answered; or the time is
+  /// over. Without a map there are no voters, and the answer is no.
+  void on_shown(const msg::StartShown& shown, AskerId asker, Instant now, GossipActions& actions,
+                DaemonKind daemon = DaemonKind::node);
   void on_voted(const msg::StartVoted& voted, GossipActions& actions);
   void on_tick(Instant now, GossipActions& actions);
   /// Instant::max() when there is nothing to do.
@@ -90,7 +107,11 @@ class StartInquiry {
     AskerId asker = AskerId::nobody;
     std::vector<MemberNumber> voters;
     std::map<MemberNumber, bool> answers;
-    size_t knew = 0;  ///< Of those that said yes.
+    DaemonKind daemon = DaemonKind::node;
+    /// Voters that said yes and knew the member. Its own may have been restored along with it.
+    size_t knew = 0;
+    uint64_t latest = 0;
+    Instant majority_suffices_at;
     bool behind = false;
     Instant resend_at;
     Instant give_up_at;

@@ -45,12 +45,16 @@ bool ViewWatch::take_liveness(const msg::ViewTold& told) {
 void ViewWatch::on_tick(Instant now, std::vector<msg::Watch>& to_send) {
   if (now < next_watch_) return;
   next_watch_ = now + settings_.interval;
-  to_send.push_back(
-      {settings_.daemon, settings_.self, view_.epoch(), liveness_version_, disk_is_full_});
+  to_send.push_back(watch(liveness_version_, now));
 }
 
-void ViewWatch::ask_now(std::vector<msg::Watch>& to_send) const {
-  to_send.push_back({settings_.daemon, settings_.self, view_.epoch(), 0, disk_is_full_});
+void ViewWatch::ask_now(Instant now, std::vector<msg::Watch>& to_send) const {
+  to_send.push_back(watch(0, now));
+}
+
+msg::Watch ViewWatch::watch(uint64_t liveness_version, Instant now) const {
+  return {settings_.daemon, settings_.self,   view_.epoch(), liveness_version,
+          disk_is_full_,    kOwnCapabilities, is_displaced_, now.time_since_epoch()};
 }
 
 void WatchBoard::on_watch(const msg::Watch& watch, AskerId id, const News& news, Instant now,
@@ -59,7 +63,9 @@ void WatchBoard::on_watch(const msg::Watch& watch, AskerId id, const News& news,
   if (!known && watchers_.size() >= settings_.watchers_max) return;
   Watcher& watcher = watchers_[id];
   watcher.daemon = watch.daemon;
-  watcher.is_own = watch.member == settings_.self;
+  watcher.is_own = watch.member == settings_.self && !watch.is_displaced;
+  watcher.capabilities = watch.capabilities;
+  watcher.sent_at = watch.sent_at;
   watcher.disk_is_full = watch.disk_is_full;
   watcher.seen_at = now;
   watcher.epoch = watch.epoch;
@@ -71,6 +77,10 @@ void WatchBoard::tell(AskerId id, Watcher& watcher, const News& news, GossipActi
   msg::ViewTold told;
   told.epoch = news.map ? news.map->epoch : 0;
   told.liveness_version = news.liveness_version;
+  told.capabilities = kOwnCapabilities;
+  told.time_source = watcher.time_source = news.time_source;
+  told.cluster_time = news.cluster_time;
+  told.watch_sent_at = watcher.sent_at;
   if (told.epoch > watcher.epoch) told.map = news.map;
   if (news.liveness_version != watcher.liveness_version) {
     for (const auto& [member, seen] : news.liveness) {
@@ -85,7 +95,8 @@ void WatchBoard::tell(AskerId id, Watcher& watcher, const News& news, GossipActi
 void WatchBoard::on_news(const News& news, GossipActions& actions) {
   const Epoch epoch = news.map ? news.map->epoch : 0;
   for (auto& [id, watcher] : watchers_) {
-    const bool told = watcher.epoch >= epoch && watcher.liveness_version == news.liveness_version;
+    const bool told = watcher.epoch >= epoch && watcher.liveness_version == news.liveness_version &&
+                      watcher.time_source == news.time_source;
     if (!told) tell(id, watcher, news, actions);
   }
 }
@@ -102,6 +113,15 @@ Instant WatchBoard::next_wake() const {
     wake = std::min(wake, watcher.seen_at + settings_.lost_after);
   }
   return wake;
+}
+
+Capabilities WatchBoard::capabilities() const {
+  // Daemons of one member differ only during its upgrade. One that announces nothing is taken to
+  // be of version 0.2.0. Only kv-gossip's version matters for judging.
+  Capabilities bits = kOwnCapabilities;
+  for (const auto& [id, watcher] : watchers_)
+    if (watcher.is_own) bits &= watcher.capabilities | kKnowsMapChanges | kJudgesStores;
+  return bits;
 }
 
 uint8_t WatchBoard::daemons_up() const {

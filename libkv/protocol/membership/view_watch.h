@@ -41,17 +41,19 @@ class ViewWatch {
   /// The Watch to send to the own kv-gossip, when it is time for one.
   void on_tick(Instant now, std::vector<msg::Watch>& to_send);
   /// The same before it is time, to hear of a newer map.
-  void ask_now(std::vector<msg::Watch>& to_send) const;
+  void ask_now(Instant now, std::vector<msg::Watch>& to_send) const;
   Instant next_wake() const { return next_watch_; }
 
   /// Told with the next Watch.
   void note_full_disk(bool is_full) { disk_is_full_ = is_full; }
+  void note_displaced(bool is_displaced) { is_displaced_ = is_displaced; }
 
   const View& view() const { return view_; }
   /// kv-gossip has not answered for so long: the view may be old.
   bool gossip_is_lost(Instant now) const { return now - told_at_ >= settings_.lost_after; }
 
  private:
+  msg::Watch watch(uint64_t liveness_version, Instant now) const;
   bool take_liveness(const msg::ViewTold& told);
 
   const Settings settings_;
@@ -59,6 +61,7 @@ class ViewWatch {
   uint64_t liveness_version_ = 0;
   Instant next_watch_;
   bool disk_is_full_ = false;
+  bool is_displaced_ = false;
   Instant told_at_;
 };
 
@@ -75,11 +78,13 @@ class WatchBoard {
     MapPointer map;
     uint64_t liveness_version = 0;
     std::map<MemberNumber, MemberLiveness> liveness;
+    msg::TimeSource time_source = msg::TimeSource::host;
+    WallTime cluster_time{};
   };
   explicit WatchBoard(const Settings& settings) : settings_(settings) {}
 
-  /// Answers with what is newer than the watcher's. A Watch of another member's daemon is a
-  /// configuration fault; it is answered, but counts as nobody's daemon.
+  /// Answers with what is newer than the watcher's. A daemon that is displaced, or of another
+  /// member, is answered, but does not count as running.
   void on_watch(const msg::Watch& watch, AskerId watcher, const News& news, Instant now,
                 GossipActions& actions);
   /// Tells each watcher what it has not been told. To be called when the view has changed.
@@ -90,12 +95,17 @@ class WatchBoard {
   Instant next_wake() const;
   /// Bits by DaemonKind, and kNodeIsFull.
   uint8_t daemons_up() const;
+  /// The member's bits: fewer than this kv-gossip's while a daemon of an older version runs.
+  Capabilities capabilities() const;
 
  private:
   struct Watcher {
     DaemonKind daemon = DaemonKind::node;
     bool is_own = false;
     bool disk_is_full = false;
+    Capabilities capabilities = 0;
+    msg::TimeSource time_source = msg::TimeSource::host;  ///< As it was told last.
+    Duration sent_at{};
     Instant seen_at;
     Epoch epoch = 0;  ///< The newest it has or was told.
     uint64_t liveness_version = 0;

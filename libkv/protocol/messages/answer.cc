@@ -59,7 +59,7 @@ std::string in_words(Answer answer) {
     case Answer::stale_epoch:
       return "it was asked by an older cluster map";
     case Answer::refilling:
-      return "it lost data and is fetching it";
+      return "it lost data and is fetching it, or awaits the voters' verdict on its start";
     case Answer::not_replica:
       return "it holds no copy of this key";
     case Answer::too_many_siblings:

@@ -15,7 +15,7 @@ namespace kv::msg {
 /// that has said none is served at the base version. Answered by HelloDone.
 struct Hello {
   RequestId id = 0;
-  uint64_t capabilities = 0;  ///< A set of bits: kTakesPacked.
+  uint64_t capabilities = 0;  ///< A set of bits: kTakesPacked, and model/capabilities.h.
   std::string software;       ///< `kv-get 0.2.0`
   KV_FIELDS(a, b, c)
 };
@@ -25,9 +25,25 @@ struct HelloDone {
   std::string software;
   MemberNumber member = 0;
   Epoch epoch = 0;
-  NodeTime now{};  ///< Of a kv-node.
-  KV_FIELDS(a, b, c, d, e, f)
-  static constexpr size_t kLaterFields = 1;
+  NodeTime now{};        ///< Of a kv-node.
+  uint64_t process = 0;  ///< A random number that the process drew at its start.
+  KV_FIELDS(a, b, c, d, e, f, g)
+  static constexpr size_t kLaterFields = 2;
+};
+
+/// The first message of a frame between daemons (wire/frame_codec.h): the member that sends the
+/// frame, and the member that it is for.
+struct Envelope {
+  MemberNumber from = 0;
+  MemberNumber to = 0;
+  KV_FIELDS(a, b)
+};
+
+/// The answer to a frame that was meant for another member. None of its messages was handled.
+struct Misaddressed {
+  MemberNumber meant = 0;
+  MemberNumber member = 0;  ///< The member that received it.
+  KV_FIELDS(a, b)
 };
 
 /// A compressed frame (service/packing.h), whose messages stand for this one. Only for peers that
@@ -159,8 +175,11 @@ struct ClientScan {
   bool outlined = false;    ///< Outlines replace the values (model/value_outline.h).
   bool everywhere = false;  ///< All replicas are asked that can be, and not only R of them.
   uint64_t traced = 0;      ///< As in ClientPut.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o)
-  static constexpr size_t kLaterFields = 4;
+  /// If nothing better answers, copies whose start has no verdict count, as they do for a sloppy
+  /// scan. Without `strict`, so do the copies of a partition that has lost all of them.
+  bool salvage = false;
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p)
+  static constexpr size_t kLaterFields = 5;
 };
 
 struct ScanDone {
@@ -172,8 +191,11 @@ struct ScanDone {
   bool more = false;               ///< Ask again from `next`.
   std::string next;                ///< The next page's `from` (reverse: its `to`).
   bool outlined = false;
-  KV_FIELDS(a, b, c, d, e, f, g, h)
-  static constexpr size_t kLaterFields = 1;
+  KeyspaceId keyspace = 0;  ///< Changes when the keyspace is emptied, or dropped and made again.
+  /// The number of partitions that were read without a copy that is known to be whole.
+  uint32_t doubtful = 0;
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j)
+  static constexpr size_t kLaterFields = 3;
 };
 
 }  // namespace kv::msg

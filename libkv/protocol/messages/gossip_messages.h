@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "libkv/model/capabilities.h"
 #include "libkv/model/cluster_map.h"
 #include "libkv/model/view.h"
 #include "libkv/protocol/messages/node_messages.h"
@@ -24,7 +25,9 @@ struct HeartbeatRow {
   uint64_t counter = 0;  ///< Raised by itself each interval.
   uint8_t daemons_up = 0;
   std::vector<Suspicion> suspicions;
-  KV_FIELDS(a, b, c, d, e)
+  Capabilities capabilities = 0;  ///< 0: unknown, as older versions neither send nor relay them.
+  KV_FIELDS(a, b, c, d, e, f)
+  static constexpr size_t kLaterFields = 1;
 };
 
 /// One's table, to a few random members each interval. Not answered. The map's epoch rides along:
@@ -33,7 +36,10 @@ struct Heartbeats {
   MemberNumber from = 0;
   Epoch epoch = 0;
   std::vector<HeartbeatRow> rows;
-  KV_FIELDS(a, b, c)
+  WallTime clock{};         ///< The sender's own clock. 1970: not set.
+  WallTime cluster_time{};  ///< The cluster's time, if the sender knows it (cluster_time.h).
+  KV_FIELDS(a, b, c, d, e)
+  static constexpr size_t kLaterFields = 2;
 };
 
 /// Answered by MapPush if there is a map newer than `have`.
@@ -97,7 +103,10 @@ struct Propose {
   RequestId id = 0;
   Duration time_left{};
   MapPointer map;
-  KV_FIELDS(a, b, c)
+  /// Of the program that made the map. It has skipped the fields of the bits that it lacks.
+  Capabilities capabilities = 0;
+  KV_FIELDS(a, b, c, d)
+  static constexpr size_t kLaterFields = 1;
 };
 struct Proposed {
   RequestId id = 0;
@@ -115,8 +124,11 @@ struct Watch {
   Epoch epoch = 0;
   uint64_t liveness_version = 0;  ///< Of the last ViewTold; 0 for none.
   bool disk_is_full = false;      ///< Of a kv-node: it takes deletes only.
-  KV_FIELDS(a, b, c, d, e)
-  static constexpr size_t kLaterFields = 1;
+  Capabilities capabilities = 0;
+  bool is_displaced = false;  ///< The map's endpoint does not lead to it (endpoint_check.h).
+  Duration sent_at{};         ///< By the daemon's monotonic clock.
+  KV_FIELDS(a, b, c, d, e, f, g, h)
+  static constexpr size_t kLaterFields = 4;
 };
 struct MemberSeen {
   MemberNumber member = 0;
@@ -124,27 +136,42 @@ struct MemberSeen {
   uint8_t daemons_up = 0;
   KV_FIELDS(a, b, c)
 };
+/// Which clock a member's daemons are to use. On the wire: never change.
+enum class TimeSource : uint8_t {
+  host = 0,     ///< Their host's.
+  pending = 1,  ///< kv-gossip has just started, and waits for the other members' clocks.
+  unknown = 2,  ///< It has too few of them: a daemon keeps the offset that it has.
+  agreed = 3,   ///< ViewTold::cluster_time.
+};
+
 struct ViewTold {
   Epoch epoch = 0;
   MapPointer map;  ///< Null unless newer than the watcher's.
   uint64_t liveness_version = 0;
   std::vector<MemberSeen> members;  ///< Empty unless newer than the watcher's.
-  KV_FIELDS(a, b, c, d)
+  Capabilities capabilities = 0;    ///< Of this kv-gossip.
+  TimeSource time_source = TimeSource::host;
+  WallTime cluster_time{};
+  Duration watch_sent_at{};  ///< Of the last Watch: `cluster_time` was read after that moment.
+  KV_FIELDS(a, b, c, d, e, f, g, h)
+  static constexpr size_t kLaterFields = 4;
 };
 
-/// A kv-node's start, shown to the voters through its own kv-gossip: is this incarnation the one
-/// they hold, and the start number higher? Answered by StartJudged.
+/// A kv-node's start, shown to the voters through its own kv-gossip: does it continue the last
+/// start that they hold (protocol/membership/lineage.h)? Answered by StartJudged.
 struct StartShown {
   RequestId id = 0;
   MemberNumber member = 0;
   uint64_t incarnation = 0;
   uint64_t start_number = 0;
   bool incarnation_is_new = false;  ///< Drawn anew at this start: to be recorded, not judged.
-  uint64_t run = 0;  ///< Of the process, random, not 0. One run may show several incarnations.
+  uint64_t run = 0;           ///< The start's random name, not 0. It may show several incarnations.
   uint64_t judged_start = 0;  ///< The last start of this directory that heard its verdict; 0: none.
   bool was_judged = false;    ///< This run has heard a verdict, by voters that were others.
-  KV_FIELDS(a, b, c, d, e, f, g, h)
-  static constexpr size_t kLaterFields = 1;
+  uint64_t base = 0;          ///< The directory continues every start up to this number,
+  std::vector<uint64_t> names = {};  ///< and those of these names. Empty from older versions.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j)
+  static constexpr size_t kLaterFields = 3;
 };
 struct StartJudged {
   RequestId id = 0;
@@ -153,7 +180,9 @@ struct StartJudged {
   uint8_t answered = 0;
   uint8_t voters = 0;
   bool behind = false;  ///< A voter holds a later start: this directory was wiped or rolled back.
-  KV_FIELDS(a, b, c, d, e, f)
+  uint64_t latest = 0;  ///< The highest start number that a voter holds.
+  KV_FIELDS(a, b, c, d, e, f, g)
+  static constexpr size_t kLaterFields = 1;
 };
 /// The same, from a kv-gossip to one voter.
 struct StartVote {
@@ -165,8 +194,31 @@ struct StartVote {
   uint64_t run = 0;
   uint64_t judged_start = 0;
   bool was_judged = false;
-  KV_FIELDS(a, b, c, d, e, f, g, h)
-  static constexpr size_t kLaterFields = 1;
+  uint64_t base = 0;
+  std::vector<uint64_t> names = {};
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j)
+  static constexpr size_t kLaterFields = 3;
+};
+
+/// The same about a start of a kv-gossip. Answered by StartVoted.
+struct StoreVote {
+  StartVote vote;
+  KV_FIELDS(a)
+};
+
+struct StartRecord {
+  MemberNumber member = 0;
+  DaemonKind daemon = DaemonKind::node;
+  uint64_t incarnation = 0;
+  uint64_t start_number = 0;
+  uint64_t run = 0;
+  KV_FIELDS(a, b, c, d, e)
+};
+
+/// The starts that a voter holds, for a new voter. Not answered.
+struct StartRecords {
+  std::vector<StartRecord> records;
+  KV_FIELDS(a)
 };
 struct StartVoted {
   RequestId id = 0;
@@ -175,7 +227,9 @@ struct StartVoted {
   bool behind = false;  ///< The voter holds this start or a later one, of another run; or
                         ///< it held one then, and that verdict was not heard.
   bool knew = false;    ///< It held an earlier start of this member when it was first asked.
-  KV_FIELDS(a, b, c, d, e)
+  uint64_t latest = 0;  ///< With `behind`: the number of the start that it holds.
+  KV_FIELDS(a, b, c, d, e, f)
+  static constexpr size_t kLaterFields = 1;
 };
 
 /// kv-init to a kv-gossip: who are you? Answered by Introduced.
@@ -188,7 +242,9 @@ struct Introduced {
   MemberInfo member;
   ClusterId cluster;  ///< None before kv-init.
   Epoch epoch = 0;
-  KV_FIELDS(a, b, c, d)
+  uint64_t process = 0;  ///< As in HelloDone.
+  KV_FIELDS(a, b, c, d, e)
+  static constexpr size_t kLaterFields = 1;
 };
 
 }  // namespace kv::msg

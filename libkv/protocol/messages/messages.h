@@ -20,6 +20,7 @@ inline constexpr int kMessageNumber = 0;
 // clang-format off
 #define KV_MESSAGES(X) \
   X(1, Hello) X(2, HelloDone) X(3, Done) X(4, Ask) X(5, Told) X(6, Packed)               \
+  X(7, Envelope) X(8, Misaddressed)                                                      \
   X(16, ClientPut) X(17, PutDone) X(18, ClientGet) X(19, GetDone) X(20, ClientScan)      \
   X(21, ScanDone) X(22, Underway) X(23, Traced)                                                     \
   X(32, Mint) X(33, MintMade) X(34, MintDurable) X(35, Merge) X(36, Merged) X(37, Read)  \
@@ -30,11 +31,11 @@ inline constexpr int kMessageNumber = 0;
   X(72, LeafKeysTold) X(73, Fetch) X(74, Fetched) X(75, OwedList) X(76, OwedTold)        \
   X(77, OwedPaid) X(78, MoveStatus) X(79, MoveStatusTold)                                \
   X(80, PurgeStatus) X(81, PurgeStatusTold) X(82, DeadKeys) X(83, Purge) X(84, Mend)     \
-  X(85, StreamPage) X(86, StreamPageTold)                                                \
+  X(85, StreamPage) X(86, StreamPageTold) X(87, DropCopy)                                                \
   X(96, Heartbeats) X(97, MapPull) X(98, MapPush) X(99, Prepare) X(100, Promise)         \
   X(101, Accept) X(102, Accepted) X(103, Propose) X(104, Proposed) X(105, Watch)         \
   X(106, ViewTold) X(107, StartShown) X(108, StartJudged) X(109, StartVote)              \
-  X(110, StartVoted) X(111, Introduce) X(112, Introduced)
+  X(110, StartVoted) X(111, Introduce) X(112, Introduced) X(113, StoreVote) X(114, StartRecords)
 // clang-format on
 
 #define KV_MESSAGE_NUMBER_(number, name) \

@@ -65,8 +65,10 @@ struct Mint {
   /// alone counts, from when it is read.
   NodeTime until;
   WallTime expires_at{};  ///< In place of `ttl`, which older nodes go by. 1970: not set.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q)
-  static constexpr size_t kLaterFields = 2;
+  /// The put is sloppy, and no whole copy can mint it: one that refills or has no verdict may.
+  bool last_resort = false;
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, r)
+  static constexpr size_t kLaterFields = 3;
 };
 
 struct MintMade {
@@ -101,7 +103,13 @@ struct Merge {
   Round round = 0;   ///< The lowest purge round of the members that read its parts.
   Members hint_for;  ///< Not empty: keep it as a hint for these owners.
   Members owed;
-  KV_FIELDS(a, b, c, d, e, f, g, h, i)
+  /// The acknowledgement counts for no strict quorum and releases no hint. Only such merges are
+  /// taken by a node whose start has no verdict.
+  bool tentative = false;
+  /// The record is a plain delete: Merged::older is to name every value that remains.
+  bool deletes = false;
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k)
+  static constexpr size_t kLaterFields = 2;
 };
 
 struct Merged {
@@ -109,7 +117,7 @@ struct Merged {
   Answer answer = Answer::ok;
   Epoch epoch = 0;
   /// Beside the incoming record's siblings an older one stands here that it does not cover (older
-  /// by timestamp, then dot). Always false for last-write-wins.
+  /// by timestamp, then dot). For Merge::deletes, see siblings_to_delete().
   bool older_remain = false;
   CausalContext older;  ///< Then: the dots of those.
   Hash128 digest;       ///< Of the record as it is now.
@@ -177,8 +185,10 @@ struct ReadDone {
   Record record;
   bool refilling = false;     ///< Merge it, but do not count it towards a strict R.
   uint64_t record_bytes = 0;  ///< Of a large record that was left out.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i)
-  static constexpr size_t kLaterFields = 1;
+  /// `refilling` is set only because the voters' verdict is overdue: no loss is known.
+  bool unjudged = false;
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j)
+  static constexpr size_t kLaterFields = 2;
 };
 
 /// Records of a keyspace in key order, of all partitions (and hints) that the node holds.
@@ -220,8 +230,9 @@ struct ScanPageDone {
   std::vector<PartitionId> refilling;  ///< Partitions of the keyspace's placement not level here.
   uint64_t record_bytes = 0;           ///< Of the first one, which is larger than was asked for.
   bool outlined = false;
-  KV_FIELDS(a, b, c, d, e, f, g, h)
-  static constexpr size_t kLaterFields = 2;
+  std::vector<PartitionId> unjudged;  ///< Those of `refilling` that are as ReadDone::unjudged says.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i)
+  static constexpr size_t kLaterFields = 3;
 };
 
 /// A step of a round for a linearizable key (protocol/requests/register_machine.h). On the wire:

@@ -78,7 +78,9 @@ struct TreeRootsTold {
   Answer answer = Answer::ok;
   Epoch epoch = 0;
   std::vector<TreeRoot> roots;  ///< Of those asked for that the node holds.
-  KV_FIELDS(a, b, c, d)
+  bool in_doubt = false;  ///< The node's start has no verdict: being equal to it proves nothing.
+  KV_FIELDS(a, b, c, d, e)
+  static constexpr size_t kLaterFields = 1;
 };
 
 /// The leaves of one partition's tree, some of them, or the nodes of a level above them. Answered
@@ -105,8 +107,9 @@ struct TreeLeavesTold {
   std::string short_nodes;  ///< With TreeLeaves::salt: in place of `leaves`.
   bool streams = false;     ///< It knows StreamPage and LeafKeys::all_leaves, and tells `keys`.
   uint64_t keys = 0;        ///< Of the whole copy.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i)
-  static constexpr size_t kLaterFields = 5;
+  bool in_doubt = false;    ///< As in TreeRootsTold.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j)
+  static constexpr size_t kLaterFields = 6;
 };
 
 /// Keys and digests of some leaves, in key order from `after` (exclusive). Those that the asker
@@ -237,7 +240,14 @@ struct OwedTold {
   Epoch epoch = 0;
   std::vector<OwedRepair> owed;
   std::vector<PartitionKey> refilling;
-  KV_FIELDS(a, b, c, d, e)
+  /// Changes with each start and each verdict "behind". Earlier comparisons are void then.
+  uint64_t life = 0;
+  /// Those of `refilling` that have lost data, and need a whole copy as their source.
+  std::vector<PartitionKey> incomplete;
+  std::vector<PartitionKey> accepted;  ///< An admin has accepted the loss in these.
+  std::vector<PartitionKey> outdated;  ///< These copies have missed a purge: see DropCopy.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i)
+  static constexpr size_t kLaterFields = 4;
 };
 
 /// The partition was made equal with these members since the marks: strike those debts that have
@@ -249,7 +259,9 @@ struct OwedPaid {
   Epoch epoch = 0;
   std::vector<OwedRepair> paid;
   std::vector<PartitionKey> level;
-  KV_FIELDS(a, b, c, d)
+  uint64_t life = 0;  ///< As OwedTold reported it; the node refuses another one. 0: any.
+  KV_FIELDS(a, b, c, d, e)
+  static constexpr size_t kLaterFields = 1;
 };
 
 /// What do moves of partitions wait for at this node? Answered by MoveStatusTold.
@@ -316,6 +328,16 @@ struct Purge {
   PartitionKey partition;
   std::vector<KeyDigest> keys;
   KV_FIELDS(a, b, c, d)
+};
+
+/// The copy has missed a purge, and another slot has a whole one: drop it, and refill. Answered by
+/// Done.
+struct DropCopy {
+  using Told = struct Done;
+  RequestId id = 0;
+  Epoch epoch = 0;
+  std::vector<PartitionKey> partitions;
+  KV_FIELDS(a, b, c)
 };
 
 /// The copy cannot be read through, and all others can: drop what its broken blocks may hold, and

@@ -4,7 +4,10 @@
 #include <set>
 
 #include "libkv/base/planted.h"
+#include "libkv/model/map_change.h"
+#include "libkv/model/raise_copies.h"
 #include "libkv/model/ring_moves.h"
+#include "libkv/model/slot_members.h"
 
 namespace kv {
 
@@ -35,8 +38,11 @@ const Slot* AntiEntropy::filled_slot(const PartitionKey& partition) const {
 
 std::set<MemberNumber> AntiEntropy::sources(const PartitionKey& partition) const {
   const Slot* slot = filled_slot(partition);
-  if (slot != nullptr && !view_.map->is_dead(slot->owner)) return {slot->owner};
-  return other_slots(partition);
+  if (slot == nullptr || view_.map->is_dead(slot->owner)) return other_slots(partition);
+  // An additional copy must have every write, or one more slot would lack it (raise_copies.h).
+  const bool is_additional = has_two_slots(*view_.map->row(partition), slot->owner);
+  if (is_additional && !KV_PLANTED(raise_from_one_copy)) return other_slots(partition);
+  return {slot->owner};
 }
 
 std::map<MemberNumber, std::vector<PartitionKey>> AntiEntropy::shared() const {
@@ -126,6 +132,7 @@ void AntiEntropy::on_owed(const msg::OwedTold& answer, Instant now, RepairAction
   if (answer.id != owed_id_) return;
   owed_id_ = 0;
   if (answer.answer != Answer::ok) return;
+  note_losses(answer, now);
   std::map<Pair, Debt> debts;
   for (const msg::OwedRepair& owed : answer.owed) {
     const Pair pair{owed.partition, owed.member};
@@ -153,6 +160,20 @@ void AntiEntropy::on_owed(const msg::OwedTold& answer, Instant now, RepairAction
   pump(now, actions);
 }
 
+void AntiEntropy::note_losses(const msg::OwedTold& answer, Instant now) {
+  // The node may have another directory now, of which earlier comparisons say nothing.
+  if (std::exchange(life_, answer.life) != answer.life) {
+    refilling_.clear();
+    debts_.clear();
+  }
+  incomplete_ = {answer.incomplete.begin(), answer.incomplete.end()};
+  accepted_ = {answer.accepted.begin(), answer.accepted.end()};
+  outdated_ = {answer.outdated.begin(), answer.outdated.end()};
+  if (outdated_.empty()) return;
+  for (auto& [peer, at] : compare_at_) at = now;
+  wake_ = now;
+}
+
 void AntiEntropy::compare_with(MemberNumber peer, const std::vector<PartitionKey>& partitions,
                                Instant now, RepairActions* actions) {
   ++counters_.comparisons;
@@ -170,21 +191,38 @@ void AntiEntropy::on_roots(const msg::TreeRootsTold& answer, Instant now, Repair
     const bool own = answer.id == comparison.own_id;
     if (!own && answer.id != comparison.peer_id) continue;
     (own ? comparison.own_told : comparison.peer_told) = true;
+    comparison.in_doubt = comparison.in_doubt || answer.in_doubt;
     auto& roots = own ? comparison.own : comparison.theirs;
     for (const msg::TreeRoot& root : answer.roots) {
       roots[root.partition] = root.root;
       if (root.refilling)
         (own ? comparison.own_refilling : comparison.refilling).insert(root.partition);
     }
-    if (comparison.own_told && comparison.peer_told) finish_comparison(peer);
+    if (comparison.own_told && comparison.peer_told) finish_comparison(peer, actions);
     break;
   }
   pump(now, actions);
 }
 
-void AntiEntropy::finish_comparison(MemberNumber peer) {
+void AntiEntropy::drop_outdated(const Comparison& comparison, RepairActions* actions) {
+  msg::DropCopy drop;
+  for (const PartitionKey& partition : outdated_)
+    if (comparison.theirs.contains(partition) && !comparison.refilling.contains(partition))
+      drop.partitions.push_back(partition);
+  if (drop.partitions.empty()) return;
+  drop.id = ids_.next();
+  drop.epoch = view_.epoch();
+  actions->sends.push_back({self_, std::move(drop)});
+}
+
+void AntiEntropy::finish_comparison(MemberNumber peer, RepairActions* actions) {
   const Comparison comparison = std::move(comparing_[peer]);
   comparing_.erase(peer);
+  drop_outdated(comparison, actions);
+  if (comparison.in_doubt) {
+    compare_at_[peer] = std::min(compare_at_[peer], comparison.asked + settings_.owed_interval);
+    wake_ = std::min(wake_, compare_at_[peer]);
+  }
   for (const auto& [partition, root] : comparison.own) {
     const auto theirs = comparison.theirs.find(partition);
     if (theirs == comparison.theirs.end()) continue;
@@ -197,7 +235,9 @@ void AntiEntropy::finish_comparison(MemberNumber peer) {
       refill_themselves_.erase({partition, peer});
     }
     if (theirs->second == root) {
+      if (comparison.in_doubt) continue;
       equal_at_[{partition, self_, peer}] = comparison.asked;
+      if (!comparison.refilling.contains(partition)) whole_at_[partition] = comparison.asked;
       doubts_.erase({partition, self_, peer});
       continue;
     }
@@ -246,6 +286,8 @@ PartitionExchange::Slots AntiEntropy::slots_of(const PartitionKey& partition) co
     if (view_.is_up(slot.owner, DaemonKind::node)) slots.owners.push_back(slot.owner);
   }
   slots.fillers = std::max<size_t>(fillers_, 1);
+  slots.majority = majority_of(view_.map->row(partition)->slots);
+  slots.loss_is_accepted = accepted_.contains(partition);
   return slots;
 }
 
@@ -451,7 +493,10 @@ void AntiEntropy::reap(Instant now, RepairActions* actions) {
     // A peer that refills lacks records, so a copy that is equal to it may lack them, too.
     const bool fills = filled_slot(ended.task.partition) != nullptr;
     if (fills && ended.exchange->peer_refills() && !KV_PLANTED(fill_from_a_part)) continue;
+    if (ended.exchange->met_doubt()) continue;
     equal_at_[ended.task] = ended.began;
+    if (ended.task.one == self_ && !ended.exchange->peer_refills())
+      whole_at_[ended.task.partition] = ended.began;
     pay_debts(ended.task.partition, actions);
     tell_if_level(ended.task.partition, actions);
   }
@@ -519,7 +564,15 @@ void AntiEntropy::pay_debts(const PartitionKey& partition, RepairActions* action
   counters_.debts_paid += paid.paid.size();
   paid.id = ids_.next();
   paid.epoch = view_.epoch();
+  paid.life = life_;
   actions->sends.push_back({self_, std::move(paid)});
+}
+
+bool AntiEntropy::needs_whole_source(const PartitionKey& partition) const {
+  const Placement* placement = view_.map ? view_.map->placement(partition.placement) : nullptr;
+  return incomplete_.contains(partition) && !accepted_.contains(partition) &&
+         filled_slot(partition) == nullptr && placement != nullptr &&
+         is_used(*view_.map, *placement) && !KV_PLANTED(hide_losses);
 }
 
 void AntiEntropy::tell_if_level(const PartitionKey& partition, RepairActions* actions) {
@@ -530,7 +583,11 @@ void AntiEntropy::tell_if_level(const PartitionKey& partition, RepairActions* ac
   for (const MemberNumber peer : sources(partition)) {
     if (!is_equal_since({partition, self_, peer}, refilling->second)) return;
   }
+  const auto whole = whole_at_.find(partition);
+  const bool has_whole_source = whole != whole_at_.end() && whole->second >= refilling->second;
+  if (needs_whole_source(partition) && !has_whole_source) return;
   msg::OwedPaid level;
+  level.life = life_;
   level.id = ids_.next();
   level.epoch = view_.epoch();
   level.level.push_back(partition);

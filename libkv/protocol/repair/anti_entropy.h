@@ -8,6 +8,10 @@
 // slots that its hint was not for, or hints that it lost), and has no copy to compare: it has the
 // slot compared with every other one, and its node lists the debt when its hints have left.
 //
+// One of those slots must have a whole copy. If none has, the refill goes on, and the loss stays
+// visible, until an admin accepts it. A copy that has missed a purge is dropped only once a whole
+// one was seen. Being equal to a node whose start has no verdict counts for nothing.
+//
 // Where only the trees tell of a difference, puts may be on their way: only leaves that still
 // differ at a second look, a second later, are mended. Each leaf has then been equal once since the
 // first.
@@ -124,11 +128,15 @@ class AntiEntropy {
     std::set<PartitionKey> refilling;  ///< Theirs.
     std::set<PartitionKey> own_refilling;
     bool own_told = false, peer_told = false;
+    bool in_doubt = false;  ///< The start of one of the two has no verdict.
     Instant asked{};
   };
   void compare_with(MemberNumber peer, const std::vector<PartitionKey>& partitions, Instant now,
                     RepairActions* actions);
-  void finish_comparison(MemberNumber peer);
+  void finish_comparison(MemberNumber peer, RepairActions* actions);
+  void drop_outdated(const Comparison& comparison, RepairActions* actions);
+  void note_losses(const msg::OwedTold& answer, Instant now);
+  bool needs_whole_source(const PartitionKey& partition) const;
   void enqueue(const Task& task, bool urgent);
   void enqueue_debt(const Pair& debt, Instant since);
   bool is_slot(const PartitionKey& partition) const;
@@ -179,7 +187,10 @@ class AntiEntropy {
   std::map<PartitionKey, Instant> refilling_;  ///< Since when it is known to refill.
   std::set<PartitionKey> refills_begun_;       ///< Their nearest source was tried.
   std::map<PartitionKey, Damage> damaged_;
-  std::map<Task, Instant> equal_at_;  ///< When the exchange or comparison began.
+  std::map<Task, Instant> equal_at_;          ///< When the exchange or comparison began.
+  std::map<PartitionKey, Instant> whole_at_;  ///< The same, for the last peer with a whole copy.
+  uint64_t life_ = 0;  ///< Of the own node; this and the next three as last listed.
+  std::set<PartitionKey> incomplete_, accepted_, outdated_;
   msg::RequestId owed_id_ = 0;
   Instant owed_at_{};
   Instant ask_owed_at_{};

@@ -97,6 +97,7 @@ void PartitionExchange::on_leaves(const msg::TreeLeavesTold& answer, Instant now
   }
   own_is_damaged_ = own_is_damaged_ || is_own_damage;
   side->refills = side->refills || answer.refilling;
+  met_doubt_ = met_doubt_ || answer.in_doubt;
   if (!is_own_damage) {
     side->nodes = answer;
     if (!normalize(&*side->nodes)) {
@@ -419,7 +420,7 @@ bool PartitionExchange::ask_other_slots(RepairActions* actions) {
 /// nothing may be copied.
 const msg::FetchedRecord* PartitionExchange::agreed_on(
     const std::vector<const msg::FetchedRecord*>& words, size_t lost) const {
-  const size_t majority = slots_.slots / 2 + 1;
+  const size_t majority = slots_.majority;
   const msg::FetchedRecord* newest = nullptr;
   for (const msg::FetchedRecord* word : words) {
     const auto alike = std::count_if(words.begin(), words.end(), [word](const auto* other) {
@@ -432,6 +433,18 @@ const msg::FetchedRecord* PartitionExchange::agreed_on(
   const bool all_told = words.size() + lost == slots_.slots;
   const bool holds_all = lost < majority || slots_.lost > 0;
   return none_can_agree && all_told && holds_all ? newest : nullptr;
+}
+
+/// Returns the newest record at any owner, whole or not; null unless all have answered.
+const msg::FetchedRecord* PartitionExchange::newest_left(size_t index) const {
+  if (slots_.owners.size() + slots_.lost < slots_.slots) return nullptr;
+  const msg::FetchedRecord* newest = nullptr;
+  for (const Side& side : sides_) {
+    const msg::FetchedRecord& told = side.fetched->records[index];
+    if (told.answer != Answer::ok) return nullptr;
+    if (newest == nullptr || newest->record.ballot < told.record.ballot) newest = &told;
+  }
+  return newest;
 }
 
 void PartitionExchange::level_register(size_t index, RepairActions* actions) {
@@ -454,6 +467,10 @@ void PartitionExchange::level_register(size_t index, RepairActions* actions) {
     round = std::min(round, told.round);
   }
   const msg::FetchedRecord* agreed = agreed_on(words, lost);
+  if (slots_.loss_is_accepted && words.size() < slots_.majority) {
+    agreed = newest_left(index);
+    if (agreed != nullptr) round = agreed->round;
+  }
   const Ballot& mine = told_by(sides_[0]).record.ballot;
   const Ballot& theirs = told_by(sides_[1]).record.ballot;
   if (is_late || agreed == nullptr || agreed->record.ballot < std::max(mine, theirs)) {
@@ -526,6 +543,7 @@ msg::RequestId PartitionExchange::send_merge(Side& to, const msg::KeyName& name,
   merge.key = name.key;
   merge.record = record;
   merge.round = round;
+  merge.tentative = true;
   ++merges_waiting_;
   ++records_moved_;
   bytes_moved_ += name.key.size() + record.value_bytes();

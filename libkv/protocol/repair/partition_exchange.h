@@ -59,6 +59,8 @@ class PartitionExchange {
   struct Slots {
     std::vector<MemberNumber> owners;
     size_t slots = 0, lost = 0, fillers = 1;
+    bool loss_is_accepted = false;  ///< An admin has agreed that what is left counts.
+    size_t majority = slots / 2 + 1;
   };
   PartitionExchange(PartitionKey partition, MemberNumber self, MemberNumber peer, Epoch epoch,
                     Slots slots, RepairRequestIds* ids, Settings settings, Instant now);
@@ -83,6 +85,9 @@ class PartitionExchange {
   uint64_t bytes_moved() const { return bytes_moved_ + (stream_ ? stream_->bytes_moved() : 0); }
   /// The peer's copy lacked something that it once had.
   bool peer_refills() const { return sides_[1].refills; }
+  /// True if the start of one of the two has no verdict. Its directory may yet be replaced
+  /// unnoticed, so it proves nothing that they are equal.
+  bool met_doubt() const { return met_doubt_; }
   /// Failed, as the own copy has a block that cannot be read, and the peer's has none.
   bool found_own_damage() const { return own_is_damaged_ && sides_[1].nodes; }
   struct Trip {
@@ -144,6 +149,7 @@ class PartitionExchange {
   void level_register(size_t index, RepairActions* actions);
   const msg::FetchedRecord* agreed_on(const std::vector<const msg::FetchedRecord*>& words,
                                       size_t lost) const;
+  const msg::FetchedRecord* newest_left(size_t index) const;
   msg::RequestId send_merge(Side& to, const msg::KeyName& name, const Record& record, Round round,
                             RepairActions* actions);
 
@@ -185,6 +191,7 @@ class PartitionExchange {
   std::optional<Instant> rests_until_;
   bool doubts_ = false;  ///< It was told to doubt a few leaves.
   bool failed_once_ = false;
+  bool met_doubt_ = false;
   bool own_is_damaged_ = false;
   uint64_t records_moved_ = 0, bytes_moved_ = 0;
 };

@@ -132,6 +132,7 @@ void PartitionStream::send_merges(msg::StreamPageTold* page, RepairActions* acti
     merge.keyspace = streamed.keyspace;
     merge.key = std::move(streamed.key);
     merge.record = std::move(streamed.record);
+    merge.tentative = true;
     merge.round = KV_PLANTED(stream_in_any_round) ? ~Round{0} : page->round;
     if (merges.first == 0) merges.first = merge.id;
     actions->sends.push_back({course_.target, std::move(merge)});

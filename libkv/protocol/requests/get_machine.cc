@@ -204,6 +204,7 @@ void GetMachine::on_answer(msg::ReadDone done, const Moment& at, CoordinatorActi
   source->candidate.up = true;
   source->due.reset();
   source->refilling = done.refilling;
+  source->unjudged = done.unjudged;
   source->digest = done.digest;
   source->round = done.round;
   if (done.has_record) source->record = std::move(done.record);
@@ -414,7 +415,8 @@ bool GetMachine::slot_is(State state) const {
 }
 
 /// A fallback holds only what was put while a slot was away, and a copy that refills has lost keys.
-/// So "no such key" needs a whole copy, unless every copy refills.
+/// So "no such key" needs a whole copy, unless every copy refills. If no other can answer, a sloppy
+/// get believes a copy whose start has no verdict.
 bool GetMachine::may_tell_absence() const {
   bool have_all_answered = true;
   for (const Source& source : sources_) {
@@ -423,13 +425,18 @@ bool GetMachine::may_tell_absence() const {
     if (has_answered && (!source.refilling || KV_PLANTED(absent_by_a_refill))) return true;
     have_all_answered &= has_answered;
   }
-  return have_all_answered;
+  const auto is_unjudged = [](const Source& source) {
+    return source.slot && source.state == State::answered && source.unjudged;
+  };
+  return have_all_answered || (stand_ins_count_ && std::ranges::any_of(sources_, is_unjudged) &&
+                               !may_still_answer({rule_.slots()}));
 }
 
 void GetMachine::ask_slots(const Step& step) {
   const Part all{rule_.slots()};
   while (slot_is(State::unasked)) ask_next(all, step);
-  if (!may_still_answer(all)) fail_short(step);
+  if (may_still_answer(all)) return;
+  may_tell_absence() ? progress(step) : fail_short(step);
 }
 
 bool GetMachine::is_known(const Hash128& digest) const {
@@ -641,6 +648,7 @@ void GetMachine::send_repair(Repair& repair, const Step& step) {
   merge.key = request_.key;
   merge.record = *merged_;
   merge.round = merged_round_;
+  merge.tentative = !strict_;
   Duration patience =
       plan_.candidate(repair.member).durable_patience + patience_for(merge.record.value_bytes());
   if (!replied_) patience = std::min(patience, step.part_until(deadline_, 2));

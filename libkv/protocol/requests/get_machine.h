@@ -83,6 +83,7 @@ class GetMachine {
     bool hedged = false;     ///< Another was asked because this one is late.
     bool timed_out = false;  ///< Its patience is over.
     bool refilling = false;
+    bool unjudged = false;  ///< It refills only in that its start has no verdict.
     bool corrupt = false;
     Hash128 digest;
     std::optional<Record> record;

@@ -83,6 +83,8 @@ bool PutGroup::on_answer(msg::MintMade& made, const Moment& at, CoordinatorActio
   if (!is_awaited || made.answer != Answer::ok || made.stops ||
       !is_of_kind(made.record, terms_.plan.keyspace->record_kind()))
     return false;
+  // The machine removes the values that stand beside a plain delete's tombstone.
+  if (is_plain_delete(put.request) && made.record.siblings.size() > 1) return false;
   actions->notes.push_back(
       {site_.member, MemberNote::Kind::answered, at.now - terms_.begun.now, made.now});
   put.is_made = true;
@@ -112,6 +114,8 @@ void PutGroup::send_merges(Entry& put, msg::RequestId base, CoordinatorActions* 
     merge.round = put.round;
     if (copy.hint) merge.hint_for = members_of(plan.list.slots[copy.slot]).to_vector();
     merge.owed = owed_;
+    merge.tentative = counts_hints(*plan.keyspace, terms_.quorum, terms_.strict);
+    merge.deletes = is_plain_delete(put.request);
   }
   put.due = put.made_at + patience;
 }

@@ -26,6 +26,11 @@ void drop_older(Record* record, const PutId& put) {
   std::erase_if(record->siblings, [&kept](const Sibling& each) { return is_older(each, kept); });
 }
 
+/// Removes the values that stand beside a delete's tombstone. Returns true if there were any.
+bool drop_values(Record* record) {
+  return std::erase_if(record->siblings, [](const Sibling& each) { return !each.tombstone; }) > 0;
+}
+
 }  // namespace
 
 PutMachine::PutMachine(const PutSettings& settings, msg::ClientPut request, Plan plan,
@@ -59,6 +64,8 @@ void PutMachine::begin_plan(const Step& step) {
   next_site_ = 0;
   refused_by_.clear();
   corrupt_at_.clear();
+  refilling_at_.clear();
+  is_last_resort_ = false;
   sounding_ = {};
   search_.reset();
   has_searched_ = false;
@@ -116,7 +123,15 @@ std::optional<MintSite> PutMachine::choose_site() {
     const MintSite site = sites_[next_site_++ % sites_.size()];
     if (refused_by_.count(site.member) == 0) return site;
   }
-  return std::nullopt;
+  return begin_last_resort() ? choose_site() : std::nullopt;
+}
+
+/// Gives the sites that refused as they refill another turn. Returns false if there is none.
+bool PutMachine::begin_last_resort() {
+  if (!hints_count_ || is_last_resort_ || refilling_at_.empty()) return false;
+  is_last_resort_ = true;
+  for (const MemberNumber member : refilling_at_) refused_by_.erase(member);
+  return true;
 }
 
 void PutMachine::mint_next(const Step& step) {
@@ -144,6 +159,7 @@ void PutMachine::send_mint(const MintSite& site, const Step& step) {
   describe_mint(request_, plan_, site, times.until, step.now(), &mint);
   mint.id = attempt.ask(step);
   mint.attempt = attempt.number;
+  mint.last_resort = is_last_resort_;
   mint.owed = layout_for(site).owed();
   if (KV_PLANTED(mint_at_two_slots) && sites_.size() > 1) {
     step.send(sites_[next_site_ % sites_.size()].member, mint);
@@ -195,6 +211,7 @@ void PutMachine::refused(MintAttempt& attempt, Answer answer, Epoch epoch, const
   if (attempt.plan_number == next_plan_.number()) {
     refused_by_.insert(attempt.site.member);
     if (answer == Answer::corrupt) corrupt_at_.insert(attempt.site.member);
+    if (answer == Answer::refilling) refilling_at_.insert(attempt.site.member);
   }
   if (answer == Answer::invalid && request_.value.size() > limits::value_bytes_max_default)
     last_refusal_ += "; is its value_bytes_max less than the value's " +
@@ -276,7 +293,11 @@ void PutMachine::take_found(const Step& step) {
 // Spreading.
 
 void PutMachine::adopt(size_t index, const Step& step) {
-  const MintAttempt& attempt = attempts_[index];
+  MintAttempt& attempt = attempts_[index];
+  const bool lives = sibling_of(attempt.record, request_.put) != nullptr;
+  const bool deletes = is_plain_delete(request_) && lives && !attempt.has_covered && !replied_;
+  // A record that was found, or made by an earlier try, may have values beside the tombstone.
+  if (deletes && drop_values(&attempt.record)) attempt.widened = true;
   // Every place is to get it, but by this plan none is up. A sounding may still find one.
   const bool site_has_it = attempt.plan_number == next_plan_.number() && !attempt.widened;
   if (!site_has_it && sites_.empty()) return;
@@ -294,6 +315,7 @@ void PutMachine::adopt(size_t index, const Step& step) {
   }
   terms.rule = rule_;
   terms.hints_count = hints_count_;
+  terms.deletes = deletes;
   terms.deadline = deadline_;
   terms.give_up = give_up_;
   terms.sends_max = settings_.sends_max;
@@ -428,6 +450,9 @@ bool PutMachine::leaves_older() const {
   const MintAttempt& attempt = attempts_[*adopted_];
   const bool lives =
       sibling_of(attempt.record, request_.put) != nullptr || KV_PLANTED(cover_though_covered);
+  if (attempt.record.kind == RecordKind::last_write_wins)
+    return lives && spread_->older().newest() >= attempt.record.newest_timestamp() &&
+           spread_->older_remain();
   // Each time it covers more, until no place that counts has anything older.
   return request_.mode == PutMode::over_what_is_there && lives && spread_->older_remain() &&
          !attempt.record.context.covers(spread_->older()) && !KV_PLANTED(leave_older);
@@ -437,7 +462,12 @@ bool PutMachine::leaves_older() const {
 void PutMachine::cover_older(const Step& step) {
   MintAttempt& attempt = attempts_[*adopted_];
   attempt.record.context.join(spread_->older());
-  attempt.widened = true;
+  // Last-write-wins has no covering: the tombstone must become the newest.
+  if (attempt.record.kind == RecordKind::last_write_wins) {
+    attempt.record.siblings.front().timestamp = spread_->older().newest() + 1us;
+    attempt.record.context.see(attempt.record.newest_timestamp());
+  }
+  attempt.widened = attempt.has_covered = true;
   adopt(*adopted_, step);
 }
 

@@ -24,6 +24,8 @@
 // - Only the *highest attempt that was sent and not refused* counts: it covers the earlier ones.
 // - A plain put covers what is there: what its minting replica held, and the older siblings that
 //   merges find elsewhere. Those are covered by spreading the same sibling with a wider context.
+//   A plain delete covers every value that its first quorum names, whatever the timestamps say.
+// - If every site has refused, a sloppy put is minted at a copy that refills or has no verdict.
 // - It says *unavailable* only if every attempt was refused: if nothing can be stored anywhere.
 // - Nothing is minted if the plan already shows that W cannot be reached. Where it can be only
 //   with slots that gossip does not say are up, or where all others have failed, those are
@@ -98,6 +100,7 @@ class PutMachine {
     Instant until{};  ///< It is not made later than this.
     bool durable = false;
     bool widened = false;  ///< Its context covers what merges have found: all places get it anew.
+    bool has_covered = false;  ///< A quorum has named what it holds, and the record covers that.
     Record record;
     Round round = 0;
   };
@@ -121,6 +124,7 @@ class PutMachine {
   void send_mint(const MintSite& site, const Step& step);
   const PutLayout& layout_for(const MintSite& site);
   std::optional<MintSite> choose_site();
+  bool begin_last_resort();
   MintAttempt* attempt_of(msg::RequestId id);
   Attempt last_number() const { return request_.try_number * msg::kAttemptsPerTry + mints_; }
   std::optional<size_t> standing() const;
@@ -162,8 +166,10 @@ class PutMachine {
   MintSite layout_site_;
   size_t next_site_ = 0;
   std::set<MemberNumber> refused_by_;
-  std::set<MemberNumber> corrupt_at_;  ///< Of those.
-  std::vector<MemberNumber> full_;     ///< Left out of the plan, as their disks are full.
+  std::set<MemberNumber> corrupt_at_;    ///< Of those.
+  std::set<MemberNumber> refilling_at_;  ///< Of those.
+  bool is_last_resort_ = false;
+  std::vector<MemberNumber> full_;  ///< Left out of the plan, as their disks are full.
   Sounding sounding_;
   std::unique_ptr<PutSearch> search_;  ///< Null: none runs.
   unsigned searches_ = 0;

@@ -2,6 +2,7 @@
 // that they agree. Pure.
 #pragma once
 
+#include "libkv/base/planted.h"
 #include "libkv/protocol/requests/coordinator_actions.h"
 #include "libkv/protocol/requests/coordinator_plan.h"
 #include "libkv/protocol/requests/put_layout.h"
@@ -11,6 +12,12 @@ namespace kv {
 
 /// True if hints count towards the put's W.
 bool counts_hints(const Keyspace& keyspace, uint8_t w, bool strict);
+
+/// True for a delete without a context. It removes every value that the replicas name.
+inline bool is_plain_delete(const msg::ClientPut& request) {
+  return request.tombstone && request.mode == PutMode::over_what_is_there &&
+         !KV_PLANTED(delete_by_timestamps);
+}
 
 struct MintTimes {
   Instant due;    ///< Then the answer is late.

@@ -33,8 +33,9 @@ class PutSpread {
     Round round = 0;
     QuorumRule rule;
     bool hints_count = false;
-    Instant deadline{};  ///< The client's.
-    Instant give_up{};   ///< The operation's: what is sent may be stored until then.
+    bool deletes = false;  ///< The places are to name every value that remains.
+    Instant deadline{};    ///< The client's.
+    Instant give_up{};     ///< The operation's: what is sent may be stored until then.
     unsigned sends_max = 3;
   };
   PutSpread(Terms terms, PutLayout layout);

@@ -89,7 +89,7 @@ class RegisterMachine {
  private:
   enum class Phase { preparing, accepting, pausing, over };
 
-  size_t majority() const { return plan_->list.slots.size() / 2 + 1; }
+  size_t majority() const { return majority_of(plan_->list.slots); }
   const PartitionRow& row() const { return *plan_->map->row(plan_->list.partition); }
   RegisterFacts facts() const { return {plan_->epoch(), answers_.agreed(), majority()}; }
 

@@ -38,7 +38,7 @@ void RegisterRead::go_on_as_round(const Step& step) {
 
 void RegisterRead::look(const Step& step) {
   const size_t slots = plan_->list.slots.size();
-  const size_t majority = slots / 2 + 1;
+  const size_t majority = majority_of(plan_->list.slots);
   const msg::RegisterTold* held = answers_.held_by(request_.everywhere ? slots : majority);
   if (KV_PLANTED(read_any_majority) && answers_.agreed() >= majority) held = answers_.newest();
   const bool expires = held != nullptr && has_expired(held->record, step.at.wall);

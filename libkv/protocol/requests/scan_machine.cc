@@ -167,6 +167,8 @@ bool ScanMachine::take_page(MemberNumber member, Stream& stream, msg::ScanPageDo
   stream.record_bytes = 0;
   stream.exhausted = done.exhausted;
   stream.refilling = {done.refilling.begin(), done.refilling.end()};
+  stream.incomplete = stream.refilling;
+  for (const PartitionId partition : done.unjudged) stream.incomplete.erase(partition);
   coverage_known_ = false;
   if (!done.records.empty()) stream.cursor = start_after(done.records.back().key.view());
   stream.page = std::move(done.records);
@@ -294,8 +296,23 @@ bool ScanMachine::is_covered(const Step& step) {
     coverage_known_ = true;
   }
   if (lacking_ == 0 || KV_PLANTED(scan_without_quorum)) return true;
-  if (!ask_spares(step)) end_short(step);
+  if (ask_spares(step)) return false;
+  if (is_covered_in_doubt()) return true;
+  end_short(step);
   return false;
+}
+
+/// The last resort of a sloppy scan or a salvage: copies without a verdict count, and partitions
+/// that have no whole copy left are read as they are.
+bool ScanMachine::is_covered_in_doubt() {
+  if (!hints_count_ && !request_.salvage) return false;
+  Answering answering;
+  for (const auto& [member, stream] : streams_) answering[member] = &stream.incomplete;
+  ScanQuorum lenient = quorum();
+  lenient.takes_lost = !request_.strict;
+  if (partitions_lacking(plan_, lenient, answering) > 0) return false;
+  doubtful_ = std::max(doubtful_, std::exchange(lacking_, 0));
+  return true;
 }
 
 /// Asks the members that were left out so far. False if there are none.
@@ -352,6 +369,8 @@ void ScanMachine::finish_page(bool more, const Step& step) {
   done.records = std::move(records_);
   done.more = more && frontier_.has_value();
   done.outlined = request_.outlined;
+  done.keyspace = plan_.keyspace->id;
+  done.doubtful = static_cast<uint32_t>(doubtful_);
   if (done.more) done.next = start_after(*frontier_);
   finished_ = true;
   step.out.reply = std::move(done);

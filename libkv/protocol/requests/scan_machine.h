@@ -69,7 +69,8 @@ class ScanMachine {
     size_t position = 0;
     std::string cursor;  ///< The next page's start: `from`, or reverse `to`.
     std::set<PartitionId> refilling;
-    unsigned pages = 0;         ///< Asked for so far.
+    std::set<PartitionId> incomplete;  ///< Those of them that are not merely without a verdict.
+    unsigned pages = 0;                ///< Asked for so far.
     uint64_t record_bytes = 0;  ///< Of the large record with which the page begins that is awaited.
 
     const msg::KeyRecord* head() const {
@@ -95,6 +96,7 @@ class ScanMachine {
   bool fetch_more(const Step& step);
   bool is_covered(const Step& step);
   bool ask_spares(const Step& step);
+  bool is_covered_in_doubt();
   bool has_more() const;
   std::optional<SharedBytes> next_key() const;
   void take_key(const SharedBytes& key, const Step& step);
@@ -126,6 +128,7 @@ class ScanMachine {
   std::set<MemberNumber> corrupt_;  ///< Of those.
   bool coverage_known_ = false;
   size_t lacking_ = 0;
+  size_t doubtful_ = 0;  ///< Partitions that were read without a whole copy.
 
   std::optional<std::string> frontier_;  ///< The last key that was looked at.
   std::vector<msg::KeyRecord> records_;

@@ -114,14 +114,16 @@ void leave_out_spares(const ScanPlan& plan, const ScanQuorum& quorum,
 
 bool is_lacking(const ScanPlan& plan, const ScanQuorum& quorum, const Answering& answering,
                 PartitionId partition, const RowPart& part) {
-  size_t slots = 0, whole = 0, fallbacks = 0;
+  size_t slots = 0, whole = 0, fallbacks = 0, answered = 0;
   for (const MemberNumber reader : part.readers()) {
     const auto found = answering.find(reader);
     if (found == answering.end()) continue;
+    ++answered;
     const bool is_whole = !found->second->contains(partition);
     whole += is_whole || KV_PLANTED(absent_by_a_refill) ? 1 : 0;
     slots += is_whole || quorum.hints_count ? 1 : 0;
   }
+  if (quorum.takes_lost && whole == 0 && answered == part.slots) return false;
   for (const MemberNumber fallback : plan.placement->table[partition].fallbacks) {
     if (quorum.hints_count && answering.contains(fallback)) ++fallbacks;
   }

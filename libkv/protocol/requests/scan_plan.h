@@ -33,6 +33,8 @@ struct ScanQuorum {
   bool hints_count = false;
   bool with_spares = false;            ///< Also members that are not needed.
   const std::set<MemberNumber>& gone;  ///< Asked, and failed to answer.
+  /// A partition needs no whole copy if all its slots answer: it has none.
+  bool takes_lost = false;
 };
 
 /// So many live readers as give each partition R, the nearest and quickest; for partitions with a

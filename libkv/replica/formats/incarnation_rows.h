@@ -20,8 +20,8 @@ inline constexpr const char* kCleanAt = "clean_at";
 struct IncarnationRows {
   std::optional<uint64_t> value;
   std::optional<uint64_t> start_number;
-  std::optional<uint64_t> judged_start;
-  std::optional<uint64_t> clean_at;  ///< The log's last sequence at a clean stop.
+  std::optional<uint64_t> judged_start;  ///< Written by versions before 0.3.0.
+  std::optional<uint64_t> clean_at;      ///< The log's last sequence at a clean stop.
 };
 
 /// Errors: corrupt, the metadata's.

@@ -16,7 +16,7 @@ TEST(TraceText, ALineForAllAndOneForEachStep) {
       "trace of k: 254 us, of which 171 us at ipc:///c\n"
       "trace of k: member 2: read, from 41 us to 163 us\n"
       "trace of k: member 1: read a digest, from 42 us to 90 us: it lost data and is fetching "
-      "it\n"
+      "it, or awaits the voters' verdict on its start\n"
       "trace of k: member 3: merge, from 45 us, no answer yet\n");
 }
 

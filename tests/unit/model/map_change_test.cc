@@ -116,7 +116,7 @@ TEST_F(MapChangeTest, WithMoreCopiesReadsAndWritesStillOverlap) {
   map_ = *with_changed_keyspace(map_, "b", {.n = 3});
   const auto terms = [this](const char* name) {
     const Keyspace& keyspace = *map_.keyspace(name);
-    return std::pair<int, int>(keyspace.r, keyspace.w);
+    return std::pair<int, int>(keyspace.final_r(), keyspace.final_w());
   };
   EXPECT_EQ(terms("a"), std::pair(1, 3));
   EXPECT_EQ(terms("b"), std::pair(1, 1)) << "it never overlapped";

@@ -124,11 +124,13 @@ TEST(RingMoves, MoreCopiesAreMadeOneAfterTheOther) {
   EXPECT_FALSE(with_changed_keyspace(map, "default", {.n = 4})) << "there are three hosts";
   map = *with_changed_keyspace(map, "default", {.n = 3});
   ASSERT_TRUE(check(map)) << check(map).error().what;
+  map = *advance(map);
   EXPECT_TRUE(map.placements[0].grows);
+  EXPECT_EQ(map.placements[0].n, 2);
+  for (const Slot& slot : map.placements[0].table[0].slots) EXPECT_EQ(slot.owner, 1);
+  EXPECT_LT(run(&map), 10u);
   EXPECT_EQ(map.keyspaces[0].r, 2);
   EXPECT_EQ(map.keyspaces[0].w, 2);
-  for (const Slot& slot : map.placements[0].table[0].slots) EXPECT_EQ(slot.owner, 1);
-  EXPECT_LT(run(&map), 8u);
   EXPECT_EQ(slots_of(map), (Slots{{1, 16}, {2, 16}, {3, 16}}));
   EXPECT_FALSE(map.placements[0].grows);
   EXPECT_FALSE(with_changed_keyspace(map, "default", {.n = 2})) << "N only rises";

@@ -137,6 +137,36 @@ TEST(AntiEntropy, ACopyThatRefillsIsLeftToItsMember) {
   EXPECT_EQ(asked({.other_refills = true, .other_repairs = false}), 2u) << "else it stays empty";
 }
 
+TEST(AntiEntropy, ARefillEndsOnlyWithAWholeSourceOrAnAcceptedLoss) {
+  struct Case {
+    bool others_refill = false, others_in_doubt = false, loss_is_accepted = false;
+  };
+  const auto ends = [](const Case& how) {
+    const AntiEntropyWorld world;
+    AntiEntropy machine = world.machine(world.slot(0));
+    RepairActions actions;
+    machine.on_view(world.view(), kNow, &actions);
+    msg::OwedTold told;
+    told.id = AntiEntropyWorld::sent<msg::OwedList>(actions).at(0).second.id;
+    told.refilling = told.incomplete = {world.partition()};
+    if (how.loss_is_accepted) told.accepted = told.refilling;
+    machine.on_owed(told, kNow, &actions);
+    for (size_t i = 0; i < AntiEntropyWorld::sent<msg::TreeLeaves>(actions).size() && i < 20; ++i) {
+      const auto [to, ask] = AntiEntropyWorld::sent<msg::TreeLeaves>(actions)[i];
+      msg::TreeLeavesTold leaves;
+      leaves.id = ask.id;
+      leaves.refilling = to == world.slot(0) || how.others_refill;
+      leaves.in_doubt = to != world.slot(0) && how.others_in_doubt;
+      machine.on_leaves(leaves, kNow, &actions);
+    }
+    return !AntiEntropyWorld::sent<msg::OwedPaid>(actions).empty();
+  };
+  EXPECT_TRUE(ends({}));
+  EXPECT_FALSE(ends({.others_refill = true}));
+  EXPECT_TRUE(ends({.others_refill = true, .loss_is_accepted = true}));
+  EXPECT_FALSE(ends({.others_in_doubt = true, .loss_is_accepted = true}));
+}
+
 // Under load copies differ at each moment; nobody is to walk over his data for that.
 TEST(AntiEntropy, WhereOnlyTheTreesTellOfADifferenceTheyAreLookedAtTwice) {
   const auto listed_after = [](bool own_refills) -> std::optional<Duration> {

@@ -1,7 +1,10 @@
 unit_tests += {'protocol': files(
   'anti_entropy_test.cc',
+  'capability_table_test.cc',
   'client_request_test.cc',
+  'cluster_time_test.cc',
   'detector_cluster.cc',
+  'endpoint_check_test.cc',
   'failure_detector_test.cc',
   'first_map_test.cc',
   'get_machine_test.cc',
@@ -21,6 +24,7 @@ unit_tests += {'protocol': files(
   'register_world_test.cc',
   'routing_test.cc',
   'scan_machine_test.cc',
+  'start_check_test.cc',
   'start_registry_test.cc',
   'view_watch_test.cc',
 )}

@@ -351,7 +351,7 @@ TEST(ScanMachine, OneThatLostDataOnTheWayCountsNoMore) {
   world.change_later_pages = [](msg::ScanPageDone* done) { done->refilling = {0, 1}; };
   EXPECT_EQ(world.all({}),
             "a=a1 b=b2 | 2 of 2 partitions lack 3 replicas that answer (R=3, epoch 41); member 2: "
-            "it lost data and is fetching it");
+            "it lost data and is fetching it, or awaits the voters' verdict on its start");
 }
 
 TEST(ScanMachine, WithoutAQuorumOnTheWayThePageEndsAtTheFrontier) {

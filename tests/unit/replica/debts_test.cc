@@ -69,7 +69,7 @@ TEST_F(DebtsTest, MarksRiseAcrossACrash) {
 
 TEST_F(DebtsTest, AWipedDiskNeitherMintsNorCountsUntilLevel) {
   open();
-  ASSERT_TRUE(replica->end_doubt(true));
+  hear_that_it_is_behind();
   EXPECT_EQ(list().refilling.size(), 4u);
   EXPECT_EQ(mint("k", "v").answer, Answer::refilling);
   merge("k", foreign(2, 1, "w"));
@@ -86,7 +86,7 @@ TEST_F(DebtsTest, AWipedDiskNeitherMintsNorCountsUntilLevel) {
 
 TEST_F(DebtsTest, AWipeBeforeTheFirstMapIsRemembered) {
   open(1, nullptr);
-  ASSERT_TRUE(replica->end_doubt(true));
+  hear_that_it_is_behind();
   crash_and_open(nullptr);
   replica->set_map(share(make_map()));
   EXPECT_EQ(list().refilling.size(), 4u);
@@ -97,17 +97,50 @@ TEST_F(DebtsTest, AWipeBeforeTheFirstMapIsRemembered) {
 TEST_F(DebtsTest, AVerdictOfLossIsHeardOnceItsMarksAreDurable) {
   open();
   engine->sync_by_itself = false;
-  ASSERT_TRUE(replica->end_doubt(true));
+  bool is_noted = false;
+  replica->note_behind([&is_noted](const Status& marked) { is_noted = marked.has_value(); });
   run();
-  EXPECT_EQ(replica->incarnation().judged_start(), 0u);
+  EXPECT_FALSE(is_noted);
   engine->sync_now();
   run();
-  EXPECT_EQ(replica->incarnation().judged_start(), 1u);
+  EXPECT_TRUE(is_noted);
+}
+
+TEST_F(DebtsTest, AComparisonFromBeforeAVerdictEndsNoRefill) {
+  open();
+  hear_that_it_is_behind();
+  msg::OwedPaid paid;
+  paid.epoch = replica->epoch();
+  paid.level = {partition("k")};
+  paid.life = list().life;
+  hear_that_it_is_behind();
+  replica->on({1}, paid);
+  EXPECT_EQ(list().refilling.size(), 4u);
+  paid.life = list().life;
+  replica->on({1}, paid);
+  EXPECT_EQ(list().refilling.size(), 3u);
+}
+
+TEST_F(DebtsTest, ASloppyPutIsMintedAtARefillingCopyAsALastResort) {
+  open();
+  hear_that_it_is_behind();
+  msg::Mint request = mint_of("k", "v");
+  request.last_resort = true;
+  EXPECT_EQ(mint(request).answer, Answer::ok);
+}
+
+TEST_F(DebtsTest, AnAcceptedLossDoesNotCoverALaterOne) {
+  open();
+  hear_that_it_is_behind();
+  replica->accept_loss({partition("k")});
+  EXPECT_EQ(list().accepted, std::vector{partition("k")});
+  hear_that_it_is_behind();
+  EXPECT_TRUE(list().accepted.empty());
 }
 
 TEST_F(DebtsTest, LevelByAnOlderMapDoesNotCount) {
   open();
-  ASSERT_TRUE(replica->end_doubt(true));
+  hear_that_it_is_behind();
   replica->set_map(map_with_rows(6, [](PartitionRow& row) {
     row.slots[1] = {2, 6, SlotStage::write_both};
   }));

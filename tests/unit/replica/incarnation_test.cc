@@ -131,17 +131,6 @@ TEST_F(IncarnationTest, AnyStartThatMayHaveLostSomethingDrawsANewOne) {
   EXPECT_NE(fourth, third.value());
 }
 
-TEST_F(IncarnationTest, TheLastStartWhoseVerdictWasTakenInIsDurable) {
-  Incarnation first = start(created());
-  EXPECT_EQ(first.judged_start(), 0u);
-  EXPECT_EQ(start(clean(0)).judged_start(), 0u);  // Killed before it heard.
-  Incarnation third = start(clean(0));
-  write(third.judged_row());
-  third.judged_row_written();
-  EXPECT_EQ(third.judged_start(), 3u);
-  EXPECT_EQ(start(clean(0)).judged_start(), 3u);
-}
-
 TEST_F(IncarnationTest, AFlagThatNamesAnotherSequenceIsOfAnotherTime) {
   Incarnation first = start(created());
   write(first.stop(50));

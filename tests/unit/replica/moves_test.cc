@@ -97,8 +97,8 @@ TEST_F(MovesTest, AndAlsoWhereTheLastProcessDidNotComeToIt) {
 
 TEST_F(MovesTest, AnEmptyCopyThatMovedAwayIsNotRefilledAnyMore) {
   open(3);
-  replica->begin_in_doubt();
-  ASSERT_TRUE(replica->end_doubt(true));
+  replica->begin_in_doubt(true);
+  hear_that_it_is_behind();
   EXPECT_EQ(listed_as_refilling().size(), 4u);
   replica->set_map(map_with_rows(7, moved));
   run();

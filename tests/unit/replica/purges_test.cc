@@ -57,8 +57,23 @@ class PurgesTest : public ReplicaTest {
   }
   void start_in_doubt() {
     open(1, nullptr);
-    replica->begin_in_doubt();
+    replica->begin_in_doubt(true);
     replica->set_map(purging(7, 1, 1));
+    run();
+  }
+  /// Starts with a disk that has the key "k", and is older than a purge.
+  void start_outdated() {
+    open();
+    mint("k", "v");
+    engine->sync_now();
+    start_in_doubt();
+    replica->end_doubt();
+  }
+  void drop_copy(const std::string& key) {
+    msg::DropCopy request;
+    request.epoch = replica->epoch();
+    request.partitions = {partition(key)};
+    replica->on({1}, request);
     run();
   }
   bool holds(const std::string& key) const { return engine->rows().count(own_key(key)) != 0; }
@@ -211,16 +226,33 @@ TEST_F(PurgesTest, ADiskThatWasSetBackBeforeAPurgeBeginsAnew) {
   replica->set_map(purging(6, 1, 0));
   engine->sync_now();
   start_in_doubt();
-  ASSERT_TRUE(replica->end_doubt(false));
+  replica->end_doubt();
   EXPECT_TRUE(holds("k")) << "a copy that has kept up stays";
   EXPECT_EQ(read("k").round, 1u);
   replica.reset();
   store = earlier;
   start_in_doubt();
-  EXPECT_FALSE(holds("k")) << "what it shows may have been purged since";
-  ASSERT_TRUE(replica->end_doubt(false));
+  replica->end_doubt();
+  EXPECT_EQ(read("k").answer, Answer::refilling) << "what it shows may have been purged since";
+  drop_copy("k");
+  EXPECT_FALSE(holds("k"));
   EXPECT_TRUE(read("k").refilling) << "whatever the voters know";
   EXPECT_EQ(told_leaves(), computed_leaves());
+}
+
+TEST_F(PurgesTest, AnOutdatedCopyIsKeptUntilAWholeOneIsFound) {
+  start_outdated();
+  pass(1h);
+  run();
+  EXPECT_TRUE(holds("k"));
+  EXPECT_EQ(mint("k", "w").answer, Answer::refilling);
+}
+
+TEST_F(PurgesTest, AnOutdatedCopyServesAgainOnceItsLossIsAccepted) {
+  start_outdated();
+  replica->accept_loss({partition("k")});
+  drop_copy("k");
+  EXPECT_EQ(values(read("k").record), std::vector<std::string>{"v"});
 }
 
 TEST_F(PurgesTest, TheOnlyCopyStaysWhateverItHasMissed) {
@@ -252,10 +284,10 @@ TEST_F(PurgesTest, ItSaysHowFarItIsOnceThatIsDurable) {
 
 TEST_F(PurgesTest, ACopyThatIsBehindHoldsAPurgeUpUntilItIsLevel) {
   open(1, nullptr);
-  replica->begin_in_doubt();
+  replica->begin_in_doubt(true);
   replica->set_map(purging(6, 1, 0));
   run();
-  ASSERT_TRUE(replica->end_doubt(true));
+  hear_that_it_is_behind();
   EXPECT_EQ(status().behind.size(), 4u);
   msg::OwedPaid paid;
   paid.epoch = replica->epoch();

@@ -236,15 +236,40 @@ TEST_F(ReadTest, AScanIsInKeyOrderOverAllPartitions) {
 TEST_F(ReadTest, InDoubtOfALossItMintsNothingAndCountsForNoStrictRead) {
   open();
   mint("k", "v");
-  replica->begin_in_doubt();
+  replica->begin_in_doubt(true);
   EXPECT_TRUE(read("k").refilling);
   const msg::ScanPageDone doubtful = scan("", "");
   EXPECT_EQ(keys(doubtful), std::vector<std::string>{"k"});
   EXPECT_FALSE(doubtful.refilling.empty());
   EXPECT_EQ(mint("k", "over what may be lost").answer, Answer::busy);
-  ASSERT_TRUE(replica->end_doubt(false));
+  replica->end_doubt();
   EXPECT_FALSE(read("k").refilling);
   EXPECT_TRUE(scan("", "").refilling.empty());
+}
+
+TEST_F(ReadTest, InDoubtItAcknowledgesOnlySloppyPuts) {
+  open();
+  replica->begin_in_doubt(true);
+  msg::Merge request = merge_of("k", foreign(2, 1, "v"));
+  merge(request);
+  EXPECT_EQ(answers.last<msg::Merged>().answer, Answer::busy);
+  pass(1h);
+  merge(request);
+  EXPECT_EQ(answers.last<msg::Merged>().answer, Answer::refilling);
+  request.tentative = true;
+  merge(request);
+  EXPECT_EQ(answers.last<msg::Merged>().answer, Answer::ok);
+}
+
+TEST_F(ReadTest, AnOverdueVerdictLetsSloppyReadsUseADirectoryThatHasCountedBefore) {
+  for (const bool has_counted : {true, false}) {
+    open();
+    replica->begin_in_doubt(has_counted);
+    EXPECT_FALSE(read("k").unjudged);
+    pass(1h);
+    EXPECT_TRUE(read("k").refilling);
+    EXPECT_EQ(read("k").unjudged, has_counted);
+  }
 }
 
 TEST_F(ReadTest, AScanPageIsLargerOnlyIfAsked) {

@@ -131,12 +131,12 @@ TEST_F(RegistersTest, ACopyWinsByItsBallotWhateverWasPromised) {
 
 TEST_F(RegistersTest, WhoHasLostDataIsSilentUntilItsRowHasChangedOnceMore) {
   open(1, nullptr);
-  replica->begin_in_doubt();
+  replica->begin_in_doubt(true);
   replica->set_map(share(make_map()));
   EXPECT_EQ(read().answer, Answer::refilling);
   replica->on({1}, msg::MoveStatus{1, replica->epoch()});
-  EXPECT_EQ(answers.last<msg::MoveStatusTold>().silent.size(), 4u);
-  ASSERT_TRUE(replica->end_doubt(true));
+  EXPECT_EQ(answers.last<msg::MoveStatusTold>().answer, Answer::busy);
+  hear_that_it_is_behind();
   run();
   EXPECT_EQ(prepare(20).answer, Answer::refilling);
   msg::OwedPaid paid;

@@ -152,6 +152,12 @@ class ReplicaTest : public ::testing::Test {
     ASSERT_TRUE(engine->close());
     open(self, std::move(map));
   }
+  /// The voters report the directory as behind, and then confirm its new start.
+  void hear_that_it_is_behind() {
+    replica->note_behind([](const Status& marked) { EXPECT_TRUE(marked); });
+    run();
+    replica->end_doubt();
+  }
   /// What is posted beside the loop runs.
   void run() {
     while (scheduler.run_one()) {

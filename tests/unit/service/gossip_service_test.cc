@@ -7,6 +7,7 @@
 
 #include <gtest/gtest.h>
 
+#include "libkv/model/map_change.h"
 #include "tests/sim/sim_environment.h"
 #include "tests/sim/sim_network.h"
 
@@ -186,6 +187,21 @@ TEST_F(GossipServiceTest, TheFirstMapReachesAllAndSurvivesARestart) {
   EXPECT_EQ(propose(3, second), Answer::ok);
   second.reason = "another second";
   EXPECT_EQ(propose(2, second), Answer::conflict);
+}
+
+// propose() names no capabilities, like a command of version 0.2.0.
+TEST_F(GossipServiceTest, AProposalOfAnOlderCommandKeepsTheFieldsThatItSkipped) {
+  ClusterMap map = first_map();
+  std::vector<std::string> warnings;
+  ASSERT_TRUE(add_keyspace({.n = 1}, &map, &warnings));
+  map = *with_changed_keyspace(map, "default", {.n = 3});
+  map.epoch = 1;
+  ASSERT_EQ(propose(1, map), Answer::ok);
+  ClusterMap skipped = *with_weight(map, 2, 7);
+  skipped.placements[0].target_n = 0;
+  skipped.keyspaces[0].target_r = skipped.keyspaces[0].target_w = 0;
+  ASSERT_EQ(propose(2, skipped), Answer::ok);
+  EXPECT_EQ(*members_[0]->service->map(), *with_weight(map, 2, 7));
 }
 
 TEST_F(GossipServiceTest, AWatcherIsToldTheMapAndWhoDied) {

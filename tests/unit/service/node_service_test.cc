@@ -18,6 +18,8 @@ namespace {
 
 constexpr PeerId kGossip{100};
 constexpr PeerId kCoordinator{101};
+constexpr Duration kShowInterval = 500ms;
+constexpr Duration kShowAgainInterval = 2500ms;
 
 class NodeServiceTest : public ::testing::Test {
  protected:
@@ -97,6 +99,7 @@ class NodeServiceTest : public ::testing::Test {
     reads[done.id] = done.answer;
     refilling = done.refilling;
   }
+  void on(msg::Misaddressed&& refusal) { misaddressed = refusal.meant; }
   void on(msg::StartShown&& start) {
     shown = start.id;
     was_judged = start.was_judged;
@@ -113,9 +116,10 @@ class NodeServiceTest : public ::testing::Test {
   std::unique_ptr<Engine> engine;
   std::unique_ptr<NodeService> service;
   std::map<msg::RequestId, Answer> reads;
-  bool refilling = false;    ///< By the last read's answer.
-  msg::RequestId shown = 0;  ///< The last start that was shown.
-  bool was_judged = false;   ///< As it was shown.
+  bool refilling = false;         ///< By the last read's answer.
+  msg::RequestId shown = 0;       ///< The last start that was shown.
+  bool was_judged = false;        ///< As it was shown.
+  MemberNumber misaddressed = 0;  ///< Whom the last refused frame was meant for.
 };
 
 // The metadata's file may be held by a flush, or by somebody who reads it.
@@ -176,14 +180,15 @@ class DoubtTest : public NodeServiceTest {
     run();
     EXPECT_TRUE(is_in_doubt());
   }
-  bool is_in_doubt() {
+  bool is_in_doubt() { return refills() && !service->start().is_judged(); }
+  bool refills() {
     read(1, service->replica().epoch());
     return refilling;
   }
   /// The start is shown, and so many of four voters answer.
   void judge(uint8_t answered) {
     shown = 0;
-    tick_after(NodeSettings().show_start_interval);
+    tick_after(kShowAgainInterval);
     ASSERT_NE(shown, 0u);
     msg::StartJudged judged;
     judged.id = shown;
@@ -198,52 +203,80 @@ TEST_F(DoubtTest, HalfOfTheVotersDoNotEndIt) {
   judge(2);
   EXPECT_TRUE(is_in_doubt());
   judge(3);
-  EXPECT_FALSE(is_in_doubt());
+  EXPECT_FALSE(refills());
 }
 
-// A majority may be gone for good. But where nobody speaks, nobody can have said that all is well.
-TEST_F(DoubtTest, HalfOfThemEndItInTheLongRunAndNobodyNever) {
-  for (int i = 0; i < 20; ++i) judge(0);
+TEST_F(DoubtTest, NoLengthOfTimeEndsIt) {
+  for (int i = 0; i < 200; ++i) judge(2);
   EXPECT_TRUE(is_in_doubt());
-  for (int i = 0; i < 20 && is_in_doubt(); ++i) judge(2);
-  EXPECT_FALSE(is_in_doubt());
+}
+
+TEST_F(DoubtTest, AVoterThatAnswersLateCanStillReportTheDirectoryAsBehind) {
+  judge(3);
+  tick_after(kShowAgainInterval);
+  give(kGossip, msg::StartJudged{shown, true, 3, 4, 4, true, 9});
+  run();
+  judge(4);
+  EXPECT_TRUE(service->start().is_judged());
+  EXPECT_EQ(service->start().lineage().base, 9u);
+  EXPECT_TRUE(refills());
 }
 
 TEST_F(DoubtTest, WhoDidNotAnswerIsShownTheStartAgain) {
   judge(3);
-  EXPECT_TRUE(service->start_is_recorded());
-  tick_after(NodeSettings().show_start_interval);  // At once, and then from time to time.
+  EXPECT_FALSE(service->start().is_held_by_all());
+  tick_after(kShowInterval);  // At once, and then from time to time.
   EXPECT_TRUE(was_judged);
   for (int i = 0; i < 2; ++i) {
     shown = 0;
-    tick_after(NodeSettings().show_again_interval);
+    tick_after(kShowAgainInterval);
     ASSERT_NE(shown, 0u);
     msg::StartJudged judged{shown, true, 3, 3, 4, false};
     if (i == 1) judged.yes = judged.answered = 4;
     give(kGossip, judged);
   }
   shown = 0;
-  tick_after(NodeSettings().show_again_interval);
+  tick_after(kShowAgainInterval);
   EXPECT_EQ(shown, 0u) << "all hold it";
 }
 
 // Else a voter with an empty disk would take this directory, wiped later, for that of a new member.
 TEST_F(DoubtTest, VotersWithNewStoresAreShownTheStartOnceMore) {
   judge(4);
-  EXPECT_TRUE(service->start_is_recorded());
+  EXPECT_TRUE(service->start().is_held_by_all());
   tell_map(42);
   run();
   shown = 0;
-  tick_after(NodeSettings().show_start_interval);
+  tick_after(kShowInterval);
   EXPECT_EQ(shown, 0u) << "the voters are the same";
   ring.map.members[0].store_id += 1;
   tell_map(43);
   run();
-  EXPECT_FALSE(service->start_is_recorded());
+  EXPECT_FALSE(service->start().is_held_by_all());
   judge(4);
   EXPECT_TRUE(was_judged);
-  EXPECT_TRUE(service->start_is_recorded());
-  EXPECT_FALSE(is_in_doubt()) << "what it holds counts all the while";
+  EXPECT_TRUE(service->start().is_held_by_all());
+  EXPECT_FALSE(refills()) << "what it holds counts all the while";
+}
+
+TEST_F(NodeServiceTest, ARequestForAnotherMemberIsRefused) {
+  tell_map(41);
+  run();
+  for (const MemberNumber meant : msg::Members{2, 1}) {
+    FrameBuilder builder;
+    msg::Read read;
+    read.id = meant;
+    read.epoch = 41;
+    read.time_left = 5s;
+    read.keyspace = 7;
+    read.key = SharedBytes("k");
+    builder.add(read);
+    service->on_frame(kCoordinator, builder.take({ring.map.cluster, 41, 1, meant}),
+                      scheduler.now());
+    end_turn();
+  }
+  EXPECT_EQ(reads, (std::map<msg::RequestId, Answer>{{1, Answer::ok}}));
+  EXPECT_EQ(misaddressed, 2);
 }
 
 TEST_F(NodeServiceTest, AMapOfAnotherClusterIsNotTaken) {

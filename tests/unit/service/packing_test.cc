@@ -36,7 +36,8 @@ std::pair<std::vector<std::string>, uint64_t> heard(const Frame& frame) {
   Heard heard;
   DispatchCounters counters;
   NullLog log;
-  dispatch(frame, kHead.cluster, log, &counters, heard);
+  dispatch(
+      frame, kHead.cluster, log, &counters, [](const FrameHead&) { return true; }, heard);
   return {heard.words, counters.refused};
 }
 

@@ -80,6 +80,18 @@ TEST(FrameCodec, EveryMessageComesBackAsItWasWritten) {
   EXPECT_EQ(echo.builder.take({{1, 2}, 99}).view(), frame.view());
 }
 
+TEST(FrameCodec, TheEnvelopeBelongsToTheHead) {
+  FrameBuilder builder;
+  builder.add(msg::Hello{});
+  const Frame frame = builder.take({{1, 2}, ~Epoch{0}, 65535, 65534});
+  FrameParser parser(frame);
+  EXPECT_EQ(parser.head().from, 65535);
+  EXPECT_EQ(parser.head().to, 65534);
+  Echo echo;
+  ASSERT_TRUE(parser.for_each(echo));
+  EXPECT_EQ(echo.count, 1u);
+}
+
 TEST(FrameCodec, AFrameCutAnywhereIsRefused) {
   const Frame frame = one_of_each();
   for (size_t size = 0; size < frame.size(); ++size) {

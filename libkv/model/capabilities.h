@@ -1,0 +1,29 @@
+// Capability bits: the parts of the protocol that a version of kv understands. Members announce
+// them, and a change of the cluster map that needs a bit is refused until every member has it
+// (proposal_check.h). Pure.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+namespace kv {
+
+/// On disk and on the wire: never change. Bit 0 is msg::kTakesPacked.
+using Capabilities = uint64_t;
+
+/// Since 0.2.0: moves, purges, cp keyspaces, quorums by data centre, clients, dropped keyspaces.
+inline constexpr Capabilities kKnowsMapChanges = 1u << 1;
+/// Since 0.3.0: N rises by one copy at a time (raise_copies.h).
+inline constexpr Capabilities kRaisesInSteps = 1u << 2;
+/// Since 0.3.0: as a voter, it judges the starts of kv-gossips, too.
+inline constexpr Capabilities kJudgesStores = 1u << 3;
+
+inline constexpr Capabilities kOwnCapabilities = kKnowsMapChanges | kRaisesInSteps | kJudgesStores;
+
+/// Returns the bits of a daemon from its answer to Hello. Version 0.2.0 announces none, and is
+/// recognised by its `software` string.
+inline Capabilities capabilities_of(Capabilities announced, std::string_view software) {
+  return announced | (software.ends_with(" 0.2.0") ? kKnowsMapChanges : 0);
+}
+
+}  // namespace kv

@@ -1,0 +1,122 @@
+#include "libkv/service/identity.h"
+
+#include "libkv/base/planted.h"
+
+namespace kv {
+
+namespace {
+
+/// Requests are not sent to an endpoint for so long after it has led to another member.
+constexpr Duration kAvoidFor = 1500ms;
+/// A mistake is reported for so long. Members that seem down are tried more often than that.
+constexpr Duration kReportFor = 12s;
+
+}  // namespace
+
+Identity::Identity(Environment& environment, DaemonKind daemon, const MemberInfo& self,
+                   Outbox& outbox, Peers& peers)
+    : clock_(environment.clock),
+      log_(environment.log),
+      daemon_(daemon),
+      self_(self.number),
+      configured_(self.endpoint(daemon)),
+      process_(environment.entropy() | 1),
+      outbox_(outbox),
+      peers_(peers),
+      check_(self_, configured_, process_) {
+  outbox_.set_sender(self_);
+}
+
+void Identity::on_map(const MapPointer& map) {
+  map_ = map;
+  const MemberInfo* own = map->member(self_);
+  check_.on_map(own != nullptr ? own->endpoint(daemon_) : "");
+  is_dead_ = map->is_dead(self_) && !KV_PLANTED(count_the_dead);
+}
+
+void Identity::on_tick(Instant now) {
+  const std::optional<msg::Hello> probe = check_.on_tick(now);
+  if (!probe) return;
+  outbox_.add(peers_.peer(self_, daemon_), *probe);
+  log_changes(now);
+}
+
+void Identity::log_changes(Instant now) {
+  std::string why = is_displaced() ? check_.why_displaced(now) : "";
+  if (why == logged_) return;
+  if (why.empty()) log_.info("endpoint_confirmed", {{"endpoint", configured_}});
+  if (!why.empty()) log_.error("displaced", {{"why", why}});
+  logged_ = std::move(why);
+}
+
+bool Identity::note(Mistakes* mistakes, MemberNumber meant, MemberNumber other, Instant now) {
+  const auto [entry, is_new] = mistakes->try_emplace(meant);
+  const bool is_news = is_new || now - entry->second.at > kReportFor;
+  entry->second = {other, now};
+  return is_news;
+}
+
+bool Identity::admit(PeerId from, const FrameHead& head, Instant now) {
+  if (head.to == 0) return true;
+  if (head.to != self_ && !KV_PLANTED(answer_for_anyone)) {
+    if (note(&misaddressed_, head.to, head.from, now))
+      log_.warning("frame_for_another_member", {{"meant", head.to}, {"sender", head.from}});
+    outbox_.add({from, head.from}, msg::Misaddressed{head.to, self_});
+    return false;
+  }
+  outbox_.note_member(from, head.from);
+  // An answer that was on its way when the map came must not complete a quorum.
+  const bool is_from_the_dead =
+      daemon_ == DaemonKind::coordinator && head.from != self_ && map_ && map_->is_dead(head.from);
+  return !is_from_the_dead || KV_PLANTED(count_the_dead);
+}
+
+void Identity::on_misaddressed(const msg::Misaddressed& refusal, Instant now) {
+  if (!note(&misrouted_, refusal.meant, refusal.member, now)) return;
+  log_.error("endpoint_leads_to_another_member",
+             {{"meant", refusal.meant},
+              {"answered", refusal.member},
+              {"next", "correct the host name or address, or run kv-member endpoint"}});
+}
+
+bool Identity::take_probe_answer(const msg::HelloDone& answer, Instant now) {
+  if (!check_.on_answer(answer, now)) return false;
+  log_changes(now);
+  return true;
+}
+
+msg::HelloDone Identity::introduce(msg::RequestId id, uint64_t capabilities, Epoch epoch) const {
+  return {id, capabilities, std::string(to_string(daemon_)) + " " KV_VERSION, self_, epoch,
+          {}, process_};
+}
+
+std::string Identity::why_displaced(Instant now) const {
+  return "member " + std::to_string(self_) + "'s " + to_string(daemon_) +
+         " serves nothing: " + check_.why_displaced(now);
+}
+
+bool Identity::may_propose(const ClusterMap& next, Instant now) const {
+  const MemberInfo* own = next.member(self_);
+  return own != nullptr && own->endpoint(daemon_) == configured_ && !check_.has_rival(now) &&
+         map_->member(self_)->endpoint(daemon_) != configured_;
+}
+
+bool Identity::leads_elsewhere(MemberNumber member) const {
+  const auto found = misrouted_.find(member);
+  return found != misrouted_.end() && clock_.now() - found->second.at < kAvoidFor;
+}
+
+void Identity::report(Instant now, Report* status) const {
+  if (is_displaced()) status->set("displaced", why_displaced(now));
+  const auto add = [&](const char* name, const Mistakes& mistakes, const char* other) {
+    Report list = Report::array();
+    for (const auto& [meant, mistake] : mistakes)
+      if (now - mistake.at <= kReportFor)
+        list.append(Report::object().set("meant", meant).set(other, mistake.other));
+    if (!list.elements().empty()) status->set(name, std::move(list));
+  };
+  add("misrouted", misrouted_, "answered");
+  add("misaddressed", misaddressed_, "sender");
+}
+
+}  // namespace kv

@@ -1,0 +1,16 @@
+// A directory's lineage (protocol/membership/lineage.h) in its metadata: table `own_starts`, row
+// `lineage`, with the value [base, judged, [number, name, …]]. On disk: never change.
+#pragma once
+
+#include "libkv/meta/meta_store.h"
+#include "libkv/protocol/membership/lineage.h"
+
+namespace kv {
+
+/// Adds a start to the stored lineage, durably, and returns the result. `first`: the lineage of a
+/// directory that has none stored. Errors: corrupt, and those of the metadata.
+Result<Lineage> begin_start(MetaStore& meta, Lineage first, uint64_t name);
+
+void add_lineage_row(const Lineage& lineage, MetaTransaction* rows);
+
+}  // namespace kv

@@ -1,0 +1,105 @@
+#include "libkv/protocol/membership/cluster_time.h"
+
+#include <gtest/gtest.h>
+
+#include "libkv/base/limits.h"
+#include "tests/unit/protocol/gossip_maps.h"
+
+namespace kv {
+namespace {
+
+using msg::TimeSource;
+
+class ClusterTimeTest : public ::testing::Test {
+ protected:
+  ClusterTimeTest() { agreement_.on_map(make_map(5, 3), now_); }
+
+  void pass(std::chrono::microseconds time) {
+    now_ += time;
+    right_ += time;
+  }
+  void hear(MemberNumber member, WallTime clock, WallTime cluster_time = {}) {
+    agreement_.on_heartbeats({member, 1, {msg::HeartbeatRow{}}, clock, cluster_time}, now_);
+  }
+  WallTime agreed_with(WallTime own) {
+    agreement_.agree(own, now_);
+    return agreement_.time(now_);
+  }
+  msg::ViewTold told(TimeSource source, WallTime time = {}, Duration delay = {}) const {
+    msg::ViewTold view;
+    view.epoch = 1;
+    view.time_source = source;
+    view.cluster_time = time;
+    view.watch_sent_at = (now_ - delay).time_since_epoch();
+    return view;
+  }
+
+  Instant now_ = Instant() + 1h;
+  WallTime right_ = WallTime() + 500'000h;
+  ClockAgreement agreement_;
+  AgreedTime daemon_;
+};
+
+TEST_F(ClusterTimeTest, OneWrongClockAmongThreeHasNoEffect) {
+  hear(2, right_);
+  hear(3, right_);
+  EXPECT_EQ(agreed_with(right_ + 48h), right_);
+  EXPECT_EQ(agreed_with(right_ - 48h), right_);
+  hear(3, right_ + 48h);
+  EXPECT_EQ(agreed_with(right_), right_);
+}
+
+TEST_F(ClusterTimeTest, WithTooFewClocksTheLastAgreedTimeRunsOn) {
+  hear(2, right_);
+  ASSERT_EQ(agreed_with(right_), right_);
+  pass(1min);
+  EXPECT_EQ(agreed_with(right_ + 48h), right_);
+  hear(2, right_);
+  EXPECT_EQ(agreed_with(right_ + 48h), right_);
+}
+
+TEST_F(ClusterTimeTest, AMemberThatStartsWithAWrongClockAdoptsTheTimeOfItsOnlyPeer) {
+  hear(2, right_, right_);
+  EXPECT_EQ(agreed_with(right_ + 48h), right_);
+}
+
+TEST_F(ClusterTimeTest, ADelayedHeartbeatDoesNotSetTheTimeBack) {
+  for (const auto delay : {0s, 3s})
+    for (const MemberNumber member : msg::Members{2, 3}) hear(member, right_ - delay);
+  EXPECT_EQ(agreed_with(right_ - 48h), right_);
+}
+
+TEST_F(ClusterTimeTest, AnAbsurdReadingIsIgnored) {
+  hear(2, WallTime::max());
+  hear(3, WallTime::min());
+  EXPECT_EQ(agreed_with(right_), WallTime());
+}
+
+TEST_F(ClusterTimeTest, TheWaitForOtherClocksEnds) {
+  EXPECT_EQ(agreement_.source(now_), TimeSource::pending);
+  EXPECT_EQ(agreement_.source(now_ + limits::cluster_time_wait_max), TimeSource::unknown);
+  daemon_.on_view_told(told(TimeSource::pending), right_, now_);
+  EXPECT_TRUE(daemon_.is_pending(now_));
+  EXPECT_FALSE(daemon_.is_pending(now_ + limits::cluster_time_wait_max));
+}
+
+TEST_F(ClusterTimeTest, ADaemonKeepsTheTimeWhenItsClockJumpsAndItsGossipRestarts) {
+  daemon_.on_view_told(told(TimeSource::agreed, right_), right_, now_);
+  pass(1min);
+  daemon_.on_view_told(told(TimeSource::pending), right_ + 48h, now_);
+  EXPECT_FALSE(daemon_.is_pending(now_));
+  EXPECT_EQ(daemon_.time(right_ + 48h, now_), right_);
+}
+
+TEST_F(ClusterTimeTest, ADaemonUsesItsOwnClockWhileThatIsClose) {
+  daemon_.on_view_told(told(TimeSource::agreed, right_), right_ + 10ms, now_);
+  EXPECT_EQ(daemon_.time(right_ + 10ms, now_), right_ + 10ms);
+}
+
+TEST_F(ClusterTimeTest, AViewThatWaitedInAQueueDoesNotSetADaemonBack) {
+  daemon_.on_view_told(told(TimeSource::agreed, right_ - 30s, 30s), right_, now_);
+  EXPECT_EQ(daemon_.time(right_, now_), right_);
+}
+
+}  // namespace
+}  // namespace kv
