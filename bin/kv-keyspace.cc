@@ -79,6 +79,9 @@ kv::Result<kv::Report> alter(kv::Session& session, const Words& words,
     if (&other != own && other.placement == own->placement)
       messages.say("keyspace " + other.name +
                    " shares its partitions, and has N=" + std::to_string(*change.n) + ", too");
+  messages.say("N rises to " + std::to_string(*change.n) +
+               " in the background while all members run: kv-ring shows the progress, and kv-wait "
+               "--settled waits for it");
   return changed;
 }
 

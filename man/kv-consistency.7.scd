@@ -343,13 +343,14 @@ nothing, and it is no snapshot: keys put while it runs may be in it or not.
 A put that was acknowledged with W = w survives the loss of any w - 1 of the disks that held it. To replace a disk, stop the
 member, empty its directory and start it. Run *kv-wait --settled* before you replace the next one.
 
-*Empty and old directories.* The voters record each start of a kv-node. Until a majority of them has confirmed that the
+*Empty and old directories.* The voters record each start of a kv-node. A kv-node that writes renews its start every few
+seconds and when it stops, so a copy of its directory that was made while it ran is detected, too. Until a majority of them has confirmed that the
 directory continues the last recorded start, the member counts for no strict or cp request. That wait has no time limit, but
 sloppy requests resume after three seconds. If the voters are lost, *kv-member vouch* replaces their verdict. A directory
 that was wiped, restored or mounted late is *behind*: its copies refill from the other members before they count again.
 
 *Known losses.* A refill needs a whole copy as its source. If every copy of a partition has lost data (with N = 1, the only
-one), the refill does not end. Strict and cp requests to that partition fail, and so does *kv-dump*(1) without *--sloppy*.
+one), the refill does not end. The same holds if a majority has, and a cp keyspace uses the partition. Strict and cp requests to that partition fail, and so does *kv-dump*(1) without *--sloppy*.
 Sloppy requests use what is left, and scans print a warning. *kv-status*(1) names the partitions and keyspaces until an admin
 runs *kv-member accept-loss*.
 
@@ -358,31 +359,32 @@ runs *kv-member accept-loss*.
 An answer counts only for the member that gave it. If a member's address leads to another member, that one refuses the
 request, and the intended member counts as unreachable.
 
-A daemon is *displaced* if another process answers as its member at the address in the cluster map, or if it listens at
-another address and the map's does not lead to it. A displaced daemon serves no data and casts no vote. So a copy of a member's
-directories that is started elsewhere cannot change the original cluster.
+A daemon is *displaced* if another process answers as its member at the address in the cluster map. It is also displaced until
+that address has led to the daemon itself, if its kv.toml has another address or the host name stands for another machine. A
+displaced daemon serves no data and casts no vote. So a clone of a member that is started elsewhere cannot change the original
+cluster.
 
 A member that was declared dead counts towards no quorum at any coordinator that has the new map. Its own daemons stop serving
 when they receive that map.
 
 # LIMITS
 
-- kv cannot detect a directory restored from a snapshot taken after that daemon's last start.
-- An old directory is not detected while every voter that saw a later start is down or unreachable, but it is once one of
-  them returns.
-- An old directory is never detected if every voter that saw a later start is rolled back with it, such as the only voter of
-  a cluster of one or two members.
-- A copy of a member cannot tell that it is a copy if the member's address in the map leads to the copy itself, as the same
-  address does in another network or container.
+- kv cannot detect a restored snapshot of a kv-node's directory, or deleted log files, if only the last two seconds of writes
+  before a crash are missing (a tenth of a second per member in a cluster of more than 20).
+- kv cannot detect a snapshot of a kv-gossip's directory that was taken after that daemon's last start.
+- If W copies of a partition lose their data and another copy is whole, the loss is reported only for cp keyspaces.
+- kv detects an old directory only once it can reach a voter that recorded a later start.
+- kv cannot detect an old directory if all those voters are rolled back with it. A cluster of one or two members has one voter.
+- A clone of a member cannot detect that it is a clone if the member's address leads to the clone, as in another container.
 - A member that was declared dead and runs cut off from all others still serves gets with R = 1 and puts with W = 1 through
-  its own coordinator, though only sloppy ones after a restart.
-- A plain delete may remove a put that overlaps it, which a delete with a context does only in an *--lww* keyspace.
-- If timestamps mislead a plain put, the older value stays as a visible sibling, or wins in an *--lww* keyspace.
-- Values can expire early or late if two clocks are wrong, or if a member's own clock is wrong and it has neither seen three
-  clocks since its start nor heard the cluster's time from a peer.
+    its own coordinator. After a restart it serves only sloppy requests.
+- A delete without a context may remove a concurrent put. A delete with a context does so only in an *--lww* keyspace.
+- If an older value has a later timestamp than a plain put, it may stay as a visible sibling, and it wins in an *--lww* keyspace.
+- Values can expire early or late if two members' clocks are wrong.
+- A member that starts with a wrong clock uses that clock until it hears from another member.
 - The members' times may differ by about half a second, so a lock can become free that much early.
-- Members of versions before 0.3.0 name no member in their frames, use their own clocks and apply none of these checks, and
-  an older *kv-member* checks a change only before it asks for confirmation.
+- A member of a version before 0.3.0 uses its own clock, and detects neither a wrong address nor that it is a clone or dead.
+- A *kv-member* of a version before 0.3.0 checks a change only before it asks for confirmation.
 - After R, W or strictness is altered, gets may miss earlier puts until the cluster has settled.
 - *kv-member accept-loss* and *kv-member vouch* replace kv's checks with the admin's judgement.
 

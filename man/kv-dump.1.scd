@@ -36,7 +36,7 @@ A strict dump also fails while a partition has no whole copy (*kv-member accept-
 voters have not judged. Two options rescue data from a cluster that cannot be repaired:
 
 - *--r 1* also reads a copy whose start has not been judged, if no other copy answers.
-- *--sloppy* does the same, and also reads what is left of a partition whose copies have all lost data.
+- *--sloppy* also reads what is left of a partition whose copies have all lost data. It still needs R replicas, so add *--r 1*.
 
 If the dump had to rely on such copies, it warns on stderr that keys may be missing or old, and exits 0. Do not let it replace
 a good backup.

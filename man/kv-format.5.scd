@@ -125,7 +125,7 @@ Numbers in values are decimal unless another form is named. A row that is not th
 :  all up to this sequence is in SSTables
 |  engine
 :  durable
-:  up to here all was on the disk, in the log or in tables, at the last change of the manifest, or at the last start that wrote
+:  up to here all was on the disk, in the log or in tables, at the last change of the manifest, or at the last start or renewal of a start that wrote
 |  engine
 :  clean
 :  from a clean stop until the next write: the last sequence, which was durable
@@ -153,7 +153,7 @@ Numbers in values are decimal unless another form is named. A row that is not th
 |  own\_starts
 :  lineage
 :  msgpack: [base, judged, [number, name, ...]]. The directory continues every start up to the number _base_, and the
-   listed ones (at most 64, the present one last). A name is 64 random bits. _judged_ is the number of the last start that had
+   listed ones (at most 64, the present one last). A name is 64 random bits; 0 stands for the starts of older versions. _judged_ is the number of the last start that had
    a verdict, or 0
 |  registers
 :  ceiling
@@ -178,8 +178,8 @@ Numbers in values are decimal unless another form is named. A row that is not th
 :  msgpack: [microseconds since 1970, reason as bin]; of the last 256 epochs
 |  starts
 :  member, 5 decimal digits
-:  msgpack: [incarnation, start number, [retired incarnation, ...], run, knew, behind], the last two booleans; older
-   rows end behind the third. This is the last start of the member's kv-node; _run_ is its name
+:  msgpack: [incarnation, start number, [retired incarnation, ...], run, knew, behind, named], the last three booleans; older
+   rows end behind the third or the sixth. This is the last start of the member's kv-node; _run_ is its name
 |  store\_starts
 :  member, 5 decimal digits
 :  the same for the member's kv-gossip

@@ -73,8 +73,8 @@ known where metadata is damaged. It is no corruption.
 - The last group of the log, if it was damaged, looks like one that a crash has torn: unless the daemon was
   stopped cleanly, or a later record or the manifest (of each flush and compaction) says that it was synced, it
   is a note.
-- So is the end of a log that was cut off, or whose last segment is gone, if nothing has been flushed or
-  compacted since that was synced.
+- So is the end of a log that was cut off, or whose last segment is gone, if the missing records were synced after the manifest
+  last noted how far the log is. A kv-node that writes notes that every few seconds.
 - The same holds of the last record of any segment if its header is damaged and its operations are in tables
   already, where they are verified.
 - A bit that is wrong in a part of meta.sqlite that SQLite does not use is not found, nor is one in a spare

@@ -47,7 +47,9 @@ Without its own kv-gossip a daemon goes on by the last thing it was told.
 
 Before *kv-init*(1) there is no map, and a kv-gossip only answers who it is. The same holds for one
 that *kv-member*(1) is to add. One that lost its disk asks the _seeds_ of its settings for the map. It
-votes again once the others have agreed on a map with its new store, which it asks for by itself.
+votes again once the others have agreed on a map with its new store, which it asks for by itself. If no seed answers
+with a map for three seconds, it takes the one of its own kv-node. If most voters have lost their directories, run
+*kv-member vouch* for a majority of them, and never *kv-init*.
 
 What it decides is on its disk before it is said. After a failed commit it goes on gossiping,
 but neither votes nor records starts until it is started again.
@@ -61,9 +63,10 @@ _frame\_for\_another\_member_. The sender logs _endpoint\_leads\_to\_another\_me
 *kv-member endpoint*.
 
 Each daemon also checks who answers at its own endpoint in the cluster map. It is *displaced* if another process answers there
-as its member, or if its kv.toml has another endpoint and the map's does not lead to it. A displaced daemon logs _displaced_
-with the reason. It serves no data, casts no vote and shows no start, but it answers *kv-status*(1) and *kv-member endpoint*.
-If it is a copy of a member, stop it. If the member has moved, run *kv-member endpoint*. The daemon logs
+as its member. If its kv.toml has another endpoint, or the host name stands for another machine, it is also displaced until the
+map's endpoint has led to it. A displaced daemon logs _displaced_ with the reason. It serves no data, casts no vote and shows no
+start. The other members report it as down, but it answers *kv-status --endpoint* at its own address, and *kv-member endpoint*.
+If it is a clone of a member, stop it. If the member has moved, run *kv-member endpoint*. The daemon logs
 _endpoint\_confirmed_ when it is no longer displaced.
 
 # OPTIONS

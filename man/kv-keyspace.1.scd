@@ -35,7 +35,7 @@ the partitions run, and until no partition moves. *kv-ring*(1) shows the progres
 its way to member 2. Until it arrives, one member counts twice: fewer members than W may hold a write, and the partition may be
 unavailable while that member is down. R and W may be higher
 than their final values during the steps, so that reads still see acknowledged writes. *show* prints the final values; *--json*
-has the present ones in _now_. To cancel the remaining steps, run *alter --n* with the N in _now_.
+has the present ones in _now_. A lower R or W takes effect after the last step. To cancel the remaining steps, run *alter --n* with the N in _now_.
 
 *empty* removes all keys of a keyspace at once, however many they are; its settings and its clients' rights stay. A
 put that is on its way meanwhile may be removed, too. If a member does not answer, *empty* names it: keys put through

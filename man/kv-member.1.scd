@@ -96,12 +96,16 @@ last ran with, strict and cp gets may return old values. If an absent voter has 
 again. The command is refused if the member counts already, if a majority of the voters runs, or if another member has a newer
 map. An empty directory still has to refill.
 
+Vouching does not replace lost members. Without a majority of the voters the cluster map cannot change, and requests that need
+more replicas than are running still fail. To recover, save each keyspace with *kv-dump --r 1*, and restore it in a new cluster.
+
 # MIXED VERSIONS
 
 Each member announces what its version supports. A change that some member would misread is refused (exit 2), and the message
 names that member. A member that has never reported its version counts as too old; one that is down keeps the version that it
-last reported. *dead*, *remove* and *replace* are never refused for this reason. *add* refuses a new member whose version would
-misread the cluster map.
+last reported. *dead*, *remove* and *replace* are never refused for the sake of a present member. *add* refuses a new member whose
+version would misread the cluster map, and so does *replace* while N rises. While N rises, a voter that was downgraded cannot change
+the map: upgrade it again, or the raise may not end.
 
 # HOW A PARTITION MOVES
 

@@ -580,7 +580,7 @@ an array of counter u64 and member u16:
 112 Introduced    id, member member, cluster hash, epoch u64 {, process u64}
 113 StoreVote     vote [the fields of StartVote]
 114 StartRecords  records list of
-                  [member u16, daemon u8, incarnation u64, start_number u64, run u64]
+                  [member u16, daemon u8, incarnation u64, start_number u64, run u64, named bool]
 ```
 
 _daemons\_up_ has bit 0 for kv-node, 1 for kv-gossip, 2 for kv-coordinator, 3 for kv-repair, and

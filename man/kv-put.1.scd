@@ -107,8 +107,8 @@ time; a longer *--timeout* helps.
 	input again after an interruption. Refused records count as settled; from the first
 	one on that was unavailable or unknown, or had no keyspace, nothing does, so that it is tried again. The
 	last ones may be stored twice, which is harmless. An input with fewer records than
-	_FILE_ says is refused (exit 2): it is not the same. _FILE_ stays after the end. Remove it before
-	another job, or as many records of that one are passed over.
+	_FILE_ says is refused (exit 2): it is not the same. So is another keyspace, or an input whose skipped records
+	have other keys: _FILE_.sum has their hash. Both files stay after the end. Remove _FILE_ before another job.
 
 *--files*
 	Store files and trees: all arguments are paths. See *FILES*.

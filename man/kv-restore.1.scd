@@ -64,7 +64,8 @@ the restore, the new value is a sibling, too.
 	key counts as settled from the first one on that was unavailable or unknown, or had no keyspace, so that it is
 	tried again. A dump with fewer keys than _FILE_ says is refused (exit 2): it is not the same. If _FILE_ was
 	there, *--keep-existing* takes a key that has some of the dump's siblings and nothing else for
-	unfinished, and adds the others. _FILE_ stays after the end: remove it before another restore.
+	unfinished, and adds the others. _FILE_.sum has a hash of the keyspace and of the settled keys and values, so
+	another dump or keyspace is refused (exit 2). Both files stay after the end: remove _FILE_ before another restore.
 
 *--w* _N_
 	Wait for N replicas in place of the keyspace's W: 1 up to its N. Or a word: *one*, *quorum* (a

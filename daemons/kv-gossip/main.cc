@@ -15,14 +15,22 @@ class GossipDaemon final : public kv::Daemon {
     KV_ASSIGN(daemon->service_,
               kv::GossipService::open(world.environment, world.transport, *daemon->directory_,
                                       world.self, {world.gossip_seeds}));
+    daemon->clock_ = &world.environment.clock;
     return daemon;
   }
   kv::LoopHandler& handler() override { return *service_; }
-  kv::Status stop(kv::EventLoop&) override { return {}; }
+  /// Goes on for a moment: a kv-node that was signalled at the same time renews its start.
+  kv::Status stop(kv::EventLoop& loop) override {
+    constexpr kv::Duration kLinger = std::chrono::milliseconds(100);
+    for (const kv::Instant end = clock_->now() + kLinger; clock_->now() < end;)
+      loop.turn(*service_, kLinger / 10);
+    return {};
+  }
 
  private:
   std::unique_ptr<kv::DataDirectory> directory_;
   std::unique_ptr<kv::GossipService> service_;
+  kv::Clock* clock_ = nullptr;
 };
 
 }  // namespace

@@ -122,8 +122,8 @@ Result<bool> is_agreed(const MemberOptions& options, const Messages& messages) {
   if (options.yes) return true;
   if (!can_ask())
     return fail(ErrorKind::invalid,
-                "nothing was changed: it asks before, and here is no "
-                "terminal; --yes agrees, --dry-run only shows the plan");
+                "nothing was changed: there is no terminal for a confirmation; --yes agrees, "
+                "--dry-run only shows the plan");
   if (agree(messages, "go on?")) return true;
   messages.say("nothing was changed");
   return false;
@@ -170,6 +170,7 @@ Result<ExitCode> accept_loss(Session& session, const MemberOptions& options,
   KV_ASSIGN(const bool agreed, is_agreed(options, messages));
   if (!agreed) return ExitCode::no;
   KV_TRY(accept_loss_in(session, partitions_of(losses), messages));
+  messages.say("the loss is accepted, and these partitions serve all requests again");
   return ExitCode::done;
 }
 
@@ -190,6 +191,8 @@ Result<ExitCode> vouch(Session& session, MemberNumber member, const MemberOption
   KV_ASSIGN(const ClusterSurvey now, survey_of(session));
   KV_TRY(check_needs_vouching(now, member));
   KV_TRY(ask_member(session, *find_member(now, member), "vouch", Report()));
+  messages.say("member " + std::to_string(member) +
+               " counts now; requests that need more replicas than are running still fail");
   return ExitCode::done;
 }
 

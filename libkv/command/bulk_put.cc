@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "libkv/base/hash.h"
 #include "libkv/base/shared_copies.h"
 #include "libkv/cli/progress.h"
 #include "libkv/cli/units.h"
@@ -48,7 +49,7 @@ class BulkPut {
 
   Result<BulkPutFigures> run() {
     if (options_.resume) {
-      KV_ASSIGN(resume_, ResumeFile::open(*options_.resume));
+      KV_ASSIGN(resume_, ResumeFile::open(*options_.resume, session_.settings().keyspace));
     }
     if (options_.rejects) {
       KV_ASSIGN(rejects_, RejectsFile::open(*options_.rejects, resume_ && resume_->settled() > 0));
@@ -72,6 +73,9 @@ class BulkPut {
       KV_ASSIGN(const std::optional<ReadRecord> read, reader_.next());
       if (!read) return {};
       ++figures_.read;
+      // Keys only: a producer may make other values each time, such as timestamps.
+      const KeyValue* pair = std::get_if<KeyValue>(&*read);
+      if (resume_) KV_TRY(resume_->note_read(pair != nullptr ? hash64(pair->key) : 0));
       if (resume_ && figures_.read <= resume_->settled()) {
         ++figures_.skipped;
         continue;

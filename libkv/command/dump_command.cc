@@ -80,7 +80,9 @@ ExitCode run_dump(const DumpOptions& options, const ClientFlags& flags, const Me
   if (!summary) {
     Error error = summary.error();
     if (error.what.find(in_words(Answer::refilling)) != std::string::npos)
-      error.what += "; kv-status says whether that will pass, and --sloppy dumps what is left";
+      error.what +=
+          "; kv-status says whether that will pass or needs kv-member accept-loss, and --sloppy "
+          "--r 1 dumps what is left";
     return tell_failure(messages, error);
   }
   messages.say(*summary);

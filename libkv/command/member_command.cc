@@ -18,6 +18,7 @@
 #include "libkv/command/text_table.h"
 #include "libkv/model/map_change.h"
 #include "libkv/model/member_checks.h"
+#include "libkv/model/proposal_check.h"
 #include "libkv/model/ring_report.h"
 
 namespace kv {
@@ -107,7 +108,12 @@ class MemberCommand {
               }));
     if (!dead_plan_.given_up.empty()) {
       wait_for_epoch(epoch);
-      KV_TRY(accept_loss_in(session_, dead_plan_.given_up, messages_));
+      // The map has changed, so this is no failure of the command.
+      if (const Status accepted = accept_loss_in(session_, dead_plan_.given_up, messages_);
+          !accepted)
+        messages_.say("member " + std::to_string(wanted.member) +
+                      " is declared dead, but some partitions do not count yet (" +
+                      accepted.error().what + "): run kv-member accept-loss");
     }
     if (!options_.wait) return ExitCode::done;
     KV_TRY(check_result(wanted, wait_until_moved(epoch)));
@@ -129,7 +135,10 @@ class MemberCommand {
       return check_is_off(session_, map, wanted.member, dead_plan_.given_up, deadline);
     if (wanted.action == MemberChange::Action::endpoint)
       return check_has_moved(session_, map, introduced_);
-    if (wanted.action == MemberChange::Action::add)
+    // An older version may replace a member, except while N rises.
+    const bool rises = (capabilities_in_use(map) & kRaisesInSteps) != 0;
+    if (wanted.action == MemberChange::Action::add ||
+        (wanted.action == MemberChange::Action::replace && rises))
       return check_version(session_, map, wanted.endpoint);
     return {};
   }

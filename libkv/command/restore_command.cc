@@ -6,6 +6,7 @@
 
 #include <unistd.h>
 
+#include "libkv/base/hash.h"
 #include "libkv/base/posix_environment.h"
 #include "libkv/cli/progress.h"
 #include "libkv/cli/units.h"
@@ -74,6 +75,12 @@ bool is_part_of(const std::vector<Sibling>& there, const std::vector<DumpedSibli
                      [&](const Sibling& sibling) { return has(dumped, sibling); });
 }
 
+uint64_t hash_of(const DumpedKey& dumped) {
+  uint64_t hash = hash64(dumped.key.view());
+  for (const DumpedSibling& sibling : dumped.siblings) hash = hash64(sibling.value.view(), hash);
+  return hash;
+}
+
 class Restore {
  public:
   Restore(Session& session, const RestoreOptions& options, const Messages& messages)
@@ -115,7 +122,7 @@ class Restore {
     if (!options_.resume) return {};
     PosixFileSystem files;
     KV_ASSIGN(is_resumed_, files.exists(*options_.resume));
-    KV_ASSIGN(resume_, ResumeFile::open(*options_.resume));
+    KV_ASSIGN(resume_, ResumeFile::open(*options_.resume, session_.settings().keyspace));
     return {};
   }
 
@@ -125,6 +132,7 @@ class Restore {
       if (!key) return {};
       ++figures_.read;
       last_key_ = key->key;
+      if (resume_) KV_TRY(resume_->note_read(hash_of(*key)));
       if (resume_ && figures_.read <= resume_->settled()) {
         ++figures_.skipped;
         continue;

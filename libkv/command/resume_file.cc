@@ -2,16 +2,36 @@
 
 #include <array>
 #include <charconv>
+#include <fstream>
 
 #include <sys/stat.h>
 
+#include "libkv/base/hash.h"
 #include "libkv/base/posix_environment.h"
 #include "libkv/command/context_file.h"
 
 namespace kv {
 
-Result<std::unique_ptr<ResumeFile>> ResumeFile::open(const std::string& path) {
+namespace {
+
+Status replace_file(const std::string& path, const std::string& text) {
+  PosixFileSystem files;
+  const std::string temporary = path + ".new";
+  {
+    const auto file = files.open(temporary, OpenMode::write);
+    if (!file) return fail(local_failure(file.error()));
+    KV_TRY((*file)->truncate(0));
+    KV_TRY((*file)->write_at(0, text));
+  }
+  return files.rename(temporary, path);
+}
+
+}  // namespace
+
+Result<std::unique_ptr<ResumeFile>> ResumeFile::open(const std::string& path,
+                                                     const std::string& keyspace) {
   std::unique_ptr<ResumeFile> resume(new ResumeFile(path));
+  resume->read_.hash = hash64(keyspace);
   PosixFileSystem files;
   KV_ASSIGN(const bool exists, files.exists(path));
   if (exists) KV_TRY(resume->read());
@@ -31,11 +51,32 @@ Status ResumeFile::read() {
   if (!whole)
     return fail(ErrorKind::invalid, path_ + ": not a file that --resume wrote; nothing was done");
   count_ = at_start_;
+  read_sum();
   return {};
+}
+
+/// Older versions wrote no sum, and a user may have lowered the count.
+void ResumeFile::read_sum() {
+  Sum sum;
+  std::ifstream file(path_ + ".sum");
+  if (file >> sum.records >> sum.hash && sum.records <= at_start_) settled_ = sum;
+}
+
+Status ResumeFile::note_read(uint64_t hash) {
+  read_ = {read_.records + 1, hash64(std::to_string(hash), read_.hash)};
+  if (read_.records > at_start_) unsettled_.push_back(read_.hash);
+  if (read_.records != settled_.records || read_.hash == settled_.hash) return {};
+  return fail(ErrorKind::invalid, path_ +
+                                      ": belongs to another input or keyspace, and nothing was "
+                                      "done: remove it to start a new job");
 }
 
 Status ResumeFile::settle_one(Instant now) {
   ++count_;
+  if (!unsettled_.empty()) {
+    settled_ = {count_, unsettled_.front()};
+    unsettled_.pop_front();
+  }
   if (now < next_write_) return {};
   next_write_ = now + 1s;
   return write();
@@ -46,15 +87,9 @@ Status ResumeFile::finish() {
 }
 
 Status ResumeFile::write() {
-  PosixFileSystem files;
-  const std::string temporary = path_ + ".new";
-  {
-    const auto file = files.open(temporary, OpenMode::write);
-    if (!file) return fail(local_failure(file.error()));
-    KV_TRY((*file)->truncate(0));
-    KV_TRY((*file)->write_at(0, std::to_string(count_) + "\n"));
-  }
-  return files.rename(temporary, path_);
+  KV_TRY(replace_file(path_, std::to_string(count_) + "\n"));
+  return replace_file(path_ + ".sum", std::to_string(settled_.records) + " " +
+                                          std::to_string(settled_.hash) + "\n");
 }
 
 Result<std::unique_ptr<RejectsFile>> RejectsFile::open(const std::string& path, bool append) {

@@ -75,15 +75,44 @@ void look_for_map(const MemberSurvey& member, std::vector<std::string>* found) {
                    "endpoints of other members' kv-gossip");
 }
 
+bool is_declared_dead(const ClusterSurvey& survey, MemberNumber member) {
+  return std::ranges::any_of(elements_at(survey.ring, {"members"}), [member](const Report& row) {
+    return number_at(row, {"member"}) == member && text_at(row, {"state"}) == "dead";
+  });
+}
+
+/// True if three members that are not dead take part in the cluster's time, and none runs an older
+/// version, which uses its own clock.
+bool is_outvoted(const ClusterSurvey& survey) {
+  size_t clocks = 0;
+  for (const MemberSurvey& member : survey.members) {
+    const Report* gossip = member.status ? member.status->find("gossip") : nullptr;
+    if (gossip == nullptr || gossip->find("error") != nullptr ||
+        is_declared_dead(survey, member.member))
+      continue;
+    if (gossip->find("start_judged") == nullptr) return false;
+    ++clocks;
+  }
+  return clocks >= 3;
+}
+
 /// The kv-repair that leads purges says whom it waits for.
-void look_at_purges(const MemberSurvey& member, std::vector<std::string>* found) {
+void look_at_purges(const ClusterSurvey& survey, const MemberSurvey& member,
+                    std::vector<std::string>* found) {
   const Report* waits_for =
       member.status ? find_at(*member.status, {"repair", "purges_wait_for"}) : nullptr;
   if (waits_for == nullptr) return;
-  for (const Report& other : waits_for->elements())
-    found->push_back("deleted and expired keys are not purged: member " +
-                     std::to_string(other.as_unsigned().value_or(0)) +
-                     " is away, or runs an older version");
+  for (const Report& other : waits_for->elements()) {
+    const uint64_t number = other.as_unsigned().value_or(0);
+    // The list is of the last attempt, and the member may have returned since.
+    const bool is_back = std::ranges::any_of(survey.members, [number](const MemberSurvey& each) {
+      return each.member == number && each.status &&
+             flag_at(*each.status, {"node", "start_judged"});
+    });
+    if (!is_back)
+      found->push_back("deleted and expired keys are not purged: member " + std::to_string(number) +
+                       " is away, or runs an older version");
+  }
 }
 
 /// A refill ends once the copy is equal to every other one: a write may stand on any of them alone.
@@ -138,12 +167,6 @@ void look_at_identities(const ClusterSurvey& survey, std::vector<std::string>* f
     }
   }
   found->insert(found->end(), texts.begin(), texts.end());
-}
-
-bool is_declared_dead(const ClusterSurvey& survey, MemberNumber member) {
-  return std::ranges::any_of(elements_at(survey.ring, {"members"}), [member](const Report& row) {
-    return number_at(row, {"member"}) == member && text_at(row, {"state"}) == "dead";
-  });
 }
 
 void look_at_verdict(const MemberSurvey& member, std::vector<std::string>* found) {
@@ -236,7 +259,7 @@ std::vector<std::string> troubles(const ClusterSurvey& survey) {
   for (const auto& [member, apart] : clocks_apart(survey))
     found.push_back("member " + std::to_string(member) + "'s clock is " +
                     length_text(std::abs(apart)) + (apart < 0 ? " behind" : " ahead of") +
-                    (survey.members.size() >= 3
+                    (is_outvoted(survey)
                          ? " the others', and is outvoted: set it before a second one goes wrong"
                          : " the others': values with a ttl expire at the wrong time"));
   const std::set<Copy> refilling = refilling_copies(survey, false);
@@ -247,7 +270,7 @@ std::vector<std::string> troubles(const ClusterSurvey& survey) {
     look_for_map(member, &found);
     if (!is_declared_dead(survey, member.member)) look_at_verdict(member, &found);
     look_at_settings(survey, member, &found);
-    look_at_purges(member, &found);
+    look_at_purges(survey, member, &found);
     look_at_refills(survey, member, refilling, &found);
     look_at_ways(survey, member, &found);
   }

@@ -202,8 +202,8 @@ Failing failing_through(const ClusterSurvey& survey, const Members& up, const Me
 namespace {
 
 /// Adds the partitions in which the member may have the only copy of a put, as another copy
-/// refills. A put is at W slots, so all of N - W + 1 whole copies must remain. Nobody may know what
-/// is owed: that note can have been on the disk that was lost.
+/// refills. A put is at W slots, so at least N - W + 1 whole copies must remain. Nobody may know
+/// what is owed: that note can have been on the disk that was lost.
 void add_sole_holdings(const ClusterSurvey& survey, const Members& up, uint64_t member,
                        std::set<uint64_t>* lost) {
   std::set<Copy> lacking = refilling_copies(survey, false);

@@ -162,8 +162,9 @@ Status set_target_replicas(const KeyspaceChange& change, const Placement& placem
   if (change.r) keyspace->target_r = wanted.r;
   if (change.w) keyspace->target_w = wanted.w;
   if (n != placement.final_n()) return {};
-  keyspace->r = std::min(wanted.r, placement.n);
-  keyspace->w = std::min(wanted.w, placement.n);
+  // The present quorums may have been widened for a step, and must not shrink.
+  keyspace->r = std::max(keyspace->r, std::min(wanted.r, placement.n));
+  keyspace->w = std::max(keyspace->w, std::min(wanted.w, placement.n));
   return {};
 }
 

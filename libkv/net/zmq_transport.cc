@@ -167,6 +167,7 @@ Status ZmqTransport::bind(const Endpoint& endpoint) {
           has_host_name(parsed) && (errno == EADDRNOTAVAIL || errno == ENODEV);
       if (!is_elsewhere || zmq_bind(router_->raw(), ("tcp://*" + port).c_str()) != 0)
         return cannot_bind(endpoint, errno);
+      is_named_elsewhere_ = true;
     }
   } else {
     KV_TRY(clear_ipc_path(parsed.path));

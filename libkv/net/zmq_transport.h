@@ -65,6 +65,7 @@ class ZmqTransport final : public Transport {
   size_t unsent_bytes(PeerId peer) const override;
   bool is_away(PeerId peer) const override;
   std::string key_of(PeerId peer) const override;
+  bool is_named_elsewhere() const override { return is_named_elsewhere_; }
   void admit(Admission admission) { door_.admit(std::move(admission)); }
 
   /// The poller returned `token`. Unknown ones are ignored: a socket may just have been closed.
@@ -138,6 +139,7 @@ class ZmqTransport final : public Transport {
   void* context_;
   std::unique_ptr<NameResolver> names_;  // Null until an endpoint has a name.
   std::shared_ptr<ZmqSocket> router_;    // Null until the first bind().
+  bool is_named_elsewhere_ = false;
   ZmqDoor door_;
   std::vector<std::shared_ptr<ZmqSocket>> door_sockets_;  // That are watched for it.
   InboundPeers inbound_;

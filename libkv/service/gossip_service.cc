@@ -46,7 +46,7 @@ GossipService::GossipService(Environment& environment, Transport& transport,
       store_(directory.meta()),
       outbox_(transport),
       peers_(transport),
-      identity_(environment, DaemonKind::gossip, self, outbox_, peers_),
+      identity_(environment, DaemonKind::gossip, self, transport, outbox_, peers_),
       store_is_new_(contents.start_number == 1),
       detector_(detector_settings(self.number, contents.start_number),
                 Random(environment.entropy()), contents.map, now),
@@ -105,6 +105,7 @@ struct GossipService::Receiver {
   }
   void on(msg::Prepare&& prepare) {
     service.set_abstention(false);
+    if (service.would_misread_map(prepare.ballot.member)) service.voter_.abstain(true);
     service.voter_.on_prepare(prepare, asker(), actions);
     done();
   }
@@ -297,6 +298,13 @@ Status GossipService::vouch(Instant now) {
 
 void GossipService::set_abstention(bool is_own_proposal) {
   voter_.abstain(identity_.is_displaced() ? !is_own_proposal : !own_start_.is_judged());
+}
+
+/// True if the member's version skips fields of the present map. It gets no promise, as the map
+/// that it would propose lacks them.
+bool GossipService::would_misread_map(MemberNumber leader) const {
+  return spread_.held() &&
+         capabilities_.lacks(leader, capabilities_in_use(*spread_.held()) & kRaisesInSteps);
 }
 
 // A store that was lost has been replaced by one with another id, and this member does not vote

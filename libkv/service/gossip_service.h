@@ -89,6 +89,7 @@ class GossipService final : public LoopHandler {
   void send(const Send& send, Instant now, GossipActions& more);
   void transmit(Addressee to, const GossipMessage& message, Instant now);
   void set_abstention(bool is_own_proposal);
+  bool would_misread_map(MemberNumber leader) const;
   void look_at_capabilities(Instant now, GossipActions& actions);
   void stop_voting();
   void name_own_store(Instant now, GossipActions& actions);

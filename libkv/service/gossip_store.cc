@@ -120,7 +120,8 @@ Status GossipStore::read_starts(DaemonKind daemon, std::vector<StartRow>* starts
       start.knew = reader.boolean();
       start.behind = reader.boolean();
     }
-    reader.skip(extra >= 3 ? extra - 3 : extra);
+    if (extra >= 4) start.is_named = reader.boolean();
+    reader.skip(extra >= 3 ? extra - std::min<size_t>(extra, 4) : extra);
     KV_TRY(reader.finish("metadata: a start"));
     starts->push_back(std::move(start));
   }
@@ -163,7 +164,7 @@ Status GossipStore::stage(const AcceptorRow& row, WallTime, MetaTransaction* tra
 
 Status GossipStore::stage(const StartRow& row, WallTime, MetaTransaction* transaction) {
   MsgpackWriter writer;
-  writer.array(6);
+  writer.array(7);
   writer.unsigned_integer(row.incarnation);
   writer.unsigned_integer(row.start_number);
   writer.array(row.retired.size());
@@ -171,6 +172,7 @@ Status GossipStore::stage(const StartRow& row, WallTime, MetaTransaction* transa
   writer.unsigned_integer(row.run);
   writer.boolean(row.knew);
   writer.boolean(row.behind);
+  writer.boolean(row.is_named);
   transaction->put(table_of_starts(row.daemon), padded(row.member, 5), writer.take());
   return {};
 }

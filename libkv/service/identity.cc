@@ -14,7 +14,7 @@ constexpr Duration kReportFor = 12s;
 }  // namespace
 
 Identity::Identity(Environment& environment, DaemonKind daemon, const MemberInfo& self,
-                   Outbox& outbox, Peers& peers)
+                   const Transport& transport, Outbox& outbox, Peers& peers)
     : clock_(environment.clock),
       log_(environment.log),
       daemon_(daemon),
@@ -23,7 +23,7 @@ Identity::Identity(Environment& environment, DaemonKind daemon, const MemberInfo
       process_(environment.entropy() | 1),
       outbox_(outbox),
       peers_(peers),
-      check_(self_, configured_, process_) {
+      check_(self_, configured_, process_, transport.is_named_elsewhere()) {
   outbox_.set_sender(self_);
 }
 
@@ -38,7 +38,8 @@ void Identity::on_tick(Instant now) {
   const std::optional<msg::Hello> probe = check_.on_tick(now);
   if (!probe) return;
   outbox_.add(peers_.peer(self_, daemon_), *probe);
-  log_changes(now);
+  // The first probe may yet confirm the endpoint.
+  if (std::exchange(has_probed_, true)) log_changes(now);
 }
 
 void Identity::log_changes(Instant now) {

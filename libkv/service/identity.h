@@ -20,8 +20,8 @@ namespace kv {
 class Identity {
  public:
   /// Everything but `self` must outlive it.
-  Identity(Environment& environment, DaemonKind daemon, const MemberInfo& self, Outbox& outbox,
-           Peers& peers);
+  Identity(Environment& environment, DaemonKind daemon, const MemberInfo& self,
+           const Transport& transport, Outbox& outbox, Peers& peers);
 
   void on_map(const MapPointer& map);
   void on_tick(Instant now);
@@ -73,6 +73,7 @@ class Identity {
   MapPointer map_;
   EndpointCheck check_;
   bool is_dead_ = false;
+  bool has_probed_ = false;
   std::string logged_;     ///< Why it is displaced, as it was logged last.
   Mistakes misrouted_;     ///< Own frames, with the member that they reached.
   Mistakes misaddressed_;  ///< Others' frames, with their sender.

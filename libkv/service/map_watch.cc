@@ -7,7 +7,7 @@ MapWatch::MapWatch(Environment& environment, DaemonKind daemon, const MemberInfo
     : watch_({daemon, self.number}, std::move(held), environment.clock.now()),
       outbox_(outbox),
       peers_(transport),
-      identity_(environment, daemon, self, outbox, peers_),
+      identity_(environment, daemon, self, transport, outbox, peers_),
       clock_(environment.clock),
       gossip_(transport.connect(self.endpoint(DaemonKind::gossip)), self.number) {
   if (map()) take_map();

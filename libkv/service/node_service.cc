@@ -4,6 +4,7 @@
 
 #include "libkv/base/planted.h"
 #include "libkv/meta/lane_commit.h"
+#include "libkv/replica/formats/directory_identity.h"
 #include "libkv/replica/formats/stored_map.h"
 #include "libkv/service/engine_report.h"
 #include "libkv/service/key_report.h"
@@ -30,8 +31,9 @@ Result<std::unique_ptr<NodeService>> NodeService::open(Environment& environment,
   KV_ASSIGN(service->replica_,
             Replica::open(service->replica_environment_, engine, directory.meta(), self.number,
                           settings.replica, *service, *service));
-  service->start_ = std::make_unique<NodeStart>(environment, directory.meta(), *service->replica_,
-                                                self.number, std::move(lineage));
+  service->start_ =
+      std::make_unique<NodeStart>(environment, directory.meta(), *service->replica_, self.number,
+                                  std::move(lineage), engine.durable_sequence());
   if (held) service->replica_->set_map(held);
   return service;
 }
@@ -78,6 +80,7 @@ struct NodeService::Receiver {
   void on(msg::ViewTold&& told) {
     if (service.watch_.on_view_told(told, now)) service.take_newest_map();
     service.show_start(now);
+    service.give_map_to_gossip(told, now);
   }
   void on(msg::StartJudged&& judged) { service.start_->on_judged(judged, now); }
   void on(msg::Hello&& hello) {
@@ -122,6 +125,8 @@ void NodeService::on_tick(Instant now) {
   next_tick_ = now + settings_.tick_interval;
   watch_memory(now);
   watch_disk(now);
+  watch_directory(now);
+  if (!stop_at_) start_->renew(engine_.durable_sequence(), now, false);
   if (!map_again_at_ || now >= *map_again_at_) take_newest_map();
   replica_->on_tick();
   show_start(now);
@@ -145,7 +150,46 @@ void NodeService::watch_disk(Instant now) {
   replica_->note_full_disk(disk_is_full_);
 }
 
-void NodeService::end_of_turn(Instant) {
+/// Open files take writes even after they were deleted.
+void NodeService::watch_directory(Instant now) {
+  if (!settings_.give_up || now < next_directory_check_) return;
+  next_directory_check_ = now + 500ms;
+  if (environment_.files.exists(metadata_path(directory_.path())).value_or(true)) return;
+  settings_.give_up(
+      Error{ErrorKind::io, directory_.path() +
+                               ": was removed or moved while kv-node ran: put it back, or start "
+                               "kv-node with an empty directory, which then refills"});
+}
+
+/// If every kv-gossip has lost its directory, only the kv-nodes still have the map. The seeds are
+/// given time to answer first.
+void NodeService::give_map_to_gossip(const msg::ViewTold& told, Instant now) {
+  const MemberInfo* own = watch_.map() ? watch_.map()->member(self_.number) : nullptr;
+  if (told.epoch != 0 || own == nullptr || !watch_.identity().may_serve())
+    return gossip_lacks_map_since_.reset();
+  if (!gossip_lacks_map_since_) gossip_lacks_map_since_ = now;
+  if (now - *gossip_lacks_map_since_ >= 3s)
+    outbox_.add(watch_.gossip(), msg::MapPush{watch_.map()});
+}
+
+void NodeService::stop(std::function<void(const Status&)> stopped) {
+  const Instant now = environment_.clock.now();
+
+  start_->renew(engine_.durable_sequence(), now, true);
+  stopped_ = std::move(stopped);
+  stop_at_ = start().is_judged() ? now + 300ms : now;
+  go_on_stopping(now);
+}
+
+void NodeService::go_on_stopping(Instant now) {
+  if (!stopped_) return;
+  show_start(now);
+  if (start().is_recorded() || now >= *stop_at_ || transport_.is_away(watch_.gossip().peer))
+    replica_->stop(std::exchange(stopped_, nullptr));
+}
+
+void NodeService::end_of_turn(Instant now) {
+  go_on_stopping(now);
   // First what others wait for: a record that was minted travels while the log is synced.
   outbox_.flush();
   replica_->on_answers_taken();
@@ -316,6 +360,7 @@ Report NodeService::status() const {
   report.set("cluster", directory_.cluster().to_hex());
   report.set("start", replica_->incarnation().start_number());
   report.set("start_judged", start_->check().is_judged());
+  report.set("last_judged_start", start_->check().lineage().judged);
   report.set("verdict_is_overdue", replica_->doubt_is_overdue());
   watch_.identity().report(environment_.clock.now(), &report);
   report.set("mints", counters.mints).set("merges", counters.merges);

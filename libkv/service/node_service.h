@@ -54,7 +54,7 @@ class NodeService final : public LoopHandler, private ReplicaAnswers, private Re
   void end_of_turn(Instant now) override;
 
   /// Finishes what was begun and leaves the clean flag; then `stopped`. Turns go on meanwhile.
-  void stop(std::function<void(const Status&)> stopped) { replica_->stop(std::move(stopped)); }
+  void stop(std::function<void(const Status&)> stopped);
 
   uint64_t refused() const { return replica_->counters().refused; }
 
@@ -83,6 +83,9 @@ class NodeService final : public LoopHandler, private ReplicaAnswers, private Re
 
   void on_map_kept(const MapPointer& map, const Status& kept);
   void show_start(Instant now);
+  void go_on_stopping(Instant now);
+  void watch_directory(Instant now);
+  void give_map_to_gossip(const msg::ViewTold& told, Instant now);
   void accept_loss(const Report& arguments);
   void on_frame_of_another_cluster(PeerId from, const Frame& frame);
   void on_ask(PeerId from, const msg::Ask& ask);
@@ -109,6 +112,11 @@ class NodeService final : public LoopHandler, private ReplicaAnswers, private Re
   bool disk_is_full_ = false;     ///< As it was told last.
 
   Instant next_tick_{};
+  Instant next_directory_check_{};
+  std::optional<Instant> gossip_lacks_map_since_;
+  /// Set while a stop waits for the voters to record the last renewal of the start.
+  std::function<void(const Status&)> stopped_;
+  std::optional<Instant> stop_at_;
 
   bool map_is_being_kept_ = false;
   std::optional<Instant> map_again_at_;  ///< It could not be kept, and that was told.

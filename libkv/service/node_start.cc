@@ -1,26 +1,49 @@
 #include "libkv/service/node_start.h"
 
+#include "libkv/base/planted.h"
 #include "libkv/meta/lane_commit.h"
 #include "libkv/replica/formats/incarnation_rows.h"
 #include "libkv/service/lineage_row.h"
+#include "libkv/storage/durable_row.h"
 
 namespace kv {
 
 Result<Lineage> NodeStart::begin(MetaStore& meta, uint64_t name) {
   // The starts of older versions have no names, and are judged by their numbers.
   KV_ASSIGN(const IncarnationRows old, read_incarnation(meta));
-  const uint64_t starts = old.start_number.value_or(0);
-  return begin_start(meta, {starts, old.judged_start.value_or(0), {}}, name);
+  return begin_start(
+      meta, Lineage::inherited(old.start_number.value_or(0), old.judged_start.value_or(0)), name);
 }
 
 NodeStart::NodeStart(Environment& environment, MetaStore& meta, Replica& replica, MemberNumber self,
-                     Lineage lineage)
+                     Lineage lineage, Sequence durable)
     : log_(environment.log),
       meta_(meta),
       replica_(replica),
       check_(self, std::move(lineage), Random(environment.entropy())),
+      renewed_at_(durable),
       tasks_(environment.executor) {
   replica_.begin_in_doubt(check_.lineage().has_counted());
+}
+
+void NodeStart::on_map(const ClusterMap& map) {
+  check_.on_map(map);
+  // Each renewal is a commit at every voter, which gets ten of them a second at most.
+  renewal_interval_ = std::max<Duration>(2s, 100ms * map.members.size());
+}
+
+void NodeStart::renew(Sequence durable, Instant now, bool is_last) {
+  const bool is_due = is_last || (now >= next_renewal_ && check_.is_recorded());
+  if (durable == renewed_at_ || !is_due || !check_.may_renew() || KV_PLANTED(never_renew)) return;
+  next_renewal_ = now + renewal_interval_;
+  const Lineage next = check_.begin_renewal();
+  MetaTransaction rows;
+  add_lineage_row(next, &rows);
+  add_durable_row(durable, &rows);
+  commit_on_lane(tasks_, meta_, std::move(rows), [this, next, durable](const Status& stored) {
+    if (stored) renewed_at_ = durable;
+    check_.end_renewal(stored ? next : check_.lineage());
+  });
 }
 
 std::optional<msg::StartShown> NodeStart::show(Instant now) {

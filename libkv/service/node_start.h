@@ -18,9 +18,13 @@ class NodeStart {
 
   /// Puts the replica in doubt. Everything handed in by reference must outlive it.
   NodeStart(Environment& environment, MetaStore& meta, Replica& replica, MemberNumber self,
-            Lineage lineage);
+            Lineage lineage, Sequence durable);
 
-  void on_map(const ClusterMap& map) { check_.on_map(map); }
+  void on_map(const ClusterMap& map);
+  /// Renews the start every few seconds while the node writes, so that the voters can detect a copy
+  /// of the directory that was made while it ran. `durable`: the engine's durable sequence.
+  /// `is_last`: the node is about to stop, and does not wait for the next turn.
+  void renew(Sequence durable, Instant now, bool is_last);
   void on_incarnation_drawn() { check_.show_again(); }
   /// Returns the message for kv-gossip, if one is due.
   std::optional<msg::StartShown> show(Instant now);
@@ -40,6 +44,9 @@ class NodeStart {
   MetaStore& meta_;
   Replica& replica_;
   StartCheck check_;
+  Sequence renewed_at_;  // The durable sequence at the last renewal.
+  Duration renewal_interval_{};
+  Instant next_renewal_{};
   LaneTasks tasks_;  // Last: its completions use what is above.
 };
 

@@ -236,6 +236,13 @@ PYTHON
   kv-dump --prefix many: >part 2>err
   assert_exit 2 kv-restore --keyspace copy --resume position <part
   grep -q 'is it the same dump' err
+  # A file that is left from another job must not make this one skip keys.
+  assert_exit 2 kv-restore --resume position <whole
+  assert_message 'belongs to another input or keyspace'
+  kv-put '!first' value
+  kv-dump >longer 2>err
+  assert_exit 2 kv-restore --keyspace copy --resume position <longer
+  assert_exit 0 kv-restore --keyspace copy --resume position <whole
 }
 
 @test "--resume with --keep-existing completes the siblings of a key that was interrupted" {

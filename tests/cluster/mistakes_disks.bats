@@ -315,3 +315,90 @@ start_alone_from_backup() {
   kv-cluster stop "$holder"
   assert_equal "$(kv-get key)" value
 }
+
+# Each put is followed by a renewal of the start, at the latest when the member stops.
+@test "a copy of a directory that was made while its member ran is behind" {
+  start_cluster 3 --partitions 4
+  kv-keyspace create cp --kind cp
+  pairs 20 old | kv-put --tsv --keyspace cp
+  kv-wait --settled
+  kv-cluster pause 2
+  cp -a "$(data 2)" backup-2
+  kv-cluster resume 2
+  kv-cluster stop 3
+  pairs 20 new | kv-put --tsv --keyspace cp
+    kv-cluster start 3 kv-gossip
+  kv-cluster stop 2 kv-node
+  kv-cluster stop 2
+  restore 2
+  kv-cluster start 2
+  await 30 has_logged 2 kv-node data_lost
+  kv-cluster start 3
+  kv-wait --settled
+  kv-cluster kill 1
+  assert_gets cp 20 new
+}
+
+@test "log files that are deleted after a crash count as lost data" {
+  start_cluster 3 --partitions 4
+  kv-wait --settled
+  starts() { "$BATS_TEST_DIRNAME/ask" "$(coordinator 2)" status | jq .node.last_judged_start; }
+  renewed_twice() { kv-put --w all k001 value && (($(starts) >= before + 2)); }
+  before=$(starts)
+  await 30 renewed_twice
+  kv-cluster kill 2
+  find "$(data 2)" -name '*.log' -delete
+  assert_exit 6 kv-fsck "$(data 2)/node"
+  kv-cluster start 2
+  has_logged 2 kv-node storage_corrupt
+  kv-wait --settled
+  kv-cluster kill 1
+  kv-cluster kill 3
+  assert_gets default 1 value --r 1
+}
+
+@test "a kv-node whose directory is deleted stops" {
+  start_cluster 3 --partitions 4
+  kv-put key value
+  rm -r "$(data 2)/node"
+  await 30 has_logged 2 kv-node 'was removed or moved'
+  has_ended() { ! kv-cluster pids | grep -q '^2 kv-node'; }
+  await 30 has_ended
+  kv-cluster start 2
+  kv-wait --settled
+  assert_equal "$(kv-get --strict --r all key)" value
+}
+
+@test "the loss of two of three copies of cp keys is reported, though the third has none of them" {
+  local member
+  start_cluster 3 --partitions 4
+  kv-keyspace create cp --kind cp
+  kv-wait --settled
+  kv-cluster stop 1
+  pairs 20 value | kv-put --tsv --keyspace cp
+  for member in 2 3; do
+    kv-cluster stop "$member"
+    rm -r "$(data "$member")/node"
+  done
+  for member in 1 2 3; do kv-cluster start "$member"; done
+  await 30 has_trouble 'most copies have lost data in partitions 0, 1, 2, 3'
+  assert_exit 1 kv-wait --settled --timeout 5s
+  assert_exit 3 kv-get --timeout 1s --keyspace cp k001
+  kv-member accept-loss --yes
+  assert_exit 1 kv-get --keyspace cp k001
+}
+
+@test "a cluster whose kv-gossips have all lost their directories gets its map from the kv-nodes" {
+  local member
+  start_cluster 3 --partitions 4
+  kv-keyspace create cp --kind cp
+  pairs 20 value | kv-put --tsv --keyspace cp
+  kv-wait --settled
+  kv-cluster down
+  rm -r "$KV_CLUSTER_DIR"/member-*/data/gossip
+  for member in 1 2 3; do kv-cluster start "$member"; done
+  await 30 has_trouble 'kv-member vouch'
+  for member in 1 2; do await 30 kv-member vouch "$member" --yes; done
+  kv-wait --settled --timeout 60s
+  assert_gets cp 20 value
+}

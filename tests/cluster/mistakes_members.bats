@@ -128,6 +128,47 @@ assert_raise_ends_without_loss() {
   assert_no_trouble
 }
 
+# The clone runs in a second network, in which the members' host name stands for the original machine.
+@test "a clone with an unchanged kv.toml serves nothing, even while its original is down" {
+  unshare --net --mount true 2>/dev/null || skip 'this user may not make a network namespace'
+  command -v ip >/dev/null || skip 'there is no ip command'
+  echo '10.77.0.1 db' >hosts
+  cat >there <<'EOF'
+set -eu
+mount --bind hosts /etc/hosts
+mount -t tmpfs tmpfs /run
+ip link set lo up
+ip netns add clone
+ip link add original type veth peer name clone netns clone
+ip address add 10.77.0.1/24 dev original
+ip link set original up
+ip -n clone address add 10.77.0.2/24 dev clone
+ip -n clone link set clone up
+ip -n clone link set lo up
+copy=$KV_CLUSTER_DIR/copy
+in_clone() { KV_CLUSTER_DIR=$copy ip netns exec clone "$@"; }
+trap 'kv-cluster down; in_clone kv-cluster down' EXIT
+kv-cluster up 3 --partitions 4 --encrypted --address db
+eval "$(kv-cluster env)"
+kv-put --strict --w all key value
+kv-cluster stop 1
+mkdir "$copy"
+cp -a "$KV_CLUSTER_DIR"/{member-*,cluster,initialised} "$copy"
+sed -i "/^data_dir/s#$KV_CLUSTER_DIR/#$copy/#" "$copy/member-1/kv.toml"
+rm "$copy"/member-[23]/*.pid
+in_clone kv-cluster start 1
+for daemon in gossip node coordinator repair; do
+  timeout 30 sh -c 'until grep -q "is a clone of member 1" "$0"; do sleep 0.1; done' \
+    "$copy/member-1/kv-$daemon.log"
+done
+kv-cluster start 1
+kv-wait --settled --timeout 60s
+[[ $(kv-get --strict --r all key) == value && $(kv-status --json | jq .epoch) == 1 ]]
+EOF
+  unshare --net --mount bash there
+  refute has_logged 1 kv-node data_lost
+}
+
 @test "a cluster of one serves at a new address after kv-member endpoint" {
   start_cluster 1 --partitions 2
   kv-keyspace create cp --kind cp

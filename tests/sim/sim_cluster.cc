@@ -58,6 +58,21 @@ void show(const Frame& frame, Witness&& witness) {
   static_cast<void>(FrameParser(frame).for_each(Unpacking(witness)));
 }
 
+/// `, such as 2/5: 1 3 1>4`
+std::string first_moving_row(const ClusterMap& map) {
+  for (const Placement& placement : map.placements) {
+    for (PartitionId id = 0; id < placement.table.size(); ++id) {
+      std::string text =
+          ", such as " + std::to_string(placement.id) + "/" + std::to_string(id) + ":";
+      for (const Slot& slot : placement.table[id].slots)
+        text += " " + std::to_string(slot.owner) +
+                (slot.successor != 0 ? ">" + std::to_string(slot.successor) : "");
+      if (text.find('>') != std::string::npos) return text;
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 void SimTrace::write(LogLevel level, std::string_view line) {
@@ -129,6 +144,7 @@ struct SimCluster::Witness {
   History& history = cluster.history_;
   Instant now = cluster.scheduler_.now();
   MemberNumber sender = static_cast<MemberNumber>(from), receiver = static_cast<MemberNumber>(to);
+  MemberNumber addressee = receiver;
 
   void on(msg::ClientPut&& put) const { cluster.round_judge_.saw_put(from, to, put); }
   void on(msg::PutDone&& done) const {
@@ -137,13 +153,13 @@ struct SimCluster::Witness {
       history.stale("a copy of a member has acknowledged a delete");
   }
   void on(msg::RegisterStep&& step) const {
-    cluster.ring_judge_.saw_asked(receiver, step.epoch);
+    cluster.ring_judge_.saw_asked(addressee, step.epoch);
     cluster.clock_judge_.saw_record(from, step.record, now);
   }
   void on(msg::FindPut&& search) const { cluster.round_judge_.saw_search(from, search); }
   void on(msg::Mint&& mint) const {
     history.saw_mint(from, mint);
-    cluster.ring_judge_.saw_asked(receiver, mint.epoch);
+    cluster.ring_judge_.saw_asked(addressee, mint.epoch);
   }
   void on(msg::MintMade&& made) const {
     history.saw_made(to, made, now);
@@ -163,7 +179,7 @@ struct SimCluster::Witness {
   }
   void on(msg::Read&& read) const {
     history.saw_read(from, read);
-    cluster.ring_judge_.saw_asked(receiver, read.epoch);
+    cluster.ring_judge_.saw_asked(addressee, read.epoch);
   }
   void on(msg::ReadDone&& done) const {
     history.saw_read_done(to, done);
@@ -246,7 +262,11 @@ void SimCluster::observe(SimHost from, SimHost to, const Frame& frame) {
              static_cast<uint64_t>(scheduler_.now().time_since_epoch().count()));
   if (const Replica* replica = replica_at(from))
     ring_judge_.saw_serving(static_cast<MemberNumber>(from), replica->epoch());
-  show(frame, Witness{*this, from, to});
+  Witness witness{*this, from, to};
+  // A frame for another member is refused by the one that it reaches.
+  if (const MemberNumber meant = FrameParser(frame).head().to; meant != 0)
+    witness.addressee = meant;
+  show(frame, witness);
   if (!options_.watched.empty()) print_watched(from, to, frame);
 }
 
@@ -283,6 +303,10 @@ struct KeyWitness {
     }
     return siblings + "}";
   }
+  static std::string text(const Ballot& ballot) {
+    return std::to_string(ballot.epoch) + "." + std::to_string(ballot.time) + "." +
+           std::to_string(ballot.step);
+  }
   static std::string text(const msg::Members& members) {
     std::string numbers;
     for (const MemberNumber member : members) numbers += " " + std::to_string(member);
@@ -317,6 +341,13 @@ struct KeyWitness {
     answer("ReadDone", m, text(m.record) + (m.refilling ? " refilling" : ""));
   }
   void on(msg::Read&& m) { ask("Read", m, ""); }
+  void on(msg::RegisterStep&& m) {
+    static constexpr const char* kVerbs[] = {"read ", "prepare ", "accept "};
+    ask("RegisterStep", m, kVerbs[static_cast<size_t>(m.verb)] + text(m.ballot));
+  }
+  void on(msg::RegisterTold&& m) { answer("RegisterTold", m, text(m.record.ballot)); }
+  void on(msg::ClientGet&& m) { ask("ClientGet", m, ""); }
+  void on(msg::GetDone&& m) { answer("GetDone", m, text(m.record)); }
   void on(msg::FindPut&& m) { ask("FindPut", m, put_text(m.put, m.attempt)); }
   void on(msg::PutFound&& m) {
     static constexpr const char* kWords[] = {"cannot tell", "no ", "yes "};
@@ -584,7 +615,7 @@ std::vector<Endpoint> SimCluster::coordinators() const {
 /// What a replica still has to do; empty: nothing.
 std::string SimCluster::unsettled() {
   if (const MapPointer map = newest_map(); map == nullptr || !is_at_rest(*map))
-    return "partitions still move";
+    return "partitions still move" + (map ? first_moving_row(*map) : "");
   for (const auto& member : members_) {
     const std::string name = "member " + std::to_string(member->number()) + ": ";
     if (!member->runs_all()) return name + "a daemon does not run";

@@ -42,6 +42,11 @@ void CapabilityTable::on_hello_done(const msg::HelloDone& answer) {
     asked->second.answer = capabilities_of(answer.capabilities, answer.software);
 }
 
+bool CapabilityTable::lacks(MemberNumber member, Capabilities bits) const {
+  const auto known = known_.bits.find(member);
+  return known != known_.bits.end() && (known->second & bits) != bits;
+}
+
 bool CapabilityTable::judges_no_stores(MemberNumber member) const {
   const auto asked = asked_.find(member);
   return asked != asked_.end() && asked->second.answer &&

@@ -27,6 +27,8 @@ class CapabilityTable {
   /// Notes an answer; the next look() takes it over.
   void on_hello_done(const msg::HelloDone& answer);
 
+  /// True if the member is known to lack one of these bits.
+  bool lacks(MemberNumber member, Capabilities bits) const;
   /// True if the member runs now, in a version that judges no starts of kv-gossips.
   bool judges_no_stores(MemberNumber member) const;
 

@@ -29,7 +29,8 @@ bool EndpointCheck::on_answer(const msg::HelloDone& answer, Instant now) {
 
 bool EndpointCheck::is_displaced() const {
   if (mapped_.empty() || KV_PLANTED(serve_from_a_copy)) return false;
-  return answered_ == Answered::rival || (answered_ == Answered::nobody && configured_ != mapped_);
+  if (answered_ == Answered::nobody) return configured_ != mapped_ || is_elsewhere_;
+  return answered_ == Answered::rival;
 }
 
 bool EndpointCheck::has_rival(Instant now) const {
@@ -41,6 +42,11 @@ std::string EndpointCheck::why_displaced(Instant now) const {
   if (has_rival(now))
     return "another process answers as member " + number + " at " + mapped_ +
            ", the address in the cluster map: stop one of the two";
+  if (configured_ == mapped_)
+    return "its address " + mapped_ +
+           " does not lead to it: correct the host name or the route, or stop it if it is a clone "
+           "of member " +
+           number;
   return "it listens at " + configured_ + ", but the cluster map has " + mapped_ +
          ", which does not lead to it: correct kv.toml or the name, or, if member " + number +
          " has moved, run kv-member endpoint";

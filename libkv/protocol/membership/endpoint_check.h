@@ -5,6 +5,7 @@
 //   its own endpoint is     it answers itself   nobody answers   another process of the member
 //   the map's               serves              serves           displaced
 //   another one             serves              displaced        displaced
+//   on another machine      serves              displaced        displaced
 //
 // A displaced daemon is a copy of a member, or a member whose address has changed without
 // `kv-member endpoint`. It serves no data, casts no vote and shows no start.
@@ -22,8 +23,12 @@ namespace kv {
 class EndpointCheck {
  public:
   /// `process`: a random number of this process, not 0.
-  EndpointCheck(MemberNumber self, std::string configured, uint64_t process)
-      : self_(self), configured_(std::move(configured)), process_(process) {}
+  /// `is_elsewhere`: the configured host name stands for an address of another machine.
+  EndpointCheck(MemberNumber self, std::string configured, uint64_t process, bool is_elsewhere)
+      : self_(self),
+        configured_(std::move(configured)),
+        process_(process),
+        is_elsewhere_(is_elsewhere) {}
 
   /// `mapped`: the map's endpoint for this daemon; empty if the map does not have the member.
   void on_map(const std::string& mapped);
@@ -49,6 +54,7 @@ class EndpointCheck {
   const MemberNumber self_;
   const std::string configured_;
   const uint64_t process_;
+  const bool is_elsewhere_;
   std::string mapped_;
   uint64_t endpoints_seen_ = 0;  ///< An answer from an earlier endpoint does not count.
   Answered answered_ = Answered::nobody;

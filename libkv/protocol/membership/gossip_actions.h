@@ -49,6 +49,7 @@ struct StartRow {
   bool knew = false;              ///< As it was told then: an earlier start of the member was held.
   bool behind = false;            ///< As it was told then.
   DaemonKind daemon = DaemonKind::node;
+  bool is_named = false;  ///< It was shown with names: by version 0.3.0 or later.
 };
 
 /// The capabilities of all members that were ever heard (capability_table.h).

@@ -4,10 +4,15 @@
 
 namespace kv {
 
+Lineage Lineage::inherited(uint64_t starts, uint64_t judged) {
+  if (starts == 0) return {};
+  return {starts, judged, {{starts, 0}}};
+}
+
 void Lineage::begin(uint64_t name) {
   starts.push_back({(starts.empty() ? base : present().number) + 1, name});
   if (starts.size() <= kStartsMax) return;
-  if (starts.front().number <= judged) {
+  if (starts.front().number < judged) {
     base = starts.front().number;
     starts.erase(starts.begin());
   } else {

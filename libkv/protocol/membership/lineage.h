@@ -31,6 +31,10 @@ struct Lineage {
   uint64_t judged = 0;        ///< The number of the last start that had a verdict; 0: none.
   std::vector<Start> starts;  ///< Those after `base`, the present one last.
 
+  /// The lineage of a directory that older versions have started so often. They named no starts, so
+  /// its first entry has the name 0: its base covers no start that has a name.
+  static Lineage inherited(uint64_t starts, uint64_t judged);
+
   /// Adds a start. It must be durable before it is shown.
   void begin(uint64_t name);
   /// Begins anew above `latest`, the start that the voters hold. REQUIRES: everything in the

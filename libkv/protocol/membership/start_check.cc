@@ -27,7 +27,7 @@ void StartCheck::show_again() {
 
 std::optional<msg::StartShown> StartCheck::show(uint64_t incarnation, bool incarnation_is_new,
                                                 Instant now) {
-  if (voters_.empty() || is_held_by_all_ || is_resetting_ || now < next_show_) return std::nullopt;
+  if (voters_.empty() || is_resetting_ || is_renewing_ || now < next_show_) return std::nullopt;
   if (std::exchange(incarnation_, incarnation) != incarnation) was_recorded_ = false;
   if (shown_id_ == 0) shown_id_ = random_.next() | 1;
   next_show_ = now + (was_recorded_ ? kShowAgainInterval : kShowInterval);
@@ -39,7 +39,7 @@ std::optional<msg::StartShown> StartCheck::show(uint64_t incarnation, bool incar
   shown.incarnation_is_new = incarnation_is_new;
   shown.run = lineage_.present().name;
   shown.judged_start = lineage_.judged;
-  shown.was_judged = was_recorded_;
+  shown.was_judged = was_recorded_ || (is_judged_ && was_renewed_);
   shown.base = lineage_.base;
   for (const Lineage::Start& start : lineage_.starts) shown.names.push_back(start.name);
   return shown;
@@ -55,7 +55,8 @@ StartCheck::Verdict StartCheck::on_judged(const msg::StartJudged& judged, Instan
   if (!judged.known && !KV_PLANTED(count_without_verdict)) return Verdict::none;
   was_recorded_ = true;
   is_held_by_all_ = judged.yes >= judged.voters;
-  next_show_ = std::max(next_show_, now + kShowInterval);
+  next_show_ = std::max(next_show_, now + (is_held_by_all_ ? kRemindInterval : kShowInterval));
+  lineage_.judged = lineage_.present().number;
   if (is_judged_) return Verdict::none;
   vouch();
   return Verdict::continues;
@@ -70,8 +71,25 @@ Lineage StartCheck::after_reset() {
 void StartCheck::restart(Lineage lineage) {
   const bool has_changed = lineage != lineage_;
   lineage_ = std::move(lineage);
-  is_resetting_ = was_recorded_ = is_held_by_all_ = false;
+  is_resetting_ = was_recorded_ = was_renewed_ = is_held_by_all_ = false;
   if (has_changed) show_again();
+}
+
+Lineage StartCheck::begin_renewal() {
+  is_renewing_ = true;
+  shown_id_ = 0;
+  Lineage next = lineage_;
+  next.begin(random_.next() | 1);
+  return next;
+}
+
+void StartCheck::end_renewal(Lineage lineage) {
+  is_renewing_ = false;
+  if (lineage == lineage_) return;
+  lineage_ = std::move(lineage);
+  was_recorded_ = false;
+  was_renewed_ = true;
+  show_again();
 }
 
 void StartCheck::vouch() {

@@ -5,7 +5,11 @@
 //      └── reset ◀── a voter holds a start that the directory lacks ◀────────┘
 //
 // There is no time limit on the doubt. The start is shown until every voter holds it, and again
-// when the voters change, so a voter that was away can still report the directory as behind.
+// when the voters change, so a voter that was away can still report the directory as behind. After
+// that it is shown once a minute, for voters that have been upgraded.
+//
+// A running daemon can *renew* its start: it adds a start to its lineage and shows it, without any
+// doubt. Copies of the directory that were made before are then behind.
 //
 // Pure: time and randomness are handed in. Not thread-safe.
 #pragma once
@@ -56,15 +60,25 @@ class StartCheck {
   /// Ends the doubt on an admin's word. REQUIRES: !is_resetting().
   void vouch();
 
+  /// Returns the lineage with one more start. Nothing is shown until the caller has tried to store
+  /// it, and called end_renewal(). REQUIRES: may_renew().
+  Lineage begin_renewal();
+  /// `lineage`: the one that was stored, or the old one if that failed.
+  void end_renewal(Lineage lineage);
+  bool may_renew() const { return is_judged_ && !is_renewing_; }
+  /// True if a majority of the voters holds the present start.
+  bool is_recorded() const { return was_recorded_ && !is_renewing_; }
+
   const Lineage& lineage() const { return lineage_; }
   bool is_judged() const { return is_judged_; }
   bool is_resetting() const { return is_resetting_; }
   /// True if every present voter holds this start.
-  bool is_held_by_all() const { return is_held_by_all_; }
+  bool is_held_by_all() const { return is_held_by_all_ && !is_renewing_; }
 
  private:
   static constexpr Duration kShowInterval = 500ms;
   static constexpr Duration kShowAgainInterval = 2500ms;  ///< Once a majority holds the start.
+  static constexpr Duration kRemindInterval = 1min;       ///< Once all voters do.
 
   const MemberNumber self_;
   Lineage lineage_;
@@ -76,6 +90,8 @@ class StartCheck {
   bool was_recorded_ = false;  ///< By a majority, under the present incarnation.
   bool is_judged_ = false;
   bool is_resetting_ = false;
+  bool is_renewing_ = false;
+  bool was_renewed_ = false;
   bool is_held_by_all_ = false;
   uint64_t incarnation_ = 0;  ///< As it was shown last.
 };

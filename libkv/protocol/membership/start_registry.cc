@@ -35,7 +35,7 @@ void StartRegistry::begin_hand_over(const ClusterMap& next) {
       if (!contains(hand_over.to, voter)) hand_over.to.push_back(voter);
   for (const auto& [key, row] : rows_)
     hand_over.rows.records.push_back(
-        {row.member, row.daemon, row.incarnation, row.start_number, row.run});
+        {row.member, row.daemon, row.incarnation, row.start_number, row.run, row.is_named});
   hand_over.sends_left = kSends;
   hand_over_ = std::move(hand_over);
 }
@@ -54,6 +54,7 @@ void StartRegistry::on_records(const msg::StartRecords& handed, GossipActions& a
     if (held_->member(record.member) == nullptr) continue;
     StartRow row{record.member, record.incarnation, record.start_number, {}, record.run};
     row.daemon = record.daemon;
+    row.is_named = record.is_named;
     if (rows_.try_emplace({row.member, row.daemon}, row).second) actions.push_back(Persist{row});
   }
 }
@@ -78,7 +79,11 @@ bool is_behind(const msg::StartVote& vote, const StartRow& row) {
   if (row.behind && vote.judged_start < row.start_number) return true;
   if (vote.names.empty() || KV_PLANTED(judge_by_start_numbers))
     return vote.start_number <= row.start_number;
-  return row.start_number > vote.base && !contains(vote.names, row.run);
+  if (row.run != 0 && contains(vote.names, row.run)) return false;
+  if (row.start_number > vote.base) return true;
+  // Older versions counted the starts of each directory from 1, so their numbers prove little.
+  const bool is_inherited = vote.names.front() == 0;
+  return is_inherited && (row.is_named || contains(row.retired, vote.incarnation));
 }
 
 }  // namespace
@@ -104,10 +109,11 @@ void StartRegistry::judge(const msg::StartVote& vote, DaemonKind daemon, msg::St
   if (voted.behind && !vote.names.empty()) return;
   voted.yes = is_taken(vote, row);
   const bool is_recorded = row != nullptr && row->incarnation == vote.incarnation &&
-                           row->start_number == vote.start_number;
+                           row->start_number == vote.start_number &&
+                           row->is_named == !vote.names.empty();
   if (!voted.yes || is_recorded) return;
-  StartRow next{vote.member, vote.incarnation, vote.start_number, {},
-                vote.run,    voted.knew,       voted.behind,      daemon};
+  StartRow next{vote.member,  vote.incarnation, vote.start_number,  {}, vote.run, voted.knew,
+                voted.behind, daemon,           !vote.names.empty()};
   if (row != nullptr) next.retired = row->retired;
   if (row != nullptr && row->incarnation != vote.incarnation) {
     next.retired.push_back(row->incarnation);

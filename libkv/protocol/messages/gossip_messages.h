@@ -212,7 +212,8 @@ struct StartRecord {
   uint64_t incarnation = 0;
   uint64_t start_number = 0;
   uint64_t run = 0;
-  KV_FIELDS(a, b, c, d, e)
+  bool is_named = false;
+  KV_FIELDS(a, b, c, d, e, f)
 };
 
 /// The starts that a voter holds, for a new voter. Not answered.

@@ -237,7 +237,8 @@ void AntiEntropy::finish_comparison(MemberNumber peer, RepairActions* actions) {
     if (theirs->second == root) {
       if (comparison.in_doubt) continue;
       equal_at_[{partition, self_, peer}] = comparison.asked;
-      if (!comparison.refilling.contains(partition)) whole_at_[partition] = comparison.asked;
+      if (!comparison.refilling.contains(partition))
+        whole_at_[{partition, peer}] = comparison.asked;
       doubts_.erase({partition, self_, peer});
       continue;
     }
@@ -284,6 +285,7 @@ PartitionExchange::Slots AntiEntropy::slots_of(const PartitionKey& partition) co
     ++slots.slots;
     slots.lost += view_.map->is_dead(slot.owner) ? 1 : 0;
     if (view_.is_up(slot.owner, DaemonKind::node)) slots.owners.push_back(slot.owner);
+    if (slot.successor != 0) slots.moving.push_back(slot);
   }
   slots.fillers = std::max<size_t>(fillers_, 1);
   slots.majority = majority_of(view_.map->row(partition)->slots);
@@ -496,7 +498,7 @@ void AntiEntropy::reap(Instant now, RepairActions* actions) {
     if (ended.exchange->met_doubt()) continue;
     equal_at_[ended.task] = ended.began;
     if (ended.task.one == self_ && !ended.exchange->peer_refills())
-      whole_at_[ended.task.partition] = ended.began;
+      whole_at_[{ended.task.partition, ended.task.other}] = ended.began;
     pay_debts(ended.task.partition, actions);
     tell_if_level(ended.task.partition, actions);
   }
@@ -575,6 +577,28 @@ bool AntiEntropy::needs_whole_source(const PartitionKey& partition) const {
          is_used(*view_.map, *placement) && !KV_PLANTED(hide_losses);
 }
 
+/// One whole source is enough, unless most copies of a cp keyspace have lost data: they may have
+/// agreed on values that no other copy has. With a dead member, an admin has accepted that.
+bool AntiEntropy::has_whole_sources(const PartitionKey& partition, Instant since) const {
+  const std::vector<Slot>& slots = view_.map->row(partition)->slots;
+  size_t whole = 0, dead = 0;
+  bool has_source = false;
+  const auto is_whole = [&](MemberNumber member) {
+    const auto at = whole_at_.find({partition, member});
+    return at != whole_at_.end() && at->second >= since;
+  };
+  for (const Slot& slot : slots) {
+    whole += is_whole(slot.owner) ? 1 : 0;
+    dead += view_.map->is_dead(slot.owner) ? 1 : 0;
+    has_source = has_source || is_whole(slot.owner) || is_whole(slot.successor);
+  }
+  const bool has_cp = std::ranges::any_of(view_.map->keyspaces, [&](const Keyspace& keyspace) {
+    return keyspace.placement == partition.placement && keyspace.kind == KeyspaceKind::cp;
+  });
+  const bool most_are_lost = slots.size() - whole >= majority_of(slots);
+  return has_source && !(has_cp && dead == 0 && most_are_lost);
+}
+
 void AntiEntropy::tell_if_level(const PartitionKey& partition, RepairActions* actions) {
   const auto refilling = refilling_.find(partition);
   if (refilling == refilling_.end()) return;
@@ -583,9 +607,7 @@ void AntiEntropy::tell_if_level(const PartitionKey& partition, RepairActions* ac
   for (const MemberNumber peer : sources(partition)) {
     if (!is_equal_since({partition, self_, peer}, refilling->second)) return;
   }
-  const auto whole = whole_at_.find(partition);
-  const bool has_whole_source = whole != whole_at_.end() && whole->second >= refilling->second;
-  if (needs_whole_source(partition) && !has_whole_source) return;
+  if (needs_whole_source(partition) && !has_whole_sources(partition, refilling->second)) return;
   msg::OwedPaid level;
   level.life = life_;
   level.id = ids_.next();

@@ -137,6 +137,7 @@ class AntiEntropy {
   void drop_outdated(const Comparison& comparison, RepairActions* actions);
   void note_losses(const msg::OwedTold& answer, Instant now);
   bool needs_whole_source(const PartitionKey& partition) const;
+  bool has_whole_sources(const PartitionKey& partition, Instant since) const;
   void enqueue(const Task& task, bool urgent);
   void enqueue_debt(const Pair& debt, Instant since);
   bool is_slot(const PartitionKey& partition) const;
@@ -187,9 +188,9 @@ class AntiEntropy {
   std::map<PartitionKey, Instant> refilling_;  ///< Since when it is known to refill.
   std::set<PartitionKey> refills_begun_;       ///< Their nearest source was tried.
   std::map<PartitionKey, Damage> damaged_;
-  std::map<Task, Instant> equal_at_;          ///< When the exchange or comparison began.
-  std::map<PartitionKey, Instant> whole_at_;  ///< The same, for the last peer with a whole copy.
-  uint64_t life_ = 0;  ///< Of the own node; this and the next three as last listed.
+  std::map<Task, Instant> equal_at_;  ///< When the exchange or comparison began.
+  std::map<Pair, Instant> whole_at_;  ///< The same, for peers with a whole copy.
+  uint64_t life_ = 0;                 ///< Of the own node; this and the next three as last listed.
   std::set<PartitionKey> incomplete_, accepted_, outdated_;
   msg::RequestId owed_id_ = 0;
   Instant owed_at_{};

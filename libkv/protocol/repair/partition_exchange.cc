@@ -419,7 +419,7 @@ bool PartitionExchange::ask_other_slots(RepairActions* actions) {
 /// majority is lost, that is so only on an admin's word, who has declared a member dead. Null:
 /// nothing may be copied.
 const msg::FetchedRecord* PartitionExchange::agreed_on(
-    const std::vector<const msg::FetchedRecord*>& words, size_t lost) const {
+    const std::vector<const msg::FetchedRecord*>& words, size_t lost, bool none_can_agree) const {
   const size_t majority = slots_.majority;
   const msg::FetchedRecord* newest = nullptr;
   for (const msg::FetchedRecord* word : words) {
@@ -429,10 +429,22 @@ const msg::FetchedRecord* PartitionExchange::agreed_on(
     if (static_cast<size_t>(alike) >= majority || KV_PLANTED(copy_unagreed)) return word;
     if (newest == nullptr || newest->record.ballot < word->record.ballot) newest = word;
   }
-  const bool none_can_agree = slots_.slots - lost < majority;
+
   const bool all_told = words.size() + lost == slots_.slots;
   const bool holds_all = lost < majority || slots_.lost > 0;
   return none_can_agree && all_told && holds_all ? newest : nullptr;
+}
+
+/// Counts the slots that have a whole copy, and yet take part in no round.
+size_t PartitionExchange::slots_with_silent_successor(size_t index) const {
+  const auto has_told = [&](MemberNumber member, bool silent) {
+    return std::ranges::any_of(sides_, [&](const Side& side) {
+      return side.member == member && side.fetched->records[index].silent == silent;
+    });
+  };
+  return static_cast<size_t>(std::ranges::count_if(slots_.moving, [&](const Slot& slot) {
+    return has_told(slot.owner, false) && has_told(slot.successor, true);
+  }));
 }
 
 /// Returns the newest record at any owner, whole or not; null unless all have answered.
@@ -466,10 +478,22 @@ void PartitionExchange::level_register(size_t index, RepairActions* actions) {
     words.insert(words.end(), slots, &told);
     round = std::min(round, told.round);
   }
-  const msg::FetchedRecord* agreed = agreed_on(words, lost);
+  // A copy that only waits for its verdict may return to rounds at any moment.
+  const bool none_can_agree =
+      !met_doubt_ && slots_.slots < slots_.majority + lost + slots_with_silent_successor(index);
+  const msg::FetchedRecord* agreed = agreed_on(words, lost, none_can_agree);
   if (slots_.loss_is_accepted && words.size() < slots_.majority) {
     agreed = newest_left(index);
     if (agreed != nullptr) round = agreed->round;
+  }
+  // No round can settle a newer record at a copy that does not count. Its proposer had a majority's
+  // promises, so it continues every agreed value, and may be copied like one.
+
+  for (size_t side = 0; side < 2 && agreed != nullptr && none_can_agree; ++side) {
+    const msg::FetchedRecord& told = told_by(sides_[side]);
+    if (told.answer != Answer::ok || !(agreed->record.ballot < told.record.ballot)) continue;
+    agreed = &told;
+    round = std::min(round, told.round);
   }
   const Ballot& mine = told_by(sides_[0]).record.ballot;
   const Ballot& theirs = told_by(sides_[1]).record.ballot;

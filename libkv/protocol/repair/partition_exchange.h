@@ -61,6 +61,7 @@ class PartitionExchange {
     size_t slots = 0, lost = 0, fillers = 1;
     bool loss_is_accepted = false;  ///< An admin has agreed that what is left counts.
     size_t majority = slots / 2 + 1;
+    std::vector<Slot> moving = {};  ///< In a round, these count only with their successor.
   };
   PartitionExchange(PartitionKey partition, MemberNumber self, MemberNumber peer, Epoch epoch,
                     Slots slots, RepairRequestIds* ids, Settings settings, Instant now);
@@ -148,7 +149,8 @@ class PartitionExchange {
   bool ask_other_slots(RepairActions* actions);
   void level_register(size_t index, RepairActions* actions);
   const msg::FetchedRecord* agreed_on(const std::vector<const msg::FetchedRecord*>& words,
-                                      size_t lost) const;
+                                      size_t lost, bool none_can_agree) const;
+  size_t slots_with_silent_successor(size_t index) const;
   const msg::FetchedRecord* newest_left(size_t index) const;
   msg::RequestId send_merge(Side& to, const msg::KeyName& name, const Record& record, Round round,
                             RepairActions* actions);

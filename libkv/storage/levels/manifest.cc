@@ -6,6 +6,7 @@
 #include "libkv/base/byte_coding.h"
 #include "libkv/base/planted.h"
 #include "libkv/meta/decimal_row.h"
+#include "libkv/storage/durable_row.h"
 
 namespace kv {
 
@@ -14,7 +15,7 @@ namespace {
 constexpr uint64_t kManifestVersion = 1;
 constexpr uint64_t kDropsVersion = 2;  // Who does not know of drops would show what they mask.
 constexpr uint64_t kDropRowVersion = 1;
-const std::string kEngineTable = "engine";
+
 const std::string kTablesTable = "sstable";
 const std::string kDropsTable = "range_drop";
 const std::string kLogCuts = "log_cuts";
@@ -106,7 +107,7 @@ Status Manifest::read_numbers(ManifestState* state) {
     return fail(ErrorKind::format, "manifest: format " + std::to_string(*version) + " is newer");
   KV_ASSIGN(const auto secret, read_decimal(meta_, kEngineTable, "log_secret"));
   KV_ASSIGN(const auto flushed, read_decimal(meta_, kEngineTable, "flushed"));
-  KV_ASSIGN(const auto durable, read_decimal(meta_, kEngineTable, "durable"));
+  KV_ASSIGN(const auto durable, read_decimal(meta_, kEngineTable, kDurableRow));
   KV_ASSIGN(state->clean, read_decimal(meta_, kEngineTable, "clean"));
   if (!secret || !flushed) return fail(ErrorKind::corrupt, "manifest: an engine row is missing");
   state->log_secret = *secret;
@@ -149,7 +150,7 @@ Status Manifest::commit(const ManifestChange& change) {
   MetaTransaction transaction;
   add_to(transaction, change);
   if (durable_ != nullptr && !KV_PLANTED(forget_what_was_durable))
-    transaction.put(kEngineTable, "durable", std::to_string(durable_->load()));
+    add_durable_row(durable_->load(), &transaction);
   add_log_cuts_to(transaction);
   return meta_.commit(transaction);
 }
@@ -185,8 +186,7 @@ Status Manifest::begin_life(Sequence durable) {
   MetaTransaction transaction;
   if (!KV_PLANTED(keep_clean_flag)) transaction.remove(kEngineTable, "clean");
   add_log_cuts_to(transaction);
-  if (!KV_PLANTED(forget_what_was_durable))
-    transaction.put(kEngineTable, "durable", std::to_string(durable));
+  if (!KV_PLANTED(forget_what_was_durable)) add_durable_row(durable, &transaction);
   return meta_.commit(transaction);
 }
 

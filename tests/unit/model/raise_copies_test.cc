@@ -96,6 +96,14 @@ TEST(RaiseCopiesTest, NoStepIsTakenWhileAnOwnerDoesNotAnswer) {
   EXPECT_FALSE(take_steps(map, {{1, {}}, {2, {}}, {3, {}}}).next);
 }
 
+TEST(RaiseCopiesTest, RepeatingTheCommandKeepsTheWiderQuorums) {
+  const KeyspaceChange change{.n = 4, .r = 2, .w = 3};
+  ClusterMap map = *with_changed_keyspace(map_with(4, {.n = 3}), "default", change);
+  ASSERT_TRUE(advance_moves(&map));
+  EXPECT_EQ(with_changed_keyspace(map, "default", change)->keyspaces, map.keyspaces);
+  EXPECT_EQ(map.keyspaces[0].r, 3);
+}
+
 TEST(RaiseCopiesTest, MoreCopiesThanHostsAreRefused) {
   EXPECT_FALSE(with_changed_keyspace(map_with(4, {.n = 3}), "default", {.n = 5}));
 }

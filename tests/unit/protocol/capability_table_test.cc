@@ -66,6 +66,8 @@ TEST_F(CapabilityTableTest, AMemberThatWentBackToAnOlderVersionIsAskedAndObjects
   look();
   EXPECT_EQ(objector(table_), 3);
   EXPECT_TRUE(table_.judges_no_stores(3));
+  EXPECT_TRUE(table_.lacks(3, kRaisesInSteps));
+  EXPECT_FALSE(table_.lacks(2, kRaisesInSteps));
   ClusterMap dropping = held_;
   dropping.dropped = {7};
   EXPECT_FALSE(table_.objection(held_, dropping)) << "0.2.0 knows dropped keyspaces";

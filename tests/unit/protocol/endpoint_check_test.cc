@@ -23,7 +23,7 @@ class EndpointCheckTest : public ::testing::Test {
     EXPECT_TRUE(check_.on_answer(answer, now_));
   }
 
-  EndpointCheck check_{3, "tcp://here:1", kOwnProcess};
+  EndpointCheck check_{3, "tcp://here:1", kOwnProcess, false};
   Instant now_{};
 };
 
@@ -49,6 +49,19 @@ TEST_F(EndpointCheckTest, AtAnotherEndpointItServesOnlyIfTheMapsLeadsToIt) {
   EXPECT_NE(check_.why_displaced(now_).find("kv-member endpoint"), std::string::npos);
   is_answered_by(3, kOwnProcess);
   EXPECT_FALSE(check_.is_displaced());
+}
+
+// The original of a clone may be down, or slow to answer.
+TEST_F(EndpointCheckTest, WithTheNameOfAnotherMachineItServesOnlyOnceItHasReachedItself) {
+  EndpointCheck check(3, "tcp://db3:1", kOwnProcess, true);
+  check.on_map("tcp://db3:1");
+  msg::HelloDone answer;
+  answer.id = check.on_tick(now_).value_or(msg::Hello{}).id;
+  answer.member = 3;
+  answer.process = kOwnProcess;
+  EXPECT_TRUE(check.is_displaced());
+  ASSERT_TRUE(check.on_answer(answer, now_));
+  EXPECT_FALSE(check.is_displaced());
 }
 
 TEST_F(EndpointCheckTest, AnAnswerFromAnEarlierEndpointProvesNothing) {

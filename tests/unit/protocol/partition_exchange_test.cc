@@ -33,7 +33,9 @@ Record record_of(MemberNumber member, uint64_t counter) {
 /// third slot's copy is only asked about linearizable keys.
 class TwoCopies {
  public:
-  TwoCopies() { exchange_.start(&actions_); }
+  explicit TwoCopies(PartitionExchange::Slots slots = {{1, 2, 3}, 3}) : slots_(std::move(slots)) {
+    exchange_.start(&actions_);
+  }
   Copy& copy(MemberNumber member) { return copies_[member - 1u]; }
   PartitionExchange& exchange() { return exchange_; }
   size_t to_agree() const { return actions_.to_agree.size(); }
@@ -133,7 +135,8 @@ class TwoCopies {
   Copy copies_[3];
   RepairActions actions_;
   RepairRequestIds ids_{1};
-  PartitionExchange exchange_{{1, 0}, 1, 2, 5, {{1, 2, 3}, 3}, &ids_, {5s, 2, 2}, now};
+  const PartitionExchange::Slots slots_;
+  PartitionExchange exchange_{{1, 0}, 1, 2, 5, slots_, &ids_, {5s, 2, 2}, now};
 };
 
 TEST(PartitionExchange, MakesCopiesEqualWhateverIsMissingWhere) {
@@ -388,6 +391,23 @@ TEST(PartitionExchange, OfLinearizableKeysOnlyWhatAMajorityHoldsIsCopied) {
   refilled.copy(2)["a"] = refilled.copy(3)["a"] = linearizable(4);
   EXPECT_EQ(refilled.run(), PartitionExchange::State::failed);
   EXPECT_EQ(refilled.to_agree(), 1u);
+}
+
+// Otherwise the refill would wait for a round, and the round for the refill.
+TEST(PartitionExchange, WhereNoRoundIsPossibleTheNewestLinearizableRecordIsCopied) {
+  TwoCopies two({{1, 2}, 2});
+  two.silent = 1;
+  two.copy(1)["a"] = linearizable(5);
+  two.copy(2)["a"] = linearizable(4);
+  EXPECT_EQ(two.run(), PartitionExchange::State::equal);
+  EXPECT_EQ(two.copy(2)["a"], linearizable(5));
+
+  TwoCopies moving({.owners = {2, 3}, .slots = 2, .moving = {{3, 1, SlotStage::write_both}}});
+  moving.silent = 1;
+  moving.copy(2)["a"] = linearizable(4);
+  moving.copy(3)["a"] = linearizable(5);
+  EXPECT_EQ(moving.run(), PartitionExchange::State::equal);
+  EXPECT_EQ(moving.copy(1)["a"], linearizable(5));
 }
 
 TEST(PartitionExchange, RestsBetweenFetchesWhereClientsAreServed) {

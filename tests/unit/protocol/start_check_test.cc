@@ -100,6 +100,20 @@ TEST_F(StartCheckTest, AResetThatWasNotStoredLeavesTheDirectoryBehind) {
   EXPECT_EQ(ask(&check), Verdict::behind);
 }
 
+TEST_F(StartCheckTest, ACopyOfARunningDirectoryIsBehindOnceTheStartIsRenewed) {
+  StartCheck check = start({});
+  ASSERT_EQ(ask(&check), Verdict::continues);
+  const Lineage copy = check.lineage();
+  for (size_t i = 0; i < 3 * Lineage::kStartsMax; ++i) {
+    check.end_renewal(check.begin_renewal());
+    ASSERT_EQ(ask(&check), Verdict::none);
+    ASSERT_TRUE(check.is_judged() && check.is_recorded());
+    ASSERT_EQ(verdict_on(copy), Verdict::behind);
+  }
+  check.end_renewal(check.begin_renewal());
+  EXPECT_EQ(verdict_on(check.lineage()), Verdict::continues) << "killed before it was shown";
+}
+
 TEST_F(StartCheckTest, AMinorityOfVotersEndsNoDoubt) {
   StartCheck check = start({});
   for (int i = 0; i < 100; ++i) {
@@ -122,11 +136,29 @@ TEST_F(StartCheckTest, AVerdictThatComesAfterAnAdminHasVouchedStillCounts) {
   EXPECT_FALSE(check.is_judged());
 }
 
-TEST_F(StartCheckTest, AStartIsShownAgainOnlyWhenAVoterIsNew) {
+TEST_F(StartCheckTest, TheStartsOfAnOlderVersionCoverNoNamedOne) {
+  const Lineage in_use = run(Lineage::inherited(1, 1));
+  EXPECT_EQ(verdict_on(Lineage::inherited(5, 5)), Verdict::behind);
+  EXPECT_EQ(verdict_on(in_use), Verdict::continues);
+}
+
+TEST_F(StartCheckTest, ADirectoryOfAnOlderVersionIsJudgedByItsNumberAndIncarnation) {
+  const auto holds = [this](std::vector<uint64_t> retired) {
+    voter_ = StartRegistry({1, first_store_of(1)}, {{4, 71, 5, std::move(retired), 800}},
+                           shared(map_), ignored_);
+  };
+  holds({});
+  EXPECT_EQ(verdict_on(Lineage::inherited(4, 4)), Verdict::behind);
+  EXPECT_EQ(verdict_on(Lineage::inherited(5, 5)), Verdict::continues);
+  holds({kIncarnation});
+  EXPECT_EQ(verdict_on(Lineage::inherited(9, 9)), Verdict::behind);
+}
+
+TEST_F(StartCheckTest, AStartIsShownAgainAtOnceWhenAVoterIsNew) {
   StartCheck check = start({});
   ASSERT_EQ(ask(&check), Verdict::continues);
   check.on_map(*next_of(map_, "the same voters"));
-  EXPECT_FALSE(check.show(kIncarnation, true, now_ + 1h));
+  EXPECT_FALSE(check.show(kIncarnation, true, now_ + 30s));
   ClusterMap renewed = map_;
   renewed.members[0].store_id = 5;
   check.on_map(renewed);

@@ -185,6 +185,10 @@ class DoubtTest : public NodeServiceTest {
     read(1, service->replica().epoch());
     return refilling;
   }
+  void judge_if_shown() {
+    tick_after(kShowInterval);
+    give(kGossip, msg::StartJudged{shown, true, 4, 4, 4, false});
+  }
   /// The start is shown, and so many of four voters answer.
   void judge(uint8_t answered) {
     shown = 0;
@@ -257,6 +261,25 @@ TEST_F(DoubtTest, VotersWithNewStoresAreShownTheStartOnceMore) {
   EXPECT_TRUE(was_judged);
   EXPECT_TRUE(service->start().is_held_by_all());
   EXPECT_FALSE(refills()) << "what it holds counts all the while";
+}
+
+TEST_F(DoubtTest, TheStartIsRenewedOnlyAfterWrites) {
+  judge(4);
+  const auto start_after = [this](Duration time) {
+    tick_after(time);
+    run();
+    return service->start().lineage().present().number;
+  };
+  start_after(10s);
+  judge_if_shown();
+  const uint64_t idle = start_after(10s);
+  EXPECT_EQ(start_after(10s), idle);
+  WriteBatch batch;
+  batch.put("\xff", "v");
+  ASSERT_TRUE(engine->apply(batch, Durability::always));
+  end_turn();
+  run();
+  EXPECT_EQ(start_after(10s), idle + 1);
 }
 
 TEST_F(NodeServiceTest, ARequestForAnotherMemberIsRefused) {
