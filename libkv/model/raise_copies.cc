@@ -26,10 +26,11 @@ void widen_quorums(int n, Keyspace* keyspace) {
   const int r = keyspace->r, w = keyspace->w;
   const int target_r = keyspace->final_r(), target_w = keyspace->final_w();
   const auto bounded = [n](int slots) { return static_cast<uint8_t>(std::min(slots, n + 1)); };
-  const bool overlaps = r + w > n && !KV_PLANTED(raise_without_wider_quorums);
+  const bool overlaps =
+      r + w > n && !KV_PLANTED(raise_without_wider_quorums) && !KV_PLANTED(raise_at_once);
   keyspace->r = bounded(overlaps ? std::max({r, n + 2 - w, n + 2 - target_w}) : target_r);
   keyspace->w = bounded(overlaps ? std::max({w, n + 2 - r, n + 2 - target_r}) : target_w);
-  if (w > 1 && target_w > 1)
+  if (w > 1 && target_w > 1 && !KV_PLANTED(raise_at_once))
     keyspace->w = std::max(keyspace->w, bounded(std::min(w, target_w) + 1));
   keyspace->target_r = static_cast<uint8_t>(target_r);
   keyspace->target_w = static_cast<uint8_t>(target_w);

@@ -21,9 +21,10 @@ Identity::Identity(Environment& environment, DaemonKind daemon, const MemberInfo
       self_(self.number),
       configured_(self.endpoint(daemon)),
       process_(environment.entropy() | 1),
+      transport_(transport),
       outbox_(outbox),
       peers_(peers),
-      check_(self_, configured_, process_, transport.is_named_elsewhere()) {
+      check_(self_, configured_, process_) {
   outbox_.set_sender(self_);
 }
 
@@ -34,7 +35,13 @@ void Identity::on_map(const MapPointer& map) {
   is_dead_ = map->is_dead(self_) && !KV_PLANTED(count_the_dead);
 }
 
+/// The endpoint is bound after the service is opened, and before its first tick or frame.
+void Identity::look_at_binding() {
+  if (!has_probed_ && transport_.is_named_elsewhere()) check_.note_named_elsewhere();
+}
+
 void Identity::on_tick(Instant now) {
+  look_at_binding();
   const std::optional<msg::Hello> probe = check_.on_tick(now);
   if (!probe) return;
   outbox_.add(peers_.peer(self_, daemon_), *probe);
@@ -58,6 +65,7 @@ bool Identity::note(Mistakes* mistakes, MemberNumber meant, MemberNumber other, 
 }
 
 bool Identity::admit(PeerId from, const FrameHead& head, Instant now) {
+  look_at_binding();
   if (head.to == 0) return true;
   if (head.to != self_ && !KV_PLANTED(answer_for_anyone)) {
     if (note(&misaddressed_, head.to, head.from, now))

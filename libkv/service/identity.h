@@ -61,6 +61,7 @@ class Identity {
   /// Returns true if this is news.
   static bool note(Mistakes* mistakes, MemberNumber meant, MemberNumber other, Instant now);
   void log_changes(Instant now);
+  void look_at_binding();
 
   Clock& clock_;
   Log& log_;
@@ -68,6 +69,7 @@ class Identity {
   const MemberNumber self_;
   const std::string configured_;
   const uint64_t process_;
+  const Transport& transport_;
   Outbox& outbox_;
   Peers& peers_;
   MapPointer map_;

@@ -82,7 +82,7 @@ assert_raise_ends_without_loss() {
   kv-cluster kill 2
   kv-cluster kill 3
   # The links have the effect of a stale host name.
-  for daemon in gossip node coordinator repair; do
+  for daemon in gossip node; do
     ln -sf "$KV_CLUSTER_DIR/member-1/$daemon" "$KV_CLUSTER_DIR/member-3/$daemon"
   done
   await 30 has_trouble 'the address of member 3 leads to member 1'
@@ -154,10 +154,10 @@ kv-put --strict --w all key value
 kv-cluster stop 1
 mkdir "$copy"
 cp -a "$KV_CLUSTER_DIR"/{member-*,cluster,initialised} "$copy"
-sed -i "/^data_dir/s#$KV_CLUSTER_DIR/#$copy/#" "$copy/member-1/kv.toml"
+sed -i "/^directory/s#$KV_CLUSTER_DIR/#$copy/#" "$copy/member-1/kv.toml"
 rm "$copy"/member-[23]/*.pid
 in_clone kv-cluster start 1
-for daemon in gossip node coordinator repair; do
+for daemon in gossip node; do
   timeout 30 sh -c 'until grep -q "is a clone of member 1" "$0"; do sleep 0.1; done' \
     "$copy/member-1/kv-$daemon.log"
 done

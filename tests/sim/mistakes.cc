@@ -248,6 +248,8 @@ void Mistakes::set_a_clock_wrong() {
   Random& random = nemesis_.random_;
   wrong_clock_ = &nemesis_.any_member();
   clock_error_ = random.chance(0.5) ? nemesis_.between(100ms, 60s) : nemesis_.between(1h, 72h);
+  // So small an error is not outvoted.
+  if (random.chance(0.3)) clock_error_ = nemesis_.between(100ms, 200ms);
   if (random.chance(0.5)) clock_error_ = -clock_error_;
   wrong_clock_->shift_wall(clock_error_);
   cluster_.trace().info("clock_wrong",

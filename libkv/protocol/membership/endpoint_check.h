@@ -23,12 +23,11 @@ namespace kv {
 class EndpointCheck {
  public:
   /// `process`: a random number of this process, not 0.
-  /// `is_elsewhere`: the configured host name stands for an address of another machine.
-  EndpointCheck(MemberNumber self, std::string configured, uint64_t process, bool is_elsewhere)
-      : self_(self),
-        configured_(std::move(configured)),
-        process_(process),
-        is_elsewhere_(is_elsewhere) {}
+  EndpointCheck(MemberNumber self, std::string configured, uint64_t process)
+      : self_(self), configured_(std::move(configured)), process_(process) {}
+
+  /// The configured host name stands for an address of another machine.
+  void note_named_elsewhere() { is_elsewhere_ = true; }
 
   /// `mapped`: the map's endpoint for this daemon; empty if the map does not have the member.
   void on_map(const std::string& mapped);
@@ -54,7 +53,7 @@ class EndpointCheck {
   const MemberNumber self_;
   const std::string configured_;
   const uint64_t process_;
-  const bool is_elsewhere_;
+  bool is_elsewhere_ = false;
   std::string mapped_;
   uint64_t endpoints_seen_ = 0;  ///< An answer from an earlier endpoint does not count.
   Answered answered_ = Answered::nobody;

@@ -41,7 +41,8 @@ std::set<MemberNumber> AntiEntropy::sources(const PartitionKey& partition) const
   if (slot == nullptr || view_.map->is_dead(slot->owner)) return other_slots(partition);
   // An additional copy must have every write, or one more slot would lack it (raise_copies.h).
   const bool is_additional = has_two_slots(*view_.map->row(partition), slot->owner);
-  if (is_additional && !KV_PLANTED(raise_from_one_copy)) return other_slots(partition);
+  if (is_additional && !KV_PLANTED(raise_from_one_copy) && !KV_PLANTED(raise_at_once))
+    return other_slots(partition);
   return {slot->owner};
 }
 

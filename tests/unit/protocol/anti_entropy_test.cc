@@ -46,6 +46,21 @@ class AntiEntropyWorld {
     row.changed = ++map.epoch;
     view_.map = std::make_shared<const ClusterMap>(std::move(map));
   }
+  /// N rises: the first owner has a fourth slot, which moves to the fallback.
+  void add_copy_at_fallback() {
+    ClusterMap map = *view_.map;
+    PartitionRow& row = map.placements[0].table[0];
+    row.slots.push_back({row.slots[0].owner, row.fallbacks[0], SlotStage::write_both});
+    row.fallbacks.clear();
+    row.changed = ++map.epoch;
+    view_.map = std::make_shared<const ClusterMap>(std::move(map));
+  }
+  void add_cp_keyspace() {
+    ClusterMap map = *view_.map;
+    map.keyspaces.push_back(map.keyspaces[0]);
+    map.keyspaces.back().kind = KeyspaceKind::cp;
+    view_.map = std::make_shared<const ClusterMap>(std::move(map));
+  }
   void set_dc(MemberNumber member, const std::string& dc) {
     ClusterMap map = *view_.map;
     map.members[member - 1u].labels.dc = dc;
@@ -137,12 +152,30 @@ TEST(AntiEntropy, ACopyThatRefillsIsLeftToItsMember) {
   EXPECT_EQ(asked({.other_refills = true, .other_repairs = false}), 2u) << "else it stays empty";
 }
 
+TEST(AntiEntropy, AnAdditionalCopyIsFilledFromAllOthers) {
+  AntiEntropyWorld world;
+  const MemberNumber successor = world.fallback();
+  world.add_copy_at_fallback();
+  AntiEntropy machine = world.machine(successor);
+  RepairActions actions;
+  machine.on_view(world.view(), kNow, &actions);
+  msg::OwedTold told;
+  told.id = AntiEntropyWorld::sent<msg::OwedList>(actions).at(0).second.id;
+  told.refilling = {world.partition()};
+  machine.on_owed(told, kNow, &actions);
+  const auto asked = AntiEntropyWorld::answer_equal_leaves(&machine, kNow, &actions);
+  EXPECT_EQ(std::set(asked.begin(), asked.end()).size(), 4u);
+  EXPECT_EQ(AntiEntropyWorld::sent<msg::OwedPaid>(actions).size(), 1u);
+}
+
 TEST(AntiEntropy, ARefillEndsOnlyWithAWholeSourceOrAnAcceptedLoss) {
   struct Case {
     bool others_refill = false, others_in_doubt = false, loss_is_accepted = false;
+    bool one_is_whole = false, has_cp = false;
   };
   const auto ends = [](const Case& how) {
-    const AntiEntropyWorld world;
+    AntiEntropyWorld world;
+    if (how.has_cp) world.add_cp_keyspace();
     AntiEntropy machine = world.machine(world.slot(0));
     RepairActions actions;
     machine.on_view(world.view(), kNow, &actions);
@@ -155,7 +188,8 @@ TEST(AntiEntropy, ARefillEndsOnlyWithAWholeSourceOrAnAcceptedLoss) {
       const auto [to, ask] = AntiEntropyWorld::sent<msg::TreeLeaves>(actions)[i];
       msg::TreeLeavesTold leaves;
       leaves.id = ask.id;
-      leaves.refilling = to == world.slot(0) || how.others_refill;
+      leaves.refilling =
+          to == world.slot(0) || (how.others_refill && !(how.one_is_whole && to == world.slot(1)));
       leaves.in_doubt = to != world.slot(0) && how.others_in_doubt;
       machine.on_leaves(leaves, kNow, &actions);
     }
@@ -163,6 +197,8 @@ TEST(AntiEntropy, ARefillEndsOnlyWithAWholeSourceOrAnAcceptedLoss) {
   };
   EXPECT_TRUE(ends({}));
   EXPECT_FALSE(ends({.others_refill = true}));
+  EXPECT_TRUE(ends({.others_refill = true, .one_is_whole = true}));
+  EXPECT_FALSE(ends({.others_refill = true, .one_is_whole = true, .has_cp = true}));
   EXPECT_TRUE(ends({.others_refill = true, .loss_is_accepted = true}));
   EXPECT_FALSE(ends({.others_in_doubt = true, .loss_is_accepted = true}));
 }

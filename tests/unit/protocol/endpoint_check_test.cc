@@ -23,7 +23,7 @@ class EndpointCheckTest : public ::testing::Test {
     EXPECT_TRUE(check_.on_answer(answer, now_));
   }
 
-  EndpointCheck check_{3, "tcp://here:1", kOwnProcess, false};
+  EndpointCheck check_{3, "tcp://here:1", kOwnProcess};
   Instant now_{};
 };
 
@@ -53,7 +53,8 @@ TEST_F(EndpointCheckTest, AtAnotherEndpointItServesOnlyIfTheMapsLeadsToIt) {
 
 // The original of a clone may be down, or slow to answer.
 TEST_F(EndpointCheckTest, WithTheNameOfAnotherMachineItServesOnlyOnceItHasReachedItself) {
-  EndpointCheck check(3, "tcp://db3:1", kOwnProcess, true);
+  EndpointCheck check(3, "tcp://db3:1", kOwnProcess);
+  check.note_named_elsewhere();
   check.on_map("tcp://db3:1");
   msg::HelloDone answer;
   answer.id = check.on_tick(now_).value_or(msg::Hello{}).id;

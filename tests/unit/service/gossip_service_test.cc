@@ -189,6 +189,30 @@ TEST_F(GossipServiceTest, TheFirstMapReachesAllAndSurvivesARestart) {
   EXPECT_EQ(propose(2, second), Answer::conflict);
 }
 
+// Started alone, it has counted as many starts as the others know, so their heartbeats tell
+// nothing.
+TEST_F(GossipServiceTest, AnOldStoreGetsANewIdBeforeItVotesAgain) {
+  ASSERT_EQ(propose(1, first_map()), Answer::ok);
+  Member& member = *members_[2];
+  const uint64_t store = member.directory->store_id();
+  const auto restart = [&](const DiskImage* image) {
+    member.stop();
+    if (image != nullptr) member.disk.restore(*image);
+    start(member);
+    run(4s);
+  };
+  const DiskImage backup = member.disk.snapshot();
+  restart(nullptr);
+  EXPECT_EQ(member.directory->store_id(), store);
+  for (const size_t other : {0, 1}) members_[other]->stop();
+  restart(&backup);
+  restart(nullptr);
+  for (const size_t other : {0, 1}) start(*members_[other]);
+  run(10s);
+  EXPECT_NE(member.directory->store_id(), store);
+  EXPECT_EQ(members_[0]->service->map()->member(3)->store_id, member.directory->store_id());
+}
+
 // propose() names no capabilities, like a command of version 0.2.0.
 TEST_F(GossipServiceTest, AProposalOfAnOlderCommandKeepsTheFieldsThatItSkipped) {
   ClusterMap map = first_map();
