@@ -37,6 +37,9 @@ majority has confirmed that the directory continues the last start that they rec
 request, and no move, purge or refill relies on it. This wait has no time limit, but sloppy requests may use the node after 3
 seconds. *kv-member vouch* replaces the verdict if the voters are lost.
 
+While it writes, and when it stops, kv-node *renews* its start: it draws another name and shows it to the voters, at most every two
+seconds. A copy of the directory that was made before lacks that name. If the directory is removed or moved, kv-node exits with 8.
+
 If a voter knows a start that the directory lacks, the directory was wiped or rolled back. That verdict takes effect whenever
 it arrives. Every partition is then *refilling*: it takes writes, but does not count for strict reads, and mints a sloppy put
 only if no other replica can. The refill ends when *kv-repair*(8) has brought the copy in sync with the other replicas, of
