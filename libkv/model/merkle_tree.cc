@@ -57,7 +57,7 @@ void MerkleTree::add(uint32_t leaf, const LeafSum& sum) {
     leaves_.resize(leaf_count_);
     counts_.resize(leaf_count_);
     inner_.resize(first_[depth_]);
-    is_known_.resize(first_[depth_]);
+        is_known_.resize(first_[depth_], 1);  // Above empty leaves every node is 0.
   }
   leaves_[leaf] += sum.hash;
   keys_ -= counts_[leaf];
@@ -77,7 +77,8 @@ void MerkleTree::forget_above(uint32_t leaf) {
 
 void MerkleTree::add(const MerkleTree& other) {
   KV_ASSERT(leaf_count_ == other.leaf_count_);
-  for (uint32_t leaf = 0; leaf < other.leaves_.size(); ++leaf) add(leaf, other.sum(leaf));
+  for (uint32_t leaf = 0; leaf < other.leaves_.size(); ++leaf)
+    if (other.leaves_[leaf] != 0 || other.counts_[leaf] != 0) add(leaf, other.sum(leaf));
 }
 
 LeafSum MerkleTree::sum(uint32_t leaf) const {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
 #include "libkv/model/placement_table.h"
 

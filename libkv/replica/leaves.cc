@@ -384,7 +384,8 @@ void Leaves::end_walk_over_data(const PartitionKey& key, uint64_t walk, const Me
       became_ready(&partition, scanned);
       const MerkleTree& now = *partition.tree;
       std::vector<uint32_t> wrong;
-      for (uint32_t leaf = 0; leaf < now.leaf_count(); ++leaf) {
+      const bool are_equal = rows && *rows == now;
+      for (uint32_t leaf = 0; !are_equal && leaf < now.leaf_count(); ++leaf) {
         if (rows && rows->sum(leaf) == now.sum(leaf)) continue;
         partition.stale.add(leaf);
         if (was_ready && rows->leaf(leaf) != now.leaf(leaf)) wrong.push_back(leaf);

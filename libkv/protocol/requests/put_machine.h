@@ -155,6 +155,7 @@ class PutMachine {
   QuorumRule rule_{1, 1};
   bool strict_ = false;
   bool hints_count_ = false;  ///< Towards W.
+  bool is_last_resort_ = false;
   Instant deadline_{};
   Instant give_up_{};
   Instant begun_{};            ///< The put's first try.
@@ -168,7 +169,7 @@ class PutMachine {
   std::set<MemberNumber> refused_by_;
   std::set<MemberNumber> corrupt_at_;    ///< Of those.
   std::set<MemberNumber> refilling_at_;  ///< Of those.
-  bool is_last_resort_ = false;
+
   std::vector<MemberNumber> full_;  ///< Left out of the plan, as their disks are full.
   Sounding sounding_;
   std::unique_ptr<PutSearch> search_;  ///< Null: none runs.
