@@ -213,7 +213,7 @@ struct SimCluster::Witness {
   }
   void on(msg::Purge&& purge) const {
     history.saw_purge(purge, now);
-    cluster.purge_judge_.saw_purge(from, receiver, purge);
+    cluster.purge_judge_.saw_purge(from, addressee, purge);
   }
   void on(msg::HintStrikes&& strikes) const { cluster.merge_judge_.saw_strikes(from, strikes); }
   void on(msg::MapPush&& push) const { cluster.ring_judge_.saw_map(push.map); }
