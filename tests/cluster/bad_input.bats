@@ -402,7 +402,7 @@ as_stranger() {
   assert_equal "$(<position)" 2
     printf '%s\tv\n' c d e >lines
   assert_exit 2 kv-put --tsv --resume position <lines
-  assert_message 'belongs to another input or keyspace'
+  grep -q 'belongs to another input or keyspace' err
   assert_exit 2 kv-del -0 --resume position </dev/null
   printf 'one\0two\0' >names
   assert_exit 2 kv-del - <names

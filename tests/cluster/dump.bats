@@ -238,7 +238,7 @@ PYTHON
   grep -q 'is it the same dump' err
   # A file that is left from another job must not make this one skip keys.
   assert_exit 2 kv-restore --resume position <whole
-  assert_message 'belongs to another input or keyspace'
+  grep -q 'belongs to another input or keyspace' err
   kv-put '!first' value
   kv-dump >longer 2>err
   assert_exit 2 kv-restore --keyspace copy --resume position <longer
