@@ -482,7 +482,7 @@ assert_refused() {
   kv-keyspace create twin --n 1
   assert_exit 0 kv-keyspace alter default --n 3 --json
   assert_equal "$(jq -c '[.n, .r, .w]' out)" '[3,2,2]'
-  assert_message 'keyspace twin shares its partitions, and has N=3, too'
+  grep -q 'keyspace twin shares its partitions, and has N=3, too' err
   # The moves that spread the new copies begin by themselves.
   kv-wait --settled --timeout 120s
   assert_equal "$(kv-ring --json | jq -c '[.placements[0].rows[].slots | map(.owner) | unique | length] | unique')" '[3]'
