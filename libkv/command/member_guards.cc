@@ -75,13 +75,13 @@ Status check_is_off(Session& session, const ClusterMap& map, MemberNumber member
   const std::string number = std::to_string(member);
   KV_TRY(check_last_copies(map, member, given_up));
   KV_TRY(check_refills(session, map, member, given_up));
+  const std::string refusal =
+      "member " + number +
+      " is alive: stop it first, or let it hand on what it has (kv-member remove " + number + ")";
   // One that was stopped just now is still held to be alive.
   bool has_waited = false;
   for (; is_alive(session, member); has_waited = true) {
-    if (session.clock().now() >= deadline)
-      return fail(ErrorKind::invalid,
-                  "member " + number + " is alive: stop it first, or let it hand on what it has " +
-                      "(kv-member remove " + number + ")");
+    if (session.clock().now() >= deadline) return fail(ErrorKind::invalid, refusal);
     LongWait(session.clock()).pause();
   }
   // During the wait, another member may have learnt that it lost its data.
