@@ -57,7 +57,7 @@ void MerkleTree::add(uint32_t leaf, const LeafSum& sum) {
     leaves_.resize(leaf_count_);
     counts_.resize(leaf_count_);
     inner_.resize(first_[depth_]);
-        is_known_.resize(first_[depth_], 1);  // Above empty leaves every node is 0.
+    is_known_.resize(first_[depth_], 1);  // Above empty leaves every node is 0.
   }
   leaves_[leaf] += sum.hash;
   keys_ -= counts_[leaf];
