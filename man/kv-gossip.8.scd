@@ -67,7 +67,7 @@ as its member. If its kv.toml has another endpoint, or the host name stands for 
 map's endpoint has led to it. A displaced daemon logs _displaced_ with the reason. It serves no data, casts no vote and shows no
 start. The other members report it as down, but it answers *kv-status --endpoint* at its own address, and *kv-member endpoint*.
 If it is a clone of a member, stop it. If the member has moved, run *kv-member endpoint*. The daemon logs
-_endpoint\_confirmed_ when it is no longer displaced.
+_endpoint\_confirmed_ when it serves again.
 
 # OPTIONS
 

@@ -210,7 +210,7 @@ kv-node is started again, as a failed sync does.)
 
 Damage in one place, a bad checksum or a bad sector, is told to who reads there (exit code 6 of *kv-get*(1),
 where no other replica has the key). All other partitions go on as ever. The one in which it lies counts as
-refilling: until it is level with the others this kv-node mints writes there only as a last resort, and takes none at all for a
+refilling: until it is in sync with the others this kv-node mints writes there only as a last resort, and takes none at all for a
 key whose newest version it cannot read; the other replicas do. *kv-repair*(8) then fetches the block's keys from them.
 The broken block stays in its file until a compaction rewrites that, and *kv-fsck*(1) reports it until then.
 If no other copy is whole, the partition keeps refilling, and *kv-status*(1) reports a loss.

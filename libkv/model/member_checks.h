@@ -26,7 +26,7 @@ Status check_last_copies(const ClusterMap& map, MemberNumber member,
 /// that risk with every dead member.
 std::set<PartitionKey> puts_at_risk(const ClusterMap& map, MemberNumber member);
 
-/// What an admin was shown, and has agreed to, before a member is declared dead.
+/// The losses that an admin was shown, and has agreed to, before a member is declared dead.
 struct DeadPlan {
   std::set<PartitionKey> given_up;  ///< With --last-copies.
   std::set<PartitionKey> at_risk;   ///< As of puts_at_risk().

@@ -1,5 +1,5 @@
-// What every service does with a frame: parse it, refuse another cluster's or member's, and hand
-// its messages to an object with one `on(msg::X)` for each type that it takes.
+// Every service dispatches frames here: it parses one, refuses another cluster's or member's, and
+// hands its messages to an object with one `on(msg::X)` for each type that it takes.
 #pragma once
 
 #include "libkv/base/log.h"

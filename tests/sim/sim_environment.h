@@ -23,7 +23,7 @@ namespace kv {
 /// The monotonic clock that clients and coordinators share.
 inline constexpr uint64_t kSimClock = 1;
 
-/// What a clock that is right shows at this moment.
+/// Returns the time that a correct clock shows now.
 WallTime true_wall_time(Instant now);
 
 struct SimProcessOptions {

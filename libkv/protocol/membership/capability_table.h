@@ -1,4 +1,4 @@
-// What each member's version understands (model/capabilities.h), as a kv-gossip knows it.
+// A kv-gossip's table of each member's capability bits (model/capabilities.h).
 //
 // Members announce their bits in their heartbeats. One that announces none is of an older version,
 // and is asked by Hello. The table is durable, so a member that is down keeps the bits that it had.

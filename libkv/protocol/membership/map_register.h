@@ -40,7 +40,7 @@ constexpr size_t majority_of(size_t voters) {
   return voters / 2 + 1;
 }
 
-/// Whether `map` names `member` as a voter, with this store, and not as dead. False if `map` is
+/// True if `map` names `member` as a voter, with this store, and not as dead. False if `map` is
 /// null.
 bool is_voter(const MapPointer& map, MemberNumber member, uint64_t store_id);
 

@@ -103,7 +103,7 @@ struct Propose {
   RequestId id = 0;
   Duration time_left{};
   MapPointer map;
-  /// Of the program that made the map. It has skipped the fields of the bits that it lacks.
+  /// The bits of the program that made the map. It skips the fields of bits that it lacks.
   Capabilities capabilities = 0;
   KV_FIELDS(a, b, c, d)
   static constexpr size_t kLaterFields = 1;
