@@ -350,7 +350,8 @@ sloppy requests resume after three seconds. If the voters are lost, *kv-member v
 that was wiped, restored or mounted late is *behind*: its copies refill from the other members before they count again.
 
 *Known losses.* A refill needs a whole copy as its source. If every copy of a partition has lost data (with N = 1, the only
-one), the refill does not end. The same holds if a majority has, and a cp keyspace uses the partition. Strict and cp requests to that partition fail, and so does *kv-dump*(1) without *--sloppy*.
+one), the refill does not end. The same holds if a write quorum has: a majority of a cp keyspace's copies, or W copies of a
+strict keyspace. Strict and cp requests to that partition fail, and so does *kv-dump*(1) without *--sloppy*.
 Sloppy requests use what is left, and scans print a warning. *kv-status*(1) names the partitions and keyspaces until an admin
 runs *kv-member accept-loss*.
 
@@ -372,7 +373,7 @@ when they receive that map.
 - kv cannot detect a restored snapshot of a kv-node's directory, or deleted log files, if only the last two seconds of writes
   before a crash are missing (a tenth of a second per member in a cluster of more than 20).
 - kv cannot detect a snapshot of a kv-gossip's directory that was taken after that daemon's last start.
-- If W copies of a partition lose their data and another copy is whole, the loss is reported only for cp keyspaces.
+- If W copies of a partition lose their data and another copy is whole, the loss is reported only for cp and strict keyspaces.
 - kv detects an old directory only once it can reach a voter that recorded a later start.
 - kv cannot detect an old directory if all those voters are rolled back with it. A cluster of one or two members has one voter.
 - A clone of a member cannot detect that it is a clone if the member's address leads to the clone, as in another container.

@@ -81,7 +81,7 @@ those that move.
 
 Both actions override a safety check. They print what is at risk and ask first. *kv-status*(1) says when one is needed.
 
-*accept-loss* applies to partitions in which every copy has lost data, or, for cp keyspaces, a majority has. Strict and cp
+*accept-loss* applies to partitions in which every copy has lost data, or a write quorum of a cp or strict keyspace has. Strict and cp
 requests to them fail until the loss is accepted. The command lists the partitions and keyspaces, merges what their copies
 hold, and waits until the result counts as whole. Keys that all copies lack are given up. Every member that holds such a copy
 must run and have the voters' verdict on its start, or be declared dead.

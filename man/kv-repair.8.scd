@@ -38,7 +38,7 @@ So copies become equal without anybody reading them; *kv-wait --settled* waits f
 kv-repair streams them in key order. They are merged with what clients write meanwhile. After a crash, records that have arrived are not sent again.
 Linearizable keys are left to the comparison that follows. A copy that has lost data is whole again once it is equal to
 all others, so a member that is down holds that up, and so does one whose start the voters have not judged. At least one
-of the other copies must be whole. If none is, the refill lasts until *kv-member accept-loss*. *kv-status*(1) reports each case.
+of the other copies must be whole. If none is, or a write quorum of a cp or strict keyspace is lost, the refill lasts until *kv-member accept-loss*. *kv-status*(1) reports each case.
 
 A copy that has lost data refills from its own rack or data centre first. *kv-metrics*(1) shows how many records
 kv-repair has copied (_kv\_repair\_records\_moved_), how many of them in streams (_kv\_repair\_records\_streamed_),

@@ -62,7 +62,7 @@ A line beginning with *trouble:* reports something that needs an admin:
 
 - A kv-node takes no writes (a full disk, a failed sync), found damage at its start, or cannot read blocks or hints. See
   *kv-node*(8).
-- No whole copy of a partition is left, or most copies of a cp partition have lost data. The line names the partitions and
+- No whole copy of a partition is left, or a write quorum of a cp or strict keyspace has lost data. The line names the partitions and
   keyspaces. Restore any missing data directory, then run *kv-member accept-loss*.
 - A member counts for no strict or cp request, because no majority of the voters has judged its start. Start the voters, or
   run *kv-member vouch* if they are lost.

@@ -63,7 +63,7 @@ Status check_holders_run(const ClusterSurvey& found, const KnownLosses& losses) 
 
 std::set<PartitionKey> partitions_of(const KnownLosses& losses) {
   std::set<PartitionKey> all = losses.all_copies;
-  all.insert(losses.majority.begin(), losses.majority.end());
+  all.insert(losses.quorum.begin(), losses.quorum.end());
   return all;
 }
 

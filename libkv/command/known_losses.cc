@@ -9,27 +9,24 @@ namespace kv {
 namespace {
 
 /// Returns the names of the keyspaces that use one of these partitions.
-std::vector<std::string> keyspaces_using(const Report& ring, const std::set<PartitionKey>& keys,
-                                         bool only_cp) {
-  std::vector<std::string> names;
+std::set<std::string> keyspaces_using(const Report& ring, const std::set<PartitionKey>& keys) {
+  std::set<std::string> names;
   for (const Report& keyspace : elements_at(ring, {"keyspaces"})) {
     const auto placement = static_cast<PlacementId>(number_at(keyspace, {"placement"}));
     const auto first = keys.lower_bound({placement, 0});
-    const bool uses = first != keys.end() && first->placement == placement;
-    if (uses && (!only_cp || text_at(keyspace, {"kind"}) == "cp"))
-      names.push_back(text_at(keyspace, {"name"}));
+    if (first != keys.end() && first->placement == placement)
+      names.insert(text_at(keyspace, {"name"}));
   }
   return names;
 }
 
-std::string where_text(const Report& ring, const std::set<PartitionKey>& keys, bool only_cp) {
+std::string where_text(const std::set<PartitionKey>& keys, const std::set<std::string>& keyspaces) {
   std::set<uint64_t> numbers;
   for (const PartitionKey& key : keys) numbers.insert(key.partition);
   std::string text = (numbers.size() == 1 ? "partition " : "partitions ") +
                      partitions_text({numbers.begin(), numbers.end()});
   const char* separator = " of keyspace ";
-  for (const std::string& name : keyspaces_using(ring, keys, only_cp))
-    text += std::exchange(separator, ", ") + name;
+  for (const std::string& name : keyspaces) text += std::exchange(separator, ", ") + name;
   return text;
 }
 
@@ -54,6 +51,25 @@ RowCopies count_copies(const Report& row, const PartitionKey& key, const std::se
   return copies;
 }
 
+/// Returns the cp and strict keyspaces in which the refilling copies form a write quorum. This must
+/// agree with AntiEntropy::has_whole_sources().
+std::set<std::string> keyspaces_with_lost_quorum(const Report& ring, PlacementId placement,
+                                                 const RowCopies& copies) {
+  std::set<std::string> names;
+  // With a dead member, the admin has agreed already that what is left counts.
+  if (copies.dead > 0 || copies.refilling == 0) return names;
+  for (const Report& keyspace : elements_at(ring, {"keyspaces"})) {
+    if (number_at(keyspace, {"placement"}) != placement) continue;
+    const bool is_cp = text_at(keyspace, {"kind"}) == "cp";
+    const Report* strict = keyspace.find("strict");
+    const Report* rising = keyspace.find("now");
+    const uint64_t w = is_cp ? copies.slots / 2 + 1 : number_at(rising ? *rising : keyspace, {"w"});
+    const bool promises = is_cp || (strict != nullptr && strict->as_boolean().value_or(false));
+    if (promises && copies.refilling >= w) names.insert(text_at(keyspace, {"name"}));
+  }
+  return names;
+}
+
 }  // namespace
 
 KnownLosses known_losses(const ClusterSurvey& survey) {
@@ -65,16 +81,15 @@ KnownLosses known_losses(const ClusterSurvey& survey) {
     if (text_at(member, {"state"}) == "dead") dead.insert(number_at(member, {"member"}));
   for (const Report& placement : elements_at(survey.ring, {"placements"})) {
     const auto id = static_cast<PlacementId>(number_at(placement, {"placement"}));
-    if (keyspaces_using(survey.ring, {{id, 0}}, false).empty()) continue;
-    const bool has_cp = !keyspaces_using(survey.ring, {{id, 0}}, true).empty();
+    if (keyspaces_using(survey.ring, {{id, 0}}).empty()) continue;
     for (const Report& row : elements_at(placement, {"rows"})) {
       const PartitionKey key{id, static_cast<PartitionId>(number_at(row, {"partition"}))};
       const RowCopies copies = count_copies(row, key, refilling, dead);
       const bool has_none = copies.refilling > 0 && copies.refilling + copies.dead == copies.slots;
-      // With a dead member, the admin has agreed already that what is left counts.
-      const bool has_minority = has_cp && copies.dead == 0 && copies.refilling > copies.slots / 2;
-      if (!has_none && !has_minority) continue;
-      (has_none ? losses.all_copies : losses.majority).insert(key);
+      std::set<std::string> harmed = keyspaces_with_lost_quorum(survey.ring, id, copies);
+      if (!has_none && harmed.empty()) continue;
+      (has_none ? losses.all_copies : losses.quorum).insert(key);
+      if (!has_none) losses.quorum_keyspaces.merge(harmed);
       losses.holders.insert(copies.holders.begin(), copies.holders.end());
     }
   }
@@ -85,10 +100,10 @@ std::vector<std::string> describe(const KnownLosses& losses, const ClusterSurvey
   std::vector<std::string> texts;
   if (!losses.all_copies.empty())
     texts.push_back("no whole copy is left of " +
-                    where_text(survey.ring, losses.all_copies, false));
-  if (!losses.majority.empty())
-    texts.push_back("most copies have lost data in " +
-                    where_text(survey.ring, losses.majority, true));
+                    where_text(losses.all_copies, keyspaces_using(survey.ring, losses.all_copies)));
+  if (!losses.quorum.empty())
+    texts.push_back("a write quorum has lost data in " +
+                    where_text(losses.quorum, losses.quorum_keyspaces));
   return texts;
 }
 

@@ -13,12 +13,14 @@ namespace kv {
 struct KnownLosses {
   /// Every copy has lost data, or is an old one.
   std::set<PartitionKey> all_copies;
-  /// A majority of the copies has, and there is a cp keyspace: no value can be agreed on.
-  std::set<PartitionKey> majority;
+  /// So many copies have lost data that they form a write quorum of a cp or strict keyspace.
+  std::set<PartitionKey> quorum;
+  /// The names of those keyspaces.
+  std::set<std::string> quorum_keyspaces;
   /// The members that hold these partitions and are not dead.
   std::set<MemberNumber> holders;
 
-  bool empty() const { return all_copies.empty() && majority.empty(); }
+  bool empty() const { return all_copies.empty() && quorum.empty(); }
 };
 KnownLosses known_losses(const ClusterSurvey& survey);
 

@@ -227,7 +227,7 @@ start_alone_from_backup() {
   kv-cluster up 3 --partitions 4
   assert_exit 3 kv-get --timeout 1s k001
   assert_fails kv-put --timeout 1s --if-absent k001 other
-  has_trouble 'most copies have lost data in partitions 0, 1, 2, 3 of keyspace cp: '
+  has_trouble 'a write quorum has lost data in partitions 0, 1, 2, 3 of keyspace cp: '
   kv-member accept-loss --yes
   assert_gets cp 20 value
   kv-wait --settled
@@ -381,11 +381,31 @@ start_alone_from_backup() {
     rm -r "$(data "$member")/node"
   done
   for member in 1 2 3; do kv-cluster start "$member"; done
-  await 30 has_trouble 'most copies have lost data in partitions 0, 1, 2, 3'
+  await 30 has_trouble 'a write quorum has lost data in partitions 0, 1, 2, 3'
   assert_exit 1 kv-wait --settled --timeout 5s
   assert_exit 3 kv-get --timeout 1s --keyspace cp k001
   kv-member accept-loss --yes
   assert_exit 1 kv-get --keyspace cp k001
+}
+
+@test "the loss of W copies of a strict keyspace is reported, and no dump hides it" {
+  local member
+  start_cluster 3 --partitions 4
+  kv-keyspace create orders --strict
+  kv-wait --settled
+  kv-cluster stop 1
+  pairs 20 value | kv-put --tsv --keyspace orders
+  for member in 2 3; do
+    kv-cluster stop "$member"
+    rm -r "$(data "$member")/node"
+  done
+  for member in 1 2 3; do kv-cluster start "$member"; done
+  await 30 has_trouble 'a write quorum has lost data in partitions 0, 1, 2, 3 of keyspace orders: '
+  assert_exit 1 kv-wait --settled --timeout 5s
+  assert_exit 3 kv-dump --timeout 1s --keyspace orders
+  kv-member accept-loss --yes
+  assert_exit 1 kv-get --keyspace orders k001
+  kv-wait --settled
 }
 
 @test "a cluster whose kv-gossips have all lost their directories gets its map from the kv-nodes" {

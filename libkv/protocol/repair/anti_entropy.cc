@@ -578,8 +578,9 @@ bool AntiEntropy::needs_whole_source(const PartitionKey& partition) const {
          is_used(*view_.map, *placement) && !KV_PLANTED(hide_losses);
 }
 
-/// One whole source is enough, unless most copies of a cp keyspace have lost data: they may have
-/// agreed on values that no other copy has. With a dead member, an admin has accepted that.
+/// One whole source is enough, unless the copies that have lost data form a write quorum of a cp or
+/// strict keyspace: they may have acknowledged writes that no other copy has. With a dead member,
+/// an admin has accepted that.
 bool AntiEntropy::has_whole_sources(const PartitionKey& partition, Instant since) const {
   const std::vector<Slot>& slots = view_.map->row(partition)->slots;
   size_t whole = 0, dead = 0;
@@ -593,11 +594,13 @@ bool AntiEntropy::has_whole_sources(const PartitionKey& partition, Instant since
     dead += view_.map->is_dead(slot.owner) ? 1 : 0;
     has_source = has_source || is_whole(slot.owner) || is_whole(slot.successor);
   }
-  const bool has_cp = std::ranges::any_of(view_.map->keyspaces, [&](const Keyspace& keyspace) {
-    return keyspace.placement == partition.placement && keyspace.kind == KeyspaceKind::cp;
-  });
-  const bool most_are_lost = slots.size() - whole >= majority_of(slots);
-  return has_source && !(has_cp && dead == 0 && most_are_lost);
+  const auto has_lost_quorum = [&](const Keyspace& keyspace) {
+    if (keyspace.placement != partition.placement) return false;
+    const size_t lost = slots.size() - whole;
+    if (keyspace.kind == KeyspaceKind::cp) return lost >= majority_of(slots);
+    return keyspace.strict && lost >= keyspace.w;
+  };
+  return has_source && (dead > 0 || std::ranges::none_of(view_.map->keyspaces, has_lost_quorum));
 }
 
 void AntiEntropy::tell_if_level(const PartitionKey& partition, RepairActions* actions) {

@@ -61,6 +61,12 @@ class AntiEntropyWorld {
     map.keyspaces.back().kind = KeyspaceKind::cp;
     view_.map = std::make_shared<const ClusterMap>(std::move(map));
   }
+  void make_strict(uint8_t w) {
+    ClusterMap map = *view_.map;
+    map.keyspaces[0].strict = true;
+    map.keyspaces[0].w = w;
+    view_.map = std::make_shared<const ClusterMap>(std::move(map));
+  }
   void set_dc(MemberNumber member, const std::string& dc) {
     ClusterMap map = *view_.map;
     map.members[member - 1u].labels.dc = dc;
@@ -172,10 +178,12 @@ TEST(AntiEntropy, ARefillEndsOnlyWithAWholeSourceOrAnAcceptedLoss) {
   struct Case {
     bool others_refill = false, others_in_doubt = false, loss_is_accepted = false;
     bool one_is_whole = false, has_cp = false;
+    uint8_t strict_w = 0;
   };
   const auto ends = [](const Case& how) {
     AntiEntropyWorld world;
     if (how.has_cp) world.add_cp_keyspace();
+    if (how.strict_w > 0) world.make_strict(how.strict_w);
     AntiEntropy machine = world.machine(world.slot(0));
     RepairActions actions;
     machine.on_view(world.view(), kNow, &actions);
@@ -199,6 +207,10 @@ TEST(AntiEntropy, ARefillEndsOnlyWithAWholeSourceOrAnAcceptedLoss) {
   EXPECT_FALSE(ends({.others_refill = true}));
   EXPECT_TRUE(ends({.others_refill = true, .one_is_whole = true}));
   EXPECT_FALSE(ends({.others_refill = true, .one_is_whole = true, .has_cp = true}));
+  EXPECT_TRUE(ends({.strict_w = 2}));
+  EXPECT_FALSE(ends({.strict_w = 1}));
+  EXPECT_FALSE(ends({.others_refill = true, .one_is_whole = true, .strict_w = 2}));
+  EXPECT_TRUE(ends({.others_refill = true, .one_is_whole = true, .strict_w = 3}));
   EXPECT_TRUE(ends({.others_refill = true, .loss_is_accepted = true}));
   EXPECT_FALSE(ends({.others_in_doubt = true, .loss_is_accepted = true}));
 }
