@@ -1,6 +1,10 @@
 // kv-metrics: prints every member's counters as Prometheus reads them.
-#include <cstdio>
+#include <array>
+#include <chrono>
 #include <string>
+
+#include <poll.h>
+#include <unistd.h>
 
 #include "libkv/cli/options.h"
 #include "libkv/command/metrics_text.h"
@@ -10,16 +14,23 @@
 namespace {
 
 /// Reads a request to its blank line. What it asks for does not matter: there is one page.
-void pass_over_request() {
+/// Returns false if it has not come in time: the connection takes the place of a scraper.
+bool pass_over_request() {
   constexpr size_t kRequestBytesMax = 64u << 10;
-  std::string end;
-  for (size_t read = 0; read < kRequestBytesMax; ++read) {
-    const int c = std::getchar();
-    if (c == EOF) return;
-    if (c == '\r') continue;
-    end += static_cast<char>(c);
-    if (end.ends_with("\n\n")) return;
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(2);
+  std::string request;
+  std::array<char, 4096> some{};
+  while (request.size() < kRequestBytesMax && request.find("\n\n") == std::string::npos) {
+    const auto left =
+        std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
+    pollfd input{STDIN_FILENO, POLLIN, 0};
+    if (left.count() <= 0 || ::poll(&input, 1, static_cast<int>(left.count())) == 0) return false;
+    const ssize_t got = ::read(STDIN_FILENO, some.data(), some.size());
+    if (got <= 0) break;
+    request.append(some.data(), static_cast<size_t>(got));
+    std::erase(request, '\r');
   }
+  return true;
 }
 
 std::string as_http(const std::string& text) {
@@ -44,7 +55,10 @@ int main(int argc, char** argv) {
   if (const auto code = kv::parse_command_line(program, argc, argv)) return kv::to_int(*code);
 
   const kv::Messages messages(program.name);
-  if (http) pass_over_request();
+  if (http && !pass_over_request()) {
+    messages.say("no HTTP request came within 2 seconds");
+    return kv::to_int(kv::ExitCode::usage);
+  }
   auto session = kv::Session::open(flags);
   if (!session) return kv::to_int(kv::tell_failure(messages, session.error()));
   const auto found =

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <optional>
 #include <utility>
 
 #include <sys/stat.h>
@@ -35,15 +36,44 @@ MemberInfo member_of(const MemberSettings& settings) {
   return member;
 }
 
+/// Bounds the frames that wait to be handled or sent. The defaults are for a coordinator.
+void bound_queues(DaemonKind kind, const MemberSettings& settings, NetOptions* net) {
+  constexpr size_t kInboxLeast = size_t{16} << 20, kQueuedLeast = size_t{32} << 20;
+  if (kind == DaemonKind::coordinator) return;
+  // kv-gossip and kv-repair are asked for little, and kv-repair sends records.
+  const size_t memory = kind == DaemonKind::node ? settings.node_memory_bytes : 0;
+  net->inbox_bytes_max = std::clamp(memory / 16, kInboxLeast, net->inbox_bytes_max);
+  if (kind != DaemonKind::repair)
+    net->queued_bytes_max = std::clamp(memory / 4, kQueuedLeast, net->queued_bytes_max);
+}
+
 /// No number of connections may keep the storage from opening a file.
-EventLoopOptions loop_options(size_t descriptors, std::vector<KeyPair> keys) {
+EventLoopOptions loop_options(DaemonKind kind, const MemberSettings& settings, size_t descriptors,
+                              std::vector<KeyPair> keys) {
   EventLoopOptions options;
   if (!keys.empty()) {
     options.net.keys = std::move(keys.front());
     options.net.other_keys.assign(keys.begin() + 1, keys.end());
   }
   options.net.ipc_connections_max = std::min(options.net.ipc_connections_max, descriptors / 2);
+  // libzmq accepts a connection before it can be refused, so TCP needs more room to spare.
+  options.net.tcp_connections_max = std::min(options.net.tcp_connections_max, descriptors / 3);
+  bound_queues(kind, settings, &options.net);
   return options;
+}
+
+/// Returns nothing for an endpoint that is not tcp.
+Result<std::optional<ListenPlan>> check_endpoint(const Endpoint& endpoint, bool encrypts,
+                                                 Log& log) {
+  KV_ASSIGN(const ParsedEndpoint parsed, parse_endpoint(endpoint));
+  if (!is_loopback(parsed) && !encrypts)
+    return fail(ErrorKind::invalid, endpoint +
+                                        ": reaches beyond this host, and there is no key_file to "
+                                        "encrypt with: see kv-access(1)");
+  if (parsed.scheme != ParsedEndpoint::Scheme::tcp) return std::nullopt;
+  KV_ASSIGN(ListenPlan plan, plan_listening(parsed, look_up_host));
+  if (!plan.warning.empty()) log.warning("name_is_loopback", {{"what", plan.warning}});
+  return plan;
 }
 
 Status serve(const MemberSettings& settings, const DaemonFlags& flags, const DaemonKindInfo& info,
@@ -63,8 +93,10 @@ Status serve(const MemberSettings& settings, const DaemonFlags& flags, const Dae
   if (!settings.key_file.empty()) {
     KV_ASSIGN(keys, read_key_file(settings.key_file));
   }
-  const bool encrypts = !keys.empty();
-  EventLoop loop(posix.clock(), &executor, loop_options(descriptors, std::move(keys)));
+  // Before the directory is opened: a daemon that waits for its address is started every second.
+  KV_ASSIGN(const auto listening, check_endpoint(endpoint, !keys.empty(), log));
+  EventLoop loop(posix.clock(), &executor,
+                 loop_options(info.kind, settings, descriptors, std::move(keys)));
   Environment environment = posix.with(executor, log);
   Status given_up;
   const auto give_up = [&](const Error& error) {
@@ -79,12 +111,7 @@ Status serve(const MemberSettings& settings, const DaemonFlags& flags, const Dae
                 settings.value_bytes_max, settings.node_memory_bytes, settings.node_compression,
                 descriptors, give_up,
                 [&loop](Admission admission) { loop.transport().admit(std::move(admission)); }}));
-  KV_ASSIGN(const ParsedEndpoint parsed, parse_endpoint(endpoint));
-  if (!is_loopback(parsed) && !encrypts)
-    return fail(ErrorKind::invalid, endpoint +
-                                        ": reaches beyond this host, and there is no key_file to "
-                                        "encrypt with: see kv-access(1)");
-  KV_TRY(loop.transport().bind(endpoint));
+  KV_TRY(loop.transport().bind(endpoint, listening));
   log.info("listening", {{"daemon", to_string(info.kind)},
                          {"member", self.number},
                          {"endpoint", endpoint},

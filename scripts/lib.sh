@@ -5,8 +5,10 @@
 project=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 script=$(basename "$0")
 
+# A message may quote an argument. Control characters other than the line feed are shown as '?'.
 say() {
-  printf '%s: %s\n' "$script" "$*" >&2
+  local text="$*"
+  printf '%s: %s\n' "$script" "${text//[$'\x01'-$'\x08\x0b'-$'\x1f\x7f']/?}" >&2
 }
 
 # die [CODE] MESSAGE…: the exit codes are those of every kv command; 2 is usage, 8 a local failure.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <thread>
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -37,8 +38,20 @@ int flags_of(OpenMode mode) {
   return O_RDONLY | O_CLOEXEC;
 }
 
+/// open(2), which waits a while if the process has no descriptor left. A burst of connections can
+/// use them all up until the transport has closed the surplus.
+int open_patiently(const std::string& path, int flags) {
+  constexpr int kTries = 1000;
+  constexpr std::chrono::milliseconds kPause{3};
+  for (int tries = 1;; ++tries) {
+    const int opened = uninterrupted([&] { return ::open(path.c_str(), flags, kFileMode); });
+    if (opened >= 0 || (errno != EMFILE && errno != ENFILE) || tries == kTries) return opened;
+    std::this_thread::sleep_for(kPause);
+  }
+}
+
 Result<Descriptor> open_descriptor(const std::string& path, int flags, const char* action) {
-  Descriptor descriptor(uninterrupted([&] { return ::open(path.c_str(), flags, kFileMode); }));
+  Descriptor descriptor(open_patiently(path, flags));
   if (!descriptor.valid()) return fail(posix_error(path, action, errno));
   return descriptor;
 }
@@ -94,8 +107,7 @@ Result<std::unique_ptr<DirectoryLock>> hold(Descriptor descriptor, int operation
 
 /// Where the file system knows no direct reads (EINVAL), an ordinary file.
 Result<std::unique_ptr<File>> open_direct(const std::string& path) {
-  Descriptor descriptor(uninterrupted(
-      [&] { return ::open(path.c_str(), flags_of(OpenMode::read_direct), kFileMode); }));
+  Descriptor descriptor(open_patiently(path, flags_of(OpenMode::read_direct)));
   if (descriptor.valid()) return std::make_unique<DirectFile>(std::move(descriptor), path);
   if (errno != EINVAL) return fail(posix_error(path, "open", errno));
   KV_ASSIGN(Descriptor plain, open_descriptor(path, flags_of(OpenMode::read), "open"));
@@ -128,8 +140,11 @@ Result<bool> PosixFileSystem::exists(const std::string& path) {
 }
 
 Result<std::vector<std::string>> PosixFileSystem::list(const std::string& directory) {
-  const std::unique_ptr<DIR, int (*)(DIR*)> stream(::opendir(directory.c_str()), ::closedir);
+  KV_ASSIGN(Descriptor opened,
+            open_descriptor(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC, "list"));
+  const std::unique_ptr<DIR, int (*)(DIR*)> stream(::fdopendir(opened.get()), ::closedir);
   if (stream == nullptr) return fail(posix_error(directory, "list", errno));
+  opened.release();  // The stream closes it.
   std::vector<std::string> names;
   errno = 0;  // readdir tells its end from its failure by errno alone.
   while (const dirent* entry = ::readdir(stream.get())) {

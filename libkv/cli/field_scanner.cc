@@ -32,6 +32,7 @@ Field FieldScanner::take(size_t length, bool delimited) {
 }
 
 Result<std::optional<Field>> FieldScanner::next(char delimiter, size_t bytes_max) {
+  if (is_within_field_) KV_TRY(skip_rest(delimiter));
   size_t searched = 0;
   for (;;) {
     const size_t held = end_ - begin_;
@@ -44,7 +45,11 @@ Result<std::optional<Field>> FieldScanner::next(char delimiter, size_t bytes_max
       if (field.too_long) field.bytes = field.bytes.substr(0, kept_bytes_max);
       return field;
     }
-    if (held > bytes_max) return skip(delimiter);
+    if (held > bytes_max) {
+      is_within_field_ = true;
+      const BytesView begun = take(held, false).bytes;
+      return Field{.bytes = begun.substr(0, kept_bytes_max), .delimited = false, .too_long = true};
+    }
     searched = held;
     KV_ASSIGN(const bool more, refill());
     if (!more) break;
@@ -53,25 +58,15 @@ Result<std::optional<Field>> FieldScanner::next(char delimiter, size_t bytes_max
   return take(end_ - begin_, false);
 }
 
-// The field is too long already: keeps its start at the front of the buffer and drops the rest up
-// to the delimiter, chunk by chunk.
-Result<std::optional<Field>> FieldScanner::skip(char delimiter) {
-  const size_t kept = std::min(end_ - begin_, kept_bytes_max);
-  std::memmove(buffer_.data(), buffer_.data() + begin_, kept);
-  buffer_.resize(std::max(buffer_.size(), kept + kChunkBytes));
-  Field field{.bytes = {}, .delimited = false, .too_long = true};
-  begin_ = end_ = kept;
-  while (!field.delimited) {
-    KV_ASSIGN(const size_t count, source_.read(std::span(buffer_).subspan(kept)));
-    if (count == 0) break;
-    const char* start = buffer_.data() + kept;
-    end_ = kept + count;
-    const auto* found = static_cast<const char*>(std::memchr(start, delimiter, count));
-    field.delimited = found != nullptr;
-    begin_ = found != nullptr ? kept + static_cast<size_t>(found - start) + 1 : end_;
+Status FieldScanner::skip_rest(char delimiter) {
+  while (is_within_field_) {
+    begin_ = end_;
+    KV_ASSIGN(const bool more, refill());
+    const size_t found = BytesView(buffer_.data(), end_).find(delimiter);
+    is_within_field_ = more && found == BytesView::npos;
+    if (found != BytesView::npos) begin_ = found + 1;
   }
-  field.bytes = BytesView(buffer_.data(), kept);
-  return field;
+  return {};
 }
 
 }  // namespace kv

@@ -18,7 +18,7 @@ namespace kv {
 struct Field {
   BytesView bytes;        ///< Without the delimiter. Valid until the next call.
   bool delimited = true;  ///< False if the input ended before a delimiter.
-  bool too_long = false;  ///< Then `bytes` is only its start.
+  bool too_long = false;  ///< Then `bytes` is only its start, and its end may not have come yet.
 };
 
 class FieldScanner {
@@ -26,7 +26,8 @@ class FieldScanner {
   explicit FieldScanner(ByteSource& source) : source_(source) {}
 
   /// The bytes up to the next `delimiter`, which is consumed; nothing at the end of the input. Of a
-  /// field longer than `bytes_max` only the first kept_bytes_max are kept.
+  /// field longer than `bytes_max` only the first kept_bytes_max are kept. That is returned at
+  /// once, as its end may never come, and the next call passes over the rest.
   Result<std::optional<Field>> next(char delimiter, size_t bytes_max);
 
   static constexpr size_t kept_bytes_max = 4096;
@@ -34,12 +35,13 @@ class FieldScanner {
  private:
   Result<bool> refill();
   Field take(size_t length, bool delimited);
-  Result<std::optional<Field>> skip(char delimiter);
+  Status skip_rest(char delimiter);
 
   ByteSource& source_;
   std::vector<char> buffer_;
   size_t begin_ = 0;
   size_t end_ = 0;
+  bool is_within_field_ = false;  // One that was too long.
 };
 
 }  // namespace kv

@@ -1,5 +1,7 @@
 #include "libkv/cli/message.h"
 
+#include <algorithm>
+
 #include <unistd.h>
 
 #include "libkv/cli/utf8.h"
@@ -22,6 +24,32 @@ bool is_control(char c) {
   return value < 0x20 || value == 0x7f;
 }
 
+/// Returns the length of the character that `text` begins with, or 0 if it must not be shown.
+size_t shown_length(std::string_view text) {
+  constexpr size_t kCharacterBytesMax = 4;
+  if (is_control(text[0])) return 0;
+  for (size_t length = 1; length <= std::min(kCharacterBytesMax, text.size()); ++length) {
+    const std::string_view character = text.substr(0, length);
+    if (is_utf8(character)) return has_c1_control(character) ? 0 : length;
+  }
+  return 0;
+}
+
+void append_harmless(std::string& out, std::string_view text) {
+  while (!text.empty()) {
+    const size_t length = shown_length(text);
+    if (length == 0) append_hex(out, text[0]);
+    out.append(text.substr(0, length));
+    text.remove_prefix(std::max<size_t>(length, 1));
+  }
+}
+
+void write_message(std::string line, std::string_view what, std::string_view end) {
+  append_harmless(line.append(": "), what);
+  line.append(end);
+  [[maybe_unused]] const auto written = ::write(STDERR_FILENO, line.data(), line.size());
+}
+
 }  // namespace
 
 std::string printable(std::string_view text) {
@@ -40,13 +68,11 @@ std::string printable(std::string_view text) {
 }
 
 void Messages::say(std::string_view what) const {
-  ask(std::string(what).append("\n"));
+  write_message(program_, what, "\n");
 }
 
 void Messages::ask(std::string_view what) const {
-  std::string line = program_;
-  line.append(": ").append(what);
-  [[maybe_unused]] const auto written = ::write(STDERR_FILENO, line.data(), line.size());
+  write_message(program_, what, "");
 }
 
 void Messages::say(std::string_view key, std::string_view what) const {

@@ -1,5 +1,7 @@
 // What a command says to a person: `kv-get: KEY: what` on stderr, one line, one write, so that
-// lines of programs in one pipeline do not mix. Thread-safe as write(2) is.
+// lines of programs in one pipeline do not mix. Bytes that a terminal would act on, or that are not
+// UTF-8, are written as `\xNN`: a message may quote a file name or an argument. Thread-safe as
+// write(2) is.
 #pragma once
 
 #include <string>

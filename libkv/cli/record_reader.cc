@@ -1,5 +1,7 @@
 #include "libkv/cli/record_reader.h"
 
+#include <utility>
+
 #include "libkv/base/assert.h"
 #include "libkv/cli/field_scanner.h"
 #include "libkv/cli/json_record.h"
@@ -73,40 +75,37 @@ class NulReader final : public ScanningReader {
   using ScanningReader::ScanningReader;
 
   Result<std::optional<ReadRecord>> next() override {
+    if (std::exchange(skips_value_, false)) KV_TRY(scanner_.next('\0', 0));
     KV_ASSIGN(auto key, scanner_.next('\0', limits().key_bytes_max));
     if (!key) return std::nullopt;
     ++place_;
-    const bool key_too_long = key->too_long;
     key_.assign(key->bytes);
-    if (options_.keys_only) return key_alone(*key);
-    if (!key->delimited) return bad("the input ends within a key", key_, key_too_long);
+    if (key->too_long) {
+      skips_value_ = !options_.keys_only;
+      return bad(over_limit("the key", limits().key_bytes_max), key_, true);
+    }
+    if (!key->delimited) return bad("the input ends within a key", key_);
+    if (options_.keys_only) return checked(KeyValue{.key = key_, .value = {}}, key_);
     KV_ASSIGN(auto value, scanner_.next('\0', limits().value_bytes_max));
-    return pair(key_too_long, value);
+    return pair(value);
   }
 
  private:
-  ReadRecord key_alone(const Field& key) const {
-    if (key.too_long) return bad(over_limit("the key", limits().key_bytes_max), key_, true);
-    if (!key.delimited) return bad("the input ends within a key", key_);
-    return checked(KeyValue{.key = key_, .value = {}}, key_);
-  }
-
-  ReadRecord pair(bool key_too_long, const std::optional<Field>& value) const {
+  ReadRecord pair(const std::optional<Field>& value) const {
     std::string raw = key_;
     raw += '\0';
     if (!value && key_.empty()) return bad(kNotWhole, raw);
-    if (!value) return bad("the input ends after a key", raw, key_too_long);
-    const bool cut = key_too_long || value->too_long;
-    if (cut || key_.empty() || !value->delimited) raw.append(value->bytes);
-    if (key_too_long) return bad(over_limit("the key", limits().key_bytes_max), raw, cut);
+    if (!value) return bad("the input ends after a key", raw);
+    if (value->too_long || key_.empty() || !value->delimited) raw.append(value->bytes);
     if (value->too_long)
-      return bad(over_value_limit("the value", limits().value_bytes_max), raw, cut);
+      return bad(over_value_limit("the value", limits().value_bytes_max), raw, true);
     // A value that no NUL ends may have lost its tail with a broken pipe: never store it.
     if (!value->delimited) return bad("the input ends within a value", raw);
     return checked(KeyValue{.key = key_, .value = value->bytes}, raw);
   }
 
   std::string key_;
+  bool skips_value_ = false;  // The last key was too long.
 };
 
 /// A format of one record a line, as any editor or spreadsheet saves lines: they may end in CR LF,
@@ -122,8 +121,10 @@ class LineReader : public ScanningReader {
       if (!line) return std::nullopt;
       ++place_;
       const BytesView text = bare(line->bytes);
-      if (is_blank(text)) continue;
-      KV_TRY(check_shape(text, *line));
+      // Only the start of a line that is too long is known, so it is never passed over.
+      const bool blank = is_blank(text);
+      if (blank && !line->too_long) continue;
+      if (!blank) KV_TRY(check_shape(text, *line));
       if (line->too_long) {
         const auto over = options_.keys_only ? over_limit : over_value_limit;
         return bad(over("the line", record_bytes_max_), text, true);

@@ -1,5 +1,6 @@
 #include "libkv/cli/settings_file.h"
 
+#include <algorithm>
 #include <optional>
 
 #include <toml++/toml.h>
@@ -10,6 +11,43 @@ namespace kv {
 namespace {
 
 constexpr size_t kFileBytesMax = 1 << 20;
+
+/// Returns the position behind the string that begins at `at`.
+size_t end_of_string(std::string_view toml, size_t at) {
+  const char quote = toml[at];
+  const bool is_long = toml.substr(at, 3) == std::string(3, quote);
+  const std::string end(is_long ? 3 : 1, quote);
+  for (at += end.size(); at < toml.size(); ++at) {
+    if (toml[at] == '\\' && quote == '"') {
+      ++at;
+    } else if (toml.substr(at, end.size()) == end) {
+      // Up to two more quotes may stand before the end of a long string.
+      return is_long ? std::min(toml.find_first_not_of(quote, at), toml.size()) : at + 1;
+    }
+  }
+  return toml.size();
+}
+
+/// toml++ walks nested tables by recursion, and limits only the nesting of brackets. Each dot in a
+/// key is one more table.
+Status check_dots(std::string_view toml, const std::string& path) {
+  constexpr size_t kDotsMax = 1000;
+  size_t dots = 0;
+  for (size_t at = 0; (at = toml.find_first_of(".#\"'", at)) != std::string_view::npos;) {
+    if (toml[at] == '#') {
+      at = toml.find('\n', at);
+    } else if (toml[at] != '.') {
+      at = end_of_string(toml, at);
+    } else if (++dots <= kDotsMax) {
+      ++at;
+    } else {
+      const auto line = 1 + std::ranges::count(toml.substr(0, at), '\n');
+      return fail(ErrorKind::invalid,
+                  path + ":" + std::to_string(line) + ": a key has too many dots: see kv.toml(5)");
+    }
+  }
+  return {};
+}
 
 // Reads one parsed document into a list.
 class Reader {
@@ -126,6 +164,7 @@ class Reader {
 }  // namespace
 
 Result<std::vector<FileSetting>> parse_settings(std::string_view toml, const std::string& path) {
+  KV_TRY(check_dots(toml, path));
   try {
     return Reader(path).read(toml::parse(toml));
   } catch (const toml::parse_error& error) {

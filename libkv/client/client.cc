@@ -98,6 +98,8 @@ void Client::send(uint64_t number, ClientActions::ToCoordinator&& to) {
 
 void Client::gather(uint64_t number, size_t endpoint, const ClientMessage& message) {
   gathered_[endpoint].push_back(number);
+  if (measure_at_ == Instant::max() && links_[endpoint].is_tcp())
+    measure_at_ = clock_.now() + LinkMeter::kInterval;
   std::visit([&](const auto& m) { links_[endpoint].gather(m); }, message);
 }
 
@@ -206,7 +208,7 @@ void Client::add_awaited(std::vector<pollfd>* awaited) const {
 }
 
 void Client::wait(Duration limit, int also) {
-  const Instant wake = std::min(clock_.now() + limit, next_wake_);
+  const Instant wake = std::min(clock_.now() + limit, next_wake());
   std::vector<pollfd> waited;
   add_awaited(&waited);
   if (also >= 0) waited.push_back({also, POLLIN, 0});
@@ -296,8 +298,25 @@ void Client::on_reply(msg::RequestId id, ClientReply&& reply) {
   });
 }
 
+/// Requests do not time out while their connection moves a long frame.
+void Client::measure_links(Instant now) {
+  measure_at_ = requests_.size() > 0 ? now + LinkMeter::kInterval : Instant::max();
+  for (size_t endpoint = 0; endpoint < links_.size(); ++endpoint) {
+    const Instant end = links_[endpoint].measure(now);
+    if (end <= now) continue;
+    for (const uint64_t number : requests_.numbers()) {
+      Request& request = requests_.at(number);
+      if (request.held || request.reply) continue;
+      ClientActions actions;
+      request.machine.on_transfer(endpoint, end, &actions);
+      perform(number, std::move(actions));
+    }
+  }
+}
+
 void Client::tick() {
   const Instant now = clock_.now();
+  if (now >= measure_at_) measure_links(now);
   if (now < next_wake_) return;
   next_wake_ = Instant::max();
   std::vector<uint64_t> due;

@@ -14,6 +14,7 @@
 // Not thread-safe.
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -68,7 +69,7 @@ class Client {
   /// Adds the descriptors that turn() would wait for, so that one poll can serve several clients.
   /// A turn is due when one of them is ready, and at next_wake().
   void add_awaited(std::vector<pollfd>* awaited) const;
-  Instant next_wake() const { return next_wake_; }
+  Instant next_wake() const { return std::min(next_wake_, measure_at_); }
   /// Sends what was started, and neither reads nor waits. It may end a request whose send fails.
   void flush();
 
@@ -127,6 +128,7 @@ class Client {
   void on_reply(msg::RequestId id, ClientReply&& reply);
   template <typename Tell>
   void tell(msg::RequestId id, Tell&& tell);
+  void measure_links(Instant now);
   void tick();
   void tick(uint64_t number, Instant now);
   template <typename Reply, typename Asked>
@@ -144,7 +146,8 @@ class Client {
   std::vector<CoordinatorLink> links_;           ///< By endpoint.
   std::vector<std::vector<uint64_t>> gathered_;  ///< Requests that were not written yet; the same.
   NumberedTable<Request> requests_;
-  Instant next_wake_ = Instant::max();  ///< No request is to be woken before.
+  Instant next_wake_ = Instant::max();   ///< No request is to be woken before.
+  Instant measure_at_ = Instant::max();  ///< Set while requests are in flight over TCP.
 };
 
 }  // namespace kv

@@ -18,8 +18,14 @@ Status CoordinatorLink::reach() {
   auto begun = ZmtpConnection::begin(endpoint_, clock_, {.curve = keys_});
   if (!begun) return failed(begun.error());
   link_ = std::move(*begun);
-  begun_ = now;
+  begun_ = looked_up_at_ = now;
   return {};
+}
+
+Error CoordinatorLink::silence() const {
+  const bool is_looking_up = link_ && link_->is_looking_up();
+  return {ErrorKind::unavailable,
+          endpoint_ + ": " + (is_looking_up ? kLateLookup : "no answer in time")};
 }
 
 bool CoordinatorLink::is_hopeful() const {
@@ -36,10 +42,11 @@ bool CoordinatorLink::is_hung_up() const {
 
 Result<bool> CoordinatorLink::advance() {
   if (!is_connecting()) return false;
+  if (link_->is_looking_up()) looked_up_at_ = clock_.now();
   const Result<bool> done = link_->advance();
   if (!done && try_next_key()) return false;
   if (!done) return failed(done.error());
-  if (!*done && clock_.now() >= begun_ + kConnectTimeout) return failed(silence());
+  if (!*done && clock_.now() >= looked_up_at_ + kConnectTimeout) return failed(silence());
   is_open_ = *done;
   if (is_open_) {
     why_.reset();

@@ -44,7 +44,7 @@ class CoordinatorLink {
   /// Whether asking here may well be answered: it is open, or neither silent nor in its pause.
   bool is_hopeful() const;
   /// What is said of one that was not waited for any longer.
-  Error silence() const { return {ErrorKind::unavailable, endpoint_ + ": no answer in time"}; }
+  Error silence() const;
   /// Goes on with connecting. True: it has just become open.
   Result<bool> advance();
 
@@ -56,6 +56,10 @@ class CoordinatorLink {
   /// The same, but the next flush() reports a failure.
   void write_ahead();
   Result<std::optional<Frame>> try_receive();
+
+  bool is_tcp() const { return link_ && link_->is_tcp(); }
+  /// Returns until when it is busy with a long frame. Call it about ten times a second.
+  Instant measure(Instant now) { return is_open_ ? link_->measure(now).busy_until : Instant(); }
 
   /// What to wait for; nothing if it is closed.
   std::optional<pollfd> awaited() const;
@@ -74,6 +78,7 @@ class CoordinatorLink {
   Status written_;  ///< Of the last write to this connection.
   bool is_open_ = false;
   Instant begun_{};           ///< Connecting.
+  Instant looked_up_at_{};    ///< The resolver may take as long as the requests wait.
   Instant pause_end_{};       ///< After a failure to connect.
   Duration pause_{};          ///< The last one; doubles.
   std::optional<Error> why_;  ///< The last such failure, until it is open again.

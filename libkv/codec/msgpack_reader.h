@@ -1,5 +1,9 @@
 // Reads msgpack from hostile bytes without copying them.
 //
+// msgpack-cxx writes all messages and reads the free-form reports. Requests are read here, because
+// its unpack() first builds a tree of objects in a zone and then converts it. For an array of five
+// fields that takes 109 ns against 15 ns here (tests/bench/msgpack_bench.cc).
+//
 // Every read checks its bounds and its kind. A count is checked against the bytes that remain, so
 // that a message of five bytes cannot ask for 100 GB; nesting is limited. The first error sticks:
 // from then on every read gives zero, nothing or an empty view and no bytes are consumed, so a
@@ -74,6 +78,9 @@ class MsgpackReader {
   bool at_end() const { return at_ == end_; }
   size_t remaining() const { return static_cast<size_t>(end_ - at_); }
   size_t offset() const { return static_cast<size_t>(at_ - begin_); }
+  /// For another parser: the bytes that are left, none after an error; and how many it has taken.
+  BytesView rest() const { return ok() ? BytesView(at_, remaining()) : BytesView(); }
+  void advance(size_t bytes) { at_ += bytes; }
   /// The caller has found a value to be wrong. Keeps an earlier error.
   void refuse() { stop(State::damaged); }
 

@@ -1,6 +1,7 @@
 #include "libkv/codec/msgpack_writer.h"
 
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <cstring>
 #include <utility>
@@ -11,12 +12,18 @@
 namespace kv {
 
 namespace {
-constexpr uint64_t kLengthMax = 0xffff'ffff;  // Of the format.
-constexpr size_t kAheadBytes = 512;           // The buffer is lengthened in such steps.
+
+constexpr size_t kAheadBytes = 512;  // The buffer is lengthened in such steps.
 constexpr size_t kKeptBytesMax = 64u << 10;
+
+uint32_t length_of(size_t size) {
+  KV_ASSERT(size <= UINT32_MAX);  // The format has no longer one.
+  return static_cast<uint32_t>(size);
+}
+
 }  // namespace
 
-void MsgpackWriter::grow(size_t bytes) {
+[[gnu::noinline]] void MsgpackWriter::grow(size_t bytes) {
   const size_t needed = size_ + bytes;
   const size_t wanted = needed + kAheadBytes;
   buffer_.resize(needed <= buffer_.capacity() ? std::min(wanted, buffer_.capacity()) : wanted);
@@ -43,80 +50,37 @@ void MsgpackWriter::encoded(BytesView value) {
   size_ += value.size();
 }
 
-inline void MsgpackWriter::number(unsigned lead, uint64_t value, unsigned width) {
-  static_assert(std::endian::native == std::endian::little);
-  if (buffer_.size() - size_ <= sizeof(value)) grow(1 + sizeof(value));
-  char* const at = buffer_.data() + size_;
-  size_ += 1 + width;
-  *at = static_cast<char>(lead);
-  store_word(at + 1, __builtin_bswap64(value << (64 - 8 * width)));
+[[gnu::flatten]] void MsgpackWriter::long_unsigned(uint64_t value) {
+  Packer(*this).pack_uint64(value);
 }
 
-void MsgpackWriter::long_unsigned(uint64_t value) {
-  if (value <= 0xff) {
-    number(0xcc, value, 1);
-  } else if (value <= 0xffff) {
-    number(0xcd, value, 2);
-  } else if (value <= 0xffff'ffff) {
-    number(0xce, value, 4);
-  } else {
-    number(0xcf, value, 8);
-  }
+[[gnu::flatten]] void MsgpackWriter::integer(int64_t value) {
+  Packer(*this).pack_int64(value);
 }
 
-void MsgpackWriter::negative_integer(int64_t value) {
-  const auto bits = static_cast<uint64_t>(value);
-  if (value >= -32) {
-    byte(static_cast<unsigned>(bits & 0xff));
-  } else if (value >= INT8_MIN) {
-    number(0xd0, bits, 1);
-  } else if (value >= INT16_MIN) {
-    number(0xd1, bits, 2);
-  } else if (value >= INT32_MIN) {
-    number(0xd2, bits, 4);
-  } else {
-    number(0xd3, bits, 8);
-  }
-}
-
+/// The packer of msgpack-cxx 4 writes a whole number as an integer, which would change its type.
 void MsgpackWriter::real(double value) {
-  uint64_t bits = 0;
-  static_assert(sizeof(bits) == sizeof(value));
-  std::memcpy(&bits, &value, sizeof(bits));
-  number(0xcb, bits, 8);
+  std::array<char, 1 + sizeof(value)> bytes = {'\xcb'};
+  store_big_endian(bytes.data() + 1, std::bit_cast<uint64_t>(value));
+  write(bytes.data(), bytes.size());
 }
 
-void MsgpackWriter::text(BytesView value) {
-  const size_t size = value.size();
-  KV_ASSERT(size <= kLengthMax);
-  if (size < 32) {
-    byte(0xa0 | static_cast<unsigned>(size));
-  } else if (size <= 0xff) {
-    number(0xd9, size, 1);
-  } else if (size <= 0xffff) {
-    number(0xda, size, 2);
-  } else {
-    number(0xdb, size, 4);
-  }
+[[gnu::flatten]] void MsgpackWriter::text(BytesView value) {
+  Packer(*this).pack_str(length_of(value.size()));
   encoded(value);
 }
 
-void MsgpackWriter::bytes(BytesView value) {
-  const size_t size = value.size();
-  KV_ASSERT(size <= kLengthMax);
-  if (size <= 0xff) {
-    number(0xc4, size, 1);
-  } else if (size <= 0xffff) {
-    number(0xc5, size, 2);
-  } else {
-    number(0xc6, size, 4);
-  }
+[[gnu::flatten]] void MsgpackWriter::bytes(BytesView value) {
+  Packer(*this).pack_bin(length_of(value.size()));
   encoded(value);
 }
 
-void MsgpackWriter::long_count(unsigned lead, size_t count) {
-  KV_ASSERT(count <= kLengthMax);
-  count <= 0xffff ? number(lead, count, 2) : number(lead + 1, count, 4);
+[[gnu::flatten]] void MsgpackWriter::array(size_t count) {
+  Packer(*this).pack_array(length_of(count));
+}
+
+void MsgpackWriter::map(size_t count) {
+  Packer(*this).pack_map(length_of(count));
 }
 
 }  // namespace kv

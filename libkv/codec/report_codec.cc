@@ -1,5 +1,14 @@
 #include "libkv/codec/report_codec.h"
 
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <msgpack/null_visitor.hpp>
+#include <msgpack/parse.hpp>
+#include <msgpack/unpack.hpp>
+
 #include "libkv/base/assert.h"
 #include "libkv/base/limits.h"
 
@@ -35,72 +44,90 @@ void encode_report(const Report& report, MsgpackWriter& writer) {
 
 namespace {
 
-// Reads a tree within a budget of values, as each takes far more memory than its bytes.
-class ReportParser {
+/// Builds a report from the events of msgpack-cxx's parser, which stops when one returns false. It
+/// has a budget of values, as each takes far more memory than its bytes.
+class ReportBuilder : public msgpack::null_visitor {
  public:
-  explicit ReportParser(MsgpackReader& reader) : reader_(reader) {}
+  Report take() { return std::move(root_); }
 
-  Report value(size_t depth) {
-    if (depth > limits::nesting_max || budget_ == 0) {
-      reader_.refuse();
-      return {};
-    }
-    --budget_;
-    switch (reader_.next()) {
-      case MsgpackReader::Kind::nil:
-        reader_.try_nil();
-        return {};
-      case MsgpackReader::Kind::boolean:
-        return reader_.boolean();
-      case MsgpackReader::Kind::unsigned_integer:
-        return reader_.unsigned_integer();
-      case MsgpackReader::Kind::negative_integer:
-        return reader_.integer();
-      case MsgpackReader::Kind::real:
-        return reader_.real();
-      case MsgpackReader::Kind::text:
-        return reader_.text();
-      case MsgpackReader::Kind::array:
-        return array(depth);
-      case MsgpackReader::Kind::map:
-        return object(depth);
-      default:
-        reader_.refuse();
-        return {};
-    }
+  bool visit_nil() { return add({}); }
+  bool visit_boolean(bool value) { return add(value); }
+  bool visit_positive_integer(uint64_t value) { return add(value); }
+  bool visit_negative_integer(int64_t value) { return add(value); }
+  bool visit_float32(float value) { return add(static_cast<double>(value)); }
+  bool visit_float64(double value) { return add(value); }
+  bool visit_str(const char* data, uint32_t size) {
+    if (!expects_name()) return add(BytesView(data, size));
+    open_.back().name = BytesView(data, size);
+    return true;
   }
+  static bool visit_bin(const char* /*data*/, uint32_t /*size*/) { return false; }
+  static bool visit_ext(const char* /*data*/, uint32_t /*size*/) { return false; }
+  bool start_array(uint32_t /*count*/) { return begin(Report::array()); }
+  bool end_array() { return end(); }
+  /// Report::set() is linear in the members, so their number is limited.
+  bool start_map(uint32_t count) { return count <= kMembersMax && begin(Report::object()); }
+  bool end_map() { return end(); }
 
  private:
-  Report array(size_t depth) {
-    Report report = Report::array();
-    const size_t count = reader_.array();
-    for (size_t i = 0; i < count && reader_.ok(); ++i) report.append(value(depth + 1));
-    return report;
-  }
+  static constexpr size_t kMembersMax = 4096;
+  struct Open {
+    Report container;
+    std::optional<BytesView> name;  ///< Of the member whose value comes next.
+  };
 
-  Report object(size_t depth) {
-    Report report = Report::object();
-    // set() is linear in the members, so their number is limited: no reply has nearly as many.
-    constexpr size_t kMembersMax = 4096;
-    const size_t count = reader_.map(kMembersMax);
-    for (size_t i = 0; i < count && reader_.ok(); ++i) {
-      const BytesView name = reader_.text();
-      report.set(name, value(depth + 1));
-      if (report.members().size() != i + 1) reader_.refuse();  // A name came twice.
+  bool expects_name() const {
+    return !open_.empty() && open_.back().container.kind() == Report::Kind::object &&
+           !open_.back().name;
+  }
+  bool admit() {
+    return !expects_name() && open_.size() <= limits::nesting_max &&
+           ++values_ <= limits::report_values_max;
+  }
+  bool add(Report value) { return admit() && place(std::move(value)); }
+  bool begin(Report container) {
+    if (!admit()) return false;
+    open_.push_back({std::move(container), {}});
+    return true;
+  }
+  bool end() {
+    Report container = std::move(open_.back().container);
+    open_.pop_back();
+    return place(std::move(container));
+  }
+  /// Returns false if a name came twice.
+  bool place(Report value) {
+    if (open_.empty()) {
+      root_ = std::move(value);
+      return true;
     }
-    return report;
+    auto& [container, name] = open_.back();
+    if (!name) {
+      container.append(std::move(value));
+      return true;
+    }
+    const size_t before = container.members().size();
+    container.set(*std::exchange(name, std::nullopt), std::move(value));
+    return container.members().size() > before;
   }
 
-  MsgpackReader& reader_;
-  size_t budget_ = limits::report_values_max;
+  Report root_;
+  std::vector<Open> open_;
+  size_t values_ = 0;
 };
 
 }  // namespace
 
 Report decode_report(MsgpackReader& reader) {
-  Report report = ReportParser(reader).value(0);
-  if (!reader.ok()) return {};
-  return report;
+  const BytesView bytes = reader.rest();
+  ReportBuilder builder;
+  size_t taken = 0;
+  if (bytes.empty() || !msgpack::parse(bytes.data(), bytes.size(), taken, builder)) {
+    reader.refuse();
+    return {};
+  }
+  reader.advance(taken);
+  return builder.take();
 }
 
 }  // namespace kv

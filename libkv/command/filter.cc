@@ -98,16 +98,15 @@ Result<std::string> converse(const Filter& filter, Descriptor to, Descriptor fro
   }
 }
 
-Status wait_for(pid_t process) {
+Status wait_for(pid_t process, const std::string& name) {
   int status = 0;
   while (::waitpid(process, &status, 0) < 0)
     if (errno != EINTR) return cannot("the filter", errno);
   if (WIFSIGNALED(status))
-    return fail(ErrorKind::io,
-                "the filter was ended by signal " + std::to_string(WTERMSIG(status)));
+    return fail(ErrorKind::io, name + " was ended by signal " + std::to_string(WTERMSIG(status)));
   if (WEXITSTATUS(status) != 0)
     return fail(ErrorKind::io,
-                "the filter ended with exit code " + std::to_string(WEXITSTATUS(status)));
+                name + " ended with exit code " + std::to_string(WEXITSTATUS(status)));
   return {};
 }
 
@@ -122,7 +121,7 @@ Result<std::string> run_filter(const Filter& filter, BytesView input) {
   from.writer.close();
   Result<std::string> output =
       converse(filter, std::move(to.writer), std::move(from.reader), input);
-  const Status ended = wait_for(process);
+  const Status ended = wait_for(process, filter.name);
   if (output && !ended) return fail(ended.error());
   return output;
 }

@@ -14,6 +14,7 @@ struct Filter {
   std::string command;                      ///< Given to sh -c.
   std::vector<std::string> arguments = {};  ///< Its "$@".
   size_t output_bytes_max = 0;
+  std::string name = "the filter";  ///< For the message that it has failed.
 };
 
 /// The filter's output for `input`, which it need not read to the end. Its stderr is this

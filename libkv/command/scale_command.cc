@@ -156,7 +156,7 @@ class Scaling {
       if (options_.once && is_over && counts_.empty())
         return fail(looked ? ErrorKind::unavailable : looked.error().kind,
                     "no member has told its load");
-      if (options_.once && !retiring_ && is_over) return ExitCode::done;
+      if (options_.once && !retiring_ && is_over) return outcome_;
       const Duration pause = std::max<Duration>(next - session_.clock().now(), 1ms);
       ::poll(nullptr, 0, static_cast<int>(pause / 1ms));
     }
@@ -166,7 +166,7 @@ class Scaling {
   Status look() {
     KV_ASSIGN(HeldMap held, held_map(session_));
     if (held.map.epoch < changed_) return {};  // That coordinator has not heard of the last change.
-    KV_TRY(let_go(held.map));
+    KV_TRY(noted(let_go(held.map)));
     ScaleSample sample;
     const bool is_first = counts_.empty();
     measure(held.map, &sample);
@@ -184,7 +184,12 @@ class Scaling {
                         : decision.what == What::shrink ? shrink(std::move(held), &decision)
                                                         : Status();
     told_ = tell(line_of(sample, decision, options_.json));
-    return done;
+    return noted(done);
+  }
+
+  Status noted(const Status& step) {
+    if (!step) outcome_ = exit_code_of(step.error().kind);
+    return step;
   }
 
   /// Runs the hook that takes a member's machine away, once no partition lists the member.
@@ -318,8 +323,13 @@ class Scaling {
   Status run_hook(const std::string& name, const std::string& member) {
     if (!has_hook(name)) return {};
     if (!options_.hooks) KV_TRY(check_trusted(hooks_ + "/" + name, session_.settings().file));
+    // A hook without the permission to execute is run by the program of its #! line, or by sh.
+    const char* const command = R"(test -x "$1" && exec "$@"
+      IFS= read -r first <"$1"
+      case $first in '#!'*) exec ${first#??} "$@" ;; *) exec sh "$@" ;; esac)";
+    const std::string path = hooks_ + "/" + name;
     const auto output = run_filter(
-        {"exec \"$0\" \"$@\"", {hooks_ + "/" + name, member}, limits::value_bytes_max_default}, "");
+        {command, {path, member}, limits::value_bytes_max_default, "the hook " + path}, "");
     if (!output) return fail(output.error());
     return {};
   }
@@ -336,6 +346,7 @@ class Scaling {
   std::optional<MemberNumber> retiring_;  ///< Came to stand by, and has partitions yet.
   Instant looked_at_{};
   bool told_ = true;
+  ExitCode outcome_ = ExitCode::done;  ///< For --once: of the last hook or change that failed.
 };
 
 Result<ExitCode> run(ScaleOptions options, const ClientFlags& flags, const Messages& messages) {

@@ -60,7 +60,8 @@ tl::unexpected<Error> cannot_bind(const std::string& endpoint, int code) {
   ErrorKind kind = ErrorKind::io;
   if (code == EADDRINUSE) kind = ErrorKind::locked;
   if (code == EACCES || code == EPERM) kind = ErrorKind::denied;
-  if (code == EADDRNOTAVAIL || code == ENODEV || code == EINVAL) kind = ErrorKind::invalid;
+  if (code == EADDRNOTAVAIL || code == ENODEV) kind = ErrorKind::unavailable;
+  if (code == EINVAL) kind = ErrorKind::invalid;
   return fail(kind, "cannot bind " + endpoint + ": " + zmq_strerror(code));
 }
 

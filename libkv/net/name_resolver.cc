@@ -1,5 +1,6 @@
 #include "libkv/net/name_resolver.h"
 
+#include <algorithm>
 #include <condition_variable>
 #include <map>
 #include <mutex>
@@ -27,33 +28,38 @@ std::string address_text(const sockaddr& address) {
   return text;
 }
 
-std::optional<std::string> look_up_host(const std::string& host) {
+std::vector<std::string> look_up_host(const std::string& host) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
-  if (::getaddrinfo(host.c_str(), nullptr, &hints, &found) != 0 || found == nullptr)
-    return std::nullopt;
-  const std::string address = address_text(*found->ai_addr);
+  if (::getaddrinfo(host.c_str(), nullptr, &hints, &found) != 0) return {};
+  std::vector<std::string> addresses;
+  for (const addrinfo* each = found; each != nullptr; each = each->ai_next) {
+    const std::string address = address_text(*each->ai_addr);
+    // A link-local address needs an interface, which endpoints cannot name.
+    const bool is_usable = !address.empty() && !address.starts_with("fe80:");
+    if (is_usable && std::ranges::count(addresses, address) == 0) addresses.push_back(address);
+  }
   ::freeaddrinfo(found);
-  return address.empty() ? std::nullopt : std::optional(address);
+  return addresses;
 }
 
-/// Both threads use this, under one lock.
+/// All threads use this, under one lock.
 struct NameResolver::Shared {
   Settings settings;
   Descriptor event;
   std::mutex mutex;
   std::condition_variable changed;
   struct Host {
-    std::string address;  ///< As it was told last.
-    Steady::time_point due;
+    std::vector<std::string> addresses;  ///< As they were told last.
+    Steady::time_point due;              ///< Never, while it is being looked up.
   };
   std::map<std::string, Host> hosts;
-  std::vector<std::pair<std::string, std::string>> news;
+  News news;
   bool ended = false;
 
-  void tell(const std::string& host, const std::string& address) {
-    news.emplace_back(host, address);
+  void tell(const std::string& host, const std::vector<std::string>& addresses) {
+    news.emplace_back(host, addresses);
     const uint64_t one = 1;
     (void)!::write(event.get(), &one, sizeof one);
   }
@@ -63,22 +69,24 @@ NameResolver::NameResolver(Settings settings) : shared_(std::make_shared<Shared>
   shared_->settings = std::move(settings);
   shared_->event = Descriptor(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
   KV_ASSERT(shared_->event.get() >= 0);
-  std::thread([shared = shared_] { run(shared); }).detach();
 }
 
 NameResolver::~NameResolver() {
   const std::lock_guard lock(shared_->mutex);
   shared_->ended = true;
-  shared_->changed.notify_one();
+  shared_->changed.notify_all();
 }
 
 void NameResolver::watch(const std::string& host) {
   const std::lock_guard lock(shared_->mutex);
   const auto [known, is_new] = shared_->hosts.try_emplace(host);
   if (is_new) {
-    shared_->changed.notify_one();
-  } else if (!known->second.address.empty()) {
-    shared_->tell(host, known->second.address);
+    // One slow lookup must not hold up the other names.
+    constexpr size_t kThreadsMax = 16;
+    if (threads_++ < kThreadsMax) std::thread([shared = shared_] { run(shared); }).detach();
+    shared_->changed.notify_all();
+  } else if (!known->second.addresses.empty()) {
+    shared_->tell(host, known->second.addresses);
   }
 }
 
@@ -86,7 +94,7 @@ int NameResolver::fd() const {
   return shared_->event.get();
 }
 
-std::vector<std::pair<std::string, std::string>> NameResolver::take() {
+NameResolver::News NameResolver::take() {
   const std::lock_guard lock(shared_->mutex);
   uint64_t count = 0;
   (void)!::read(fd(), &count, sizeof count);
@@ -99,24 +107,27 @@ void NameResolver::run(const std::shared_ptr<Shared>& shared) {
     auto next = shared->hosts.begin();
     for (auto host = shared->hosts.begin(); host != shared->hosts.end(); ++host)
       if (host->second.due < next->second.due) next = host;
-    if (next == shared->hosts.end()) {
+    if (next == shared->hosts.end() || next->second.due == Steady::time_point::max()) {
       shared->changed.wait(lock);
       continue;
     }
     if (next->second.due > Steady::now()) {
-      shared->changed.wait_until(lock, next->second.due);
+      const Steady::time_point due = next->second.due;
+      shared->changed.wait_until(lock, due);
       continue;
     }
     const std::string name = next->first;
+    next->second.due = Steady::time_point::max();
     lock.unlock();
-    const std::optional<std::string> address = shared->settings.lookup(name);
+    const std::vector<std::string> addresses = shared->settings.lookup(name);
     lock.lock();
     Shared::Host& host = shared->hosts[name];
-    host.due =
-        Steady::now() + (address ? shared->settings.interval : shared->settings.retry_interval);
-    if (!address || *address == host.address) continue;
-    host.address = *address;
-    shared->tell(name, *address);
+    const Settings& settings = shared->settings;
+    host.due = Steady::now() + (addresses.empty() ? settings.retry_interval : settings.interval);
+    // Name servers rotate the addresses; their order is no news.
+    if (addresses.empty() || std::ranges::is_permutation(addresses, host.addresses)) continue;
+    host.addresses = addresses;
+    shared->tell(name, addresses);
   }
 }
 

@@ -16,8 +16,8 @@ bool is_local(const Endpoint& endpoint) {
 
 }  // namespace
 
-Status NetTransport::bind(const Endpoint& endpoint) {
-  return is_local(endpoint) ? local_.bind(endpoint) : zmq_.bind(endpoint);
+Status NetTransport::bind(const Endpoint& endpoint, std::optional<ListenPlan> plan) {
+  return is_local(endpoint) ? local_.bind(endpoint) : zmq_.bind(endpoint, std::move(plan));
 }
 
 PeerId NetTransport::connect(const Endpoint& endpoint) {

@@ -1,5 +1,5 @@
 // A daemon's Transport: what stays on this host (ipc) goes by LocalTransport, everything else by
-// libzmq, which brings heartbeats, names and encryption. Which it is, the endpoint says; both speak
+// libzmq, with names and encryption. Which it is, the endpoint says; both speak
 // the same protocol.
 //
 // Threading: one thread, the loop's.
@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
 #include "libkv/net/local_transport.h"
 #include "libkv/net/zmq_transport.h"
@@ -23,8 +24,8 @@ class NetTransport final : public Transport {
   NetTransport(Poller& poller, Clock& clock, const NetOptions& options = {})
       : zmq_(poller, options), local_(poller, clock, options) {}
 
-  /// Listens on `endpoint` too; errors as those of the two.
-  Status bind(const Endpoint& endpoint);
+  /// Listens on `endpoint` too; `plan` and errors are as those of the two.
+  Status bind(const Endpoint& endpoint, std::optional<ListenPlan> plan = {});
 
   /// Hangs up once what was sent is written. Peers hear of it now, and not when the process has
   /// ended: as little as can be is under way to it then. The loop turns no more.
@@ -37,6 +38,9 @@ class NetTransport final : public Transport {
   void disconnect(PeerId peer) override;
   bool send(PeerId peer, Frame frame) override;
   size_t unsent_bytes(PeerId peer) const override;
+  // A peer on this host is none of libzmq's, and so has nothing to measure.
+  size_t bytes_on_the_way(PeerId peer) const override { return zmq_.bytes_on_the_way(peer); }
+  LinkState measure(PeerId peer, Instant now) override { return zmq_.measure(peer, now); }
   bool is_away(PeerId peer) const override;
   bool is_dead(PeerId peer) const override;
   std::string key_of(PeerId peer) const override;

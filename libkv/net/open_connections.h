@@ -1,62 +1,72 @@
-// The open connections of each address, so that one host cannot have them all, and those of
-// strangers: libzmq takes every connection, and tells neither how much it has sent before it showed
-// a key, nor which it is that has shown one. Pure.
+// Decides which incoming TCP connections must be closed. libzmq accepts every connection, and
+// reads an unfinished message of any length.
+//
+// - One address has a share of the connections, and all have a limit together. At that limit a new
+//   connection takes the place of one that has sent no message yet: first of its own address, and
+//   the oldest first. So a flood of connections displaces itself, and members still get in.
+// - A *stranger* may send no more than a handshake. libzmq does not say which connection has shown
+//   a key, so a connection is a stranger until one of its address has.
+// - Unfinished messages have a limit together. Above it the largest are cut off.
+//
+// Pure. Not thread-safe.
 #pragma once
 
+#include <cstdint>
+#include <functional>
+#include <map>
 #include <string>
 #include <unordered_map>
 #include <unordered_set>
+#include <vector>
+
+#include "libkv/net/net_options.h"
 
 namespace kv {
 
 class OpenConnections {
  public:
-  OpenConnections(size_t per_address_max, size_t all_max)
-      : per_address_max_(per_address_max), all_max_(all_max) {}
+  /// `options` must outlive it.
+  explicit OpenConnections(const NetOptions& options) : options_(options) {}
 
-  /// `descriptor` was accepted from `address`. False: that is one too many.
-  bool open(int descriptor, const std::string& address) {
-    close(descriptor);  // Its end was not heard of.
-    Address& from = per_address_[address];
-    const bool is_full = addresses_.size() >= all_max_ || from.open >= per_address_max_;
-    ++from.open;
-    from.strangers.insert(descriptor);
-    addresses_.emplace(descriptor, address);
-    return !is_full;
-  }
-  void close(int descriptor) {
-    const auto known = addresses_.find(descriptor);
-    if (known == addresses_.end()) return;
-    const auto from = per_address_.find(known->second);
-    from->second.strangers.erase(descriptor);
-    if (--from->second.open == 0) per_address_.erase(from);
-    addresses_.erase(known);
-  }
-  bool has(int descriptor) const { return addresses_.contains(descriptor); }
-  /// One of the address has shown a key: it may be any of those open now.
-  void let_in(const std::string& address) {
-    const auto from = per_address_.find(address);
-    if (from != per_address_.end()) from->second.strangers.clear();
-  }
-  /// It was turned away, and is open until libzmq has closed it.
-  void dismiss(int descriptor) {
-    const auto known = addresses_.find(descriptor);
-    if (known != addresses_.end()) per_address_.at(known->second).strangers.erase(descriptor);
-  }
-  template <typename Visit>
-  void for_each_stranger(const Visit& visit) const {
-    for (const auto& [address, from] : per_address_)
-      for (const int descriptor : from.strangers) visit(descriptor, address);
-  }
+  void open(int descriptor, const std::string& address);
+  void close(int descriptor);
+  /// True until close(), also for one that is to be closed.
+  bool has(int descriptor) const { return connections_.contains(descriptor); }
+  size_t size() const { return connections_.size(); }
+  /// A connection of this address has shown a key.
+  void let_in(const std::string& address);
+  /// A whole message has come, which took at most so many bytes on the wire.
+  void on_message(int descriptor, uint64_t bytes);
+  /// Judges what the connections have received so far. Without keys nobody is a stranger.
+  void look(const std::function<uint64_t(int descriptor)>& received_bytes, bool has_keys);
+  /// Returns the open connections that were dismissed since the last call.
+  std::vector<int> take_dismissed();
 
  private:
+  using ByAge = std::map<uint64_t, int>;
+  struct Connection {
+    std::string address;
+    uint64_t number = 0;          ///< Rises with each connection.
+    uint64_t finished_bytes = 0;  ///< Of whole messages.
+    bool has_spoken = false;
+    bool is_dismissed = false;
+  };
   struct Address {
     size_t open = 0;
-    std::unordered_set<int> strangers;
+    uint64_t let_in_up_to = 0;  ///< Connections with higher numbers are strangers.
+    ByAge silent;
   };
-  const size_t per_address_max_, all_max_;
-  std::unordered_map<int, std::string> addresses_;
-  std::unordered_map<std::string, Address> per_address_;
+  void dismiss(int descriptor);
+  void release(const Connection& connection);
+
+  const NetOptions& options_;
+  uint64_t last_number_ = 0;
+  std::unordered_map<int, Connection> connections_;
+  // These three leave out the dismissed connections.
+  size_t open_ = 0;
+  std::unordered_map<std::string, Address> addresses_;
+  ByAge silent_;
+  std::unordered_set<int> to_close_;
 };
 
 }  // namespace kv

@@ -1,22 +1,22 @@
 #include "libkv/net/zmq_door.h"
 
 #include <algorithm>
-#include <cerrno>
+#include <array>
 #include <utility>
 
-#include <linux/tcp.h>
-#include <netinet/in.h>
 #include <sys/socket.h>
+
+#include "libkv/zmtp/tcp_state.h"
 
 namespace kv {
 
 namespace {
 
-constexpr const char* kMember = "member";
+constexpr std::string_view kMember = "member";
 /// Not in every zmq.h: without it libzmq lets everybody in if nobody answers at the door.
-constexpr int kZapEnforceDomain = 93;
+constexpr zmq::sockopt::integral_option<93, int, true> kZapEnforceDomain;
 constexpr const char* kQuestionsEndpoint = "inproc://zeromq.zap.01";
-constexpr const char* kArrivalsEndpoint = "inproc://arrivals";
+/// Each further thousand connections add as much, since a look costs a system call for each.
 constexpr Duration kLookInterval = 100ms;
 
 std::string peer_address(int descriptor) {
@@ -26,83 +26,82 @@ std::string peer_address(int descriptor) {
   return ::getpeername(descriptor, &address, &size) == 0 ? address_text(address) : "";
 }
 
-uint64_t received_bytes(int descriptor) {
-  tcp_info info{};
-  socklen_t size = sizeof info;
-  return ::getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, &info, &size) == 0
-             ? info.tcpi_bytes_received
-             : 0;
-}
-
 }  // namespace
-
-ZmqDoor::ZmqDoor(void* context, const NetOptions& options)
-    : context_(context),
-      options_(options),
-      connections_(options.tcp_connections_per_address_max, options.tcp_connections_max) {}
 
 // --- Connections --------------------------------------------------------------------------------
 
-Result<std::shared_ptr<ZmqSocket>> ZmqDoor::watch(ZmqSocket& router) {
+Status ZmqDoor::watch(PolledSocket& router) {
   constexpr int kEvents = ZMQ_EVENT_ACCEPTED | ZMQ_EVENT_DISCONNECTED;
-  auto arrivals = std::make_shared<ZmqSocket>(context_, ZMQ_PAIR);
-  if (!arrivals->is_open()) return fail(ErrorKind::io, zmq_strerror(errno));
-  arrivals->set(ZMQ_RCVHWM, 0);  // libzmq's own thread would wait for room.
-  if (zmq_socket_monitor(router.raw(), kArrivalsEndpoint, kEvents) != 0 ||
-      zmq_connect(arrivals->raw(), kArrivalsEndpoint) != 0)
-    return fail(ErrorKind::io,
-                std::string("connections cannot be counted: ") + zmq_strerror(errno));
-  return arrivals_ = std::move(arrivals);
+  KV_ASSIGN(arrivals_, sockets_.open_monitor(router, kEvents, token_));
+  return {};
+}
+
+void ZmqDoor::close() {
+  sockets_.close(std::exchange(arrivals_, nullptr));
+  sockets_.close(questions_);
+}
+
+void ZmqDoor::serve() {
+  take_arrivals();
+  if (questions_ && questions_->is_open()) answer_questions();
 }
 
 void ZmqDoor::take_arrivals() {
   if (arrivals_ == nullptr) return;
-  while (const auto event = take_event(*arrivals_)) {
-    if (event->kind == ZMQ_EVENT_ACCEPTED) {
-      take_arrival(event->value);
-    } else {
+  // In a flood the events never end, and descriptors must be freed meanwhile.
+  constexpr size_t kEventsPerBatch = 32;
+  for (size_t count = 1;; ++count) {
+    const auto event = take_event(arrivals_->socket);
+    if (!event) break;
+    if (event->event == ZMQ_EVENT_DISCONNECTED) {
       connections_.close(event->value);
       on_end_(event->value);
+    } else if (const std::string address = peer_address(event->value); !address.empty()) {
+      connections_.open(event->value, address);
+      if (next_look_ == Instant::max()) next_look_ = Instant();
     }
+    if (count % kEventsPerBatch == 0) close_dismissed();
+  }
+  close_dismissed();
+}
+
+void ZmqDoor::close_dismissed() {
+  for (const int descriptor : connections_.take_dismissed()) {
+    ::shutdown(descriptor, SHUT_RDWR);  // libzmq closes it.
+    ++refused_;
   }
 }
 
-void ZmqDoor::take_arrival(int descriptor) {
-  const std::string address = peer_address(descriptor);
-  if (address.empty()) return;  // It has ended already.
-  if (!connections_.open(descriptor, address)) return turn_away(descriptor);
-  if (asks_for_keys() && next_look_ == Instant::max()) next_look_ = Instant::min();
-}
-
-void ZmqDoor::turn_away(int descriptor) {
-  ::shutdown(descriptor, SHUT_RDWR);  // libzmq closes it.
-  connections_.dismiss(descriptor);
-  ++refused_;
+void ZmqDoor::on_message(int descriptor, uint64_t bytes) {
+  if (!connections_.has(descriptor)) take_arrivals();
+  connections_.on_message(descriptor, bytes);
 }
 
 void ZmqDoor::on_tick(Instant now) {
   if (now < next_look_) return;
   take_arrivals();  // A descriptor may be somebody else's by now.
-  next_look_ = Instant::max();
-  std::vector<int> too_loud;
-  connections_.for_each_stranger([&](int descriptor, const std::string& address) {
-    next_look_ = now + kLookInterval;
-    if (received_bytes(descriptor) <= options_.handshake_bytes_max) return;
-    if (peer_address(descriptor) == address) too_loud.push_back(descriptor);
-  });
-  for (const int descriptor : too_loud) turn_away(descriptor);
+  const auto received = [](int descriptor) {
+    return sample_tcp(descriptor).value_or(TcpSample()).received;
+  };
+  connections_.look(received, asks_for_keys());
+  close_dismissed();
+  const auto thousands = static_cast<Duration::rep>(connections_.size() / 1000);
+  next_look_ = connections_.size() == 0 ? Instant::max() : now + kLookInterval * (1 + thousands);
 }
 
 // --- Keys ---------------------------------------------------------------------------------------
 
-Result<std::shared_ptr<ZmqSocket>> ZmqDoor::ask_for_keys(ZmqSocket& router) {
-  auto questions = std::make_shared<ZmqSocket>(context_, ZMQ_REP);
-  if (!questions->is_open() || zmq_bind(questions->raw(), kQuestionsEndpoint) != 0)
-    return fail(ErrorKind::io, std::string("cannot ask for keys: ") + zmq_strerror(errno));
-  const int on = 1;
-  if (zmq_setsockopt(router.raw(), kZapEnforceDomain, &on, sizeof on) != 0)
-    return fail(ErrorKind::io, "this libzmq cannot insist on keys");
-  return questions_ = std::move(questions);
+Status ZmqDoor::ask_for_keys(PolledSocket& router) {
+  KV_ASSIGN(const SocketPointer questions, sockets_.open(zmq::socket_type::rep, token_));
+  try {
+    questions->socket.bind(kQuestionsEndpoint);
+    router.socket.set(kZapEnforceDomain, true);
+  } catch (const zmq::error_t& error) {
+    sockets_.close(questions);
+    return fail(ErrorKind::io, std::string("libzmq cannot insist on keys: ") + error.what());
+  }
+  questions_ = questions;
+  return {};
 }
 
 /// The user's name by which a connection is known, or nothing: it is refused. The request is
@@ -112,17 +111,18 @@ std::string ZmqDoor::verdict_on(const std::vector<std::string>& request) const {
   if (request.size() != kParts || request[kMechanism] != "CURVE") return {};
   const std::string& key = request[kKey];
   const auto is_it = [&key](const KeyPair& keys) { return key == keys.public_key; };
-  if (is_it(options_.keys) || std::ranges::any_of(options_.other_keys, is_it)) return kMember;
+  if (is_it(options_.keys) || std::ranges::any_of(options_.other_keys, is_it))
+    return std::string(kMember);
   return admission_ && admission_(key) ? key_text(key) : "";
 }
 
 void ZmqDoor::answer_questions() {
   constexpr size_t kAddress = 3;
-  ZmqMessage part;
-  while (questions_->receive(part) == ZmqSocket::Outcome::done) {
-    std::vector<std::string> request{std::string(part.view())};
-    while (part.more() && questions_->receive(part) == ZmqSocket::Outcome::done)
-      request.emplace_back(part.view());
+  zmq::socket_t& socket = questions_->socket;
+  zmq::message_t part;
+  while (receive_part(socket, &part)) {
+    std::vector<std::string> request{part.to_string()};
+    while (part.more() && receive_part(socket, &part)) request.push_back(part.to_string());
     const std::string user = verdict_on(request);
     if (!user.empty()) {
       take_arrivals();  // It is among them.
@@ -130,24 +130,19 @@ void ZmqDoor::answer_questions() {
       connections_.let_in(address.substr(0, address.find('%')));  // Without the interface's name.
     }
     const std::string id = request.size() > 1 ? request[1] : "";
-    const std::string answer[] = {"1.0", id, user.empty() ? "400" : "200", "", user, ""};
-    for (size_t i = 0; i < std::size(answer); ++i) {
-      ZmqMessage out;
-      copy_into(out, answer[i]);
-      if (questions_->send(out, i + 1 < std::size(answer)) != ZmqSocket::Outcome::done) break;
-    }
+    const std::array<std::string, 6> answer = {"1.0", id,   user.empty() ? "400" : "200",
+                                               "",    user, ""};
+    for (size_t i = 0; i < answer.size(); ++i)
+      if (send_part(socket, zmq::message_t(answer[i]), i + 1 < answer.size()) != Sent::done) break;
   }
 }
 
-std::string ZmqDoor::key_of(const std::string& user) {
+std::string ZmqDoor::key_of(zmq::message_t& message) const {
   constexpr const char* kNobodysKey = "?";
+  if (!asks_for_keys()) return "";
+  const char* const user = zmq_msg_gets(message.handle(), "User-Id");
+  if (user == nullptr) return kNobodysKey;
   return user == kMember ? "" : parse_key(user).value_or(kNobodysKey);
-}
-
-bool ZmqDoor::serve(const ZmqSocket& socket) {
-  if (&socket == questions_.get()) return answer_questions(), true;
-  if (&socket == arrivals_.get()) return take_arrivals(), true;
-  return false;
 }
 
 }  // namespace kv

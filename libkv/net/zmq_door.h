@@ -1,14 +1,11 @@
-// ZmqDoor decides which connections over tcp stay. libzmq takes every connection and tells of it;
-// ZmqDoor closes one too many. With the cluster's keys libzmq asks for each connection whether its
-// key may come in (ZAP, rfc.zeromq.org/spec/27). Before that it takes frames up to the largest, so
-// ZmqDoor closes a connection that sends more than a handshake while nobody of its address has
-// shown a key.
+// Guards the ROUTER's incoming TCP connections. It follows them by the socket's monitor, and closes
+// those that OpenConnections dismisses. With the cluster's keys it also answers libzmq's question
+// whether a connection's key may come in (ZAP, rfc.zeromq.org/spec/27).
 //
 // Threading: one thread, the loop's.
 #pragma once
 
 #include <functional>
-#include <memory>
 #include <string>
 #include <vector>
 
@@ -23,35 +20,36 @@ namespace kv {
 /// Returns true if a client with this public key may connect.
 using Admission = std::function<bool(BytesView key)>;
 
-/// How many of its sockets are to be polled.
-inline constexpr size_t kDoorSocketsMax = 2;
-
 class ZmqDoor {
  public:
-  /// The context and the options must outlive it.
-  ZmqDoor(void* context, const NetOptions& options);
+  /// Its sockets are polled by `token`. `sockets` and `options` must outlive it.
+  ZmqDoor(ZmqSockets& sockets, const NetOptions& options, uint64_t token)
+      : sockets_(sockets), options_(options), token_(token), connections_(options) {}
 
-  /// Counts the router's connections from now on. Poll the socket.
-  Result<std::shared_ptr<ZmqSocket>> watch(ZmqSocket& router);
+  /// Follows the router's connections from now on.
+  Status watch(PolledSocket& router);
   /// Asks everybody for a key who connects to an encrypted endpoint. Call it before the router is
-  /// bound to the first such endpoint, and poll the socket.
-  Result<std::shared_ptr<ZmqSocket>> ask_for_keys(ZmqSocket& router);
+  /// bound to the first such endpoint.
+  Status ask_for_keys(PolledSocket& router);
+  bool asks_for_keys() const { return questions_ != nullptr; }
   void admit(Admission admission) { admission_ = std::move(admission); }
   /// Calls `told` for each connection that ends.
   void on_end(std::function<void(int descriptor)> told) { on_end_ = std::move(told); }
+  /// REQUIRES: the router is closed.
+  void close();
+
+  /// Takes what has come on its sockets.
+  void serve();
   /// Takes what libzmq has told of connections up to now.
   void take_arrivals();
   /// False once the connection has ended, as far as libzmq has told.
   bool is_open(int descriptor) const { return connections_.has(descriptor); }
-  bool asks_for_keys() const { return questions_ != nullptr; }
+  /// A whole message has come, which took at most so many bytes on the wire.
+  void on_message(int descriptor, uint64_t bytes);
+  /// The key by which the message's connection was let in; empty for a member.
+  std::string key_of(zmq::message_t& message) const;
 
-  /// Takes what has come on one of its sockets. False: it is not one of them.
-  bool serve(const ZmqSocket& socket);
-  /// The key by which a connection was let in, by the name that libzmq knows its user by; empty for
-  /// a member.
-  static std::string key_of(const std::string& user);
-
-  /// When to look at what strangers have sent.
+  /// When to look at what the connections have received.
   Instant next_wake() const { return next_look_; }
   void on_tick(Instant now);
 
@@ -59,14 +57,14 @@ class ZmqDoor {
 
  private:
   void answer_questions();
-  void take_arrival(int descriptor);
-  void turn_away(int descriptor);
+  void close_dismissed();
   std::string verdict_on(const std::vector<std::string>& request) const;
 
-  void* const context_;
+  ZmqSockets& sockets_;
   const NetOptions& options_;
-  std::shared_ptr<ZmqSocket> arrivals_;   // Null until watch().
-  std::shared_ptr<ZmqSocket> questions_;  // Null until ask_for_keys().
+  const uint64_t token_;
+  SocketPointer arrivals_;   // Null until watch().
+  SocketPointer questions_;  // Null until ask_for_keys().
   OpenConnections connections_;
   std::function<void(int descriptor)> on_end_ = [](int) {};
   Admission admission_;

@@ -1,9 +1,7 @@
 #include "libkv/net/zmq_message.h"
 
-#include <cstring>
+#include <memory>
 #include <utility>
-
-#include "libkv/base/assert.h"
 
 namespace kv {
 
@@ -24,27 +22,22 @@ void give_back(void*, void* hint) {
 
 }  // namespace
 
-Frame frame_of(std::shared_ptr<ZmqMessage> message) {
-  const BytesView view = message->view();
-  return Frame(std::move(message), view);
+Frame frame_of(zmq::message_t message) {
+  // The bytes of a small message lie inside it, so the view is taken after the move.
+  auto owner = std::make_shared<zmq::message_t>(std::move(message));
+  const BytesView view = owner->to_string_view();
+  return {std::move(owner), view};
 }
 
-void copy_into(ZmqMessage& message, BytesView frame) {
-  zmq_msg_close(message.raw());
-  KV_ASSERT(zmq_msg_init_size(message.raw(), frame.size()) == 0);  // Fails only without memory.
-  if (!frame.empty()) std::memcpy(zmq_msg_data(message.raw()), frame.data(), frame.size());
-}
-
-void share_into(ZmqMessage& message, Frame frame, const ByteCount& peer_unsent,
-                const ByteCount& all_unsent) {
+zmq::message_t shared_message(Frame frame, const ByteCount& peer_unsent,
+                              const ByteCount& all_unsent) {
   *peer_unsent += frame.size();
   *all_unsent += frame.size();
   auto loan = std::make_unique<Loan>(Loan{std::move(frame), peer_unsent, all_unsent});
   // libzmq only reads what it sends; its signature merely lacks the const.
   char* bytes = const_cast<char*>(loan->frame.data());
   const size_t size = loan->frame.size();
-  zmq_msg_close(message.raw());
-  KV_ASSERT(zmq_msg_init_data(message.raw(), bytes, size, give_back, loan.release()) == 0);
+  return {bytes, size, give_back, loan.release()};
 }
 
 }  // namespace kv

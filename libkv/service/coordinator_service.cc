@@ -15,6 +15,8 @@ static_assert(limits::operations_bytes_max >= 2 * limits::value_bytes_max_ceilin
 
 /// Between looks at which kv-nodes' clocks are to be asked for.
 constexpr Duration kClockInterval = 1s;
+/// A client that waits for a transfer is told so this often.
+constexpr Duration kUnderwayInterval = 500ms;
 
 /// What a request makes its operation hold.
 size_t bytes_of(const msg::ClientPut& request) {
@@ -97,6 +99,7 @@ struct CoordinatorService::Receiver {
       service.admin_.on_ask(from, ask, service.status(), now);
     }
   }
+  void on(Malformed&& request) const { refuse_malformed(request, from, service.outbox_); }
   void on(msg::Told&& told) const { service.admin_.on_told(std::move(told), now); }
   /// Other coordinators answer what was handed to them.
   void on(msg::PutDone&& done) const { pass_on(service.handover_.on_reply(std::move(done))); }
@@ -133,6 +136,7 @@ struct CoordinatorService::ClientReceiver {
   void on(msg::ClientGet&& request) { take<msg::GetDone>(std::move(request), ClientRole::read); }
   void on(msg::ClientScan&& request) { take<msg::ScanDone>(std::move(request), ClientRole::read); }
   void on(msg::Hello&& hello) { receiver.on(std::move(hello)); }
+  void on(Malformed&& request) const { receiver.on(std::move(request)); }
   void on(msg::Ask&& ask) {
     static constexpr std::string_view kHarmless[] = {"coordinator", "cluster", "status", "ring",
                                                      "keyspaces",   "roots",   "proofs"};
@@ -531,6 +535,11 @@ void CoordinatorService::perform(uint64_t number, Operation& operation, Coordina
   spare_.to_nodes.swap(actions.to_nodes);
   spare_.notes.swap(actions.notes);
   if (actions.underway) outbox_.add(operation.client, *actions.underway);
+  if (!actions.underways.empty() && now - operation.extended_at >= kUnderwayInterval) {
+    operation.extended_at = now;
+    for (const auto& [client, underway] : actions.underways)
+      outbox_.add(client != 0 ? static_cast<PeerId>(client) : operation.client, underway);
+  }
   if (actions.reply) {
     operation.answered = true;
     note_latency(*actions.reply, now - operation.begun);
@@ -658,6 +667,29 @@ void CoordinatorService::on_view(Instant now) {
   }
 }
 
+std::vector<uint64_t> CoordinatorService::operation_numbers() const {
+  std::vector<uint64_t> numbers;
+  numbers.reserve(operations_.size());
+  for (const auto& [number, operation] : operations_) numbers.push_back(number);
+  std::sort(numbers.begin(), numbers.end());
+  return numbers;
+}
+
+void CoordinatorService::on_transfers(const Transfers& transfers, Instant now) {
+  routing_.on_transfers(transfers);
+  if (!transfers.is_any_busy(now)) return;
+  for (const uint64_t number : put_groups_.all()) hand_over(put_groups_, number);
+  for (const uint64_t number : get_groups_.all()) hand_over(get_groups_, number);
+  for (const uint64_t number : operation_numbers()) {
+    Operation* const operation = find(number);
+    if (operation == nullptr || now - operation->begun > limits::request_timeout_max) continue;
+    CoordinatorActions actions;
+    std::visit([&](auto& machine) { machine->on_transfers(transfers, moment(now), &actions); },
+               operation->machine);
+    perform(number, *operation, actions, now);
+  }
+}
+
 Instant CoordinatorService::next_wake() const {
   return std::min({watch_.next_wake(), wakes_.next(), put_groups_.next_wake(),
                    get_groups_.next_wake(), admin_.next_wake(), clocks_due_,
@@ -670,6 +702,7 @@ void CoordinatorService::on_tick(Instant now) {
   admin_.on_tick(now);
   for (const auto& [client, late] : handover_.on_tick(now)) reply(client, late);
   if (now >= clocks_due_) ask_clocks(now);
+  if (const Transfers* transfers = watch_.measure_nodes(now)) on_transfers(*transfers, now);
   for (const uint64_t number : put_groups_.take_late(now)) hand_over(put_groups_, number);
   for (const uint64_t number : get_groups_.take_late(now)) hand_over(get_groups_, number);
   const auto wake_of = [this](uint64_t number) {
@@ -703,10 +736,7 @@ void CoordinatorService::abandon_all() {
   const Instant now = environment_.clock.now();
   for (const uint64_t number : put_groups_.all()) hand_over(put_groups_, number);
   for (const uint64_t number : get_groups_.all()) hand_over(get_groups_, number);
-  std::vector<uint64_t> numbers;
-  for (const auto& [number, operation] : operations_) numbers.push_back(number);
-  std::sort(numbers.begin(), numbers.end());
-  for (const uint64_t number : numbers) {
+  for (const uint64_t number : operation_numbers()) {
     Operation* const operation = find(number);
     if (operation == nullptr) continue;
     CoordinatorActions actions;

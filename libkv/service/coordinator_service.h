@@ -92,6 +92,7 @@ class CoordinatorService final : public LoopHandler {
     Epoch replan = 0;  ///< Waits for a map of this epoch; 0: does not.
     bool answered = false;
     WakeQueue::Wake wake;
+    Instant extended_at{};  ///< When its clients were last told to wait for a transfer.
   };
 
   Moment moment(Instant now) const { return {now, wall_}; }
@@ -132,6 +133,8 @@ class CoordinatorService final : public LoopHandler {
   void note_latency(const ClientReply& reply, Duration latency);
   void on_view(Instant now);
   void ask_clocks(Instant now);
+  void on_transfers(const Transfers& transfers, Instant now);
+  std::vector<uint64_t> operation_numbers() const;
   void replan(uint64_t number, Instant now);
   Report status() const;
 

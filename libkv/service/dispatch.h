@@ -5,6 +5,7 @@
 #include "libkv/base/log.h"
 #include "libkv/model/ids.h"
 #include "libkv/service/identity.h"
+#include "libkv/service/malformed.h"
 #include "libkv/service/packing.h"
 #include "libkv/wire/frame_codec.h"
 

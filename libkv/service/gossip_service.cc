@@ -17,6 +17,16 @@ FailureDetector::Settings detector_settings(MemberNumber self, uint64_t start_nu
   return settings;
 }
 
+bool carries_map(const GossipMessage& message) {
+  if (const auto* promise = std::get_if<msg::Promise>(&message))
+    return promise->accepted != nullptr || promise->decided != nullptr;
+  if (const auto* accepted = std::get_if<msg::Accepted>(&message))
+    return accepted->decided != nullptr;
+  return std::holds_alternative<msg::MapPush>(message) ||
+         std::holds_alternative<msg::Accept>(message) ||
+         std::holds_alternative<msg::Propose>(message);
+}
+
 }  // namespace
 
 Result<std::unique_ptr<GossipService>> GossipService::open(Environment& environment,
@@ -173,6 +183,7 @@ struct GossipService::Receiver {
     service.outbox_.add(from, service.identity_.introduce(hello.id, service.board_.capabilities(),
                                                           service.spread_.epoch()));
   }
+  void on(Malformed&& request) const { refuse_malformed(request, from, service.outbox_); }
   void on(msg::Ask&& ask) { service.on_ask(from, ask, now); }
 };
 
@@ -237,6 +248,8 @@ void GossipService::on_tick(Instant now) {
   detector_.on_daemons_up(state_bits(), now, actions);
   detector_.on_tick(now, actions);
   spread_.on_tick(now, actions);
+  if (const Transfers* transfers = peers_.measure(DaemonKind::gossip, now))
+    proposer_.on_transfers(*transfers);
   proposer_.on_tick(now, actions);
   relay_.on_tick(now, actions);
   inquiry_.on_tick(now, actions);
@@ -372,6 +385,10 @@ void GossipService::send(const Send& send, Instant now, GossipActions& more) {
 }
 
 void GossipService::transmit(Addressee to, const GossipMessage& message, Instant now) {
+  // These are asked for or sent again several times a second. On a slow link the copies would pile
+  // up behind the first one.
+  constexpr size_t kBacklogBytesMax = 8u << 10;
+  if (carries_map(message) && transport_.bytes_on_the_way(to.peer) > kBacklogBytesMax) return;
   const auto* heartbeats = std::get_if<msg::Heartbeats>(&message);
   if (heartbeats == nullptr)
     return std::visit([&](const auto& each) { outbox_.add(to, each); }, message);

@@ -44,6 +44,8 @@ class MapWatch {
   ClusterClock& clock() { return clock_; }
   Addressee gossip() const { return gossip_; }
   Addressee node(MemberNumber member) { return peers_.peer(member, DaemonKind::node); }
+  /// See Peers::measure().
+  const Transfers* measure_nodes(Instant now) { return peers_.measure(DaemonKind::node, now); }
   Addressee coordinator(MemberNumber member) {
     return peers_.peer(member, DaemonKind::coordinator);
   }

@@ -1,5 +1,7 @@
 #include "libkv/service/peers.h"
 
+#include "libkv/transport/link_meter.h"
+
 namespace kv {
 
 void Peers::set_map(const ClusterMap& map) {
@@ -24,6 +26,20 @@ Addressee Peers::peer(MemberNumber member, DaemonKind daemon) {
   if (found->second.peer == PeerId::none)
     found->second.peer = transport_.connect(found->second.endpoint);
   return {found->second.peer, member};
+}
+
+const Transfers* Peers::measure(DaemonKind daemon, Instant now) {
+  if (now - measured_at_ < LinkMeter::kInterval * 3 / 4) return nullptr;
+  measured_at_ = now;
+  const bool had_links = !transfers_.links.empty();
+  transfers_.links.clear();
+  for (const auto& [key, connection] : connections_) {
+    if (key.second != daemon || connection.peer == PeerId::none) continue;
+    const LinkState link = transport_.measure(connection.peer, now);
+    if (link.round_trip > Duration::zero())
+      transfers_.links[key.first] = {link.busy_until, link.round_trip, link.bytes_per_second};
+  }
+  return had_links || !transfers_.links.empty() ? &transfers_ : nullptr;
 }
 
 }  // namespace kv

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "libkv/model/cluster_map.h"
+#include "libkv/model/transfers.h"
 #include "libkv/transport/transport.h"
 
 namespace kv {
@@ -28,6 +29,9 @@ class Peers {
   void set_map(const ClusterMap& map);
   /// The peer, connected on first use; none if the map does not know the member.
   Addressee peer(MemberNumber member, DaemonKind daemon);
+  /// Measures the connections to one kind of daemon; call it with each tick. Returns null if the
+  /// last measurement is recent, or none leads over a network. Valid until the next call.
+  const Transfers* measure(DaemonKind daemon, Instant now);
 
  private:
   struct Connection {
@@ -36,6 +40,8 @@ class Peers {
   };
   Transport& transport_;
   std::map<std::pair<MemberNumber, DaemonKind>, Connection> connections_;
+  Transfers transfers_;
+  Instant measured_at_{};
 };
 
 }  // namespace kv

@@ -105,6 +105,7 @@ struct RepairService::Receiver {
     service.outbox_.add(
         from, service.watch_.identity().introduce(hello.id, 0, service.watch_.view().epoch()));
   }
+  void on(Malformed&& request) const { refuse_malformed(request, from, service.outbox_); }
   void on(msg::Ask&& ask) {
     msg::Told told;
     told.id = ask.id;
@@ -145,6 +146,12 @@ Instant RepairService::next_wake() const {
 
 void RepairService::on_tick(Instant now) {
   watch_.on_tick(now);
+  if (const Transfers* transfers = watch_.measure_nodes(now)) {
+    hints_.on_transfers(*transfers);
+    anti_entropy_.on_transfers(*transfers);
+    mover_.on_transfers(*transfers);
+    purger_.on_transfers(*transfers);
+  }
   RepairActions actions;
   hints_.on_tick(now, &actions);
   anti_entropy_.on_tick(now, &actions);

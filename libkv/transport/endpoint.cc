@@ -113,6 +113,11 @@ Result<ParsedEndpoint> parse_endpoint(const Endpoint& text) {
   return refuse(text, "expected ipc:///path or tcp://host:port");
 }
 
+Endpoint tcp_endpoint(const std::string& host, uint16_t port) {
+  const bool is_ipv6 = host.find(':') != std::string::npos;
+  return "tcp://" + (is_ipv6 ? "[" + host + "]" : host) + ":" + std::to_string(port);
+}
+
 bool has_host_name(const ParsedEndpoint& endpoint) {
   in_addr v4;
   return endpoint.scheme == ParsedEndpoint::Scheme::tcp && endpoint.host != "localhost" &&

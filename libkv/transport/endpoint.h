@@ -30,6 +30,9 @@ struct ParsedEndpoint {
 /// refused: who is told an endpoint must be able to reach it.
 Result<ParsedEndpoint> parse_endpoint(const Endpoint& text);
 
+/// `tcp://host:port`, with brackets around an IPv6 address.
+Endpoint tcp_endpoint(const std::string& host, uint16_t port);
+
 /// Whether the host is a name whose address is to be looked up; `localhost` is not.
 bool has_host_name(const ParsedEndpoint& endpoint);
 

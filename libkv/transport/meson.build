@@ -1,1 +1,1 @@
-room_sources += files('endpoint.cc')
+room_sources += files('endpoint.cc', 'link_meter.cc')

@@ -22,6 +22,13 @@ enum class PeerId : uint64_t { none = 0 };
 /// `ipc:///path`, `tcp://host:port` or, in the simulator, `sim://…`.
 using Endpoint = std::string;
 
+/// What was measured of the connection to a peer (link_meter.h). Zero means not known.
+struct LinkState {
+  Instant busy_until{};  ///< It moves a long frame: no answer over it is late before this.
+  Duration round_trip{};
+  uint64_t bytes_per_second = 0;  ///< Known only if frames have taken long of late.
+};
+
 class Transport {
  public:
   virtual ~Transport() = default;
@@ -36,6 +43,10 @@ class Transport {
   /// Of frames that were taken for the peer and are still here; small ones need not count. 0 for
   /// one that is gone.
   virtual size_t unsent_bytes(PeerId peer) const = 0;
+  /// Returns the bytes that were sent to the peer over the network and have not arrived yet.
+  virtual size_t bytes_on_the_way(PeerId) const { return 0; }
+  /// Measures the connection to an outgoing peer. Call it about ten times a second.
+  virtual LinkState measure(PeerId, Instant) { return {}; }
   /// An outgoing peer to which there is no connection, as the last one has broken or the last try
   /// has failed. What is sent waits for the next; who can do without it asks others instead.
   virtual bool is_away(PeerId) const { return false; }

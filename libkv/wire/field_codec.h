@@ -131,6 +131,20 @@ class FieldReader {
     });
   }
 
+  /// The same, but it reads a struct that is too short as far as it goes. Returns how many fields
+  /// were sound.
+  template <typename Struct>
+  size_t count_sound_fields(Struct& value, size_t count) {
+    size_t sound = 0;
+    const auto read_one = [&](auto& field) {
+      if (sound == count || !reader_.ok()) return;
+      read(field);
+      sound += reader_.ok() ? 1 : 0;
+    };
+    Struct::fields(value, [&](auto&... fields) { (read_one(fields), ...); });
+    return sound;
+  }
+
  private:
   void read(bool& value) { value = reader_.boolean(); }
   void read(std::string& value) { value = std::string(bytes_or_text()); }

@@ -23,6 +23,34 @@ std::string encode_head(const FrameHead& head, size_t count) {
   return writer.take();
 }
 
+template <typename M>
+std::string fault_in(const char* name, MsgpackReader fields, const Frame& frame, size_t count) {
+  M message;
+  const size_t sound = FieldReader(fields, frame).count_sound_fields(message, count);
+  const std::string fault =
+      sound == count ? " has only " + std::to_string(count) + " fields behind its number"
+                     : ": element " + std::to_string(sound + 1) +
+                           " of the array (its number is element 0) has the wrong type or is out "
+                           "of range";
+  return name + fault + ": see kv-protocol(7)";
+}
+
+/// Names the field for the messages that clients write.
+std::string fault_in(int number, const MsgpackReader& fields, const Frame& frame, size_t count) {
+  switch (number) {
+    case kMessageNumber<msg::ClientPut>:
+      return fault_in<msg::ClientPut>("ClientPut", fields, frame, count);
+    case kMessageNumber<msg::ClientGet>:
+      return fault_in<msg::ClientGet>("ClientGet", fields, frame, count);
+    case kMessageNumber<msg::ClientScan>:
+      return fault_in<msg::ClientScan>("ClientScan", fields, frame, count);
+    case kMessageNumber<msg::Ask>:
+      return fault_in<msg::Ask>("Ask", fields, frame, count);
+    default:
+      return "a field has the wrong type or is missing";
+  }
+}
+
 }  // namespace
 
 void FrameBuilder::begin() {
@@ -96,6 +124,17 @@ bool FrameParser::next(uint64_t* number, size_t* field_count) {
   if (count == 0) reader_.refuse();
   check("a message");
   return status_.has_value();
+}
+
+std::optional<Malformed> FrameParser::recover(MsgpackReader fields, int number,
+                                              size_t field_count) {
+  if (recovered_) recovered_ = reader_.status("a message");
+  reader_ = fields;
+  reader_.skip(field_count);  // This fails, too, if the bytes are no msgpack.
+  MsgpackReader first = fields;
+  const msg::RequestId id = first.unsigned_integer();
+  if (field_count == 0 || !first.ok()) return std::nullopt;
+  return Malformed{number, id, fault_in(number, fields, frame_, field_count)};
 }
 
 void FrameParser::check(const char* what) {

@@ -13,6 +13,7 @@
 // refused whole: sizes, counts and nesting are limited (base/limits.h).
 #pragma once
 
+#include <optional>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -70,6 +71,13 @@ void FrameBuilder::add(const M& message) {
   ++count_;
 }
 
+/// A message whose number and id could be read, but not all its other fields.
+struct Malformed {
+  int number = 0;
+  msg::RequestId id = 0;
+  std::string detail;  ///< Names the field, for whoever wrote the message.
+};
+
 /// Whether a handler takes messages of a type.
 template <typename Handler, typename M>
 concept TakesMessage = requires(Handler& handler, M message) {
@@ -86,7 +94,9 @@ class FrameParser {
   const FrameHead& head() const { return head_; }
 
   /// Calls `handler.on(M&&)` for each message of a type that it takes; passes over the others.
-  /// Returns the status at the end. Messages before a wrong one have been handled.
+  /// Returns the status at the end. Messages before a wrong one have been handled. A handler that
+  /// takes Malformed is given that for a message with a wrong field, and gets the messages behind
+  /// it, too.
   template <typename Handler>
   Status for_each(Handler&& handler);
 
@@ -94,6 +104,9 @@ class FrameParser {
   /// The next message's number and how many fields follow; false at the end or on an error.
   bool next(uint64_t* number, size_t* field_count);
   void read_envelope();
+  /// `fields` stands behind the number of the message that has failed. Returns nothing if not even
+  /// its id can be read.
+  std::optional<Malformed> recover(MsgpackReader fields, int number, size_t field_count);
   void check(const char* what);
 
   const Frame& frame_;
@@ -101,6 +114,7 @@ class FrameParser {
   FrameHead head_;
   size_t left_ = 0;
   Status status_;
+  Status recovered_;  ///< The first error that the parser has gone on from.
 };
 
 template <typename Handler>
@@ -108,6 +122,7 @@ Status FrameParser::for_each(Handler&& handler) {
   uint64_t number = 0;
   size_t field_count = 0;
   while (next(&number, &field_count)) {
+    const MsgpackReader fields = reader_;
     switch (number) {
 #define KV_HANDLE_(type_number, name)                                          \
   case type_number:                                                            \
@@ -124,9 +139,15 @@ Status FrameParser::for_each(Handler&& handler) {
       default:
         reader_.skip(field_count);
     }
+    if constexpr (TakesMessage<std::remove_reference_t<Handler>, Malformed>) {
+      if (!reader_.ok()) {
+        if (auto malformed = recover(fields, static_cast<int>(number), field_count))
+          handler.on(*std::move(malformed));
+      }
+    }
     check("a message");
   }
-  return status_;
+  return status_ ? recovered_ : status_;
 }
 
 }  // namespace kv

@@ -36,7 +36,7 @@ std::string box(BytesView plain, BytesView nonce, BytesView to, BytesView from) 
   return sealed;
 }
 
-tl::unexpected<Error> corrupt(const char* what) {
+tl::unexpected<Error> bad_curve(const char* what) {
   return fail(ErrorKind::corrupt, std::string("ZMTP: CURVE: ") + what);
 }
 
@@ -67,7 +67,7 @@ Result<std::string> CurveClient::initiate(BytesView welcome, BytesView metadata)
   constexpr size_t kBoxBytes = kPlainBytes + crypto_box_MACBYTES;
   if (!welcome.starts_with(kWelcome) ||
       welcome.size() != kWelcome.size() + kLongNonceBytes + kBoxBytes)
-    return corrupt("a malformed WELCOME");
+    return bad_curve("a malformed WELCOME");
   const std::string nonce =
       "WELCOME-" + std::string(welcome.substr(kWelcome.size(), kLongNonceBytes));
   std::string plain(kPlainBytes, '\0');
@@ -76,7 +76,7 @@ Result<std::string> CurveClient::initiate(BytesView welcome, BytesView metadata)
     return fail(ErrorKind::denied, "the server does not have the cluster's key");
   const std::string server = plain.substr(0, kKeyBytes), cookie = plain.substr(kKeyBytes);
   if (crypto_box_beforenm(shared_.data(), raw(server), raw(session_.secret_key)) != 0)
-    return corrupt("an impossible key in WELCOME");
+    return bad_curve("an impossible key in WELCOME");
 
   std::string vouch_nonce(kLongNonceBytes, '\0');
   randombytes_buf(vouch_nonce.data(), vouch_nonce.size());
@@ -91,14 +91,14 @@ Result<std::string> CurveClient::initiate(BytesView welcome, BytesView metadata)
 Result<std::string> CurveClient::open_ready(BytesView ready) {
   const size_t before = kReady.size() + kShortNonceBytes;
   if (!ready.starts_with(kReady) || ready.size() < before + crypto_box_MACBYTES)
-    return corrupt("a malformed READY");
+    return bad_curve("a malformed READY");
   const std::string nonce =
       "CurveZMQREADY---" + std::string(ready.substr(kReady.size(), kShortNonceBytes));
   const BytesView sealed = ready.substr(before);
   std::string metadata(sealed.size() - crypto_box_MACBYTES, '\0');
   if (crypto_box_open_easy_afternm(raw(metadata), raw(sealed), sealed.size(), raw(nonce),
                                    shared_.data()) != 0)
-    return corrupt("a READY that does not open");
+    return bad_curve("a READY that does not open");
   return metadata;
 }
 
@@ -118,15 +118,15 @@ std::string CurveClient::seal(bool command, BytesView body) {
 Result<CurveClient::Opened> CurveClient::open(BytesView message) {
   const size_t before = kMessage.size() + kShortNonceBytes;
   if (!message.starts_with(kMessage) || message.size() < before + crypto_box_MACBYTES + 1)
-    return corrupt("a malformed MESSAGE");
+    return bad_curve("a malformed MESSAGE");
   const auto number = load_big_endian<uint64_t>(message.data() + kMessage.size());
-  if (number <= received_) return corrupt("a MESSAGE that was there before");
+  if (number <= received_) return bad_curve("a MESSAGE that was there before");
   const BytesView sealed = message.substr(before);
   Opened opened;
   opened.body.resize(sealed.size() - crypto_box_MACBYTES);
   if (crypto_box_open_easy_afternm(raw(opened.body), raw(sealed), sealed.size(),
                                    raw(nonce_of("CurveZMQMESSAGES", number)), shared_.data()) != 0)
-    return corrupt("a MESSAGE that does not open");
+    return bad_curve("a MESSAGE that does not open");
   received_ = number;
   const auto flags = static_cast<unsigned char>(opened.body[0]);
   opened.more = (flags & kBoxedMore) != 0;

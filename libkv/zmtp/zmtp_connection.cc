@@ -1,11 +1,14 @@
 #include "libkv/zmtp/zmtp_connection.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <utility>
 
 #include <poll.h>
 #include <sys/socket.h>
+
+#include "libkv/zmtp/tcp_state.h"
 
 namespace kv {
 
@@ -55,11 +58,16 @@ ZmtpConnection::ZmtpConnection(Side side, Endpoint endpoint, StreamSocket socket
 Result<std::unique_ptr<ZmtpConnection>> ZmtpConnection::connect(const Endpoint& endpoint,
                                                                 Clock& clock, Instant deadline,
                                                                 ZmtpOptions options) {
+  const bool encrypts = !options.curve.is_none();
+  KV_ASSIGN(const ParsedEndpoint parsed, parse_to_connect(endpoint, encrypts));
   for (size_t tries = 1;; ++tries) {
-    KV_ASSIGN(StreamSocket socket,
-              connect_stream(endpoint, clock, deadline, !options.curve.is_none()));
-    std::unique_ptr<ZmtpConnection> out(
-        new ZmtpConnection(Side::dealer, endpoint, std::move(socket), clock, options));
+    std::unique_ptr<ZmtpConnection> out;
+    if (has_host_name(parsed)) {
+      KV_ASSIGN(out, begin(endpoint, clock, options));
+    } else {
+      KV_ASSIGN(StreamSocket socket, connect_stream(endpoint, clock, deadline, encrypts));
+      out.reset(new ZmtpConnection(Side::dealer, endpoint, std::move(socket), clock, options));
+    }
     const Status agreed = out->shake_hands(deadline);
     if (agreed) return out;
     if (!out->curve_ || !options.curve.try_next(tries)) return fail(agreed.error());
@@ -68,9 +76,18 @@ Result<std::unique_ptr<ZmtpConnection>> ZmtpConnection::connect(const Endpoint& 
 
 Result<std::unique_ptr<ZmtpConnection>> ZmtpConnection::begin(const Endpoint& endpoint,
                                                               Clock& clock, ZmtpOptions options) {
-  KV_ASSIGN(StreamSocket socket, begin_stream(endpoint, !options.curve.is_none()));
-  return std::unique_ptr<ZmtpConnection>(
-      new ZmtpConnection(Side::dealer, endpoint, std::move(socket), clock, options));
+  const bool encrypts = !options.curve.is_none();
+  KV_ASSIGN(const ParsedEndpoint parsed, parse_to_connect(endpoint, encrypts));
+  std::unique_ptr<ZmtpConnection> out(
+      new ZmtpConnection(Side::dealer, endpoint, StreamSocket(), clock, std::move(options)));
+  if (has_host_name(parsed)) {
+    out->dialer_ = std::make_unique<NameDialer>(endpoint, parsed);
+    // If the addresses are known already, nothing else would make fd() readable.
+    KV_TRY(out->finish_connecting());
+  } else {
+    KV_ASSIGN(out->socket_, begin_stream(endpoint, encrypts));
+  }
+  return out;
 }
 
 std::unique_ptr<ZmtpConnection> ZmtpConnection::accept(Endpoint endpoint, StreamSocket socket,
@@ -89,15 +106,44 @@ Status ZmtpConnection::shake_hands(Instant deadline) {
     KV_ASSIGN(const bool is_open, advance());
     if (is_open) return {};
     const short events = static_cast<short>(wants_write() ? POLLIN | POLLOUT : POLLIN);
-    if (!wait_for_events(socket_, events, clock_, deadline)) return broken(late());
+    if (wait_for_events(fd(), events, clock_, deadline)) continue;
+    return broken(is_looking_up() ? Error{ErrorKind::unavailable, kLateLookup} : late());
   }
+}
+
+LinkState ZmtpConnection::measure(Instant now) {
+  if (is_tcp() && meter_.is_due(now)) {
+    if (const auto sample = sample_tcp(socket_.fd())) meter_.add(*sample, now);
+  }
+  return meter_.state();
+}
+
+Status ZmtpConnection::wait_for(short events, Instant deadline) {
+  if (!is_tcp()) return wait_for_events(fd(), events, clock_, deadline) ? Status{} : broken(late());
+  for (;;) {
+    const Instant now = clock_.now();
+    const Instant until = std::max(deadline, measure(now).busy_until);
+    if (now >= until) return broken(late());
+    if (wait_for_events(fd(), events, clock_, std::min(until, now + LinkMeter::kInterval)))
+      return {};
+  }
+}
+
+/// Errors name the endpoint.
+Result<bool> ZmtpConnection::finish_connecting() {
+  if (!dialer_) return is_connected(socket_, endpoint_);
+  KV_ASSIGN(std::optional<StreamSocket> socket, dialer_->advance());
+  if (!socket) return false;
+  socket_ = std::move(*socket);
+  dialer_.reset();
+  return true;
 }
 
 Result<bool> ZmtpConnection::advance() {
   if (broken_) return fail(*broken_);
   if (stage_ == Stage::connected) {
-    const Result<bool> connected = is_connected(socket_, endpoint_);
-    if (!connected) broken_ = connected.error();  // It names the endpoint.
+    const Result<bool> connected = finish_connecting();
+    if (!connected) broken_ = connected.error();
     if (!connected || !*connected) return connected;
     stage_ = Stage::greeting;
   }
@@ -198,7 +244,7 @@ Status ZmtpConnection::read_some() {
 /// Reads something, or fails when the deadline has passed.
 Status ZmtpConnection::read_more(Instant deadline) {
   const short events = static_cast<short>(wants_write() ? POLLIN | POLLOUT : POLLIN);
-  if (!wait_for_events(socket_, events, clock_, deadline)) return broken(late());
+  KV_TRY(wait_for(events, deadline));
   KV_TRY(flush());
   return read_some();
 }
@@ -306,6 +352,7 @@ Result<std::optional<Frame>> ZmtpConnection::try_receive() {
   if (broken_) return fail(*broken_);
   for (bool has_read = false;; has_read = true) {
     KV_ASSIGN(auto frame, next_buffered());
+    if (frame) meter_.on_frame();
     if (frame) return frame;
     if (std::exchange(drained_, false) || has_read) return std::nullopt;
     KV_TRY(read_some());
@@ -400,12 +447,12 @@ Status ZmtpConnection::send(BytesView frame, Instant deadline) {
     const Status queued = queue(frame);
     if (queued) break;
     if (queued.error().kind != ErrorKind::busy) return queued;
-    if (!wait_for_events(socket_, POLLOUT, clock_, deadline)) return broken(late());
+    KV_TRY(wait_for(POLLOUT, deadline));
     KV_TRY(flush());
   }
   KV_TRY(flush());
   while (wants_write()) {
-    if (!wait_for_events(socket_, POLLOUT, clock_, deadline)) return broken(late());
+    KV_TRY(wait_for(POLLOUT, deadline));
     KV_TRY(flush());
   }
   return {};

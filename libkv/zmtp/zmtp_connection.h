@@ -12,6 +12,8 @@
 // before each message and wants one before each answer; anything else of several parts it drops and
 // counts. PINGs are answered as a side effect of receiving.
 //
+// A deadline does not pass while a long frame is moving over TCP (transport/link_meter.h).
+//
 // Any error but invalid and busy from queue() or send(), and the passing of a deadline, ends the
 // connection: every later call returns the same error. Only after one of writing, what the peer had
 // sent before can still be received. An error says nothing about requests that were sent: the
@@ -32,8 +34,10 @@
 #include "libkv/base/result.h"
 #include "libkv/base/time.h"
 #include "libkv/transport/frame.h"
+#include "libkv/transport/link_meter.h"
 #include "libkv/transport/transport.h"
 #include "libkv/zmtp/curve_client.h"
+#include "libkv/zmtp/name_dialer.h"
 #include "libkv/zmtp/zmtp_codec.h"
 #include "libkv/zmtp/zmtp_input.h"
 #include "libkv/zmtp/zmtp_socket.h"
@@ -46,6 +50,9 @@ struct ZmtpOptions {
   /// With keys a tcp connection is encrypted (CURVE), and may leave this host.
   CurveKeys curve = {};
 };
+
+inline constexpr const char* kLateLookup =
+    "the resolver has not answered in time: check /etc/resolv.conf, or use a longer timeout";
 
 class ZmtpConnection {
  public:
@@ -69,8 +76,14 @@ class ZmtpConnection {
   /// The next frame; writes what is queued meanwhile.
   Result<Frame> receive(Instant deadline);
 
-  int fd() const { return socket_.fd(); }
-  bool wants_write() const { return unsent_bytes() > 0; }
+  /// May change until the connection is open, if the endpoint has a host name.
+  int fd() const { return dialer_ ? dialer_->fd() : socket_.fd(); }
+  bool wants_write() const { return unsent_bytes() > 0 && !dialer_; }
+  /// True until the resolver has answered.
+  bool is_looking_up() const { return dialer_ && dialer_->is_looking_up(); }
+  bool is_tcp() const { return endpoint_.starts_with("tcp:"); }
+  /// Measures an open connection. Call it about ten times a second.
+  LinkState measure(Instant now);
   /// False once the peer takes nothing any more: it is gone, or about to be.
   bool is_writable() const { return !broken_ && !unwritable_; }
   size_t unsent_bytes() const { return out_.size() - out_begin_ + lent_.size() - lent_begin_; }
@@ -103,6 +116,8 @@ class ZmtpConnection {
                  ZmtpOptions options);
 
   Status shake_hands(Instant deadline);
+  Result<bool> finish_connecting();
+  Status wait_for(short events, Instant deadline);
   Result<bool> take_greeting();
   Result<bool> take_welcome();
   Result<std::optional<Frame>> take_command();
@@ -121,6 +136,8 @@ class ZmtpConnection {
   const Side side_;
   const Endpoint endpoint_;
   StreamSocket socket_;
+  std::unique_ptr<NameDialer> dialer_;  // Until there is a socket.
+  LinkMeter meter_;
   Clock& clock_;
   const ZmtpOptions options_;
   std::optional<CurveClient> curve_;

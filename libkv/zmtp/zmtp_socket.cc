@@ -7,7 +7,6 @@
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <sys/time.h>
@@ -15,7 +14,7 @@
 
 #include "libkv/base/assert.h"
 #include "libkv/transport/endpoint.h"
-#include "libkv/zmtp/host_address.h"
+#include "libkv/zmtp/tcp_state.h"
 
 namespace kv {
 
@@ -71,7 +70,7 @@ int connect_now(const StreamSocket& socket, const SocketAddress& address, Clock&
   while (connect(socket.fd(), address.get(), address.size) != 0) {
     if (errno == EISCONN) return 0;
     if (errno != EINTR && errno != EALREADY) return errno;
-    if (!wait_for_events(socket, POLLOUT, clock, deadline)) return ETIMEDOUT;
+    if (!wait_for_events(socket.fd(), POLLOUT, clock, deadline)) return ETIMEDOUT;
   }
   return 0;
 }
@@ -80,10 +79,32 @@ int connect_now(const StreamSocket& socket, const SocketAddress& address, Clock&
 struct Call {
   StreamSocket socket;
   SocketAddress address;
-  bool is_tcp = false;
 };
 
-Result<Call> prepare(const Endpoint& endpoint, int type_flags, bool encrypts) {
+Result<Call> prepare(const ParsedEndpoint& parsed, const Endpoint& endpoint, int type_flags) {
+  KV_ASSERT(!has_host_name(parsed));
+  const bool is_tcp = parsed.scheme == ParsedEndpoint::Scheme::tcp;
+  Call call;
+  call.address = is_tcp ? tcp_address(parsed) : stored(unix_address(parsed.path));
+  const int family = call.address.storage.ss_family;
+  call.socket = StreamSocket(::socket(family, SOCK_STREAM | SOCK_CLOEXEC | type_flags, 0));
+  if (call.socket.fd() < 0) return cannot_connect(endpoint, errno);
+  if (is_tcp) tune_tcp(call.socket.fd());
+  return call;
+}
+
+Result<StreamSocket> begin_call(const ParsedEndpoint& parsed, const Endpoint& endpoint) {
+  KV_ASSIGN(Call call, prepare(parsed, endpoint, SOCK_NONBLOCK));
+  if (connect(call.socket.fd(), call.address.get(), call.address.size) == 0)
+    return std::move(call.socket);
+  // Interrupted or not, a connect() that does not wait goes on by itself.
+  if (errno == EINPROGRESS || errno == EINTR) return std::move(call.socket);
+  return cannot_connect(endpoint, errno);
+}
+
+}  // namespace
+
+Result<ParsedEndpoint> parse_to_connect(const Endpoint& endpoint, bool encrypts) {
   KV_ASSIGN(ParsedEndpoint parsed, parse_endpoint(endpoint));
   if (parsed.scheme == ParsedEndpoint::Scheme::inproc)
     return fail(ErrorKind::invalid, endpoint + ": cannot connect: ipc or tcp is needed");
@@ -91,23 +112,8 @@ Result<Call> prepare(const Endpoint& endpoint, int type_flags, bool encrypts) {
     return fail(ErrorKind::denied, endpoint +
                                        ": cannot connect: unencrypted connections stay on this "
                                        "host: see kv-access(1)");
-  if (has_host_name(parsed)) {
-    Result<std::string> address = address_of_host(parsed.host);
-    if (!address) return fail(ErrorKind::unavailable, endpoint + ": " + address.error().what);
-    parsed.host = std::move(*address);
-  }
-  Call call;
-  call.is_tcp = parsed.scheme == ParsedEndpoint::Scheme::tcp;
-  call.address = call.is_tcp ? tcp_address(parsed) : stored(unix_address(parsed.path));
-  const int family = call.address.storage.ss_family;
-  call.socket = StreamSocket(::socket(family, SOCK_STREAM | SOCK_CLOEXEC | type_flags, 0));
-  if (call.socket.fd() < 0) return cannot_connect(endpoint, errno);
-  const int on = 1;
-  if (call.is_tcp) setsockopt(call.socket.fd(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-  return call;
+  return parsed;
 }
-
-}  // namespace
 
 sockaddr_un unix_address(const std::string& path) {
   sockaddr_un address{};
@@ -123,7 +129,8 @@ StreamSocket::~StreamSocket() {
 
 Result<StreamSocket> connect_stream(const Endpoint& endpoint, Clock& clock, Instant deadline,
                                     bool encrypts) {
-  KV_ASSIGN(Call call, prepare(endpoint, 0, encrypts));
+  KV_ASSIGN(const ParsedEndpoint parsed, parse_to_connect(endpoint, encrypts));
+  KV_ASSIGN(Call call, prepare(parsed, endpoint, 0));
   // The one way to bound a unix connect() that waits for a full backlog.
   const timeval left = time_left(clock, deadline);
   setsockopt(call.socket.fd(), SOL_SOCKET, SO_SNDTIMEO, &left, sizeof left);
@@ -133,12 +140,17 @@ Result<StreamSocket> connect_stream(const Endpoint& endpoint, Clock& clock, Inst
 }
 
 Result<StreamSocket> begin_stream(const Endpoint& endpoint, bool encrypts) {
-  KV_ASSIGN(Call call, prepare(endpoint, SOCK_NONBLOCK, encrypts));
-  if (connect(call.socket.fd(), call.address.get(), call.address.size) == 0)
-    return std::move(call.socket);
-  // Interrupted or not, a connect() that does not wait goes on by itself.
-  if (errno == EINPROGRESS || errno == EINTR) return std::move(call.socket);
-  return cannot_connect(endpoint, errno);
+  KV_ASSIGN(const ParsedEndpoint parsed, parse_to_connect(endpoint, encrypts));
+  return begin_call(parsed, endpoint);
+}
+
+Result<StreamSocket> begin_tcp(const std::string& address, uint16_t port,
+                               const Endpoint& endpoint) {
+  const ParsedEndpoint parsed{ParsedEndpoint::Scheme::tcp, "", address, port};
+  // A link-local address comes with an interface, which endpoints cannot name.
+  if (has_host_name(parsed) || address.find('%') != std::string::npos)
+    return cannot_connect(endpoint, EAFNOSUPPORT);
+  return begin_call(parsed, endpoint);
 }
 
 Result<bool> is_connected(const StreamSocket& socket, const Endpoint& endpoint) {
@@ -151,11 +163,11 @@ Result<bool> is_connected(const StreamSocket& socket, const Endpoint& endpoint) 
   return true;
 }
 
-bool wait_for_events(const StreamSocket& socket, short events, Clock& clock, Instant deadline) {
+bool wait_for_events(int descriptor, short events, Clock& clock, Instant deadline) {
   for (;;) {
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - clock.now());
     if (left.count() <= 0) return false;
-    pollfd waiting{socket.fd(), events, 0};
+    pollfd waiting{descriptor, events, 0};
     const int capped = static_cast<int>(std::min<int64_t>(left.count(), 1'000'000));
     if (poll(&waiting, 1, capped) > 0) return true;
   }

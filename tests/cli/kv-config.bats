@@ -27,6 +27,40 @@ setup() {
   printf 'member\t7\t%s/.config/kv/kv.toml:1\n' "$HOME" | cmp - out
 }
 
+@test "a key with very many dots is refused, and dots in strings and comments do not count" {
+  dots=$(printf '.a%.0s' $(seq 200000))
+  printf 'member = 1\na%s = 1\n' "$dots" >key.toml
+  printf 'member = 1\n[a%s]\n' "$dots" >table.toml
+  for file in key.toml table.toml; do
+    assert_exit 2 kv-config --config "$file"
+    assert_message "$file:2: a key has too many dots"
+  done
+  printf '# "%s\ndirectory = """/\\"%s"""\n' "${dots:0:4000}" "${dots:0:3000}" >fine.toml
+  assert_exit 0 kv-config --config fine.toml directory
+}
+
+@test "file names and arguments reach stderr without their control characters" {
+  assert_exit 8 kv-config --config $'K\xc3\xb6ln\e[2J\n\xff\xc2\x9b.toml'
+  assert_message 'kv-config: Köln\x1b[2J\x0a\xff\xc2\x9b.toml: No such file'
+  for program in kv-config kv-put kv-node kv-fsck kv-cluster kv-setup; do
+    assert_exit 2 "$program" $'--\e[2J'
+    assert_exit 1 grep -q $'\e' <(cat err)
+  done
+}
+
+@test "a line over the limit is reported before its end comes" {
+  mkfifo input
+  for option in --tsv --jsonl -0; do
+    : >err
+    kv-put "$option" --endpoint "ipc://$PWD/none" <input 2>err 3>&- &
+    {
+      head -c 20000000 /dev/zero | tr '\0' x
+      await 20 grep -q 'over the limit' err
+    } >input
+    wait $! || assert_equal "$?" 2
+  done
+}
+
 @test "a file that is named must be there" {
   assert_exit 8 kv-config --config nowhere.toml
   assert_message "kv-config: nowhere.toml: No such file or directory"

@@ -366,6 +366,13 @@ HOOK
   local reading=$!
   "${scale[@]}" --target 1
   "${scale[@]}" --target 1 --hooks other
+  # A hook is run by the program of its #! line, even without the permission to execute.
+  printf '%s\n' '#!/usr/bin/env python3' 'raise SystemExit(40 + 2)' >other/add
+  for mode in 755 644; do
+    chmod "$mode" other/add
+    assert_exit 8 "${scale[@]}" --target 1 --hooks other
+    assert_message 'the hook other/add ended with exit code 42'
+  done
   touch stop
   wait "$reading"
   assert_equal "$(cat ran)" $'beside\nnamed'
@@ -379,7 +386,7 @@ HOOK
   kv-wait --settled --timeout 60s
   kv-member label 4 "host=$(uname -n)" --yes
   kv-member active 4 --yes --wait --timeout 60s
-  assert_exit 0 "${scale[@]}" --target 100000000
+    assert_exit 2 "${scale[@]}" --target 100000000
   grep -q 'member 3 stands by' out
   assert_message 'scale.d/remove: other users can change these hooks'
   assert_equal "$(cat ran)" $'beside\nnamed'

@@ -63,7 +63,7 @@ test('kv_sim-verdicts', kv_sim, suite: 'sim', timeout: 600,
   args: ['--world', 'verdicts', '--seed', '2', '--seeds', '3', '--seconds', '20'])
 test('kv_sim-mistakes', kv_sim, suite: 'sim', timeout: 600,
   args: ['--world', 'mistakes', '--seed', '1', '--seeds', '12', '--seconds', '40'])
-foreach world : ['restores', 'raises', 'clocks']
+foreach world : ['restores', 'raises', 'clocks', 'slow_links']
   test('kv_sim-' + world, kv_sim, suite: 'sim', timeout: 600,
     args: ['--world', world, '--seed', '1', '--seeds', '3', '--seconds', '30'])
 endforeach

@@ -25,7 +25,7 @@ const char* to_string(FaultClass fault) {
       "wipe",         "roll_back",   "rot",           "failed_calls",   "slow_disk",
       "full_disk",    "clock_jump",  "map_change",    "member_change",  "death",
       "crash_at_map", "late_round",  "old_directory", "wrong_endpoint", "member_copy",
-      "dead_returns", "admin_race",  "raise_copies",  "wrong_clock"};
+      "dead_returns", "admin_race",  "raise_copies",  "wrong_clock",    "slow_link"};
   return kNames[static_cast<size_t>(fault)];
 }
 
@@ -142,6 +142,8 @@ void Nemesis::strike(FaultClass fault) {
       return fail_calls();
     case FaultClass::slow_disk:
       return slow_a_disk();
+    case FaultClass::slow_link:
+      return slow_a_link();
     case FaultClass::full_disk:
       return fill_a_disk();
     case FaultClass::clock_jump:
@@ -579,6 +581,14 @@ void Nemesis::slow_a_disk() {
   count(FaultClass::slow_disk);
   member.set_disk_slowness(10 + 200 * random_.unit());
   cluster_.scheduler().after(between(1s, 10s), [&member] { member.set_disk_slowness(1); });
+}
+
+void Nemesis::slow_a_link() {
+  const SimHost host = any_member().number();
+  count(FaultClass::slow_link);
+  SimNetwork& network = cluster_.network();
+  network.throttle(host, 300 + random_.below(5000));
+  cluster_.scheduler().after(between(2s, 12s), [&network, host] { network.throttle(host, 0); });
 }
 
 void Nemesis::stop_and_heal() {

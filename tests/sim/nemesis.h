@@ -52,8 +52,9 @@ enum class FaultClass {
   admin_race,
   raise_copies,
   wrong_clock,
+  slow_link,  ///< A member's connections carry a few kilobytes a second.
 };
-inline constexpr size_t kFaultClasses = 29;
+inline constexpr size_t kFaultClasses = 30;
 const char* to_string(FaultClass fault);
 using FaultCounts = std::array<uint64_t, kFaultClasses>;
 
@@ -112,6 +113,7 @@ class Nemesis {
   void raise_rounds();
   void restart_later(SimMember& member, Duration after);
   void slow_a_disk();
+  void slow_a_link();
   void start_later(SimMember& member, Duration after);
   void start_or_replace(SimMember& member);
   void note_destroyed(SimMember& member);

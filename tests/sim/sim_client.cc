@@ -63,6 +63,14 @@ void SimClient::on_reply(const ClientReply& reply) {
   perform(std::move(actions), now_);
 }
 
+/// One request in four misses this, so the coordinator goes on while the client has given up.
+void SimClient::on(msg::Underway&& underway) {
+  if (!request_ || underway.id < next_base_ || (next_base_ >> 8) % 4 == 0) return;
+  ClientActions actions;
+  request_->on_underway(underway, now_, &actions);
+  perform(std::move(actions), now_);
+}
+
 void SimClient::begin_something(Instant now) {
   const auto& keyspaces = cluster_.keyspaces();
   size_t chosen = random_.below(keyspaces.size());

@@ -56,6 +56,7 @@ class SimClient final : public LoopHandler {
   void on_tick(Instant now) override;
   void end_of_turn(Instant now) override;
 
+  void on(msg::Underway&& underway);
   void on(msg::PutDone&& done) { on_reply(done); }
   void on(msg::GetDone&& done) { on_reply(done); }
   void on(msg::ScanDone&& done) { on_reply(done); }

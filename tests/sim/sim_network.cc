@@ -62,6 +62,21 @@ bool SimProcess::is_away(PeerId peer) const {
          !network_.is_listening(network_.resolve(host_, to->second));
 }
 
+/// As the real transport does, it reports a connection as busy for a while after it last moved.
+LinkState SimProcess::measure(PeerId peer, Instant now) {
+  const auto to = outgoing_.find(static_cast<uint64_t>(peer));
+  if (network_.sent_until_.empty() || to == outgoing_.end()) return {};
+  const auto other = network_.listening_.find(network_.resolve(host_, to->second));
+  if (other == network_.listening_.end()) return {};
+  LinkState link{.round_trip = 1ms, .bytes_per_second = network_.rate_between(id_, other->second)};
+  for (const auto& way : {std::pair(id_, other->second), std::pair(other->second, id_)}) {
+    const auto sent = network_.sent_until_.find(way);
+    if (sent != network_.sent_until_.end())
+      link.busy_until = std::max(link.busy_until, std::min(sent->second, now) + 2s);
+  }
+  return link;
+}
+
 bool SimProcess::send(PeerId peer, Frame frame) {
   const auto outgoing = outgoing_.find(static_cast<uint64_t>(peer));
   if (outgoing != outgoing_.end()) {
@@ -165,8 +180,27 @@ Duration SimNetwork::delay() {
   return total;
 }
 
+uint64_t SimNetwork::rate_between(uint64_t one_process, uint64_t other_process) const {
+  const SimHost one = hosts_.at(one_process), other = hosts_.at(other_process);
+  uint64_t slowest = 0;
+  for (const auto& [host, rate] : rates_)
+    if (rate != 0 && (host == one) != (host == other) && (slowest == 0 || rate < slowest))
+      slowest = rate;
+  return slowest;
+}
+
 void SimNetwork::carry_once(uint64_t from_process, uint64_t to_process, Frame frame) {
-  scheduler_.after(delay(), [this, from_process, to_process, frame = std::move(frame)] {
+  Duration queued{};
+  if (const uint64_t rate = rates_.empty() ? 0 : rate_between(from_process, to_process)) {
+    constexpr Duration kQueueMax = 10s;
+    const Instant now = scheduler_.now();
+    Instant& until = sent_until_[{from_process, to_process}];
+    if (until > now + kQueueMax) return;
+    until =
+        std::max(until, now) + Duration(static_cast<int64_t>(frame.size() * 1'000'000'000 / rate));
+    queued = until - now;
+  }
+  scheduler_.after(queued + delay(), [this, from_process, to_process, frame = std::move(frame)] {
     const auto to = processes_.find(to_process);
     if (to == processes_.end() || processes_.count(from_process) == 0) return;
     if (to->second->handler_ == nullptr) return;

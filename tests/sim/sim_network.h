@@ -58,6 +58,7 @@ class SimProcess final : public Transport {
   void disconnect(PeerId peer) override;
   bool send(PeerId peer, Frame frame) override;
   size_t unsent_bytes(PeerId) const override { return 0; }
+  LinkState measure(PeerId peer, Instant now) override;
   bool is_away(PeerId peer) const override;
   bool is_dead(PeerId peer) const override { return is_away(peer); }
 
@@ -98,7 +99,12 @@ class SimNetwork {
   /// Frames from `from` to `to` vanish until healed.
   void cut(SimHost from, SimHost to) { cuts_.insert({from, to}); }
   void heal(SimHost from, SimHost to) { cuts_.erase({from, to}); }
-  void heal_all() { cuts_.clear(); }
+  void heal_all() {
+    cuts_.clear();
+    rates_.clear();
+  }
+  /// Each connection between this host and another carries so many bytes a second; 0 ends that.
+  void throttle(SimHost host, uint64_t bytes_per_second) { rates_[host] = bytes_per_second; }
   /// For all hosts but `owner`, the endpoint leads to the process at `to`.
   void mislead(SimHost owner, const Endpoint& endpoint, const Endpoint& to) {
     misled_[endpoint] = {owner, to};
@@ -130,6 +136,7 @@ class SimNetwork {
   void carry(SimProcess& from, uint64_t to_process, const Frame& frame);
   void carry_once(uint64_t from_process, uint64_t to_process, Frame frame);
   Duration delay();
+  uint64_t rate_between(uint64_t one_process, uint64_t other_process) const;
   const Endpoint& resolve(SimHost from, const Endpoint& endpoint) const;
 
   SimScheduler& scheduler_;
@@ -137,6 +144,9 @@ class SimNetwork {
   NetworkFaults faults_;
   bool tells_breaks_ = false;
   std::set<std::pair<SimHost, SimHost>> cuts_;
+  std::map<SimHost, uint64_t> rates_;
+  /// From one process to another: when the last frame will have left.
+  std::map<std::pair<uint64_t, uint64_t>, Instant> sent_until_;
   std::map<uint64_t, SimProcess*> processes_;
   std::map<uint64_t, SimHost> hosts_;  // Of the dead, too.
   std::map<Endpoint, uint64_t> listening_;

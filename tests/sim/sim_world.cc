@@ -413,12 +413,25 @@ SimWorld clocks() {
   return world;
 }
 
-const std::array<SimWorld, 25>& worlds() {
-  static const std::array<SimWorld, 25> all = {
-      any(),      hints(),     amnesia(),  strict(), retries(), halves(), moves(),
-      purges(),   registers(), rot(),      deaths(), repair(),  lone(),   steps(),
-      graves(),   trials(),    verdicts(), rounds(), leaders(), fills(),  layers(),
-      mistakes(), restores(),  raises(),   clocks()};
+/// Requests, rounds and repair wait for slow links, while members crash and lose their disks.
+SimWorld slow_links() {
+  SimWorld world = registers();
+  world.name = "slow_links";
+  world.faults = "slow_link,loss,daemon_kill,wipe,member_change";
+  world.network_share = 0.01;
+  world.strike_pause_max = 2s;
+  world.keyspace = "";
+  world.big_values = 0.5;
+  world.client_pause_max = 100ms;
+  return world;
+}
+
+const std::array<SimWorld, 26>& worlds() {
+  static const std::array<SimWorld, 26> all = {
+      any(),      hints(),     amnesia(),  strict(), retries(),   halves(), moves(),
+      purges(),   registers(), rot(),      deaths(), repair(),    lone(),   steps(),
+      graves(),   trials(),    verdicts(), rounds(), leaders(),   fills(),  layers(),
+      mistakes(), restores(),  raises(),   clocks(), slow_links()};
   return all;
 }
 

@@ -367,6 +367,16 @@ void Proposer::on_tick(Instant now, GossipActions& actions) {
     send_round(now, actions);
 }
 
+void Proposer::on_transfers(const Transfers& transfers) {
+  if (phase_ != Phase::preparing && phase_ != Phase::accepting) return;
+  for (const MemberNumber voter : electorate().voters) {
+    const bool has_answered =
+        phase_ == Phase::accepting ? accepted_.contains(voter) : promises_.contains(voter);
+    Instant& deadline = queue_.front().deadline;
+    if (!has_answered) deadline = std::max(deadline, transfers.busy_until(voter));
+  }
+}
+
 Instant Proposer::next_wake() const {
   if (phase_ == Phase::idle) return Instant::max();
   if (phase_ == Phase::decided) return current().deadline;

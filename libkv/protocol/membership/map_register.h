@@ -31,6 +31,7 @@
 #include "libkv/base/limits.h"
 #include "libkv/base/random.h"
 #include "libkv/base/time.h"
+#include "libkv/model/transfers.h"
 #include "libkv/protocol/membership/gossip_actions.h"
 
 namespace kv {
@@ -117,6 +118,8 @@ class Proposer {
   /// A newer decided map is held from now on: may end proposals.
   void on_map(MapPointer map, Instant now, GossipActions& actions);
   void on_tick(Instant now, GossipActions& actions);
+  /// Proposals do not time out while a map is on its way to or from a voter.
+  void on_transfers(const Transfers& transfers);
   /// Instant::max() when there is nothing to do.
   Instant next_wake() const;
   bool is_idle() const { return queue_.empty(); }

@@ -90,10 +90,11 @@ struct ClientPut {
   bool handed_on = false;
   /// The versions over which an earlier try, of which nothing is known, may have made the change.
   std::vector<Version> made_over;
-  WallTime expires_at{};  ///< In place of `ttl`, which older coordinators go by. 1970: not set.
-  uint64_t traced = 0;    ///< Not 0: the client is to be told Traced, too.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, r, s, t, u, v, x, y, z)
-  static constexpr size_t kLaterFields = 11;
+  WallTime expires_at{};    ///< In place of `ttl`, which older coordinators go by. 1970: not set.
+  uint64_t traced = 0;      ///< Not 0: the client is to be told Traced, too.
+  bool takes_word = false;  ///< The client knows the message Underway.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, r, s, t, u, v, x, y, z, aa)
+  static constexpr size_t kLaterFields = 12;
 };
 inline constexpr Attempt kAttemptsPerTry = 16;
 
@@ -124,7 +125,8 @@ struct ClientGet {
   static constexpr size_t kLaterFields = 3;
 };
 
-/// The record is there, and so large that it needs more time: the client shall wait so long.
+/// The request needs more time, as its record is large or a link is slow: the client shall wait so
+/// long.
 struct Underway {
   RequestId id = 0;
   Duration time{};

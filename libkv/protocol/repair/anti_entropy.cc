@@ -92,8 +92,10 @@ void AntiEntropy::on_tick(Instant now, RepairActions* actions) {
     return;
   }
   ask_owed(now, actions);
-  for (auto it = comparing_.begin(); it != comparing_.end();)
-    it = now - it->second.asked > settings_.answer_timeout ? comparing_.erase(it) : std::next(it);
+  std::erase_if(comparing_, [&](const auto& each) {
+    const Instant since = std::max(each.second.asked, transfers_.busy_until(each.first));
+    return now - since > settings_.answer_timeout;
+  });
   for (const auto& [peer, partitions] : shared()) {
     if (!view_.is_up(peer, DaemonKind::node) || comparing_.count(peer) != 0) continue;
     Instant& at = compare_at_[peer];
@@ -113,6 +115,20 @@ void AntiEntropy::on_tick(Instant now, RepairActions* actions) {
   pump(now, actions);
   const Instant owed_due = owed_id_ != 0 ? owed_at_ + settings_.answer_timeout : ask_owed_at_;
   wake_ = std::min({wake_, owed_due, now + settings_.answer_timeout / 4});
+}
+
+void AntiEntropy::on_transfers(const Transfers& transfers) {
+  transfers_ = transfers;
+  for (const Running& running : running_) tell_of_links(running.task, *running.exchange);
+}
+
+void AntiEntropy::tell_of_links(const Task& task, PartitionExchange& exchange) const {
+  exchange.on_transfers(transfers_);
+  // The peer compares only with copies that count, and a refill must end with both being equal.
+  const bool peer_compares = task.one == self_ && !refilling_.contains(task.partition) &&
+                             filled_slot(task.partition) == nullptr &&
+                             view_.is_up(task.other, DaemonKind::repair);
+  exchange.let_peer_fetch(peer_compares && transfers_.of(task.other).bytes_per_second != 0);
 }
 
 void AntiEntropy::compare_now(Instant now, RepairActions* actions) {
@@ -417,6 +433,7 @@ void AntiEntropy::begin(const Task& task, Instant now, RepairActions* actions) {
     }
   }
   if (doubt != doubts_.end()) doubts_.erase(doubt);
+  tell_of_links(task, *exchange);
   exchange->start(actions);
   running_.push_back({std::move(exchange), task, began});
 }
@@ -496,7 +513,7 @@ void AntiEntropy::reap(Instant now, RepairActions* actions) {
     // A peer that refills lacks records, so a copy that is equal to it may lack them, too.
     const bool fills = filled_slot(ended.task.partition) != nullptr;
     if (fills && ended.exchange->peer_refills() && !KV_PLANTED(fill_from_a_part)) continue;
-    if (ended.exchange->met_doubt()) continue;
+    if (ended.exchange->met_doubt() || ended.exchange->is_partial()) continue;
     equal_at_[ended.task] = ended.began;
     if (ended.task.one == self_ && !ended.exchange->peer_refills())
       whole_at_[{ended.task.partition, ended.task.other}] = ended.began;

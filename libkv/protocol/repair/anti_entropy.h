@@ -24,6 +24,7 @@
 // Of two members, both compare: each one's own kv-repair. A copy that refills is compared by its
 // member's alone, and one that a successor fills by that successor's, with its slot's owner: so
 // nothing comes twice. Of several sources the nearest comes first, and leaves little to the others.
+// Over a slow link, too, each copy fetches what it lacks, or every source would send the same.
 // While the kv-repair of a refilling copy is down, the nearest sources refill it.
 //
 // Pure.
@@ -62,6 +63,7 @@ class AntiEntropy {
 
   void on_view(const View& view, Instant now, RepairActions* actions);
   void on_tick(Instant now, RepairActions* actions);
+  void on_transfers(const Transfers& transfers);
   void on_roots(const msg::TreeRootsTold& answer, Instant now, RepairActions* actions);
   void on_leaves(const msg::TreeLeavesTold& answer, Instant now, RepairActions* actions);
   void on_keys(msg::LeafKeysTold answer, Instant now, RepairActions* actions);
@@ -145,6 +147,7 @@ class AntiEntropy {
   bool is_equal_since(const Task& task, Instant since) const;
   PartitionExchange::Slots slots_of(const PartitionKey& partition) const;
   bool is_left_to_peer(const Task& task) const;
+  void tell_of_links(const Task& task, PartitionExchange& exchange) const;
   bool is_between_dcs(const Task& task) const;
   int distance(MemberNumber a, MemberNumber b) const;
   bool has_just_begun(const PartitionKey& partition, Instant now) const;
@@ -174,6 +177,7 @@ class AntiEntropy {
   const Settings settings_;
   Random random_;
   View view_;
+  Transfers transfers_;
   Instant wake_{};
   std::map<MemberNumber, Instant> compare_at_;
   std::map<MemberNumber, Comparison> comparing_;

@@ -27,7 +27,7 @@ void HintReplay::on_view(const View& view, Instant now, RepairActions* actions) 
 void HintReplay::on_tick(Instant now, RepairActions* actions) {
   if (listing_ != 0 && now - listed_at_ >= settings_.answer_timeout) listing_ = 0;
   for (auto it = sent_.begin(); it != sent_.end();) {
-    if (now - it->second.sent < settings_.answer_timeout) {
+    if (now - std::max(it->second.sent, heard_[it->second.to]) < settings_.answer_timeout) {
       ++it;
       continue;
     }
@@ -43,6 +43,11 @@ void HintReplay::on_tick(Instant now, RepairActions* actions) {
   } else if (listing_ != 0) {
     wake_ = listed_at_ + settings_.answer_timeout;
   }
+}
+
+void HintReplay::on_transfers(const Transfers& transfers) {
+  for (const auto& [member, link] : transfers.links)
+    heard_[member] = std::max(heard_[member], link.busy_until);
 }
 
 void HintReplay::list_page(Instant now, RepairActions* actions) {
@@ -152,6 +157,7 @@ void HintReplay::on_merged(const msg::Merged& answer, Instant now, RepairActions
   const Delivery delivery = found->second;
   sent_.erase(found);
   --in_flight_[delivery.to];
+  heard_[delivery.to] = std::max(heard_[delivery.to], now);
   if (answer.answer == Answer::ok) {
     pace_[delivery.to].on_answer(now - delivery.sent);
     ++counters_.delivered;

@@ -23,6 +23,7 @@
 #include <string>
 #include <vector>
 
+#include "libkv/model/transfers.h"
 #include "libkv/model/view.h"
 #include "libkv/protocol/repair/pace.h"
 #include "libkv/protocol/repair/repair_actions.h"
@@ -40,6 +41,7 @@ class HintReplay {
 
   void on_view(const View& view, Instant now, RepairActions* actions);
   void on_tick(Instant now, RepairActions* actions);
+  void on_transfers(const Transfers& transfers);
   void on_hints(const msg::HintsListed& answer, Instant now, RepairActions* actions);
   void on_merged(const msg::Merged& answer, Instant now, RepairActions* actions);
   Instant next_wake() const { return wake_; }
@@ -91,6 +93,8 @@ class HintReplay {
   std::map<msg::RequestId, Delivery> sent_;
   std::map<MemberNumber, size_t> in_flight_;
   std::map<MemberNumber, Pace> pace_;
+  /// When each owner last answered, or until when its connection is busy.
+  std::map<MemberNumber, Instant> heard_;
   std::vector<msg::HintStrike> strikes_;
   Counters counters_;
 };

@@ -39,6 +39,11 @@ void Mover::on_tick(Instant now, RepairActions* actions) {
   if (leads() && now >= rests_until_ && asked_.empty() && proposal_ == 0) ask(now, actions);
 }
 
+void Mover::on_transfers(const Transfers& transfers) {
+  for (const auto& [id, member] : asked_)
+    asked_until_ = std::max(asked_until_, transfers.busy_until(member));
+}
+
 void Mover::ask(Instant now, RepairActions* actions) {
   words_.clear();
   asked_until_ = now + settings_.answer_timeout;

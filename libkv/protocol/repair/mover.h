@@ -25,6 +25,7 @@
 
 #include "libkv/model/map_change.h"
 #include "libkv/model/ring_moves.h"
+#include "libkv/model/transfers.h"
 #include "libkv/model/view.h"
 #include "libkv/protocol/repair/map_leader.h"
 #include "libkv/protocol/repair/repair_actions.h"
@@ -46,6 +47,7 @@ class Mover {
 
   void on_view(const View& view, Instant now, RepairActions* actions);
   void on_tick(Instant now, RepairActions* actions);
+  void on_transfers(const Transfers& transfers);
   void on_status(const msg::MoveStatusTold& told, Instant now, RepairActions* actions);
   void on_proposed(const msg::Proposed& proposed, Instant now);
   Instant next_wake() const { return wake_; }

@@ -82,8 +82,24 @@ void PartitionExchange::on_tick(Instant now, RepairActions* actions) {
     last_answer_ = now;
     return fetch_next(actions);
   }
-  if (state_ == State::running && now - last_answer_ > settings_.answer_timeout)
+  if (state_ == State::running &&
+      now - std::max(last_answer_, busy_until_) > settings_.answer_timeout)
     state_ = State::failed;
+}
+
+void PartitionExchange::on_transfers(const Transfers& transfers) {
+  for (const auto& [id, awaited] : awaited_)
+    busy_until_ = std::max(busy_until_, transfers.busy_until(sides_[awaited.side].member));
+  const MemberLink own = transfers.of(sides_[0].member), peers = transfers.of(peer_);
+  if (stream_ && !stream_->has_ended())
+    busy_until_ = std::max({busy_until_, own.busy_until, peers.busy_until});
+  // The first side is another member, too, where a fallback pays a debt.
+  const bool is_own_slower =
+      own.bytes_per_second != 0 &&
+      (peers.bytes_per_second == 0 || own.bytes_per_second < peers.bytes_per_second);
+  const MemberLink& slowest = is_own_slower ? own : peers;
+  page_size_.set_link(slowest);
+  if (stream_) stream_->set_link(slowest);
 }
 
 void PartitionExchange::on_leaves(const msg::TreeLeavesTold& answer, Instant now,
@@ -190,7 +206,8 @@ bool PartitionExchange::begin_stream(RepairActions* actions) {
   stream_.emplace(
       PartitionStream::Course{partition_, peer_, sides_[0].member, epoch_, slots_.fillers}, ids_,
       PartitionStream::Settings{settings_.keys_per_page, settings_.records_beside_clients,
-                                settings_.answer_timeout});
+                                settings_.answer_timeout},
+      page_size_);
   stream_->start(last_answer_, actions);
   return true;
 }
@@ -359,7 +376,8 @@ void PartitionExchange::fetch_next(RepairActions* actions) {
     return;
   }
   const auto take_from = [this](auto* all) {
-    const size_t count = std::min<size_t>(all->size(), settings_.records_per_fetch);
+    const size_t count =
+        std::min<size_t>(all->size(), page_size_.records(settings_.records_per_fetch));
     const auto from = all->end() - static_cast<std::ptrdiff_t>(count);
     std::remove_reference_t<decltype(*all)> taken(from, all->end());
     all->erase(from, all->end());
@@ -385,6 +403,12 @@ void PartitionExchange::on_fetched(msg::Fetched answer, Instant now, RepairActio
     return;
   }
   side->clients = answer.clients;
+  uint64_t records = 0, bytes = 0;
+  for (const msg::FetchedRecord& told : answer.records) {
+    records += told.record.is_empty() ? 0 : 1;
+    bytes += told.record.value_bytes();
+  }
+  if (records > 0) page_size_.on_page(records, bytes);
   side->fetched = std::move(answer);
   if (!candidates_.empty()) {
     send_newer(actions);
@@ -524,6 +548,10 @@ void PartitionExchange::send_newer(RepairActions* actions) {
                           mine.record.newest_timestamp() > theirs;
     if (!is_newer) {
       to_fetch_.push_back(name);
+      continue;
+    }
+    if (peer_fetches_) {
+      is_partial_ = true;
       continue;
     }
     const auto id = send_merge(sides_[1], name, mine.record, mine.round, actions);

@@ -21,7 +21,8 @@
 // A linearizable key is copied only as a majority of the slots holds it: the other slots are
 // asked, too. Where none is held so, or one copy has more, a round is to agree on it first.
 //
-// Beside clients it rests between two fetches (pace.h).
+// Beside clients it rests between two fetches (pace.h). On a slow link it fetches fewer records at
+// once (page_size.h), and waits for as long as bytes move.
 //
 // Pure. Ends as `equal` (every record that differed when it was listed is durably merged at both),
 // `in_doubt` (it was to doubt a few, and few differ) or `failed` (no answer in time, a refusal, a
@@ -36,6 +37,8 @@
 #include <utility>
 #include <vector>
 
+#include "libkv/model/transfers.h"
+#include "libkv/protocol/repair/page_size.h"
 #include "libkv/protocol/repair/partition_stream.h"
 #include "libkv/protocol/repair/repair_actions.h"
 
@@ -74,6 +77,10 @@ class PartitionExchange {
   /// `leaves`: sorted. Only these are looked at. REQUIRES: shorten_hashes() was called.
   void mend_only(std::vector<uint32_t> leaves);
   void start(RepairActions* actions);
+  /// While this is set, own records that are newer are left for the peer's kv-repair to fetch.
+  void let_peer_fetch(bool does) { peer_fetches_ = does; }
+  /// True if any record was left so. Then `equal` proves nothing.
+  bool is_partial() const { return is_partial_; }
 
   PartitionKey partition() const { return partition_; }
   MemberNumber peer() const { return peer_; }
@@ -106,6 +113,7 @@ class PartitionExchange {
   void on_page(msg::StreamPageTold answer, Instant now, RepairActions* actions);
   void on_merged(const msg::Merged& answer, Instant now, RepairActions* actions);
   void on_tick(Instant now, RepairActions* actions);
+  void on_transfers(const Transfers& transfers);
   /// When it goes on after a rest; far away while it does not rest.
   Instant next_wake() const;
 
@@ -162,6 +170,8 @@ class PartitionExchange {
   const Settings settings_;
   State state_ = State::running;
   Instant last_answer_;
+  Instant busy_until_{};  ///< Of the connections over which it awaits answers.
+  PageSize page_size_;
   const Slots slots_;
   std::vector<Side> sides_;  ///< The two that are compared, then the other slots' owners.
   struct Awaited {
@@ -193,6 +203,7 @@ class PartitionExchange {
   std::optional<Instant> rests_until_;
   bool doubts_ = false;  ///< It was told to doubt a few leaves.
   bool failed_once_ = false;
+  bool peer_fetches_ = false, is_partial_ = false;
   bool met_doubt_ = false;
   bool own_is_damaged_ = false;
   uint64_t records_moved_ = 0, bytes_moved_ = 0;

@@ -16,8 +16,8 @@ constexpr size_t kPagesAtOnce = 2;
 }  // namespace
 
 PartitionStream::PartitionStream(const Course& course, RepairRequestIds* ids,
-                                 const Settings& settings)
-    : course_(course), ids_(ids), settings_(settings) {}
+                                 const Settings& settings, PageSize page_size)
+    : course_(course), ids_(ids), settings_(settings), page_size_(page_size) {}
 
 void PartitionStream::start(Instant now, RepairActions* actions) {
   go_on(now, actions);
@@ -90,8 +90,8 @@ void PartitionStream::ask_page(RepairActions* actions) {
   page.epoch = course_.epoch;
   page.partition = course_.partition;
   page.after = {after_.first, SharedBytes::copy_of(after_.second)};
-  page.records_max =
-      is_beside_clients() ? settings_.records_beside_clients : settings_.records_per_page;
+  page.records_max = page_size_.records(is_beside_clients() ? settings_.records_beside_clients
+                                                            : settings_.records_per_page);
   const size_t count = std::min<size_t>(held_.size(), page.records_max);
   for (size_t i = 0; i < count && !KV_PLANTED(stream_what_is_held); ++i)
     page.held.push_back(held_[i].hash);
@@ -119,7 +119,8 @@ void PartitionStream::on_page(msg::StreamPageTold answer, Instant now, RepairAct
 
 void PartitionStream::send_merges(msg::StreamPageTold* page, RepairActions* actions) {
   const size_t count = page->records.size();
-  if (count == 0) return;
+  if (count == 0) return page_size_.on_page(0, 0);
+  const uint64_t bytes_before = bytes_moved_;
   Merges& merges = merging_.emplace_back(Merges{0, std::vector<bool>(count, true), count});
   actions->sends.reserve(actions->sends.size() + count + 1);
   for (msg::StreamedRecord& streamed : page->records) {
@@ -137,6 +138,7 @@ void PartitionStream::send_merges(msg::StreamPageTold* page, RepairActions* acti
     if (merges.first == 0) merges.first = merge.id;
     actions->sends.push_back({course_.target, std::move(merge)});
   }
+  page_size_.on_page(count, bytes_moved_ - bytes_before);
 }
 
 void PartitionStream::on_merged(const msg::Merged& answer, Instant now, RepairActions* actions) {

@@ -21,6 +21,7 @@
 #include <utility>
 #include <vector>
 
+#include "libkv/protocol/repair/page_size.h"
 #include "libkv/protocol/repair/repair_actions.h"
 
 namespace kv {
@@ -39,9 +40,12 @@ class PartitionStream {
     size_t fillers = 1;  ///< Members that fill copies now, of any partition.
   };
   /// `ids` must outlive it.
-  PartitionStream(const Course& course, RepairRequestIds* ids, const Settings& settings);
+  PartitionStream(const Course& course, RepairRequestIds* ids, const Settings& settings,
+                  PageSize page_size = {});
 
   void start(Instant now, RepairActions* actions);
+  /// See PageSize.
+  void set_link(const MemberLink& link) { page_size_.set_link(link); }
   bool has_ended() const { return has_ended_; }
   uint64_t records_moved() const { return records_moved_; }
   uint64_t bytes_moved() const { return bytes_moved_; }  ///< Of their keys and values.
@@ -85,6 +89,7 @@ class PartitionStream {
   const Course course_;
   RepairRequestIds* const ids_;
   const Settings settings_;
+  PageSize page_size_;
   Name after_;  ///< The source has told all up to here.
   bool source_has_more_ = true;
   std::deque<Held> held_;        ///< Behind after_.

@@ -85,6 +85,14 @@ void Purger::on_tick(Instant now, RepairActions* actions) {
   }
 }
 
+/// The time that an answer spends on a slow link counts neither for the step nor for the run.
+void Purger::on_transfers(const Transfers& transfers) {
+  for (const auto& [id, question] : asked_) {
+    const Instant until = transfers.busy_until(question.member);
+    if (until > wake_) run_until_ += until - std::exchange(wake_, until);
+  }
+}
+
 // Looking for dead records.
 
 void Purger::look(Instant now, RepairActions* actions) {

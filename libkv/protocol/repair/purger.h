@@ -30,6 +30,7 @@
 #include <vector>
 
 #include "libkv/model/map_change.h"
+#include "libkv/model/transfers.h"
 #include "libkv/model/view.h"
 #include "libkv/protocol/repair/repair_actions.h"
 
@@ -53,6 +54,7 @@ class Purger {
 
   void on_view(const View& view, Instant now, RepairActions* actions);
   void on_tick(Instant now, RepairActions* actions);
+  void on_transfers(const Transfers& transfers);
   void on_status(const msg::PurgeStatusTold& told, Instant now, RepairActions* actions);
   void on_keys(msg::LeafKeysTold told, Instant now, RepairActions* actions);
   void on_proposed(const msg::Proposed& proposed, Instant now);

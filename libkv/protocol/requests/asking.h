@@ -13,6 +13,7 @@ struct Asking {
   unsigned sends = 0;
   Instant sent{};              ///< The last time.
   std::optional<Instant> due;  ///< Then the answer is late. Empty: nothing waits for it.
+  Instant busy_until{};        ///< Of the member's connection: the request is not repeated before.
   InlineVector<msg::RequestId, 3> ids;
 
   /// The id of the request that is sent now.

@@ -104,15 +104,16 @@ void ClientRequest::next_try(Instant now, ClientActions* actions) {
       [&](auto& m) {
         m.id = setting_.base + number;
         m.time_left = left;
+        m.takes_word = true;
       },
       message);
   auto* put = std::get_if<msg::ClientPut>(&message);
-  if (auto* get = std::get_if<msg::ClientGet>(&message)) get->takes_word = true;
-  if (auto* scan = std::get_if<msg::ClientScan>(&message)) scan->takes_word = true;
-  Duration patience = std::max(left / 3, settings_.patience_min);
+  Duration patience = std::max({left / 3, settings_.patience_min, slow_patience_});
   // A large value takes its time at each step of its way.
   if (put != nullptr) patience = std::max(patience, 4 * patience_for(put->value.size()));
-  due_ = now + std::min(left, patience);
+  patience_ = std::min(left, patience);
+  due_ = now + patience_;
+  has_waited_ = false;
   if (put != nullptr) describe_try(put, now);
   tries_.push_back({endpoint, true, *due_});
   awaited_ = true;
@@ -186,7 +187,32 @@ void ClientRequest::on_reply(ClientReply reply, Instant now, ClientActions* acti
   }
   if (!may_pass(meant)) return finish(std::move(reply), actions);
   if (!awaited_) return wake(actions);
+  allow_longer_try(now);
   try_again_later(now, actions);
+}
+
+/// A write is made only within its try's time, which a slow link may have used up.
+void ClientRequest::allow_longer_try(Instant now) {
+  constexpr unsigned kLongerTriesMax = 3;
+  const Duration took = now - sent_;
+  if (!is_write() || !has_waited_ || took < patience_ || ++longer_tries_ > kLongerTriesMax) return;
+  slow_patience_ = std::min(3 * took, limits::request_timeout_max);
+  deadline_ = std::max(deadline_, now + settings_.pause_max + slow_patience_);
+}
+
+void ClientRequest::wait_until(Instant end) {
+  has_waited_ = true;
+  deadline_ = std::max(deadline_, end);
+  due_ = std::max(due_.value_or(end), end);
+}
+
+void ClientRequest::on_transfer(size_t endpoint, Instant end, ClientActions* actions) {
+  if (over_ || !awaited_ || tries_.back().endpoint != endpoint) return wake(actions);
+  if (end - begun_ > limits::request_timeout_max) return wake(actions);
+  // The coordinator counts a write's time from its arrival.
+  if (is_write()) tries_.back().over = end = end + patience_;
+  wait_until(end);
+  wake(actions);
 }
 
 void ClientRequest::on_underway(const msg::Underway& underway, Instant now,
@@ -194,8 +220,7 @@ void ClientRequest::on_underway(const msg::Underway& underway, Instant now,
   const bool is_newest = underway.id - setting_.base + 1 == tries_.size();
   if (!over_ && awaited_ && is_newest) {
     const Duration time = std::clamp(underway.time, Duration::zero(), limits::request_timeout_max);
-    deadline_ = std::max(deadline_, now + time);
-    due_ = std::max(due_.value_or(now), now + time);
+    wait_until(now + time);
   }
   wake(actions);
 }

@@ -9,6 +9,9 @@
 //   time over ▶ unavailable for a read, and for a write of which no try may have been received;
 //               else unknown
 //
+// The time does not run out while the request or its value moves over a slow link. A write's try
+// that failed after such a wait is followed by a longer one, up to three times.
+//
 // A write's tries bear one put id and rising try numbers. Each has a time of its own, and the next
 // begins when that is over, the try was refused, or its connection broke; it says whether an
 // earlier one may have been received, so that the coordinator looks before it makes the put again
@@ -68,6 +71,8 @@ class ClientRequest {
   void on_reply(ClientReply reply, Instant now, ClientActions* actions);
   /// The coordinator needs more time for what it has found.
   void on_underway(const msg::Underway& underway, Instant now, ClientActions* actions);
+  /// The connection to this coordinator is busy with a long frame until `end`.
+  void on_transfer(size_t endpoint, Instant end, ClientActions* actions);
   /// What was sent there was certainly not received: no connection could be made. `why`: invalid
   /// and denied say that none can ever be.
   void on_connect_failed(size_t endpoint, const Error& why, Instant now, ClientActions* actions);
@@ -92,6 +97,8 @@ class ClientRequest {
   bool is_write() const { return std::holds_alternative<msg::ClientPut>(message_); }
   void next_try(Instant now, ClientActions* actions);
   void describe_try(msg::ClientPut* put, Instant now) const;
+  void wait_until(Instant end);
+  void allow_longer_try(Instant now);
   void try_again_later(Instant now, ClientActions* actions);
   void set_outcome(const std::string& what, std::optional<Answer> hopeless = std::nullopt);
   Outcome& last_outcome();
@@ -116,6 +123,10 @@ class ClientRequest {
   std::optional<Instant> due_;  ///< Patience over, or pause over.
   Instant sent_{};              ///< When the newest try was.
   Duration pause_{};
+  Duration patience_{};      ///< That the newest try was given.
+  bool has_waited_ = false;  ///< For a transfer, in the newest try.
+  unsigned longer_tries_ = 0;
+  Duration slow_patience_{};  ///< The least patience, once a try has waited for a transfer.
   bool over_ = false;
 };
 

@@ -13,6 +13,7 @@
 
 #include "libkv/base/assert.h"
 #include "libkv/base/time.h"
+#include "libkv/model/transfers.h"
 #include "libkv/protocol/messages/client_messages.h"
 #include "libkv/protocol/messages/node_messages.h"
 
@@ -58,6 +59,8 @@ struct CoordinatorActions {
   std::optional<msg::Underway> underway;  ///< For the client, who then waits longer.
   /// Rounds serve several clients: each one's reply, by the number that add() was given.
   std::vector<std::pair<uint64_t, ClientReply>> replies;
+  /// Clients that wait for a transfer, by the same numbers; 0 is the operation's own client.
+  std::vector<std::pair<uint64_t, msg::Underway>> underways;
   std::vector<MemberNote> notes;
   /// The plan is too old: call replan() once a map of this epoch or later is here.
   std::optional<Epoch> replan;
@@ -117,6 +120,15 @@ struct Step {
                      const msg::NodeTime& told = {}) const {
     const auto kind = durable ? MemberNote::Kind::answered_durable : MemberNote::Kind::answered;
     out.notes.push_back({member, kind, at.now - sent, told});
+  }
+  /// Moves a request's deadline to the end of a transfer, and has the client wait for it. The
+  /// client waits a little longer, so that it hears of the next extension or of the failure.
+  void wait_for_transfer(Instant end, msg::RequestId request, Instant* deadline,
+                         uint64_t client = 0) const {
+    constexpr Duration kClientMargin = 1s;
+    if (end <= at.now) return;
+    *deadline = std::max(*deadline, end);
+    out.underways.emplace_back(client, msg::Underway{request, end - at.now + kClientMargin});
   }
   void note_stops(MemberNumber member) const {
     out.notes.push_back({member, MemberNote::Kind::stops, Duration::zero(), {}});

@@ -286,6 +286,25 @@ void GetMachine::on_tick(const Moment& at, CoordinatorActions* actions) {
   settle(step);
 }
 
+void GetMachine::on_transfers(const Transfers& transfers, const Moment& at,
+                              CoordinatorActions* actions) {
+  const Step step{at, ids_, *actions};
+  Instant end{};
+  for (Source& source : sources_) {
+    source.busy_until = transfers.busy_until(source.candidate.member);
+    if (source.state == State::waiting && !merged_) end = std::max(end, source.busy_until);
+  }
+  for (Repair& repair : repairs_) {
+    repair.busy_until = transfers.busy_until(repair.member);
+    if (!repair.acknowledged && !repair.failed) end = std::max(end, repair.busy_until);
+  }
+  if (!replied_ && request_.takes_word) {
+    step.wait_for_transfer(end, request_.id, &deadline_);
+    give_up_ = deadline_ + settings_.grace;
+  }
+  settle(step);
+}
+
 // First the time for a hedge passes, then the patience.
 void GetMachine::source_is_late(Source& source, const Step& step) {
   const Instant patience_over =
@@ -308,7 +327,8 @@ void GetMachine::source_is_late(Source& source, const Step& step) {
     wants_stand_ins_ = true;
     if (!step.out.replan) step.out.replan = plan_.epoch();
   }
-  const bool again = source.candidate.up && source.sends < settings_.sends_max;
+  const bool again =
+      source.candidate.up && source.sends < settings_.sends_max && step.now() >= source.busy_until;
   if (again) send_read(source, source.full, step);
 }
 
@@ -657,6 +677,10 @@ void GetMachine::send_repair(Repair& repair, const Step& step) {
 }
 
 void GetMachine::repair_is_late(Repair& repair, const Step& step) {
+  if (!replied_ && step.now() < repair.busy_until) {
+    repair.due = repair.busy_until;
+    return;
+  }
   repair.due.reset();
   step.note_timed_out(repair.member);
   if (!is_heard(repair.member)) {

@@ -65,6 +65,7 @@ class GetMachine {
   void on_answer(const msg::Done& done, const Moment& at, CoordinatorActions* actions);
   void on_not_sent(msg::RequestId id, const Moment& at, CoordinatorActions* actions);
   void on_tick(const Moment& at, CoordinatorActions* actions);
+  void on_transfers(const Transfers& transfers, const Moment& at, CoordinatorActions* actions);
   /// After the action `replan`. REQUIRES: a plan for the same key, of a map no older.
   void replan(Plan plan, const Moment& at, CoordinatorActions* actions);
   /// Ends it: replies with `answer` if nothing was replied yet.

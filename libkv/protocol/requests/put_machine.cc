@@ -42,7 +42,7 @@ PutMachine::PutMachine(const PutSettings& settings, msg::ClientPut request, Plan
 
 void PutMachine::start(const Moment& at, CoordinatorActions* actions) {
   const Step step{at, ids_, *actions};
-  deadline_ = deadline_of(request_.time_left, at.now);
+  reply_by_ = deadline_ = deadline_of(request_.time_left, at.now);
   give_up_ = deadline_ + settings_.grace;
   begun_ = at.now - request_.begun_ago;
   earlier_over_ = at.now + request_.earlier_left;
@@ -137,6 +137,7 @@ bool PutMachine::begin_last_resort() {
 void PutMachine::mint_next(const Step& step) {
   if (replied_ || next_plan_.is_awaited()) return;
   search_.reset();  // Whatever it was about has been refused, or is given up.
+  if (step.now() >= deadline_) return fail_short(step);
   if (next_site_ >= sites_.size() && sound_out(step)) return;
   const auto site = mints_ < settings_.attempts_max ? choose_site() : std::nullopt;
   if (site) return send_mint(*site, step);
@@ -316,7 +317,7 @@ void PutMachine::adopt(size_t index, const Step& step) {
   terms.rule = rule_;
   terms.hints_count = hints_count_;
   terms.deletes = deletes;
-  terms.deadline = deadline_;
+  terms.deadline = reply_by_;
   terms.give_up = give_up_;
   terms.sends_max = settings_.sends_max;
   // A mint under an older plan was acknowledged by nobody under this one.
@@ -374,7 +375,7 @@ void PutMachine::on_not_sent(msg::RequestId id, const Moment& at, CoordinatorAct
 
 void PutMachine::on_tick(const Moment& at, CoordinatorActions* actions) {
   const Step step{at, ids_, *actions};
-  if (at.now >= deadline_) fail_short(step);
+  if (at.now >= reply_by_) fail_short(step);
   // A new attempt is due later: only those that were there are looked at.
   const size_t count = attempts_.size();
   for (size_t i = 0; i < count; ++i) {
@@ -385,6 +386,25 @@ void PutMachine::on_tick(const Moment& at, CoordinatorActions* actions) {
   if (sounding_.due && *sounding_.due <= at.now) sounding_is_over(step);
   if (search_ && !replied_) search_->on_tick(step);
   if (spread_) spread_->on_tick(step);
+  settle(step);
+}
+
+void PutMachine::on_transfers(const Transfers& transfers, const Moment& at,
+                              CoordinatorActions* actions) {
+  const Step step{at, ids_, *actions};
+  if (replied_) return settle(step);
+  Instant end = spread_ ? spread_->on_transfers(transfers) : Instant();
+  for (MintAttempt& attempt : attempts_) {
+    if (spread_ || attempt.state == AttemptState::refused) continue;
+    const Instant busy_until = transfers.busy_until(attempt.site.member);
+    if (attempt.due) attempt.due = std::max(*attempt.due, busy_until);
+    end = std::max(end, busy_until);
+  }
+  if (request_.takes_word) {
+    step.wait_for_transfer(end, request_.id, &reply_by_);
+    give_up_ = reply_by_ + settings_.grace;
+    if (spread_) spread_->extend(reply_by_, give_up_);
+  }
   settle(step);
 }
 
@@ -411,7 +431,7 @@ void PutMachine::abandon(Answer answer, const std::string& why, const Moment& at
 void PutMachine::settle(const Step& step) {
   if (spread_) look_at_spread(step);
   if (search_) look_at_search(step);
-  if (!replied_ && step.now() >= deadline_) fail_short(step);
+  if (!replied_ && step.now() >= reply_by_) fail_short(step);
   if (replied_ && !next_plan_.is_awaited()) {
     const bool settled = spread_ ? spread_->is_settled() : !may_be_stored();
     if (settled) finished_ = true;
@@ -428,7 +448,8 @@ void PutMachine::look_at_spread(const Step& step) {
   if (spread_->quorum().met()) {
     if (!leaves_older()) return reply(Answer::ok, "", step);
     // After the deadline the client may have gone on, and somebody written since.
-    if (!next_plan_.is_awaited() && step.now() < deadline_) cover_older(step);
+    if (step.now() >= deadline_) return fail_short(step);
+    if (!next_plan_.is_awaited()) cover_older(step);
     return;
   }
   if (spread_->is_of_earlier_round() && searches_ < settings_.searches_max &&
@@ -522,7 +543,7 @@ void PutMachine::reply(Answer answer, std::string detail, const Step& step) {
 }
 
 Instant PutMachine::next_wake() const {
-  Instant wake = replied_ ? give_up_ : deadline_;
+  Instant wake = replied_ ? give_up_ : reply_by_;
   if (!replied_) {
     for (const MintAttempt& attempt : attempts_) wake = earlier(wake, attempt.due);
     wake = earlier(wake, sounding_.due);

@@ -81,6 +81,7 @@ class PutMachine {
   /// search's question: its member is dead.
   void on_not_sent(msg::RequestId id, const Moment& at, CoordinatorActions* actions);
   void on_tick(const Moment& at, CoordinatorActions* actions);
+  void on_transfers(const Transfers& transfers, const Moment& at, CoordinatorActions* actions);
   /// After the action `replan`. REQUIRES: a plan for the same key, of a map no older.
   void replan(Plan plan, const Moment& at, CoordinatorActions* actions);
   /// Ends it: the keyspace is gone, or the daemon stops. Replies, if nothing was replied yet, with
@@ -156,7 +157,8 @@ class PutMachine {
   bool strict_ = false;
   bool hints_count_ = false;  ///< Towards W.
   bool is_last_resort_ = false;
-  Instant deadline_{};
+  Instant deadline_{};  ///< The client's try: nothing is minted or covered after it.
+  Instant reply_by_{};  ///< Later than that if a slow link still carries the value.
   Instant give_up_{};
   Instant begun_{};            ///< The put's first try.
   Instant earlier_over_{};     ///< When no attempt of an earlier try can be made any more.

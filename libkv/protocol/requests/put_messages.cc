@@ -14,7 +14,8 @@ MintTimes mint_times(const Candidate& site, size_t value_bytes, unsigned mints, 
   // first one does not: it may have met the only slow replica.
   const unsigned doublings = std::min(mints, 6U) - std::min(mints, 1U);
   const Duration wanted =
-      site.patience * (1 << doublings) + patience_for(value_bytes) * (1 << std::min(mints, 3U));
+      site.patience * (1 << doublings) +
+      patience_for(value_bytes, site.bytes_per_second) * (1 << std::min(mints, 3U));
   const Duration patience = std::min(wanted, part_of_time(deadline - now, 3));
   // It may be made while a search asks for it, too: one that was only slow is found.
   return {now + patience, std::min(now + 2 * patience, deadline)};

@@ -191,11 +191,15 @@ void PutSpread::late(size_t index, const Step& step) {
   if (!paused) {
     step.note_timed_out(copies_[index].member);
     if (hint_elsewhere(index, step)) return;
-    if (copies_[index].not_up) {
+    if (copies_[index].not_up && step.now() >= copies_[index].busy_until) {
       quorum_.rule_out(copies_[index].member);
       return give_up(index, step);
     }
     if (!replied_) try_not_up(step);
+  }
+  if (!replied_ && step.now() < copies_[index].busy_until) {
+    copies_[index].due = copies_[index].busy_until;
+    return;
   }
   // A mint whose "durable" was lost is asked again by a merge, which is idempotent.
   if (!replied_ && copies_[index].sends < terms_.sends_max) {
@@ -240,6 +244,20 @@ void PutSpread::on_tick(const Step& step) {
     owe_id_.reset();
     send_owe(step);
   }
+}
+
+Instant PutSpread::on_transfers(const Transfers& transfers) {
+  Instant end{};
+  for (Copy& copy : copies_) {
+    copy.busy_until = transfers.busy_until(copy.member);
+    if (!copy.durable && !copy.refused) end = std::max(end, copy.busy_until);
+  }
+  return end;
+}
+
+void PutSpread::extend(Instant deadline, Instant give_up) {
+  terms_.deadline = deadline;
+  terms_.give_up = give_up;
 }
 
 void PutSpread::after_reply(const Step& step) {

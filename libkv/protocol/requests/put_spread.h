@@ -49,6 +49,9 @@ class PutSpread {
   bool on_done(const msg::Done& done, const Step& step);
   bool on_not_sent(msg::RequestId id, const Step& step);
   void on_tick(const Step& step);
+  /// Returns until when the connections are busy over which copies are awaited.
+  Instant on_transfers(const Transfers& transfers);
+  void extend(Instant deadline, Instant give_up);
   /// From now on nothing is sent again; what is late is hinted or owed.
   void after_reply(const Step& step);
 

@@ -291,6 +291,20 @@ void RegisterMachine::on_tick(const Moment& at, CoordinatorActions* actions) {
   settle(step);
 }
 
+/// A member that answered early and then lost its disk does no harm, however long the step takes:
+/// before it returns to rounds its row changes, and it is compared with the late ones.
+void RegisterMachine::on_transfers(const Transfers& transfers, const Moment& at,
+                                   CoordinatorActions* actions) {
+  const Step step{at, ids_, *actions};
+  if (phase_ == Phase::pausing || !due_ || at.now >= *due_) return settle(step);
+  const Instant end = answers_.busy_until(transfers);
+  due_ = std::max(*due_, end);
+  for (Asked& asked : asked_)
+    if (asked.request.takes_word)
+      step.wait_for_transfer(end, asked.request.id, &asked.request.deadline, asked.client);
+  settle(step);
+}
+
 void RegisterMachine::replan(Plan plan, const Moment& at, CoordinatorActions* actions) {
   KV_ASSERT(plan.list.epoch >= plan_->list.epoch);
   const Step step{at, ids_, *actions};

@@ -72,6 +72,7 @@ class RegisterMachine {
   void on_answer(msg::RegisterTold told, const Moment& at, CoordinatorActions* actions);
   void on_not_sent(msg::RequestId id, const Moment& at, CoordinatorActions* actions);
   void on_tick(const Moment& at, CoordinatorActions* actions);
+  void on_transfers(const Transfers& transfers, const Moment& at, CoordinatorActions* actions);
   void replan(Plan plan, const Moment& at, CoordinatorActions* actions);
   void abandon(Answer answer, const std::string& why, const Moment& at,
                CoordinatorActions* actions);

@@ -71,6 +71,15 @@ void RegisterRead::on_tick(const Moment& at, CoordinatorActions* actions) {
   go_on_as_round(step);
 }
 
+void RegisterRead::on_transfers(const Transfers& transfers, const Moment& at,
+                                CoordinatorActions* actions) {
+  const Step step{at, ids_, *actions};
+  const Instant end = answers_.busy_until(transfers);
+  if (request_.takes_word) step.wait_for_transfer(end, request_.id, &request_.deadline);
+  due_ = std::min(std::max(due_, end), request_.deadline);
+  settle(step);
+}
+
 void RegisterRead::replan(Plan, const Moment& at, CoordinatorActions* actions) {
   go_on_as_round({at, ids_, *actions});
 }

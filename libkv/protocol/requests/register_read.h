@@ -22,6 +22,7 @@ class RegisterRead {
   void on_answer(msg::RegisterTold told, const Moment& at, CoordinatorActions* actions);
   void on_not_sent(msg::RequestId id, const Moment& at, CoordinatorActions* actions);
   void on_tick(const Moment& at, CoordinatorActions* actions);
+  void on_transfers(const Transfers& transfers, const Moment& at, CoordinatorActions* actions);
   void replan(Plan plan, const Moment& at, CoordinatorActions* actions);
   void abandon(Answer answer, const std::string& why, const Moment& at,
                CoordinatorActions* actions);
@@ -32,7 +33,7 @@ class RegisterRead {
   static void go_on_as_round(const Step& step);
   void settle(const Step& step) const;
 
-  const RegisterRequest request_;
+  RegisterRequest request_;
   const std::unique_ptr<const Plan> plan_;
   RequestIds ids_;
   SlotAnswers answers_;

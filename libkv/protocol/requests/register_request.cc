@@ -30,7 +30,8 @@ RegisterRequest::RegisterRequest(msg::ClientGet get, Instant now)
       key(get.key),
       everywhere(get.r == static_cast<uint8_t>(msg::Quorum::all)),
       handed_on(get.handed_on),
-      traced(get.traced != 0) {}
+      traced(get.traced != 0),
+      takes_word(get.takes_word) {}
 
 RegisterRequest::RegisterRequest(msg::ClientPut put, Instant now)
     : id(put.id),
@@ -41,7 +42,8 @@ RegisterRequest::RegisterRequest(msg::ClientPut put, Instant now)
                             put.condition, put.version}),
       in_doubt(put.in_doubt && put.try_number > 0),
       handed_on(put.handed_on),
-      traced(put.traced != 0) {
+      traced(put.traced != 0),
+      takes_word(put.takes_word) {
   // Its first try was made over nothing else.
   if (change->condition == ConditionKind::version) made_over = change->version;
   if (!put.made_over.empty()) made_over = put.made_over[0];

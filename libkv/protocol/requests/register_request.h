@@ -28,6 +28,7 @@ struct RegisterRequest {
   std::optional<Version> made_over;
   bool handed_on = false;  ///< By another coordinator: it is not handed on again.
   bool traced = false;
+  bool takes_word = false;  ///< Its client knows the message Underway.
 };
 
 /// For the coordinator that all hand theirs to (service/register_handover.h).

@@ -97,6 +97,10 @@ void Routing::note(const MemberNote& note, Instant now) {
   if (!opinion.up) opinion.heard_until = now + settings_.heard_for;
 }
 
+void Routing::on_transfers(const Transfers& transfers) {
+  for (auto& [member, opinion] : opinions_) opinion.link = transfers.of(member);
+}
+
 void Routing::hear_clock(MemberNumber member, const msg::NodeTime& told, Instant now) {
   const auto found = opinions_.find(member);
   if (found == opinions_.end()) return;
@@ -170,6 +174,13 @@ Candidate Routing::candidate(MemberNumber member, Instant now) const {
   if (!candidate.up) {
     candidate.patience = candidate.durable_patience = settings_.patience_not_up;
   }
+  // TCP knows of a long way before any answer has come, and of one beyond patience_max.
+  const Duration least = settings_.patience_min + 2 * opinion.link.round_trip;
+  if (opinion.link.round_trip > Duration::zero()) {
+    candidate.patience = std::max(candidate.patience, least);
+    candidate.durable_patience = std::max(candidate.durable_patience, least);
+  }
+  candidate.bytes_per_second = opinion.link.bytes_per_second;
   return candidate;
 }
 

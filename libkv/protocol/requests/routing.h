@@ -22,6 +22,7 @@
 #include <string>
 #include <vector>
 
+#include "libkv/model/transfers.h"
 #include "libkv/model/view.h"
 #include "libkv/protocol/requests/coordinator_actions.h"
 #include "libkv/protocol/requests/latency_profile.h"
@@ -59,6 +60,14 @@ inline Duration patience_for(size_t value_bytes) {
   return Duration(20ms) * static_cast<Duration::rep>(value_bytes / (64u << 10));
 }
 
+/// The same on a link of a known rate, which a request and its answer cross once each.
+inline Duration patience_for(size_t value_bytes, uint64_t bytes_per_second) {
+  if (bytes_per_second == 0) return patience_for(value_bytes);
+  const auto milliseconds = static_cast<Duration::rep>(2000 * value_bytes / bytes_per_second);
+  return patience_for(value_bytes) +
+         Duration(1ms) * std::min<Duration::rep>(milliseconds, 3'600'000);
+}
+
 /// The longest wait for one that is not up. A client turns to another coordinator after a third of
 /// its time (client_request.h): by then it is to have heard that this one cannot be had.
 inline Duration patience_with_not_up(Duration patience, Duration time_left) {
@@ -78,9 +87,10 @@ struct Candidate {
   uint32_t host = 0;     ///< label counts as a host of its own.
   Duration quick{};      ///< Median latency.
   Duration hedge_after{};
-  Duration patience{};          ///< For what is answered without a sync.
-  Duration durable_patience{};  ///< For what is answered once it is durable.
-  NodeClock clock;              ///< Nothing is minted at one whose clock is not known.
+  Duration patience{};            ///< For what is answered without a sync.
+  Duration durable_patience{};    ///< For what is answered once it is durable.
+  uint64_t bytes_per_second = 0;  ///< Zero unless its link is known to be slow.
+  NodeClock clock;                ///< Nothing is minted at one whose clock is not known.
 };
 
 class Routing {
@@ -90,6 +100,7 @@ class Routing {
   /// Takes labels and liveness over, and forgets who is no longer a member.
   void on_view(const View& view);
   void note(const MemberNote& note, Instant now);
+  void on_transfers(const Transfers& transfers);
   /// The member's kv-node has told the time.
   void hear_clock(MemberNumber member, const msg::NodeTime& told, Instant now);
   /// The members whose clock is unknown or was told long ago; those that are not up, less often.
@@ -124,6 +135,7 @@ class Routing {
     unsigned cold_for = 0;  ///< Answers.
     Pace pace;
     NodeClock clock;
+    MemberLink link;
     Instant clock_asked{};
     Instant unheard_since{};  ///< When it was asked first, after its last answer; zero: it was not.
   };

@@ -216,6 +216,20 @@ void ScanMachine::on_tick(const Moment& at, CoordinatorActions* actions) {
   settle(step);
 }
 
+void ScanMachine::on_transfers(const Transfers& transfers, const Moment& at,
+                               CoordinatorActions* actions) {
+  const Step step{at, ids_, *actions};
+  Instant end{};
+  for (auto& [member, stream] : streams_) {
+    if (!stream.waiting) continue;
+    const Instant busy_until = transfers.busy_until(member);
+    if (stream.due) stream.due = std::max(*stream.due, busy_until);
+    end = std::max(end, busy_until);
+  }
+  if (request_.takes_word) step.wait_for_transfer(end, request_.id, &deadline_);
+  settle(step);
+}
+
 /// Whether those would suffice that are not `lost`, if they all answered.
 bool ScanMachine::can_do_without(MemberNumber member, const std::set<MemberNumber>& lost) const {
   const std::set<PartitionId> none;

@@ -54,6 +54,7 @@ class ScanMachine {
   void on_answer(msg::ScanPageDone done, const Moment& at, CoordinatorActions* actions);
   void on_not_sent(msg::RequestId id, const Moment& at, CoordinatorActions* actions);
   void on_tick(const Moment& at, CoordinatorActions* actions);
+  void on_transfers(const Transfers& transfers, const Moment& at, CoordinatorActions* actions);
   /// After the action `replan`. REQUIRES: a plan for the same keyspace, of a map no older.
   void replan(ScanPlan plan, const Moment& at, CoordinatorActions* actions);
   /// Ends it: replies with `answer` if nothing was replied yet.

@@ -60,6 +60,13 @@ void SlotAnswers::give_up(const Step& step) const {
     if (part.state == State::waiting) step.note_timed_out(part.member);
 }
 
+Instant SlotAnswers::busy_until(const Transfers& transfers) const {
+  Instant end{};
+  for (const Part& part : parts_)
+    if (part.state == State::waiting) end = std::max(end, transfers.busy_until(part.member));
+  return end;
+}
+
 template <typename Judge>
 size_t SlotAnswers::slots_where(Judge&& judge) const {
   return static_cast<size_t>(

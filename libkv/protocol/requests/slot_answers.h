@@ -26,6 +26,9 @@ class SlotAnswers {
   /// Notes for Routing who has not answered in time.
   void give_up(const Step& step) const;
 
+  /// Returns until when the connections are busy over which answers are awaited.
+  Instant busy_until(const Transfers& transfers) const;
+
   size_t agreed() const;    ///< Slots that said yes.
   size_t possible() const;  ///< That have not said no.
   /// Nothing more will come of members that seem to be up.

@@ -116,6 +116,27 @@ TEST(Report, RefusesWhatIsTooDeepOrNamedTwice) {
   EXPECT_FALSE(twice.ok());
 }
 
+TEST(Report, RefusesWhatNoReportHasAndCountsWithoutTheirValues) {
+  using namespace std::string_literals;
+  for (const std::string& bytes :
+       {"\x81\x01\x02"s, "\x81\x90\x02"s, "\xc4\x01x"s, "\xd4\x01x"s, "\xdd\xff\xff\xff\xff"s,
+        "\xdf\xff\xff\xff\xff"s, "\xdb\xff\xff\xff\xff"s, "\xc9\xff\xff\xff\xff\x01"s, ""s}) {
+    MsgpackReader reader(bytes);
+    decode_report(reader);
+    EXPECT_FALSE(reader.ok()) << ::testing::PrintToString(bytes);
+  }
+}
+
+TEST(Report, AWholeRealStaysARealAndWhatFollowsIsLeft) {
+  MsgpackWriter writer;
+  encode_report(Report(2.0), writer);
+  EXPECT_EQ(writer.written(), BytesView("\xcb\x40\0\0\0\0\0\0\0", 9));
+  writer.unsigned_integer(7);
+  MsgpackReader reader(writer.written());
+  EXPECT_EQ(decode_report(reader).kind(), Report::Kind::real);
+  EXPECT_EQ(reader.unsigned_integer(), 7U);
+}
+
 TEST(Report, RandomBytesNeverCrash) {
   Random random(5);
   for (int i = 0; i < 20'000; ++i) {

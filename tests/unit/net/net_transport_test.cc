@@ -500,6 +500,28 @@ TEST(LocalTransport, ALibzmqRouterIsSpokenToAndHeard) {
   EXPECT_TRUE(client.handler.got[3].bytes == pattern(3'000'000));
 }
 
+// libzmq stops reading from a peer whose queue is full, and a heartbeat can then make it abort.
+TEST_P(ByLibzmq, AFloodIsReadToItsEndAndDroppedBeyondTheBound) {
+  EventLoopOptions options;
+  options.net.inbox_bytes_max = 100'000;
+  TestLoop server(options);
+  ASSERT_TRUE(server.transport().bind(endpoint("s")));
+  TestLoop flood;
+  const PeerId peer = flood.transport().connect(endpoint("s"));
+  constexpr uint64_t kFrames = 20'000;
+  const Frame each = frame(std::string(2048, 'x'));
+  uint64_t sent = 0;
+  ASSERT_TRUE(flood.until([&] {
+    while (sent < kFrames && flood.transport().send(peer, each)) ++sent;
+    return sent == kFrames && flood.transport().bytes_on_the_way(peer) == 0;
+  })) << "the server's loop has not turned yet";
+  ASSERT_TRUE(server.until([&] {
+    const NetCounters counters = server.transport().counters();
+    return counters.frames_received + counters.dropped_unread == kFrames;
+  }));
+  EXPECT_GT(server.transport().counters().dropped_unread, kFrames / 2);
+}
+
 TEST(LocalTransport, WhoNeverShakesHandsIsClosed) {
   const SocketDirectory directory;
   EventLoopOptions options;
@@ -882,9 +904,11 @@ TEST(Names, APeerIsFollowedToItsHostsNewAddress) {
   std::string address = "127.0.0.3";
   EventLoopOptions options;
   options.net.names.interval = options.net.names.retry_interval = 10ms;
-  options.net.names.lookup = [&](const std::string& host) -> std::optional<std::string> {
+  options.net.names.lookup = [&](const std::string& host) {
     const std::lock_guard lock(mutex);
-    return host == "db1.example" ? std::optional(address) : std::nullopt;
+    // Nobody listens at the first address.
+    return host == "db1.example" ? std::vector<std::string>{"127.0.0.5", address}
+                                 : std::vector<std::string>();
   };
   const std::string port = std::to_string(free_port());
   std::optional<EchoServer> first(std::in_place, "tcp://127.0.0.3:" + port);
@@ -1026,7 +1050,7 @@ TEST(ZmqTransport, AThousandHalfOpenHandshakesAndAFrameOf4GiBDisturbNobody) {
   ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &files), 0);
   EventLoopOptions options;
   options.net.keys = new_key_pair();
-  options.net.heartbeat_interval = 0ms;  // It would end the one that boasts, too, in the end.
+  options.net.handshake_limit = 3s;
   TestLoop server(options);
   const uint16_t port = free_port();
   const Endpoint endpoint = "tcp://127.0.0.1:" + std::to_string(port);
@@ -1048,7 +1072,7 @@ TEST(ZmqTransport, WhoHasShownNoKeyCannotSendMuch) {
   EventLoopOptions options;
   options.net.keys = new_key_pair();
   options.net.handshake_limit = std::chrono::minutes(1);
-  options.net.heartbeat_interval = 0ms;
+
   TestLoop server(options);
   const std::string port = std::to_string(free_port());
   for (const char* host : {"tcp://127.0.0.1:", "tcp://[::1]:"})

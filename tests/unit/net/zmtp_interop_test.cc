@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 #include <poll.h>
+#include <zmq.hpp>
 
 #include "libkv/zmtp/zmtp_connection.h"
 #include "tests/unit/net/loop_fixture.h"
@@ -19,10 +20,18 @@ class ZmtpInterop : public EitherTransport {
     return connection ? std::move(*connection) : nullptr;
   }
   /// A PING makes the socket readable though no message comes; each must be taken for what it is.
-  void answers_pings(EventLoopOptions server_options, const ZmtpOptions& client_options) {
-    server_options.net.heartbeat_interval = std::chrono::milliseconds(5);
-    server_options.net.heartbeat_limit = std::chrono::milliseconds(1000);
-    EchoServer server(endpoint("s"), server_options);
+  /// Servers of version 0.2.0 send them.
+  void answers_pings(const std::string& secret_key, const ZmtpOptions& client_options) {
+    zmq::context_t context;
+    zmq::socket_t server(context, zmq::socket_type::router);
+    server.set(zmq::sockopt::heartbeat_ivl, 5);
+    server.set(zmq::sockopt::heartbeat_timeout, 1000);
+    server.set(zmq::sockopt::rcvtimeo, 20'000);
+    if (!secret_key.empty()) {
+      server.set(zmq::sockopt::curve_server, true);
+      server.set(zmq::sockopt::curve_secretkey, secret_key);
+    }
+    server.bind(endpoint("s"));
     const auto client = connected(endpoint("s"), client_options);
     ASSERT_TRUE(client);
     for (int pings = 0; pings < 5; ++pings) {
@@ -33,6 +42,10 @@ class ZmtpInterop : public EitherTransport {
       ASSERT_FALSE(nothing->has_value());
     }
     ASSERT_TRUE(client->send("x", clock.limit()));
+    zmq::message_t sender, request;
+    ASSERT_TRUE(server.recv(sender) && server.recv(request));
+    server.send(sender, zmq::send_flags::sndmore);
+    server.send(request, zmq::send_flags::none);
     EXPECT_EQ(client->receive(clock.limit())->view(), "x");
   }
   SteadyClock clock;
@@ -193,7 +206,7 @@ TEST_P(Encrypted, FramesOfAllSizesComeBack) {
 }
 
 TEST_P(Encrypted, PingsOfTheServerAreAnswered) {
-  answers_pings(server_options(), with(cluster, cluster.public_key));
+  answers_pings(cluster.secret_key, with(cluster, cluster.public_key));
 }
 
 TEST_P(Encrypted, NobodyElseIsLetIn) {

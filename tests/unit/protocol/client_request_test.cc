@@ -31,6 +31,9 @@ class Client {
   void no_connection(size_t endpoint, const Error& why = {ErrorKind::unavailable, "no such file"}) {
     request_.on_connect_failed(endpoint, why, now_, &act());
   }
+  void transfer(size_t endpoint, Duration time) {
+    request_.on_transfer(endpoint, now_ + time, &act());
+  }
   void disconnect(size_t endpoint) { request_.on_disconnected(endpoint, now_, &act()); }
   const msg::ClientPut& put() const { return std::get<msg::ClientPut>(actions_.send->message); }
   const msg::PutDone& put_done() const { return std::get<msg::PutDone>(*actions_.reply); }
@@ -55,6 +58,34 @@ msg::ClientGet a_get() {
   msg::ClientGet get;
   get.time_left = 3s;
   return get;
+}
+
+TEST(ClientRequest, WaitsWhileItsOwnConnectionMovesALongFrame) {
+  Client client(a_get());
+  for (int seconds = 0; seconds < 20; ++seconds) {
+    client.transfer(0, 2s);
+    client.tick(1s);
+    ASSERT_FALSE(client.actions_.send || client.actions_.reply);
+  }
+  client.transfer(1, 60s);
+  client.tick(1s);
+  EXPECT_TRUE(client.actions_.reply) << "another coordinator's connection does not count";
+}
+
+TEST(ClientRequest, AWriteThatASlowLinkMadeLateGetsLongerTriesButNotForEver) {
+  Client client(a_put());
+  msg::RequestId id = 100;
+  for (; !client.actions_.reply; ++id) {
+    const Duration took = client.put().time_left + 5s;
+    client.underway(id, took + 1s);
+    client.tick(took);
+    client.reply<msg::PutDone>(id, Answer::late);
+    if (client.actions_.reply) break;
+    client.tick_to_wake();
+    EXPECT_GT(client.put().time_left, 2 * took);
+  }
+  EXPECT_EQ(id, 103U);
+  EXPECT_EQ(client.put_done().answer, Answer::unavailable);
 }
 
 TEST(ClientRequest, TriesTheNextCoordinatorWithTheSamePutIdAndTheNextTryNumber) {

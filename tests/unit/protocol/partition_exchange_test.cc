@@ -508,5 +508,40 @@ TEST(PartitionExchange, MayTakeLongAsLongAsAnswersCome) {
   EXPECT_EQ(world.exchange().state(), PartitionExchange::State::failed);
 }
 
+TEST(PartitionExchange, DoesNotTimeOutWhileThePeersLinkIsBusy) {
+  TwoCopies two;
+  two.exchange().on_transfers({{{2, {.busy_until = two.now + 60s}}}});
+  two.tick(60s);
+  EXPECT_EQ(two.exchange().state(), PartitionExchange::State::running);
+  two.tick(66s);
+  EXPECT_EQ(two.exchange().state(), PartitionExchange::State::failed);
+}
+
+TEST(PartitionExchange, WhatIsLeftForThePeerToFetchProvesNothing) {
+  TwoCopies two;
+  two.copy(1)["mine"] = record_of(1, 1);
+  two.copy(2)["theirs"] = record_of(2, 1);
+  two.exchange().let_peer_fetch(true);
+  two.run();
+  EXPECT_TRUE(two.exchange().is_partial());
+  EXPECT_TRUE(two.copy(1).contains("theirs"));
+  EXPECT_FALSE(two.copy(2).contains("mine"));
+}
+
+TEST(PageSize, StartsSmallOverANetworkAndFollowsTheRate) {
+  PageSize size;
+  EXPECT_EQ(size.records(64), 64U) << "within a host";
+  size.set_link({.round_trip = 1ms});
+  EXPECT_EQ(size.records(64), 1U);
+  size.on_page(1, 100);
+  EXPECT_EQ(size.records(64), 64U);
+  size.on_page(1, 100'000);
+  EXPECT_EQ(size.records(64), 4U);
+  size.set_link({.round_trip = 1ms, .bytes_per_second = 110'000});
+  EXPECT_EQ(size.records(64), 2U);
+  size.on_page(1, 10'000'000);
+  EXPECT_EQ(size.records(64), 1U);
+}
+
 }  // namespace
 }  // namespace kv

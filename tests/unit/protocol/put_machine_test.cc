@@ -63,6 +63,54 @@ class PutMachineTest : public ::testing::Test {
   std::unique_ptr<PutMachine> machine_;
 };
 
+class SlowPutTest : public PutMachineTest {
+ protected:
+  SlowPutTest() {
+    put_.takes_word = true;
+    begin();
+  }
+  /// Ten seconds in which all links are busy. The put's own time is two.
+  void transfer() {
+    for (int i = 0; i < 100; ++i) {
+      at_.now += 100ms;
+      Transfers transfers;
+      for (MemberNumber member = 1; member <= 3; ++member)
+        transfers.links[member].busy_until = at_.now + 2s;
+      machine_->on_transfers(transfers, at_, &next());
+      ASSERT_EQ(actions_.underways.size(), 1U);
+      machine_->on_tick(at_, &next());
+      ASSERT_FALSE(actions_.reply);
+      ASSERT_TRUE(actions_.to_nodes.empty()) << "nothing is sent twice";
+    }
+  }
+};
+
+TEST_F(SlowPutTest, CopiesOnTheirWayAreWaitedFor) {
+  const msg::RequestId mint = take<msg::Mint>().id;
+  machine_->on_answer(made(mint), at_, &next());
+  msg::Merged merged;
+  merged.id = take<msg::Merge>().id;
+  msg::MintDurable durable;
+  durable.id = mint;
+  machine_->on_answer(durable, at_, &next());
+  transfer();
+  machine_->on_answer(merged, at_, &next());
+  ASSERT_TRUE(actions_.reply);
+  EXPECT_EQ(std::get<msg::PutDone>(*actions_.reply).answer, Answer::ok);
+}
+
+// The client may not have heard of the wait, and then counts on the end of its try.
+TEST_F(SlowPutTest, NothingIsMintedAfterTheTimeOfTheTry) {
+  msg::MintMade refused;
+  refused.id = take<msg::Mint>().id;
+  refused.answer = Answer::late;
+  transfer();
+  machine_->on_answer(refused, at_, &next());
+  EXPECT_TRUE(actions_.to_nodes.empty());
+  ASSERT_TRUE(actions_.reply);
+  EXPECT_EQ(std::get<msg::PutDone>(*actions_.reply).answer, Answer::unavailable);
+}
+
 TEST_F(PutMachineTest, ANodeThatRefusesAsItStopsIsToldToRouting) {
   msg::MintMade refused;
   refused.id = take<msg::Mint>().id;

@@ -1,0 +1,65 @@
+#include "libkv/transport/link_meter.h"
+
+#include <algorithm>
+
+namespace kv {
+
+namespace {
+
+/// Less than a segment, and more than the pings of a peer of an older version.
+constexpr uint64_t kMovedBytesMin = 256;
+/// Samples that are further apart say nothing about the time between them.
+constexpr Duration kSampleGapMax = 2s;
+/// A connection counts as busy for so long after it last moved, plus two round trips. That covers
+/// a retransmission, and the peer's answer.
+constexpr Duration kBusyFor = 2s;
+constexpr Duration kRateWindow = 300ms;
+/// The network may have become faster, and then no frame takes long enough to be measured.
+constexpr Duration kRateKeptFor = 30s;
+
+}  // namespace
+
+bool LinkMeter::moves_long_frame(const TcpSample& sample, Instant now) const {
+  const bool follows = last_ && now - sampled_at_ <= kSampleGapMax &&
+                       sample.received >= last_->received &&
+                       sample.acknowledged >= last_->acknowledged;
+  if (!follows || has_frame_) return false;
+  if (sample.received - last_->received >= kMovedBytesMin) return true;
+  if (sample.acknowledged - last_->acknowledged < kMovedBytesMin) return false;
+  const bool waits_for_window = sample.unsent > 0 && last_->unsent > 0;
+  const bool waits_in_network =
+      sample.acknowledged < mark_ && now - marked_at_ >= 2 * sample.round_trip_min + kInterval;
+  return waits_for_window || waits_in_network;
+}
+
+void LinkMeter::measure_rate(uint64_t moved, Instant now) {
+  const bool continues = now < state_.busy_until && moved >= rate_from_;
+  if (continues && now - rate_since_ < kRateWindow) return;
+  if (continues) {
+    const double rate = static_cast<double>(moved - rate_from_) / seconds_of(now - rate_since_);
+    const uint64_t seen = std::max<uint64_t>(static_cast<uint64_t>(rate), 1);
+    const uint64_t before = state_.bytes_per_second;
+    state_.bytes_per_second = before == 0 ? seen : (3 * before + seen) / 4;
+  }
+  rate_from_ = moved;
+  rate_since_ = now;
+}
+
+void LinkMeter::add(const TcpSample& sample, Instant now) {
+  if (moves_long_frame(sample, now)) {
+    measure_rate(sample.received + sample.acknowledged, now);
+    state_.busy_until = now + kBusyFor + 2 * sample.round_trip;
+  } else if (now - rate_since_ > kRateKeptFor) {
+    state_.bytes_per_second = 0;
+  }
+  if (sample.acknowledged >= mark_) {
+    mark_ = sample.acknowledged + sample.unacknowledged;
+    marked_at_ = now;
+  }
+  state_.round_trip = sample.round_trip;
+  last_ = sample;
+  sampled_at_ = now;
+  has_frame_ = false;
+}
+
+}  // namespace kv

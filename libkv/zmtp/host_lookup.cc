@@ -1,0 +1,119 @@
+#include "libkv/zmtp/host_lookup.h"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <csignal>
+#include <map>
+#include <string_view>
+
+#include <fcntl.h>
+#include <spawn.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+namespace kv {
+
+namespace {
+
+constexpr std::chrono::seconds kKnownFor{10}, kUnknownFor{1};
+/// A name service that has hung for so long is asked anew.
+constexpr std::chrono::seconds kHungAfter{60};
+
+/// getent prints several lines for each address, and each begins with the address.
+std::vector<std::string> addresses_in(std::string_view text) {
+  std::vector<std::string> addresses;
+  while (!text.empty()) {
+    const std::string address(text.substr(0, text.find_first_of(" \t\n")));
+    if (!address.empty() && std::ranges::find(addresses, address) == addresses.end())
+      addresses.push_back(address);
+    text.remove_prefix(std::min(text.find('\n'), text.size() - 1) + 1);
+  }
+  return addresses;
+}
+
+/// Returns the process id, or 0. The child gets none of our standard streams, as it may outlive us.
+pid_t spawn_getent(const std::string& host, int output) {
+  posix_spawn_file_actions_t actions;
+  ::posix_spawn_file_actions_init(&actions);
+  ::posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO);
+  for (const int stream : {STDIN_FILENO, STDERR_FILENO})
+    ::posix_spawn_file_actions_addopen(&actions, stream, "/dev/null", O_RDWR, 0);
+  std::array<std::string, 4> words = {"getent", "ahosts", "--", host};
+  const std::array<char*, 5> arguments = {words[0].data(), words[1].data(), words[2].data(),
+                                          words[3].data(), nullptr};
+  pid_t child = 0;
+  const int code =
+      ::posix_spawnp(&child, arguments[0], &actions, nullptr, arguments.data(), environ);
+  ::posix_spawn_file_actions_destroy(&actions);
+  return code == 0 ? child : 0;
+}
+
+}  // namespace
+
+std::shared_ptr<HostLookup> HostLookup::of(const std::string& host) {
+  static std::mutex mutex;
+  static std::map<std::string, std::shared_ptr<HostLookup>> all;
+  const std::lock_guard lock(mutex);
+  std::shared_ptr<HostLookup>& lookup = all[host];
+  if (!lookup || lookup->is_outdated()) lookup = std::make_shared<HostLookup>(host);
+  return lookup;
+}
+
+HostLookup::HostLookup(const std::string& host) {
+  std::array<int, 2> ends{};
+  if (::pipe2(ends.data(), O_CLOEXEC) == 0) {
+    output_ = Descriptor(ends[0]);
+    const Descriptor input(ends[1]);
+    ::fcntl(output_.get(), F_SETFL, O_NONBLOCK);
+    child_ = spawn_getent(host, input.get());
+  }
+  if (child_ == 0) finish();
+}
+
+HostLookup::~HostLookup() {
+  if (child_ == 0) return;
+  ::kill(child_, SIGKILL);
+  ::waitpid(child_, nullptr, 0);
+}
+
+/// The pipe stays open, and so readable, for others who wait on it.
+void HostLookup::finish() {
+  if (child_ != 0) ::waitpid(std::exchange(child_, 0), nullptr, 0);
+  addresses_ = addresses_in(text_);
+  known_until_ = Steady::now() + (addresses_->empty() ? kUnknownFor : kKnownFor);
+}
+
+void HostLookup::read_output() {
+  std::array<char, 4096> some{};
+  while (!addresses_) {
+    const ssize_t got = ::read(output_.get(), some.data(), some.size());
+    if (got < 0 && errno == EAGAIN) return;
+    if (got > 0) {
+      text_.append(some.data(), static_cast<size_t>(got));
+    } else if (got == 0 || errno != EINTR) {
+      finish();
+    }
+  }
+}
+
+bool HostLookup::is_outdated() {
+  const std::lock_guard lock(mutex_);
+  read_output();
+  return Steady::now() >= (addresses_ ? known_until_ : begun_ + kHungAfter);
+}
+
+std::optional<std::vector<std::string>> HostLookup::addresses() {
+  const std::lock_guard lock(mutex_);
+  read_output();
+  return addresses_;
+}
+
+void HostLookup::prefer(const std::string& address) {
+  const std::lock_guard lock(mutex_);
+  if (!addresses_) return;
+  const auto found = std::ranges::find(*addresses_, address);
+  if (found != addresses_->end()) std::rotate(addresses_->begin(), found, found + 1);
+}
+
+}  // namespace kv

@@ -1,0 +1,55 @@
+// Looks up the addresses of a host name without waiting.
+//
+// It runs getent(1), because the commands are linked statically, and a static C library cannot load
+// the name services that the system is configured with (NSS). Daemons use net/name_resolver.h.
+//
+// A lookup takes as long as the resolver needs. It is shared within the process, so it goes on when
+// a caller gives up, and its result is kept for ten seconds. Thread-safe.
+#pragma once
+
+#include <chrono>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <sys/types.h>
+
+#include "libkv/base/descriptor.h"
+
+namespace kv {
+
+class HostLookup {
+ public:
+  /// Returns the lookup of `host` that is running or has just ended, or else begins one.
+  static std::shared_ptr<HostLookup> of(const std::string& host);
+
+  explicit HostLookup(const std::string& host);
+  HostLookup(const HostLookup&) = delete;
+  HostLookup& operator=(const HostLookup&) = delete;
+  ~HostLookup();
+
+  /// Becomes readable when addresses() should be called. REQUIRES: that has returned nothing.
+  int fd() const { return output_.get(); }
+  /// Returns nothing while the lookup runs, and an empty list if the name is not known.
+  std::optional<std::vector<std::string>> addresses();
+  /// Puts an address that has answered first in the list.
+  void prefer(const std::string& address);
+
+ private:
+  using Steady = std::chrono::steady_clock;
+  bool is_outdated();
+  void read_output();
+  void finish();
+
+  std::mutex mutex_;
+  Descriptor output_;
+  pid_t child_ = 0;
+  std::string text_;
+  std::optional<std::vector<std::string>> addresses_;
+  Steady::time_point begun_ = Steady::now();
+  Steady::time_point known_until_;
+};
+
+}  // namespace kv

@@ -1,0 +1,80 @@
+#include "libkv/zmtp/name_dialer.h"
+
+#include <utility>
+
+#include <sys/epoll.h>
+#include <sys/timerfd.h>
+
+namespace kv {
+
+namespace {
+constexpr Duration kHeadStart = 250ms;
+}  // namespace
+
+NameDialer::NameDialer(Endpoint endpoint, const ParsedEndpoint& parsed)
+    : endpoint_(std::move(endpoint)),
+      host_(parsed.host),
+      port_(parsed.port),
+      lookup_(HostLookup::of(host_)),
+      events_(::epoll_create1(EPOLL_CLOEXEC)),
+      timer_(::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK)),
+      failure_{ErrorKind::unavailable, endpoint_ + ": no address is known for the name " + host_} {
+  watch(timer_.get(), EPOLLIN);
+  watch(lookup_->fd(), EPOLLIN);
+}
+
+void NameDialer::watch(int descriptor, uint32_t events) {
+  epoll_event wanted{};
+  wanted.events = events;
+  ::epoll_ctl(events_.get(), EPOLL_CTL_ADD, descriptor, &wanted);
+}
+
+void NameDialer::try_next_address() {
+  while (untried_ && !untried_->empty()) {
+    const std::string address = std::move(untried_->front());
+    untried_->pop_front();
+    Result<StreamSocket> socket = begin_tcp(address, port_, endpoint_);
+    if (!socket) {
+      failure_ = socket.error();
+      continue;
+    }
+    watch(socket->fd(), EPOLLOUT);
+    attempts_.push_back({address, std::move(*socket)});
+    const itimerspec once{{}, timespec_of(kHeadStart)};
+    ::timerfd_settime(timer_.get(), 0, &once, nullptr);
+    return;
+  }
+}
+
+Result<std::optional<StreamSocket>> NameDialer::advance() {
+  if (!events_.valid() || !timer_.valid())
+    return fail(ErrorKind::unavailable, endpoint_ + ": cannot connect: too many open files");
+  if (!untried_) {
+    const auto addresses = lookup_->addresses();
+    if (!addresses) return std::nullopt;
+    ::epoll_ctl(events_.get(), EPOLL_CTL_DEL, lookup_->fd(), nullptr);
+    untried_.emplace(addresses->begin(), addresses->end());
+  }
+  uint64_t expirations = 0;
+  bool wants_another = ::read(timer_.get(), &expirations, sizeof expirations) > 0;
+  for (auto attempt = attempts_.begin(); attempt != attempts_.end();) {
+    const Result<bool> connected = is_connected(attempt->socket, endpoint_);
+    if (connected && *connected) {
+      lookup_->prefer(attempt->address);
+      return std::move(attempt->socket);
+    }
+    if (connected) {
+      ++attempt;
+      continue;
+    }
+    failure_ = connected.error();
+    wants_another = true;
+    ::epoll_ctl(events_.get(), EPOLL_CTL_DEL, attempt->socket.fd(), nullptr);
+    attempt = attempts_.erase(attempt);
+  }
+  if (wants_another || attempts_.empty()) try_next_address();
+  if (attempts_.empty()) return fail(failure_);
+  return std::nullopt;
+}
+
+}  // namespace kv

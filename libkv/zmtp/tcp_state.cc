@@ -1,0 +1,40 @@
+#include "libkv/zmtp/tcp_state.h"
+
+#include <linux/sockios.h>
+#include <linux/tcp.h>
+#include <netinet/in.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+
+namespace kv {
+
+std::optional<TcpSample> sample_tcp(int descriptor) {
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  if (::getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return std::nullopt;
+  int unacknowledged = 0;
+  if (info.tcpi_unacked > 0 || info.tcpi_notsent_bytes > 0)
+    ::ioctl(descriptor, SIOCOUTQ, &unacknowledged);
+  TcpSample sample;
+  sample.received = info.tcpi_bytes_received;
+  sample.acknowledged = info.tcpi_bytes_acked;
+  sample.unacknowledged = static_cast<uint64_t>(unacknowledged);
+  sample.unsent = info.tcpi_notsent_bytes;
+  sample.round_trip = std::chrono::microseconds(info.tcpi_rtt);
+  sample.round_trip_min = std::chrono::microseconds(info.tcpi_min_rtt);
+  return sample;
+}
+
+void tune_tcp(int descriptor) {
+  const auto set = [descriptor](int level, int option, int64_t wide) {
+    const int value = static_cast<int>(wide);
+    ::setsockopt(descriptor, level, option, &value, sizeof value);
+  };
+  set(IPPROTO_TCP, TCP_NODELAY, 1);
+  set(SOL_SOCKET, SO_KEEPALIVE, 1);
+  set(IPPROTO_TCP, TCP_KEEPIDLE, kTcpProbeInterval.count());
+  set(IPPROTO_TCP, TCP_KEEPINTVL, kTcpProbeInterval.count());
+  set(IPPROTO_TCP, TCP_USER_TIMEOUT, std::chrono::milliseconds(kTcpSilenceMax).count());
+}
+
+}  // namespace kv

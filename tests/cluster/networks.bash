@@ -1,0 +1,100 @@
+# shellcheck shell=bash
+# Helpers for the tests of real networks and hosts. Each test has a network and mounts of its own.
+
+# shellcheck source=tests/cluster/mistakes.bash
+source "$BATS_TEST_DIRNAME/mistakes.bash"
+
+setup_file() {
+  unshare --net --mount true 2>/dev/null || skip 'may not make namespaces'
+}
+
+helpers=()
+
+# in_background COMMAND…: runs it until the test ends.
+in_background() {
+  "$@" 3>&- &
+  helpers+=("$!")
+}
+
+# own_host: from now on the programs run in namespaces of this test, with the loopback up.
+own_host() {
+  local program
+  in_background unshare --net --mount bash -c 'ip link set lo up; mount -t tmpfs none /run; touch entered
+    exec tail -f /dev/null'
+  host=${helpers[-1]}
+  await 10 test -e entered
+  mkdir shims
+    for program in ip ss mount python3 $(compgen -c kv- | grep -v '\.' | sort -u); do
+    printf '#!/bin/sh\nPATH="%s" exec nsenter -t %s -n -m --wd=. "%s" "$@"\n' \
+      "$PATH" "$host" "$(PATH=/usr/bin:$PATH command -v "$program")" >"shims/$program"
+  done
+  chmod +x shims/*
+    shims=$PWD/shims
+  PATH=$shims:$PATH
+}
+
+# As in setup.bash, but the programs must stay behind their shims: outside, the test's addresses
+# may be those of other hosts.
+start_cluster() {
+  kv-cluster up "$@"
+  eval "$(kv-cluster env)"
+  PATH=${shims:+$shims:}$PATH
+}
+
+teardown() {
+  remove_cluster
+  kill "${helpers[@]}" 2>/dev/null || true
+}
+
+# set_hosts LINE…: the test's /etc/hosts.
+set_hosts() {
+  printf '%s\n' '127.0.0.1 localhost' "$@" >hosts
+  [[ -e hosts-mounted ]] || mount --bind "$PWD/hosts" /etc/hosts
+  touch hosts-mounted
+}
+
+# endpoint_of MEMBER DAEMON: as in kv.toml, such as `endpoint_of 1 node`.
+endpoint_of() {
+  sed -n "/^\[$2\]/,/^endpoint/ s/^endpoint = \"\(.*\)\"$/\1/p" "$KV_CLUSTER_DIR/member-$1/kv.toml"
+}
+
+port_of() {
+  endpoint_of "$@" | sed 's/.*://'
+}
+
+pid_of() {
+  kv-cluster pids | awk -v member="$1" -v daemon="kv-$2" '$1 == member && $2 == daemon { print $3 }'
+}
+
+# set_link BITS_PER_SECOND MILLISECONDS: of each direction.
+set_link() {
+  echo "$1 $2" >link.new
+  mv link.new link
+}
+
+# put_behind_link MEMBER: a member of a --netns cluster reaches the bridge through slow_link.py.
+put_behind_link() {
+  local bridge address namespace
+  [[ -e /dev/net/tun ]] || skip 'there are no TAP devices'
+  bridge=$(ip -br link show type bridge | cut -d ' ' -f 1)
+  namespace=$bridge-$1
+  address=$(ip -n "$namespace" -br -4 address show eth0 | awk '{ print $3 }')
+  set_link 1e9 0
+  in_background python3 "$BATS_TEST_DIRNAME/slow_link.py" near far link carried
+  await 10 test -e carried
+  kv-cluster stop "$1"
+  ip link delete "$namespace"
+  ip link set near master "$bridge" up
+  ip link set far netns "$namespace"
+  ip -n "$namespace" address add "$address" dev far
+  ip -n "$namespace" link set far up
+  ip neighbour flush all
+  for namespace in $(ip netns list | cut -d ' ' -f 1); do ip -n "$namespace" neighbour flush all; done
+  kv-cluster start "$1"
+  kv-wait --ready
+}
+
+# carried_to_member: prints the bytes so far.
+carried_to_member() {
+  cut -d ' ' -f 1 carried
+}

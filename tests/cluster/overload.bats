@@ -1,0 +1,96 @@
+#!/usr/bin/env bats
+# Clients that flood a daemon, hold connections open, or write wrong requests. All on the loopback.
+
+load networks
+
+# No namespaces are needed.
+setup_file() { :; }
+
+peak_mib() { # DAEMON
+  awk '$1 == "VmHWM:" { print int($2 / 1024) }' "/proc/$(pid_of 1 "$1")/status"
+}
+
+@test "clients flood each daemon and vanish, 20 times: none dies, and each stays within its memory" {
+  start_cluster 1 --encrypted --partitions 4 --set node.memory=256MiB
+  kv-put key "$(printf '%0200d' 0)"
+  pids=$(kv-cluster pids)
+  for _ in $(seq 20); do
+    for daemon in gossip node coordinator repair; do
+      "$BATS_TEST_DIRNAME/flood.py" "$(endpoint_of 1 "$daemon")" "$KV_CLUSTER_DIR/cluster.key" 0.4
+    done
+  done
+  assert_equal "$(kv-cluster pids)" "$pids"
+  await 60 kv-put key value
+  for daemon in gossip node coordinator repair; do
+    echo "# kv-$daemon: $(peak_mib "$daemon") MiB" >&3
+    kv-metrics | awk -v name="kv_${daemon}_frames" 'index($1, name "{") == 1 { print }'
+  done
+  # The limits of kv-security(7).
+  assert [ "$(peak_mib node)" -lt 256 ]
+  assert [ "$(peak_mib gossip)" -lt 256 ]
+  assert [ "$(peak_mib repair)" -lt 256 ]
+  assert [ "$(peak_mib coordinator)" -lt 1024 ]
+}
+
+@test "connections without a key neither stop a kv-node's writes nor keep members out" {
+  start_cluster 1 --encrypted --partitions 4 --set node.memory=64MiB
+  kv-cluster stop 1 kv-node
+  (ulimit -n 512 && kv-cluster start 1 kv-node)
+  in_background python3 -c '
+import pathlib, socket, sys, time
+while True:
+    held = []
+    for _ in range(900):
+        held.append(socket.socket())
+        held[-1].bind(("127.0.0.9", 0))
+        held[-1].setblocking(False)
+        held[-1].connect_ex(("127.0.0.1", int(sys.argv[1])))
+    pathlib.Path("holding").touch()
+    time.sleep(1)' "$(port_of 1 node)"
+  await 30 test -e holding
+  kv-cluster restart 1 kv-coordinator
+  kv-wait --ready
+  head -c 45000000 /dev/urandom | base64 -w 100000 | nl -w 1 | kv-put --tsv --timeout 30s
+  assert_equal "$(kv-scan --count)" 600
+  assert_exit 1 has_logged 1 kv-node 'Too many open'
+}
+
+@test "a request with a field of the wrong type is answered invalid, and the next one is served" {
+  start_cluster 1 --tcp --partitions 4
+  kv-put key value
+  /usr/bin/python3 - "$(endpoint_of 1 coordinator)" "$(endpoint_of 1 node)" \
+    "$(endpoint_of 1 gossip)" "$(endpoint_of 1 repair)" >answers <<'END'
+import msgpack, sys, zmq
+context = zmq.Context()
+def ask(endpoint, messages):
+    peer = context.socket(zmq.DEALER)
+    peer.rcvtimeo, peer.linger = 20000, 0
+    peer.connect(endpoint)
+    peer.send(msgpack.packb([1, None, 0, messages]))
+    answers = []
+    while len(answers) < len(messages):
+        answers += msgpack.unpackb(peer.recv())[3]
+    for number, id, answer, *rest in sorted(answers, key=lambda each: each[1]):
+        print(number, id, answer, *(each.decode()[:20] for each in rest[:1] if type(each) is bytes))
+ask(sys.argv[1], [[18, 1, 1000000, b"default", 5, 0, False], [16, 2, 1000000], [20, 3, "soon"],
+                  [18, 4, 1000000, b"default", b"key", 0, False]])
+ask(sys.argv[2], [[37, 5, "epoch"]])
+for endpoint in sys.argv[3:]:
+    ask(endpoint, [[4, 6, 1000000, 7, None]])
+END
+  diff - answers <<'END'
+19 1 2 ClientGet: element 4
+17 2 2 ClientPut has only 2
+21 3 2 ClientScan: element 
+19 4 0 
+38 5 2
+5 6 2 Ask: element 3 of th
+5 6 2 Ask: element 3 of th
+END
+}
+
+@test "kv-metrics --http gives up a connection that sends no request" {
+  mkfifo silent
+  assert_exit 2 timeout 20 kv-metrics --http <>silent
+  assert_message 'no HTTP request came'
+}

@@ -1,0 +1,74 @@
+#!/usr/bin/env bats
+# Requests whose values need more time on a slow link than their timeout has.
+
+load networks
+
+setup_slow_member() { # COUNT: the last member is behind a link of 2 Mbit/s with 150 ms of delay.
+  own_host
+  start_cluster "$1" --netns --partitions 4
+  put_behind_link "$1"
+  near=(--endpoint "$(endpoint_of 1 coordinator)")
+  far=(--endpoint "$(endpoint_of "$1" coordinator)")
+  head -c $((700 * 1024)) /dev/urandom >value
+}
+
+@test "a client behind a slow link puts, gets and scans a large value" {
+  setup_slow_member 1
+  set_link 2e6 150
+  kv-put --timeout 2500ms key --file value
+  kv-get --timeout 2500ms key | cmp - value
+    kv-scan --timeout 2500ms --jsonl | jq -r .value_b64 | base64 -d | cmp - value
+}
+
+@test "a replica behind a slow link takes a large value, once" {
+  setup_slow_member 2
+  kv-keyspace create cp --kind cp
+  kv-wait --settled
+  set_link 2e6 150
+  for options in '--w all --strict' '--keyspace cp'; do
+    before=$(carried_to_member)
+    # shellcheck disable=SC2086 # Several words.
+    kv-put "${near[@]}" --timeout 2500ms $options key --file value
+    assert [ $(($(carried_to_member) - before)) -lt $((3 * 700 * 1024)) ]
+    kv-wait --settled
+  done
+  kv-get "${near[@]}" --timeout 2500ms --keyspace cp key | cmp - value
+}
+
+@test "the only replica is behind a slow link: puts, gets and scans of a large value succeed" {
+  setup_slow_member 2
+  kv-keyspace create one --n 1 --strict
+  kv-wait --settled
+  export KV_KEYSPACE=one
+  for key in a b c d e f g h i j k l m n o p; do
+    [[ $(kv-explain --json "$key" | jq -r '.replicas | keys[0]') != 2 ]] || break
+  done
+  set_link 2e6 150
+  kv-put "${near[@]}" --timeout 2500ms "$key" --file value
+  kv-get "${near[@]}" --timeout 2500ms "$key" | cmp - value
+  kv-scan "${near[@]}" --timeout 2500ms --jsonl | jq -r .value_b64 | base64 -d | cmp - value
+}
+
+@test "a frozen member behind a slow link still makes requests time out" {
+  setup_slow_member 2
+  kv-put --w all key value
+  set_link 2e6 150
+  kv-cluster pause 2 kv-node
+  assert_exit 3 timeout 20 kv-get "${near[@]}" --timeout 2s --r all --strict key
+  assert_fails timeout 60 kv-put "${near[@]}" --timeout 2s --w all --strict key --file value
+  kv-cluster resume 2 kv-node
+}
+
+@test "a map of 16,384 partitions is agreed on and spread over a slow link" {
+  own_host
+  start_cluster 3 --netns --partitions 16384
+  put_behind_link 3
+  kv-cluster stop 2 kv-gossip
+  set_link 1e6 150
+  before=$(carried_to_member)
+    kv-keyspace create sessions --endpoint "$(endpoint_of 1 coordinator)"
+  has_it() { kv-keyspace list --endpoint "$(endpoint_of 3 coordinator)" | grep -q sessions; }
+  await 60 has_it
+    # The map has 300 KB. It comes once to be accepted, and once when it is decided.
+  assert [ $(($(carried_to_member) - before)) -lt 1300000 ]
+}
