@@ -140,6 +140,9 @@ for from then on (_alive_, _suspect_ or _down_), and which of its daemons run.
 	from other hosts; the directory is in use, belongs to another daemon or member, or was
 	written by a newer version.
 
+*3*
+	The endpoint's address is on no interface, or its name is not known. See *kv-network*(7).
+
 *6*
 	Corrupt data was found in the directory; the message names the file.
 
@@ -150,7 +153,7 @@ for from then on (_alive_, _suspect_ or _down_), and which of its daemons run.
 	A file operation or the network here failed, also for want of permission; the disk is full. The
 	message names it.
 
-The systemd unit starts it again after any of these but 0 and 2.
+The systemd unit starts it again after any of these but 0, 2 and 7.
 
 # ENVIRONMENT
 

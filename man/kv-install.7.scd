@@ -48,7 +48,7 @@ laptop$ KV_CONFIG=web.toml kv-put greeting hello
 ```
 
 The laptop needs the package, too. Everywhere here a host's name may stand for its address, if all hosts
-know it.
+know it. *kv-network*(7) tells how names, IPv6 and slow links are handled.
 
 *6. Tell member 1 of the others.* It was set up without seeds, and needs them if its disk is ever wiped. In
 _/etc/kv/member-1.toml_, below *[gossip]*, write
@@ -70,8 +70,7 @@ endpoint = ["tcp://10.0.0.1:7003", "tcp://10.0.0.2:7003", "tcp://10.0.0.3:7003"]
 :< Install the package there and copy the key to it. Run *kv-setup --member 4 --address 10.0.0.4 --seed 10.0.0.1* there, then
    *kv-member add 4=tcp://10.0.0.4:7001* on any member.
 |  *A new version*
-:  Install the package on each host. Then run *kv-rolling-restart N* on one host after the other, with that host's
-   member.
+:  Install the package on each host. Then run *kv-rolling-restart* on one host after the other.
 |  *A backup*
 :  *kv-dump*(1), from any host.
 |  *Figures*

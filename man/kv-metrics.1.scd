@@ -23,7 +23,7 @@ Counters begin at 0 when their daemon starts. Names stay; new ones may come.
 
 *--http*
 	Answer one HTTP request on stdin and stdout. The unit _kv-metrics.socket_ starts it so for each
-	connection to 127.0.0.1, port 9707.
+	connection to 127.0.0.1, port 9707, up to 64 at a time. If no request comes within two seconds, it exits 2.
 
 *--endpoint* _LIST_
 	The coordinators to try, in order, separated by commas; over *KV_ENDPOINT* and the

@@ -228,6 +228,9 @@ all. *kv-repair-now --verify* has that done at once.
 	from other hosts; the directory is in use, belongs to another daemon, member or
 	cluster (than its kv-gossip's), or was written by a newer version.
 
+*3*
+	The endpoint's address is on no interface, or its name is not known. See *kv-network*(7).
+
 *6*
 	Corrupt data was found in the directory; the message names the file.
 
@@ -238,7 +241,7 @@ all. *kv-repair-now --verify* has that done at once.
 	A file operation or the network here failed, also for want of permission; the disk is full. The
 	message names it.
 
-The systemd unit starts it again after any of these but 0 and 2.
+The systemd unit starts it again after any of these but 0, 2 and 7.
 
 # ENVIRONMENT
 

@@ -24,8 +24,11 @@ connects a DEALER socket. ZMTP 3.0 or later, mechanism NULL; over tcp CURVE, if 
   apart by their ids. Several answers may share a frame, as several requests may.
 - Frames may be lost (a connection breaks, a queue is full). Nobody says so: the asker keeps
   its own deadline.
-- A frame above 80 MiB closes the connection. So does a handshake that takes longer than three
+- A frame above 80 MiB closes the connection. So does a handshake that takes longer than ten
   seconds or, with keys, sends more than 16 KiB; of more than 16,384 clients, the one unheard for longest is forgotten (over ipc, closed).
+- Over tcp a daemon does not slow a sender down. It drops frames if 64 MiB of them wait at a coordinator (*kv-network*(7)), so
+  keep fewer requests than that unanswered.
+- Daemons send no ZMTP heartbeats; those of version 0.2.0 do. Use TCP keepalive to detect a dead host.
 - Let libzmq choose the routing id: over tcp, of two clients that set the same one the second gets no answers.
 - An ipc socket is open to its owner alone (mode 0600): whoever can connect may read and write
   everything.
@@ -59,8 +62,9 @@ message    [number, field, field, ...]
 A client sends nil and 0 for _cluster_ and _epoch_. One that was given a cluster id before may
 send it: a daemon of another cluster then drops the frame.
 
-What does not parse is dropped from there on: messages of the frame that came before it have
-been carried out, and nothing is answered for the rest. A message of a number that the
+A request with a field that is missing, of the wrong type or out of range is answered _invalid_ if its _id_ can be read. The
+other messages of its frame are carried out. Bytes that are no msgpack, and a message without a number, end the frame: the
+messages before them have been carried out, and nothing is answered for the rest. A message of a number that the
 receiver does not know is passed over without an answer.
 
 # TYPES
@@ -242,7 +246,7 @@ _unknown_ for a write.
                 value bytes, ttl duration, w u8, strict bool
                 {, in_doubt bool, earlier_left duration, begun_ago duration, until duration,
                   clock u64, condition u8, version putid, handed_on bool,
-                  made_over list of putid, expires_at time, traced u64}
+                  made_over list of putid, expires_at time, traced u64, takes_word bool}
 17 PutDone      id u64, answer, detail text, epoch u64, slots u8, hints u8,
                 needed u8, context context
 
@@ -287,7 +291,9 @@ back with _mode_ 1 and the record's context. The record's context is there also 
 _not\_found_ after a delete; a put with it covers the delete.
 
 A record of more than 2 MiB takes its time. To a client that has set _takes\_word_ the coordinator sends *Underway* as soon
-as it knows of one: the answer comes within _time_ from then on.
+as it knows of one: the answer comes within _time_ from then on. It also sends *Underway*, twice a second, while the request
+waits for a transfer over a slow link. A put is still made only within its _time\_left_; if that was too short, give the next
+try more.
 
 To a client whose _traced_ is not 0 the coordinator sends *Traced* before the answer: what it asked members for, when it did,
 and when they answered (0: they have not), since it took up the request.

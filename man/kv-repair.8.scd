@@ -109,13 +109,16 @@ with \\" \\\\ and \\xNN as escapes.
 	Usage; a setting is missing, unknown or malformed; the endpoint is taken, or is reachable
 	from other hosts.
 
+*3*
+	The endpoint's address is on no interface, or its name is not known. See *kv-network*(7).
+
 *7*
 	The system denied it an address.
 
 *8*
 	A file operation or the network here failed, also for want of permission. The message names it.
 
-The systemd unit starts it again after any of these but 0 and 2.
+The systemd unit starts it again after any of these but 0, 2 and 7.
 
 # ENVIRONMENT
 

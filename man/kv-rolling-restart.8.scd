@@ -11,7 +11,9 @@ kv-rolling-restart - restart the members one after the other, while the cluster 
 # DESCRIPTION
 
 Before each restart it waits until all copies are equal (*kv-wait*(1)), and asks *kv-can-stop*(1) whether reads and
-writes go on without the member. If they would not, it ends. Without a _MEMBER_ it restarts all.
+writes go on without the member. If they would not, it ends. 
+Without *--with* it restarts only members of this host: those that have a file _/etc/kv/member-N.toml_ and whose units are
+enabled or running. Without a _MEMBER_ it restarts all of those, and with *--with* all members of the cluster.
 
 # OPTIONS
 
@@ -34,7 +36,7 @@ writes go on without the member. If they would not, it ends. Without a _MEMBER_ 
 	A member was not restarted: the reason is on stderr.
 
 *2*
-	Bad usage.
+		Bad usage; a named member has no units on this host, or no member has. Nothing was restarted.
 
 # EXAMPLES
 

@@ -10,8 +10,8 @@ kv-security - what kv protects, against whom, and what not
 :< *What he can do*
 |  somebody on the network without a key
 :  Nothing with the data: neither read nor write, nor listen to others. He sees who talks to whom, when and how much. He
-   can make connections, 1,024 from each address, each of which is closed after three seconds without a key, and within
-   a tenth of a second if it has sent more than 16 KiB. From many addresses he can use up a port: let only members
+   can make connections, 1,024 from each address, each of which is closed after ten seconds without a key, and within
+   a tenth of a second if it has sent more than 16 KiB. From many addresses he can delay new connections: let only members
    and clients reach the ports.
 |  a client with a key
 :  What its role allows, in its keyspaces, by way of the coordinators alone (*kv-access*(1)). The other daemons let only
@@ -58,11 +58,11 @@ several lines _secret_: a member listens by the first, and lets in whoever has a
 # DAEMONS
 
 They run as the user _kv_. systemd lets them write only their own data and sockets, and use the network.
-A daemon takes at most 1,024 connections from one address and 16,384 in all, and closes what comes above that at once. If a client with a key connects from a stranger's address, the stranger's
-connections may send one message, of up to 80 MiB each, until their three seconds are over.
-It limits how large a message may be, how many requests wait, and how much memory they take, before it acts on
+*kv-network*(7), FLOODS, has the limits on connections and on waiting messages. If a client with a key connects from a stranger's
+address, the stranger's connections may send one message, of up to 80 MiB each, until their ten seconds are over.
+A daemon limits how large a message may be, how many requests wait, and how much memory they take, before it acts on
 them.
 
 # SEE ALSO
 
-*kv*(7), *kv-access*(1), *kv-install*(7), *kv.toml*(5), *kv-protocol*(7)
+*kv*(7), *kv-access*(1), *kv-install*(7), *kv-network*(7),  *kv.toml*(5), *kv-protocol*(7)

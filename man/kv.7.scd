@@ -109,6 +109,7 @@ Porcelain, for people: *kv-init*(1) makes a cluster, and *kv-member*(1) changes 
 ready or settled; *kv-config*(1) shows settings; *kv-bench*(1) measures.
 
 Across hosts: *kv-install*(7) shows the way. *kv-access*(1) makes the keys that encrypt tcp, and lets clients in.
+*kv-network*(7) covers host names, slow links and floods.
 
 For operation: *kv-scale*(1) lets members come and go by the load, *kv-can-stop*(1) says whether a member
 may be stopped, *kv-metrics*(1) prints all counters for Prometheus, *kv-top*(1) shows live what each member does, and
@@ -178,7 +179,7 @@ If several things went wrong, the gravest decides: 7, 8, 2, 6, 4, 3, 5, 1.
 	The keyspace to work in.
 
 *KV_TIMEOUT*
-	How long to wait for an operation.
+		How long to wait for an operation. A command waits longer while the data is moving over a slow link (*kv-network*(7)).
 
 *KV_CONFIG*
 	The file to read settings from.

@@ -112,7 +112,8 @@ They stand in section _[client]_.
 	it.
 
 *client.timeout* = a duration such as "5s"; default *5s*; environment *KV_TIMEOUT*
-	How long a command waits for an operation before it gives up.
+	How long a command waits for an operation before it gives up. It waits longer while the data is moving over a slow link
+	(*kv-network*(7)).
 
 # VALUES
 
@@ -120,8 +121,7 @@ An *endpoint* is _ipc:///absolute/path_, of at most 107 bytes, or _tcp://host:po
 from 1 to 65535. An IPv6 address stands in brackets. It is both where a daemon listens and how
 the others reach it: a wildcard is refused. Without a _key\_file_ nothing is encrypted, and a daemon
 refuses (exit 2) to listen on any host but the loopback: 127.0.0.0/8, ::1 or localhost. The host may be a
-name. A daemon looks it up again every 10 seconds, and follows it to its new address; a name that cannot be
-looked up is as a host that is down.
+name; *kv-network*(7) tells how it is looked up.
 
 A *duration* is a whole number with one of ns us ms s m h d, in quotes. A *size* is a whole number
 of bytes, or one with KiB, MiB or GiB, in quotes.

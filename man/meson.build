@@ -21,7 +21,8 @@ man_pages += files('kv-access.1.scd', 'kv-can-stop.1.scd', 'kv-metrics.1.scd', '
 man_pages += files('kv-bench.1.scd', 'kv-explain.1.scd', 'kv-format.5.scd', 'kv-fsck.1.scd',
   'kv-keyspace.1.scd', 'kv-log.1.scd', 'kv-member.1.scd', 'kv-ring.1.scd', 'kv-sst.1.scd', 'kv-status.1.scd',
   'kv-wait.1.scd')
-man_pages += files('kv-install.7.scd', 'kv-rolling-restart.8.scd', 'kv-security.7.scd', 'kv-setup.8.scd')
+man_pages += files('kv-install.7.scd', 'kv-network.7.scd',
+  'kv-rolling-restart.8.scd', 'kv-security.7.scd', 'kv-setup.8.scd')
 man_pages += files('kv-dump.1.scd', 'kv-merge.1.scd', 'kv-restore.1.scd', 'kv-update.1.scd')
 manual = []
 if scdoc.found()

@@ -99,7 +99,9 @@ struct CoordinatorService::Receiver {
       service.admin_.on_ask(from, ask, service.status(), now);
     }
   }
-  void on(Malformed&& request) const { refuse_malformed(request, from, service.outbox_); }
+  void on_malformed(const Malformed& request) const {
+    refuse_malformed(request, from, service.outbox_);
+  }
   void on(msg::Told&& told) const { service.admin_.on_told(std::move(told), now); }
   /// Other coordinators answer what was handed to them.
   void on(msg::PutDone&& done) const { pass_on(service.handover_.on_reply(std::move(done))); }
@@ -136,7 +138,7 @@ struct CoordinatorService::ClientReceiver {
   void on(msg::ClientGet&& request) { take<msg::GetDone>(std::move(request), ClientRole::read); }
   void on(msg::ClientScan&& request) { take<msg::ScanDone>(std::move(request), ClientRole::read); }
   void on(msg::Hello&& hello) { receiver.on(std::move(hello)); }
-  void on(Malformed&& request) const { receiver.on(std::move(request)); }
+  void on_malformed(const Malformed& request) const { receiver.on_malformed(request); }
   void on(msg::Ask&& ask) {
     static constexpr std::string_view kHarmless[] = {"coordinator", "cluster", "status", "ring",
                                                      "keyspaces",   "roots",   "proofs"};

@@ -27,6 +27,7 @@ struct Identifying {
   template <typename M>
   requires TakesMessage<Handler, M>
   void on(M&& message) { handler.on(std::forward<M>(message)); }
+  void on_malformed(const Malformed& message) { handler.on_malformed(message); }
   void on(msg::Misaddressed&& refusal) { identity.on_misaddressed(refusal, now); }
   void on(msg::HelloDone&& answer) {
     if (identity.take_probe_answer(answer, now)) return;

@@ -183,7 +183,9 @@ struct GossipService::Receiver {
     service.outbox_.add(from, service.identity_.introduce(hello.id, service.board_.capabilities(),
                                                           service.spread_.epoch()));
   }
-  void on(Malformed&& request) const { refuse_malformed(request, from, service.outbox_); }
+  void on_malformed(const Malformed& request) const {
+    refuse_malformed(request, from, service.outbox_);
+  }
   void on(msg::Ask&& ask) { service.on_ask(from, ask, now); }
 };
 

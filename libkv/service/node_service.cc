@@ -90,7 +90,9 @@ struct NodeService::Receiver {
     done.now = service.replica_->time();
     service.outbox_.add(from, done);
   }
-  void on(Malformed&& request) const { refuse_malformed(request, from, service.outbox_); }
+  void on_malformed(const Malformed& request) const {
+    refuse_malformed(request, from, service.outbox_);
+  }
   void on(msg::Ask&& ask) { service.on_ask(from, ask); }
 };
 

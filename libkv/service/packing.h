@@ -23,6 +23,9 @@ class Unpacking {
   template <typename M>
   requires TakesMessage<Handler, M>
   void on(M&& message) { handler_.on(std::forward<M>(message)); }
+  void on_malformed(const Malformed& message) requires TakesMalformed<Handler> {
+    handler_.on_malformed(message);
+  }
   void on(msg::Packed&& packed) {
     if (!status_) return;
     const Result<Frame> frame = unpack(packed);

@@ -105,7 +105,9 @@ struct RepairService::Receiver {
     service.outbox_.add(
         from, service.watch_.identity().introduce(hello.id, 0, service.watch_.view().epoch()));
   }
-  void on(Malformed&& request) const { refuse_malformed(request, from, service.outbox_); }
+  void on_malformed(const Malformed& request) const {
+    refuse_malformed(request, from, service.outbox_);
+  }
   void on(msg::Ask&& ask) {
     msg::Told told;
     told.id = ask.id;

@@ -78,6 +78,11 @@ struct Malformed {
   std::string detail;  ///< Names the field, for whoever wrote the message.
 };
 
+template <typename Handler>
+concept TakesMalformed = requires(Handler& handler, const Malformed& message) {
+  handler.on_malformed(message);
+};
+
 /// Whether a handler takes messages of a type.
 template <typename Handler, typename M>
 concept TakesMessage = requires(Handler& handler, M message) {
@@ -139,10 +144,10 @@ Status FrameParser::for_each(Handler&& handler) {
       default:
         reader_.skip(field_count);
     }
-    if constexpr (TakesMessage<std::remove_reference_t<Handler>, Malformed>) {
+    if constexpr (TakesMalformed<std::remove_reference_t<Handler>>) {
       if (!reader_.ok()) {
         if (auto malformed = recover(fields, static_cast<int>(number), field_count))
-          handler.on(*std::move(malformed));
+          handler.on_malformed(*malformed);
       }
     }
     check("a message");

@@ -21,14 +21,13 @@ peak_mib() { # DAEMON
   done
   assert_equal "$(kv-cluster pids)" "$pids"
   await 60 kv-put key value
-  for daemon in gossip node coordinator repair; do
-    echo "# kv-$daemon: $(peak_mib "$daemon") MiB" >&3
-    kv-metrics | awk -v name="kv_${daemon}_frames" 'index($1, name "{") == 1 { print }'
+    for daemon in gossip node coordinator; do
+    assert [ "$(kv-metrics | awk -v name="kv_${daemon}_frames{" 'index($1, name) == 1 { print $2 }')" -gt 5000 ]
   done
-  # The limits of kv-security(7).
+  # node.memory, and for the others what kv-network(7) allows to wait, with room for the program.
   assert [ "$(peak_mib node)" -lt 256 ]
-  assert [ "$(peak_mib gossip)" -lt 256 ]
-  assert [ "$(peak_mib repair)" -lt 256 ]
+  assert [ "$(peak_mib gossip)" -lt 128 ]
+  assert [ "$(peak_mib repair)" -lt 128 ]
   assert [ "$(peak_mib coordinator)" -lt 1024 ]
 }
 

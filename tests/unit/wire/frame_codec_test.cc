@@ -200,6 +200,27 @@ TEST(FrameCodec, AMessageWithoutAKnownFieldIsRefused) {
   EXPECT_EQ(echo.count, 0u);
 }
 
+TEST(FrameCodec, AMessageWithAWrongFieldIsReportedAndTheNextOneIsHandled) {
+  MsgpackWriter writer;
+  writer.encoded({"\x94\x01\xc0\x00\x93", 5});
+  writer.encoded("\x93\x12\x07\xa1x");  // ClientGet 7, with a text for its time.
+  writer.encoded("\x92\x12\xa1x");      // One with a text for its id.
+  encode_message(msg::Hello{9, 0, ""}, writer);
+  struct {
+    std::vector<Malformed> malformed;
+    msg::RequestId hello = 0;
+    void on(msg::ClientGet&&) { ADD_FAILURE(); }
+    void on(msg::Hello&& message) { hello = message.id; }
+    void on_malformed(const Malformed& message) { malformed.push_back(message); }
+  } handler;
+  const Frame frame(writer.take());
+  EXPECT_FALSE(FrameParser(frame).for_each(handler));
+  ASSERT_EQ(handler.malformed.size(), 1U);
+  EXPECT_EQ(handler.malformed[0].id, 7U);
+  EXPECT_TRUE(handler.malformed[0].detail.starts_with("ClientGet: element 2 "));
+  EXPECT_EQ(handler.hello, 9U);
+}
+
 TEST(FrameCodec, ValuesAreWindowsIntoTheFrame) {
   FrameBuilder builder;
   msg::ClientPut put;

@@ -1,0 +1,92 @@
+kv-network(7)
+
+# NAME
+
+kv-network - host names, broken connections, slow links and floods
+
+# DESCRIPTION
+
+How kv behaves over TCP. *kv-security*(7) describes keys, and *kv-protocol*(7) the messages.
+
+# ADDRESSES AND NAMES
+
+An endpoint's host is an IPv4 address, an IPv6 address in brackets, or a name. IPv6-only and dual-stack hosts work alike.
+Link-local IPv6 addresses are not supported.
+
+*Listening.* A daemon listens at every address of its name that this host has. It looks the name up once, at its start. It
+listens on all interfaces instead in two cases:
+
+- The host has none of the addresses, as behind a router that translates them.
+- The name stands for 127.0.1.1, which Debian and Ubuntu write into _/etc/hosts_ for a host's own name.
+
+The second case is logged as _name\_is\_loopback_. So is a name that has only other loopback addresses, and then no other host
+can connect. Give the name its real address in _/etc/hosts_.
+
+If the name is not known, or an address that stands in the endpoint itself is on no interface, the daemon exits 3. Its systemd
+unit starts it again every second, so an address may appear late, as with DHCP or a VPN. The log shows a mistyped address
+in the same way.
+
+*Connecting.* A daemon looks the names of its peers up again every ten seconds, and follows them to new addresses. It tries a
+name's addresses one after the other, for three seconds each at most. A command tries the next address after a quarter of a
+second, and takes the first that answers. It waits for the resolver as long as its timeout allows, and needs *getent*(1).
+
+# BROKEN CONNECTIONS
+
+TCP probes an idle connection every two seconds. A connection is closed if the other host has acknowledged nothing for ten
+seconds, or its program has read nothing for that long while the buffers are full. Members notice a failure sooner, by gossip.
+
+A daemon connects again about ten times a second, whatever has ended the connection. Round trips may take up to two seconds.
+
+# SLOW LINKS
+
+A timeout is for a peer that is silent. While a connection is moving a message that takes long, nothing that waits for this
+connection times out, and nothing is sent over it a second time. This holds for repair, hints, moves and changes of the cluster
+map, and for gets, puts and scans, both between members and between a command and its coordinator.
+
+So a command can take longer than its *--timeout*. It fails two to three seconds after the bytes have stopped, and waits an hour
+at most for one request. Use *timeout*(1) for a hard limit. A write must begin within the time of one try; if the link has used
+that up, the command makes up to three longer tries.
+
+Repair begins with pages of one record. It enlarges them on a fast link, and keeps them at about two seconds on a slow one. A
+member behind a slow link fetches what it lacks from one source at a time.
+
+# FLOODS
+
+A daemon reads whatever comes, and serves the connections in turn. Beyond these limits it drops messages, and their senders
+time out:
+
+[[ *Waiting*
+:[ *kv-coordinator*
+:[ *kv-node*
+:[ *kv-gossip*
+:[ *kv-repair*
+|  to be handled
+:  64 MiB
+:  1/16 of its memory, 16 to 64 MiB
+:  16 MiB
+:  16 MiB
+|  to be sent
+:  512 MiB
+:  1/4 of its memory, 32 to 512 MiB
+:  32 MiB
+:  512 MiB
+
+A connection that has no message waiting is served until twice the first limit is reached, so a flood does not keep others out.
+If messages that have only begun to arrive exceed 256 MiB together, the connections with the largest are closed.
+
+A daemon takes 1,024 connections from one address. In all it takes 16,384, or a third of its limit of open files if that is
+less. At that limit a new connection displaces one that has not sent a message yet.
+
+# LIMITS
+
+- A timeout shorter than about half a second plus two round trips ends before a slow transfer is noticed.
+- A small request waits behind a large transfer on the same connection.
+- A record can cross a slow link twice, once as a hint and once by anti-entropy.
+- Admin commands give each member two seconds. *kv-status*(1) may show a member behind a saturated link as not answering.
+- With five or more voters, a change of the map can fail repeatedly if the map needs over two seconds to reach a majority. A map
+  has about 20 bytes for each partition.
+- Members of version 0.2.0 still use heartbeats, which cut off a message that takes longer than eight seconds.
+
+# SEE ALSO
+
+*kv*(7), *kv-install*(7), *kv-security*(7), *kv.toml*(5)
