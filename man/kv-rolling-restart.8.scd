@@ -36,7 +36,7 @@ enabled or running. Without a _MEMBER_ it restarts all of those, and with *--wit
 	A member was not restarted: the reason is on stderr.
 
 *2*
-		Bad usage; a named member has no units on this host, or no member has. Nothing was restarted.
+	Bad usage; a named member has no units on this host, or no member has. Nothing was restarted.
 
 # EXAMPLES
 

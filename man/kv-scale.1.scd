@@ -85,7 +85,7 @@ in each other's way.
 	Without this option _DIR_ is _scale.d_ beside the settings file, if it exists: /etc/kv/scale.d for
 	_kv-scale.service_. There either hook may be missing. That directory and its hooks are refused if they are links, if their group
 	or everybody may write to them, or if their owner is not root, this user or the owner of the settings file.
-		A hook is any program, or a script that its _#!_ line interprets; without one, *sh* does. A hook that fails is reported, and
+	A hook is any program, or a script that its _#!_ line interprets; without one, *sh* does. A hook that fails is reported, and
 	*--once* then exits 8. Hooks of the unit run as user kv, in its sandbox.
 
 *--json*
@@ -117,7 +117,7 @@ in each other's way.
 	tried again.
 
 *2*
-		Bad usage or settings. With *--once*: a hook was refused.
+	Bad usage or settings. With *--once*: a hook was refused.
 
 *3*
 	With *--once*: no member has answered, or a change of members has failed.

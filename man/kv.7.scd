@@ -179,7 +179,7 @@ If several things went wrong, the gravest decides: 7, 8, 2, 6, 4, 3, 5, 1.
 	The keyspace to work in.
 
 *KV_TIMEOUT*
-		How long to wait for an operation. A command waits longer while the data is moving over a slow link (*kv-network*(7)).
+	How long to wait for an operation. A command waits longer while the data is moving over a slow link (*kv-network*(7)).
 
 *KV_CONFIG*
 	The file to read settings from.

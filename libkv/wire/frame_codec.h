@@ -99,9 +99,8 @@ class FrameParser {
   const FrameHead& head() const { return head_; }
 
   /// Calls `handler.on(M&&)` for each message of a type that it takes; passes over the others.
-  /// Returns the status at the end. Messages before a wrong one have been handled. A handler that
-  /// takes Malformed is given that for a message with a wrong field, and gets the messages behind
-  /// it, too.
+  /// Returns the status at the end. Messages before a wrong one have been handled. A handler with
+  /// `on_malformed` is told of a message with a wrong field, and gets the messages behind it, too.
   template <typename Handler>
   Status for_each(Handler&& handler);
 

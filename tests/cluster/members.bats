@@ -386,7 +386,7 @@ HOOK
   kv-wait --settled --timeout 60s
   kv-member label 4 "host=$(uname -n)" --yes
   kv-member active 4 --yes --wait --timeout 60s
-    assert_exit 2 "${scale[@]}" --target 100000000
+  assert_exit 2 "${scale[@]}" --target 100000000
   grep -q 'member 3 stands by' out
   assert_message 'scale.d/remove: other users can change these hooks'
   assert_equal "$(cat ran)" $'beside\nnamed'

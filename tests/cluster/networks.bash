@@ -29,7 +29,7 @@ own_host() {
       "$PATH" "$host" "$(PATH=/usr/bin:$PATH command -v "$program")" >"shims/$program"
   done
   chmod +x shims/*
-    shims=$PWD/shims
+  shims=$PWD/shims
   PATH=$shims:$PATH
 }
 

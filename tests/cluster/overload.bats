@@ -21,7 +21,7 @@ peak_mib() { # DAEMON
   done
   assert_equal "$(kv-cluster pids)" "$pids"
   await 60 kv-put key value
-    for daemon in gossip node coordinator; do
+  for daemon in gossip node coordinator; do
     assert [ "$(kv-metrics | awk -v name="kv_${daemon}_frames{" 'index($1, name) == 1 { print $2 }')" -gt 5000 ]
   done
   # node.memory, and for the others what kv-network(7) allows to wait, with room for the program.

@@ -75,7 +75,7 @@ def main(near_name: str, far_name: str, settings: str, counter: str) -> None:
 
 
 if __name__ == "__main__":
-        try:
+    try:
         main(*sys.argv[1:])
     except OSError as error:
         if error.errno != errno.EBADFD:  # A device has gone with its namespace.

@@ -67,6 +67,6 @@ assert_arrives() {
   set_link 2e6 150
   before=$(carried_to_member)
   kv-cluster start "$owner"
-    # Anti-entropy brings the same records meanwhile.
+  # Anti-entropy brings the same records meanwhile.
   assert_arrives "$owner" 4 300
 }

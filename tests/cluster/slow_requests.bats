@@ -17,7 +17,7 @@ setup_slow_member() { # COUNT: the last member is behind a link of 2 Mbit/s with
   set_link 2e6 150
   kv-put --timeout 2500ms key --file value
   kv-get --timeout 2500ms key | cmp - value
-    kv-scan --timeout 2500ms --jsonl | jq -r .value_b64 | base64 -d | cmp - value
+  kv-scan --timeout 2500ms --jsonl | jq -r .value_b64 | base64 -d | cmp - value
 }
 
 @test "a replica behind a slow link takes a large value, once" {
@@ -66,9 +66,9 @@ setup_slow_member() { # COUNT: the last member is behind a link of 2 Mbit/s with
   kv-cluster stop 2 kv-gossip
   set_link 1e6 150
   before=$(carried_to_member)
-    kv-keyspace create sessions --endpoint "$(endpoint_of 1 coordinator)"
+  kv-keyspace create sessions --endpoint "$(endpoint_of 1 coordinator)"
   has_it() { kv-keyspace list --endpoint "$(endpoint_of 3 coordinator)" | grep -q sessions; }
   await 60 has_it
-    # The map has 300 KB. It comes once to be accepted, and once when it is decided.
+  # The map has 300 KB. It comes once to be accepted, and once when it is decided.
   assert [ $(($(carried_to_member) - before)) -lt 1300000 ]
 }
