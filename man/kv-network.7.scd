@@ -44,16 +44,15 @@ connection times out, and nothing is sent over it a second time. This holds for 
 map, and for gets, puts and scans, both between members and between a command and its coordinator.
 
 So a command can take longer than its *--timeout*. It fails two to three seconds after the bytes have stopped, and waits an hour
-at most for one request. Use *timeout*(1) for a hard limit. A write must begin within the time of one try; if the link has used
-that up, the command makes up to three longer tries.
+at most for one request. Use *timeout*(1) for a hard limit. If the link has used up the time of a write's try, the command makes up to three
+longer tries.
 
 Repair begins with pages of one record. It enlarges them on a fast link, and keeps them at about two seconds on a slow one. A
 member behind a slow link fetches what it lacks from one source at a time.
 
 # FLOODS
 
-A daemon reads whatever comes, and serves the connections in turn. Beyond these limits it drops messages, and their senders
-time out:
+A daemon reads whatever comes, and the connections take turns, one frame each. These are the limits on what waits:
 
 [[ *Waiting*
 :[ *kv-coordinator*
@@ -71,16 +70,25 @@ time out:
 :  32 MiB
 :  512 MiB
 
-A connection that has no message waiting is served until twice the first limit is reached, so a flood does not keep others out.
+At the first limit, the connection that has most waiting is closed, and its waiting requests are discarded. At the second,
+messages are dropped, and their requests time out.
 If messages that have only begun to arrive exceed 256 MiB together, the connections with the largest are closed.
 
 A daemon takes 1,024 connections from one address. In all it takes 16,384, or a third of its limit of open files if that is
 less. At that limit a new connection displaces one that has not sent a message yet.
 
+*kv-metrics*(1) counts the connections that were closed by any of these rules in _kv\_coordinator\_connections\_dismissed_ and
+_kv\_node\_connections\_dismissed_.
+
 # LIMITS
 
 - A timeout shorter than about half a second plus two round trips ends before a slow transfer is noticed.
 - A small request waits behind a large transfer on the same connection.
+- Changes of one cp key that come through several coordinators at once are handed to one of them. That has one second,
+  whatever the link.
+- A client with a key can delay others by frames with tens of thousands of requests.
+- If two clients set the same ZeroMQ routing id, libzmq never reads the second one, and keeps what it has sent until the daemon
+  is restarted.
 - A record can cross a slow link twice, once as a hint and once by anti-entropy.
 - Admin commands give each member two seconds. *kv-status*(1) may show a member behind a saturated link as not answering.
 - With five or more voters, a change of the map can fail repeatedly if the map needs over two seconds to reach a majority. A map

@@ -26,8 +26,8 @@ connects a DEALER socket. ZMTP 3.0 or later, mechanism NULL; over tcp CURVE, if 
   its own deadline.
 - A frame above 80 MiB closes the connection. So does a handshake that takes longer than ten
   seconds or, with keys, sends more than 16 KiB; of more than 16,384 clients, the one unheard for longest is forgotten (over ipc, closed).
-- Over tcp a daemon does not slow a sender down. It drops frames if 64 MiB of them wait at a coordinator (*kv-network*(7)), so
-  keep fewer requests than that unanswered.
+- Over tcp a daemon does not slow a sender down. If 64 MiB of frames wait at a coordinator, it closes the connection that has most of
+  them (*kv-network*(7)). Keep far fewer requests than that unanswered.
 - Daemons send no ZMTP heartbeats; those of version 0.2.0 do. Use TCP keepalive to detect a dead host.
 - Let libzmq choose the routing id: over tcp, of two clients that set the same one the second gets no answers.
 - An ipc socket is open to its owner alone (mode 0600): whoever can connect may read and write
@@ -292,7 +292,7 @@ _not\_found_ after a delete; a put with it covers the delete.
 
 A record of more than 2 MiB takes its time. To a client that has set _takes\_word_ the coordinator sends *Underway* as soon
 as it knows of one: the answer comes within _time_ from then on. It also sends *Underway*, twice a second, while the request
-waits for a transfer over a slow link. A put is still made only within its _time\_left_; if that was too short, give the next
+waits for a transfer over a slow link. Except in a linearizable keyspace, a put is still made only within its _time\_left_; if that was too short, give the next
 try more.
 
 To a client whose _traced_ is not 0 the coordinator sends *Traced* before the answer: what it asked members for, when it did,

@@ -44,6 +44,7 @@ class NetTransport final : public Transport {
   bool is_away(PeerId peer) const override;
   bool is_dead(PeerId peer) const override;
   std::string key_of(PeerId peer) const override;
+  uint64_t connections_dismissed() const override { return zmq_.connections_dismissed(); }
   bool is_named_elsewhere() const override { return zmq_.is_named_elsewhere(); }
   /// Lets clients without the cluster's key connect over tcp, if `admission` takes their public
   /// key.

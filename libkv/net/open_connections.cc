@@ -41,22 +41,32 @@ void OpenConnections::close(int descriptor) {
   connections_.erase(known);
 }
 
-void OpenConnections::let_in(const std::string& address) {
-  const auto from = addresses_.find(address);
-  if (from != addresses_.end()) from->second.let_in_up_to = last_number_;
+OpenConnections::State OpenConnections::state(const ConnectionName& name) const {
+  const auto known = connections_.find(name.descriptor);
+  if (known == connections_.end() || known->second.number > name.ticket) return State::closed;
+  return known->second.is_dismissed ? State::dismissed : State::open;
 }
 
-void OpenConnections::on_message(int descriptor, uint64_t bytes) {
-  const auto known = connections_.find(descriptor);
-  if (known == connections_.end() || known->second.is_dismissed) return;
-  Connection& connection = known->second;
+void OpenConnections::dismiss(const ConnectionName& name) {
+  if (state(name) == State::open) dismiss(name.descriptor);
+}
+
+uint64_t OpenConnections::let_in(const std::string& address) {
+  const auto from = addresses_.find(address);
+  if (from != addresses_.end()) from->second.let_in_up_to = last_number_;
+  return last_number_;
+}
+
+void OpenConnections::on_message(const ConnectionName& name, uint64_t bytes) {
+  if (state(name) != State::open) return;
+  Connection& connection = connections_.at(name.descriptor);
   connection.finished_bytes += bytes;
   if (std::exchange(connection.has_spoken, true)) return;
   silent_.erase(connection.number);
   addresses_.at(connection.address).silent.erase(connection.number);
 }
 
-void OpenConnections::look(const std::function<uint64_t(int)>& received_bytes, bool has_keys) {
+void OpenConnections::look(const std::function<uint64_t(int)>& received_bytes) {
   std::vector<std::pair<uint64_t, int>> unfinished;
   uint64_t total = 0;
   for (auto& [descriptor, connection] : connections_) {
@@ -65,7 +75,7 @@ void OpenConnections::look(const std::function<uint64_t(int)>& received_bytes, b
     connection.finished_bytes = std::min(connection.finished_bytes, received);
     const uint64_t bytes = received - connection.finished_bytes;
     if (bytes <= options_.handshake_bytes_max) continue;
-    if (has_keys && connection.number > addresses_.at(connection.address).let_in_up_to) {
+    if (connection.number > addresses_.at(connection.address).let_in_up_to) {
       dismiss(descriptor);
       continue;
     }

@@ -4,13 +4,14 @@
 // - One address has a share of the connections, and all have a limit together. At that limit a new
 //   connection takes the place of one that has sent no message yet: first of its own address, and
 //   the oldest first. So a flood of connections displaces itself, and members still get in.
-// - A *stranger* may send no more than a handshake. libzmq does not say which connection has shown
-//   a key, so a connection is a stranger until one of its address has.
+// - A *stranger* may send no more than a handshake. libzmq does not say which connection has passed
+//   its handshake, so a connection is a stranger until one of its address has.
 // - Unfinished messages have a limit together. Above it the largest are cut off.
 //
 // Pure. Not thread-safe.
 #pragma once
 
+#include <compare>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -23,6 +24,13 @@
 
 namespace kv {
 
+/// Names a connection for good; its descriptor alone may belong to a later one by now.
+struct ConnectionName {
+  int descriptor = -1;
+  uint64_t ticket = 0;  ///< From let_in().
+  friend auto operator<=>(const ConnectionName&, const ConnectionName&) = default;
+};
+
 class OpenConnections {
  public:
   /// `options` must outlive it.
@@ -30,15 +38,18 @@ class OpenConnections {
 
   void open(int descriptor, const std::string& address);
   void close(int descriptor);
-  /// True until close(), also for one that is to be closed.
-  bool has(int descriptor) const { return connections_.contains(descriptor); }
+  enum class State { open, dismissed, closed };
+  State state(const ConnectionName& name) const;
   size_t size() const { return connections_.size(); }
-  /// A connection of this address has shown a key.
-  void let_in(const std::string& address);
+  /// A connection of this address has passed its handshake. Returns its ticket, which is lower than
+  /// the number of any connection that is opened later. REQUIRES: open() was called for it.
+  uint64_t let_in(const std::string& address);
   /// A whole message has come, which took at most so many bytes on the wire.
-  void on_message(int descriptor, uint64_t bytes);
-  /// Judges what the connections have received so far. Without keys nobody is a stranger.
-  void look(const std::function<uint64_t(int descriptor)>& received_bytes, bool has_keys);
+  void on_message(const ConnectionName& name, uint64_t bytes);
+  /// Has the connection closed, if it is still open.
+  void dismiss(const ConnectionName& name);
+  /// Judges what the connections have received so far.
+  void look(const std::function<uint64_t(int descriptor)>& received_bytes);
   /// Returns the open connections that were dismissed since the last call.
   std::vector<int> take_dismissed();
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdlib>
+#include <string_view>
 #include <utility>
 
 #include <sys/socket.h>
@@ -30,9 +32,20 @@ std::string peer_address(int descriptor) {
 
 // --- Connections --------------------------------------------------------------------------------
 
-Status ZmqDoor::watch(PolledSocket& router) {
+Status ZmqDoor::guard(PolledSocket& router) {
   constexpr int kEvents = ZMQ_EVENT_ACCEPTED | ZMQ_EVENT_DISCONNECTED;
   KV_ASSIGN(arrivals_, sockets_.open_monitor(router, kEvents, token_));
+  KV_ASSIGN(questions_, sockets_.open(zmq::socket_type::rep, token_));
+  try {
+    questions_->socket.bind(kQuestionsEndpoint);
+    router.socket.set(zmq::sockopt::zap_domain, "kv");
+    router.socket.set(kZapEnforceDomain, true);
+    if (options_.keys.is_none()) return {};
+    router.socket.set(zmq::sockopt::curve_server, true);
+    router.socket.set(zmq::sockopt::curve_secretkey, options_.keys.secret_key);
+  } catch (const zmq::error_t& error) {
+    return fail(ErrorKind::io, std::string("libzmq cannot check who connects: ") + error.what());
+  }
   return {};
 }
 
@@ -67,14 +80,18 @@ void ZmqDoor::take_arrivals() {
 
 void ZmqDoor::close_dismissed() {
   for (const int descriptor : connections_.take_dismissed()) {
-    ::shutdown(descriptor, SHUT_RDWR);  // libzmq closes it.
+    // libzmq closes it. That must send a reset, or a peer that only writes would never notice.
+    const linger reset{1, 0};
+    ::setsockopt(descriptor, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
+    ::shutdown(descriptor, SHUT_RDWR);
     ++refused_;
   }
 }
 
-void ZmqDoor::on_message(int descriptor, uint64_t bytes) {
-  if (!connections_.has(descriptor)) take_arrivals();
-  connections_.on_message(descriptor, bytes);
+void ZmqDoor::dismiss(const ConnectionName& name) {
+  take_arrivals();  // Its descriptor may be somebody else's by now.
+  connections_.dismiss(name);
+  close_dismissed();
 }
 
 void ZmqDoor::on_tick(Instant now) {
@@ -83,7 +100,7 @@ void ZmqDoor::on_tick(Instant now) {
   const auto received = [](int descriptor) {
     return sample_tcp(descriptor).value_or(TcpSample()).received;
   };
-  connections_.look(received, asks_for_keys());
+  connections_.look(received);
   close_dismissed();
   const auto thousands = static_cast<Duration::rep>(connections_.size() / 1000);
   next_look_ = connections_.size() == 0 ? Instant::max() : now + kLookInterval * (1 + thousands);
@@ -91,23 +108,11 @@ void ZmqDoor::on_tick(Instant now) {
 
 // --- Keys ---------------------------------------------------------------------------------------
 
-Status ZmqDoor::ask_for_keys(PolledSocket& router) {
-  KV_ASSIGN(const SocketPointer questions, sockets_.open(zmq::socket_type::rep, token_));
-  try {
-    questions->socket.bind(kQuestionsEndpoint);
-    router.socket.set(kZapEnforceDomain, true);
-  } catch (const zmq::error_t& error) {
-    sockets_.close(questions);
-    return fail(ErrorKind::io, std::string("libzmq cannot insist on keys: ") + error.what());
-  }
-  questions_ = questions;
-  return {};
-}
-
 /// The user's name by which a connection is known, or nothing: it is refused. The request is
 /// version, id, domain, address, identity, mechanism, and of CURVE the client's public key.
 std::string ZmqDoor::verdict_on(const std::vector<std::string>& request) const {
   constexpr size_t kParts = 7, kMechanism = 5, kKey = 6;
+  if (options_.keys.is_none()) return std::string(kMember);
   if (request.size() != kParts || request[kMechanism] != "CURVE") return {};
   const std::string& key = request[kKey];
   const auto is_it = [&key](const KeyPair& keys) { return key == keys.public_key; };
@@ -123,11 +128,13 @@ void ZmqDoor::answer_questions() {
   while (receive_part(socket, &part)) {
     std::vector<std::string> request{part.to_string()};
     while (part.more() && receive_part(socket, &part)) request.push_back(part.to_string());
-    const std::string user = verdict_on(request);
+    std::string user = verdict_on(request);
     if (!user.empty()) {
       take_arrivals();  // It is among them.
       const std::string& address = request[kAddress];
-      connections_.let_in(address.substr(0, address.find('%')));  // Without the interface's name.
+      // The address may end in the name of an interface.
+      const uint64_t ticket = connections_.let_in(address.substr(0, address.find('%')));
+      user.insert(0, std::to_string(ticket) + " ");
     }
     const std::string id = request.size() > 1 ? request[1] : "";
     const std::array<std::string, 6> answer = {"1.0", id,   user.empty() ? "400" : "200",
@@ -137,12 +144,21 @@ void ZmqDoor::answer_questions() {
   }
 }
 
-std::string ZmqDoor::key_of(zmq::message_t& message) const {
+// The user id of a message is `TICKET NAME`. These two do not use message_t's get() and gets(),
+// which throw where libzmq has no value.
+ConnectionName ZmqDoor::connection_of(zmq::message_t& message) {
+  const char* const user = zmq_msg_gets(message.handle(), "User-Id");
+  return {zmq_msg_get(message.handle(), ZMQ_SRCFD),
+          user != nullptr ? std::strtoull(user, nullptr, 10) : 0};
+}
+
+std::string ZmqDoor::key_of(zmq::message_t& message) {
   constexpr const char* kNobodysKey = "?";
-  if (!asks_for_keys()) return "";
   const char* const user = zmq_msg_gets(message.handle(), "User-Id");
   if (user == nullptr) return kNobodysKey;
-  return user == kMember ? "" : parse_key(user).value_or(kNobodysKey);
+  std::string_view name(user);
+  name.remove_prefix(name.find(' ') + 1);
+  return name == kMember ? "" : parse_key(std::string(name)).value_or(kNobodysKey);
 }
 
 }  // namespace kv

@@ -1,6 +1,7 @@
 // Guards the ROUTER's incoming TCP connections. It follows them by the socket's monitor, and closes
-// those that OpenConnections dismisses. With the cluster's keys it also answers libzmq's question
-// whether a connection's key may come in (ZAP, rfc.zeromq.org/spec/27).
+// those that OpenConnections dismisses. It also answers libzmq's question whether a connection may
+// come in (ZAP, rfc.zeromq.org/spec/27): with the cluster's keys, that depends on its key. libzmq
+// attaches the answer to each of the connection's messages, which is how their sender is known.
 //
 // Threading: one thread, the loop's.
 #pragma once
@@ -26,12 +27,8 @@ class ZmqDoor {
   ZmqDoor(ZmqSockets& sockets, const NetOptions& options, uint64_t token)
       : sockets_(sockets), options_(options), token_(token), connections_(options) {}
 
-  /// Follows the router's connections from now on.
-  Status watch(PolledSocket& router);
-  /// Asks everybody for a key who connects to an encrypted endpoint. Call it before the router is
-  /// bound to the first such endpoint.
-  Status ask_for_keys(PolledSocket& router);
-  bool asks_for_keys() const { return questions_ != nullptr; }
+  /// Guards the router from now on. Call it before the router is bound.
+  Status guard(PolledSocket& router);
   void admit(Admission admission) { admission_ = std::move(admission); }
   /// Calls `told` for each connection that ends.
   void on_end(std::function<void(int descriptor)> told) { on_end_ = std::move(told); }
@@ -42,12 +39,18 @@ class ZmqDoor {
   void serve();
   /// Takes what libzmq has told of connections up to now.
   void take_arrivals();
-  /// False once the connection has ended, as far as libzmq has told.
-  bool is_open(int descriptor) const { return connections_.has(descriptor); }
+  /// As far as libzmq has told.
+  OpenConnections::State state(const ConnectionName& name) const {
+    return connections_.state(name);
+  }
   /// A whole message has come, which took at most so many bytes on the wire.
-  void on_message(int descriptor, uint64_t bytes);
+  void on_message(const ConnectionName& name, uint64_t bytes) {
+    connections_.on_message(name, bytes);
+  }
+  void dismiss(const ConnectionName& name);
+  static ConnectionName connection_of(zmq::message_t& message);
   /// The key by which the message's connection was let in; empty for a member.
-  std::string key_of(zmq::message_t& message) const;
+  static std::string key_of(zmq::message_t& message);
 
   /// When to look at what the connections have received.
   Instant next_wake() const { return next_look_; }
@@ -63,8 +66,7 @@ class ZmqDoor {
   ZmqSockets& sockets_;
   const NetOptions& options_;
   const uint64_t token_;
-  SocketPointer arrivals_;   // Null until watch().
-  SocketPointer questions_;  // Null until ask_for_keys().
+  SocketPointer arrivals_, questions_;  // Null until guard().
   OpenConnections connections_;
   std::function<void(int descriptor)> on_end_ = [](int) {};
   Admission admission_;

@@ -17,7 +17,6 @@ constexpr uint64_t kNamesToken = LocalTransport::kLocalBit - 1;  // No peer come
 constexpr uint64_t kDoorToken = kNamesToken - 1;
 /// This bit beside a peer's number marks the socket that tells of its connection.
 constexpr uint64_t kMonitorBit = LocalTransport::kLocalBit >> 1;
-constexpr const char* kZapDomain = "kv";
 
 /// The header of ZMTP and the box of CURVE add no more than this to a part.
 constexpr uint64_t kPartOverheadBytes = 48;
@@ -42,7 +41,7 @@ ZmqTransport::ZmqTransport(Poller& poller, NetOptions options)
 ZmqTransport::~ZmqTransport() {
   if (names_) poller_.remove(names_->fd());
   close_door();
-  door_.close();
+
   for (const auto& [number, dealer] : outgoing_) dealer->close(options_.linger);
 }
 
@@ -57,7 +56,7 @@ NetCounters ZmqTransport::counters() const {
 Status ZmqTransport::open_router() {
   KV_ASSIGN(router_, sockets_.open(zmq::socket_type::router, kRouterToken));
   router_->socket.set(zmq::sockopt::router_mandatory, true);
-  return door_.watch(*router_);
+  return door_.guard(*router_);
 }
 
 /// libzmq copies the socket's options into each address as it is bound.
@@ -81,12 +80,7 @@ Status ZmqTransport::bind(const Endpoint& endpoint, std::optional<ListenPlan> pl
     KV_ASSIGN(plan, plan_listening(parsed, options_.names.lookup));
   }
   if (!router_) KV_TRY(open_router());
-  if (!options_.keys.is_none() && !door_.asks_for_keys()) {
-    KV_TRY(door_.ask_for_keys(*router_));
-    router_->socket.set(zmq::sockopt::curve_server, true);
-    router_->socket.set(zmq::sockopt::curve_secretkey, options_.keys.secret_key);
-    router_->socket.set(zmq::sockopt::zap_domain, kZapDomain);
-  }
+
   if (plan->addresses.empty()) plan->addresses = {"*"};
   for (const std::string& address : plan->addresses)
     KV_TRY(listen_at(address, parsed.port, endpoint));
@@ -317,6 +311,7 @@ void ZmqTransport::serve_router(Delivery& delivery) {
         delivery.is_spent())
       break;
   }
+  if (!is_emptied) delivery.frames = delivery.budget.frames;  // The loop has other work, too.
   if (!is_emptied || !inbox_.empty()) sockets_.list(router_);
 }
 
@@ -329,15 +324,15 @@ bool ZmqTransport::fill_inbox(Delivery& delivery) {
     arrival.routing_id = routing_id.to_string();
     uint64_t wire_bytes = 0;
     const bool is_sound = read_parts(&arrival, &wire_bytes);
-    // Not message_t::get(), which throws where libzmq has lost the descriptor.
-    const int connection = arrival.connection = zmq_msg_get(arrival.body.handle(), ZMQ_SRCFD);
+    const ConnectionName connection = arrival.connection = ZmqDoor::connection_of(arrival.body);
+    if (door_.state(connection) == OpenConnections::State::dismissed) continue;
     door_.on_message(connection, wire_bytes);
     const size_t bytes = arrival.body.size();
     if (!is_sound) {
       ++counters_.dropped_malformed;
       ++delivery.frames;
-    } else if (!inbox_.push(connection, bytes, std::move(arrival))) {
-      ++counters_.dropped_unread;
+    } else if (const auto flooder = inbox_.push(connection, bytes, std::move(arrival))) {
+      door_.dismiss(*flooder);
     }
   }
   return false;
@@ -369,12 +364,12 @@ PeerId ZmqTransport::sender_of(Arrival& arrival) {
     door_.take_arrivals();
     // The sender may have gone already. Its request is carried out, and the answer goes to a
     // routing id that nobody has.
-    if (!door_.is_open(arrival.connection))
+    if (door_.state(arrival.connection) != OpenConnections::State::open)
       arrival.routing_id = std::string("\0gone", 5) + std::to_string(++gone_);
   }
-  const PeerId from =
-      inbound_.heard(arrival.routing_id, arrival.connection, std::move(arrival.envelope));
-  inbound_.find(from)->key = door_.key_of(arrival.body);
+  const PeerId from = inbound_.heard(arrival.routing_id, arrival.connection.descriptor,
+                                     std::move(arrival.envelope));
+  inbound_.find(from)->key = ZmqDoor::key_of(arrival.body);
   return from;
 }
 

@@ -51,7 +51,10 @@ class ZmqTransport final : public Transport {
   /// Closes everything; waits at most the linger time for the last frames to be written.
   ~ZmqTransport() override;
   /// Ends the connections of those who have come in. The loop turns no more. May be called twice.
-  void close_door() { sockets_.close(router_, options_.linger); }
+  void close_door() {
+    sockets_.close(router_, options_.linger);
+    door_.close();  // libzmq keeps a connection until the socket that let it in has let go, too.
+  }
 
   /// Listens on a tcp endpoint, too: at the addresses of `plan`, or else of plan_listening().
   /// invalid: malformed. locked: somebody listens there. unavailable: the address is not there.
@@ -67,6 +70,7 @@ class ZmqTransport final : public Transport {
   LinkState measure(PeerId peer, Instant now) override;
   bool is_away(PeerId peer) const override;
   std::string key_of(PeerId peer) const override;
+  uint64_t connections_dismissed() const override { return door_.refused(); }
   bool is_named_elsewhere() const override { return is_named_elsewhere_; }
   void admit(Admission admission) { door_.admit(std::move(admission)); }
 
@@ -91,7 +95,7 @@ class ZmqTransport final : public Transport {
   /// A message that has come to the ROUTER.
   struct Arrival {
     std::string routing_id;
-    int connection = -1;
+    ConnectionName connection;
     ZmtpEnvelope envelope;
     zmq::message_t body;
   };
@@ -131,7 +135,7 @@ class ZmqTransport final : public Transport {
   SocketPointer router_;                 // Null until the first bind().
   bool is_named_elsewhere_ = false;
   ZmqDoor door_;
-  Inbox<Arrival> inbox_;
+  Inbox<ConnectionName, Arrival> inbox_;
   InboundPeers inbound_;
   uint64_t gone_ = 0;  ///< Counts messages whose sender had gone.
   uint64_t next_peer_ = 1;

@@ -775,6 +775,7 @@ Report CoordinatorService::status() const {
   report.set("silent", std::move(silent));
   watch_.identity().report(environment_.clock.now(), &report);
   report.set("frames", frames_.frames).set("frames_refused", frames_.refused);
+  report.set("connections_dismissed", transport_.connections_dismissed());
   return report;
 }
 

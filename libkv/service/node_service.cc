@@ -404,6 +404,7 @@ Report NodeService::status() const {
   report.set("bloom_negatives", engine.bloom_negatives);
   report.set("storage", engine_report(engine, {memory_.bytes_max(), memory_.resident()}));
   report.set("frames", frames_.frames).set("frames_refused", frames_.refused);
+  report.set("connections_dismissed", transport_.connections_dismissed());
   return report;
 }
 

@@ -56,6 +56,8 @@ class Transport {
   /// The public key by which a client has come, who may do what the cluster map says. Empty: a
   /// member, or somebody whom this host's own rules let in.
   virtual std::string key_of(PeerId) const { return {}; }
+  /// Counts the connections that were closed for being too many, or for sending too much.
+  virtual uint64_t connections_dismissed() const { return 0; }
   /// True if the own endpoint's host name stands for an address of another machine. That may be a
   /// router that leads here, or the machine of which this one is a clone.
   virtual bool is_named_elsewhere() const { return false; }

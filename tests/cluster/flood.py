@@ -3,7 +3,7 @@
 
 usage: flood.py ENDPOINT KEY_FILE SECONDS
 
-They also send ZMTP heartbeats. Each frame has requests for every kind of daemon.
+Every other one sends ZMTP heartbeats. Each frame has requests for every kind of daemon.
 """
 
 import os
@@ -32,14 +32,15 @@ def main(endpoint: str, key_file: str, seconds: str) -> None:
     secret = z85.encode(bytes.fromhex(tomllib.loads(Path(key_file).read_text())["secret"]))
     context = zmq.Context()
     clients = []
-    for _ in range(16):
+    for number in range(16):
         client = context.socket(zmq.DEALER)
         client.setsockopt(zmq.CURVE_SECRETKEY, secret)
         client.setsockopt(zmq.CURVE_PUBLICKEY, zmq.curve_public(secret))
         client.setsockopt(zmq.CURVE_SERVERKEY, zmq.curve_public(secret))
-        client.setsockopt(zmq.HEARTBEAT_IVL, 1)
+        # With heartbeats and a full queue, this process's own libzmq would abort.
+        client.setsockopt(zmq.HEARTBEAT_IVL, number % 2)
         client.setsockopt(zmq.HEARTBEAT_TIMEOUT, 60_000)
-        client.setsockopt(zmq.RCVHWM, 1)
+        client.setsockopt(zmq.RCVHWM, 1 - number % 2)
         client.connect(endpoint)
         clients.append(client)
     requests = frame()

@@ -24,7 +24,7 @@ own_host() {
   host=${helpers[-1]}
   await 10 test -e entered
   mkdir shims
-    for program in ip ss mount python3 $(compgen -c kv- | grep -v '\.' | sort -u); do
+  for program in ip ss mount python3 $(compgen -c kv- | grep -v '\.' | sort -u); do
     printf '#!/bin/sh\nPATH="%s" exec nsenter -t %s -n -m --wd=. "%s" "$@"\n' \
       "$PATH" "$host" "$(PATH=/usr/bin:$PATH command -v "$program")" >"shims/$program"
   done

@@ -28,7 +28,32 @@ peak_mib() { # DAEMON
   assert [ "$(peak_mib node)" -lt 256 ]
   assert [ "$(peak_mib gossip)" -lt 128 ]
   assert [ "$(peak_mib repair)" -lt 128 ]
-  assert [ "$(peak_mib coordinator)" -lt 1024 ]
+  assert [ "$(peak_mib coordinator)" -lt 640 ]
+}
+
+@test "a client that sends small requests faster than they are served is cut off" {
+  start_cluster 1 --tcp --partitions 4
+  kv-put key value
+  /usr/bin/python3 - "$(port_of 1 coordinator)" <<'END'
+import msgpack, socket, sys
+request = msgpack.packb([1, None, 0, [[18, 1, 1000000, b"default", b"key", 0, False]]])
+ready = b"\x05READY\x0bSocket-Type\0\0\0\x06DEALER"
+for _ in range(10):
+    peer = socket.create_connection(("127.0.0.1", int(sys.argv[1])), 20)
+    peer.sendall(b"\xff" + bytes(8) + b"\x7f\3\0" + b"NULL".ljust(52, b"\0") + bytes([4, len(ready)]) + ready)
+    heard = b""
+    while b"ROUTER" not in heard:
+        heard += peer.recv(1000)
+    try:
+        for _ in range(1000):
+            peer.sendall((bytes([0, len(request)]) + request) * 10000)
+        sys.exit("it was not cut off")
+    except ConnectionError:
+        pass
+END
+  assert_equal "$(kv-get --timeout 30s key)" value
+  kv-metrics | grep -q '^kv_coordinator_connections_dismissed{.*} [1-9]'
+  assert [ "$(peak_mib coordinator)" -lt 320 ]
 }
 
 @test "connections without a key neither stop a kv-node's writes nor keep members out" {

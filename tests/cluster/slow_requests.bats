@@ -8,7 +8,6 @@ setup_slow_member() { # COUNT: the last member is behind a link of 2 Mbit/s with
   start_cluster "$1" --netns --partitions 4
   put_behind_link "$1"
   near=(--endpoint "$(endpoint_of 1 coordinator)")
-  far=(--endpoint "$(endpoint_of "$1" coordinator)")
   head -c $((700 * 1024)) /dev/urandom >value
 }
 

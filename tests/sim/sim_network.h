@@ -105,6 +105,7 @@ class SimNetwork {
   }
   /// Each connection between this host and another carries so many bytes a second; 0 ends that.
   void throttle(SimHost host, uint64_t bytes_per_second) { rates_[host] = bytes_per_second; }
+  bool was_throttled() const { return !sent_until_.empty(); }
   /// For all hosts but `owner`, the endpoint leads to the process at `to`.
   void mislead(SimHost owner, const Endpoint& endpoint, const Endpoint& to) {
     misled_[endpoint] = {owner, to};

@@ -124,7 +124,9 @@ void SimRun::finish_clients() {
       if (!client->idle()) return false;
     return true;
   };
-  for (int i = 0; i < 100 && !idle(); ++i) cluster_.run_for(100ms);
+  // After a slow link a try may have several times as long as its transfer took.
+  const int ticks = cluster_.network().was_throttled() ? 3000 : 100;
+  for (int i = 0; i < ticks && !idle(); ++i) cluster_.run_for(100ms);
   if (!idle()) cluster_.history().violation("a client never had its answer");
 }
 

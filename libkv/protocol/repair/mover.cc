@@ -114,12 +114,8 @@ void Mover::take_back_copies(RingStep* step) const {
     if (has_repair(member)) step->waiting += word.silent.size();
     rows.insert(word.returning.begin(), word.returning.end());
   }
-  if (rows.empty()) return;
-  if (step->next) {
-    ++step->waiting;  // With the next change.
-  } else {
-    step->next = with_rows_renewed(*view_.map, rows);
-  }
+  // If other steps are due, these follow with the next change, and must not delay it.
+  if (!rows.empty() && !step->next) step->next = with_rows_renewed(*view_.map, rows);
 }
 
 void Mover::lengthen_pause(Instant now) {

@@ -86,13 +86,16 @@ ClientRequest::ClientRequest(const ClientRequestSettings& settings, Setting sett
 void ClientRequest::start(Instant now, ClientActions* actions) {
   const Duration left = std::visit([](const auto& m) { return m.time_left; }, message_);
   begun_ = now;
-  deadline_ = now + std::min(left + time_for_size(message_), limits::request_timeout_max);
+  first_deadline_ = deadline_ =
+      now + std::min(left + time_for_size(message_), limits::request_timeout_max);
   next_try(now, actions);
 }
 
 void ClientRequest::next_try(Instant now, ClientActions* actions) {
   const Duration left = deadline_ - now;
   if (left <= Duration::zero() || tries_.size() >= settings_.tries_max) return give_up(actions);
+  constexpr unsigned kLateTriesMax = 3;
+  if (now >= first_deadline_ && ++late_tries_ > kLateTriesMax) return give_up(actions);
   // A write that surely has not been stored stays so: another try might end unheard.
   const Duration too_short = std::min(settings_.patience_min, (deadline_ - begun_) / 4);
   if (is_write() && !tries_.empty() && left < too_short && !may_be_stored())
@@ -193,9 +196,8 @@ void ClientRequest::on_reply(ClientReply reply, Instant now, ClientActions* acti
 
 /// A write is made only within its try's time, which a slow link may have used up.
 void ClientRequest::allow_longer_try(Instant now) {
-  constexpr unsigned kLongerTriesMax = 3;
   const Duration took = now - sent_;
-  if (!is_write() || !has_waited_ || took < patience_ || ++longer_tries_ > kLongerTriesMax) return;
+  if (!is_write() || !has_waited_ || took < patience_) return;
   slow_patience_ = std::min(3 * took, limits::request_timeout_max);
   deadline_ = std::max(deadline_, now + settings_.pause_max + slow_patience_);
 }

@@ -10,7 +10,8 @@
 //               else unknown
 //
 // The time does not run out while the request or its value moves over a slow link. A write's try
-// that failed after such a wait is followed by a longer one, up to three times.
+// that failed after such a wait is followed by a longer one. At most three tries begin after the
+// time that was asked for.
 //
 // A write's tries bear one put id and rising try numbers. Each has a time of its own, and the next
 // begins when that is over, the try was refused, or its connection broke; it says whether an
@@ -125,7 +126,8 @@ class ClientRequest {
   Duration pause_{};
   Duration patience_{};      ///< That the newest try was given.
   bool has_waited_ = false;  ///< For a transfer, in the newest try.
-  unsigned longer_tries_ = 0;
+  unsigned late_tries_ = 0;  ///< Begun after the time that was asked for.
+  Instant first_deadline_{};
   Duration slow_patience_{};  ///< The least patience, once a try has waited for a transfer.
   bool over_ = false;
 };

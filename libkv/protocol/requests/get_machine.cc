@@ -327,9 +327,12 @@ void GetMachine::source_is_late(Source& source, const Step& step) {
     wants_stand_ins_ = true;
     if (!step.out.replan) step.out.replan = plan_.epoch();
   }
-  const bool again =
-      source.candidate.up && source.sends < settings_.sends_max && step.now() >= source.busy_until;
-  if (again) send_read(source, source.full, step);
+  if (!source.candidate.up || source.sends >= settings_.sends_max) return;
+  if (step.now() < source.busy_until) {
+    source.due = source.busy_until;
+  } else {
+    send_read(source, source.full, step);
+  }
 }
 
 /// Adds the members that the new plan names to those that are asked already.

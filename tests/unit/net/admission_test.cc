@@ -14,28 +14,49 @@ namespace {
 using Descriptors = std::vector<int>;
 using Addresses = std::vector<std::string>;
 
-TEST(Inbox, ConnectionsTakeTurnsAndEachKeepsItsOrder) {
-  Inbox<char> inbox(10'000);
+TEST(Inbox, SendersTakeTurnsAndEachKeepsItsOrder) {
+  Inbox<int, char> inbox(10'000);
   for (const char message : {'a', 'b', 'c'}) inbox.push(1, 1, message);
   inbox.push(2, 1, 'x');
   std::string order;
   while (!inbox.empty()) order += inbox.pop();
   EXPECT_EQ(order, "axbc");
-  EXPECT_EQ(inbox.bytes(), 0U);
+  EXPECT_EQ(inbox.backlog_bytes(), 0U);
 }
 
-TEST(Inbox, AFloodIsDroppedWhileOthersGetInUpToTwiceTheBound) {
-  constexpr size_t kBytes = 1000 - Inbox<int>::kOverheadBytes;
-  Inbox<int> inbox(10'000);
-  int flooded = 0, others = 0;
-  for (int i = 0; i < 100; ++i) flooded += inbox.push(1, kBytes, i) ? 1 : 0;
-  for (int i = 0; i < 100; ++i) others += inbox.push(2 + i, kBytes, i) ? 1 : 0;
-  EXPECT_EQ(flooded, 10);
-  EXPECT_EQ(others, 10);
+TEST(Inbox, TheLargestBacklogIsDiscardedWhoeverFindsItFull) {
+  constexpr size_t kBytes = 1000 - Inbox<int, char>::kOverheadBytes;
+  Inbox<int, char> inbox(10'000);
+  for (int i = 0; i < 10; ++i) EXPECT_FALSE(inbox.push(1, kBytes, 'f'));
+  for (const char message : {'a', 'b'}) EXPECT_FALSE(inbox.push(2, kBytes, message));
+  EXPECT_EQ(inbox.push(2, kBytes, 'c'), 1);
+  std::string left;
+  while (!inbox.empty()) left += inbox.pop();
+  EXPECT_EQ(left, "abc");
 }
 
-TEST(Inbox, AMessageAboveTheBoundIsTaken) {
-  EXPECT_TRUE(Inbox<int>(1000).push(1, 1'000'000, 0));
+TEST(Inbox, AMessageAboveTheBoundIsNoBacklog) {
+  Inbox<int, char> inbox(1000);
+  EXPECT_FALSE(inbox.push(1, 1'000'000, 'a'));
+  EXPECT_FALSE(inbox.push(2, 1, 'b'));
+}
+
+/// Its descriptor is enough to name a connection where none is used twice.
+ConnectionName named(int descriptor) {
+  return {descriptor, UINT64_MAX};
+}
+
+TEST(OpenConnections, ALaterConnectionWithTheSameDescriptorIsAnotherOne) {
+  const NetOptions options;
+  OpenConnections connections(options);
+  connections.open(5, "a");
+  const ConnectionName first{5, connections.let_in("a")};
+  EXPECT_EQ(connections.state(first), OpenConnections::State::open);
+  connections.close(5);
+  connections.open(5, "a");
+  EXPECT_EQ(connections.state(first), OpenConnections::State::closed);
+  connections.dismiss(first);
+  EXPECT_EQ(connections.state({5, connections.let_in("a")}), OpenConnections::State::open);
 }
 
 TEST(OpenConnections, AFloodDisplacesItselfAndANewcomerDisplacesTheFlood) {
@@ -43,11 +64,11 @@ TEST(OpenConnections, AFloodDisplacesItselfAndANewcomerDisplacesTheFlood) {
   options.tcp_connections_max = 4;
   OpenConnections connections(options);
   connections.open(1, "member");
-  connections.on_message(1, 100);
+  connections.on_message(named(1), 100);
   connections.open(2, "slow client");
   for (const int descriptor : {3, 4, 5}) connections.open(descriptor, "flood");
   EXPECT_EQ(connections.take_dismissed(), Descriptors{3});
-  connections.on_message(2, 100);
+  connections.on_message(named(2), 100);
   connections.open(6, "member");
   EXPECT_EQ(connections.take_dismissed(), Descriptors{4});
 }
@@ -57,7 +78,7 @@ TEST(OpenConnections, WhereAllHaveSpokenTheNewcomerIsRefused) {
   options.tcp_connections_max = 1;
   OpenConnections connections(options);
   connections.open(1, "a");
-  connections.on_message(1, 100);
+  connections.on_message(named(1), 100);
   connections.open(2, "b");
   EXPECT_EQ(connections.take_dismissed(), Descriptors{2});
   connections.open(3, "b");
@@ -72,8 +93,8 @@ TEST(OpenConnections, TheLargestUnfinishedMessagesAreCutOff) {
   std::map<int, uint64_t> received = {{1, 700'000}, {2, 400'000}, {3, 50'000'000}};
   for (const auto& [descriptor, bytes] : received) connections.open(descriptor, "client");
   connections.let_in("client");
-  connections.on_message(3, 50'000'000);
-  connections.look([&](int descriptor) { return received[descriptor]; }, true);
+  connections.on_message(named(3), 50'000'000);
+  connections.look([&](int descriptor) { return received[descriptor]; });
   EXPECT_EQ(connections.take_dismissed(), Descriptors{1});
 }
 

@@ -482,18 +482,17 @@ TEST(LocalTransport, ALibzmqRouterIsSpokenToAndHeard) {
   TestLoop client;
   const PeerId peer = client.transport().connect(directory.endpoint("s"));
   EXPECT_TRUE(client.transport().send(peer, frame("early")));
-  SteadyClock clock;
-  Poller poller;
-  ZmqTransport router(poller);
-  ASSERT_TRUE(router.bind(directory.endpoint("s")));
-  Collector echo;
-  echo.answer = [&](PeerId from, Frame f) { router.send(from, std::move(f)); };
+  zmq::context_t context;
+  zmq::socket_t router(context, zmq::socket_type::router);
+  router.bind(directory.endpoint("s"));
   for (const size_t size : {1u, 300u, 3'000'000u})
     EXPECT_TRUE(client.transport().send(peer, frame(pattern(size))));
   ASSERT_TRUE(client.until([&] {
-    for (const uint64_t token : poller.wait(router.settle() ? 0ms : 1ms))
-      router.mark_readable(token);
-    router.receive(echo, clock.now());
+    // Each message is the sender's routing id and the frame.
+    for (zmq::message_t part; receive_part(router, &part);) {
+      const bool more = part.more();
+      send_part(router, std::exchange(part, zmq::message_t()), more);
+    }
     return client.handler.got.size() == 4;
   }));
   EXPECT_EQ(client.handler.got[0].bytes, "early");
@@ -501,25 +500,67 @@ TEST(LocalTransport, ALibzmqRouterIsSpokenToAndHeard) {
 }
 
 // libzmq stops reading from a peer whose queue is full, and a heartbeat can then make it abort.
-TEST_P(ByLibzmq, AFloodIsReadToItsEndAndDroppedBeyondTheBound) {
+TEST_P(ByLibzmq, AFloodIsReadToItsEndAndThenCutOff) {
   EventLoopOptions options;
   options.net.inbox_bytes_max = 100'000;
   TestLoop server(options);
   ASSERT_TRUE(server.transport().bind(endpoint("s")));
   TestLoop flood;
   const PeerId peer = flood.transport().connect(endpoint("s"));
-  constexpr uint64_t kFrames = 20'000;
   const Frame each = frame(std::string(2048, 'x'));
+  flood.transport().send(peer, each);
+  ASSERT_TRUE(server.until_got(1));
+  constexpr uint64_t kFrames = 20'000;
   uint64_t sent = 0;
   ASSERT_TRUE(flood.until([&] {
     while (sent < kFrames && flood.transport().send(peer, each)) ++sent;
     return sent == kFrames && flood.transport().bytes_on_the_way(peer) == 0;
-  })) << "the server's loop has not turned yet";
+  })) << "the server's loop does not turn meanwhile";
+  ASSERT_TRUE(server.until([&] { return server.transport().connections_dismissed() == 1; }));
+  EXPECT_LT(server.handler.got.size(), kFrames / 2);
+}
+
+// The second client has the first one's routing id and descriptor, and may have fewer rights.
+TEST_P(ByLibzmq, RequestsThatWaitWhileTheirClientIsReplacedAreAnsweredToNobody) {
+  EventLoopOptions options;
+  options.budget.frames = 1;
+  TestLoop server(options);
+  ASSERT_TRUE(server.transport().bind(endpoint("s")));
+  constexpr size_t kRequests = 900;
+  {
+    PlainSocket first(ZMQ_DEALER, endpoint("s"), "app");
+    first.send({"hello"});
+    ASSERT_TRUE(server.until_got(1));
+    first.set(ZMQ_LINGER, 20'000);
+    for (size_t i = 0; i < kRequests; ++i) first.send({"secret"});
+  }
+  // Until libzmq has let go of the first one, it ignores another with the same id.
+  std::optional<PlainSocket> second;
+  const auto has_hello = [&] {
+    return std::ranges::any_of(server.handler.got,
+                               [](const auto& got) { return got.bytes == "second"; });
+  };
+  server.handler.answer = [&](PeerId from, Frame f) {
+    if (has_hello()) server.transport().send(from, std::move(f));
+  };
+  while (!has_hello() && server.handler.got.size() < kRequests) {
+    second.emplace(ZMQ_DEALER, endpoint("s"), "app");
+    second->send({"second"});
+    for (int turns = 0; turns < 50 && !has_hello(); ++turns) {
+      std::this_thread::sleep_for(200us);  // Paces the turns, so that requests are left.
+      server.loop.turn(server.handler, 0ms);
+    }
+  }
   ASSERT_TRUE(server.until([&] {
-    const NetCounters counters = server.transport().counters();
-    return counters.frames_received + counters.dropped_unread == kFrames;
+    return std::ranges::count(server.handler.got, "secret", &Collector::Got::bytes) == kRequests;
   }));
-  EXPECT_GT(server.transport().counters().dropped_unread, kFrames / 2);
+  ASSERT_TRUE(has_hello());
+  second->send({"last"});
+  ASSERT_TRUE(server.until([&] { return server.handler.got.back().bytes == "last"; }));
+  for (std::string answer; answer != "last";) {
+    answer = second->receive();
+    ASSERT_TRUE(answer == "second" || answer == "last") << answer;
+  }
 }
 
 TEST(LocalTransport, WhoNeverShakesHandsIsClosed) {

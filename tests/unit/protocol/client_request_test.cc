@@ -80,8 +80,8 @@ TEST(ClientRequest, AWriteThatASlowLinkMadeLateGetsLongerTriesButNotForEver) {
     client.underway(id, took + 1s);
     client.tick(took);
     client.reply<msg::PutDone>(id, Answer::late);
-    if (client.actions_.reply) break;
     client.tick_to_wake();
+    if (client.actions_.reply) break;
     EXPECT_GT(client.put().time_left, 2 * took);
   }
   EXPECT_EQ(id, 103U);

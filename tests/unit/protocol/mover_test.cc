@@ -83,6 +83,14 @@ TEST_F(MoverTest, CopiesThatAreLevelAgainAreTakenBackByANewRow) {
   EXPECT_EQ(proposed_->row({1, 3})->slots, map_.row({1, 3})->slots);
 }
 
+TEST_F(MoverTest, ACopyThatIsLevelAgainDoesNotDelayMoves) {
+  show(*with_member(map_, member(4)));
+  ASSERT_TRUE(proposed_);
+  returning_[2] = {{1, 3}};
+  show(*std::exchange(proposed_, std::nullopt));
+  EXPECT_TRUE(proposed_);
+}
+
 // Each change of rows makes requests plan anew.
 TEST_F(MoverTest, WaitsForThoseThatStillFillButNotForever) {
   show(*with_member(map_, member(4)));
