@@ -19,12 +19,13 @@ listens on all interfaces instead in two cases:
 - The host has none of the addresses, as behind a router that translates them.
 - The name stands for 127.0.1.1, which Debian and Ubuntu write into _/etc/hosts_ for a host's own name.
 
-The second case is logged as _name\_is\_loopback_. So is a name that has only other loopback addresses, and then no other host
-can connect. Give the name its real address in _/etc/hosts_.
+The second case needs no correction, and is logged as _name\_is\_loopback_. To listen on one interface only, replace that line
+by one with the host's real address. A name that stands only for other loopback addresses is logged in the same way. That must
+be corrected, as no other host can connect.
 
 If the name is not known, or an address that stands in the endpoint itself is on no interface, the daemon exits 3. Its systemd
-unit starts it again every second, so an address may appear late, as with DHCP or a VPN. The log shows a mistyped address
-in the same way.
+unit starts it again every second, so an address may appear late, as with DHCP or a VPN. With a mistyped address the unit keeps
+restarting, and its log names the address.
 
 *Connecting.* A daemon looks the names of its peers up again every ten seconds, and follows them to new addresses. It tries a
 name's addresses one after the other, for three seconds each at most. A command tries the next address after a quarter of a
@@ -36,16 +37,20 @@ TCP probes an idle connection every two seconds. A connection is closed if the o
 seconds, or its program has read nothing for that long while the buffers are full. Members notice a failure sooner, by gossip.
 
 A daemon connects again about ten times a second, whatever has ended the connection. Round trips may take up to two seconds.
+Give commands a timeout of at least twelve round trips.
 
 # SLOW LINKS
 
 A timeout is for a peer that is silent. While a connection is moving a message that takes long, nothing that waits for this
-connection times out, and nothing is sent over it a second time. This holds for repair, hints, moves and changes of the cluster
+connection times out, or is sent again for being late. This holds for repair, hints, moves and changes of the cluster
 map, and for gets, puts and scans, both between members and between a command and its coordinator.
 
-So a command can take longer than its *--timeout*. It fails two to three seconds after the bytes have stopped, and waits an hour
-at most for one request. Use *timeout*(1) for a hard limit. If the link has used up the time of a write's try, the command makes up to three
-longer tries.
+So a command can take longer than its *--timeout*. It fails a few seconds after the bytes have stopped, and waits an hour at
+most for one request. Use *timeout*(1) for a hard limit.
+
+A command divides its timeout into *tries*, of a third each. A put must reach its first replica within one try. If that replica
+is behind a slow link from the coordinator, the command sends the put again with more time, up to three times. A longer
+*--timeout* avoids this.
 
 Repair begins with pages of one record. It enlarges them on a fast link, and keeps them at about two seconds on a slow one. A
 member behind a slow link fetches what it lacks from one source at a time.
@@ -72,6 +77,7 @@ A daemon reads whatever comes, and the connections take turns, one frame each. T
 
 At the first limit, the connection that has most waiting is closed, and its waiting requests are discarded. At the second,
 messages are dropped, and their requests time out.
+With its requests in progress, a coordinator can reach about 1.3 GiB.
 If messages that have only begun to arrive exceed 256 MiB together, the connections with the largest are closed.
 
 A daemon takes 1,024 connections from one address. In all it takes 16,384, or a third of its limit of open files if that is
@@ -83,7 +89,9 @@ _kv\_node\_connections\_dismissed_.
 # LIMITS
 
 - A timeout shorter than about half a second plus two round trips ends before a slow transfer is noticed.
-- A small request waits behind a large transfer on the same connection.
+- Each put, and each get of a cp key, also goes to a replica behind a slow link, even if faster ones suffice. If clients are
+  faster than that link, up to 128 MiB queue up for it. A request that then needs this replica waits for the whole queue.
+- *kv-dump*(1) reads every copy, including those behind a slow link.
 - Changes of one cp key that come through several coordinators at once are handed to one of them. That has one second,
   whatever the link.
 - A client with a key can delay others by frames with tens of thousands of requests.

@@ -28,13 +28,15 @@ connects a DEALER socket. ZMTP 3.0 or later, mechanism NULL; over tcp CURVE, if 
   seconds or, with keys, sends more than 16 KiB; of more than 16,384 clients, the one unheard for longest is forgotten (over ipc, closed).
 - Over tcp a daemon does not slow a sender down. If 64 MiB of frames wait at a coordinator, it closes the connection that has most of
   them (*kv-network*(7)). Keep far fewer requests than that unanswered.
+- libzmq connects to IPv6 addresses only if ZMQ\_IPV6 is set.
 - Daemons send no ZMTP heartbeats; those of version 0.2.0 do. Use TCP keepalive to detect a dead host.
 - Let libzmq choose the routing id: over tcp, of two clients that set the same one the second gets no answers.
 - An ipc socket is open to its owner alone (mode 0600): whoever can connect may read and write
   everything.
 - tcp is encrypted by CURVE (rfc.zeromq.org/spec/26) if the cluster has a key, as it must beyond the
   loopback. Set ZMQ\_CURVE\_SERVERKEY to the cluster's public key, and the client's own pair; *kv-access*(1)
-  makes both, in hexadecimal. An unknown client is not let in. A request that its role does not allow is
+  makes both, in hexadecimal. The client's public key is derived from its _secret\_key_, as by *zmq\_curve\_public*(3).
+  An unknown client is not let in. A request that its role does not allow is
   answered _denied_.
 
 A client that does not want libzmq can speak ZMTP itself (rfc.zeromq.org/spec/37). Then:
@@ -62,7 +64,7 @@ message    [number, field, field, ...]
 A client sends nil and 0 for _cluster_ and _epoch_. One that was given a cluster id before may
 send it: a daemon of another cluster then drops the frame.
 
-A request with a field that is missing, of the wrong type or out of range is answered _invalid_ if its _id_ can be read. The
+A request with a field that is missing, of the wrong type or out of range is answered _invalid_ if its _id_ can be read (a _Hello_ gets no answer). The
 other messages of its frame are carried out. Bytes that are no msgpack, and a message without a number, end the frame: the
 messages before them have been carried out, and nothing is answered for the rest. A message of a number that the
 receiver does not know is passed over without an answer.

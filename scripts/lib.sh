@@ -7,7 +7,8 @@ script=$(basename "$0")
 
 # A message may quote an argument. Control characters other than the line feed are shown as '?'.
 say() {
-  local text="$*"
+  local LC_ALL=C text="$*"
+  text=${text//$'\xc2'[$'\x80'-$'\x9f']/?}
   printf '%s: %s\n' "$script" "${text//[$'\x01'-$'\x08\x0b'-$'\x1f\x7f']/?}" >&2
 }
 

@@ -90,6 +90,10 @@ void Client::send(uint64_t number, ClientActions::ToCoordinator&& to) {
   CoordinatorLink& link = links_[to.endpoint];
   if (const Status reached = link.reach(); !reached)
     return cannot_connect(number, to.endpoint, reached.error());
+  // Containers share a clock, and a coordinator would refuse a put that was long on its way.
+  if (auto* put = std::get_if<msg::ClientPut>(&to.message);
+      put && link.may_be_slow(put->value.size()))
+    put->clock = 0;
   if (link.is_open()) return gather(number, to.endpoint, to.message);
   if (!link.is_hopeful() && is_another_hopeful(to.endpoint))
     return cannot_connect(number, to.endpoint, link.silence());

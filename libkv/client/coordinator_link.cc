@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "libkv/transport/endpoint.h"
+
 namespace kv {
 
 namespace {
@@ -32,6 +34,20 @@ bool CoordinatorLink::is_hopeful() const {
   if (is_open_) return true;
   const Instant now = clock_.now();
   return link_ ? now < begun_ + kSilence : !why_ || now >= pause_end_;
+}
+
+Instant CoordinatorLink::measure(Instant now) {
+  const LinkState state = is_open_ ? link_->measure(now) : LinkState();
+  is_slow_ = state.bytes_per_second != 0;
+  return state.busy_until;
+}
+
+bool CoordinatorLink::may_be_slow(size_t bytes) const {
+  constexpr size_t kLargeBytes = size_t{16} << 10;
+  if (is_slow_) return true;
+  if (bytes < kLargeBytes) return false;
+  const auto parsed = parse_endpoint(endpoint_);
+  return parsed && !is_loopback(*parsed);
 }
 
 bool CoordinatorLink::is_hung_up() const {

@@ -58,8 +58,10 @@ class CoordinatorLink {
   Result<std::optional<Frame>> try_receive();
 
   bool is_tcp() const { return link_ && link_->is_tcp(); }
+  /// True if a request of so many bytes may need longer to arrive than its try has.
+  bool may_be_slow(size_t bytes) const;
   /// Returns until when it is busy with a long frame. Call it about ten times a second.
-  Instant measure(Instant now) { return is_open_ ? link_->measure(now).busy_until : Instant(); }
+  Instant measure(Instant now);
 
   /// What to wait for; nothing if it is closed.
   std::optional<pollfd> awaited() const;
@@ -77,6 +79,7 @@ class CoordinatorLink {
   std::unique_ptr<ZmtpConnection> link_;
   Status written_;  ///< Of the last write to this connection.
   bool is_open_ = false;
+  bool is_slow_ = false;      ///< By the last measurement.
   Instant begun_{};           ///< Connecting.
   Instant looked_up_at_{};    ///< The resolver may take as long as the requests wait.
   Instant pause_end_{};       ///< After a failure to connect.

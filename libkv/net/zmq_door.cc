@@ -56,7 +56,13 @@ void ZmqDoor::close() {
 
 void ZmqDoor::serve() {
   take_arrivals();
-  if (questions_ && questions_->is_open()) answer_questions();
+  // Its descriptor stays readable until libzmq has been asked for something.
+  if (holds_handshakes_ && questions_->is_open()) has_message(questions_->socket);
+  if (questions_ && questions_->is_open() && !holds_handshakes_) answer_questions();
+}
+
+void ZmqDoor::hold_handshakes(bool holds) {
+  if (std::exchange(holds_handshakes_, holds) && !holds) sockets_.list(questions_);
 }
 
 void ZmqDoor::take_arrivals() {

@@ -35,6 +35,9 @@ class ZmqDoor {
   /// REQUIRES: the router is closed.
   void close();
 
+  /// While this is set, no handshake ends. So one who floods and connects again cannot pile up
+  /// messages in libzmq faster than they are taken.
+  void hold_handshakes(bool holds);
   /// Takes what has come on its sockets.
   void serve();
   /// Takes what libzmq has told of connections up to now.
@@ -72,6 +75,7 @@ class ZmqDoor {
   Admission admission_;
   Instant next_look_ = Instant::max();
   uint64_t refused_ = 0;
+  bool holds_handshakes_ = false;
 };
 
 }  // namespace kv

@@ -100,9 +100,7 @@ void ZmqSockets::touch(const SocketPointer& socket) {
 bool ZmqSockets::settle() {
   for (const SocketPointer& socket : touched_) {
     socket->touched = false;
-    if (!socket->is_open() || socket->listed) continue;
-    const int events = despite_signals([&] { return socket->socket.get(zmq::sockopt::events); });
-    if ((events & ZMQ_POLLIN) != 0) list(socket);
+    if (socket->is_open() && !socket->listed && has_message(socket->socket)) list(socket);
   }
   touched_.clear();
   return !listed_.empty();
@@ -128,6 +126,10 @@ Sent send_part(zmq::socket_t& socket, zmq::message_t part, bool more) {
     KV_ASSERT(error.num() == EHOSTUNREACH);
     return Sent::unreachable;
   }
+}
+
+bool has_message(zmq::socket_t& socket) {
+  return (despite_signals([&] { return socket.get(zmq::sockopt::events); }) & ZMQ_POLLIN) != 0;
 }
 
 bool receive_part(zmq::socket_t& socket, zmq::message_t* part) {

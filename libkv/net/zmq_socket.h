@@ -68,6 +68,7 @@ class ZmqSockets {
 enum class Sent { done, would_block, unreachable };
 /// Hands one part of a message to libzmq without waiting.
 Sent send_part(zmq::socket_t& socket, zmq::message_t part, bool more);
+bool has_message(zmq::socket_t& socket);
 /// Returns false if no part has come.
 bool receive_part(zmq::socket_t& socket, zmq::message_t* part);
 /// Returns the next event of a monitor's socket, if one has come.

@@ -302,6 +302,7 @@ void ZmqTransport::serve_dealer(const SocketPointer& socket, Delivery& delivery)
 
 void ZmqTransport::serve_router(Delivery& delivery) {
   const bool is_emptied = fill_inbox(delivery);
+  door_.hold_handshakes(!is_emptied);
   const size_t bytes_max = delivery.bytes + kSliceBytesMax;
   for (size_t slice = 1; !inbox_.empty(); ++slice) {
     Arrival arrival = inbox_.pop();
@@ -325,13 +326,15 @@ bool ZmqTransport::fill_inbox(Delivery& delivery) {
     uint64_t wire_bytes = 0;
     const bool is_sound = read_parts(&arrival, &wire_bytes);
     const ConnectionName connection = arrival.connection = ZmqDoor::connection_of(arrival.body);
-    if (door_.state(connection) == OpenConnections::State::dismissed) continue;
+    if (connection == last_flooder_ || door_.state(connection) == OpenConnections::State::dismissed)
+      continue;
     door_.on_message(connection, wire_bytes);
     const size_t bytes = arrival.body.size();
     if (!is_sound) {
       ++counters_.dropped_malformed;
       ++delivery.frames;
     } else if (const auto flooder = inbox_.push(connection, bytes, std::move(arrival))) {
+      last_flooder_ = *flooder;
       door_.dismiss(*flooder);
     }
   }

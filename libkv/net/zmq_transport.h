@@ -136,6 +136,7 @@ class ZmqTransport final : public Transport {
   bool is_named_elsewhere_ = false;
   ZmqDoor door_;
   Inbox<ConnectionName, Arrival> inbox_;
+  ConnectionName last_flooder_;  // What it has sent is dropped also after its end.
   InboundPeers inbound_;
   uint64_t gone_ = 0;  ///< Counts messages whose sender had gone.
   uint64_t next_peer_ = 1;

@@ -13,6 +13,8 @@ constexpr Duration kSampleGapMax = 2s;
 /// A connection counts as busy for so long after it last moved, plus two round trips. That covers
 /// a retransmission, and the peer's answer.
 constexpr Duration kBusyFor = 2s;
+/// With a queue this long, a connection is busy even though answers keep coming.
+constexpr Duration kLongQueue = 500ms;
 constexpr Duration kRateWindow = 300ms;
 /// The network may have become faster, and then no frame takes long enough to be measured.
 constexpr Duration kRateKeptFor = 30s;
@@ -23,17 +25,23 @@ bool LinkMeter::moves_long_frame(const TcpSample& sample, Instant now) const {
   const bool follows = last_ && now - sampled_at_ <= kSampleGapMax &&
                        sample.received >= last_->received &&
                        sample.acknowledged >= last_->acknowledged;
-  if (!follows || has_frame_) return false;
-  if (sample.received - last_->received >= kMovedBytesMin) return true;
-  if (sample.acknowledged - last_->acknowledged < kMovedBytesMin) return false;
-  const bool waits_for_window = sample.unsent > 0 && last_->unsent > 0;
-  const bool waits_in_network =
-      sample.acknowledged < mark_ && now - marked_at_ >= 2 * sample.round_trip_min + kInterval;
-  return waits_for_window || waits_in_network;
+  if (!follows) return false;
+  const uint64_t received = sample.received - last_->received;
+  const uint64_t acknowledged = sample.acknowledged - last_->acknowledged;
+  const bool sends = acknowledged >= kMovedBytesMin;
+  // How much longer than a round trip the oldest marked byte has been on its way.
+  const Duration delay =
+      sample.acknowledged < mark_ ? now - marked_at_ - 2 * sample.round_trip_min : Duration::zero();
+  if (has_frame_) return sends && delay >= kLongQueue;
+  if (received >= kMovedBytesMin) return true;
+  if (sends) return (sample.unsent > 0 && last_->unsent > 0) || delay >= kInterval;
+  // TCP is recovering from a loss: segments arrive, but the one before them is missing.
+  return received == 0 && acknowledged == 0 && sample.segments > last_->segments;
 }
 
 void LinkMeter::measure_rate(uint64_t moved, Instant now) {
-  const bool continues = now < state_.busy_until && moved >= rate_from_;
+  const bool continues = now - moved_at_ < kBusyFor && moved >= rate_from_;
+  moved_at_ = now;
   if (continues && now - rate_since_ < kRateWindow) return;
   if (continues) {
     const double rate = static_cast<double>(moved - rate_from_) / seconds_of(now - rate_since_);
@@ -55,6 +63,9 @@ void LinkMeter::add(const TcpSample& sample, Instant now) {
   if (sample.acknowledged >= mark_) {
     mark_ = sample.acknowledged + sample.unacknowledged;
     marked_at_ = now;
+    // Whether a long frame that has just begun moves cannot be seen before a round trip is over.
+    if (sample.unsent > 0 && !has_frame_)
+      state_.busy_until = std::max(state_.busy_until, now + 2 * sample.round_trip + 2 * kInterval);
   }
   state_.round_trip = sample.round_trip;
   last_ = sample;

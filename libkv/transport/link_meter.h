@@ -21,7 +21,9 @@ struct TcpSample {
   uint64_t acknowledged = 0;
   uint64_t unacknowledged = 0;  ///< Written by this process, whether sent or not.
   uint64_t unsent = 0;          ///< The part of those that waits for the window.
-  Duration round_trip{};        ///< Smoothed, so it includes the queues on the way.
+  /// Segments with data, in both directions. They count when they arrive, also out of order.
+  uint64_t segments = 0;
+  Duration round_trip{};  ///< Smoothed, so it includes the queues on the way.
   Duration round_trip_min{};
 };
 
@@ -50,6 +52,7 @@ class LinkMeter {
   /// The rate is measured from this count of bytes and this time.
   uint64_t rate_from_ = 0;
   Instant rate_since_{};
+  Instant moved_at_{};  ///< When a long frame last moved.
 };
 
 }  // namespace kv

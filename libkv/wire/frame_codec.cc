@@ -28,10 +28,9 @@ std::string fault_in(const char* name, MsgpackReader fields, const Frame& frame,
   M message;
   const size_t sound = FieldReader(fields, frame).count_sound_fields(message, count);
   const std::string fault =
-      sound == count ? " has only " + std::to_string(count) + " fields behind its number"
-                     : ": element " + std::to_string(sound + 1) +
-                           " of the array (its number is element 0) has the wrong type or is out "
-                           "of range";
+      sound == count ? " has only " + std::to_string(count) + " fields"
+                     : ": field " + std::to_string(sound + 1) +
+                           " has the wrong type or is out of range, counting from the id";
   return name + fault + ": see kv-protocol(7)";
 }
 

@@ -103,13 +103,13 @@ for endpoint in sys.argv[3:]:
     ask(endpoint, [[4, 6, 1000000, 7, None]])
 END
   diff - answers <<'END'
-19 1 2 ClientGet: element 4
+19 1 2 ClientGet: field 4 h
 17 2 2 ClientPut has only 2
-21 3 2 ClientScan: element 
+21 3 2 ClientScan: field 2 
 19 4 0 
 38 5 2
-5 6 2 Ask: element 3 of th
-5 6 2 Ask: element 3 of th
+5 6 2 Ask: field 3 has the
+5 6 2 Ask: field 3 has the
 END
 }
 

@@ -14,7 +14,10 @@ setup_slow_member() { # COUNT: the last member is behind a link of 2 Mbit/s with
 @test "a client behind a slow link puts, gets and scans a large value" {
   setup_slow_member 1
   set_link 2e6 150
-  kv-put --timeout 2500ms key --file value
+  head -c $((1000 * 1024)) /dev/urandom >value
+  before=$(carried_to_member)
+  kv-put key --file value
+  assert [ $(($(carried_to_member) - before)) -lt $((1300 * 1024)) ]
   kv-get --timeout 2500ms key | cmp - value
   kv-scan --timeout 2500ms --jsonl | jq -r .value_b64 | base64 -d | cmp - value
 }

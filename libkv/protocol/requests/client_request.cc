@@ -211,9 +211,9 @@ void ClientRequest::wait_until(Instant end) {
 void ClientRequest::on_transfer(size_t endpoint, Instant end, ClientActions* actions) {
   if (over_ || !awaited_ || tries_.back().endpoint != endpoint) return wake(actions);
   if (end - begun_ > limits::request_timeout_max) return wake(actions);
-  // The coordinator counts a write's time from its arrival.
-  if (is_write()) tries_.back().over = end = end + patience_;
-  wait_until(end);
+  // The try's time counts from when the bytes have stopped, as a write's does at the coordinator.
+  if (is_write()) tries_.back().over = end + patience_;
+  wait_until(end + patience_);
   wake(actions);
 }
 

@@ -150,6 +150,7 @@ void GetMachine::send_read(Source& source, bool full, const Step& step) {
   source.full = full;
   source.hedged = false;
   source.timed_out = false;
+  if (full) source.repeat_after = step.now() + source.candidate.notice_time;
   if (!source.candidate.up) {
     Candidate& last = source.candidate;
     last.patience = patience_with_not_up(last.patience, read.time_left);
@@ -328,8 +329,8 @@ void GetMachine::source_is_late(Source& source, const Step& step) {
     if (!step.out.replan) step.out.replan = plan_.epoch();
   }
   if (!source.candidate.up || source.sends >= settings_.sends_max) return;
-  if (step.now() < source.busy_until) {
-    source.due = source.busy_until;
+  if (const Instant wait = std::max(source.busy_until, source.repeat_after); step.now() < wait) {
+    source.due = wait;
   } else {
     send_read(source, source.full, step);
   }

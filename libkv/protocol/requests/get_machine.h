@@ -86,6 +86,7 @@ class GetMachine {
     bool refilling = false;
     bool unjudged = false;  ///< It refills only in that its start has no verdict.
     bool corrupt = false;
+    Instant repeat_after{};  ///< Before this, a large record may be on its way unnoticed.
     Hash128 digest;
     std::optional<Record> record;
     Round round = 0;

@@ -177,6 +177,8 @@ Candidate Routing::candidate(MemberNumber member, Instant now) const {
   // TCP knows of a long way before any answer has come, and of one beyond patience_max.
   const Duration least = settings_.patience_min + 2 * opinion.link.round_trip;
   if (opinion.link.round_trip > Duration::zero()) {
+    constexpr Duration kThreeSamples = 300ms;
+    candidate.notice_time = 2 * opinion.link.round_trip + kThreeSamples;
     candidate.patience = std::max(candidate.patience, least);
     candidate.durable_patience = std::max(candidate.durable_patience, least);
   }

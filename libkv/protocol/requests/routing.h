@@ -90,7 +90,9 @@ struct Candidate {
   Duration patience{};            ///< For what is answered without a sync.
   Duration durable_patience{};    ///< For what is answered once it is durable.
   uint64_t bytes_per_second = 0;  ///< Zero unless its link is known to be slow.
-  NodeClock clock;                ///< Nothing is minted at one whose clock is not known.
+  /// How long it takes to notice that a large answer is on its way. Zero within a host.
+  Duration notice_time{};
+  NodeClock clock;  ///< Nothing is minted at one whose clock is not known.
 };
 
 class Routing {

@@ -17,7 +17,8 @@ Duration SlotAnswers::ask(const Plan& plan, msg::RegisterStep question, const St
     for (const MemberNumber member : slots_.back()) {
       if (part_of(member) != nullptr) continue;
       const Candidate& candidate = plan.candidate(member);
-      if (candidate.up) patience = std::max(patience, candidate.durable_patience);
+      if (candidate.up)
+        patience = std::max({patience, candidate.durable_patience, candidate.notice_time});
       question.id = step.ids.draw();
       parts_.push_back({member, question.id, State::waiting, candidate.up, false, {}});
       step.send(member, question);

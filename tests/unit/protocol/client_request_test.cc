@@ -68,7 +68,7 @@ TEST(ClientRequest, WaitsWhileItsOwnConnectionMovesALongFrame) {
     ASSERT_FALSE(client.actions_.send || client.actions_.reply);
   }
   client.transfer(1, 60s);
-  client.tick(1s);
+  client.tick(2s);
   EXPECT_TRUE(client.actions_.reply) << "another coordinator's connection does not count";
 }
 

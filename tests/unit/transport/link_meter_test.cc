@@ -60,6 +60,21 @@ TEST_F(LinkMeterTest, SoDoesOneThatWaitsInTheQueueOfARouter) {
   EXPECT_TRUE(is_busy());
 }
 
+TEST_F(LinkMeterTest, SoDoesALongQueueOfSmallFramesWhoseAnswersKeepComing) {
+  sample_.unacknowledged = sample_.unsent = 100'000;
+  for (int i = 0; i < 15; ++i) {
+    meter_.on_frame();
+    pass(100, 3000);
+  }
+  EXPECT_TRUE(is_busy());
+}
+
+TEST_F(LinkMeterTest, SoDoSegmentsThatArriveBehindALostOne) {
+  ++sample_.segments;
+  pass(0, 0);
+  EXPECT_TRUE(is_busy());
+}
+
 TEST_F(LinkMeterTest, AFrozenPeerDoesNotMakeItBusy) {
   // Its kernel acknowledges the requests of the last round trip, and then its buffer is full.
   sample_.unacknowledged = 30'000;
@@ -70,7 +85,7 @@ TEST_F(LinkMeterTest, AFrozenPeerDoesNotMakeItBusy) {
   sample_.unacknowledged = sample_.unsent = 1'000'000;
   for (int i = 0; i < 50; ++i) {
     pass(0, 0);
-    ASSERT_FALSE(is_busy());
+    ASSERT_TRUE(i < 10 || !is_busy()) << "a frame that has just begun has two round trips";
   }
 }
 

@@ -217,7 +217,7 @@ TEST(FrameCodec, AMessageWithAWrongFieldIsReportedAndTheNextOneIsHandled) {
   EXPECT_FALSE(FrameParser(frame).for_each(handler));
   ASSERT_EQ(handler.malformed.size(), 1U);
   EXPECT_EQ(handler.malformed[0].id, 7U);
-  EXPECT_TRUE(handler.malformed[0].detail.starts_with("ClientGet: element 2 "));
+  EXPECT_TRUE(handler.malformed[0].detail.starts_with("ClientGet: field 2 "));
   EXPECT_EQ(handler.hello, 9U);
 }
 
