@@ -1,6 +1,6 @@
 // kv-access: lets clients connect over tcp, each by a key of its own.
 #include "libkv/cli/options.h"
-#include "libkv/command/access_command.h"
+#include "libkv/command/admin/access_command.h"
 
 int main(int argc, char** argv) {
   kv::AccessOptions options;

@@ -4,11 +4,11 @@
 
 #include "libkv/cli/options.h"
 #include "libkv/cli/units.h"
-#include "libkv/command/cluster_status.h"
-#include "libkv/command/known_losses.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/session.h"
+#include "libkv/command/status/cluster_status.h"
+#include "libkv/command/status/known_losses.h"
 
 namespace {
 

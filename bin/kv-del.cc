@@ -1,7 +1,7 @@
 // kv-del: deletes keys. Deleting what is not there is done, too.
 #include "libkv/cli/message.h"
 #include "libkv/cli/options.h"
-#include "libkv/command/delete_command.h"
+#include "libkv/command/keys/delete_command.h"
 
 int main(int argc, char** argv) {
   kv::DeleteOptions options;

@@ -1,7 +1,7 @@
 // kv-dump: a keyspace, or the keys with a prefix, as one stream for kv-restore.
 #include "libkv/cli/message.h"
 #include "libkv/cli/options.h"
-#include "libkv/command/dump_command.h"
+#include "libkv/command/backup/dump_command.h"
 
 int main(int argc, char** argv) {
   kv::DumpOptions options;

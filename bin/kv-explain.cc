@@ -2,12 +2,12 @@
 #include "libkv/base/limits.h"
 #include "libkv/cli/json_text.h"
 #include "libkv/cli/options.h"
+#include "libkv/command/admin/repair_command.h"
 #include "libkv/command/ask_coordinators.h"
-#include "libkv/command/explanation.h"
 #include "libkv/command/outcome.h"
-#include "libkv/command/repair_command.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/session.h"
+#include "libkv/command/status/explanation.h"
 
 namespace {
 

@@ -3,7 +3,7 @@
 
 #include "libkv/cli/message.h"
 #include "libkv/cli/options.h"
-#include "libkv/command/get_command.h"
+#include "libkv/command/keys/get_command.h"
 
 int main(int argc, char** argv) {
   kv::GetOptions options;

@@ -1,7 +1,7 @@
 // kv-init: makes a cluster out of members that belong to none.
 #include "libkv/cli/message.h"
 #include "libkv/cli/options.h"
-#include "libkv/command/init_command.h"
+#include "libkv/command/admin/init_command.h"
 
 int main(int argc, char** argv) {
   kv::InitOptions options;

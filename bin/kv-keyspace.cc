@@ -3,12 +3,12 @@
 #include <string>
 
 #include "libkv/cli/options.h"
-#include "libkv/command/cluster_status.h"
-#include "libkv/command/keyspaces.h"
-#include "libkv/command/map_proposal.h"
+#include "libkv/command/admin/keyspaces.h"
+#include "libkv/command/admin/map_proposal.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/session.h"
+#include "libkv/command/status/cluster_status.h"
 
 namespace {
 

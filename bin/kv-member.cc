@@ -1,6 +1,6 @@
 // kv-member: members join, leave, and change their share, while the cluster serves.
 #include "libkv/cli/options.h"
-#include "libkv/command/member_command.h"
+#include "libkv/command/admin/member_command.h"
 
 int main(int argc, char** argv) {
   kv::MemberOptions options;

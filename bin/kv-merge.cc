@@ -1,7 +1,7 @@
 // kv-merge: a key's siblings through a Unix filter, and its output put back in their place.
 #include "libkv/cli/message.h"
 #include "libkv/cli/options.h"
-#include "libkv/command/merge_command.h"
+#include "libkv/command/keys/merge_command.h"
 
 int main(int argc, char** argv) {
   kv::MergeOptions options;

@@ -7,9 +7,9 @@
 #include <unistd.h>
 
 #include "libkv/cli/options.h"
-#include "libkv/command/metrics_text.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/session.h"
+#include "libkv/command/status/metrics_text.h"
 
 namespace {
 

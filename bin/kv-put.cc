@@ -1,7 +1,7 @@
 // kv-put: stores a value, or a stream of records.
 #include "libkv/cli/message.h"
 #include "libkv/cli/options.h"
-#include "libkv/command/put_command.h"
+#include "libkv/command/keys/put_command.h"
 
 int main(int argc, char** argv) {
   kv::PutOptions options;

@@ -1,6 +1,6 @@
 // kv-repair-now: has copies compared at once.
 #include "libkv/cli/options.h"
-#include "libkv/command/repair_command.h"
+#include "libkv/command/admin/repair_command.h"
 
 int main(int argc, char** argv) {
   kv::RepairOptions options;

@@ -1,7 +1,7 @@
 // kv-restore: puts back what kv-dump wrote, into the same cluster or another.
 #include "libkv/cli/message.h"
 #include "libkv/cli/options.h"
-#include "libkv/command/restore_command.h"
+#include "libkv/command/backup/restore_command.h"
 
 int main(int argc, char** argv) {
   kv::RestoreOptions options;

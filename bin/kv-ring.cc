@@ -3,9 +3,9 @@
 #include "libkv/command/ask_coordinators.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/report_path.h"
-#include "libkv/command/ring_svg.h"
-#include "libkv/command/ring_text.h"
 #include "libkv/command/session.h"
+#include "libkv/command/status/ring_svg.h"
+#include "libkv/command/status/ring_text.h"
 
 int main(int argc, char** argv) {
   bool json = false, svg = false;

@@ -1,6 +1,6 @@
 // kv-scale: lets members join and stand by as the load asks for.
 #include "libkv/cli/options.h"
-#include "libkv/command/scale_command.h"
+#include "libkv/command/admin/scale_command.h"
 
 int main(int argc, char** argv) {
   kv::ScaleOptions options;

@@ -1,7 +1,7 @@
 // kv-scan: keys and values in key order.
 #include "libkv/cli/message.h"
 #include "libkv/cli/options.h"
-#include "libkv/command/scan_command.h"
+#include "libkv/command/keys/scan_command.h"
 
 int main(int argc, char** argv) {
   kv::ScanOptions options;

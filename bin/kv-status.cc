@@ -1,10 +1,10 @@
 // kv-status: every member's state, and where members disagree.
 #include "libkv/cli/options.h"
-#include "libkv/command/cluster_status.h"
+#include "libkv/command/admin/repair_command.h"
 #include "libkv/command/outcome.h"
-#include "libkv/command/repair_command.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/session.h"
+#include "libkv/command/status/cluster_status.h"
 
 int main(int argc, char** argv) {
   bool json = false;

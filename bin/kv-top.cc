@@ -1,6 +1,6 @@
 // kv-top: what the members do, live.
 #include "libkv/cli/options.h"
-#include "libkv/command/top_command.h"
+#include "libkv/command/status/top_command.h"
 
 int main(int argc, char** argv) {
   kv::TopOptions options;

@@ -1,7 +1,7 @@
 // kv-update: a linearizable key through a Unix filter, as one step.
 #include "libkv/cli/message.h"
 #include "libkv/cli/options.h"
-#include "libkv/command/update_command.h"
+#include "libkv/command/keys/update_command.h"
 
 int main(int argc, char** argv) {
   kv::UpdateOptions options;

@@ -6,7 +6,7 @@
 #include "libkv/command/outcome.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/session.h"
-#include "libkv/command/wait.h"
+#include "libkv/command/status/wait.h"
 
 namespace {
 

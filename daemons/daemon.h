@@ -7,8 +7,8 @@
 
 #include "libkv/base/environment.h"
 #include "libkv/base/result.h"
-#include "libkv/model/cluster_map.h"
 #include "libkv/net/event_loop.h"
+#include "libkv/ring/cluster_map.h"
 #include "libkv/transport/loop_handler.h"
 
 namespace kv {

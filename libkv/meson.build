@@ -23,21 +23,26 @@ libkv_rooms = {}
 foreach room : [
     ['base', []],
     ['model', ['base']],
-    ['codec', ['model']],
-    ['protocol/messages', ['model']],
+    ['ring', ['model']],
+    ['codec', ['ring']],
+    ['protocol/messages', ['ring']],
     ['protocol', ['protocol/messages']],
     ['meta', ['base']],
     ['storage', ['meta']],
-    ['replica', ['codec', 'storage', 'protocol']],
+
     ['transport', ['base']],
     ['wire', ['codec', 'protocol/messages', 'transport']],
-    ['service', ['wire', 'replica']],
+    ['service', ['wire', 'protocol', 'meta']],
+    ['coordinator', ['service']],
+    ['node', ['service', 'storage']],
+    ['gossip', ['service']],
+    ['repair', ['service']],
     ['zmtp', ['transport']],
     ['net', ['zmtp']],
-    ['client', ['zmtp', 'wire', 'protocol']],
+    ['client', ['zmtp', 'wire']],
     ['cli', ['base']],
-    ['command', ['client', 'cli']],
-    ['inspect', ['replica', 'command']]]
+    ['command', ['client', 'protocol', 'cli']],
+    ['inspect', ['node', 'command']]]
   room_sources = []
   subdir(room[0])
   sources = []
@@ -59,7 +64,8 @@ foreach room : [
     include_directories: root, dependencies: libkv_headers, link_with: lower_rooms)}
 endforeach
 # From these one comes to all others. The linker takes what a program uses.
-libkv = [libkv_rooms['service'], libkv_rooms['net'], libkv_rooms['inspect']]
+libkv = [libkv_rooms['coordinator'], libkv_rooms['gossip'], libkv_rooms['repair'], libkv_rooms['net'],
+  libkv_rooms['inspect']]
 
 # What a daemon or a test links.
 libkv_dep = declare_dependency(link_with: libkv, include_directories: root,

@@ -2,7 +2,7 @@
 #include "daemons/daemon.h"
 #include "libkv/base/host_clock.h"
 #include "libkv/base/process_memory.h"
-#include "libkv/service/coordinator_service.h"
+#include "libkv/coordinator/coordinator_service.h"
 
 namespace {
 

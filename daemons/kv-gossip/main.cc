@@ -1,7 +1,7 @@
 // kv-gossip: tells who is alive, keeps the cluster map, votes on its changes.
 #include "daemons/daemon.h"
+#include "libkv/gossip/gossip_service.h"
 #include "libkv/service/data_directory.h"
-#include "libkv/service/gossip_service.h"
 
 namespace {
 

@@ -4,10 +4,10 @@
 #include "daemons/daemon.h"
 #include "libkv/base/limits.h"
 #include "libkv/base/process_memory.h"
-#include "libkv/replica/formats/key_layout.h"
+#include "libkv/node/formats/key_layout.h"
+#include "libkv/node/node_memory.h"
+#include "libkv/node/node_service.h"
 #include "libkv/service/data_directory.h"
-#include "libkv/service/node_memory.h"
-#include "libkv/service/node_service.h"
 
 namespace {
 

@@ -1,6 +1,6 @@
 // kv-repair: hands hints back to their owners and keeps copies equal.
 #include "daemons/daemon.h"
-#include "libkv/service/repair_service.h"
+#include "libkv/repair/repair_service.h"
 
 namespace {
 

@@ -1,6 +1,7 @@
 // All bounds stand here: every queue, message, retry and wait has one.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
@@ -141,3 +142,22 @@ inline constexpr Duration clock_tolerance = 250ms;
 inline constexpr Duration cluster_time_wait_max = 2s;
 
 }  // namespace kv::limits
+
+namespace kv {
+
+/// The time that is added to a timeout for a value of this size, because every step of a request
+/// copies, checks and writes the value. Without it, a large value would be sent again before it
+/// could be answered. The rate is that of a busy machine; values below 64 KiB add nothing.
+inline Duration patience_for(size_t value_bytes) {
+  return Duration(20ms) * static_cast<Duration::rep>(value_bytes / (64u << 10));
+}
+
+/// The same on a link of a known rate, which a request and its answer cross once each.
+inline Duration patience_for(size_t value_bytes, uint64_t bytes_per_second) {
+  if (bytes_per_second == 0) return patience_for(value_bytes);
+  const auto milliseconds = static_cast<Duration::rep>(2000 * value_bytes / bytes_per_second);
+  return patience_for(value_bytes) +
+         Duration(1ms) * std::min<Duration::rep>(milliseconds, 3'600'000);
+}
+
+}  // namespace kv

@@ -1,7 +1,7 @@
 // The C++ client: requests to a cluster's coordinators over plain sockets (no libzmq, no threads).
 //
 // Many requests may be in flight; those started between two turns travel in one frame. Each fails
-// over, tries again and ends as protocol/requests/client_request.h says: exactly one reply each,
+// over, tries again and ends as client/client_request.h says: exactly one reply each,
 // within its time. One that waits:
 //
 //   Client client({{"ipc:///run/kv/1/coordinator.sock"}}, clock, entropy());
@@ -24,11 +24,11 @@
 #include "libkv/base/busy_poll.h"
 #include "libkv/base/environment.h"
 #include "libkv/base/random.h"
+#include "libkv/client/client_request.h"
 #include "libkv/client/coordinator_link.h"
 #include "libkv/client/numbered_table.h"
 #include "libkv/model/report.h"
 #include "libkv/protocol/messages/admin_messages.h"
-#include "libkv/protocol/requests/client_request.h"
 #include "libkv/wire/frame_codec.h"
 
 namespace kv {

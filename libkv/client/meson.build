@@ -1,3 +1,6 @@
 room_sources += files(
-  'client.cc', 'client_pool.cc', 'coordinator_link.cc',
+  'client.cc',
+  'client_pool.cc',
+  'client_request.cc',
+  'coordinator_link.cc',
 )

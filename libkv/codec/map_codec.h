@@ -1,5 +1,5 @@
 // The cluster map as bytes. What is decoded has been checked: its limits while it is read, its
-// rules by check() (model/cluster_map.h). Pure.
+// rules by check() (ring/cluster_map.h). Pure.
 //
 // On disk and on the wire: never change; fields are only added at the end, and a decoder passes
 // over those it does not know. A greater format number is refused.
@@ -24,7 +24,7 @@
 #include "libkv/base/result.h"
 #include "libkv/codec/msgpack_reader.h"
 #include "libkv/codec/msgpack_writer.h"
-#include "libkv/model/cluster_map.h"
+#include "libkv/ring/cluster_map.h"
 
 namespace kv {
 

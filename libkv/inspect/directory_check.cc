@@ -3,14 +3,14 @@
 #include "libkv/codec/record_codec.h"
 #include "libkv/inspect/directory_metadata.h"
 #include "libkv/meta/decimal_row.h"
-#include "libkv/model/cluster_map.h"
-#include "libkv/replica/formats/directory_identity.h"
-#include "libkv/replica/formats/incarnation_rows.h"
-#include "libkv/replica/formats/key_layout.h"
-#include "libkv/replica/formats/leaf_rows.h"
-#include "libkv/replica/formats/number_row.h"
-#include "libkv/replica/formats/stored_hint.h"
-#include "libkv/replica/formats/stored_map.h"
+#include "libkv/node/formats/incarnation_rows.h"
+#include "libkv/node/formats/key_layout.h"
+#include "libkv/node/formats/leaf_rows.h"
+#include "libkv/node/formats/number_row.h"
+#include "libkv/node/formats/stored_hint.h"
+#include "libkv/node/formats/stored_map.h"
+#include "libkv/ring/cluster_map.h"
+#include "libkv/service/directory_identity.h"
 
 namespace kv {
 

@@ -3,8 +3,8 @@
 #include <optional>
 
 #include "libkv/inspect/directory_metadata.h"
-#include "libkv/model/cluster_map.h"
-#include "libkv/replica/formats/directory_identity.h"
+#include "libkv/ring/cluster_map.h"
+#include "libkv/service/directory_identity.h"
 #include "libkv/storage/check/log_whereabouts.h"
 
 namespace kv {

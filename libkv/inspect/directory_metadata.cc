@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "libkv/replica/formats/directory_identity.h"
+#include "libkv/service/directory_identity.h"
 #include "libkv/storage/file_names.h"
 
 namespace kv {

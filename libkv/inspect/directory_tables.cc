@@ -6,7 +6,7 @@
 
 #include "libkv/base/result.h"
 #include "libkv/inspect/directory_metadata.h"
-#include "libkv/replica/formats/directory_identity.h"
+#include "libkv/service/directory_identity.h"
 #include "libkv/storage/levels/manifest.h"
 
 namespace kv {

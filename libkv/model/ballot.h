@@ -1,4 +1,4 @@
-// The order in which rounds for a linearizable key count (protocol/requests/register_machine.h): a
+// The order in which rounds for a linearizable key count (coordinator/cp/register_machine.h): a
 // later one outbids an earlier one. Pure values.
 #pragma once
 

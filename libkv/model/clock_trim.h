@@ -4,7 +4,7 @@
 //
 //   [s1.3f:7, s1.a0:2, s2:4, …] {s2:4 → v}   ─▶   [s2:4] {s2:4 → v}
 //
-// Only a purge may do that (protocol/repair/purger.h). The other pairs keep overwritten values from
+// Only a purge may do that (repair/machines/purger.h). The other pairs keep overwritten values from
 // returning, for as long as any copy or message has such a value. Pure.
 #pragma once
 

@@ -3,7 +3,7 @@
 // A context entry claims "every dot of this actor up to here was seen". That is true only while the
 // actor's record has lived at the member without a break, so a stored record bears a *birth mark*:
 // the birth under which the member mints for it, and the member's incarnation then (a random number
-// that lasts until the member loses data: replica/incarnation.h). The mark is
+// that lasts until the member loses data: node/core/incarnation.h). The mark is
 // never sent, never merged and in no digest; it is gone when the record is dropped, handed off or
 // purged, or came in by merge alone; and one of another incarnation does not count.
 // Pure, but for the random births it is handed.

@@ -1,3 +1,8 @@
-subdir('requests')
-subdir('membership')
-subdir('repair')
+room_sources += files(
+  'cluster_time.cc',
+  'endpoint_check.cc',
+  'first_map.cc',
+  'lineage.cc',
+  'start_check.cc',
+  'view_watch.cc',
+)

@@ -1,10 +1,10 @@
-// A Clock whose wall time is the cluster's time (protocol/membership/cluster_time.h).
+// A Clock whose wall time is the cluster's time (protocol/cluster_time.h).
 //
 // wall() may be called on the loop's thread only.
 #pragma once
 
 #include "libkv/base/environment.h"
-#include "libkv/protocol/membership/cluster_time.h"
+#include "libkv/protocol/cluster_time.h"
 
 namespace kv {
 

@@ -2,7 +2,7 @@
 
 #include <charconv>
 
-#include "libkv/replica/formats/directory_identity.h"
+#include "libkv/service/directory_identity.h"
 
 namespace kv {
 

@@ -1,6 +1,6 @@
 // A daemon's data directory: locked against a second daemon, and marked with whose it is.
 //
-// The marks stand in the directory's metadata (replica/formats/directory_identity.h). Opening a
+// The marks stand in the directory's metadata (service/directory_identity.h). Opening a
 // directory of another cluster, member or daemon, or of a newer format, is refused.
 #pragma once
 
@@ -10,8 +10,8 @@
 #include "libkv/base/environment.h"
 #include "libkv/base/result.h"
 #include "libkv/meta/meta_store.h"
-#include "libkv/model/cluster_map.h"
 #include "libkv/model/ids.h"
+#include "libkv/ring/cluster_map.h"
 
 namespace kv {
 

@@ -11,7 +11,7 @@
 #include <map>
 
 #include "libkv/base/environment.h"
-#include "libkv/protocol/membership/endpoint_check.h"
+#include "libkv/protocol/endpoint_check.h"
 #include "libkv/service/outbox.h"
 #include "libkv/service/peers.h"
 

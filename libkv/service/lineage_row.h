@@ -1,9 +1,9 @@
-// A directory's lineage (protocol/membership/lineage.h) in its metadata: table `own_starts`, row
+// A directory's lineage (protocol/lineage.h) in its metadata: table `own_starts`, row
 // `lineage`, with the value [base, judged, [number, name, …]]. On disk: never change.
 #pragma once
 
 #include "libkv/meta/meta_store.h"
-#include "libkv/protocol/membership/lineage.h"
+#include "libkv/protocol/lineage.h"
 
 namespace kv {
 

@@ -2,7 +2,7 @@
 
 #include <type_traits>
 
-#include "libkv/replica/answer_to.h"
+#include "libkv/protocol/messages/answer_to.h"
 
 namespace kv {
 

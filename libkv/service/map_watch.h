@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-#include "libkv/protocol/membership/view_watch.h"
+#include "libkv/protocol/view_watch.h"
 #include "libkv/service/cluster_clock.h"
 #include "libkv/service/identity.h"
 #include "libkv/service/outbox.h"

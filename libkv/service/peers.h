@@ -7,8 +7,8 @@
 #include <string>
 #include <utility>
 
-#include "libkv/model/cluster_map.h"
 #include "libkv/model/transfers.h"
+#include "libkv/ring/cluster_map.h"
 #include "libkv/transport/transport.h"
 
 namespace kv {

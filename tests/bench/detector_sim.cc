@@ -8,7 +8,7 @@
 #include <cstdlib>
 #include <cstring>
 
-#include "tests/unit/protocol/detector_cluster.h"
+#include "tests/unit/gossip/machines/detector_cluster.h"
 
 namespace {
 

@@ -8,9 +8,9 @@
 #include <string>
 
 #include "libkv/codec/map_codec.h"
-#include "libkv/model/map_change.h"
-#include "libkv/model/ring_moves.h"
-#include "libkv/model/voters.h"
+#include "libkv/ring/map_change.h"
+#include "libkv/ring/ring_moves.h"
+#include "libkv/ring/voters.h"
 
 namespace kv {
 namespace {

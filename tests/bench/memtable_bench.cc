@@ -1,5 +1,5 @@
 // The memtable's index beside its yardsticks, with the keys that a kv-node stores: a record key of
-// 11 bytes before the name (replica/formats/key_layout.h), spread over the partitions by hash.
+// 11 bytes before the name (node/formats/key_layout.h), spread over the partitions by hash.
 #include <map>
 #include <memory>
 #include <string>
@@ -9,7 +9,7 @@
 
 #include "libkv/base/hash.h"
 #include "libkv/base/random.h"
-#include "libkv/replica/formats/key_layout.h"
+#include "libkv/node/formats/key_layout.h"
 #include "libkv/storage/memtable/memtable.h"
 #include "tests/bench/skip_list.h"
 

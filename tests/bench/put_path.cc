@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "libkv/base/random.h"
-#include "libkv/service/coordinator_service.h"
+#include "libkv/coordinator/coordinator_service.h"
 #include "tests/bench/queued_cluster.h"
 
 namespace kv {

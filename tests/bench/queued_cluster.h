@@ -15,9 +15,9 @@
 
 #include "libkv/base/assert.h"
 #include "libkv/base/posix_environment.h"
-#include "libkv/protocol/membership/first_map.h"
+#include "libkv/node/node_service.h"
+#include "libkv/protocol/first_map.h"
 #include "libkv/service/data_directory.h"
-#include "libkv/service/node_service.h"
 
 namespace kv {
 

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "libkv/base/random.h"
-#include "libkv/protocol/repair/anti_entropy.h"
+#include "libkv/repair/machines/anti_entropy.h"
 #include "tests/bench/queued_cluster.h"
 
 namespace kv {

@@ -7,7 +7,7 @@
 
 #include <gtest/gtest.h>
 
-#include "libkv/model/map_change.h"
+#include "libkv/ring/map_change.h"
 
 namespace kv::testing {
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "libkv/model/view.h"
-#include "libkv/protocol/requests/coordinator_plan.h"
+#include "libkv/coordinator/plan/coordinator_plan.h"
+#include "libkv/ring/view.h"
 
 namespace kv::testing {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <string>
 
-#include "libkv/protocol/repair/pace.h"
-#include "libkv/replica/leaves.h"
+#include "libkv/node/store/leaves.h"
+#include "libkv/repair/machines/pace.h"
 
 namespace kv {
 

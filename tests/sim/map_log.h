@@ -6,8 +6,8 @@
 #include <map>
 #include <string>
 
-#include "libkv/model/preference_list.h"
-#include "libkv/model/slot_members.h"
+#include "libkv/ring/preference_list.h"
+#include "libkv/ring/slot_members.h"
 
 namespace kv {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "libkv/model/map_change.h"
+#include "libkv/ring/map_change.h"
 #include "tests/sim/nemesis.h"
 #include "tests/sim/sim_client.h"
 

@@ -20,7 +20,7 @@
 #include <memory>
 #include <vector>
 
-#include "libkv/model/member_checks.h"
+#include "libkv/ring/member_checks.h"
 #include "tests/sim/sim_cluster.h"
 
 namespace kv {

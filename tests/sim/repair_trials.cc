@@ -9,7 +9,7 @@
 
 #include "libkv/codec/record_codec.h"
 #include "libkv/model/clock_trim.h"
-#include "libkv/replica/formats/key_layout.h"
+#include "libkv/node/formats/key_layout.h"
 
 namespace kv {
 

@@ -1,5 +1,5 @@
 // A simulated client: one request after another through the client library's own machine
-// (protocol/requests/client_request.h), at a random pace, on few keys so that clients meet. What it
+// (client/client_request.h), at a random pace, on few keys so that clients meet. What it
 // is told goes to the judge.
 //
 // Keys are `KEYSPACE/NUMBER`; those of odd numbers are never deleted, so that a scan can be held to
@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "libkv/protocol/requests/client_request.h"
+#include "libkv/client/client_request.h"
 #include "tests/sim/sim_cluster.h"
 
 namespace kv {

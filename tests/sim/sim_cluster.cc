@@ -5,9 +5,9 @@
 
 #include "libkv/base/contains.h"
 #include "libkv/base/hash.h"
-#include "libkv/model/map_change.h"
-#include "libkv/model/ring_moves.h"
-#include "libkv/replica/formats/key_layout.h"
+#include "libkv/node/formats/key_layout.h"
+#include "libkv/ring/map_change.h"
+#include "libkv/ring/ring_moves.h"
 #include "libkv/service/packing.h"
 
 namespace kv {

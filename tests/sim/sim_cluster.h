@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "libkv/protocol/membership/first_map.h"
+#include "libkv/protocol/first_map.h"
 #include "tests/sim/clock_judge.h"
 #include "tests/sim/cost_judge.h"
 #include "tests/sim/history.h"

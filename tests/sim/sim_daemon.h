@@ -9,11 +9,11 @@
 #include <memory>
 #include <vector>
 
-#include "libkv/service/coordinator_service.h"
+#include "libkv/coordinator/coordinator_service.h"
+#include "libkv/gossip/gossip_service.h"
+#include "libkv/node/node_service.h"
+#include "libkv/repair/repair_service.h"
 #include "libkv/service/data_directory.h"
-#include "libkv/service/gossip_service.h"
-#include "libkv/service/node_service.h"
-#include "libkv/service/repair_service.h"
 #include "tests/sim/sim_environment.h"
 #include "tests/sim/sim_network.h"
 

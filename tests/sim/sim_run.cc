@@ -6,7 +6,7 @@
 #include <sqlite3.h>
 
 #include "libkv/base/contains.h"
-#include "libkv/replica/formats/key_layout.h"
+#include "libkv/node/formats/key_layout.h"
 #include "tests/sim/repair_trials.h"
 #include "tests/sim/sim_client.h"
 

@@ -11,7 +11,7 @@
 #include <optional>
 #include <sstream>
 
-#include "libkv/protocol/requests/client_request.h"
+#include "libkv/client/client_request.h"
 #include "tests/transcripts/script.h"
 #include "tests/transcripts/words.h"
 

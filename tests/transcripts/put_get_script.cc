@@ -11,8 +11,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "libkv/protocol/requests/get_machine.h"
-#include "libkv/protocol/requests/put_machine.h"
+#include "libkv/coordinator/put/put_machine.h"
+#include "libkv/coordinator/read/get_machine.h"
 #include "tests/transcripts/ring_script.h"
 
 namespace kv::transcript {

@@ -13,8 +13,8 @@
 
 #include <gtest/gtest.h>
 
-#include "libkv/protocol/requests/coordinator_actions.h"
-#include "libkv/protocol/requests/routing.h"
+#include "libkv/coordinator/plan/coordinator_actions.h"
+#include "libkv/coordinator/plan/routing.h"
 #include "tests/kit/small_ring.h"
 #include "tests/transcripts/script.h"
 #include "tests/transcripts/words.h"

@@ -8,7 +8,7 @@
 // M is the member; `more` says that its page is not its last. VALUE `-` is a tombstone.
 #include <utility>
 
-#include "libkv/protocol/requests/scan_machine.h"
+#include "libkv/coordinator/read/scan_machine.h"
 #include "tests/transcripts/ring_script.h"
 
 namespace kv::transcript {

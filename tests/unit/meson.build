@@ -1,15 +1,15 @@
 # One test program a room of libkv, so that a change rebuilds and runs little.
 # Each room's folder appends to its list: unit_tests += {'name': files(...)}.
 unit_tests = {}
-foreach room : ['base', 'model', 'codec', 'protocol', 'meta', 'storage', 'replica', 'wire',
-                'transport', 'service', 'net', 'zmtp', 'client', 'cli', 'command', 'inspect',
-                'sim']
+foreach room : ['base', 'model', 'ring', 'codec', 'protocol', 'meta', 'storage', 'wire', 'transport',
+                'service', 'coordinator', 'node', 'gossip', 'repair', 'net', 'zmtp', 'client', 'cli',
+                'command', 'inspect', 'sim']
   subdir(room)
 endforeach
 # To optimise the tests themselves takes more of a build than it saves when they run.
 quick = get_option('optimization') != '0'
 # The others are built without an engine, or the simulated world.
-with_engine = ['storage', 'storage_threads', 'replica', 'service']
+with_engine = ['storage', 'storage_threads', 'node']
 without_world = ['cli', 'codec', 'wire']
 foreach name, sources : unit_tests
   test('unit-' + name, executable('unit_' + name, sources,

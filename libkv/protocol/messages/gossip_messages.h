@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "libkv/model/capabilities.h"
-#include "libkv/model/cluster_map.h"
-#include "libkv/model/view.h"
 #include "libkv/protocol/messages/node_messages.h"
+#include "libkv/ring/cluster_map.h"
+#include "libkv/ring/view.h"
 
 namespace kv::msg {
 
@@ -158,7 +158,7 @@ struct ViewTold {
 };
 
 /// A kv-node's start, shown to the voters through its own kv-gossip: does it continue the last
-/// start that they hold (protocol/membership/lineage.h)? Answered by StartJudged.
+/// start that they hold (protocol/lineage.h)? Answered by StartJudged.
 struct StartShown {
   RequestId id = 0;
   MemberNumber member = 0;

@@ -235,7 +235,7 @@ struct ScanPageDone {
   static constexpr size_t kLaterFields = 3;
 };
 
-/// A step of a round for a linearizable key (protocol/requests/register_machine.h). On the wire:
+/// A step of a round for a linearizable key (coordinator/cp/register_machine.h). On the wire:
 /// never change.
 enum class RegisterVerb : uint8_t {
   read = 0,

@@ -1,1 +1,5 @@
-unit_tests += {'client': files('client_test.cc', 'numbered_table_test.cc')}
+unit_tests += {'client': files(
+  'client_request_test.cc',
+  'client_test.cc',
+  'numbered_table_test.cc',
+)}

@@ -4,9 +4,9 @@
 #include <gtest/gtest.h>
 
 #include "libkv/codec/record_codec.h"
-#include "libkv/replica/formats/key_layout.h"
-#include "libkv/replica/formats/number_row.h"
-#include "libkv/replica/formats/stored_hint.h"
+#include "libkv/node/formats/key_layout.h"
+#include "libkv/node/formats/number_row.h"
+#include "libkv/node/formats/stored_hint.h"
 
 namespace kv {
 namespace {

@@ -1,9 +1,9 @@
-#include "libkv/protocol/membership/cluster_time.h"
+#include "libkv/protocol/cluster_time.h"
 
 #include <gtest/gtest.h>
 
 #include "libkv/base/limits.h"
-#include "tests/unit/protocol/gossip_maps.h"
+#include "tests/kit/gossip_maps.h"
 
 namespace kv {
 namespace {

@@ -1,4 +1,4 @@
-#include "libkv/protocol/membership/endpoint_check.h"
+#include "libkv/protocol/endpoint_check.h"
 
 #include <gtest/gtest.h>
 

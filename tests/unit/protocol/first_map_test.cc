@@ -1,4 +1,4 @@
-#include "libkv/protocol/membership/first_map.h"
+#include "libkv/protocol/first_map.h"
 
 #include <gtest/gtest.h>
 

@@ -1,10 +1,10 @@
 // A directory's lineage, the check of its start, and a real voter, together.
-#include "libkv/protocol/membership/start_check.h"
+#include "libkv/protocol/start_check.h"
 
 #include <gtest/gtest.h>
 
-#include "libkv/protocol/membership/start_registry.h"
-#include "tests/unit/protocol/gossip_maps.h"
+#include "libkv/gossip/machines/start_registry.h"
+#include "tests/kit/gossip_maps.h"
 
 namespace kv {
 namespace {

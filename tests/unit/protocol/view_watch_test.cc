@@ -1,8 +1,8 @@
-#include "libkv/protocol/membership/view_watch.h"
+#include "libkv/protocol/view_watch.h"
 
 #include <gtest/gtest.h>
 
-#include "tests/unit/protocol/gossip_maps.h"
+#include "tests/kit/gossip_maps.h"
 
 namespace kv {
 namespace {

@@ -1,0 +1,324 @@
+#include "libkv/client/client_request.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "libkv/base/assert.h"
+#include "libkv/base/limits.h"
+#include "libkv/protocol/messages/answer.h"
+
+namespace kv {
+
+namespace {
+
+bool may_pass(Answer answer) {
+  switch (answer) {
+    case Answer::unavailable:
+    case Answer::unknown:
+    case Answer::busy:
+    case Answer::stale_epoch:
+    case Answer::refilling:
+    case Answer::not_replica:
+    case Answer::late:
+    case Answer::wrong_cluster:
+    case Answer::no_map:
+    case Answer::stale_round:
+    case Answer::io:
+    case Answer::no_space:
+      return true;
+    default:
+      return false;
+  }
+}
+
+/// Returns true if nothing more is to be done.
+bool is_success(Answer answer) {
+  return answer == Answer::ok || answer == Answer::not_found;
+}
+
+/// What ends a request to endpoints none of which can ever be connected to: asking again would show
+/// the same.
+std::optional<Answer> hopeless_answer(ErrorKind kind) {
+  if (kind == ErrorKind::denied) return Answer::denied;
+  if (kind == ErrorKind::invalid) return Answer::invalid;
+  return std::nullopt;
+}
+
+/// `unavailable: 1 of 2 replicas answered`; what bears an internal name is told by its words alone.
+std::string outcome_text(Answer answer, const std::string& detail) {
+  const std::string words = in_words(answer);
+  if (detail.empty()) return words;
+  return words == to_string(answer) ? words + ": " + detail : detail;
+}
+
+/// An error of a connection begins with its endpoint, which tried() names by itself.
+std::string without_endpoint(const std::string& what, const std::string& endpoint) {
+  const std::string begin = endpoint + ": ";
+  return what.starts_with(begin) ? what.substr(begin.size()) : what;
+}
+
+/// A put of a value beyond the usual limit has more time than was asked for: what it takes grows
+/// with its size.
+Duration time_for_size(const ClientMessage& message) {
+  constexpr size_t kUsual = limits::value_bytes_max_default;
+  const auto* put = std::get_if<msg::ClientPut>(&message);
+  if (put == nullptr || put->value.size() <= kUsual) return {};
+  return 6 * patience_for(put->value.size() - kUsual);
+}
+
+std::string seconds_text(Duration duration) {
+  const auto tenths = std::chrono::duration_cast<std::chrono::milliseconds>(duration).count() / 100;
+  return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10) + "s";
+}
+
+}  // namespace
+
+ClientRequest::ClientRequest(const ClientRequestSettings& settings, Setting setting,
+                             ClientMessage message)
+    : settings_(settings), setting_(setting), message_(std::move(message)) {
+  KV_ASSERT(!setting_.endpoints.empty() && setting_.first < setting_.endpoints.size());
+  KV_ASSERT(setting_.random != nullptr);
+  next_endpoint_ = setting_.first;
+  pause_ = settings_.pause_min;
+}
+
+void ClientRequest::start(Instant now, ClientActions* actions) {
+  const Duration left = std::visit([](const auto& m) { return m.time_left; }, message_);
+  begun_ = now;
+  first_deadline_ = deadline_ =
+      now + std::min(left + time_for_size(message_), limits::request_timeout_max);
+  next_try(now, actions);
+}
+
+void ClientRequest::next_try(Instant now, ClientActions* actions) {
+  const Duration left = deadline_ - now;
+  if (left <= Duration::zero() || tries_.size() >= settings_.tries_max) return give_up(actions);
+  constexpr unsigned kLateTriesMax = 3;
+  if (now >= first_deadline_ && ++late_tries_ > kLateTriesMax) return give_up(actions);
+  // A write that surely has not been stored stays so: another try might end unheard.
+  const Duration too_short = std::min(settings_.patience_min, (deadline_ - begun_) / 4);
+  if (is_write() && !tries_.empty() && left < too_short && !may_be_stored())
+    return give_up(actions);
+  const auto number = static_cast<uint32_t>(tries_.size());
+  const size_t endpoint = next_endpoint_++ % setting_.endpoints.size();
+  ClientMessage& message = actions->send.emplace(endpoint, message_).message;
+  std::visit(
+      [&](auto& m) {
+        m.id = setting_.base + number;
+        m.time_left = left;
+        m.takes_word = true;
+      },
+      message);
+  auto* put = std::get_if<msg::ClientPut>(&message);
+  Duration patience = std::max({left / 3, settings_.patience_min, slow_patience_});
+  // A large value takes its time at each step of its way.
+  if (put != nullptr) patience = std::max(patience, 4 * patience_for(put->value.size()));
+  patience_ = std::min(left, patience);
+  due_ = now + patience_;
+  has_waited_ = false;
+  if (put != nullptr) describe_try(put, now);
+  tries_.push_back({endpoint, true, *due_});
+  awaited_ = true;
+  sent_ = now;
+  wake(actions);
+}
+
+/// Fills in the fields that let the coordinator make one write of all tries.
+void ClientRequest::describe_try(msg::ClientPut* put, Instant now) const {
+  put->try_number = static_cast<uint32_t>(tries_.size());
+  put->time_left = *due_ - now;
+  put->begun_ago = now - begun_;
+  put->until = due_->time_since_epoch();
+  put->clock = setting_.clock;
+  put->in_doubt = false;
+  for (const Try& earlier : tries_) {
+    if (!earlier.may_be_received) continue;
+    put->in_doubt = true;
+    put->earlier_left = std::max(put->earlier_left, earlier.over - now);
+  }
+}
+
+ClientRequest::Outcome& ClientRequest::last_outcome() {
+  outcomes_.resize(setting_.endpoints.size());
+  return outcomes_[tries_.back().endpoint];
+}
+
+void ClientRequest::set_outcome(const std::string& what, std::optional<Answer> hopeless) {
+  Outcome& outcome = last_outcome();
+  if (is_write() && tries_.back().may_be_received) outcome.doubt = what;
+  outcome.what = what;
+  outcome.hopeless = hopeless;
+}
+
+/// A read's silent try does not take away what the coordinator said before: that names the cause.
+void ClientRequest::set_silence(const std::string& what) {
+  const std::string& word = last_outcome().word;
+  set_outcome(is_write() || word.empty() ? what : word + ", then " + what);
+}
+
+/// Set once every endpoint is hopeless; denied if one of them is.
+std::optional<Answer> ClientRequest::hopeless() const {
+  Answer answer = Answer::invalid;
+  for (const Outcome& outcome : outcomes_) {
+    if (!outcome.hopeless) return std::nullopt;
+    if (*outcome.hopeless == Answer::denied) answer = Answer::denied;
+  }
+  return answer;
+}
+
+void ClientRequest::on_reply(ClientReply reply, Instant now, ClientActions* actions) {
+  if (over_) return;
+  // A peer that answers a put as if it were a get has answered nothing.
+  if (reply.index() != message_.index()) return wake(actions);
+  const auto [id, answer, detail] =
+      std::visit([](const auto& m) { return std::make_tuple(m.id, m.answer, &m.detail); }, reply);
+  const msg::RequestId number = id - setting_.base;
+  if (number >= tries_.size()) return wake(actions);
+  const Answer meant = is_known(answer) ? answer
+                       : is_write()     ? Answer::unknown
+                                        : Answer::unavailable;
+  Try& its_try = tries_[number];
+  const bool newest = number + 1 == tries_.size();
+  // Even late, a refusal tells that this try stored nothing.
+  if (is_refusal(meant)) its_try.may_be_received = false;
+  if (is_write() ? !newest : (!newest && may_pass(meant))) return wake(actions);
+  if (newest && awaited_ && !is_success(answer)) {
+    const std::string word = outcome_text(answer, *detail);
+    set_outcome(word);
+    outcomes_[its_try.endpoint].word = word;
+  }
+  if (!may_pass(meant)) return finish(std::move(reply), actions);
+  if (!awaited_) return wake(actions);
+  allow_longer_try(now);
+  try_again_later(now, actions);
+}
+
+/// A write is made only within its try's time, which a slow link may have used up.
+void ClientRequest::allow_longer_try(Instant now) {
+  const Duration took = now - sent_;
+  if (!is_write() || !has_waited_ || took < patience_) return;
+  slow_patience_ = std::min(3 * took, limits::request_timeout_max);
+  deadline_ = std::max(deadline_, now + settings_.pause_max + slow_patience_);
+}
+
+void ClientRequest::wait_until(Instant end) {
+  has_waited_ = true;
+  deadline_ = std::max(deadline_, end);
+  due_ = std::max(due_.value_or(end), end);
+}
+
+void ClientRequest::on_transfer(size_t endpoint, Instant end, ClientActions* actions) {
+  if (over_ || !awaited_ || tries_.back().endpoint != endpoint) return wake(actions);
+  if (end - begun_ > limits::request_timeout_max) return wake(actions);
+  // The try's time counts from when the bytes have stopped, as a write's does at the coordinator.
+  if (is_write()) tries_.back().over = end + patience_;
+  wait_until(end + patience_);
+  wake(actions);
+}
+
+void ClientRequest::on_underway(const msg::Underway& underway, Instant now,
+                                ClientActions* actions) {
+  const bool is_newest = underway.id - setting_.base + 1 == tries_.size();
+  if (!over_ && awaited_ && is_newest) {
+    const Duration time = std::clamp(underway.time, Duration::zero(), limits::request_timeout_max);
+    wait_until(now + time);
+  }
+  wake(actions);
+}
+
+void ClientRequest::on_connect_failed(size_t endpoint, const Error& why, Instant now,
+                                      ClientActions* actions) {
+  if (over_ || !awaited_ || tries_.back().endpoint != endpoint) return wake(actions);
+  tries_.back().may_be_received = false;
+  set_outcome(without_endpoint(why.what, setting_.endpoints[endpoint]), hopeless_answer(why.kind));
+  if (const auto answer = hopeless()) return give_up(actions, *answer);
+  // Another endpoint costs nothing to try; all of them anew, a pause.
+  if (tries_.size() % setting_.endpoints.size() != 0) return next_try(now, actions);
+  try_again_later(now, actions);
+}
+
+void ClientRequest::on_disconnected(size_t endpoint, Instant now, ClientActions* actions) {
+  if (over_ || !awaited_ || tries_.back().endpoint != endpoint) return wake(actions);
+  set_outcome("connection lost");
+  try_again_later(now, actions);
+}
+
+// Pauses double up to a bound; the jitter keeps clients that failed together apart.
+void ClientRequest::try_again_later(Instant now, ClientActions* actions) {
+  awaited_ = false;
+  const auto jitter =
+      static_cast<int64_t>(setting_.random->below(static_cast<uint64_t>(pause_.count()) / 2 + 1));
+  due_ = now + pause_ / 2 + Duration(jitter);
+  pause_ = std::min(pause_ * 2, settings_.pause_max);
+  if (tries_.size() >= settings_.tries_max || *due_ >= deadline_) return give_up(actions);
+  wake(actions);
+}
+
+void ClientRequest::on_tick(Instant now, ClientActions* actions) {
+  if (over_) return;
+  if (now >= deadline_) {
+    if (awaited_) set_silence("no answer in time");
+    return give_up(actions);
+  }
+  if (!due_ || *due_ > now) return wake(actions);
+  if (awaited_) set_silence("no answer in " + seconds_text(now - sent_));
+  next_try(now, actions);
+}
+
+bool ClientRequest::may_be_stored() const {
+  return is_write() &&
+         std::any_of(tries_.begin(), tries_.end(), [](const Try& t) { return t.may_be_received; });
+}
+
+std::string ClientRequest::tried() const {
+  if (tries_.empty()) return "there was no time to try";
+  std::string text = "tried";
+  const char* separator = " ";
+  for (size_t i = 0; i < outcomes_.size(); ++i) {
+    const auto& [what, word, doubt, hopeless] = outcomes_[i];
+    if (what.empty()) continue;
+    const bool has_other_doubt = may_be_stored() && !doubt.empty() && doubt != what;
+    text.append(separator).append(setting_.endpoints[i]).append(" (");
+    if (has_other_doubt) text.append(doubt).append(", then ");
+    text.append(what).append(")");
+    separator = ", ";
+  }
+  return text;
+}
+
+void ClientRequest::give_up(ClientActions* actions, Answer answer) {
+  if (may_be_stored()) answer = Answer::unknown;
+  const auto say = [&](auto done) {
+    done.id = std::visit([](const auto& m) { return m.id; }, message_);
+    done.answer = answer;
+    done.detail = tried();
+    finish(std::move(done), actions);
+  };
+  if (is_write()) return say(msg::PutDone());
+  if (std::holds_alternative<msg::ClientGet>(message_)) return say(msg::GetDone());
+  say(msg::ScanDone());
+}
+
+void ClientRequest::finish(ClientReply&& reply, ClientActions* actions) {
+  std::visit(
+      [this](auto& done) {
+        // The request itself is at fault, but an earlier try may have got further than this one.
+        if (!is_success(done.answer) && may_be_stored()) {
+          done.answer = Answer::unknown;
+          done.detail = tried();
+        }
+        done.id = std::visit([](const auto& m) { return m.id; }, message_);
+      },
+      reply);
+  over_ = true;
+  due_.reset();
+  actions->reply = std::move(reply);
+  actions->wake_at.reset();
+}
+
+void ClientRequest::wake(ClientActions* actions) const {
+  actions->wake_at =
+      over_ ? std::nullopt : std::optional(std::min(due_.value_or(deadline_), deadline_));
+}
+
+}  // namespace kv

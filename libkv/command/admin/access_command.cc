@@ -1,0 +1,137 @@
+#include "libkv/command/admin/access_command.h"
+
+#include <sys/stat.h>
+
+#include "libkv/command/admin/map_proposal.h"
+#include "libkv/command/outcome.h"
+#include "libkv/command/report_path.h"
+#include "libkv/command/text_table.h"
+#include "libkv/ring/map_change.h"
+
+namespace kv {
+
+namespace {
+
+Result<ClientRole> role_of(const std::string& name) {
+  for (const ClientRole role : {ClientRole::read, ClientRole::write, ClientRole::admin})
+    if (name == to_string(role)) return role;
+  return fail(ErrorKind::invalid, "--role " + name + ": read, write or admin");
+}
+
+Report report_of(const ClusterMap& map) {
+  Report clients = Report::array();
+  for (const ClientAccess& client : map.clients) {
+    Report keyspaces = Report::array();
+    for (const std::string& keyspace : client.keyspaces) keyspaces.append(keyspace);
+    clients.append(Report::object()
+                       .set("name", client.name)
+                       .set("role", to_string(client.role))
+                       .set("public_key", key_text(client.key))
+                       .set("keyspaces", std::move(keyspaces)));
+  }
+  return clients;
+}
+
+std::string text_of(const ClusterMap& map) {
+  TextTable table({"NAME", "ROLE", "KEYSPACES", "PUBLIC KEY"});
+  for (const ClientAccess& client : map.clients) {
+    std::string keyspaces;
+    for (const std::string& keyspace : client.keyspaces)
+      keyspaces += (keyspaces.empty() ? "" : ",") + keyspace;
+    table.add({client.name, to_string(client.role), keyspaces.empty() ? "all" : keyspaces,
+               key_text(client.key)});
+  }
+  return table.text();
+}
+
+/// By which clients know the cluster. Two while it is changed.
+std::string cluster_key_line(const CurveKeys& keys) {
+  std::string text = key_text(keys.server_key);
+  for (const std::string& other : keys.other_server_keys) text += "," + key_text(other);
+  return "cluster_key = \"" + text + "\"\n";
+}
+
+Status need_cluster_key(Session& session) {
+  if (!session.client().keys().is_none()) return {};
+  return fail(ErrorKind::invalid,
+              "the cluster's key is needed, for the client to know it: set KV_KEY_FILE");
+}
+
+/// The settings' file of a client.
+std::string settings_text(const ClusterMap& map, const ClientAccess& client, const CurveKeys& keys,
+                          const KeyPair& own) {
+  std::string endpoints;
+  for (const MemberInfo& member : map.members) {
+    const std::string& endpoint = member.endpoint(DaemonKind::coordinator);
+    if (endpoint.starts_with("tcp:"))
+      endpoints += (endpoints.empty() ? "\"" : ", \"") + endpoint + "\"";
+  }
+  return "# What client " + client.name +
+         " needs to connect. It holds a secret: keep its mode 600, and name it in KV_CONFIG.\n"
+         "[client]\nendpoint = [" +
+         endpoints + "]\n" + cluster_key_line(keys) + "secret_key = \"" + key_text(own.secret_key) +
+         "\"\n";
+}
+
+/// Closes the file behind stdout to others first: no program takes a key that others may read.
+ExitCode print_secret(const Messages& messages, const std::string& text) {
+  constexpr mode_t kOthers = S_IRWXG | S_IRWXO;
+  struct stat out {};
+  if (::fstat(1, &out) == 0 && S_ISREG(out.st_mode) && (out.st_mode & kOthers) != 0 &&
+      ::fchmod(1, out.st_mode & 0777 & ~kOthers) != 0)
+    messages.say("others may read the file that this goes to: chmod 600");
+  return print(messages, text);
+}
+
+Result<ExitCode> add(Session& session, const AccessOptions& options, const Messages& messages) {
+  ClientAccess client;
+  client.name = options.words[1];
+  client.keyspaces = options.keyspaces;
+  KV_ASSIGN(client.role, role_of(options.role));
+  KV_TRY(need_cluster_key(session));
+  const KeyPair own = new_key_pair();
+  client.key = own.public_key;
+  KV_ASSIGN(HeldMap held, held_map(session));
+  const std::string text = settings_text(held.map, client, session.client().keys(), own);
+  KV_TRY(change_map(session, std::move(held),
+                    [&client](const ClusterMap& map) { return with_client(map, client); }));
+  return print_secret(messages, text);
+}
+
+Result<ExitCode> run(const AccessOptions& options, const ClientFlags& flags,
+                     const Messages& messages) {
+  const std::string action = options.words.empty() ? "list" : options.words[0];
+  const bool is_named = action == "add" || action == "remove";
+  const bool is_known =
+      is_named || action == "list" || action == "new-cluster-key" || action == "cluster-key";
+  if (!is_known)
+    return fail(ErrorKind::invalid, "there is no action " + action +
+                                        ": list, add, remove, cluster-key or new-cluster-key");
+  if (options.words.size() > (is_named ? 2u : 1u) || (is_named && options.words.size() < 2))
+    return fail(ErrorKind::invalid,
+                is_named ? action + " needs one NAME" : action + " stands alone");
+  if (action == "new-cluster-key") return print_secret(messages, key_file_text(new_key_pair()));
+  KV_ASSIGN(Session session, Session::open(flags));
+  if (action == "add") return add(session, options, messages);
+  if (action == "cluster-key") {
+    KV_TRY(need_cluster_key(session));
+    return print(messages, cluster_key_line(session.client().keys()));
+  }
+  KV_ASSIGN(HeldMap held, held_map(session));
+  if (action == "list")
+    return print(messages, options.json ? json_line(report_of(held.map)) : text_of(held.map));
+  KV_TRY(change_map(session, std::move(held), [&options](const ClusterMap& map) {
+    return without_client(map, options.words[1]);
+  }));
+  return ExitCode::done;
+}
+
+}  // namespace
+
+ExitCode run_access(const AccessOptions& options, const ClientFlags& flags,
+                    const Messages& messages) {
+  const Result<ExitCode> code = run(options, flags, messages);
+  return code ? *code : tell_failure(messages, code.error());
+}
+
+}  // namespace kv

@@ -1,0 +1,199 @@
+#include "libkv/command/admin/admin_word.h"
+
+#include <algorithm>
+
+#include "libkv/command/admin/long_wait.h"
+#include "libkv/command/ask_coordinators.h"
+#include "libkv/command/outcome.h"
+#include "libkv/command/report_path.h"
+#include "libkv/command/status/known_losses.h"
+
+namespace kv {
+
+namespace {
+
+Result<ClusterSurvey> survey_of(Session& session) {
+  KV_ASSIGN(ClusterSurvey found,
+            survey(session.client(), session.clock(), {.timeout = session.settings().timeout}));
+  // The survey has asked the addresses in the map, which may be those of another cluster's members.
+  if (const std::string why = text_at(found.ring, {"displaced"}); !why.empty())
+    return fail(ErrorKind::unavailable, why);
+  return found;
+}
+
+const MemberSurvey* find_member(const ClusterSurvey& found, MemberNumber member) {
+  const auto at = std::ranges::find(found.members, member, &MemberSurvey::member);
+  return at == found.members.end() ? nullptr : &*at;
+}
+
+bool runs(const MemberSurvey* member, const char* daemon) {
+  const Report* status =
+      member != nullptr && member->status ? member->status->find(daemon) : nullptr;
+  return status != nullptr && status->find("error") == nullptr;
+}
+
+/// Sends a verb to a member's coordinator, and fails if a daemon behind it has refused.
+Status ask_member(Session& session, const MemberSurvey& member, const char* verb,
+                  Report arguments) {
+  const std::string name = "member " + std::to_string(member.member);
+  const auto answers =
+      ask_each(session.client().keys(), {{member.endpoint, verb, std::move(arguments)}},
+               session.settings().timeout);
+  if (!answers[0]) return fail(answers[0].error().kind, name + ": " + answers[0].error().what);
+  for (const auto& [daemon, answer] : answers[0]->members())
+    if (answer.find("error") != nullptr)
+      return fail(ErrorKind::unavailable, name + ": " + text_at(answer, {"detail"}));
+  return {};
+}
+
+Status check_holders_run(const ClusterSurvey& found, const KnownLosses& losses) {
+  for (const MemberNumber holder : losses.holders) {
+    const MemberSurvey* member = find_member(found, holder);
+    const std::string name = "member " + std::to_string(holder);
+    if (!runs(member, "node") || !runs(member, "repair"))
+      return fail(ErrorKind::unavailable, name +
+                                              " holds a copy, and not all its daemons answer: "
+                                              "start them, or declare it dead");
+    if (!flag_at(*member->status, {"node", "start_judged"}))
+      return fail(ErrorKind::unavailable,
+                  name + " has no verdict on its start yet: kv-status says what it waits for");
+  }
+  return {};
+}
+
+std::set<PartitionKey> partitions_of(const KnownLosses& losses) {
+  std::set<PartitionKey> all = losses.all_copies;
+  all.insert(losses.quorum.begin(), losses.quorum.end());
+  return all;
+}
+
+Status wait_until_counted(Session& session, const std::set<PartitionKey>& partitions,
+                          const Messages& messages) {
+  const Instant deadline =
+      session.clock().now() + std::max<Duration>(session.settings().timeout, 60s);
+  for (LongWait wait(session.clock());; wait.pause()) {
+    KV_ASSIGN(const ClusterSurvey found, survey_of(session));
+    const auto left = std::ranges::count_if(refilling_copies(found, true), [&](const Copy& copy) {
+      return partitions.contains({static_cast<PlacementId>(std::get<1>(copy)),
+                                  static_cast<PartitionId>(std::get<2>(copy))});
+    });
+    if (left == 0) return {};
+    const std::string text = std::to_string(left) + " copies are still being made equal";
+    if (session.clock().now() >= deadline)
+      return fail(ErrorKind::unknown, "the loss is accepted, but " + text +
+                                          ": kv-wait --settled waits for them; if a kv-node is "
+                                          "restarted before then, accept the loss again");
+    if (wait.is_due()) messages.say(text);
+  }
+}
+
+/// Refuses unless the member lacks a verdict or its vote, and the voters cannot give it one.
+Status check_needs_vouching(const ClusterSurvey& found, MemberNumber number) {
+  const std::string name = "member " + std::to_string(number);
+  const MemberSurvey* member = find_member(found, number);
+  if (member == nullptr) return fail(ErrorKind::invalid, "there is no " + name);
+  if (!runs(member, "node") || !runs(member, "gossip"))
+    return fail(ErrorKind::unavailable, name + "'s kv-node, kv-gossip and kv-coordinator must run");
+  const auto& voters = elements_at(found.ring, {"voters"});
+  const bool is_voter = std::ranges::any_of(
+      voters, [number](const Report& voter) { return voter.as_unsigned() == number; });
+  const Report& status = *member->status;
+  const bool votes =
+      flag_at(status, {"gossip", "voter"}) && flag_at(status, {"gossip", "start_judged"});
+  if (flag_at(status, {"node", "start_judged"}) && (votes || !is_voter))
+    return fail(ErrorKind::invalid, name + " counts already: there is nothing to vouch for");
+  size_t judges = 0;
+  for (const MemberSurvey& other : found.members) {
+    if (!other.status) continue;
+    judges += flag_at(*other.status, {"gossip", "voter"}) ? 1 : 0;
+    if (number_at(*other.status, {"gossip", "epoch"}) > number_at(status, {"gossip", "epoch"}))
+      return fail(ErrorKind::unavailable, name + " has an older cluster map than member " +
+                                              std::to_string(other.member) +
+                                              ": let it catch up first");
+  }
+  if (2 * judges <= voters.size()) return {};
+  return fail(ErrorKind::invalid, "a majority of the voters runs, and will judge " + name +
+                                      " once it can reach them: nothing was changed");
+}
+
+}  // namespace
+
+Result<bool> is_agreed(const MemberOptions& options, const Messages& messages) {
+  if (options.yes) return true;
+  if (!can_ask())
+    return fail(ErrorKind::invalid,
+                "nothing was changed: there is no terminal for a confirmation; --yes agrees, "
+                "--dry-run only shows the plan");
+  if (agree(messages, "go on?")) return true;
+  messages.say("nothing was changed");
+  return false;
+}
+
+Status accept_loss_in(Session& session, const std::set<PartitionKey>& agreed,
+                      const Messages& messages) {
+  KV_ASSIGN(const ClusterSurvey found, survey_of(session));
+  const KnownLosses losses = known_losses(found);
+  std::set<PartitionKey> partitions = partitions_of(losses);
+  std::erase_if(partitions, [&agreed](const PartitionKey& key) { return !agreed.contains(key); });
+  if (partitions.empty()) return {};
+  KV_TRY(check_holders_run(found, losses));
+  Report list = Report::array();
+  for (const PartitionKey& key : partitions)
+    list.append(Report::object().set("placement", key.placement).set("partition", key.partition));
+  for (const MemberNumber holder : losses.holders)
+    KV_TRY(ask_member(session, *find_member(found, holder), "accept-loss", list));
+  return wait_until_counted(session, partitions, messages);
+}
+
+Result<ExitCode> accept_loss(Session& session, const MemberOptions& options,
+                             const Messages& messages) {
+  KV_ASSIGN(const ClusterSurvey found, survey_of(session));
+  const KnownLosses losses = known_losses(found);
+  if (losses.empty()) {
+    messages.say("no loss is known to the members that answer: there is nothing to accept");
+    return ExitCode::done;
+  }
+  std::string text;
+  Report list = Report::array();
+  for (const std::string& loss : describe(losses, found)) text += loss + "\n";
+  for (const PartitionKey& key : partitions_of(losses))
+    list.append(Report::object().set("placement", key.placement).set("partition", key.partition));
+  text +=
+      "What these copies hold now will count as whole. Keys that they lack are given up, and keys "
+      "that an old directory has may have old values or return after a delete.\n"
+      "If a member runs without its data directory, put that back and restart the member first.\n";
+  const ExitCode shown =
+      print(messages,
+            options.json ? json_line(Report::object().set("partitions", std::move(list))) : text);
+  if (shown != ExitCode::done || options.dry_run) return shown;
+  KV_TRY(check_holders_run(found, losses));
+  KV_ASSIGN(const bool agreed, is_agreed(options, messages));
+  if (!agreed) return ExitCode::no;
+  KV_TRY(accept_loss_in(session, partitions_of(losses), messages));
+  messages.say("the loss is accepted, and these partitions serve all requests again");
+  return ExitCode::done;
+}
+
+Result<ExitCode> vouch(Session& session, MemberNumber member, const MemberOptions& options,
+                       const Messages& messages) {
+  KV_ASSIGN(const ClusterSurvey found, survey_of(session));
+  KV_TRY(check_needs_vouching(found, member));
+  const std::string text =
+      "member " + std::to_string(member) + " will count and vote without the voters' verdict.\n" +
+      "If its directory is not the one that it last ran with, strict and cp gets may return old "
+      "values. Vouch only if the voters that are away are lost for good: they may have a newer "
+      "cluster map, and may have declared this member dead.\n";
+  const ExitCode shown =
+      print(messages, options.json ? json_line(Report::object().set("member", member)) : text);
+  if (shown != ExitCode::done || options.dry_run) return shown;
+  KV_ASSIGN(const bool agreed, is_agreed(options, messages));
+  if (!agreed) return ExitCode::no;
+  KV_ASSIGN(const ClusterSurvey now, survey_of(session));
+  KV_TRY(check_needs_vouching(now, member));
+  KV_TRY(ask_member(session, *find_member(now, member), "vouch", Report()));
+  messages.say("member " + std::to_string(member) +
+               " counts now; requests that need more replicas than are running still fail");
+  return ExitCode::done;
+}
+
+}  // namespace kv

@@ -1,0 +1,52 @@
+#include "libkv/command/admin/ask_gossip.h"
+
+#include <charconv>
+
+#include "libkv/base/posix_environment.h"
+
+namespace kv {
+
+Result<std::pair<MemberNumber, Endpoint>> parse_member(const std::string& text) {
+  const size_t equals = text.find('=');
+  unsigned number = 0;
+  const auto parsed =
+      std::from_chars(text.data(), text.data() + std::min(equals, text.size()), number);
+  const bool is_whole =
+      equals != std::string::npos && parsed.ec == std::errc() && parsed.ptr == text.data() + equals;
+  if (!is_whole || number < 1 || number > 65535)
+    return fail(ErrorKind::invalid, text + ": not NUMBER=ENDPOINT, NUMBER from 1 to 65535");
+  return std::pair(static_cast<MemberNumber>(number), text.substr(equals + 1));
+}
+
+Result<msg::Introduced> introduce(const CurveKeys& keys, MemberNumber number,
+                                  const Endpoint& endpoint, Clock& clock, Instant deadline,
+                                  const ClusterId& of) {
+  const Result<msg::Introduced> asked = ask_gossip<msg::Introduced>(
+      keys, endpoint, msg::Introduce{system_entropy()}, {}, clock, deadline);
+  if (!asked && asked.error().kind == ErrorKind::denied)
+    return fail(ErrorKind::denied, asked.error().what +
+                                       "; a kv-gossip lets in who has the cluster's key: name its "
+                                       "file in KV_KEY_FILE");
+  if (!asked) return fail(asked.error());
+  const msg::Introduced& answer = *asked;
+  if (number != 0 && answer.member.number != number)
+    return fail(ErrorKind::invalid, endpoint + " is member " +
+                                        std::to_string(answer.member.number) + ", not " +
+                                        std::to_string(number));
+  const bool is_of_none = answer.epoch == 0;
+  if (of.is_none() ? !is_of_none : answer.cluster != of)
+    return fail(
+        ErrorKind::invalid,
+        "member " + std::to_string(answer.member.number) +
+            (is_of_none ? " belongs to no cluster"
+                        : " belongs to cluster " + answer.cluster.to_hex() +
+                              (of.is_none() ? " already" : "")) +
+            "; nothing was done" +
+            (is_of_none || !of.is_none()
+                 ? ""
+                 : " (one that was a member once joins with an empty data directory, and one that "
+                   "is declared dead under a new number)"));
+  return answer;
+}
+
+}  // namespace kv

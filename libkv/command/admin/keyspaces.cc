@@ -1,0 +1,279 @@
+#include "libkv/command/admin/keyspaces.h"
+
+#include <algorithm>
+#include <set>
+
+#include <poll.h>
+
+#include "libkv/base/limits.h"
+#include "libkv/cli/setting_text.h"
+#include "libkv/cli/units.h"
+#include "libkv/command/admin/map_proposal.h"
+#include "libkv/command/answers.h"
+#include "libkv/command/ask_coordinators.h"
+#include "libkv/command/report_path.h"
+#include "libkv/command/status/cluster_status.h"
+#include "libkv/command/text_table.h"
+
+namespace kv {
+
+namespace {
+
+constexpr Duration kPollInterval = 20ms;
+
+Report arguments_of(const WantedKeyspace& keyspace) {
+  Report arguments = Report::object().set("name", keyspace.name);
+  if (keyspace.n) arguments.set("n", *keyspace.n);
+  if (keyspace.r) arguments.set("r", *keyspace.r);
+  if (keyspace.w) arguments.set("w", *keyspace.w);
+  if (keyspace.kind == KeyspaceKind::cp) arguments.set("kind", "cp");
+  if (keyspace.strict) arguments.set("strict", true);
+  if (!keyspace.counts.empty()) {
+    Report counts = Report::object();
+    for (const DataCentreCount& count : keyspace.counts) counts.set(count.dc, count.copies);
+    arguments.set("copies_by_dc", std::move(counts));
+  }
+  if (keyspace.last_write_wins) arguments.set("lww", true);
+  if (keyspace.ttl > Duration::zero()) arguments.set("ttl", microseconds_of(keyspace.ttl));
+  return arguments;
+}
+
+/// A member of an older version passes over what it does not know.
+Status check_made(const Report& made, const WantedKeyspace& wanted) {
+  if (wanted.kind == KeyspaceKind::cp && text_at(made, {"kind"}) != "cp")
+    return fail(ErrorKind::invalid, "keyspace " + wanted.name +
+                                        " was made, and not as cp: the member that was asked runs "
+                                        "an older version");
+  if (!wanted.counts.empty() && made.find("copies_by_dc") == nullptr)
+    return fail(ErrorKind::invalid, "keyspace " + wanted.name +
+                                        " was made without --placement: the member that was asked "
+                                        "runs an older version");
+  const bool has_ttl = find_at(made, {"ttl_seconds"}) != nullptr;
+  if (flag_at(made, {"lww"}) == wanted.last_write_wins && (has_ttl || wanted.ttl == Duration()))
+    return {};
+  return fail(ErrorKind::invalid, "keyspace " + wanted.name +
+                                      " was made without --lww or --ttl: the member that was "
+                                      "asked runs an older version");
+}
+
+bool all_have(const Client& client, uint64_t epoch, Duration timeout) {
+  std::vector<Question> questions;
+  for (const Endpoint& endpoint : client.endpoints())
+    questions.push_back({endpoint, "cluster", Report()});
+  const auto answers = ask_each(client.keys(), questions, timeout);
+  return std::all_of(answers.begin(), answers.end(), [&](const Result<Report>& answer) {
+    return !answer || number_at(*answer, {"epoch"}) >= epoch;
+  });
+}
+
+}  // namespace
+
+Result<Report> create_keyspace(Client& client, Clock& clock, const WantedKeyspace& keyspace,
+                               Duration timeout) {
+  const Instant deadline = clock.now() + timeout;
+  // First somebody who answers: then only the change itself can be lost without a word.
+  KV_ASSIGN(const Informed first, ask_first(client, clock, "cluster", Report(), timeout));
+  const Duration left = std::max<Duration>(deadline - clock.now(), 1ms);
+  const Result<msg::Told> told =
+      client.ask(first.endpoint, "keyspace-create", arguments_of(keyspace), left);
+  if (!told)
+    return fail(ErrorKind::unknown, "the keyspace may have been made: " + told.error().what);
+  if (told->answer != Answer::ok) return fail(error_of_change(told->answer, told->detail));
+  const uint64_t epoch = number_at(told->report, {"epoch"});
+  while (clock.now() < deadline && !all_have(client, epoch, deadline - clock.now()))
+    ::poll(nullptr, 0, static_cast<int>(kPollInterval / 1ms));
+  KV_ASSIGN(const Report all,
+            list_keyspaces(client, clock, std::max<Duration>(deadline - clock.now(), 100ms)));
+  KV_ASSIGN(Report made, keyspace_of(all, keyspace.name));
+  KV_TRY(check_made(made, keyspace));
+  return made;
+}
+
+namespace {
+
+/// Has the change agreed on, and waits until every coordinator that answers has the new map.
+Status change_and_wait(Session& session, const ChangeMap& change) {
+  const Duration timeout = session.settings().timeout;
+  const Instant deadline = session.clock().now() + timeout;
+  KV_ASSIGN(HeldMap held, held_map(session));
+  KV_ASSIGN(const Epoch epoch, change_map(session, std::move(held), change));
+  while (session.clock().now() < deadline &&
+         !all_have(session.client(), epoch, deadline - session.clock().now()))
+    ::poll(nullptr, 0, static_cast<int>(kPollInterval / 1ms));
+  return {};
+}
+
+}  // namespace
+
+Result<Report> change_keyspace(Session& session, const std::string& name,
+                               const KeyspaceChange& change) {
+  KV_TRY(change_and_wait(
+      session, [&](const ClusterMap& map) { return with_changed_keyspace(map, name, change); }));
+  KV_ASSIGN(const Report all,
+            list_keyspaces(session.client(), session.clock(), session.settings().timeout));
+  return keyspace_of(all, name);
+}
+
+namespace {
+
+Status check_is_the_same(const ClusterMap& map, const std::string& name, KeyspaceId id) {
+  const Keyspace* keyspace = map.keyspace(name);
+  if (keyspace == nullptr || keyspace->id == id) return {};
+  return fail(ErrorKind::invalid, "nothing was removed: keyspace " + name +
+                                      " was emptied or made anew meanwhile, and may have new keys");
+}
+
+}  // namespace
+
+Status drop_keyspace(Session& session, const std::string& name, KeyspaceId id) {
+  return change_and_wait(session, [&](const ClusterMap& map) -> Result<ClusterMap> {
+    KV_TRY(check_is_the_same(map, name, id));
+    return without_keyspace(map, name);
+  });
+}
+
+Result<std::vector<MemberNumber>> empty_keyspace(Session& session, const std::string& name,
+                                                 KeyspaceId id) {
+  const Instant deadline = session.clock().now() + session.settings().timeout;
+  KV_ASSIGN(HeldMap held, held_map(session));
+  KV_ASSIGN(const Epoch epoch,
+            change_map(session, std::move(held), [&](const ClusterMap& map) -> Result<ClusterMap> {
+              KV_TRY(check_is_the_same(map, name, id));
+              return with_emptied_keyspace(map, name);
+            }));
+  while (true) {
+    const Duration left = std::max<Duration>(deadline - session.clock().now(), 100ms);
+    const auto found = survey(session.client(), session.clock(), {.timeout = left});
+    if (!found)
+      return fail(ErrorKind::unknown,
+                  "emptied, but some members may not know it: " + found.error().what);
+    std::vector<MemberNumber> late;
+    bool any_answers_late = false;
+    for (const MemberSurvey& member : found->members) {
+      if (member.cluster && number_at(*member.cluster, {"epoch"}) >= epoch) continue;
+      late.push_back(member.member);
+      any_answers_late = any_answers_late || member.cluster;
+    }
+    if (!any_answers_late || session.clock().now() >= deadline) return late;
+    ::poll(nullptr, 0, static_cast<int>(kPollInterval / 1ms));
+  }
+}
+
+Result<Report> list_keyspaces(Client& client, Clock& clock, Duration timeout) {
+  KV_ASSIGN(Informed told, ask_first(client, clock, "keyspaces", Report(), timeout));
+  return std::move(told.report);
+}
+
+Result<Report> keyspace_of(const Report& keyspaces, const std::string& name) {
+  for (const Report& keyspace : keyspaces.elements())
+    if (text_at(keyspace, {"name"}) == name) return keyspace;
+  return fail(ErrorKind::not_found, "there is no keyspace " + name);
+}
+
+void add_what_waits(Session& session, Report* keyspace) {
+  uint64_t records = 0, told = 0;
+  std::set<uint64_t> members;
+  const auto found =
+      survey(session.client(), session.clock(), {.timeout = session.settings().timeout});
+  if (found)
+    for (const MemberSurvey& member : found->members) {
+      if (!member.status) continue;
+      told += find_at(*member.status, {"node", "dead"}) != nullptr ? 1 : 0;
+      for (const Report& dead : elements_at(*member.status, {"node", "dead"}))
+        if (number_at(dead, {"placement"}) == number_at(*keyspace, {"placement"}))
+          records += number_at(dead, {"records"});
+      for (const Report& other : elements_at(*member.status, {"repair", "purges_wait_for"}))
+        members.insert(other.as_unsigned().value_or(0));
+    }
+  Report waits_for = Report::array();
+  if (records > 0)
+    for (const uint64_t member : members) waits_for.append(member);
+  // Members that did not answer are taken to have as many as the others.
+  const uint64_t all = told == 0 ? 0 : records * found->members.size() / told;
+  const uint64_t copies = std::max<uint64_t>(number_at(*keyspace, {"n"}), 1);
+  keyspace->set("dead_records", all / copies).set("purges_wait_for", std::move(waits_for));
+}
+
+std::string what_waits_text(const Report& keyspace) {
+  std::vector<MemberNumber> members;
+  for (const Report& member : elements_at(keyspace, {"purges_wait_for"}))
+    members.push_back(static_cast<MemberNumber>(member.as_unsigned().value_or(0)));
+  if (members.empty()) return "";
+  return "about " + std::to_string(number_at(keyspace, {"dead_records"})) +
+         " deleted or expired records of the keyspaces with this N stay on the disks: their purge "
+         "waits for member " +
+         listed(members);
+}
+
+Result<std::vector<DataCentreCount>> parse_copies_by_dc(const std::string& text) {
+  std::vector<DataCentreCount> counts;
+  for (const std::string& part : split_list(text)) {
+    const size_t equals = part.find('=');
+    const Result<uint64_t> copies =
+        parse_number(equals == std::string::npos ? "" : part.substr(equals + 1));
+    if (equals == 0 || !copies || *copies < 1 || *copies > limits::copies_max) {
+      counts.clear();
+      break;
+    }
+    counts.push_back({part.substr(0, equals), static_cast<uint8_t>(*copies)});
+  }
+  if (!counts.empty()) return counts;
+  return fail(ErrorKind::invalid, "--placement " + text + ": not DC=COPIES,…, COPIES from 1 to " +
+                                      std::to_string(limits::copies_max));
+}
+
+namespace {
+
+std::string ttl_text(const Report& keyspace) {
+  const Report* seconds = keyspace.find("ttl_seconds");
+  const std::chrono::duration<double> ttl(seconds == nullptr ? 0 : seconds->as_real().value_or(0));
+  return ttl.count() > 0 ? format_duration(std::chrono::duration_cast<Duration>(ttl)) : "-";
+}
+
+/// As --placement takes it.
+std::string placement_text(const Report& keyspace) {
+  std::string text;
+  if (const Report* counts = keyspace.find("copies_by_dc"))
+    for (const auto& [dc, copies] : counts->members())
+      text +=
+          (text.empty() ? "" : ",") + dc + "=" + std::to_string(copies.as_unsigned().value_or(0));
+  return text.empty() ? "-" : text;
+}
+
+/// R or W: a number, or how it is counted by data centre.
+std::string replicas_text(const Report& keyspace, const std::string& which) {
+  return text_at(keyspace, {which + "_quorum"}, shown_at(keyspace, {which}));
+}
+
+std::string lww_text(const Report& keyspace) {
+  return flag_at(keyspace, {"lww"}) ? "yes" : "-";
+}
+
+}  // namespace
+
+std::string keyspaces_text(const Report& keyspaces) {
+  std::vector<std::vector<std::string>> rows = {
+      {"NAME", "KIND", "N", "R", "W", "STRICT", "CREATED"}};
+  for (const Report& keyspace : keyspaces.elements())
+    rows.push_back({shown_at(keyspace, {"name"}), shown_at(keyspace, {"kind"}),
+                    shown_at(keyspace, {"n"}), replicas_text(keyspace, "r"),
+                    replicas_text(keyspace, "w"), shown_at(keyspace, {"strict"}),
+                    shown_at(keyspace, {"created_epoch"})});
+  // The first release had no such columns: they stand there only where one has something to say.
+  const auto add_column = [&](const char* name, const auto& text_of) {
+    std::vector<std::string> cells;
+    for (const Report& keyspace : keyspaces.elements()) cells.push_back(text_of(keyspace));
+    if (std::all_of(cells.begin(), cells.end(), [](const auto& cell) { return cell == "-"; }))
+      return;
+    rows[0].emplace_back(name);
+    for (size_t i = 0; i < cells.size(); ++i) rows[i + 1].push_back(std::move(cells[i]));
+  };
+  add_column("TTL", ttl_text);
+  add_column("LWW", lww_text);
+  add_column("PLACEMENT", placement_text);
+  TextTable table(std::move(rows[0]));
+  for (size_t i = 1; i < rows.size(); ++i) table.add(std::move(rows[i]));
+  return table.text();
+}
+
+}  // namespace kv

@@ -1,0 +1,52 @@
+// Making and showing keyspaces: what kv-keyspace does.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "libkv/base/result.h"
+#include "libkv/client/client.h"
+#include "libkv/command/session.h"
+#include "libkv/ring/map_change.h"
+
+namespace kv {
+
+/// Makes it, and waits, within the timeout, until every coordinator of the client's that answers
+/// knows it, so that a put right behind it finds it. Returns it as list_keyspaces() would.
+/// Errors: invalid (the coordinator's reason), unavailable, and unknown where the change may have
+/// been made.
+Result<Report> create_keyspace(Client& client, Clock& clock, const WantedKeyspace& keyspace,
+                               Duration timeout);
+
+/// Changes its settings, and waits as create_keyspace() does. Errors: the same.
+Result<Report> change_keyspace(Session& session, const std::string& name,
+                               const KeyspaceChange& change);
+/// Drops it, with all its keys, and waits until no coordinator knows it. Errors: the same.
+/// `id`: of the keyspace that the admin has agreed to. Another one of its name is not dropped.
+Status drop_keyspace(Session& session, const std::string& name, KeyspaceId id);
+
+/// Removes all its keys, and waits until every member's coordinator knows it. Returns the members
+/// that did not say so in time: keys put through them until they hear of it are removed, too.
+/// Errors: the same.
+Result<std::vector<MemberNumber>> empty_keyspace(Session& session, const std::string& name,
+                                                 KeyspaceId id);
+
+/// An array of name, id, kind, n, r, w, strict, lww, created_epoch, ttl_seconds.
+Result<Report> list_keyspaces(Client& client, Clock& clock, Duration timeout);
+
+/// not_found if `keyspaces` has none of that name.
+Result<Report> keyspace_of(const Report& keyspaces, const std::string& name);
+
+/// Adds dead_records, about how many deleted and expired records of its partitions are on the
+/// disks, and purges_wait_for, the members that hold their purge up.
+void add_what_waits(Session& session, Report* keyspace);
+/// Says so in a sentence; empty if no member holds a purge up.
+std::string what_waits_text(const Report& keyspace);
+
+/// `dc1=2,dc2=1`. Errors: invalid.
+Result<std::vector<DataCentreCount>> parse_copies_by_dc(const std::string& text);
+
+/// A table with a row for each.
+std::string keyspaces_text(const Report& keyspaces);
+
+}  // namespace kv

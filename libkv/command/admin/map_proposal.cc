@@ -1,0 +1,60 @@
+#include "libkv/command/admin/map_proposal.h"
+
+#include <poll.h>
+
+#include "libkv/codec/map_codec.h"
+#include "libkv/command/answers.h"
+#include "libkv/command/ask_coordinators.h"
+#include "libkv/command/report_path.h"
+#include "libkv/ring/proposal_check.h"
+
+namespace kv {
+
+namespace {
+
+constexpr Duration kRetryInterval = 50ms;
+
+/// A kv-gossip of this version checks all members. An older one would drop the target N unasked.
+Status check_can_pass_on(const HeldMap& held, const ClusterMap& next) {
+  for (const Requirement& required : requirements_of(held.map, next)) {
+    if (required.bit != kRaisesInSteps || (held.capabilities & required.bit) != 0) continue;
+    const std::string name = held.member != 0 ? "member " + std::to_string(held.member)
+                                              : "the member at " + held.endpoint;
+    return fail(ErrorKind::invalid, name + " runs an older version, which would misread " +
+                                        required.change + ": upgrade all members first");
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<HeldMap> held_map(Session& session, bool may_be_old) {
+  const Report arguments = may_be_old ? Report::object().set("may_be_old", true) : Report();
+  KV_ASSIGN(const Informed told, ask_first(session.client(), session.clock(), "map", arguments,
+                                           session.settings().timeout));
+  KV_ASSIGN(ClusterMap map, decode_map(text_at(told.report, {"map"})));
+  return HeldMap{told.endpoint, std::move(map),
+                 static_cast<MemberNumber>(number_at(told.report, {"member"})),
+                 number_at(told.report, {"capabilities"})};
+}
+
+Result<Epoch> change_map(Session& session, HeldMap held, const ChangeMap& change) {
+  const Instant deadline = session.clock().now() + session.settings().timeout;
+  for (;;) {
+    KV_ASSIGN(const ClusterMap next, change(held.map));
+    KV_TRY(check_can_pass_on(held, next));
+    const Duration left = std::max<Duration>(deadline - session.clock().now(), 1ms);
+    const Result<msg::Told> told = session.client().ask(
+        held.endpoint, "propose",
+        Report::object().set("map", encode_map(next)).set("capabilities", kOwnCapabilities), left);
+    if (!told)
+      return fail(ErrorKind::unknown, "the change may have been made: " + told.error().what);
+    if (told->answer == Answer::ok) return next.epoch;
+    if (told->answer != Answer::conflict || session.clock().now() >= deadline)
+      return fail(error_of_change(told->answer, told->detail));
+    ::poll(nullptr, 0, static_cast<int>(kRetryInterval / 1ms));
+    KV_ASSIGN(held, held_map(session));
+  }
+}
+
+}  // namespace kv

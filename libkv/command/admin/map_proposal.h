@@ -1,0 +1,30 @@
+// Changing the cluster map from a command: the map is read from a coordinator, the next one made
+// here, and the voters agree on it.
+#pragma once
+
+#include <functional>
+
+#include "libkv/command/session.h"
+#include "libkv/model/capabilities.h"
+#include "libkv/ring/cluster_map.h"
+
+namespace kv {
+
+struct HeldMap {
+  Endpoint endpoint;  ///< The coordinator that told it.
+  ClusterMap map;
+  MemberNumber member = 0;        ///< Its member; 0 if an older version does not say.
+  Capabilities capabilities = 0;  ///< That it and its kv-gossip have.
+};
+/// Errors: as of ask_first().
+/// `may_be_old`: also of a member that was removed, and hears of no changes.
+Result<HeldMap> held_map(Session& session, bool may_be_old = false);
+
+/// Has the voters agree on what `change` makes of the present map. Where another change comes
+/// first, it is made anew over that one. Returns the new map's epoch: a coordinator that is asked
+/// next may still hold an older one. Errors: unavailable (nothing was changed), unknown, and those
+/// of `change`.
+using ChangeMap = std::function<Result<ClusterMap>(const ClusterMap&)>;
+Result<Epoch> change_map(Session& session, HeldMap held, const ChangeMap& change);
+
+}  // namespace kv

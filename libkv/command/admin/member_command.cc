@@ -1,0 +1,345 @@
+#include "libkv/command/admin/member_command.h"
+
+#include <algorithm>
+#include <set>
+
+#include "libkv/command/admin/admin_word.h"
+#include "libkv/command/admin/ask_gossip.h"
+#include "libkv/command/admin/long_wait.h"
+#include "libkv/command/admin/map_proposal.h"
+#include "libkv/command/admin/member_change.h"
+#include "libkv/command/admin/member_guards.h"
+#include "libkv/command/outcome.h"
+#include "libkv/command/report_path.h"
+#include "libkv/command/session.h"
+#include "libkv/command/status/cluster_status.h"
+#include "libkv/command/status/cluster_survey.h"
+#include "libkv/command/status/ring_svg.h"
+#include "libkv/command/text_table.h"
+#include "libkv/ring/map_change.h"
+#include "libkv/ring/member_checks.h"
+#include "libkv/ring/proposal_check.h"
+#include "libkv/ring/ring_report.h"
+
+namespace kv {
+
+namespace {
+
+/// Counts the copies that are still to be filled. A member that answers says how many it has filled
+/// of those that it began.
+size_t unfilled(const ClusterMap& map, const std::optional<ClusterSurvey>& found) {
+  const ClusterMap shown = without_unused_placements(map);
+  const Result<MovePlan> plan = plan_moves(shown);
+  size_t left = plan ? plan->slots_moved : 0;
+  if (!found) return left;
+  const std::map<MemberNumber, size_t> begun_by = copies_begun(shown);
+  for (const MemberSurvey& member : found->members) {
+    const auto begun = begun_by.find(member.member);
+    const Report* filling = member.status ? find_at(*member.status, {"node", "filling"}) : nullptr;
+    if (begun == begun_by.end() || filling == nullptr) continue;
+    const size_t done = begun->second - std::min(begun->second, filling->as_unsigned().value_or(0));
+    left -= std::min(left, done);
+  }
+  return left;
+}
+
+constexpr const char* kAloneWarning =
+    "with fewer than three members one alone decides on the cluster map: if its disk is lost, "
+    "the map cannot change until an admin vouches for it";
+
+size_t staying(const ClusterMap& map) {
+  return static_cast<size_t>(
+      std::count_if(map.members.begin(), map.members.end(), [](const MemberInfo& member) {
+        return member.state == MemberState::active || member.state == MemberState::standby;
+      }));
+}
+
+class MemberCommand {
+ public:
+  MemberCommand(Session& session, const MemberOptions& options, const Messages& messages)
+      : session_(session), options_(options), messages_(messages) {}
+
+  Result<ExitCode> list() {
+    KV_ASSIGN(const Informed told, ask_first(session_.client(), session_.clock(), "cluster",
+                                             Report(), session_.settings().timeout));
+    const Report* members = told.report.find("members");
+    if (members == nullptr) return fail(ErrorKind::unavailable, "no members were told");
+    if (flag_at(told.report, {"moves_paused"})) messages_.say("moves are paused: kv-member resume");
+    if (options_.json) return print(messages_, json_line(*members));
+    TextTable table({"MEMBER", "STATE", "SEEN", "DC", "RACK", "HOST", "WEIGHT", "COPIES"});
+    for (const Report& row : members->elements())
+      table.add({shown_at(row, {"member"}), shown_at(row, {"state"}), shown_at(row, {"liveness"}),
+                 shown_at(row, {"dc"}), shown_at(row, {"rack"}), shown_at(row, {"host"}),
+                 shown_at(row, {"weight"}), shown_at(row, {"slots"})});
+    return print(messages_, table.text());
+  }
+
+  Result<ExitCode> change(MemberChange wanted) {
+    const Instant deadline = session_.clock().now() + session_.settings().timeout;
+    KV_ASSIGN(HeldMap held, held_map(session_));
+    if (!wanted.endpoint.empty()) KV_TRY(meet(&wanted, held.map.cluster, deadline));
+    if (wanted.action == MemberChange::Action::undo) KV_TRY(check_leaves(wanted.member, held.map));
+    const bool gives_up = wanted.action == MemberChange::Action::dead;
+    if (gives_up && options_.last_copies) {
+      KV_ASSIGN(dead_plan_.given_up, partitions_at_stake(session_, held.map, wanted.member));
+    }
+    const Status may_go =
+        guard(wanted, held.map, options_.dry_run ? session_.clock().now() : deadline);
+    if (!options_.dry_run) KV_TRY(may_go);
+    KV_ASSIGN(const ClusterMap next, apply(wanted, held.map));
+    if (options_.svg) return draw(next);
+    KV_ASSIGN(Report plan, plan_for(wanted, held.map, next));
+    if (gives_up) dead_plan_.at_risk = puts_at_risk(held.map, wanted.member);
+    if (!dead_plan_.at_risk.empty())
+      plan["warnings"].append("other members are dead, too: the latest puts in " +
+                              keyspaces_in(held.map, dead_plan_.at_risk) +
+                              " may be at dead members alone, and are then lost");
+    if (!dead_plan_.given_up.empty())
+      plan["warnings"].append("keys of " + keyspaces_in(held.map, dead_plan_.given_up) +
+                              " may be lost in " + std::to_string(dead_plan_.given_up.size()) +
+                              " partitions");
+    if (!may_go) plan["warnings"].append("this is refused now: " + may_go.error().what);
+    const ExitCode shown = print(messages_, options_.json ? json_line(plan) : plan_text(plan));
+    if (shown != ExitCode::done || options_.dry_run) return shown;
+    KV_ASSIGN(const bool agreed, is_agreed(options_, messages_));
+    if (!agreed) return ExitCode::no;
+    KV_ASSIGN(const Epoch epoch, change_map(session_, std::move(held), [&](const ClusterMap& map) {
+                return apply_as_agreed(wanted, map, next);
+              }));
+    if (!dead_plan_.given_up.empty()) {
+      wait_for_epoch(epoch);
+      // The map has changed, so this is no failure of the command.
+      if (const Status accepted = accept_loss_in(session_, dead_plan_.given_up, messages_);
+          !accepted)
+        messages_.say("member " + std::to_string(wanted.member) +
+                      " is declared dead, but some partitions do not count yet (" +
+                      accepted.error().what + "): run kv-member accept-loss");
+    }
+    if (!options_.wait) return ExitCode::done;
+    KV_TRY(check_result(wanted, wait_until_moved(epoch)));
+    return ExitCode::done;
+  }
+
+ private:
+  /// Refuses to undo what was not begun. Only at first: an undo may be made anew on another map.
+  static Status check_leaves(MemberNumber member, const ClusterMap& map) {
+    const MemberInfo* info = map.member(member);
+    if (info == nullptr || info->state != MemberState::active) return {};
+    return fail(ErrorKind::invalid,
+                "member " + std::to_string(member) + " does not leave: there is nothing to undo");
+  }
+
+  /// Runs the checks that the change needs beside those of apply().
+  Status guard(const MemberChange& wanted, const ClusterMap& map, Instant deadline) {
+    if (wanted.action == MemberChange::Action::dead)
+      return check_is_off(session_, map, wanted.member, dead_plan_.given_up, deadline);
+    if (wanted.action == MemberChange::Action::endpoint)
+      return check_has_moved(session_, map, introduced_);
+    // An older version may replace a member, except while N rises.
+    const bool rises = (capabilities_in_use(map) & kRaisesInSteps) != 0;
+    if (wanted.action == MemberChange::Action::add ||
+        (wanted.action == MemberChange::Action::replace && rises))
+      return check_version(session_, map, wanted.endpoint);
+    return {};
+  }
+
+  /// Returns the next map, unless the change is worse now than the plan that led to `agreed`.
+  Result<ClusterMap> apply_as_agreed(const MemberChange& wanted, const ClusterMap& map,
+                                     const ClusterMap& agreed) {
+    const auto checked = [&]() -> Result<ClusterMap> {
+      KV_TRY(guard(wanted, map, session_.clock().now()));
+      KV_ASSIGN(ClusterMap next, apply(wanted, map));
+      if (wanted.action == MemberChange::Action::dead) {
+        KV_TRY(check_as_planned(map, wanted.member, dead_plan_));
+      } else {
+        KV_TRY(plan_moves(without_unused_placements(next)));
+      }
+      if (staying(next) < std::min({size_t{3}, staying(map), staying(agreed)}))
+        return fail(ErrorKind::invalid, kAloneWarning);
+      return next;
+    };
+    Result<ClusterMap> next = checked();
+    if (next || next.error().kind != ErrorKind::invalid) return next;
+    return fail(ErrorKind::invalid,
+                "nothing was changed, as the cluster has changed since the plan was shown: " +
+                    next.error().what);
+  }
+
+  void wait_for_epoch(Epoch epoch) {
+    const Instant deadline = session_.clock().now() + session_.settings().timeout;
+    for (LongWait wait(session_.clock()); session_.clock().now() < deadline; wait.pause())
+      if (const auto held = held_map(session_); held && held->map.epoch >= epoch) return;
+  }
+
+  /// Asks who answers at the endpoint.
+  Status meet(MemberChange* wanted, const ClusterId& cluster, Instant deadline) {
+    // `replace` names who leaves: the newcomer has a number of its own.
+    const bool replaces = wanted->action == MemberChange::Action::replace;
+    KV_ASSIGN(introduced_,
+              introduce(session_.client().keys(), replaces ? 0 : wanted->member, wanted->endpoint,
+                        session_.clock(), deadline,
+                        wanted->action == MemberChange::Action::endpoint ? cluster : ClusterId()));
+    wanted->newcomer = introduced_.member;
+    if (options_.weight) wanted->newcomer->weight = static_cast<uint32_t>(*options_.weight);
+    if (options_.standby) wanted->newcomer->state = MemberState::standby;
+    return {};
+  }
+
+  /// The ring as it is, and who is to take over what.
+  Result<ExitCode> draw(const ClusterMap& next) {
+    KV_ASSIGN(const MovePlan plan, plan_moves(without_unused_placements(next)));
+    KV_ASSIGN(Informed told, ask_first(session_.client(), session_.clock(), "ring", Report(),
+                                       session_.settings().timeout));
+    std::set<uint64_t> known;
+    for (const Report& row : elements_at(told.report, {"members"}))
+      known.insert(number_at(row, {"member"}));
+    for (const MemberInfo& member : next.members) {
+      if (known.contains(member.number)) continue;
+      told.report["members"].append(Report::object()
+                                        .set("member", member.number)
+                                        .set("dc", member.labels.dc)
+                                        .set("liveness", "joins"));
+    }
+    told.report.set("placements", report_of_placements(plan.placements));
+    return print(messages_, ring_svg(told.report));
+  }
+
+  std::optional<ClusterSurvey> look() {
+    auto found =
+        survey(session_.client(), session_.clock(), {.timeout = session_.settings().timeout});
+    return found ? std::optional(std::move(*found)) : std::nullopt;
+  }
+
+  /// A dead member must be given up even if no other can take its partitions yet.
+  Result<Report> plan_for(const MemberChange& wanted, const ClusterMap& map,
+                          const ClusterMap& next) {
+    const auto found = look();
+    Result<Report> plan = plan_report(map, next, found ? copy_size(*found) : std::nullopt);
+    const bool is_alone = staying(next) < 3 && staying(next) < staying(map);
+    if (plan && is_alone) (*plan)["warnings"].append(kAloneWarning);
+    if (plan || wanted.action != MemberChange::Action::dead) return plan;
+    Report warnings = Report::array().append(plan.error().what);
+    warnings.append("its copies are made anew once there is another member: kv-member add");
+    if (is_alone) warnings.append(kAloneWarning);
+    return Report::object()
+        .set("epoch", map.epoch)
+        .set("change", next.reason)
+        .set("slots", 0)
+        .set("slots_moved", 0)
+        .set("bytes_moved", Report())
+        .set("seconds", Report())
+        .set("warnings", std::move(warnings))
+        .set("members", Report::array());
+  }
+
+  /// Returns the map in which nothing is left to move. `epoch`: of the change; who tells an older
+  /// map has not heard of it.
+  ClusterMap wait_until_moved(Epoch epoch) {
+    // Where the member that goes is the only one that is asked, its last map says that it is gone.
+    const auto look = [this] {
+      Result<HeldMap> held = held_map(session_);
+      return held ? held : held_map(session_, true);
+    };
+    Result<HeldMap> held = look();
+    MoveProgress progress(held ? unfilled(held->map, std::nullopt) : 0, session_.clock().now());
+    for (LongWait wait(session_.clock());; wait.pause(), held = look()) {
+      const bool is_new = held && held->map.epoch >= epoch;
+      if (is_new && is_at_rest(held->map)) return std::move(held->map);
+      if (wait.is_due())
+        messages_.say(held ? remaining_in(held->map, &progress) : held.error().what);
+    }
+  }
+
+  /// Fails if another change has undone this one while it was waited for.
+  static Status check_result(const MemberChange& wanted, const ClusterMap& map) {
+    const MemberInfo* member = map.member(wanted.member);
+    const bool is_to_go = wanted.action == MemberChange::Action::remove ||
+                          wanted.action == MemberChange::Action::replace;
+    const bool is_to_stand_by = wanted.action == MemberChange::Action::standby;
+    const bool stays =
+        is_to_go ? member != nullptr
+                 : is_to_stand_by && member != nullptr && member->state != MemberState::standby;
+    if (!stays) return {};
+    return fail(ErrorKind::conflict, "undone meanwhile: member " + std::to_string(wanted.member) +
+                                         " keeps its partitions");
+  }
+
+  std::string remaining_in(const ClusterMap& map, MoveProgress* progress) {
+    const auto found = look();
+    const size_t left = unfilled(map, found);
+    std::string text =
+        progress->tell(left, found ? copy_size(*found) : std::nullopt, session_.clock().now());
+    if (left == 0)
+      text += "; " + std::to_string(moves_left(map).leaving) + " stand-ins still hold hints";
+    for (const MemberInfo& member : map.members)
+      if (found && !map.is_dead(member.number) && !is_heard(*found, member.number, "kv-node"))
+        text += "; member " + std::to_string(member.number) +
+                " is down, and what it is to give or to take waits for it: start it, or, if it is "
+                "lost, kv-member dead " +
+                std::to_string(member.number);
+    if (found)
+      for (const std::string& awaited : repairs_awaited(*found)) text += "; " + awaited;
+    return text + (map.moves_paused ? "; moves are paused: kv-member resume" : "");
+  }
+
+  Session& session_;
+  const MemberOptions& options_;
+  const Messages& messages_;
+  msg::Introduced introduced_;  ///< The answer at the change's endpoint.
+  DeadPlan dead_plan_;
+};
+
+/// `accept-loss` and `vouch`, which change no map.
+Result<ExitCode> run_on_word(const MemberOptions& options, const ClientFlags& flags,
+                             const Messages& messages) {
+  const std::vector<std::string>& words = options.words;
+  const bool vouches = words[0] == "vouch";
+  if (words.size() != (vouches ? 2 : 1))
+    return fail(ErrorKind::invalid,
+                vouches ? "vouch needs one MEMBER" : "accept-loss takes no argument");
+  if (options.standby || options.weight || options.svg || options.last_copies)
+    return fail(ErrorKind::invalid,
+                "--standby, --weight, --svg and --last-copies do not go with " + words[0]);
+  MemberNumber member = 0;
+  if (vouches) {
+    KV_ASSIGN(member, parse_member_number(words[1]));
+  }
+  KV_ASSIGN(Session session, Session::open(flags));
+  return vouches ? vouch(session, member, options, messages)
+                 : accept_loss(session, options, messages);
+}
+
+Result<ExitCode> run(MemberOptions options, const ClientFlags& flags, const Messages& messages) {
+  if (!options.words.empty() && options.words[0] == "plan") {
+    options.dry_run = true;
+    options.words.erase(options.words.begin());
+  }
+  const bool lists = options.words.empty() || options.words == std::vector<std::string>{"list"};
+  if (!lists && (options.words[0] == "accept-loss" || options.words[0] == "vouch"))
+    return run_on_word(options, flags, messages);
+  MemberChange change;
+  if (!lists) {
+    KV_ASSIGN(change, parse_member_change(options.words));
+  }
+  if (options.standby && change.endpoint.empty())
+    return fail(ErrorKind::invalid, "--standby is for add and replace");
+  const bool joins = !change.endpoint.empty() && change.action != MemberChange::Action::endpoint;
+  if (options.weight && !joins) return fail(ErrorKind::invalid, "--weight is for add and replace");
+  if (options.weight > kWeightMax)
+    return fail(ErrorKind::invalid, "--weight: at most " + std::to_string(kWeightMax));
+  if (options.svg && (lists || !options.dry_run || options.json))
+    return fail(ErrorKind::invalid, "--svg draws a plan: kv-member plan CHANGE --svg");
+  KV_ASSIGN(Session session, Session::open(flags));
+  MemberCommand command(session, options, messages);
+  return lists ? command.list() : command.change(std::move(change));
+}
+
+}  // namespace
+
+ExitCode run_member(const MemberOptions& options, const ClientFlags& flags,
+                    const Messages& messages) {
+  const Result<ExitCode> code = run(options, flags, messages);
+  return code ? *code : tell_failure(messages, code.error());
+}
+
+}  // namespace kv

@@ -1,0 +1,119 @@
+#include "libkv/command/admin/member_guards.h"
+
+#include <algorithm>
+
+#include "libkv/command/admin/ask_gossip.h"
+#include "libkv/command/admin/long_wait.h"
+#include "libkv/command/ask_coordinators.h"
+#include "libkv/command/report_path.h"
+#include "libkv/command/status/cluster_status.h"
+#include "libkv/ring/member_checks.h"
+#include "libkv/ring/proposal_check.h"
+
+namespace kv {
+
+namespace {
+
+struct Refills {
+  std::set<PartitionKey> partitions;
+  std::set<MemberNumber> members;
+};
+
+/// Lists the partitions that another member refills and of which this one has a copy. What only
+/// these two had is there alone.
+Result<Refills> refills_beside(Session& session, const ClusterMap& map, MemberNumber member,
+                               const std::set<PartitionKey>& given_up) {
+  KV_ASSIGN(const ClusterSurvey found,
+            survey(session.client(), session.clock(), {.timeout = session.settings().timeout}));
+  Refills refills;
+  for (const auto& [number, placement, partition] : refilling_copies(found, false)) {
+    const auto other = static_cast<MemberNumber>(number);
+    const PartitionKey key{static_cast<PlacementId>(placement),
+                           static_cast<PartitionId>(partition)};
+    const PartitionRow* row = map.row(key);
+    if (other == member || map.is_dead(other) || row == nullptr || given_up.contains(key)) continue;
+    if (std::ranges::count(row->slots, member, &Slot::owner) == 0) continue;
+    refills.partitions.insert(key);
+    refills.members.insert(other);
+  }
+  return refills;
+}
+
+Status check_refills(Session& session, const ClusterMap& map, MemberNumber member,
+                     const std::set<PartitionKey>& given_up) {
+  KV_ASSIGN(const Refills refills, refills_beside(session, map, member, given_up));
+  if (refills.partitions.empty()) return {};
+  const std::vector<MemberNumber> others(refills.members.begin(), refills.members.end());
+  return fail(ErrorKind::invalid,
+              "member " + std::to_string(member) + " may have the last copy of some keys in " +
+                  std::to_string(refills.partitions.size()) + " partitions, which member " +
+                  listed(others) + (others.size() == 1 ? " refills" : " refill") +
+                  ": start it again and wait (kv-wait --settled), or give them up with "
+                  "--last-copies");
+}
+
+bool is_alive(Session& session, MemberNumber member) {
+  const auto told =
+      ask_first(session.client(), session.clock(), "cluster", Report(), session.settings().timeout);
+  if (!told) return false;
+  for (const Report& row : elements_at(told->report, {"members"}))
+    if (number_at(row, {"member"}) == member) return text_at(row, {"liveness"}) == "alive";
+  return false;
+}
+
+}  // namespace
+
+Result<std::set<PartitionKey>> partitions_at_stake(Session& session, const ClusterMap& map,
+                                                   MemberNumber member) {
+  KV_ASSIGN(Refills refills, refills_beside(session, map, member, {}));
+  refills.partitions.merge(last_copies_at(map, member));
+  return std::move(refills.partitions);
+}
+
+Status check_is_off(Session& session, const ClusterMap& map, MemberNumber member,
+                    const std::set<PartitionKey>& given_up, Instant deadline) {
+  const std::string number = std::to_string(member);
+  KV_TRY(check_last_copies(map, member, given_up));
+  KV_TRY(check_refills(session, map, member, given_up));
+  const std::string refusal =
+      "member " + number +
+      " is alive: stop it first, or let it hand on what it has (kv-member remove " + number + ")";
+  // One that was stopped just now is still held to be alive.
+  bool has_waited = false;
+  for (; is_alive(session, member); has_waited = true) {
+    if (session.clock().now() >= deadline) return fail(ErrorKind::invalid, refusal);
+    LongWait(session.clock()).pause();
+  }
+  // During the wait, another member may have learnt that it lost its data.
+  if (has_waited) KV_TRY(check_refills(session, map, member, given_up));
+  return check_voters_remain(map, member);
+}
+
+Status check_has_moved(Session& session, const ClusterMap& map, const msg::Introduced& moved) {
+  const MemberInfo* mapped = map.member(moved.member.number);
+  if (mapped == nullptr) return {};
+  const Endpoint& old = mapped->endpoint(DaemonKind::gossip);
+  const Instant deadline =
+      session.clock().now() + std::min<Duration>(session.settings().timeout / 4, 1s);
+  const auto there = introduce(session.client().keys(), mapped->number, old, session.clock(),
+                               deadline, map.cluster);
+  if (!there || (there->process == moved.process && there->member == moved.member)) return {};
+  return fail(
+      ErrorKind::invalid,
+      "another process still answers as member " + std::to_string(mapped->number) + " at " + old +
+          ": stop it first. A copy of a member must not take the original's place while that runs");
+}
+
+Status check_version(Session& session, const ClusterMap& map, const Endpoint& gossip) {
+  KV_ASSIGN(const msg::HelloDone answer,
+            ask_gossip<msg::HelloDone>(session.client().keys(), gossip, msg::Hello{1, 0, ""}, {},
+                                       session.clock(),
+                                       session.clock().now() + session.settings().timeout));
+  const Capabilities needed = capabilities_in_use(map);
+  if ((capabilities_of(answer.capabilities, answer.software) & needed) == needed) return {};
+  return fail(ErrorKind::invalid, "member " + std::to_string(answer.member) + " runs " +
+                                      answer.software +
+                                      ", which would misread this cluster's map: upgrade it first");
+}
+
+}  // namespace kv

@@ -1,0 +1,107 @@
+#include "libkv/command/bulk/key_scan.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "libkv/cli/progress.h"
+#include "libkv/command/answers.h"
+#include "libkv/model/value_outline.h"
+
+namespace kv {
+
+namespace {
+
+/// The first key after all that begin with `prefix`; empty if there is none (all bytes are 0xff).
+std::string after_prefix(std::string prefix) {
+  while (!prefix.empty() && static_cast<unsigned char>(prefix.back()) == 0xff) prefix.pop_back();
+  if (!prefix.empty()) prefix.back() = static_cast<char>(prefix.back() + 1);
+  return prefix;
+}
+
+/// A page that was asked ahead may time out while the caller is busy for longer than this. Then it
+/// is asked anew.
+constexpr Duration kBusy = 1s;
+
+}  // namespace
+
+KeyScan::KeyScan(Session& session, const ScanRange& range, msg::ClientScan request,
+                 std::optional<uint64_t> keys_max)
+    : session_(session), request_(std::move(request)), left_(keys_max.value_or(~uint64_t{0})) {
+  request_.from = range.from.value_or("");
+  request_.to = range.to.value_or("");
+  if (range.prefix) {
+    request_.from = std::max(request_.from, *range.prefix);
+    const std::string end = after_prefix(*range.prefix);
+    if (!end.empty()) request_.to = request_.to.empty() ? end : std::min(request_.to, end);
+  }
+  // An empty `to` in a request means that there is no end.
+  const bool ends_before_all = range.to && range.to->empty();
+  if (ends_before_all || (!request_.to.empty() && request_.from >= request_.to)) left_ = 0;
+}
+
+void KeyScan::ask() {
+  request_.records_max =
+      static_cast<uint32_t>(std::min<uint64_t>(left_, limits::scan_page_records_max));
+  asked_ = std::make_shared<Page>();
+  asked_at_ = session_.clock().now();
+  session_.client().start(request_, [page = asked_](ClientReply got) {
+    *page = std::get<msg::ScanDone>(std::move(got));
+  });
+}
+
+msg::ScanDone KeyScan::wait_for_page() {
+  const std::shared_ptr<Page> page = std::exchange(asked_, nullptr);
+  while (!*page) session_.client().turn(1s);
+  return std::move(**page);
+}
+
+Result<std::vector<msg::KeyRecord>> KeyScan::next() {
+  while (left_ > 0) {
+    const bool was_busy = asked_ != nullptr && session_.clock().now() - asked_at_ > kBusy;
+    if (asked_ == nullptr) ask();
+    msg::ScanDone page = wait_for_page();
+    if (page.answer != Answer::ok && was_busy) continue;
+    if (page.answer != Answer::ok) return fail(error_of_read(page.answer, page.detail));
+    if (page.keyspace != 0 && keyspace_ != 0 && page.keyspace != keyspace_)
+      return fail(ErrorKind::unavailable,
+                  "keyspace " + request_.keyspace +
+                      " was emptied or made anew meanwhile: the result is incomplete");
+    if (page.keyspace != 0) keyspace_ = page.keyspace;
+    doubtful_ = std::max(doubtful_, page.doubtful);
+    left_ = page.more ? left_ - std::min<uint64_t>(left_, page.records.size()) : 0;
+    (request_.reverse ? request_.to : request_.from) = page.next;
+    if (left_ > 0) {
+      ask();
+      session_.client().turn(Duration::zero());
+    }
+    // A page may have met nothing but tombstones.
+    if (page.records.empty()) continue;
+    // A coordinator of the first release sends values all the same.
+    if (request_.outlined && !page.outlined)
+      for (msg::KeyRecord& found : page.records) outline_values(&found.record);
+    return std::move(page.records);
+  }
+  return std::vector<msg::KeyRecord>();
+}
+
+void KeyScan::warn_if_doubtful(const Messages& messages) const {
+  if (doubtful_ == 0) return;
+  messages.say("warning: " + std::to_string(doubtful_) +
+               (doubtful_ == 1 ? " partition was" : " partitions were") +
+               " read from copies that have lost data or have no verdict on their "
+               "start: keys may be missing or old (see kv-status)");
+}
+
+Result<uint64_t> count_keys(Session& session, KeyScan& scan) {
+  Progress progress;
+  uint64_t count = 0;
+  while (true) {
+    KV_ASSIGN(const auto page, scan.next());
+    if (page.empty()) return count;
+    count += page.size();
+    const Instant now = session.clock().now();
+    if (progress.is_due(now)) progress.show("counted " + std::to_string(count), now);
+  }
+}
+
+}  // namespace kv

@@ -1,0 +1,105 @@
+#include "libkv/command/keys/file_tree.h"
+
+#include <cerrno>
+#include <cstring>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "libkv/cli/output.h"
+
+namespace kv {
+
+namespace {
+
+tl::unexpected<Error> failed() {
+  const bool is_full = errno == ENOSPC || errno == EDQUOT;
+  return fail(is_full ? ErrorKind::no_space : ErrorKind::io, std::strerror(errno));
+}
+
+tl::unexpected<Error> refused(const char* why) {
+  return fail(ErrorKind::invalid, std::string("not written: ") + why);
+}
+
+/// The parts of a key between its slashes, without those that say nothing.
+Result<std::vector<std::string>> names_of(BytesView key) {
+  if (key.find('\0') != BytesView::npos) return refused("no file's name has a NUL");
+  if (key.starts_with('/')) return refused("the key is an absolute path");
+  std::vector<std::string> names;
+  while (!key.empty()) {
+    const BytesView name = key.substr(0, key.find('/'));
+    key.remove_prefix(std::min(name.size() + 1, key.size()));
+    if (name == "..") return refused("the key has a part ..");
+    if (!name.empty() && name != ".") names.emplace_back(name);
+  }
+  return names;
+}
+
+}  // namespace
+
+Result<FileTree> FileTree::open(const std::string& directory) {
+  if (::mkdir(directory.c_str(), 0777) != 0 && errno != EEXIST)
+    return fail(ErrorKind::io, directory + ": " + std::strerror(errno));
+  Descriptor top(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!top.valid()) return fail(ErrorKind::io, directory + ": " + std::strerror(errno));
+  return FileTree(std::move(top));
+}
+
+// Directories that this file shares with the last one are open already.
+Result<int> FileTree::enter(const std::vector<std::string>& names) {
+  size_t common = 0;
+  while (common < open_.size() && common < names.size() && open_[common].name == names[common])
+    ++common;
+  while (open_.size() > common) open_.pop_back();
+  for (size_t i = common; i < names.size(); ++i) {
+    const int above = open_.empty() ? top_.get() : open_.back().descriptor.get();
+    const char* name = names[i].c_str();
+    if (::mkdirat(above, name, 0777) != 0 && errno != EEXIST) return failed();
+    Descriptor below(::openat(above, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+    struct stat status;
+    if (!below.valid() && ::fstatat(above, name, &status, AT_SYMLINK_NOFOLLOW) == 0 &&
+        S_ISLNK(status.st_mode))
+      return refused("a symbolic link is on its way");
+    if (!below.valid()) return failed();
+    open_.push_back({names[i], std::move(below)});
+  }
+  return open_.empty() ? top_.get() : open_.back().descriptor.get();
+}
+
+Status FileTree::write(BytesView key, BytesView value) {
+  KV_ASSIGN(std::vector<std::string> names, names_of(key));
+  if (key.ends_with('/')) {
+    if (!value.empty()) return refused("the key ends in a slash, and has a value");
+    KV_TRY(enter(names));
+    return {};
+  }
+  if (names.empty() || key.ends_with("/.")) return refused("the key names no file");
+  const std::string name = std::move(names.back());
+  names.pop_back();
+  KV_ASSIGN(const int directory, enter(names));
+  const auto create = [&] {
+    return ::openat(directory, name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
+  };
+  int file = create();
+  if (file < 0 && errno == EEXIST) {
+    struct stat status;
+    if (::fstatat(directory, name.c_str(), &status, AT_SYMLINK_NOFOLLOW) != 0) return failed();
+    if (S_ISLNK(status.st_mode)) return refused("a symbolic link is in its place");
+    if (::unlinkat(directory, name.c_str(), 0) != 0) return failed();
+    file = create();
+  }
+  if (file < 0) return failed();
+  Output output(file, "written in part");
+  KV_TRY(output.write(value));
+  return output.finish();
+}
+
+Status FileTree::write(BytesView key, const Record& record) {
+  if (record.siblings.size() > 1)
+    return fail(ErrorKind::conflict,
+                std::to_string(record.siblings.size()) + " siblings; kv-merge resolves them");
+  return write(key, record.siblings[0].value.view());
+}
+
+}  // namespace kv

@@ -1,0 +1,202 @@
+#include "libkv/command/keys/put_command.h"
+
+#include <algorithm>
+#include <new>
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "libkv/cli/byte_source.h"
+#include "libkv/cli/units.h"
+#include "libkv/command/answers.h"
+#include "libkv/command/bulk/missing_keyspace.h"
+#include "libkv/command/context_file.h"
+#include "libkv/command/keys/bulk_put.h"
+#include "libkv/command/keys/put_files.h"
+#include "libkv/command/keys/put_ttl.h"
+
+namespace kv {
+
+namespace {
+
+ExitCode failed(const Messages& messages, const Error& error) {
+  messages.say(error.what);
+  return exit_code_of(error.kind);
+}
+
+/// True if the path names a file that is larger than any cluster takes, so that reading it is a
+/// waste.
+bool is_hopeless(const std::string& path) {
+  struct stat status;
+  return ::stat(path.c_str(), &status) == 0 && S_ISREG(status.st_mode) &&
+         static_cast<uint64_t>(status.st_size) > limits::value_bytes_max_ceiling;
+}
+
+/// The cluster's own limit may be above `limit`, which is the one that is set here, so whatever any
+/// cluster takes is read, and the cluster judges.
+Result<std::string> read_value(const PutOptions& options, uint64_t limit) {
+  if (options.exact_value) return *options.exact_value;
+  const std::string too_large =
+      "the value is over the limit of " + format_size(limit) + " (set by KV_VALUE_BYTES_MAX)";
+  if (options.file && is_hopeless(*options.file))
+    return fail(ErrorKind::invalid, *options.file + ": " + too_large);
+  if (options.file) return read_file(*options.file, limits::value_bytes_max_ceiling);
+  if (options.value && *options.value != "-") return *options.value;
+  if (!options.value && ::isatty(0) != 0)
+    return fail(ErrorKind::invalid,
+                "no value: give it as an argument, by --file, or on stdin (- reads a "
+                "terminal, too)");
+  DescriptorSource source(0, "stdin");
+  auto value = read_all(source, limits::value_bytes_max_ceiling);
+  if (!value && value.error().kind == ErrorKind::invalid)
+    return fail(ErrorKind::invalid, too_large);
+  return value;
+}
+
+/// Returns what a shell's `read` took last of the file that is stdin, up to 4 KiB; empty: nothing.
+std::string line_before_stdin() {
+  struct stat status;
+  if (::fstat(0, &status) != 0 || !S_ISREG(status.st_mode)) return "";
+  const off_t offset = ::lseek(0, 0, SEEK_CUR);
+  std::string before(static_cast<size_t>(std::clamp<off_t>(offset, 0, 4096)), '\0');
+  const ssize_t got =
+      ::pread(0, before.data(), before.size(), offset - static_cast<off_t>(before.size()));
+  before.resize(static_cast<size_t>(std::max<ssize_t>(got, 0)));
+  if (before.ends_with('\n')) before.pop_back();
+  return before.substr(before.rfind('\n') + 1);
+}
+
+/// Returns true if the value is what a loop over a file still has to read: nobody asked for stdin
+/// by name, and the key has a word of the line before it.
+bool takes_rest_of_list(const PutOptions& options) {
+  if (options.value || options.file || options.exact_value) return false;
+  const std::string line = line_before_stdin();
+  constexpr const char* kBetweenWords = " \t,;\r";
+  for (size_t at = line.find_first_not_of(kBetweenWords); at != std::string::npos;) {
+    const size_t end = std::min(line.find_first_of(kBetweenWords, at), line.size());
+    if (options.key->find(line.substr(at, end - at)) != std::string::npos) return true;
+    at = line.find_first_not_of(kBetweenWords, end);
+  }
+  return false;
+}
+
+Status check_one(const PutOptions& options) {
+  if (options.rejects || options.resume)
+    return fail(ErrorKind::invalid, "--rejects and --resume are for a stream: -0, --jsonl, --tsv");
+  if (!options.key) return fail(ErrorKind::invalid, "no key");
+  if (options.value && options.file)
+    return fail(ErrorKind::invalid, "the value is given twice: as an argument and by --file");
+  if (options.exact_value && (options.value || options.file))
+    return fail(ErrorKind::invalid, "the value is given twice: by --value and otherwise");
+  return {};
+}
+
+Result<msg::ClientPut> compose_put(Session& session, const PutOptions& options) {
+  KV_ASSIGN(std::string value, read_value(options, session.settings().value_bytes_max));
+  msg::ClientPut put = session.request<msg::ClientPut>();
+  put.put = session.client().next_put_id();
+  put.key = SharedBytes::copy_of(*options.key);
+  put.value = SharedBytes(std::move(value));
+  put.ttl = carried_ttl(options.ttl);
+  put.w = options.w.count;
+  put.strict = options.strict;
+  KV_ASSIGN(const Condition condition, read_condition(options.condition));
+  condition.set_on(&put);
+  if (options.sibling) put.mode = PutMode::sibling;
+  if (options.context) {
+    KV_ASSIGN(put.context, read_context(*options.context));
+    put.mode = PutMode::over_context;
+  }
+  return put;
+}
+
+Result<ExitCode> put_one(Session& session, const PutOptions& options, const Messages& messages) {
+  KV_TRY(check_one(options));
+  const bool takes_rest = takes_rest_of_list(options);
+  KV_ASSIGN(msg::ClientPut put, compose_put(session, options));
+  if (takes_rest && !put.value.view().empty())
+    messages.say(*options.key,
+                 "its value is the rest of stdin, whose beginning something else has read: in a "
+                 "loop use --value, or say - if that is meant");
+  std::unique_ptr<ContextFile> context_to;
+  if (options.context_to) {
+    KV_ASSIGN(context_to, ContextFile::open(*options.context_to));
+  }
+  const msg::PutDone done = session.client().put(std::move(put));
+  if (done.answer != Answer::ok) {
+    const Error error = lacks_keyspace(done.answer, done.detail)
+                            ? missing_keyspace(session.settings().keyspace)
+                            : error_of_change(done.answer, done.detail);
+    messages.say(*options.key, error);
+    return exit_code_of(error.kind);
+  }
+  if (!context_to) return ExitCode::done;
+  if (const Status saved = context_to->save(done.context); !saved)
+    return fail(saved.error().kind, saved.error().what + ": the value is stored, its context not");
+  return ExitCode::done;
+}
+
+/// A value takes its size in memory more than once, and the largest ones have 64 MiB.
+Result<ExitCode> put_one_in_memory(Session& session, const PutOptions& options,
+                                   const Messages& messages) {
+  try {
+    return put_one(session, options, messages);
+  } catch (const std::bad_alloc&) {
+    return fail(ErrorKind::io, "there is not enough memory here for the value");
+  }
+}
+
+ExitCode put_stream(Session& session, const PutOptions& options, const Messages& messages) {
+  if (options.key)
+    return failed(messages, Error{ErrorKind::invalid,
+                                  "the records are read from stdin, not from arguments: use <" +
+                                      printable(*options.key) + " if that is a file"});
+  if (options.file || options.context_to)
+    return failed(messages, Error{ErrorKind::invalid, "--file and --context-to are for one key"});
+  if (options.exact_value)
+    return failed(messages, Error{ErrorKind::invalid, "--value is for one key"});
+  const RecordFormat format = options.json_lines ? RecordFormat::json_lines
+                              : options.tsv      ? RecordFormat::tsv
+                                                 : RecordFormat::nul;
+  BulkPutOptions bulk;
+  bulk.ttl = carried_ttl(options.ttl);
+  bulk.w = options.w.count;
+  bulk.strict = options.strict;
+  bulk.rejects = options.rejects;
+  bulk.resume = options.resume;
+  const Result<Condition> condition = read_condition(options.condition);
+  if (!condition) return failed(messages, condition.error());
+  bulk.condition = *condition;
+  if (options.sibling) bulk.mode = PutMode::sibling;
+  if (options.context) {
+    Result<CausalContext> context = read_context(*options.context);
+    if (!context) return failed(messages, context.error());
+    bulk.context = std::move(*context);
+  }
+  return bulk_put_stdin(session, format, bulk, messages);
+}
+
+}  // namespace
+
+ExitCode run_put(const PutOptions& options, const ClientFlags& flags, const Messages& messages) {
+  if (const Status fine = check_files(options); !fine) return failed(messages, fine.error());
+  if (const Status fine = check_ttl("--ttl", options.ttl); !fine)
+    return failed(messages, fine.error());
+  if (options.sibling && options.context)
+    return failed(messages,
+                  Error{ErrorKind::invalid, "--sibling and --context contradict each other"});
+  if (options.context && options.condition.any())
+    return failed(messages,
+                  Error{ErrorKind::invalid, "--context is a condition by itself: none beside it"});
+  const int formats = options.null + options.json_lines + options.tsv;
+  if (formats > 1)
+    return failed(messages, Error{ErrorKind::invalid, "-0, --jsonl and --tsv exclude each other"});
+  Result<Session> session = Session::open(flags);
+  if (!session) return failed(messages, session.error());
+  if (options.files) return put_files(*session, options, messages);
+  if (formats == 1) return put_stream(*session, options, messages);
+  const Result<ExitCode> code = put_one_in_memory(*session, options, messages);
+  return code ? *code : failed(messages, code.error());
+}
+
+}  // namespace kv

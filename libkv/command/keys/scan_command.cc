@@ -1,0 +1,111 @@
+#include "libkv/command/keys/scan_command.h"
+
+#include "libkv/cli/output.h"
+#include "libkv/command/keys/shown_record.h"
+#include "libkv/command/outcome.h"
+#include "libkv/command/session.h"
+
+namespace kv {
+
+namespace {
+
+/// One value a key is all that -0 and --tsv can hold: kv-put would store siblings over each other.
+Error refuse_siblings(const msg::KeyRecord& found, const ScanOptions& options) {
+  return {ErrorKind::conflict, std::to_string(found.record.siblings.size()) + " siblings, which " +
+                                   (options.null ? "-0" : "--tsv") +
+                                   " cannot show: use --jsonl --siblings"};
+}
+
+/// The record of a key has no value if that cannot be shown. -0 has no place for such a record:
+/// there only the end of the output says that one is missing.
+Status write_record(const msg::KeyRecord& found, const ScanOptions& options, RecordWriter& writer) {
+  const BytesView key = found.key.view();
+  if (options.keys_only) return writer.write({key, {}});
+  if (options.meta) return show_meta(key, found.record, writer);
+  const ShowOptions show_options{options.siblings, false, options.json_lines && options.siblings};
+  const Status shown = show(key, found.record, show_options, writer);
+  if (shown || exit_code_of(shown.error().kind) == ExitCode::local) return shown;
+  KV_TRY(writer.write_without_value(
+      key, "\"siblings\":" + std::to_string(found.record.siblings.size())));
+  const bool has_siblings = shown.error().kind == ErrorKind::conflict;
+  return has_siblings && !options.json_lines ? fail(refuse_siblings(found, options)) : shown;
+}
+
+msg::ClientScan request_for(Session& session, const ScanOptions& options) {
+  msg::ClientScan request = session.request<msg::ClientScan>();
+  request.reverse = options.reverse;
+  request.keys_only = options.keys_only || options.count;
+  request.outlined = options.meta;
+  request.r = options.r.count;
+  request.strict = options.strict;
+  return request;
+}
+
+ExitCode print_records(KeyScan& scan, const ScanOptions& options, RecordWriter& writer,
+                       const Messages& messages) {
+  ExitCode code = ExitCode::done;
+  while (true) {
+    const auto page = scan.next();
+    if (!page) {
+      writer.miss();
+      return combine(code, tell_failure(messages, page.error()));
+    }
+    if (page->empty()) {
+      scan.warn_if_doubtful(messages);
+      return code;
+    }
+    for (const msg::KeyRecord& found : *page) {
+      const Status shown = write_record(found, options, writer);
+      if (shown) continue;
+      if (options.keys_only) writer.miss();
+      messages.say(found.key.view(), shown.error());
+      code = combine(code, exit_code_of(shown.error().kind));
+      if (exit_code_of(shown.error().kind) == ExitCode::local) return code;
+    }
+  }
+}
+
+RecordFormat format_of(const ScanOptions& options) {
+  if (options.null) return RecordFormat::nul;
+  if (options.json_lines) return RecordFormat::json_lines;
+  return options.keys_only && !options.tsv ? RecordFormat::lines : RecordFormat::tsv;
+}
+
+Status check(const ScanOptions& options) {
+  const auto usage = [](const char* what) { return fail(ErrorKind::invalid, what); };
+  const int formats = options.null + options.json_lines + options.tsv;
+  if (formats > 1) return usage("-0, --jsonl and --tsv exclude each other");
+  if (options.siblings && !options.json_lines) return usage("--siblings needs --jsonl");
+  if (options.count && (formats > 0 || options.keys_only || options.meta))
+    return usage("--count prints a number: no format, --keys or --meta");
+  if (options.meta && (options.null || options.keys_only || options.siblings))
+    return usage("--meta prints columns or --jsonl: no -0, --keys or --siblings");
+  return {};
+}
+
+ExitCode print_count(Session& session, KeyScan& scan, const Messages& messages) {
+  const auto count = count_keys(session, scan);
+  if (!count) return tell_failure(messages, count.error());
+  scan.warn_if_doubtful(messages);
+  return print(messages, std::to_string(*count) + "\n");
+}
+
+}  // namespace
+
+ExitCode run_scan(const ScanOptions& options, const ClientFlags& flags, const Messages& messages) {
+  if (const Status fine = check(options); !fine) return tell_failure(messages, fine.error());
+  Result<Session> session = Session::open(flags);
+  if (!session) return tell_failure(messages, session.error());
+  KeyScan scan(*session, options.range, request_for(*session, options), options.limit);
+  if (options.count) return print_count(*session, scan, messages);
+  Output output;
+  RecordWriter writer(output, format_of(options), options.keys_only || options.meta);
+  ExitCode code = print_records(scan, options, writer, messages);
+  // A failed write is kept, and returned by the output's own finish().
+  static_cast<void>(writer.finish());
+  if (const Status finished = output.finish(); !finished)
+    code = combine(code, tell_failure(messages, finished.error()));
+  return code;
+}
+
+}  // namespace kv

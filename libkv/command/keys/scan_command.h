@@ -1,0 +1,28 @@
+// What kv-scan does.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "libkv/cli/client_options.h"
+#include "libkv/cli/exit_code.h"
+#include "libkv/cli/message.h"
+#include "libkv/cli/program.h"
+#include "libkv/command/bulk/key_scan.h"
+
+namespace kv {
+
+struct ScanOptions {
+  ScanRange range;
+  std::optional<uint64_t> limit;
+  bool reverse = false, keys_only = false;
+  bool count = false;  ///< Print how many keys there are, alone.
+  bool meta = false;   ///< Of each key what is known about its values, in their place.
+  bool null = false, json_lines = false, tsv = false, siblings = false;
+  Replicas r;
+  bool strict = false;
+};
+
+ExitCode run_scan(const ScanOptions& options, const ClientFlags& flags, const Messages& messages);
+
+}  // namespace kv

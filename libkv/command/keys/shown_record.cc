@@ -1,0 +1,77 @@
+#include "libkv/command/keys/shown_record.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <ctime>
+
+#include "libkv/codec/context_codec.h"
+#include "libkv/model/value_outline.h"
+
+namespace kv {
+
+namespace {
+
+std::string more_members(const Sibling& sibling, const ShowOptions& options) {
+  std::string text;
+  if (options.siblings) {
+    CausalContext dot;
+    dot.see(sibling.dot);
+    std::string shown = to_string(dot);
+    // `[s1:2]`: the brackets are a context's.
+    text += "\"dot\":\"" + shown.substr(1, shown.size() - 2) + "\"";
+  }
+  if (options.meta) {
+    if (!text.empty()) text += ',';
+    text += "\"timestamp\":\"" + time_text(sibling.timestamp) + "\",\"expiry\":";
+    text += sibling.expiry ? "\"" + time_text(*sibling.expiry) + "\"" : "null";
+    text += ",\"size\":" + std::to_string(sibling.value.size());
+  }
+  return text;
+}
+
+}  // namespace
+
+std::string time_text(WallTime time) {
+  const int64_t microseconds = microseconds_of(time);
+  const std::time_t seconds = static_cast<std::time_t>(microseconds / 1'000'000);
+  std::tm parts{};
+  ::gmtime_r(&seconds, &parts);
+  char date[32];
+  std::strftime(date, sizeof date, "%Y-%m-%dT%H:%M:%S", &parts);
+  char whole[48];
+  std::snprintf(whole, sizeof whole, "%s.%06dZ", date, static_cast<int>(microseconds % 1'000'000));
+  return whole;
+}
+
+Status show(BytesView key, const Record& record, const ShowOptions& options, RecordWriter& writer) {
+  if (record.siblings.size() > 1 && !options.siblings)
+    return fail(ErrorKind::conflict, std::to_string(record.siblings.size()) +
+                                         " siblings; --siblings shows them, and a put with their "
+                                         "--context resolves them");
+  std::string context;
+  if (options.context) context = context_to_text(record.context);
+  for (const Sibling& sibling : record.siblings) {
+    KeyValue pair{key, sibling.value.view()};
+    if (options.context) pair.context = context;
+    KV_TRY(writer.write(pair, more_members(sibling, options)));
+  }
+  return {};
+}
+
+Status show_meta(BytesView key, const Record& outlined, RecordWriter& writer) {
+  std::optional<WallTime> expiry = WallTime::min();
+  for (const Sibling& sibling : outlined.siblings) {
+    // No expiry is later than any.
+    expiry = expiry && sibling.expiry ? std::max(expiry, sibling.expiry) : std::nullopt;
+  }
+  const std::string size = std::to_string(outlined_bytes(outlined));
+  const std::string siblings = std::to_string(outlined.siblings.size());
+  const std::string expires = expiry ? time_text(*expiry) : "";
+  const std::string changed = time_text(outlined.newest_timestamp());
+  return writer.write_about(
+      key, size + '\t' + (expiry ? expires : "-") + '\t' + changed + '\t' + siblings,
+      "\"size\":" + size + ",\"expiry\":" + (expiry ? '"' + expires + '"' : "null") +
+          ",\"timestamp\":\"" + changed + "\",\"siblings\":" + siblings);
+}
+
+}  // namespace kv

@@ -1,0 +1,94 @@
+#include "libkv/command/keys/update_command.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include <poll.h>
+
+#include "libkv/base/random.h"
+#include "libkv/cli/message.h"
+#include "libkv/command/answers.h"
+#include "libkv/command/filter.h"
+#include "libkv/command/keys/put_ttl.h"
+#include "libkv/command/outcome.h"
+#include "libkv/command/session.h"
+#include "libkv/model/register.h"
+
+namespace kv {
+
+namespace {
+
+/// Before another try: many who change one key at the same time would meet again and again. The
+/// pause grows with what a try takes, and doubles, up to such a part of the time that is left.
+constexpr Duration kPauseMin = 2ms;
+constexpr int kPausesLeft = 8;
+
+/// The change of what was read: only if it is still there. None: there was nothing, and is to be
+/// nothing.
+Result<std::optional<msg::ClientPut>> next_put(Session& session, const UpdateOptions& options,
+                                               const msg::GetDone& got) {
+  const bool is_there = got.answer == Answer::ok;
+  const std::optional<Version> version = version_in(got.record.context);
+  const bool is_register = got.record.kind == RecordKind::linearizable;
+  if (!is_register || (is_there && !version))
+    return fail(ErrorKind::invalid,
+                "keyspace " + session.settings().keyspace +
+                    " has no conditional puts: kv-keyspace create NAME --kind cp makes one that "
+                    "has, and kv-merge is for siblings");
+  const BytesView value = is_there ? got.record.siblings.at(0).value.view() : BytesView();
+  constexpr size_t bytes_max = limits::value_bytes_max_ceiling;
+  KV_ASSIGN(std::string changed, run_filter({options.with, {}, bytes_max}, value));
+  if (!is_there && changed.empty()) return std::nullopt;
+  msg::ClientPut put = session.request<msg::ClientPut>();
+  put.put = session.client().next_put_id();
+  put.key = SharedBytes::copy_of(options.key);
+  put.value = SharedBytes(std::move(changed));
+  put.ttl = carried_ttl(options.ttl);
+  put.condition = is_there ? ConditionKind::version : ConditionKind::absent;
+  if (is_there) put.version = *version;
+  return put;
+}
+
+Result<ExitCode> update(const UpdateOptions& options, const ClientFlags& flags,
+                        const Messages& messages) {
+  if (options.with.empty())
+    return fail(ErrorKind::invalid, "no filter: --with CMD says what changes the value");
+  KV_TRY(check_ttl("--ttl", options.ttl));
+  KV_ASSIGN(Session session, Session::open(flags));
+  const Instant deadline = session.clock().now() + session.settings().timeout;
+  Random random(session.client().next_put_id().client);
+  for (Duration pause = kPauseMin;;) {
+    const Instant begun = session.clock().now();
+    msg::ClientGet get = session.request<msg::ClientGet>();
+    get.key = SharedBytes::copy_of(options.key);
+    const msg::GetDone got = session.client().get(std::move(get));
+    const bool is_absent = got.answer == Answer::not_found && got.detail.empty();
+    if (got.answer != Answer::ok && !is_absent) return fail(error_of_read(got.answer, got.detail));
+    KV_ASSIGN(std::optional<msg::ClientPut> put, next_put(session, options, got));
+    if (!put) {
+      messages.say(printable(options.key) +
+                   ": no such key, and CMD printed nothing: nothing was stored");
+      return ExitCode::done;
+    }
+    const msg::PutDone done = session.client().put(std::move(*put));
+    if (done.answer == Answer::ok) return ExitCode::done;
+    if (done.answer != Answer::conflict) return fail(error_of_change(done.answer, done.detail));
+    const Instant now = session.clock().now();
+    if (now >= deadline)
+      return fail(ErrorKind::conflict,
+                  printable(options.key) + ": others kept changing it; nothing was stored");
+    pause = std::min(2 * std::max(pause, now - begun), (deadline - now) / kPausesLeft);
+    ::poll(nullptr, 0, static_cast<int>(random.below(static_cast<uint64_t>(pause / 1ms) + 1)));
+  }
+}
+
+}  // namespace
+
+ExitCode run_update(const UpdateOptions& options, const ClientFlags& flags,
+                    const Messages& messages) {
+  const Result<ExitCode> code = update(options, flags, messages);
+  return code ? *code : tell_failure(messages, code.error());
+}
+
+}  // namespace kv

@@ -1,0 +1,110 @@
+#include "libkv/command/status/cluster_survey.h"
+
+#include <algorithm>
+
+#include <poll.h>
+
+#include "libkv/codec/map_codec.h"
+#include "libkv/command/report_path.h"
+
+namespace kv {
+
+namespace {
+
+constexpr Duration kNoticedWithin = 2s;
+constexpr Duration kAskAgainAfter = 100ms;
+
+constexpr const char* kVerbs[] = {"cluster", "status", "roots"};
+
+std::optional<Report>& place_of(MemberSurvey& member, size_t verb) {
+  return verb == 0 ? member.cluster : verb == 1 ? member.status : member.roots;
+}
+
+/// None: denied, or a coordinator of the first release, which does not know the question.
+Result<std::optional<ClusterMap>> map_to_plan_by(Client& client, const Endpoint& endpoint,
+                                                 Duration timeout) {
+  const auto told = ask_each(client.keys(), {{endpoint, "map", Report()}}, timeout);
+  const auto kind = told[0] ? std::nullopt : std::optional(told[0].error().kind);
+  if (kind == ErrorKind::denied || kind == ErrorKind::invalid) return std::nullopt;
+  if (kind) return fail(told[0].error());
+  KV_ASSIGN(ClusterMap map, decode_map(text_at(*told[0], {"map"})));
+  return map;
+}
+
+}  // namespace
+
+Result<ClusterSurvey> survey(Client& client, Clock& clock, const SurveyOptions& options) {
+  KV_ASSIGN(Informed first, ask_first(client, clock, "ring", Report(), options.timeout));
+  ClusterSurvey found{std::move(first.report), {}, {}};
+  const size_t verbs = options.with_roots ? 3 : 2;
+  std::vector<Question> questions;
+  if (const Report* members = found.ring.find("members")) {
+    for (const Report& row : members->elements()) {
+      MemberSurvey member;
+      member.member = static_cast<MemberNumber>(number_at(row, {"member"}));
+      member.endpoint = text_at(row, {"endpoint"});
+      const std::vector<Endpoint>& named = client.endpoints();
+      member.is_named = std::find(named.begin(), named.end(), member.endpoint) != named.end();
+      for (size_t v = 0; v < verbs; ++v)
+        questions.push_back({member.endpoint, kVerbs[v], Report()});
+      found.members.push_back(std::move(member));
+    }
+  }
+  const Instant asked = clock.now();
+  const Duration timeout = std::min(options.timeout, options.member_timeout);
+  const auto answers = ask_each(client.keys(), questions, timeout);
+  found.took = clock.now() - asked;
+  for (size_t i = 0; i < answers.size(); ++i) {
+    MemberSurvey& member = found.members[i / verbs];
+    if (answers[i]) {
+      place_of(member, i % verbs) = *answers[i];
+    } else if (member.why.empty()) {
+      member.why = answers[i].error().what;
+    }
+  }
+  if (options.with_roots) {
+    KV_ASSIGN(found.map, map_to_plan_by(client, first.endpoint, timeout));
+  }
+  return found;
+}
+
+Result<ClusterSurvey> survey_once_noticed(Client& client, Clock& clock,
+                                          const SurveyOptions& options) {
+  const Instant begin = clock.now();
+  while (true) {
+    const Instant asked = clock.now();
+    Result<ClusterSurvey> found = survey(client, clock, options);
+    if (!found || asked - begin >= std::min(kNoticedWithin, options.timeout)) return found;
+    const auto& members = found->members;
+    if (std::none_of(members.begin(), members.end(),
+                     [&](const MemberSurvey& member) { return is_elsewhere(*found, member); }))
+      return found;
+    ::poll(nullptr, 0, kAskAgainAfter / 1ms);
+  }
+}
+
+std::set<Copy> refilling_copies(const ClusterSurvey& survey, bool silent) {
+  std::set<Copy> copies;
+  for (const MemberSurvey& member : survey.members) {
+    if (!member.status) continue;
+    for (const Report& copy : elements_at(*member.status, {"node", "copies_refilling"}))
+      if (silent || !flag_at(copy, {"silent"}))
+        copies.emplace(member.member, number_at(copy, {"placement"}),
+                       number_at(copy, {"partition"}));
+  }
+  return copies;
+}
+
+bool is_heard(const ClusterSurvey& survey, MemberNumber member, const char* daemon) {
+  bool runs = false;
+  for_each_view(survey, member, [&](MemberNumber, const Report& row) {
+    runs = runs || (text_at(row, {"liveness"}) == "alive" && flag_at(row, {"daemons", daemon}));
+  });
+  return runs;
+}
+
+bool is_elsewhere(const ClusterSurvey& survey, const MemberSurvey& member) {
+  return !member.status && is_heard(survey, member.member, "kv-coordinator");
+}
+
+}  // namespace kv

@@ -1,0 +1,80 @@
+// What every member of a cluster says of itself and of the others, gathered at one time: the facts
+// behind kv-status and kv-wait.
+#pragma once
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "libkv/command/ask_coordinators.h"
+#include "libkv/command/report_path.h"
+#include "libkv/ring/cluster_map.h"
+
+namespace kv {
+
+struct MemberSurvey {
+  MemberNumber member = 0;
+  std::string endpoint;           ///< Its coordinator.
+  bool is_named = false;          ///< The settings name that: requests go to it.
+  std::optional<Report> cluster;  ///< How it sees the cluster; none: it did not answer, see `why`.
+  std::optional<Report> status;   ///< What its own daemons say.
+  std::optional<Report> roots;    ///< Of its Merkle trees, where asked for.
+  std::string why;
+};
+
+struct ClusterSurvey {
+  Report ring;  ///< The map, of the first coordinator that answered: who owns what.
+  std::vector<MemberSurvey> members;  ///< A row for each member of that map, in its order.
+  Duration took{};                    ///< From the first question to the last answer.
+  /// With roots: the map itself, to plan by. It is read last, so it is no older than what the
+  /// members say. None: this client may not read it, as only admins may.
+  std::optional<ClusterMap> map = {};
+};
+
+struct SurveyOptions {
+  bool with_roots = false;
+  Duration timeout{};            ///< For the first answer.
+  Duration member_timeout = 2s;  ///< For each member's; at most `timeout`.
+};
+
+/// Errors: as ask_first(). A member that does not answer is a row.
+Result<ClusterSurvey> survey(Client& client, Clock& clock, const SurveyOptions& options);
+/// As survey(). A member that died a moment ago is still alive to the others: all are asked again
+/// until they have noticed, for two seconds at most.
+Result<ClusterSurvey> survey_once_noticed(Client& client, Clock& clock,
+                                          const SurveyOptions& options);
+
+/// Its kv-coordinator hears nothing from its kv-gossip: what it says of the others is old.
+inline bool has_old_view(const MemberSurvey& member) {
+  return member.status && flag_at(*member.status, {"gossip_lost"});
+}
+
+/// Calls visit(observer, row) for each member's row about `subject`. Old views count only if there
+/// is no other.
+template <typename Visit>
+void for_each_view(const ClusterSurvey& survey, MemberNumber subject, Visit visit) {
+  const bool any_is_new = std::ranges::any_of(survey.members, [](const MemberSurvey& member) {
+    return member.cluster && !has_old_view(member);
+  });
+  for (const MemberSurvey& observer : survey.members) {
+    if (!observer.cluster || (any_is_new && has_old_view(observer))) continue;
+    for (const Report& row : elements_at(*observer.cluster, {"members"}))
+      if (number_at(row, {"member"}) == subject) visit(observer.member, row);
+  }
+}
+
+/// A member, a placement and a partition.
+using Copy = std::tuple<uint64_t, uint64_t, uint64_t>;
+/// Returns the copies that have lost something, and get it from the others; with `silent` also
+/// those that have it again, and take part in no round for linearizable keys yet.
+std::set<Copy> refilling_copies(const ClusterSurvey& survey, bool silent);
+
+/// Returns true if anybody hears that the member runs this daemon.
+bool is_heard(const ClusterSurvey& survey, MemberNumber member, const char* daemon);
+/// It does not answer where the map says, and yet others hear that its kv-coordinator runs.
+bool is_elsewhere(const ClusterSurvey& survey, const MemberSurvey& member);
+
+}  // namespace kv

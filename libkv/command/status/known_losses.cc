@@ -1,0 +1,134 @@
+#include "libkv/command/status/known_losses.h"
+
+#include <algorithm>
+
+#include "libkv/command/report_path.h"
+
+namespace kv {
+
+namespace {
+
+/// Returns the names of the keyspaces that use one of these partitions.
+std::set<std::string> keyspaces_using(const Report& ring, const std::set<PartitionKey>& keys) {
+  std::set<std::string> names;
+  for (const Report& keyspace : elements_at(ring, {"keyspaces"})) {
+    const auto placement = static_cast<PlacementId>(number_at(keyspace, {"placement"}));
+    const auto first = keys.lower_bound({placement, 0});
+    if (first != keys.end() && first->placement == placement)
+      names.insert(text_at(keyspace, {"name"}));
+  }
+  return names;
+}
+
+std::string where_text(const std::set<PartitionKey>& keys, const std::set<std::string>& keyspaces) {
+  std::set<uint64_t> numbers;
+  for (const PartitionKey& key : keys) numbers.insert(key.partition);
+  std::string text = (numbers.size() == 1 ? "partition " : "partitions ") +
+                     partitions_text({numbers.begin(), numbers.end()});
+  const char* separator = " of keyspace ";
+  for (const std::string& name : keyspaces) text += std::exchange(separator, ", ") + name;
+  return text;
+}
+
+struct RowCopies {
+  size_t slots = 0, refilling = 0, dead = 0;
+  std::set<MemberNumber> holders;
+};
+
+RowCopies count_copies(const Report& row, const PartitionKey& key, const std::set<Copy>& refilling,
+                       const std::set<uint64_t>& dead) {
+  RowCopies copies;
+  for (const Report& slot : elements_at(row, {"slots"})) {
+    const uint64_t owner = number_at(slot, {"owner"});
+    ++copies.slots;
+    if (dead.contains(owner)) {
+      ++copies.dead;
+      continue;
+    }
+    copies.holders.insert(static_cast<MemberNumber>(owner));
+    copies.refilling += refilling.count({owner, key.placement, key.partition});
+  }
+  return copies;
+}
+
+/// Returns the cp and strict keyspaces in which the refilling copies form a write quorum. This must
+/// agree with AntiEntropy::has_whole_sources().
+std::set<std::string> keyspaces_with_lost_quorum(const Report& ring, PlacementId placement,
+                                                 const RowCopies& copies) {
+  std::set<std::string> names;
+  // With a dead member, the admin has agreed already that what is left counts.
+  if (copies.dead > 0 || copies.refilling == 0) return names;
+  for (const Report& keyspace : elements_at(ring, {"keyspaces"})) {
+    if (number_at(keyspace, {"placement"}) != placement) continue;
+    const bool is_cp = text_at(keyspace, {"kind"}) == "cp";
+    const Report* strict = keyspace.find("strict");
+    const Report* rising = keyspace.find("now");
+    const uint64_t w = is_cp ? copies.slots / 2 + 1 : number_at(rising ? *rising : keyspace, {"w"});
+    const bool promises = is_cp || (strict != nullptr && strict->as_boolean().value_or(false));
+    if (promises && copies.refilling >= w) names.insert(text_at(keyspace, {"name"}));
+  }
+  return names;
+}
+
+}  // namespace
+
+KnownLosses known_losses(const ClusterSurvey& survey) {
+  KnownLosses losses;
+  const std::set<Copy> refilling = refilling_copies(survey, false);
+  if (refilling.empty()) return losses;
+  std::set<uint64_t> dead;
+  for (const Report& member : elements_at(survey.ring, {"members"}))
+    if (text_at(member, {"state"}) == "dead") dead.insert(number_at(member, {"member"}));
+  for (const Report& placement : elements_at(survey.ring, {"placements"})) {
+    const auto id = static_cast<PlacementId>(number_at(placement, {"placement"}));
+    if (keyspaces_using(survey.ring, {{id, 0}}).empty()) continue;
+    for (const Report& row : elements_at(placement, {"rows"})) {
+      const PartitionKey key{id, static_cast<PartitionId>(number_at(row, {"partition"}))};
+      const RowCopies copies = count_copies(row, key, refilling, dead);
+      const bool has_none = copies.refilling > 0 && copies.refilling + copies.dead == copies.slots;
+      std::set<std::string> harmed = keyspaces_with_lost_quorum(survey.ring, id, copies);
+      if (!has_none && harmed.empty()) continue;
+      (has_none ? losses.all_copies : losses.quorum).insert(key);
+      if (!has_none) losses.quorum_keyspaces.merge(harmed);
+      losses.holders.insert(copies.holders.begin(), copies.holders.end());
+    }
+  }
+  return losses;
+}
+
+std::vector<std::string> describe(const KnownLosses& losses, const ClusterSurvey& survey) {
+  std::vector<std::string> texts;
+  if (!losses.all_copies.empty())
+    texts.push_back("no whole copy is left of " +
+                    where_text(losses.all_copies, keyspaces_using(survey.ring, losses.all_copies)));
+  if (!losses.quorum.empty())
+    texts.push_back("a write quorum has lost data in " +
+                    where_text(losses.quorum, losses.quorum_keyspaces));
+  return texts;
+}
+
+std::set<Copy> unjudged_copies(const ClusterSurvey& survey) {
+  std::set<Copy> copies;
+  for (const MemberSurvey& member : survey.members) {
+    const Report* judged =
+        member.status ? find_at(*member.status, {"node", "start_judged"}) : nullptr;
+    if (judged == nullptr || judged->as_boolean().value_or(true)) continue;
+    for (const Report& placement : elements_at(survey.ring, {"placements"}))
+      for (const Report& row : elements_at(placement, {"rows"}))
+        for (const Report& slot : elements_at(row, {"slots"}))
+          if (number_at(slot, {"owner"}) == member.member)
+            copies.emplace(member.member, number_at(placement, {"placement"}),
+                           number_at(row, {"partition"}));
+  }
+  return copies;
+}
+
+std::string partitions_text(const std::vector<uint64_t>& partitions) {
+  constexpr size_t kShownMax = 20;
+  std::string text;
+  for (size_t i = 0; i < std::min(partitions.size(), kShownMax); ++i)
+    text += (i == 0 ? "" : ", ") + std::to_string(partitions[i]);
+  return partitions.size() > kShownMax ? text + ", …" : text;
+}
+
+}  // namespace kv

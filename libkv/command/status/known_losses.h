@@ -1,0 +1,36 @@
+// Finds, in a survey, the partitions whose refill cannot end until an admin accepts a loss, and the
+// members whose start has no verdict. Pure.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "libkv/command/status/cluster_survey.h"
+
+namespace kv {
+
+struct KnownLosses {
+  /// Every copy has lost data, or is an old one.
+  std::set<PartitionKey> all_copies;
+  /// So many copies have lost data that they form a write quorum of a cp or strict keyspace.
+  std::set<PartitionKey> quorum;
+  /// The names of those keyspaces.
+  std::set<std::string> quorum_keyspaces;
+  /// The members that hold these partitions and are not dead.
+  std::set<MemberNumber> holders;
+
+  bool empty() const { return all_copies.empty() && quorum.empty(); }
+};
+KnownLosses known_losses(const ClusterSurvey& survey);
+
+/// One sentence for each kind of loss, with its partitions and keyspaces.
+std::vector<std::string> describe(const KnownLosses& losses, const ClusterSurvey& survey);
+
+/// Returns every copy of the members whose kv-node has no verdict on its start.
+std::set<Copy> unjudged_copies(const ClusterSurvey& survey);
+
+/// `2, 5, 7`; a long list is cut.
+std::string partitions_text(const std::vector<uint64_t>& partitions);
+
+}  // namespace kv

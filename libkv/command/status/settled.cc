@@ -1,0 +1,215 @@
+#include "libkv/command/status/settled.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+
+#include "libkv/command/report_path.h"
+#include "libkv/command/status/cluster_status.h"
+#include "libkv/command/status/known_losses.h"
+#include "libkv/ring/ring_moves.h"
+
+namespace kv {
+
+namespace {
+
+std::string member_text(MemberNumber member) {
+  return "member " + std::to_string(member);
+}
+
+std::string seen_by(MemberNumber member, const std::string& subject, const std::string& state) {
+  return subject + state + " to " + member_text(member);
+}
+
+void missing_of_member(const MemberSurvey& member, std::vector<std::string>* missing) {
+  if (!member.cluster || !member.status) {
+    missing->push_back(member_text(member.member) + " does not answer: " + member.why);
+    return;
+  }
+  for (const char* place : {"node", "gossip", "repair"}) {
+    const Report* told = member.status->find(place);
+    if (told == nullptr || told->find("error") != nullptr)
+      missing->push_back(member_text(member.member) + "'s kv-" + place + " does not answer");
+  }
+  const Report* judged = find_at(*member.status, {"node", "start_judged"});
+  if (judged != nullptr && !judged->as_boolean().value_or(true))
+    missing->push_back(member_text(member.member) +
+                       "'s kv-node has not yet heard from the voters about its start");
+  const Report* may_vote = find_at(*member.status, {"gossip", "start_judged"});
+  if (may_vote != nullptr && !may_vote->as_boolean().value_or(true))
+    missing->push_back(member_text(member.member) +
+                       "'s kv-gossip has not yet heard from the voters about its start");
+  for (const Report& row : member.cluster->find("members")->elements()) {
+    const std::string subject = "member " + shown_at(row, {"member"});
+    const std::string liveness = text_at(row, {"liveness"});
+    if (liveness != "alive") {
+      missing->push_back(seen_by(member.member, subject, " is " + liveness));
+      continue;
+    }
+    const Report* daemons = row.find("daemons");
+    if (daemons == nullptr) continue;
+    for (const auto& [daemon, up] : daemons->members())
+      if (!up.as_boolean().value_or(false))
+        missing->push_back(seen_by(member.member, subject, "'s " + daemon + " is down"));
+  }
+}
+
+void owed_by_member(const MemberSurvey& member, std::vector<std::string>* missing) {
+  if (!member.status) return;
+  const std::pair<const char*, const char*> counted[] = {
+      {"hints", "hints"},
+      {"owed", "owed repairs"},
+      {"refilling", "partitions refilling"},
+      {"trees_building", "trees being built"},
+      {"trees_unreadable", "partitions that cannot be read"}};
+  for (const auto& [name, what] : counted) {
+    const uint64_t count = number_at(*member.status, {"node", name});
+    if (count != 0)
+      missing->push_back(member_text(member.member) + " has " + std::to_string(count) + " " + what);
+  }
+}
+
+using RootKey = std::pair<uint64_t, uint64_t>;  // placement, partition
+using RootsOfMember = std::map<RootKey, uint64_t>;
+
+// The verb's answer is under its own name, beside who answered.
+RootsOfMember roots_of(const MemberSurvey& member) {
+  RootsOfMember roots;
+  const Report* told = member.roots ? member.roots->find("roots") : nullptr;
+  if (told == nullptr) return roots;
+  for (const Report& root : told->elements())
+    roots[{number_at(root, {"placement"}), number_at(root, {"partition"})}] =
+        number_at(root, {"root"});
+  return roots;
+}
+
+struct RootCounts {
+  size_t unknown = 0, differing = 0;
+};
+
+void compare(const std::map<MemberNumber, RootsOfMember>& all, const RootKey& key,
+             const Report& slots, RootCounts* counts) {
+  std::optional<uint64_t> first;
+  bool unknown = false;
+  bool differs = false;
+  for (const Report& slot : slots.elements()) {
+    const auto owner = all.find(static_cast<MemberNumber>(number_at(slot, {"owner"})));
+    const auto root =
+        owner == all.end() ? RootsOfMember::const_iterator() : owner->second.find(key);
+    if (owner == all.end() || root == owner->second.end()) {
+      unknown = true;
+      continue;
+    }
+    if (!first) first = root->second;
+    differs |= *first != root->second;
+  }
+  counts->unknown += unknown ? 1 : 0;
+  counts->differing += differs ? 1 : 0;
+}
+
+/// New copies begin beside the old ones (a raised N), and are then spread by moves.
+bool can_be_spread(const Report& slots, size_t members) {
+  std::set<uint64_t> owners;
+  for (const Report& slot : slots.elements()) owners.insert(number_at(slot, {"owner"}));
+  return owners.size() < std::min(slots.elements().size(), members);
+}
+
+void moves_in(const Report& ring, std::vector<std::string>* missing) {
+  uint64_t moving = 0, leaving = 0, doubled = 0;
+  const std::vector<Report>& members = ring.find("members")->elements();
+  const auto serving =
+      static_cast<size_t>(std::count_if(members.begin(), members.end(), [](const Report& member) {
+        return text_at(member, {"state"}, "active") == "active";
+      }));
+  for (const Report& placement : ring.find("placements")->elements()) {
+    for (const Report& row : placement.find("rows")->elements()) {
+      doubled += can_be_spread(*row.find("slots"), serving) ? 1 : 0;
+      for (const Report& slot : row.find("slots")->elements())
+        moving += slot.find("successor") != nullptr ? 1 : 0;
+      const Report* leavers = row.find("leaving");
+      leaving += leavers != nullptr ? leavers->elements().size() : 0;
+    }
+  }
+  if (moving != 0) missing->push_back(std::to_string(moving) + " copies of partitions move");
+  if (doubled != 0)
+    missing->push_back(std::to_string(doubled) + " partitions have two copies on one member");
+  if (leaving != 0)
+    missing->push_back(std::to_string(leaving) + " stand-ins have not handed on their hints");
+  for (const Report& member : members) {
+    const std::string state = text_at(member, {"state"}, "active");
+    if (state == "leaving" || state == "dead")
+      missing->push_back("member " + shown_at(member, {"member"}) + " is " + state +
+                         " and still listed");
+  }
+}
+
+/// Moves that have not begun: the members' states, weights or labels ask for them.
+void moves_to_come(const ClusterMap& map, std::vector<std::string>* missing) {
+  if (is_at_rest(map)) return;
+  const Result<MovePlan> plan = plan_moves(map);
+  size_t to_come = plan ? plan->slots_moved : 0;
+  for (const auto& [member, begun] : copies_begun(map)) to_come -= std::min(to_come, begun);
+  if (to_come != 0)
+    missing->push_back(std::to_string(to_come) + " copies of partitions are still to move");
+  if (map.moves_paused) missing->emplace_back("moves are paused: kv-member resume");
+  if (missing->empty()) missing->emplace_back("the partitions are still to be put in order");
+}
+
+/// Each kv-repair has compared all its partitions in that time, and mended what differed.
+bool was_proven_equal(const ClusterSurvey& survey, Duration within) {
+  return std::all_of(
+      survey.members.begin(), survey.members.end(), [within](const MemberSurvey& member) {
+        const Report* repair = member.status ? member.status->find("repair") : nullptr;
+        const Report* since =
+            repair != nullptr ? repair->find("seconds_since_proven_equal") : nullptr;
+        if (since == nullptr || since->is_null()) return false;
+        return number_at(*repair, {"partitions_proven"}) >=
+                   number_at(*repair, {"partitions_to_prove"}) &&
+               since->as_real().value_or(1e9) <= seconds_of(within);
+      });
+}
+
+}  // namespace
+
+std::vector<std::string> missing_for_ready(const ClusterSurvey& survey) {
+  std::vector<std::string> missing;
+  if (const std::string why = text_at(survey.ring, {"displaced"}); !why.empty())
+    missing.push_back(why);
+  for (const MemberSurvey& member : survey.members) missing_of_member(member, &missing);
+  // What members say differently that are all there: epochs above all.
+  if (missing.empty()) missing = disagreements(survey);
+  return missing;
+}
+
+std::vector<std::string> missing_for_settled(const ClusterSurvey& survey, Duration waited) {
+  std::vector<std::string> missing = missing_for_ready(survey);
+  for (const std::string& loss : describe(known_losses(survey), survey))
+    missing.push_back(loss + ": see kv-member accept-loss");
+  for (const Report& keyspace : elements_at(survey.ring, {"keyspaces"}))
+    if (keyspace.find("now") != nullptr)
+      missing.push_back("N of keyspace " + text_at(keyspace, {"name"}) + " is still rising to " +
+                        shown_at(keyspace, {"n"}));
+  std::map<MemberNumber, RootsOfMember> roots;
+  for (const MemberSurvey& member : survey.members) {
+    owed_by_member(member, &missing);
+    roots[member.member] = roots_of(member);
+  }
+  RootCounts counts;
+  const Report* placements = survey.ring.find("placements");
+  if (placements == nullptr) return missing;
+  moves_in(survey.ring, &missing);
+  if (survey.map) moves_to_come(*survey.map, &missing);
+  for (const Report& placement : placements->elements())
+    for (const Report& row : placement.find("rows")->elements())
+      compare(roots, {number_at(placement, {"placement"}), number_at(row, {"partition"})},
+              *row.find("slots"), &counts);
+  if (counts.unknown != 0)
+    missing.push_back(std::to_string(counts.unknown) +
+                      " partitions have copies without a tree yet");
+  if (counts.differing != 0 && !was_proven_equal(survey, waited))
+    missing.push_back(std::to_string(counts.differing) + " partitions have copies that differ");
+  return missing;
+}
+
+}  // namespace kv

@@ -1,0 +1,25 @@
+// What a cluster still lacks of being ready, or settled: the conditions of kv-wait. Pure.
+//
+//   ready    every member answers, all four daemons of each run, the voters have judged each
+//            kv-node's start (a strict read does not count on it before), every member sees every
+//            member alive, and all are at one epoch. A put with W = N then succeeds, whoever is
+//            asked.
+//   settled  ready; nothing moves or is to move, paused or not, and nobody leaves; no hints, no
+//            owed repairs, nothing refilling, every tree built, and all copies are equal: by the
+//            root hashes of each partition, or, while clients write, as all were found equal since
+//            the wait began.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "libkv/command/status/cluster_survey.h"
+
+namespace kv {
+
+/// One phrase for each thing that is missing; empty: ready.
+std::vector<std::string> missing_for_ready(const ClusterSurvey& survey);
+/// The same for settled. `waited`: until the survey began. REQUIRES: it was made with roots.
+std::vector<std::string> missing_for_settled(const ClusterSurvey& survey, Duration waited = {});
+
+}  // namespace kv

@@ -1,0 +1,141 @@
+#include "libkv/command/status/top_command.h"
+
+#include <cstdio>
+#include <utility>
+
+#include <poll.h>
+#include <unistd.h>
+
+#include "libkv/cli/output.h"
+#include "libkv/cli/units.h"
+#include "libkv/command/outcome.h"
+#include "libkv/command/report_path.h"
+#include "libkv/command/session.h"
+#include "libkv/command/text_table.h"
+
+namespace kv {
+
+namespace {
+
+constexpr const char* kToTopOfScreen = "\x1b[H\x1b[J";
+
+/// Counters of a member's status, and what their rates are called.
+struct Counter {
+  const char* name;
+  const char* daemon;
+  const char* counter;
+};
+constexpr Counter kCounters[] = {{"gets", "coordinator", "gets"},
+                                 {"puts", "coordinator", "puts"},
+                                 {"scans", "coordinator", "scans"},
+                                 {"stalls", "node", "write_stalls"}};
+
+std::string rate_text(const Report& row, const char* name) {
+  const Report* rate = row.find(name);
+  if (rate == nullptr || rate->is_null()) return "-";
+  char text[32];
+  std::snprintf(text, sizeof(text), "%.0f", rate->as_real().value_or(0));
+  return text;
+}
+
+std::string latency_text(const Report& row, const char* name) {
+  const uint64_t microseconds = number_at(row, {name});
+  if (microseconds == 0) return "-";
+  char text[32];
+  std::snprintf(text, sizeof(text), "%.1fms", static_cast<double>(microseconds) / 1000);
+  return text;
+}
+
+void pause_until(Instant next, Clock& clock) {
+  const Duration pause = std::max<Duration>(next - clock.now(), 1ms);
+  ::poll(nullptr, 0, static_cast<int>(pause / 1ms));
+}
+
+}  // namespace
+
+Report TopTable::look(const ClusterSurvey& survey, Instant now) {
+  Report members = Report::array();
+  for (const MemberSurvey& member : survey.members) {
+    Report row = Report::object().set("member", member.member).set("answers", !!member.status);
+    const Report none = Report::object();
+    const Report& status = member.status ? *member.status : none;
+    const auto [looked, is_first] = looked_at_.try_emplace(member.member, now);
+    const double seconds = seconds_of(now - looked->second);
+    if (member.status) looked->second = now;
+    for (const Counter& counter : kCounters) {
+      Report rate;
+      const ReportPath at = {counter.daemon, counter.counter};
+      if (find_at(status, at) != nullptr) {
+        const uint64_t count = number_at(status, at);
+        const auto [last, is_new] = counts_.try_emplace({member.member, counter.name}, count);
+        if (!is_new && count >= last->second && seconds > 0)
+          rate = static_cast<double>(count - last->second) / seconds;
+        last->second = count;
+      }
+      row.set(std::string(counter.name) + "_per_second", std::move(rate));
+    }
+    // 0: there were too few requests to tell.
+    for (const char* name : {"get_us_p50", "get_us_p99", "put_us_p50", "put_us_p99"})
+      row.set(name, number_at(status, {"coordinator", name}) == 0
+                        ? Report()
+                        : copy_at(status, {"coordinator", name}));
+    row.set("operations", copy_at(status, {"coordinator", "operations"}));
+    for (const char* name : {"hints", "owed", "refilling", "keys", "disk_bytes"})
+      row.set(name, copy_at(status, {"node", name}));
+    members.append(std::move(row));
+  }
+  return members;
+}
+
+std::string top_text(const Report& members) {
+  TextTable table({"MEMBER", "GETS/S", "P50", "P99", "PUTS/S", "P50", "P99", "SCANS/S", "OPEN",
+                   "STALLS/S", "HINTS", "OWED", "REFILLING", "KEYS", "DISK"});
+  for (const Report& row : members.elements()) {
+    const Report* disk = row.find("disk_bytes");
+    table.add({shown_at(row, {"member"}), rate_text(row, "gets_per_second"),
+               latency_text(row, "get_us_p50"), latency_text(row, "get_us_p99"),
+               rate_text(row, "puts_per_second"), latency_text(row, "put_us_p50"),
+               latency_text(row, "put_us_p99"), rate_text(row, "scans_per_second"),
+               shown_at(row, {"operations"}), rate_text(row, "stalls_per_second"),
+               shown_at(row, {"hints"}), shown_at(row, {"owed"}), shown_at(row, {"refilling"}),
+               shown_at(row, {"keys"}),
+               disk != nullptr && disk->as_unsigned() ? size_text(*disk->as_unsigned()) : "-"});
+  }
+  return table.text();
+}
+
+ExitCode run_top(const TopOptions& options, const ClientFlags& flags, const Messages& messages) {
+  if (options.count == 0u)
+    return tell_failure(messages, {ErrorKind::invalid, "--count must be at least 1"});
+  auto session = Session::open(flags);
+  if (!session) return tell_failure(messages, session.error());
+  const bool is_screen = ::isatty(STDOUT_FILENO) != 0 && !options.json;
+  TopTable table;
+  Output output;
+  for (uint64_t looks = 0;; ++looks) {
+    const Instant next = session->clock().now() + options.interval;
+    const auto found =
+        survey(session->client(), session->clock(), {.timeout = session->settings().timeout});
+    if (!found) {
+      // One that has begun goes on: a cluster that is in trouble is what is watched.
+      const ExitCode code = tell_failure(messages, found.error());
+      if (looks == 0 || looks == options.count) return code;
+      pause_until(next, session->clock());
+      continue;
+    }
+    const Report members = table.look(*found, session->clock().now());
+    // The first look has no rates yet.
+    if (looks > 0) {
+      const std::string text = options.json ? json_line(members) : top_text(members);
+      static_cast<void>(output.write((is_screen ? kToTopOfScreen : "") + text));
+      if (const Status shown = output.flush(); !shown) return tell_failure(messages, shown.error());
+    }
+    if (looks > 0 && looks == options.count) {
+      const Status finished = output.finish();
+      return finished ? ExitCode::done : tell_failure(messages, finished.error());
+    }
+    pause_until(next, session->clock());
+  }
+}
+
+}  // namespace kv

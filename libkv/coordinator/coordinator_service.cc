@@ -1,0 +1,782 @@
+#include "libkv/coordinator/coordinator_service.h"
+
+#include <algorithm>
+#include <type_traits>
+#include <vector>
+
+#include "libkv/base/planted.h"
+
+namespace kv {
+
+namespace {
+
+// Else one put of the largest value would be refused for ever.
+static_assert(limits::operations_bytes_max >= 2 * limits::value_bytes_max_ceiling);
+
+/// Between looks at which kv-nodes' clocks are to be asked for.
+constexpr Duration kClockInterval = 1s;
+/// A client that waits for a transfer is told so this often.
+constexpr Duration kUnderwayInterval = 500ms;
+
+/// What a request makes its operation hold.
+size_t bytes_of(const msg::ClientPut& request) {
+  return request.key.size() + request.value.size();
+}
+size_t bytes_of(const msg::ClientGet& request) {
+  return request.key.size();
+}
+size_t bytes_of(const RegisterRequest& request) {
+  return request.key.size() + (request.change ? request.change->value.size() : 0);
+}
+size_t bytes_of(const RegisterKey& key) {
+  return key.key.size();
+}
+size_t bytes_of(const msg::ClientScan& request) {
+  return request.from.size() + request.to.size();
+}
+
+/// What an answer adds to it.
+template <typename Answered>
+size_t bytes_of_answer(const Answered& answered) {
+  if constexpr (requires { answered.record; }) return answered.record.value_bytes();
+  if constexpr (requires { answered.records; }) {
+    size_t bytes = 0;
+    for (const msg::KeyRecord& each : answered.records) {
+      bytes += each.key.size() + each.record.value_bytes();
+    }
+    return bytes;
+  }
+  return 0;
+}
+
+}  // namespace
+
+CoordinatorService::CoordinatorService(Environment& environment, Transport& transport,
+                                       const MemberInfo& self, const CoordinatorSettings& settings)
+    : environment_(environment),
+      transport_(transport),
+      self_(self),
+      settings_(settings),
+      outbox_(transport),
+      watch_(environment, DaemonKind::coordinator, self, nullptr, transport, outbox_),
+      routing_(self.number, settings.routing),
+      admin_(environment, transport, self, watch_, outbox_),
+      handover_(self.number, environment.entropy(), transport, watch_, outbox_),
+      // A number of an earlier run of this coordinator must not meet one of this run.
+      next_operation_(1 + (environment.entropy() & 0xffff'ffff) * 256) {}
+
+/// Takes the messages of one frame.
+struct CoordinatorService::Receiver {
+  CoordinatorService& service;
+  PeerId from;
+  Instant now;
+
+  void on(msg::ClientPut&& request) const { service.begin_put(from, std::move(request), now); }
+  void on(msg::ClientGet&& request) const { service.begin_get(from, std::move(request), now); }
+  void on(msg::ClientScan&& request) const { service.begin_scan(from, std::move(request), now); }
+  void on(msg::MintMade&& answer) const { service.route(std::move(answer), now); }
+  void on(msg::MintDurable&& answer) const { service.route(answer, now); }
+  void on(msg::Merged&& answer) const { service.route(std::move(answer), now); }
+  void on(msg::ReadDone&& answer) const { service.route(std::move(answer), now); }
+  void on(msg::PutFound&& answer) const { service.route(std::move(answer), now); }
+  void on(msg::RegisterTold&& answer) const { service.route(std::move(answer), now); }
+  void on(msg::ScanPageDone&& answer) const { service.route(std::move(answer), now); }
+  void on(msg::Done&& answer) const { service.route(std::move(answer), now); }
+  void on(msg::ViewTold&& told) const {
+    const bool has_changed = service.watch_.on_view_told(told, now);
+    service.wall_ = service.watch_.clock().wall();
+    if (has_changed) service.on_view(now);
+  }
+  void on(msg::Hello&& hello) const {
+    service.outbox_.add(
+        from, service.watch_.identity().introduce(hello.id, 0, service.watch_.view().epoch()));
+  }
+  void on(msg::HelloDone&& told) const { service.routing_.hear_clock(told.member, told.now, now); }
+  void on(msg::Ask&& ask) const {
+    if (ask.verb == "coordinator") {
+      service.outbox_.add(from, msg::Told{ask.id, Answer::ok, "", service.status()});
+    } else {
+      service.admin_.on_ask(from, ask, service.status(), now);
+    }
+  }
+  void on_malformed(const Malformed& request) const {
+    refuse_malformed(request, from, service.outbox_);
+  }
+  void on(msg::Told&& told) const { service.admin_.on_told(std::move(told), now); }
+  /// Other coordinators answer what was handed to them.
+  void on(msg::PutDone&& done) const { pass_on(service.handover_.on_reply(std::move(done))); }
+  void on(msg::GetDone&& done) const { pass_on(service.handover_.on_reply(std::move(done))); }
+  void pass_on(const std::optional<RegisterHandover::Told>& told) const {
+    if (told) service.reply(told->first, told->second);
+  }
+  void on(msg::Proposed&& proposed) const { service.admin_.on_proposed(proposed, now); }
+};
+
+/// Takes what a client may send who has come by a key of its own. All else is passed over: answers
+/// and maps come from members.
+struct CoordinatorService::ClientReceiver {
+  Receiver receiver;
+  const ClientAccess* access;  // Null: it has been taken away.
+
+  bool may(ClientRole role) const { return access != nullptr && access->role >= role; }
+  bool may(ClientRole role, const std::string& keyspace) const {
+    if (!may(role)) return false;
+    const auto& allowed = access->keyspaces;
+    return allowed.empty() || std::find(allowed.begin(), allowed.end(), keyspace) != allowed.end();
+  }
+  std::string why() const {
+    if (access == nullptr) return "this client's key is no longer known";
+    return "client " + access->name + " may not do this here";
+  }
+  template <typename Reply, typename Request>
+  void take(Request&& request, ClientRole role) {
+    if (may(role, request.keyspace)) return receiver.on(std::forward<Request>(request));
+    receiver.service.refuse<Reply>(receiver.from, request.id, Answer::denied, why());
+  }
+
+  void on(msg::ClientPut&& request) { take<msg::PutDone>(std::move(request), ClientRole::write); }
+  void on(msg::ClientGet&& request) { take<msg::GetDone>(std::move(request), ClientRole::read); }
+  void on(msg::ClientScan&& request) { take<msg::ScanDone>(std::move(request), ClientRole::read); }
+  void on(msg::Hello&& hello) { receiver.on(std::move(hello)); }
+  void on_malformed(const Malformed& request) const { receiver.on_malformed(request); }
+  void on(msg::Ask&& ask) {
+    static constexpr std::string_view kHarmless[] = {"coordinator", "cluster", "status", "ring",
+                                                     "keyspaces",   "roots",   "proofs"};
+    const bool is_harmless =
+        std::find(std::begin(kHarmless), std::end(kHarmless), ask.verb) != std::end(kHarmless);
+    if (may(is_harmless ? ClientRole::read : ClientRole::admin)) return receiver.on(std::move(ask));
+    receiver.service.outbox_.add(receiver.from, msg::Told{ask.id, Answer::denied, why(), {}});
+  }
+};
+
+bool CoordinatorService::knows(BytesView key) const {
+  return watch_.map() && watch_.map()->client(std::string(key)) != nullptr;
+}
+
+// The turn may have stood still since it began, and neither a put's time nor a kv-node's clock may
+// be judged by an earlier moment.
+void CoordinatorService::on_frame(PeerId from, Frame frame, Instant) {
+  const Instant now = environment_.clock.now();
+  wall_ = watch_.clock().wall();
+  const Receiver receiver{*this, from, now};
+  // Judged for each frame: what was taken away holds for connections that stand, too.
+  if (const std::string key = transport_.key_of(from); !key.empty()) {
+    const ClientAccess* access = watch_.map() ? watch_.map()->client(key) : nullptr;
+    static_cast<void>(dispatch(
+        frame, watch_.cluster(), environment_.log, &frames_, [](const FrameHead&) { return true; },
+        ClientReceiver{receiver, access}));
+    return;
+  }
+  watch_.want(dispatch(from, frame, now, watch_.identity(), watch_.cluster(), environment_.log,
+                       &frames_, receiver));
+}
+
+template <typename Reply>
+void CoordinatorService::refuse(PeerId client, msg::RequestId id, Answer answer,
+                                std::string detail) {
+  ++counters_.answers_refused;
+  Reply reply;
+  reply.id = id;
+  reply.answer = answer;
+  reply.detail = std::move(detail);
+  reply.epoch = watch_.view().epoch();
+  outbox_.add(client, reply);
+}
+
+template <typename Request>
+bool CoordinatorService::admit(const Request& request, PeerId client, const Keyspace** keyspace) {
+  using Refusal = std::conditional_t<
+      std::is_same_v<Request, msg::ClientPut>, msg::PutDone,
+      std::conditional_t<std::is_same_v<Request, msg::ClientGet>, msg::GetDone, msg::ScanDone>>;
+  const auto no = [&](Answer answer, std::string detail) {
+    refuse<Refusal>(client, request.id, answer, std::move(detail));
+    return false;
+  };
+  if (takes_no_more_) return no(Answer::busy, "this coordinator is stopping");
+  if (!watch_.map()) return no(Answer::no_map, "this coordinator has no cluster map yet");
+  // Nobody tells a member that has gone who is up.
+  const MemberInfo* self = watch_.map()->member(self_.number);
+  if (self == nullptr || (self->state == MemberState::dead && !KV_PLANTED(count_the_dead)))
+    return no(Answer::no_map,
+              "member " + std::to_string(self_.number) + " is not in the cluster any more");
+  if (watch_.identity().is_displaced())
+    return no(Answer::no_map, watch_.identity().why_displaced(environment_.clock.now()));
+  if (watch_.clock().is_pending())
+    return no(Answer::busy, "this member has just started, and waits for the others' clocks");
+  const size_t open = operations() + in_rounds_ + handover_.open();
+  if (open >= settings_.operations_max) {
+    ++counters_.busy;
+    return no(Answer::busy, std::to_string(open) + " operations are in flight");
+  }
+  if (operations_bytes() + bytes_of(request) > settings_.operations_bytes_max) {
+    ++counters_.busy;
+    return no(Answer::busy, std::to_string(operations_bytes()) + " bytes are in flight");
+  }
+  *keyspace = watch_.map()->keyspace(request.keyspace);
+  if (*keyspace == nullptr) return no(Answer::not_found, "no keyspace " + request.keyspace);
+  return true;
+}
+
+void CoordinatorService::begin_put(PeerId client, msg::ClientPut&& request, Instant now) {
+  ++counters_.puts;
+  const Keyspace* keyspace = nullptr;
+  if (!admit(request, client, &keyspace)) return;
+  const auto no = [&](std::string detail) {
+    refuse<msg::PutDone>(client, request.id, Answer::invalid, std::move(detail));
+  };
+  if (request.key.empty()) return no("a key must not be empty");
+  if (request.key.size() > limits::key_bytes_max)
+    return no("a key of " + std::to_string(request.key.size()) + " bytes is over the limit of " +
+              std::to_string(limits::key_bytes_max));
+  if (request.value.size() > settings_.value_bytes_max)
+    return no("a value of " + std::to_string(request.value.size()) +
+              " bytes is over the limit of " + std::to_string(settings_.value_bytes_max) +
+              " (value_bytes_max)");
+  if (request.clock != 0 && request.clock == settings_.clock) {
+    // It may have lain in the socket, or been on its way, while its client turned elsewhere.
+    const Duration left = request.until - now.time_since_epoch();
+    if (left <= Duration::zero() && !KV_PLANTED(begin_late_puts))
+      return refuse<msg::PutDone>(client, request.id, Answer::late, "its time was over");
+    if (!KV_PLANTED(begin_late_puts)) request.time_left = std::min(request.time_left, left);
+  }
+  if (keyspace->kind == KeyspaceKind::cp) {
+    if (request.mode == PutMode::sibling) return no("a linearizable key has no siblings");
+    if (request.mode == PutMode::over_context) {
+      // What its writer has not seen cannot stay beside it, so it is a condition.
+      const std::optional<Version> version = version_in(request.context);
+      if (!version) return no("the context is not of a linearizable key");
+      // Where there must be no value the context adds nothing.
+      if (request.condition != ConditionKind::absent) {
+        request.condition = ConditionKind::version;
+        request.version = *version;
+      }
+    }
+    if (!request.tombstone && request.ttl == Duration::zero()) request.ttl = keyspace->ttl;
+    if (request.w != 0) return no("a majority agrees on a linearizable key: it has no W");
+    return join_rounds(client, RegisterRequest(std::move(request), now), *keyspace, now);
+  }
+  if (request.condition != ConditionKind::none)
+    return no("keyspace " + request.keyspace +
+              " has no conditional puts: kv-keyspace create --kind cp makes one that has");
+  begin_keyed(put_groups_, settings_.put, client, std::move(request), *keyspace, now);
+}
+
+void CoordinatorService::begin_get(PeerId client, msg::ClientGet&& request, Instant now) {
+  ++counters_.gets;
+  const Keyspace* keyspace = nullptr;
+  if (!admit(request, client, &keyspace)) return;
+  if (request.key.empty() || request.key.size() > limits::key_bytes_max)
+    return refuse<msg::GetDone>(client, request.id, Answer::invalid,
+                                "a key has 1 to " + std::to_string(limits::key_bytes_max) +
+                                    " bytes, not " + std::to_string(request.key.size()));
+  if (keyspace->kind == KeyspaceKind::cp) {
+    if (request.r != 0 && request.r != static_cast<uint8_t>(msg::Quorum::all))
+      return refuse<msg::GetDone>(client, request.id, Answer::invalid,
+                                  "a majority agrees on a linearizable key: it has no R");
+    const uint64_t number = next_operation_++;
+    Plan plan = plan_for(watch_.map(), *keyspace, request.key.view(), routing_, now);
+    auto read = std::make_unique<RegisterRead>(RegisterRequest(std::move(request), now),
+                                               std::move(plan), number << kRequestIdBits);
+    return begin(number, client, std::move(read), now);
+  }
+  begin_keyed(get_groups_, settings_.get, client, std::move(request), *keyspace, now);
+}
+
+/// One operation has the rounds of a key, and serves all who ask meanwhile.
+void CoordinatorService::join_rounds(PeerId client, RegisterRequest request,
+                                     const Keyspace& keyspace, Instant now) {
+  const std::string name = RegisterDesk::name_of(keyspace.id, request.key.view());
+  if (!request.handed_on && handover_.is_contended(name, now)) {
+    const auto leader = handover_.leader_of(keyspace, request.key.view());
+    if (leader) return handover_.hand_on(client, request, *leader, now);
+  }
+  ++in_rounds_;
+  const uint64_t number = registers_.running(name);
+  RegisterMachine::Asked asked{static_cast<uint64_t>(client), std::move(request)};
+  if (number == 0) {
+    std::vector<RegisterMachine::Asked> first;
+    first.push_back(std::move(asked));
+    return begin_rounds(std::move(first), keyspace, now);
+  }
+  if (asked.request.traced) traces_.begin(number, client, asked.request.id, now);
+  Operation& operation = *find(number);
+  CoordinatorActions actions = no_actions();
+  std::get<std::unique_ptr<RegisterMachine>>(operation.machine)
+      ->add(std::move(asked), moment(now), &actions);
+  perform(number, operation, actions, now);
+}
+
+void CoordinatorService::begin_rounds(std::vector<RegisterMachine::Asked> asked,
+                                      const Keyspace& keyspace, Instant now) {
+  const uint64_t number = next_operation_++;
+  const SharedBytes key = asked.front().request.key;
+  for (const RegisterMachine::Asked& each : asked)
+    if (each.request.traced)
+      traces_.begin(number, static_cast<PeerId>(each.client), each.request.id, now);
+  Plan plan = plan_for(watch_.map(), keyspace, key.view(), routing_, now);
+  auto lead = registers_.begun(RegisterDesk::name_of(keyspace.id, key.view()), number);
+  auto machine = std::make_unique<RegisterMachine>(settings_.registers, std::move(asked),
+                                                   std::move(plan), number << kRequestIdBits,
+                                                   environment_.entropy(), std::move(lead));
+  begin(number, PeerId::none, std::move(machine), now);
+}
+
+/// False: they stay here.
+bool CoordinatorService::hand_rounds_on(uint64_t number, Operation& operation, Instant now) {
+  RegisterMachine& machine = *std::get<std::unique_ptr<RegisterMachine>>(operation.machine);
+  const RegisterKey& key = machine.request();
+  const Keyspace* keyspace = watch_.map()->keyspace(key.id);
+  if (keyspace == nullptr || machine.serves_others()) return false;
+  const auto leader = handover_.leader_of(*keyspace, key.key.view());
+  if (!leader) return false;
+  handover_.begin(RegisterDesk::name_of(keyspace->id, key.key.view()), now);
+  for (const RegisterMachine::Asked& asked : machine.take_left()) {
+    --in_rounds_;
+    handover_.hand_on(static_cast<PeerId>(asked.client), asked.request, *leader, now);
+  }
+  end(number, operation, false, now);
+  return true;
+}
+
+void CoordinatorService::end_rounds(std::unique_ptr<RegisterMachine> machine, Instant now) {
+  const RegisterKey& key = machine->request();
+  registers_.ended(RegisterDesk::name_of(key.id, key.key.view()), machine->take_lead());
+  if (const Keyspace* keyspace = watch_.map()->keyspace(key.id)) {
+    auto left = machine->take_left();
+    if (!left.empty()) begin_rounds(std::move(left), *keyspace, now);
+    return;
+  }
+  CoordinatorActions actions;
+  machine->abandon(Answer::not_found, "the keyspace is gone", moment(now), &actions);
+  for (const auto& [client, done] : actions.replies) reply(static_cast<PeerId>(client), done);
+  in_rounds_ -= actions.replies.size();
+}
+
+void CoordinatorService::begin_scan(PeerId client, msg::ClientScan request, Instant now) {
+  ++counters_.scans;
+  const Keyspace* keyspace = nullptr;
+  if (!admit(request, client, &keyspace)) return;
+  const uint64_t number = next_operation_++;
+  ScanPlan plan = scan_plan_for(watch_.map(), *keyspace, routing_, now);
+  auto machine = std::make_unique<ScanMachine>(settings_.scan, std::move(request), std::move(plan),
+                                               number << kRequestIdBits);
+  begin(number, client, std::move(machine), now);
+}
+
+template <typename Group>
+void CoordinatorService::begin_keyed(GroupDesk<Group>& desk,
+                                     const typename Group::Settings& settings, PeerId client,
+                                     typename Group::Request&& request, const Keyspace& keyspace,
+                                     Instant now) {
+  const MapPointer& map = watch_.map();
+  if (const uint64_t number =
+          desk.begin(client, request, map, keyspace, moment(now), &group_actions_)) {
+    ++counters_.grouped;
+    return perform_in_group(number, {client, now, map->epoch}, now);
+  }
+  const uint64_t number = next_operation_++;
+  Plan plan = plan_for(map, keyspace, request.key.view(), routing_, now);
+  auto machine = std::make_unique<typename Group::Machine>(
+      settings, std::move(request), std::move(plan), number << kRequestIdBits);
+  begin(number, client, std::move(machine), now);
+}
+
+void CoordinatorService::perform_in_group(uint64_t number, const GroupOrigin& origin, Instant now) {
+  CoordinatorActions& actions = group_actions_;
+  std::vector<msg::RequestId> not_sent;
+  send(actions.to_nodes, &not_sent);
+  for (const MemberNote& note : actions.notes) routing_.note(note, now);
+  if (actions.reply) {
+    note_latency(*actions.reply, now - origin.begun);
+    reply(origin.client, *actions.reply);
+  }
+  actions.to_nodes.clear();
+  actions.notes.clear();
+  actions.reply.reset();
+  actions.finished = false;
+  if (not_sent.empty()) return;
+  leave_group(number);
+  tell_not_sent(number, not_sent, now);
+}
+
+template <typename Group>
+void CoordinatorService::hand_over(GroupDesk<Group>& desk, uint64_t number) {
+  ++counters_.handed_over;
+  auto [handed, origin] = desk.hand_over(number);
+  Operation& operation = operations_[number];
+  operation.client = origin.client;
+  operation.begun = origin.begun;
+  operation.machine = std::move(handed.machine);
+  operation.epoch = origin.epoch;
+  operation.answered = handed.answered;
+  set_bytes(operation, handed.bytes);
+  wakes_.set(number, &operation.wake, handed.wake_at);
+}
+
+/// Gives the operation a machine, if it is in a group.
+void CoordinatorService::leave_group(uint64_t number) {
+  if (put_groups_.has(number)) hand_over(put_groups_, number);
+  if (get_groups_.has(number)) hand_over(get_groups_, number);
+}
+
+size_t CoordinatorService::operations() const {
+  return operations_.size() + put_groups_.requests() + get_groups_.requests();
+}
+
+size_t CoordinatorService::operations_bytes() const {
+  return operations_bytes_ + put_groups_.bytes() + get_groups_.bytes();
+}
+
+template <typename M>
+void CoordinatorService::begin(uint64_t number, PeerId client, std::unique_ptr<M> machine,
+                               Instant now) {
+  M& started = *machine;
+  const size_t bytes = bytes_of(started.request());
+  operations_bytes_ += bytes;
+  Operation& operation =
+      operations_
+          .emplace(
+              number,
+              Operation{client, now, std::move(machine), bytes, watch_.map()->epoch, 0, false, {}})
+          .first->second;
+  if constexpr (requires { started.request().traced; })
+    if (started.request().traced) traces_.begin(number, client, started.request().id, now);
+  CoordinatorActions actions = no_actions();
+  started.start(moment(now), &actions);
+  perform(number, operation, actions, now);
+}
+
+/// Null: it has gone. Valid until it ends.
+CoordinatorService::Operation* CoordinatorService::find(uint64_t number) {
+  const auto found = operations_.find(number);
+  return found == operations_.end() ? nullptr : &found->second;
+}
+
+void CoordinatorService::end(uint64_t number, Operation& operation, bool needs_round, Instant now) {
+  set_bytes(operation, 0);
+  traces_.end(number);
+  const PeerId client = operation.client;
+  Machine machine = std::move(operation.machine);
+  operations_.erase(number);
+  if (auto* rounds = std::get_if<std::unique_ptr<RegisterMachine>>(&machine))
+    return end_rounds(std::move(*rounds), now);
+  if (!needs_round) return;
+  const RegisterRequest& get = std::get<std::unique_ptr<RegisterRead>>(machine)->request();
+  const Keyspace* keyspace = watch_.map()->keyspace(get.keyspace);
+  if (keyspace != nullptr) return join_rounds(client, get, *keyspace, now);
+  refuse<msg::GetDone>(client, get.id, Answer::not_found, "no keyspace " + get.keyspace);
+}
+
+void CoordinatorService::set_bytes(Operation& operation, size_t bytes) {
+  operations_bytes_ += bytes - operation.bytes;
+  operation.bytes = bytes;
+}
+
+template <typename Answered>
+void CoordinatorService::route(Answered&& answered, Instant now) {
+  const uint64_t number = answered.id >> kRequestIdBits;
+  auto origin = put_groups_.take(answered, moment(now), &group_actions_);
+  if (!origin) origin = get_groups_.take(answered, moment(now), &group_actions_);
+  if (origin) return perform_in_group(number, *origin, now);
+  leave_group(number);
+  Operation* const operation = find(number);
+  if (operation == nullptr) {
+    ++counters_.late_answers;
+    return;
+  }
+  set_bytes(*operation, operation->bytes + bytes_of_answer(answered));
+  if (traces_.any()) traces_.answered(number, answered.id, answered.answer, now);
+  CoordinatorActions actions = no_actions();
+  std::visit(
+      [&](auto& machine) {
+        if constexpr (requires { machine->on_answer(answered, moment(now), &actions); })
+          machine->on_answer(std::forward<Answered>(answered), moment(now), &actions);
+      },
+      operation->machine);
+  perform(number, *operation, actions, now);
+}
+
+/// An empty one, with room.
+CoordinatorActions CoordinatorService::no_actions() {
+  CoordinatorActions actions;
+  actions.to_nodes.swap(spare_.to_nodes);
+  actions.notes.swap(spare_.notes);
+  return actions;
+}
+
+void CoordinatorService::send(const std::vector<ToNode>& requests,
+                              std::vector<msg::RequestId>* not_sent) {
+  for (const ToNode& request : requests) {
+    const Addressee to = watch_.node(request.to);
+    const bool is_dead = watch_.map()->is_dead(request.to) && !KV_PLANTED(count_the_dead);
+    const PeerId peer = is_dead ? PeerId::none : to.peer;
+    std::visit(
+        [&](const auto& message) {
+          // A search cannot do without a certain member: its question waits for the connection,
+          // and only the dead are not waited for.
+          constexpr bool kWaits = std::is_same_v<std::decay_t<decltype(message)>, msg::FindPut>;
+          const bool is_lost =
+              peer == PeerId::none ||
+              (kWaits ? transport_.is_dead(peer)
+                      : transport_.is_away(peer) || watch_.identity().leads_elsewhere(request.to));
+          if (is_lost) not_sent->push_back(message.id);
+          if (peer != PeerId::none && (kWaits || !is_lost)) outbox_.add(to, message);
+        },
+        request.message);
+  }
+}
+
+void CoordinatorService::perform(uint64_t number, Operation& operation, CoordinatorActions& actions,
+                                 Instant now) {
+  std::vector<msg::RequestId> not_sent;
+  send(actions.to_nodes, &not_sent);
+  if (traces_.any()) traces_.asked(number, actions.to_nodes, now);
+  for (const MemberNote& note : actions.notes) routing_.note(note, now);
+  actions.to_nodes.clear();
+  actions.notes.clear();
+  spare_.to_nodes.swap(actions.to_nodes);
+  spare_.notes.swap(actions.notes);
+  if (actions.underway) outbox_.add(operation.client, *actions.underway);
+  if (!actions.underways.empty() && now - operation.extended_at >= kUnderwayInterval) {
+    operation.extended_at = now;
+    for (const auto& [client, underway] : actions.underways)
+      outbox_.add(client != 0 ? static_cast<PeerId>(client) : operation.client, underway);
+  }
+  if (actions.reply) {
+    operation.answered = true;
+    note_latency(*actions.reply, now - operation.begun);
+    tell_trace(number, operation.client, *actions.reply, now);
+    reply(operation.client, *actions.reply);
+  }
+  for (const auto& [client, done] : actions.replies) {
+    tell_trace(number, static_cast<PeerId>(client), done, now);
+    reply(static_cast<PeerId>(client), done);
+  }
+  in_rounds_ -= actions.replies.size();
+  if (actions.finished) return end(number, operation, actions.needs_round, now);
+  if (actions.outbid && hand_rounds_on(number, operation, now)) return;
+  // Rounds may go on for long: what they hold is counted anew.
+  if (const auto* rounds = std::get_if<std::unique_ptr<RegisterMachine>>(&operation.machine))
+    set_bytes(operation, (*rounds)->bytes());
+  wakes_.set(number, &operation.wake, actions.wake_at.value_or(Instant::max()));
+  tell_not_sent(number, not_sent, now);
+  if (!actions.replan) return;
+  Operation* const still = find(number);
+  if (still == nullptr) return;
+  still->replan = *actions.replan;
+  replanning_.insert(number);
+  watch_.want(*actions.replan);
+  if (watch_.view().epoch() >= *actions.replan) replan(number, now);
+}
+
+void CoordinatorService::tell_not_sent(uint64_t number, const std::vector<msg::RequestId>& ids,
+                                       Instant now) {
+  for (const msg::RequestId id : ids) {
+    ++counters_.not_sent;
+    if (traces_.any()) traces_.answered(number, id, Answer::unavailable, now);
+    Operation* const operation = find(number);
+    if (operation == nullptr) return;
+    CoordinatorActions more;
+    std::visit([&](auto& machine) { machine->on_not_sent(id, moment(now), &more); },
+               operation->machine);
+    perform(number, *operation, more, now);
+  }
+}
+
+void CoordinatorService::note_latency(const ClientReply& reply, Duration latency) {
+  if (std::holds_alternative<msg::GetDone>(reply)) get_latencies_.add(latency);
+  if (std::holds_alternative<msg::PutDone>(reply)) put_latencies_.add(latency);
+}
+
+void CoordinatorService::tell_trace(uint64_t number, PeerId client, const ClientReply& reply,
+                                    Instant now) {
+  if (!traces_.any()) return;
+  const msg::RequestId id = std::visit([](const auto& done) { return done.id; }, reply);
+  if (const auto traced = traces_.take(number, client, id, now)) outbox_.add(client, *traced);
+}
+
+void CoordinatorService::reply(PeerId client, const ClientReply& reply) {
+  std::visit(
+      [&](const auto& done) {
+        switch (done.answer) {
+          case Answer::ok:
+          case Answer::not_found:
+            ++counters_.answers_ok;
+            break;
+          case Answer::unavailable:
+            ++counters_.answers_unavailable;
+            break;
+          case Answer::unknown:
+            ++counters_.answers_unknown;
+            break;
+          default:
+            ++counters_.answers_refused;
+        }
+        outbox_.add(client, done);
+      },
+      reply);
+}
+
+void CoordinatorService::replan(uint64_t number, Instant now) {
+  Operation* const found = find(number);
+  replanning_.erase(number);
+  if (found == nullptr) return;
+  ++counters_.replans;
+  Operation& operation = *found;
+  operation.replan = 0;
+  CoordinatorActions actions;
+  std::visit(
+      [&](auto& machine) {
+        const Keyspace* keyspace = watch_.map()->keyspace(machine->request().keyspace);
+        if (keyspace == nullptr) {
+          machine->abandon(Answer::not_found, "the keyspace is gone", moment(now), &actions);
+        } else if (keyspace->created > operation.epoch) {
+          // Records read under the earlier id must not be merged into the new keyspace.
+          machine->abandon(Answer::unavailable, "the keyspace was emptied meanwhile", moment(now),
+                           &actions);
+        } else if constexpr (std::is_same_v<std::decay_t<decltype(*machine)>, ScanMachine>) {
+          machine->replan(scan_plan_for(watch_.map(), *keyspace, routing_, now), moment(now),
+                          &actions);
+        } else {
+          machine->replan(
+              plan_for(watch_.map(), *keyspace, machine->request().key.view(), routing_, now),
+              moment(now), &actions);
+        }
+      },
+      operation.machine);
+  perform(number, operation, actions, now);
+}
+
+/// Before anything is minted at a kv-node its clock must be known; mints tell it from then on.
+void CoordinatorService::ask_clocks(Instant now) {
+  for (const MemberNumber member : routing_.clocks_to_ask(now))
+    outbox_.add(watch_.node(member), msg::Hello{0, 0, "kv-coordinator " KV_VERSION});
+  clocks_due_ = now + kClockInterval;
+}
+
+void CoordinatorService::on_view(Instant now) {
+  routing_.on_view(watch_.view());
+  ask_clocks(now);
+  admin_.on_view(now);
+  const std::set<uint64_t> waiting = replanning_;
+  for (const uint64_t number : waiting) {
+    const Operation* const operation = find(number);
+    if (operation == nullptr) {
+      replanning_.erase(number);
+    } else if (watch_.view().epoch() >= operation->replan) {
+      replan(number, now);
+    }
+  }
+}
+
+std::vector<uint64_t> CoordinatorService::operation_numbers() const {
+  std::vector<uint64_t> numbers;
+  numbers.reserve(operations_.size());
+  for (const auto& [number, operation] : operations_) numbers.push_back(number);
+  std::sort(numbers.begin(), numbers.end());
+  return numbers;
+}
+
+void CoordinatorService::on_transfers(const Transfers& transfers, Instant now) {
+  routing_.on_transfers(transfers);
+  if (!transfers.is_any_busy(now)) return;
+  for (const uint64_t number : put_groups_.all()) hand_over(put_groups_, number);
+  for (const uint64_t number : get_groups_.all()) hand_over(get_groups_, number);
+  for (const uint64_t number : operation_numbers()) {
+    Operation* const operation = find(number);
+    if (operation == nullptr || now - operation->begun > limits::request_timeout_max) continue;
+    CoordinatorActions actions;
+    std::visit([&](auto& machine) { machine->on_transfers(transfers, moment(now), &actions); },
+               operation->machine);
+    perform(number, *operation, actions, now);
+  }
+}
+
+Instant CoordinatorService::next_wake() const {
+  return std::min({watch_.next_wake(), wakes_.next(), put_groups_.next_wake(),
+                   get_groups_.next_wake(), admin_.next_wake(), clocks_due_,
+                   handover_.next_wake()});
+}
+
+void CoordinatorService::on_tick(Instant now) {
+  wall_ = watch_.clock().wall();
+  watch_.on_tick(now);
+  admin_.on_tick(now);
+  for (const auto& [client, late] : handover_.on_tick(now)) reply(client, late);
+  if (now >= clocks_due_) ask_clocks(now);
+  if (const Transfers* transfers = watch_.measure_nodes(now)) on_transfers(*transfers, now);
+  for (const uint64_t number : put_groups_.take_late(now)) hand_over(put_groups_, number);
+  for (const uint64_t number : get_groups_.take_late(now)) hand_over(get_groups_, number);
+  const auto wake_of = [this](uint64_t number) {
+    Operation* const operation = find(number);
+    return operation == nullptr ? nullptr : &operation->wake;
+  };
+  while (const uint64_t number = wakes_.take_due(now, wake_of)) {
+    Operation& operation = *find(number);
+    CoordinatorActions actions;
+    std::visit([&](auto& machine) { machine->on_tick(moment(now), &actions); }, operation.machine);
+    perform(number, operation, actions, now);
+  }
+}
+
+void CoordinatorService::end_of_turn(Instant) {
+  outbox_.flush();
+  wakes_.drop_ended([this](uint64_t number) { return !operations_.contains(number); });
+  put_groups_.end_of_turn();
+  get_groups_.end_of_turn();
+}
+
+bool CoordinatorService::owes_answers() const {
+  if (in_rounds_ > 0 || handover_.open() > 0) return true;
+  if (put_groups_.unanswered() > 0 || get_groups_.unanswered() > 0) return true;
+  return std::any_of(operations_.begin(), operations_.end(), [](const auto& entry) {
+    return entry.second.client != PeerId::none && !entry.second.answered;
+  });
+}
+
+void CoordinatorService::abandon_all() {
+  const Instant now = environment_.clock.now();
+  for (const uint64_t number : put_groups_.all()) hand_over(put_groups_, number);
+  for (const uint64_t number : get_groups_.all()) hand_over(get_groups_, number);
+  for (const uint64_t number : operation_numbers()) {
+    Operation* const operation = find(number);
+    if (operation == nullptr) continue;
+    CoordinatorActions actions;
+    std::visit(
+        [&](auto& machine) {
+          machine->abandon(Answer::unavailable, "the coordinator is stopping", moment(now),
+                           &actions);
+        },
+        operation->machine);
+    perform(number, *operation, actions, now);
+  }
+  outbox_.flush();
+}
+
+Report CoordinatorService::status() const {
+  Report report = Report::object();
+  report.set("member", self_.number).set("epoch", watch_.view().epoch());
+  report.set("operations", operations()).set("operations_bytes", operations_bytes());
+  report.set("puts", counters_.puts).set("gets", counters_.gets).set("scans", counters_.scans);
+  report.set("ok", counters_.answers_ok).set("unavailable", counters_.answers_unavailable);
+  report.set("unknown", counters_.answers_unknown).set("refused", counters_.answers_refused);
+  report.set("busy", counters_.busy).set("late_answers", counters_.late_answers);
+  report.set("replans", counters_.replans).set("not_sent", counters_.not_sent);
+  report.set("grouped", counters_.grouped).set("handed_over", counters_.handed_over);
+  const auto microseconds = [](const LatencyProfile& profile, unsigned percent) {
+    return static_cast<uint64_t>(microseconds_of(profile.percentile(percent, Duration::zero())));
+  };
+  report.set("get_us_p50", microseconds(get_latencies_, 50));
+  report.set("get_us_p99", microseconds(get_latencies_, 99));
+  report.set("put_us_p50", microseconds(put_latencies_, 50));
+  report.set("put_us_p99", microseconds(put_latencies_, 99));
+  Report silent = Report::array();
+  for (const MemberNumber member : routing_.silent(environment_.clock.now())) silent.append(member);
+  report.set("silent", std::move(silent));
+  watch_.identity().report(environment_.clock.now(), &report);
+  report.set("frames", frames_.frames).set("frames_refused", frames_.refused);
+  report.set("connections_dismissed", transport_.connections_dismissed());
+  return report;
+}
+
+}  // namespace kv

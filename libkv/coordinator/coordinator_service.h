@@ -1,0 +1,170 @@
+// kv-coordinator: takes clients' requests, and talks to kv-nodes for them. Keeps no data: any
+// member's serves any key. Plain gets and puts run in groups (group_desk.h). Each other request has
+// a machine of its own, and so has one that meets trouble in its group.
+//
+//   client ── ClientPut/Get/Scan ──▶ operation = machine + who asked ──▶ Mint, Merge, Read, …
+//          ◀── PutDone/GetDone/… ──        ▲            │
+//                                          └─ answers ──┘   found by id >> 16
+//
+// Without sockets or threads: the event loop and the simulator drive it alike.
+#pragma once
+
+#include <memory>
+#include <set>
+#include <string>
+#include <unordered_map>
+#include <variant>
+
+#include "libkv/base/environment.h"
+#include "libkv/coordinator/admin_desk.h"
+#include "libkv/coordinator/cp/register_machine.h"
+#include "libkv/coordinator/cp/register_read.h"
+#include "libkv/coordinator/group_desk.h"
+#include "libkv/coordinator/plan/routing.h"
+#include "libkv/coordinator/put/put_group.h"
+#include "libkv/coordinator/read/get_group.h"
+#include "libkv/coordinator/read/scan_machine.h"
+#include "libkv/coordinator/register_desk.h"
+#include "libkv/coordinator/register_handover.h"
+#include "libkv/coordinator/request_traces.h"
+#include "libkv/coordinator/wake_queue.h"
+#include "libkv/service/dispatch.h"
+#include "libkv/service/map_watch.h"
+#include "libkv/service/outbox.h"
+#include "libkv/transport/loop_handler.h"
+
+namespace kv {
+
+struct CoordinatorSettings {
+  size_t value_bytes_max = limits::value_bytes_max_default;
+  size_t operations_max = limits::requests_in_flight_max;
+  /// Of what all operations hold at a time: keys, values, and records that came for them. Above it
+  /// requests are answered busy at once.
+  size_t operations_bytes_max = limits::operations_bytes_max;
+  uint64_t clock = 0;  ///< Which monotonic clock it reads (base/host_clock.h).
+  RoutingSettings routing;
+  PutSettings put;
+  GetSettings get;
+  ScanSettings scan;
+  RegisterSettings registers;
+};
+
+struct CoordinatorCounters {
+  uint64_t puts = 0, gets = 0, scans = 0;
+  uint64_t answers_ok = 0, answers_unavailable = 0, answers_unknown = 0, answers_refused = 0;
+  uint64_t busy = 0, late_answers = 0, replans = 0, not_sent = 0;
+  uint64_t grouped = 0, handed_over = 0;
+};
+
+class CoordinatorService final : public LoopHandler {
+ public:
+  CoordinatorService(Environment& environment, Transport& transport, const MemberInfo& self,
+                     const CoordinatorSettings& settings);
+
+  void on_frame(PeerId from, Frame frame, Instant now) override;
+  Instant next_wake() const override;
+  void on_tick(Instant now) override;
+  void end_of_turn(Instant now) override;
+
+  /// Refuses new requests from now on, so that their clients turn to another coordinator.
+  void take_no_more() { takes_no_more_ = true; }
+  /// Returns true if a client waits for an answer.
+  bool owes_answers() const;
+  uint64_t refused() const { return counters_.answers_refused; }
+  /// Answers what is still open, for a stop that finishes cleanly.
+  void abandon_all();
+
+  /// Whether the cluster map has a client with this public key.
+  bool knows(BytesView key) const;
+
+ private:
+  struct Receiver;
+  struct ClientReceiver;
+  using Machine = std::variant<std::unique_ptr<PutMachine>, std::unique_ptr<GetMachine>,
+                               std::unique_ptr<ScanMachine>, std::unique_ptr<RegisterRead>,
+                               std::unique_ptr<RegisterMachine>>;
+  struct Operation {
+    PeerId client = PeerId::none;
+    Instant begun{};
+    Machine machine;
+    size_t bytes = 0;  ///< That it holds.
+    Epoch epoch = 0;   ///< Of the map that it began with.
+    Epoch replan = 0;  ///< Waits for a map of this epoch; 0: does not.
+    bool answered = false;
+    WakeQueue::Wake wake;
+    Instant extended_at{};  ///< When its clients were last told to wait for a transfer.
+  };
+
+  Moment moment(Instant now) const { return {now, wall_}; }
+  template <typename Reply>
+  void refuse(PeerId client, msg::RequestId id, Answer answer, std::string detail);
+  template <typename Request>
+  bool admit(const Request& request, PeerId client, const Keyspace** keyspace);
+  template <typename Group>
+  void begin_keyed(GroupDesk<Group>& desk, const typename Group::Settings& settings, PeerId client,
+                   typename Group::Request&& request, const Keyspace& keyspace, Instant now);
+  void perform_in_group(uint64_t number, const GroupOrigin& origin, Instant now);
+  template <typename Group>
+  void hand_over(GroupDesk<Group>& desk, uint64_t number);
+  void leave_group(uint64_t number);
+  size_t operations() const;
+  size_t operations_bytes() const;
+  void begin_put(PeerId client, msg::ClientPut&& request, Instant now);
+  void begin_get(PeerId client, msg::ClientGet&& request, Instant now);
+  void join_rounds(PeerId client, RegisterRequest request, const Keyspace& keyspace, Instant now);
+  void begin_rounds(std::vector<RegisterMachine::Asked> asked, const Keyspace& keyspace,
+                    Instant now);
+  bool hand_rounds_on(uint64_t number, Operation& operation, Instant now);
+  void end_rounds(std::unique_ptr<RegisterMachine> machine, Instant now);
+  void begin_scan(PeerId client, msg::ClientScan request, Instant now);
+  template <typename M>
+  void begin(uint64_t number, PeerId client, std::unique_ptr<M> machine, Instant now);
+  Operation* find(uint64_t number);
+  void end(uint64_t number, Operation& operation, bool needs_round, Instant now);
+  void set_bytes(Operation& operation, size_t bytes);
+  template <typename Answered>
+  void route(Answered&& answered, Instant now);
+  CoordinatorActions no_actions();
+  void perform(uint64_t number, Operation& operation, CoordinatorActions& actions, Instant now);
+  void tell_not_sent(uint64_t number, const std::vector<msg::RequestId>& ids, Instant now);
+  void send(const std::vector<ToNode>& requests, std::vector<msg::RequestId>* not_sent);
+  void reply(PeerId client, const ClientReply& reply);
+  void tell_trace(uint64_t number, PeerId client, const ClientReply& reply, Instant now);
+  void note_latency(const ClientReply& reply, Duration latency);
+  void on_view(Instant now);
+  void ask_clocks(Instant now);
+  void on_transfers(const Transfers& transfers, Instant now);
+  std::vector<uint64_t> operation_numbers() const;
+  void replan(uint64_t number, Instant now);
+  Report status() const;
+
+  Environment& environment_;
+  Transport& transport_;
+  const MemberInfo self_;
+  const CoordinatorSettings settings_;
+  Outbox outbox_;
+  MapWatch watch_;
+  Routing routing_;
+  AdminDesk admin_;
+  WakeQueue wakes_;
+  std::unordered_map<uint64_t, Operation> operations_;  ///< Never iterated where order shows.
+  size_t operations_bytes_ = 0;
+  RequestTraces traces_;
+  RegisterDesk registers_;
+  RegisterHandover handover_;
+  size_t in_rounds_ = 0;      ///< Requests that rounds serve: several for each operation.
+  CoordinatorActions spare_;  ///< Keeps the room of its lists for the next event.
+  std::set<uint64_t> replanning_;
+  uint64_t next_operation_;
+  GroupDesk<PutGroup> put_groups_{settings_.put, routing_, next_operation_};
+  GroupDesk<GetGroup> get_groups_{settings_.get, routing_, next_operation_};
+  CoordinatorActions group_actions_;  ///< Empty between events.
+  WallTime wall_{};                   ///< Read once for each frame and tick.
+  bool takes_no_more_ = false;
+  Instant clocks_due_ = Instant::max();  ///< From the first view on.
+  CoordinatorCounters counters_;
+  LatencyProfile get_latencies_, put_latencies_;  ///< Of answers to clients.
+  DispatchCounters frames_;
+};
+
+}  // namespace kv

@@ -1,0 +1,355 @@
+#include "libkv/coordinator/cp/register_machine.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "libkv/base/assert.h"
+#include "libkv/base/planted.h"
+
+namespace kv {
+
+namespace {
+
+/// Two questions to owner and successor of every slot, and then some.
+constexpr size_t kIdsOfRound = 64;
+
+enum class Fate { done, not_done, unknown };
+
+/// The last versions of the record tell whether a change has been made before.
+Fate fate_of(const RegisterRequest& request, const Record& held, Round round,
+             const RegisterDraft& draft) {
+  if (KV_PLANTED(make_again)) return Fate::not_done;
+  const PutId& put = request.change->put;
+  if (has_had(held, round, put) || draft.has(put)) return Fate::done;
+  const bool is_certain =
+      !request.in_doubt || (request.made_over && has_had(held, round, *request.made_over));
+  return is_certain ? Fate::not_done : Fate::unknown;
+}
+
+}  // namespace
+
+RegisterMachine::RegisterMachine(const RegisterSettings& settings, std::vector<Asked> asked,
+                                 Plan plan, msg::RequestId base, uint64_t seed,
+                                 std::optional<RegisterLead> lead)
+    : settings_(settings),
+      key_{plan.keyspace->id, asked.front().request.keyspace, asked.front().request.key},
+      asked_(std::move(asked)),
+      plan_(std::make_unique<const Plan>(std::move(plan))),
+      ids_(base),
+      random_(seed),
+      pause_(settings.pause_min),
+      lead_(std::move(lead)) {
+  KV_ASSERT(plan_->keyspace->kind == KeyspaceKind::cp);
+}
+
+void RegisterMachine::start(const Moment& at, CoordinatorActions* actions) {
+  const Step step{at, ids_, *actions};
+  begin_round(step);
+  settle(step);
+}
+
+void RegisterMachine::add(Asked asked, const Moment& at, CoordinatorActions* actions) {
+  asked_.push_back(std::move(asked));
+  has_joined_ = true;
+  settle({at, ids_, *actions});
+}
+
+bool RegisterMachine::serves_others() const {
+  return std::any_of(asked_.begin(), asked_.end(),
+                     [](const Asked& asked) { return asked.request.handed_on; });
+}
+
+size_t RegisterMachine::bytes() const {
+  size_t bytes = key_.key.size() + record_.value_bytes() + answers_.bytes();
+  for (const Asked& asked : asked_)
+    bytes +=
+        asked.request.key.size() + (asked.request.change ? asked.request.change->value.size() : 0);
+  return bytes;
+}
+
+// Rounds.
+
+void RegisterMachine::begin_round(const Step& step) {
+  for (Asked& asked : asked_) {
+    asked.outcome.reset();
+    asked.is_new_doubt = false;
+  }
+  if (asked_.empty() || ids_.left() < kIdsOfRound) {
+    phase_ = Phase::over;
+    return;
+  }
+  if (!may_lead()) return bid(step);
+  const RegisterLead lead = *std::exchange(lead_, std::nullopt);
+  ballot_ = lead.record.ballot;
+  ++ballot_.step;
+  decide(lead.record, lead.round, KV_PLANTED(tell_from_memory), step);
+}
+
+bool RegisterMachine::may_lead() const {
+  const bool stands =
+      lead_ && lead_->record.ballot.epoch == row().changed && lead_->map_round == row().round;
+  return stands && std::none_of(asked_.begin(), asked_.end(),
+                                [](const Asked& asked) { return asked.request.in_doubt; });
+}
+
+void RegisterMachine::bid(const Step& step) {
+  lead_.reset();
+  time_ = std::max(time_ + 1, static_cast<uint64_t>(microseconds_of(step.at.wall)));
+  ballot_ = {KV_PLANTED(bid_without_epoch) ? 1 : row().changed, time_, random_.next(), 0};
+  record_ = {};
+  has_joined_ = false;
+  ask(msg::RegisterVerb::prepare, step);
+  phase_ = Phase::preparing;
+}
+
+void RegisterMachine::ask(msg::RegisterVerb verb, const Step& step) {
+  msg::RegisterStep question;
+  question.epoch = plan_->epoch();
+  for (const Asked& asked : asked_)
+    question.time_left = std::max(question.time_left, asked.request.deadline - step.now());
+  question.keyspace = plan_->keyspace->id;
+  question.key = key_.key;
+  question.verb = verb;
+  question.ballot = ballot_;
+  if (verb == msg::RegisterVerb::accept) question.record = record_;
+  due_ = step.now() + answers_.ask(*plan_, std::move(question), step);
+}
+
+void RegisterMachine::look(const Step& step) {
+  const bool is_met = answers_.agreed() >= majority();
+  if (phase_ == Phase::accepting && is_met) return agreed(step);
+  if (phase_ == Phase::preparing && is_met) {
+    const bool everywhere = std::any_of(
+        asked_.begin(), asked_.end(), [](const Asked& asked) { return asked.request.everywhere; });
+    const msg::RegisterTold newest = *answers_.newest();
+    const msg::RegisterTold* held =
+        answers_.held_by(everywhere ? plan_->list.slots.size() : majority());
+    // A request that joined later may know of a change made since: only an accept rules that out.
+    const bool is_sure = held != nullptr && held->record.ballot == newest.record.ballot &&
+                         (!has_joined_ || KV_PLANTED(tell_who_joined));
+    return decide(newest.record, newest.round, is_sure, step);
+  }
+  if (answers_.possible() >= majority()) return;
+  // Where nobody has accepted, nothing is in doubt: the last answers are worth a moment.
+  if (phase_ == Phase::accepting && answers_.is_outbid() && !answers_.all_told()) return;
+  if (phase_ == Phase::accepting && answers_.all_outbid()) clear_new_doubts();
+  try_again(step);
+}
+
+/// Returns true if a majority can take a value: else a few might, and leave it in doubt.
+bool RegisterMachine::has_room() const {
+  const auto& slots = plan_->list.slots;
+  const auto with_room = std::count_if(slots.begin(), slots.end(), [this](const Slot& slot) {
+    const SlotMembers members = members_of(slot);
+    return std::none_of(members.begin(), members.end(),
+                        [this](MemberNumber member) { return plan_->candidate(member).full; });
+  });
+  return static_cast<size_t>(with_room) >= majority();
+}
+
+void RegisterMachine::clear_new_doubts() {
+  for (Asked& asked : asked_) {
+    if (!asked.is_new_doubt) continue;
+    asked.request.in_doubt = false;
+    asked.request.made_over.reset();
+  }
+}
+
+/// `is_sure`: enough slots hold this record, so that it can be told of.
+void RegisterMachine::decide(const Record& held, Round round, bool is_sure, const Step& step) {
+  judged_at_ = step.at.wall;
+  RegisterDraft draft(held, round, judged_at_, &random_);
+  bool was_in_doubt = false;
+  size_t taken = 0;
+  std::vector<Asked> unknown, too_large;
+  const bool has_room = this->has_room();
+  for (auto asked = asked_.begin(); asked != asked_.end() && taken < settings_.changes_max;) {
+    RegisterRequest& request = asked->request;
+    ++taken;
+    if (!request.change) {
+      (asked++)->outcome = Outcome{};
+      continue;
+    }
+    const Fate fate = fate_of(request, held, round, draft);
+    if (fate == Fate::done) {
+      (asked++)->outcome = Outcome{Answer::ok, request.change->put};
+      continue;
+    }
+    if (fate == Fate::unknown) {
+      unknown.push_back(std::move(*asked));
+      asked = asked_.erase(asked);
+      continue;
+    }
+    if (!has_room && !request.in_doubt && request.change->value.size() > 0) {
+      too_large.push_back(std::move(*asked));
+      asked = asked_.erase(asked);
+      continue;
+    }
+    was_in_doubt = was_in_doubt || request.in_doubt;
+    const Version before = draft.version();
+    const bool is_met = draft.make(*request.change);
+    asked->outcome = Outcome{is_met ? Answer::ok : Answer::conflict, draft.version()};
+    const bool is_first = !request.in_doubt || KV_PLANTED(made_over_the_last);
+    if (is_first && !(draft.version() == before)) {
+      request.in_doubt = asked->is_new_doubt = true;
+      request.made_over = version_of(held, round);
+    }
+    ++asked;
+  }
+  for (const Asked& asked : unknown)
+    fail(asked, Answer::unknown, "whether an earlier try has made the change cannot be told", step);
+  for (const Asked& asked : too_large)
+    fail(asked, Answer::unavailable, "the disks of most of the key's replicas are full", step);
+  round_ = round;
+  record_ = draft.has_changed() ? draft.record() : held;
+  if ((is_sure || KV_PLANTED(tell_without_accept)) && !draft.has_changed() && !was_in_doubt)
+    return agreed(step);
+  record_.kind = RecordKind::linearizable;
+  record_.ballot = ballot_;
+  ask(msg::RegisterVerb::accept, step);
+  phase_ = Phase::accepting;
+}
+
+void RegisterMachine::agreed(const Step& step) {
+  if (phase_ == Phase::accepting) {
+    lead_ = RegisterLead{record_, round_, row().round};
+    send_copies(step);
+  }
+  const RegisterFacts facts = this->facts();
+  std::vector<Asked> later;
+  for (Asked& asked : asked_) {
+    if (!asked.outcome) {
+      later.push_back(std::move(asked));
+      continue;
+    }
+    const Version version = asked.outcome->version.value_or(version_of(record_, round_));
+    step.out.replies.emplace_back(asked.client, reply_to(asked.request, asked.outcome->answer,
+                                                         version, record_, judged_at_, facts));
+  }
+  asked_ = std::move(later);
+  pause_ = settings_.pause_min;
+  begin_round(step);
+}
+
+/// Else a copy that is being filled would never be level with a key that is written all the time.
+void RegisterMachine::send_copies(const Step& step) const {
+  for (const MemberNumber member : answers_.silent()) {
+    msg::Merge copy;
+    copy.id = step.ids.draw();
+    copy.epoch = plan_->epoch();
+    copy.time_left = 1s;
+    copy.keyspace = plan_->keyspace->id;
+    copy.key = key_.key;
+    copy.record = record_;
+    copy.round = row().floor;  // As old as it can be: read before a purge it is refused.
+    step.send(member, std::move(copy));
+  }
+}
+
+void RegisterMachine::try_again(const Step& step) {
+  phase_ = Phase::pausing;
+  step.out.outbid = answers_.is_outbid();
+  const auto jitter = random_.below(static_cast<uint64_t>(pause_.count()) + 1);
+  due_ = step.now() + pause_ / 2 + Duration(static_cast<int64_t>(jitter));
+  pause_ = std::min(pause_ * 2, settings_.pause_max);
+}
+
+// Events.
+
+void RegisterMachine::on_answer(msg::RegisterTold told, const Moment& at,
+                                CoordinatorActions* actions) {
+  const Step step{at, ids_, *actions};
+  time_ = std::max(time_, told.time);
+  const bool is_behind = told.answer == Answer::stale_epoch || told.answer == Answer::not_replica;
+  if (is_behind && told.epoch > plan_->epoch()) step.out.replan = told.epoch;
+  // Late ones count no more: meanwhile who had answered early may have lost it.
+  const bool is_in_time = !due_ || at.now < *due_;
+  if (is_in_time && answers_.take(std::move(told), step) && phase_ != Phase::pausing) look(step);
+  settle(step);
+}
+
+void RegisterMachine::on_not_sent(msg::RequestId id, const Moment& at,
+                                  CoordinatorActions* actions) {
+  const Step step{at, ids_, *actions};
+  if (answers_.not_sent(id) && phase_ != Phase::pausing) look(step);
+  settle(step);
+}
+
+void RegisterMachine::on_tick(const Moment& at, CoordinatorActions* actions) {
+  const Step step{at, ids_, *actions};
+  fail_late(step);
+  if (asked_.empty()) {
+    phase_ = Phase::over;
+  } else if (due_ && at.now >= *due_) {
+    if (phase_ == Phase::pausing) {
+      begin_round(step);
+    } else {
+      answers_.give_up(step);
+      try_again(step);
+    }
+  }
+  settle(step);
+}
+
+/// A member that answered early and then lost its disk does no harm, however long the step takes:
+/// before it returns to rounds its row changes, and it is compared with the late ones.
+void RegisterMachine::on_transfers(const Transfers& transfers, const Moment& at,
+                                   CoordinatorActions* actions) {
+  const Step step{at, ids_, *actions};
+  if (phase_ == Phase::pausing || !due_ || at.now >= *due_) return settle(step);
+  const Instant end = answers_.busy_until(transfers);
+  due_ = std::max(*due_, end);
+  for (Asked& asked : asked_)
+    if (asked.request.takes_word)
+      step.wait_for_transfer(end, asked.request.id, &asked.request.deadline, asked.client);
+  settle(step);
+}
+
+void RegisterMachine::replan(Plan plan, const Moment& at, CoordinatorActions* actions) {
+  KV_ASSERT(plan.list.epoch >= plan_->list.epoch);
+  const Step step{at, ids_, *actions};
+  plan_ = std::make_unique<const Plan>(std::move(plan));
+  begin_round(step);
+  settle(step);
+}
+
+void RegisterMachine::abandon(Answer answer, const std::string& why, const Moment& at,
+                              CoordinatorActions* actions) {
+  const Step step{at, ids_, *actions};
+  for (const Asked& asked : asked_) fail(asked, answer, why, step);
+  asked_.clear();
+  phase_ = Phase::over;
+  settle(step);
+}
+
+// Failing.
+
+/// *unknown* where a change may have been made.
+void RegisterMachine::fail(const Asked& asked, Answer answer, const std::string& why,
+                           const Step& step) {
+  const bool may_be_made = asked.request.change && asked.request.in_doubt;
+  step.out.replies.emplace_back(
+      asked.client,
+      refusal_of(asked.request, may_be_made ? Answer::unknown : answer, why, facts()));
+}
+
+void RegisterMachine::fail_late(const Step& step) {
+  std::string why =
+      to_string(QuorumFacts{answers_.agreed(), majority(), "agreed", 'R', plan_->epoch()});
+  if (!answers_.last_refusal().empty()) why += "; " + answers_.last_refusal();
+  std::erase_if(asked_, [&](const Asked& asked) {
+    const bool is_late = step.now() >= asked.request.deadline;
+    if (is_late) fail(asked, Answer::unavailable, why, step);
+    return is_late;
+  });
+}
+
+void RegisterMachine::settle(const Step& step) {
+  step.out.finished = phase_ == Phase::over;
+  if (step.out.finished) return;
+  step.out.wake_at = due_;
+  for (const Asked& asked : asked_)
+    step.out.wake_at = earlier(step.out.wake_at, asked.request.deadline);
+}
+
+}  // namespace kv

@@ -1,0 +1,140 @@
+#include "libkv/coordinator/cp/slot_answers.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "libkv/base/planted.h"
+
+namespace kv {
+
+Duration SlotAnswers::ask(const Plan& plan, msg::RegisterStep question, const Step& step) {
+  slots_.clear();
+  parts_.clear();
+  asked_ = step.now();
+  Duration patience{};
+  for (const Slot& slot : plan.list.slots) {
+    slots_.push_back(members_of(slot));
+    for (const MemberNumber member : slots_.back()) {
+      if (part_of(member) != nullptr) continue;
+      const Candidate& candidate = plan.candidate(member);
+      if (candidate.up)
+        patience = std::max({patience, candidate.durable_patience, candidate.notice_time});
+      question.id = step.ids.draw();
+      parts_.push_back({member, question.id, State::waiting, candidate.up, false, {}});
+      step.send(member, question);
+    }
+  }
+  return std::max<Duration>(patience, 100ms) + patience_for(question.record.value_bytes());
+}
+
+const SlotAnswers::Part* SlotAnswers::part_of(MemberNumber member) const {
+  const auto found = std::find_if(parts_.begin(), parts_.end(),
+                                  [member](const Part& part) { return part.member == member; });
+  return found == parts_.end() ? nullptr : &*found;
+}
+
+bool SlotAnswers::take(msg::RegisterTold told, const Step& step) {
+  const auto part = std::find_if(parts_.begin(), parts_.end(), [&told](const Part& each) {
+    return each.id == told.id && each.state == State::waiting;
+  });
+  if (part == parts_.end()) return false;
+  step.note_answered(part->member, asked_, true);
+  const bool is_sound = is_of_kind(told.record, RecordKind::linearizable);
+  part->state = told.answer == Answer::ok && is_sound ? State::yes : State::no;
+  if (part->state == State::no) last_refusal_ = told_by(part->member, told.answer);
+  part->told = std::move(told);
+  return true;
+}
+
+bool SlotAnswers::not_sent(msg::RequestId id) {
+  for (Part& part : parts_) {
+    if (part.id != id || part.state != State::waiting) continue;
+    part.state = State::no;
+    part.never_got_it = true;
+    return true;
+  }
+  return false;
+}
+
+void SlotAnswers::give_up(const Step& step) const {
+  for (const Part& part : parts_)
+    if (part.state == State::waiting) step.note_timed_out(part.member);
+}
+
+Instant SlotAnswers::busy_until(const Transfers& transfers) const {
+  Instant end{};
+  for (const Part& part : parts_)
+    if (part.state == State::waiting) end = std::max(end, transfers.busy_until(part.member));
+  return end;
+}
+
+template <typename Judge>
+size_t SlotAnswers::slots_where(Judge&& judge) const {
+  return static_cast<size_t>(
+      std::count_if(slots_.begin(), slots_.end(), [&](const SlotMembers& members) {
+        const auto holds = [&](MemberNumber member) { return judge(*part_of(member)); };
+        if (KV_PLANTED(count_the_owner_alone)) return holds(*members.begin());
+        return std::all_of(members.begin(), members.end(), holds);
+      }));
+}
+
+size_t SlotAnswers::agreed() const {
+  return slots_where([](const Part& part) { return part.state == State::yes; });
+}
+
+size_t SlotAnswers::possible() const {
+  return slots_where([](const Part& part) { return part.state != State::no; });
+}
+
+bool SlotAnswers::all_told() const {
+  return std::none_of(parts_.begin(), parts_.end(),
+                      [](const Part& part) { return part.state == State::waiting && part.is_up; });
+}
+
+std::vector<MemberNumber> SlotAnswers::silent() const {
+  std::vector<MemberNumber> members;
+  for (const Part& part : parts_)
+    if (part.told.answer == Answer::refilling) members.push_back(part.member);
+  return members;
+}
+
+size_t SlotAnswers::bytes() const {
+  size_t bytes = 0;
+  for (const Part& part : parts_) bytes += part.told.record.value_bytes();
+  return bytes;
+}
+
+bool SlotAnswers::is_outbid() const {
+  return std::any_of(parts_.begin(), parts_.end(),
+                     [](const Part& part) { return part.told.answer == Answer::conflict; });
+}
+
+bool SlotAnswers::all_outbid() const {
+  return std::all_of(parts_.begin(), parts_.end(), [](const Part& part) {
+    return part.never_got_it || part.told.answer == Answer::conflict;
+  });
+}
+
+const msg::RegisterTold* SlotAnswers::newest() const {
+  const msg::RegisterTold* newest = nullptr;
+  // Of two copies that hold nothing, the one of the later purge knows what version that is.
+  const auto order = [](const msg::RegisterTold& told) {
+    return std::make_pair(told.record.ballot, told.round);
+  };
+  for (const Part& part : parts_)
+    if (part.state == State::yes && (newest == nullptr || order(*newest) < order(part.told)))
+      newest = &part.told;
+  return newest;
+}
+
+const msg::RegisterTold* SlotAnswers::held_by(size_t slots) const {
+  for (const Part& each : parts_) {
+    const auto holds_it = [&each](const Part& part) {
+      return part.state == State::yes && part.told.record.ballot == each.told.record.ballot;
+    };
+    if (each.state == State::yes && slots_where(holds_it) >= slots) return &each.told;
+  }
+  return nullptr;
+}
+
+}  // namespace kv

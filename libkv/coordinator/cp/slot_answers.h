@@ -1,0 +1,70 @@
+// The answers of a key's slots to one step of a round for a linearizable key. A slot
+// that moves counts once its owner and its successor both have answered: what one of them has
+// promised or accepted alone is not kept when the move ends.
+//
+// Pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "libkv/coordinator/plan/coordinator_actions.h"
+#include "libkv/coordinator/plan/coordinator_plan.h"
+#include "libkv/coordinator/plan/quorum.h"
+
+namespace kv {
+
+class SlotAnswers {
+ public:
+  /// Sends the question to every member of every slot. Answers to an earlier one count no more.
+  /// Returns how long to wait.
+  Duration ask(const Plan& plan, msg::RegisterStep question, const Step& step);
+
+  /// False: it is not awaited.
+  bool take(msg::RegisterTold told, const Step& step);
+  bool not_sent(msg::RequestId id);
+  /// Notes for Routing who has not answered in time.
+  void give_up(const Step& step) const;
+
+  /// Returns until when the connections are busy over which answers are awaited.
+  Instant busy_until(const Transfers& transfers) const;
+
+  size_t agreed() const;    ///< Slots that said yes.
+  size_t possible() const;  ///< That have not said no.
+  /// Nothing more will come of members that seem to be up.
+  bool all_told() const;
+  /// The record of the highest ballot among those told; null: none was.
+  const msg::RegisterTold* newest() const;
+  /// The record that so many slots hold under one ballot, whatever the others hold; null: none is.
+  const msg::RegisterTold* held_by(size_t slots) const;
+  /// Members that take part in no round, as they are being filled.
+  std::vector<MemberNumber> silent() const;
+  size_t bytes() const;  ///< Of the values that were told.
+  /// True if somebody has promised a higher ballot to another.
+  bool is_outbid() const;
+  /// True if none holds what it was to accept, nor ever will: all have done so, or never got it.
+  bool all_outbid() const;
+  /// Why the last one refused; empty: none has.
+  const std::string& last_refusal() const { return last_refusal_; }
+
+ private:
+  enum class State { waiting, yes, no };
+  struct Part {
+    MemberNumber member = 0;
+    msg::RequestId id = 0;
+    State state = State::waiting;
+    bool is_up = true;
+    bool never_got_it = false;
+    msg::RegisterTold told;
+  };
+  const Part* part_of(MemberNumber member) const;
+  template <typename Judge>
+  size_t slots_where(Judge&& judge) const;
+
+  std::vector<SlotMembers> slots_;
+  std::vector<Part> parts_;
+  Instant asked_{};
+  std::string last_refusal_;
+};
+
+}  // namespace kv

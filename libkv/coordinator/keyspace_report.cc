@@ -1,0 +1,60 @@
+#include "libkv/coordinator/keyspace_report.h"
+
+namespace kv {
+
+namespace {
+
+std::optional<uint64_t> number(const Report& arguments, std::string_view name) {
+  const Report* value = arguments.find(name);
+  return value != nullptr ? value->as_unsigned() : std::nullopt;
+}
+
+bool flag(const Report& arguments, std::string_view name) {
+  const Report* value = arguments.find(name);
+  return value != nullptr && value->as_boolean().value_or(false);
+}
+
+}  // namespace
+
+WantedKeyspace wanted_keyspace(const Report& arguments) {
+  WantedKeyspace wanted;
+  const Report* name = arguments.find("name");
+  wanted.name = name != nullptr ? name->as_text().value_or("") : "";
+  wanted.n = number(arguments, "n");
+  wanted.r = number(arguments, "r");
+  wanted.w = number(arguments, "w");
+  const Report* kind = arguments.find("kind");
+  if (kind != nullptr && kind->as_text().value_or("") == "cp") wanted.kind = KeyspaceKind::cp;
+  if (const Report* counts = arguments.find("copies_by_dc"))
+    for (const auto& [dc, copies] : counts->members())
+      wanted.counts.push_back({dc, static_cast<uint8_t>(copies.as_unsigned().value_or(0))});
+  wanted.strict = flag(arguments, "strict");
+  wanted.last_write_wins = flag(arguments, "lww");
+  wanted.ttl =
+      std::chrono::microseconds(static_cast<int64_t>(number(arguments, "ttl").value_or(0)));
+  return wanted;
+}
+
+Report report_of(const ClusterMap& map, const Keyspace& keyspace) {
+  const Placement* placement = map.placement(keyspace.placement);
+  Report report = Report::object();
+  report.set("name", keyspace.name).set("id", keyspace.id);
+  report.set("kind", keyspace.kind == KeyspaceKind::cp ? "cp" : "ap");
+  report.set("n", placement != nullptr ? placement->final_n() : 0)
+      .set("placement", keyspace.placement);
+  report.set("r", keyspace.final_r()).set("w", keyspace.final_w()).set("strict", keyspace.strict);
+  if (placement != nullptr && placement->target_n != 0)
+    report.set("now",
+               Report::object().set("n", placement->n).set("r", keyspace.r).set("w", keyspace.w));
+  if (keyspace.r_quorum) report.set("r_quorum", to_string(*keyspace.r_quorum));
+  if (keyspace.w_quorum) report.set("w_quorum", to_string(*keyspace.w_quorum));
+  report.set("lww", keyspace.last_write_wins).set("created_epoch", keyspace.created);
+  report.set("ttl_seconds", seconds_of(keyspace.ttl));
+  if (placement == nullptr || placement->counts.empty()) return report;
+  Report counts = Report::object();
+  for (const DataCentreCount& count : placement->counts) counts.set(count.dc, count.copies);
+  report.set("copies_by_dc", std::move(counts));
+  return report;
+}
+
+}  // namespace kv

@@ -1,0 +1,101 @@
+#include "libkv/coordinator/plan/coordinator_plan.h"
+
+#include <algorithm>
+#include <bit>
+#include <map>
+
+#include "libkv/base/assert.h"
+#include "libkv/base/limits.h"
+#include "libkv/coordinator/plan/quorum.h"
+#include "libkv/protocol/messages/client_messages.h"
+
+namespace kv {
+
+const Candidate& Plan::candidate(MemberNumber member) const {
+  const auto found = std::find_if(candidates.begin(), candidates.end(),
+                                  [&](const Candidate& c) { return c.member == member; });
+  KV_ASSERT(found != candidates.end());
+  return *found;
+}
+
+void Plan::hear(MemberNumber member) {
+  const auto found = std::find_if(candidates.begin(), candidates.end(),
+                                  [&](const Candidate& c) { return c.member == member; });
+  KV_ASSERT(found != candidates.end());
+  found->up = found->live = true;
+  found->dc_down = false;
+}
+
+std::vector<MemberNumber> Plan::leave_out_full() {
+  std::vector<MemberNumber> full;
+  for (Candidate& candidate : candidates) {
+    if (!candidate.full) continue;
+    candidate.up = candidate.live = false;
+    const bool is_known = std::find(full.begin(), full.end(), candidate.member) != full.end();
+    if (!is_known) full.push_back(candidate.member);
+  }
+  return full;
+}
+
+Plan plan_for(const MapPointer& map, const Keyspace& keyspace, BytesView key,
+              const Routing& routing, Instant now) {
+  return plan_for(map, keyspace, preference_list(*map, keyspace, key), routing, now);
+}
+
+Plan plan_for(const MapPointer& map, const Keyspace& keyspace, const PreferenceList& list,
+              const Routing& routing, Instant now) {
+  Plan plan;
+  plan.map = map;
+  plan.keyspace = map->keyspace(keyspace.id);
+  KV_ASSERT(plan.keyspace != nullptr);
+  plan.list = list;
+  for (const Slot& slot : plan.list.slots) {
+    for (MemberNumber member : members_of(slot)) {
+      plan.candidates.push_back(routing.candidate(member, now));
+    }
+  }
+  for (MemberNumber member : plan.list.fallbacks) {
+    plan.candidates.push_back(routing.candidate(member, now));
+  }
+  return plan;
+}
+
+Quorum quorum_asked(const Keyspace& keyspace, uint8_t requested, char letter) {
+  const auto& usual = letter == 'R' ? keyspace.r_quorum : keyspace.w_quorum;
+  return requested == 0 ? usual.value_or(Quorum::keyspace) : static_cast<Quorum>(requested);
+}
+
+bool is_by_dc(Quorum quorum) {
+  return quorum == Quorum::local || quorum == Quorum::each;
+}
+
+Result<QuorumRule> quorum_for(const Plan& plan, uint8_t requested, char letter) {
+  const size_t n = plan.list.slots.size();
+  const Quorum quorum = quorum_asked(*plan.keyspace, requested, letter);
+  if (!is_by_dc(quorum)) {
+    const uint8_t usual = letter == 'R' ? plan.keyspace->r : plan.keyspace->w;
+    KV_ASSIGN(const uint8_t needed, replicas_needed({requested, usual, n, letter}));
+    return QuorumRule(n, needed);
+  }
+  std::map<uint32_t, QuorumRule::Part> by_dc;
+  for (size_t i = 0; i < n; ++i) {
+    const Candidate& reader = plan.candidate(reader_of(plan.list.slots[i]));
+    if (quorum == Quorum::local && !reader.near) continue;
+    by_dc[reader.dc].slots |= static_cast<QuorumRule::Slots>(1u << i);
+  }
+  if (by_dc.empty())
+    return fail(ErrorKind::invalid, "the keyspace has no copies in this coordinator's data centre");
+  QuorumRule rule;
+  for (auto& [dc, part] : by_dc) {
+    part.needed = static_cast<uint8_t>(std::popcount(part.slots) / 2 + 1);
+    rule.add(part);
+  }
+  return rule;
+}
+
+Instant deadline_of(Duration time_left, Instant now) {
+  const Duration bounded = std::min(time_left, limits::request_timeout_max);
+  return now + bounded - bounded / 16;
+}
+
+}  // namespace kv

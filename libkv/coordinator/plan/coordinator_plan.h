@@ -1,0 +1,50 @@
+// What one get or put is planned with: the key's preference list by one map, and how its members
+// look from here at this moment. A newer map makes a new one.
+#pragma once
+
+#include <vector>
+
+#include "libkv/base/inline_vector.h"
+#include "libkv/coordinator/plan/quorum.h"
+#include "libkv/coordinator/plan/routing.h"
+#include "libkv/ring/preference_list.h"
+#include "libkv/ring/view.h"
+
+namespace kv {
+
+struct Plan {
+  MapPointer map;  ///< Keeps `keyspace` alive.
+  const Keyspace* keyspace = nullptr;
+  PreferenceList list;
+  /// Every slot's owner and successor, then the fallbacks, each once.
+  InlineVector<Candidate, 4> candidates;
+
+  Epoch epoch() const { return list.epoch; }
+  /// REQUIRES: the member is a slot's or a fallback.
+  const Candidate& candidate(MemberNumber member) const;
+  /// A member that was not up has answered. REQUIRES: as above.
+  void hear(MemberNumber member);
+  /// Plans without those that take no values: as if they were down. Returns who they are.
+  std::vector<MemberNumber> leave_out_full();
+};
+
+/// REQUIRES: the map is there, and `keyspace` is one of it.
+Plan plan_for(const MapPointer& map, const Keyspace& keyspace, BytesView key,
+              const Routing& routing, Instant now);
+/// The same for a key whose preference list is known.
+Plan plan_for(const MapPointer& map, const Keyspace& keyspace, const PreferenceList& list,
+              const Routing& routing, Instant now);
+
+/// Returns what a request asks for, or else its keyspace; `letter` is W for a put, R for a read.
+Quorum quorum_asked(const Keyspace& keyspace, uint8_t requested, char letter);
+/// Then only slots count: who stands in for one may be in another data centre.
+bool is_by_dc(Quorum quorum);
+/// What a put (`letter` W) or a get (R) waits for: `requested`, or what its keyspace says. Errors:
+/// invalid (more than there are slots, none in this data centre).
+Result<QuorumRule> quorum_for(const Plan& plan, uint8_t requested, char letter);
+
+/// When an operation must have been answered, so that the answer reaches the client in its time:
+/// a sixteenth of what is left goes to the way back. Bounded by limits::request_timeout_max.
+Instant deadline_of(Duration time_left, Instant now);
+
+}  // namespace kv

@@ -1,0 +1,162 @@
+#include "libkv/coordinator/plan/quorum.h"
+
+#include <algorithm>
+#include <bit>
+
+#include "libkv/base/planted.h"
+#include "libkv/protocol/messages/client_messages.h"
+
+namespace kv {
+
+Result<uint8_t> replicas_needed(const QuorumAsked& asked) {
+  const std::string letter(1, asked.letter);
+  size_t needed = asked.requested == 0 ? asked.of_keyspace : asked.requested;
+  if (asked.requested == static_cast<uint8_t>(msg::Quorum::all)) needed = asked.n;
+  if (asked.requested == static_cast<uint8_t>(msg::Quorum::majority)) needed = asked.n / 2 + 1;
+  if (needed == 0) needed = 1;
+  if (needed > asked.n) {
+    return fail(ErrorKind::invalid, letter + "=" + std::to_string(needed) + " is more than the " +
+                                        std::to_string(asked.n) + " replicas of a key");
+  }
+  return static_cast<uint8_t>(needed);
+}
+
+std::string to_string(const QuorumFacts& facts) {
+  return std::to_string(facts.reached) + " of " + std::to_string(facts.needed) + " replicas " +
+         facts.did + " (" + facts.letter + "=" + std::to_string(facts.needed) + ", epoch " +
+         std::to_string(facts.epoch) + ")";
+}
+
+std::string no_majority_in(const std::string& dc) {
+  return "no majority in " + (dc.empty() ? "the data centre without a name" : "data centre " + dc);
+}
+
+Answer shortfall(size_t slots, size_t corrupt, size_t needed) {
+  return slots < needed + corrupt ? Answer::corrupt : Answer::unavailable;
+}
+
+bool WriteQuorum::SlotState::whole() const {
+  return std::all_of(parts.begin(), parts.end(),
+                     [](const Part& p) { return p.acknowledged || p.member == 0; }) ||
+         (KV_PLANTED(write_the_owner_alone) && parts[0].acknowledged);
+}
+
+bool WriteQuorum::SlotState::ruled_out() const {
+  return std::any_of(parts.begin(), parts.end(),
+                     [](const Part& p) { return p.ruled_out && !p.acknowledged; });
+}
+
+size_t QuorumRule::needed() const {
+  size_t needed = 0;
+  for (const Part& part : parts_) needed += part.needed;
+  return needed;
+}
+
+QuorumRule::Slots QuorumRule::slots() const {
+  Slots slots = 0;
+  for (const Part& part : parts_) slots |= part.slots;
+  return slots;
+}
+
+size_t QuorumRule::reached(Slots done) const {
+  size_t reached = 0;
+  for (const Part& part : parts_) {
+    const auto count = static_cast<size_t>(std::popcount<Slots>(part.slots & done));
+    reached += parts_.size() == 1 ? count : std::min<size_t>(count, part.needed);
+  }
+  return reached;
+}
+
+bool QuorumRule::is_met(Slots done, size_t more) const {
+  size_t lacking = 0;
+  for (const Part& part : parts_) {
+    const auto count = static_cast<size_t>(std::popcount<Slots>(part.slots & done));
+    lacking += part.needed - std::min<size_t>(count, part.needed);
+  }
+  return lacking <= more;
+}
+
+WriteQuorum::WriteQuorum(std::span<const Slot> slots, const QuorumRule& rule, bool hints_count)
+    : rule_(rule), hints_count_(hints_count) {
+  for (const Slot& slot : slots) {
+    SlotState state;
+    state.parts[0].member = slot.owner;
+    state.parts[1].member = slot.successor;
+    slots_.push_back(state);
+  }
+}
+
+void WriteQuorum::acknowledge(MemberNumber member) {
+  for (SlotState& slot : slots_) {
+    for (Part& part : slot.parts) {
+      if (part.member == member) part.acknowledged = true;
+    }
+  }
+}
+
+void WriteQuorum::acknowledge_hint(size_t slot) {
+  slots_[slot].hinted = true;
+}
+
+void WriteQuorum::rule_out(MemberNumber member) {
+  for (SlotState& slot : slots_) {
+    for (Part& part : slot.parts) {
+      if (part.member == member) part.ruled_out = true;
+    }
+  }
+}
+
+void WriteQuorum::admit(MemberNumber member) {
+  for (SlotState& slot : slots_) {
+    for (Part& part : slot.parts) {
+      if (part.member == member) part.ruled_out = false;
+    }
+  }
+}
+
+size_t WriteQuorum::slots() const {
+  return static_cast<size_t>(std::count_if(slots_.begin(), slots_.end(),
+                                           [](const SlotState& slot) { return slot.whole(); }));
+}
+
+size_t WriteQuorum::hints() const {
+  return static_cast<size_t>(std::count_if(slots_.begin(), slots_.end(), [](const SlotState& slot) {
+    return slot.hinted && !slot.whole();
+  }));
+}
+
+template <typename Judge>
+QuorumRule::Slots WriteQuorum::slots_where(Judge&& judge) const {
+  unsigned slots = 0;
+  for (size_t i = 0; i < slots_.size(); ++i) slots |= judge(slots_[i]) ? 1u << i : 0;
+  return static_cast<QuorumRule::Slots>(slots);
+}
+
+size_t WriteQuorum::acknowledged() const {
+  return rule_.reached(slots_where([this](const SlotState& slot) { return counts(slot); }));
+}
+
+bool WriteQuorum::may_be_met(size_t hints_possible) const {
+  const auto open =
+      slots_where([this](const SlotState& slot) { return counts(slot) || !slot.ruled_out(); });
+  return rule_.is_met(open, hints_count_ ? hints_possible : 0);
+}
+
+bool WriteQuorum::met() const {
+  const auto done = slots_where([this](const SlotState& slot) { return counts(slot); });
+  size_t wrongly = KV_PLANTED(ack_at_w_minus_one) && rule_.needed() > 1 ? 1 : 0;
+  if (KV_PLANTED(count_slot_and_hint_twice) && hints_count_)
+    for (const SlotState& slot : slots_) wrongly += slot.hinted && slot.whole() ? 1 : 0;
+  return rule_.is_met(done, wrongly);
+}
+
+bool WriteQuorum::is_acknowledged(MemberNumber member) const {
+  for (const SlotState& slot : slots_) {
+    for (const Part& part : slot.parts) {
+      if (part.member == member) return part.acknowledged;
+    }
+  }
+  return false;
+}
+
+}  // namespace kv

@@ -1,0 +1,130 @@
+// The arithmetic of quorums, apart from everything else.
+//
+//   slots of a key (N = 3)      A          B → B' (moving)     C (down)
+//   acknowledged by             A          B                   hint for C at F
+//   counts                      1 slot     nothing yet: B'     1 hint, where hints count
+//                                          has not answered
+//
+// - A slot counts when its owner and, while it moves, its successor have acknowledged.
+// - A hint counts in place of the slot it is for, where hints count (sloppy): a slot and its hint
+//   are counted once, and a fallback holds a hint for one slot.
+// - For reads a moving slot is its reader: the owner before read-new, then the successor.
+// R and W are numbers of slots, 1…N. Pure.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "libkv/base/assert.h"
+#include "libkv/base/inline_vector.h"
+#include "libkv/base/limits.h"
+#include "libkv/base/result.h"
+#include "libkv/protocol/messages/answer.h"
+#include "libkv/ring/cluster_map.h"
+#include "libkv/ring/slot_members.h"
+
+namespace kv {
+
+/// What a request waits for: so many of a key's slots, or of those in each data centre that counts.
+class QuorumRule {
+ public:
+  using Slots = uint8_t;  ///< A bit for each.
+  static_assert(limits::copies_max <= 8);
+  struct Part {
+    Slots slots = 0;
+    uint8_t needed = 0;
+    bool has(size_t slot) const { return (slots >> slot & 1) != 0; }
+  };
+  QuorumRule() = default;
+  QuorumRule(size_t n, size_t needed) {
+    add({static_cast<Slots>((1u << n) - 1), static_cast<uint8_t>(needed)});
+  }
+  void add(Part part) { parts_.push_back(part); }
+
+  std::span<const Part> parts() const { return {parts_.begin(), parts_.end()}; }
+  size_t needed() const;
+  Slots slots() const;  ///< That count.
+  /// How many of those that are done count.
+  size_t reached(Slots done) const;
+  /// Also with so many more, wherever they lack.
+  bool is_met(Slots done, size_t more = 0) const;
+
+ private:
+  InlineVector<Part, 2> parts_;
+};
+
+/// R or W: what was asked for, a number or a msg::Quorum, but for those by data centre.
+/// Errors: invalid, if it is more than `n`.
+struct QuorumAsked {
+  uint8_t requested = 0;
+  uint8_t of_keyspace = 1;
+  size_t n = 1;
+  char letter = 'W';  ///< For the error.
+};
+Result<uint8_t> replicas_needed(const QuorumAsked& asked);
+
+/// `1 of 2 replicas answered (R=2, epoch 41)`.
+struct QuorumFacts {
+  size_t reached = 0;
+  size_t needed = 0;
+  const char* did = "answered";
+  char letter = 'R';
+  Epoch epoch = 0;
+};
+std::string to_string(const QuorumFacts& facts);
+/// `no majority in data centre dc2`. `dc` is a label, and may be empty.
+std::string no_majority_in(const std::string& dc);
+
+/// What it means that too few of a key's slots answered: *unavailable*; but *corrupt* where too few
+/// have sound data, for then waiting and trying again mends nothing.
+Answer shortfall(size_t slots, size_t corrupt, size_t needed);
+
+class WriteQuorum {
+ public:
+  WriteQuorum() = default;
+  WriteQuorum(std::span<const Slot> slots, const QuorumRule& rule, bool hints_count);
+
+  /// Durable at a slot's member; one that belongs to no slot changes nothing.
+  void acknowledge(MemberNumber member);
+  /// Durable as a hint for all members of the slot.
+  void acknowledge_hint(size_t slot);
+  /// The member will not acknowledge any more.
+  void rule_out(MemberNumber member);
+  /// It may, after all.
+  void admit(MemberNumber member);
+
+  size_t slots() const;  ///< Acknowledged by the slot itself.
+  size_t hints() const;  ///< By a hint only.
+  size_t acknowledged() const;
+  /// Whether it can still be met, if `hints_possible` more hints can be had.
+  bool may_be_met(size_t hints_possible) const;
+  bool met() const;
+  bool is_acknowledged(MemberNumber member) const;
+  bool is_hinted(size_t slot) const { return slots_[slot].hinted; }
+
+ private:
+  struct Part {
+    MemberNumber member = 0;
+    bool acknowledged = false;
+    bool ruled_out = false;
+  };
+  struct SlotState {
+    std::array<Part, 2> parts;  ///< Without a successor the second is nobody's.
+    bool hinted = false;
+
+    bool whole() const;
+    bool ruled_out() const;
+  };
+  bool counts(const SlotState& slot) const { return slot.whole() || (hints_count_ && slot.hinted); }
+  template <typename Judge>
+  QuorumRule::Slots slots_where(Judge&& judge) const;
+  InlineVector<SlotState, 3> slots_;
+  QuorumRule rule_;
+  bool hints_count_ = false;
+};
+
+}  // namespace kv

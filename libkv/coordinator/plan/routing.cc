@@ -1,0 +1,200 @@
+#include "libkv/coordinator/plan/routing.h"
+
+#include <algorithm>
+#include <tuple>
+
+namespace kv {
+
+namespace {
+
+// A profile of fewer answers is looked at anew with each, an older one with every sixteenth.
+constexpr uint32_t kYoungSamples = 64;
+constexpr unsigned kNotesToPace = 16;
+
+}  // namespace
+
+Routing::Routing(MemberNumber own_member, const RoutingSettings& settings)
+    : own_member_(own_member), settings_(settings) {}
+
+void Routing::number_labels(const ClusterMap& map) {
+  std::map<std::string, uint32_t> dcs;
+  std::map<std::string, uint32_t> hosts;
+  uint32_t next_host = 0;
+  for (const MemberInfo& info : map.members) {
+    const auto [at, is_new] = opinions_.try_emplace(info.number);
+    Opinion& opinion = at->second;
+    if (is_new) opinion.pace = pace_of(opinion);
+    const auto dc = dcs.emplace(info.labels.dc, static_cast<uint32_t>(dcs.size()));
+    opinion.dc = dc.first->second;
+    if (info.labels.host.empty()) {
+      opinion.host = next_host++;
+    } else {
+      const auto host = hosts.emplace(info.labels.host, next_host);
+      if (host.second) ++next_host;
+      opinion.host = host.first->second;
+    }
+    if (info.number == own_member_) own_dc_ = opinion.dc;
+  }
+}
+
+void Routing::on_view(const View& view) {
+  if (!view.map) return;
+  for (auto it = opinions_.begin(); it != opinions_.end();) {
+    it = view.map->member(it->first) == nullptr ? opinions_.erase(it) : std::next(it);
+  }
+  number_labels(*view.map);
+  dcs_up_.clear();
+  for (auto& [member, opinion] : opinions_) {
+    const bool up = view.is_up(member, DaemonKind::node);
+    // One that has come back is tried at once.
+    if (up && !opinion.up) {
+      opinion.timeouts = 0;
+      opinion.back_off = Duration::zero();
+      opinion.back_off_until = opinion.stops_until = Instant();
+      opinion.cold_for = settings_.answers_until_warm;
+    }
+    if (up != opinion.up) opinion.heard_until = opinion.unheard_since = Instant();
+    opinion.up = up;
+    const auto seen = view.liveness.find(member);
+    opinion.full = seen != view.liveness.end() && (seen->second.daemons_up & kNodeIsFull) != 0;
+    if (up) dcs_up_.insert(opinion.dc);
+  }
+}
+
+void Routing::note_timeout(Opinion& opinion, Instant now) const {
+  // Requests that were under way together time out together: they are one observation.
+  if (now < opinion.back_off_until) return;
+  if (++opinion.timeouts < settings_.timeouts_to_back_off) return;
+  opinion.back_off =
+      std::clamp(opinion.back_off * 2, settings_.back_off_min, settings_.back_off_max);
+  opinion.back_off_until = now + opinion.back_off;
+}
+
+void Routing::note(const MemberNote& note, Instant now) {
+  const auto found = opinions_.find(note.member);
+  if (found == opinions_.end()) return;
+  Opinion& opinion = found->second;
+  if (note.told.run != 0) opinion.clock.hear(note.told, now);
+  if (note.kind == MemberNote::Kind::timed_out) {
+    opinion.heard_until = Instant();
+    note_timeout(opinion, now);
+    return;
+  }
+  if (note.kind == MemberNote::Kind::stops) {
+    opinion.stops_until = now + settings_.shun_stopping;
+    return;
+  }
+  opinion.unheard_since = Instant();
+  if (opinion.cold_for > 0) --opinion.cold_for;
+  const bool durable = note.kind == MemberNote::Kind::answered_durable;
+  LatencyProfile& profile = durable ? opinion.durable_answers : opinion.answers;
+  profile.add(note.latency);
+  const bool is_young = profile.samples() < kYoungSamples;
+  if (is_young || ++opinion.notes % kNotesToPace == 0) opinion.pace = pace_of(opinion);
+  opinion.timeouts = 0;
+  opinion.back_off = Duration::zero();
+  opinion.back_off_until = Instant();
+  if (!opinion.up) opinion.heard_until = now + settings_.heard_for;
+}
+
+void Routing::on_transfers(const Transfers& transfers) {
+  for (auto& [member, opinion] : opinions_) opinion.link = transfers.of(member);
+}
+
+void Routing::hear_clock(MemberNumber member, const msg::NodeTime& told, Instant now) {
+  const auto found = opinions_.find(member);
+  if (found == opinions_.end()) return;
+  found->second.clock.hear(told, now);
+  // Each kv-node is asked for its clock now and then. Where nothing else is asked, that warms it
+  // up.
+  const unsigned share = settings_.answers_until_warm / settings_.clocks_until_warm + 1;
+  found->second.cold_for -= std::min(found->second.cold_for, share);
+  found->second.unheard_since = Instant();
+}
+
+std::vector<MemberNumber> Routing::silent(Instant now) const {
+  std::vector<MemberNumber> members;
+  for (const auto& [member, opinion] : opinions_) {
+    const bool was_asked = opinion.unheard_since != Instant();
+    if (opinion.up && was_asked && now - opinion.unheard_since > settings_.silence)
+      members.push_back(member);
+  }
+  return members;
+}
+
+std::vector<MemberNumber> Routing::clocks_to_ask(Instant now) {
+  std::vector<MemberNumber> members;
+  for (auto& [member, opinion] : opinions_) {
+    const bool is_fresh =
+        opinion.clock.is_known() && opinion.clock.age(now) < settings_.clock_age_max;
+    const bool was_asked = now - opinion.clock_asked < settings_.clock_age_max;
+    if (is_fresh || (!opinion.up && was_asked)) continue;
+    opinion.clock_asked = now;
+    if (opinion.unheard_since == Instant()) opinion.unheard_since = now;
+    members.push_back(member);
+  }
+  return members;
+}
+
+Routing::Pace Routing::pace_of(const Opinion& opinion) const {
+  const auto percentile = [this](const LatencyProfile& profile, unsigned percent) {
+    return profile.percentile(percent, settings_.latency_unknown);
+  };
+  const auto patience = [&](const LatencyProfile& profile) {
+    return std::clamp(percentile(profile, 99) * 4, settings_.patience_min, settings_.patience_max);
+  };
+  Pace pace;
+  pace.quick = percentile(opinion.answers, 50);
+  pace.hedge_after =
+      std::clamp(percentile(opinion.answers, 95), settings_.hedge_min, settings_.hedge_max);
+  pace.patience = patience(opinion.answers);
+  pace.durable_patience = patience(opinion.durable_answers);
+  return pace;
+}
+
+Candidate Routing::candidate(MemberNumber member, Instant now) const {
+  Candidate candidate;
+  candidate.member = member;
+  const auto found = opinions_.find(member);
+  if (found == opinions_.end()) return candidate;
+  const Opinion& opinion = found->second;
+  candidate.up = opinion.up || now < opinion.heard_until;
+  candidate.live = candidate.up && now >= std::max(opinion.back_off_until, opinion.stops_until);
+  candidate.near = opinion.dc == own_dc_;
+  candidate.full = opinion.full;
+  candidate.cold = opinion.cold_for > 0;
+  candidate.dc_down = !candidate.up && dcs_up_.count(opinion.dc) == 0;
+  candidate.dc = opinion.dc;
+  candidate.host = opinion.host;
+  candidate.quick = opinion.pace.quick;
+  candidate.hedge_after = opinion.pace.hedge_after;
+  candidate.patience = opinion.pace.patience;
+  candidate.durable_patience = opinion.pace.durable_patience;
+  candidate.clock = opinion.clock;
+  if (!candidate.up) {
+    candidate.patience = candidate.durable_patience = settings_.patience_not_up;
+  }
+  // TCP knows of a long way before any answer has come, and of one beyond patience_max.
+  const Duration least = settings_.patience_min + 2 * opinion.link.round_trip;
+  if (opinion.link.round_trip > Duration::zero()) {
+    constexpr Duration kThreeSamples = 300ms;
+    candidate.notice_time = 2 * opinion.link.round_trip + kThreeSamples;
+    candidate.patience = std::max(candidate.patience, least);
+    candidate.durable_patience = std::max(candidate.durable_patience, least);
+  }
+  candidate.bytes_per_second = opinion.link.bytes_per_second;
+  return candidate;
+}
+
+bool is_read_before(const Candidate& a, const Candidate& b) {
+  const auto rank = [](const Candidate& c) {
+    return std::make_tuple(!c.up, !c.live, !c.near, c.cold, c.quick);
+  };
+  return rank(a) < rank(b);
+}
+
+void sort_for_reading(std::vector<Candidate>* candidates) {
+  std::stable_sort(candidates->begin(), candidates->end(), is_read_before);
+}
+
+}  // namespace kv

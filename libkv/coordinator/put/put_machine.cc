@@ -1,0 +1,634 @@
+#include "libkv/coordinator/put/put_machine.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "libkv/base/assert.h"
+#include "libkv/base/planted.h"
+#include "libkv/coordinator/put/put_messages.h"
+
+namespace kv {
+
+namespace {
+
+// A refusal that every replica would repeat: the request itself is at fault.
+bool is_final(Answer answer) {
+  return answer == Answer::invalid || answer == Answer::denied ||
+         answer == Answer::too_many_siblings || answer == Answer::conflict;
+}
+
+/// A plain put covers what is older than itself, wherever it is found. The context covers it
+/// already.
+void drop_older(Record* record, const PutId& put) {
+  const Sibling* const own = sibling_of(*record, put);
+  if (own == nullptr) return;
+  const Sibling kept = *own;
+  std::erase_if(record->siblings, [&kept](const Sibling& each) { return is_older(each, kept); });
+}
+
+/// Removes the values that stand beside a delete's tombstone. Returns true if there were any.
+bool drop_values(Record* record) {
+  return std::erase_if(record->siblings, [](const Sibling& each) { return !each.tombstone; }) > 0;
+}
+
+}  // namespace
+
+PutMachine::PutMachine(const PutSettings& settings, msg::ClientPut request, Plan plan,
+                       msg::RequestId base)
+    : settings_(settings), request_(std::move(request)), plan_(std::move(plan)), ids_(base) {
+  KV_ASSERT(plan_.keyspace->kind == KeyspaceKind::ap);
+  KV_ASSERT(settings_.attempts_max <= msg::kAttemptsPerTry);
+}
+
+void PutMachine::start(const Moment& at, CoordinatorActions* actions) {
+  const Step step{at, ids_, *actions};
+  reply_by_ = deadline_ = deadline_of(request_.time_left, at.now);
+  give_up_ = deadline_ + settings_.grace;
+  begun_ = at.now - request_.begun_ago;
+  earlier_over_ = at.now + request_.earlier_left;
+  try_in_doubt_ = request_.try_number > 0 && request_.in_doubt;
+  begin_plan(step);
+  settle(step);
+}
+
+void PutMachine::begin_plan(const Step& step) {
+  layout_.reset();
+  full_.clear();
+  if (!request_.tombstone && !KV_PLANTED(put_on_full_disks)) full_ = plan_.leave_out_full();
+  strict_ = request_.strict || plan_.keyspace->strict;
+  hints_count_ = counts_hints(*plan_.keyspace, request_.w, request_.strict);
+  sites_ = mint_sites(plan_, hints_count_);
+  const auto rule = quorum_for(plan_, request_.w, 'W');
+  if (!rule) return fail(Answer::invalid, rule.error().what, step);
+  rule_ = *rule;
+  next_site_ = 0;
+  refused_by_.clear();
+  corrupt_at_.clear();
+  refilling_at_.clear();
+  is_last_resort_ = false;
+  sounding_ = {};
+  search_.reset();
+  has_searched_ = false;
+  // Nobody is left to settle with; the client has its answer.
+  if (replied_ && sites_.empty()) {
+    finished_ = true;
+    return;
+  }
+  go_on(step);
+}
+
+// With the plan as it is, or as it is after a sounding; or after an attempt came to nothing.
+void PutMachine::go_on(const Step& step) {
+  const QuorumRule::Slots reachable = sites_.empty() ? 0 : layout_for(sites_[0]).reachable();
+  if (!rule_.is_met(reachable) && !replied_) {
+    if (sound_out(step)) return;
+    std::string why = to_string(QuorumFacts{rule_.reached(reachable), rule_.needed(),
+                                            "can be reached", 'W', plan_.epoch()});
+    for (const MemberNumber member : full_) why += "; " + told_by(member, Answer::no_space);
+    fail(Answer::unavailable, why, step);
+  }
+  const auto stands = standing();
+  const auto state = stands ? attempts_[*stands].state : AttemptState::refused;
+  if (state == AttemptState::made) {
+    if (adopted_ != stands) adopt(*stands, step);
+  } else if (replied_ || state == AttemptState::waiting) {
+    return;
+  } else if ((stands || try_in_doubt_) && !has_searched_ && !KV_PLANTED(mint_without_search)) {
+    search(step);
+  } else {
+    mint_next(step);
+  }
+}
+
+// Where the copies go if `site` mints: nearly always the same as was asked for last.
+const PutLayout& PutMachine::layout_for(const MintSite& site) {
+  if (!layout_ || !(layout_site_ == site)) {
+    layout_.emplace(plan_, PutLayout::Terms{rule_, hints_count_}, site);
+    layout_site_ = site;
+  }
+  return *layout_;
+}
+
+// The highest attempt that may have been made. All below it are covered by it.
+std::optional<size_t> PutMachine::standing() const {
+  for (size_t i = attempts_.size(); i > 0; --i) {
+    if (attempts_[i - 1].state != AttemptState::refused) return i - 1;
+  }
+  return std::nullopt;
+}
+
+std::optional<MintSite> PutMachine::choose_site() {
+  // Each once, then again those that have not refused.
+  for (size_t tries = 0; tries < sites_.size(); ++tries) {
+    const MintSite site = sites_[next_site_++ % sites_.size()];
+    if (refused_by_.count(site.member) == 0) return site;
+  }
+  return begin_last_resort() ? choose_site() : std::nullopt;
+}
+
+/// Gives the sites that refused as they refill another turn. Returns false if there is none.
+bool PutMachine::begin_last_resort() {
+  if (!hints_count_ || is_last_resort_ || refilling_at_.empty()) return false;
+  is_last_resort_ = true;
+  for (const MemberNumber member : refilling_at_) refused_by_.erase(member);
+  return true;
+}
+
+void PutMachine::mint_next(const Step& step) {
+  if (replied_ || next_plan_.is_awaited()) return;
+  search_.reset();  // Whatever it was about has been refused, or is given up.
+  if (step.now() >= deadline_) return fail_short(step);
+  if (next_site_ >= sites_.size() && sound_out(step)) return;
+  const auto site = mints_ < settings_.attempts_max ? choose_site() : std::nullopt;
+  if (site) return send_mint(*site, step);
+  // What was asked and not answered may still be; else there is nothing to wait for.
+  if (!may_be_stored()) fail_short(step);
+}
+
+void PutMachine::send_mint(const MintSite& site, const Step& step) {
+  const MintTimes times = mint_times(plan_.candidate(site.member), request_.value.size(), mints_,
+                                     deadline_, step.now());
+  ++mints_;
+  MintAttempt& attempt = attempts_.emplace_back();
+  attempt.number = last_number();
+  attempt.site = site;
+  attempt.plan_number = next_plan_.number();
+  attempt.due = times.due;
+  attempt.until = times.until;
+
+  msg::Mint mint;
+  describe_mint(request_, plan_, site, times.until, step.now(), &mint);
+  mint.id = attempt.ask(step);
+  mint.attempt = attempt.number;
+  mint.last_resort = is_last_resort_;
+  mint.owed = layout_for(site).owed();
+  if (KV_PLANTED(mint_at_two_slots) && sites_.size() > 1) {
+    step.send(sites_[next_site_ % sites_.size()].member, mint);
+  }
+  step.send(site.member, std::move(mint));
+}
+
+PutMachine::MintAttempt* PutMachine::attempt_of(msg::RequestId id) {
+  const auto found = std::find_if(attempts_.begin(), attempts_.end(),
+                                  [id](const MintAttempt& attempt) { return attempt.has(id); });
+  return found == attempts_.end() ? nullptr : &*found;
+}
+
+void PutMachine::on_answer(msg::MintMade answer, const Moment& at, CoordinatorActions* actions) {
+  const Step step{at, ids_, *actions};
+  MintAttempt* const attempt = attempt_of(answer.id);
+  if (attempt == nullptr || attempt->state == AttemptState::made) return settle(step);
+  step.note_answered(attempt->site.member, attempt->sent, false, answer.now);
+  if (answer.stops) step.note_stops(attempt->site.member);
+  const bool is_sound = is_of_kind(answer.record, plan_.keyspace->record_kind());
+  if (answer.answer == Answer::ok && is_sound) {
+    made(*attempt, std::move(answer), step);
+  } else if (is_refusal(answer.answer)) {
+    refused(*attempt, answer.answer, answer.epoch, step);
+  } else {
+    // It may have been made, and no more will be heard of it.
+    last_refusal_ = told_by(attempt->site.member, is_sound ? answer.answer : Answer::invalid);
+    attempt_is_late(*attempt, step);
+  }
+  settle(step);
+}
+
+void PutMachine::made(MintAttempt& attempt, msg::MintMade answer, const Step& step) {
+  attempt.state = AttemptState::made;
+  attempt.due.reset();
+  attempt.record = std::move(answer.record);
+  attempt.round = answer.round;
+  const auto index = static_cast<size_t>(&attempt - attempts_.data());
+  if (standing() != index) return;  // Overtaken by a later attempt, which covers it.
+  search_.reset();
+  adopt(index, step);
+}
+
+void PutMachine::refused(MintAttempt& attempt, Answer answer, Epoch epoch, const Step& step) {
+  const bool was_standing = standing() == static_cast<size_t>(&attempt - attempts_.data());
+  attempt.state = AttemptState::refused;
+  attempt.due.reset();
+  last_refusal_ = told_by(attempt.site.member, answer);
+  if (attempt.plan_number == next_plan_.number()) {
+    refused_by_.insert(attempt.site.member);
+    if (answer == Answer::corrupt) corrupt_at_.insert(attempt.site.member);
+    if (answer == Answer::refilling) refilling_at_.insert(attempt.site.member);
+  }
+  if (answer == Answer::invalid && request_.value.size() > limits::value_bytes_max_default)
+    last_refusal_ += "; is its value_bytes_max less than the value's " +
+                     std::to_string(request_.value.size()) + " bytes?";
+  if (is_final(answer)) return fail(answer, last_refusal_, step);
+  const bool newer_map =
+      epoch > plan_.epoch() && (answer == Answer::stale_epoch || answer == Answer::not_replica);
+  if (newer_map && !finished_) next_plan_.want(epoch, step);
+  if (was_standing) go_on(step);
+}
+
+void PutMachine::attempt_is_late(MintAttempt& attempt, const Step& step) {
+  attempt.due.reset();
+  has_searched_ = false;
+  if (attempt.state == AttemptState::waiting) attempt.state = AttemptState::silent;
+  if (standing() == static_cast<size_t>(&attempt - attempts_.data())) go_on(step);
+}
+
+// Searching: what was sent and not refused may have been made.
+
+void PutMachine::search(const Step& step) {
+  if (next_plan_.is_awaited() || search_ || searches_ >= settings_.searches_max) return;
+  ++searches_;
+  PutSearch::Terms terms;
+  terms.plan = &plan_;
+  terms.request = &request_;
+  terms.attempt = last_number();
+  terms.strict = strict_;
+  terms.begun = begun_;
+  terms.earlier_over = earlier_over_;
+  for (const MintAttempt& attempt : attempts_)
+    if (attempt.state != AttemptState::refused)
+      terms.earlier_over = std::max(terms.earlier_over, attempt.until);
+  terms.deadline = deadline_;
+  search_ = std::make_unique<PutSearch>(terms);
+  search_->start(step);
+}
+
+void PutMachine::on_answer(const msg::PutFound& found, const Moment& at,
+                           CoordinatorActions* actions) {
+  const Step step{at, ids_, *actions};
+  if (search_) search_->on_found(found, step);
+  settle(step);
+}
+
+void PutMachine::look_at_search(const Step& step) {
+  if (search_->newer_epoch() && !finished_) next_plan_.want(*search_->newer_epoch(), step);
+  if (replied_ || next_plan_.is_awaited()) return;
+  switch (search_->verdict(step.now())) {
+    case PutSearch::Verdict::open:
+      return;
+    case PutSearch::Verdict::found:
+      return take_found(step);
+    case PutSearch::Verdict::nowhere:
+      for (MintAttempt& attempt : attempts_) attempt.state = AttemptState::refused;
+      try_in_doubt_ = false;
+      break;
+    case PutSearch::Verdict::in_doubt:
+      last_refusal_ = search_->doubt();
+      // Made again, it could bring back what somebody has seen and deleted since.
+      if (strict_ && !KV_PLANTED(mint_in_doubt)) return;
+      has_searched_ = true;
+  }
+  mint_next(step);
+}
+
+/// Somebody has the put: what is known of it is spread as if it had been made just now.
+void PutMachine::take_found(const Step& step) {
+  MintAttempt& found = attempts_.emplace_back();
+  found.number = last_number();
+  found.state = AttemptState::made;
+  found.record = search_->record();
+  found.round = search_->round();
+  if (request_.mode == PutMode::over_what_is_there) drop_older(&found.record, request_.put);
+  search_.reset();
+  adopt(attempts_.size() - 1, step);
+}
+
+// Spreading.
+
+void PutMachine::adopt(size_t index, const Step& step) {
+  MintAttempt& attempt = attempts_[index];
+  const bool lives = sibling_of(attempt.record, request_.put) != nullptr;
+  const bool deletes = is_plain_delete(request_) && lives && !attempt.has_covered && !replied_;
+  // A record that was found, or made by an earlier try, may have values beside the tombstone.
+  if (deletes && drop_values(&attempt.record)) attempt.widened = true;
+  // Every place is to get it, but by this plan none is up. A sounding may still find one.
+  const bool site_has_it = attempt.plan_number == next_plan_.number() && !attempt.widened;
+  if (!site_has_it && sites_.empty()) return;
+  PutSpread::Terms terms;
+  terms.plan = &plan_;
+  terms.key = request_.key;
+  terms.record = attempt.record;
+  terms.round = attempt.round;
+  // Earlier attempts that were made elsewhere are covered, but what they had seen is worth sending.
+  for (size_t i = 0; i < index; ++i) {
+    if (attempts_[i].state != AttemptState::made) continue;
+    terms.record = merge(terms.record, attempts_[i].record);
+    if (!KV_PLANTED(spread_in_the_last_round))
+      terms.round = std::min(terms.round, attempts_[i].round);
+  }
+  terms.rule = rule_;
+  terms.hints_count = hints_count_;
+  terms.deletes = deletes;
+  terms.deadline = reply_by_;
+  terms.give_up = give_up_;
+  terms.sends_max = settings_.sends_max;
+  // A mint under an older plan was acknowledged by nobody under this one.
+  const MintSite site = site_has_it ? attempt.site : sites_[0];
+  adopted_ = index;
+  spread_.emplace(std::move(terms), layout_for(site));
+  spread_->start(site_has_it ? std::optional(site) : std::nullopt, step);
+  if (site_has_it && attempt.durable) spread_->mint_durable(Answer::ok, step);
+  if (replied_) spread_->after_reply(step);
+}
+
+void PutMachine::on_answer(const msg::MintDurable& durable, const Moment& at,
+                           CoordinatorActions* actions) {
+  const Step step{at, ids_, *actions};
+  MintAttempt* const attempt = attempt_of(durable.id);
+  if (attempt == nullptr || attempt->durable) return settle(step);
+  attempt->durable = durable.answer == Answer::ok;
+  const auto index = static_cast<size_t>(attempt - attempts_.data());
+  const bool counts = attempt->plan_number == next_plan_.number() && !attempt->widened;
+  if (spread_ && adopted_ == index && counts) {
+    spread_->mint_durable(durable.answer, step);
+  }
+  settle(step);
+}
+
+void PutMachine::on_answer(const msg::Merged& merged, const Moment& at,
+                           CoordinatorActions* actions) {
+  const Step step{at, ids_, *actions};
+  if (spread_) spread_->on_merged(merged, step);
+  settle(step);
+}
+
+void PutMachine::on_answer(const msg::Done& done, const Moment& at, CoordinatorActions* actions) {
+  const Step step{at, ids_, *actions};
+  if (spread_) spread_->on_done(done, step);
+  settle(step);
+}
+
+void PutMachine::on_not_sent(msg::RequestId id, const Moment& at, CoordinatorActions* actions) {
+  const Step step{at, ids_, *actions};
+  MintAttempt* const attempt = attempt_of(id);
+  if (attempt != nullptr && attempt->state == AttemptState::waiting) {
+    step.note_timed_out(attempt->site.member);
+    refused(*attempt, Answer::unavailable, 0, step);
+  } else if (const auto member = take_sounded(id)) {
+    step.note_timed_out(*member);
+    if (sounding_.due && sounding_.silent.empty()) end_sounding(step);
+  } else if (search_ && search_->on_not_sent(id)) {
+    // settle() looks at the search.
+  } else if (spread_) {
+    spread_->on_not_sent(id, step);
+  }
+  settle(step);
+}
+
+void PutMachine::on_tick(const Moment& at, CoordinatorActions* actions) {
+  const Step step{at, ids_, *actions};
+  if (at.now >= reply_by_) fail_short(step);
+  // A new attempt is due later: only those that were there are looked at.
+  const size_t count = attempts_.size();
+  for (size_t i = 0; i < count; ++i) {
+    if (!attempts_[i].is_late(step)) continue;
+    step.note_timed_out(attempts_[i].site.member);
+    attempt_is_late(attempts_[i], step);
+  }
+  if (sounding_.due && *sounding_.due <= at.now) sounding_is_over(step);
+  if (search_ && !replied_) search_->on_tick(step);
+  if (spread_) spread_->on_tick(step);
+  settle(step);
+}
+
+void PutMachine::on_transfers(const Transfers& transfers, const Moment& at,
+                              CoordinatorActions* actions) {
+  const Step step{at, ids_, *actions};
+  if (replied_) return settle(step);
+  Instant end = spread_ ? spread_->on_transfers(transfers) : Instant();
+  for (MintAttempt& attempt : attempts_) {
+    if (spread_ || attempt.state == AttemptState::refused) continue;
+    const Instant busy_until = transfers.busy_until(attempt.site.member);
+    if (attempt.due) attempt.due = std::max(*attempt.due, busy_until);
+    end = std::max(end, busy_until);
+  }
+  if (request_.takes_word) {
+    step.wait_for_transfer(end, request_.id, &reply_by_);
+    give_up_ = reply_by_ + settings_.grace;
+    if (spread_) spread_->extend(reply_by_, give_up_);
+  }
+  settle(step);
+}
+
+void PutMachine::replan(Plan plan, const Moment& at, CoordinatorActions* actions) {
+  KV_ASSERT(plan.list.epoch >= plan_.list.epoch);
+  const Step step{at, ids_, *actions};
+  if (finished_ || !next_plan_.take()) return settle(step);
+  spread_.reset();
+  adopted_.reset();
+  plan_ = std::move(plan);
+  begin_plan(step);
+  settle(step);
+}
+
+void PutMachine::abandon(Answer answer, const std::string& why, const Moment& at,
+                         CoordinatorActions* actions) {
+  const Step step{at, ids_, *actions};
+  fail(answer, why, step);
+  finished_ = true;
+  settle(step);
+}
+
+// After every event: is there something to reply, is it over, when to wake.
+void PutMachine::settle(const Step& step) {
+  if (spread_) look_at_spread(step);
+  if (search_) look_at_search(step);
+  if (!replied_ && step.now() >= reply_by_) fail_short(step);
+  if (replied_ && !next_plan_.is_awaited()) {
+    const bool settled = spread_ ? spread_->is_settled() : !may_be_stored();
+    if (settled) finished_ = true;
+  }
+  if (replied_ && step.now() >= give_up_) finished_ = true;
+  step.out.finished = finished_;
+  step.out.wake_at.reset();
+  if (!finished_) step.out.wake_at = next_wake();
+}
+
+void PutMachine::look_at_spread(const Step& step) {
+  if (spread_->newer_epoch() && !finished_) next_plan_.want(*spread_->newer_epoch(), step);
+  if (replied_ || standing() != adopted_) return;
+  if (spread_->quorum().met()) {
+    if (!leaves_older()) return reply(Answer::ok, "", step);
+    // After the deadline the client may have gone on, and somebody written since.
+    if (step.now() >= deadline_) return fail_short(step);
+    if (!next_plan_.is_awaited()) cover_older(step);
+    return;
+  }
+  if (spread_->is_of_earlier_round() && searches_ < settings_.searches_max &&
+      !KV_PLANTED(never_read_again)) {
+    // To be read again: those who have the put know the later round by now, or soon.
+    attempts_[*adopted_].state = AttemptState::silent;
+    has_searched_ = false;
+    adopted_.reset();
+    spread_.reset();
+    return search(step);
+  }
+  if (spread_->can_be_met() || next_plan_.is_awaited() || spread_->try_not_up(step)) return;
+  fail_short(step);
+}
+
+// One that is itself covered already, as a search may find it, covers nothing more: its record's
+// siblings are others', and what is older than they are is not theirs to cover.
+bool PutMachine::leaves_older() const {
+  const MintAttempt& attempt = attempts_[*adopted_];
+  const bool lives =
+      sibling_of(attempt.record, request_.put) != nullptr || KV_PLANTED(cover_though_covered);
+  if (attempt.record.kind == RecordKind::last_write_wins)
+    return lives && spread_->older().newest() >= attempt.record.newest_timestamp() &&
+           spread_->older_remain();
+  // Each time it covers more, until no place that counts has anything older.
+  return request_.mode == PutMode::over_what_is_there && lives && spread_->older_remain() &&
+         !attempt.record.context.covers(spread_->older()) && !KV_PLANTED(leave_older);
+}
+
+/// Spreads the same sibling once more, to every place, with a context that covers the older ones.
+void PutMachine::cover_older(const Step& step) {
+  MintAttempt& attempt = attempts_[*adopted_];
+  attempt.record.context.join(spread_->older());
+  // Last-write-wins has no covering: the tombstone must become the newest.
+  if (attempt.record.kind == RecordKind::last_write_wins) {
+    attempt.record.siblings.front().timestamp = spread_->older().newest() + 1us;
+    attempt.record.context.see(attempt.record.newest_timestamp());
+  }
+  attempt.widened = attempt.has_covered = true;
+  adopt(*adopted_, step);
+}
+
+bool PutMachine::may_be_stored() const {
+  return standing().has_value();
+}
+
+std::string PutMachine::facts() const {
+  const size_t reached = spread_ ? spread_->quorum().acknowledged() : 0;
+  std::string facts =
+      to_string(QuorumFacts{reached, rule_.needed(), "acknowledged", 'W', plan_.epoch()});
+  if (adopted_ && attempts_[*adopted_].widened) {
+    facts += "; what it was to replace could not be covered in time";
+  }
+  if (spread_) facts += spread_->refusals();
+  const bool told = facts.find(last_refusal_) != std::string::npos;  // Of an empty one, too.
+  if (!told) facts += "; " + last_refusal_;
+  return facts;
+}
+
+void PutMachine::fail_short(const Step& step) {
+  const auto& slots = plan_.list.slots;
+  const auto corrupt = std::count_if(slots.begin(), slots.end(), [this](const Slot& slot) {
+    return corrupt_at_.count(reader_of(slot)) != 0;
+  });
+  fail(shortfall(slots.size(), static_cast<size_t>(corrupt), rule_.needed()), facts(), step);
+}
+
+void PutMachine::fail(Answer if_nothing_stored, const std::string& why, const Step& step) {
+  if (replied_) return;
+  reply(may_be_stored() ? Answer::unknown : if_nothing_stored, why, step);
+}
+
+void PutMachine::reply(Answer answer, std::string detail, const Step& step) {
+  msg::PutDone done;
+  done.id = request_.id;
+  done.answer = answer;
+  done.detail = std::move(detail);
+  done.epoch = plan_.epoch();
+  done.needed = static_cast<uint8_t>(rule_.needed());
+  if (spread_) {
+    done.slots = static_cast<uint8_t>(spread_->quorum().slots());
+    done.hints = static_cast<uint8_t>(spread_->quorum().hints());
+  }
+  if (answer == Answer::ok) {
+    const MintAttempt& attempt = attempts_[*adopted_];
+    done.context = context_to_show(request_, attempt.record, attempt.number);
+  }
+  replied_ = true;
+  step.out.reply = std::move(done);
+  if (spread_) spread_->after_reply(step);
+}
+
+Instant PutMachine::next_wake() const {
+  Instant wake = replied_ ? give_up_ : reply_by_;
+  if (!replied_) {
+    for (const MintAttempt& attempt : attempts_) wake = earlier(wake, attempt.due);
+    wake = earlier(wake, sounding_.due);
+    if (search_) wake = earlier(wake, search_->wake_at());
+  }
+  if (spread_) wake = std::min(wake, spread_->wake_at());
+  return wake;
+}
+
+// The part of PutMachine that finds out whether members which gossip does not say are up answer all
+// the same: by a read, which stores nothing, so that a put that finds nobody is *unavailable* and
+// not *unknown*.
+
+// False if there is nobody to be asked, or they were asked already.
+bool PutMachine::sound_out(const Step& step) {
+  if (std::exchange(sounding_.done, true)) return false;
+  const Duration left = step.until(deadline_);
+  Duration patience{};
+  for (const Slot& slot : plan_.list.slots) {
+    for (MemberNumber member : members_of(slot)) {
+      const Candidate& candidate = plan_.candidate(member);
+      if (candidate.up || candidate.full) continue;
+      msg::Read read;
+      read.id = step.ids.draw();
+      read.epoch = plan_.epoch();
+      read.time_left = left;
+      read.keyspace = plan_.keyspace->id;
+      read.key = request_.key;
+      read.digest_only = true;
+      sounding_.silent.emplace_back(read.id, member);
+      patience = candidate.patience;
+      step.send(member, std::move(read));
+    }
+  }
+  if (sounding_.silent.empty()) return false;
+  sounding_.sent = step.now();
+  sounding_.due = step.now() + patience_with_not_up(patience, left);
+  return true;
+}
+
+std::optional<MemberNumber> PutMachine::take_sounded(msg::RequestId id) {
+  auto& silent = sounding_.silent;
+  const auto found =
+      std::find_if(silent.begin(), silent.end(), [id](const auto& one) { return one.first == id; });
+  if (found == silent.end()) return std::nullopt;
+  const MemberNumber member = found->second;
+  silent.erase(found);
+  return member;
+}
+
+// Whatever it answers: it does.
+void PutMachine::on_answer(const msg::ReadDone& done, const Moment& at,
+                           CoordinatorActions* actions) {
+  const Step step{at, ids_, *actions};
+  if (const auto member = take_sounded(done.id)) sounded(*member, step);
+  settle(step);
+}
+
+void PutMachine::sounding_is_over(const Step& step) {
+  for (const auto& [id, member] : sounding_.silent) step.note_timed_out(member);
+  end_sounding(step);
+}
+
+void PutMachine::sounded(MemberNumber member, const Step& step) {
+  step.note_answered(member, sounding_.sent, false);
+  // One that answers too late is owed a repair already, and is known to the next put.
+  if (!sounding_.due) return;
+  plan_.hear(member);
+  layout_.reset();
+  const auto sites = mint_sites(plan_, hints_count_);
+  const bool is_enough = !sites.empty() && rule_.is_met(layout_for(sites[0]).reachable());
+  if (is_enough || sounding_.silent.empty()) end_sounding(step);
+}
+
+// The sites that were tried stay in their order; those that were heard come after them.
+void PutMachine::end_sounding(const Step& step) {
+  sounding_.due.reset();
+  if (replied_ || next_plan_.is_awaited()) return;
+  for (const MintSite& site : mint_sites(plan_, hints_count_)) {
+    const bool is_known = std::any_of(sites_.begin(), sites_.end(), [&](const MintSite& known) {
+      return known.member == site.member;
+    });
+    if (!is_known) sites_.push_back(site);
+  }
+  go_on(step);
+}
+
+}  // namespace kv

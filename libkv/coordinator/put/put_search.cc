@@ -1,0 +1,129 @@
+#include "libkv/coordinator/put/put_search.h"
+
+#include <algorithm>
+
+#include "libkv/coordinator/plan/quorum.h"
+
+namespace kv {
+
+namespace {
+constexpr unsigned kPatienceDoublingsMax = 6;
+}
+
+void PutSearch::start(const Step& step) {
+  for (const Slot& slot : terms_.plan->list.slots) {
+    for (MemberNumber member : members_of(slot)) places_.emplace_back().member = member;
+  }
+  if (!terms_.strict) {
+    for (MemberNumber member : terms_.plan->list.fallbacks) places_.emplace_back().member = member;
+  }
+  ask_silent(step);
+}
+
+void PutSearch::ask_silent(const Step& step) {
+  Duration patience{};
+  for (Place& place : places_) {
+    if (place.word != Word::none) continue;
+    const Candidate& candidate = terms_.plan->candidate(place.member);
+    if (candidate.clock.tells_none()) {
+      place.word = Word::cannot_tell;
+      continue;
+    }
+    msg::FindPut find;
+    find.id = place.ask(step);
+    place.is_dead = false;
+    find.epoch = terms_.plan->epoch();
+    find.time_left = step.until(terms_.deadline);
+    find.keyspace = terms_.plan->keyspace->id;
+    find.key = terms_.request->key;
+    find.put = terms_.request->put;
+    find.attempt = terms_.attempt;
+    find.earlier_left = step.until(terms_.earlier_over);
+    if (candidate.clock.is_known()) find.begun = candidate.clock.moment(terms_.begun, step.now());
+    patience = std::max(patience, candidate.patience);
+    step.send(place.member, std::move(find));
+  }
+  if (count(Word::none) == 0) return due_.reset();
+  due_ = step.now() + patience * (1 << std::min(rounds_, kPatienceDoublingsMax));
+  // Unless the put is strict, a doubt ends the search. That is when the earlier attempts' time is
+  // over, but not before healthy members have had time to answer.
+  if (!terms_.strict) due_ = std::min(*due_, std::max(step.now() + patience, terms_.earlier_over));
+  ++rounds_;
+}
+
+bool PutSearch::on_found(const msg::PutFound& found, const Step& step) {
+  for (Place& place : places_) {
+    if (!place.has(found.id)) continue;
+    if (place.word != Word::none) return true;
+    step.note_answered(place.member, place.sent, false);
+    place.word = take(found);
+    if (count(Word::none) == 0) due_.reset();
+    return true;
+  }
+  return false;
+}
+
+bool PutSearch::on_not_sent(msg::RequestId id) {
+  for (Place& place : places_) {
+    if (!place.has(id)) continue;
+    place.is_dead = true;
+    return true;
+  }
+  return false;
+}
+
+PutSearch::Word PutSearch::take(const msg::PutFound& found) {
+  if (found.answer != Answer::ok) {
+    if (found.epoch > terms_.plan->epoch()) newer_epoch_ = found.epoch;
+    // These may change soon: the member is asked again.
+    const bool may_pass = found.answer == Answer::busy || found.answer == Answer::late ||
+                          found.answer == Answer::no_map;
+    return may_pass ? Word::none : Word::cannot_tell;
+  }
+  if (found.known == msg::PutKnown::no) return Word::no;
+  if (found.known != msg::PutKnown::yes) return Word::cannot_tell;
+  const bool is_sound = is_of_kind(found.record, terms_.plan->keyspace->record_kind());
+  if (found.record.is_empty() || !is_sound) return Word::cannot_tell;
+  round_ = record_.is_empty() ? found.round : std::min(round_, found.round);
+  record_ = merge(record_, found.record);
+  return Word::yes;
+}
+
+size_t PutSearch::count(Word word) const {
+  return static_cast<size_t>(std::count_if(
+      places_.begin(), places_.end(), [word](const Place& place) { return place.word == word; }));
+}
+
+/// Returns true if a member that lives has not answered yet.
+bool PutSearch::is_awaiting() const {
+  return std::any_of(places_.begin(), places_.end(),
+                     [](const Place& place) { return place.word == Word::none && !place.is_dead; });
+}
+
+void PutSearch::on_tick(const Step& step) {
+  if (!due_ || *due_ > step.now()) return;
+  for (const Place& place : places_) {
+    if (place.word == Word::none) step.note_timed_out(place.member);
+  }
+  if (terms_.strict || step.now() < terms_.earlier_over) return ask_silent(step);
+  due_.reset();
+  ++rounds_;
+}
+
+PutSearch::Verdict PutSearch::verdict(Instant now) const {
+  if (!record_.is_empty()) return Verdict::found;
+  if (count(Word::no) == places_.size()) return Verdict::nowhere;
+  // Every member that has answered refuses the earlier attempts from now on.
+  if (!is_awaiting()) return Verdict::in_doubt;
+  return rounds_ > 1 && now >= terms_.earlier_over ? Verdict::in_doubt : Verdict::open;
+}
+
+std::string PutSearch::doubt() const {
+  for (const Place& place : places_) {
+    if (place.word == Word::none || place.word == Word::cannot_tell)
+      return "member " + std::to_string(place.member) + " does not say whether it has the put";
+  }
+  return "";
+}
+
+}  // namespace kv

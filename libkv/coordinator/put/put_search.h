@@ -1,0 +1,77 @@
+// Finds out whether a put was made already, before it is made again: part of a put (put_machine.h).
+//
+//   asks every slot and, where hints count, every fallback: do you know this put?
+//     one has it                        ─▶ found: its record is spread, nothing is minted
+//     all say no                        ─▶ nowhere: each refuses the earlier attempts from now on
+//     some cannot tell, are dead, or
+//     stay silent until the earlier
+//     attempts' time is over            ─▶ in doubt
+//
+// If hints count, a doubt ends the search. Otherwise it asks silent places again, after ever longer
+// times, as only their answers can help. Pure.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "libkv/coordinator/plan/asking.h"
+#include "libkv/coordinator/plan/coordinator_actions.h"
+#include "libkv/coordinator/plan/coordinator_plan.h"
+
+namespace kv {
+
+class PutSearch {
+ public:
+  struct Terms {
+    const Plan* plan = nullptr;               ///< Outlives it.
+    const msg::ClientPut* request = nullptr;  ///< The same.
+    Attempt attempt = 0;                      ///< The highest that may have been made.
+    bool strict = false;     ///< Then no doubt ends it, and fallbacks have nothing.
+    Instant begun{};         ///< The put's first try.
+    Instant earlier_over{};  ///< No earlier attempt is made after this.
+    Instant deadline{};
+  };
+  explicit PutSearch(const Terms& terms) : terms_(terms) {}
+
+  void start(const Step& step);
+  /// True if it answers one of this search's requests.
+  bool on_found(const msg::PutFound& found, const Step& step);
+  /// The member that this request is for is dead. It gets it if it comes back. True as above.
+  bool on_not_sent(msg::RequestId id);
+  /// Asks the silent ones again when that is due and may help.
+  void on_tick(const Step& step);
+
+  enum class Verdict { open, nowhere, found, in_doubt };
+  Verdict verdict(Instant now) const;
+  /// The put's record, merged from all members that had it so far.
+  const Record& record() const { return record_; }
+  Round round() const { return round_; }
+  /// A replica that plans by a newer map.
+  std::optional<Epoch> newer_epoch() const { return newer_epoch_; }
+  /// `member 2 does not say whether it has the put`, of the first such; empty if there is none.
+  std::string doubt() const;
+  std::optional<Instant> wake_at() const { return due_; }
+
+ private:
+  enum class Word { none, no, cannot_tell, yes };
+  struct Place : Asking {
+    MemberNumber member = 0;
+    Word word = Word::none;
+    bool is_dead = false;
+  };
+  void ask_silent(const Step& step);
+  Word take(const msg::PutFound& found);
+  size_t count(Word word) const;
+  bool is_awaiting() const;
+
+  const Terms terms_;
+  std::vector<Place> places_;
+  unsigned rounds_ = 0;
+  std::optional<Instant> due_;
+  Record record_;
+  Round round_ = 0;
+  std::optional<Epoch> newer_epoch_;
+};
+
+}  // namespace kv

@@ -1,0 +1,119 @@
+#include "libkv/coordinator/read/get_group.h"
+
+#include <algorithm>
+#include <bit>
+#include <utility>
+
+#include "libkv/base/assert.h"
+#include "libkv/base/planted.h"
+#include "libkv/coordinator/read/get_messages.h"
+
+namespace kv {
+
+bool GetGroup::is_plain(const Request& request) {
+  return request.traced == 0 && request.time_left >= kGroupTimeMin;
+}
+
+GetGroup::GetGroup(const Settings& settings, GroupTerms terms, std::vector<Entry> room)
+    : settings_(settings),
+      terms_(std::move(terms)),
+      strict_(terms_.strict || terms_.plan.keyspace->strict),
+      entries_(std::move(room)) {
+  const Plan& plan = terms_.plan;
+  const auto& slots = plan.list.slots;
+  const auto rule = quorum_for(plan, terms_.quorum, 'R');
+  if (!rule || rule->parts().size() > 1) return;
+  // A strict get must see a moving slot's record at both of its members.
+  const auto moves = [](const Slot& slot) { return slot.successor != 0; };
+  if (strict_ && std::any_of(slots.begin(), slots.end(), moves)) return;
+  const Readers readers = readers_of(plan, rule->slots());
+  const bool are_distinct = readers.size() == static_cast<size_t>(std::popcount(rule->slots()));
+  if (!are_distinct || !readers[rule->needed() - 1]->live) return;
+  for (size_t i = 0; i < rule->needed(); ++i) {
+    readers_.push_back(readers[i]->member);
+    hedge_after_ = std::min(hedge_after_, readers[i]->hedge_after);
+  }
+}
+
+void GetGroup::add(Request&& request, CoordinatorActions* actions) {
+  KV_ASSERT(has_course() && entries_.size() < kGroupRequestsMax);
+  const Instant now = terms_.begun.now;
+  const Instant deadline = deadline_of(request.time_left, now);
+  for (size_t i = 0; i < readers_.size(); ++i) {
+    msg::Read& read = actions->add<msg::Read>(readers_[i]);
+    read.id = terms_.base_of(entries_.size()) + i;
+    read.epoch = terms_.plan.epoch();
+    read.time_left = deadline - now;
+    read.keyspace = terms_.plan.keyspace->id;
+    read.key = request.key;
+    read.digest_only = i > 0;
+    read.durable = strict_;
+    if (i == 0) read.record_bytes_max = limits::large_record_bytes;
+  }
+  Entry& get = entries_.emplace_back(std::move(request));
+  get.due = std::min(now + hedge_after_, deadline);
+  get.bytes = get.request.key.size();
+}
+
+bool GetGroup::agrees(const Entry& get, size_t reader, const msg::ReadDone& done) const {
+  const bool is_whole = done.answer == Answer::ok && done.record_bytes == 0 &&
+                        (!done.refilling || KV_PLANTED(group_counts_refilling)) &&
+                        done.has_record == (reader == 0) &&
+                        is_of_kind(done.record, terms_.plan.keyspace->record_kind());
+  const bool is_equal = done.digest == get.digest && done.round == get.round;
+  return is_whole && (get.answered == 0 || is_equal || KV_PLANTED(group_takes_any_digest));
+}
+
+bool GetGroup::on_answer(msg::ReadDone& done, const Moment& at, CoordinatorActions* actions) {
+  const size_t index = terms_.index_of(done.id);
+  const size_t reader = done.id - terms_.base_of(index);
+  Entry& get = entries_[index];
+  const bool is_awaited = reader < readers_.size() && (get.answered >> reader & 1) == 0;
+  if (!is_awaited || at.now >= deadline_of(get.request.time_left, terms_.begun.now) ||
+      !agrees(get, reader, done))
+    return false;
+  const auto kind = strict_ ? MemberNote::Kind::answered_durable : MemberNote::Kind::answered;
+  actions->notes.push_back({readers_[reader], kind, at.now - terms_.begun.now, {}});
+  get.answered |= static_cast<uint8_t>(1u << reader);
+  get.digest = done.digest;
+  get.round = done.round;
+  if (reader == 0) {
+    get.record = std::move(done.record);
+    get.bytes += get.record.value_bytes();
+  }
+  if (get.answered + 1u < 1u << readers_.size()) return true;
+  auto& reply = std::get<msg::GetDone>(actions->reply.emplace(std::in_place_type<msg::GetDone>));
+  reply.id = get.request.id;
+  reply.replicas = reply.needed = static_cast<uint8_t>(readers_.size());
+  show_record(std::move(get.record), terms_.plan, at.wall, &reply);
+  get.is_open = false;
+  get.request.key = {};
+  actions->finished = true;
+  return true;
+}
+
+HandedOver<GetMachine> GetGroup::hand_over(size_t index) {
+  Entry& get = entries_[index];
+  KV_ASSERT(get.is_open);
+  get.is_open = false;
+  const msg::RequestId base = terms_.base_of(index);
+  Plan plan = terms_.plan_of(get.request.key.view());
+  auto machine =
+      std::make_unique<GetMachine>(settings_, std::move(get.request), std::move(plan), base);
+  CoordinatorActions replayed;
+  machine->start(terms_.begun, &replayed);
+  for (size_t reader = 0; reader < readers_.size(); ++reader) {
+    if ((get.answered >> reader & 1) == 0) continue;
+    msg::ReadDone done;
+    done.id = base + reader;
+    done.round = get.round;
+    done.digest = get.digest;
+    done.has_record = reader == 0;
+    if (done.has_record) done.record = std::exchange(get.record, {});
+    machine->on_answer(std::move(done), terms_.begun, &replayed);
+  }
+  KV_ASSERT(!replayed.reply && replayed.to_nodes.size() == readers_.size());
+  return {std::move(machine), replayed.wake_at.value_or(Instant::max()), get.bytes, false};
+}
+
+}  // namespace kv

@@ -1,0 +1,36 @@
+#include "libkv/coordinator/read/get_messages.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "libkv/base/contains.h"
+
+namespace kv {
+
+Readers readers_of(const Plan& plan, QuorumRule::Slots slots) {
+  Readers readers;
+  const auto is_before = [](const Candidate* a, const Candidate* b) {
+    return is_read_before(*a, *b);
+  };
+  for (size_t i = 0; i < plan.list.slots.size(); ++i) {
+    const Candidate* reader = &plan.candidate(reader_of(plan.list.slots[i]));
+    if ((slots >> i & 1) == 0 || contains(readers, reader)) continue;
+    readers.insert(std::upper_bound(readers.begin(), readers.end(), reader, is_before), reader);
+  }
+  return readers;
+}
+
+void show_record(Record record, const Plan& plan, WallTime now, msg::GetDone* done) {
+  done->epoch = plan.epoch();
+  done->record.kind = plan.keyspace->record_kind();
+  done->record.context = std::move(record.context);
+  if (record.siblings.size() == 1 && !record.siblings[0].is_dead(now)) {
+    done->record.siblings = std::move(record.siblings);
+    return;
+  }
+  for (const size_t index : visible_siblings(record, now))
+    done->record.siblings.push_back(record.siblings[index]);
+  if (done->record.siblings.empty()) done->answer = Answer::not_found;
+}
+
+}  // namespace kv

@@ -1,0 +1,18 @@
+// Whom a get asks, and what it replies. GetMachine and GetGroup both use these, so that they agree.
+// Pure.
+#pragma once
+
+#include "libkv/coordinator/plan/coordinator_plan.h"
+#include "libkv/protocol/messages/client_messages.h"
+
+namespace kv {
+
+/// They point into a plan.
+using Readers = InlineVector<const Candidate*, 8>;
+/// The members that are read for these slots, each once, in the order in which they are asked.
+Readers readers_of(const Plan& plan, QuorumRule::Slots slots);
+
+/// Fills in the answer, the epoch, the record's context and the siblings that are visible at `now`.
+void show_record(Record record, const Plan& plan, WallTime now, msg::GetDone* done);
+
+}  // namespace kv

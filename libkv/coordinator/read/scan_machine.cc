@@ -1,0 +1,456 @@
+#include "libkv/coordinator/read/scan_machine.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "libkv/base/assert.h"
+#include "libkv/base/planted.h"
+#include "libkv/coordinator/plan/coordinator_plan.h"
+#include "libkv/coordinator/plan/quorum.h"
+#include "libkv/model/value_outline.h"
+
+namespace kv {
+
+namespace {
+constexpr unsigned kDoublingsMax = 16;
+}  // namespace
+
+ScanMachine::ScanMachine(const ScanSettings& settings, msg::ClientScan request, ScanPlan plan,
+                         msg::RequestId base)
+    : settings_(settings), request_(std::move(request)), plan_(std::move(plan)), ids_(base) {}
+
+void ScanMachine::start(const Moment& at, CoordinatorActions* actions) {
+  const Step step{at, ids_, *actions};
+  deadline_ = deadline_of(request_.time_left, at.now);
+  // Linearizable keys have none.
+  const bool is_register = plan_.keyspace->kind == KeyspaceKind::cp;
+  hints_count_ = !request_.strict && !plan_.keyspace->strict && !is_register;
+  const size_t asked =
+      request_.records_max != 0 ? request_.records_max : limits::scan_page_records_default;
+  records_max_ = std::min(settings_.records_max, asked);
+  begin_plan(step);
+  settle(step);
+}
+
+void ScanMachine::begin_plan(const Step& step) {
+  asked_ = quorum_asked(*plan_.keyspace, request_.r, 'R');
+  if (is_by_dc(asked_)) hints_count_ = false;
+  const uint8_t number = is_by_dc(asked_) ? 1 : request_.r;
+  const auto needed = replicas_needed({number, plan_.keyspace->r, plan_.placement->n, 'R'});
+  if (!needed) return fail(Answer::invalid, needed.error().what, step);
+  needed_ = *needed;
+  streams_.clear();
+  gone_.clear();
+  corrupt_.clear();
+  with_spares_ = request_.everywhere;
+  ask_members(step);
+}
+
+// Opens a stream at every member that is wanted and has none, from the frontier on.
+void ScanMachine::ask_members(const Step& step) {
+  coverage_known_ = false;
+  const std::string start = frontier_          ? start_after(*frontier_)
+                            : request_.reverse ? request_.to
+                                               : request_.from;
+  for (MemberNumber member : members_to_ask(plan_, quorum())) {
+    const auto [found, is_new] = streams_.try_emplace(member);
+    if (!is_new) continue;
+    found->second.cursor = start;
+    send_page(member, found->second, step);
+  }
+}
+
+// A key is at N of all members: each holds that share of the page, and a little more by chance.
+// Who asks again had many that are not shown, such as tombstones, and gets twice as many each time.
+uint32_t ScanMachine::records_per_page(const Stream& stream) const {
+  const size_t members = std::max<size_t>(plan_.candidates.size(), 1);
+  const size_t share = records_max_ * plan_.placement->n / members;
+  const size_t first = std::min(records_max_, share + share / 4 + 16);
+  return static_cast<uint32_t>(
+      std::min(settings_.records_max, first << std::min(stream.pages, kDoublingsMax)));
+}
+
+void ScanMachine::send_page(MemberNumber member, Stream& stream, const Step& step) {
+  if (!stream.waiting) {
+    if (stream.sends > 0) ++stream.pages;
+    stream.sends = 0;
+    stream.ids.clear();
+  }
+  msg::ScanPage page;
+  page.id = stream.ask(step);
+  page.epoch = plan_.map->epoch;
+  page.time_left = step.until(deadline_);
+  page.keyspace = plan_.keyspace->id;
+  page.from = request_.reverse ? request_.from : stream.cursor;
+  page.to = request_.reverse ? stream.cursor : request_.to;
+  page.reverse = request_.reverse;
+  page.records_max = records_per_page(stream);
+  page.outlined = request_.keys_only || request_.outlined;
+  if (stream.record_bytes == 0) page.record_bytes_max = limits::large_record_bytes;
+  stream.waiting = true;
+  // A page is much more work than a get.
+  const Duration patience =
+      plan_.candidates.at(member).patience * 4 + 3 * patience_for(stream.record_bytes);
+  stream.due = step.now() + std::min(patience, step.part_until(deadline_, 3));
+  step.send(member, std::move(page));
+}
+
+ScanMachine::Stream* ScanMachine::stream_of(msg::RequestId id, MemberNumber* member) {
+  for (auto& [number, stream] : streams_) {
+    if (!stream.waiting || !stream.has(id)) continue;
+    *member = number;
+    return &stream;
+  }
+  return nullptr;
+}
+
+void ScanMachine::on_answer(msg::ScanPageDone done, const Moment& at, CoordinatorActions* actions) {
+  const Step step{at, ids_, *actions};
+  MemberNumber member = 0;
+  Stream* stream = stream_of(done.id, &member);
+  if (stream == nullptr) return settle(step);
+  step.note_answered(member, stream->sent, false);
+  plan_.candidates.at(member).up = true;
+  const bool is_too_large = done.record_bytes > 0 && stream->record_bytes == 0;
+  if (done.answer == Answer::ok && is_too_large) {
+    wait_for_large(member, *stream, done.record_bytes, step);
+    return settle(step);
+  }
+  const Answer answer = done.answer;
+  const Epoch epoch = done.epoch;
+  const bool has_lost = !done.refilling.empty();
+  if (answer == Answer::ok && take_page(member, *stream, std::move(done))) {
+    if (has_lost) ask_spares(step);
+    return settle(step);
+  }
+  last_refusal_ = told_by(member, answer == Answer::ok ? Answer::invalid : answer);
+  if (answer == Answer::stale_epoch && epoch > plan_.map->epoch && !frontier_)
+    next_plan_.want(epoch, step);
+  if (answer == Answer::corrupt) corrupt_.insert(member);
+  lose(member, step);
+  settle(step);
+}
+
+// Its page is asked for again, with the time that it takes at each step of its way. The client is
+// told of that, if it listens.
+void ScanMachine::wait_for_large(MemberNumber member, Stream& stream, uint64_t bytes,
+                                 const Step& step) {
+  stream.record_bytes = bytes;
+  stream.waiting = false;
+  const Duration time = 6 * patience_for(bytes);
+  if (request_.takes_word && step.now() + time > deadline_) {
+    deadline_ = step.now() + time;
+    step.out.underway = msg::Underway{request_.id, time + time / 8};
+  }
+  send_page(member, stream, step);
+}
+
+bool ScanMachine::is_sound(const Stream& stream, const std::vector<msg::KeyRecord>& records) const {
+  const std::string& upper = request_.reverse ? stream.cursor : request_.to;
+  const std::string& lower = request_.reverse ? request_.from : stream.cursor;
+  for (size_t i = 0; i < records.size(); ++i) {
+    const BytesView key = records[i].key.view();
+    if (key.empty() || key < lower || (!upper.empty() && key >= upper)) return false;
+    if (!is_of_kind(records[i].record, plan_.keyspace->record_kind())) return false;
+    if (i > 0 && !comes_before(records[i - 1].key.view(), key)) return false;
+  }
+  return true;
+}
+
+// False for a page that breaks the order, has records of another kind, or that would never come to
+// an end.
+bool ScanMachine::take_page(MemberNumber member, Stream& stream, msg::ScanPageDone done) {
+  if (!is_sound(stream, done.records)) return false;
+  if (done.records.empty() && !done.exhausted) return false;
+  stream.waiting = false;
+  stream.due.reset();
+  stream.record_bytes = 0;
+  stream.exhausted = done.exhausted;
+  stream.refilling = {done.refilling.begin(), done.refilling.end()};
+  stream.incomplete = stream.refilling;
+  for (const PartitionId partition : done.unjudged) stream.incomplete.erase(partition);
+  coverage_known_ = false;
+  if (!done.records.empty()) stream.cursor = start_after(done.records.back().key.view());
+  stream.page = std::move(done.records);
+  stream.position = 0;
+  std::erase_if(stream.page, [&](const msg::KeyRecord& record) {
+    const Token token = token_of(plan_.keyspace->id, record.key.view());
+    const PartitionId partition = partition_of(token, plan_.map->partition_bits);
+    return !speaks_for(plan_, member, partition, hints_count_);
+  });
+  // A kv-node of the first release sends values all the same.
+  if (request_.outlined && !done.outlined)
+    for (msg::KeyRecord& record : stream.page) outline_values(&record.record);
+  return true;
+}
+
+void ScanMachine::on_not_sent(msg::RequestId id, const Moment& at, CoordinatorActions* actions) {
+  const Step step{at, ids_, *actions};
+  MemberNumber member = 0;
+  if (stream_of(id, &member) != nullptr) {
+    step.note_timed_out(member);
+    lose(member, step);
+  }
+  settle(step);
+}
+
+void ScanMachine::on_tick(const Moment& at, CoordinatorActions* actions) {
+  const Step step{at, ids_, *actions};
+  std::set<MemberNumber> lost;
+  for (auto& [member, stream] : streams_) {
+    if (!stream.is_late(step)) continue;
+    if (!plan_.candidates.at(member).up) {
+      lost.insert(member);
+    } else if (stream.sends < settings_.sends_max) {
+      send_page(member, stream, step);
+    } else if (can_do_without(member, lost)) {
+      lost.insert(member);
+    } else {
+      stream.due.reset();  // A page of large values takes its time.
+    }
+  }
+  for (MemberNumber member : lost) {
+    step.note_timed_out(member);
+    lose(member, step);
+  }
+  settle(step);
+}
+
+void ScanMachine::on_transfers(const Transfers& transfers, const Moment& at,
+                               CoordinatorActions* actions) {
+  const Step step{at, ids_, *actions};
+  Instant end{};
+  for (auto& [member, stream] : streams_) {
+    if (!stream.waiting) continue;
+    const Instant busy_until = transfers.busy_until(member);
+    if (stream.due) stream.due = std::max(*stream.due, busy_until);
+    end = std::max(end, busy_until);
+  }
+  if (request_.takes_word) step.wait_for_transfer(end, request_.id, &deadline_);
+  settle(step);
+}
+
+/// Whether those would suffice that are not `lost`, if they all answered.
+bool ScanMachine::can_do_without(MemberNumber member, const std::set<MemberNumber>& lost) const {
+  const std::set<PartitionId> none;
+  Answering others;
+  for (const auto& [other, candidate] : plan_.candidates)
+    if (other != member && gone_.count(other) == 0 && lost.count(other) == 0) others[other] = &none;
+  return partitions_lacking(plan_, quorum(), others) == 0;
+}
+
+// What the member told up to here was merged already: it is asked for a page only when the one
+// before it is used up.
+void ScanMachine::lose(MemberNumber member, const Step& step) {
+  streams_.erase(member);
+  gone_.insert(member);
+  if (!next_plan_.is_awaited()) ask_members(step);
+}
+
+void ScanMachine::replan(ScanPlan plan, const Moment& at, CoordinatorActions* actions) {
+  KV_ASSERT(plan.map->epoch >= plan_.map->epoch);
+  const Step step{at, ids_, *actions};
+  if (!finished_ && next_plan_.take()) {
+    plan_ = std::move(plan);
+    begin_plan(step);
+  }
+  settle(step);
+}
+
+void ScanMachine::abandon(Answer answer, const std::string& why, const Moment& at,
+                          CoordinatorActions* actions) {
+  const Step step{at, ids_, *actions};
+  fail(answer, why, step);
+  settle(step);
+}
+
+void ScanMachine::settle(const Step& step) {
+  if (!finished_ && !next_plan_.is_awaited()) advance(step);
+  if (!finished_ && step.now() >= deadline_) end_short(step);
+  step.out.finished = finished_;
+  step.out.wake_at = finished_ ? std::nullopt : std::optional(deadline_);
+  if (finished_) return;
+  for (const auto& [member, stream] : streams_) {
+    step.out.wake_at = earlier(step.out.wake_at, stream.due);
+  }
+}
+
+void ScanMachine::advance(const Step& step) {
+  while (!finished_) {
+    if (page_is_full()) return finish_page(has_more(), step);
+    if (fetch_more(step) || !is_covered(step)) return;
+    const auto key = next_key();
+    if (!key) return finish_page(false, step);
+    take_key(*key, step);
+  }
+}
+
+bool ScanMachine::has_more() const {
+  return std::any_of(streams_.begin(), streams_.end(), [](const auto& entry) {
+    return entry.second.head() != nullptr || !entry.second.exhausted;
+  });
+}
+
+// Asks those whose page is used up; true while any page is awaited.
+bool ScanMachine::fetch_more(const Step& step) {
+  bool awaited = false;
+  for (auto& [member, stream] : streams_) {
+    const bool used_up = stream.head() == nullptr && !stream.exhausted;
+    if (used_up && !stream.waiting) send_page(member, stream, step);
+    awaited |= stream.waiting;
+  }
+  return awaited;
+}
+
+bool ScanMachine::is_covered(const Step& step) {
+  if (!coverage_known_) {
+    Answering answering;
+    for (const auto& [member, stream] : streams_) answering[member] = &stream.refilling;
+    lacking_ = partitions_lacking(plan_, quorum(), answering);
+    coverage_known_ = true;
+  }
+  if (lacking_ == 0 || KV_PLANTED(scan_without_quorum)) return true;
+  if (ask_spares(step)) return false;
+  if (is_covered_in_doubt()) return true;
+  end_short(step);
+  return false;
+}
+
+/// The last resort of a sloppy scan or a salvage: copies without a verdict count, and partitions
+/// that have no whole copy left are read as they are.
+bool ScanMachine::is_covered_in_doubt() {
+  if (!hints_count_ && !request_.salvage) return false;
+  Answering answering;
+  for (const auto& [member, stream] : streams_) answering[member] = &stream.incomplete;
+  ScanQuorum lenient = quorum();
+  lenient.takes_lost = !request_.strict;
+  if (partitions_lacking(plan_, lenient, answering) > 0) return false;
+  doubtful_ = std::max(doubtful_, std::exchange(lacking_, 0));
+  return true;
+}
+
+/// Asks the members that were left out so far. False if there are none.
+bool ScanMachine::ask_spares(const Step& step) {
+  const size_t streams = streams_.size();
+  if (!std::exchange(with_spares_, true)) ask_members(step);
+  return streams_.size() > streams;
+}
+
+std::optional<SharedBytes> ScanMachine::next_key() const {
+  std::optional<SharedBytes> next;
+  for (const auto& [member, stream] : streams_) {
+    const msg::KeyRecord* head = stream.head();
+    if (head == nullptr) continue;
+    if (!next || comes_before(head->key.view(), next->view())) next = head->key;
+  }
+  return next;
+}
+
+void ScanMachine::take_key(const SharedBytes& key, const Step& step) {
+  Record merged;
+  for (auto& [member, stream] : streams_) {
+    const msg::KeyRecord* head = stream.head();
+    if (head == nullptr || head->key != key) continue;
+    const Record told = stream.take_head();
+    if (!(told == merged)) merged = merge(merged, told);
+  }
+  frontier_ = std::string(key.view());
+  ++looked_at_;
+  const auto visible = visible_siblings(merged, step.at.wall);
+  if (visible.empty()) return;
+  bytes_ += key.size();
+  records_.push_back({key, {}, 0});
+  if (request_.keys_only) return;
+  Record& shown = records_.back().record;
+  shown.kind = merged.kind;
+  shown.context = std::move(merged.context);
+  shown.siblings.reserve(visible.size());
+  for (size_t index : visible) shown.siblings.push_back(std::move(merged.siblings[index]));
+  bytes_ += shown.value_bytes();
+}
+
+std::string ScanMachine::start_after(BytesView key) const {
+  std::string start(key);
+  // The least key above it; `to` is exclusive already.
+  if (!request_.reverse) start.push_back('\0');
+  return start;
+}
+
+void ScanMachine::finish_page(bool more, const Step& step) {
+  msg::ScanDone done;
+  done.id = request_.id;
+  done.epoch = plan_.map->epoch;
+  done.records = std::move(records_);
+  done.more = more && frontier_.has_value();
+  done.outlined = request_.outlined;
+  done.keyspace = plan_.keyspace->id;
+  done.doubtful = static_cast<uint32_t>(doubtful_);
+  if (done.more) done.next = start_after(*frontier_);
+  finished_ = true;
+  step.out.reply = std::move(done);
+}
+
+// What is complete is worth having.
+void ScanMachine::end_short(const Step& step) {
+  frontier_ ? finish_page(true, step) : fail(shortfall(), facts(), step);
+}
+
+// *corrupt* where it would be lacking although all the others answered.
+Answer ScanMachine::shortfall() const {
+  const std::set<PartitionId> none;
+  Answering sound;
+  for (const auto& [member, candidate] : plan_.candidates) {
+    if (corrupt_.count(member) == 0) sound[member] = &none;
+  }
+  return partitions_lacking(plan_, quorum(), sound) > 0 ? Answer::corrupt : Answer::unavailable;
+}
+
+void ScanMachine::fail(Answer answer, const std::string& why, const Step& step) {
+  if (finished_) return;
+  msg::ScanDone done;
+  done.id = request_.id;
+  done.answer = answer;
+  done.detail = why;
+  done.epoch = plan_.map->epoch;
+  finished_ = true;
+  step.out.reply = std::move(done);
+}
+
+std::string ScanMachine::facts() const {
+  Answering answering;
+  for (const auto& [member, stream] : streams_) {
+    if (!stream.waiting) answering[member] = &stream.refilling;
+  }
+  const size_t lacking = partitions_lacking(plan_, quorum(), answering);
+  const std::string r = is_by_dc(asked_) ? to_string(asked_) : std::to_string(needed_);
+  std::string facts = std::to_string(lacking) + " of " +
+                      std::to_string(plan_.placement->table.size()) + " partitions lack " +
+                      needed_text() + " (R=" + r + ", epoch " + std::to_string(plan_.map->epoch) +
+                      ")";
+  if (asked_ == Quorum::each)
+    for (const std::string& dc : dcs_lacking(plan_, quorum(), answering))
+      facts += "; " + no_majority_in(dc);
+  for (const auto& [member, refilling] : answering)
+    if (!refilling->empty()) facts += "; " + told_by(member, Answer::refilling);
+  if (!last_refusal_.empty()) facts += "; " + last_refusal_;
+  return facts;
+}
+
+std::string ScanMachine::needed_text() const {
+  if (asked_ == Quorum::local) return "a majority of the replicas here";
+  if (asked_ == Quorum::each) return "a majority of the replicas in each data centre";
+  return std::to_string(needed_) + " replicas that answer";
+}
+
+bool ScanMachine::page_is_full() const {
+  return records_.size() >= records_max_ || looked_at_ >= settings_.looked_at_max ||
+         bytes_ >= settings_.bytes_max || ids_run_short();
+}
+
+// Each stream may ask for one more page, as often as that is sent; only many members with pages of
+// few large records that are not shown come near it.
+bool ScanMachine::ids_run_short() const {
+  return frontier_ && ids_.left() < 2 * plan_.candidates.size() * settings_.sends_max;
+}
+
+}  // namespace kv

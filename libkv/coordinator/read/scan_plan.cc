@@ -1,0 +1,201 @@
+#include "libkv/coordinator/read/scan_plan.h"
+
+#include <algorithm>
+#include <array>
+#include <span>
+
+#include "libkv/base/assert.h"
+#include "libkv/base/planted.h"
+#include "libkv/coordinator/plan/coordinator_plan.h"
+
+namespace kv {
+
+namespace {
+
+bool is_live(const ScanPlan& plan, const ScanQuorum& quorum, MemberNumber member) {
+  return plan.candidates.at(member).live && quorum.gone.count(member) == 0;
+}
+
+/// Slots of one row, and how many of them must answer.
+struct RowPart {
+  std::array<MemberNumber, limits::copies_max> members{};
+  size_t slots = 0, needed = 0;
+
+  void add(MemberNumber reader) { members.at(slots++) = reader; }
+  std::span<const MemberNumber> readers() const { return {members.data(), slots}; }
+};
+
+/// A row is one part, but with each-quorum one for each data centre.
+InlineVector<RowPart, 2> parts_of(const ScanPlan& plan, const ScanQuorum& quorum,
+                                  const PartitionRow& row) {
+  InlineVector<RowPart, 2> parts;
+  parts.push_back({});
+  for (const Slot& slot : row.slots) {
+    const MemberNumber reader = reader_of(slot);
+    if (quorum.asked == Quorum::local && !plan.candidates.at(reader).near) continue;
+    const auto takes_it = [&](const RowPart& part) {
+      return quorum.asked != Quorum::each || part.slots == 0 ||
+             plan.candidates.at(part.readers()[0]).dc == plan.candidates.at(reader).dc;
+    };
+    if (std::none_of(parts.begin(), parts.end(), takes_it)) parts.push_back({});
+    std::find_if(parts.begin(), parts.end(), takes_it)->add(reader);
+  }
+  for (RowPart& part : parts)
+    part.needed = is_by_dc(quorum.asked) ? part.slots / 2 + 1 : quorum.needed;
+  return parts;
+}
+
+void ask_of_part(const ScanPlan& plan, const ScanQuorum& quorum, const PartitionRow& row,
+                 const RowPart& part, std::set<MemberNumber>* asked) {
+  size_t counted = 0;
+  size_t down = 0;
+  for (const MemberNumber reader : part.readers()) {
+    if (is_live(plan, quorum, reader)) {
+      asked->insert(reader);
+      ++counted;
+    } else {
+      ++down;
+    }
+  }
+  if (down == 0) return;
+  size_t standing_in = 0, slots = counted;
+  for (MemberNumber fallback : row.fallbacks) {
+    if (!quorum.hints_count || !is_live(plan, quorum, fallback)) continue;
+    asked->insert(fallback);
+    ++standing_in;
+  }
+  for (const bool up : {true, false}) {
+    if (slots > 0 && counted + std::min(standing_in, down) >= part.needed) return;
+    for (const MemberNumber reader : part.readers()) {
+      const Candidate& candidate = plan.candidates.at(reader);
+      if (candidate.live || candidate.up != up || quorum.gone.count(reader) != 0) continue;
+      asked->insert(reader);
+      ++standing_in;
+      ++slots;
+    }
+  }
+}
+
+/// Leaves out members that are not needed, the furthest and slowest first. A partition with a slot
+/// that is down keeps all its members and fallbacks.
+void leave_out_spares(const ScanPlan& plan, const ScanQuorum& quorum,
+                      std::set<MemberNumber>* asked) {
+  std::vector<int> spare;  ///< For each part of each row: how many slots may be left out.
+  std::map<MemberNumber, std::vector<size_t>> answers_for;  ///< A part for each of its slots.
+  for (const PartitionRow& row : plan.placement->table) {
+    for (const RowPart& part : parts_of(plan, quorum, row)) {
+      size_t live = 0;
+      for (const MemberNumber reader : part.readers()) {
+        live += is_live(plan, quorum, reader) ? 1 : 0;
+        answers_for[reader].push_back(spare.size());
+      }
+      const bool is_whole = live == part.slots;
+      if (!is_whole)
+        for (const MemberNumber fallback : row.fallbacks)
+          answers_for[fallback].push_back(spare.size());
+      spare.push_back(is_whole && live > part.needed ? static_cast<int>(live - part.needed) : 0);
+    }
+  }
+  std::vector<Candidate> order;
+  for (const MemberNumber member : *asked) order.push_back(plan.candidates.at(member));
+  sort_for_reading(&order);
+  for (auto last = order.rbegin(); last != order.rend(); ++last) {
+    const std::vector<size_t>& parts = answers_for[last->member];
+    for (const size_t part : parts) --spare[part];
+    const bool can_go =
+        std::all_of(parts.begin(), parts.end(), [&spare](size_t part) { return spare[part] >= 0; });
+    if (can_go) {
+      asked->erase(last->member);
+    } else {
+      for (const size_t part : parts) ++spare[part];
+    }
+  }
+}
+
+bool is_lacking(const ScanPlan& plan, const ScanQuorum& quorum, const Answering& answering,
+                PartitionId partition, const RowPart& part) {
+  size_t slots = 0, whole = 0, fallbacks = 0, answered = 0;
+  for (const MemberNumber reader : part.readers()) {
+    const auto found = answering.find(reader);
+    if (found == answering.end()) continue;
+    ++answered;
+    const bool is_whole = !found->second->contains(partition);
+    whole += is_whole || KV_PLANTED(absent_by_a_refill) ? 1 : 0;
+    slots += is_whole || quorum.hints_count ? 1 : 0;
+  }
+  if (quorum.takes_lost && whole == 0 && answered == part.slots) return false;
+  for (const MemberNumber fallback : plan.placement->table[partition].fallbacks) {
+    if (quorum.hints_count && answering.contains(fallback)) ++fallbacks;
+  }
+  // A fallback stands in for a slot that did not answer, not beside those that did. It has only
+  // what was put meanwhile, and a copy that refills has only a part: somebody must have the whole.
+  const size_t standing_in = std::min(fallbacks, part.slots - slots);
+  return (whole == 0 && !KV_PLANTED(absent_by_fallbacks)) || slots + standing_in < part.needed;
+}
+
+}  // namespace
+
+ScanPlan scan_plan_for(const MapPointer& map, const Keyspace& keyspace, const Routing& routing,
+                       Instant now) {
+  ScanPlan plan;
+  plan.map = map;
+  plan.keyspace = map->keyspace(keyspace.id);
+  KV_ASSERT(plan.keyspace != nullptr);
+  plan.placement = map->placement(plan.keyspace->placement);
+  KV_ASSERT(plan.placement != nullptr && plan.placement->table.size() == map->partitions());
+  const auto add = [&](MemberNumber member) {
+    if (plan.candidates.count(member) != 0) return;
+    plan.candidates.emplace(member, routing.candidate(member, now));
+  };
+  for (const PartitionRow& row : plan.placement->table) {
+    for (const Slot& slot : row.slots) add(reader_of(slot));
+    for (MemberNumber fallback : row.fallbacks) add(fallback);
+  }
+  return plan;
+}
+
+std::set<MemberNumber> members_to_ask(const ScanPlan& plan, const ScanQuorum& quorum) {
+  std::set<MemberNumber> asked;
+  for (const PartitionRow& row : plan.placement->table) {
+    for (const RowPart& part : parts_of(plan, quorum, row))
+      ask_of_part(plan, quorum, row, part, &asked);
+  }
+  if (!quorum.with_spares) leave_out_spares(plan, quorum, &asked);
+  return asked;
+}
+
+size_t partitions_lacking(const ScanPlan& plan, const ScanQuorum& quorum,
+                          const Answering& answering) {
+  size_t lacking = 0;
+  for (PartitionId partition = 0; partition < plan.placement->table.size(); ++partition) {
+    const auto parts = parts_of(plan, quorum, plan.placement->table[partition]);
+    const bool lacks = std::any_of(parts.begin(), parts.end(), [&](const RowPart& part) {
+      return is_lacking(plan, quorum, answering, partition, part);
+    });
+    lacking += lacks ? 1 : 0;
+  }
+  return lacking;
+}
+
+std::set<std::string> dcs_lacking(const ScanPlan& plan, const ScanQuorum& quorum,
+                                  const Answering& answering) {
+  KV_ASSERT(quorum.asked == Quorum::each);
+  std::set<std::string> dcs;
+  for (PartitionId partition = 0; partition < plan.placement->table.size(); ++partition) {
+    for (const RowPart& part : parts_of(plan, quorum, plan.placement->table[partition]))
+      if (is_lacking(plan, quorum, answering, partition, part))
+        dcs.insert(plan.map->member(part.readers()[0])->labels.dc);
+  }
+  return dcs;
+}
+
+bool speaks_for(const ScanPlan& plan, MemberNumber member, PartitionId partition,
+                bool hints_count) {
+  const PartitionRow& row = plan.placement->table[partition];
+  const bool reads = std::any_of(row.slots.begin(), row.slots.end(),
+                                 [member](const Slot& s) { return reader_of(s) == member; });
+  if (reads || !hints_count) return reads;
+  return std::find(row.fallbacks.begin(), row.fallbacks.end(), member) != row.fallbacks.end();
+}
+
+}  // namespace kv

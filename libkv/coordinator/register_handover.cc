@@ -1,0 +1,90 @@
+#include "libkv/coordinator/register_handover.h"
+
+#include <algorithm>
+
+namespace kv {
+
+namespace {
+
+constexpr Duration kContendedFor = 100ms;
+/// One that does not answer may be dead: then the client is to try again soon.
+constexpr Duration kPatience = 1s;
+
+}  // namespace
+
+std::optional<MemberNumber> RegisterHandover::leader_of(const Keyspace& keyspace,
+                                                        BytesView key) const {
+  const View& view = watch_.view();
+  for (const Slot& slot : preference_list(*view.map, keyspace, key).slots) {
+    if (slot.owner == self_) return std::nullopt;
+    // One that has just died is still up by the view, but its kv-node has left the connection.
+    const bool is_live = view.is_up(slot.owner, DaemonKind::node) &&
+                         view.is_up(slot.owner, DaemonKind::coordinator) &&
+                         !transport_.is_away(watch_.node(slot.owner).peer);
+    if (!is_live) continue;
+    return slot.owner;
+  }
+  return std::nullopt;
+}
+
+void RegisterHandover::begin(const std::string& name, Instant now) {
+  std::erase_if(contended_, [now](const auto& entry) { return entry.second <= now; });
+  contended_[name] = now + kContendedFor;
+}
+
+bool RegisterHandover::is_contended(const std::string& name, Instant now) const {
+  const auto found = contended_.find(name);
+  return found != contended_.end() && now < found->second;
+}
+
+void RegisterHandover::hand_on(PeerId client, const RegisterRequest& request, MemberNumber to,
+                               Instant now) {
+  const msg::RequestId id = next_id_++;
+  waiting_[id] = {client, request.id, request.change.has_value(), request.in_doubt,
+                  std::min(request.deadline, now + kPatience)};
+  wake_ = std::min(wake_, waiting_[id].until);
+  std::visit([&](const auto& message) { outbox_.add(watch_.coordinator(to), message); },
+             message_of(request, id, now));
+}
+
+std::optional<RegisterHandover::Told> RegisterHandover::on_reply(ClientReply reply) {
+  const auto id = std::visit([](const auto& done) { return done.id; }, reply);
+  const auto found = waiting_.find(id);
+  if (found == waiting_.end()) return std::nullopt;
+  std::visit([&](auto& done) { done.id = found->second.id; }, reply);
+  auto* put = std::get_if<msg::PutDone>(&reply);
+  const bool is_judged = put == nullptr || put->answer == Answer::ok ||
+                         put->answer == Answer::conflict || put->answer == Answer::unknown;
+  if (found->second.in_doubt && !is_judged) put->answer = Answer::unknown;
+  const PeerId client = found->second.client;
+  waiting_.erase(found);
+  return Told{client, std::move(reply)};
+}
+
+std::vector<RegisterHandover::Told> RegisterHandover::on_tick(Instant now) {
+  std::vector<Told> late;
+  if (now < wake_) return late;
+  wake_ = Instant::max();
+  for (auto it = waiting_.begin(); it != waiting_.end();) {
+    const Waiting& waiting = it->second;
+    if (now < waiting.until) {
+      wake_ = std::min(wake_, waiting.until);
+      ++it;
+      continue;
+    }
+    const auto fill = [&](auto done, Answer answer) {
+      done.id = waiting.id;
+      done.answer = answer;
+      done.detail = "another coordinator has this key's rounds, and does not answer";
+      done.epoch = watch_.view().epoch();
+      return ClientReply(std::move(done));
+    };
+    late.emplace_back(waiting.client, waiting.is_change
+                                          ? fill(msg::PutDone(), Answer::unknown)
+                                          : fill(msg::GetDone(), Answer::unavailable));
+    it = waiting_.erase(it);
+  }
+  return late;
+}
+
+}  // namespace kv

@@ -1,0 +1,61 @@
+// Coordinators that bid for one linearizable key at the same time outbid each other, and nobody
+// gets far. Who is outbid hands the key's requests to the coordinator beside its first live slot,
+// and for a moment all others that come for it. That one hands nothing on.
+//
+// Not thread-safe. Who has not heard in time is told so: *unknown*, where a change may be made.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "libkv/coordinator/cp/register_request.h"
+#include "libkv/service/map_watch.h"
+#include "libkv/service/outbox.h"
+
+namespace kv {
+
+class RegisterHandover {
+ public:
+  RegisterHandover(MemberNumber self, uint64_t first_id, Transport& transport, MapWatch& watch,
+                   Outbox& outbox)
+      : self_(self), next_id_(first_id), transport_(transport), watch_(watch), outbox_(outbox) {}
+
+  /// The member whose coordinator is to have the key's rounds. None: this one, or nobody is seen.
+  std::optional<MemberNumber> leader_of(const Keyspace& keyspace, BytesView key) const;
+
+  /// From now on, for a moment, the key's requests are handed on.
+  void begin(const std::string& name, Instant now);
+  bool is_contended(const std::string& name, Instant now) const;
+  void hand_on(PeerId client, const RegisterRequest& request, MemberNumber to, Instant now);
+
+  using Told = std::pair<PeerId, ClientReply>;
+  /// None: it was not awaited.
+  std::optional<Told> on_reply(ClientReply reply);
+  /// Replies for requests that have waited for too long.
+  std::vector<Told> on_tick(Instant now);
+  Instant next_wake() const { return wake_; }
+  size_t open() const { return waiting_.size(); }
+
+ private:
+  struct Waiting {
+    PeerId client = PeerId::none;
+    msg::RequestId id = 0;  ///< The client's.
+    bool is_change = false;
+    bool in_doubt = false;  ///< When it was handed on: a refusal does not say that it is not made.
+    Instant until{};
+  };
+
+  const MemberNumber self_;
+  msg::RequestId next_id_;
+  Transport& transport_;
+  MapWatch& watch_;
+  Outbox& outbox_;
+  std::map<std::string, Instant> contended_;  ///< Until when.
+  std::map<msg::RequestId, Waiting> waiting_;
+  Instant wake_ = Instant::max();  ///< Not after the first that has waited for too long.
+};
+
+}  // namespace kv

@@ -1,0 +1,67 @@
+#include "libkv/node/core/key_turns.h"
+
+#include <utility>
+
+#include "libkv/base/assert.h"
+#include "libkv/base/planted.h"
+
+namespace kv {
+
+KeyTurns::KeyTurns(Engine& engine, size_t parked_max)
+    : engine_(engine), parked_max_(parked_max), self_(std::make_shared<KeyTurns*>(this)) {}
+
+bool KeyTurns::is_free(const std::string& key) const {
+  return queues_.empty() || !queues_.contains(key) || KV_PLANTED(overtake_parked_steps);
+}
+
+bool KeyTurns::run(const std::string& key, Step step) {
+  const auto found = queues_.find(key);
+  if (found == queues_.end() || KV_PLANTED(overtake_parked_steps)) {
+    if (auto cached = engine_.get_if_cached(key)) {
+      step(std::move(*cached));
+      return true;
+    }
+  }
+  if (parked_ >= parked_max_) return false;
+  ++parked_;
+  if (found != queues_.end()) {
+    found->second.push_back(std::move(step));
+    return true;
+  }
+  queues_[key].push_back(std::move(step));
+  begin_get(key);
+  return true;
+}
+
+void KeyTurns::begin_get(const std::string& key) {
+  engine_.get(
+      key, [alive = std::weak_ptr<KeyTurns*>(self_), key, drops = drops_](Result<Lookup> found) {
+        const auto self = alive.lock();
+        if (!self) return;
+        const bool is_stale = (*self)->drops_ != drops && !KV_PLANTED(keep_reads_over_drops);
+        is_stale ? (*self)->begin_get(key) : (*self)->continue_with(key, std::move(found));
+      });
+}
+
+void KeyTurns::continue_with(const std::string& key, Result<Lookup> found) {
+  // What several reads bring in one turn of the loop leaves for the log as one group.
+  engine_.begin_turn();
+  // The entry stays while its steps run, so that what they ask of the same key queues behind.
+  std::deque<Step>& queue = queues_.at(key);
+  KV_ASSERT(!queue.empty());
+  while (true) {
+    const Step step = std::move(queue.front());
+    queue.pop_front();
+    --parked_;
+    std::optional<Result<Lookup>> before;
+    if (KV_PLANTED(steps_share_a_read)) before = found;
+    step(std::move(found));
+    if (queue.empty()) break;
+    auto cached = before ? std::move(before) : engine_.get_if_cached(key);
+    if (!cached) return begin_get(key);
+    found = std::move(*cached);
+  }
+  queues_.erase(key);
+}
+
+}  // namespace kv

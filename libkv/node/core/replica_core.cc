@@ -1,0 +1,142 @@
+#include "libkv/node/core/replica_core.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "libkv/base/assert.h"
+#include "libkv/base/planted.h"
+#include "libkv/model/token.h"
+#include "libkv/node/formats/key_layout.h"
+
+namespace kv {
+
+ReplicaCore::ReplicaCore(Environment& the_environment, Engine& the_engine, MetaStore& the_meta,
+                         MemberNumber the_member, const ReplicaSettings& the_settings,
+                         ReplicaAnswers& the_answers, ReplicaSignals& the_signals,
+                         Incarnation the_incarnation)
+    : environment(the_environment),
+      settings(the_settings),
+      answers(the_answers),
+      signals(the_signals),
+      run(the_environment.entropy() | 1),
+      began(the_environment.clock.now()),
+      random(the_environment.entropy()),
+      incarnation(std::move(the_incarnation)),
+      turns(the_engine, the_settings.parked_steps_max),
+      puts(the_environment.clock, {limits::dropped_puts_max, limits::refused_puts_max}),
+      partitions(the_member, the_environment.clock.wall()),
+      store(the_environment, the_engine, the_meta, the_settings.durability, leaves_hooks()) {}
+
+// Leaves are few, bounded and not waited for by anybody: they do not queue for room.
+Leaves::Hooks ReplicaCore::leaves_hooks() {
+  return {.apply = [this](const WriteBatch& batch) -> Status {
+            KV_TRY(store.apply(batch));
+            return {};
+          },
+          .unreadable = [this](const PartitionKey& partition,
+                               const Error& error) { on_unreadable(partition, error); },
+          .rows_unreadable =
+              [this](const PartitionKey& partition, const Error& error) {
+                environment.log.error("leaves_unreadable", {{"placement", partition.placement},
+                                                            {"partition", partition.partition},
+                                                            {"why", error.what}});
+              }};
+}
+
+Instant ReplicaCore::remembers_since(const PartitionKey& partition) const {
+  return partitions.stands_since(partition, puts.since());
+}
+
+void ReplicaCore::note_dropped(KeyspaceId keyspace, BytesView key, const Record& before,
+                               const Record& after) {
+  for (const Sibling& sibling : before.siblings) {
+    if (sibling_of(after, sibling.put) == nullptr)
+      puts.drop(mark_of_put(keyspace, key, sibling.put));
+  }
+}
+
+Status ReplicaCore::drop(const std::vector<KeyRange>& ranges) {
+  turns.forget_reads();
+  return store.drop(ranges);
+}
+
+Status ReplicaCore::drop_copy(const PartitionKey& partition) {
+  KV_TRY(drop({partition_range(Space::leaf, partition), partition_range(Space::own, partition)}));
+  partitions.dead.forget(partition);
+  return {};
+}
+
+void ReplicaCore::on_unreadable_hints(const UnreadableHints& hints) {
+  WriteBatch batch;
+  for (const auto& [key, error] : hints.rows) {
+    const PartitionKey partition = partition_of_key(key).value_or(PartitionKey{});
+    if (!partitions.hint_tally.note_unreadable(partition, key)) continue;
+    environment.log.error("hint_unreadable", {{"placement", partition.placement},
+                                              {"partition", partition.partition},
+                                              {"why", error.what}});
+    const PartitionRow* row = partitions.map ? partitions.map->row(partition) : nullptr;
+    if (row != nullptr) partitions.owed.incur(partition, partitions.others(*row), &batch);
+  }
+  for (const Error& error : hints.blocks) {
+    if (!partitions.hint_tally.note_damage(error.what)) continue;
+    environment.log.error("data_damaged", {{"what", error.what}});
+    partitions.refilling.mark_hints_lost(&batch);
+  }
+  if (!batch.empty())
+    (void)store.apply(batch);  // Where nothing can be written, memory has the debts.
+}
+
+void ReplicaCore::note_unread(const PartitionKey& partition, const Error& why) {
+  if (why.kind != ErrorKind::corrupt || partitions.refilling.contains(partition)) return;
+  store.leaves.doubt(partition);
+}
+
+void ReplicaCore::on_amnesia() {
+  if (!incarnation.on_amnesia()) return;
+  environment.log.warning("amnesia_met", {{"incarnation", incarnation.value()}});
+  draw_incarnation_if_due();
+}
+
+void ReplicaCore::draw_incarnation_if_due() {
+  if (!incarnation.is_due() || (draw_again_at_ && now() < *draw_again_at_)) return;
+  store.commit(incarnation.begin_draw(), [this](const Status& written) {
+    if (incarnation.end_draw(written.has_value())) {
+      signals.incarnation_drawn(incarnation.value(), incarnation.start_number());
+    }
+    if (written) return draw_again_at_.reset();
+    if (!draw_again_at_)
+      environment.log.error("incarnation_not_drawn", {{"why", written.error().what}});
+    draw_again_at_ = now() + limits::metadata_retry_interval;
+  });
+}
+
+void ReplicaCore::on_unreadable(const PartitionKey& partition, const Error& error) {
+  environment.log.error("partition_unreadable", {{"placement", partition.placement},
+                                                 {"partition", partition.partition},
+                                                 {"why", error.what}});
+  if (error.kind != ErrorKind::corrupt) return;
+  WriteBatch batch;
+  partitions.refilling.mark(partition, &batch);
+  if (batch.empty()) return;
+  damage_met = true;
+  (void)store.apply(batch);  // Where nothing can be written, memory has the mark.
+}
+
+Answer answer_of(const Error& error) {
+  switch (error.kind) {
+    case ErrorKind::invalid:
+      return Answer::invalid;
+    case ErrorKind::busy:
+    case ErrorKind::unavailable:  // The node is stopping, or somebody holds its manifest.
+      return Answer::busy;
+    case ErrorKind::no_space:
+      return Answer::no_space;
+    case ErrorKind::corrupt:
+    case ErrorKind::format:
+      return Answer::corrupt;
+    default:
+      return Answer::io;
+  }
+}
+
+}  // namespace kv

@@ -1,0 +1,81 @@
+#include "libkv/node/key_report.h"
+
+#include <cinttypes>
+#include <cstdio>
+#include <string>
+#include <utility>
+
+#include "libkv/model/register.h"
+
+namespace kv {
+
+namespace {
+
+const char* to_text(FoundIn found) {
+  switch (found) {
+    case FoundIn::nowhere:
+      return "nowhere";
+    case FoundIn::memtable:
+      return "memtable";
+    case FoundIn::cache:
+      return "cache";
+    case FoundIn::disk:
+      return "disk";
+  }
+  return "?";
+}
+
+Report report_of(const Sibling& sibling, WallTime now) {
+  CausalContext dot;
+  dot.see(sibling.dot);
+  Report report = Report::object();
+  report.set("dot", to_string(dot)).set("tombstone", sibling.tombstone);
+  report.set("value_bytes", sibling.value.size());
+  report.set("timestamp", microseconds_of(sibling.timestamp));
+  if (!sibling.expiry) return report;
+  // By the clock that reads here go by.
+  return report.set("expiry", microseconds_of(*sibling.expiry))
+      .set("expired", *sibling.expiry <= now);
+}
+
+std::string to_text(const PutId& put) {
+  char text[40];
+  std::snprintf(text, sizeof text, "%016" PRIx64 "/%" PRIu64, put.client, put.number);
+  return text;
+}
+
+std::string to_text(const Ballot& ballot) {
+  return std::to_string(ballot.epoch) + '.' + std::to_string(ballot.time) + '.' +
+         std::to_string(ballot.step);
+}
+
+Report report_of(const Record& record, WallTime now) {
+  Report siblings = Report::array();
+  for (const Sibling& sibling : record.siblings) siblings.append(report_of(sibling, now));
+  Report report = Report::object();
+  if (record.kind == RecordKind::linearizable)
+    report.set("version", to_text(version_of(record, 0))).set("ballot", to_text(record.ballot));
+  return report.set("context", to_string(record.context))
+      .set("digest", digest_of(record).low)
+      .set("siblings", std::move(siblings));
+}
+
+}  // namespace
+
+Report key_report(const KeyFacts& facts, WallTime now) {
+  Report report = Report::object();
+  report.set("epoch", facts.epoch).set("partition", facts.partition.partition);
+  report.set("leaf", facts.leaf).set("round", facts.round);
+  report.set("refilling", facts.refilling);
+  report.set("found_in", to_text(facts.own_found_in)).set("level", facts.own_level);
+  if (facts.own) report.set("record", report_of(facts.own->record, now));
+  if (facts.hint) {
+    Report owners = Report::array();
+    for (const MemberNumber owner : facts.hint->owners) owners.append(owner);
+    report.set("hint", report_of(facts.hint->stored.record, now));
+    report.set("hint_for", std::move(owners));
+  }
+  return report;
+}
+
+}  // namespace kv

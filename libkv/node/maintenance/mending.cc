@@ -1,0 +1,151 @@
+#include "libkv/node/maintenance/mending.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "libkv/base/contains.h"
+#include "libkv/base/limits.h"
+#include "libkv/base/planted.h"
+#include "libkv/node/formats/key_layout.h"
+#include "libkv/node/store/range_walk.h"
+#include "libkv/protocol/messages/answer_to.h"
+
+namespace kv {
+
+namespace {
+
+/// kv-repair asks again, after a minute at the latest, for as long as a partition is not mended.
+constexpr Duration kWordHolds = 2min;
+
+bool reaches_into(const std::vector<KeyRange>& damaged, const KeyRange& range) {
+  return std::any_of(damaged.begin(), damaged.end(),
+                     [&range](const KeyRange& each) { return overlaps(each, range); });
+}
+
+}  // namespace
+
+void Mending::on(Asker asker, const msg::Mend& request, Instant) {
+  const auto answer = [&](Answer what) {
+    core_.answers.answer(asker, answer_to(request, what, core_.epoch()));
+  };
+  Standing standing;
+  const Answer placed = core_.partitions.place(request.epoch, request.partition, &standing);
+  if (placed != Answer::ok) return answer(placed);
+  if (!standing.holds_own()) return answer(Answer::not_replica);
+  asked_at_[request.partition] = core_.now();
+  // It may have ceased to hold one that it waited for.
+  const std::vector<PartitionKey> held = core_.partitions.held();
+  std::erase_if(waits_for_[request.partition],
+                [&held](const PartitionKey& each) { return !contains(held, each); });
+  const bool waits = !may_drop_all(waits_for_[request.partition]);
+  if (running_ || waits || core_.store.stopping) return answer(Answer::busy);
+  if (core_.store.leaves.state(request.partition) != Leaves::State::unreadable)
+    return answer(Answer::ok);
+  running_ = true;
+  struct Found {
+    std::vector<KeyRange> damaged;
+    bool is_known = true;
+  };
+  auto found = std::make_shared<Found>();
+  RangeWalk walk;
+  walk.range = partition_range(Space::own, request.partition);
+  walk.slice_keys = limits::walk_slice_keys;
+  walk.visit = [](BytesView, BytesView) -> Result<bool> { return true; };
+  walk.damaged = [found](const Error&, const std::optional<KeyRange>& keys) {
+    if (keys)
+      found->damaged.push_back(*keys);
+    else
+      found->is_known = false;
+  };
+  walk.paused = [this, asker, request, found](bool ended, const Status& status) {
+    if (!ended) return true;
+    running_ = false;
+    end(asker, request, found->damaged,
+        found->is_known ? status : fail(ErrorKind::corrupt, "no end of the damage is known"));
+    return true;
+  };
+  begin_walk(core_.store.engine, core_.store.tasks, std::move(walk));
+}
+
+void Mending::end(Asker asker, const msg::Mend& request, const std::vector<KeyRange>& damaged,
+                  const Status& walked) {
+  Status done = walked;
+  if (done && !damaged.empty()) done = drop(request.partition, damaged);
+  core_.store.leaves.retry_unreadable();
+  if (!done && done.error().kind == ErrorKind::busy)
+    return core_.answers.answer(asker, answer_to(request, Answer::busy, core_.epoch()));
+  if (!done) {
+    core_.environment.log.error("partition_not_mended", {{"placement", request.partition.placement},
+                                                         {"partition", request.partition.partition},
+                                                         {"why", done.error().what}});
+    return core_.answers.answer(asker, answer_to(request, answer_of(done.error()), core_.epoch()));
+  }
+  core_.store.durable.when_all_durable([this, asker, request](const Status& durable) {
+    core_.answers.answer(asker,
+                         answer_to(request, durable ? Answer::ok : Answer::io, core_.epoch()));
+  });
+}
+
+bool Mending::may_drop(const PartitionKey& partition) {
+  const auto asked = asked_at_.find(partition);
+  return (asked != asked_at_.end() && core_.now() - asked->second < kWordHolds) ||
+         KV_PLANTED(mend_neighbours_alone);
+}
+
+bool Mending::may_drop_all(const std::vector<PartitionKey>& partitions) {
+  return std::all_of(partitions.begin(), partitions.end(),
+                     [this](const PartitionKey& each) { return may_drop(each); });
+}
+
+Status Mending::drop(const PartitionKey& wanted, const std::vector<KeyRange>& damaged) {
+  const std::string own_end = space_range(Space::own).to;
+  for (const KeyRange& range : damaged)
+    if (range.to > own_end)
+      return fail(ErrorKind::corrupt, "the damage goes beyond the partitions' own data");
+  const std::vector<PartitionKey> held = core_.partitions.held();
+  std::vector<PartitionKey> hit, without_leaves, untouched;
+  for (const PartitionKey& partition : held) {
+    const bool is_hit = reaches_into(damaged, partition_range(Space::own, partition));
+    const bool loses_leaves =
+        is_hit || reaches_into(damaged, partition_range(Space::leaf, partition));
+    if (is_hit) hit.push_back(partition);
+    (loses_leaves ? without_leaves : untouched).push_back(partition);
+  }
+  if (!may_drop_all(hit)) {
+    // Read through, they are found damaged, and kv-repair asks for them, too.
+    for (const PartitionKey& partition : hit)
+      if (!may_drop(partition)) core_.store.leaves.doubt(partition);
+    waits_for_[wanted] = std::move(hit);
+    return fail(ErrorKind::busy,
+                "a block reaches into a partition whose other copies are not "
+                "known to be whole");
+  }
+  // The marks come first: a crash may keep them and not the drops, but not the reverse.
+  WriteBatch marks;
+  for (const PartitionKey& partition : hit) {
+    core_.partitions.refilling.mark(partition, &marks);
+    // It may be marked in memory alone, since the disk was full.
+    marks.put(partition_row_key(Space::refilling, partition), {});
+  }
+  if (!marks.empty()) KV_TRY(core_.store.apply(marks));
+  // The trees are built anew from what is left.
+  core_.store.leaves.set_partitions(core_.partitions.map->partition_bits, untouched);
+  // The leaves first: without their data they would be believed.
+  std::vector<KeyRange> ranges;
+  for (const PartitionKey& partition : without_leaves)
+    ranges.push_back(partition_range(Space::leaf, partition));
+  ranges.insert(ranges.end(), damaged.begin(), damaged.end());
+  const Status dropped = core_.drop(ranges);
+  core_.store.leaves.set_partitions(core_.partitions.map->partition_bits, held);
+  KV_TRY(dropped);
+  for (const PartitionKey& partition : hit) {
+    asked_at_.erase(partition);
+    waits_for_.erase(partition);
+    core_.partitions.dead.forget(partition);
+    core_.environment.log.info("partition_mended", {{"placement", partition.placement},
+                                                    {"partition", partition.partition}});
+  }
+  return {};
+}
+
+}  // namespace kv

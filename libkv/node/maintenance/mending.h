@@ -1,0 +1,45 @@
+// Mending takes out damage that is met while a kv-node runs. A block that fails its checksum keeps
+// its partition from being compared with the other copies, and so from being repaired. The member's
+// kv-repair asks for it to be mended once all other copies are whole
+// (repair/machines/anti_entropy.h):
+//
+//   walk over the partition ─▶ the keys that broken blocks may hold ─▶ drop them ─▶ refill
+//
+// Other blocks may hold versions of the same keys. They are dropped, too: nobody can tell any more
+// whether they are newer than what was lost. So a block that reaches into a second partition waits
+// until the other copies of that one are known to be whole as well.
+//
+// Lives on the loop's thread; walks run on Lane::read.
+#pragma once
+
+#include <map>
+#include <vector>
+
+#include "libkv/node/core/replica_core.h"
+
+namespace kv {
+
+class Mending {
+ public:
+  explicit Mending(ReplicaCore& core) : core_(core) {}
+
+  /// busy: another partition is being mended, or this one waits for a second one. corrupt: the
+  /// damage reaches into hints or into rows that only a start reads, or its end is not known.
+  void on(Asker asker, const msg::Mend& request, Instant deadline);
+
+ private:
+  void end(Asker asker, const msg::Mend& request, const std::vector<KeyRange>& damaged,
+           const Status& walked);
+  Status drop(const PartitionKey& wanted, const std::vector<KeyRange>& damaged);
+  /// True if kv-repair has asked for the partition of late: its other copies are whole.
+  bool may_drop(const PartitionKey& partition);
+  bool may_drop_all(const std::vector<PartitionKey>& partitions);
+
+  ReplicaCore& core_;
+  bool running_ = false;
+  std::map<PartitionKey, Instant> asked_at_;
+  /// The partitions that a partition's broken blocks reach into, itself among them.
+  std::map<PartitionKey, std::vector<PartitionKey>> waits_for_;
+};
+
+}  // namespace kv

@@ -1,0 +1,121 @@
+#include "libkv/node/maintenance/moved_copies.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "libkv/base/planted.h"
+#include "libkv/node/formats/key_layout.h"
+
+namespace kv {
+
+namespace {
+
+using Partitions = std::vector<PartitionKey>;
+
+/// The partitions of which there is own data in a range: one look each.
+Status find_copies(const EngineSnapshot& snapshot, KeyRange range, Partitions* found) {
+  while (range.from < range.to) {
+    const auto iterator = snapshot.iterate(range, false);
+    if (!iterator->valid()) return iterator->status();
+    const auto partition = partition_of_key(iterator->key());
+    if (!partition) return fail(ErrorKind::corrupt, "a key of own data does not parse");
+    found->push_back(*partition);
+    range.from = partition_range(Space::own, *partition).to;
+  }
+  return {};
+}
+
+/// Looks between the partitions that are held, and never into them.
+Result<Partitions> copies_beside(const EngineSnapshot& snapshot,
+                                 const std::set<PartitionKey>& held) {
+  Partitions found;
+  const KeyRange all = space_range(Space::own);
+  std::string from = all.from;
+  for (const PartitionKey& partition : held) {
+    const KeyRange own = partition_range(Space::own, partition);
+    KV_TRY(find_copies(snapshot, {from, own.from}, &found));
+    from = own.to;
+  }
+  KV_TRY(find_copies(snapshot, {from, all.to}, &found));
+  return found;
+}
+
+}  // namespace
+
+void MovedCopies::look() {
+  const Partitions partitions = core_.partitions.held();
+  const std::set<PartitionKey> held(partitions.begin(), partitions.end());
+  due_ = due_ || !std::includes(held.begin(), held.end(), held_.begin(), held_.end());
+  held_ = held;
+  if (due_) begin();
+}
+
+void MovedCopies::on_time(Instant now) {
+  if (due_ && core_.partitions.map && now >= again_at_) begin();
+}
+
+void MovedCopies::begin() {
+  if (running_ || core_.store.stopping) return;
+  running_ = true;
+  due_ = false;
+  const std::shared_ptr<const EngineSnapshot> snapshot = core_.store.engine.snapshot();
+  auto found = std::make_shared<Result<Partitions>>();
+  core_.store.tasks.run(
+      Lane::read, [snapshot, held = held_, found] { *found = copies_beside(*snapshot, held); },
+      // The snapshot is held here too, so that what it keeps ends on the loop.
+      [this, snapshot, found] {
+        running_ = false;
+        if (*found) return drop(**found);
+        due_ = true;
+        again_at_ = core_.now() + limits::unreadable_retry_interval;
+        core_.environment.log.warning("moved_copies_not_found", {{"why", found->error().what}});
+      });
+}
+
+void MovedCopies::drop(const Partitions& found) {
+  size_t dropped = 0;
+  for (const PartitionKey& partition : found) {
+    if (held_.count(partition) != 0) continue;  // It has come back meanwhile.
+    const Status status = core_.store.stopping ? Status() : drop_copy(partition);
+    if (status) {
+      ++dropped;
+      continue;
+    }
+    due_ = true;
+    again_at_ = core_.now() + limits::promotion_retry_interval;
+    core_.environment.log.warning("moved_copy_not_dropped", {{"why", status.error().what}});
+    break;
+  }
+  if (!due_ && !core_.store.stopping) end_empty_ones();
+  if (dropped > 0) core_.environment.log.info("moved_copies_dropped", {{"partitions", dropped}});
+}
+
+Status MovedCopies::drop_copy(const PartitionKey& partition) {
+  if (KV_PLANTED(keep_moved_copies)) return {};
+  KV_TRY(core_.drop_copy(partition));
+  return end_refilling(partition);
+}
+
+/// Copies without a record are not found, and yet may be refilling.
+void MovedCopies::end_empty_ones() {
+  std::vector<PartitionKey> marked = core_.partitions.refilling.list();
+  for (const auto& [partition, changed] : core_.partitions.refilling.returning())
+    marked.push_back(partition);
+  for (const PartitionKey& partition : marked) {
+    if (held_.count(partition) != 0 || end_refilling(partition)) continue;
+    due_ = true;
+    again_at_ = core_.now() + limits::promotion_retry_interval;
+  }
+}
+
+Status MovedCopies::end_refilling(const PartitionKey& partition) {
+  WriteBatch batch;
+  if (!core_.partitions.refilling.end(partition, &batch)) return {};
+  const auto applied = core_.store.apply(batch);
+  if (!applied) return fail(applied.error());
+  core_.partitions.refilling.forget(partition);
+  return {};
+}
+
+}  // namespace kv

@@ -1,0 +1,324 @@
+#include "libkv/node/maintenance/purges.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "libkv/base/planted.h"
+#include "libkv/codec/record_codec.h"
+#include "libkv/model/clock_trim.h"
+#include "libkv/model/register.h"
+#include "libkv/node/maintenance/key_listing.h"
+#include "libkv/protocol/messages/answer_to.h"
+#include "libkv/ring/map_change.h"
+
+namespace kv {
+
+namespace {
+
+/// A partition is worth a walk if one in so many of its records is dead.
+constexpr uint64_t kDeadOneIn = 8;
+
+bool has_expired_unagreed(const Record& record, WallTime now) {
+  return record.kind == RecordKind::linearizable && has_expired(record, now);
+}
+
+bool is_unchanged_since(const Record& record, WallTime then) {
+  return record.newest_timestamp() <= then;
+}
+
+/// The record was dead at `then`, and has not changed since. A linearizable value that has expired
+/// is replaced by a tombstone first, in a round.
+bool is_long_dead(const Record& record, WallTime then) {
+  if (KV_PLANTED(list_the_half_dead) && std::ranges::any_of(record.siblings, &Sibling::tombstone))
+    return is_unchanged_since(record, then);
+  return !has_expired_unagreed(record, then) && record.is_dead(then) &&
+         is_unchanged_since(record, then);
+}
+
+}  // namespace
+
+// Looking.
+
+/// Records that died before the start are not counted, so now and then a partition is walked over.
+bool Purges::is_sweep_due(const PartitionKey& partition, Instant now) {
+  const auto [at, is_new] = sweep_at_.try_emplace(partition);
+  if (is_new) {
+    const auto interval = static_cast<uint64_t>(core_.settings.purge_sweep_interval.count());
+    at->second = now + Duration(static_cast<int64_t>(core_.random.below(interval)));
+  }
+  return now >= at->second;
+}
+
+/// A restart has lost the count of the dead. So all partitions are walked over soon after it, at a
+/// thousand records a second. Returns the share of them that is due by now.
+double Purges::share_to_sweep(Instant now) const {
+  constexpr Duration kFirstAfter = 30s;
+  constexpr double kRecordsPerSecond = 1'000;
+  if (core_.incarnation.start_number() <= 1 || core_.store.leaves.building() > 0) return 0;
+  return seconds_of(now - core_.began - kFirstAfter) * kRecordsPerSecond /
+         static_cast<double>(core_.store.leaves.keys() + 1);
+}
+
+/// A purge leaves records alone that are newer than this: their puts may still be tried again.
+WallTime Purges::old_enough() const {
+  return core_.environment.clock.wall() -
+         std::chrono::duration_cast<std::chrono::microseconds>(core_.settings.purge_age);
+}
+
+/// A long clock was written since the last walk. One key is worth few walks over its partition.
+bool Purges::is_trim_due(const PartitionKey& partition) const {
+  constexpr int kWalksPerSweep = 24;
+  const auto found = listed_until_.find(partition);
+  const WallTime listed = found == listed_until_.end() ? WallTime{} : found->second;
+  const WallTime written = core_.partitions.dead.long_clock_at(partition);
+  const WallTime then = old_enough();
+  return listed < written && written <= then &&
+         then - listed >= core_.settings.purge_sweep_interval / kWalksPerSweep;
+}
+
+void Purges::on(Asker asker, const msg::PurgeStatus& request, Instant) {
+  msg::PurgeStatusTold told = answer_to(request, Answer::ok, core_.epoch());
+  const WallTime wall = core_.environment.clock.wall();
+  const Instant now = core_.now();
+  const double to_sweep = share_to_sweep(now) * core_.partitions.map->partitions();
+  for (const Placement& placement : core_.partitions.map->placements) {
+    for (PartitionId id = 0; id < placement.table.size(); ++id) {
+      const PartitionKey partition{placement.id, id};
+      const PartitionRow& row = placement.table[id];
+      const Standing standing = standing_of(row, core_.partitions.member);
+      const bool is_behind = standing.slot && core_.partitions.rounds.of(partition) < row.round;
+      // Uncounted hints are delivered, too, and would be refused after the purge.
+      const bool may_have_hints = !core_.partitions.hint_tally.is_counted() ||
+                                  core_.partitions.hint_tally.may_deliver(partition);
+      const bool waits_for_hints =
+          standing.any() && may_have_hints && !KV_PLANTED(close_over_hints);
+      if (is_behind || waits_for_hints) told.behind.push_back(partition);
+      if (standing.any() && row.round > row.floor) told.begun.push_back(partition);
+      if (!standing.slot) continue;
+      const MerkleTree* tree = core_.store.leaves.tree(partition);
+      const uint64_t dead = core_.partitions.dead.dead(partition, wall);
+      const bool is_much = dead >= core_.settings.purge_dead_min && tree != nullptr &&
+                           dead * kDeadOneIn >= tree->keys();
+      const bool is_uncounted = id < to_sweep && !listed_until_.contains(partition);
+      if (is_much || is_sweep_due(partition, now) || is_trim_due(partition) || is_uncounted)
+        told.dead.push_back({partition, std::max<uint64_t>(dead, 1)});
+    }
+  }
+  // Once a purge is closed, the rounds of all copies must be on the disks.
+  core_.store.durable.when_all_durable(
+      [this, asker, told = std::move(told)](const Status& durable) {
+        msg::PurgeStatusTold shown = told;
+        if (!durable) shown.answer = Answer::io;
+        core_.answers.answer(asker, shown);
+      });
+}
+
+// Listing.
+
+void Purges::on(Asker asker, const msg::DeadKeys& request, Instant deadline) {
+  Standing standing;
+  Answer answer = core_.partitions.place(request.epoch, request.partition, &standing);
+  if (answer == Answer::ok && !standing.holds_own()) answer = Answer::not_replica;
+  if (answer == Answer::ok && core_.walks >= limits::range_walks_max / 2) answer = Answer::busy;
+  if (answer != Answer::ok)
+    return core_.answers.answer(asker, answer_to(request, answer, core_.epoch()));
+  const WallTime then = old_enough();
+  KeyListing listing;
+  listing.asker = asker;
+  listing.id = request.id;
+  listing.range = partition_range(Space::own, request.partition);
+  listing.keys_max = std::min<size_t>(request.keys_max, limits::purge_keys_max);
+  listing.deadline = deadline;
+  listing.takes_record = [then](const Record& record) { return is_long_dead(record, then); };
+  listing.is_to_agree = [then](const Record& record) { return has_expired_unagreed(record, then); };
+  listing.is_to_trim = [then, pairs_max = core_.settings.clock_pairs_max](const Record& record) {
+    return has_long_clock(record, pairs_max) && is_unchanged_since(record, then);
+  };
+  listing.ended = [this, then, partition = request.partition] {
+    listed_until_[partition] = then;
+    sweep_at_[partition] = core_.now() + core_.settings.purge_sweep_interval;
+  };
+  list_keys(core_, std::move(listing));
+}
+
+// Dropping.
+
+struct Purges::Purging {
+  Asker asker;
+  msg::Purge request;
+  msg::Done answer;
+  size_t missing = 0;
+};
+
+void Purges::on(Asker asker, const msg::Purge& request, Instant) {
+  auto purging = std::make_shared<Purging>();
+  purging->asker = asker;
+  purging->request = request;
+  purging->answer = answer_to(request, Answer::ok, core_.epoch());
+  purging->missing = request.keys.size() + 1;  // One for this loop, so that it ends only once.
+  for (const msg::KeyDigest& key : purging->request.keys) {
+    const std::string engine_key =
+        record_key(Space::own, request.partition, key.keyspace, key.key.view());
+    const bool taken =
+        core_.turns.run(engine_key, [this, purging, &key, engine_key](const Result<Lookup>& found) {
+          // The slots may have changed while the key was parked.
+          Standing now;
+          const PartitionKey& partition = purging->request.partition;
+          Answer answer = core_.partitions.place(purging->request.epoch, partition, &now);
+          if (answer == Answer::ok && !now.holds_own()) answer = Answer::not_replica;
+          if (answer == Answer::ok) answer = purge_one(partition, key, engine_key, found);
+          finish_one(purging, answer);
+        });
+    if (!taken) finish_one(purging, Answer::busy);
+  }
+  finish_one(purging, Answer::ok);
+}
+
+Answer Purges::purge_one(const PartitionKey& partition, const msg::KeyDigest& key,
+                         const std::string& engine_key, const Result<Lookup>& found) {
+  if (!found) return answer_of(found.error());
+  if (!found->value) return Answer::ok;
+  const auto stored = decode_stored_record(*found->value);
+  if (!stored) return answer_of(stored.error());
+  const Hash128 digest = digest_of(stored->record);
+  const bool trims = key.digest == trim_digest(digest);
+  if (!trims && key.digest != digest && !KV_PLANTED(purge_changed_records)) return Answer::ok;
+  if (trims && KV_PLANTED(never_trim)) return Answer::ok;
+  if (!trims && KV_PLANTED(never_drop)) return Answer::ok;
+  // A promise outlives its record: else an accept that is long on its way would bring one back.
+  const Ballot& ballot = stored->record.ballot;
+  if (!ballot.is_none() && !KV_PLANTED(purge_promises)) {
+    core_.promises->bind(partition, key.keyspace, key.key.view(), ballot);
+    if (!core_.promises->covers(ballot.time)) return Answer::busy;
+  }
+  WriteBatch batch;
+  StoredRecord left;
+  std::optional<Hash128> digest_left;
+  if (trims) {
+    left = *stored;
+    trim_clock(&left, core_.partitions.member);
+    digest_left = digest_of(left.record);
+    batch.put(engine_key, encode_stored_record(left));
+  } else {
+    batch.remove(engine_key);
+  }
+  const Leaves::Change leaf = core_.store.leaves.plan(
+      partition, key.keyspace, token_of(key.keyspace, key.key.view()), digest, digest_left, &batch);
+  const auto applied = core_.store.apply(batch);
+  if (!applied) return answer_of(applied.error());
+  core_.note_dropped(key.keyspace, key.key.view(), stored->record, left.record);
+  core_.partitions.dead.changed(partition, stored->record, left.record);
+  core_.store.leaves.changed(leaf);
+  if (!trims) core_.store.engine.note_removed(engine_key.size() + found->value->size());
+  ++(trims ? core_.counters.clocks_trimmed : core_.counters.purged);
+  return Answer::ok;
+}
+
+void Purges::finish_one(const std::shared_ptr<Purging>& purging, Answer answer) {
+  if (answer != Answer::ok) purging->answer.answer = answer;
+  if (--purging->missing > 0) return;
+  purging->answer.epoch = core_.epoch();
+  core_.store.durable.when_all_durable([this, purging](const Status& durable) {
+    if (!durable) purging->answer.answer = Answer::io;
+    core_.answers.answer(purging->asker, purging->answer);
+  });
+}
+
+// Keeping up.
+
+/// A purge is closed only once the rows of all slots durably have its round (status()). So a copy
+/// whose own is below the floor has missed one: its disk was set back, or it has come back to a
+/// member that still had it. Not where it is the only one: nobody else could refill it.
+void Purges::keep_up(const MapPointer& before) {
+  PartitionStates& states = core_.partitions;
+  std::vector<PartitionKey> stale, kept_up;
+  WriteBatch marks;
+  waits_ = false;
+  const std::set<PartitionKey> outdated = std::exchange(states.outdated, {});
+  for (const PartitionKey& partition : states.held()) {
+    const PartitionRow& row = *states.map->row(partition);
+    const Round here = states.rounds.of(partition);
+    if (here >= row.round) continue;
+    if (here < row.floor && states.refilling.accepted().contains(partition)) {
+      kept_up.push_back(partition);
+    } else if (here < row.floor && row.slots.size() > 1 && !KV_PLANTED(keep_stale_copies)) {
+      // A copy that is new here is being filled anyway.
+      const bool fills = standing_of(row, states.member).filling;
+      if (!fills || !is_new_here(partition, before)) states.refilling.mark(partition, &marks);
+      states.outdated.insert(partition);
+      const bool is_kept = outdated.contains(partition) && !drops_wait_;
+      const bool has_keyspace = is_used(*states.map, *states.map->placement(partition.placement));
+      if (!has_keyspace || (!is_kept && may_drop_at_once(partition))) stale.push_back(partition);
+    } else if (states.in_doubt || states.refilling.contains(partition)) {
+      waits_ = true;  // It may lack deletes that this purge is about.
+    } else {
+      kept_up.push_back(partition);
+    }
+  }
+  const bool is_marked = marks.empty() || core_.store.apply(marks);
+  const std::vector<PartitionKey> dropped =
+      is_marked ? drop_stale(stale) : std::vector<PartitionKey>();
+  drops_wait_ = dropped.size() < stale.size();
+  kept_up.insert(kept_up.end(), dropped.begin(), dropped.end());
+  catch_up(kept_up);
+}
+
+void Purges::catch_up(const std::vector<PartitionKey>& partitions) {
+  WriteBatch batch;
+  for (const PartitionKey& partition : partitions) {
+    core_.partitions.rounds.raise(partition, core_.partitions.map->row(partition)->round, &batch);
+    core_.partitions.outdated.erase(partition);
+  }
+  // Should this fail, memory has it, and a restart finds the copies behind.
+  if (!batch.empty()) (void)core_.store.apply(batch);
+}
+
+bool Purges::is_new_here(const PartitionKey& partition, const MapPointer& before) const {
+  const PartitionRow* earlier = before ? before->row(partition) : nullptr;
+  return before && (earlier == nullptr || !is_slot(*earlier, core_.partitions.member));
+}
+
+/// True if the copy cannot be the last one that is left: it is empty, or still to be filled.
+bool Purges::may_drop_at_once(const PartitionKey& partition) const {
+  const PartitionRow& row = *core_.partitions.map->row(partition);
+  if (standing_of(row, core_.partitions.member).filling) return true;
+  const auto records = core_.store.engine.iterate(partition_range(Space::own, partition));
+  return (!records->valid() && records->status()) || KV_PLANTED(drop_the_last_copy);
+}
+
+void Purges::on(Asker asker, const msg::DropCopy& request, Instant) {
+  std::vector<PartitionKey> stale;
+  for (const PartitionKey& partition : core_.partitions.outdated)
+    if (std::ranges::binary_search(request.partitions, partition)) stale.push_back(partition);
+  catch_up(drop_stale(stale));
+  core_.answers.answer(asker, answer_to(request, Answer::ok, core_.epoch()));
+}
+
+/// Returns the copies that were dropped. REQUIRES: `stale` is sorted.
+std::vector<PartitionKey> Purges::drop_stale(const std::vector<PartitionKey>& stale) {
+  std::vector<PartitionKey> dropped;
+  if (stale.empty()) return dropped;
+  const std::vector<PartitionKey> held = core_.partitions.held();
+  std::vector<PartitionKey> rest;
+  std::set_difference(held.begin(), held.end(), stale.begin(), stale.end(),
+                      std::back_inserter(rest));
+  core_.store.leaves.set_partitions(core_.partitions.map->partition_bits, rest);
+  for (const PartitionKey& partition : stale) {
+    const Status done = core_.drop_copy(partition);
+    if (done) {
+      dropped.push_back(partition);
+    } else {
+      core_.environment.log.warning("stale_copy_not_dropped", {{"why", done.error().what}});
+    }
+  }
+  core_.store.leaves.set_partitions(core_.partitions.map->partition_bits, held);
+  core_.environment.log.info("stale_copies_dropped", {{"partitions", dropped.size()}});
+  return dropped;
+}
+
+void Purges::on_time() {
+  if (waits_ || drops_wait_) keep_up(core_.partitions.map);
+}
+
+}  // namespace kv

@@ -1,0 +1,55 @@
+// A kv-node's part in a purge (repair/machines/purger.h): it tells how much is dead, lists dead
+// records, and drops those that all copies have agreed on. Long clocks are trimmed the same way.
+//
+// Records that were read before a purge are refused after it. A copy itself may be older, too:
+// where a disk was set back, or a partition comes back to a member that still had its old copy.
+// Such a copy may show records that were purged since, so it is *outdated*: it serves nothing, and
+// is dropped and filled anew once kv-repair has seen a whole copy elsewhere. If there is none, it
+// is the best that is left, and an admin can adopt it.
+//
+// Lives on the loop's thread; walks run on Lane::read.
+#pragma once
+
+#include <map>
+
+#include "libkv/node/core/replica_core.h"
+
+namespace kv {
+
+class Purges {
+ public:
+  explicit Purges(ReplicaCore& core) : core_(core) {}
+
+  void on(Asker asker, const msg::PurgeStatus& request, Instant deadline);
+  void on(Asker asker, const msg::DeadKeys& request, Instant deadline);
+  void on(Asker asker, const msg::Purge& request, Instant deadline);
+  void on(Asker asker, const msg::DropCopy& request, Instant deadline);
+
+  /// The map has changed from `before`, or (null) it is known now whether this disk is behind.
+  /// REQUIRES: there is a map.
+  void keep_up(const MapPointer& before);
+  /// Takes up what has to wait until a partition has refilled.
+  void on_time();
+
+ private:
+  struct Purging;
+  bool may_drop_at_once(const PartitionKey& partition) const;
+  bool is_new_here(const PartitionKey& partition, const MapPointer& before) const;
+  std::vector<PartitionKey> drop_stale(const std::vector<PartitionKey>& stale);
+  void catch_up(const std::vector<PartitionKey>& partitions);
+  bool is_sweep_due(const PartitionKey& partition, Instant now);
+  double share_to_sweep(Instant now) const;
+  bool is_trim_due(const PartitionKey& partition) const;
+  WallTime old_enough() const;
+  void finish_one(const std::shared_ptr<Purging>& purging, Answer answer);
+  Answer purge_one(const PartitionKey& partition, const msg::KeyDigest& key,
+                   const std::string& engine_key, const Result<Lookup>& found);
+
+  ReplicaCore& core_;
+  std::map<PartitionKey, Instant> sweep_at_;
+  std::map<PartitionKey, WallTime> listed_until_;  // Older records were in the last whole list.
+  bool waits_ = false;                             // For partitions to refill.
+  bool drops_wait_ = false;                        // A drop has failed, and is retried.
+};
+
+}  // namespace kv

@@ -1,0 +1,411 @@
+#include "libkv/node/node_service.h"
+
+#include <algorithm>
+
+#include "libkv/base/planted.h"
+#include "libkv/meta/lane_commit.h"
+#include "libkv/node/engine_report.h"
+#include "libkv/node/formats/stored_map.h"
+#include "libkv/node/key_report.h"
+#include "libkv/service/directory_identity.h"
+
+namespace kv {
+
+namespace {
+
+/// Ids of requests that the service makes of its own replica: no peer's id has this bit.
+constexpr msg::RequestId kOwnRequest = uint64_t{1} << 63;
+constexpr Asker kSelf{~uint64_t{0}};
+
+}  // namespace
+
+Result<std::unique_ptr<NodeService>> NodeService::open(Environment& environment,
+                                                       Transport& transport,
+                                                       DataDirectory& directory, Engine& engine,
+                                                       const MemberInfo& self,
+                                                       const NodeSettings& settings) {
+  KV_ASSIGN(const MapPointer held, read_stored_map(directory.meta()));
+  KV_ASSIGN(Lineage lineage, NodeStart::begin(directory.meta(), environment.entropy()));
+  std::unique_ptr<NodeService> service(
+      new NodeService(environment, transport, directory, engine, self, settings, held));
+  KV_ASSIGN(service->replica_,
+            Replica::open(service->replica_environment_, engine, directory.meta(), self.number,
+                          settings.replica, *service, *service));
+  service->start_ =
+      std::make_unique<NodeStart>(environment, directory.meta(), *service->replica_, self.number,
+                                  std::move(lineage), engine.durable_sequence());
+  if (held) service->replica_->set_map(held);
+  return service;
+}
+
+NodeService::NodeService(Environment& environment, Transport& transport, DataDirectory& directory,
+                         Engine& engine, const MemberInfo& self, const NodeSettings& settings,
+                         MapPointer held)
+    : environment_(environment),
+      transport_(transport),
+      directory_(directory),
+      engine_(engine),
+      self_(self),
+      settings_(settings),
+      outbox_(transport),
+      watch_(environment, DaemonKind::node, self, std::move(held), transport, outbox_),
+      replica_environment_{environment.files, watch_.clock(), environment.executor, environment.log,
+                           environment.entropy},
+      memory_(settings.memory_bytes_max),
+      reserve_(environment, {.directory = directory.path(),
+                             .bytes = settings.disk_reserve_bytes,
+                             .unflushed = [&engine] { return engine.stats().memtable_bytes; }}),
+
+      tasks_(environment.executor) {}
+
+/// Takes the messages of one frame.
+struct NodeService::Receiver {
+  NodeService& service;
+  PeerId from;
+  Instant now;
+
+  Asker asker() const { return {static_cast<uint64_t>(from)}; }
+  /// All that the replica serves.
+  template <NodeRequest Request>
+  void on(Request&& request) {
+    if (!service.watch_.identity().may_serve()) {
+      const Epoch epoch = service.watch_.view().epoch();
+      service.outbox_.add(from, answer_to(request, Answer::not_replica, epoch));
+    } else if constexpr (GatheredRequest<Request>) {
+      service.replica_->gather(asker(), std::forward<Request>(request));
+    } else {
+      service.replica_->on(asker(), request);
+    }
+  }
+  void on(msg::ViewTold&& told) {
+    if (service.watch_.on_view_told(told, now)) service.take_newest_map();
+    service.show_start(now);
+    service.give_map_to_gossip(told, now);
+  }
+  void on(msg::StartJudged&& judged) { service.start_->on_judged(judged, now); }
+  void on(msg::Hello&& hello) {
+    service.outbox_.note_capabilities(from, hello.capabilities);
+    msg::HelloDone done =
+        service.watch_.identity().introduce(hello.id, msg::kTakesPacked, service.replica_->epoch());
+    done.now = service.replica_->time();
+    service.outbox_.add(from, done);
+  }
+  void on_malformed(const Malformed& request) const {
+    refuse_malformed(request, from, service.outbox_);
+  }
+  void on(msg::Ask&& ask) { service.on_ask(from, ask); }
+};
+
+void NodeService::on_frame(PeerId from, Frame frame, Instant now) {
+  engine_.begin_turn();
+  const uint64_t foreign = frames_.wrong_cluster;
+  const Epoch epoch = dispatch(from, frame, now, watch_.identity(), directory_.cluster(),
+                               environment_.log, &frames_, Receiver{*this, from, now});
+  replica_->serve_gathered();
+  if (frames_.wrong_cluster != foreign) return on_frame_of_another_cluster(from, frame);
+  watch_.want(epoch);
+}
+
+// A stranger's frame is nothing but refused. But where this member's own kv-gossip is of another
+// cluster, the directory is in the wrong place, and serving from it would never begin.
+void NodeService::on_frame_of_another_cluster(PeerId from, const Frame& frame) {
+  if (from != watch_.gossip().peer || !settings_.give_up) return;
+  settings_.give_up(Error{
+      ErrorKind::wrong_cluster,
+      directory_.path() + ": belongs to cluster " + directory_.cluster().to_hex() +
+          ", but this member's kv-gossip is of " + FrameParser(frame).head().cluster.to_hex()});
+}
+
+Instant NodeService::next_wake() const {
+  return std::min({watch_.next_wake(), next_tick_, engine_.next_wake(), replica_->next_wake()});
+}
+
+void NodeService::on_tick(Instant now) {
+  watch_.on_tick(now);
+  engine_.on_tick(now);
+  replica_->on_room_time(now);
+  if (now < next_tick_) return;
+  next_tick_ = now + settings_.tick_interval;
+  watch_memory(now);
+  watch_disk(now);
+  watch_directory(now);
+  if (!stop_at_) start_->renew(engine_.durable_sequence(), now, false);
+  if (!map_again_at_ || now >= *map_again_at_) take_newest_map();
+  replica_->on_tick();
+  show_start(now);
+}
+
+void NodeService::watch_memory(Instant now) {
+  if (!settings_.resident_bytes) return;
+  const MemoryWatch::Relief relief = memory_.on_resident(settings_.resident_bytes(), now);
+  engine_.withhold_memory(relief.withheld);
+  if (relief.trim) engine_.trim_memory();
+}
+
+void NodeService::watch_disk(Instant now) {
+  reserve_.on_time(now);
+  const EngineStats stats = engine_.stats();
+  if (std::exchange(damaged_in_jobs_, stats.damaged_in_jobs) != stats.damaged_in_jobs)
+    replica_->look_for_damage();
+  disk_is_full_ = reserve_.is_full() || stats.merges_lack_room;
+  engine_.want_room(disk_is_full_);
+  watch_.note_full_disk(disk_is_full_);
+  replica_->note_full_disk(disk_is_full_);
+}
+
+/// Open files take writes even after they were deleted.
+void NodeService::watch_directory(Instant now) {
+  if (!settings_.give_up || now < next_directory_check_) return;
+  next_directory_check_ = now + 500ms;
+  if (environment_.files.exists(metadata_path(directory_.path())).value_or(true)) return;
+  settings_.give_up(
+      Error{ErrorKind::io, directory_.path() +
+                               ": was removed or moved while kv-node ran: put it back, or start "
+                               "kv-node with an empty directory, which then refills"});
+}
+
+/// If every kv-gossip has lost its directory, only the kv-nodes still have the map. The seeds are
+/// given time to answer first.
+void NodeService::give_map_to_gossip(const msg::ViewTold& told, Instant now) {
+  const MemberInfo* own = watch_.map() ? watch_.map()->member(self_.number) : nullptr;
+  if (told.epoch != 0 || own == nullptr || !watch_.identity().may_serve())
+    return gossip_lacks_map_since_.reset();
+  if (!gossip_lacks_map_since_) gossip_lacks_map_since_ = now;
+  if (now - *gossip_lacks_map_since_ >= 3s)
+    outbox_.add(watch_.gossip(), msg::MapPush{watch_.map()});
+}
+
+void NodeService::stop(std::function<void(const Status&)> stopped) {
+  const Instant now = environment_.clock.now();
+
+  start_->renew(engine_.durable_sequence(), now, true);
+  stopped_ = std::move(stopped);
+  stop_at_ = start().is_judged() ? now + 300ms : now;
+  go_on_stopping(now);
+}
+
+void NodeService::go_on_stopping(Instant now) {
+  if (!stopped_) return;
+  show_start(now);
+  if (start().is_recorded() || now >= *stop_at_ || transport_.is_away(watch_.gossip().peer))
+    replica_->stop(std::exchange(stopped_, nullptr));
+}
+
+void NodeService::end_of_turn(Instant now) {
+  go_on_stopping(now);
+  // First what others wait for: a record that was minted travels while the log is synced.
+  outbox_.flush();
+  replica_->on_answers_taken();
+  outbox_.flush();
+  engine_.end_turn();
+  outbox_.flush();  // What writes answer that waited for room in the log.
+}
+
+// Without its row a restart would make this node older: it does not serve by a map before that is
+// kept, beside the loop. One at a time; then the newest there is.
+void NodeService::take_newest_map() {
+  const MapPointer& map = watch_.map();
+  if (map_is_being_kept_ || !map || map->epoch <= replica_->epoch()) return;
+  // A copy of a member must not follow the original's moves and purges.
+  if (watch_.identity().is_displaced()) return;
+  MetaTransaction rows;
+  if (const Status bound = directory_.add_binding(map->cluster, &rows); !bound)
+    return on_map_kept(map, bound);
+  add_map_row(*map, &rows);
+  map_is_being_kept_ = true;
+  if (KV_PLANTED(serve_by_unkept_map)) replica_->set_map(map);
+  commit_on_lane(tasks_, directory_.meta(), std::move(rows), [this, map](const Status& kept) {
+    map_is_being_kept_ = false;
+    on_map_kept(map, kept);
+    if (kept) take_newest_map();
+  });
+}
+
+void NodeService::on_map_kept(const MapPointer& map, const Status& kept) {
+  if (!kept) {
+    if (!map_again_at_)
+      environment_.log.error("map_not_kept", {{"epoch", map->epoch}, {"why", kept.error().what}});
+    map_again_at_ = environment_.clock.now() + limits::metadata_retry_interval;
+    return;
+  }
+  map_again_at_.reset();
+  directory_.note_bound_to(map->cluster);
+  environment_.log.info("map", {{"epoch", map->epoch}, {"reason", map->reason}});
+  engine_.begin_turn();  // For writes that have waited for it.
+  replica_->set_map(map);
+}
+
+/// Not before kv-gossip has reported the map and the time, which the verdict lets the node serve
+/// by.
+void NodeService::show_start(Instant now) {
+  if (!watch_.map() || !watch_.was_told() || watch_.clock().is_pending()) return;
+  if (!watch_.identity().may_serve()) return;
+  start_->on_map(*watch_.map());
+  if (const auto shown = start_->show(now)) outbox_.add(watch_.gossip(), *shown);
+}
+
+void NodeService::incarnation_drawn(uint64_t incarnation, uint64_t start_number) {
+  environment_.log.info("incarnation", {{"drawn", incarnation}, {"start", start_number}});
+  start_->on_incarnation_drawn();
+}
+
+void NodeService::on_ask(PeerId from, const msg::Ask& ask) {
+  if (ask.verb == "explain") return explain(from, ask);
+  if (ask.verb == "roots") return tell_roots(from, ask);
+  msg::Told told;
+  told.id = ask.id;
+  if (ask.verb == "status") {
+    told.report = status();
+  } else if (ask.verb == "verify") {
+    told.report = verify(ask.arguments);
+  } else if ((ask.verb == "accept-loss" || ask.verb == "vouch") && !watch_.identity().may_serve()) {
+    told.answer = Answer::invalid;
+    told.detail = "its kv-node is displaced or declared dead";
+  } else if (ask.verb == "accept-loss") {
+    accept_loss(ask.arguments);
+  } else if (ask.verb == "vouch") {
+    const Status vouched = start_->vouch();
+    if (!vouched) told = {ask.id, Answer::busy, vouched.error().what, {}};
+  } else {
+    told.answer = Answer::invalid;
+    told.detail = "kv-node knows no verb " + ask.verb;
+  }
+  outbox_.add(from, told);
+}
+
+void NodeService::accept_loss(const Report& arguments) {
+  const auto number_of = [](const Report& copy, const char* name) {
+    const Report* number = copy.find(name);
+    return number != nullptr ? number->as_unsigned().value_or(UINT32_MAX) : UINT32_MAX;
+  };
+  std::vector<PartitionKey> partitions;
+  for (const Report& copy : arguments.elements())
+    partitions.push_back({static_cast<PlacementId>(number_of(copy, "placement")),
+                          static_cast<PartitionId>(number_of(copy, "partition"))});
+  environment_.log.warning("loss_accepted", {{"partitions", partitions.size()}});
+  replica_->accept_loss(partitions);
+}
+
+Report NodeService::verify(const Report& arguments) {
+  const auto takes = [&arguments](const char* name, uint64_t number) {
+    const Report* only = arguments.find(name);
+    return only == nullptr || only->as_unsigned() == number;
+  };
+  std::vector<PartitionKey> partitions = replica_->held();
+  std::erase_if(partitions, [&takes](const PartitionKey& key) {
+    return !takes("placement", key.placement) || !takes("partition", key.partition);
+  });
+  if (arguments.find("begin") != nullptr) replica_->checks().ask(partitions);
+  const PartitionChecks::Progress progress = replica_->checks().progress(partitions);
+  Report report = Report::object().set("start", replica_->incarnation().start_number());
+  report.set("alone", progress.alone);
+  return report.set("copies", progress.copies)
+      .set("left", progress.left)
+      .set("damaged", progress.damaged);
+}
+
+void NodeService::explain(PeerId from, const msg::Ask& ask) {
+  const Report* keyspace = ask.arguments.find("keyspace");
+  const Report* key = ask.arguments.find("key");
+  const auto id = keyspace != nullptr ? keyspace->as_unsigned() : std::nullopt;
+  const auto name = key != nullptr ? key->as_text() : std::nullopt;
+  if (!id || !name) {
+    outbox_.add(from, msg::Told{ask.id, Answer::invalid, "keyspace and key are needed", {}});
+    return;
+  }
+  replica_->explain(static_cast<KeyspaceId>(*id), SharedBytes::copy_of(*name),
+                    [this, from, ask_id = ask.id](const KeyFacts& facts) {
+                      Report report = key_report(facts, watch_.clock().wall());
+                      outbox_.add(from, msg::Told{ask_id, facts.answer, "", std::move(report)});
+                    });
+}
+
+void NodeService::tell_roots(PeerId from, const msg::Ask& ask) {
+  if (!watch_.map()) {
+    outbox_.add(from, msg::Told{ask.id, Answer::no_map, "no map yet", {}});
+    return;
+  }
+  msg::TreeRoots request;
+  request.id = kOwnRequest | (environment_.entropy() >> 1);
+  request.epoch = replica_->epoch();
+  for (const Placement& placement : watch_.map()->placements)
+    for (PartitionId p = 0; p < placement.table.size(); ++p)
+      request.partitions.push_back({placement.id, p});
+  root_askers_[request.id] = {from, ask.id};
+  replica_->on(kSelf, request);
+}
+
+void NodeService::take_answer(Asker asker, const AnswerView& told) {
+  if (asker == kSelf) return on_own_roots(*std::get<const msg::TreeRootsTold*>(told));
+  std::visit([&](const auto* message) { outbox_.add(PeerId{asker.number}, *message); }, told);
+}
+
+void NodeService::on_own_roots(const msg::TreeRootsTold& told) {
+  const auto found = root_askers_.find(told.id);
+  if (found == root_askers_.end()) return;
+  const auto [from, ask_id] = found->second;
+  root_askers_.erase(found);
+  Report roots = Report::array();
+  for (const msg::TreeRoot& root : told.roots)
+    roots.append(Report::object()
+                     .set("placement", root.partition.placement)
+                     .set("partition", root.partition.partition)
+                     .set("root", root.root)
+                     .set("refilling", root.refilling));
+  outbox_.add(from, msg::Told{ask_id, told.answer, "", std::move(roots)});
+}
+
+Report NodeService::status() const {
+  const ReplicaCounters counters = replica_->counters();
+  const EngineStats engine = engine_.stats();
+  Report report = Report::object();
+  report.set("member", self_.number).set("epoch", replica_->epoch());
+  report.set("cluster", directory_.cluster().to_hex());
+  report.set("start", replica_->incarnation().start_number());
+  report.set("start_judged", start_->check().is_judged());
+  report.set("last_judged_start", start_->check().lineage().judged);
+  report.set("verdict_is_overdue", replica_->doubt_is_overdue());
+  watch_.identity().report(environment_.clock.now(), &report);
+  report.set("mints", counters.mints).set("merges", counters.merges);
+  report.set("reads", counters.reads).set("reads_on_disk", counters.reads_on_disk);
+  report.set("refused", counters.refused);
+  report.set("hints", counters.hints).set("hint_bytes", counters.hint_bytes);
+  report.set("hints_struck", counters.hints_struck).set("purged", counters.purged);
+  report.set("clocks_trimmed", counters.clocks_trimmed);
+  report.set("hints_unreadable", counters.hints_unreadable);
+  report.set("owed", counters.owed).set("refilling", counters.refilling);
+  report.set("filling", counters.filling);
+  Report lacking = Report::array();
+  for (const auto& [copy, silent] : replica_->lacking())
+    lacking.append(Report::object()
+                       .set("placement", copy.placement)
+                       .set("partition", copy.partition)
+                       .set("silent", silent));
+  report.set("copies_refilling", std::move(lacking));
+  Report dead = Report::array();
+  for (const auto& [placement, records] : replica_->dead_records())
+    dead.append(Report::object().set("placement", placement).set("records", records));
+  report.set("dead", std::move(dead));
+  report.set("trees_ready", counters.trees_ready).set("trees_building", counters.trees_building);
+  report.set("trees_unreadable", counters.trees_unreadable);
+  report.set("trees_stored", counters.trees_stored);
+  report.set("disk_is_full", disk_is_full_);
+  if (reserve_.free()) report.set("disk_free_bytes", *reserve_.free());
+  report.set("keys", counters.keys).set("disk_bytes", engine.disk_bytes);
+  report.set("memtable_bytes", engine.memtable_bytes).set("log_bytes", engine.log_bytes);
+  report.set("sstables", engine.sstables).set("syncs", engine.syncs);
+  report.set("groups", engine.groups).set("flushes", engine.flushes);
+  report.set("compactions", engine.compactions);
+  report.set("write_stalls", engine.stalls).set("write_stall_ns_max", engine.stall_nanoseconds_max);
+  report.set("write_delays", engine.delays).set("write_delay_ns_max", engine.delay_nanoseconds_max);
+  report.set("writes_waiting_for_room", counters.waiting_for_room);
+  report.set("cache_hits", engine.cache_hits).set("cache_misses", engine.cache_misses);
+  report.set("bloom_checks", engine.bloom_checks);
+  report.set("bloom_negatives", engine.bloom_negatives);
+  report.set("storage", engine_report(engine, {memory_.bytes_max(), memory_.resident()}));
+  report.set("frames", frames_.frames).set("frames_refused", frames_.refused);
+  report.set("connections_dismissed", transport_.connections_dismissed());
+  return report;
+}
+
+}  // namespace kv

@@ -1,0 +1,213 @@
+#include "libkv/node/replica.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "libkv/base/assert.h"
+#include "libkv/base/planted.h"
+
+namespace kv {
+
+Result<std::unique_ptr<Replica>> Replica::open(Environment& environment, Engine& engine,
+                                               MetaStore& meta, MemberNumber member,
+                                               const ReplicaSettings& settings,
+                                               ReplicaAnswers& answers, ReplicaSignals& signals) {
+  KV_ASSERT(member != 0);
+  const Instant deadline = environment.clock.now() + settings.judgement_wait_max;
+  KV_ASSIGN(Incarnation incarnation,
+            Incarnation::start(meta, engine.recovery(), environment.entropy, deadline));
+  const uint64_t start_number = incarnation.start_number();
+  std::unique_ptr<Replica> replica(new Replica(environment, engine, meta, member, settings, answers,
+                                               signals, std::move(incarnation)));
+  ReplicaCore& core = replica->core_;
+  UnreadableRows unread;
+  KV_ASSIGN(core.partitions.rounds, Rounds::load(engine, &unread));
+  KV_ASSIGN(core.partitions.refilling, Refilling::load(engine, &unread));
+  KV_ASSIGN(core.partitions.owed, Owed::load(engine, start_number, &unread));
+  // Before the first write, so that the count and the writes' changes add up.
+  core.partitions.hint_tally.begin(
+      engine, core.store.tasks,
+      [self = replica.get()](const Status& counted, const UnreadableHints& unreadable) {
+        self->core_.on_unreadable_hints(unreadable);
+        if (counted) return self->promotion_.look();
+        self->core_.environment.log.error("hints_unreadable", {{"why", counted.error().what}});
+      });
+  KV_TRY(replica->damage_.mark(engine.recovery().corruption, unread));
+  if (!core.store.drops_leaves) core.store.leaves.start();
+  KV_ASSIGN(core.promises, Promises::open(meta, [&core](MetaTransaction rows, auto done) {
+              core.store.commit(std::move(rows), std::move(done));
+            }));
+  return replica;
+}
+
+Replica::Replica(Environment& environment, Engine& engine, MetaStore& meta, MemberNumber member,
+                 const ReplicaSettings& settings, ReplicaAnswers& answers, ReplicaSignals& signals,
+                 Incarnation incarnation)
+    : core_(environment, engine, meta, member, settings, answers, signals, std::move(incarnation)),
+      writes_(core_),
+      reads_(core_),
+      scans_(core_),
+      trees_(core_),
+      streams_(core_),
+      hints_(core_),
+      owed_(core_),
+      damage_(core_),
+      promotion_(core_, writes_),
+      moved_(core_),
+      dropped_(core_),
+      purges_(core_),
+      registers_(core_),
+      mending_(core_),
+      checks_(core_),
+      gate_(limits::map_waiters_max),
+      waiting_(core_.settings.waiting_bytes_max) {}
+
+void Replica::set_map(MapPointer map) {
+  KV_ASSERT(map != nullptr);
+  if (map->epoch <= core_.epoch()) return;
+  serve_gathered();
+  KV_ASSERT(!core_.partitions.map || core_.partitions.map->partition_bits == map->partition_bits);
+  core_.partitions.note_new_standings(*map, core_.now());
+  const MapPointer before = std::exchange(core_.partitions.map, std::move(map));
+  damage_.settle_pending();
+  purges_.keep_up(before);
+  core_.store.leaves.set_partitions(core_.partitions.map->partition_bits, core_.partitions.held());
+  core_.partitions.filling.set_map(*core_.partitions.map, core_.partitions.member);
+  owed_.return_to_rounds();
+  owed_.forgive_who_left();
+  moved_.look();
+  dropped_.look();
+  promotion_.look();
+  gate_.reached(core_.epoch());
+}
+
+template <typename Request>
+void Replica::look_ahead(const Request& request) {
+  Placed placed;
+  if (core_.partitions.place(core_.epoch(), request.keyspace, request.key.view(), &placed) !=
+      Answer::ok)
+    return;
+  const Space space = placed.standing.holds_own() ? Space::own : Space::hint;
+  core_.lookahead.add(space, placed.partition, request.keyspace, request.key.view());
+  if (!std::is_same_v<Request, msg::Read>)
+    core_.store.leaves.prefetch(placed.partition, placed.token);
+}
+
+void Replica::serve_gathered() {
+  if (gathered_.size() > 1) {
+    for (const auto& [asker, request] : gathered_)
+      std::visit([this](const auto& each) { look_ahead(each); }, request);
+    core_.lookahead.look_up();
+  }
+  for (const auto& gathered : gathered_)
+    std::visit([&](const auto& each) { serve(gathered.first, each); }, gathered.second);
+  core_.lookahead.clear();
+  gathered_.clear();
+}
+
+void Replica::on_tick() {
+  const Instant now = core_.now();
+  core_.clients.on_time(now);
+  core_.incarnation.on_time(now);
+  core_.draw_incarnation_if_due();
+  core_.partitions.doubt_is_overdue = now - doubt_began_ >= core_.settings.judgement_wait_max;
+  gate_.on_time(now);
+  if (gate_.waiting() > 0 && wanted_ > core_.epoch()) core_.signals.map_wanted(wanted_);
+  promotion_.on_time(now);
+  moved_.on_time(now);
+  if (core_.partitions.map) dropped_.on_time(now);
+  if (core_.partitions.map) purges_.on_time();
+  (void)core_.store.note_damage();
+  if (core_.partitions.map) damage_.settle_pending();
+  core_.store.leaves.check_doubted();
+  if (now >= next_retry_) {
+    next_retry_ = now + limits::unreadable_retry_interval;
+    core_.store.leaves.retry_unreadable();
+  }
+  checks_.on_time(now);
+}
+
+void Replica::on_start_judged(bool known) {
+  core_.incarnation.judge(known);
+  core_.draw_incarnation_if_due();
+}
+
+void Replica::begin_in_doubt(bool has_counted) {
+  core_.partitions.in_doubt = true;
+  core_.partitions.doubt_is_overdue = false;
+  core_.partitions.has_counted = has_counted;
+  core_.partitions.life = core_.random.next() | 1;
+  doubt_began_ = core_.now();
+}
+
+void Replica::end_doubt() {
+  core_.partitions.in_doubt = false;
+  if (core_.partitions.map) purges_.keep_up(nullptr);
+}
+
+void Replica::note_behind(std::function<void(const Status&)> done) {
+  begin_in_doubt(false);
+  if (core_.store.stopping) return done(fail(ErrorKind::unavailable, "the node is stopping"));
+  if (!core_.incarnation.is_new() && core_.incarnation.on_amnesia())
+    core_.draw_incarnation_if_due();
+  if (const Status marked = damage_.mark_all_refilling(); !marked) return done(marked);
+  core_.store.durable.when_all_durable(std::move(done));
+}
+
+void Replica::accept_loss(const std::vector<PartitionKey>& partitions) {
+  for (const PartitionKey& partition : partitions)
+    core_.partitions.refilling.accept_loss(partition);
+  if (core_.partitions.map) purges_.keep_up(nullptr);
+}
+
+// The moment that the mint names, by this process's clock. One of an earlier run is past.
+Duration Replica::time_left(const msg::Mint& request) {
+  if (request.until.run == 0 || KV_PLANTED(mint_when_late)) return request.time_left;
+  const Instant now = core_.now();
+  return core_.instant_of(request.until).value_or(now) - now;
+}
+
+// Upkeep.
+
+std::map<PartitionKey, bool> Replica::lacking() const {
+  std::map<PartitionKey, bool> copies;
+  for (const auto& [copy, changed] : core_.partitions.refilling.returning()) copies[copy] = true;
+  for (const PartitionKey& copy : core_.partitions.refilling.list()) copies[copy] = false;
+  return copies;
+}
+
+ReplicaCounters Replica::counters() const {
+  ReplicaCounters counters = core_.counters;
+  counters.hints = core_.partitions.hint_tally.count();
+  counters.hints_unreadable = core_.partitions.hint_tally.unreadable();
+  counters.hint_bytes = core_.partitions.hint_tally.bytes();
+  counters.owed = core_.partitions.owed.size();
+  counters.filling = core_.partitions.filling.list().size();
+  counters.refilling =
+      core_.partitions.refilling.list().size() + core_.partitions.refilling.returning().size();
+  counters.trees_ready = core_.store.leaves.ready();
+  counters.keys = core_.store.leaves.keys();
+  counters.trees_stored = core_.store.leaves.stored();
+  counters.trees_building = core_.store.leaves.building();
+  counters.tree_walks = core_.store.leaves.walks();
+  counters.trees_unreadable = core_.store.leaves.unreadable();
+  counters.waiting_for_map = gate_.waiting();
+  counters.waiting_for_room = core_.store.write_gate.waiting();
+  return counters;
+}
+
+std::map<PlacementId, uint64_t> Replica::dead_records() {
+  return core_.partitions.dead.dead(core_.environment.clock.wall());
+}
+
+void Replica::stop(std::function<void(const Status&)> stopped) {
+  core_.store.stopping = true;
+  core_.store.durable.when_all_durable([this, stopped = std::move(stopped)](const Status& durable) {
+    if (!durable) return stopped(durable);
+    MetaTransaction flag = core_.incarnation.stop(core_.store.durable.last_applied());
+    if (flag.empty()) return stopped({});
+    core_.store.commit(std::move(flag), stopped);
+  });
+}
+
+}  // namespace kv

@@ -1,0 +1,264 @@
+// What one kv-node does with its engine, without sockets and threads: it mints, merges, reads and
+// scans; keeps hints, Merkle leaves and owed repairs; and refuses by the map, the purge round,
+// limits and its own losses.
+//
+//   on(request) ─▶ map gate ─▶ writes, reads, scans, … ─▶ ReplicaAnswers
+//                                 │      ▲
+//                               engine ──┘ (applied, durable, read from disk)
+//
+// A new request is a message with its answer's type (replica_answers.h names all of them), an `on`
+// for it in the part that serves it, and a test.
+//
+// Single-threaded: every call on the loop, every answer from there; some answers come before the
+// call returns. A request is answered exactly once (a mint: made, and if that is ok, durable),
+// unless the replica ends before. What a request names is checked here, but that its messages
+// decode is the caller's business.
+//
+// REQUIRES: environment, engine, metadata, answers and signals outlive it, and nobody else listens
+// to the engine's durability or writes to it.
+#pragma once
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <memory>
+#include <type_traits>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "libkv/base/planted.h"
+#include "libkv/node/core/replica_core.h"
+#include "libkv/node/maintenance/damage.h"
+#include "libkv/node/maintenance/dropped_keyspaces.h"
+#include "libkv/node/maintenance/hint_answers.h"
+#include "libkv/node/maintenance/hint_promotion.h"
+#include "libkv/node/maintenance/mending.h"
+#include "libkv/node/maintenance/moved_copies.h"
+#include "libkv/node/maintenance/owed_answers.h"
+#include "libkv/node/maintenance/partition_checks.h"
+#include "libkv/node/maintenance/purges.h"
+#include "libkv/node/maintenance/stream_pages.h"
+#include "libkv/node/maintenance/tree_answers.h"
+#include "libkv/node/map_gate.h"
+#include "libkv/node/requests/reads.h"
+#include "libkv/node/requests/registers.h"
+#include "libkv/node/requests/scans.h"
+#include "libkv/node/requests/writes.h"
+#include "libkv/protocol/messages/answer_to.h"
+
+namespace kv {
+
+/// The requests that come by the thousand, each for one key.
+template <typename Request>
+concept GatheredRequest = std::is_same_v<Request, msg::Mint> ||
+    std::is_same_v<Request, msg::Merge> || std::is_same_v<Request, msg::Read>;
+
+class Replica {
+ public:
+  /// Settles the incarnation (only this waits for the metadata's file) and notes what the engine's
+  /// recovery found damaged. Errors: corrupt (a row), io, no_space.
+  static Result<std::unique_ptr<Replica>> open(Environment& environment, Engine& engine,
+                                               MetaStore& meta, MemberNumber member,
+                                               const ReplicaSettings& settings,
+                                               ReplicaAnswers& answers, ReplicaSignals& signals);
+  Replica(const Replica&) = delete;
+  Replica& operator=(const Replica&) = delete;
+
+  /// Takes a newer map; an older one or the same is passed over.
+  /// REQUIRES: the map is valid, and of the same cluster as those before.
+  void set_map(MapPointer map);
+  Epoch epoch() const { return core_.epoch(); }
+  /// Bounds waits. Call it every 100 ms or so.
+  void on_tick();
+  /// When writes that wait for room are due: between two ticks. Then call on_room_time().
+  Instant next_wake() const { return core_.store.write_gate.next_wake(); }
+  void on_room_time(Instant now) { core_.store.write_gate.on_time(now); }
+
+  /// As on(), but the request may wait for those that follow it, so that their keys are looked up
+  /// together. The order of all requests is kept.
+  template <GatheredRequest Request>
+  void gather(Asker asker, Request request) {
+    gathered_.emplace_back(asker, std::move(request));
+    if (gathered_.size() >= limits::requests_together_max) serve_gathered();
+  }
+  /// Call it at the end of each frame.
+  void serve_gathered();
+
+  /// Serves the request, at once or when the map has come that it was planned with.
+  template <typename Request>
+  void on(Asker asker, const Request& request) {
+    serve_gathered();
+    serve(asker, request);
+  }
+
+  /// What to show to the voters at the start; until they have judged a kept incarnation (or the
+  /// wait for it is over and a new one is drawn) every mint is answered `busy`.
+  const Incarnation& incarnation() const { return core_.incarnation; }
+  /// The voters' word. Not known: another one is drawn, and signalled.
+  void on_start_judged(bool known);
+
+  /// Until the voters have confirmed this start, the node counts for no strict or cp request, and
+  /// for no repair, move or purge. `has_counted`: the directory has counted at an earlier start.
+  void begin_in_doubt(bool has_counted);
+  void end_doubt();
+  bool doubt_is_overdue() const {
+    return core_.partitions.in_doubt && core_.partitions.doubt_is_overdue;
+  }
+  /// The directory is behind: the doubt begins again, and every partition refills. Calls `done`
+  /// once that is durable, or with the engine's error.
+  void note_behind(std::function<void(const Status&)> done);
+  /// An admin accepts what these partitions have lost. Copies that have missed a purge are kept.
+  void accept_loss(const std::vector<PartitionKey>& partitions);
+
+  /// On a full disk values are refused with no_space, and deletes are taken.
+  void note_full_disk(bool is_full) { core_.store.disk_is_full = is_full; }
+
+  /// The engine has met a broken block: all partitions are read through soon, and then mended.
+  void look_for_damage() { core_.damage_met = true; }
+
+  /// This process's clock, for coordinators.
+  msg::NodeTime time() { return core_.time(); }
+
+  /// Some asker may have taken answers: what waits for that goes on. Call it at each turn's end.
+  void on_answers_taken() {
+    reads_.go_on();
+    scans_.go_on();
+  }
+
+  /// Facts of one key, when they are there.
+  void explain(KeyspaceId keyspace, const SharedBytes& key,
+               std::function<void(const KeyFacts&)> done) {
+    reads_.explain(keyspace, key, std::move(done));
+  }
+  std::vector<PartitionKey> held() const { return core_.partitions.held(); }
+  PartitionChecks& checks() { return checks_; }
+  ReplicaCounters counters() const;
+  /// The partitions whose copy has lost something that is not here again yet; true: it is, and the
+  /// copy only takes part in no round for linearizable keys yet.
+  std::map<PartitionKey, bool> lacking() const;
+  /// About how many records are deleted or have expired, by placement.
+  std::map<PlacementId, uint64_t> dead_records();
+
+  /// Takes no more writes, and leaves the clean flag when the log has everything (but not where
+  /// another incarnation is due). Then close the engine. Without it the next start counts as
+  /// unclean.
+  void stop(std::function<void(const Status&)> stopped);
+
+ private:
+  Replica(Environment& environment, Engine& engine, MetaStore& meta, MemberNumber member,
+          const ReplicaSettings& settings, ReplicaAnswers& answers, ReplicaSignals& signals,
+          Incarnation incarnation);
+
+  template <typename Request>
+  void serve(Asker asker, const Request& request);
+  template <typename Request>
+  void look_ahead(const Request& request);
+  Duration time_left(const msg::Mint& request);
+  template <typename Request>
+  Duration time_left(const Request& request) {
+    if constexpr (requires { request.time_left; }) return request.time_left;
+    return limits::repair_request_time;
+  }
+  template <typename Request>
+  void take_up(Asker asker, const Request& request, Instant deadline);
+  template <typename Request>
+  void wait_for_map(Asker asker, const Request& request, Instant deadline);
+
+  ReplicaCore core_;
+  Writes writes_;
+  Reads reads_;
+  Scans scans_;
+  TreeAnswers trees_;
+  StreamPages streams_;
+  HintAnswers hints_;
+  OwedAnswers owed_;
+  Damage damage_;
+  HintPromotion promotion_;
+  MovedCopies moved_;
+  DroppedKeyspaces dropped_;
+  Purges purges_;
+  Registers registers_;
+  Mending mending_;
+  PartitionChecks checks_;
+  std::vector<std::pair<Asker, std::variant<msg::Mint, msg::Merge, msg::Read>>> gathered_;
+  MapGate gate_;
+  const WaitingRequests waiting_;  // For a newer map.
+  Epoch wanted_ = 0;               // The newest map that a waiting request was planned with.
+  Instant doubt_began_{};
+  Instant next_retry_{};  // Of partitions that could not be read through.
+};
+
+/// Whether `part` serves such requests.
+template <typename Part, typename Request>
+concept Serves = requires(Part& part, Asker asker, const Request& request, Instant deadline) {
+  part.on(asker, request, deadline);
+};
+
+/// True for requests that coordinators make for clients, but for merges: kv-repairs send those,
+/// too.
+template <typename Request>
+constexpr bool kIsOfClients =
+    std::is_same_v<Request, msg::Mint> || std::is_same_v<Request, msg::Read> ||
+    std::is_same_v<Request, msg::ScanPage> || std::is_same_v<Request, msg::RegisterStep>;
+
+/// True for requests whose answers let a move, a purge or a refill go on.
+template <typename Request>
+constexpr bool kNeedsVerdict =
+    std::is_same_v<Request, msg::MoveStatus> || std::is_same_v<Request, msg::PurgeStatus> ||
+    std::is_same_v<Request, msg::DeadKeys> || std::is_same_v<Request, msg::OwedPaid>;
+
+template <typename Request>
+void Replica::serve(Asker asker, const Request& request) {
+  if constexpr (kIsOfClients<Request>) core_.clients.note();
+  const Duration left = std::min(time_left(request), limits::request_timeout_max);
+  const Instant deadline = core_.now() + left;
+  // It tells what the node owes by whichever map.
+  if constexpr (std::is_same_v<Request, msg::OwedList>) {
+    return take_up(asker, request, deadline);
+  } else {
+    if (!core_.partitions.map) {
+      ++core_.counters.refused;
+      return core_.answers.answer(asker, answer_to(request, Answer::no_map, 0));
+    }
+    if (request.epoch > core_.epoch() && !KV_PLANTED(serve_before_the_map))
+      return wait_for_map(asker, request, deadline);
+    take_up(asker, request, deadline);
+  }
+}
+
+template <typename Request>
+void Replica::take_up(Asker asker, const Request& request, Instant deadline) {
+  if (kNeedsVerdict<Request> && core_.partitions.in_doubt)
+    return core_.answers.answer(asker, answer_to(request, Answer::busy, core_.epoch()));
+  const auto offer = [&]<typename Part>(Part& part) {
+    if constexpr (Serves<Part, Request>) part.on(asker, request, deadline);
+  };
+  const auto offer_all = [&]<typename... Parts>(Parts&... parts) {
+    static_assert((Serves<Parts, Request> + ...) == 1, "one part serves it");
+    (offer(parts), ...);
+  };
+  offer_all(writes_, reads_, scans_, trees_, streams_, hints_, owed_, purges_, registers_,
+            mending_);
+}
+
+template <typename Request>
+void Replica::wait_for_map(Asker asker, const Request& request, Instant deadline) {
+  const Instant until = std::min(deadline, core_.now() + core_.settings.map_wait_max);
+  const auto refuse = [this, asker](const Request& refused, Answer why) {
+    ++core_.counters.refused;
+    core_.answers.answer(asker, answer_to(refused, why, core_.epoch()));
+  };
+  const auto kept = waiting_.keep(request);
+  const bool waits =
+      kept != nullptr &&
+      gate_.wait(request.epoch, until, [this, asker, kept, deadline, refuse](auto outcome) {
+        if (outcome == MapGate::Outcome::map_came) return take_up(asker, *kept, deadline);
+        refuse(*kept, core_.now() >= deadline ? Answer::late : Answer::busy);
+      });
+  if (!waits) return refuse(request, Answer::busy);
+  wanted_ = std::max(wanted_ > core_.epoch() ? wanted_ : 0, request.epoch);
+  core_.signals.map_wanted(request.epoch);
+}
+
+}  // namespace kv

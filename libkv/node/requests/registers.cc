@@ -1,0 +1,147 @@
+#include "libkv/node/requests/registers.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "libkv/base/planted.h"
+#include "libkv/codec/record_codec.h"
+#include "libkv/node/formats/key_layout.h"
+
+namespace kv {
+
+Answer Registers::admit(const msg::RegisterStep& request, Instant deadline,
+                        PartitionKey* partition) const {
+  if (core_.store.stopping) return Answer::busy;
+  if (core_.now() >= deadline) return Answer::late;
+  Placed placed;
+  const Answer answer =
+      core_.partitions.place(request.epoch, request.keyspace, request.key.view(), &placed);
+  if (answer != Answer::ok) return answer;
+  if (placed.kind != RecordKind::linearizable) return Answer::invalid;
+  if (!placed.standing.holds_own()) return Answer::not_replica;
+  if (core_.partitions.is_silent(placed.partition) && !KV_PLANTED(speak_with_losses))
+    return Answer::refilling;
+  if (core_.store.disk_is_full && request.record.value_bytes() > 0) return Answer::no_space;
+  if (core_.store.durable.failed()) return Answer::io;
+  if (core_.store.durable.waiting() >= limits::requests_in_flight_max) return Answer::busy;
+  *partition = placed.partition;
+  return Answer::ok;
+}
+
+/// The next bid must go above it.
+uint64_t Registers::time_of(const PartitionKey& partition, const msg::RegisterStep& request) const {
+  const Ballot promised = core_.promises->of(partition, request.keyspace, request.key.view());
+  return std::max(promised.time, core_.promises->floor());
+}
+
+void Registers::refuse(Asker asker, const PartitionKey& partition, const msg::RegisterStep& request,
+                       Answer why) {
+  ++core_.counters.refused;
+  msg::RegisterTold told;
+  told.id = request.id;
+  told.answer = why;
+  told.epoch = core_.epoch();
+  told.time = time_of(partition, request);
+  core_.answers.answer(asker, told);
+}
+
+void Registers::on(Asker asker, const msg::RegisterStep& request, Instant deadline) {
+  PartitionKey partition;
+  Answer answer = admit(request, deadline, &partition);
+  if (answer == Answer::ok && core_.promises->waiting() >= limits::requests_in_flight_max)
+    answer = Answer::busy;
+  const auto kept = answer == Answer::ok ? waiting_.keep(request) : nullptr;
+  if (answer == Answer::ok && kept == nullptr) answer = Answer::busy;
+  if (answer != Answer::ok) return refuse(asker, partition, request, answer);
+  const auto asked = std::make_shared<const Asked>(Asked{asker, kept, deadline, partition});
+  if (request.verb == msg::RegisterVerb::read) return take_turn(asked);
+  core_.promises->when_covered(request.ballot.time, [this, asked](const Status& covered) {
+    if (!covered) return refuse(*asked, Answer::io);
+    if (asked->request().verb != msg::RegisterVerb::accept || core_.store.write_gate.is_open())
+      return take_turn(asked);
+    const bool waits =
+        core_.store.write_gate.wait(asked->deadline, [this, asked] { take_turn(asked); });
+    if (!waits) refuse(*asked, Answer::busy);
+  });
+}
+
+void Registers::take_turn(const AskedPointer& asked) {
+  const std::string key = record_key(Space::own, asked->partition, asked->request().keyspace,
+                                     asked->request().key.view());
+  const bool taken =
+      core_.turns.run(key, [this, asked](const Result<Lookup>& found) { run(asked, found); });
+  if (!taken) refuse(*asked, Answer::busy);
+}
+
+void Registers::run(const AskedPointer& asked, const Result<Lookup>& found) {
+  // The map, or what this node is there, may have changed while the key was parked.
+  PartitionKey partition;
+  const msg::RegisterStep& request = asked->request();
+  const Answer answer = admit(request, asked->deadline, &partition);
+  if (answer != Answer::ok) return refuse(*asked, answer);
+  if (!found) {
+    core_.note_unread(partition, found.error());
+    return refuse(*asked, answer_of(found.error()));
+  }
+  Record held;
+  if (found->value) {
+    auto stored = decode_stored_record(*found->value);
+    if (!stored) return refuse(*asked, answer_of(stored.error()));
+    held = std::move(stored->record);
+  }
+  if (request.verb == msg::RegisterVerb::read) return tell(asked, std::move(held));
+  Promises& promises = *core_.promises;
+  const Ballot highest =
+      std::max(promises.of(partition, request.keyspace, request.key.view()), held.ballot);
+  const bool is_outbid = request.ballot < highest || request.ballot.time < promises.floor();
+  if (is_outbid && !KV_PLANTED(forget_promises)) return refuse(*asked, Answer::conflict);
+  promises.bind(partition, request.keyspace, request.key.view(), request.ballot);
+  if (request.verb == msg::RegisterVerb::accept) return accept(asked, held);
+  tell(asked, std::move(held));
+}
+
+void Registers::accept(const AskedPointer& asked, const Record& held) {
+  const msg::RegisterStep& request = asked->request();
+  const bool is_sound = request.record.kind == RecordKind::linearizable &&
+                        request.record.siblings.size() <= 1 &&
+                        request.record.ballot == request.ballot;
+  if (!is_sound) return refuse(*asked, Answer::invalid);
+  StoredRecord stored;
+  stored.record = request.record;
+  WriteBatch batch;
+  batch.put(record_key(Space::own, asked->partition, request.keyspace, request.key.view()),
+            encode_stored_record(stored));
+  const std::optional<Hash128> before =
+      held.is_empty() ? std::nullopt : std::optional(digest_of(held));
+  const Leaves::Change leaf = core_.store.leaves.plan(
+      asked->partition, request.keyspace, token_of(request.keyspace, request.key.view()), before,
+      digest_of(stored.record), &batch);
+  const auto applied = core_.store.apply(batch);
+  if (!applied) return refuse(*asked, answer_of(applied.error()));
+  core_.partitions.dead.changed(asked->partition, held, stored.record);
+  core_.store.leaves.changed(leaf);
+  tell(asked, {});
+}
+
+void Registers::tell(const AskedPointer& asked, Record record) {
+  msg::RegisterTold told;
+  told.id = asked->request().id;
+  told.epoch = core_.epoch();
+  told.time = time_of(asked->partition, asked->request());
+  told.record = std::move(record);
+  told.round = core_.partitions.round_of(asked->partition);
+  const std::string key = record_key(Space::own, asked->partition, asked->request().keyspace,
+                                     asked->request().key.view());
+  if (core_.store.durable.is_durable(key) || KV_PLANTED(show_before_durable))
+    return core_.answers.answer(asked->asker, told);
+  // Synced whatever the durability setting: it is what a majority counts on.
+  core_.store.durable.when_all_durable(
+      [this, asker = asked->asker, told = std::move(told)](const Status& durable) {
+        msg::RegisterTold shown = told;
+        if (!durable) shown.answer = Answer::io;
+        core_.answers.answer(asker, shown);
+      });
+}
+
+}  // namespace kv

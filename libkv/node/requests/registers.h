@@ -1,0 +1,51 @@
+// A kv-node's part in rounds for linearizable keys (coordinator/cp/register_machine.h): it
+// promises, accepts and tells.
+//
+//   prepare b   refused if a higher ballot was promised; else all below b are refused from now on
+//   accept b    the same, and the record is written
+//   answer      once the record is synced: nothing is shown that a crash could take back
+//
+// A copy that has lost something takes part in no round until it is filled, and then its row has
+// changed once more: by then nobody counts on what it had promised. Lives on the loop's thread.
+#pragma once
+
+#include <memory>
+
+#include "libkv/node/core/replica_core.h"
+#include "libkv/node/requests/waiting_requests.h"
+
+namespace kv {
+
+class Registers {
+ public:
+  explicit Registers(ReplicaCore& core) : core_(core), waiting_(core.settings.waiting_bytes_max) {}
+
+  void on(Asker asker, const msg::RegisterStep& request, Instant deadline);
+
+ private:
+  struct Asked {
+    Asker asker;
+    std::shared_ptr<const msg::RegisterStep> kept;
+    Instant deadline;
+    PartitionKey partition;
+    const msg::RegisterStep& request() const { return *kept; }
+  };
+  using AskedPointer = std::shared_ptr<const Asked>;
+
+  Answer admit(const msg::RegisterStep& request, Instant deadline, PartitionKey* partition) const;
+  uint64_t time_of(const PartitionKey& partition, const msg::RegisterStep& request) const;
+  void refuse(Asker asker, const PartitionKey& partition, const msg::RegisterStep& request,
+              Answer why);
+  void refuse(const Asked& asked, Answer why) {
+    refuse(asked.asker, asked.partition, asked.request(), why);
+  }
+  void take_turn(const AskedPointer& asked);
+  void run(const AskedPointer& asked, const Result<Lookup>& found);
+  void accept(const AskedPointer& asked, const Record& held);
+  void tell(const AskedPointer& asked, Record record);
+
+  ReplicaCore& core_;
+  const WaitingRequests waiting_;
+};
+
+}  // namespace kv

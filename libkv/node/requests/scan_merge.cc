@@ -1,0 +1,137 @@
+#include "libkv/node/requests/scan_merge.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "libkv/codec/record_codec.h"
+#include "libkv/model/value_outline.h"
+#include "libkv/node/formats/stored_hint.h"
+
+namespace kv {
+
+namespace {
+
+// What a record costs beside its key and values.
+constexpr size_t kRecordOverheadBytes = 64;
+// A page ends after so many bytes were read: outlined values take time, and no room in the answer.
+constexpr size_t kReadBytesMax = 16u << 20;
+
+BytesView name_of(const EngineIterator& iterator) {
+  const auto parsed = parse_record_key(iterator.key());
+  return parsed ? parsed->name : BytesView();
+}
+
+}  // namespace
+
+void ScanMerge::add(Space space, Round round, Round floor,
+                    std::unique_ptr<EngineIterator> iterator) {
+  cursors_.push_back({space, round, floor, std::move(iterator), {}});
+}
+
+bool ScanMerge::comes_after(size_t a, size_t b) const {
+  const int order = cursors_[a].name.compare(cursors_[b].name);
+  if (order != 0) return reverse_ ? order < 0 : order > 0;
+  return a > b;
+}
+
+Status ScanMerge::push(size_t cursor) {
+  const EngineIterator& iterator = *cursors_[cursor].iterator;
+  if (!iterator.valid()) return iterator.status();
+  cursors_[cursor].name = name_of(iterator);
+  heap_.push_back(cursor);
+  std::push_heap(heap_.begin(), heap_.end(),
+                 [this](size_t a, size_t b) { return comes_after(a, b); });
+  return {};
+}
+
+size_t ScanMerge::pop() {
+  std::pop_heap(heap_.begin(), heap_.end(),
+                [this](size_t a, size_t b) { return comes_after(a, b); });
+  const size_t cursor = heap_.back();
+  heap_.pop_back();
+  return cursor;
+}
+
+Status ScanMerge::take_packed(Cursor& from, msg::KeyRecord* into) {
+  const BytesView stored = from.iterator->value();
+  read_bytes_ += stored.size();
+  KV_ASSIGN(const BytesView record, record_of_stored(stored));
+  into->packed = copies_.copy_of(record);
+  into->round = from.round;
+  return {};
+}
+
+Status ScanMerge::take_from(size_t cursor, bool outlined, msg::KeyRecord* into) {
+  Cursor& from = cursors_[cursor];
+  KV_TRY(from.iterator->read_value());
+  const bool is_first_of_all = into->record.is_empty() && into->packed.empty();
+  if (is_first_of_all && from.space == Space::own && !outlined) {
+    KV_TRY(take_packed(from, into));
+    from.iterator->next();
+    return push(cursor);
+  }
+  if (!into->packed.empty()) {
+    KV_ASSIGN(into->record, decode_record(std::exchange(into->packed, {})));
+  }
+  // The iterator's bytes end with its next step; the page lives on, but for values in outline.
+  const BytesView lent = from.iterator->value();
+  const SharedBytes bytes = outlined ? SharedBytes(nullptr, lent) : SharedBytes::copy_of(lent);
+  read_bytes_ += lent.size();
+  Round round = from.round;
+  StoredRecord stored;
+  if (from.space == Space::hint) {
+    KV_ASSIGN(StoredHint hint, decode_stored_hint(bytes));
+    if (hint.stored.round < from.floor) {
+      from.iterator->next();
+      return push(cursor);
+    }
+    stored = std::move(hint.stored);
+    round = std::min(round, stored.round);
+  } else {
+    KV_ASSIGN(stored, decode_stored_record(bytes));
+  }
+  if (outlined) outline_values(&stored.record);
+  const bool is_first = into->record.is_empty();
+  into->round = is_first ? round : std::min(into->round, round);
+  into->record = is_first ? std::move(stored.record) : merge(into->record, stored.record);
+  from.iterator->next();
+  return push(cursor);
+}
+
+std::optional<size_t> ScanMerge::failed() const {
+  for (size_t cursor = 0; cursor < cursors_.size(); ++cursor)
+    if (!cursors_[cursor].iterator->status()) return cursor;
+  return std::nullopt;
+}
+
+Result<ScanMerge::Page> ScanMerge::take(const Bounds& bounds) {
+  for (size_t cursor = 0; cursor < cursors_.size(); ++cursor) KV_TRY(push(cursor));
+  Page page;
+  size_t bytes = 0;
+  while (!heap_.empty() && page.records.size() < bounds.records_max && bytes < bounds.bytes_max &&
+         (read_bytes_ < kReadBytesMax || page.records.empty())) {
+    // A large one is told by its size as it lies there: to copy it takes longer than askers wait.
+    EngineIterator& first = *cursors_[heap_.front()].iterator;
+    // It may be packed.
+    if (first.value_bytes() <= bounds.record_bytes_max) KV_TRY(first.read_value());
+    cursors_[heap_.front()].name = name_of(first);
+    const uint64_t stored_bytes = first.value_bytes();
+    if (bounds.record_bytes_max > 0 && stored_bytes > bounds.record_bytes_max) {
+      if (page.records.empty()) page.record_bytes = stored_bytes;
+      return page;
+    }
+    msg::KeyRecord next;
+    next.key = copies_.copy_of(cursors_[heap_.front()].name);
+    while (!heap_.empty() && cursors_[heap_.front()].name == next.key.view()) {
+      KV_TRY(take_from(pop(), bounds.outlined, &next));
+    }
+    if (next.record.is_empty() && next.packed.empty()) continue;
+    bytes +=
+        next.key.size() + next.packed.size() + next.record.value_bytes() + kRecordOverheadBytes;
+    page.records.push_back(std::move(next));
+  }
+  page.exhausted = heap_.empty();
+  return page;
+}
+
+}  // namespace kv

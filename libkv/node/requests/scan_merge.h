@@ -1,0 +1,70 @@
+// One page of a keyspace in key order, out of many partitions that are each in key order: a k-way
+// merge over the engine's iterators. A key's own record and its hint are joined.
+//
+//   partition 3   a  d  …  ┐
+//   partition 8   b  f  …  ├─▶  a  b  c  d  f  …
+//   hints of 8    c  f  …  ┘
+//
+// Touches nothing but what it is given: it runs off the loop.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "libkv/base/result.h"
+#include "libkv/base/shared_copies.h"
+#include "libkv/node/formats/key_layout.h"
+#include "libkv/protocol/messages/node_messages.h"
+#include "libkv/storage/engine_iterator.h"
+
+namespace kv {
+
+class ScanMerge {
+ public:
+  explicit ScanMerge(bool reverse) : reverse_(reverse) {}
+
+  /// `round`: of the records of own data; a hint bears its own, and is passed over below `floor`.
+  void add(Space space, Round round, Round floor, std::unique_ptr<EngineIterator> iterator);
+
+  struct Page {
+    std::vector<msg::KeyRecord> records;
+    bool exhausted = false;
+    uint64_t record_bytes = 0;  ///< Of the first one, if it is too large.
+  };
+  struct Bounds {
+    size_t records_max = 0;
+    size_t bytes_max = 0;           ///< But for one record.
+    uint64_t record_bytes_max = 0;  ///< It ends before a larger one; 0: it does not.
+    bool outlined = false;          ///< Outlines replace the values.
+  };
+  /// The first records, up to a bound. Errors: corrupt, io, format.
+  Result<Page> take(const Bounds& bounds);
+  /// After an error: the iterator that has failed, by the order of add(); none if it was no
+  /// iterator.
+  std::optional<size_t> failed() const;
+
+ private:
+  struct Cursor {
+    Space space;
+    Round round, floor;
+    std::unique_ptr<EngineIterator> iterator;
+    BytesView name;  ///< The user's key where the iterator is; until that moves or reads.
+  };
+  /// Whether cursor `a` is to come after cursor `b`: the heap's top is the next.
+  bool comes_after(size_t a, size_t b) const;
+  Status push(size_t cursor);
+  /// Joins what the cursor holds into `*into`, and moves it on.
+  Status take_from(size_t cursor, bool outlined, msg::KeyRecord* into);
+  /// Takes a record of own data as it is stored: mostly nothing is joined to it.
+  Status take_packed(Cursor& from, msg::KeyRecord* into);
+  size_t pop();
+
+  const bool reverse_;
+  std::vector<Cursor> cursors_;
+  std::vector<size_t> heap_;
+  size_t read_bytes_ = 0;
+  SharedCopies copies_;
+};
+
+}  // namespace kv

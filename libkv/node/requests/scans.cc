@@ -1,0 +1,151 @@
+#include "libkv/node/requests/scans.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "libkv/protocol/messages/answer_to.h"
+
+namespace kv {
+
+void Scans::add(const msg::ScanPage& request, Space space, const PartitionKey& partition,
+                std::vector<Source>* sources) const {
+  KeyRange range = keyspace_range(space, partition, request.keyspace);
+  range.from += request.from;
+  if (!request.to.empty()) range.to = record_key(space, partition, request.keyspace, request.to);
+  if (!range.to.empty() && range.from >= range.to) return;
+  sources->push_back({space, core_.partitions.round_of(partition),
+                      core_.partitions.floor_of(partition, false), std::move(range)});
+}
+
+Answer Scans::plan(const msg::ScanPage& request, std::vector<Source>* sources,
+                   std::vector<PartitionId>* refilling) const {
+  const Keyspace* keyspace = core_.partitions.map->keyspace(request.keyspace);
+  if (keyspace == nullptr) return Answer::not_found;
+  const Placement* placement = core_.partitions.map->placement(keyspace->placement);
+  if (placement == nullptr) return Answer::not_found;
+  for (PartitionId id = 0; id < placement->table.size(); ++id) {
+    const PartitionKey partition{placement->id, id};
+    const PartitionRow& row = placement->table[id];
+    const Standing standing = standing_of(row, core_.partitions.member);
+    if (!standing.any()) continue;
+    if (request.epoch < row.changed) return Answer::stale_epoch;
+    if (standing.holds_own() && !core_.partitions.outdated.contains(partition))
+      add(request, Space::own, partition, sources);
+    if (core_.partitions.hint_tally.may_hold(partition))
+      add(request, Space::hint, partition, sources);
+    if (standing.filling || core_.partitions.in_doubt ||
+        (standing.slot && core_.partitions.refilling.contains(partition))) {
+      refilling->push_back(id);
+    }
+  }
+  return Answer::ok;
+}
+
+void Scans::refuse(const Asked& asked, Answer why) {
+  --core_.walks;
+  ++core_.counters.refused;
+  core_.answers.answer(asked.asker, answer_to(asked.request, why, core_.epoch()));
+}
+
+void Scans::on(Asker asker, const msg::ScanPage& request, Instant deadline) {
+  const bool is_busy = core_.walks >= limits::range_walks_max || waits_in_vain(asker);
+  ++core_.walks;
+  if (is_busy) return refuse({asker, request, deadline}, Answer::busy);
+  waiting_.push_back({asker, request, deadline});
+  begin_waiting();
+}
+
+void Scans::begin_waiting() {
+  for (auto next = waiting_.begin(); next != waiting_.end();) {
+    const bool is_late = core_.now() >= next->deadline;
+    if (!is_late && !can_begin(*next)) {
+      ++next;
+      continue;
+    }
+    const Asked asked = std::move(*next);
+    next = waiting_.erase(next);
+    is_late ? refuse(asked, Answer::late) : begin(asked);
+  }
+}
+
+/// An asker that takes nothing has no right to all the places.
+bool Scans::waits_in_vain(Asker asker) const {
+  const auto places = std::count_if(waiting_.begin(), waiting_.end(),
+                                    [&](const Asked& asked) { return asked.asker == asker; });
+  return static_cast<size_t>(places) >= limits::scan_pages_at_once && !core_.has_taken(asker);
+}
+
+bool Scans::can_begin(const Asked& asked) const {
+  return running_ < core_.settings.scan_pages_at_once && core_.has_taken(asked.asker);
+}
+
+void Scans::begin(const Asked& asked) {
+  const msg::ScanPage& request = asked.request;
+  std::vector<Source> sources;
+  std::vector<PartitionId> refilling;
+  const Answer planned = plan(request, &sources, &refilling);
+  if (planned != Answer::ok) return refuse(asked, planned);
+  ++core_.counters.scan_pages;
+  ++running_;
+  ScanMerge::Bounds bounds{limits::scan_page_records_default, limits::scan_page_bytes_max,
+                           request.outlined ? 0 : request.record_bytes_max, request.outlined};
+  if (request.records_max > 0)
+    bounds.records_max = std::min<size_t>(limits::scan_page_records_max, request.records_max);
+  auto page = std::make_shared<Result<ScanMerge::Page>>();
+  auto unread = std::make_shared<std::optional<PartitionKey>>();
+  const std::shared_ptr<const EngineSnapshot> snapshot = core_.store.engine.snapshot();
+  core_.store.tasks.run(
+      Lane::read,
+      [snapshot, sources = std::move(sources), reverse = request.reverse, page, unread, bounds] {
+        ScanMerge merge(reverse);
+        for (const Source& source : sources)
+          merge.add(source.space, source.round, source.floor,
+                    snapshot->iterate(source.range, reverse, Values::when_asked));
+        *page = merge.take(bounds);
+        if (*page) return;
+        const auto failed = merge.failed();
+        if (failed && sources[*failed].space == Space::own)
+          *unread = partition_of_key(sources[*failed].range.from);
+      },
+      // The snapshot is held here too, so that what it keeps ends on the loop.
+      [this, asked, snapshot, page, unread, refilling = std::move(refilling)] {
+        --core_.walks;
+        --running_;
+        if (*unread) core_.note_unread(**unread, page->error());
+        finish(asked.asker, asked.request, page.get(), refilling, asked.deadline);
+        begin_waiting();
+      });
+}
+
+std::vector<PartitionId> Scans::merely_unjudged(KeyspaceId id,
+                                                std::vector<PartitionId> refilling) const {
+  const PartitionStates& states = core_.partitions;
+  const Keyspace* keyspace = states.map->keyspace(id);
+  if (keyspace == nullptr) return {};
+  std::erase_if(refilling, [&](PartitionId partition) {
+    const PartitionKey key{keyspace->placement, partition};
+    return !states.is_merely_unjudged(key) ||
+           standing_of(*states.map->row(key), states.member).filling;
+  });
+  return refilling;
+}
+
+void Scans::finish(Asker asker, const msg::ScanPage& request, Result<ScanMerge::Page>* page,
+                   const std::vector<PartitionId>& refilling, Instant deadline) {
+  msg::ScanPageDone done = answer_to(request, Answer::ok, core_.epoch());
+  if (!*page) {
+    done.answer = answer_of(page->error());
+  } else if (core_.now() >= deadline) {
+    done.answer = Answer::late;
+  } else {
+    done.records = std::move((*page)->records);
+    done.exhausted = (*page)->exhausted;
+    done.record_bytes = (*page)->record_bytes;
+    done.refilling = refilling;
+    done.unjudged = merely_unjudged(request.keyspace, refilling);
+    done.outlined = request.outlined;
+  }
+  core_.answers.answer(asker, done);
+}
+
+}  // namespace kv

@@ -1,0 +1,99 @@
+#include "libkv/protocol/cluster_time.h"
+
+#include <algorithm>
+
+#include "libkv/base/limits.h"
+#include "libkv/base/planted.h"
+
+namespace kv {
+
+namespace {
+
+using Offset = std::chrono::microseconds;
+
+Offset offset_of(WallTime time, Instant now) {
+  return time.time_since_epoch() - std::chrono::duration_cast<Offset>(now.time_since_epoch());
+}
+
+WallTime time_at(Offset offset, Instant now) {
+  return WallTime(offset + std::chrono::duration_cast<Offset>(now.time_since_epoch()));
+}
+
+/// False for 1970, which stands for no time, and for times with which sums could overflow.
+bool is_reading(WallTime time) {
+  return time > WallTime() && time < WallTime(Offset::max() / 4);
+}
+
+bool are_close(Offset a, Offset b) {
+  return std::chrono::abs(a - b) <= std::chrono::duration_cast<Offset>(limits::clock_tolerance);
+}
+
+}  // namespace
+
+void ClockAgreement::on_map(const ClusterMap& map, Instant now) {
+  if (members_ == 0 && map.members.size() >= 3)
+    pending_until_ = now + limits::cluster_time_wait_max;
+  members_ = map.members.size();
+  if (members_ == 1) agreed_.reset();
+}
+
+void ClockAgreement::on_heartbeats(const msg::Heartbeats& heartbeats, Instant now) {
+  // Members of older versions send no clock: there is no point in waiting for theirs.
+  if (!is_reading(heartbeats.clock)) {
+    if (!heartbeats.rows.empty()) pending_until_ = std::min(pending_until_, now + 500ms);
+    return;
+  }
+  Peer& peer = peers_[heartbeats.from];
+  const Offset offset = offset_of(heartbeats.clock, now);
+  if (peer.readings == 0) peer.offsets.fill(offset);
+  peer.offsets[peer.readings++ % peer.offsets.size()] = offset;
+  peer.heard_at = now;
+  if (is_reading(heartbeats.cluster_time)) peer.agreed = offset_of(heartbeats.cluster_time, now);
+}
+
+void ClockAgreement::agree(WallTime own, Instant now) {
+  std::erase_if(peers_, [now](const auto& entry) { return now - entry.second.heard_at > kInView; });
+  if (peers_.empty() || members_ < 2) return;
+  const Offset mine = offset_of(own, now);
+  std::vector<Offset> all = {mine};
+  for (const auto& [member, peer] : peers_) all.push_back(std::ranges::max(peer.offsets));
+  std::sort(all.begin(), all.end());
+  // Two clocks that agree are the median whatever a third one says.
+  if (all.size() >= 3 || are_close(all[0], all[1])) {
+    agreed_ = std::clamp(mine, all[(all.size() - 1) / 2], all[all.size() / 2]);
+  } else if (!agreed_) {
+    agreed_ = peers_.begin()->second.agreed;
+  }
+}
+
+msg::TimeSource ClockAgreement::source(Instant now) const {
+  if (members_ < 2 || KV_PLANTED(trust_the_own_clock)) return msg::TimeSource::host;
+  if (agreed_) return msg::TimeSource::agreed;
+  return now < pending_until_ ? msg::TimeSource::pending : msg::TimeSource::unknown;
+}
+
+WallTime ClockAgreement::time(Instant now) const {
+  return source(now) == msg::TimeSource::agreed ? time_at(*agreed_, now) : WallTime();
+}
+
+void AgreedTime::on_view_told(const msg::ViewTold& told, WallTime own, Instant now) {
+  // Only a daemon that has just started waits. Before the first map there is nothing to wait for.
+  if (told.time_source != msg::TimeSource::pending) {
+    pending_until_ = {};
+  } else if (!was_told_) {
+    pending_until_ = now + limits::cluster_time_wait_max;
+  }
+  was_told_ = was_told_ || told.epoch != 0;
+  if (told.time_source == msg::TimeSource::host) offset_.reset();
+  if (told.time_source != msg::TimeSource::agreed || !is_reading(told.cluster_time)) return;
+  // The time was read between the Watch and now. A slow answer only widens these bounds.
+  const Offset least = offset_of(told.cluster_time, now);
+  const Offset most = offset_of(told.cluster_time, std::min(now, Instant(told.watch_sent_at)));
+  offset_ = std::clamp(offset_.value_or(offset_of(own, now)), least, most);
+}
+
+WallTime AgreedTime::time(WallTime own, Instant now) const {
+  return !offset_ || are_close(*offset_, offset_of(own, now)) ? own : time_at(*offset_, now);
+}
+
+}  // namespace kv

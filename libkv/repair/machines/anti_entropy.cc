@@ -1,0 +1,669 @@
+#include "libkv/repair/machines/anti_entropy.h"
+
+#include <algorithm>
+#include <set>
+
+#include "libkv/base/planted.h"
+#include "libkv/ring/map_change.h"
+#include "libkv/ring/raise_copies.h"
+#include "libkv/ring/ring_moves.h"
+#include "libkv/ring/slot_members.h"
+
+namespace kv {
+
+AntiEntropy::AntiEntropy(MemberNumber self, RepairRequestIds ids, Settings settings, uint64_t seed)
+    : self_(self), ids_(ids), settings_(settings), random_(seed) {}
+
+std::set<MemberNumber> AntiEntropy::other_slots(const PartitionKey& partition) const {
+  std::set<MemberNumber> members;
+  const PartitionRow* row = view_.map ? view_.map->row(partition) : nullptr;
+  if (row == nullptr) return members;
+  for (const Slot& slot : row->slots) {
+    members.insert(slot.owner);
+    if (slot.stage == SlotStage::read_new) members.insert(slot.successor);
+  }
+  members.erase(self_);
+  std::erase_if(members, [this](MemberNumber member) { return view_.map->is_dead(member); });
+  return members;
+}
+
+const Slot* AntiEntropy::filled_slot(const PartitionKey& partition) const {
+  const PartitionRow* row = view_.map ? view_.map->row(partition) : nullptr;
+  if (row == nullptr) return nullptr;
+  const auto slot = std::find_if(row->slots.begin(), row->slots.end(), [this](const Slot& each) {
+    return each.successor == self_ && each.stage == SlotStage::write_both;
+  });
+  return slot == row->slots.end() ? nullptr : &*slot;
+}
+
+std::set<MemberNumber> AntiEntropy::sources(const PartitionKey& partition) const {
+  const Slot* slot = filled_slot(partition);
+  if (slot == nullptr || view_.map->is_dead(slot->owner)) return other_slots(partition);
+  // An additional copy must have every write, or one more slot would lack it (raise_copies.h).
+  const bool is_additional = has_two_slots(*view_.map->row(partition), slot->owner);
+  if (is_additional && !KV_PLANTED(raise_from_one_copy) && !KV_PLANTED(raise_at_once))
+    return other_slots(partition);
+  return {slot->owner};
+}
+
+std::map<MemberNumber, std::vector<PartitionKey>> AntiEntropy::shared() const {
+  std::map<MemberNumber, std::vector<PartitionKey>> by_peer;
+  if (!view_.map) return by_peer;
+  for (const Placement& placement : view_.map->placements) {
+    for (PartitionId p = 0; p < placement.table.size(); ++p) {
+      const PartitionKey partition{placement.id, p};
+      if (!is_slot(partition) || filled_slot(partition) != nullptr) continue;
+      for (const MemberNumber peer : other_slots(partition)) by_peer[peer].push_back(partition);
+    }
+  }
+  return by_peer;
+}
+
+// Proofs of equality by an earlier row may concern other members.
+void AntiEntropy::forget_changed_rows(const View& next) {
+  const auto has_changed = [&](const PartitionKey& partition) {
+    const PartitionRow* before = view_.map ? view_.map->row(partition) : nullptr;
+    const PartitionRow* after = next.map ? next.map->row(partition) : nullptr;
+    return before == nullptr || after == nullptr || before->changed != after->changed;
+  };
+  std::erase_if(refilling_, [&](const auto& entry) { return has_changed(entry.first); });
+  std::erase_if(doubts_, [&](const auto& entry) { return has_changed(entry.first.partition); });
+}
+
+void AntiEntropy::on_view(const View& view, Instant now, RepairActions* actions) {
+  const bool map_changed = view.epoch() != view_.epoch();
+  if (map_changed) {
+    forget_changed_rows(view);
+    refill_themselves_.clear();
+  }
+  for (const auto& [member, state] : view.liveness) {
+    const bool returned = state.is_up(DaemonKind::node) && !view_.is_up(member, DaemonKind::node);
+    if (returned || map_changed) compare_at_[member] = now;
+  }
+  view_ = view;
+  if (map_changed && view_.map) fillers_ = copies_begun(*view_.map).size();
+  on_tick(now, actions);
+}
+
+void AntiEntropy::on_tick(Instant now, RepairActions* actions) {
+  wake_ = now + settings_.interval;
+  if (!view_.map || !view_.is_up(self_, DaemonKind::node)) {
+    wake_ = now + 500ms;
+    return;
+  }
+  ask_owed(now, actions);
+  std::erase_if(comparing_, [&](const auto& each) {
+    const Instant since = std::max(each.second.asked, transfers_.busy_until(each.first));
+    return now - since > settings_.answer_timeout;
+  });
+  for (const auto& [peer, partitions] : shared()) {
+    if (!view_.is_up(peer, DaemonKind::node) || comparing_.count(peer) != 0) continue;
+    Instant& at = compare_at_[peer];
+    if (now < at) {
+      wake_ = std::min(wake_, at);
+      continue;
+    }
+    // A quarter of chance keeps members from comparing in step.
+    const auto spread = static_cast<uint64_t>(settings_.interval.count() / 4) + 1;
+    at = now + settings_.interval + Duration(static_cast<int64_t>(random_.below(spread)));
+    if (KV_PLANTED(compare_without_schedule)) at = Instant::max();
+    compare_with(peer, partitions, now, actions);
+  }
+  for (Running& running : running_) running.exchange->on_tick(now, actions);
+  look_again_if_due(now);
+  reap(now, actions);
+  pump(now, actions);
+  const Instant owed_due = owed_id_ != 0 ? owed_at_ + settings_.answer_timeout : ask_owed_at_;
+  wake_ = std::min({wake_, owed_due, now + settings_.answer_timeout / 4});
+}
+
+void AntiEntropy::on_transfers(const Transfers& transfers) {
+  transfers_ = transfers;
+  for (const Running& running : running_) tell_of_links(running.task, *running.exchange);
+}
+
+void AntiEntropy::tell_of_links(const Task& task, PartitionExchange& exchange) const {
+  exchange.on_transfers(transfers_);
+  // The peer compares only with copies that count, and a refill must end with both being equal.
+  const bool peer_compares = task.one == self_ && !refilling_.contains(task.partition) &&
+                             filled_slot(task.partition) == nullptr &&
+                             view_.is_up(task.other, DaemonKind::repair);
+  exchange.let_peer_fetch(peer_compares && transfers_.of(task.other).bytes_per_second != 0);
+}
+
+void AntiEntropy::compare_now(Instant now, RepairActions* actions) {
+  for (auto& [peer, at] : compare_at_) at = now;
+  on_tick(now, actions);
+}
+
+void AntiEntropy::ask_owed(Instant now, RepairActions* actions) {
+  if (owed_id_ != 0 && now - owed_at_ >= settings_.answer_timeout) owed_id_ = 0;
+  if (owed_id_ != 0 || now < ask_owed_at_) return;
+  ask_owed_at_ = now + settings_.owed_interval;
+  owed_at_ = now;
+  owed_id_ = ids_.next();
+  actions->sends.push_back({self_, msg::OwedList{owed_id_}});
+}
+
+void AntiEntropy::on_owed(const msg::OwedTold& answer, Instant now, RepairActions* actions) {
+  if (answer.id != owed_id_) return;
+  owed_id_ = 0;
+  if (answer.answer != Answer::ok) return;
+  note_losses(answer, now);
+  std::map<Pair, Debt> debts;
+  for (const msg::OwedRepair& owed : answer.owed) {
+    const Pair pair{owed.partition, owed.member};
+    const auto known = debts_.find(pair);
+    const bool same = known != debts_.end() && known->second.mark == owed.mark;
+    debts[pair] = {owed.mark, same ? known->second.since : now};
+    if (!KV_PLANTED(leave_debts_to_the_schedule)) enqueue_debt(pair, debts[pair].since);
+  }
+  debts_ = std::move(debts);
+  std::map<PartitionKey, Instant> refilling;
+  for (const PartitionKey& partition : answer.refilling) {
+    const auto known = refilling_.find(partition);
+    refilling[partition] = known != refilling_.end() ? known->second : now;
+    if (view_.map && view_.map->moves_paused && filled_slot(partition) != nullptr) continue;
+    for (const MemberNumber peer : sources(partition)) {
+      const Task task{partition, self_, peer};
+      if (!is_equal_since(task, refilling[partition])) enqueue(task, true);
+    }
+  }
+  refilling_ = std::move(refilling);
+  std::erase_if(refills_begun_, [this](const auto& each) { return !refilling_.contains(each); });
+  // What a comparison of roots has found equal meanwhile needs no exchange, and is told here.
+  for (const msg::OwedRepair& owed : answer.owed) pay_debts(owed.partition, actions);
+  for (const PartitionKey& partition : answer.refilling) tell_if_level(partition, actions);
+  pump(now, actions);
+}
+
+void AntiEntropy::note_losses(const msg::OwedTold& answer, Instant now) {
+  // The node may have another directory now, of which earlier comparisons say nothing.
+  if (std::exchange(life_, answer.life) != answer.life) {
+    refilling_.clear();
+    debts_.clear();
+  }
+  incomplete_ = {answer.incomplete.begin(), answer.incomplete.end()};
+  accepted_ = {answer.accepted.begin(), answer.accepted.end()};
+  outdated_ = {answer.outdated.begin(), answer.outdated.end()};
+  if (outdated_.empty()) return;
+  for (auto& [peer, at] : compare_at_) at = now;
+  wake_ = now;
+}
+
+void AntiEntropy::compare_with(MemberNumber peer, const std::vector<PartitionKey>& partitions,
+                               Instant now, RepairActions* actions) {
+  ++counters_.comparisons;
+  Comparison& comparison = comparing_[peer];
+  comparison = Comparison{};
+  comparison.asked = now;
+  comparison.own_id = ids_.next();
+  comparison.peer_id = ids_.next();
+  actions->sends.push_back({self_, msg::TreeRoots{comparison.own_id, view_.epoch(), partitions}});
+  actions->sends.push_back({peer, msg::TreeRoots{comparison.peer_id, view_.epoch(), partitions}});
+}
+
+void AntiEntropy::on_roots(const msg::TreeRootsTold& answer, Instant now, RepairActions* actions) {
+  for (auto& [peer, comparison] : comparing_) {
+    const bool own = answer.id == comparison.own_id;
+    if (!own && answer.id != comparison.peer_id) continue;
+    (own ? comparison.own_told : comparison.peer_told) = true;
+    comparison.in_doubt = comparison.in_doubt || answer.in_doubt;
+    auto& roots = own ? comparison.own : comparison.theirs;
+    for (const msg::TreeRoot& root : answer.roots) {
+      roots[root.partition] = root.root;
+      if (root.refilling)
+        (own ? comparison.own_refilling : comparison.refilling).insert(root.partition);
+    }
+    if (comparison.own_told && comparison.peer_told) finish_comparison(peer, actions);
+    break;
+  }
+  pump(now, actions);
+}
+
+void AntiEntropy::drop_outdated(const Comparison& comparison, RepairActions* actions) {
+  msg::DropCopy drop;
+  for (const PartitionKey& partition : outdated_)
+    if (comparison.theirs.contains(partition) && !comparison.refilling.contains(partition))
+      drop.partitions.push_back(partition);
+  if (drop.partitions.empty()) return;
+  drop.id = ids_.next();
+  drop.epoch = view_.epoch();
+  actions->sends.push_back({self_, std::move(drop)});
+}
+
+void AntiEntropy::finish_comparison(MemberNumber peer, RepairActions* actions) {
+  const Comparison comparison = std::move(comparing_[peer]);
+  comparing_.erase(peer);
+  drop_outdated(comparison, actions);
+  if (comparison.in_doubt) {
+    compare_at_[peer] = std::min(compare_at_[peer], comparison.asked + settings_.owed_interval);
+    wake_ = std::min(wake_, compare_at_[peer]);
+  }
+  for (const auto& [partition, root] : comparison.own) {
+    const auto theirs = comparison.theirs.find(partition);
+    if (theirs == comparison.theirs.end()) continue;
+    if (comparison.refilling.count(partition) != 0) {
+      refill_themselves_.insert({partition, peer});
+      // A node that has just started takes a moment to know that it has lost nothing.
+      compare_at_[peer] = std::min(compare_at_[peer], comparison.asked + settings_.owed_interval);
+      wake_ = std::min(wake_, compare_at_[peer]);
+    } else {
+      refill_themselves_.erase({partition, peer});
+    }
+    if (theirs->second == root) {
+      if (comparison.in_doubt) continue;
+      equal_at_[{partition, self_, peer}] = comparison.asked;
+      if (!comparison.refilling.contains(partition))
+        whole_at_[{partition, peer}] = comparison.asked;
+      doubts_.erase({partition, self_, peer});
+      continue;
+    }
+    // The node lists a refill a moment after its roots show it. Far sources wait for that list.
+    const Task task{partition, self_, peer};
+    const bool is_unlisted =
+        comparison.own_refilling.contains(partition) && !refilling_.contains(partition);
+    if (!is_unlisted || !has_nearer_source(task)) enqueue(task, false);
+  }
+}
+
+bool AntiEntropy::is_slot(const PartitionKey& partition) const {
+  const PartitionRow* row = view_.map ? view_.map->row(partition) : nullptr;
+  return row != nullptr && std::any_of(row->slots.begin(), row->slots.end(), [&](const Slot& slot) {
+           return slot.owner == self_ || slot.successor == self_;
+         });
+}
+
+/// The comparisons that pay a debt: with the own copy, or, having none, with every other slot's.
+void AntiEntropy::enqueue_debt(const Pair& debt, Instant since) {
+  const auto& [partition, owed_to] = debt;
+  if (filled_slot(partition) != nullptr) return;  // Once it is level it can help.
+  if (is_slot(partition)) return enqueue({partition, self_, owed_to}, true);
+  for (const MemberNumber member : other_slots(partition)) {
+    const Task task{partition, member, owed_to};
+    if (member != owed_to && !is_equal_since(task, since)) enqueue(task, true);
+  }
+}
+
+void AntiEntropy::enqueue(const Task& task, bool urgent) {
+  for (const Running& running : running_)
+    if (running.task == task) return;
+  if (!queued_.insert(task).second) return;
+  if (urgent) {
+    queue_.push_front(task);
+  } else {
+    queue_.push_back(task);
+  }
+}
+
+PartitionExchange::Slots AntiEntropy::slots_of(const PartitionKey& partition) const {
+  PartitionExchange::Slots slots;
+  for (const Slot& slot : view_.map->row(partition)->slots) {
+    ++slots.slots;
+    slots.lost += view_.map->is_dead(slot.owner) ? 1 : 0;
+    if (view_.is_up(slot.owner, DaemonKind::node)) slots.owners.push_back(slot.owner);
+    if (slot.successor != 0) slots.moving.push_back(slot);
+  }
+  slots.fillers = std::max<size_t>(fillers_, 1);
+  slots.majority = majority_of(view_.map->row(partition)->slots);
+  slots.loss_is_accepted = accepted_.contains(partition);
+  return slots;
+}
+
+/// The peer's copy refills, and its own kv-repair or that of a nearer source sees to it.
+bool AntiEntropy::is_left_to_peer(const Task& task) const {
+  const bool is_own_whole =
+      refilling_.count(task.partition) == 0 && filled_slot(task.partition) == nullptr;
+  if (task.one != self_ || !is_own_whole ||
+      !refill_themselves_.contains({task.partition, task.other}))
+    return false;
+  return std::ranges::any_of(other_slots(task.partition), [&](MemberNumber member) {
+    const bool is_nearer =
+        member == task.other || distance(member, task.other) < distance(self_, task.other);
+    return is_nearer && view_.is_up(member, DaemonKind::node) &&
+           view_.is_up(member, DaemonKind::repair);
+  });
+}
+
+/// 0 within a rack, 1 within a data centre, else 2.
+int AntiEntropy::distance(MemberNumber a, MemberNumber b) const {
+  const MemberInfo *one = view_.map->member(a), *other = view_.map->member(b);
+  if (one == nullptr || other == nullptr || one->labels.dc != other->labels.dc) return 2;
+  return one->labels.rack != other->labels.rack ? 1 : 0;
+}
+
+/// True if the copy refills, and that was first listed a moment ago.
+bool AntiEntropy::has_just_begun(const PartitionKey& partition, Instant now) const {
+  const auto since = refilling_.find(partition);
+  return since != refilling_.end() && now - since->second < settings_.near_source_wait;
+}
+
+/// True if a source that is nearer than the task's peer is up, or only suspected: a kv-gossip that
+/// has just started suspects all members that it has not heard yet.
+bool AntiEntropy::has_nearer_source(const Task& task) const {
+  return std::ranges::any_of(sources(task.partition), [&](MemberNumber source) {
+    const auto seen = view_.liveness.find(source);
+    const bool is_suspected =
+        seen != view_.liveness.end() && seen->second.liveness == Liveness::suspect;
+    return distance(self_, source) < distance(self_, task.other) &&
+           (is_suspected || view_.is_up(source, DaemonKind::node));
+  });
+}
+
+bool AntiEntropy::is_between_dcs(const Task& task) const {
+  const MemberInfo *one = view_.map->member(task.one), *other = view_.map->member(task.other);
+  return one != nullptr && other != nullptr && one->labels.dc != other->labels.dc;
+}
+
+/// True if the copy has not begun to refill, and a source in the own rack or data centre is to
+/// come.
+bool AntiEntropy::waits_for_nearer(const Task& task, Instant now) const {
+  if (!refilling_.contains(task.partition) || refills_begun_.contains(task.partition)) return false;
+  if (has_just_begun(task.partition, now)) return has_nearer_source(task);
+  return std::ranges::any_of(sources(task.partition), [&](MemberNumber source) {
+    return distance(self_, source) < distance(self_, task.other) &&
+           view_.is_up(source, DaemonKind::node) &&
+           queued_.contains({task.partition, self_, source});
+  });
+}
+
+Pace& AntiEntropy::pace_of(MemberNumber member) {
+  return paces_.try_emplace(member, settings_.exchanges).first->second;
+}
+
+void AntiEntropy::pump(Instant now, RepairActions* actions) {
+  // This is asked after each answer, and the queue may be long.
+  size_t most = settings_.exchanges.first;
+  for (const auto& [member, pace] : paces_) most = std::max(most, pace.window());
+  if (running_.size() >= most) return;
+  for (size_t tries = queue_.size(); tries > 0 && running_.size() < settings_.exchanges.max;
+       --tries) {
+    const Task task = queue_.front();
+    queue_.pop_front();
+    const size_t at_once = std::min(pace_of(task.one).window(), pace_of(task.other).window());
+    // A second source has little to add once the first is through.
+    const bool is_compared = std::any_of(
+        running_.begin(), running_.end(),
+        [&task](const Running& running) { return running.task.partition == task.partition; });
+    if (is_compared || running_.size() >= at_once || waits_for_nearer(task, now)) {
+      queue_.push_back(task);
+      continue;
+    }
+    queued_.erase(task);
+    // A peer that is away is compared again when it returns; a debt is listed again.
+    if (!view_.is_up(task.one, DaemonKind::node) || !view_.is_up(task.other, DaemonKind::node))
+      continue;
+    if (other_slots(task.partition).count(task.other) == 0 || is_left_to_peer(task)) continue;
+    begin(task, now, actions);
+  }
+}
+
+/// Returns true if more than the trees tells that one of the copies lacks something.
+bool AntiEntropy::lacks_something(const Task& task) const {
+  const auto& [partition, one, other] = task;
+  return one != self_ || refilling_.count(partition) != 0 || filled_slot(partition) != nullptr ||
+         debts_.count({partition, other}) != 0 || refill_themselves_.count({partition, other}) != 0;
+}
+
+void AntiEntropy::look_again_if_due(Instant now) {
+  for (const auto& [task, doubt] : doubts_) {
+    if (now < doubt.look_at) {
+      wake_ = std::min(wake_, doubt.look_at);
+    } else {
+      enqueue(task, false);
+    }
+  }
+}
+
+void AntiEntropy::begin(const Task& task, Instant now, RepairActions* actions) {
+  ++counters_.exchanges;
+  if (refilling_.contains(task.partition)) refills_begun_.insert(task.partition);
+  auto exchange =
+      std::make_unique<PartitionExchange>(task.partition, task.one, task.other, view_.epoch(),
+                                          slots_of(task.partition), &ids_, settings_.exchange, now);
+  Instant began = now;
+  const auto doubt = doubts_.find(task);
+  if (!lacks_something(task)) {
+    exchange->shorten_hashes();
+    if (doubt == doubts_.end() || now < doubt->second.look_at) {
+      exchange->doubt_a_few();
+    } else {
+      exchange->mend_only(std::move(doubt->second.leaves));
+      began = doubt->second.began;
+    }
+  }
+  if (doubt != doubts_.end()) doubts_.erase(doubt);
+  tell_of_links(task, *exchange);
+  exchange->start(actions);
+  running_.push_back({std::move(exchange), task, began});
+}
+
+PartitionExchange* AntiEntropy::awaiting(msg::RequestId id) {
+  for (Running& running : running_)
+    if (running.exchange->awaits(id)) return running.exchange.get();
+  return nullptr;
+}
+
+void AntiEntropy::on_leaves(const msg::TreeLeavesTold& answer, Instant now,
+                            RepairActions* actions) {
+  if (PartitionExchange* exchange = awaiting(answer.id)) exchange->on_leaves(answer, now, actions);
+  reap(now, actions);
+}
+
+void AntiEntropy::on_keys(msg::LeafKeysTold answer, Instant now, RepairActions* actions) {
+  if (PartitionExchange* exchange = awaiting(answer.id))
+    exchange->on_keys(std::move(answer), now, actions);
+  reap(now, actions);
+}
+
+void AntiEntropy::on_fetched(msg::Fetched answer, Instant now, RepairActions* actions) {
+  if (PartitionExchange* exchange = awaiting(answer.id)) {
+    exchange->on_fetched(std::move(answer), now, actions);
+    const auto& [member, time] = exchange->last_trip();
+    pace_of(member).on_answer(time);
+  }
+  reap(now, actions);
+}
+
+void AntiEntropy::on_page(msg::StreamPageTold answer, Instant now, RepairActions* actions) {
+  if (PartitionExchange* exchange = awaiting(answer.id)) {
+    const bool is_beside_clients = serves_clients(answer.clients);
+    exchange->on_page(std::move(answer), now, actions);
+    for (const MemberNumber member : {self_, exchange->peer()}) {
+      Pace& pace = pace_of(member);
+      is_beside_clients ? pace.on_answer_beside_clients()
+                        : pace.on_answer(exchange->last_trip().time);
+    }
+  }
+  reap(now, actions);
+}
+
+void AntiEntropy::on_merged(const msg::Merged& answer, Instant now, RepairActions* actions) {
+  if (PartitionExchange* exchange = awaiting(answer.id)) exchange->on_merged(answer, now, actions);
+  reap(now, actions);
+}
+
+void AntiEntropy::reap(Instant now, RepairActions* actions) {
+  for (size_t i = 0; i < running_.size();) {
+    if (running_[i].exchange->state() == PartitionExchange::State::running) {
+      wake_ = std::min(wake_, running_[i].exchange->next_wake());
+      ++i;
+      continue;
+    }
+    const Running ended = std::move(running_[i]);
+    running_.erase(running_.begin() + static_cast<std::ptrdiff_t>(i));
+    counters_.records_moved += ended.exchange->records_moved();
+    counters_.records_streamed += ended.exchange->records_streamed();
+    if (is_between_dcs(ended.task))
+      counters_.records_moved_between_dcs += ended.exchange->records_moved();
+    counters_.bytes_moved += ended.exchange->bytes_moved();
+    if (ended.exchange->state() == PartitionExchange::State::failed) {
+      ++counters_.failed;
+      if (has_just_begun(ended.task.partition, now)) refills_begun_.erase(ended.task.partition);
+      pace_of(ended.task.other).on_failure();
+      note_damage(ended, now, actions);
+      continue;
+    }
+    if (ended.exchange->state() == PartitionExchange::State::in_doubt) {
+      const Instant look_at = now + settings_.second_look_after;
+      doubts_[ended.task] = {ended.exchange->differing_leaves(), ended.began, look_at};
+      wake_ = std::min(wake_, look_at);
+      continue;
+    }
+    // A peer that refills lacks records, so a copy that is equal to it may lack them, too.
+    const bool fills = filled_slot(ended.task.partition) != nullptr;
+    if (fills && ended.exchange->peer_refills() && !KV_PLANTED(fill_from_a_part)) continue;
+    if (ended.exchange->met_doubt() || ended.exchange->is_partial()) continue;
+    equal_at_[ended.task] = ended.began;
+    if (ended.task.one == self_ && !ended.exchange->peer_refills())
+      whole_at_[{ended.task.partition, ended.task.other}] = ended.began;
+    pay_debts(ended.task.partition, actions);
+    tell_if_level(ended.task.partition, actions);
+  }
+  pump(now, actions);
+}
+
+/// Returns true if no other copy has anything that the whole ones lack: all are whole, or, after a
+/// while, the others refill, and this one has handed on what it owed them.
+bool AntiEntropy::may_mend(const PartitionKey& partition, const Damage& damage, Instant now) const {
+  size_t whole = 0, refilling = 0;
+  const std::set<MemberNumber> others = sources(partition);
+  for (const MemberNumber member : others) {
+    const auto seen = damage.seen.find(member);
+    if (seen == damage.seen.end() || now - seen->second.at >= settings_.mend_interval) continue;
+    ++(seen->second.refills ? refilling : whole);
+  }
+  if (whole == others.size()) return whole > 0;
+  const auto debt = debts_.lower_bound({partition, 0});
+  const bool owes = debt != debts_.end() && debt->first.first == partition;
+  return whole > 0 && whole + refilling == others.size() && !owes &&
+         now - damage.since >= settings_.mend_with_one_after;
+}
+
+void AntiEntropy::note_damage(const Running& ended, Instant now, RepairActions* actions) {
+  const auto& [partition, one, other] = ended.task;
+  if (one != self_ || !ended.exchange->found_own_damage() || KV_PLANTED(never_mend)) return;
+  Damage& damage = damaged_.try_emplace(partition, Damage{{}, {}, now, 0}).first->second;
+  damage.seen[other] = {now, ended.exchange->peer_refills()};
+  if (now < damage.mend_at || (!may_mend(partition, damage, now) && !KV_PLANTED(mend_alone)))
+    return;
+  damage = {{}, now + settings_.mend_interval, damage.since, ids_.next()};
+  actions->sends.push_back({self_, msg::Mend{damage.asked, view_.epoch(), partition}});
+}
+
+/// A node mends one partition at a time.
+void AntiEntropy::on_done(const msg::Done& answer, Instant now) {
+  if (answer.answer != Answer::busy) return;
+  for (auto& [partition, damage] : damaged_)
+    if (damage.asked == answer.id) damage.mend_at = now;
+}
+
+bool AntiEntropy::is_equal_since(const Task& task, Instant since) const {
+  const auto equal = equal_at_.find(task);
+  return equal != equal_at_.end() && equal->second >= since;
+}
+
+void AntiEntropy::pay_debts(const PartitionKey& partition, RepairActions* actions) {
+  const bool own = is_slot(partition);
+  msg::OwedPaid paid;
+  for (auto it = debts_.lower_bound({partition, 0});
+       it != debts_.end() && it->first.first == partition;) {
+    const MemberNumber owed_to = it->first.second;
+    const Instant since = it->second.since;
+    bool equal = true;
+    if (own) {
+      equal = is_equal_since({partition, self_, owed_to}, since);
+    } else {
+      for (const MemberNumber member : other_slots(partition))
+        equal = equal && (member == owed_to || is_equal_since({partition, member, owed_to}, since));
+    }
+    if (equal) paid.paid.push_back({partition, owed_to, it->second.mark});
+    it = equal ? debts_.erase(it) : std::next(it);
+  }
+  if (paid.paid.empty()) return;
+  counters_.debts_paid += paid.paid.size();
+  paid.id = ids_.next();
+  paid.epoch = view_.epoch();
+  paid.life = life_;
+  actions->sends.push_back({self_, std::move(paid)});
+}
+
+bool AntiEntropy::needs_whole_source(const PartitionKey& partition) const {
+  const Placement* placement = view_.map ? view_.map->placement(partition.placement) : nullptr;
+  return incomplete_.contains(partition) && !accepted_.contains(partition) &&
+         filled_slot(partition) == nullptr && placement != nullptr &&
+         is_used(*view_.map, *placement) && !KV_PLANTED(hide_losses);
+}
+
+/// One whole source is enough, unless the copies that have lost data form a write quorum of a cp or
+/// strict keyspace: they may have acknowledged writes that no other copy has. With a dead member,
+/// an admin has accepted that.
+bool AntiEntropy::has_whole_sources(const PartitionKey& partition, Instant since) const {
+  const std::vector<Slot>& slots = view_.map->row(partition)->slots;
+  size_t whole = 0, dead = 0;
+  bool has_source = false;
+  const auto is_whole = [&](MemberNumber member) {
+    const auto at = whole_at_.find({partition, member});
+    return at != whole_at_.end() && at->second >= since;
+  };
+  for (const Slot& slot : slots) {
+    whole += is_whole(slot.owner) ? 1 : 0;
+    dead += view_.map->is_dead(slot.owner) ? 1 : 0;
+    has_source = has_source || is_whole(slot.owner) || is_whole(slot.successor);
+  }
+  const auto has_lost_quorum = [&](const Keyspace& keyspace) {
+    if (keyspace.placement != partition.placement) return false;
+    const size_t lost = slots.size() - whole;
+    if (keyspace.kind == KeyspaceKind::cp) return lost >= majority_of(slots);
+    return keyspace.strict && lost >= keyspace.w;
+  };
+  return has_source && (dead > 0 || std::ranges::none_of(view_.map->keyspaces, has_lost_quorum));
+}
+
+void AntiEntropy::tell_if_level(const PartitionKey& partition, RepairActions* actions) {
+  const auto refilling = refilling_.find(partition);
+  if (refilling == refilling_.end()) return;
+  // Level with every other slot, not only with those that are up: an acknowledged write may
+  // stand on any W-1 of them. A successor's copy only has to be what the owner's is.
+  for (const MemberNumber peer : sources(partition)) {
+    if (!is_equal_since({partition, self_, peer}, refilling->second)) return;
+  }
+  if (needs_whole_source(partition) && !has_whole_sources(partition, refilling->second)) return;
+  msg::OwedPaid level;
+  level.life = life_;
+  level.id = ids_.next();
+  level.epoch = view_.epoch();
+  level.level.push_back(partition);
+  actions->sends.push_back({self_, std::move(level)});
+  refilling_.erase(refilling);
+  damaged_.erase(partition);
+}
+
+size_t AntiEntropy::shared_partitions() const {
+  std::set<PartitionKey> all;
+  for (const auto& [peer, partitions] : shared()) all.insert(partitions.begin(), partitions.end());
+  return all.size();
+}
+
+std::map<PartitionKey, Instant> AntiEntropy::proven_equal() const {
+  std::map<PartitionKey, Instant> proven;
+  for (const auto& [peer, partitions] : shared()) {
+    for (const PartitionKey& partition : partitions) {
+      Instant oldest = Instant::max();
+      bool all = true;
+      for (const MemberNumber other : other_slots(partition)) {
+        const auto equal = equal_at_.find({partition, self_, other});
+        if (equal == equal_at_.end()) {
+          all = false;
+        } else {
+          const bool replaces = KV_PLANTED(prove_with_the_last);
+          oldest = replaces ? equal->second : std::min(oldest, equal->second);
+        }
+      }
+      if (all) proven[partition] = oldest;
+    }
+  }
+  return proven;
+}
+
+}  // namespace kv

@@ -1,0 +1,620 @@
+#include "libkv/repair/machines/partition_exchange.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "libkv/base/assert.h"
+#include "libkv/base/planted.h"
+#include "libkv/model/merkle_tree.h"
+#include "libkv/model/short_nodes.h"
+#include "libkv/repair/machines/pace.h"
+
+namespace kv {
+
+namespace {
+
+/// Older than any timestamp.
+constexpr WallTime kNever = WallTime::min();
+
+}  // namespace
+
+PartitionExchange::PartitionExchange(PartitionKey partition, MemberNumber self, MemberNumber peer,
+                                     Epoch epoch, Slots slots, RepairRequestIds* ids,
+                                     Settings settings, Instant now)
+    : partition_(partition),
+      peer_(peer),
+      epoch_(epoch),
+      ids_(ids),
+      settings_(settings),
+      last_answer_(now),
+      slots_(std::move(slots)),
+      sides_(2) {
+  sides_[0].member = self;
+  sides_[1].member = peer;
+  for (const MemberNumber owner : slots_.owners) {
+    const bool is_known = std::any_of(sides_.begin(), sides_.end(),
+                                      [owner](const Side& side) { return side.member == owner; });
+    if (!is_known) sides_.emplace_back().member = owner;
+  }
+}
+
+void PartitionExchange::mend_only(std::vector<uint32_t> leaves) {
+  KV_ASSERT(salt_ != 0);
+  suspected_ = std::move(leaves);
+  level_ = 0;
+}
+
+void PartitionExchange::start(RepairActions* actions) {
+  ask_nodes(actions);
+}
+
+template <typename M>
+msg::RequestId PartitionExchange::ask(Side& side, M message, RepairActions* actions) {
+  const msg::RequestId id = message.id = ids_->next();
+  awaited_[id] = {static_cast<size_t>(&side - sides_.data()), last_answer_};
+  actions->sends.push_back({side.member, std::move(message)});
+  return id;
+}
+
+PartitionExchange::Side* PartitionExchange::answered(msg::RequestId id, Instant now) {
+  const auto found = awaited_.find(id);
+  if (found == awaited_.end() || state_ != State::running) return nullptr;
+  Side* side = &sides_[found->second.side];
+  last_trip_ = {side->member, now - found->second.sent};
+  last_answer_ = now;
+  awaited_.erase(found);
+  return side;
+}
+
+Instant PartitionExchange::next_wake() const {
+  if (stream_ && stream_->rests_until()) return *stream_->rests_until();
+  return rests_until_.value_or(Instant::max());
+}
+
+void PartitionExchange::on_tick(Instant now, RepairActions* actions) {
+  if (stream_ && stream_->rests_until()) {
+    stream_->on_tick(now, actions);
+    return after_stream_step(now, actions);
+  }
+  if (rests_until_) {
+    if (now < *rests_until_) return;
+    rests_until_.reset();
+    last_answer_ = now;
+    return fetch_next(actions);
+  }
+  if (state_ == State::running &&
+      now - std::max(last_answer_, busy_until_) > settings_.answer_timeout)
+    state_ = State::failed;
+}
+
+void PartitionExchange::on_transfers(const Transfers& transfers) {
+  for (const auto& [id, awaited] : awaited_)
+    busy_until_ = std::max(busy_until_, transfers.busy_until(sides_[awaited.side].member));
+  const MemberLink own = transfers.of(sides_[0].member), peers = transfers.of(peer_);
+  if (stream_ && !stream_->has_ended())
+    busy_until_ = std::max({busy_until_, own.busy_until, peers.busy_until});
+  // The first side is another member, too, where a fallback pays a debt.
+  const bool is_own_slower =
+      own.bytes_per_second != 0 &&
+      (peers.bytes_per_second == 0 || own.bytes_per_second < peers.bytes_per_second);
+  const MemberLink& slowest = is_own_slower ? own : peers;
+  page_size_.set_link(slowest);
+  if (stream_) stream_->set_link(slowest);
+}
+
+void PartitionExchange::on_leaves(const msg::TreeLeavesTold& answer, Instant now,
+                                  RepairActions* actions) {
+  Side* side = answered(answer.id, now);
+  if (side == nullptr) return;
+  const bool is_own_damage = side == &sides_[0] && answer.answer == Answer::corrupt;
+  if (answer.answer != Answer::ok && !is_own_damage) {
+    state_ = State::failed;
+    return;
+  }
+  own_is_damaged_ = own_is_damaged_ || is_own_damage;
+  side->refills = side->refills || answer.refilling;
+  met_doubt_ = met_doubt_ || answer.in_doubt;
+  if (!is_own_damage) {
+    side->nodes = answer;
+    if (!normalize(&*side->nodes)) {
+      state_ = State::failed;
+      return;
+    }
+  }
+  if (own_is_damaged_) {
+    // The peer's word still counts: whether it could replace what is broken.
+    if (awaited_.empty()) state_ = State::failed;
+    return;
+  }
+  if (sides_[0].nodes && sides_[1].nodes) compare_nodes(actions);
+}
+
+/// Makes `leaves` what the other side's are compared with. False: it does not parse.
+bool PartitionExchange::normalize(msg::TreeLeavesTold* told) const {
+  if (!asks_short()) return true;
+  if (told->short_nodes.empty()) {  // A kv-node of the first release.
+    shorten(&told->leaves, salt_);
+    return true;
+  }
+  auto nodes = suspected_ ? decode_short_leaves(*suspected_, told->short_nodes)
+                          : decode_short_nodes(differing_, told->short_nodes);
+  if (nodes) told->leaves = std::move(*nodes);
+  return nodes.has_value();
+}
+
+void PartitionExchange::ask_nodes(RepairActions* actions) {
+  for (Side& side : compared()) {
+    side.nodes.reset();
+    msg::TreeLeaves nodes;
+    nodes.epoch = epoch_;
+    nodes.partition = partition_;
+    nodes.level = level_;
+    if (suspected_) nodes.leaves = *suspected_;
+    if (level_ != 0) nodes.within = differing_;
+    if (asks_short()) nodes.salt = salt_;
+    ask(side, std::move(nodes), actions);
+  }
+}
+
+void PartitionExchange::compare_nodes(RepairActions* actions) {
+  const uint8_t level = sides_[0].nodes->level;
+  if (level != sides_[1].nodes->level) {
+    if (level_ == 0) {  // Asked for the same once more, they would go on like this.
+      state_ = State::failed;
+      return;
+    }
+    // A kv-node of the first release always tells all leaves.
+    level_ = 0;
+    return ask_nodes(actions);
+  }
+  const auto& a = sides_[0].nodes->leaves;
+  const auto& b = sides_[1].nodes->leaves;
+  differing_.clear();
+  size_t i = 0;
+  size_t j = 0;
+  while (i < a.size() || j < b.size()) {
+    if (j == b.size() || (i < a.size() && a[i].first < b[j].first)) {
+      differing_.push_back(a[i++].first);
+    } else if (i == a.size() || b[j].first < a[i].first) {
+      differing_.push_back(b[j++].first);
+    } else {
+      if (a[i].second != b[j].second) differing_.push_back(a[i].first);
+      ++i;
+      ++j;
+    }
+  }
+  if (differing_.empty()) {
+    state_ = State::equal;
+  } else if (begin_stream(actions)) {
+    return;
+  } else if (level == 0) {
+    take_differing_leaves(actions);
+  } else {
+    level_ = static_cast<uint8_t>(level + 1);
+    ask_nodes(actions);
+  }
+}
+
+/// Returns false unless the own copy lacks enough for a stream. The peer's copy is left to the
+/// peer's kv-repair: several streams into one copy would each bring everything.
+bool PartitionExchange::begin_stream(RepairActions* actions) {
+  constexpr uint64_t kLackedShare = 8;
+  const msg::TreeLeavesTold &own = *sides_[0].nodes, &peers = *sides_[1].nodes;
+  if (stream_ || level_ != 1 || !own.streams || !peers.streams) return false;
+  if (own.keys + std::max(settings_.stream_from, peers.keys / kLackedShare) > peers.keys)
+    return false;
+  stream_.emplace(
+      PartitionStream::Course{partition_, peer_, sides_[0].member, epoch_, slots_.fillers}, ids_,
+      PartitionStream::Settings{settings_.keys_per_page, settings_.records_beside_clients,
+                                settings_.answer_timeout},
+      page_size_);
+  stream_->start(last_answer_, actions);
+  return true;
+}
+
+void PartitionExchange::after_stream_step(Instant now, RepairActions* actions) {
+  last_answer_ = now;
+  if (!stream_->has_ended()) return;
+  differing_ = {0};
+  ask_nodes(actions);
+}
+
+void PartitionExchange::on_page(msg::StreamPageTold answer, Instant now, RepairActions* actions) {
+  if (!stream_awaits(answer.id)) return;
+  last_trip_ = {peer_, now - stream_->asked_at()};
+  stream_->on_page(std::move(answer), now, actions);
+  after_stream_step(now, actions);
+}
+
+void PartitionExchange::take_differing_leaves(RepairActions* actions) {
+  if (doubts_ && differing_.size() <= settings_.doubted_max) {
+    state_ = State::in_doubt;
+    return;
+  }
+  if (suspected_) {
+    std::vector<uint32_t> both;
+    std::set_intersection(suspected_->begin(), suspected_->end(), differing_.begin(),
+                          differing_.end(), std::back_inserter(both));
+    differing_ = std::move(both);
+  }
+  if (differing_.empty()) {
+    state_ = State::equal;
+  } else {
+    ask_own_keys(actions);
+  }
+}
+
+msg::LeafKeys PartitionExchange::next_page() const {
+  msg::LeafKeys keys;
+  keys.epoch = epoch_;
+  keys.partition = partition_;
+  keys.leaves = differing_;
+  keys.after_keyspace = after_.first;
+  keys.after = after_.second;
+  keys.keys_max = settings_.keys_per_page;
+  return keys;
+}
+
+void PartitionExchange::ask_own_keys(RepairActions* actions) {
+  for (Side& side : compared()) side.keys.reset();
+  ask(sides_[0], next_page(), actions);
+}
+
+/// Most keys of a leaf are alike: those go over as hashes, and are not listed.
+void PartitionExchange::ask_peers_keys(RepairActions* actions) {
+  const msg::LeafKeysTold& mine = *sides_[0].keys;
+  msg::LeafKeys keys = next_page();
+  keys.salt = salt_;
+  for (const msg::KeyDigest& key : mine.keys) {
+    const uint64_t hash =
+        leaf_hash(key.keyspace, token_of(key.keyspace, key.key.view()), key.digest);
+    keys.held.push_back(salt_ != 0 ? short_hash(hash, salt_) : hash);
+  }
+  if (mine.more) {
+    keys.last_keyspace = mine.keys.back().keyspace;
+    keys.last = std::string(mine.keys.back().key.view());
+  }
+  ask(sides_[1], std::move(keys), actions);
+}
+
+void PartitionExchange::on_keys(msg::LeafKeysTold answer, Instant now, RepairActions* actions) {
+  if (stream_awaits(answer.id)) {
+    stream_->on_keys(answer, now, actions);
+    return after_stream_step(now, actions);
+  }
+  Side* side = answered(answer.id, now);
+  if (side == nullptr) return;
+  side->clients = answer.clients;
+  if (answer.compared && !answer.keys.empty()) {  // No kv-node answers so.
+    state_ = State::failed;
+    return;
+  }
+  // They differ from what is here, so that no digest is needed.
+  for (const msg::KeyAge& key : answer.unlike)
+    answer.keys.push_back({key.keyspace, key.key, Hash128{}});
+  const auto goes_on = [this](const msg::KeyDigest& last) {
+    return Name(last.keyspace, std::string(last.key.view())) > after_;
+  };
+  const bool is_sound = !answer.more || (!answer.keys.empty() && goes_on(answer.keys.back()));
+  if (answer.answer != Answer::ok || !is_sound) {
+    state_ = State::failed;
+    return;
+  }
+  side->keys = std::move(answer);
+  if (sides_[1].keys) return compare_keys(actions);
+  ask_peers_keys(actions);
+}
+
+void PartitionExchange::compare_keys(RepairActions* actions) {
+  const auto name_of = [](const msg::KeyDigest& key) {
+    return std::make_pair(key.keyspace, key.key.view());
+  };
+  // Both lists are complete only up to the smaller of the last keys of those that go on.
+  const auto& a = sides_[0].keys->keys;
+  const auto& b = sides_[1].keys->keys;
+  // A kv-node of the first release lists its keys whatever is held here.
+  const bool is_compared = sides_[1].keys->compared;
+  std::vector<bool> is_alike(a.size(), is_compared);
+  for (const uint32_t place : sides_[1].keys->lacked)
+    if (place < is_alike.size()) is_alike[place] = false;
+  more_keys_ = false;
+  std::pair<KeyspaceId, BytesView> end;
+  for (const Side& side : compared()) {
+    if (!side.keys->more) continue;
+    const auto last = name_of(side.keys->keys.back());
+    end = more_keys_ ? std::min(end, last) : last;
+    more_keys_ = true;
+  }
+  const auto inside = [&](const msg::KeyDigest& key) { return !more_keys_ || name_of(key) <= end; };
+  size_t i = 0;
+  size_t j = 0;
+  while (true) {
+    const bool has_a = i < a.size() && inside(a[i]);
+    const bool has_b = j < b.size() && inside(b[j]);
+    if (!has_a && !has_b) break;
+    if (has_a && is_alike[i]) {
+      ++i;
+      continue;
+    }
+    if (!has_b || (has_a && name_of(a[i]) < name_of(b[j]))) {
+      to_send_.push_back({{a[i].keyspace, a[i].key}, kNever});
+      ++i;
+    } else if (!has_a || name_of(b[j]) < name_of(a[i])) {
+      if (!KV_PLANTED(exchange_one_way)) to_fetch_.push_back({b[j].keyspace, b[j].key});
+      ++j;
+    } else {
+      const msg::KeyName name{a[i].keyspace, a[i].key};
+      if (is_compared) {
+        to_send_.push_back({name, sides_[1].keys->unlike[j].newest});
+      } else if (a[i].digest != b[j].digest) {
+        to_fetch_.push_back(name);
+      }
+      ++i;
+      ++j;
+    }
+  }
+  if (more_keys_) page_end_ = {end.first, std::string(end.second)};
+  fetch_next(actions);
+}
+
+void PartitionExchange::end_fetch(Instant now, RepairActions* actions) {
+  const uint32_t clients = std::max(sides_[0].clients, sides_[1].clients);
+  const Duration rest = rest_after(now - fetch_began_, clients, slots_.fillers);
+  if (rest == Duration::zero()) return fetch_next(actions);
+  rests_until_ = now + rest;
+}
+
+void PartitionExchange::fetch_next(RepairActions* actions) {
+  fetch_began_ = last_answer_;
+  if (to_send_.empty() && to_fetch_.empty()) {
+    if (more_keys_) {
+      after_ = page_end_;
+      ask_own_keys(actions);
+    } else {
+      state_ = failed_once_ ? State::failed : State::equal;
+    }
+    return;
+  }
+  const auto take_from = [this](auto* all) {
+    const size_t count =
+        std::min<size_t>(all->size(), page_size_.records(settings_.records_per_fetch));
+    const auto from = all->end() - static_cast<std::ptrdiff_t>(count);
+    std::remove_reference_t<decltype(*all)> taken(from, all->end());
+    all->erase(from, all->end());
+    return taken;
+  };
+  for (Side& side : sides_) side.fetched.reset();
+  fetching_.clear();
+  candidates_ = take_from(&to_send_);
+  if (!candidates_.empty()) {
+    for (const Candidate& candidate : candidates_) fetching_.push_back(candidate.name);
+    ask(sides_[0], msg::Fetch{0, epoch_, fetching_}, actions);
+    return;
+  }
+  fetching_ = take_from(&to_fetch_);
+  for (Side& side : compared()) ask(side, msg::Fetch{0, epoch_, fetching_}, actions);
+}
+
+void PartitionExchange::on_fetched(msg::Fetched answer, Instant now, RepairActions* actions) {
+  Side* side = answered(answer.id, now);
+  if (side == nullptr) return;
+  if (answer.answer != Answer::ok || answer.records.size() != fetching_.size()) {
+    state_ = State::failed;
+    return;
+  }
+  side->clients = answer.clients;
+  uint64_t records = 0, bytes = 0;
+  for (const msg::FetchedRecord& told : answer.records) {
+    records += told.record.is_empty() ? 0 : 1;
+    bytes += told.record.value_bytes();
+  }
+  if (records > 0) page_size_.on_page(records, bytes);
+  side->fetched = std::move(answer);
+  if (!candidates_.empty()) {
+    send_newer(actions);
+    if (merges_waiting_ == 0) end_fetch(now, actions);
+    return;
+  }
+  const bool awaits_other = std::any_of(awaited_.begin(), awaited_.end(),
+                                        [](const auto& entry) { return entry.second.side > 1; });
+  if (!sides_[0].fetched || !sides_[1].fetched || awaits_other || ask_other_slots(actions)) return;
+  merge_fetched(actions);
+  if (merges_waiting_ == 0) end_fetch(now, actions);
+}
+
+/// True: some of what was fetched is linearizable, and the other slots are asked for it.
+bool PartitionExchange::ask_other_slots(RepairActions* actions) {
+  if (sides_.size() == 2 || sides_[2].fetched) return false;
+  const auto is_register = [](const msg::FetchedRecord& told) {
+    return told.record.kind == RecordKind::linearizable;
+  };
+  const auto& mine = sides_[0].fetched->records;
+  const auto& theirs = sides_[1].fetched->records;
+  if (std::none_of(mine.begin(), mine.end(), is_register) &&
+      std::none_of(theirs.begin(), theirs.end(), is_register))
+    return false;
+  for (size_t i = 2; i < sides_.size(); ++i)
+    ask(sides_[i], msg::Fetch{0, epoch_, fetching_}, actions);
+  return true;
+}
+
+/// The record that a majority holds alike. Where so many copies are lost that no round can be
+/// agreed on, who is left holds all that ever was: then it is the newest of theirs. Where a
+/// majority is lost, that is so only on an admin's word, who has declared a member dead. Null:
+/// nothing may be copied.
+const msg::FetchedRecord* PartitionExchange::agreed_on(
+    const std::vector<const msg::FetchedRecord*>& words, size_t lost, bool none_can_agree) const {
+  const size_t majority = slots_.majority;
+  const msg::FetchedRecord* newest = nullptr;
+  for (const msg::FetchedRecord* word : words) {
+    const auto alike = std::count_if(words.begin(), words.end(), [word](const auto* other) {
+      return other->record.ballot == word->record.ballot;
+    });
+    if (static_cast<size_t>(alike) >= majority || KV_PLANTED(copy_unagreed)) return word;
+    if (newest == nullptr || newest->record.ballot < word->record.ballot) newest = word;
+  }
+
+  const bool all_told = words.size() + lost == slots_.slots;
+  const bool holds_all = lost < majority || slots_.lost > 0;
+  return none_can_agree && all_told && holds_all ? newest : nullptr;
+}
+
+/// Counts the slots that have a whole copy, and yet take part in no round.
+size_t PartitionExchange::slots_with_silent_successor(size_t index) const {
+  const auto has_told = [&](MemberNumber member, bool silent) {
+    return std::ranges::any_of(sides_, [&](const Side& side) {
+      return side.member == member && side.fetched->records[index].silent == silent;
+    });
+  };
+  return static_cast<size_t>(std::ranges::count_if(slots_.moving, [&](const Slot& slot) {
+    return has_told(slot.owner, false) && has_told(slot.successor, true);
+  }));
+}
+
+/// Returns the newest record at any owner, whole or not; null unless all have answered.
+const msg::FetchedRecord* PartitionExchange::newest_left(size_t index) const {
+  if (slots_.owners.size() + slots_.lost < slots_.slots) return nullptr;
+  const msg::FetchedRecord* newest = nullptr;
+  for (const Side& side : sides_) {
+    const msg::FetchedRecord& told = side.fetched->records[index];
+    if (told.answer != Answer::ok) return nullptr;
+    if (newest == nullptr || newest->record.ballot < told.record.ballot) newest = &told;
+  }
+  return newest;
+}
+
+void PartitionExchange::level_register(size_t index, RepairActions* actions) {
+  const auto told_by = [index](const Side& side) -> const msg::FetchedRecord& {
+    return side.fetched->records[index];
+  };
+  // A copy that has lost something, or is being filled, is no slot's word.
+  std::vector<const msg::FetchedRecord*> words;
+  size_t lost = slots_.lost;
+  bool is_late = false;
+  Round round = ~Round{0};
+  for (const Side& side : sides_) {
+    const auto& owners = slots_.owners;
+    const auto slots = static_cast<size_t>(std::count(owners.begin(), owners.end(), side.member));
+    const msg::FetchedRecord& told = told_by(side);
+    is_late = is_late || told.answer == Answer::busy;  // One answer has a bound.
+    if (told.silent) lost += slots;
+    if (slots == 0 || told.silent || told.answer != Answer::ok) continue;
+    words.insert(words.end(), slots, &told);
+    round = std::min(round, told.round);
+  }
+  // A copy that only waits for its verdict may return to rounds at any moment.
+  const bool none_can_agree =
+      !met_doubt_ && slots_.slots < slots_.majority + lost + slots_with_silent_successor(index);
+  const msg::FetchedRecord* agreed = agreed_on(words, lost, none_can_agree);
+  if (slots_.loss_is_accepted && words.size() < slots_.majority) {
+    agreed = newest_left(index);
+    if (agreed != nullptr) round = agreed->round;
+  }
+  // No round can settle a newer record at a copy that does not count. Its proposer had a majority's
+  // promises, so it continues every agreed value, and may be copied like one.
+
+  for (size_t side = 0; side < 2 && agreed != nullptr && none_can_agree; ++side) {
+    const msg::FetchedRecord& told = told_by(sides_[side]);
+    if (told.answer != Answer::ok || !(agreed->record.ballot < told.record.ballot)) continue;
+    agreed = &told;
+    round = std::min(round, told.round);
+  }
+  const Ballot& mine = told_by(sides_[0]).record.ballot;
+  const Ballot& theirs = told_by(sides_[1]).record.ballot;
+  if (is_late || agreed == nullptr || agreed->record.ballot < std::max(mine, theirs)) {
+    // A round is to agree on it, and another exchange finds it.
+    if (!is_late) actions->to_agree.push_back(fetching_[index]);
+    failed_once_ = true;
+    return;
+  }
+  for (const size_t side : {0, 1}) {
+    const msg::FetchedRecord& told = told_by(sides_[side]);
+    if (told.answer != Answer::ok) {
+      failed_once_ = true;
+    } else if (told.record.ballot < agreed->record.ballot) {
+      send_merge(sides_[side], fetching_[index], agreed->record, round, actions);
+    }
+  }
+}
+
+/// Sends the own records that are newer. The others are fetched from both copies; so are keys that
+/// have gone meanwhile, and linearizable ones.
+void PartitionExchange::send_newer(RepairActions* actions) {
+  for (size_t i = 0; i < candidates_.size(); ++i) {
+    const auto& [name, theirs] = candidates_[i];
+    const msg::FetchedRecord& mine = sides_[0].fetched->records[i];
+    const bool is_newer = mine.answer == Answer::ok && !mine.record.is_empty() &&
+                          mine.record.kind != RecordKind::linearizable &&
+                          mine.record.newest_timestamp() > theirs;
+    if (!is_newer) {
+      to_fetch_.push_back(name);
+      continue;
+    }
+    if (peer_fetches_) {
+      is_partial_ = true;
+      continue;
+    }
+    const auto id = send_merge(sides_[1], name, mine.record, mine.round, actions);
+    sent_[id] = {name, digest_of(mine.record)};
+  }
+}
+
+void PartitionExchange::merge_fetched(RepairActions* actions) {
+  for (size_t i = 0; i < fetching_.size(); ++i) {
+    const msg::FetchedRecord& mine = sides_[0].fetched->records[i];
+    const msg::FetchedRecord& theirs = sides_[1].fetched->records[i];
+    if (mine.record.kind == RecordKind::linearizable ||
+        theirs.record.kind == RecordKind::linearizable) {
+      level_register(i, actions);
+      continue;
+    }
+    // A record that one side cannot read is neither repaired from nor taken for absent.
+    // Nor are records of two kinds ever made equal: one of the two is not what it should be.
+    if (mine.answer != Answer::ok || theirs.answer != Answer::ok ||
+        !may_merge(mine.record, theirs.record)) {
+      failed_once_ = true;
+      continue;
+    }
+    const Round round = KV_PLANTED(exchange_the_highest_round) ? std::max(mine.round, theirs.round)
+                                                               : std::min(mine.round, theirs.round);
+    const Record merged = merge(mine.record, theirs.record);
+    if (!(merged == mine.record))
+      send_merge(sides_[0], fetching_[i], theirs.record, round, actions);
+    if (!(merged == theirs.record))
+      send_merge(sides_[1], fetching_[i], mine.record, round, actions);
+  }
+}
+
+msg::RequestId PartitionExchange::send_merge(Side& to, const msg::KeyName& name,
+                                             const Record& record, Round round,
+                                             RepairActions* actions) {
+  msg::Merge merge;
+  merge.epoch = epoch_;
+  merge.time_left = settings_.answer_timeout;
+  merge.keyspace = name.keyspace;
+  merge.key = name.key;
+  merge.record = record;
+  merge.round = round;
+  merge.tentative = true;
+  ++merges_waiting_;
+  ++records_moved_;
+  bytes_moved_ += name.key.size() + record.value_bytes();
+  return ask(to, std::move(merge), actions);
+}
+
+void PartitionExchange::on_merged(const msg::Merged& answer, Instant now, RepairActions* actions) {
+  if (stream_awaits(answer.id)) {
+    stream_->on_merged(answer, now, actions);
+    return after_stream_step(now, actions);
+  }
+  if (answered(answer.id, now) == nullptr) return;
+  KV_ASSERT(merges_waiting_ > 0);
+  if (answer.answer != Answer::ok) failed_once_ = true;
+  if (const auto sent = sent_.extract(answer.id)) {
+    const bool has_more = answer.answer == Answer::ok && answer.digest != sent.mapped().digest;
+    if (has_more) to_fetch_.push_back(std::move(sent.mapped().name));
+  }
+  if (--merges_waiting_ == 0) end_fetch(now, actions);
+}
+
+}  // namespace kv

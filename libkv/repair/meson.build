@@ -1,0 +1,9 @@
+room_sources += files(
+  'repair_service.cc',
+  'machines/anti_entropy.cc',
+  'machines/hint_replay.cc',
+  'machines/mover.cc',
+  'machines/partition_exchange.cc',
+  'machines/partition_stream.cc',
+  'machines/purger.cc',
+)

@@ -1,0 +1,268 @@
+#include "libkv/repair/repair_service.h"
+
+#include <algorithm>
+
+namespace kv {
+
+namespace {
+// The machines' own stretches of request ids: answers are routed by them.
+constexpr uint16_t kHintMachine = 1;
+constexpr uint16_t kAntiEntropyMachine = 2;
+constexpr uint16_t kMover = 3;
+constexpr uint16_t kPurger = 4;
+// Linearizable keys that a round is to agree on: in the queue, and at the same time.
+constexpr size_t kToAgreeMax = 4096, kAgreeAtOnce = 32;
+constexpr Duration kAgreeTime = 5s;
+}  // namespace
+
+RepairService::RepairService(Environment& environment, Transport& transport, const MemberInfo& self,
+                             const RepairSettings& settings)
+    : environment_(environment),
+      transport_(transport),
+      self_(self),
+      outbox_(transport),
+      watch_(environment, DaemonKind::repair, self, nullptr, transport, outbox_),
+      hints_(self.number, RepairRequestIds(kHintMachine), settings.hints),
+      anti_entropy_(self.number, RepairRequestIds(kAntiEntropyMachine), settings.anti_entropy,
+                    environment.entropy()),
+      mover_(self.number, RepairRequestIds(kMover), settings.moves),
+      purger_(self.number, RepairRequestIds(kPurger), settings.purges) {}
+
+/// Takes the messages of one frame.
+struct RepairService::Receiver {
+  RepairService& service;
+  PeerId from;
+  Instant now;
+
+  /// Hands an answer to a machine, and does what that asks for.
+  template <typename Act>
+  void act(Act&& hand_in) {
+    RepairActions actions;
+    hand_in(&actions);
+    service.perform(std::move(actions));
+  }
+
+  void on(msg::ViewTold&& told) {
+    if (service.watch_.on_view_told(told, now)) service.on_view(now);
+  }
+  void on(msg::HintsListed&& listed) {
+    act([&](RepairActions* actions) { service.hints_.on_hints(listed, now, actions); });
+  }
+  void on(msg::Merged&& merged) {
+    const bool is_hint = RepairRequestIds::machine_of(merged.id) == kHintMachine;
+    act([&](RepairActions* actions) {
+      if (is_hint) return service.hints_.on_merged(merged, now, actions);
+      service.anti_entropy_.on_merged(merged, now, actions);
+    });
+    service.watch_.want(merged.epoch);
+  }
+  void on(msg::TreeRootsTold&& told) {
+    act([&](RepairActions* actions) { service.anti_entropy_.on_roots(told, now, actions); });
+  }
+  void on(msg::TreeLeavesTold&& told) {
+    act([&](RepairActions* actions) { service.anti_entropy_.on_leaves(told, now, actions); });
+  }
+  void on(msg::LeafKeysTold&& told) {
+    const bool is_dead = RepairRequestIds::machine_of(told.id) == kPurger;
+    act([&](RepairActions* actions) {
+      if (is_dead) return service.purger_.on_keys(std::move(told), now, actions);
+      service.anti_entropy_.on_keys(std::move(told), now, actions);
+    });
+  }
+  void on(msg::Fetched&& fetched) {
+    act([&](RepairActions* actions) {
+      service.anti_entropy_.on_fetched(std::move(fetched), now, actions);
+    });
+  }
+  void on(msg::StreamPageTold&& page) {
+    act([&](RepairActions* actions) {
+      service.anti_entropy_.on_page(std::move(page), now, actions);
+    });
+  }
+  void on(msg::OwedTold&& told) {
+    act([&](RepairActions* actions) { service.anti_entropy_.on_owed(told, now, actions); });
+  }
+  void on(msg::MoveStatusTold&& told) {
+    act([&](RepairActions* actions) { service.mover_.on_status(told, now, actions); });
+  }
+  void on(msg::PurgeStatusTold&& told) {
+    act([&](RepairActions* actions) { service.purger_.on_status(told, now, actions); });
+  }
+  void on(msg::Done&& done) {
+    service.anti_entropy_.on_done(done, now);
+    act([&](RepairActions* actions) { service.purger_.on_done(done, now, actions); });
+  }
+  void on(msg::GetDone&& done) {
+    service.agreeing_.erase(done.id);
+    service.agree_more(now);
+  }
+  void on(msg::Proposed&& proposed) {
+    service.mover_.on_proposed(proposed, now);
+    service.purger_.on_proposed(proposed, now);
+  }
+  void on(msg::HelloDone&& told) { service.outbox_.note_capabilities(from, told.capabilities); }
+  void on(msg::Hello&& hello) {
+    service.outbox_.add(
+        from, service.watch_.identity().introduce(hello.id, 0, service.watch_.view().epoch()));
+  }
+  void on_malformed(const Malformed& request) const {
+    refuse_malformed(request, from, service.outbox_);
+  }
+  void on(msg::Ask&& ask) {
+    msg::Told told;
+    told.id = ask.id;
+    if (ask.verb == "status") {
+      told.report = service.status(now);
+    } else if (ask.verb == "proofs") {
+      told.report = service.proofs(now);
+    } else if (ask.verb == "repair") {
+      act([&](RepairActions* actions) { service.anti_entropy_.compare_now(now, actions); });
+      told.report = service.proofs(now);
+    } else {
+      told.answer = Answer::invalid;
+      told.detail = "kv-repair knows no verb " + ask.verb;
+    }
+    service.outbox_.add(from, told);
+  }
+};
+
+void RepairService::on_frame(PeerId from, Frame frame, Instant now) {
+  const Epoch epoch = dispatch(from, frame, now, watch_.identity(), watch_.cluster(),
+                               environment_.log, &counters_, Receiver{*this, from, now});
+  watch_.want(epoch);
+}
+
+void RepairService::on_view(Instant now) {
+  RepairActions actions;
+  hints_.on_view(watch_.view(), now, &actions);
+  anti_entropy_.on_view(watch_.view(), now, &actions);
+  mover_.on_view(watch_.view(), now, &actions);
+  purger_.on_view(watch_.view(), now, &actions);
+  perform(std::move(actions));
+}
+
+Instant RepairService::next_wake() const {
+  return std::min({watch_.next_wake(), hints_.next_wake(), anti_entropy_.next_wake(),
+                   mover_.next_wake(), purger_.next_wake()});
+}
+
+void RepairService::on_tick(Instant now) {
+  watch_.on_tick(now);
+  if (const Transfers* transfers = watch_.measure_nodes(now)) {
+    hints_.on_transfers(*transfers);
+    anti_entropy_.on_transfers(*transfers);
+    mover_.on_transfers(*transfers);
+    purger_.on_transfers(*transfers);
+  }
+  RepairActions actions;
+  hints_.on_tick(now, &actions);
+  anti_entropy_.on_tick(now, &actions);
+  mover_.on_tick(now, &actions);
+  purger_.on_tick(now, &actions);
+  perform(std::move(actions));
+}
+
+void RepairService::end_of_turn(Instant) {
+  outbox_.flush();
+}
+
+/// On one host bytes cost nothing, and to pack them would cost time.
+bool RepairService::is_beyond_host(MemberNumber member) const {
+  const MemberInfo* info = watch_.map() ? watch_.map()->member(member) : nullptr;
+  return info != nullptr && member != self_.number &&
+         !info->endpoint(DaemonKind::node).starts_with("ipc:");
+}
+
+void RepairService::perform(RepairActions actions) {
+  if (!watch_.identity().may_serve()) return;
+  for (const RepairActions::Send& send : actions.sends) {
+    const Addressee to = watch_.node(send.to);
+    // Said before each comparison, as the peer may have restarted with another version. Until it
+    // answers it gets no packed frame, which an earlier version would pass over.
+    if (is_beyond_host(send.to) && std::holds_alternative<msg::TreeRoots>(send.message)) {
+      outbox_.note_capabilities(to.peer, 0);
+      outbox_.add(to, msg::Hello{0, msg::kTakesPacked, "kv-repair " KV_VERSION});
+    }
+    std::visit([&](const auto& message) { outbox_.add(to, message); }, send.message);
+  }
+  for (msg::Propose& propose : actions.proposals) {
+    propose.capabilities = kOwnCapabilities;
+    outbox_.add(watch_.gossip(), propose);
+  }
+  for (msg::KeyName& key : actions.to_agree)
+    if (to_agree_.size() < kToAgreeMax) to_agree_.push_back(std::move(key));
+  agree_more(environment_.clock.now());
+}
+
+/// Few at a time: the coordinator has clients, too. What does not fit is found again.
+void RepairService::agree_more(Instant now) {
+  std::erase_if(agreeing_, [now](const auto& entry) { return entry.second <= now; });
+  while (!to_agree_.empty() && agreeing_.size() < kAgreeAtOnce) {
+    const msg::KeyName key = to_agree_.front();
+    to_agree_.pop_front();
+    const auto& keyspaces = watch_.map()->keyspaces;
+    const auto keyspace = std::find_if(keyspaces.begin(), keyspaces.end(),
+                                       [&key](const Keyspace& k) { return k.id == key.keyspace; });
+    if (keyspace == keyspaces.end()) continue;
+    if (coordinator_ == PeerId::none)
+      coordinator_ = transport_.connect(self_.endpoint(DaemonKind::coordinator));
+    msg::ClientGet get;
+    get.id = ++last_get_;
+    get.time_left = kAgreeTime;
+    get.keyspace = keyspace->name;
+    get.key = key.key;
+    get.r = static_cast<uint8_t>(msg::Quorum::all);
+    outbox_.add({coordinator_, self_.number}, get);
+    agreeing_[get.id] = now + kAgreeTime;
+  }
+}
+
+/// How long ago each shared partition was last found equal, and who is away that has one, too.
+Report RepairService::proofs(Instant now) const {
+  const auto proven = anti_entropy_.proven_equal();
+  std::map<PartitionKey, Report> away;
+  for (const auto& [peer, partitions] : anti_entropy_.shared())
+    for (const PartitionKey& partition : partitions) {
+      Report& members = away.try_emplace(partition, Report::array()).first->second;
+      if (!watch_.view().is_up(peer, DaemonKind::node)) members.append(peer);
+    }
+  Report all = Report::array();
+  for (auto& [partition, members] : away) {
+    Report one = Report::object();
+    one.set("placement", partition.placement).set("partition", partition.partition);
+    const auto at = proven.find(partition);
+    one.set("seconds_since_proven_equal",
+            at == proven.end() ? Report() : Report(seconds_of(now - at->second)));
+    all.append(one.set("away", std::move(members)));
+  }
+  return Report::object().set("member", self_.number).set("partitions", std::move(all));
+}
+
+Report RepairService::status(Instant now) const {
+  const auto& hints = hints_.counters();
+  const auto& trees = anti_entropy_.counters();
+  Report report = Report::object();
+  report.set("member", self_.number).set("epoch", watch_.view().epoch());
+  watch_.identity().report(now, &report);
+  report.set("hints_delivered", hints.delivered).set("hints_refused", hints.refused);
+  report.set("hints_timed_out", hints.timed_out).set("hints_struck", hints.struck);
+  report.set("comparisons", trees.comparisons).set("exchanges", trees.exchanges);
+  report.set("exchanges_failed", trees.failed).set("records_moved", trees.records_moved);
+  report.set("records_moved_between_dcs", trees.records_moved_between_dcs);
+  report.set("records_streamed", trees.records_streamed);
+  report.set("bytes_moved", trees.bytes_moved).set("debts_paid", trees.debts_paid);
+  report.set("leads_moves", mover_.leads()).set("map_changes", mover_.changes());
+  Report waits_for = Report::array();
+  for (const MemberNumber member : purger_.waits_for()) waits_for.append(member);
+  report.set("records_purged", purger_.purged()).set("purges_wait_for", std::move(waits_for));
+  // The oldest proof of equality over all partitions: absent while one has none yet.
+  const auto proven = anti_entropy_.proven_equal();
+  report.set("partitions_proven", proven.size());
+  report.set("partitions_to_prove", anti_entropy_.shared_partitions());
+  Duration oldest{};
+  for (const auto& [partition, at] : proven) oldest = std::max(oldest, now - at);
+  report.set("seconds_since_proven_equal", seconds_of(oldest));
+  return report;
+}
+
+}  // namespace kv

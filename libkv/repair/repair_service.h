@@ -1,0 +1,66 @@
+// kv-repair: hands hints back, keeps its member's partitions equal with their other copies, and
+// leads their moves and purges where it is the first that runs.
+//
+// Keeps no data; all it knows it asks of kv-nodes. Without sockets or threads: the event loop and
+// the simulator drive it alike.
+#pragma once
+
+#include <deque>
+#include <map>
+
+#include "libkv/base/environment.h"
+#include "libkv/repair/machines/anti_entropy.h"
+#include "libkv/repair/machines/hint_replay.h"
+#include "libkv/repair/machines/mover.h"
+#include "libkv/repair/machines/purger.h"
+#include "libkv/service/dispatch.h"
+#include "libkv/service/map_watch.h"
+#include "libkv/service/outbox.h"
+#include "libkv/transport/loop_handler.h"
+
+namespace kv {
+
+struct RepairSettings {
+  HintReplay::Settings hints;
+  AntiEntropy::Settings anti_entropy;
+  Mover::Settings moves;
+  Purger::Settings purges;
+};
+
+class RepairService final : public LoopHandler {
+ public:
+  RepairService(Environment& environment, Transport& transport, const MemberInfo& self,
+                const RepairSettings& settings);
+
+  void on_frame(PeerId from, Frame frame, Instant now) override;
+  Instant next_wake() const override;
+  void on_tick(Instant now) override;
+  void end_of_turn(Instant now) override;
+
+ private:
+  struct Receiver;
+
+  void perform(RepairActions actions);
+  bool is_beyond_host(MemberNumber member) const;
+  void agree_more(Instant now);
+  void on_view(Instant now);
+  Report status(Instant now) const;
+  Report proofs(Instant now) const;
+
+  Environment& environment_;
+  Transport& transport_;
+  const MemberInfo self_;
+  Outbox outbox_;
+  MapWatch watch_;
+  HintReplay hints_;
+  AntiEntropy anti_entropy_;
+  Mover mover_;
+  Purger purger_;
+  PeerId coordinator_ = PeerId::none;  ///< The own member's, once a key is to be agreed on.
+  std::deque<msg::KeyName> to_agree_;
+  std::map<msg::RequestId, Instant> agreeing_;  ///< Until when each get may take.
+  msg::RequestId last_get_ = 0;
+  DispatchCounters counters_;
+};
+
+}  // namespace kv

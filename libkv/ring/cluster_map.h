@@ -1,0 +1,151 @@
+// The cluster map: the hard state of the cluster, changed only by a compare-and-set on its epoch
+// that a majority of its voters agrees on (gossip/machines/map_register.h). Everybody plans by
+// it.
+//
+// The *ring* is, for each placement, a table of Q equal partitions; a row lists the partition's
+// slots in preference order, each an owner or, while it moves, an owner and its successor; then
+// its fallbacks, who hold hints for it; then members that are leaving it, who may still hold some.
+//
+// A published map is immutable and shared (`std::shared_ptr<const ClusterMap>`).
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "libkv/base/result.h"
+#include "libkv/model/ids.h"
+#include "libkv/model/keyspace.h"
+
+namespace kv {
+
+struct Labels {
+  std::string dc, rack, host;
+  /// Takes over those of `newer` that are not empty.
+  void update(const Labels& newer) {
+    if (!newer.dc.empty()) dc = newer.dc;
+    if (!newer.rack.empty()) rack = newer.rack;
+    if (!newer.host.empty()) host = newer.host;
+  }
+  friend bool operator==(const Labels&, const Labels&) = default;
+};
+/// Host names count within their data centre. Members without a host label share none.
+bool share_host(const Labels& a, const Labels& b);
+
+enum class DaemonKind : uint8_t { node = 0, gossip = 1, coordinator = 2, repair = 3 };
+constexpr int kDaemonKinds = 4;
+const char* to_string(DaemonKind kind);  ///< `kv-node`, …
+
+/// On disk and on the wire: never change.
+enum class MemberState : uint8_t {
+  active = 0,
+  standby = 1,  ///< It has no partitions, and is there to take some.
+  leaving = 2,  ///< Its partitions move to the others; then it is no member any more.
+  dead = 3,     ///< The same, and it is off for good: nobody waits for it.
+};
+const char* to_string(MemberState state);  ///< `active`, …
+
+struct MemberInfo {
+  MemberNumber number = 0;
+  Labels labels;
+  std::string endpoints[kDaemonKinds];  ///< By DaemonKind.
+  uint32_t weight = 1;
+  MemberState state = MemberState::active;
+  uint64_t store_id = 0;  ///< Of its kv-gossip's metadata; a voter with another one must not vote.
+
+  const std::string& endpoint(DaemonKind kind) const { return endpoints[static_cast<int>(kind)]; }
+  friend bool operator==(const MemberInfo&, const MemberInfo&) = default;
+};
+
+/// On disk and on the wire: never change.
+enum class SlotStage : uint8_t { stable = 0, write_both = 1, read_new = 2 };
+
+struct Slot {
+  MemberNumber owner = 0;
+  MemberNumber successor = 0;  ///< 0 unless the slot moves.
+  SlotStage stage = SlotStage::stable;
+  friend bool operator==(const Slot&, const Slot&) = default;
+};
+
+struct PartitionRow {
+  std::vector<Slot> slots;              ///< N, in preference order.
+  std::vector<MemberNumber> fallbacks;  ///< In the order in which they take over.
+  std::vector<MemberNumber> leaving;
+  Epoch changed = 0;  ///< The epoch at which this row last changed; purges are no change.
+  /// Records travel with the round of the map by which they were read. Slots refuse those below the
+  /// floor, and fallbacks refuse hints below the round (repair/machines/purger.h).
+  Round round = 0, floor = 0;
+  friend bool operator==(const PartitionRow&, const PartitionRow&) = default;
+};
+
+struct DataCentreCount {
+  std::string dc;
+  uint8_t copies = 0;
+  friend bool operator==(const DataCentreCount&, const DataCentreCount&) = default;
+};
+
+struct Placement {
+  PlacementId id = 0;
+  uint8_t n = 3;
+  std::vector<DataCentreCount> counts;  ///< Empty: as many data centres as the labels allow.
+  std::vector<PartitionRow> table;      ///< Q rows, by partition.
+  /// N was raised: a member has two slots of a row until a move hands one to a new member.
+  bool grows = false;
+  /// While N rises: the N that the admin has asked for (raise_copies.h). Else 0.
+  uint8_t target_n = 0;
+
+  uint8_t final_n() const { return target_n != 0 ? target_n : n; }
+  friend bool operator==(const Placement&, const Placement&) = default;
+};
+
+/// On disk and on the wire: never change. Each may what those before it may.
+enum class ClientRole : uint8_t { read = 0, write = 1, admin = 2 };
+const char* to_string(ClientRole role);  ///< `read`, …
+
+/// A client that may connect over tcp.
+struct ClientAccess {
+  static constexpr size_t kKeyBytes = 32;
+  std::string name;
+  std::string key;  ///< Public, of kKeyBytes.
+  ClientRole role = ClientRole::read;
+  std::vector<std::string> keyspaces;  ///< Empty: all.
+  friend bool operator==(const ClientAccess&, const ClientAccess&) = default;
+};
+
+struct ClusterMap {
+  ClusterId cluster;
+  Epoch epoch = 0;
+  uint8_t partition_bits = 8;        ///< Q = 2^partition_bits. Fixed for the cluster's life.
+  std::vector<MemberInfo> members;   ///< Sorted by number.
+  std::vector<MemberNumber> voters;  ///< 1…7, sorted.
+  std::vector<Placement> placements;
+  std::vector<Keyspace> keyspaces;
+  std::string reason;  ///< Why this epoch came to be; kept as history.
+  std::vector<ClientAccess> clients;
+  /// Keyspaces whose data is to be removed. None of them comes again: a new one has the number of
+  /// the epoch in which it was made.
+  std::vector<KeyspaceId> dropped;
+  /// No partition begins to move, and those that move are not filled: an admin wants it so.
+  bool moves_paused = false;
+
+  uint32_t partitions() const { return 1u << partition_bits; }
+  const MemberInfo* member(MemberNumber number) const;       ///< Null if there is none.
+  bool is_dead(MemberNumber number) const;                   ///< False if there is none.
+  const ClientAccess* client(const std::string& key) const;  ///< Null if there is none.
+  const Keyspace* keyspace(const std::string& name) const;   ///< Null if there is none.
+  const Keyspace* keyspace(KeyspaceId id) const;             ///< Null if there is none.
+  const Placement* placement(PlacementId id) const;          ///< Null if there is none.
+  std::vector<MemberInfo> active_members() const;
+  /// Null if the placement or the partition is unknown.
+  const PartitionRow* row(const PartitionKey& key) const;
+  friend bool operator==(const ClusterMap&, const ClusterMap&) = default;
+};
+using MapPointer = std::shared_ptr<const ClusterMap>;
+
+/// The rules that every map keeps: numbers unique and known; Q rows of N slots; never two slots of
+/// a row on one member (but while the placement grows) or one host; no fallback that is a slot;
+/// voters 1…7 and members; keyspaces' R and W within N. The error names the first breach.
+Status check(const ClusterMap& map);
+
+}  // namespace kv

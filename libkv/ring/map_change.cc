@@ -1,0 +1,431 @@
+#include "libkv/ring/map_change.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "libkv/base/contains.h"
+#include "libkv/base/limits.h"
+#include "libkv/base/planted.h"
+#include "libkv/model/ttl.h"
+#include "libkv/ring/placement_table.h"
+#include "libkv/ring/raise_copies.h"
+#include "libkv/ring/slot_members.h"
+
+namespace kv {
+
+namespace {
+
+tl::unexpected<Error> refusal(std::string what) {
+  return fail(ErrorKind::invalid, std::move(what));
+}
+
+/// Zero: values do not expire.
+Status check_ttl(Duration ttl) {
+  if (ttl < Duration::zero()) return refusal("a time to live cannot be negative");
+  if (ttl > kTtlMax)
+    return refusal("a time to live is at most " + std::to_string(kTtlMax / 24h) + " days");
+  return {};
+}
+
+ClusterMap successor_of(const ClusterMap& map, std::string reason) {
+  ClusterMap next = map;
+  next.epoch = map.epoch + 1;
+  next.reason = std::move(reason);
+  return next;
+}
+
+Status check_endpoints_are_free(const ClusterMap& map, const MemberInfo& info) {
+  for (const MemberInfo& member : map.members) {
+    if (member.number == info.number) continue;
+    for (const std::string& endpoint : info.endpoints) {
+      if (!endpoint.empty() && std::ranges::count(member.endpoints, endpoint) > 0)
+        return refusal("member " + std::to_string(info.number) + " has an endpoint of member " +
+                       std::to_string(member.number) + ": " + endpoint);
+    }
+  }
+  return {};
+}
+
+/// The placement of that N and those counts, made on first use.
+Result<PlacementId> placement_of(uint8_t n, const std::vector<DataCentreCount>& counts,
+                                 ClusterMap* map, std::vector<std::string>* warnings) {
+  PlacementId id = 1;
+  for (const Placement& placement : map->placements) {
+    if (placement.n == n && placement.counts == counts && placement.target_n == 0)
+      return placement.id;
+    id = std::max<PlacementId>(id, static_cast<PlacementId>(placement.id + 1));
+  }
+  Placement placement;
+  placement.id = id;
+  placement.n = n;
+  placement.counts = counts;
+  KV_ASSIGN(PlacementPlan plan, compute_table(placement, map->partition_bits, map->active_members(),
+                                              {}, limits::fallbacks_default));
+  placement.table = std::move(plan.table);
+  for (PartitionRow& row : placement.table) row.changed = map->epoch;
+  std::move(plan.warnings.begin(), plan.warnings.end(), std::back_inserter(*warnings));
+  map->placements.push_back(std::move(placement));
+  return id;
+}
+
+Status check_name(const ClusterMap& map, const std::string& name) {
+  if (!is_keyspace_name(name))
+    return refusal(
+        "a keyspace's name has 1 to 64 of A-Z a-z 0-9 _ . - and does not begin with . or -");
+  if (map.keyspace(name) != nullptr) return refusal("there is a keyspace " + name + " already");
+  if (map.keyspaces.size() >= limits::keyspaces_max)
+    return refusal("there are " + std::to_string(map.keyspaces.size()) +
+                   " keyspaces, which is the limit");
+  return {};
+}
+
+Result<MemberInfo*> find_member(ClusterMap* map, MemberNumber number) {
+  for (MemberInfo& member : map->members)
+    if (member.number == number) return &member;
+  return refusal("there is no member " + std::to_string(number));
+}
+
+PartitionRow& row_of(ClusterMap* map, const PartitionKey& key) {
+  const auto placement =
+      std::find_if(map->placements.begin(), map->placements.end(),
+                   [&key](const Placement& each) { return each.id == key.placement; });
+  return placement->table[key.partition];
+}
+
+uint64_t majority_of_copies(uint64_t n) {
+  return n / 2 + 1;
+}
+
+Status check_raise(uint64_t n, const Placement& placement) {
+  if (n < placement.n)
+    return refusal("N is " + std::to_string(placement.n) + ", and can only rise");
+  if (n > limits::copies_max)
+    return refusal("N must be between 1 and " + std::to_string(limits::copies_max));
+  if (!placement.counts.empty())
+    return refusal(
+        "its copies are counted by data centre; make another keyspace, and copy: kv-dump");
+  return {};
+}
+
+struct Replicas {
+  uint8_t number = 0;
+  std::optional<Quorum> quorum = {};
+};
+
+Result<Replicas> replicas(char letter, uint64_t asked, uint64_t n) {
+  const auto majority = static_cast<uint8_t>(majority_of_copies(n));
+  const auto quorum = asked <= UINT8_MAX ? static_cast<Quorum>(asked) : Quorum::keyspace;
+  if (quorum == Quorum::majority) return Replicas{majority};
+  if (quorum == Quorum::all) return Replicas{static_cast<uint8_t>(n)};
+  if (quorum == Quorum::local || quorum == Quorum::each) return Replicas{majority, quorum};
+  if (asked < 1 || asked > n)
+    return refusal(std::string(1, letter) + "=" + std::to_string(asked) +
+                   " must be between 1 and N=" + std::to_string(n));
+  return Replicas{static_cast<uint8_t>(asked)};
+}
+
+Status set_replicas(const std::optional<uint64_t>& r, const std::optional<uint64_t>& w, uint64_t n,
+                    Keyspace* keyspace) {
+  if (r) {
+    KV_ASSIGN(const Replicas reads, replicas('R', *r, n));
+    keyspace->r = reads.number;
+    keyspace->r_quorum = reads.quorum;
+  }
+  if (w) {
+    KV_ASSIGN(const Replicas writes, replicas('W', *w, n));
+    keyspace->w = writes.number;
+    keyspace->w_quorum = writes.quorum;
+  }
+  return {};
+}
+
+/// Sets the target R and W for another N. A majority stays one, and R + W stays above N.
+void follow_copies(uint64_t before, uint64_t n, Keyspace* keyspace) {
+  const auto follow = [&](uint64_t replicas) {
+    return replicas == majority_of_copies(before) ? majority_of_copies(n) : std::min(replicas, n);
+  };
+  const bool overlapped = uint64_t{keyspace->final_r()} + keyspace->final_w() > before;
+  const uint64_t r = follow(keyspace->final_r());
+  uint64_t w = follow(keyspace->final_w());
+  if (overlapped) w = std::max(w, n + 1 - r);
+  keyspace->target_r = static_cast<uint8_t>(r);
+  keyspace->target_w = static_cast<uint8_t>(w);
+}
+
+/// Changes R and W while N rises, or together with N. They count in full after the last step.
+Status set_target_replicas(const KeyspaceChange& change, const Placement& placement, uint64_t n,
+                           Keyspace* keyspace) {
+  Keyspace wanted = *keyspace;
+  KV_TRY(set_replicas(change.r, change.w, n, &wanted));
+  keyspace->r_quorum = wanted.r_quorum;
+  keyspace->w_quorum = wanted.w_quorum;
+  if (change.r) keyspace->target_r = wanted.r;
+  if (change.w) keyspace->target_w = wanted.w;
+  if (n != placement.final_n()) return {};
+  // The present quorums may have been widened for a step, and must not shrink.
+  keyspace->r = std::max(keyspace->r, std::min(wanted.r, placement.n));
+  keyspace->w = std::max(keyspace->w, std::min(wanted.w, placement.n));
+  return {};
+}
+
+void renew_rows_of(MemberNumber member, ClusterMap* map) {
+  for (Placement& placement : map->placements)
+    for (PartitionRow& row : placement.table)
+      if (contains(holders_of(row.slots), member) || contains(row.fallbacks, member))
+        row.changed = map->epoch;
+}
+
+std::string name_of(MemberNumber member) {
+  return "member " + std::to_string(member);
+}
+
+/// An id that no keyspace has, and no dropped one had: each change has an epoch of its own.
+KeyspaceId new_keyspace_id(const ClusterMap& map) {
+  KeyspaceId id = std::max<KeyspaceId>(1, static_cast<KeyspaceId>(map.epoch));
+  for (const Keyspace& other : map.keyspaces) id = std::max(id, other.id + 1);
+  return id;
+}
+
+/// A placement outlives its keyspaces, and must not keep members from going. Where too few stay for
+/// an unused one, it keeps a single slot of each row.
+void narrow_unused_placements(ClusterMap* map) {
+  for (Placement& placement : map->placements) {
+    if (is_used(*map, placement)) continue;
+    placement.target_n = 0;
+    if (compute_table(placement, map->partition_bits, map->active_members(), placement.table,
+                      limits::fallbacks_default))
+      continue;
+    placement.n = 1;
+    placement.counts.clear();
+    placement.grows = false;
+    for (PartitionRow& row : placement.table) {
+      row.slots.resize(1);
+      row.changed = map->epoch;
+    }
+  }
+}
+
+void drop_data(KeyspaceId id, ClusterMap* map) {
+  map->dropped.push_back(id);
+  if (map->dropped.size() > limits::dropped_keyspaces_max) map->dropped.erase(map->dropped.begin());
+}
+
+}  // namespace
+
+Status add_keyspace(const WantedKeyspace& wanted, ClusterMap* map,
+                    std::vector<std::string>* warnings) {
+  KV_TRY(check_name(*map, wanted.name));
+  const auto active = std::count_if(map->members.begin(), map->members.end(),
+                                    [](const auto& m) { return m.state == MemberState::active; });
+  uint64_t counted = 0;
+  for (const DataCentreCount& count : wanted.counts) counted += count.copies;
+  if (!wanted.counts.empty() && wanted.n.value_or(counted) != counted)
+    return refusal("the data centres' copies are " + std::to_string(counted) +
+                   ", not N=" + std::to_string(*wanted.n));
+  const uint64_t usual = std::min<uint64_t>(3, static_cast<uint64_t>(active));
+  const uint64_t n = wanted.n.value_or(wanted.counts.empty() ? usual : counted);
+  if (n < 1 || n > limits::copies_max)
+    return refusal("N must be between 1 and " + std::to_string(limits::copies_max));
+  if (wanted.kind == KeyspaceKind::cp &&
+      (wanted.r || wanted.w || wanted.strict || wanted.last_write_wins))
+    return refusal(
+        "a linearizable keyspace has no R, W, strict or last-write-wins: a majority "
+        "always agrees");
+  KV_TRY(check_ttl(wanted.ttl));
+  Keyspace keyspace;
+  KV_TRY(set_replicas(wanted.r.value_or(majority_of_copies(n)),
+                      wanted.w.value_or(majority_of_copies(n)), n, &keyspace));
+  keyspace.id = new_keyspace_id(*map);
+  keyspace.name = wanted.name;
+  keyspace.kind = wanted.kind;
+  KV_ASSIGN(keyspace.placement,
+            placement_of(static_cast<uint8_t>(n), wanted.counts, map, warnings));
+  keyspace.strict = wanted.strict;
+  keyspace.last_write_wins = wanted.last_write_wins;
+  keyspace.ttl = wanted.ttl;
+  keyspace.created = map->epoch;
+  map->keyspaces.push_back(std::move(keyspace));
+  return {};
+}
+
+Result<ClusterMap> with_keyspace(const ClusterMap& map, const WantedKeyspace& wanted) {
+  ClusterMap next = successor_of(map, "keyspace " + wanted.name + " created");
+  std::vector<std::string> warnings;
+  KV_TRY(add_keyspace(wanted, &next, &warnings));
+  KV_TRY(check(next));
+  return next;
+}
+
+Result<ClusterMap> with_changed_keyspace(const ClusterMap& map, const std::string& name,
+                                         const KeyspaceChange& change) {
+  ClusterMap next = successor_of(map, "keyspace " + name + " changed");
+  const auto keyspace = std::find_if(next.keyspaces.begin(), next.keyspaces.end(),
+                                     [&name](const Keyspace& each) { return each.name == name; });
+  if (keyspace == next.keyspaces.end()) return refusal("there is no keyspace " + name);
+  if (keyspace->kind == KeyspaceKind::cp && (change.r || change.w || change.strict))
+    return refusal("keyspace " + name + " is linearizable: a majority always agrees");
+  const Placement& placement = *map.placement(keyspace->placement);
+  const uint64_t before = placement.final_n();
+  const uint64_t n = change.n.value_or(before);
+  if (n != before) {
+    KV_TRY(check_raise(n, placement));
+    for (Keyspace& sharing : next.keyspaces)
+      if (sharing.placement == placement.id) follow_copies(before, n, &sharing);
+  }
+  if (n == before && placement.target_n == 0) {
+    KV_TRY(set_replicas(change.r, change.w, n, &*keyspace));
+  } else {
+    KV_TRY(set_target_replicas(change, placement, n, &*keyspace));
+  }
+  if (n != before) KV_TRY(begin_raise(placement.id, static_cast<uint8_t>(n), &next));
+  if (change.ttl) KV_TRY(check_ttl(*change.ttl));
+  keyspace->strict = change.strict.value_or(keyspace->strict);
+  keyspace->ttl = change.ttl.value_or(keyspace->ttl);
+  KV_TRY(check(next));
+  return next;
+}
+
+Result<ClusterMap> without_keyspace(const ClusterMap& map, const std::string& name) {
+  const Keyspace* keyspace = map.keyspace(name);
+  if (keyspace == nullptr) return refusal("there is no keyspace " + name);
+  ClusterMap next = successor_of(map, "keyspace " + name + " dropped");
+  // A later one of that name is not theirs. And without any, a client might use all.
+  for (ClientAccess& client : next.clients) {
+    if (std::erase(client.keyspaces, name) > 0 && client.keyspaces.empty())
+      return refusal("client " + client.name + " may use keyspace " + name +
+                     " alone: first kv-access remove " + client.name);
+  }
+  drop_data(keyspace->id, &next);
+  std::erase_if(next.keyspaces, [&name](const Keyspace& each) { return each.name == name; });
+  narrow_unused_placements(&next);
+  return next;
+}
+
+Result<ClusterMap> with_emptied_keyspace(const ClusterMap& map, const std::string& name) {
+  ClusterMap next = successor_of(map, "keyspace " + name + " emptied");
+  const auto keyspace = std::find_if(next.keyspaces.begin(), next.keyspaces.end(),
+                                     [&name](const Keyspace& each) { return each.name == name; });
+  if (keyspace == next.keyspaces.end()) return refusal("there is no keyspace " + name);
+  drop_data(keyspace->id, &next);
+  keyspace->id = new_keyspace_id(next);
+  keyspace->created = next.epoch;
+  KV_TRY(check(next));
+  return next;
+}
+
+Result<ClusterMap> with_member(const ClusterMap& map, const MemberInfo& newcomer) {
+  const std::string name = name_of(newcomer.number);
+  if (newcomer.number == 0 || map.member(newcomer.number) != nullptr)
+    return refusal("there is a " + name + " already");
+  KV_TRY(check_endpoints_are_free(map, newcomer));
+  ClusterMap next = successor_of(map, name + " joins");
+  const auto after = std::find_if(next.members.begin(), next.members.end(),
+                                  [&](const auto& m) { return m.number > newcomer.number; });
+  next.members.insert(after, newcomer);
+  KV_TRY(check(next));
+  return next;
+}
+
+Result<ClusterMap> with_state(const ClusterMap& map, MemberNumber member, MemberState state) {
+  const char* what = state == MemberState::leaving   ? " leaves"
+                     : state == MemberState::dead    ? " is dead"
+                     : state == MemberState::standby ? " stands by"
+                                                     : " takes its share";
+  ClusterMap next = successor_of(map, name_of(member) + what);
+  KV_ASSIGN(MemberInfo * info, find_member(&next, member));
+  // Its copies have missed purges: deleted values would return with it.
+  if (info->state == MemberState::dead && !KV_PLANTED(revive_the_dead))
+    return refusal(name_of(member) + " was declared dead");
+  info->state = state;
+  if (state == MemberState::dead && !KV_PLANTED(count_the_dead)) renew_rows_of(member, &next);
+  narrow_unused_placements(&next);
+  return next;
+}
+
+Result<ClusterMap> with_weight(const ClusterMap& map, MemberNumber member, uint32_t weight) {
+  ClusterMap next =
+      successor_of(map, name_of(member) + " has the weight " + std::to_string(weight));
+  KV_ASSIGN(MemberInfo * info, find_member(&next, member));
+  info->weight = weight;
+  narrow_unused_placements(&next);
+  return next;
+}
+
+Result<ClusterMap> with_labels(const ClusterMap& map, MemberNumber member, const Labels& labels) {
+  ClusterMap next = successor_of(map, name_of(member) + " has other labels");
+  KV_ASSIGN(MemberInfo * info, find_member(&next, member));
+  info->labels.update(labels);
+  narrow_unused_placements(&next);
+  KV_TRY(check(next));
+  return next;
+}
+
+Result<ClusterMap> with_endpoints(const ClusterMap& map, const MemberInfo& moved) {
+  ClusterMap next = successor_of(map, name_of(moved.number) + " has other endpoints");
+  KV_ASSIGN(MemberInfo * info, find_member(&next, moved.number));
+  KV_TRY(check_endpoints_are_free(map, moved));
+  std::copy(std::begin(moved.endpoints), std::end(moved.endpoints), std::begin(info->endpoints));
+  KV_TRY(check(next));
+  return next;
+}
+
+ClusterMap with_moves_paused(const ClusterMap& map, bool paused) {
+  ClusterMap next = successor_of(map, paused ? "moves pause" : "moves go on");
+  next.moves_paused = paused;
+  return next;
+}
+
+Result<ClusterMap> with_client(const ClusterMap& map, const ClientAccess& client) {
+  ClusterMap next = successor_of(map, "client " + client.name + " may " + to_string(client.role));
+  for (const std::string& keyspace : client.keyspaces)
+    if (map.keyspace(keyspace) == nullptr) return refusal("there is no keyspace " + keyspace);
+  for (const ClientAccess& other : map.clients)
+    if (other.name == client.name) return refusal("there is a client " + client.name + " already");
+  if (client.role == ClientRole::admin && !client.keyspaces.empty())
+    return refusal("an admin cannot be limited to keyspaces: he could lift that himself");
+  next.clients.push_back(client);
+  KV_TRY(check(next));
+  return next;
+}
+
+Result<ClusterMap> without_client(const ClusterMap& map, const std::string& name) {
+  ClusterMap next = successor_of(map, "client " + name + " may no longer connect");
+  const size_t removed = std::erase_if(
+      next.clients, [&name](const ClientAccess& client) { return client.name == name; });
+  if (removed == 0) return refusal("there is no client " + name);
+  return next;
+}
+
+bool is_used(const ClusterMap& map, const Placement& placement) {
+  return std::ranges::count(map.keyspaces, placement.id, &Keyspace::placement) > 0;
+}
+
+ClusterMap without_unused_placements(ClusterMap map) {
+  std::erase_if(map.placements, [&map](const Placement& each) { return !is_used(map, each); });
+  return map;
+}
+
+ClusterMap with_purges(const ClusterMap& map, const PurgeStep& step) {
+  ClusterMap next =
+      successor_of(map, "purges: " + std::to_string(step.begun.size()) + " partitions begun, " +
+                            std::to_string(step.closed.size()) + " closed");
+  for (const PartitionKey& key : step.begun) ++row_of(&next, key).round;
+  for (const PartitionKey& key : step.closed) row_of(&next, key).floor = row_of(&next, key).round;
+  return next;
+}
+
+ClusterMap with_rows_renewed(const ClusterMap& map, const std::set<PartitionKey>& partitions) {
+  ClusterMap next = successor_of(
+      map, "copies take part again: " + std::to_string(partitions.size()) + " partitions");
+  for (const PartitionKey& key : partitions) row_of(&next, key).changed = next.epoch;
+  return next;
+}
+
+ClusterMap with_store(const ClusterMap& map, MemberNumber member, uint64_t store_id) {
+  ClusterMap next = successor_of(map, name_of(member) + " has a new store");
+  for (MemberInfo& info : next.members)
+    if (info.number == member) info.store_id = store_id;
+  return next;
+}
+
+}  // namespace kv

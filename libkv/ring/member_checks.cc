@@ -1,0 +1,91 @@
+#include "libkv/ring/member_checks.h"
+
+#include <algorithm>
+
+#include "libkv/base/planted.h"
+#include "libkv/ring/map_change.h"
+#include "libkv/ring/slot_members.h"
+
+namespace kv {
+
+std::set<PartitionKey> last_copies_at(const ClusterMap& map, MemberNumber member) {
+  std::set<PartitionKey> partitions;
+  for (const Placement& placement : map.placements) {
+    if (!is_used(map, placement)) continue;
+    for (PartitionId id = 0; id < placement.table.size(); ++id) {
+      bool is_here = false, is_elsewhere = false;
+      for (const Slot& slot : placement.table[id].slots) {
+        // A successor has a whole copy from the moment that it is read.
+        for (const MemberNumber holder : {slot.owner, reader_of(slot)}) {
+          is_here = is_here || holder == member;
+          is_elsewhere = is_elsewhere || (holder != member && !map.is_dead(holder));
+        }
+      }
+      if (is_here && !is_elsewhere) partitions.insert({placement.id, id});
+    }
+  }
+  return partitions;
+}
+
+std::string keyspaces_in(const ClusterMap& map, const std::set<PartitionKey>& partitions) {
+  std::string names;
+  for (const Keyspace& keyspace : map.keyspaces) {
+    const auto first = partitions.lower_bound({keyspace.placement, 0});
+    if (first != partitions.end() && first->placement == keyspace.placement)
+      names += (names.empty() ? "" : ", ") + keyspace.name;
+  }
+  return names;
+}
+
+Status check_last_copies(const ClusterMap& map, MemberNumber member,
+                         const std::set<PartitionKey>& given_up) {
+  const std::string number = std::to_string(member);
+  std::set<PartitionKey> last = last_copies_at(map, member);
+  std::erase_if(last, [&given_up](const PartitionKey& key) { return given_up.contains(key); });
+  if (!last.empty())
+    return fail(ErrorKind::invalid, "nobody but member " + number + " has some of the keys in " +
+                                        keyspaces_in(map, last) +
+                                        ": start it again, or give them up with --last-copies; "
+                                        "while it runs, kv-member remove " +
+                                        number + " moves them");
+  return {};
+}
+
+std::set<PartitionKey> puts_at_risk(const ClusterMap& map, MemberNumber member) {
+  std::set<PartitionKey> partitions;
+  for (const Keyspace& keyspace : map.keyspaces) {
+    const Placement& placement = *map.placement(keyspace.placement);
+    for (PartitionId id = 0; id < placement.table.size() && keyspace.w > 1; ++id) {
+      const std::vector<Slot>& slots = placement.table[id].slots;
+      const auto gone = std::ranges::count_if(slots, [&](const Slot& slot) {
+        return reader_of(slot) == member || map.is_dead(reader_of(slot));
+      });
+      if (gone >= keyspace.w && std::ranges::count(slots, member, reader_of) > 0)
+        partitions.insert({placement.id, id});
+    }
+  }
+  return partitions;
+}
+
+Status check_as_planned(const ClusterMap& map, MemberNumber member, const DeadPlan& plan) {
+  if (KV_PLANTED(check_before_the_question)) return {};
+  KV_TRY(check_last_copies(map, member, plan.given_up));
+  std::set<PartitionKey> more = puts_at_risk(map, member);
+  std::erase_if(more, [&plan](const PartitionKey& key) { return plan.at_risk.contains(key); });
+  if (!more.empty())
+    return fail(ErrorKind::invalid,
+                "another member is dead, too, and puts in " + keyspaces_in(map, more) +
+                    " may be at these alone: run the command again to see the new plan");
+  return check_voters_remain(map, member);
+}
+
+Status check_voters_remain(const ClusterMap& map, MemberNumber member) {
+  // Such a change could be agreed only by the member's return, and would then give it up.
+  const auto left = std::ranges::count_if(
+      map.voters, [&](MemberNumber voter) { return voter != member && !map.is_dead(voter); });
+  if (2 * static_cast<size_t>(left) > map.voters.size()) return {};
+  return fail(ErrorKind::invalid, "without member " + std::to_string(member) +
+                                      " no majority of the voters is left: start it again");
+}
+
+}  // namespace kv

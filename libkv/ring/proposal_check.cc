@@ -1,0 +1,136 @@
+#include "libkv/ring/proposal_check.h"
+
+#include <algorithm>
+
+#include "libkv/ring/raise_copies.h"
+
+namespace kv {
+
+namespace {
+
+bool has_quorum_by_dc(const Keyspace& keyspace) {
+  return keyspace.r_quorum || keyspace.w_quorum;
+}
+
+/// True for the two changes that version 0.1.0 makes: a new keyspace, and a member's new store.
+bool may_be_of_first_release(const ClusterMap& held, const ClusterMap& proposed) {
+  const auto has_new_store = [&held](const MemberInfo& member) {
+    const MemberInfo* before = held.member(member.number);
+    return before != nullptr && before->store_id != member.store_id;
+  };
+  return proposed.keyspaces.size() > held.keyspaces.size() ||
+         std::ranges::any_of(proposed.members, has_new_store);
+}
+
+/// Restores the fields that came with version 0.2.0. Neither change of 0.1.0 alters any of them.
+void restore_second_release(const ClusterMap& held, ClusterMap* proposed) {
+  proposed->clients = held.clients;
+  proposed->dropped = held.dropped;
+  proposed->moves_paused = held.moves_paused;
+  for (Keyspace& keyspace : proposed->keyspaces) {
+    const Keyspace* before = held.keyspace(keyspace.id);
+    if (before == nullptr) continue;
+    keyspace.r_quorum = before->r_quorum;
+    keyspace.w_quorum = before->w_quorum;
+  }
+  for (Placement& placement : proposed->placements) {
+    const Placement* before = held.placement(placement.id);
+    if (before == nullptr || before->table.size() != placement.table.size()) continue;
+    placement.grows = before->grows;
+    for (size_t i = 0; i < placement.table.size(); ++i) {
+      placement.table[i].round = before->table[i].round;
+      placement.table[i].floor = before->table[i].floor;
+    }
+  }
+}
+
+/// Restores the targets of a raise of N. An R or W that the proposal changes becomes the target.
+void restore_targets(const ClusterMap& held, const Placement& before, Placement* placement,
+                     ClusterMap* proposed) {
+  placement->target_n = before.target_n;
+  for (Keyspace& keyspace : proposed->keyspaces) {
+    const Keyspace* known = held.keyspace(keyspace.name);
+    if (keyspace.placement != before.id || known == nullptr) continue;
+    keyspace.target_r = keyspace.r == known->r ? known->target_r : keyspace.r;
+    keyspace.target_w = keyspace.w == known->w ? known->target_w : keyspace.w;
+  }
+}
+
+/// Replaces a raise in one step with the beginning of one in several.
+Status raise_in_steps(const ClusterMap& held, const Placement& before, Placement* placement,
+                      ClusterMap* proposed) {
+  const uint8_t n = placement->n;
+  *placement = before;
+  for (Keyspace& keyspace : proposed->keyspaces) {
+    const Keyspace* known = held.keyspace(keyspace.name);
+    if (keyspace.placement != before.id || known == nullptr) continue;
+    keyspace.target_r = std::exchange(keyspace.r, known->r);
+    keyspace.target_w = std::exchange(keyspace.w, known->w);
+  }
+  return begin_raise(before.id, n, proposed);
+}
+
+/// True if members join, or their shares change, in another way than by a replacement.
+bool changes_shares(const ClusterMap& held, const ClusterMap& next) {
+  bool joins = false, leaves = false;
+  for (const MemberInfo& member : next.members) {
+    const MemberInfo* before = held.member(member.number);
+    joins = joins || before == nullptr;
+    if (before == nullptr) continue;
+    const bool goes = member.state == MemberState::leaving || member.state == MemberState::dead;
+    leaves = leaves || (goes && before->state != member.state);
+    const bool stands_by = member.state == MemberState::standby && before->state != member.state;
+    if (stands_by || before->weight != member.weight || before->labels != member.labels)
+      return true;
+  }
+  return joins && !leaves;
+}
+
+}  // namespace
+
+Result<ClusterMap> with_skipped_fields(const ClusterMap& held, ClusterMap proposed) {
+  if (may_be_of_first_release(held, proposed)) restore_second_release(held, &proposed);
+  for (Placement& placement : proposed.placements) {
+    const Placement* before = held.placement(placement.id);
+    if (before == nullptr) continue;
+    if (placement.n > before->n) {
+      KV_TRY(raise_in_steps(held, *before, &placement, &proposed));
+    } else if (placement.n == before->n && before->target_n != 0) {
+      restore_targets(held, *before, &placement, &proposed);
+    }
+  }
+  KV_TRY(check(proposed));
+  return proposed;
+}
+
+std::vector<Requirement> requirements_of(const ClusterMap& held, const ClusterMap& next) {
+  std::vector<Requirement> found;
+  for (const Placement& placement : next.placements) {
+    const Placement* before = held.placement(placement.id);
+    if (before != nullptr && placement.final_n() > before->final_n())
+      found.push_back({kRaisesInSteps, "raising N"});
+  }
+  for (const Keyspace& keyspace : next.keyspaces) {
+    const Keyspace* before = held.keyspace(keyspace.id);
+    if (keyspace.kind == KeyspaceKind::cp && before == nullptr)
+      found.push_back({kKnowsMapChanges, "a cp keyspace"});
+    if (has_quorum_by_dc(keyspace) && (before == nullptr || !has_quorum_by_dc(*before)))
+      found.push_back({kKnowsMapChanges, "a quorum by data centre"});
+  }
+  if (next.dropped != held.dropped)
+    found.push_back({kKnowsMapChanges, "dropping or emptying a keyspace"});
+  if (next.clients.size() > held.clients.size())
+    found.push_back({kKnowsMapChanges, "a client key"});
+  if (next.moves_paused && !held.moves_paused) found.push_back({kKnowsMapChanges, "pausing moves"});
+  if (changes_shares(held, next)) found.push_back({kKnowsMapChanges, "a change of members"});
+  return found;
+}
+
+Capabilities capabilities_in_use(const ClusterMap& map) {
+  const bool rises = std::ranges::any_of(
+      map.placements, [](const Placement& placement) { return placement.target_n != 0; });
+  // Every new member takes part in moves.
+  return kKnowsMapChanges | (rises ? kRaisesInSteps : 0);
+}
+
+}  // namespace kv

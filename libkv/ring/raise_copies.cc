@@ -1,0 +1,93 @@
+#include "libkv/ring/raise_copies.h"
+
+#include <algorithm>
+
+#include "libkv/base/limits.h"
+#include "libkv/base/planted.h"
+#include "libkv/ring/placement_table.h"
+
+namespace kv {
+
+namespace {
+
+Status check_hosts_suffice(Placement placement, uint8_t n, const ClusterMap& map) {
+  placement.n = n;
+  KV_TRY(compute_table(placement, map.partition_bits, map.active_members(), placement.table,
+                       limits::fallbacks_default));
+  return {};
+}
+
+/// Sets R and W for the step from `n` slots to n + 1.
+///
+/// A write of the present map is missing from n - W slots at most. A read of the next map must
+/// therefore reach n - W + 1 members, which takes one slot more. The same holds with reads and
+/// writes exchanged, and for the target R and W, which follow the last step. A write
+/// that needed several disks needs as many as before.
+void widen_quorums(int n, Keyspace* keyspace) {
+  const int r = keyspace->r, w = keyspace->w;
+  const int target_r = keyspace->final_r(), target_w = keyspace->final_w();
+  const auto bounded = [n](int slots) { return static_cast<uint8_t>(std::min(slots, n + 1)); };
+  const bool overlaps =
+      r + w > n && !KV_PLANTED(raise_without_wider_quorums) && !KV_PLANTED(raise_at_once);
+  keyspace->r = bounded(overlaps ? std::max({r, n + 2 - w, n + 2 - target_w}) : target_r);
+  keyspace->w = bounded(overlaps ? std::max({w, n + 2 - r, n + 2 - target_r}) : target_w);
+  if (w > 1 && target_w > 1 && !KV_PLANTED(raise_at_once))
+    keyspace->w = std::max(keyspace->w, bounded(std::min(w, target_w) + 1));
+  keyspace->target_r = static_cast<uint8_t>(target_r);
+  keyspace->target_w = static_cast<uint8_t>(target_w);
+}
+
+void end_raise(Placement* placement, ClusterMap* map) {
+  placement->target_n = 0;
+  for (Keyspace& keyspace : map->keyspaces) {
+    if (keyspace.placement != placement->id) continue;
+    keyspace.r = keyspace.final_r();
+    keyspace.w = keyspace.final_w();
+    keyspace.target_r = keyspace.target_w = 0;
+  }
+}
+
+}  // namespace
+
+Status begin_raise(PlacementId id, uint8_t n, ClusterMap* map) {
+  Placement& placement = *std::ranges::find(map->placements, id, &Placement::id);
+  KV_TRY(check_hosts_suffice(placement, n, *map));
+  placement.target_n = n;
+  while (KV_PLANTED(raise_at_once) && placement.n < n && take_raise_step(&placement, map)) {
+  }
+  return {};
+}
+
+bool is_ready_for_step(const ClusterMap& map, const Placement& placement) {
+  const auto is_at_rest = [&map](const PartitionRow& row) {
+    return std::ranges::all_of(row.slots, [&map](const Slot& slot) {
+      return slot.successor == 0 && !map.is_dead(slot.owner);
+    });
+  };
+  return placement.target_n != 0 && !placement.grows &&
+         std::ranges::all_of(placement.table, is_at_rest);
+}
+
+bool take_raise_step(Placement* placement, ClusterMap* map) {
+  if (placement->n == placement->target_n) {
+    end_raise(placement, map);
+    return true;
+  }
+  const auto n = static_cast<uint8_t>(placement->n + 1);
+  if (!check_hosts_suffice(*placement, n, *map)) return false;
+  for (Keyspace& keyspace : map->keyspaces)
+    if (keyspace.placement == placement->id) widen_quorums(placement->n, &keyspace);
+  for (PartitionRow& row : placement->table) {
+    row.slots.push_back({row.slots.front().owner, 0, SlotStage::stable});
+    row.changed = map->epoch;
+  }
+  placement->n = n;
+  placement->grows = true;
+  return true;
+}
+
+bool has_two_slots(const PartitionRow& row, MemberNumber member) {
+  return std::ranges::count(row.slots, member, &Slot::owner) > 1;
+}
+
+}  // namespace kv

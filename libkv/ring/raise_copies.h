@@ -1,0 +1,35 @@
+// Raises a placement's N, one copy at a time, so that every read quorum keeps meeting every quorum
+// that has acknowledged a write.
+//
+//   A B C  ──step──▶  A B C A  ──move──▶  A B C D  ──step──▶  A B C D A  ──move──▶  A B C D E
+//
+// A step gives one member of each row a second slot. An ordinary move then hands that slot to a
+// new member, which fills its copy from all other slots. So the number of slots that lack a write
+// never grows. While a member has two slots, a quorum may consist of one member fewer than it has
+// slots; each step raises R and W by enough to make up for that. When the last move has ended,
+// R and W take the values that the admin asked for.
+//
+// All state is in the map (Placement::target_n, Keyspace::target_r and target_w), so any kv-repair
+// can take the next step. Pure.
+#pragma once
+
+#include "libkv/ring/cluster_map.h"
+
+namespace kv {
+
+/// Sets the placement's target N. take_steps() takes the steps, each when all owners answer. `map`
+/// is the next map. Its keyspaces of that placement must have their target R and W.
+/// Errors: invalid (there are too few hosts).
+Status begin_raise(PlacementId id, uint8_t n, ClusterMap* map);
+
+/// True if the placement has a target, and the moves of the last step have ended.
+bool is_ready_for_step(const ClusterMap& map, const Placement& placement);
+
+/// Adds one slot to each row, or ends the raise if N has reached its target. Returns false, and
+/// changes nothing, if there are too few hosts. REQUIRES: is_ready_for_step().
+bool take_raise_step(Placement* placement, ClusterMap* map);
+
+/// True if the member owns two slots of the row.
+bool has_two_slots(const PartitionRow& row, MemberNumber member);
+
+}  // namespace kv

@@ -1,0 +1,439 @@
+#include "libkv/ring/ring_moves.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "libkv/base/contains.h"
+#include "libkv/base/limits.h"
+#include "libkv/base/planted.h"
+#include "libkv/ring/placement_table.h"
+#include "libkv/ring/raise_copies.h"
+#include "libkv/ring/slot_members.h"
+#include "libkv/ring/voters.h"
+
+namespace kv {
+
+namespace {
+
+using Members = std::vector<MemberNumber>;
+
+/// A member that has two slots of a row.
+bool has_slots_to_give(const PartitionRow& row) {
+  std::set<MemberNumber> owners;
+  return std::any_of(row.slots.begin(), row.slots.end(),
+                     [&owners](const Slot& slot) { return !owners.insert(slot.owner).second; });
+}
+
+bool moves(const PartitionRow& row) {
+  return std::any_of(row.slots.begin(), row.slots.end(),
+                     [](const Slot& slot) { return slot.successor != 0; });
+}
+
+/// The slot moves, and its owner, who is still read, is to have it again.
+bool is_in_vain(const Slot& slot, const Members& wanted) {
+  return slot.stage == SlotStage::write_both && contains(wanted, slot.owner) &&
+         !contains(wanted, slot.successor);
+}
+
+/// The map that is being made.
+class NextRing {
+ public:
+  explicit NextRing(const ClusterMap& map) : map_(map), next_(map) { ++next_.epoch; }
+
+ protected:
+  MemberState state(MemberNumber member) const { return map_.member(member)->state; }
+  bool is_active(MemberNumber member) const { return state(member) == MemberState::active; }
+
+  void count(const std::string& what) { ++counts_[what]; }
+
+  /// Members that the row ceases to list are leaving it, unless they are dead.
+  void change(PartitionRow* row, std::vector<Slot> slots, Members fallbacks) const {
+    Members before = holders_of(row->slots);
+    before.insert(before.end(), row->fallbacks.begin(), row->fallbacks.end());
+    before.insert(before.end(), row->leaving.begin(), row->leaving.end());
+    row->slots = std::move(slots);
+    row->fallbacks = std::move(fallbacks);
+    row->changed = next_.epoch;
+    const Members holders = holders_of(row->slots);
+    row->leaving.clear();
+    for (const MemberNumber member : before) {
+      const bool stays = contains(holders, member) || contains(row->fallbacks, member);
+      if (!stays && !map_.is_dead(member) && !contains(row->leaving, member) &&
+          !KV_PLANTED(forget_who_leaves))
+        row->leaving.push_back(member);
+    }
+  }
+
+  RingStep finish(size_t waiting) {
+    RingStep step;
+    step.waiting = waiting;
+    if (counts_.empty()) return step;
+    for (Placement& placement : next_.placements)
+      placement.grows = placement.grows && std::any_of(placement.table.begin(),
+                                                       placement.table.end(), has_slots_to_give);
+    next_.reason = "moves:";
+    for (const auto& [what, times] : counts_)
+      next_.reason +=
+          (next_.reason.back() == ':' ? " " : ", ") + std::to_string(times) + " " + what;
+    step.next = std::move(next_);
+    return step;
+  }
+
+  const ClusterMap& map_;
+  ClusterMap next_;
+
+ private:
+  std::map<std::string, size_t> counts_;
+};
+
+class Steps final : private NextRing {
+ public:
+  Steps(const ClusterMap& map, const MoveWords& words) : NextRing(map), words_(words) {}
+
+  RingStep take() {
+    for (Placement& placement : next_.placements) {
+      for (PartitionId id = 0; id < placement.table.size(); ++id) {
+        const PartitionKey key{placement.id, id};
+        PartitionRow* row = &placement.table[id];
+        if (!row->leaving.empty()) let_go(key, row);
+        if (moves(*row)) step(key, row);
+      }
+      raise(&placement);
+    }
+    follow_with_voters();
+    let_members_go();
+    return finish(waiting_);
+  }
+
+ private:
+  /// It holds the present map durably.
+  bool holds_map(MemberNumber member) const { return words_.count(member) != 0; }
+
+  /// A step waits for every owner: one with two slots must not be away.
+  void raise(Placement* placement) {
+    if (!is_ready_for_step(map_, *map_.placement(placement->id)) || map_.moves_paused) return;
+    const bool is_last = placement->n == placement->target_n;
+    for (const PartitionRow& row : placement->table)
+      for (const Slot& slot : row.slots)
+        if (!is_last && !holds_map(slot.owner)) return;
+    if (take_raise_step(placement, &next_)) count(is_last ? "raises ended" : "raises of N by one");
+  }
+
+  void let_go(const PartitionKey& key, PartitionRow* row) {
+    std::erase_if(row->leaving, [&](MemberNumber member) {
+      const auto word = words_.find(member);
+      const bool gone =
+          map_.is_dead(member) || (word != words_.end() && word->second.hints.count(key) == 0);
+      if (gone) count("stand-ins gone");
+      if (!gone) ++waiting_;
+      return gone;
+    });
+  }
+
+  void step(const PartitionKey& key, PartitionRow* row) {
+    std::vector<Slot> slots = row->slots;
+    Members fallbacks = row->fallbacks;
+    Members free;
+    for (Slot& slot : slots) {
+      if (slot.successor == 0) continue;
+      const Slot before = slot;
+      slot = next_of(key, *row, slot);
+      if (slot == before) ++waiting_;
+      if (slot.owner == before.successor && is_active(before.owner)) free.push_back(before.owner);
+    }
+    // The one that hands its slot on knows the partition: it stands in.
+    for (const MemberNumber member : free)
+      if (fallbacks.size() < limits::fallbacks_default && !contains(holders_of(slots), member))
+        fallbacks.push_back(member);
+    if (slots != row->slots) change(row, std::move(slots), std::move(fallbacks));
+  }
+
+  Slot next_of(const PartitionKey& key, const PartitionRow& row, const Slot& slot) {
+    const bool undone =
+        map_.is_dead(slot.successor) || (!is_active(slot.successor) && !map_.is_dead(slot.owner));
+    const bool reads_new = slot.stage == SlotStage::read_new;
+    if (undone && reads_new && !KV_PLANTED(undo_at_once)) {
+      count("slots read at their owner again");
+      return {slot.owner, slot.successor, SlotStage::write_both};
+    }
+    if (undone) {
+      if (!may_cease(row, slot, slot.successor)) return slot;
+      count("moves undone");
+      return {slot.owner, 0, SlotStage::stable};
+    }
+    if (reads_new) {
+      if (!may_cease(row, slot, slot.owner)) return slot;
+      count("slots moved");
+      return {slot.successor, 0, SlotStage::stable};
+    }
+    if (!is_level(key, slot)) return slot;
+    count("slots read at their successor");
+    if (KV_PLANTED(skip_read_new)) return {slot.successor, 0, SlotStage::stable};
+    return {slot.owner, slot.successor, SlotStage::read_new};
+  }
+
+  bool is_level(const PartitionKey& key, const Slot& slot) const {
+    const auto word = words_.find(slot.successor);
+    if (word == words_.end()) return false;
+    return word->second.filling.count(key) == 0 || KV_PLANTED(read_before_level);
+  }
+
+  /// Whether a member need not be written any more: it knows that it is not read. In place of a
+  /// dead one's word stands that of every other slot.
+  bool may_cease(const PartitionRow& row, const Slot& slot, MemberNumber member) const {
+    if (KV_PLANTED(cease_unsealed)) return true;
+    if (!map_.is_dead(member)) return holds_map(member);
+    return std::all_of(row.slots.begin(), row.slots.end(), [&](const Slot& other) {
+      if (other == slot) return true;
+      const bool owner = map_.is_dead(other.owner) || holds_map(other.owner);
+      const bool successor =
+          other.successor == 0 || map_.is_dead(other.successor) || holds_map(other.successor);
+      return owner && successor;
+    });
+  }
+
+  void follow_with_voters() {
+    std::set<MemberNumber> ready;
+    for (const auto& [member, word] : words_) ready.insert(member);
+    next_.voters = next_voters(map_, ready);
+    if (next_.voters != map_.voters) count("change of voters");
+  }
+
+  void let_members_go() {
+    const auto goes = [](const MemberInfo& member) {
+      return member.state == MemberState::leaving || member.state == MemberState::dead;
+    };
+    std::erase_if(next_.members, [&](const MemberInfo& member) {
+      const bool votes = contains(next_.voters, member.number);
+      if (!goes(member) || votes || is_listed(next_, member.number)) return false;
+      count("members gone");
+      return true;
+    });
+  }
+
+  const MoveWords& words_;
+  size_t waiting_ = 0;
+};
+
+/// TowardsPlan makes the changes that lead to the table of the present members.
+class TowardsPlan final : private NextRing {
+ public:
+  TowardsPlan(const ClusterMap& map, const std::set<MemberNumber>& ready)
+      : NextRing(map), ready_(ready) {}
+
+  RingStep begin() {
+    if (map_.moves_paused) return {};
+    for (Placement& placement : next_.placements) {
+      const auto plan = compute_table(placement, map_.partition_bits, owners_of(placement),
+                                      placement.table, limits::fallbacks_default);
+      // Too few are left to take over: it stays as it is until there are more.
+      if (!plan) continue;
+      for (PartitionId id = 0; id < placement.table.size(); ++id)
+        if (!moves(placement.table[id])) lead(&placement.table[id], plan->table[id]);
+    }
+    return finish(0);
+  }
+
+  RingStep turn_back() {
+    for (Placement& placement : next_.placements) {
+      if (!std::any_of(placement.table.begin(), placement.table.end(), moves)) continue;
+      const auto plan = compute_table(placement, map_.partition_bits, owners_of(placement),
+                                      placement.table, limits::fallbacks_default);
+      if (!plan) continue;
+      for (PartitionId id = 0; id < placement.table.size(); ++id)
+        turn_back(&placement.table[id], holders_of(plan->table[id].slots));
+    }
+    return finish(0);
+  }
+
+ private:
+  /// A successor that is not ready may be read by the map that it holds: its move stays.
+  void turn_back(PartitionRow* row, const Members& wanted) {
+    std::vector<Slot> slots = row->slots;
+    for (Slot& slot : slots) {
+      if (!is_in_vain(slot, wanted) || ready_.count(slot.successor) == 0) continue;
+      slot = {slot.owner, 0, SlotStage::stable};
+      count("moves undone");
+    }
+    if (slots != row->slots) change(row, std::move(slots), row->fallbacks);
+  }
+
+  /// Active members; new ones once they hold the map.
+  std::vector<MemberInfo> owners_of(const Placement& placement) const {
+    std::set<MemberNumber> present;
+    for (const PartitionRow& row : placement.table)
+      for (const MemberNumber holder : holders_of(row.slots)) present.insert(holder);
+    std::vector<MemberInfo> owners;
+    for (const MemberInfo& member : map_.members) {
+      const bool is_known = ready_.count(member.number) != 0 || present.count(member.number) != 0;
+      if (member.state == MemberState::active && is_known) owners.push_back(member);
+    }
+    return owners;
+  }
+
+  void lead(PartitionRow* row, const PartitionRow& wanted) {
+    const Members present = holders_of(row->slots);
+    const auto leavers = pair(present, holders_of(wanted.slots));
+    const auto first = std::find_if(leavers.begin(), leavers.end(), [&](const auto& each) {
+      return ready_.count(each.first) != 0;
+    });
+    if (!leavers.empty() && first == leavers.end()) return;
+    std::vector<Slot> slots;
+    for (const Slot& slot : wanted.slots) {
+      const auto leaver = leavers.find(slot.owner);
+      if (leaver == leavers.end()) {
+        slots.push_back(slot);
+      } else if (leaver == first) {
+        slots.push_back({leaver->second, slot.owner, SlotStage::write_both});
+      } else {
+        slots.push_back({leaver->second, 0, SlotStage::stable});
+      }
+    }
+    Members fallbacks = fallbacks_of(*row, wanted, holders_of(slots));
+    if (slots == row->slots && fallbacks == row->fallbacks) return;
+    count(leavers.empty() ? "rows put in order" : "moves begun");
+    change(row, std::move(slots), std::move(fallbacks));
+  }
+
+  /// Maps each newcomer to the member whose slot it takes; one that has two gives one. Newcomer and
+  /// leaver of one host are paired, because two slots may not stand on one host meanwhile.
+  std::map<MemberNumber, MemberNumber> pair(const Members& present, const Members& wanted) const {
+    Members come, go, stay;
+    for (const MemberNumber member : wanted)
+      if (!contains(present, member)) come.push_back(member);
+    for (const MemberNumber member : present) {
+      const bool stays = contains(wanted, member) && !contains(stay, member);
+      (stays ? stay : go).push_back(member);
+    }
+    std::map<MemberNumber, MemberNumber> leavers;
+    for (const bool of_one_host : {true, false}) {
+      for (const MemberNumber newcomer : come) {
+        if (leavers.count(newcomer) != 0) continue;
+        const auto leaver = std::find_if(go.begin(), go.end(), [&](MemberNumber member) {
+          return !of_one_host ||
+                 share_host(map_.member(member)->labels, map_.member(newcomer)->labels);
+        });
+        if (leaver == go.end()) continue;
+        leavers[newcomer] = *leaver;
+        go.erase(leaver);
+      }
+    }
+    return leavers;
+  }
+
+  /// Keeps the present fallbacks while they serve: each change of a row makes requests plan anew.
+  Members fallbacks_of(const PartitionRow& row, const PartitionRow& wanted,
+                       const Members& holders) const {
+    Members better;
+    for (const MemberNumber member : wanted.fallbacks)
+      if (!contains(holders, member)) better.push_back(member);
+    const bool serve = std::all_of(
+        row.fallbacks.begin(), row.fallbacks.end(),
+        [&](MemberNumber member) { return is_active(member) && !contains(holders, member); });
+    return serve && row.fallbacks.size() >= better.size() ? row.fallbacks : better;
+  }
+
+  const std::set<MemberNumber>& ready_;
+};
+
+}  // namespace
+
+RingStep take_steps(const ClusterMap& map, const MoveWords& words) {
+  return Steps(map, words).take();
+}
+
+RingStep begin_moves(const ClusterMap& map, const std::set<MemberNumber>& ready) {
+  return TowardsPlan(map, ready).begin();
+}
+
+RingStep turn_back_moves(const ClusterMap& map, const std::set<MemberNumber>& ready) {
+  return TowardsPlan(map, ready).turn_back();
+}
+
+namespace {
+
+/// Slots whose owner the row is not to have go to those who come; some that move go back.
+void name_successors(const PartitionRow& wanted, PartitionRow* row) {
+  const Members next = holders_of(wanted.slots);
+  for (Slot& slot : row->slots)
+    if (is_in_vain(slot, next)) slot = {slot.owner, 0, SlotStage::stable};
+  const Members present = holders_of(row->slots);
+  Members comers;
+  for (const MemberNumber member : next)
+    if (!contains(present, member)) comers.push_back(member);
+  for (Slot& slot : row->slots) {
+    if (slot.successor != 0 || contains(next, slot.owner) || comers.empty()) continue;
+    slot.successor = comers.back();
+    comers.pop_back();
+  }
+}
+
+}  // namespace
+
+Result<MovePlan> plan_moves(const ClusterMap& map) {
+  const std::vector<MemberInfo> owners = map.active_members();
+  MovePlan plan;
+  for (const MemberInfo& member : map.members) plan.slots[member.number] = 0;
+  for (const Placement& placement : map.placements) {
+    Placement raised = placement;
+    raised.n = placement.final_n();
+    KV_ASSIGN(const PlacementPlan table, compute_table(raised, map.partition_bits, owners,
+                                                       placement.table, limits::fallbacks_default));
+    plan.slots_moved += table.slots_moved;
+    plan.warnings.insert(plan.warnings.end(), table.warnings.begin(), table.warnings.end());
+    Placement planned = placement;
+    for (PartitionId id = 0; id < table.table.size(); ++id) {
+      for (const Slot& slot : table.table[id].slots) ++plan.slots[slot.owner];
+      name_successors(table.table[id], &planned.table[id]);
+    }
+    plan.placements.push_back(std::move(planned));
+  }
+  return plan;
+}
+
+MovesLeft moves_left(const ClusterMap& map) {
+  MovesLeft left;
+  for (const Placement& placement : map.placements) {
+    for (const PartitionRow& row : placement.table) {
+      for (const Slot& slot : row.slots) left.slots += slot.successor != 0 ? 1 : 0;
+      left.leaving += row.leaving.size();
+    }
+  }
+  return left;
+}
+
+std::map<MemberNumber, size_t> copies_begun(const ClusterMap& map) {
+  std::map<MemberNumber, size_t> copies;
+  for (const Placement& placement : map.placements)
+    for (const PartitionRow& row : placement.table)
+      for (const Slot& slot : row.slots)
+        if (slot.stage == SlotStage::write_both) ++copies[slot.successor];
+  return copies;
+}
+
+bool is_listed(const ClusterMap& map, MemberNumber member) {
+  for (const Placement& placement : map.placements)
+    for (const PartitionRow& row : placement.table)
+      if (contains(holders_of(row.slots), member) || contains(row.fallbacks, member) ||
+          contains(row.leaving, member))
+        return true;
+  return false;
+}
+
+bool is_at_rest(const ClusterMap& map) {
+  std::set<MemberNumber> all;
+  for (const MemberInfo& member : map.members) {
+    if (member.state == MemberState::leaving || member.state == MemberState::dead) return false;
+    all.insert(member.number);
+  }
+  for (const Placement& placement : map.placements)
+    if (placement.target_n != 0) return false;
+  const MovesLeft left = moves_left(map);
+  if (left.slots + left.leaving != 0) return false;
+  if (!map.moves_paused) return !begin_moves(map, all).next;
+  ClusterMap resumed = map;
+  resumed.moves_paused = false;
+  return !begin_moves(resumed, all).next;
+}
+
+}  // namespace kv

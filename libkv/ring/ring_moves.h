@@ -1,0 +1,83 @@
+// How partitions move from member to member. One map change takes every step that is due, in any
+// number of rows; all state is the map, and whoever goes on after a crash needs nothing else.
+//
+//   stable ───────▶ write_both ───────▶ read_new ───────▶ stable
+//   the owner       both are written,   both are written, the successor is the owner; the old one
+//                   the owner is read   the successor     is a stand-in, or leaving until it has
+//                                       is read           handed on the hints that it holds
+//
+//   read_new    once the successor is level with the owner (a dead one: with all other slots)
+//   stable      once the old owner holds a map by which nobody reads it: until then it is written
+//
+// A move is undone by the same steps backwards, where its successor leaves or is dead, or where the
+// present members' table gives the slot back to its owner. A row begins one move at a time, so that
+// the other slots can take what this one cannot.
+//
+// Pure. The members' answers come from kv-nodes (repair/machines/mover.h).
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "libkv/base/result.h"
+#include "libkv/ring/cluster_map.h"
+
+namespace kv {
+
+/// The answer of a member that holds the present map durably.
+struct MoveWord {
+  std::set<PartitionKey> filling;  ///< It is a successor there, and not level yet.
+  std::set<PartitionKey> hints;    ///< It leaves these, and still has hints.
+  /// Its copies with linearizable keys that had lost something: not level yet, and those that wait
+  /// for a change of their row to take part in rounds again.
+  std::set<PartitionKey> silent, returning;
+};
+/// Members that did not answer are missing.
+using MoveWords = std::map<MemberNumber, MoveWord>;
+
+struct RingStep {
+  std::optional<ClusterMap> next;  ///< None: no step is due.
+  size_t waiting = 0;  ///< Slots and leaving members that somebody's word is missing for.
+};
+
+/// Takes the steps that are due of moves that have begun; lets members go that have nothing left,
+/// voters follow the members, and N rise by the next step (raise_copies.h).
+RingStep take_steps(const ClusterMap& map, const MoveWords& words);
+
+/// Begins what leads to the table that the present members are to have (placement_table.h). Nobody
+/// who is not in `ready` is given anything new.
+RingStep begin_moves(const ClusterMap& map, const std::set<MemberNumber>& ready);
+
+/// Ends moves that would only be followed by moves back, as members have changed since they began.
+/// Those that are read at their successor already come to their end.
+RingStep turn_back_moves(const ClusterMap& map, const std::set<MemberNumber>& ready);
+
+/// The moves that lead to the table of the present members.
+struct MovePlan {
+  size_t slots_moved = 0;
+  std::map<MemberNumber, size_t> slots;  ///< That each will have.
+  std::vector<Placement> placements;     ///< As they are, with who is to take over each slot.
+  std::vector<std::string> warnings;
+};
+/// Errors: invalid (the members that stay are too few).
+Result<MovePlan> plan_moves(const ClusterMap& map);
+
+/// Moves that have begun and are not over.
+struct MovesLeft {
+  size_t slots = 0;    ///< Copies that move.
+  size_t leaving = 0;  ///< Members that still have to hand on hints, in each row.
+};
+MovesLeft moves_left(const ClusterMap& map);
+/// Counts by member the copies that it began to fill and that are not read yet.
+std::map<MemberNumber, size_t> copies_begun(const ClusterMap& map);
+
+/// True if any partition lists the member: it may hold data or hints.
+bool is_listed(const ClusterMap& map, MemberNumber member);
+
+/// Nothing moves, leaves, or is about to: every member has what it is to have.
+bool is_at_rest(const ClusterMap& map);
+
+}  // namespace kv

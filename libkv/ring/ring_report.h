@@ -1,0 +1,18 @@
+// The partitions of a cluster map as a report, which kv-ring shows: owners, successors, stand-ins,
+// and members that leave. Pure.
+#pragma once
+
+#include <vector>
+
+#include "libkv/model/report.h"
+#include "libkv/ring/cluster_map.h"
+
+namespace kv {
+
+Report report_of_members(const std::vector<MemberNumber>& members);
+
+/// [{placement, n, rows: [{partition, slots: [{owner, successor}], fallbacks, leaving, changed}]}];
+/// a slot that does not move has no successor.
+Report report_of_placements(const std::vector<Placement>& placements);
+
+}  // namespace kv

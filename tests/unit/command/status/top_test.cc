@@ -1,0 +1,48 @@
+#include <gtest/gtest.h>
+
+#include "libkv/command/report_path.h"
+#include "libkv/command/status/top_command.h"
+#include "tests/unit/command/status/survey_sample.h"
+
+namespace kv {
+namespace {
+
+constexpr Instant kNow{std::chrono::seconds(100)};
+
+ClusterSurvey survey_with_gets(uint64_t gets) {
+  ClusterSurvey survey = sample_survey();
+  (*survey.members[0].status)["coordinator"].set("gets", gets).set("get_us_p99", 2500);
+  return survey;
+}
+const Report& rate_in(const Report& members) {
+  return *members.elements()[0].find("gets_per_second");
+}
+
+TEST(Top, ARateIsOfTheTimeBetweenTwoLooks) {
+  TopTable table;
+  EXPECT_TRUE(rate_in(table.look(survey_with_gets(1000), kNow)).is_null());
+  const Report second = table.look(survey_with_gets(1500), kNow + 5s);
+  EXPECT_DOUBLE_EQ(*rate_in(second).as_real(), 100);
+  EXPECT_EQ(number_at(second.elements()[0], {"get_us_p99"}), 2500u);
+  EXPECT_NE(top_text(second).find("2.5ms"), std::string::npos) << top_text(second);
+}
+
+TEST(Top, ARestartHasNoRate) {
+  TopTable table;
+  table.look(survey_with_gets(1000), kNow);
+  EXPECT_TRUE(rate_in(table.look(survey_with_gets(10), kNow + 1s)).is_null());
+  EXPECT_DOUBLE_EQ(*rate_in(table.look(survey_with_gets(12), kNow + 2s)).as_real(), 2);
+}
+
+TEST(Top, AMemberThatDoesNotAnswerHasARowWithoutFigures) {
+  ClusterSurvey survey = survey_with_gets(1);
+  survey.members[1].status.reset();
+  TopTable table;
+  const Report members = table.look(survey, kNow);
+  ASSERT_EQ(members.elements().size(), 3u);
+  EXPECT_EQ(members.elements()[1].find("answers")->as_boolean(), false);
+  EXPECT_TRUE(members.elements()[1].find("keys")->is_null());
+}
+
+}  // namespace
+}  // namespace kv

@@ -1,0 +1,353 @@
+// What the coordinator itself decides: what it takes up at all. Its machines have their own tests.
+#include "libkv/coordinator/coordinator_service.h"
+
+#include <map>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "tests/kit/kept_frames.h"
+#include "tests/kit/small_ring.h"
+#include "tests/sim/sim_environment.h"
+
+namespace kv {
+namespace {
+
+constexpr PeerId kClient{100};
+constexpr PeerId kNode{101};
+
+class CoordinatorServiceTest : public ::testing::Test {
+ protected:
+  void start(const CoordinatorSettings& settings) {
+    for (MemberInfo& member : ring.map.members) {
+      for (const DaemonKind daemon : {DaemonKind::node, DaemonKind::gossip}) {
+        member.endpoints[static_cast<int>(daemon)] =
+            "sim://" + std::string(to_string(daemon)) + std::to_string(member.number);
+      }
+    }
+    ring.map.cluster = {1, 2};
+    ring.map.voters = {1};
+    ring.publish();
+    MemberInfo own = ring.map.members[0];
+    own.number = self;
+    service = std::make_unique<CoordinatorService>(process.environment(), transport, own, settings);
+    msg::ViewTold told;
+    told.epoch = ring.map.epoch;
+    told.map = ring.view.map;
+    told.liveness_version = 1;
+    for (const MemberInfo& member : ring.map.members) {
+      told.members.push_back({member.number, Liveness::alive, 0x0f});
+    }
+    give(kNode, told);
+    service->on_tick(scheduler.now());
+    EXPECT_EQ(hellos, ring.map.members.size()) << "each kv-node is asked for its clock";
+    for (const MemberInfo& member : ring.map.members) {
+      if (nodes_tell_time) give(kNode, msg::HelloDone{1, 0, "", member.number, 41, {7, 1s}});
+    }
+  }
+  template <typename M>
+  void give(PeerId from, const M& message) {
+    service->on_frame(from, testing::frame_of(message), scheduler.now());
+    end_turn();
+  }
+  void tick_after(Duration time) {
+    service->on_tick(scheduler.now() + time);
+    end_turn();
+  }
+  void end_turn() {
+    service->end_of_turn(scheduler.now());
+    for (auto& [to, frame] : std::exchange(transport.frames, {})) {
+      ASSERT_TRUE(FrameParser(frame).for_each(*this));
+    }
+  }
+  void put(msg::RequestId id, size_t value_bytes, Duration until = {}, uint64_t clock = 0) {
+    msg::ClientPut put;
+    put.until = until;
+    put.clock = clock;
+    put.id = id;
+    put.time_left = 5s;
+    put.keyspace = "t";
+    put.key = SharedBytes("k");
+    put.put = {1, id};
+    put.value = SharedBytes(std::string(value_bytes, 'v'));
+    give(kClient, put);
+  }
+  /// Every mint so far is refused for good, and with it its put.
+  void refuse_all() {
+    for (const msg::RequestId id : std::exchange(mints, {})) {
+      msg::MintMade made;
+      made.id = id;
+      made.answer = Answer::too_many_siblings;
+      give(kNode, made);
+    }
+  }
+
+ public:
+  void on(msg::Mint&& mint) { mints.push_back(mint.id); }
+  void on(msg::Merge&& merge) { merges.push_back(merge.id); }
+  void on(msg::Hello&&) { ++hellos; }
+  void on(msg::FindPut&&) { ++searches; }
+  void on(msg::Read&& read) { reads.push_back(read.id); }
+  void on(msg::PutDone&& done) { puts[done.id] = done; }
+  void on(msg::GetDone&& done) { gets[done.id] = done; }
+  void on(msg::Ask&& ask) { asked.push_back(ask.id); }
+  void on(msg::Told&& told) { answers.push_back(std::move(told)); }
+
+ protected:
+  testing::SmallRing ring{1, 1, 1, 1};
+  SimScheduler scheduler;
+  SimDisk disk;
+  NullLog log;
+  SimEnvironment process{scheduler, disk, log};
+  testing::KeptFrames transport;
+  std::unique_ptr<CoordinatorService> service;
+  MemberNumber self = 1;
+  bool nodes_tell_time = true;
+  size_t hellos = 0, searches = 0;
+  std::vector<msg::RequestId> mints, merges, reads, asked;
+  std::vector<msg::Told> answers;
+  std::map<msg::RequestId, msg::PutDone> puts;
+  std::map<msg::RequestId, msg::GetDone> gets;
+};
+
+TEST_F(CoordinatorServiceTest, WhatIsInFlightIsBoundedInBytes) {
+  CoordinatorSettings settings;
+  settings.operations_bytes_max = 10'000;
+  start(settings);
+  put(1, 6000);
+  ASSERT_EQ(mints.size(), 1u);
+  put(2, 6000);
+  ASSERT_EQ(puts.count(2), 1u);
+  EXPECT_EQ(puts[2].answer, Answer::busy);
+  EXPECT_EQ(puts[2].detail, "6001 bytes are in flight");
+  // A small one fits, and room comes back with the end of an operation.
+  put(3, 100);
+  EXPECT_EQ(mints.size(), 2u);
+  refuse_all();
+  EXPECT_EQ(puts[1].answer, Answer::too_many_siblings);
+  put(4, 9000);
+  EXPECT_EQ(mints.size(), 1u);
+  EXPECT_EQ(puts.count(4), 0u);
+}
+
+TEST_F(CoordinatorServiceTest, BeforeItStopsItAnswersWhatItHasTaken) {
+  start({});
+  put(1, 10);
+  service->take_no_more();
+  EXPECT_TRUE(service->owes_answers());
+  put(2, 10);
+  EXPECT_EQ(puts[2].answer, Answer::busy);
+  EXPECT_EQ(puts[2].detail, "this coordinator is stopping");
+  refuse_all();
+  EXPECT_EQ(puts[1].answer, Answer::too_many_siblings);
+  EXPECT_FALSE(service->owes_answers());
+}
+
+TEST_F(CoordinatorServiceTest, ALateCopyOfAPutThatIsAnsweredHoldsUpNoStop) {
+  ring = testing::SmallRing(3, 3, 2, 2);
+  start({});
+  put(1, 1);
+  ASSERT_EQ(mints.size(), 1u);
+  msg::MintMade made;
+  made.id = mints[0];
+  Sibling sibling;
+  sibling.dot = {Actor(1, 7), 1};
+  sibling.put = {1, 1};
+  sibling.value = SharedBytes("v");
+  made.record.context.see(sibling.dot);
+  made.record.siblings.push_back(sibling);
+  give(kNode, made);
+  give(kNode, msg::MintDurable{mints[0]});
+  ASSERT_EQ(merges.size(), 2u);
+  EXPECT_TRUE(service->owes_answers());
+  msg::Merged merged;
+  merged.id = merges[0];
+  give(kNode, merged);
+  EXPECT_EQ(puts[1].answer, Answer::ok);
+  EXPECT_FALSE(service->owes_answers());
+}
+
+TEST_F(CoordinatorServiceTest, AGroupsPutsGoOnAloneWhenTheirMintsAreLate) {
+  ring = testing::SmallRing(3, 3, 2, 2);
+  start({});
+  put(1, 1);
+  put(2, 1);
+  EXPECT_LE(service->next_wake(), scheduler.now() + 100ms);
+  tick_after(99ms);
+  EXPECT_EQ(searches, 0u);
+  tick_after(100ms);
+  EXPECT_EQ(searches, 6u) << "each asks all three";
+}
+
+TEST_F(CoordinatorServiceTest, AStopAnswersTheRequestsOfGroups) {
+  start({});
+  put(1, 1);
+  msg::ClientGet get;
+  get.id = 2;
+  get.time_left = 5s;
+  get.keyspace = "t";
+  get.key = SharedBytes("k");
+  give(kClient, get);
+  service->abandon_all();
+  end_turn();
+  EXPECT_EQ(puts.at(1).answer, Answer::unknown);
+  EXPECT_EQ(gets.at(2).answer, Answer::unavailable);
+  EXPECT_FALSE(service->owes_answers());
+}
+
+/// What it would be sent might wait for it for long, and leave the put in doubt.
+TEST_F(CoordinatorServiceTest, ANodeToWhichThereIsNoConnectionIsNotAsked) {
+  start({});
+  transport.all_away = true;
+  put(1, 10);
+  EXPECT_TRUE(mints.empty());
+  ASSERT_EQ(puts.count(1), 1u);
+  EXPECT_EQ(puts[1].answer, Answer::unavailable);
+  transport.all_away = false;
+  put(2, 10);
+  EXPECT_EQ(mints.size(), 1u);
+}
+
+TEST_F(CoordinatorServiceTest, WhatAnEarlierTryMadeIsAskedForThoughThereIsNoConnection) {
+  start({});
+  transport.all_away = true;
+  msg::ClientPut again;
+  again.id = 1;
+  again.time_left = 5s;
+  again.keyspace = "t";
+  again.key = SharedBytes("k");
+  again.put = {1, 1};
+  again.try_number = 1;
+  again.in_doubt = true;
+  again.earlier_left = 1s;
+  give(kClient, again);
+  EXPECT_EQ(searches, 1u);
+}
+
+// Its record may have siblings of the keyspace that was emptied.
+TEST_F(CoordinatorServiceTest, APutFromBeforeAKeyspaceWasEmptiedIsNotPlannedAnew) {
+  start({});
+  for (const bool is_emptied : {false, true}) {
+    put(1, 10);
+    ASSERT_EQ(mints.size(), 1u);
+    ring.map.epoch += 1;
+    if (is_emptied) {
+      ring.map.keyspaces[0].id += 1;
+      ring.map.keyspaces[0].created = ring.map.epoch;
+    }
+    msg::MintMade late;
+    late.id = std::exchange(mints, {})[0];
+    late.answer = Answer::stale_epoch;
+    late.epoch = ring.map.epoch;
+    give(kNode, late);
+    msg::ViewTold told;
+    told.epoch = ring.map.epoch;
+    told.map = ring.publish().map;
+    told.liveness_version = 1;
+    give(kNode, told);
+    EXPECT_EQ(mints.size(), is_emptied ? 0u : 1u);
+    refuse_all();
+    EXPECT_EQ(std::exchange(puts, {})[1].answer,
+              is_emptied ? Answer::unavailable : Answer::too_many_siblings);
+  }
+}
+
+// It would take all others for dead, and answer with what stand-ins have: nothing.
+TEST_F(CoordinatorServiceTest, AMemberThatHasLeftServesNobody) {
+  self = 9;
+  start({});
+  put(1, 10);
+  ASSERT_EQ(puts.count(1), 1u);
+  EXPECT_EQ(puts[1].answer, Answer::no_map);
+  EXPECT_EQ(puts[1].detail, "member 9 is not in the cluster any more");
+}
+
+TEST_F(CoordinatorServiceTest, NothingIsMintedBeforeTheNodesClockIsKnown) {
+  nodes_tell_time = false;
+  start({});
+  put(1, 10);
+  EXPECT_TRUE(mints.empty());
+  EXPECT_EQ(puts[1].answer, Answer::unavailable);
+  give(kNode, msg::HelloDone{1, 0, "", 1, 41, {7, 1s}});
+  put(2, 10);
+  EXPECT_EQ(mints.size(), 1u);
+}
+
+// It lay in this coordinator's socket while its client turned to another.
+TEST_F(CoordinatorServiceTest, APutWhoseTimeIsOverIsNotBegun) {
+  CoordinatorSettings settings;
+  settings.clock = 5;
+  start(settings);
+  const Duration now = scheduler.now().time_since_epoch();
+  put(1, 10, now, 5);
+  EXPECT_EQ(puts[1].answer, Answer::late);
+  EXPECT_TRUE(mints.empty());
+  put(2, 10, now + 1ms, 5);
+  EXPECT_EQ(mints.size(), 1u);
+  put(3, 10, now, 6);
+  EXPECT_EQ(mints.size(), 2u) << "another host's clock says nothing here";
+}
+
+TEST_F(CoordinatorServiceTest, RecordsThatCameForGetsCount) {
+  CoordinatorSettings settings;
+  settings.operations_bytes_max = 10'000;
+  ring = testing::SmallRing(3, 3, 2, 2);
+  start(settings);
+  msg::ClientGet get;
+  get.id = 1;
+  get.time_left = 5s;
+  get.keyspace = "t";
+  get.key = SharedBytes("k");
+  give(kClient, get);
+  ASSERT_EQ(reads.size(), 2u);
+  msg::ReadDone done;
+  done.id = reads[0];
+  done.epoch = 41;
+  done.has_record = true;
+  Sibling sibling;
+  sibling.dot = {Actor(1, 7), 1};
+  sibling.value = SharedBytes(std::string(9'990, 'v'));
+  done.record.context.see(sibling.dot);
+  done.record.siblings.push_back(sibling);
+  done.digest = digest_of(done.record);
+  give(kNode, done);
+  put(2, 100);
+  EXPECT_EQ(puts[2].answer, Answer::busy);
+  msg::ReadDone same;
+  same.id = reads[1];
+  same.epoch = 41;
+  same.digest = done.digest;
+  give(kNode, same);
+  EXPECT_EQ(gets[1].answer, Answer::ok);
+  put(3, 100);
+  EXPECT_EQ(mints.size(), 1u);
+}
+
+// A client gives each of five endpoints a fifth of its five seconds.
+TEST_F(CoordinatorServiceTest, WhatExplainGathersIsToldWhileItsAskerListens) {
+  ring = testing::SmallRing(5, 3, 2, 2);
+  start({});
+  msg::Ask ask;
+  ask.id = 1;
+  ask.time_left = 1s;
+  ask.verb = "explain";
+  ask.arguments = Report::object().set("keyspace", "t").set("key", "k");
+  give(kClient, ask);
+  ASSERT_EQ(asked.size(), 5u);
+  for (size_t member = 1; member <= 3; ++member) {
+    msg::Told answer;
+    answer.id = asked[member - 1];
+    answer.report = Report::object().set("found_in", "nowhere");
+    give(kNode, answer);
+  }
+  tick_after(600ms);
+  ASSERT_EQ(answers.size(), 1u);
+  EXPECT_EQ(answers[0].answer, Answer::ok);
+  const Report& replicas = *answers[0].report.find("replicas");
+  EXPECT_EQ(replicas.find("3")->find("error"), nullptr);
+  EXPECT_EQ(replicas.find("4")->find("error")->as_text(), "unavailable");
+  EXPECT_EQ(replicas.find("5")->find("error")->as_text(), "unavailable");
+}
+
+}  // namespace
+}  // namespace kv

@@ -1,0 +1,349 @@
+// Histories of a linearizable key's rounds, and of its gets, that the simulator is not sure to
+// meet.
+#include "libkv/coordinator/cp/register_machine.h"
+
+#include <gtest/gtest.h>
+
+#include "libkv/coordinator/cp/register_read.h"
+#include "tests/kit/small_ring.h"
+
+namespace kv {
+namespace {
+
+class RegisterMachineTest : public ::testing::Test {
+ protected:
+  RegisterMachineTest() {
+    ring_.map.keyspaces[0].kind = KeyspaceKind::cp;
+    ring_.map.placements[0].table[0].changed = 40;
+    routing_.on_view(ring_.publish());
+  }
+
+  static RegisterRequest put(uint64_t number, ConditionKind condition = ConditionKind::none) {
+    msg::ClientPut put;
+    put.id = number;
+    put.time_left = 60s;
+    put.keyspace = "t";
+    put.key = SharedBytes::copy_of("k");
+    put.put = {9, number};
+    put.value = SharedBytes::copy_of("v" + std::to_string(number));
+    put.condition = condition;
+    return {put, Instant{}};
+  }
+  static RegisterRequest get(uint64_t number) {
+    msg::ClientGet get;
+    get.id = number;
+    get.time_left = 60s;
+    get.keyspace = "t";
+    get.key = SharedBytes::copy_of("k");
+    return {get, Instant{}};
+  }
+
+  void begin(RegisterRequest first, std::optional<RegisterLead> lead = {}) {
+    std::vector<RegisterMachine::Asked> asked;
+    asked.push_back({1, std::move(first)});
+    machine_ = std::make_unique<RegisterMachine>(RegisterSettings(), std::move(asked),
+                                                 ring_.plan(routing_, at_.now), 1u << 16, 5,
+                                                 std::move(lead));
+    machine_->start(at_, &next());
+  }
+  void add(uint64_t client, RegisterRequest request) {
+    machine_->add({client, std::move(request)}, at_, &next());
+  }
+
+  CoordinatorActions& next() {
+    actions_ = {};
+    return actions_;
+  }
+  /// The step that each member was asked last.
+  void note_steps() {
+    for (const ToNode& request : actions_.to_nodes)
+      asked_[request.to] = std::get<msg::RegisterStep>(request.message);
+  }
+  msg::RegisterVerb verb() {
+    note_steps();
+    return asked_[1].verb;
+  }
+  /// The member does as it was asked, unless it was asked nothing new.
+  void answer(MemberNumber member) {
+    note_steps();
+    const msg::RegisterStep step = asked_[member];
+    if (step.verb == msg::RegisterVerb::accept) held_[member] = step.record;
+    msg::RegisterTold told;
+    told.id = step.id;
+    told.epoch = ring_.map.epoch;
+    told.record = step.verb == msg::RegisterVerb::accept ? Record() : held_[member];
+    take(told);
+  }
+  void refuse(MemberNumber member) {
+    note_steps();
+    msg::RegisterTold told;
+    told.id = asked_[member].id;
+    told.answer = Answer::conflict;
+    told.time = 1'000'000;
+    take(told);
+  }
+  void cannot_send_to(MemberNumber member) {
+    note_steps();
+    machine_->on_not_sent(asked_[member].id, at_, &next());
+  }
+  void take(const msg::RegisterTold& told) {
+    CoordinatorActions& actions = next();
+    machine_->on_answer(told, at_, &actions);
+    for (const auto& [client, reply] : actions.replies)
+      answers_[client] = std::visit([](const auto& done) { return done.answer; }, reply);
+  }
+  void wait_until_woken() {
+    at_.now = *actions_.wake_at;
+    machine_->on_tick(at_, &next());
+  }
+
+  testing::SmallRing ring_{3, 3, 2, 2};
+  Routing routing_{1, {}};
+  Moment at_;
+  CoordinatorActions actions_;
+  std::unique_ptr<RegisterMachine> machine_;
+  std::map<MemberNumber, msg::RegisterStep> asked_;
+  std::map<MemberNumber, Record> held_;
+  std::map<uint64_t, Answer> answers_;
+};
+
+TEST_F(RegisterMachineTest, APutIsPreparedAndAcceptedByAMajority) {
+  begin(put(1));
+  EXPECT_EQ(verb(), msg::RegisterVerb::prepare);
+  EXPECT_EQ(asked_[1].ballot.epoch, 40u) << "of the row: one that was planned before is outbid";
+  answer(1);
+  answer(2);
+  EXPECT_EQ(verb(), msg::RegisterVerb::accept);
+  answer(1);
+  EXPECT_TRUE(answers_.empty());
+  answer(3);
+  EXPECT_EQ(answers_[1], Answer::ok);
+  EXPECT_TRUE(actions_.finished);
+}
+
+TEST_F(RegisterMachineTest, AMovingSlotCountsOnceBothItsMembersHaveAnswered) {
+  ring_.map.members.push_back(ring_.map.members[0]);
+  ring_.map.members.back().number = 4;
+  ring_.set_up(4, true);
+  ring_.slot(0) = {1, 4, SlotStage::write_both};
+  routing_.on_view(ring_.publish());
+  begin(put(1));
+  answer(1);
+  answer(2);
+  EXPECT_EQ(verb(), msg::RegisterVerb::prepare);
+  answer(4);
+  EXPECT_EQ(verb(), msg::RegisterVerb::accept);
+}
+
+TEST_F(RegisterMachineTest, WhoHasLedGoesOnWithoutPreparing) {
+  begin(put(1));
+  for (int step = 0; step < 2; ++step)
+    for (const MemberNumber member : msg::Members{1, 2}) answer(member);
+  const auto lead = machine_->take_lead();
+  ASSERT_TRUE(lead);
+  begin(put(2), lead);
+  EXPECT_EQ(verb(), msg::RegisterVerb::accept);
+  EXPECT_GT(asked_[1].ballot, lead->record.ballot);
+  // Refused by all, so that nothing is in doubt, it prepares.
+  for (const MemberNumber member : msg::Members{1, 2, 3}) refuse(member);
+  EXPECT_TRUE(actions_.outbid);
+  wait_until_woken();
+  EXPECT_EQ(verb(), msg::RegisterVerb::prepare);
+  // After another change of the row what it has led counts no more.
+  ring_.map.placements[0].table[0].changed = 41;
+  routing_.on_view(ring_.publish());
+  begin(put(3), lead);
+  EXPECT_EQ(verb(), msg::RegisterVerb::prepare);
+}
+
+TEST_F(RegisterMachineTest, WhatComesMeanwhileGoesTogetherIntoTheNextRound) {
+  begin(put(1));
+  answer(1);
+  answer(2);
+  ASSERT_EQ(verb(), msg::RegisterVerb::accept);
+  add(2, put(2, ConditionKind::absent));
+  add(3, put(3, ConditionKind::present));
+  add(4, get(4));
+  answer(1);
+  answer(2);
+  EXPECT_EQ(answers_.size(), 1u);
+  ASSERT_EQ(verb(), msg::RegisterVerb::accept);
+  EXPECT_EQ(asked_[1].record.siblings.at(0).value.view(), "v3");
+  answer(1);
+  answer(2);
+  EXPECT_EQ(answers_,
+            (std::map<uint64_t, Answer>{
+                {1, Answer::ok}, {2, Answer::conflict}, {3, Answer::ok}, {4, Answer::ok}}));
+}
+
+// An accept reached one replica; the next round finds it, or what it was made over.
+TEST_F(RegisterMachineTest, AChangeInDoubtIsLookedForBeforeItIsMadeAgain) {
+  for (const MemberNumber found_at : msg::Members{1, 2}) {
+    held_.clear();
+    answers_.clear();
+    begin(put(1, ConditionKind::absent));
+    answer(1);
+    answer(2);
+    answer(1);  // It alone accepts.
+    wait_until_woken();
+    wait_until_woken();
+    ASSERT_EQ(verb(), msg::RegisterVerb::prepare);
+    answer(found_at);
+    answer(3);
+    ASSERT_EQ(verb(), msg::RegisterVerb::accept);
+    EXPECT_EQ(asked_[1].record.context.puts().size(), 2u);
+    answer(2);
+    answer(3);
+    EXPECT_EQ(answers_[1], Answer::ok) << "though it is there already";
+  }
+}
+
+TEST_F(RegisterMachineTest, AChangeThatWasLostSightOfIsUnknown) {
+  RegisterRequest again = put(1);
+  again.in_doubt = true;  // An earlier try's, by another coordinator.
+  begin(again);
+  answer(1);
+  answer(2);
+  EXPECT_EQ(answers_[1], Answer::unknown);
+}
+
+// A put strands twice, the second time over another's that had stranded too. The other's is made
+// again by its own coordinator, above ours: what it says of ours is nothing.
+TEST_F(RegisterMachineTest, AChangeInDoubtGoesByWhatItWasFirstMadeOver) {
+  Random random(1);
+  const auto after = [&random](Record record, uint64_t number) {
+    RegisterDraft draft(record, 0, WallTime(), &random);
+    draft.make(*put(number).change);
+    Record next = draft.record();
+    next.ballot = {40, number, 0, 0};
+    return next;
+  };
+  const auto strand = [this] {
+    ASSERT_EQ(verb(), msg::RegisterVerb::prepare);
+    answer(2);
+    answer(3);
+    ASSERT_EQ(verb(), msg::RegisterVerb::accept);
+    wait_until_woken();
+    wait_until_woken();
+  };
+  held_[2] = held_[3] = after({}, 10);
+  begin(put(1));
+  strand();
+  held_[3] = after(held_[3], 11);
+  strand();
+  for (const uint64_t number : {12u, 13u, 14u}) held_[3] = after(held_[3], number);
+  answer(2);
+  answer(3);
+  EXPECT_EQ(answers_[1], Answer::unknown);
+}
+
+TEST_F(RegisterMachineTest, ARefusalIsAcceptedBeforeItIsTold) {
+  begin(put(1, ConditionKind::present));
+  answer(1);
+  answer(2);
+  EXPECT_EQ(answers_[1], Answer::conflict) << "a majority holds nothing alike: nothing to accept";
+  // One of two has more than the other.
+  answers_.clear();
+  begin(put(2));
+  answer(1);
+  answer(2);
+  answer(1);
+  begin(put(3, ConditionKind::absent));
+  answer(1);
+  answer(2);
+  EXPECT_TRUE(answers_.empty());
+  EXPECT_EQ(verb(), msg::RegisterVerb::accept);
+  answer(2);
+  answer(3);
+  EXPECT_EQ(answers_[1], Answer::conflict);
+}
+
+/// A change may have been made after the first slot told what it holds, and before the get began.
+TEST_F(RegisterMachineTest, WhoJoinsAfterTheSlotsWereAskedIsToldNothingThatOnlyTheyHeld) {
+  begin(get(1));
+  answer(1);
+  add(2, get(2));
+  answer(2);
+  EXPECT_EQ(verb(), msg::RegisterVerb::accept);
+  EXPECT_TRUE(answers_.empty());
+  answer(1);
+  answer(2);
+  EXPECT_EQ(answers_.size(), 2u);
+}
+
+// An accept of this round may stand at a replica that has not told: then it must be looked for.
+TEST_F(RegisterMachineTest, OnlyWhereNobodyCanHaveItIsAnAcceptWithoutDoubt) {
+  enum class Third { refuses, is_away, is_silent };
+  const auto is_in_doubt = [this](Third third) {
+    held_.clear();
+    answers_.clear();
+    begin(put(1));
+    answer(1);
+    answer(2);
+    if (third == Third::is_away) cannot_send_to(3);
+    refuse(1);
+    refuse(2);
+    if (third == Third::refuses) refuse(3);
+    const std::vector<RegisterMachine::Asked> left = machine_->take_left();
+    return left.at(0).request.in_doubt;
+  };
+  EXPECT_FALSE(is_in_doubt(Third::refuses));
+  EXPECT_FALSE(is_in_doubt(Third::is_away));
+  EXPECT_TRUE(is_in_doubt(Third::is_silent));
+}
+
+// Clocks differ: another coordinator may still show the value.
+/// The third would take it, and then it would be in doubt.
+TEST_F(RegisterMachineTest, WithMostDisksFullAValueIsRefusedBeforeAnybodyHasIt) {
+  for (const MemberNumber member : msg::Members{1, 2})
+    ring_.view.liveness[member].daemons_up |= kNodeIsFull;
+  routing_.on_view(ring_.publish());
+  begin(put(1));
+  answer(1);
+  answer(3);
+  EXPECT_EQ(answers_[1], Answer::unavailable);
+  EXPECT_TRUE(actions_.finished);
+}
+
+TEST_F(RegisterMachineTest, AnExpiredValueIsNotCalledAbsentByAGetAlone) {
+  at_.wall = WallTime(100s);
+  Record expired;
+  expired.kind = RecordKind::linearizable;
+  expired.ballot = {40, 5, 1, 0};
+  expired.siblings = {Sibling()};
+  expired.siblings[0].expiry = WallTime(99s);
+  RegisterRead read(get(1), ring_.plan(routing_, at_.now), 1u << 16);
+  read.start(at_, &next());
+  note_steps();
+  for (const MemberNumber member : msg::Members{1, 2}) {
+    msg::RegisterTold told;
+    told.id = asked_[member].id;
+    told.record = expired;
+    read.on_answer(told, at_, &next());
+  }
+  EXPECT_FALSE(actions_.reply);
+  EXPECT_TRUE(actions_.needs_round);
+}
+
+TEST_F(RegisterMachineTest, AGetTakesOneTripWhereAMajorityIsAlike) {
+  Record old, stray;
+  old.kind = stray.kind = RecordKind::linearizable;
+  old.ballot = {40, 5, 1, 0};
+  stray.ballot = {40, 6, 1, 0};
+  for (const bool is_alike : {true, false}) {
+    RegisterRead read(get(1), ring_.plan(routing_, at_.now), 1u << 16);
+    read.start(at_, &next());
+    note_steps();
+    for (const MemberNumber member : msg::Members{1, 2, 3}) {
+      msg::RegisterTold told;
+      told.id = asked_[member].id;
+      told.record = member == 1 ? stray : member == 2 || is_alike ? old : Record();
+      if (!actions_.finished) read.on_answer(told, at_, &next());
+    }
+    EXPECT_EQ(actions_.reply.has_value(), is_alike);
+    EXPECT_EQ(actions_.needs_round, !is_alike);
+  }
+}
+
+}  // namespace
+}  // namespace kv

@@ -1,0 +1,298 @@
+// Histories of one put that no random world is sure to meet.
+#include "libkv/coordinator/put/put_machine.h"
+
+#include <map>
+
+#include <gtest/gtest.h>
+
+#include "tests/kit/small_ring.h"
+
+namespace kv {
+namespace {
+
+class PutMachineTest : public ::testing::Test {
+ protected:
+  PutMachineTest() {
+    routing_.on_view(ring_.publish());
+    for (MemberNumber member = 1; member <= 3; ++member)
+      routing_.hear_clock(member, {member, 1s}, at_.now);
+    put_.time_left = 2s;
+    put_.keyspace = "t";
+    put_.key = SharedBytes::copy_of("k");
+    put_.put = {7, 1};
+    put_.value = SharedBytes::copy_of("v");
+    begin();
+  }
+  void begin() {
+    machine_ =
+        std::make_unique<PutMachine>(PutSettings(), put_, ring_.plan(routing_, at_.now), 1u << 16);
+    machine_->start(at_, &next());
+  }
+
+  /// The first of its kind that was just sent.
+  template <typename M>
+  M take() {
+    for (const ToNode& request : actions_.to_nodes) {
+      if (const auto* sent = std::get_if<M>(&request.message)) return *sent;
+    }
+    ADD_FAILURE() << "no such request was sent";
+    return {};
+  }
+  CoordinatorActions& next() {
+    actions_ = {};
+    return actions_;
+  }
+  msg::MintMade made(msg::RequestId id) const {
+    msg::MintMade made;
+    made.id = id;
+    made.epoch = ring_.map.epoch;
+    Sibling sibling;
+    sibling.dot = {Actor(1, 3), 1};
+    sibling.put = put_.put;
+    sibling.value = put_.value;
+    made.record.siblings.push_back(sibling);
+    made.record.context.see(sibling.dot);
+    return made;
+  }
+
+  testing::SmallRing ring_{3, 3, 2, 2, true};
+  Routing routing_{1, {}};
+  Moment at_;
+  msg::ClientPut put_;
+  CoordinatorActions actions_;
+  std::unique_ptr<PutMachine> machine_;
+};
+
+class SlowPutTest : public PutMachineTest {
+ protected:
+  SlowPutTest() {
+    put_.takes_word = true;
+    begin();
+  }
+  /// Ten seconds in which all links are busy. The put's own time is two.
+  void transfer() {
+    for (int i = 0; i < 100; ++i) {
+      at_.now += 100ms;
+      Transfers transfers;
+      for (MemberNumber member = 1; member <= 3; ++member)
+        transfers.links[member].busy_until = at_.now + 2s;
+      machine_->on_transfers(transfers, at_, &next());
+      ASSERT_EQ(actions_.underways.size(), 1U);
+      machine_->on_tick(at_, &next());
+      ASSERT_FALSE(actions_.reply);
+      ASSERT_TRUE(actions_.to_nodes.empty()) << "nothing is sent twice";
+    }
+  }
+};
+
+TEST_F(SlowPutTest, CopiesOnTheirWayAreWaitedFor) {
+  const msg::RequestId mint = take<msg::Mint>().id;
+  machine_->on_answer(made(mint), at_, &next());
+  msg::Merged merged;
+  merged.id = take<msg::Merge>().id;
+  msg::MintDurable durable;
+  durable.id = mint;
+  machine_->on_answer(durable, at_, &next());
+  transfer();
+  machine_->on_answer(merged, at_, &next());
+  ASSERT_TRUE(actions_.reply);
+  EXPECT_EQ(std::get<msg::PutDone>(*actions_.reply).answer, Answer::ok);
+}
+
+// The client may not have heard of the wait, and then counts on the end of its try.
+TEST_F(SlowPutTest, NothingIsMintedAfterTheTimeOfTheTry) {
+  msg::MintMade refused;
+  refused.id = take<msg::Mint>().id;
+  refused.answer = Answer::late;
+  transfer();
+  machine_->on_answer(refused, at_, &next());
+  EXPECT_TRUE(actions_.to_nodes.empty());
+  ASSERT_TRUE(actions_.reply);
+  EXPECT_EQ(std::get<msg::PutDone>(*actions_.reply).answer, Answer::unavailable);
+}
+
+TEST_F(PutMachineTest, ANodeThatRefusesAsItStopsIsToldToRouting) {
+  msg::MintMade refused;
+  refused.id = take<msg::Mint>().id;
+  refused.answer = Answer::busy;
+  refused.stops = true;
+  machine_->on_answer(refused, at_, &next());
+  const auto stops = [](const MemberNote& note) { return note.kind == MemberNote::Kind::stops; };
+  EXPECT_EQ(std::ranges::count_if(actions_.notes, stops), 1);
+  take<msg::Mint>();  // At the next site: the first was never made.
+}
+
+// Else it was sent again before it could be answered, and again.
+TEST_F(PutMachineTest, ALargeValueIsWaitedForAsLongAsItTakes) {
+  const Duration small = *actions_.wake_at - at_.now;
+  put_.time_left = 5s;
+  put_.value = SharedBytes(std::string(3u << 20, 'v'));
+  begin();
+  const msg::RequestId first = take<msg::Mint>().id;
+  const Duration large = *actions_.wake_at - at_.now;
+  EXPECT_EQ(large, small + patience_for(3u << 20));
+  EXPECT_GE(large, 900ms);
+
+  at_.now = at_.now + large;
+  machine_->on_answer(made(first), at_, &next());
+  EXPECT_GE(*actions_.wake_at - at_.now, 900ms) << "so are its merges";
+}
+
+// The moment is the node's: what it told at the start was 1 s, and no time has passed since.
+TEST_F(PutMachineTest, AMintNamesUntilWhenItMayBeMadeByTheNodesClock) {
+  const Duration patience = *actions_.wake_at - at_.now;
+  const msg::Mint mint = take<msg::Mint>();
+  EXPECT_EQ(mint.until, (msg::NodeTime{1, 1s + 2 * patience}));
+  at_.now += patience;
+  machine_->on_tick(at_, &next());
+  const msg::FindPut find = take<msg::FindPut>();
+  EXPECT_EQ(find.earlier_left, patience) << "it may still be made while it is looked for";
+  EXPECT_EQ(find.begun.run, 1u);
+  EXPECT_LE(find.begun.at, 1s);
+  EXPECT_GE(find.begun.at, 1s - 1ms);
+}
+
+// It does not know the question.
+TEST_F(PutMachineTest, ANodeOfTheFirstReleaseIsNotAskedForThePut) {
+  routing_.hear_clock(2, {}, at_.now);
+  begin();
+  at_.now = *actions_.wake_at;
+  machine_->on_tick(at_, &next());
+  std::vector<MemberNumber> asked;
+  for (const ToNode& request : actions_.to_nodes)
+    if (std::holds_alternative<msg::FindPut>(request.message)) asked.push_back(request.to);
+  EXPECT_EQ(asked, (std::vector<MemberNumber>{1, 3}));
+}
+
+// The client's coordinator died with the kv-node beside it, a moment after it was sent the put.
+TEST_F(PutMachineTest, WhoHasGoneIsNotWaitedForWhereHintsCount) {
+  put_.try_number = 1;
+  put_.in_doubt = true;
+  put_.earlier_left = 1500ms;
+  for (const bool strict : {false, true}) {
+    ring_.map.keyspaces[0].strict = strict;
+    ring_.publish();
+    next();
+    begin();
+    std::map<MemberNumber, msg::RequestId> asked;
+    for (const ToNode& request : actions_.to_nodes)
+      asked[request.to] = std::get<msg::FindPut>(request.message).id;
+    ASSERT_EQ(asked.size(), 3u);
+    msg::PutFound no;
+    no.known = msg::PutKnown::no;
+    for (const MemberNumber member : {MemberNumber{2}, MemberNumber{3}}) {
+      no.id = asked[member];
+      machine_->on_answer(no, at_, &next());
+      EXPECT_TRUE(actions_.to_nodes.empty()) << "member 1 may have it";
+    }
+    machine_->on_not_sent(asked[1], at_, &next());
+    EXPECT_EQ(actions_.to_nodes.size(), strict ? 0 : 1);
+    if (!strict) take<msg::Mint>();
+  }
+}
+
+TEST_F(PutMachineTest, TwoAttemptsAreSpreadWithTheLowerOfTheirRounds) {
+  ring_.map.keyspaces[0].strict = false;
+  ring_.publish();
+  next();
+  begin();
+  msg::MintMade first = made(take<msg::Mint>().id);
+  first.round = 3;
+  at_.now = *actions_.wake_at;
+  machine_->on_tick(at_, &next());
+  for (const ToNode& request : std::vector(actions_.to_nodes)) {
+    msg::PutFound cannot_tell;
+    cannot_tell.id = std::get<msg::FindPut>(request.message).id;
+    machine_->on_answer(cannot_tell, at_, &next());
+  }
+  msg::MintMade second = made(take<msg::Mint>().id);
+  second.round = 4;
+  machine_->on_answer(first, at_, &next());
+  machine_->on_answer(second, at_, &next());
+  EXPECT_EQ(take<msg::Merge>().round, 3u);
+}
+
+// Its client may have gone on by then, and somebody may have written what it would cover.
+TEST_F(PutMachineTest, APutCoversNothingMoreAfterItsDeadline) {
+  const msg::RequestId minted = take<msg::Mint>().id;
+  machine_->on_answer(made(minted), at_, &next());
+  const msg::RequestId merge = take<msg::Merge>().id;
+  machine_->on_answer(msg::MintDurable{minted, Answer::ok}, at_, &next());
+  at_.now += put_.time_left;
+  msg::Merged merged;
+  merged.id = merge;
+  merged.names_older = merged.older_remain = true;
+  merged.older.see(Dot{Actor(2, 5), 1});
+  machine_->on_answer(merged, at_, &next());
+  EXPECT_TRUE(actions_.to_nodes.empty());
+  ASSERT_TRUE(actions_.reply);
+  EXPECT_EQ(std::get<msg::PutDone>(*actions_.reply).answer, Answer::unknown);
+}
+
+TEST_F(PutMachineTest, NothingIsMintedWhereTheClockIsNotKnown) {
+  Routing stranger(1, {});
+  stranger.on_view(ring_.publish());
+  stranger.hear_clock(2, {2, 1s}, at_.now);
+  machine_ =
+      std::make_unique<PutMachine>(PutSettings(), put_, ring_.plan(stranger, at_.now), 1u << 16);
+  machine_->start(at_, &next());
+  ASSERT_EQ(actions_.to_nodes.size(), 1u);
+  EXPECT_EQ(actions_.to_nodes[0].to, 2);
+}
+
+TEST_F(PutMachineTest, AMintThatIsHeardOfWhenANewerMapShowsNobodyIsNotSpread) {
+  const msg::RequestId first = take<msg::Mint>().id;
+  at_.now = *actions_.wake_at;
+  machine_->on_tick(at_, &next());
+  msg::PutFound stale;
+  stale.id = take<msg::FindPut>().id;
+  stale.answer = Answer::stale_epoch;
+  stale.epoch = ++ring_.map.epoch;
+  machine_->on_answer(stale, at_, &next());
+  ASSERT_EQ(actions_.replan, ring_.map.epoch);
+
+  // The coordinator's own kv-gossip has just come back and knows of nobody yet.
+  for (MemberNumber member = 1; member <= 3; ++member) ring_.set_up(member, false);
+  routing_.on_view(ring_.publish());
+  machine_->replan(ring_.plan(routing_, at_.now), at_, &next());
+  machine_->on_answer(made(first), at_, &next());
+  EXPECT_FALSE(actions_.reply.has_value());
+
+  for (int ticks = 0; ticks < 20 && !actions_.finished; ++ticks) {
+    ASSERT_TRUE(actions_.wake_at.has_value());
+    at_.now = std::max(at_.now, *actions_.wake_at);
+    const bool replied = actions_.reply.has_value();
+    machine_->on_tick(at_, &next());
+    // It was made somewhere, so it is not said to be stored nowhere.
+    if (!replied && actions_.reply) {
+      EXPECT_EQ(std::get<msg::PutDone>(*actions_.reply).answer, Answer::unknown);
+    }
+  }
+  EXPECT_TRUE(actions_.finished);
+}
+
+// Nothing is left behind by a put that cannot reach W.
+TEST_F(PutMachineTest, FullDisksAreKnownBeforeAnythingIsMade) {
+  ring_.view.liveness[2].daemons_up |= kNodeIsFull;
+  ring_.view.liveness[3].daemons_up |= kNodeIsFull;
+  routing_.on_view(ring_.publish());
+  next();
+  begin();
+  EXPECT_TRUE(actions_.to_nodes.empty());
+  ASSERT_TRUE(actions_.reply);
+  const auto& done = std::get<msg::PutDone>(*actions_.reply);
+  EXPECT_EQ(done.answer, Answer::unavailable);
+  EXPECT_EQ(done.detail,
+            "1 of 2 replicas can be reached (W=2, epoch 41); member 2: no space left on the "
+            "device; member 3: no space left on the device");
+
+  put_.tombstone = true;
+  put_.value = {};
+  next();
+  begin();
+  EXPECT_FALSE(actions_.reply);
+  take<msg::Mint>();
+}
+
+}  // namespace
+}  // namespace kv

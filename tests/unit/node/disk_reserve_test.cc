@@ -1,0 +1,73 @@
+#include "libkv/node/disk_reserve.h"
+
+#include <optional>
+
+#include <gtest/gtest.h>
+
+#include "libkv/base/log.h"
+#include "tests/sim/sim_disk.h"
+#include "tests/sim/sim_environment.h"
+
+namespace kv {
+namespace {
+
+constexpr uint64_t kBytes = 1000;
+
+class DiskReserveTest : public ::testing::Test {
+ protected:
+  /// Others leave so much of the disk, and time passes until the reserve has looked.
+  bool is_full_with(uint64_t free) {
+    const uint64_t reserved = disk_.image().used_bytes();
+    disk_.set_capacity(reserved + free);
+    for (int i = 0; i < 3; ++i) {
+      reserve_->on_time(scheduler_.now());
+      scheduler_.run_until(scheduler_.now() + 1s);
+    }
+    return reserve_->is_full();
+  }
+  uint64_t file_bytes() const { return disk_.image().used_bytes(); }
+
+  SimScheduler scheduler_;
+  SimDisk disk_;
+  NullLog log_;
+  SimEnvironment environment_{scheduler_, disk_, log_};
+  uint64_t unflushed_ = 0;
+  const DiskReserve::Settings settings_{"/data", kBytes, 1s, [this] { return unflushed_; }};
+  std::optional<DiskReserve> reserve_{std::in_place, environment_.environment(), settings_};
+};
+
+TEST_F(DiskReserveTest, KeepsRoomAndGivesItUpWhenNothingElseIsLeft) {
+  ASSERT_TRUE(environment_.environment().files.make_directories("/data"));
+  EXPECT_FALSE(is_full_with(10 * kBytes));
+  EXPECT_EQ(file_bytes(), kBytes);
+  EXPECT_FALSE(is_full_with(kBytes));
+  EXPECT_TRUE(is_full_with(kBytes - 1));
+  EXPECT_EQ(file_bytes(), kBytes) << "there is some left without it";
+  EXPECT_TRUE(is_full_with(kBytes / 4));
+  EXPECT_EQ(file_bytes(), 0u);
+  // What the file gave up is for deletes alone.
+  EXPECT_TRUE(is_full_with(kBytes + kBytes / 4));
+  EXPECT_FALSE(is_full_with(3 * kBytes));
+  EXPECT_EQ(file_bytes(), kBytes);
+}
+
+TEST_F(DiskReserveTest, WhatIsYetToBeFlushedMustFit) {
+  ASSERT_TRUE(environment_.environment().files.make_directories("/data"));
+  unflushed_ = 5 * kBytes;
+  EXPECT_FALSE(is_full_with(10 * kBytes));
+  EXPECT_TRUE(is_full_with(6 * kBytes - 1));
+  unflushed_ = 0;
+  EXPECT_FALSE(is_full_with(5 * kBytes));
+}
+
+TEST_F(DiskReserveTest, KnowsTheFileOfAnEarlierRun) {
+  ASSERT_TRUE(environment_.environment().files.make_directories("/data"));
+  EXPECT_FALSE(is_full_with(10 * kBytes));
+  reserve_.emplace(environment_.environment(), settings_);
+  EXPECT_FALSE(is_full_with(kBytes + kBytes / 2));
+  EXPECT_TRUE(is_full_with(kBytes / 4));
+  EXPECT_EQ(file_bytes(), 0u);
+}
+
+}  // namespace
+}  // namespace kv

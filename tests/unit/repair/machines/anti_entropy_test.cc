@@ -1,0 +1,690 @@
+#include "libkv/repair/machines/anti_entropy.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include <gtest/gtest.h>
+
+#include "libkv/protocol/first_map.h"
+#include "libkv/repair/machines/partition_exchange.h"
+
+namespace kv {
+namespace {
+
+// Four members, one partition of three slots and a fallback; all are up. The machine under test
+// runs at `self`; what it asks is answered as told.
+class AntiEntropyWorld {
+ public:
+  AntiEntropyWorld() {
+    std::vector<msg::Introduced> members(4);
+    for (MemberNumber i = 0; i < 4; ++i)
+      members[i].member.number = static_cast<MemberNumber>(i + 1);
+    FirstMapOptions options;
+    options.cluster = {1, 1};
+    options.partitions = 1;
+    view_.map = std::make_shared<const ClusterMap>(first_map(members, options)->map);
+    for (MemberNumber member = 1; member <= 4; ++member)
+      view_.liveness[member] = {Liveness::alive, 0xf};
+  }
+
+  const PartitionRow& row() const { return view_.map->placements[0].table[0]; }
+  PartitionKey partition() const { return {view_.map->placements[0].id, 0}; }
+  MemberNumber slot(size_t i) const { return row().slots[i].owner; }
+  MemberNumber fallback() const { return row().fallbacks[0]; }
+
+  AntiEntropy machine(MemberNumber self) const {
+    return AntiEntropy(self, RepairRequestIds(1), AntiEntropy::Settings{}, 1);
+  }
+  const View& view() const { return view_; }
+  /// The third slot moves to the fallback, which fills it.
+  void move_to_fallback() {
+    ClusterMap map = *view_.map;
+    PartitionRow& row = map.placements[0].table[0];
+    row.slots[2] = {row.slots[2].owner, row.fallbacks[0], SlotStage::write_both};
+    row.fallbacks.clear();
+    row.changed = ++map.epoch;
+    view_.map = std::make_shared<const ClusterMap>(std::move(map));
+  }
+  /// N rises: the first owner has a fourth slot, which moves to the fallback.
+  void add_copy_at_fallback() {
+    ClusterMap map = *view_.map;
+    PartitionRow& row = map.placements[0].table[0];
+    row.slots.push_back({row.slots[0].owner, row.fallbacks[0], SlotStage::write_both});
+    row.fallbacks.clear();
+    row.changed = ++map.epoch;
+    view_.map = std::make_shared<const ClusterMap>(std::move(map));
+  }
+  void add_cp_keyspace() {
+    ClusterMap map = *view_.map;
+    map.keyspaces.push_back(map.keyspaces[0]);
+    map.keyspaces.back().kind = KeyspaceKind::cp;
+    view_.map = std::make_shared<const ClusterMap>(std::move(map));
+  }
+  void make_strict(uint8_t w) {
+    ClusterMap map = *view_.map;
+    map.keyspaces[0].strict = true;
+    map.keyspaces[0].w = w;
+    view_.map = std::make_shared<const ClusterMap>(std::move(map));
+  }
+  void set_dc(MemberNumber member, const std::string& dc) {
+    ClusterMap map = *view_.map;
+    map.members[member - 1u].labels.dc = dc;
+    view_.map = std::make_shared<const ClusterMap>(std::move(map));
+  }
+  void set_daemons(MemberNumber member, uint8_t daemons_up) {
+    view_.liveness[member].daemons_up = daemons_up;
+  }
+  void suspect(MemberNumber member) { view_.liveness[member].liveness = Liveness::suspect; }
+  void set_up(MemberNumber member, bool up) {
+    view_.liveness[member].liveness = up ? Liveness::alive : Liveness::down;
+  }
+
+  /// The ids of the messages of one type in `actions`, with whom they go to.
+  template <typename M>
+  static std::vector<std::pair<MemberNumber, M>> sent(const RepairActions& actions) {
+    std::vector<std::pair<MemberNumber, M>> messages;
+    for (const RepairActions::Send& send : actions.sends)
+      if (const auto* message = std::get_if<M>(&send.message))
+        messages.emplace_back(send.to, *message);
+    return messages;
+  }
+
+  /// All copies are the same, by their roots: answers all that `*actions` asks.
+  void answer_equal_roots(AntiEntropy* machine, Instant now, RepairActions* actions) const {
+    for (const auto& [to, ask] : sent<msg::TreeRoots>(*actions)) {
+      msg::TreeRootsTold equal;
+      equal.id = ask.id;
+      equal.roots = {{partition(), 5, false}};
+      machine->on_roots(equal, now, actions);
+    }
+  }
+  /// The same by their leaves, also of what is asked in turn. Returns who was asked.
+  static std::vector<MemberNumber> answer_equal_leaves(AntiEntropy* machine, Instant now,
+                                                       RepairActions* actions) {
+    std::vector<MemberNumber> asked;
+    for (;;) {
+      const auto all = sent<msg::TreeLeaves>(*actions);
+      if (asked.size() == all.size()) return asked;
+      const auto& [to, ask] = all[asked.size()];
+      asked.push_back(to);
+      msg::TreeLeavesTold told;
+      told.id = ask.id;
+      told.leaves = {{1, 7}};
+      machine->on_leaves(told, now, actions);
+    }
+  }
+
+ private:
+  View view_;
+};
+
+constexpr Instant kNow{std::chrono::seconds(10)};
+
+/// Its own kv-repair fetches all of it, and from one source: else each record came several times.
+TEST(AntiEntropy, ACopyThatRefillsIsLeftToItsMember) {
+  struct Case {
+    bool own_refills = false, other_refills = false, other_repairs = true;
+  };
+  // How many nodes are asked for their trees' leaves, once the roots have shown a difference.
+  const auto asked = [](const Case& how) {
+    AntiEntropyWorld world;
+    const uint8_t no_repair = 0xf & ~(1u << static_cast<int>(DaemonKind::repair));
+    if (!how.other_repairs) world.set_daemons(world.slot(1), no_repair);
+    AntiEntropy machine = world.machine(world.slot(0));
+    RepairActions actions;
+    machine.on_view(world.view(), kNow, &actions);
+    const auto answer_roots = [&] {
+      for (const auto& [to, ask] :
+           AntiEntropyWorld::sent<msg::TreeRoots>(std::exchange(actions, {}))) {
+        const bool is_other = to == world.slot(1);
+        const msg::TreeRoot root = {world.partition(), is_other ? 6u : 5u,
+                                    is_other && how.other_refills};
+        machine.on_roots({ask.id, Answer::ok, 1, {root}}, kNow, &actions);
+      }
+    };
+    msg::OwedTold told;
+    told.id = AntiEntropyWorld::sent<msg::OwedList>(actions).at(0).second.id;
+    answer_roots();
+    if (how.own_refills) {
+      told.refilling = {world.partition()};
+      machine.on_owed(told, kNow, &actions);
+    }
+    return AntiEntropyWorld::sent<msg::TreeLeaves>(actions).size();
+  };
+  EXPECT_EQ(asked({}), 2u);
+  EXPECT_EQ(asked({.other_refills = true}), 0u);
+  EXPECT_EQ(asked({.own_refills = true, .other_refills = true}), 2u) << "each may have a part";
+  EXPECT_EQ(asked({.other_refills = true, .other_repairs = false}), 2u) << "else it stays empty";
+}
+
+TEST(AntiEntropy, AnAdditionalCopyIsFilledFromAllOthers) {
+  AntiEntropyWorld world;
+  const MemberNumber successor = world.fallback();
+  world.add_copy_at_fallback();
+  AntiEntropy machine = world.machine(successor);
+  RepairActions actions;
+  machine.on_view(world.view(), kNow, &actions);
+  msg::OwedTold told;
+  told.id = AntiEntropyWorld::sent<msg::OwedList>(actions).at(0).second.id;
+  told.refilling = {world.partition()};
+  machine.on_owed(told, kNow, &actions);
+  const auto asked = AntiEntropyWorld::answer_equal_leaves(&machine, kNow, &actions);
+  EXPECT_EQ(std::set(asked.begin(), asked.end()).size(), 4u);
+  EXPECT_EQ(AntiEntropyWorld::sent<msg::OwedPaid>(actions).size(), 1u);
+}
+
+TEST(AntiEntropy, ARefillEndsOnlyWithAWholeSourceOrAnAcceptedLoss) {
+  struct Case {
+    bool others_refill = false, others_in_doubt = false, loss_is_accepted = false;
+    bool one_is_whole = false, has_cp = false;
+    uint8_t strict_w = 0;
+  };
+  const auto ends = [](const Case& how) {
+    AntiEntropyWorld world;
+    if (how.has_cp) world.add_cp_keyspace();
+    if (how.strict_w > 0) world.make_strict(how.strict_w);
+    AntiEntropy machine = world.machine(world.slot(0));
+    RepairActions actions;
+    machine.on_view(world.view(), kNow, &actions);
+    msg::OwedTold told;
+    told.id = AntiEntropyWorld::sent<msg::OwedList>(actions).at(0).second.id;
+    told.refilling = told.incomplete = {world.partition()};
+    if (how.loss_is_accepted) told.accepted = told.refilling;
+    machine.on_owed(told, kNow, &actions);
+    for (size_t i = 0; i < AntiEntropyWorld::sent<msg::TreeLeaves>(actions).size() && i < 20; ++i) {
+      const auto [to, ask] = AntiEntropyWorld::sent<msg::TreeLeaves>(actions)[i];
+      msg::TreeLeavesTold leaves;
+      leaves.id = ask.id;
+      leaves.refilling =
+          to == world.slot(0) || (how.others_refill && !(how.one_is_whole && to == world.slot(1)));
+      leaves.in_doubt = to != world.slot(0) && how.others_in_doubt;
+      machine.on_leaves(leaves, kNow, &actions);
+    }
+    return !AntiEntropyWorld::sent<msg::OwedPaid>(actions).empty();
+  };
+  EXPECT_TRUE(ends({}));
+  EXPECT_FALSE(ends({.others_refill = true}));
+  EXPECT_TRUE(ends({.others_refill = true, .one_is_whole = true}));
+  EXPECT_FALSE(ends({.others_refill = true, .one_is_whole = true, .has_cp = true}));
+  EXPECT_TRUE(ends({.strict_w = 2}));
+  EXPECT_FALSE(ends({.strict_w = 1}));
+  EXPECT_FALSE(ends({.others_refill = true, .one_is_whole = true, .strict_w = 2}));
+  EXPECT_TRUE(ends({.others_refill = true, .one_is_whole = true, .strict_w = 3}));
+  EXPECT_TRUE(ends({.others_refill = true, .loss_is_accepted = true}));
+  EXPECT_FALSE(ends({.others_in_doubt = true, .loss_is_accepted = true}));
+}
+
+// Under load copies differ at each moment; nobody is to walk over his data for that.
+TEST(AntiEntropy, WhereOnlyTheTreesTellOfADifferenceTheyAreLookedAtTwice) {
+  const auto listed_after = [](bool own_refills) -> std::optional<Duration> {
+    const AntiEntropyWorld world;
+    AntiEntropy machine = world.machine(world.slot(0));
+    RepairActions actions;
+    machine.on_view(world.view(), kNow, &actions);
+    msg::OwedTold told;
+    told.id = AntiEntropyWorld::sent<msg::OwedList>(actions).at(0).second.id;
+    if (own_refills) told.refilling = {world.partition()};
+    machine.on_owed(told, kNow, &actions);
+    for (Instant now = kNow; now < kNow + 5s; now = std::max(machine.next_wake(), now + 1ms)) {
+      machine.on_tick(now, &actions);
+      while (!actions.sends.empty()) {
+        const RepairActions asked = std::exchange(actions, {});
+        if (!AntiEntropyWorld::sent<msg::LeafKeys>(asked).empty()) return now - kNow;
+        for (const auto& [to, ask] : AntiEntropyWorld::sent<msg::TreeRoots>(asked))
+          machine.on_roots({ask.id, Answer::ok, 1, {{world.partition(), to, false}}}, now,
+                           &actions);
+        for (const auto& [to, ask] : AntiEntropyWorld::sent<msg::TreeLeaves>(asked)) {
+          msg::TreeLeavesTold leaves;
+          leaves.id = ask.id;
+          leaves.leaves = {{1, to}};
+          machine.on_leaves(leaves, now, &actions);
+        }
+      }
+    }
+    return std::nullopt;
+  };
+  EXPECT_EQ(listed_after(true), Duration::zero());
+  EXPECT_EQ(listed_after(false), AntiEntropy::Settings().second_look_after);
+}
+
+TEST(AntiEntropy, AFallbackHasTheSlotItOwesComparedWithTheOthers) {
+  const AntiEntropyWorld world;
+  AntiEntropy machine = world.machine(world.fallback());
+  RepairActions actions;
+  machine.on_view(world.view(), kNow, &actions);
+  const auto asked = AntiEntropyWorld::sent<msg::OwedList>(actions);
+  ASSERT_EQ(asked.size(), 1u);
+  msg::OwedTold told;
+  told.id = asked[0].second.id;
+  told.owed = {{world.partition(), world.slot(2), 77}};
+  actions = {};
+  machine.on_owed(told, kNow, &actions);
+  EXPECT_EQ(AntiEntropyWorld::sent<msg::TreeLeaves>(actions).size(), 2u) << "one after the other";
+  std::vector<MemberNumber> compared =
+      AntiEntropyWorld::answer_equal_leaves(&machine, kNow, &actions);
+  std::sort(compared.begin(), compared.end());
+  std::vector<MemberNumber> expected = {world.slot(0), world.slot(1), world.slot(2), world.slot(2)};
+  std::sort(expected.begin(), expected.end());
+  EXPECT_EQ(compared, expected);
+  const auto paid = AntiEntropyWorld::sent<msg::OwedPaid>(actions);
+  ASSERT_EQ(paid.size(), 1u);
+  EXPECT_EQ(paid[0].first, world.fallback());
+  ASSERT_EQ(paid[0].second.paid.size(), 1u);
+  EXPECT_EQ(paid[0].second.paid[0].mark, 77u);
+}
+
+// The leaves were told before the debt was incurred anew, so they say nothing about it.
+TEST(AntiEntropy, AnExchangePaysNoDebtThatIsNewerThanItsBegin) {
+  const AntiEntropyWorld world;
+  AntiEntropy machine = world.machine(world.slot(0));
+  RepairActions actions;
+  machine.on_view(world.view(), kNow, &actions);
+  const auto list_debt = [&](uint64_t mark, Instant now) {
+    const auto asked = AntiEntropyWorld::sent<msg::OwedList>(actions);
+    ASSERT_EQ(asked.size(), 1u);
+    msg::OwedTold told;
+    told.id = asked[0].second.id;
+    told.owed = {{world.partition(), world.slot(1), mark}};
+    actions = {};
+    machine.on_owed(told, now, &actions);
+  };
+  list_debt(77, kNow);
+  RepairActions exchange = std::exchange(actions, {});
+  machine.on_tick(kNow + 1s, &actions);
+  list_debt(78, kNow + 1s);
+  AntiEntropyWorld::answer_equal_leaves(&machine, kNow + 2s, &exchange);
+  EXPECT_TRUE(AntiEntropyWorld::sent<msg::OwedPaid>(exchange).empty());
+  // The next exchange began after it.
+  actions = {};
+  machine.on_tick(kNow + 3s, &actions);
+  list_debt(78, kNow + 3s);
+  AntiEntropyWorld::answer_equal_leaves(&machine, kNow + 3s, &actions);
+  const auto paid = AntiEntropyWorld::sent<msg::OwedPaid>(actions);
+  ASSERT_EQ(paid.size(), 1u);
+  ASSERT_EQ(paid[0].second.paid.size(), 1u);
+  EXPECT_EQ(paid[0].second.paid[0].mark, 78u);
+}
+
+// What a peer says is a record of another kind must neither be merged nor end the process.
+TEST(AntiEntropy, RecordsOfTwoKindsAreNotMadeEqual) {
+  const auto outcome = [](RecordKind mine, RecordKind theirs) {
+    RepairRequestIds ids(1);
+    RepairActions actions;
+    PartitionExchange exchange({1, 0}, 1, 2, 5, {}, &ids, {}, kNow);
+    exchange.start(&actions);
+    uint64_t leaf = 0;
+    for (const auto& [to, ask] : AntiEntropyWorld::sent<msg::TreeLeaves>(actions)) {
+      msg::TreeLeavesTold told;
+      told.id = ask.id;
+      told.leaves = {{1, ++leaf}};
+      exchange.on_leaves(told, kNow, &actions);
+    }
+    uint64_t digest = 0;
+    for (const size_t asked : {0, 1}) {  // The own kv-node, then the peer.
+      msg::LeafKeysTold told;
+      told.id = AntiEntropyWorld::sent<msg::LeafKeys>(actions).at(asked).second.id;
+      told.keys = {{7, SharedBytes("k"), {++digest, 0}}};
+      exchange.on_keys(told, kNow, &actions);
+    }
+    for (const auto& [to, ask] : AntiEntropyWorld::sent<msg::Fetch>(actions)) {
+      msg::Fetched told;
+      told.id = ask.id;
+      told.records.resize(1);
+      Record& record = told.records[0].record;
+      record.kind = to == 1 ? mine : theirs;
+      Sibling sibling;
+      sibling.dot = {Actor(to, 1), 1};
+      record.context.see(sibling.dot);
+      record.siblings.push_back(sibling);
+      exchange.on_fetched(told, kNow, &actions);
+    }
+    const bool merged = !AntiEntropyWorld::sent<msg::Merge>(actions).empty();
+    return std::make_pair(exchange.state(), merged);
+  };
+  using State = PartitionExchange::State;
+  EXPECT_EQ(outcome(RecordKind::causal, RecordKind::causal), std::make_pair(State::running, true));
+  EXPECT_EQ(outcome(RecordKind::causal, RecordKind::last_write_wins),
+            std::make_pair(State::failed, false));
+  EXPECT_EQ(outcome(RecordKind::linearizable, RecordKind::linearizable),
+            std::make_pair(State::failed, false));
+}
+
+/// Beside clients, the rest after a step of 10 ms of a member that fills a copy, where so many do.
+Duration rest_among(MemberNumber fillers) {
+  AntiEntropyWorld world;
+  world.move_to_fallback();
+  ClusterMap map = *world.view().map;
+  PartitionRow& row = map.placements[0].table[0];
+  for (MemberNumber i = 1; i < fillers; ++i) {
+    row.slots[i - 1u].successor = static_cast<MemberNumber>(10 + i);
+    row.slots[i - 1u].stage = SlotStage::write_both;
+  }
+  AntiEntropy machine = world.machine(row.slots[2].successor);
+  const View view = {std::make_shared<const ClusterMap>(std::move(map)), world.view().liveness};
+  RepairActions actions;
+  Instant now = kNow;
+  machine.on_view(view, now, &actions);
+  for (int i = 0; i < 20 && now == kNow; ++i) {
+    const RepairActions asked = std::exchange(actions, {});
+    for (const auto& [to, ask] : AntiEntropyWorld::sent<msg::OwedList>(asked)) {
+      msg::OwedTold told;
+      told.id = ask.id;
+      told.refilling = {world.partition()};
+      machine.on_owed(told, now, &actions);
+    }
+    for (const auto& [to, ask] : AntiEntropyWorld::sent<msg::TreeLeaves>(asked)) {
+      msg::TreeLeavesTold told;
+      told.id = ask.id;
+      told.leaves = {{1, to}};
+      machine.on_leaves(told, now, &actions);
+    }
+    for (const auto& [to, ask] : AntiEntropyWorld::sent<msg::LeafKeys>(asked)) {
+      msg::LeafKeysTold told;
+      told.id = ask.id;
+      told.keys = {{7, SharedBytes("k"), {to, 0}}};
+      machine.on_keys(told, now, &actions);
+    }
+    for (const auto& [to, ask] : AntiEntropyWorld::sent<msg::Fetch>(asked)) {
+      now = kNow + 10ms;
+      msg::Fetched told;
+      told.id = ask.id;
+      told.records.resize(1);
+      told.clients = 1000;
+      machine.on_fetched(told, now, &actions);
+    }
+  }
+  return machine.next_wake() - now;
+}
+
+TEST(AntiEntropy, MembersThatFillCopiesAtOnceRestLonger) {
+  EXPECT_EQ(rest_among(1), 40ms);
+  EXPECT_EQ(rest_among(3), 120ms);
+}
+
+TEST(AntiEntropy, ARefillEndsByComparisonsOfRootsAlone) {
+  const AntiEntropyWorld world;
+  const MemberNumber self = world.slot(0);
+  AntiEntropy machine = world.machine(self);
+  RepairActions actions;
+  machine.on_view(world.view(), kNow, &actions);
+  const auto owed = AntiEntropyWorld::sent<msg::OwedList>(actions);
+  ASSERT_EQ(owed.size(), 1u);
+  ASSERT_EQ(AntiEntropyWorld::sent<msg::TreeRoots>(actions).size(), 4u);
+  // The refill is listed at the same moment as the roots were asked for; one peer's exchanges fail.
+  msg::OwedTold told;
+  told.id = owed[0].second.id;
+  told.refilling = {world.partition()};
+  RepairActions asked = std::exchange(actions, {});
+  machine.on_owed(told, kNow, &actions);
+  for (const auto& [to, ask] : AntiEntropyWorld::sent<msg::TreeLeaves>(actions)) {
+    msg::TreeLeavesTold refused;
+    refused.id = ask.id;
+    refused.answer = Answer::busy;
+    machine.on_leaves(refused, kNow, &actions);
+  }
+  world.answer_equal_roots(&machine, kNow, &asked);
+  EXPECT_TRUE(AntiEntropyWorld::sent<msg::OwedPaid>(asked).empty());
+  // The next listing finds all equal: nothing is left to exchange, and that is told.
+  actions = {};
+  machine.on_tick(kNow + 1s, &actions);
+  const auto again = AntiEntropyWorld::sent<msg::OwedList>(actions);
+  ASSERT_EQ(again.size(), 1u);
+  told.id = again[0].second.id;
+  actions = {};
+  machine.on_owed(told, kNow + 1s, &actions);
+  const auto paid = AntiEntropyWorld::sent<msg::OwedPaid>(actions);
+  ASSERT_EQ(paid.size(), 1u);
+  EXPECT_EQ(paid[0].second.level, std::vector<PartitionKey>{world.partition()});
+}
+
+// As with an exchange's leaves: the roots were told before.
+TEST(AntiEntropy, AComparisonOfRootsPaysNoDebtThatIsNewerThanItsBegin) {
+  const AntiEntropyWorld world;
+  AntiEntropy machine = world.machine(world.slot(0));
+  RepairActions begun;
+  machine.on_view(world.view(), kNow, &begun);
+  RepairActions actions;
+  const auto list_debt = [&](const RepairActions& asked, Instant now) {
+    msg::OwedTold told;
+    told.id = AntiEntropyWorld::sent<msg::OwedList>(asked).at(0).second.id;
+    told.owed = {{world.partition(), world.slot(1), 77}};
+    actions = {};
+    machine.on_owed(told, now, &actions);
+  };
+  list_debt(begun, kNow + 500ms);
+  world.answer_equal_roots(&machine, kNow + 900ms, &begun);
+  RepairActions later;
+  machine.on_tick(kNow + 1s, &later);
+  list_debt(later, kNow + 1s);
+  EXPECT_TRUE(AntiEntropyWorld::sent<msg::OwedPaid>(actions).empty());
+}
+
+TEST(AntiEntropy, WhatIsNeverAnsweredIsAskedAgain) {
+  const AntiEntropyWorld world;
+  AntiEntropy machine = world.machine(world.slot(0));
+  RepairActions lost;
+  machine.on_view(world.view(), kNow, &lost);
+  RepairActions actions;
+  for (Duration later = 1s; later <= 10s; later += 1s) machine.on_tick(kNow + later, &actions);
+  EXPECT_FALSE(AntiEntropyWorld::sent<msg::OwedList>(actions).empty());
+  EXPECT_FALSE(AntiEntropyWorld::sent<msg::TreeRoots>(actions).empty());
+}
+
+TEST(AntiEntropy, OneThatIsDownIsLeftAloneAndComparedAtOnceWhenItReturns) {
+  AntiEntropyWorld world;
+  const MemberNumber peer = world.slot(1);
+  AntiEntropy machine = world.machine(world.slot(0));
+  RepairActions actions;
+  machine.on_view(world.view(), kNow, &actions);
+  msg::OwedTold told;
+  told.id = AntiEntropyWorld::sent<msg::OwedList>(actions).at(0).second.id;
+  told.owed = {{world.partition(), peer, 77}};
+  world.answer_equal_roots(&machine, kNow, &actions);
+  world.set_up(peer, false);
+  actions = {};
+  machine.on_view(world.view(), kNow + 100ms, &actions);
+  machine.on_owed(told, kNow + 100ms, &actions);
+  EXPECT_TRUE(AntiEntropyWorld::sent<msg::TreeLeaves>(actions).empty());
+  EXPECT_TRUE(AntiEntropyWorld::sent<msg::TreeRoots>(actions).empty());
+  world.set_up(peer, true);
+  machine.on_view(world.view(), kNow + 200ms, &actions);
+  const auto compared = AntiEntropyWorld::sent<msg::TreeRoots>(actions);
+  ASSERT_EQ(compared.size(), 2u);
+  EXPECT_EQ(compared[1].first, peer);
+}
+
+// From every other slot the same would come once more.
+TEST(AntiEntropy, ASuccessorFillsFromItsSlotsOwnerAlone) {
+  AntiEntropyWorld world;
+  const MemberNumber successor = world.fallback();
+  const MemberNumber owner = world.slot(2);
+  world.move_to_fallback();
+  AntiEntropy machine = world.machine(successor);
+  RepairActions actions;
+  machine.on_view(world.view(), kNow, &actions);
+  EXPECT_TRUE(AntiEntropyWorld::sent<msg::TreeRoots>(actions).empty());
+  const auto listed = [&](Instant now) {
+    const auto asked = AntiEntropyWorld::sent<msg::OwedList>(actions);
+    ASSERT_EQ(asked.size(), 1u);
+    msg::OwedTold told;
+    told.id = asked[0].second.id;
+    told.refilling = {world.partition()};
+    actions = {};
+    machine.on_owed(told, now, &actions);
+  };
+  const auto answer = [&](bool owner_refills, Instant now) {
+    const auto asked = AntiEntropyWorld::sent<msg::TreeLeaves>(actions);
+    ASSERT_EQ(asked.size(), 2u);
+    for (const auto& [to, ask] : asked) {
+      EXPECT_TRUE(to == successor || to == owner) << to;
+      msg::TreeLeavesTold told;
+      told.id = ask.id;
+      told.refilling = to == owner && owner_refills;
+      machine.on_leaves(told, now, &actions);
+    }
+  };
+  // What the owner lacks itself would be missing for good.
+  listed(kNow);
+  answer(true, kNow);
+  EXPECT_TRUE(AntiEntropyWorld::sent<msg::OwedPaid>(actions).empty());
+  actions = {};
+  machine.on_tick(kNow + 1s, &actions);
+  listed(kNow + 1s);
+  answer(false, kNow + 1s);
+  const auto level = AntiEntropyWorld::sent<msg::OwedPaid>(actions);
+  ASSERT_EQ(level.size(), 1u);
+  EXPECT_EQ(level[0].second.level, std::vector<PartitionKey>{world.partition()});
+}
+
+TEST(AntiEntropy, NobodyComparesWithACopyThatIsBeingFilled) {
+  AntiEntropyWorld world;
+  const MemberNumber successor = world.fallback();
+  world.move_to_fallback();
+  AntiEntropy machine = world.machine(world.slot(0));
+  RepairActions actions;
+  machine.on_view(world.view(), kNow, &actions);
+  for (const auto& [to, roots] : AntiEntropyWorld::sent<msg::TreeRoots>(actions))
+    EXPECT_NE(to, successor);
+}
+
+// While another copy is broken, too, or has lost something, what this one has may be the last.
+TEST(AntiEntropy, ADamagedCopyIsMendedOnceAllOthersAreWhole) {
+  const AntiEntropyWorld world;
+  const MemberNumber self = world.slot(0);
+  AntiEntropy machine = world.machine(self);
+  RepairActions actions;
+  machine.on_view(world.view(), kNow, &actions);
+  Instant now = kNow;
+  // A round in which the other two answer so; how often the own node is asked to mend.
+  enum class Copy { whole, refilling, damaged, busy };
+  const auto exchange = [&](Copy second, Copy third) {
+    now += 2s;
+    machine.on_tick(now, &actions);
+    const auto asked = AntiEntropyWorld::sent<msg::OwedList>(std::exchange(actions, {}));
+    EXPECT_EQ(asked.size(), 1u);
+    msg::OwedTold told;
+    told.id = asked.back().second.id;
+    told.refilling = {world.partition()};
+    machine.on_owed(told, now, &actions);
+    for (size_t asked_leaves = 0; asked_leaves < 4; ++asked_leaves) {
+      const auto leaves = AntiEntropyWorld::sent<msg::TreeLeaves>(actions);
+      if (leaves.size() <= asked_leaves) {
+        ADD_FAILURE() << "both others are asked";
+        break;
+      }
+      const auto& [to, ask] = leaves[asked_leaves];
+      const Copy copy = to == self ? Copy::damaged : (to == world.slot(1) ? second : third);
+      msg::TreeLeavesTold answer;
+      answer.id = ask.id;
+      if (copy == Copy::damaged) answer.answer = Answer::corrupt;
+      if (copy == Copy::busy) answer.answer = Answer::busy;
+      answer.refilling = copy == Copy::refilling;
+      machine.on_leaves(answer, now, &actions);
+    }
+    return AntiEntropyWorld::sent<msg::Mend>(actions).size();
+  };
+  EXPECT_EQ(exchange(Copy::whole, Copy::damaged), 0u);
+  EXPECT_EQ(exchange(Copy::busy, Copy::refilling), 0u);
+  now += AntiEntropy::Settings().mend_interval;
+  EXPECT_EQ(exchange(Copy::busy, Copy::whole), 0u) << "the other was whole a minute ago";
+  EXPECT_EQ(exchange(Copy::whole, Copy::whole), 1u);
+  EXPECT_EQ(exchange(Copy::whole, Copy::whole), 0u);  // That takes its time.
+  now += AntiEntropy::Settings().mend_interval;
+  ASSERT_EQ(exchange(Copy::whole, Copy::whole), 1u);
+  msg::Done busy;
+  busy.id = AntiEntropyWorld::sent<msg::Mend>(actions)[0].second.id;
+  busy.answer = Answer::busy;
+  machine.on_done(busy, now);
+  EXPECT_EQ(exchange(Copy::whole, Copy::whole), 1u);
+  // One that refills waits for this one, so that this one cannot wait for it for ever.
+  now += AntiEntropy::Settings().mend_interval;
+  size_t mended = 0;
+  while (mended == 0 && now - kNow < 1h) mended = exchange(Copy::whole, Copy::refilling);
+  EXPECT_EQ(mended, 1u);
+  EXPECT_GE(now - kNow, AntiEntropy::Settings().mend_with_one_after);
+}
+
+TEST(AntiEntropy, ACopyRefillsFromItsOwnDataCentreFirst) {
+  for (const size_t far : {1, 2}) {
+    AntiEntropyWorld world;
+    world.set_dc(world.slot(far), "far");
+    const MemberNumber self = world.slot(0);
+    AntiEntropy machine = world.machine(self);
+    RepairActions actions;
+    machine.on_view(world.view(), kNow, &actions);
+    msg::OwedTold told;
+    told.id = AntiEntropyWorld::sent<msg::OwedList>(actions).at(0).second.id;
+    told.refilling = {world.partition()};
+    machine.on_owed(told, kNow, &actions);
+    EXPECT_EQ(AntiEntropyWorld::answer_equal_leaves(&machine, kNow, &actions),
+              (std::vector<MemberNumber>{self, world.slot(3 - far), self, world.slot(far)}));
+  }
+}
+
+// A kv-gossip that has just started suspects all that it has not heard yet, and a node may refuse
+// for a moment while the map changes.
+TEST(AntiEntropy, AFarSourceWaitsAMomentForANearOneThatIsSuspectedOrRefuses) {
+  for (const bool is_suspected : {true, false}) {
+    AntiEntropyWorld world;
+    world.set_dc(world.slot(1), "far");
+    if (is_suspected) world.suspect(world.slot(2));
+    AntiEntropy machine = world.machine(world.slot(0));
+    RepairActions actions;
+    machine.on_view(world.view(), kNow, &actions);
+    msg::OwedTold told;
+    told.id = AntiEntropyWorld::sent<msg::OwedList>(actions).at(0).second.id;
+    told.refilling = {world.partition()};
+    machine.on_owed(told, kNow, &actions);
+    const auto far_is_asked = [&] {
+      return std::ranges::any_of(AntiEntropyWorld::sent<msg::TreeLeaves>(actions),
+                                 [&](const auto& sent) { return sent.first == world.slot(1); });
+    };
+    for (const auto& [to, ask] : AntiEntropyWorld::sent<msg::TreeLeaves>(actions)) {
+      msg::TreeLeavesTold refused;
+      refused.id = ask.id;
+      refused.answer = Answer::busy;
+      machine.on_leaves(refused, kNow, &actions);
+    }
+    EXPECT_FALSE(far_is_asked()) << is_suspected;
+    machine.on_tick(kNow + 3s, &actions);
+    EXPECT_TRUE(far_is_asked()) << is_suspected;
+  }
+}
+
+/// Runs the machine of slot 0. Only the root of slot 1 differs from its own, and `refilling` says
+/// by its roots that it refills. Returns true if an exchange begins.
+bool exchanges_after_roots(const AntiEntropyWorld& world, MemberNumber refilling) {
+  AntiEntropy machine = world.machine(world.slot(0));
+  RepairActions asked, actions;
+  machine.on_view(world.view(), kNow, &asked);
+  for (const auto& [to, ask] : AntiEntropyWorld::sent<msg::TreeRoots>(asked)) {
+    const msg::TreeRoot root = {world.partition(), to == world.slot(1) ? 6u : 5u, to == refilling};
+    machine.on_roots({ask.id, Answer::ok, 1, {root}}, kNow, &actions);
+  }
+  return !AntiEntropyWorld::sent<msg::TreeLeaves>(actions).empty();
+}
+
+// After a start, the roots tell of a refill up to a second before the node lists it.
+TEST(AntiEntropy, ARefillThatIsNotListedYetTakesNoFarSource) {
+  AntiEntropyWorld world;
+  EXPECT_TRUE(exchanges_after_roots(world, world.slot(0)));
+  world.set_dc(world.slot(1), "far");
+  EXPECT_FALSE(exchanges_after_roots(world, world.slot(0)));
+  world.set_up(world.slot(2), false);
+  EXPECT_TRUE(exchanges_after_roots(world, world.slot(0)));
+}
+
+TEST(AntiEntropy, ACopyWithoutItsOwnRepairIsRefilledByTheNearestMember) {
+  AntiEntropyWorld world;
+  const uint8_t no_repair = 0xf & ~(1u << static_cast<int>(DaemonKind::repair));
+  world.set_daemons(world.slot(1), no_repair);
+  EXPECT_TRUE(exchanges_after_roots(world, world.slot(1)));
+  world.set_dc(world.slot(0), "far");
+  EXPECT_FALSE(exchanges_after_roots(world, world.slot(1)));
+  world.set_daemons(world.slot(2), no_repair);
+  EXPECT_TRUE(exchanges_after_roots(world, world.slot(1)));
+}
+
+}  // namespace
+}  // namespace kv

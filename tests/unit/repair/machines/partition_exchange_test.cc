@@ -1,0 +1,547 @@
+// Two copies of a partition, and the exchange that makes one of them.
+#include "libkv/repair/machines/partition_exchange.h"
+
+#include <algorithm>
+#include <deque>
+#include <string>
+#include <utility>
+
+#include <gtest/gtest.h>
+
+#include "libkv/base/random.h"
+#include "libkv/model/merkle_tree.h"
+#include "libkv/model/short_nodes.h"
+#include "libkv/repair/machines/pace.h"
+
+namespace kv {
+namespace {
+
+using Copy = std::map<std::string, Record>;
+
+Record record_of(MemberNumber member, uint64_t counter) {
+  Record record;
+  Sibling sibling;
+  sibling.dot = {Actor(member, 1), counter};
+  sibling.value = SharedBytes(std::to_string(member) + "/" + std::to_string(counter));
+  sibling.timestamp = wall_time_of(static_cast<int64_t>(counter));
+  for (uint64_t seen = 1; seen <= counter; ++seen) record.context.see({sibling.dot.actor, seen});
+  record.siblings = {sibling};
+  return record;
+}
+
+/// The members 1 and 2, who answer as a kv-node does. Pages and fetches are of two records. The
+/// third slot's copy is only asked about linearizable keys.
+class TwoCopies {
+ public:
+  explicit TwoCopies(PartitionExchange::Slots slots = {{1, 2, 3}, 3}) : slots_(std::move(slots)) {
+    exchange_.start(&actions_);
+  }
+  Copy& copy(MemberNumber member) { return copies_[member - 1u]; }
+  PartitionExchange& exchange() { return exchange_; }
+  size_t to_agree() const { return actions_.to_agree.size(); }
+
+  /// Answers the oldest question; false if there is none, or if it is over.
+  bool step() {
+    if (actions_.sends.empty() || exchange_.state() != PartitionExchange::State::running)
+      return false;
+    const RepairActions::Send asked = std::move(actions_.sends.front());
+    actions_.sends.erase(actions_.sends.begin());
+    std::visit([&](const auto& message) { answer(asked.to, message); }, asked.message);
+    return true;
+  }
+  PartitionExchange::State run() {
+    for (int steps = 0; step(); ++steps) {
+      if (steps == 10'000) return PartitionExchange::State::running;
+    }
+    return exchange_.state();
+  }
+
+  void tick(Duration later) { exchange_.on_tick(now + later, &actions_); }
+
+  Instant now{};
+  uint32_t clients = 0;  ///< Requests that the peer has of them in a second.
+  Round rounds[3] = {0, 0, 0};
+  MemberNumber silent = 0;  ///< It has lost something.
+  std::vector<Round> merged_rounds;
+  size_t merges_refused = 0;  ///< So many of the next.
+  bool peer_is_old = false;   ///< It lists all keys.
+  size_t values_told = 0;     ///< By the peer.
+  size_t keys_told = 0;       ///< The same.
+
+ private:
+  void answer(MemberNumber at, const msg::TreeLeaves& ask) {
+    msg::TreeLeavesTold told;
+    told.id = ask.id;
+    told.leaves = {{3, at}};
+    exchange_.on_leaves(told, now, &actions_);
+  }
+  void answer(MemberNumber at, const msg::LeafKeys& ask) {
+    msg::LeafKeysTold told;
+    told.id = ask.id;
+    told.compared = !ask.held.empty() && !(at == 2 && peer_is_old);
+    std::vector<uint64_t> here;
+    for (auto it = copy(at).upper_bound(ask.after); it != copy(at).end(); ++it) {
+      if (told.compared && !ask.last.empty() && it->first > ask.last) break;
+      const Hash128 digest = digest_of(it->second);
+      here.push_back(leaf_hash(7, token_of(7, it->first), digest));
+      const auto& held = ask.held;
+      const bool is_held = std::find(held.begin(), held.end(), here.back()) != held.end();
+      if (told.compared && is_held) continue;
+      told.more = told.keys.size() == ask.keys_max;
+      if (told.more) break;
+      told.keys.push_back({7, SharedBytes(it->first), digest});
+      if (told.compared)
+        told.unlike.push_back({7, SharedBytes(it->first), it->second.newest_timestamp()});
+    }
+    for (uint32_t place = 0; told.compared && place < ask.held.size(); ++place)
+      if (std::find(here.begin(), here.end(), ask.held[place]) == here.end())
+        told.lacked.push_back(place);
+    if (at == 2) keys_told += told.keys.size();
+    if (told.compared) told.keys.clear();
+    told.clients = at == 2 ? clients : 0;
+    exchange_.on_keys(told, now, &actions_);
+  }
+  void answer(MemberNumber at, const msg::Fetch& ask) {
+    msg::Fetched told;
+    told.id = ask.id;
+    told.clients = at == 2 ? clients : 0;
+    for (const msg::KeyName& name : ask.keys) {
+      const auto held = copy(at).find(std::string(name.key.view()));
+      Record record = held == copy(at).end() ? Record() : held->second;
+      if (at == 2) values_told += record.siblings.size();
+      told.records.push_back({Answer::ok, record, rounds[at - 1u], at == silent});
+    }
+    exchange_.on_fetched(told, now, &actions_);
+  }
+  void answer(MemberNumber at, const msg::Merge& ask) {
+    msg::Merged merged;
+    merged.id = ask.id;
+    merged_rounds.push_back(ask.round);
+    if (merges_refused > 0) {
+      --merges_refused;
+      merged.answer = Answer::busy;
+    } else {
+      Record& held = copy(at)[std::string(ask.key.view())];
+      held = merge(held, ask.record);
+      merged.digest = digest_of(held);
+    }
+    exchange_.on_merged(merged, now, &actions_);
+  }
+  template <typename Other>
+  void answer(MemberNumber, const Other&) {
+    ADD_FAILURE() << "an exchange does not ask this";
+  }
+
+  Copy copies_[3];
+  RepairActions actions_;
+  RepairRequestIds ids_{1};
+  const PartitionExchange::Slots slots_;
+  PartitionExchange exchange_{{1, 0}, 1, 2, 5, slots_, &ids_, {5s, 2, 2}, now};
+};
+
+TEST(PartitionExchange, MakesCopiesEqualWhateverIsMissingWhere) {
+  for (uint64_t seed = 1; seed <= 100; ++seed) {
+    Random random(seed);
+    TwoCopies world;
+    world.peer_is_old = seed % 4 == 0;
+    for (char key = 'a'; key <= 'p'; ++key) {
+      for (const MemberNumber member : msg::Members{1, 2}) {
+        if (random.chance(0.4)) world.copy(member)[{key}] = record_of(member, 1);
+        if (random.chance(0.2)) world.copy(member)[{key}] = record_of(4, 1 + random.below(3));
+      }
+      if (random.chance(0.3)) world.copy(1)[{key}] = world.copy(2)[{key}] = record_of(3, 1);
+    }
+    ASSERT_EQ(world.run(), PartitionExchange::State::equal) << "seed " << seed;
+    EXPECT_EQ(world.copy(1), world.copy(2)) << "seed " << seed;
+  }
+}
+
+TEST(PartitionExchange, TheOldValueDoesNotTravelToTheNewOne) {
+  TwoCopies world;
+  for (const char* key : {"a", "b", "c"}) {
+    world.copy(1)[key] = record_of(1, 2);
+    world.copy(2)[key] = record_of(1, 1);
+  }
+  EXPECT_EQ(world.run(), PartitionExchange::State::equal);
+  EXPECT_EQ(world.copy(1), world.copy(2));
+  EXPECT_EQ(world.values_told, 0u);
+}
+
+// The newest timestamp says nothing of what is beside it.
+TEST(PartitionExchange, WhatANewerRecordDoesNotCoverIsFetchedAfterAll) {
+  TwoCopies world;
+  world.copy(1)["a"] = record_of(1, 2);
+  world.copy(2)["a"] = record_of(2, 1);
+  EXPECT_EQ(world.run(), PartitionExchange::State::equal);
+  EXPECT_EQ(world.copy(1)["a"].siblings.size(), 2u);
+  EXPECT_EQ(world.copy(1), world.copy(2));
+}
+
+TEST(PartitionExchange, OnlyKeysThatAreNotAlikeAreTold) {
+  TwoCopies world;
+  for (char key = 'a'; key <= 'z'; ++key)
+    world.copy(1)[{key}] = world.copy(2)[{key}] = record_of(3, 1);
+  world.copy(2)["c"] = record_of(3, 2);
+  world.copy(2)["zz"] = record_of(3, 1);
+  world.copy(2).erase("p");
+  EXPECT_EQ(world.run(), PartitionExchange::State::equal);
+  EXPECT_EQ(world.copy(1), world.copy(2));
+  EXPECT_EQ(world.keys_told, 2u);
+}
+
+// Called equal, it would pay the debt that it was to pay.
+TEST(PartitionExchange, FailsWhereAMergeWasRefusedThoughTheOthersAreMade) {
+  TwoCopies world;
+  for (const char* key : {"a", "b", "c", "d", "e"}) world.copy(1)[key] = record_of(1, 1);
+  world.merges_refused = 1;
+  EXPECT_EQ(world.run(), PartitionExchange::State::failed);
+  EXPECT_EQ(world.copy(2).size(), 4u);
+}
+
+// Else what was purged at one of the two could come back to it.
+TEST(PartitionExchange, ARecordTravelsWithTheLowestRoundOfThoseWhoToldIt) {
+  TwoCopies world;
+  world.copy(1)["a"] = record_of(1, 1);
+  world.copy(2)["b"] = record_of(2, 1);
+  world.rounds[0] = 4;
+  world.rounds[1] = 3;
+  world.run();
+  EXPECT_EQ(world.merged_rounds, (std::vector<Round>{4, 3}));
+}
+
+Record linearizable(uint64_t time) {
+  Record record;
+  record.kind = RecordKind::linearizable;
+  record.ballot = {1, time, 1, 0};
+  record.siblings = {Sibling()};
+  return record;
+}
+
+/// Answers questions about nodes from whole trees; how many nodes were told in all.
+size_t nodes_told(const MerkleTree (&trees)[2], bool peer_is_old, bool shortens,
+                  std::vector<uint32_t>* leaves, std::vector<uint32_t> suspected = {}) {
+  RepairActions actions;
+  RepairRequestIds ids{1};
+  PartitionExchange exchange({1, 0}, 1, 2, 5, {}, &ids, {}, Instant());
+  if (shortens) exchange.shorten_hashes();
+  if (!suspected.empty()) exchange.mend_only(std::move(suspected));
+  exchange.start(&actions);
+  size_t told_in_all = 0;
+  while (!actions.sends.empty()) {
+    const RepairActions::Send asked = std::move(actions.sends.front());
+    actions.sends.erase(actions.sends.begin());
+    if (const auto* keys = std::get_if<msg::LeafKeys>(&asked.message)) {
+      *leaves = keys->leaves;
+      break;
+    }
+    const auto& ask = std::get<msg::TreeLeaves>(asked.message);
+    const MerkleTree& tree = trees[asked.to - 1u];
+    msg::TreeLeavesTold told;
+    told.id = ask.id;
+    if (!ask.leaves.empty() && !(peer_is_old && asked.to == 2)) {
+      told.short_nodes = encode_short_leaves(ask.leaves, tree, ask.salt);
+      told_in_all += ask.leaves.size();
+    } else if (ask.level == 0 || (peer_is_old && asked.to == 2)) {
+      told.leaves = tree.leaves();
+    } else {
+      const unsigned level = std::min<unsigned>(ask.level, tree.depth());
+      told.leaves = tree.children(level, ask.within);
+      told.level = level == tree.depth() ? 0 : ask.level;
+    }
+    told_in_all += told.leaves.size();
+    EXPECT_EQ(ask.salt != 0, shortens && (ask.level != 0 || !ask.leaves.empty()));
+    if (ask.salt != 0 && ask.level != 0 && !(peer_is_old && asked.to == 2))
+      told.short_nodes = encode_short_nodes(ask.within, std::exchange(told.leaves, {}), ask.salt);
+    exchange.on_leaves(told, Instant(), &actions);
+  }
+  return told_in_all;
+}
+
+TEST(PartitionExchange, OnlyTheWayToWhatDiffersIsTold) {
+  MerkleTree trees[2] = {MerkleTree(6), MerkleTree(6)};
+  Random random(1);
+  for (int key = 0; key < 50'000; ++key) {
+    const auto leaf = static_cast<uint32_t>(random.below(trees[0].leaf_count()));
+    const uint64_t hash = random.next();
+    for (MerkleTree& tree : trees) tree.add(leaf, hash);
+  }
+  std::vector<uint32_t> leaves;
+  nodes_told(trees, false, false, &leaves);
+  EXPECT_TRUE(leaves.empty());
+  trees[1].add(777, 5);
+  trees[0].add(9'000, 5);
+  const std::vector<uint32_t> both = {777, 9'000};
+  for (const bool shortens : {false, true}) {
+    const size_t told = nodes_told(trees, false, shortens, &leaves);
+    EXPECT_EQ(std::exchange(leaves, {}), both);
+    EXPECT_LE(told, 2u * 2 * MerkleTree::kChildren * trees[0].depth());
+    EXPECT_GT(nodes_told(trees, true, shortens, &leaves), 10'000u)
+        << "one of the first release tells all";
+    EXPECT_EQ(std::exchange(leaves, {}), both);
+  }
+  for (const bool peer_is_old : {false, true}) {
+    const size_t told = nodes_told(trees, peer_is_old, true, &leaves, {5, 9'000});
+    if (!peer_is_old) {
+      EXPECT_EQ(told, 4u) << "the way to leaves that differed before is known";
+    }
+    EXPECT_EQ(std::exchange(leaves, {}), std::vector<uint32_t>{9'000});
+  }
+}
+
+/// The member that a stream fills, given the keys of the members 1 and 2; 0 if none begins.
+MemberNumber streamed_into(uint64_t own_keys, uint64_t peers_keys, bool peer_streams = true) {
+  RepairActions actions;
+  RepairRequestIds ids{1};
+  PartitionExchange exchange({1, 0}, 1, 2, 5, {}, &ids, {}, Instant());
+  exchange.start(&actions);
+  for (const RepairActions::Send& asked : std::exchange(actions.sends, {})) {
+    msg::TreeLeavesTold told;
+    told.id = std::get<msg::TreeLeaves>(asked.message).id;
+    told.level = 1;
+    told.leaves = {{0, asked.to}};
+    told.streams = asked.to == 1 || peer_streams;
+    told.keys = asked.to == 1 ? own_keys : peers_keys;
+    exchange.on_leaves(told, Instant(), &actions);
+  }
+  const auto* keys = std::get_if<msg::LeafKeys>(&actions.sends.at(0).message);
+  return keys != nullptr && keys->all_leaves ? actions.sends[0].to : 0;
+}
+
+TEST(PartitionExchange, AnOwnCopyThatLacksManyKeysGetsAStream) {
+  EXPECT_EQ(streamed_into(0, 1000), 1);
+  EXPECT_EQ(streamed_into(1000, 500), 0);
+  EXPECT_EQ(streamed_into(0, 100), 0);
+  EXPECT_EQ(streamed_into(99'000, 100'000), 0);
+  EXPECT_EQ(streamed_into(0, 1000, false), 0);
+}
+
+TEST(PartitionExchange, FailsWhereShortNodesDoNotParse) {
+  RepairActions actions;
+  RepairRequestIds ids(1);
+  PartitionExchange exchange({1, 0}, 1, 2, 5, {}, &ids, {}, Instant());
+  exchange.shorten_hashes();
+  exchange.start(&actions);
+  msg::TreeLeavesTold told;
+  told.id = std::get<msg::TreeLeaves>(actions.sends.front().message).id;
+  told.level = 1;
+  told.short_nodes = std::string("\1\0\1\2\3", 5);
+  exchange.on_leaves(told, Instant(), &actions);
+  EXPECT_EQ(exchange.state(), PartitionExchange::State::failed);
+}
+
+// Puts are on their way while the trees are compared.
+TEST(PartitionExchange, OnlyLeavesThatDifferedAtAnEarlierLookAreListed) {
+  using Leaves = std::vector<std::pair<uint32_t, uint64_t>>;
+  using State = PartitionExchange::State;
+  const Leaves mine = {{3, 1}, {4, 1}, {5, 1}}, theirs = {{3, 1}, {4, 2}, {5, 2}};
+  // How it ends, or which leaves are listed.
+  const auto exchange_with = [&](auto&& tell_what_to_do,
+                                 PartitionExchange::Settings settings = {}) {
+    RepairRequestIds ids(1);
+    RepairActions actions;
+    PartitionExchange exchange({1, 0}, 1, 2, 5, {}, &ids, settings, Instant());
+    tell_what_to_do(exchange);
+    exchange.start(&actions);
+    for (const RepairActions::Send& send : std::exchange(actions.sends, {})) {
+      msg::TreeLeavesTold told;
+      told.id = std::get<msg::TreeLeaves>(send.message).id;
+      told.leaves = send.to == 1 ? mine : theirs;
+      exchange.on_leaves(told, Instant(), &actions);
+    }
+    std::vector<uint32_t> leaves;
+    if (exchange.state() == State::in_doubt) leaves = exchange.differing_leaves();
+    if (!actions.sends.empty())
+      leaves = std::get<msg::LeafKeys>(actions.sends.front().message).leaves;
+    return std::make_pair(exchange.state(), leaves);
+  };
+  const std::vector<uint32_t> none, both = {4, 5}, one = {5};
+  EXPECT_EQ(exchange_with([](PartitionExchange&) {}), std::make_pair(State::running, both));
+  const auto doubt = [](PartitionExchange& exchange) { exchange.doubt_a_few(); };
+  EXPECT_EQ(exchange_with(doubt), std::make_pair(State::in_doubt, both));
+  EXPECT_EQ(exchange_with(doubt, {.doubted_max = 1}), std::make_pair(State::running, both));
+  EXPECT_EQ(exchange_with([](PartitionExchange& exchange) {
+              exchange.shorten_hashes();
+              exchange.mend_only({3, 5});
+            }),
+            std::make_pair(State::running, one));
+  EXPECT_EQ(exchange_with([](PartitionExchange& exchange) {
+              exchange.shorten_hashes();
+              exchange.mend_only({3, 7});
+            }),
+            std::make_pair(State::equal, none));
+}
+
+// Copied from one slot alone it would count as agreed on, though nobody may ever have been told.
+TEST(PartitionExchange, OfLinearizableKeysOnlyWhatAMajorityHoldsIsCopied) {
+  TwoCopies world;
+  world.copy(2)["a"] = world.copy(3)["a"] = linearizable(4);
+  EXPECT_EQ(world.run(), PartitionExchange::State::equal);
+  EXPECT_EQ(world.copy(1)["a"], linearizable(4));
+  EXPECT_EQ(world.to_agree(), 0u);
+
+  TwoCopies stray;
+  stray.copy(1)["a"] = stray.copy(3)["a"] = linearizable(4);
+  stray.copy(2)["a"] = linearizable(5);
+  EXPECT_EQ(stray.run(), PartitionExchange::State::failed);
+  EXPECT_EQ(stray.copy(1)["a"], linearizable(4));
+  EXPECT_EQ(stray.to_agree(), 1u);
+
+  TwoCopies refilled;
+  refilled.silent = 3;
+  refilled.copy(2)["a"] = refilled.copy(3)["a"] = linearizable(4);
+  EXPECT_EQ(refilled.run(), PartitionExchange::State::failed);
+  EXPECT_EQ(refilled.to_agree(), 1u);
+}
+
+// Otherwise the refill would wait for a round, and the round for the refill.
+TEST(PartitionExchange, WhereNoRoundIsPossibleTheNewestLinearizableRecordIsCopied) {
+  TwoCopies two({{1, 2}, 2});
+  two.silent = 1;
+  two.copy(1)["a"] = linearizable(5);
+  two.copy(2)["a"] = linearizable(4);
+  EXPECT_EQ(two.run(), PartitionExchange::State::equal);
+  EXPECT_EQ(two.copy(2)["a"], linearizable(5));
+
+  TwoCopies moving({.owners = {2, 3}, .slots = 2, .moving = {{3, 1, SlotStage::write_both}}});
+  moving.silent = 1;
+  moving.copy(2)["a"] = linearizable(4);
+  moving.copy(3)["a"] = linearizable(5);
+  EXPECT_EQ(moving.run(), PartitionExchange::State::equal);
+  EXPECT_EQ(moving.copy(1)["a"], linearizable(5));
+}
+
+TEST(PartitionExchange, RestsBetweenFetchesWhereClientsAreServed) {
+  TwoCopies world;
+  for (const char* key : {"a", "b", "c", "d"}) world.copy(1)[key] = record_of(1, 1);
+  world.clients = 1000;
+  const Duration trip = 2ms;
+  while (world.step()) world.now += trip;
+  ASSERT_EQ(world.copy(2).size(), 2u);
+  ASSERT_EQ(world.exchange().state(), PartitionExchange::State::running);
+  const Instant wake = world.exchange().next_wake();
+  EXPECT_GE(wake - world.now, 4 * trip);
+  world.tick(wake - world.now - 1ns);
+  EXPECT_FALSE(world.step());
+  world.clients = 0;
+  world.now = wake;
+  world.tick(0s);
+  EXPECT_EQ(world.run(), PartitionExchange::State::equal);
+  EXPECT_EQ(world.copy(2).size(), 4u);
+}
+
+// Each answer gives the exchange more time, so that one that never gets on would never end.
+TEST(PartitionExchange, AnswersThatLeadNowhereEndIt) {
+  RepairRequestIds ids(1);
+  // Answers as `answer` does until it is over, or has asked ten times.
+  const auto run = [&ids](auto&& answer) {
+    RepairActions actions;
+    PartitionExchange exchange({1, 0}, 1, 2, 5, {}, &ids, {}, Instant());
+    exchange.start(&actions);
+    for (int i = 0; i < 10 && exchange.state() == PartitionExchange::State::running; ++i)
+      for (const RepairActions::Send& send : std::exchange(actions.sends, {}))
+        answer(exchange, send, &actions);
+    return exchange.state();
+  };
+  const auto tell_leaves = [](PartitionExchange& exchange, const RepairActions::Send& send,
+                              uint8_t peers_level, RepairActions* actions) {
+    msg::TreeLeavesTold told;
+    told.id = std::get<msg::TreeLeaves>(send.message).id;
+    told.leaves = {{1, send.to}};
+    told.level = send.to == 2 ? peers_level : 0;
+    exchange.on_leaves(told, Instant(), actions);
+  };
+  EXPECT_EQ(run([&](auto& exchange, const auto& send, auto* actions) {
+              tell_leaves(exchange, send, 2, actions);
+            }),
+            PartitionExchange::State::failed);
+  EXPECT_EQ(run([&](auto& exchange, const auto& send, auto* actions) {
+              const auto* asked = std::get_if<msg::LeafKeys>(&send.message);
+              if (asked == nullptr) return tell_leaves(exchange, send, 0, actions);
+              msg::LeafKeysTold told;
+              told.id = asked->id;
+              told.compared = send.to == 2;
+              told.more = send.to == 1;
+              if (told.more) told.keys = {{7, SharedBytes("k"), {}}};  // The same page again.
+              exchange.on_keys(told, Instant(), actions);
+            }),
+            PartitionExchange::State::failed);
+}
+
+TEST(PartitionExchange, AnAnswerThatListsKeysInBothWaysFailsIt) {
+  RepairRequestIds ids(1);
+  RepairActions actions;
+  PartitionExchange exchange({1, 0}, 1, 2, 5, {}, &ids, {}, Instant());
+  exchange.start(&actions);
+  for (const RepairActions::Send& send : std::exchange(actions.sends, {})) {
+    msg::TreeLeavesTold told;
+    told.id = std::get<msg::TreeLeaves>(send.message).id;
+    told.leaves = {{1, send.to}};
+    exchange.on_leaves(told, Instant(), &actions);
+  }
+  for (const bool compared : {false, true}) {
+    msg::LeafKeysTold told;
+    told.id = std::get<msg::LeafKeys>(actions.sends.back().message).id;
+    told.keys = {{7, SharedBytes("k"), {}}};
+    told.compared = compared;
+    exchange.on_keys(told, Instant(), &actions);
+  }
+  EXPECT_EQ(exchange.state(), PartitionExchange::State::failed);
+}
+
+TEST(PartitionExchange, MembersThatFillCopiesTogetherShareWhatOneAloneWouldDo) {
+  EXPECT_EQ(rest_after(2ms, 1000), 8ms);
+  EXPECT_EQ(rest_after(2ms, 1000, 3), 24ms);
+  EXPECT_EQ(rest_after(1s, 1000, 3), 2s) << "there is a bound";
+  EXPECT_EQ(rest_after(2ms, 0, 3), 0ms) << "nobody is served";
+}
+
+TEST(PartitionExchange, MayTakeLongAsLongAsAnswersCome) {
+  TwoCopies world;
+  for (const char* key : {"a", "b", "c", "d", "e"}) world.copy(1)[key] = record_of(1, 1);
+  for (int i = 0; i < 10; ++i) {
+    world.now += 5s;
+    ASSERT_TRUE(world.step()) << i;
+    world.tick(5s);
+    ASSERT_EQ(world.exchange().state(), PartitionExchange::State::running) << i;
+  }
+  world.tick(5s + 1ns);
+  EXPECT_EQ(world.exchange().state(), PartitionExchange::State::failed);
+}
+
+TEST(PartitionExchange, DoesNotTimeOutWhileThePeersLinkIsBusy) {
+  TwoCopies two;
+  two.exchange().on_transfers({{{2, {.busy_until = two.now + 60s}}}});
+  two.tick(60s);
+  EXPECT_EQ(two.exchange().state(), PartitionExchange::State::running);
+  two.tick(66s);
+  EXPECT_EQ(two.exchange().state(), PartitionExchange::State::failed);
+}
+
+TEST(PartitionExchange, WhatIsLeftForThePeerToFetchProvesNothing) {
+  TwoCopies two;
+  two.copy(1)["mine"] = record_of(1, 1);
+  two.copy(2)["theirs"] = record_of(2, 1);
+  two.exchange().let_peer_fetch(true);
+  two.run();
+  EXPECT_TRUE(two.exchange().is_partial());
+  EXPECT_TRUE(two.copy(1).contains("theirs"));
+  EXPECT_FALSE(two.copy(2).contains("mine"));
+}
+
+TEST(PageSize, StartsSmallOverANetworkAndFollowsTheRate) {
+  PageSize size;
+  EXPECT_EQ(size.records(64), 64U) << "within a host";
+  size.set_link({.round_trip = 1ms});
+  EXPECT_EQ(size.records(64), 1U);
+  size.on_page(1, 100);
+  EXPECT_EQ(size.records(64), 64U);
+  size.on_page(1, 100'000);
+  EXPECT_EQ(size.records(64), 4U);
+  size.set_link({.round_trip = 1ms, .bytes_per_second = 110'000});
+  EXPECT_EQ(size.records(64), 2U);
+  size.on_page(1, 10'000'000);
+  EXPECT_EQ(size.records(64), 1U);
+}
+
+}  // namespace
+}  // namespace kv

@@ -1,0 +1,8 @@
+unit_tests += {'repair': files(
+  'machines/anti_entropy_test.cc',
+  'machines/hint_replay_test.cc',
+  'machines/mover_test.cc',
+  'machines/partition_exchange_test.cc',
+  'machines/partition_stream_test.cc',
+  'machines/purger_test.cc',
+)}

@@ -1,0 +1,73 @@
+#include "libkv/ring/proposal_check.h"
+
+#include <gtest/gtest.h>
+
+#include "tests/unit/ring/moving_maps.h"
+
+namespace kv {
+namespace {
+
+/// The map as version 0.2.0 reads it.
+ClusterMap without_targets(ClusterMap map) {
+  for (Placement& placement : map.placements) placement.target_n = 0;
+  for (Keyspace& keyspace : map.keyspaces) keyspace.target_r = keyspace.target_w = 0;
+  return map;
+}
+
+Capabilities required(const ClusterMap& held, const Result<ClusterMap>& next) {
+  Capabilities bits = 0;
+  for (const Requirement& requirement : requirements_of(held, *next)) bits |= requirement.bit;
+  return bits;
+}
+
+TEST(ProposalCheckTest, AnOlderCommandDoesNotCancelARaise) {
+  ClusterMap held = *with_changed_keyspace(map_with(5, {.n = 3}), "default", {.n = 5});
+  ASSERT_TRUE(advance_moves(&held));
+  const ClusterMap meant = *with_weight(held, 2, 7);
+  const Result<ClusterMap> restored = with_skipped_fields(held, without_targets(meant));
+  ASSERT_TRUE(restored) << restored.error().what;
+  EXPECT_EQ(*restored, meant);
+}
+
+TEST(ProposalCheckTest, ARaiseInOneStepBecomesOneInSeveral) {
+  const ClusterMap held = map_with(5, {.n = 3});
+  ClusterMap at_once = held;
+  ++at_once.epoch;
+  at_once.placements[0].n = 5;
+  at_once.keyspaces[0].r = at_once.keyspaces[0].w = 3;
+  const Result<ClusterMap> restored = with_skipped_fields(held, at_once);
+  ASSERT_TRUE(restored) << restored.error().what;
+  const ClusterMap meant = *with_changed_keyspace(held, "default", {.n = 5});
+  EXPECT_EQ(restored->placements, meant.placements);
+  EXPECT_EQ(restored->keyspaces, meant.keyspaces);
+}
+
+TEST(ProposalCheckTest, AKeyspaceMadeByTheFirstReleaseKeepsClientsAndDroppedKeyspaces) {
+  ClusterMap held = *without_keyspace(*with_keyspace(map_with(3, {}), {.name = "a"}), "a");
+  held = *with_client(held, {"web", std::string(32, 'k'), ClientRole::write, {}});
+  const ClusterMap meant = *with_keyspace(held, {.name = "b"});
+  ClusterMap proposed = meant;
+  proposed.clients.clear();
+  proposed.dropped.clear();
+  const Result<ClusterMap> restored = with_skipped_fields(held, proposed);
+  ASSERT_TRUE(restored) << restored.error().what;
+  EXPECT_EQ(*restored, meant);
+}
+
+TEST(ProposalCheckTest, ChangesThatAnOlderMemberWouldMisreadNeedABit) {
+  const ClusterMap held = map_with(5, {.n = 3});
+  EXPECT_EQ(required(held, with_changed_keyspace(held, "default", {.n = 4})), kRaisesInSteps);
+  EXPECT_EQ(required(held, with_keyspace(held, {.name = "a", .kind = KeyspaceKind::cp})),
+            kKnowsMapChanges);
+  EXPECT_EQ(required(held, with_emptied_keyspace(held, "default")), kKnowsMapChanges);
+  EXPECT_EQ(required(held, with_weight(held, 2, 7)), kKnowsMapChanges);
+}
+
+TEST(ProposalCheckTest, AnOlderMemberCanAlwaysBeRemoved) {
+  const ClusterMap held = map_with(5, {.n = 3});
+  EXPECT_EQ(required(held, with_state(held, 2, MemberState::dead)), 0u);
+  EXPECT_EQ(required(held, with_state(held, 2, MemberState::leaving)), 0u);
+}
+
+}  // namespace
+}  // namespace kv
