@@ -64,10 +64,6 @@ A member's _directory_ (*kv.toml*(5)) has one directory for each daemon that kee
 NNNNNN is a decimal number, with zeros before it up to six digits. Logs and tables are counted apart. A
 table that the manifest does not name is a leftover, and so is every spare at a start; both are removed.
 
-A checkpoint of the engine is a directory of the same files: its tables are hard links to those of the
-original, it has no log at first, and no row _clean_, _durable_ or _log\_cuts_. Until its manifest is written an empty 000000.sst stands
-beside them, so that no start takes the directory for a new one.
-
 Caches are not on disk, nor are the upper nodes of Merkle trees: a start makes them anew.
 
 # METADATA

@@ -1,7 +1,8 @@
 // The Transport between processes of one host: ZMTP over unix sockets, read and written by the
 // loop's own thread. libzmq has a thread for that, and each frame then costs two wakes more at
-// either end: more than a small frame costs otherwise. On the wire both are the same, so a libzmq
-// DEALER, ROUTER or REQ may connect here, and this may connect to a libzmq ROUTER.
+// either end. With 64 messages of 100 bytes in flight, this takes about a quarter of libzmq's
+// processor time. On the wire both are the same, so a libzmq DEALER, ROUTER or REQ may connect
+// here, and this may connect to a libzmq ROUTER.
 //
 //     bind(endpoint)     a listener; who connects to it is an inbound peer
 //     connect(endpoint)  an outgoing peer, with a queue from the first moment:

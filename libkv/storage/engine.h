@@ -34,18 +34,6 @@
 
 namespace kv {
 
-/// Where a checkpoint goes, and what goes with it.
-struct CheckpointTarget {
-  /// Made by the checkpoint, or empty; on the file system of the engine's own.
-  std::string directory;
-  /// Opens a store without rows, for the copy's manifest: in `directory`, if it is to be part of
-  /// the copy. Called once, off the loop, and closed when the checkpoint is over.
-  std::function<Result<std::unique_ptr<MetaStore>>()> open_meta;
-  /// The caller's own rows, for other tables than the engine's: stored in one commit with the
-  /// manifest, so that the copy has both or neither.
-  MetaTransaction rows;
-};
-
 class Engine {
  public:
   virtual ~Engine() = default;
@@ -102,15 +90,6 @@ class Engine {
   virtual std::shared_ptr<const EngineSnapshot> snapshot() = 0;
   /// From now on flushes write these rows, too. An engine without tables never asks for them.
   virtual void on_flush(FlushHooks /*hooks*/) {}
-
-  /// No command asks for it yet. Makes a copy of everything as of now, without copying it: hard
-  /// links of the tables, and a manifest. It opens as an engine of its own, whose last stop was not
-  /// a clean one, and does not change with this one. Writes go on meanwhile. `done` gets the
-  /// sequence up to which it holds everything, on the loop, never before returning. (Of the engine
-  /// in memory it is a log of all pairs.) One at a time.
-  /// Errors: busy (one is being made), invalid (the directory has files, or the store has a
-  /// manifest), no_space, io, unavailable; then nothing is left that opens.
-  virtual void checkpoint(CheckpointTarget target, std::function<void(Result<Sequence>)> done) = 0;
 
   /// From now on so much of the memory budget is not to be had: the block cache does without it.
   virtual void withhold_memory(uint64_t /*bytes*/) {}

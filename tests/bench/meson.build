@@ -1,13 +1,11 @@
 # Benchmarks: built with the tests, run by hand on a quiet machine.
 # A build with planted bugs is no build to measure: there they only have to compile.
 compiled_only = get_option('planted') ? ['optimization=0'] : []
-foreach name : ['transport_bench', 'redis_bench', 'map_bench', 'msgpack_bench', 'put_path', 'repair_path']
+foreach name : ['redis_bench', 'map_bench', 'msgpack_bench', 'put_path', 'repair_path']
   executable(name, name + '.cc', dependencies: libkv_dep, override_options: compiled_only)
 endforeach
 executable('detector_sim', 'detector_sim.cc', '../unit/gossip/machines/detector_cluster.cc',
   dependencies: libkv_dep, override_options: compiled_only)
-executable('memtable_bench', 'memtable_bench.cc', 'skip_list.cc',
-  dependencies: [libkv_dep, dependency('benchmark')], override_options: compiled_only)
 engine_bench_sources = files(
   'engine_bench.cc',
   'engines/bench_run.cc',

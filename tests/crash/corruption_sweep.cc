@@ -3,7 +3,7 @@
 // A flipped bit in each Nth byte, zeros, a cut, and a sector that the disk does not give: in every
 // block of every file of an engine that was closed in order — data, sections, top index and
 // properties of its SSTables, their footers, the records of its log, the pages of its metadata and
-// their journal; and the same of a checkpoint that was made of it. The engine may refuse, but:
+// their journal. The engine may refuse, but:
 //   - only damaged metadata keep it from opening;
 //   - a read gives what was written last or `corrupt` with the file's name, before compactions and
 //     after them; what the log has lost may show as an older value, if the recovery reports it;
@@ -37,7 +37,7 @@ class DamagedStore {
   DamagedStore(const SoundStore& sound, StorageWorld& world, const std::string& file, Damage how,
                Sequence vouched_for)
       : sound_(sound),
-        contents_(sound.contents_of(file)),
+        contents_(sound.contents()),
         world_(world),
         file_(file),
         how_(how),
@@ -48,7 +48,7 @@ class DamagedStore {
   const std::string& problem() const { return problem_; }
 
   void check() {
-    world_.directory = SoundStore::is_copy(file_) ? SoundStore::kCopy : SoundStore::kDirectory;
+    world_.directory = SoundStore::kDirectory;
     const bool is_table = file_.ends_with(".sst"), is_log = file_.ends_with(".log");
     const bool is_found = (is_table || is_log) && is_found_offline();
     if (is_table) expect(is_found, "the check offline does not find it");
@@ -223,9 +223,7 @@ class Sweep {
     Sequence durable;
   };
 
-  static bool is_log(const std::string& path) {
-    return path.ends_with(".log") && !SoundStore::is_copy(path);
-  }
+  static bool is_log(const std::string& path) { return path.ends_with(".log"); }
   void note_log_records(const std::string& path) {
     if (!is_log(path)) return;
     const auto number = numbered_file(path.substr(path.rfind('/') + 1), ".log");
@@ -238,7 +236,7 @@ class Sweep {
   /// Up to where the manifest, and the records that the damage leaves, know all to be durable.
   Sequence vouched_for(const std::string& path, const FileBlock& block, Damage how,
                        uint64_t at) const {
-    if (!(*sound_)->was_killed()) return (*sound_)->contents_of(path).last;
+    if (!(*sound_)->was_killed()) return (*sound_)->contents().last;
     uint64_t begin = at, end = at + 1;
     if (how == Damage::zeros) end = at + block.bytes;
     if (how == Damage::cut) end = UINT64_MAX;

@@ -8,8 +8,6 @@
 //   - everything acknowledged as durable before that moment is there;
 //   - what is there is a prefix of what was written, and no batch is cut in two;
 //   - gets, one and many, say what walks say;
-//   - a checkpoint that was done before that moment opens and holds what it should, and one that
-//     was not does so, too, or does not open;
 //   - a second recovery, also after a crash during or after the first, gives the same or, where
 //     background work went on, the same pairs;
 //   - what a next life writes behind it stands after another power loss as far as it was
@@ -29,7 +27,7 @@ namespace kv {
 namespace {
 
 struct StateCounts {
-  uint64_t states = 0, checked_offline = 0, cut = 0, torn = 0, copies = 0, next_lives = 0;
+  uint64_t states = 0, checked_offline = 0, cut = 0, torn = 0, next_lives = 0;
 };
 /// It costs as much as the recovery. A prime: each policy has its turn.
 constexpr uint64_t kOfflineShare = 7;
@@ -83,7 +81,7 @@ class CrashStates {
     if (first != *expected) return violation("what is there is not a prefix");
     if (last < run_.history().last()) ++counts_.cut;
     if (crashed_.engine->recovery().torn_tail) ++counts_.torn;
-    return check_gets(first) && check_copies(at) && check_again(first, last) &&
+    return check_gets(first) && check_again(first, last) &&
            (!random_.chance(0.2) || check_next_life(std::move(first), last));
   }
 
@@ -127,20 +125,6 @@ class CrashStates {
       const auto& value = answers[i]->value;
       if (value.has_value() != is_there || (is_there && value->view() != pair->second))
         return violation("a get of " + keys[i] + " and a walk differ");
-    }
-    return true;
-  }
-
-  bool check_copies(size_t at) {
-    for (const RecordedRun::Copy& copy : run_.copies()) {
-      // Each opening costs as much as the state itself.
-      if (!random_.chance(0.3)) continue;
-      const auto state = copy.checkpoint.open(crashed_);
-      if (!state) return violation(state.error().what);
-      if (!*state && copy.done <= at) return violation(copy.checkpoint.directory() + " is gone");
-      if (*state && **state != copy.expected)
-        return violation(copy.checkpoint.directory() + " is not as it was");
-      if (*state) ++counts_.copies;
     }
     return true;
   }
@@ -231,7 +215,6 @@ void add(RunCounts& sum, const RunCounts& run) {
   sum.waits_for_room += run.waits_for_room;
   sum.commits_refused += run.commits_refused;
   sum.drops += run.drops;
-  sum.checkpoints += run.checkpoints;
 }
 
 void print(const ProofOptions& options, uint64_t runs, const RunCounts& counts,
@@ -239,16 +222,15 @@ void print(const ProofOptions& options, uint64_t runs, const RunCounts& counts,
   const auto number = [](uint64_t n) { return static_cast<unsigned long long>(n); };
   std::printf(
       "crash_states: %s: %llu states of %llu runs, %llu operations, %llu batches, %llu ranges "
-      "dropped, %llu checkpoints, %llu times opened, %llu flushes, %llu compactions, "
+      "dropped, %llu flushes, %llu compactions, "
       "%llu checked offline, %llu next lives, %llu writes refused, "
       "%llu waits for room, %llu commits to refuse, %llu states cut, %llu torn, "
       "%d violations\n",
       to_string(options).c_str(), number(states.states), number(runs), number(counts.operations),
-      number(counts.batches), number(counts.drops), number(counts.checkpoints),
-      number(states.copies), number(counts.flushes), number(counts.compactions),
-      number(states.checked_offline), number(states.next_lives), number(counts.refused),
-      number(counts.waits_for_room), number(counts.commits_refused), number(states.cut),
-      number(states.torn), violated ? 1 : 0);
+      number(counts.batches), number(counts.drops), number(counts.flushes),
+      number(counts.compactions), number(states.checked_offline), number(states.next_lives),
+      number(counts.refused), number(counts.waits_for_room), number(counts.commits_refused),
+      number(states.cut), number(states.torn), violated ? 1 : 0);
 }
 
 int run(const ProofOptions& options) {

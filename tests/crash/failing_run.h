@@ -11,7 +11,6 @@
 #include <vector>
 
 #include "libkv/base/random.h"
-#include "tests/kit/checkpoint_copy.h"
 #include "tests/kit/engine_history.h"
 #include "tests/kit/storage_world.h"
 
@@ -20,7 +19,7 @@ namespace kv {
 class FailingRun {
  public:
   FailingRun(EngineType engine, MetaType meta, uint64_t seed)
-      : random_(seed), world_(seed, engine, meta), makes_copies_(meta == MetaType::sqlite) {
+      : random_(seed), world_(seed, engine, meta) {
     world_.vary(seed);
     // So tiny that a few dozen writes flush, merge and begin segments.
     world_.options.memtable_bytes = 2 << 10;
@@ -54,7 +53,6 @@ class FailingRun {
       }
       world_.run_until_idle();
       read();
-      if (makes_copies_) copy(round);
       compactions_ += world_.engine->stats().compactions;
       end(round);
     }
@@ -76,7 +74,6 @@ class FailingRun {
     if (!expected) return note("a batch was cut in two");
     const auto state = state_of(*world_.engine);
     expect(state && *state == *expected, "what is there is not a prefix");
-    check_copies();
     check_it_works();
   }
 
@@ -147,24 +144,6 @@ class FailingRun {
     if (random_.below(12) == 0) drop();
   }
 
-  void copy(int round) {
-    copies_.push_back(
-        {CheckpointCopy("copy" + std::to_string(round)), *history_.state_at(history_.last())});
-    std::optional<Result<Sequence>> done;
-    copies_.back().checkpoint.ask_for(world_, [&done](Result<Sequence> answer) { done = answer; });
-    world_.run_until_idle();
-    if (!done) return note("a checkpoint is never over");
-    copies_.back().is_done = succeeds(*done);
-  }
-  void check_copies() {
-    for (const Copy& copy : copies_) {
-      const auto state = copy.checkpoint.open(world_);
-      if (!state) return note(state.error().what);
-      expect(*state || !copy.is_done, "a checkpoint that was done is gone");
-      expect(!*state || **state == copy.expected, "a checkpoint is not as it was");
-    }
-  }
-
   void drop() {
     KeyRange range{random_key(), random_key()};
     if (range.to <= range.from) range.to.clear();
@@ -227,13 +206,6 @@ class FailingRun {
   bool told_ = false;
   bool alarms_are_false_ = true;
   uint64_t serial_ = 0, compactions_ = 0, rewrites_ = 0, clean_starts_ = 0;
-  struct Copy {
-    CheckpointCopy checkpoint;
-    EngineState expected;
-    bool is_done = false;
-  };
-  const bool makes_copies_;
-  std::vector<Copy> copies_;
   std::string problem_;
 };
 

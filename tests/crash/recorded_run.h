@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "libkv/base/random.h"
-#include "tests/kit/checkpoint_copy.h"
 #include "tests/kit/engine_history.h"
 #include "tests/kit/storage_world.h"
 
@@ -18,7 +17,7 @@ namespace kv {
 
 struct RunCounts {
   uint64_t operations = 0, batches = 0, flushes = 0, compactions = 0, refused = 0;
-  uint64_t waits_for_room = 0, commits_refused = 0, drops = 0, checkpoints = 0;
+  uint64_t waits_for_room = 0, commits_refused = 0, drops = 0;
 };
 
 class RecordedRun {
@@ -30,7 +29,6 @@ class RecordedRun {
       : random_(seed),
         trouble_(trouble_of(seed, meta)),
         steps_min_(meta == MetaType::sqlite ? 20 : 40),
-        makes_copies_(meta == MetaType::sqlite),
         synced_of_16_(random_.chance(0.3) ? 1 : 8),
         world_(seed, engine, meta) {
     world_.vary(seed);
@@ -44,7 +42,6 @@ class RecordedRun {
       make_trouble();
       for (uint64_t i = batches_together(); i > 0 && write(); --i) {
       }
-      if (makes_copies_ && random_.below(20) == 0) copy();
       for (uint64_t i = random_.below(6); i > 0; --i) world_.scheduler.run_one();
       if (random_.below(25) == 0) tidy();
       if (random_.below(80) != 0) continue;
@@ -58,13 +55,6 @@ class RecordedRun {
   }
 
   size_t operations() const { return world_.disk.trace().size(); }
-  /// A checkpoint that was asked for. Their metadata is on the disk: in SQLite.
-  struct Copy {
-    CheckpointCopy checkpoint;
-    EngineState expected;
-    size_t done = SIZE_MAX;  ///< After so many operations it was said to be there.
-  };
-  const std::deque<Copy>& copies() const { return copies_; }
   const EngineHistory& history() const { return history_; }
   const RunCounts& counts() const { return counts_; }
   /// The sequence that had been acknowledged as durable by then; that a commit of metadata at just
@@ -127,17 +117,6 @@ class RecordedRun {
     } else {
       world_.disk.set_capacity(std::nullopt);
     }
-  }
-
-  void copy() {
-    if (copies_.size() == 5) return;
-    Copy& copy = copies_.emplace_back(Copy{CheckpointCopy("copy" + std::to_string(copies_.size())),
-                                           *history_.state_at(history_.last())});
-    copy.checkpoint.ask_for(world_, [this, &copy](const Result<Sequence>& done) {
-      if (!done) return;
-      copy.done = operations();
-      ++counts_.checkpoints;
-    });
   }
 
   /// Sometimes so many that their group needs more than one segment of the log, of which the first
@@ -215,9 +194,7 @@ class RecordedRun {
   Random random_;
   const Trouble trouble_;
   const uint64_t steps_min_;  // Fewer with SQLite, each of whose commits is dozens of operations.
-  const bool makes_copies_;
   const uint64_t synced_of_16_;  // Batches: half, or so few that segments fill between two syncs.
-  std::deque<Copy> copies_;
   StorageWorld world_;
   EngineHistory history_;
   std::vector<Acknowledgement> acknowledged_;

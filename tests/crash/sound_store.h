@@ -1,8 +1,7 @@
 // An engine on a simulated disk, with its metadata in SQLite there too, that was written to and
 // closed in order, or killed when all was durable: what a sweep of damages begins with. It has
-// several levels of tables, dropped ranges that the manifest names since they mask some of that, a
-// log whose last batches and last drop stand nowhere else, and beside it a checkpoint of an earlier
-// state.
+// several levels of tables, dropped ranges that the manifest names since they mask some of that,
+// and a log whose last batches and last drop stand nowhere else.
 #pragma once
 
 #include <map>
@@ -21,10 +20,9 @@ class SoundStore {
  public:
   static constexpr uint64_t kKeys = 90;
   static constexpr const char* kDirectory = "data";
-  static constexpr const char* kCopy = "copy";
   static std::string key(uint64_t n) { return "k" + std::to_string(n); }
 
-  /// What one of the two directories holds.
+  /// What the directory holds.
   struct Contents {
     EngineState pairs;
     Sequence last = 0;
@@ -44,7 +42,6 @@ class SoundStore {
     world_.run_until_idle();
     const EngineStats stats = world_.engine->stats();
     if (stats.sstables < 3 || stats.compactions == 0) return proves_little("tables or compactions");
-    KV_TRY(copy());
     write_batches(60);
     world_.run_until_idle();
     KV_TRY(drop_and_flush());
@@ -64,10 +61,7 @@ class SoundStore {
 
   DiskImage image() const { return world_.disk.snapshot(); }
   uint64_t log_secret() const { return log_secret_; }
-  /// Of the directory in which `path` lies.
-  const Contents& contents_of(const std::string& path) const {
-    return is_copy(path) ? copied_ : contents_;
-  }
+  const Contents& contents() const { return contents_; }
   /// Nobody but the log itself may know what is durable beyond this.
   Sequence known_by_manifest() const { return known_by_manifest_; }
   bool was_killed() const { return end_ == End::killed; }
@@ -77,7 +71,6 @@ class SoundStore {
     if (!pairs) return std::nullopt;
     return Contents{std::move(*pairs), last};
   }
-  static bool is_copy(const std::string& path) { return path.starts_with(kCopy); }
   /// At any time.
   bool was_written(const std::string& key, BytesView value) const {
     const auto values = written_.find(key);
@@ -114,19 +107,6 @@ class SoundStore {
     return {};
   }
 
-  Status copy() {
-    copied_ = contents_now();
-    Environment& environment = world_.environment->environment();
-    std::optional<Result<Sequence>> copied;
-    const std::string path = std::string(kCopy) + "/meta.db";
-    world_.engine->checkpoint(
-        {kCopy, [&environment, path] { return open_sqlite_meta(environment, path); }, {}},
-        [&copied](Result<Sequence> done) { copied = std::move(done); });
-    world_.run_until_idle();
-    return copied ? Status(copied->has_value() ? Status{} : fail(copied->error()))
-                  : fail(ErrorKind::invalid, "the checkpoint does not end");
-  }
-
   /// Drops ranges and writes on until the manifest names them. The compactions that free it of them
   /// are not over when this returns.
   Status drop_and_flush() {
@@ -152,7 +132,7 @@ class SoundStore {
   Random random_;
   StorageWorld world_;
   EngineHistory history_;
-  Contents contents_, copied_;
+  Contents contents_;
   Sequence known_by_manifest_ = 0;
   std::map<std::string, std::set<std::string>> written_;
   uint64_t log_secret_ = 0, serial_ = 0;

@@ -5,7 +5,6 @@
 
 #include "libkv/storage/batch_limits.h"
 #include "libkv/storage/engine.h"
-#include "libkv/storage/engines/checkpoint.h"
 #include "libkv/storage/engines/empty_directory.h"
 #include "libkv/storage/engines/failed_iterator.h"
 #include "libkv/storage/engines/log_opening.h"
@@ -13,13 +12,12 @@
 #include "libkv/storage/log/commit_log.h"
 #include "libkv/storage/log/log_recovery.h"
 #include "libkv/storage/range_drops.h"
-#include "tests/kit/memory_files.h"
 
 namespace kv {
 
 namespace {
 
-using Pairs = MemoryPairs;
+using Pairs = std::map<std::string, SharedBytes, std::less<>>;
 
 void apply_to(Pairs& pairs, BytesView batch) {
   WriteBatch::for_each(batch, [&pairs](const WriteBatch::Operation& operation) {
@@ -160,28 +158,6 @@ class MemoryEngine final : public Engine {
   std::shared_ptr<const EngineSnapshot> snapshot() override {
     return std::make_shared<CopiedSnapshot>(pairs_, log_.last_sequence());
   }
-  void checkpoint(CheckpointTarget target, std::function<void(Result<Sequence>)> done) override {
-    Status admitted = closed_ ? Status(fail(closed_error())) : log_.write_status();
-    if (checkpoint_running_) admitted = fail(ErrorKind::busy, "a checkpoint is being made");
-    if (!admitted) {
-      return tasks_.later(Lane::background,
-                          [admitted, done = std::move(done)] { done(fail(admitted.error())); });
-    }
-    const Sequence at = log_.last_sequence();
-    const auto made =
-        std::make_shared<Checkpoint>(environment_.files, std::move(target), at, std::move(done));
-    made->take([&files = environment_.files, secret = environment_.entropy(), pairs = pairs_,
-                at](const std::string& directory) {
-      return write_pairs_as_log(files, directory, secret, pairs, at);
-    });
-    checkpoint_running_ = true;
-    tasks_.run(
-        Lane::background, [made] { made->run(); },
-        [this, made] {
-          checkpoint_running_ = false;
-          made->finish();
-        });
-  }
 
   EngineStats stats() const override {
     EngineStats stats = counted_;
@@ -206,7 +182,6 @@ class MemoryEngine final : public Engine {
 
   Environment& environment_;
   Manifest manifest_;
-  bool checkpoint_running_ = false;
   CommitLog log_;
   Pairs pairs_;
   RecoveryReport report_;
@@ -228,7 +203,6 @@ Result<std::unique_ptr<Engine>> open_memory_engine(Environment& environment, Met
     KV_TRY(check_empty(directory, names));
   }
   Pairs pairs;
-  // Only a checkpoint's log begins later.
   KV_ASSIGN(LogRecovery log, recover_log(environment.files, log_to_recover(directory, state),
                                          [&pairs](const auto& segment) {
                                            for (const LogRecord& record : segment->records)

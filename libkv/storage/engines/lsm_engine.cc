@@ -133,8 +133,7 @@ void LsmEngine::start_work() {
   cache_->balance();
   remove_obsolete_files();
   if (closed_) return;
-  const Status may_work = resting_ ? Status(fail(*resting_)) : log_.write_status();
-  if (!may_work) return fail_checkpoint(may_work);
+  if (resting_ || !log_.write_status()) return;
   start_flush();
   if (!flush_helps_merge_) compactor_.start(view_->version);
 }
@@ -179,7 +178,6 @@ Status LsmEngine::close() {
   compactor_.stop();
   if (!KV_PLANTED(close_behind_gets)) cache_->give_up_gets();
   tasks_.finish_all();
-  fail_checkpoint(fail(closed_error()));
   const Status drained = log_.drain();
   remove_obsolete_files();
   tasks_.finish_all();
@@ -210,8 +208,7 @@ void LsmEngine::start_flush() {
   flush_running_ = true;
   auto flush = std::make_shared<Flush>(view_->waiting.back(), view_->version, table_directory_,
                                        manifest_, environment_.entropy());
-  // A checkpoint holds what was there when it was asked for, overwritten since or not.
-  if (flush_lacks_room_ && !checkpoint_) {
+  if (flush_lacks_room_) {
     auto newer = view_->waiting;
     newer.back() = view_->active;
     whole_from_ = log_.durable_sequence();
@@ -237,7 +234,6 @@ void LsmEngine::flush_failed(std::shared_ptr<Flush> ended) {
   // Where the log has more spares than the one that it would make again at once, it has room.
   if (error.kind == ErrorKind::no_space && log_.remove_spares(1)) return start_work();
   rest_if_undone(error);
-  fail_checkpoint(fail(error));
   room_made();
 }
 
@@ -258,7 +254,6 @@ void LsmEngine::install_flush(Flush& flush) {
   tasks_.run(
       Lane::background, [memtable = flush.take_memtable()] {}, [this] { room_made(); });
   note_flushed();
-  copy_if_flushed();
   log_.release(flush.flushed());
   ++counted_.flushes;
   if (std::exchange(flush_helps_merge_, false)) compactor_.stop_asking();

@@ -11,7 +11,6 @@
 //   lsm_reads.cc       reads by key
 //   lsm_pace.cc        who may write when
 //   lsm_tidy.cc        what is done while nothing is written
-//   lsm_checkpoint.cc  copies of the whole
 #pragma once
 
 #include <atomic>
@@ -23,7 +22,6 @@
 #include "libkv/base/lane_tasks.h"
 #include "libkv/storage/engine.h"
 #include "libkv/storage/engines/block_reads.h"
-#include "libkv/storage/engines/checkpoint.h"
 #include "libkv/storage/engines/compactor.h"
 #include "libkv/storage/engines/flush.h"
 #include "libkv/storage/engines/read_view.h"
@@ -72,7 +70,6 @@ class LsmEngine final : public Engine {
   std::unique_ptr<EngineIterator> iterate(const KeyRange& range, bool reverse) override;
   std::shared_ptr<const EngineSnapshot> snapshot() override;
   void on_flush(FlushHooks hooks) override { flush_hooks_ = std::move(hooks); }
-  void checkpoint(CheckpointTarget target, std::function<void(Result<Sequence>)> done) override;
   void withhold_memory(uint64_t bytes) override;
   void trim_memory() override;
   void empty_cache() override;
@@ -142,10 +139,6 @@ class LsmEngine final : public Engine {
   void install_flushed(std::shared_ptr<ReadView> next, const std::vector<RangeDrop>& drops);
   void install_compacted(std::shared_ptr<ReadView> next, const std::vector<Sequence>& obsolete);
 
-  // lsm_checkpoint.cc
-  void copy_if_flushed();
-  void fail_checkpoint(const Status& status);
-
   // The counters.
   void count_memory(EngineStats& stats) const;
   std::string refusing() const;
@@ -187,8 +180,6 @@ class LsmEngine final : public Engine {
   std::optional<Instant> flush_at_;
   bool readying_block_ = false;
   bool trimming_ = false;
-  std::shared_ptr<Checkpoint> checkpoint_;  // Until its files are being linked.
-  bool checkpoint_running_ = false;
   std::optional<Error> resting_;  // Why jobs rest: no room, or somebody reads the manifest.
   Instant resting_since_{};
   std::optional<ErrorKind> told_;  // Of the last job that failed; none once one did not.

@@ -1,13 +1,11 @@
 room_sources += files(
   'block_reads.cc',
-  'checkpoint.cc',
   'compaction_pace.cc',
   'compactor.cc',
   'empty_directory.cc',
   'flush.cc',
   'log_opening.cc',
   'log_replay.cc',
-  'lsm_checkpoint.cc',
   'lsm_engine.cc',
   'lsm_open.cc',
   'lsm_pace.cc',

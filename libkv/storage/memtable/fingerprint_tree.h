@@ -20,7 +20,7 @@
 // (Page), which sorts a copy, and by a split, which needs no more than the median.
 //
 // A skip list takes twice as long for an insert and four times as long for a find. Only a seek
-// followed by a short walk is no slower there, because it needs no sorting (memtable_bench).
+// followed by a short walk is no slower there, because it needs no sorting.
 //
 // Unsorted leaves with fingerprints: Oukid et al., "FPTree: A Hybrid SCM-DRAM Persistent and
 // Concurrent B-Tree for Storage Class Memory" (2016). Slices: Mao, Kohler, Morris, "Cache

@@ -20,7 +20,6 @@ constexpr uint64_t kWalkKeys = 50;
 constexpr size_t kManyKeys = 20;
 constexpr uint64_t kWritesPerDrop = 20'000, kDropKeys = 500;
 constexpr size_t kSnapshotKeys = 20;
-constexpr uint64_t kLooksPerCopy = 3;
 constexpr Duration kCompletionWait = 60s;
 constexpr Duration kLookEvery = 1s;
 
@@ -86,7 +85,6 @@ Status Soak::run_until(Instant end) {
     look_at_process();
     KV_TRY(check_snapshot());
     take_snapshot();
-    if (!copy_ && random_.below(kLooksPerCopy) == 0) begin_copy();
   }
   return {};
 }
@@ -278,34 +276,6 @@ Status Soak::check_snapshot() {
   return {};
 }
 
-void Soak::begin_copy() {
-  copy_.emplace(Copy{options_.directory + "/copy", model_.all_held(), std::nullopt});
-  const std::string meta = copy_->directory + "/meta.sqlite";
-  process_.engine->checkpoint(
-      {copy_->directory, [this, meta] { return open_sqlite_meta(environment_, meta); }, {}},
-      [this](Result<Sequence> made) { copy_->made = std::move(made); });
-}
-
-/// Once the engine that made it is gone.
-Status Soak::check_copy() {
-  if (!copy_) return {};
-  const Copy copy = *std::exchange(copy_, std::nullopt);
-  if (copy.made && !*copy.made && copy.made->error().kind != ErrorKind::unavailable)
-    return fail(copy.made->error());
-  // Else a stop or a kill came first.
-  if (copy.made && *copy.made) {
-    KV_ASSIGN(const Process process, open_in(copy.directory));
-    if (process.engine->recovery().last_sequence != **copy.made)
-      return fail(ErrorKind::corrupt, "a checkpoint ends elsewhere than it was said to");
-    KV_TRY(check_range(*process.engine, 0, model_.keys(), copy.held));
-    KV_TRY(process.engine->close());
-    ++counts_.checkpoints;
-  }
-  std::error_code ignored;
-  std::filesystem::remove_all(copy.directory, ignored);
-  return {};
-}
-
 Status Soak::check_range(Engine& engine, uint64_t first, uint64_t end,
                          const std::vector<Version>& held) {
   KeyRange range{std::string(Key(first).view()), std::string(Key(end).view())};
@@ -343,7 +313,6 @@ Status Soak::stop() {
   process_.meta.reset();
   process_.lock.reset();
   outstanding_ = 0;
-  KV_TRY(check_copy());
   KV_TRY(open());
   const RecoveryReport& report = process_.engine->recovery();
   if (!report.corruption.empty()) return fail(ErrorKind::corrupt, report.corruption.front().what);
@@ -384,7 +353,7 @@ Figures Soak::figures() const {
   figures.add("seconds", c.seconds, 1).add("keys", model_.keys());
   figures.add("puts", c.puts).add("removals", c.removals).add("gets", c.gets);
   figures.add("many_gets", c.many_gets).add("merges", c.merges).add("walks", c.walks);
-  figures.add("drops", c.drops).add("snapshots", c.snapshots).add("checkpoints", c.checkpoints);
+  figures.add("drops", c.drops).add("snapshots", c.snapshots);
   figures.add("clean_stops", c.clean_stops).add("kills", c.kills).add("taken_back", c.cut);
   figures.add("told_to_wait", c.told_to_wait).add("refused", c.refused);
   figures.add("delays", c.delays).add("delay_max_ms", seconds_of(c.delay_max) * 1e3, 3);

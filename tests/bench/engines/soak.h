@@ -1,6 +1,6 @@
 // Mixed load at full speed on kv's engine, every answer verified: puts, removals, drops of ranges,
-// gets, gets of many, read-merge-writes and walks; snapshots that are held for a while, and
-// checkpoints, which are opened and compared; with clean stops and kills between. The engine is
+// gets, gets of many, read-merge-writes and walks; snapshots that are held for a while;
+// with clean stops and kills between. The engine is
 // driven from one loop, as in a kv-node; who is told to wait for room reads meanwhile.
 #pragma once
 
@@ -33,7 +33,7 @@ struct SoakOptions {
 /// What its clients saw.
 struct SoakFigures {
   uint64_t puts = 0, removals = 0, gets = 0, many_gets = 0, merges = 0, walks = 0;
-  uint64_t drops = 0, snapshots = 0, checkpoints = 0;
+  uint64_t drops = 0, snapshots = 0;
   uint64_t clean_stops = 0, kills = 0, cut = 0;  ///< `cut`: operations that a kill took back.
   uint64_t told_to_wait = 0, refused = 0;
   Histogram write, read, turn;
@@ -65,12 +65,6 @@ class Soak {
     std::unique_ptr<Engine> engine;
   };
 
-  /// A checkpoint, what it must hold, and what came of it.
-  struct Copy {
-    std::string directory;
-    std::vector<Version> held;
-    std::optional<Result<Sequence>> made;
-  };
   /// Some numbers, and what a snapshot must hold of them.
   struct Held {
     std::shared_ptr<const EngineSnapshot> snapshot;
@@ -94,8 +88,6 @@ class Soak {
   void drop();
   Status check_snapshot();
   void take_snapshot();
-  void begin_copy();
-  Status check_copy();
   void note(Status status);
   void count_engine();
   void look_at_process();
@@ -112,7 +104,6 @@ class Soak {
   Sequence durable_ = 0;
   WriteBatch batch_;
   std::optional<Instant> waits_since_;  // A write, for room.
-  std::optional<Copy> copy_;
 
   StderrLog log_;
   PosixEnvironment posix_;

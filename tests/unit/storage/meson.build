@@ -1,7 +1,6 @@
 unit_tests += {'storage': files(
   'check/engine_check_test.cc',
   'engines/arbitrary_trace.cc',
-  'engines/checkpoint_test.cc',
   'engines/compaction_pace_test.cc',
   'engines/compaction_rests_test.cc',
   'engines/drop_range_test.cc',

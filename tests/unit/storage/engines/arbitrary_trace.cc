@@ -125,7 +125,6 @@ rc::Gen<EngineCommand> any_command() {
       {12, command<c::TakeSnapshot>()},
       {12, command<c::ReadSnapshot>(up_to(2), lists(0, 20, key()))},
       {4, command<c::ReleaseSnapshot>(up_to(2))},
-      {3, command<c::Checkpoint>()},
       {5, command<c::Sync>()},
       {63, command<c::Work>(up_to(20))},
       {2, command<c::Rest>(up_to(12))},

@@ -308,16 +308,6 @@ TEST_F(ADamagedLogTest, KeepsNoFlushForLong) {
   EXPECT_GT(flushes(), 0u);
 }
 
-TEST_F(ADamagedLogTest, KeepsNoCheckpointWaiting) {
-  std::optional<Result<Sequence>> made;
-  const auto open_meta = [] { return Result<std::unique_ptr<MetaStore>>(fail(ErrorKind::io, "")); };
-  world_.engine->checkpoint({"copy", open_meta, {}},
-                            [&](Result<Sequence> sequence) { made = std::move(sequence); });
-  world_.run_until_idle();
-  EXPECT_GT(flushes(), 0u);
-  EXPECT_TRUE(made);
-}
-
 TEST_F(ADamagedLogTest, KeepsNoWriterWaiting) {
   for (int n = 0; n < 200; ++n) {
     WriteBatch batch;

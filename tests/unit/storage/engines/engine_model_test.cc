@@ -1,4 +1,4 @@
-// Both engines against std::map: arbitrary traces of writes, reads, drops, checkpoints, clean stops
+// Both engines against std::map: arbitrary traces of writes, reads, drops, clean stops
 // and losses of power (engine_trace.h).
 #include <gtest/gtest.h>
 
@@ -28,7 +28,6 @@ TEST_P(EngineModelTest, AgreesWithAMap) {
   EXPECT_GT(counts.walks, 500u);
   EXPECT_GT(counts.snapshots_read, 40u);
   EXPECT_GT(counts.drops, 40u);
-  EXPECT_GT(counts.checkpoints, 10u);
   EXPECT_GT(counts.stops, 30u);
   EXPECT_GT(counts.power_losses, 60u);
   if (GetParam().type == EngineType::memory) return;

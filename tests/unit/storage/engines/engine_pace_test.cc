@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include "libkv/base/limits.h"
-#include "tests/kit/checkpoint_copy.h"
 #include "tests/kit/engine_history.h"
 #include "tests/kit/storage_world.h"
 
@@ -149,7 +148,7 @@ TEST_P(EnginePaceTest, ALogThatATurnHasFilledCallsAtTheTurnsEnd) {
 }
 
 /// The rate that writers are slowed to at first, after so many memtables were drained that ended
-/// long before they were full, as a checkpoint ends them.
+/// long before they were full, because a range drop freed a table.
 uint64_t rate_after_small_flushes(int count) {
   StorageWorld world(9);
   world.options.memtable_bytes = 64 << 10;
@@ -166,10 +165,10 @@ uint64_t rate_after_small_flushes(int count) {
   }
   const uint64_t flushes = engine.stats().flushes;
   for (int i = 0; i < count; ++i) {
-    put(i);
-    CheckpointCopy("copy" + std::to_string(i)).ask_for(world, [](const Result<Sequence>& done) {
-      EXPECT_TRUE(done);
-    });
+    put(i + 1);
+    const std::string previous = "k" + std::to_string(i % 50);
+    EXPECT_TRUE(engine.drop_range({i == 0 ? "k" : previous, i == 0 ? "l" : previous + '\0'},
+                                  Durability::none));
     world.run_until_idle();
   }
   EXPECT_GE(engine.stats().flushes, flushes + static_cast<uint64_t>(count));

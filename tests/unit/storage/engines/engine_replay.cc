@@ -44,7 +44,6 @@ void ReplayCounts::add(const ReplayCounts& other) {
   snapshots_read += other.snapshots_read;
   walks += other.walks;
   drops += other.drops;
-  checkpoints += other.checkpoints;
   stops += other.stops;
   power_losses += other.power_losses;
   flushes += other.flushes;
@@ -278,28 +277,6 @@ void EngineReplay::tell(const command::PageCache& cache) {
   world_->disk.set_page_cache(cache.percent);
 }
 
-// --- checkpoints ---
-
-/// One at a time, until it was looked at.
-void EngineReplay::tell(const command::Checkpoint&) {
-  if (copy_) return;
-  const std::string directory = "copy" + std::to_string(++copies_made_);
-  copy_.emplace(Copy{CheckpointCopy(directory), state_now(), std::nullopt});
-  copy_->checkpoint.ask_for(*world_, [this, directory](const Result<Sequence>& done) {
-    if (copy_ && copy_->checkpoint.directory() == directory) copy_->is_made = done.has_value();
-  });
-}
-
-void EngineReplay::check_copy() {
-  if (!copy_) return;
-  const auto state = copy_->checkpoint.open(*world_);
-  if (succeeds(state, "a checkpoint") && *state)
-    expect(**state == *copy_->expected, "a checkpoint holds another thing");
-  if (copy_->is_made.value_or(false)) expect(state && *state, "a checkpoint is gone");
-  counts_.checkpoints += copy_->is_made.value_or(false);
-  copy_.reset();
-}
-
 // --- all of it, stops, and losses of power ---
 
 void EngineReplay::tell(const command::CheckAll&) {
@@ -316,7 +293,6 @@ void EngineReplay::check_all() {
   }
   for (uint32_t key = 0; key < kTracedKeys + 2 && !problem_; key += 3)
     tell(command::Get{key, true});
-  if (copy_ && copy_->is_made) check_copy();
   std::erase_if(reads_, [](const auto& read) { return read->is_over; });
 }
 
@@ -352,7 +328,6 @@ void EngineReplay::tell(const command::StopAndOpen&) {
   expect(report.clean, "a clean stop was none");
   expect(report.corruption.empty(), "a false alarm");
   expect(report.last_sequence == history_.last(), "a clean stop lost something");
-  check_copy();
   check_all();
 }
 
@@ -374,7 +349,6 @@ void EngineReplay::tell(const command::LosePower& loss) {
   if (!expected) return expect(false, "a batch was cut in two");
   history_.cut(report.last_sequence);
   changing() = *expected;
-  check_copy();
   check_all();
 }
 

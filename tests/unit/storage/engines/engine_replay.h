@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "libkv/base/random.h"
-#include "tests/kit/checkpoint_copy.h"
 #include "tests/kit/engine_history.h"
 #include "tests/kit/storage_world.h"
 #include "tests/unit/storage/engines/engine_trace.h"
@@ -40,7 +39,7 @@ class StoreBeside {
 /// What a replay, or several, came across: one that never flushes or merges would prove little.
 struct ReplayCounts {
   uint64_t answers = 0, pairs = 0, many_on_disk = 0, snapshots_read = 0, walks = 0;
-  uint64_t drops = 0, checkpoints = 0, stops = 0, power_losses = 0;
+  uint64_t drops = 0, stops = 0, power_losses = 0;
   uint64_t flushes = 0, compactions = 0, levels = 0;
 
   void add(const ReplayCounts& other);
@@ -77,12 +76,6 @@ class EngineReplay {
     StoreBeside::Snapshot beside;
     StatePtr expected;
   };
-  /// A checkpoint that was asked for.
-  struct Copy {
-    CheckpointCopy checkpoint;
-    StatePtr expected;
-    std::optional<bool> is_made;  ///< Absent: it is not over.
-  };
 
   void tell(const command::Write& write);
   void tell(const command::Drop& drop);
@@ -93,7 +86,6 @@ class EngineReplay {
   void tell(const command::TakeSnapshot&);
   void tell(const command::ReadSnapshot& read);
   void tell(const command::ReleaseSnapshot& release);
-  void tell(const command::Checkpoint&);
   void tell(const command::Sync&);
   void tell(const command::Work& work);
   void tell(const command::Rest& rest);
@@ -118,7 +110,6 @@ class EngineReplay {
   void check_beside(const std::vector<std::string>& keys, const EngineState& expected,
                     const StoreBeside::Snapshot& at = nullptr);
   void check_walk(EngineIterator& walk, const Pairs& expected);
-  void check_copy();
   void check_all();
   void count_engine();
 
@@ -132,8 +123,6 @@ class EngineReplay {
   std::vector<std::shared_ptr<PendingRead>> reads_;
   std::deque<OpenWalk> walks_;
   std::vector<HeldSnapshot> snapshots_;
-  std::optional<Copy> copy_;
-  uint64_t copies_made_ = 0;
   std::optional<std::string> problem_;
   ReplayCounts counts_;
 };

@@ -191,38 +191,6 @@ TEST_P(EngineThreadsTest, WritesReadsAndScansGoOnTogether) {
   ASSERT_TRUE(executor.drain(60s));
 }
 
-TEST_P(EngineThreadsTest, CheckpointsGoOnBesideWrites) {
-  Random random(5);
-  EngineState state;
-  ThreadExecutor executor(threads_);
-  Environment environment = posix_.with(executor, log_);
-  const auto engine = open(environment);
-  ASSERT_NE(engine, nullptr);
-  write(*engine, executor, random, state, 3000);
-
-  MemoryMeta rows;
-  const EngineState expected = state;
-  std::optional<Result<Sequence>> copied;
-  engine->checkpoint(
-      {directory_ + ".copy",
-       [&rows]() -> Result<std::unique_ptr<MetaStore>> { return open_memory_meta(&rows); },
-       {}},
-      [&copied](Result<Sequence> done) { copied = done; });
-  write(*engine, executor, random, state, 2000);
-  if (!engine->drop_range({"k3", "k5"}, Durability::none)) {
-    ASSERT_TRUE(executor.drain(60s));
-    ASSERT_TRUE(engine->drop_range({"k3", "k5"}, Durability::none));
-  }
-  EngineHistory::apply(state, KeyRange{"k3", "k5"});
-  ASSERT_TRUE(executor.drain(60s));
-  ASSERT_TRUE(copied && *copied) << copied->error().what;
-  const auto meta = open_memory_meta(&rows);
-  const auto copy = open_lsm_engine(environment, *meta, directory_ + ".copy", options_);
-  ASSERT_TRUE(copy) << copy.error().what;
-  EXPECT_TRUE(*state_of(**copy) == expected);
-  EXPECT_TRUE(*state_of(*engine) == state);
-}
-
 TEST_P(EngineThreadsTest, CloseWaitsForWhatIsRunning) {
   EngineState state;
   {

@@ -88,7 +88,6 @@ struct CommandText {
   std::string operator()(const command::ReleaseSnapshot& release) const {
     return "release snapshot " + std::to_string(release.which);
   }
-  std::string operator()(const command::Checkpoint&) const { return "make a checkpoint"; }
   std::string operator()(const command::Sync&) const { return "sync"; }
   std::string operator()(const command::Work& work) const {
     return "work " + std::to_string(work.steps);

@@ -75,7 +75,6 @@ struct ReadSnapshot {
 struct ReleaseSnapshot {
   uint32_t which;
 };
-struct Checkpoint {};
 struct Sync {};
 /// What the environment has to do goes on by so many steps.
 struct Work {
@@ -101,9 +100,8 @@ struct LosePower {
 using EngineCommand =
     std::variant<command::Write, command::Drop, command::Get, command::GetMany, command::BeginWalk,
                  command::EndWalk, command::TakeSnapshot, command::ReadSnapshot,
-                 command::ReleaseSnapshot, command::Checkpoint, command::Sync, command::Work,
-                 command::Rest, command::PageCache, command::CheckAll, command::StopAndOpen,
-                 command::LosePower>;
+                 command::ReleaseSnapshot, command::Sync, command::Work, command::Rest,
+                 command::PageCache, command::CheckAll, command::StopAndOpen, command::LosePower>;
 /// On one line: `write always 12=7:80 13-` puts value 7 of 80 bytes and removes.
 std::string to_text(const EngineCommand& command);
 
