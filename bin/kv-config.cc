@@ -3,9 +3,9 @@
 #include <string>
 #include <vector>
 
+#include "libkv/base/json_text.h"
 #include "libkv/cli/client_options.h"
 #include "libkv/cli/exit_code.h"
-#include "libkv/cli/json_text.h"
 #include "libkv/cli/message.h"
 #include "libkv/cli/options.h"
 #include "libkv/cli/output.h"

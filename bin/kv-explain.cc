@@ -1,6 +1,6 @@
 // kv-explain: where a key lies, and what each of its replicas has.
+#include "libkv/base/json_text.h"
 #include "libkv/base/limits.h"
-#include "libkv/cli/json_text.h"
 #include "libkv/cli/options.h"
 #include "libkv/command/admin/repair_command.h"
 #include "libkv/command/ask_coordinators.h"

@@ -1,11 +1,13 @@
 room_sources += files(
   'aligned_buffers.cc',
   'assert.cc',
+  'base64.cc',
   'compression.cc',
   'direct_file.cc',
   'hash.cc',
   'histogram.cc',
   'host_clock.cc',
+  'json_text.cc',
   'lane_tasks.cc',
   'log.cc',
   'planted.cc',
@@ -18,6 +20,7 @@ room_sources += files(
   'scratch_file_system.cc',
   'stderr_log.cc',
   'thread_executor.cc',
+  'utf8.cc',
   'write_through_file.cc',
 )
 room_sources += uring.found() ? files('uring_read_ring.cc') : files('no_read_ring.cc')

@@ -1,6 +1,6 @@
 #include "libkv/cli/json_line.h"
 
-#include "libkv/cli/json_text.h"
+#include "libkv/base/json_text.h"
 
 namespace kv {
 

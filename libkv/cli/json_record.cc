@@ -6,8 +6,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "libkv/cli/base64.h"
-#include "libkv/cli/utf8.h"
+#include "libkv/base/base64.h"
+#include "libkv/base/utf8.h"
 
 namespace kv {
 namespace {

@@ -1,5 +1,4 @@
 room_sources += files(
-  'base64.cc',
   'byte_source.cc',
   'client_options.cc',
   'daemon_options.cc',
@@ -8,7 +7,6 @@ room_sources += files(
   'field_scanner.cc',
   'json_line.cc',
   'json_record.cc',
-  'json_text.cc',
   'message.cc',
   'options.cc',
   'output.cc',
@@ -23,5 +21,4 @@ room_sources += files(
   'text_source.cc',
   'tsv_text.cc',
   'units.cc',
-  'utf8.cc',
 )

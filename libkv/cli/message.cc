@@ -4,7 +4,7 @@
 
 #include <unistd.h>
 
-#include "libkv/cli/utf8.h"
+#include "libkv/base/utf8.h"
 
 namespace kv {
 namespace {

@@ -3,13 +3,13 @@
 #include <utility>
 
 #include "libkv/base/assert.h"
+#include "libkv/base/json_text.h"
+#include "libkv/base/utf8.h"
 #include "libkv/cli/field_scanner.h"
 #include "libkv/cli/json_record.h"
-#include "libkv/cli/json_text.h"
 #include "libkv/cli/text_source.h"
 #include "libkv/cli/tsv_text.h"
 #include "libkv/cli/units.h"
-#include "libkv/cli/utf8.h"
 
 namespace kv {
 namespace {

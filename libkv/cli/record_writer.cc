@@ -1,9 +1,9 @@
 #include "libkv/cli/record_writer.h"
 
 #include "libkv/base/assert.h"
-#include "libkv/cli/json_text.h"
+#include "libkv/base/json_text.h"
+#include "libkv/base/utf8.h"
 #include "libkv/cli/tsv_text.h"
-#include "libkv/cli/utf8.h"
 
 namespace kv {
 namespace {

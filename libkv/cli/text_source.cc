@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
-#include "libkv/cli/utf8.h"
+#include "libkv/base/utf8.h"
 
 namespace kv {
 namespace {

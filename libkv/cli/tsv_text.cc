@@ -1,6 +1,6 @@
 #include "libkv/cli/tsv_text.h"
 
-#include "libkv/cli/utf8.h"
+#include "libkv/base/utf8.h"
 
 namespace kv {
 namespace {

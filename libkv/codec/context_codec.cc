@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "libkv/base/base64.h"
 #include "libkv/base/hash.h"
 #include "libkv/base/limits.h"
 
@@ -15,38 +16,6 @@ constexpr size_t kActorNumbers = 2;
 constexpr size_t kPutNumbers = 3;
 constexpr BytesView kTextPrefix = "kv1:";
 constexpr size_t kChecksumBytes = 4;
-constexpr BytesView kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-
-std::string base64url(BytesView bytes) {
-  std::string text;
-  uint32_t bits = 0;
-  unsigned held = 0;
-  for (const char c : bytes) {
-    bits = bits << 8 | static_cast<unsigned char>(c);
-    for (held += 8; held >= 6; held -= 6) text.push_back(kAlphabet[bits >> (held - 6) & 63]);
-  }
-  if (held > 0) text.push_back(kAlphabet[bits << (6 - held) & 63]);
-  return text;
-}
-
-// Nothing if a character is foreign or the unused bits are not zero: each byte string has one text.
-std::optional<std::string> from_base64url(BytesView text) {
-  if (text.size() % 4 == 1) return std::nullopt;
-  std::string bytes;
-  uint32_t bits = 0;
-  unsigned held = 0;
-  for (const char c : text) {
-    const size_t digit = kAlphabet.find(c);
-    if (digit == BytesView::npos) return std::nullopt;
-    bits = bits << 6 | static_cast<uint32_t>(digit);
-    held += 6;
-    if (held < 8) continue;
-    held -= 8;
-    bytes.push_back(static_cast<char>(bits >> held & 0xff));
-  }
-  if ((bits & ((1u << held) - 1)) != 0) return std::nullopt;
-  return bytes;
-}
 
 std::string checksum_of(BytesView bytes) {
   const uint64_t hash = hash64(bytes);
@@ -130,13 +99,15 @@ std::string context_to_text(const CausalContext& context) {
   MsgpackWriter writer;
   encode_context(context, writer);
   const std::string bytes = writer.take();
-  return std::string(kTextPrefix) + base64url(bytes + checksum_of(bytes));
+  std::string text(kTextPrefix);
+  append_base64(text, bytes + checksum_of(bytes), Base64::url);
+  return text;
 }
 
 Result<CausalContext> context_from_text(BytesView text) {
   text = trimmed(text);
   KV_TRY(check_prefix(text));
-  const auto decoded = from_base64url(text.substr(kTextPrefix.size()));
+  const auto decoded = decode_base64(text.substr(kTextPrefix.size()), Base64::url);
   if (!decoded || decoded->size() < kChecksumBytes) {
     return fail(ErrorKind::invalid, "context: damaged (cut short, or with a foreign character)");
   }

@@ -19,7 +19,5 @@ Report decode_report(MsgpackReader& reader);
 /// UTF-8 has U+FFFD in place of each byte that is wrong; numbers that are not finite become null;
 /// an integer beyond 2^53 is written in full.
 void to_json(const Report& report, std::string* out);
-/// Appends `text` as a JSON string with its quotes, as above.
-void to_json_string(BytesView text, std::string* out);
 
 }  // namespace kv

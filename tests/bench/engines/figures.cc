@@ -3,7 +3,7 @@
 #include <cmath>
 #include <cstdio>
 
-#include "libkv/cli/json_text.h"
+#include "libkv/base/json_text.h"
 
 namespace kv::bench {
 

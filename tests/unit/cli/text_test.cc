@@ -3,14 +3,14 @@
 #include <nlohmann/json.hpp>
 #include <rapidcheck/gtest.h>
 
-#include "libkv/cli/base64.h"
+#include "libkv/base/base64.h"
+#include "libkv/base/json_text.h"
+#include "libkv/base/utf8.h"
 #include "libkv/cli/escaped_text.h"
 #include "libkv/cli/json_line.h"
-#include "libkv/cli/json_text.h"
 #include "libkv/cli/message.h"
 #include "libkv/cli/tsv_text.h"
 #include "libkv/cli/units.h"
-#include "libkv/cli/utf8.h"
 
 namespace kv {
 namespace {
@@ -47,6 +47,19 @@ RC_GTEST_PROP(Base64, RoundTrip, (const std::string& bytes)) {
   std::string text;
   append_base64(text, bytes);
   RC_ASSERT(decode_base64(text).value() == bytes);
+}
+
+RC_GTEST_PROP(Base64, UrlFormRoundTrip, (const std::string& bytes)) {
+  std::string text;
+  append_base64(text, bytes, Base64::url);
+  RC_ASSERT(text.find_first_of("+/=") == std::string::npos);
+  RC_ASSERT(decode_base64(text, Base64::url).value() == bytes);
+}
+
+TEST(Base64, UrlFormRefusesPaddingAndTheStandardAlphabet) {
+  EXPECT_EQ(decode_base64("-_8", Base64::url).value(), "\xfb\xff");
+  for (const char* bad : {"Zg==", "+/8", "A", "Zh"})
+    EXPECT_FALSE(decode_base64(bad, Base64::url)) << bad;
 }
 
 TEST(Base64, KnowsTheVectorsOfTheRfc) {

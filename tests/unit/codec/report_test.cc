@@ -67,7 +67,8 @@ TEST(Report, EscapesWhatJsonCannotHold) {
   EXPECT_EQ(json("a\"b\\c\n\x01\x7f"), R"("a\"b\\c\n\u0001\u007f")");
   EXPECT_EQ(json("gr\xc3\xbc\xc3\x9f \xf0\x9f\x98\x80"), "\"gr\xc3\xbc\xc3\x9f \xf0\x9f\x98\x80\"");
   EXPECT_EQ(json("\xff|\xc3|\xed\xa0\x80|\xc0\xaf|\xf5"),
-            R"("\ufffd|\ufffd|\ufffd\ufffd\ufffd|\ufffd\ufffd|\ufffd")");
+            "\"\ufffd|\ufffd|\ufffd\ufffd\ufffd|\ufffd\ufffd|\ufffd\"");
+  EXPECT_EQ(json("gr\xc3\xbc\xff"), "\"gr\xc3\xbc\ufffd\"");
   EXPECT_EQ(json(std::string("\0", 1)), R"("\u0000")");
   EXPECT_EQ(json(std::nan("")), "null");
   EXPECT_EQ(json(std::numeric_limits<double>::infinity()), "null");

@@ -1,4 +1,4 @@
-#include "libkv/cli/utf8.h"
+#include "libkv/base/utf8.h"
 
 namespace kv {
 namespace {
@@ -7,9 +7,11 @@ bool is_continuation(unsigned char byte) {
   return (byte & 0xc0) == 0x80;
 }
 
-// The length of the well-formed sequence at the start of `bytes`, 0 if there is none. The second
-// byte's range depends on the first (RFC 3629, section 4); the others are any continuation.
-size_t sequence_length(BytesView bytes) {
+}  // namespace
+
+// The second byte's range depends on the first (RFC 3629, section 4); the others are any
+// continuation.
+size_t utf8_sequence_length(BytesView bytes) {
   const auto byte = [&](size_t i) { return static_cast<unsigned char>(bytes[i]); };
   const unsigned char first = byte(0);
   if (first < 0x80) return 1;
@@ -25,11 +27,9 @@ size_t sequence_length(BytesView bytes) {
   return length;
 }
 
-}  // namespace
-
 bool is_utf8(BytesView bytes) {
   while (!bytes.empty()) {
-    const size_t length = sequence_length(bytes);
+    const size_t length = utf8_sequence_length(bytes);
     if (length == 0) return false;
     bytes.remove_prefix(length);
   }

@@ -1,9 +1,9 @@
-#include "libkv/cli/json_text.h"
+#include "libkv/base/json_text.h"
 
 #include <cstdio>
 
-#include "libkv/cli/base64.h"
-#include "libkv/cli/utf8.h"
+#include "libkv/base/base64.h"
+#include "libkv/base/utf8.h"
 
 namespace kv {
 namespace {
@@ -50,12 +50,10 @@ void append_utf8(std::string& out, BytesView text) {
 
 std::string with_replacements(BytesView text) {
   std::string out;
-  for (char c : text) {
-    if (static_cast<unsigned char>(c) < 0x80) {
-      out += c;
-    } else {
-      out += "\xef\xbf\xbd";
-    }
+  while (!text.empty()) {
+    const size_t length = utf8_sequence_length(text);
+    out += length == 0 ? BytesView("\xef\xbf\xbd") : text.substr(0, length);
+    text.remove_prefix(length == 0 ? 1 : length);
   }
   return out;
 }

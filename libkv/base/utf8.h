@@ -8,6 +8,10 @@
 
 namespace kv {
 
+/// Returns the length of the well-formed sequence at the start of `bytes`, or 0 if there is none.
+/// REQUIRES: `bytes` is not empty.
+size_t utf8_sequence_length(BytesView bytes);
+
 /// True for well-formed UTF-8 only: no overlong forms, surrogates or code points past U+10FFFF.
 bool is_utf8(BytesView bytes);
 
