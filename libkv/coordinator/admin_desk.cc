@@ -7,6 +7,7 @@
 #include "libkv/ring/member_settings.h"
 #include "libkv/ring/preference_list.h"
 #include "libkv/ring/ring_report.h"
+#include "libkv/service/verb_table.h"
 
 namespace kv {
 
@@ -31,14 +32,57 @@ Duration patience_with(const msg::Ask& ask) {
   return std::min(time_of(ask), kWaitDefault) / 2;
 }
 
+/// The state in which a coordinator serves a verb. Each includes the one before it.
+enum class Needs : uint8_t {
+  nothing,
+  map,      ///< It has a cluster map, and its member is in that map.
+  serving,  ///< It is not displaced by another process with its number (service/identity.h).
+};
+
 }  // namespace
 
+struct AdminDesk::Verb {
+  std::string_view name;
+  ClientRole role;
+  Needs needs;
+  void (AdminDesk::*handler)(PeerId from, const msg::Ask& ask, Instant now);
+};
+
+const AdminDesk::Verb& AdminDesk::verb_named(std::string_view name) {
+  using enum ClientRole;
+  static constexpr Verb kVerbs[] = {
+      {"coordinator", read, Needs::nothing, &AdminDesk::tell_counters},
+      {"status", read, Needs::nothing, &AdminDesk::gather_status},
+      {"cluster", read, Needs::map, &AdminDesk::tell_report<&AdminDesk::cluster>},
+      {"ring", read, Needs::map, &AdminDesk::tell_report<&AdminDesk::ring>},
+      {"keyspaces", read, Needs::map, &AdminDesk::tell_report<&AdminDesk::keyspaces>},
+      {"roots", read, Needs::serving, &AdminDesk::forward_to_node},
+      {"proofs", read, Needs::serving, &AdminDesk::forward_to_repair},
+      {"map", admin, Needs::map, &AdminDesk::tell_report<&AdminDesk::encoded_map>},
+      {"propose", admin, Needs::map, &AdminDesk::propose_map},
+      {"keyspace-create", admin, Needs::serving, &AdminDesk::create_keyspace},
+      {"explain", admin, Needs::serving, &AdminDesk::gather_explain},
+      {"verify", admin, Needs::serving, &AdminDesk::forward_to_node},
+      {"accept-loss", admin, Needs::serving, &AdminDesk::forward_to_node},
+      {"repair", admin, Needs::serving, &AdminDesk::forward_to_repair},
+      {"vouch", admin, Needs::serving, &AdminDesk::vouch},
+  };
+  static constexpr Verb kUnknown{"", admin, Needs::serving, &AdminDesk::refuse_unknown};
+  const Verb* verb = find_verb(kVerbs, name);
+  return verb != nullptr ? *verb : kUnknown;
+}
+
+ClientRole AdminDesk::role_for(std::string_view verb) {
+  return verb_named(verb).role;
+}
+
 AdminDesk::AdminDesk(Environment& environment, Transport& transport, const MemberInfo& self,
-                     MapWatch& watch, Outbox& outbox)
+                     MapWatch& watch, Outbox& outbox, std::function<Report()> own_status)
     : clock_(environment.clock),
       self_(self),
       watch_(watch),
       outbox_(outbox),
+      own_status_(std::move(own_status)),
       own_node_(transport.connect(self.endpoint(DaemonKind::node)), self.number),
       own_repair_(transport.connect(self.endpoint(DaemonKind::repair)), self.number),
       // Ids must not meet those of operations, whose lowest 16 bits count from 0 upward; a wrong
@@ -50,33 +94,41 @@ void AdminDesk::tell(PeerId to, msg::RequestId id, Answer answer, std::string de
   outbox_.add(to, msg::Told{id, answer, std::move(detail), std::move(report)});
 }
 
-void AdminDesk::on_ask(PeerId from, const msg::Ask& ask, Report own, Instant now) {
-  if (ask.verb == "status") return gather_status(from, ask, std::move(own), now);
-  if (!watch_.map())
-    return tell(from, ask.id, Answer::no_map, "this coordinator has no cluster map yet");
-  // Nobody tells it of changes: what it knows is old. That it has left may be all that is asked.
-  const Report* may_be_old = ask.arguments.find("may_be_old");
-  if (watch_.map()->member(self_.number) == nullptr && may_be_old == nullptr)
-    return tell(from, ask.id, Answer::no_map,
-                "member " + std::to_string(self_.number) + " is not in the cluster any more");
-  if (ask.verb == "cluster") return tell(from, ask.id, Answer::ok, "", cluster());
-  if (ask.verb == "ring") return tell(from, ask.id, Answer::ok, "", ring());
-  if (ask.verb == "keyspaces") return tell(from, ask.id, Answer::ok, "", keyspaces());
-  if (ask.verb == "propose") return propose_map(from, ask, now);
-  if (ask.verb == "map") {
-    Report report = Report::object().set("map", encode_map(*watch_.map()));
-    report.set("member", self_.number).set("capabilities", watch_.capabilities());
-    return tell(from, ask.id, Answer::ok, "", std::move(report));
+void AdminDesk::on_ask(PeerId from, const msg::Ask& ask, Instant now) {
+  const Verb& verb = verb_named(ask.verb);
+  if (verb.needs >= Needs::map) {
+    if (!watch_.map())
+      return tell(from, ask.id, Answer::no_map, "this coordinator has no cluster map yet");
+    // A member that has left gets no newer maps. The sender may only want to know that it has left.
+    if (watch_.map()->member(self_.number) == nullptr &&
+        ask.arguments.find("may_be_old") == nullptr)
+      return tell(from, ask.id, Answer::no_map,
+                  "member " + std::to_string(self_.number) + " is not in the cluster any more");
   }
-  if (watch_.identity().is_displaced())
+  if (verb.needs >= Needs::serving && watch_.identity().is_displaced())
     return tell(from, ask.id, Answer::no_map, watch_.identity().why_displaced(now));
-  if (ask.verb == "explain") return gather_explain(from, ask, now);
-  if (ask.verb == "roots" || ask.verb == "verify" || ask.verb == "accept-loss")
-    return forward(own_node_, from, ask, now);
-  if (ask.verb == "proofs" || ask.verb == "repair") return forward(own_repair_, from, ask, now);
-  if (ask.verb == "vouch") return vouch(from, ask, now);
-  if (ask.verb == "keyspace-create") return create_keyspace(from, ask, now);
-  tell(from, ask.id, Answer::invalid, "kv-coordinator knows no verb " + ask.verb);
+  (this->*verb.handler)(from, ask, now);
+}
+
+void AdminDesk::tell_counters(PeerId from, const msg::Ask& ask, Instant) {
+  tell(from, ask.id, Answer::ok, "", own_status_());
+}
+
+template <Report (AdminDesk::*kMake)() const>
+void AdminDesk::tell_report(PeerId from, const msg::Ask& ask, Instant) {
+  tell(from, ask.id, Answer::ok, "", (this->*kMake)());
+}
+
+void AdminDesk::forward_to_node(PeerId from, const msg::Ask& ask, Instant now) {
+  forward(own_node_, from, ask, now);
+}
+
+void AdminDesk::forward_to_repair(PeerId from, const msg::Ask& ask, Instant now) {
+  forward(own_repair_, from, ask, now);
+}
+
+void AdminDesk::refuse_unknown(PeerId from, const msg::Ask& ask, Instant) {
+  outbox_.add(from, unknown_verb("kv-coordinator", ask));
 }
 
 void AdminDesk::ask_into(Gathering& gathering, Addressee peer, const std::string& place,
@@ -94,12 +146,12 @@ void AdminDesk::start(Gathering gathering) {
   gatherings_[number] = std::move(gathering);
 }
 
-void AdminDesk::gather_status(PeerId from, const msg::Ask& ask, Report own, Instant now) {
+void AdminDesk::gather_status(PeerId from, const msg::Ask& ask, Instant now) {
   Gathering gathering{from, ask.id, Report::object(), {}, now + patience_with(ask)};
   gathering.report.set("member", self_.number).set("epoch", watch_.view().epoch());
   gathering.report.set("gossip_lost", watch_.gossip_is_lost(now));
   gathering.report.set("settings_differ", settings_that_differ());
-  gathering.report.set("coordinator", std::move(own));
+  gathering.report.set("coordinator", own_status_());
   ask_into(gathering, own_node_, "node", "status", Report());
   ask_into(gathering, watch_.gossip(), "gossip", "status", Report());
   ask_into(gathering, own_repair_, "repair", "status", Report());
@@ -323,6 +375,12 @@ Report AdminDesk::cluster() const {
   }
   report.set("members", std::move(members));
   report.set("keyspaces", keyspaces());
+  return report;
+}
+
+Report AdminDesk::encoded_map() const {
+  Report report = Report::object().set("map", encode_map(*watch_.map()));
+  report.set("member", self_.number).set("capabilities", watch_.capabilities());
   return report;
 }
 

@@ -1,26 +1,16 @@
 // Administration at a coordinator: answers verbs about the cluster from its view, asks the daemons
 // of its own member (and, for `explain`, every replica of a key) and puts their answers together,
-// and makes map changes that administrators ask for.
-//
-//   cluster            the map and who is alive, from here
-//   status             this member's four daemons, each with its counters
-//   ring               the table: slots, fallbacks, leaving of each partition
-//   explain            a key: token, partition, slots, and what each replica has
-//   roots              the root hash of each partition at this member's kv-node
-//   verify             has this member's kv-node read partitions through, and tells how far it is
-//   accept-loss        has this member's kv-node accept what the listed partitions have lost
-//   vouch              has this member's kv-node and kv-gossip count without the voters' verdict
-//   keyspaces          all keyspaces with their settings
-//   keyspace-create    a new keyspace: agreed by the voters before it answers
-//   map                the cluster map, encoded: who changes it makes the next one himself
-//   propose            has that one agreed by the voters; conflict, if another came first
+// and makes map changes that administrators ask for. The table of verbs in admin_desk.cc gives each
+// verb its role and its handler; kv-protocol(7) has their arguments and results.
 //
 // Not thread-safe. Every question has a deadline: who has not answered by then is named.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "libkv/base/environment.h"
 #include "libkv/ring/map_change.h"
@@ -31,11 +21,15 @@ namespace kv {
 
 class AdminDesk {
  public:
+  /// `own_status` returns the coordinator's own counters.
   AdminDesk(Environment& environment, Transport& transport, const MemberInfo& self, MapWatch& watch,
-            Outbox& outbox);
+            Outbox& outbox, std::function<Report()> own_status);
 
-  /// `own`: the coordinator's own counters, for `status`.
-  void on_ask(PeerId from, const msg::Ask& ask, Report own, Instant now);
+  /// Returns the role that a client needs for `verb`; admin if the verb is unknown.
+  static ClientRole role_for(std::string_view verb);
+
+  /// REQUIRES: the sender has the verb's role.
+  void on_ask(PeerId from, const msg::Ask& ask, Instant now);
   void on_told(msg::Told told, Instant now);
   void on_proposed(const msg::Proposed& proposed, Instant now);
   void on_view(Instant now);
@@ -61,27 +55,40 @@ class AdminDesk {
     Epoch wants_epoch = 0;  ///< After a conflict: tried again once this map is here.
   };
 
-  void tell(PeerId to, msg::RequestId id, Answer answer, std::string detail, Report report = {});
-  void gather_status(PeerId from, const msg::Ask& ask, Report own, Instant now);
+  struct Verb;
+  static const Verb& verb_named(std::string_view name);
+
+  // The handlers of the verbs.
+  void tell_counters(PeerId from, const msg::Ask& ask, Instant now);
+  template <Report (AdminDesk::*kMake)() const>
+  void tell_report(PeerId from, const msg::Ask& ask, Instant now);
+  void gather_status(PeerId from, const msg::Ask& ask, Instant now);
   void gather_explain(PeerId from, const msg::Ask& ask, Instant now);
+  void forward_to_node(PeerId from, const msg::Ask& ask, Instant now);
+  void forward_to_repair(PeerId from, const msg::Ask& ask, Instant now);
+  void vouch(PeerId from, const msg::Ask& ask, Instant now);
+  void create_keyspace(PeerId from, const msg::Ask& ask, Instant now);
+  void propose_map(PeerId from, const msg::Ask& ask, Instant now);
+  void refuse_unknown(PeerId from, const msg::Ask& ask, Instant now);
+
+  void tell(PeerId to, msg::RequestId id, Answer answer, std::string detail, Report report = {});
   void ask_into(Gathering& gathering, Addressee peer, const std::string& place,
                 const std::string& verb, const Report& arguments);
   void start(Gathering gathering);
   void finish(const Gathering& gathering);
   void forward(Addressee to, PeerId from, const msg::Ask& ask, Instant now);
-  void vouch(PeerId from, const msg::Ask& ask, Instant now);
-  void create_keyspace(PeerId from, const msg::Ask& ask, Instant now);
   void propose_keyspace(msg::RequestId id, Change& change, Instant now);
-  void propose_map(PeerId from, const msg::Ask& ask, Instant now);
   Report settings_that_differ() const;
   Report cluster() const;
   Report ring() const;
   Report keyspaces() const;
+  Report encoded_map() const;
 
   Clock& clock_;
   const MemberInfo self_;
   MapWatch& watch_;
   Outbox& outbox_;
+  const std::function<Report()> own_status_;
   Addressee own_node_;
   Addressee own_repair_;
   std::map<uint64_t, Gathering> gatherings_;

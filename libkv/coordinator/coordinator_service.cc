@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "libkv/base/planted.h"
+#include "libkv/coordinator/role_check.h"
 
 namespace kv {
 
@@ -60,8 +61,9 @@ CoordinatorService::CoordinatorService(Environment& environment, Transport& tran
       outbox_(transport),
       watch_(environment, DaemonKind::coordinator, self, nullptr, transport, outbox_),
       routing_(self.number, settings.routing),
-      admin_(environment, transport, self, watch_, outbox_),
-      handover_(self.number, environment.entropy(), transport, watch_, outbox_),
+      admin_(environment, transport, self, watch_, outbox_, [this] { return status(); }),
+      cp_(self.number, settings_.registers,
+          {environment, transport, watch_, outbox_, routing_, traces_, next_operation_}),
       // A number of an earlier run of this coordinator must not meet one of this run.
       next_operation_(1 + (environment.entropy() & 0xffff'ffff) * 256) {}
 
@@ -92,60 +94,66 @@ struct CoordinatorService::Receiver {
         from, service.watch_.identity().introduce(hello.id, 0, service.watch_.view().epoch()));
   }
   void on(msg::HelloDone&& told) const { service.routing_.hear_clock(told.member, told.now, now); }
-  void on(msg::Ask&& ask) const {
-    if (ask.verb == "coordinator") {
-      service.outbox_.add(from, msg::Told{ask.id, Answer::ok, "", service.status()});
-    } else {
-      service.admin_.on_ask(from, ask, service.status(), now);
-    }
-  }
+  void on(msg::Ask&& ask) const { service.admin_.on_ask(from, ask, now); }
   void on_malformed(const Malformed& request) const {
     refuse_malformed(request, from, service.outbox_);
   }
   void on(msg::Told&& told) const { service.admin_.on_told(std::move(told), now); }
   /// Other coordinators answer what was handed to them.
-  void on(msg::PutDone&& done) const { pass_on(service.handover_.on_reply(std::move(done))); }
-  void on(msg::GetDone&& done) const { pass_on(service.handover_.on_reply(std::move(done))); }
-  void pass_on(const std::optional<RegisterHandover::Told>& told) const {
+  void on(msg::PutDone&& done) const { pass_on(service.cp_.on_reply(std::move(done))); }
+  void on(msg::GetDone&& done) const { pass_on(service.cp_.on_reply(std::move(done))); }
+  void pass_on(const std::optional<LinearizableKeys::Reply>& told) const {
     if (told) service.reply(told->first, told->second);
   }
   void on(msg::Proposed&& proposed) const { service.admin_.on_proposed(proposed, now); }
 };
 
-/// Takes what a client may send who has come by a key of its own. All else is passed over: answers
-/// and maps come from members.
+/// Takes the messages of a client that has a key of its own. Other messages are skipped, because
+/// responses and maps come only from members.
 struct CoordinatorService::ClientReceiver {
   Receiver receiver;
-  const ClientAccess* access;  // Null: it has been taken away.
+  RoleCheck roles;
 
-  bool may(ClientRole role) const { return access != nullptr && access->role >= role; }
-  bool may(ClientRole role, const std::string& keyspace) const {
-    if (!may(role)) return false;
-    const auto& allowed = access->keyspaces;
-    return allowed.empty() || std::find(allowed.begin(), allowed.end(), keyspace) != allowed.end();
-  }
-  std::string why() const {
-    if (access == nullptr) return "this client's key is no longer known";
-    return "client " + access->name + " may not do this here";
-  }
   template <typename Reply, typename Request>
-  void take(Request&& request, ClientRole role) {
-    if (may(role, request.keyspace)) return receiver.on(std::forward<Request>(request));
-    receiver.service.refuse<Reply>(receiver.from, request.id, Answer::denied, why());
+  void take(Request&& request) {
+    if (roles.allows(request)) return receiver.on(std::forward<Request>(request));
+    receiver.service.refuse<Reply>(receiver.from, request.id, Answer::denied, roles.why_denied());
   }
 
-  void on(msg::ClientPut&& request) { take<msg::PutDone>(std::move(request), ClientRole::write); }
-  void on(msg::ClientGet&& request) { take<msg::GetDone>(std::move(request), ClientRole::read); }
-  void on(msg::ClientScan&& request) { take<msg::ScanDone>(std::move(request), ClientRole::read); }
-  void on(msg::Hello&& hello) { receiver.on(std::move(hello)); }
+  void on(msg::ClientPut&& request) { take<msg::PutDone>(std::move(request)); }
+  void on(msg::ClientGet&& request) { take<msg::GetDone>(std::move(request)); }
+  void on(msg::ClientScan&& request) { take<msg::ScanDone>(std::move(request)); }
+  void on(msg::Hello&& hello) const { receiver.on(std::move(hello)); }
   void on_malformed(const Malformed& request) const { receiver.on_malformed(request); }
-  void on(msg::Ask&& ask) {
-    static constexpr std::string_view kHarmless[] = {"coordinator", "cluster", "status", "ring",
-                                                     "keyspaces",   "roots",   "proofs"};
-    const bool is_harmless =
-        std::find(std::begin(kHarmless), std::end(kHarmless), ask.verb) != std::end(kHarmless);
-    if (may(is_harmless ? ClientRole::read : ClientRole::admin)) return receiver.on(std::move(ask));
-    receiver.service.outbox_.add(receiver.from, msg::Told{ask.id, Answer::denied, why(), {}});
+  void on(msg::Ask&& ask) const {
+    if (roles.allows(ask)) return receiver.on(std::move(ask));
+    receiver.service.outbox_.add(receiver.from,
+                                 msg::Told{ask.id, Answer::denied, roles.why_denied(), {}});
+  }
+};
+
+/// Carries out one LinearizableKeys::Next.
+struct CoordinatorService::CpStep {
+  CoordinatorService& service;
+  Instant now;
+
+  void operator()(const LinearizableKeys::Replies& replies) const {
+    for (const auto& [client, done] : replies) service.reply(client, done);
+  }
+  template <typename Done>
+  void operator()(LinearizableKeys::Refuse<Done>& step) const {
+    service.refuse<Done>(step.client, step.id, step.answer, std::move(step.detail));
+  }
+  template <typename M>
+  void operator()(LinearizableKeys::Start<M>& step) const {
+    service.begin(step.operation, step.client, std::move(step.machine), now);
+  }
+  void operator()(LinearizableKeys::Join& step) const {
+    Operation& operation = *service.find(step.operation);
+    CoordinatorActions actions = service.no_actions();
+    std::get<std::unique_ptr<RegisterMachine>>(operation.machine)
+        ->add(std::move(step.asked), service.moment(now), &actions);
+    service.perform(step.operation, operation, actions, now);
   }
 };
 
@@ -159,12 +167,12 @@ void CoordinatorService::on_frame(PeerId from, Frame frame, Instant) {
   const Instant now = environment_.clock.now();
   wall_ = watch_.clock().wall();
   const Receiver receiver{*this, from, now};
-  // Judged for each frame: what was taken away holds for connections that stand, too.
+
   if (const std::string key = transport_.key_of(from); !key.empty()) {
     const ClientAccess* access = watch_.map() ? watch_.map()->client(key) : nullptr;
     static_cast<void>(dispatch(
         frame, watch_.cluster(), environment_.log, &frames_, [](const FrameHead&) { return true; },
-        ClientReceiver{receiver, access}));
+        ClientReceiver{receiver, RoleCheck(access)}));
     return;
   }
   watch_.want(dispatch(from, frame, now, watch_.identity(), watch_.cluster(), environment_.log,
@@ -203,7 +211,7 @@ bool CoordinatorService::admit(const Request& request, PeerId client, const Keys
     return no(Answer::no_map, watch_.identity().why_displaced(environment_.clock.now()));
   if (watch_.clock().is_pending())
     return no(Answer::busy, "this member has just started, and waits for the others' clocks");
-  const size_t open = operations() + in_rounds_ + handover_.open();
+  const size_t open = operations() + cp_.open();
   if (open >= settings_.operations_max) {
     ++counters_.busy;
     return no(Answer::busy, std::to_string(open) + " operations are in flight");
@@ -239,22 +247,8 @@ void CoordinatorService::begin_put(PeerId client, msg::ClientPut&& request, Inst
       return refuse<msg::PutDone>(client, request.id, Answer::late, "its time was over");
     if (!KV_PLANTED(begin_late_puts)) request.time_left = std::min(request.time_left, left);
   }
-  if (keyspace->kind == KeyspaceKind::cp) {
-    if (request.mode == PutMode::sibling) return no("a linearizable key has no siblings");
-    if (request.mode == PutMode::over_context) {
-      // What its writer has not seen cannot stay beside it, so it is a condition.
-      const std::optional<Version> version = version_in(request.context);
-      if (!version) return no("the context is not of a linearizable key");
-      // Where there must be no value the context adds nothing.
-      if (request.condition != ConditionKind::absent) {
-        request.condition = ConditionKind::version;
-        request.version = *version;
-      }
-    }
-    if (!request.tombstone && request.ttl == Duration::zero()) request.ttl = keyspace->ttl;
-    if (request.w != 0) return no("a majority agrees on a linearizable key: it has no W");
-    return join_rounds(client, RegisterRequest(std::move(request), now), *keyspace, now);
-  }
+  if (keyspace->kind == KeyspaceKind::cp)
+    return take(cp_.put(client, std::move(request), *keyspace, now), now);
   if (request.condition != ConditionKind::none)
     return no("keyspace " + request.keyspace +
               " has no conditional puts: kv-keyspace create --kind cp makes one that has");
@@ -269,87 +263,13 @@ void CoordinatorService::begin_get(PeerId client, msg::ClientGet&& request, Inst
     return refuse<msg::GetDone>(client, request.id, Answer::invalid,
                                 "a key has 1 to " + std::to_string(limits::key_bytes_max) +
                                     " bytes, not " + std::to_string(request.key.size()));
-  if (keyspace->kind == KeyspaceKind::cp) {
-    if (request.r != 0 && request.r != static_cast<uint8_t>(msg::Quorum::all))
-      return refuse<msg::GetDone>(client, request.id, Answer::invalid,
-                                  "a majority agrees on a linearizable key: it has no R");
-    const uint64_t number = next_operation_++;
-    Plan plan = plan_for(watch_.map(), *keyspace, request.key.view(), routing_, now);
-    auto read = std::make_unique<RegisterRead>(RegisterRequest(std::move(request), now),
-                                               std::move(plan), number << kRequestIdBits);
-    return begin(number, client, std::move(read), now);
-  }
+  if (keyspace->kind == KeyspaceKind::cp)
+    return take(cp_.get(client, std::move(request), *keyspace, now), now);
   begin_keyed(get_groups_, settings_.get, client, std::move(request), *keyspace, now);
 }
 
-/// One operation has the rounds of a key, and serves all who ask meanwhile.
-void CoordinatorService::join_rounds(PeerId client, RegisterRequest request,
-                                     const Keyspace& keyspace, Instant now) {
-  const std::string name = RegisterDesk::name_of(keyspace.id, request.key.view());
-  if (!request.handed_on && handover_.is_contended(name, now)) {
-    const auto leader = handover_.leader_of(keyspace, request.key.view());
-    if (leader) return handover_.hand_on(client, request, *leader, now);
-  }
-  ++in_rounds_;
-  const uint64_t number = registers_.running(name);
-  RegisterMachine::Asked asked{static_cast<uint64_t>(client), std::move(request)};
-  if (number == 0) {
-    std::vector<RegisterMachine::Asked> first;
-    first.push_back(std::move(asked));
-    return begin_rounds(std::move(first), keyspace, now);
-  }
-  if (asked.request.traced) traces_.begin(number, client, asked.request.id, now);
-  Operation& operation = *find(number);
-  CoordinatorActions actions = no_actions();
-  std::get<std::unique_ptr<RegisterMachine>>(operation.machine)
-      ->add(std::move(asked), moment(now), &actions);
-  perform(number, operation, actions, now);
-}
-
-void CoordinatorService::begin_rounds(std::vector<RegisterMachine::Asked> asked,
-                                      const Keyspace& keyspace, Instant now) {
-  const uint64_t number = next_operation_++;
-  const SharedBytes key = asked.front().request.key;
-  for (const RegisterMachine::Asked& each : asked)
-    if (each.request.traced)
-      traces_.begin(number, static_cast<PeerId>(each.client), each.request.id, now);
-  Plan plan = plan_for(watch_.map(), keyspace, key.view(), routing_, now);
-  auto lead = registers_.begun(RegisterDesk::name_of(keyspace.id, key.view()), number);
-  auto machine = std::make_unique<RegisterMachine>(settings_.registers, std::move(asked),
-                                                   std::move(plan), number << kRequestIdBits,
-                                                   environment_.entropy(), std::move(lead));
-  begin(number, PeerId::none, std::move(machine), now);
-}
-
-/// False: they stay here.
-bool CoordinatorService::hand_rounds_on(uint64_t number, Operation& operation, Instant now) {
-  RegisterMachine& machine = *std::get<std::unique_ptr<RegisterMachine>>(operation.machine);
-  const RegisterKey& key = machine.request();
-  const Keyspace* keyspace = watch_.map()->keyspace(key.id);
-  if (keyspace == nullptr || machine.serves_others()) return false;
-  const auto leader = handover_.leader_of(*keyspace, key.key.view());
-  if (!leader) return false;
-  handover_.begin(RegisterDesk::name_of(keyspace->id, key.key.view()), now);
-  for (const RegisterMachine::Asked& asked : machine.take_left()) {
-    --in_rounds_;
-    handover_.hand_on(static_cast<PeerId>(asked.client), asked.request, *leader, now);
-  }
-  end(number, operation, false, now);
-  return true;
-}
-
-void CoordinatorService::end_rounds(std::unique_ptr<RegisterMachine> machine, Instant now) {
-  const RegisterKey& key = machine->request();
-  registers_.ended(RegisterDesk::name_of(key.id, key.key.view()), machine->take_lead());
-  if (const Keyspace* keyspace = watch_.map()->keyspace(key.id)) {
-    auto left = machine->take_left();
-    if (!left.empty()) begin_rounds(std::move(left), *keyspace, now);
-    return;
-  }
-  CoordinatorActions actions;
-  machine->abandon(Answer::not_found, "the keyspace is gone", moment(now), &actions);
-  for (const auto& [client, done] : actions.replies) reply(static_cast<PeerId>(client), done);
-  in_rounds_ -= actions.replies.size();
+void CoordinatorService::take(LinearizableKeys::Next next, Instant now) {
+  std::visit(CpStep{*this, now}, next);
 }
 
 void CoordinatorService::begin_scan(PeerId client, msg::ClientScan request, Instant now) {
@@ -459,12 +379,9 @@ void CoordinatorService::end(uint64_t number, Operation& operation, bool needs_r
   Machine machine = std::move(operation.machine);
   operations_.erase(number);
   if (auto* rounds = std::get_if<std::unique_ptr<RegisterMachine>>(&machine))
-    return end_rounds(std::move(*rounds), now);
+    return take(cp_.on_rounds_ended(**rounds, moment(now)), now);
   if (!needs_round) return;
-  const RegisterRequest& get = std::get<std::unique_ptr<RegisterRead>>(machine)->request();
-  const Keyspace* keyspace = watch_.map()->keyspace(get.keyspace);
-  if (keyspace != nullptr) return join_rounds(client, get, *keyspace, now);
-  refuse<msg::GetDone>(client, get.id, Answer::not_found, "no keyspace " + get.keyspace);
+  take(cp_.on_read_undecided(client, *std::get<std::unique_ptr<RegisterRead>>(machine), now), now);
 }
 
 void CoordinatorService::set_bytes(Operation& operation, size_t bytes) {
@@ -552,12 +469,13 @@ void CoordinatorService::perform(uint64_t number, Operation& operation, Coordina
     tell_trace(number, static_cast<PeerId>(client), done, now);
     reply(static_cast<PeerId>(client), done);
   }
-  in_rounds_ -= actions.replies.size();
+  cp_.on_answered(actions.replies.size());
   if (actions.finished) return end(number, operation, actions.needs_round, now);
-  if (actions.outbid && hand_rounds_on(number, operation, now)) return;
-  // Rounds may go on for long: what they hold is counted anew.
-  if (const auto* rounds = std::get_if<std::unique_ptr<RegisterMachine>>(&operation.machine))
+  if (const auto* rounds = std::get_if<std::unique_ptr<RegisterMachine>>(&operation.machine)) {
+    if (actions.outbid && cp_.hand_on(**rounds, now)) return end(number, operation, false, now);
+    // Rounds may go on for long: what they hold is counted anew.
     set_bytes(operation, (*rounds)->bytes());
+  }
   wakes_.set(number, &operation.wake, actions.wake_at.value_or(Instant::max()));
   tell_not_sent(number, not_sent, now);
   if (!actions.replan) return;
@@ -694,15 +612,14 @@ void CoordinatorService::on_transfers(const Transfers& transfers, Instant now) {
 
 Instant CoordinatorService::next_wake() const {
   return std::min({watch_.next_wake(), wakes_.next(), put_groups_.next_wake(),
-                   get_groups_.next_wake(), admin_.next_wake(), clocks_due_,
-                   handover_.next_wake()});
+                   get_groups_.next_wake(), admin_.next_wake(), clocks_due_, cp_.next_wake()});
 }
 
 void CoordinatorService::on_tick(Instant now) {
   wall_ = watch_.clock().wall();
   watch_.on_tick(now);
   admin_.on_tick(now);
-  for (const auto& [client, late] : handover_.on_tick(now)) reply(client, late);
+  for (const auto& [client, late] : cp_.on_tick(now)) reply(client, late);
   if (now >= clocks_due_) ask_clocks(now);
   if (const Transfers* transfers = watch_.measure_nodes(now)) on_transfers(*transfers, now);
   for (const uint64_t number : put_groups_.take_late(now)) hand_over(put_groups_, number);
@@ -727,7 +644,7 @@ void CoordinatorService::end_of_turn(Instant) {
 }
 
 bool CoordinatorService::owes_answers() const {
-  if (in_rounds_ > 0 || handover_.open() > 0) return true;
+  if (cp_.open() > 0) return true;
   if (put_groups_.unanswered() > 0 || get_groups_.unanswered() > 0) return true;
   return std::any_of(operations_.begin(), operations_.end(), [](const auto& entry) {
     return entry.second.client != PeerId::none && !entry.second.answered;

@@ -1,6 +1,8 @@
 // kv-coordinator: takes clients' requests, and talks to kv-nodes for them. Keeps no data: any
 // member's serves any key. Plain gets and puts run in groups (group_desk.h). Each other request has
-// a machine of its own, and so has one that meets trouble in its group.
+// a machine of its own, and so has one that meets trouble in its group. linearizable_keys.h decides
+// about requests in cp keyspaces, role_check.h about permissions, and admin_desk.h has the admin
+// verbs.
 //
 //   client ── ClientPut/Get/Scan ──▶ operation = machine + who asked ──▶ Mint, Merge, Read, …
 //          ◀── PutDone/GetDone/… ──        ▲            │
@@ -20,12 +22,11 @@
 #include "libkv/coordinator/cp/register_machine.h"
 #include "libkv/coordinator/cp/register_read.h"
 #include "libkv/coordinator/group_desk.h"
+#include "libkv/coordinator/linearizable_keys.h"
 #include "libkv/coordinator/plan/routing.h"
 #include "libkv/coordinator/put/put_group.h"
 #include "libkv/coordinator/read/get_group.h"
 #include "libkv/coordinator/read/scan_machine.h"
-#include "libkv/coordinator/register_desk.h"
-#include "libkv/coordinator/register_handover.h"
 #include "libkv/coordinator/request_traces.h"
 #include "libkv/coordinator/wake_queue.h"
 #include "libkv/service/dispatch.h"
@@ -80,6 +81,7 @@ class CoordinatorService final : public LoopHandler {
  private:
   struct Receiver;
   struct ClientReceiver;
+  struct CpStep;
   using Machine = std::variant<std::unique_ptr<PutMachine>, std::unique_ptr<GetMachine>,
                                std::unique_ptr<ScanMachine>, std::unique_ptr<RegisterRead>,
                                std::unique_ptr<RegisterMachine>>;
@@ -111,11 +113,7 @@ class CoordinatorService final : public LoopHandler {
   size_t operations_bytes() const;
   void begin_put(PeerId client, msg::ClientPut&& request, Instant now);
   void begin_get(PeerId client, msg::ClientGet&& request, Instant now);
-  void join_rounds(PeerId client, RegisterRequest request, const Keyspace& keyspace, Instant now);
-  void begin_rounds(std::vector<RegisterMachine::Asked> asked, const Keyspace& keyspace,
-                    Instant now);
-  bool hand_rounds_on(uint64_t number, Operation& operation, Instant now);
-  void end_rounds(std::unique_ptr<RegisterMachine> machine, Instant now);
+  void take(LinearizableKeys::Next next, Instant now);
   void begin_scan(PeerId client, msg::ClientScan request, Instant now);
   template <typename M>
   void begin(uint64_t number, PeerId client, std::unique_ptr<M> machine, Instant now);
@@ -150,9 +148,7 @@ class CoordinatorService final : public LoopHandler {
   std::unordered_map<uint64_t, Operation> operations_;  ///< Never iterated where order shows.
   size_t operations_bytes_ = 0;
   RequestTraces traces_;
-  RegisterDesk registers_;
-  RegisterHandover handover_;
-  size_t in_rounds_ = 0;      ///< Requests that rounds serve: several for each operation.
+  LinearizableKeys cp_;
   CoordinatorActions spare_;  ///< Keeps the room of its lists for the next event.
   std::set<uint64_t> replanning_;
   uint64_t next_operation_;

@@ -6,6 +6,7 @@
 #include "libkv/base/planted.h"
 #include "libkv/ring/map_change.h"
 #include "libkv/ring/member_settings.h"
+#include "libkv/service/verb_table.h"
 
 namespace kv {
 namespace {
@@ -593,28 +594,26 @@ void GossipService::tell_news(Instant now) {
 }
 
 void GossipService::on_ask(PeerId from, const msg::Ask& ask, Instant now) {
-  msg::Told told;
-  told.id = ask.id;
-  if (ask.verb == "status") {
-    told.report = status(now);
-  } else if (ask.verb == "vouch") {
-    const Status vouched = vouch(now);
-    if (!vouched) told = {ask.id, Answer::invalid, vouched.error().what, {}};
-  } else if (ask.verb == "members") {
-    told.report = members();
-  } else if (ask.verb == "map-history") {
-    Result<Report> history = map_history();
-    if (history) {
-      told.report = std::move(*history);
-    } else {
-      told.answer = Answer::io;
-      told.detail = history.error().what;
-    }
-  } else {
-    told.answer = Answer::invalid;
-    told.detail = "kv-gossip knows no verb " + ask.verb;
-  }
-  outbox_.add(from, told);
+  struct Verb {
+    std::string_view name;
+    Result<Report> (*handler)(GossipService& service, Instant at);
+    Answer on_error = Answer::invalid;
+  };
+  static constexpr Verb kVerbs[] = {
+      {"status",
+       [](GossipService& service, Instant at) { return Result<Report>(service.status(at)); }},
+      {"members",
+       [](GossipService& service, Instant) { return Result<Report>(service.members()); }},
+      {"map-history", [](GossipService& service, Instant) { return service.map_history(); },
+       Answer::io},
+      {"vouch", [](GossipService& service,
+                   Instant at) { return service.vouch(at).map([] { return Report(); }); }},
+  };
+  const Verb* verb = find_verb(kVerbs, ask.verb);
+  if (verb == nullptr) return outbox_.add(from, unknown_verb("kv-gossip", ask));
+  Result<Report> report = verb->handler(*this, now);
+  outbox_.add(from, report ? msg::Told{ask.id, Answer::ok, "", std::move(*report)}
+                           : msg::Told{ask.id, verb->on_error, report.error().what, {}});
 }
 
 Report GossipService::status(Instant now) const {

@@ -8,6 +8,7 @@
 #include "libkv/node/formats/stored_map.h"
 #include "libkv/node/key_report.h"
 #include "libkv/service/directory_identity.h"
+#include "libkv/service/verb_table.h"
 
 namespace kv {
 
@@ -250,27 +251,45 @@ void NodeService::incarnation_drawn(uint64_t incarnation, uint64_t start_number)
 }
 
 void NodeService::on_ask(PeerId from, const msg::Ask& ask) {
-  if (ask.verb == "explain") return explain(from, ask);
-  if (ask.verb == "roots") return tell_roots(from, ask);
-  msg::Told told;
-  told.id = ask.id;
-  if (ask.verb == "status") {
-    told.report = status();
-  } else if (ask.verb == "verify") {
-    told.report = verify(ask.arguments);
-  } else if ((ask.verb == "accept-loss" || ask.verb == "vouch") && !watch_.identity().may_serve()) {
-    told.answer = Answer::invalid;
-    told.detail = "its kv-node is displaced or declared dead";
-  } else if (ask.verb == "accept-loss") {
-    accept_loss(ask.arguments);
-  } else if (ask.verb == "vouch") {
-    const Status vouched = start_->vouch();
-    if (!vouched) told = {ask.id, Answer::busy, vouched.error().what, {}};
-  } else {
-    told.answer = Answer::invalid;
-    told.detail = "kv-node knows no verb " + ask.verb;
+  struct Verb {
+    std::string_view name;
+    void (NodeService::*handler)(PeerId from, const msg::Ask& ask);
+    bool needs_serving = false;  ///< Refused while this kv-node is displaced or declared dead.
+  };
+  static constexpr Verb kVerbs[] = {
+      {"status", &NodeService::tell_status},
+      {"explain", &NodeService::explain},
+      {"roots", &NodeService::tell_roots},
+      {"verify", &NodeService::on_verify},
+      {"accept-loss", &NodeService::on_accept_loss, true},
+      {"vouch", &NodeService::on_vouch, true},
+  };
+  const Verb* verb = find_verb(kVerbs, ask.verb);
+  if (verb == nullptr) return outbox_.add(from, unknown_verb("kv-node", ask));
+  if (verb->needs_serving && !watch_.identity().may_serve()) {
+    return outbox_.add(
+        from, msg::Told{ask.id, Answer::invalid, "its kv-node is displaced or declared dead", {}});
   }
-  outbox_.add(from, told);
+  (this->*verb->handler)(from, ask);
+}
+
+void NodeService::tell_status(PeerId from, const msg::Ask& ask) {
+  outbox_.add(from, msg::Told{ask.id, Answer::ok, "", status()});
+}
+
+void NodeService::on_verify(PeerId from, const msg::Ask& ask) {
+  outbox_.add(from, msg::Told{ask.id, Answer::ok, "", verify(ask.arguments)});
+}
+
+void NodeService::on_accept_loss(PeerId from, const msg::Ask& ask) {
+  accept_loss(ask.arguments);
+  outbox_.add(from, msg::Told{ask.id, Answer::ok, "", {}});
+}
+
+void NodeService::on_vouch(PeerId from, const msg::Ask& ask) {
+  const Status vouched = start_->vouch();
+  outbox_.add(from, vouched ? msg::Told{ask.id, Answer::ok, "", {}}
+                            : msg::Told{ask.id, Answer::busy, vouched.error().what, {}});
 }
 
 void NodeService::accept_loss(const Report& arguments) {

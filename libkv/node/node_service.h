@@ -89,6 +89,10 @@ class NodeService final : public LoopHandler, private ReplicaAnswers, private Re
   void accept_loss(const Report& arguments);
   void on_frame_of_another_cluster(PeerId from, const Frame& frame);
   void on_ask(PeerId from, const msg::Ask& ask);
+  void tell_status(PeerId from, const msg::Ask& ask);
+  void on_verify(PeerId from, const msg::Ask& ask);
+  void on_accept_loss(PeerId from, const msg::Ask& ask);
+  void on_vouch(PeerId from, const msg::Ask& ask);
   void explain(PeerId from, const msg::Ask& ask);
   Report verify(const Report& arguments);
   void tell_roots(PeerId from, const msg::Ask& ask);

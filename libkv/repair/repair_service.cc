@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "libkv/service/verb_table.h"
+
 namespace kv {
 
 namespace {
@@ -109,20 +111,24 @@ struct RepairService::Receiver {
     refuse_malformed(request, from, service.outbox_);
   }
   void on(msg::Ask&& ask) {
-    msg::Told told;
-    told.id = ask.id;
-    if (ask.verb == "status") {
-      told.report = service.status(now);
-    } else if (ask.verb == "proofs") {
-      told.report = service.proofs(now);
-    } else if (ask.verb == "repair") {
-      act([&](RepairActions* actions) { service.anti_entropy_.compare_now(now, actions); });
-      told.report = service.proofs(now);
-    } else {
-      told.answer = Answer::invalid;
-      told.detail = "kv-repair knows no verb " + ask.verb;
-    }
-    service.outbox_.add(from, told);
+    struct Verb {
+      std::string_view name;
+      Report (Receiver::*handler)();
+    };
+    static constexpr Verb kVerbs[] = {
+        {"status", &Receiver::status},
+        {"proofs", &Receiver::proofs},
+        {"repair", &Receiver::compare_now},
+    };
+    const Verb* verb = find_verb(kVerbs, ask.verb);
+    if (verb == nullptr) return service.outbox_.add(from, unknown_verb("kv-repair", ask));
+    service.outbox_.add(from, msg::Told{ask.id, Answer::ok, "", (this->*verb->handler)()});
+  }
+  Report status() { return service.status(now); }
+  Report proofs() { return service.proofs(now); }
+  Report compare_now() {
+    act([&](RepairActions* actions) { service.anti_entropy_.compare_now(now, actions); });
+    return proofs();
   }
 };
 

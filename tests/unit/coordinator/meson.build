@@ -3,6 +3,7 @@ unit_tests += {'coordinator': files(
   'group_desk_test.cc',
   'put_get_world_test.cc',
   'request_traces_test.cc',
+  'role_check_test.cc',
   'wake_queue_test.cc',
   'cp/register_machine_test.cc',
   'cp/register_world_test.cc',

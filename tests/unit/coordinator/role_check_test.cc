@@ -1,0 +1,64 @@
+#include "libkv/coordinator/role_check.h"
+
+#include <gtest/gtest.h>
+
+namespace kv {
+namespace {
+
+ClientAccess access_with(ClientRole role, std::vector<std::string> keyspaces = {}) {
+  ClientAccess access;
+  access.name = "web";
+  access.role = role;
+  access.keyspaces = std::move(keyspaces);
+  return access;
+}
+
+template <typename Request>
+Request request_in(const char* keyspace) {
+  Request request;
+  request.keyspace = keyspace;
+  return request;
+}
+
+msg::Ask ask_with(const char* verb) {
+  return {1, {}, verb, {}};
+}
+
+TEST(RoleCheckTest, AReaderMayNotWrite) {
+  const ClientAccess access = access_with(ClientRole::read);
+  const RoleCheck roles(&access);
+  EXPECT_TRUE(roles.allows(request_in<msg::ClientGet>("a")));
+  EXPECT_TRUE(roles.allows(request_in<msg::ClientScan>("a")));
+  EXPECT_FALSE(roles.allows(request_in<msg::ClientPut>("a")));
+}
+
+TEST(RoleCheckTest, AListOfKeyspacesExcludesTheOthers) {
+  const ClientAccess access = access_with(ClientRole::write, {"a"});
+  const RoleCheck roles(&access);
+  EXPECT_TRUE(roles.allows(request_in<msg::ClientPut>("a")));
+  EXPECT_FALSE(roles.allows(request_in<msg::ClientPut>("b")));
+  EXPECT_FALSE(roles.allows(request_in<msg::ClientGet>("b")));
+  EXPECT_FALSE(roles.allows(request_in<msg::ClientScan>("b")));
+}
+
+TEST(RoleCheckTest, OnlyAnAdminMayChangeTheClusterOrUseAnUnknownVerb) {
+  const ClientAccess writer = access_with(ClientRole::write);
+  const ClientAccess admin = access_with(ClientRole::admin);
+  for (const char* verb :
+       {"coordinator", "cluster", "status", "ring", "keyspaces", "roots", "proofs"})
+    EXPECT_TRUE(RoleCheck(&writer).allows(ask_with(verb))) << verb;
+  for (const char* verb : {"map", "propose", "keyspace-create", "explain", "verify", "accept-loss",
+                           "repair", "vouch", "unknown", ""}) {
+    EXPECT_FALSE(RoleCheck(&writer).allows(ask_with(verb))) << verb;
+    EXPECT_TRUE(RoleCheck(&admin).allows(ask_with(verb))) << verb;
+  }
+}
+
+TEST(RoleCheckTest, ARevokedKeyMayDoNothing) {
+  const RoleCheck roles(nullptr);
+  EXPECT_FALSE(roles.allows(request_in<msg::ClientGet>("a")));
+  EXPECT_FALSE(roles.allows(ask_with("status")));
+}
+
+}  // namespace
+}  // namespace kv
