@@ -97,7 +97,7 @@ _kv\_node\_connections\_dismissed_.
 - A client with a key can delay others by frames with tens of thousands of requests.
 - If two clients set the same ZeroMQ routing id, libzmq never reads the second one, and keeps what it has sent until the daemon
   is restarted.
-- A record can cross a slow link twice, once as a hint and once by anti-entropy.
+- A record can cross a slow link more than once: as a hint or a repeated message, and by anti-entropy.
 - Admin commands give each member two seconds. *kv-status*(1) may show a member behind a saturated link as not answering.
 - With five or more voters, a change of the map can fail repeatedly if the map needs over two seconds to reach a majority. A map
   has about 20 bytes for each partition.

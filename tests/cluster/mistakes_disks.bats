@@ -360,7 +360,8 @@ start_alone_from_backup() {
 @test "a kv-node whose directory is deleted stops" {
   start_cluster 3 --partitions 4
   kv-put key value
-  rm -r "$(data 2)/node"
+  # kv-node may create a file while rm works.
+  await 30 rm -rf "$(data 2)/node"
   await 30 has_logged 2 kv-node 'was removed or moved'
   has_ended() { ! kv-cluster pids | grep -q '^2 kv-node'; }
   await 30 has_ended

@@ -22,17 +22,21 @@ setup_slow_member() { # COUNT: the last member is behind a link of 2 Mbit/s with
   kv-scan --timeout 2500ms --jsonl | jq -r .value_b64 | base64 -d | cmp - value
 }
 
-@test "a replica behind a slow link takes a large value, once" {
+@test "a replica behind a slow link takes a large value, which is sent at most twice" {
   setup_slow_member 2
   kv-keyspace create cp --kind cp
   kv-wait --settled
   set_link 2e6 150
+  kv-put "${near[@]}" --timeout 2500ms --w all --strict first --file value
+  kv-wait --settled
+  # Anti-entropy may send a value that is still on its way, so it must not be counted.
+  kv-cluster stop 1 kv-repair
+  kv-cluster stop 2 kv-repair
   for options in '--w all --strict' '--keyspace cp'; do
     before=$(carried_to_member)
     # shellcheck disable=SC2086 # Several words.
     kv-put "${near[@]}" --timeout 2500ms $options key --file value
     assert [ $(($(carried_to_member) - before)) -lt $((3 * 700 * 1024)) ]
-    kv-wait --settled
   done
   kv-get "${near[@]}" --timeout 2500ms --keyspace cp key | cmp - value
 }
