@@ -55,23 +55,13 @@ asks for no key: it is open to the daemon's own user.
 *--json*
 	Print JSON: an array of clients, each with _name_, _role_, _public\_key_, _keyspaces_.
 
-*--endpoint* _LIST_
-	The coordinators to try, in order, separated by commas; over *KV_ENDPOINT* and the
-	file.
+; include endpoint
 
-*--timeout* _DURATION_
-	Give up after this time; over *KV_TIMEOUT* and the file (5s).
+; include timeout
 
-*--config* _FILE_
-	Read settings from _FILE_, which must exist. Without it: *$KV_CONFIG*, which must
-	exist if it is set; else the first there is of ~/.config/kv/kv.toml and
-	/etc/kv/kv.toml.
+; include config
 
-*-h*, *--help*
-	Print a summary with examples.
-
-*--version*
-	Print the version.
+; include help
 
 # EXIT STATUS
 
@@ -87,8 +77,7 @@ asks for no key: it is open to the daemon's own user.
 *4*
 	No answer in time; the change may have been made. *list* tells.
 
-*7*
-	Denied: this client may not do it, or others may read the file with the key.
+; include exit-denied
 
 *8*
 	stdout cannot be written, or a file cannot be read.

@@ -93,26 +93,15 @@ bytes, which do not compress. Nothing is removed at the end: use a keyspace of i
 	_operations_per_second_, _latency_us_ (_count_, _mean_, _p50_, _p99_, _p999_, _max_),
 	the same for each of _verbs_, _errors_ by exit code, _missed_, and the _connections_ of all threads.
 
-*--keyspace* _NAME_
-	The keyspace; over *KV_KEYSPACE* and the file (default).
+; include keyspace
 
-*--endpoint* _LIST_
-	The coordinators to try, in order, separated by commas; over *KV_ENDPOINT* and the
-	file.
+; include endpoint
 
-*--timeout* _DURATION_
-	How long an operation may take; over *KV_TIMEOUT* and the file (5s).
+; include timeout
 
-*--config* _FILE_
-	Read settings from _FILE_, which must exist. Without it: *$KV_CONFIG*, which must
-	exist if it is set; else the first there is of ~/.config/kv/kv.toml and
-	/etc/kv/kv.toml.
+; include config
 
-*-h*, *--help*
-	Print a summary with examples.
-
-*--version*
-	Print the version.
+; include help
 
 # EXIT STATUS
 

@@ -23,25 +23,15 @@ or *default*.
 	Print JSON Lines: an object a setting with _name_ and, if it has a value, _value_ and
 	_from_.
 
-*--keyspace* _NAME_
-	The keyspace, over *KV_KEYSPACE* and the file.
+; include keyspace
 
-*--endpoint* _LIST_
-	The coordinators to try, over *KV_ENDPOINT* and the file.
+; include endpoint
 
-*--timeout* _DURATION_
-	How long to wait, over *KV_TIMEOUT* and the file.
+; include timeout
 
-*--config* _FILE_
-	Read settings from _FILE_, which must exist. Without it: *$KV_CONFIG*, which must
-	exist if it is set; else the first there is of ~/.config/kv/kv.toml and
-	/etc/kv/kv.toml.
+; include config
 
-*-h*, *--help*
-	Print a summary with examples.
-
-*--version*
-	Print the version.
+; include help
 
 # EXIT STATUS
 

@@ -370,24 +370,54 @@ when they receive that map.
 
 # LIMITS
 
-- kv cannot detect a restored snapshot of a kv-node's directory, or deleted log files, if only the last two seconds of writes
-  before a crash are missing (a tenth of a second per member in a cluster of more than 20).
+These are the cases that kv cannot detect or prevent. Each says what can go wrong, and how to avoid it.
+
+## Old directories
+
+kv detects a restored or emptied directory by the voters' record of its starts. If it misses one, the member counts although it
+lacks acknowledged writes, and strict or cp gets may return old values. To be safe, start a member with an empty directory in
+place of a snapshot.
+
+- kv cannot detect a kv-node snapshot, or deleted log files, if only the writes of the last two seconds before a crash are missing.
+  In a cluster of more than 20 members, that time is a tenth of a second for each member.
 - kv cannot detect a snapshot of a kv-gossip's directory that was taken after that daemon's last start.
-- If W copies of a partition lose their data and another copy is whole, the loss is reported only for cp and strict keyspaces.
-- kv detects an old directory only once it can reach a voter that recorded a later start.
-- kv cannot detect an old directory if all those voters are rolled back with it. A cluster of one or two members has one voter.
-- A clone of a member cannot detect that it is a clone if the member's address leads to the clone, as in another container.
-- A member that was declared dead and runs cut off from all others still serves gets with R = 1 and puts with W = 1 through
-    its own coordinator. After a restart it serves only sloppy requests.
-- A delete without a context may remove a concurrent put. A delete with a context does so only in an *--lww* keyspace.
-- If an older value has a later timestamp than a plain put, it may stay as a visible sibling, and it wins in an *--lww* keyspace.
-- Values can expire early or late if two members' clocks are wrong.
+- kv detects an old directory only when the member can reach a voter that recorded a later start.
+- kv cannot detect an old directory if all those voters were rolled back with it. A cluster of one or two members has only one voter.
+
+## Lost replicas
+
+- In a sloppy keyspace, kv reports no loss while one replica is whole, even if W others have lost their data. Puts that only those
+  replicas had are gone. Replace one disk at a time, and run *kv-wait --settled* in between.
+- *kv-member accept-loss* and *kv-member vouch* override kv's checks. After them, acknowledged writes may be missing.
+
+## Clones and dead members
+
+- A clone of a member takes itself for the original if the member's address leads to the clone, as it may in another container.
+  Do not let a clone reach the other members.
+- A member that was declared dead, and is cut off from all others, does not learn of it. Its own coordinator still serves gets with
+  R = 1 and puts with W = 1, and those puts are lost. After a restart it serves only sloppy requests. Switch the machine off before
+  you declare it dead.
+
+## Concurrent writes in ap keyspaces
+
+- A delete without a context may remove a concurrent put. Use *kv-del --context* to keep such puts; that does not help in an
+  *--lww* keyspace.
+- A plain put may fail to replace an older value that has a later timestamp. That value stays as a sibling, and wins in an
+  *--lww* keyspace. A put with a context replaces every value that its get has seen.
+- After you alter R, W or strictness, gets may miss earlier puts until *kv-wait --settled* returns.
+
+## Clocks
+
+- If the clocks of two members are wrong, values can expire early or late. Correct a clock as soon as *kv-status*(1) reports it.
 - A member that starts with a wrong clock uses that clock until it hears from another member.
-- The members' times may differ by about half a second, so a lock can become free that much early.
-- A member of a version before 0.3.0 uses its own clock, and detects neither a wrong address nor that it is a clone or dead.
-- A *kv-member* of a version before 0.3.0 checks a change only before it asks for confirmation.
-- After R, W or strictness is altered, gets may miss earlier puts until the cluster has settled.
-- *kv-member accept-loss* and *kv-member vouch* replace kv's checks with the admin's judgement.
+- The members' times may differ by about half a second, so a lock can become free that much early. Allow for that in its *--ttl*.
+
+## Versions before 0.3.0
+
+Upgrade all members and commands to remove these limits.
+
+- An older member uses its own clock. It does not detect a wrong address, or that it is a clone or was declared dead.
+- An older *kv-member* checks a change only before it asks for confirmation, so two admins can make changes that are unsafe together.
 
 # SEE ALSO
 

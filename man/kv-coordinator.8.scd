@@ -57,28 +57,15 @@ with one request in flight polls for its answer in the same way, for up to 80 mi
 
 # OPTIONS
 
-*--config* _FILE_
-	The member's settings. Without it: *$KV_CONFIG*, which must exist if it is set; else the
-	first there is of ~/.config/kv/kv.toml and /etc/kv/kv.toml. See *kv.toml*(5).
+; include config
 
-*--log-level* _LEVEL_
-	The least to log: _debug_, _info_, _warning_ or _error_. Over *KV_LOG_LEVEL* and the
-	file; default _info_.
+; include daemon-options
 
-*--ready-fd* _NUMBER_
-	Write a newline to this open file descriptor, and close it, when the daemon listens.
-
-*-h*, *--help*
-	Print a summary with examples.
-
-*--version*
-	Print the version.
+; include help
 
 # READINESS, SIGNALS, LOG
 
-It runs in the foreground, and starts no other process. It is *ready* when it listens on its
-endpoint. It then tells whoever started it: by *--ready-fd*, and by _READY=1_ to
-*$NOTIFY_SOCKET* (*sd_notify*(3)) if that is set.
+; include daemon-readiness
 
 *SIGTERM*, *SIGINT*
 	Stop: take no more requests, so that clients turn to other coordinators, and finish what is open for at most
@@ -89,70 +76,25 @@ endpoint. It then tells whoever started it: by *--ready-fd*, and by _READY=1_ to
 	May come at any moment. Its clients see a broken connection and turn to another
 	coordinator; a put is sent again under its put id and stored once.
 
-The log goes to stderr, an event a line: time in UTC, level, the event's name, then
-key=value pairs. A value with spaces, quotes, *=* or control bytes stands in double quotes,
-with \\" \\\\ and \\xNN as escapes.
-
-```
-2026-11-21T02:44:07.203118Z info listening daemon=kv-coordinator member=1 endpoint=ipc:///run/kv/member-1/coordinator.sock version=0.3.0
-```
+; include daemon-log
 
 *kv-gossip*(8), *ADDRESSES*, describes the events that report a wrong address.
 
 # EXIT STATUS
 
-*0*
-	It was told to stop, and stopped cleanly.
-
-*2*
-	Usage; a setting is missing, unknown or malformed; the endpoint is taken, or is reachable
-	from other hosts.
-
-*3*
-	The endpoint's address is on no interface, or its name is not known. See *kv-network*(7).
-
-*7*
-	The system denied it an address.
-
-*8*
-	A file operation or the network here failed, also for want of permission. The message names it.
-
-The systemd unit starts it again after any of these but 0, 2 and 7.
+; include daemon-exit
 
 # ENVIRONMENT
 
-*KV_CONFIG*, *KV_LOG_LEVEL*
-	As above.
-
-*NOTIFY_SOCKET*
-	Where to announce readiness; set by systemd.
+; include daemon-environment
 
 # FILES
 
-_/etc/kv/kv.toml_, _~/.config/kv/kv.toml_
-	The settings, if no other file is named.
-
-_/etc/kv/member-N.toml_
-	The settings that the unit kv-coordinator@N reads.
+; include daemon-files
 
 # EXAMPLES
 
-Under systemd, for member 1 of this host:
-
-```
-# systemctl enable --now kv-coordinator@1
-$ journalctl -u kv-coordinator@1
-```
-
-By hand, waiting until it listens:
-
-```
-$ mkfifo ready
-$ kv-coordinator --config member-1/kv.toml --ready-fd 3 3>ready &
-$ read <ready
-```
-
-For a try on one machine, *scripts/kv-cluster up 3* starts the daemons of three members.
+; include daemon-examples
 
 # SEE ALSO
 

@@ -69,10 +69,7 @@ time; a longer *--timeout* helps.
 *--if-context* _FILE_
 	The same, only if the key is still as the context in _FILE_ has seen it. *--context* means the same there.
 
-*--w* _N_
-	Wait for N replicas in place of the keyspace's W: 1 up to its N. Or a word: *one*, *quorum* (a
-	majority), *all*, or *local-quorum*, a majority of those in the coordinator's data centre; *each-quorum*: a majority in
-	each data centre.
+; include w
 
 *--strict*
 	Count only the key's own slots, no hints.
@@ -91,29 +88,18 @@ time; a longer *--timeout* helps.
 	last ones may be deleted twice, which is harmless. An input with fewer records than
 	_FILE_ says is refused (exit 2): it is not the same.
 
-*--keyspace* _NAME_
-	The keyspace to work in. Over *KV_KEYSPACE* and the file; _default_ if none says.
+; include keyspace
 
-*--endpoint* _LIST_
-	The coordinators to try, in this order, separated by commas. Over *KV_ENDPOINT* and the
-	file. One that does not answer is passed over for the next.
+; include endpoint
 
-*--timeout* _DURATION_
-	Give up a key after this time, such as _250ms_ or _5s_. Over *KV_TIMEOUT* and the file;
-	_5s_ if none says.
+; include timeout
+	Each key has that time.
 
-*--config* _FILE_
-	Read settings from _FILE_. Without it: *$KV_CONFIG*, which must exist if it is set; else
-	the first there is of ~/.config/kv/kv.toml and /etc/kv/kv.toml.
+; include config
 
-*--trace*
-	Print on standard error what each replica did for a request, in microseconds, as *kv-get*(1) says.
+; include trace
 
-*-h*, *--help*
-	Print a summary with examples.
-
-*--version*
-	Print the version.
+; include help
 
 # TEXT INPUT
 
@@ -149,17 +135,14 @@ If several things went wrong, the gravest decides: 7, 8, 2, 6, 4, 3, 5, 1.
 	Too many replicas found the key's data corrupt: the others are too few, and trying
 	again does not help. Nothing was stored.
 
-*7*
-	Denied: no coordinator can be reached from here, as its socket is another user's, or its
-	endpoint is on another host and there is no key for it. Nothing was waited for.
+; include exit-denied
 
 *8*
 	A file could not be read or written.
 
 # ENVIRONMENT
 
-*KV_ENDPOINT*, *KV_KEYSPACE*, *KV_TIMEOUT*, *KV_CONFIG*
-	As above. *kv-config*(1) shows what holds and where it came from.
+; include client-environment
 
 # EXAMPLES
 

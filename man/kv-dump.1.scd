@@ -46,37 +46,23 @@ a good backup.
 *--prefix* _P_
 	Only keys that begin with _P_.
 
-*--r* _N_
-	Need N replicas of each key in place of the keyspace's R: 1 up to its N. Or a word: *one*, *quorum* (a
-	majority), *all*, or *local-quorum*, a majority of those in the coordinator's data centre; *each-quorum*: a majority in
-	each data centre.
+; include r
 
 *--sloppy*
 	Count stand-ins with their hints, and members that are still being filled, as replicas.
 
-*--keyspace* _NAME_
-	The keyspace to work in. Over *KV_KEYSPACE* and the file; _default_ if none says.
+; include keyspace
 
-*--endpoint* _LIST_
-	The coordinators to try, in this order, separated by commas. Over *KV_ENDPOINT* and the
-	file. One that does not answer is passed over for the next.
+; include endpoint
 
-*--timeout* _DURATION_
-	Give up each page after this time, such as _250ms_ or _5s_. Over *KV_TIMEOUT* and the file;
-	_5s_ if none says.
+; include timeout
+	Each page has that time.
 
-*--config* _FILE_
-	Read settings from _FILE_. Without it: *$KV_CONFIG*, which must exist if it is set; else
-	the first there is of ~/.config/kv/kv.toml and /etc/kv/kv.toml.
+; include config
 
-*--trace*
-	Print on standard error what each replica did for a request, in microseconds, as *kv-get*(1) says.
+; include trace
 
-*-h*, *--help*
-	Print a summary with examples.
-
-*--version*
-	Print the version.
+; include help
 
 # EXIT STATUS
 
@@ -94,17 +80,14 @@ a good backup.
 	Too many replicas found the data corrupt: the others are too few, and trying again
 	does not help. The dump is cut.
 
-*7*
-	Denied: no coordinator can be reached from here, as its socket is another user's, or its
-	endpoint is on another host and there is no key for it. Nothing was waited for.
+; include exit-denied
 
 *8*
 	stdout could not be written.
 
 # ENVIRONMENT
 
-*KV_ENDPOINT*, *KV_KEYSPACE*, *KV_TIMEOUT*, *KV_CONFIG*
-	As above. *kv-config*(1) shows what holds and where it came from.
+; include client-environment
 
 # EXAMPLES
 

@@ -43,26 +43,15 @@ explained all the same.
 	_fallbacks_, _replicas_ by member, _slots_differ_, and _seconds\_since\_proven\_equal_ of the
 	partition's copies (null if that is not known).
 
-*--keyspace* _NAME_
-	The keyspace; over *KV_KEYSPACE* and the file (default).
+; include keyspace
 
-*--endpoint* _LIST_
-	The coordinators to try, in order, separated by commas; over *KV_ENDPOINT* and the
-	file.
+; include endpoint
 
-*--timeout* _DURATION_
-	Give up after this time; over *KV_TIMEOUT* and the file (5s).
+; include timeout
 
-*--config* _FILE_
-	Read settings from _FILE_, which must exist. Without it: *$KV_CONFIG*, which must
-	exist if it is set; else the first there is of ~/.config/kv/kv.toml and
-	/etc/kv/kv.toml.
+; include config
 
-*-h*, *--help*
-	Print a summary with examples.
-
-*--version*
-	Print the version.
+; include help
 
 # EXIT STATUS
 
@@ -75,9 +64,7 @@ explained all the same.
 *3*
 	No coordinator answered; the message names those that were tried, and why.
 
-*7*
-	Denied: no coordinator can be reached from here, as its socket is another user's, or its
-	endpoint is on another host and there is no key for it. Nothing was waited for.
+; include exit-denied
 
 *8*
 	stdout cannot be written.

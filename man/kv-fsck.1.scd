@@ -62,11 +62,7 @@ known where metadata is damaged. It is no corruption.
 	_entries_, _segments_ and _records_. A name
 	that is not UTF-8 is given as _file\_b64_ or _directory\_b64_.
 
-*-h*, *--help*
-	Print a summary with examples.
-
-*--version*
-	Print the version.
+; include help
 
 # WHAT IT CANNOT KNOW
 

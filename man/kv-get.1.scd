@@ -55,10 +55,7 @@ How many replicas are asked, and what follows from it, is told in *kv-consistenc
 *--tsv*
 	Records as _KEY_ TAB _VALUE_, escaped; keys on stdin a line each, escaped likewise.
 
-*--r* _N_
-	Wait for N replicas in place of the keyspace's R: 1 up to its N. Or a word: *one*, *quorum* (a
-	majority), *all*, or *local-quorum*, a majority of those in the coordinator's data centre; *each-quorum*: a majority in
-	each data centre.
+; include r
 
 *--strict*
 	Count only what the key's own slots hold durably, no hints.
@@ -69,20 +66,14 @@ How many replicas are asked, and what follows from it, is told in *kv-consistenc
 	replaced. A key that would leave _DIR_ is refused (exit 2): one that begins with a slash, has a part
 	_.._, or has a symbolic link on its way.
 
-*--keyspace* _NAME_
-	The keyspace to work in. Over *KV_KEYSPACE* and the file; _default_ if none says.
+; include keyspace
 
-*--endpoint* _LIST_
-	The coordinators to try, in this order, separated by commas. Over *KV_ENDPOINT* and the
-	file. One that does not answer is passed over for the next.
+; include endpoint
 
-*--timeout* _DURATION_
-	Give up each key after this time, such as _250ms_ or _5s_. Over *KV_TIMEOUT* and the file;
-	_5s_ if none says. A value of more than 2 MiB has the time that it takes.
+; include timeout
+	Each key has that time. A value of more than 2 MiB gets the extra time that it needs.
 
-*--config* _FILE_
-	Read settings from _FILE_. Without it: *$KV_CONFIG*, which must exist if it is set; else
-	the first there is of ~/.config/kv/kv.toml and /etc/kv/kv.toml.
+; include config
 
 *--trace*
 	Print on standard error how long each request took, earlier tries included, and how long the coordinator that
@@ -91,11 +82,7 @@ How many replicas are asked, and what follows from it, is told in *kv-consistenc
 	_accept_). _no answer yet_: the quorum did not need it. A coordinator of an earlier version tells nothing, nor does one
 	that hands a contended linearizable key on to another.
 
-*-h*, *--help*
-	Print a summary with examples.
-
-*--version*
-	Print the version.
+; include help
 
 # FORMATS
 
@@ -142,17 +129,14 @@ If several things went wrong, the gravest decides: 7, 8, 2, 6, 4, 3, 5, 1.
 	Too many replicas found the data corrupt: the others are too few, and trying again
 	does not help. One that is corrupt beside enough others does no harm.
 
-*7*
-	Denied: no coordinator can be reached from here, as its socket is another user's, or its
-	endpoint is on another host and there is no key for it. Nothing was waited for.
+; include exit-denied
 
 *8*
 	stdout or a file could not be written, or a file not be read.
 
 # ENVIRONMENT
 
-*KV_ENDPOINT*, *KV_KEYSPACE*, *KV_TIMEOUT*, *KV_CONFIG*
-	As above. *kv-config*(1) shows what holds and where it came from.
+; include client-environment
 
 # EXAMPLES
 

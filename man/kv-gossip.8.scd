@@ -71,28 +71,15 @@ _endpoint\_confirmed_ when it serves again.
 
 # OPTIONS
 
-*--config* _FILE_
-	The member's settings. Without it: *$KV_CONFIG*, which must exist if it is set; else the
-	first there is of ~/.config/kv/kv.toml and /etc/kv/kv.toml. See *kv.toml*(5).
+; include config
 
-*--log-level* _LEVEL_
-	The least to log: _debug_, _info_, _warning_ or _error_. Over *KV_LOG_LEVEL* and the
-	file; default _info_.
+; include daemon-options
 
-*--ready-fd* _NUMBER_
-	Write a newline to this open file descriptor, and close it, when the daemon listens.
-
-*-h*, *--help*
-	Print a summary with examples.
-
-*--version*
-	Print the version.
+; include help
 
 # READINESS, SIGNALS, LOG
 
-It runs in the foreground, and starts no other process. It is *ready* when it listens on its
-endpoint. It then tells whoever started it: by *--ready-fd*, and by _READY=1_ to
-*$NOTIFY_SOCKET* (*sd_notify*(3)) if that is set.
+; include daemon-readiness
 
 *SIGTERM*, *SIGINT*
 	Stop and exit 0.
@@ -100,13 +87,7 @@ endpoint. It then tells whoever started it: by *--ready-fd*, and by _READY=1_ to
 *SIGKILL*
 	May come at any moment. Its votes were synced before it gave them.
 
-The log goes to stderr, an event a line: time in UTC, level, the event's name, then
-key=value pairs. A value with spaces, quotes, *=* or control bytes stands in double quotes,
-with \\" \\\\ and \\xNN as escapes.
-
-```
-2026-11-21T02:44:07.203118Z info listening daemon=kv-gossip member=1 endpoint=ipc:///run/kv/member-1/gossip.sock version=0.3.0
-```
+; include daemon-log
 
 Events worth an alarm:
 
@@ -132,36 +113,11 @@ for from then on (_alive_, _suspect_ or _down_), and which of its daemons run.
 
 # EXIT STATUS
 
-*0*
-	It was told to stop, and stopped cleanly.
-
-*2*
-	Usage; a setting is missing, unknown or malformed; the endpoint is taken, or is reachable
-	from other hosts; the directory is in use, belongs to another daemon or member, or was
-	written by a newer version.
-
-*3*
-	The endpoint's address is on no interface, or its name is not known. See *kv-network*(7).
-
-*6*
-	Corrupt data was found in the directory; the message names the file.
-
-*7*
-	The system denied it an address.
-
-*8*
-	A file operation or the network here failed, also for want of permission; the disk is full. The
-	message names it.
-
-The systemd unit starts it again after any of these but 0, 2 and 7.
+; include daemon-exit
 
 # ENVIRONMENT
 
-*KV_CONFIG*, *KV_LOG_LEVEL*
-	As above.
-
-*NOTIFY_SOCKET*
-	Where to announce readiness; set by systemd.
+; include daemon-environment
 
 # FILES
 
@@ -175,30 +131,11 @@ _DIRECTORY/gossip/meta.sqlite_
 _DIRECTORY_ is the setting _directory_. An older copy of it has forgotten votes. The voters detect such a copy, and it
 votes again only after a new map names it. *kv-consistency*(7), *LIMITS*, lists the cases that they cannot detect.
 
-_/etc/kv/kv.toml_, _~/.config/kv/kv.toml_
-	The settings, if no other file is named.
-
-_/etc/kv/member-N.toml_
-	The settings that the unit kv-gossip@N reads.
+; include daemon-files
 
 # EXAMPLES
 
-Under systemd, for member 1 of this host:
-
-```
-# systemctl enable --now kv-gossip@1
-$ journalctl -u kv-gossip@1
-```
-
-By hand, waiting until it listens:
-
-```
-$ mkfifo ready
-$ kv-gossip --config member-1/kv.toml --ready-fd 3 3>ready &
-$ read <ready
-```
-
-For a try on one machine, *scripts/kv-cluster up 3* starts the daemons of three members.
+; include daemon-examples
 
 # SEE ALSO
 

@@ -45,11 +45,7 @@ Prints the cluster's id, the counts, the voters and the keyspaces.
 *--json*
 	Print one line of JSON: _cluster_, _epoch_, _members_, _partitions_.
 
-*-h*, *--help*
-	Print a summary with examples.
-
-*--version*
-	Print the version.
+; include help
 
 # EXIT STATUS
 
@@ -91,7 +87,7 @@ $ kv-init --member 1=tcp://127.0.0.1:7001 --member 2=tcp://127.0.0.1:7011 \\
 $ KV_ENDPOINT=tcp://127.0.0.1:7003 kv-wait --ready
 ```
 
-*scripts/kv-cluster up* does all this for a throwaway cluster on one machine.
+*kv-cluster up* does all this for a throwaway cluster on one machine.
 
 # SEE ALSO
 

@@ -9,7 +9,7 @@ kv-install - from nothing to a cluster on several hosts
 Three hosts, 10.0.0.1 to 10.0.0.3, become a cluster. Each needs Debian 12 or its like, and the ports 7001 to 7004 open
 to the other members. Clients need 7003.
 
-*1. Install* the package on each host. _scripts/package_ makes it from the sources.
+*1. Install* the package on each host. The README of the source tree says how to build it.
 
 ```
 host1# apt install ./kv_0.3.0_amd64.deb
@@ -75,6 +75,8 @@ endpoint = ["tcp://10.0.0.1:7003", "tcp://10.0.0.2:7003", "tcp://10.0.0.3:7003"]
 :  *kv-dump*(1), from any host.
 |  *Figures*
 :  *kv-metrics*(1), for Prometheus.
+
+_/usr/share/doc/kv/operations.md_ has a recipe for each common task, also for dead disks and corruption.
 
 Removing the package stops its daemons and keeps settings and data. Purging it (*apt purge kv*) removes both: all that the
 members on this host have stored.

@@ -99,23 +99,13 @@ A change that a member of an older version would misread is refused, and the mes
 	for which a purge that is due waits. Few dead records wait for up to a day (*kv-consistency*(7)). A kv-node counts only records that were written since it started.
 	While N rises, _now_ has the present _n_, _r_ and _w_.
 
-*--endpoint* _LIST_
-	The coordinators to try, in order, separated by commas; over *KV_ENDPOINT* and the
-	file.
+; include endpoint
 
-*--timeout* _DURATION_
-	Give up after this time; over *KV_TIMEOUT* and the file (5s).
+; include timeout
 
-*--config* _FILE_
-	Read settings from _FILE_, which must exist. Without it: *$KV_CONFIG*, which must
-	exist if it is set; else the first there is of ~/.config/kv/kv.toml and
-	/etc/kv/kv.toml.
+; include config
 
-*-h*, *--help*
-	Print a summary with examples.
-
-*--version*
-	Print the version.
+; include help
 
 # EXIT STATUS
 
@@ -135,9 +125,7 @@ A change that a member of an older version would misread is refused, and the mes
 *4*
 	*create*: no answer in time; the keyspace may have been made. *show* tells.
 
-*7*
-	Denied: no coordinator can be reached from here, as its socket is another user's, or its
-	endpoint is on another host and there is no key for it. Nothing was waited for.
+; include exit-denied
 
 *8*
 	stdout cannot be written.

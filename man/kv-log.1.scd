@@ -79,11 +79,7 @@ these, the OFFSET at which the records end, END.
 	_records_, _last\_sequence_. Bytes that are not UTF-8 are given in base64, with *\_b64* behind the
 	name.
 
-*-h*, *--help*
-	Print a summary with examples.
-
-*--version*
-	Print the version.
+; include help
 
 # EXIT STATUS
 

@@ -154,23 +154,13 @@ and the others go on. *--wait* and *kv-status*(1) name the daemon.
 	*plan*: draw the ring in place of the table, as *kv-ring*(1) does: who owns what, and who is to take
 	it over.
 
-*--endpoint* _LIST_
-	The coordinators to try, in order, separated by commas; over *KV_ENDPOINT* and the
-	file.
+; include endpoint
 
-*--timeout* _DURATION_
-	Give up after this time; over *KV_TIMEOUT* and the file (5s).
+; include timeout
 
-*--config* _FILE_
-	Read settings from _FILE_, which must exist. Without it: *$KV_CONFIG*, which must
-	exist if it is set; else the first there is of ~/.config/kv/kv.toml and
-	/etc/kv/kv.toml.
+; include config
 
-*-h*, *--help*
-	Print a summary with examples.
-
-*--version*
-	Print the version.
+; include help
 
 # EXIT STATUS
 
@@ -195,9 +185,7 @@ and the others go on. *--wait* and *kv-status*(1) name the daemon.
 *5*
 	With *--wait*, of *remove*, *replace* and *standby*: another change has undone this one meanwhile.
 
-*7*
-	Denied: no coordinator can be reached from here, as its socket is another user's, or its
-	endpoint is on another host and there is no key for it.
+; include exit-denied
 
 *8*
 	stdout cannot be written.

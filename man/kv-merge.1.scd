@@ -34,42 +34,25 @@ The merged value expires when the last of the siblings would have, or never if o
 	Give the values to _CMD_ as files, which *"$@"* names, and nothing on its stdin. The files are in a directory of
 	their own in *$TMPDIR*, and are removed when _CMD_ has ended.
 
-*--r* _N_
-	Wait for N replicas of a get in place of the keyspace's R: 1 up to its N. Or a word: *one*, *quorum* (a
-	majority), *all*, or *local-quorum*, a majority of those in the coordinator's data centre; *each-quorum*: a majority in
-	each data centre.
+; include r
 
-*--w* _N_
-	Wait for N replicas of a put in place of the keyspace's W: 1 up to its N. Or a word: *one*, *quorum* (a
-	majority), *all*, or *local-quorum*, a majority of those in the coordinator's data centre; *each-quorum*: a majority in
-	each data centre.
+; include w
 
 *--strict*
 	Count only the key's own slots, no hints.
 
-*--keyspace* _NAME_
-	The keyspace to work in. Over *KV_KEYSPACE* and the file; _default_ if none says.
+; include keyspace
 
-*--endpoint* _LIST_
-	The coordinators to try, in this order, separated by commas. Over *KV_ENDPOINT* and the
-	file. One that does not answer is passed over for the next.
+; include endpoint
 
-*--timeout* _DURATION_
-	Give up each get or put after this time, such as _250ms_ or _5s_. Over *KV_TIMEOUT* and the file;
-	_5s_ if none says.
+; include timeout
+	Each get and put has that time.
 
-*--config* _FILE_
-	Read settings from _FILE_. Without it: *$KV_CONFIG*, which must exist if it is set; else
-	the first there is of ~/.config/kv/kv.toml and /etc/kv/kv.toml.
+; include config
 
-*--trace*
-	Print on standard error what each replica did for a request, in microseconds, as *kv-get*(1) says.
+; include trace
 
-*-h*, *--help*
-	Print a summary with examples.
-
-*--version*
-	Print the version.
+; include help
 
 # EXIT STATUS
 
@@ -96,17 +79,14 @@ The merged value expires when the last of the siblings would have, or never if o
 	Too many replicas found the key's data corrupt: the others are too few, and trying
 	again does not help.
 
-*7*
-	Denied: no coordinator can be reached from here, as its socket is another user's, or its
-	endpoint is on another host and there is no key for it. Nothing was waited for.
+; include exit-denied
 
 *8*
 	_CMD_ failed; the message has its exit code, or the signal that ended it. Nothing was stored.
 
 # ENVIRONMENT
 
-*KV_ENDPOINT*, *KV_KEYSPACE*, *KV_TIMEOUT*, *KV_CONFIG*
-	As above. *kv-config*(1) shows what holds and where it came from.
+; include client-environment
 
 *TMPDIR*
 	Where *--files* puts the values; _/tmp_ if it is not set.

@@ -301,7 +301,7 @@ To a client whose _traced_ is not 0 the coordinator sends *Traced* before the an
 and when they answered (0: they have not), since it took up the request.
 
 _w_ and _r_ are numbers of replicas, or: 0 what the keyspace says, 255 all, 254 a majority, 253 a majority of those in the
-coordinator's data centre, 252 (_w_ only) a majority in each data centre. The last three are not known to a coordinator of the
+coordinator's data centre, 252 a majority in each data centre. The last three are not known to a coordinator of the
 first release, which answers _invalid_.
 
 *ClientScan* answers one page in key order (bytes compared as unsigned). _from_ is inclusive,

@@ -85,10 +85,7 @@ time; a longer *--timeout* helps.
 	Let the value expire after this time, such as _30m_ or _7d_, and at most 36500d. In a stream this
 	holds for each value, but in *--jsonl* not for one that has a _ttl_ of its own. Without it a value has its keyspace's ttl, or none, even if the one that it replaces did, or if *kv-scan* or *kv-get* printed it with an _expiry_.
 
-*--w* _N_
-	Wait for N replicas in place of the keyspace's W: 1 up to its N. Or a word: *one*, *quorum* (a
-	majority), *all*, or *local-quorum*, a majority of those in the coordinator's data centre; *each-quorum*: a majority in
-	each data centre.
+; include w
 
 *--strict*
 	Count only the key's own slots, no hints.
@@ -116,29 +113,18 @@ time; a longer *--timeout* helps.
 *--prefix* _P_
 	With *--files*: put _P_ in front of the keys.
 
-*--keyspace* _NAME_
-	The keyspace to work in. Over *KV_KEYSPACE* and the file; _default_ if none says.
+; include keyspace
 
-*--endpoint* _LIST_
-	The coordinators to try, in this order, separated by commas. Over *KV_ENDPOINT* and the
-	file. One that does not answer is passed over for the next.
+; include endpoint
 
-*--timeout* _DURATION_
-	Give up a record after this time, such as _250ms_ or _5s_. Over *KV_TIMEOUT* and the file;
-	_5s_ if none says. A value above 1 MiB has two seconds more for each MiB beyond it.
+; include timeout
+	Each record has that time. A value above 1 MiB gets two more seconds for each further MiB.
 
-*--config* _FILE_
-	Read settings from _FILE_. Without it: *$KV_CONFIG*, which must exist if it is set; else
-	the first there is of ~/.config/kv/kv.toml and /etc/kv/kv.toml.
+; include config
 
-*--trace*
-	Print on standard error what each replica did for a request, in microseconds, as *kv-get*(1) says.
+; include trace
 
-*-h*, *--help*
-	Print a summary with examples.
-
-*--version*
-	Print the version.
+; include help
 
 # FILES
 
@@ -204,9 +190,7 @@ If several things went wrong, the gravest decides: 7, 8, 2, 6, 4, 3, 5, 1.
 	Too many replicas found the key's data corrupt: the others are too few, and trying
 	again does not help. Nothing was stored.
 
-*7*
-	Denied: no coordinator can be reached from here, as its socket is another user's, or its
-	endpoint is on another host and there is no key for it. Nothing was waited for.
+; include exit-denied
 
 *8*
 	A file could not be read or written. Those of *--context-to*, *--rejects* and *--resume* are
@@ -219,8 +203,7 @@ A key has 1 to 1,024 bytes, a value at most 1 MiB, or what _value\_bytes\_max_ s
 
 # ENVIRONMENT
 
-*KV_ENDPOINT*, *KV_KEYSPACE*, *KV_TIMEOUT*, *KV_CONFIG*
-	As above. *kv-config*(1) shows what holds and where it came from.
+; include client-environment
 
 # EXAMPLES
 

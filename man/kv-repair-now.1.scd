@@ -44,24 +44,15 @@ A comparison looks at Merkle trees, and reads no records where they are equal. S
 *--json*
 	Print JSON: an object with _copies_, _seconds_ and, with *--verify*, the number of _damaged_ copies; with *--show* an array, with an object for each copy.
 
-*--endpoint* _LIST_
-	The coordinators to try, in order, separated by commas; over *KV_ENDPOINT* and the
-	file.
+; include endpoint
 
 *--timeout* _DURATION_
 	Give up after this time. Without it the command goes on while more is proven equal, and waits
 	for each answer as long as *KV_TIMEOUT* and the file say (5s).
 
-*--config* _FILE_
-	Read settings from _FILE_, which must exist. Without it: *$KV_CONFIG*, which must
-	exist if it is set; else the first there is of ~/.config/kv/kv.toml and
-	/etc/kv/kv.toml.
+; include config
 
-*-h*, *--help*
-	Print a summary with examples.
-
-*--version*
-	Print the version.
+; include help
 
 # EXIT STATUS
 
@@ -80,9 +71,7 @@ A comparison looks at Merkle trees, and reads no records where they are equal. S
 *6*
 	*--verify* has found damage where N is 1, so no other copy can mend it: *kv-fsck*(1).
 
-*7*
-	Denied: no coordinator can be reached from here, as its socket is another user's, or its
-	endpoint is on another host and there is no key for it.
+; include exit-denied
 
 *8*
 	stdout cannot be written.

@@ -19,16 +19,17 @@ and only if it has not grown meanwhile.
 
 *Anti-entropy.* When a member returns, where a repair is owed or a partition is refilling, and
 every five seconds while nothing else is to be done, it asks its own and another member's
-kv-node for one hash per partition they share. For those that differ it fetches the hashes of
-the leaves, lists keys and digests of the leaves that differ, and merges those records both
+kv-node for one hash per partition they share. Where those differ, it descends both Merkle trees level by level, and follows only the nodes
+that differ. It lists the keys and digests of the differing leaves, and merges those records both
 ways. Unless a repair is owed, leaves are looked at twice, a second apart, as puts may be on their way.
 A repair that is owed is looked for every second.
 
 ```
-   root hashes      p0 =   p1 =   p2 !=   p3 =
-   leaves of p2     = = = != = = =
-   keys of leaf 3   a =   b !=   c missing there
-   merge            b both ways, c to there
+   root hashes         p0 =   p1 =   p2 !=   p3 =
+   children of p2      = = != = ...
+   children of node 2  = = = != ...        and so on, down to the leaves
+   keys of the leaf    a =   b !=   c missing there
+   merge               b both ways, c to there
 ```
 
 So copies become equal without anybody reading them; *kv-wait --settled* waits for that, and
@@ -61,28 +62,15 @@ displaced, or once it knows that its member was declared dead.
 
 # OPTIONS
 
-*--config* _FILE_
-	The member's settings. Without it: *$KV_CONFIG*, which must exist if it is set; else the
-	first there is of ~/.config/kv/kv.toml and /etc/kv/kv.toml. See *kv.toml*(5).
+; include config
 
-*--log-level* _LEVEL_
-	The least to log: _debug_, _info_, _warning_ or _error_. Over *KV_LOG_LEVEL* and the
-	file; default _info_.
+; include daemon-options
 
-*--ready-fd* _NUMBER_
-	Write a newline to this open file descriptor, and close it, when the daemon listens.
-
-*-h*, *--help*
-	Print a summary with examples.
-
-*--version*
-	Print the version.
+; include help
 
 # READINESS, SIGNALS, LOG
 
-It runs in the foreground, and starts no other process. It is *ready* when it listens on its
-endpoint. It then tells whoever started it: by *--ready-fd*, and by _READY=1_ to
-*$NOTIFY_SOCKET* (*sd_notify*(3)) if that is set.
+; include daemon-readiness
 
 *SIGTERM*, *SIGINT*
 	Stop and exit 0. What was begun is begun again at the next start.
@@ -90,70 +78,25 @@ endpoint. It then tells whoever started it: by *--ready-fd*, and by _READY=1_ to
 *SIGKILL*
 	May come at any moment. Nothing is lost: merging twice is the same as merging once.
 
-The log goes to stderr, an event a line: time in UTC, level, the event's name, then
-key=value pairs. A value with spaces, quotes, *=* or control bytes stands in double quotes,
-with \\" \\\\ and \\xNN as escapes.
-
-```
-2026-11-21T02:44:07.203118Z info listening daemon=kv-repair member=1 endpoint=ipc:///run/kv/member-1/repair.sock version=0.3.0
-```
+; include daemon-log
 
 *kv-gossip*(8), *ADDRESSES*, describes the events that report a wrong address.
 
 # EXIT STATUS
 
-*0*
-	It was told to stop, and stopped cleanly.
-
-*2*
-	Usage; a setting is missing, unknown or malformed; the endpoint is taken, or is reachable
-	from other hosts.
-
-*3*
-	The endpoint's address is on no interface, or its name is not known. See *kv-network*(7).
-
-*7*
-	The system denied it an address.
-
-*8*
-	A file operation or the network here failed, also for want of permission. The message names it.
-
-The systemd unit starts it again after any of these but 0, 2 and 7.
+; include daemon-exit
 
 # ENVIRONMENT
 
-*KV_CONFIG*, *KV_LOG_LEVEL*
-	As above.
-
-*NOTIFY_SOCKET*
-	Where to announce readiness; set by systemd.
+; include daemon-environment
 
 # FILES
 
-_/etc/kv/kv.toml_, _~/.config/kv/kv.toml_
-	The settings, if no other file is named.
-
-_/etc/kv/member-N.toml_
-	The settings that the unit kv-repair@N reads.
+; include daemon-files
 
 # EXAMPLES
 
-Under systemd, for member 1 of this host:
-
-```
-# systemctl enable --now kv-repair@1
-$ journalctl -u kv-repair@1
-```
-
-By hand, waiting until it listens:
-
-```
-$ mkfifo ready
-$ kv-repair --config member-1/kv.toml --ready-fd 3 3>ready &
-$ read <ready
-```
-
-For a try on one machine, *scripts/kv-cluster up 3* starts the daemons of three members.
+; include daemon-examples
 
 # SEE ALSO
 

@@ -34,23 +34,13 @@ member 4.
 	partition is a row with its slots and its fallbacks, the members that stand in for
 	an owner that is away.
 
-*--endpoint* _LIST_
-	The coordinators to try, in order, separated by commas; over *KV_ENDPOINT* and the
-	file.
+; include endpoint
 
-*--timeout* _DURATION_
-	Give up after this time; over *KV_TIMEOUT* and the file (5s).
+; include timeout
 
-*--config* _FILE_
-	Read settings from _FILE_, which must exist. Without it: *$KV_CONFIG*, which must
-	exist if it is set; else the first there is of ~/.config/kv/kv.toml and
-	/etc/kv/kv.toml.
+; include config
 
-*-h*, *--help*
-	Print a summary with examples.
-
-*--version*
-	Print the version.
+; include help
 
 # EXIT STATUS
 
@@ -63,9 +53,7 @@ member 4.
 *3*
 	No coordinator answered; the message names those that were tried, and why.
 
-*7*
-	Denied: no coordinator can be reached from here, as its socket is another user's, or its
-	endpoint is on another host and there is no key for it. Nothing was waited for.
+; include exit-denied
 
 *8*
 	stdout cannot be written.

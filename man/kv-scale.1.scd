@@ -92,23 +92,13 @@ in each other's way.
 	Print a JSON object for each look: _seconds_, _rate_, _members_, _standbys_, _latency\_ms_, _disk\_percent_,
 	_decision_, _reason_.
 
-*--endpoint* _LIST_
-	The coordinators to try, in order, separated by commas; over *KV_ENDPOINT* and the
-	file.
+; include endpoint
 
-*--timeout* _DURATION_
-	Give up after this time; over *KV_TIMEOUT* and the file (5s).
+; include timeout
 
-*--config* _FILE_
-	Read settings from _FILE_, which must exist. Without it: *$KV_CONFIG*, which must
-	exist if it is set; else the first there is of ~/.config/kv/kv.toml and
-	/etc/kv/kv.toml.
+; include config
 
-*-h*, *--help*
-	Print a summary with examples.
-
-*--version*
-	Print the version.
+; include help
 
 # EXIT STATUS
 

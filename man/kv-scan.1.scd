@@ -83,37 +83,23 @@ such a key without a value, and by a last record without a key (*\\N* and null a
 *--siblings*
 	With *--jsonl*: a line for each sibling, with its _dot_ and the _context_ that covers all.
 
-*--r* _N_
-	Wait for N replicas of every key in place of the keyspace's R: 1 up to its N. Or a word: *one*, *quorum* (a
-	majority), *all*, or *local-quorum*, a majority of those in the coordinator's data centre; *each-quorum*: a majority in
-	each data centre.
+; include r
 
 *--strict*
 	Count only what the keys' own slots hold durably, no hints.
 
-*--keyspace* _NAME_
-	The keyspace to work in. Over *KV_KEYSPACE* and the file; _default_ if none says.
+; include keyspace
 
-*--endpoint* _LIST_
-	The coordinators to try, in this order, separated by commas. Over *KV_ENDPOINT* and the
-	file. One that does not answer is passed over for the next.
+; include endpoint
 
-*--timeout* _DURATION_
-	Give up each page after this time, such as _250ms_ or _5s_. Over *KV_TIMEOUT* and the file;
-	_5s_ if none says.
+; include timeout
+	Each page has that time.
 
-*--config* _FILE_
-	Read settings from _FILE_. Without it: *$KV_CONFIG*, which must exist if it is set; else
-	the first there is of ~/.config/kv/kv.toml and /etc/kv/kv.toml.
+; include config
 
-*--trace*
-	Print on standard error what each replica did for a request, in microseconds, as *kv-get*(1) says.
+; include trace
 
-*-h*, *--help*
-	Print a summary with examples.
-
-*--version*
-	Print the version.
+; include help
 
 # FORMATS
 
@@ -148,17 +134,14 @@ If several things went wrong, the gravest decides: 7, 8, 2, 6, 4, 3, 5, 1.
 	Too many replicas found the data corrupt: the others are too few, and trying again
 	does not help. One that is corrupt beside enough others does no harm.
 
-*7*
-	Denied: no coordinator can be reached from here, as its socket is another user's, or its
-	endpoint is on another host and there is no key for it. Nothing was waited for.
+; include exit-denied
 
 *8*
 	stdout could not be written.
 
 # ENVIRONMENT
 
-*KV_ENDPOINT*, *KV_KEYSPACE*, *KV_TIMEOUT*, *KV_CONFIG*
-	As above. *kv-config*(1) shows what holds and where it came from.
+; include client-environment
 
 # EXAMPLES
 

@@ -92,11 +92,7 @@ Keys are those of the engine: a space, placement, partition and keyspace stand b
 	that are not UTF-8 are given in base64, with *\_b64* behind the name. The salt is text, for it is
 	larger than many readers' integers.
 
-*-h*, *--help*
-	Print a summary with examples.
-
-*--version*
-	Print the version.
+; include help
 
 # EXIT STATUS
 

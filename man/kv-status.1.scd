@@ -86,23 +86,13 @@ has not been judged.
 	compared till then; _hints\_unreadable_ and _trees\_unreadable_: hints that do not decode, and
 	partitions with damaged blocks, both 0 on a sound disk; and _storage_: see below.
 
-*--endpoint* _LIST_
-	The coordinators to try, in order, separated by commas; over *KV_ENDPOINT* and the
-	file.
+; include endpoint
 
-*--timeout* _DURATION_
-	Give up after this time; over *KV_TIMEOUT* and the file (5s).
+; include timeout
 
-*--config* _FILE_
-	Read settings from _FILE_, which must exist. Without it: *$KV_CONFIG*, which must
-	exist if it is set; else the first there is of ~/.config/kv/kv.toml and
-	/etc/kv/kv.toml.
+; include config
 
-*-h*, *--help*
-	Print a summary with examples.
-
-*--version*
-	Print the version.
+; include help
 
 # STORAGE
 
@@ -161,9 +151,7 @@ What the storage of a member's kv-node has counted since its start, in --json al
 *3*
 	No coordinator answered; the message names those that were tried, and why.
 
-*7*
-	Denied: no coordinator can be reached from here, as its socket is another user's, or its
-	endpoint is on another host and there is no key for it. Nothing was waited for.
+; include exit-denied
 
 *8*
 	stdout cannot be written.

@@ -33,29 +33,17 @@ It needs a keyspace made with *kv-keyspace create --kind cp*. For siblings in ot
 	Let the new value expire after this time, such as _30m_ or _7d_, and at most 36500d. The time begins anew with
 	each update.
 
-*--keyspace* _NAME_
-	The keyspace to work in. Over *KV_KEYSPACE* and the file; _default_ if none says.
+; include keyspace
 
-*--endpoint* _LIST_
-	The coordinators to try, in this order, separated by commas. Over *KV_ENDPOINT* and the
-	file. One that does not answer is passed over for the next.
+; include endpoint
 
-*--timeout* _DURATION_
-	Give up after this time, such as _250ms_ or _5s_. Over *KV_TIMEOUT* and the file;
-	_5s_ if none says.
+; include timeout
 
-*--config* _FILE_
-	Read settings from _FILE_. Without it: *$KV_CONFIG*, which must exist if it is set; else
-	the first there is of ~/.config/kv/kv.toml and /etc/kv/kv.toml.
+; include config
 
-*--trace*
-	Print on standard error what each replica did for a request, in microseconds, as *kv-get*(1) says.
+; include trace
 
-*-h*, *--help*
-	Print a summary with examples.
-
-*--version*
-	Print the version.
+; include help
 
 # EXIT STATUS
 
@@ -75,17 +63,14 @@ It needs a keyspace made with *kv-keyspace create --kind cp*. For siblings in ot
 *5*
 	Others kept changing the key. Nothing was stored.
 
-*7*
-	Denied: no coordinator can be reached from here, as its socket is another user's, or its
-	endpoint is on another host and there is no key for it. Nothing was waited for.
+; include exit-denied
 
 *8*
 	_CMD_ failed; the message has its exit code, or the signal that ended it. Nothing was stored.
 
 # ENVIRONMENT
 
-*KV_ENDPOINT*, *KV_KEYSPACE*, *KV_TIMEOUT*, *KV_CONFIG*
-	As above. *kv-config*(1) shows what holds and where it came from.
+; include client-environment
 
 # EXAMPLES
 

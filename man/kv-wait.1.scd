@@ -40,24 +40,15 @@ A cluster with a known loss does not settle until an admin runs *kv-member accep
 *--json*
 	Print one JSON object, also when the time is over: _reached_, _seconds_ and _missing_.
 
-*--endpoint* _LIST_
-	The coordinators to try, in order, separated by commas; over *KV_ENDPOINT* and the
-	file.
+; include endpoint
 
 *--timeout* _DURATION_
 	How long to wait (60s). *KV_TIMEOUT* and the file, which are for requests, do not
 	count here.
 
-*--config* _FILE_
-	Read settings from _FILE_, which must exist. Without it: *$KV_CONFIG*, which must
-	exist if it is set; else the first there is of ~/.config/kv/kv.toml and
-	/etc/kv/kv.toml.
+; include config
 
-*-h*, *--help*
-	Print a summary with examples.
-
-*--version*
-	Print the version.
+; include help
 
 # EXIT STATUS
 
@@ -70,9 +61,7 @@ A cluster with a known loss does not settle until an admin runs *kv-member accep
 *2*
 	Bad usage or settings.
 
-*7*
-	Denied: no coordinator can be reached from here, as its socket is another user's, or its
-	endpoint is on another host and there is no key for it. Nothing was waited for.
+; include exit-denied
 
 *8*
 	stdout cannot be written.

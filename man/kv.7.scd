@@ -35,70 +35,143 @@ member's and others'. Every daemon watches its own member's kv-gossip.
 
 # TERMS
 
-*member*
-	One of each daemon under one number, with labels (data centre, rack, host), endpoints and
-	a weight. Several members may share a host.
-
-*node*
-	A kv-node process. Nothing else.
-
-*keyspace*
-	A name under which keys live, with its own N, R and W. _default_ is there from the start.
-
-*partition, ring, slot*
-	A key's *token* is the hash of keyspace and key. Equal ranges of tokens are the
-	partitions; their number is fixed when the cluster is made. The *ring* is the table that
-	names, for each partition, N members to hold it, its *slots*, in order of preference, and
-	after them its *fallbacks*. A partition's slot at a member is what textbooks call a
-	virtual node.
-
-*coordinator*
-	The kv-coordinator that carries out a request.
-
-*N, R, W*
-	How many copies there are; how many a get looks at; how many must be on disk before a put
-	is done.
-
-*hint, hinted handoff*
-	A write that a fallback keeps for a slot that is down, and its delivery on return.
-
-*sloppy, strict*
-	Whether hints count towards W.
-
-*read repair, anti-entropy*
-	A get mends the stale copies it met. kv-repair compares copies by their *Merkle trees* and
-	merges what differs.
-
-*dot, version vector, causal context*
-	A dot names one write: the replica that minted it, and a counter. A version vector says
-	which dots were seen. A context is the vector that a client carries from a get to a put.
-
-*sibling*
-	One of several values of a key whose writers did not know of each other.
-
-*tombstone*
-	What a delete stores.
-
-*cluster map, epoch, voter*
-	Members, ring and keyspaces, under a number that rises with each change. A change is made
-	if a majority of the voters, one to seven members, agrees.
+Each entry ends with the word that Dynamo, Cassandra or Riak use, if they have one.
 
 *alive, suspect, down*
-	What the kv-gossips think of a member.
+	What the kv-gossips think of a member. A member is *dead* only when an admin has declared it so, for good.
+	(Cassandra: up and down.)
 
-*refilling*
-	A copy that has lost data and is fetching it from the others. A copy that has lost nothing is *whole*.
+*anti-entropy*
+	kv-repair's comparison of replicas by their *Merkle trees*, and the exchange of the records that differ.
+	(Cassandra: repair. Riak: active anti-entropy.)
 
-*verdict on a start*
-	The voters' decision whether a daemon's directory is the one that it last ran with. A start that has one is *judged*.
+*ap, cp*
+	The two kinds of keyspace. An ap keyspace stays writable without a majority, and may have siblings. In a cp
+	keyspace each key is linearizable. (For cp, Cassandra: lightweight transactions. Riak: strong consistency.)
 
-*displaced*
-	A daemon that serves nothing, because its address in the cluster map does not lead to it.
+*cluster map, epoch*
+	The members, the ring, the keyspaces and the clients' keys. The epoch is a number that rises with each change.
+	(Cassandra: cluster metadata. Riak: ring state.)
 
 *cluster's time*
 	The median of the members' clocks. Timestamps and expiry use it.
 
+*context*
+	The version vector that a client carries from a get to a put, so that the put replaces exactly what the get has
+	seen. (Dynamo: context. Riak: causal context.)
+
+*coordinator*
+	The kv-coordinator that carries out a request. It need not hold the key. (Cassandra, Riak: the same. In Dynamo it
+	is normally a replica of the key.)
+
+*displaced*
+	A daemon that serves nothing, because its address in the cluster map does not lead to it.
+
+*dot, version vector*
+	A dot names one write by the replica that minted it and a counter. A version vector says which dots a record has
+	seen. (Dynamo: vector clock. Riak: dotted version vector.)
+
+*fallback*
+	A member that takes writes for a replica that is down. Some messages call it a *stand-in*. (Riak: fallback vnode.)
+
+*hint, hinted handoff*
+	A write that a fallback keeps for a replica that is down, and its delivery when the replica returns. (Dynamo,
+	Cassandra, Riak: the same.)
+
+*incarnation*
+	A random number in a kv-node's dots. The kv-node draws a new one when it may have lost writes, so that no dot is
+	used twice. (Riak: vnode id and actor epoch.)
+
+*keyspace*
+	A set of keys with its own N, R, W and kind. The keyspace _default_ always exists at first. (Cassandra: keyspace.
+	Riak: bucket type.)
+
+*lww*
+	Last write wins: a keyspace setting under which the write with the highest timestamp replaces concurrent ones.
+	(Cassandra: always. Riak: last\_write\_wins.)
+
+*member*
+	One of each daemon under one number, with labels (data centre, rack, host), endpoints and a weight. Several members
+	may share a host. In kv, *node* means only the process kv-node. (Dynamo, Cassandra, Riak: node.)
+
+*mint*
+	To turn a put into a version. One replica applies the put to its record and gives it a dot; the others merge the
+	result. (Riak: coordinate a put.)
+
+*move*
+	The transfer of a replica from its *owner* to a *successor*, after members have joined or left. (Cassandra:
+	bootstrap, decommission. Riak: ownership handoff.)
+
+*N, R, W*
+	The number of replicas of each key; how many a get reads; how many must have a put on disk before it is
+	acknowledged. (Cassandra: replication factor and consistency levels. Riak: n\_val, r, dw.)
+
+*owed*
+	A repair is owed if a write did not reach a replica and no hint covers it. A kv-node records that, and kv-repair
+	then compares the partition first.
+
+*partition, token*
+	A key's token is the hash of its keyspace and its name. A partition is one of the equal ranges of tokens. Their
+	number is fixed when the cluster is created. (Dynamo, Riak: partition. Cassandra: token range (its partition is
+	something else).)
+
+*placement*
+	A table that assigns the partitions to members. Keyspaces with the same N, and the same number of replicas in each
+	data centre, share one. (Cassandra: replication strategy.)
+
+*proven*
+	A replica is proven when anti-entropy has found it equal to all others.
+
+*purge*
+	The removal of tombstones and expired values from the disks, once all replicas agree on them. No grace period
+	decides it. (Cassandra: gc\_grace\_seconds. Riak: reaping.)
+
+*read repair*
+	A get sends the newest record to the stale replicas that it has read. (Dynamo, Cassandra, Riak: the same.)
+
+*refilling, whole*
+	A refilling replica has lost data, and is fetching it from the others. A whole replica has lost nothing.
+	(Cassandra: rebuild. Riak: partition repair.)
+
+*replica*
+	One member's copy of a partition. Many pages and messages call it a *copy*. (Cassandra: replica. Riak: vnode.)
+
+*ring*
+	All placements together. For each partition it names the slots, in order of preference, and then the fallbacks.
+	(Dynamo, Riak: ring; one row is a preference list.)
+
+*settled*
+	All members run, no hint, owed repair, refill or move is pending, and the replicas are equal. *kv-wait --settled*
+	waits for that.
+
+*sibling*
+	One of several values of a key whose writers did not know of each other. (Riak: sibling. Dynamo: divergent
+	version.)
+
+*sloppy, strict*
+	With a sloppy quorum, fallbacks count towards R and W. With a strict quorum only the slots do. (Dynamo: sloppy
+	quorum. Riak: pr and pw are strict. Cassandra: strict at every level but ANY.)
+
+*slot*
+	One of the N places in a partition's row of the ring. The member in it holds a replica. (Riak: primary.)
+
+*standby*
+	A member that runs but holds no partitions, until *kv-member active* or *kv-scale*(1) gives it some.
+
+*tombstone*
+	The record that a delete stores, so that replicas which missed the delete learn of it. (Cassandra, Riak: the same.)
+
+*verdict on a start*
+	The voters' decision whether a daemon's directory is the one that it last ran with. A start that has a verdict is
+	*judged*.
+
+*voter*
+	One of up to seven members that agree, by majority, on each change of the cluster map. (Riak has one claimant in
+	their place.)
+
 # COMMANDS
+
+*kv*(1) lists all commands. *kv-cluster*(1) runs a throwaway cluster on one machine.
 
 Plumbing, whose output is stable to the byte: *kv-get*(1), *kv-put*(1), *kv-del*(1), *kv-scan*(1).
 
@@ -150,17 +223,18 @@ The same in all programs:
 :  unknown: a write without an answer in time; it may have been stored
 :  read, then decide
 |  5
-:  conflict: siblings where one value was asked for
-:  resolve
+:  conflict: a condition such as *--if-absent* was not met, a key has siblings where one value was asked for, or another
+   change came first
+:  read, then decide
 |  6
 :  corrupt data found
 :  no
 |  7
-:  denied
+:  denied: by the client's role, for want of a key, or by the permissions of a socket or key file
 :  no
 |  8
 :  a local failure: a file, stdout, the disk, permissions here
-:  mend it
+:  after fixing it
 |  130
 :  interrupted
 :  -
@@ -190,8 +264,8 @@ If several things went wrong, the gravest decides: 7, 8, 2, 6, 4, 3, 5, 1.
 *KV_KEY_FILE*
 	The cluster's key, for tcp.
 
-The scripts of the source tree also know *KV_BIN*, where the programs are, and *KV_CLUSTER_DIR*,
-where a throwaway cluster lives.
+*KV_BIN*, *KV_CLUSTER_DIR*
+	Where *kv-cluster*(1) finds the programs, and where it keeps its cluster.
 
 # FILES
 
@@ -201,16 +275,15 @@ _~/.config/kv/kv.toml_, _/etc/kv/kv.toml_
 _/etc/kv/member-N.toml_
 	Settings of member N's daemons under systemd.
 
-The files of the daemons are told in their pages.
+Each daemon's page lists its files.
 
 # A FIRST SESSION
 
-In the source tree, a throwaway cluster of three members on this machine:
+Start a throwaway cluster of three members on this machine:
 
 ```
-$ scripts/build
-$ scripts/kv-cluster up 3
-$ eval "$(scripts/kv-cluster env)"
+$ kv-cluster up 3
+$ eval "$(kv-cluster env)"
 ```
 
 Put, get, and see where it is:
@@ -231,7 +304,7 @@ $ kv-get --trace greeting
 Kill a member. Nothing is lost, and nothing stops:
 
 ```
-$ scripts/kv-cluster kill 2
+$ kv-cluster kill 2
 $ kv-get greeting
 hello
 $ echo again | kv-put greeting
@@ -241,7 +314,7 @@ $ kv-status
 Start it, and wait until all copies are equal:
 
 ```
-$ scripts/kv-cluster start 2
+$ kv-cluster start 2
 $ kv-wait --settled
 ```
 
@@ -267,7 +340,7 @@ ours
 Stop it and remove its data:
 
 ```
-$ scripts/kv-cluster down --purge
+$ kv-cluster down --purge
 ```
 
 # SEE ALSO

@@ -1,6 +1,6 @@
 // What one put or get costs in each service, sockets and threads aside: a client, a coordinator and
 // three kv-nodes in one thread, joined by queues, each frame encoded and decoded as on the wire.
-// Prints µs of CPU an operation by service: the budget by layer in RESULTS.md. Under callgrind its
+// Prints µs of CPU an operation by service. Under callgrind its
 // instruction counts repeat exactly.
 //
 // usage: put_path DIRECTORY [put|get] [OPERATIONS] [WINDOW]

@@ -1,4 +1,4 @@
-// Anti-entropy, the flat form: keeps its member's partitions equal with the other slots' copies.
+// Anti-entropy: keeps its member's partitions equal with the other slots' copies.
 //
 // When a peer returns, where a repair is owed or a partition is refilling, and every few seconds
 // while idle, one message a peer asks for the root hashes of all partitions shared with it; those

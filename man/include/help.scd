@@ -1,0 +1,5 @@
+*-h*, *--help*
+	Print a summary with examples.
+
+*--version*
+	Print the version.

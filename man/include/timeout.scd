@@ -1,0 +1,2 @@
+*--timeout* _DURATION_
+	Give up on a request after this time, such as _250ms_ or _5s_. Overrides *KV_TIMEOUT* and kv.toml. Default: _5s_.

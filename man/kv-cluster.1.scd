@@ -1,0 +1,152 @@
+kv-cluster(1)
+
+# NAME
+
+kv-cluster - run a throwaway cluster on this machine, without root
+
+# SYNOPSIS
+
+*kv-cluster* *up* _N_ [options]++
+*kv-cluster* *down* [*--purge*]++
+*kv-cluster* *env* | *status* | *pids* | *heal*++
+*kv-cluster* *kill* | *stop* | *start* | *restart* | *pause* | *resume* _M_ [_DAEMON_]++
+*kv-cluster* *add* [_N_] [*--standby*]++
+*kv-cluster* *remove* | *wipe* | *dir* _M_++
+*kv-cluster* *log* _M_ _DAEMON_++
+*kv-cluster* *cut* _A_ _B_ [*--one-way*]++
+*kv-cluster* *loss* _PERCENT_
+
+# DESCRIPTION
+
+Runs the daemons of a cluster as the calling user, for development and for trying out failures. Nothing restarts them after a
+crash or a reboot. For a cluster that keeps real data, see *kv-install*(7).
+
+Members are numbered from 1. _DAEMON_ is kv-node, kv-gossip, kv-coordinator or kv-repair; without it, an action applies to all four.
+
+*up* _N_
+	Creates a cluster of _N_ members and waits until it serves. If the cluster exists, starts it again with its data and its
+	original options.
+
+*down*
+	Stops all daemons.
+
+*env*
+	Prints the variables that the commands need. Use it as *eval "$(kv-cluster env)"*.
+
+*status*, *pids*
+	Show the daemons. *status* exits 0 only if all run. The state _lost_ means that a daemon runs but its socket is gone.
+
+*kill*, *stop*, *start*, *restart*, *pause*, *resume*
+	*kill* sends SIGKILL, *stop* SIGTERM, *pause* SIGSTOP and *resume* SIGCONT. *stop* and *start* wait until they are done.
+
+*add*, *remove*
+	_N_ members (default 1) join, or member _M_ leaves. Both return when the data has moved. A member that *kv-member*(1) has
+	already removed or declared dead is only stopped and deleted.
+
+*wipe*
+	Deletes the data of a member that is down, as if its disk had been replaced.
+
+*dir*, *log*
+	Print a member's directory, or a daemon's log.
+
+*cut*, *loss*, *heal*
+	With *--netns*: members _A_ and _B_ lose what they send to each other, or every member loses _PERCENT_ of its incoming
+	packets. *heal* undoes both.
+
+# OPTIONS
+
+*--port* _P_
+	*up*: member 1 serves clients on TCP port _P_ of 127.0.0.1, member 2 on _P_+1, and so on. Without *--encrypted*, every user
+	of this machine can connect and has full access.
+
+*--partitions* _Q_
+	*up*: the number of partitions. Default: 64.
+
+*--dc* _K_
+	*up*: spread the members over _K_ data centres, in turn.
+
+*--standby* _S_
+	*up*: _S_ more members stand by, without partitions. With *add* it takes no number, and the new members stand by.
+
+*--set* _NAME_=_VALUE_
+	*up*: write a setting of *kv.toml*(5) for all members, such as _value\_bytes\_max=64MiB_ or _node.memory=1GiB_. It may be repeated.
+
+*--tcp*
+	*up*: all daemons listen on free loopback ports in place of Unix sockets.
+
+*--encrypted*
+	*up*: like *--tcp*, with a cluster key.
+
+*--address* _A_
+	*up*: with *--encrypted*, listen at address _A_ in place of 127.0.0.1.
+
+*--netns*
+	*up*: give each member a network namespace and an address of its own, and encrypt. This needs root.
+
+*--purge*
+	*down*: remove the data, too.
+
+*--one-way*
+	*cut*: lose only what _A_ sends to _B_.
+
+*-h*, *--help*
+	Print a summary with examples.
+
+# EXIT STATUS
+
+*0*
+	Done.
+
+*1*
+	*status*: some daemon does not run.
+
+*2*
+	Bad usage; there is no such cluster or member; the cluster is up already; a port is in use.
+
+*3*
+	A daemon did not start or stop in time. The message shows the end of its log.
+
+*8*
+	A program is not installed.
+
+*remove* passes on the exit status of *kv-member*(1).
+
+# ENVIRONMENT
+
+*KV_CLUSTER_DIR*
+	The cluster's directory. Each directory is a separate cluster. Default: _$XDG\_STATE\_HOME/kv-cluster_
+	(_~/.local/state/kv-cluster_), or _/tmp/kv-cluster-UID_ if that cannot be created.
+
+*KV_BIN*
+	A directory with kv's programs, to use in place of the installed ones.
+
+# FILES
+
+_KV\_CLUSTER\_DIR/member-M/_
+	The member's kv.toml, _data/_, a log and a pid file for each daemon, and the sockets.
+
+The default cluster has its sockets in *$XDG_RUNTIME_DIR*. A logout removes them while the daemons keep running; *up* then
+restarts the daemons.
+
+# EXAMPLES
+
+One member on a fixed port, for an application under development:
+
+```
+$ kv-cluster up 1 --port 7003
+$ export KV_ENDPOINT=tcp://127.0.0.1:7003
+$ kv-put greeting hello
+```
+
+Three members, of which one is killed:
+
+```
+$ kv-cluster up 3 && eval "$(kv-cluster env)"
+$ kv-cluster kill 2
+$ kv-status
+$ kv-cluster down --purge
+```
+
+# SEE ALSO
+
+*kv*(7), *kv-install*(7), *kv-status*(1)
