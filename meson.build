@@ -54,7 +54,7 @@ fmt = dependency('fmt')
 spdlog = dependency('spdlog')
 json = dependency('nlohmann_json')
 uring = dependency('liburing', version: '>=2.2', required: get_option('uring'))
-systemd = dependency('libsystemd', required: get_option('systemd'))
+
 foreach header : ['msgpack.hpp', 'tl/expected.hpp', 'CLI/CLI.hpp', 'zmq.hpp',
                    'toml++/toml.h']
   if not compiler.has_header(header)
@@ -77,13 +77,20 @@ subdir('daemons')
 subdir('bin')
 # All that a cluster runs, without tests and manual pages: for a first look.
 alias_target('programs', programs)
-if get_option('tests')
+with_tests = get_option('tests')
+if with_tests and not (dependency('gtest', required: false).found() and
+                       compiler.has_header('rapidcheck/Check.h'))
+
+  message('The tests are not built: GoogleTest or RapidCheck is missing.')
+  with_tests = false
+endif
+if with_tests
   subdir('tests')
 endif
 subdir('scripts')
 subdir('scripts/completions')
 subdir('man')
-if get_option('tests')
+if with_tests
   # The tests of commands and clusters run these.
   alias_target('processes', programs + manual + helpers)
 endif

@@ -2,8 +2,14 @@
 # What every script sources, after `set -euo pipefail`: where the project is, one `die`, and where
 # the programs are. The script's name stands in $script for messages.
 
-project=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
-script=$(basename "$0")
+# $library is scripts/ in a checkout, and PREFIX/libexec/kv in an installation.
+library=$(cd "${BASH_SOURCE[0]%/*}" && pwd)
+project=${library%/*}
+script=${0##*/}
+
+is_checkout() {
+  [[ -e $project/meson.build ]]
+}
 
 # A message may quote an argument. Control characters other than the line feed are shown as '?'.
 say() {
@@ -32,10 +38,13 @@ print_help() {
   sed -n '2,/^[^#]/ { s/^# \{0,1\}//p }' "$0"
 }
 
-# Where the programs may be, in order: $KV_BIN, the build directory, then PATH.
+# Where the programs may be, in order: $KV_BIN, the build directory or the installation, then PATH.
 program_directories() {
-  local base
-  for base in "${KV_BIN-}" "$project/build"; do
+  local base own=${project%/*}/bin
+  if is_checkout; then
+    own=$project/build
+  fi
+  for base in "${KV_BIN-}" "$own"; do
     if [[ -n $base ]]; then
       printf '%s\n' "$base" "$base/bin" "$base/daemons"
     fi
@@ -55,7 +64,9 @@ find_program() {
 }
 
 need_program() {
-  find_program "$1" || die "$1 is not built: run scripts/build, or name its directory in KV_BIN"
+  find_program "$1" && return
+  is_checkout || die "$1 is not installed: put its directory in PATH or in KV_BIN"
+  die "$1 is not built: run scripts/build, or name its directory in KV_BIN"
 }
 
 # A string as TOML writes it.

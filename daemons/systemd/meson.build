@@ -1,5 +1,5 @@
-# The units, where systemd looks for those of packages; without systemd none.
-if systemd.found()
+# The units, where systemd looks for those of packages.
+if not get_option('systemd').disabled()
   foreach daemon : ['node', 'gossip', 'coordinator', 'repair']
     configure_file(
       input: 'kv-' + daemon + '@.service.in',

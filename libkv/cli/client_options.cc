@@ -64,7 +64,7 @@ Result<ClientSettings> load_client_settings(const ClientFlags& flags) {
   if (client.endpoints.empty()) {
     return fail(ErrorKind::invalid,
                 "no coordinator is known: set KV_ENDPOINT (for a local cluster: "
-                "eval \"$(scripts/kv-cluster env)\"), or endpoint in [client] of kv.toml");
+                "eval \"$(kv-cluster env)\"), or endpoint in [client] of kv.toml");
   }
   return client;
 }

@@ -56,7 +56,15 @@ _kv() {
   previous=${typed%"$word"}
   previous=${previous%"${previous##*[![:space:]]}"}
   previous=${previous##*[[:space:]]}
-  local start=''
+  local start='' words
+  if [[ ${command##*/} == kv ]]; then
+    read -r -a words <<<"${typed%"$word"}"
+    if [[ ${words[1]:-help} == help ]]; then
+      mapfile -t COMPREPLY < <(compgen -W "$("$command" | awk '/^  /{ print $1 }') help" -- "$word")
+      return
+    fi
+    command=kv-${words[1]}
+  fi
   if [[ $word == --*=* ]]; then
     previous=${word%%=*}
     start=$previous=
@@ -105,5 +113,5 @@ _kv() {
 # Completes files if there are no other candidates.
 while read -r _kv_command; do
   complete -o default -F _kv "$_kv_command"
-done < <(compgen -c kv- | sort -u)
+done < <(echo kv && compgen -c kv- | sort -u)
 unset _kv_command

@@ -62,4 +62,20 @@ function __kv_complete --argument-names command
     end
 end
 
-__kv_complete (basename (status filename) .fish)
+# "kv get …" is completed as "kv-get …".
+function __kv_after_kv
+    set --local words (commandline --current-process --tokenize --cut-at-cursor)
+    if not set --query words[2]; or test $words[2] = help
+        kv | string replace --regex --filter '^  (\S+) +' '$1\t'
+        echo help
+    else
+        complete --do-complete (string join ' ' -- (string escape -- kv-$words[2] $words[3..]) (commandline --current-token))
+    end
+end
+
+set --local name (basename (status filename) .fish)
+if test $name = kv
+    complete --command kv --no-files --arguments '(__kv_after_kv)'
+else
+    __kv_complete $name
+end

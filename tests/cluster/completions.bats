@@ -91,6 +91,24 @@ kv-get ca,cart\ 7
 kv-scan --prefix ca,cart\ 7
 kv-get --keyspace ca,carts
 kv-keyspace cr,create
+kv resto,restore
+kv get --sib,siblings
 kv-keyspace drop ca,carts
 EOF
+}
+
+@test "kv completes its commands, and then as they do" {
+  assert_equal "$(complete_in_bash 'kv resto')" restore
+  assert_equal "$(complete_in_bash 'kv help resto')" restore
+  assert_equal "$(complete_in_bash 'kv get --si')" --siblings
+  assert_equal "$(complete_in_bash 'kv member plan rem')" remove
+  type fish || skip 'there is no fish'
+  mkdir completions
+  ln -s "$project/scripts/completions/kv.fish" completions/kv.fish
+  ln -s "$project/scripts/completions/kv.fish" completions/kv-get.fish
+  complete_in_fish() {
+    fish --no-config -c "set fish_complete_path $PWD/completions; complete -C '$1'" | cut -f 1
+  }
+  assert_equal "$(complete_in_fish 'kv resto')" restore
+  assert_equal "$(complete_in_fish 'kv get --sib')" --siblings
 }

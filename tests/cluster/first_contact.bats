@@ -1,0 +1,78 @@
+#!/usr/bin/env bats
+# What a newcomer meets first: the command kv, kv-cluster --port, and the package without root.
+
+load setup
+
+# Prints a port that is free together with the two after it.
+free_port() {
+  python3 - <<'END'
+import random, socket
+while True:
+    port = random.randrange(10000, 19000)
+    try:
+        for each in range(port, port + 3):
+            with socket.socket() as probe:
+                probe.bind(("127.0.0.1", each))
+    except OSError:
+        continue
+    print(port)
+    break
+END
+}
+
+@test "kv runs a command with its arguments, input and exit code" {
+  start_cluster 1 --partitions 4
+  printf 'a\0b' | kv put 'odd key'
+  kv get 'odd key' | cmp - <(printf 'a\0b')
+  assert_exit 1 kv get missing
+  assert_exit 0 kv cluster status
+  assert_exit 2 kv gte
+  assert_equal "$(<err)" "kv: there is no command 'gte'; kv lists the commands"
+  assert_exit 2 kv ../kv-get
+  assert_exit 2 kv repair
+  grep -q 'is a daemon' err
+}
+
+@test "kv help shows the overview and a command's page" {
+  assert_exit 0 kv help
+  grep -q '^TERMS' out
+  assert_exit 0 kv help get
+  grep -q 'kv-get - print the value' out
+  grep -q 'list of keyspaces does not allow' <(tr -s ' \n' ' ' <out)
+  assert_exit 0 kv help toml
+  assert_exit 2 kv help nothing
+}
+
+@test "--port gives each coordinator its port, also after a restart and for a new member" {
+  port=$(free_port)
+  kv-cluster up 1 --partitions 4 --port "$port"
+  kv-put --endpoint "tcp://127.0.0.1:$port" greeting hello
+  assert_exit 2 env KV_CLUSTER_DIR="$KV_CLUSTER_DIR/other" kv-cluster up 1 --port "$port"
+  grep -q "port $port is in use" err
+  kv-cluster down
+  assert_exit 2 kv-cluster up 1 --partitions 4 --port $((port + 1))
+  grep -q "was made with --port $port:" err
+  kv-cluster up 1 --partitions 4
+  kv-cluster add
+  assert_equal "$(kv-get --endpoint "tcp://127.0.0.1:$((port + 1))" greeting)" hello
+  assert_exit 2 kv-cluster up 1 --port 65536
+}
+
+@test "the package, only unpacked, runs a cluster, and names no file of the source tree" {
+  dpkg-deb --extract "$("$project/scripts/package" "$PWD")" tree
+  # shellcheck disable=SC2016
+  env -i HOME="$PWD" PATH=/usr/bin:/bin KV_CLUSTER_DIR="$KV_CLUSTER_DIR" bash -ec '
+    tree/usr/bin/kv-cluster up 3 --partitions 4
+    eval "$(tree/usr/bin/kv-cluster env)"
+    [[ $(type -P kv-get) == "$PWD"/tree/* ]]
+    kv put greeting hello
+    [[ $(kv get greeting) == hello ]]
+    kv help cluster | grep "throwaway cluster" >/dev/null
+    kv-cluster down'
+  zcat tree/usr/share/man/*/* >pages
+  for program in tree/usr/bin/*; do
+    "$program" --help
+  done >>pages
+  assert_exit 1 grep -a 'scripts/' pages tree/usr/share/doc/kv/operations.md tree/usr/bin/kv-get
+  assert_equal "$(ls tree/usr/share/doc/kv/examples)" member.toml
+}
