@@ -67,8 +67,8 @@ kv-node logs _partition\_unreadable_ and marks the replica as refilling. Other p
 replica it refuses writes to keys whose record it cannot read. Once the other replicas are whole, it drops the range that the block may have held, logs _partition\_mended_,
 and *kv-repair*(8) fetches those keys again. It waits up to five minutes for other replicas that are refilling.
 
-Until then the damaged table cannot be compacted, so tables pile up: those in its key range, or all newer ones if it was just
-flushed. The block stays in its file, and *kv-fsck*(1) reports it, until a compaction rewrites the file.
+Until then the damaged table cannot be compacted, and neither can the tables in its key range. If it was just flushed, that
+holds for all newer tables. The block stays in its file, and *kv-fsck*(1) reports it, until a compaction rewrites the file.
 
 *What to do:* usually nothing; *kv-wait --settled* returns when the replica is repaired. There are two exceptions:
 
@@ -109,8 +109,8 @@ the kernel forbids io\_uring (_/proc/sys/kernel/io\_uring\_disabled_, or a syste
 
 # MEMORY
 
-*node.memory* (*kv.toml*(5)) limits the resident memory of the whole process. The storage engine's budget is what remains after
-44 MiB and an eighth (at most 128 MiB): 12 of 64 MiB, or 292 of 384 MiB. If *value\_bytes\_max* is large, the budget shrinks to leave
+*node.memory* (*kv.toml*(5)) limits the resident memory of the whole process. kv-node sets aside 44 MiB and an eighth of the
+limit (that eighth is at most 128 MiB). The rest is the storage engine's budget: 12 MiB with a limit of 64 MiB, and 292 MiB with 384 MiB. If *value\_bytes\_max* is large, the budget shrinks to leave
 space for four such values, but at most by half.
 
 [[ *Part of the budget*
@@ -118,7 +118,7 @@ space for four such values, but at most by half.
 |  memtables
 :  Up to five eighths, in pieces of an eighth (at most 64 MiB each). Beyond that, writers wait.
 |  filters and indexes
-:  Up to a quarter. Half of it stays in memory as long as its tables exist. The rest is a cache, and a miss costs one read of about 16 KiB.
+:  Up to a quarter. Half of that space pins them in memory; the other half is a cache, where a miss costs one read of about 16 KiB.
 |  block cache
 :  Whatever the other two leave.
 
@@ -143,15 +143,16 @@ returns free memory to the system and shrinks the block cache. *kv-status --json
 
 The limit can be exceeded in three cases:
 
-- Many values of several megabytes are in flight. Each coordinator allows 256 MiB. kv-node keeps an eighth of *node.memory* (at most
-  64 MiB) of writes that wait for space or for their key, as much again of writes that wait for a newer map, and answers the others _busy_.
+- Many values of several megabytes are in flight. Each coordinator allows 256 MiB. kv-node queues writes that wait for space or for
+  their key up to an eighth of *node.memory* (at most 64 MiB). Writes that wait for a newer map have a second queue of that size.
+  Further writes are answered _busy_.
 - The keyspaces have more than one N.
 - *node.memory* was lowered, and the first start replays a commit log that was written under the higher limit.
 
 # OPEN FILES
 
-kv-node raises its limit of open files to the hard limit; the systemd units allow 65,536. It uses a quarter (at most 500) for
-tables, up to half for ipc connections, and up to a third (at most 16,384) for TCP connections. At the ipc limit it closes the
+kv-node raises its limit of open files to the hard limit; the systemd units allow 65,536. Each use has a cap: a quarter of the limit (at most 500) for
+tables, half for ipc connections, and a third (at most 16,384) for TCP connections. At the ipc limit it closes the
 connection that has been idle longest. *kv-network*(7), *FLOODS*, has the rules for TCP.
 
 # READINESS, SIGNALS, LOG
@@ -179,8 +180,8 @@ These events deserve an alert:
 |  storage\_corrupt
 :  The start found a table, or a synced part of the log, damaged or missing. The affected replicas refill.
 |  data\_damaged
-:  The same, or a block of hints cannot be read: repairs are then owed for whatever it held. If the block has rows that a start
-   reads, every start refills all replicas until you empty the directory.
+:  A start found damage, or a block of hints cannot be read; repairs are then owed for those hints. If the block holds kv-node's
+   own records of refills and owed repairs, every start refills all replicas until you empty the directory.
 |  damage\_not\_noted
 :  Damage was found, and the disk is too full to record it. kv-node records it before any other write.
 |  partition\_unreadable, partition\_not\_mended

@@ -10,8 +10,8 @@ kv keeps N copies of each key and its value on different members of a cluster, a
 members die. Any member serves any key. It belongs to the family of Amazon's Dynamo: consistent hashing,
 quorums, hinted handoff, version vectors, Merkle trees.
 
-It consists of four daemons and of commands that are used in shell pipelines. This page has
-the picture and the words; *kv-consistency*(7) says what may be relied on, *kv-protocol*(7) how to
+It consists of four daemons and of commands that are used in shell pipelines. This page is
+the overview and the glossary; *kv-consistency*(7) says what may be relied on, *kv-protocol*(7) how to
 write a client.
 
 # THE PICTURE
@@ -46,7 +46,7 @@ Each entry ends with the word that Dynamo, Cassandra or Riak use, if they have o
 	(Cassandra: repair. Riak: active anti-entropy.)
 
 *ap, cp*
-	The two kinds of keyspace. An ap keyspace stays writable without a majority, and may have siblings. In a cp
+	The two kinds of keyspace. An ap keyspace is writable while W replicas or fallbacks are up, and may have siblings. In a cp
 	keyspace each key is linearizable. (For cp, Cassandra: lightweight transactions. Riak: strong consistency.)
 
 *cluster map, epoch*
@@ -83,7 +83,7 @@ Each entry ends with the word that Dynamo, Cassandra or Riak use, if they have o
 	used twice. (Riak: vnode id and actor epoch.)
 
 *keyspace*
-	A set of keys with its own N, R, W and kind. The keyspace _default_ always exists at first. (Cassandra: keyspace.
+	A set of keys with its own N, R, W and kind. The keyspace _default_ is created with the cluster. (Cassandra: keyspace.
 	Riak: bucket type.)
 
 *lww*
@@ -124,7 +124,7 @@ Each entry ends with the word that Dynamo, Cassandra or Riak use, if they have o
 
 *purge*
 	The removal of tombstones and expired values from the disks, once all replicas agree on them. No grace period
-	decides it. (Cassandra: gc\_grace\_seconds. Riak: reaping.)
+	decides it. (Cassandra: tombstone garbage collection. Riak: reaping.)
 
 *read repair*
 	A get sends the newest record to the stale replicas that it has read. (Dynamo, Cassandra, Riak: the same.)
@@ -181,12 +181,12 @@ Porcelain, for people: *kv-init*(1) makes a cluster, and *kv-member*(1) changes 
 *kv-explain*(1) show it; *kv-keyspace*(1) makes and lists keyspaces; *kv-wait*(1) waits until it is
 ready or settled; *kv-config*(1) shows settings; *kv-bench*(1) measures.
 
-Across hosts: *kv-install*(7) shows the way. *kv-access*(1) makes the keys that encrypt tcp, and lets clients in.
+Across hosts: *kv-install*(7) explains the installation. *kv-access*(1) makes the keys that encrypt tcp, and lets clients in.
 *kv-network*(7) covers host names, slow links and floods.
 
-For operation: *kv-scale*(1) lets members come and go by the load, *kv-can-stop*(1) says whether a member
+For operation: *kv-scale*(1) adds and removes members as the load changes, *kv-can-stop*(1) says whether a member
 may be stopped, *kv-metrics*(1) prints all counters for Prometheus, *kv-top*(1) shows live what each member does, and
-*kv-repair-now*(1) has copies compared at once.
+*kv-repair-now*(1) compares replicas at once.
 
 On the files of a stopped daemon: *kv-fsck*(1) verifies a whole directory; *kv-sst*(1) and *kv-log*(1) show
 and verify SSTables and commit logs; *kv-format*(5) describes every byte.
@@ -217,7 +217,7 @@ The same in all programs:
 :  usage, bad input, over a limit; a daemon: configuration, format, lock
 :  no
 |  3
-:  unavailable: not done, nothing was stored; busy; a read out of time
+:  unavailable: not done, nothing was stored; busy; a read that timed out
 :  yes
 |  4
 :  unknown: a write without an answer in time; it may have been stored
@@ -230,7 +230,7 @@ The same in all programs:
 :  corrupt data found
 :  no
 |  7
-:  denied: by the client's role, for want of a key, or by the permissions of a socket or key file
+:  denied: by the client's role, for missing credentials, or by the permissions of a socket or key file
 :  no
 |  8
 :  a local failure: a file, stdout, the disk, permissions here
@@ -242,7 +242,7 @@ The same in all programs:
 A command that a signal ends has the shell's code for it: 143 after SIGTERM; 141 for a stream whose
 reader has gone, as in *kv-scan | head*.
 
-If several things went wrong, the gravest decides: 7, 8, 2, 6, 4, 3, 5, 1.
+If several things went wrong, the first of these is returned: 7, 8, 2, 6, 4, 3, 5, 1.
 
 # ENVIRONMENT
 
@@ -262,7 +262,7 @@ If several things went wrong, the gravest decides: 7, 8, 2, 6, 4, 3, 5, 1.
 	What daemons log.
 
 *KV_KEY_FILE*
-	The cluster's key, for tcp.
+	The file with the cluster's key, for tcp. It overrides a client's own key in kv.toml, and so grants full access.
 
 *KV_BIN*, *KV_CLUSTER_DIR*
 	Where *kv-cluster*(1) finds the programs, and where it keeps its cluster.

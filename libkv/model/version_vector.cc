@@ -11,10 +11,10 @@ constexpr size_t kBirthDigits = 12;  // 48 bits.
 constexpr size_t kBirthDigitsShownMin = 2;
 
 std::string birth_digits(Actor actor) {
-  constexpr char kHexDigits[] = "0123456789abcdef";
+  constexpr char kDigits[] = "0123456789abcdef";
   std::string digits;
   for (int shift = 44; shift >= 0; shift -= 4) {
-    digits.push_back(kHexDigits[actor.birth() >> shift & 0xf]);
+    digits.push_back(kDigits[actor.birth() >> shift & 0xf]);
   }
   return digits;
 }

@@ -5,9 +5,9 @@
 namespace kv {
 namespace {
 
-class Client {
+class RequestDriver {
  public:
-  explicit Client(ClientMessage message)
+  explicit RequestDriver(ClientMessage message)
       : random_(1), request_({}, {endpoints_, 0, 100, &random_}, std::move(message)) {
     request_.start(now_, &act());
   }
@@ -61,7 +61,7 @@ msg::ClientGet a_get() {
 }
 
 TEST(ClientRequest, WaitsWhileItsOwnConnectionMovesALongFrame) {
-  Client client(a_get());
+  RequestDriver client(a_get());
   for (int seconds = 0; seconds < 20; ++seconds) {
     client.transfer(0, 2s);
     client.tick(1s);
@@ -73,7 +73,7 @@ TEST(ClientRequest, WaitsWhileItsOwnConnectionMovesALongFrame) {
 }
 
 TEST(ClientRequest, AWriteThatASlowLinkMadeLateGetsLongerTriesButNotForEver) {
-  Client client(a_put());
+  RequestDriver client(a_put());
   msg::RequestId id = 100;
   for (; !client.actions_.reply; ++id) {
     const Duration took = client.put().time_left + 5s;
@@ -89,7 +89,7 @@ TEST(ClientRequest, AWriteThatASlowLinkMadeLateGetsLongerTriesButNotForEver) {
 }
 
 TEST(ClientRequest, TriesTheNextCoordinatorWithTheSamePutIdAndTheNextTryNumber) {
-  Client client(a_put());
+  RequestDriver client(a_put());
   EXPECT_EQ(client.actions_.send->endpoint, 0u);
   EXPECT_EQ(client.put().try_number, 0u);
   client.tick(1s);
@@ -106,7 +106,7 @@ TEST(ClientRequest, TriesTheNextCoordinatorWithTheSamePutIdAndTheNextTryNumber) 
 }
 
 TEST(ClientRequest, ALaterTryOfAPutTellsOfTheEarlierOnes) {
-  Client client(a_put());
+  RequestDriver client(a_put());
   EXPECT_EQ(client.put().begun_ago, Duration::zero());
   EXPECT_FALSE(client.put().in_doubt);
   // Its connection breaks: it may have been received, and its time is not over.
@@ -120,7 +120,7 @@ TEST(ClientRequest, ALaterTryOfAPutTellsOfTheEarlierOnes) {
 }
 
 TEST(ClientRequest, ARefusedTryOfAPutLeavesNoDoubt) {
-  Client client(a_put());
+  RequestDriver client(a_put());
   client.reply<msg::PutDone>(100, Answer::busy);
   client.tick_to_wake();
   EXPECT_EQ(client.put().try_number, 1u);
@@ -128,13 +128,13 @@ TEST(ClientRequest, ARefusedTryOfAPutLeavesNoDoubt) {
 }
 
 TEST(ClientRequest, AWriteThatMayHaveBeenReceivedIsUnknown) {
-  Client client(a_put());
+  RequestDriver client(a_put());
   client.tick(3s);
   EXPECT_EQ(client.put_done().answer, Answer::unknown);
 }
 
 TEST(ClientRequest, AWriteThatNobodyReceivedIsUnavailableAndNamesWhoWasTried) {
-  Client client(a_put());
+  RequestDriver client(a_put());
   client.no_connection(0);
   ASSERT_TRUE(client.actions_.send);
   EXPECT_EQ(client.actions_.send->endpoint, 1u);
@@ -156,7 +156,7 @@ TEST(ClientRequest, EndpointsThatCanNeverWorkEndItAtOnce) {
   for (const auto& [first, second, answer] :
        {std::tuple(denied, denied, Answer::denied), std::tuple(invalid, invalid, Answer::invalid),
         std::tuple(invalid, denied, Answer::denied), std::tuple(denied, invalid, Answer::denied)}) {
-    Client client(a_put());
+    RequestDriver client(a_put());
     client.no_connection(0, first);
     ASSERT_TRUE(client.actions_.send);
     client.no_connection(1, second);
@@ -168,7 +168,7 @@ TEST(ClientRequest, EndpointsThatCanNeverWorkEndItAtOnce) {
 }
 
 TEST(ClientRequest, AnEndpointThatMayWorkYetIsWaitedFor) {
-  Client client(a_put());
+  RequestDriver client(a_put());
   client.no_connection(0, {ErrorKind::denied, "stay on this host"});
   client.no_connection(1);
   ASSERT_FALSE(client.actions_.reply);
@@ -179,7 +179,7 @@ TEST(ClientRequest, AnEndpointThatMayWorkYetIsWaitedFor) {
 }
 
 TEST(ClientRequest, AWriteThatMayBeStoredIsUnknownWhateverBecomesOfTheEndpoints) {
-  Client client(a_put());
+  RequestDriver client(a_put());
   client.tick(1s);
   client.no_connection(1, {ErrorKind::denied, "no permission"});
   client.tick_to_wake();
@@ -188,7 +188,7 @@ TEST(ClientRequest, AWriteThatMayBeStoredIsUnknownWhateverBecomesOfTheEndpoints)
 }
 
 TEST(ClientRequest, ARefusalIsTriedAgainAfterAPause) {
-  Client client(a_put());
+  RequestDriver client(a_put());
   client.reply<msg::PutDone>(100, Answer::busy);
   EXPECT_FALSE(client.actions_.send);
   client.tick_to_wake();
@@ -199,19 +199,19 @@ TEST(ClientRequest, ARefusalIsTriedAgainAfterAPause) {
 }
 
 TEST(ClientRequest, AFinalRefusalAfterATryThatMayBeStoredIsUnknown) {
-  Client client(a_put());
+  RequestDriver client(a_put());
   client.tick(1s);
   client.reply<msg::PutDone>(101, Answer::too_many_siblings);
   EXPECT_EQ(client.put_done().answer, Answer::unknown);
 }
 
 TEST(ClientRequest, AReadTakesAnyTrysAnswerAndIsOtherwiseUnavailable) {
-  Client late(a_get());
+  RequestDriver late(a_get());
   late.tick(1s);
   late.reply<msg::GetDone>(100, Answer::not_found);
   ASSERT_TRUE(late.actions_.reply);
   EXPECT_EQ(std::get<msg::GetDone>(*late.actions_.reply).answer, Answer::not_found);
-  Client never(a_get());
+  RequestDriver never(a_get());
   never.tick(1s);
   never.tick(2s);
   ASSERT_TRUE(never.actions_.reply);
@@ -222,7 +222,7 @@ TEST(ClientRequest, AReadTakesAnyTrysAnswerAndIsOtherwiseUnavailable) {
 
 // It names the cause, and the silence may be nothing but the end of the client's time.
 TEST(ClientRequest, WhatTheCoordinatorSaidIsToldAfterASilentTryOfARead) {
-  Client client(a_get());
+  RequestDriver client(a_get());
   client.reply<msg::GetDone>(100, Answer::unavailable);
   client.tick_to_wake();
   client.reply<msg::GetDone>(101, Answer::busy);
@@ -235,7 +235,7 @@ TEST(ClientRequest, WhatTheCoordinatorSaidIsToldAfterASilentTryOfARead) {
 
 // Else it was asked for at another coordinator, again and again, and came nowhere.
 TEST(ClientRequest, AGetWhoseValueIsOnItsWayIsWaitedFor) {
-  Client client(a_get());
+  RequestDriver client(a_get());
   EXPECT_TRUE(std::get<msg::ClientGet>(client.actions_.send->message).takes_word);
   client.underway(100, 30s);
   client.tick(29s);
@@ -246,7 +246,7 @@ TEST(ClientRequest, AGetWhoseValueIsOnItsWayIsWaitedFor) {
 }
 
 TEST(ClientRequest, WordOfATryThatWasGivenUpChangesNothing) {
-  Client client(a_get());
+  RequestDriver client(a_get());
   client.tick(1s);
   ASSERT_TRUE(client.actions_.send);
   client.underway(100, 30s);

@@ -8,5 +8,6 @@ unit_tests += {'gossip': files(
   'machines/map_spread_test.cc',
   'machines/member_table_test.cc',
   'machines/register_cluster.cc',
+  'machines/start_check_test.cc',
   'machines/start_registry_test.cc',
 )}

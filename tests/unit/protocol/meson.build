@@ -2,6 +2,5 @@ unit_tests += {'protocol': files(
   'cluster_time_test.cc',
   'endpoint_check_test.cc',
   'first_map_test.cc',
-  'start_check_test.cc',
   'view_watch_test.cc',
 )}
