@@ -77,9 +77,11 @@ subdir('daemons')
 subdir('bin')
 # All that a cluster runs, without tests and manual pages: for a first look.
 alias_target('programs', programs)
+# has_header() would remember a missing header for good.
 with_tests = get_option('tests')
 if with_tests and not (dependency('gtest', required: false).found() and
-                       compiler.has_header('rapidcheck/Check.h'))
+                       run_command(compiler.cmd_array(), '-E', '-x', 'c++', '-include',
+                         'rapidcheck/Check.h', '/dev/null', check: false).returncode() == 0)
 
   message('The tests are not built: GoogleTest or RapidCheck is missing.')
   with_tests = false

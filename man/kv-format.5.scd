@@ -9,7 +9,7 @@ kv-format - every byte that kv keeps on disk
 What stands in the data directories of *kv-node*(8) and *kv-gossip*(8), exactly enough to read them with
 another program; one of kv's tests does so by this page alone (of SSTables: versions 3 and 4). The same is
 written, for readers of C++, at the head of the files that write it: in libkv/storage, libkv/meta and
-libkv/replica.
+libkv/node/formats.
 
 *kv-fsck*(1) verifies it, but for what its page excepts; *kv-sst*(1) and *kv-log*(1) show single files.
 

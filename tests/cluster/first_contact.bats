@@ -29,6 +29,7 @@ END
   assert_exit 2 kv gte
   assert_equal "$(<err)" "kv: there is no command 'gte'; kv lists the commands"
   assert_exit 2 kv ../kv-get
+  assert_exit 2 kv '' get key
   assert_exit 2 kv repair
   grep -q 'is a daemon' err
 }
@@ -56,6 +57,9 @@ END
   kv-cluster add
   assert_equal "$(kv-get --endpoint "tcp://127.0.0.1:$((port + 1))" greeting)" hello
   assert_exit 2 kv-cluster up 1 --port 65536
+  # Closed connections linger in the kernel's table, and must not count as a listener.
+  kv-cluster down --purge
+  kv-cluster up 1 --partitions 4 --port "$port"
 }
 
 @test "the package, only unpacked, runs a cluster, and names no file of the source tree" {
