@@ -37,8 +37,10 @@ kv::Status check(const Words& words) {
   if (action == "list" && words.name) return usage("list takes no NAME");
   if (action != "list" && !words.name) return usage(action + " needs a NAME");
   const bool for_both = wanted.n || wanted.r || wanted.w || wanted.strict || words.ttl;
-  if (action != "create" && (words.placement || wanted.last_write_wins || words.kind))
-    return usage("--kind, --placement and --lww are create's");
+  if (action != "create" && (wanted.last_write_wins || words.kind))
+    return usage("--kind and --lww are create's");
+  if (action != "create" && action != "alter" && words.placement)
+    return usage("--placement is for create and alter");
   if (action != "create" && action != "alter" && for_both)
     return usage("--n, --r, --w, --strict and --ttl are for create and alter");
   if (words.sloppy && (action != "alter" || wanted.strict))
@@ -56,17 +58,21 @@ kv::Result<kv::Report> alter(kv::Session& session, const Words& words,
   change.r = words.keyspace.r;
   change.w = words.keyspace.w;
   change.ttl = words.ttl;
+  if (words.placement) {
+    KV_ASSIGN(change.counts, kv::parse_copies_by_dc(*words.placement));
+  }
   if (words.keyspace.strict || words.sloppy) change.strict = words.keyspace.strict;
   if (change.is_empty())
-    return kv::fail(
-        kv::ErrorKind::invalid,
-        "alter: nothing to change; there are --n, --r, --w, --strict, --sloppy and --ttl");
+    return kv::fail(kv::ErrorKind::invalid,
+                    "alter: nothing to change; there are --n, --placement, --r, --w, --strict, "
+                    "--sloppy and --ttl");
   KV_ASSIGN(const kv::HeldMap before, kv::held_map(session));
-  KV_ASSIGN(kv::Report changed, kv::change_keyspace(session, *words.name, change));
+  KV_ASSIGN(kv::Report changed, kv::change_keyspace(session, *words.name, change, messages));
   const kv::Keyspace* own = before.map.keyspace(*words.name);
   if (own == nullptr) return changed;
   const uint64_t n = before.map.placement(own->placement)->final_n();
-  if (!change.n || *change.n == n) {
+  const uint64_t wanted = change.copies(n);
+  if (wanted == n && change.counts.empty()) {
     const uint64_t r = kv::number_at(changed, {"r"});
     const bool is_fresh = r + kv::number_at(changed, {"w"}) > n;
     if (is_fresh && (r + own->final_w() <= n || (change.strict == true && !own->strict)))
@@ -78,8 +84,9 @@ kv::Result<kv::Report> alter(kv::Session& session, const Words& words,
   for (const kv::Keyspace& other : before.map.keyspaces)
     if (&other != own && other.placement == own->placement)
       messages.say("keyspace " + other.name +
-                   " shares its partitions, and has N=" + std::to_string(*change.n) + ", too");
-  messages.say("N rises to " + std::to_string(*change.n) +
+                   " shares its partitions, and has N=" + std::to_string(wanted) + ", too");
+  if (wanted <= n) return changed;
+  messages.say("N rises to " + std::to_string(wanted) +
                " in the background while all members run: kv-ring shows the progress, and kv-wait "
                "--settled waits for it");
   return changed;
@@ -151,9 +158,10 @@ int main(int argc, char** argv) {
             "agrees)",
             &words.kind},
            {"--n", "N",
-            "create: copies (min(3, members)); alter: more copies, which are made while it serves",
+            "create: copies (min(3, members)); alter: more copies, which are made while it serves, "
+            "or fewer, by those of dead members",
             &words.keyspace.n},
-           {"--placement", "DC=N,…", "create: so many copies in each data centre",
+           {"--placement", "DC=N,…", "create, alter: so many copies in each data centre",
             &words.placement},
            {"--r", "R",
             "create, alter: replicas a read waits for: a number, one, quorum (a majority of N; the "

@@ -19,7 +19,7 @@ if uring.found()
   engine_libraries += dependency('liburing', static: true)
 endif
 file_link_args = get_option('b_sanitize') == 'none' ? ['-static-libstdc++', '-static-libgcc'] : []
-foreach name : ['kv-fsck', 'kv-log', 'kv-sst']
+foreach name : ['kv-fsck', 'kv-log', 'kv-recover', 'kv-sst']
   programs += executable(name, name + '.cc',
     dependencies: [libkv_plumbing_dep, engine_libraries], link_args: file_link_args, install: true,
     build_by_default: ships)

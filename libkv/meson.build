@@ -42,7 +42,8 @@ foreach room : [
     ['client', ['zmtp', 'wire']],
     ['cli', ['base']],
     ['command', ['client', 'protocol', 'cli']],
-    ['inspect', ['node', 'command']]]
+    ['inspect', ['node', 'command']],
+    ['recover', ['node', 'gossip', 'command']]]
   room_sources = []
   subdir(room[0])
   sources = []
@@ -64,7 +65,7 @@ foreach room : [
     include_directories: root, dependencies: libkv_headers, link_with: lower_rooms)}
 endforeach
 # From these one comes to all others. The linker takes what a program uses.
-libkv = [libkv_rooms['coordinator'], libkv_rooms['gossip'], libkv_rooms['repair'], libkv_rooms['net'],
+libkv = [libkv_rooms['coordinator'], libkv_rooms['recover'], libkv_rooms['repair'], libkv_rooms['net'],
   libkv_rooms['inspect']]
 
 # What a daemon or a test links.

@@ -26,6 +26,7 @@ man_pages = files(
   'kv-node.8.scd',
   'kv-protocol.7.scd',
   'kv-put.1.scd',
+  'kv-recover.1.scd',
   'kv-repair-now.1.scd',
   'kv-repair.8.scd',
   'kv-restore.1.scd',

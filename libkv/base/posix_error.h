@@ -13,6 +13,8 @@ namespace kv {
 inline Error posix_error(const std::string& path, const char* action, int code) {
   ErrorKind kind = ErrorKind::io;
   if (code == ENOSPC || code == EDQUOT) kind = ErrorKind::no_space;
+  // Nothing was done, and other descriptors may be closed soon.
+  if (code == EMFILE || code == ENFILE) kind = ErrorKind::busy;
   if (code == ENOENT) kind = ErrorKind::not_found;
   // generic_category().message() is the thread-safe way to strerror's text.
   return Error{kind, path + ": " + action + ": " + std::generic_category().message(code)};

@@ -154,20 +154,39 @@ PartitionRow decode_row(MsgpackReader& reader) {
   return row;
 }
 
-void encode_placement(const Placement& placement, MsgpackWriter& writer) {
-  const bool rises = placement.target_n != 0;
-  writer.array(kPlacementFields + (placement.grows || rises ? 1 : 0) + (rises ? 1 : 0));
-  writer.unsigned_integer(placement.id);
-  writer.unsigned_integer(placement.n);
-  writer.array(kCountNumbers * placement.counts.size());
-  for (const DataCentreCount& count : placement.counts) {
+void encode_counts(const std::vector<DataCentreCount>& counts, MsgpackWriter& writer) {
+  writer.array(kCountNumbers * counts.size());
+  for (const DataCentreCount& count : counts) {
     writer.text(count.dc);
     writer.unsigned_integer(count.copies);
   }
+}
+
+std::vector<DataCentreCount> decode_counts(MsgpackReader& reader) {
+  std::vector<DataCentreCount> counts;
+  const size_t numbers = reader.array(1, kCountNumbers * limits::copies_max);
+  if (numbers % kCountNumbers != 0) reader.refuse();
+  for (size_t i = 0; i < numbers / kCountNumbers && reader.ok(); ++i) {
+    std::string dc(reader.text(limits::label_bytes_max));
+    const auto copies = static_cast<uint8_t>(reader.unsigned_integer(limits::copies_max));
+    counts.push_back({std::move(dc), copies});
+  }
+  return counts;
+}
+
+void encode_placement(const Placement& placement, MsgpackWriter& writer) {
+  const bool rises = placement.target_n != 0;
+  const bool has_target_counts = rises && !placement.target_counts.empty();
+  writer.array(kPlacementFields + (placement.grows || rises ? 1 : 0) + (rises ? 1 : 0) +
+               (has_target_counts ? 1 : 0));
+  writer.unsigned_integer(placement.id);
+  writer.unsigned_integer(placement.n);
+  encode_counts(placement.counts, writer);
   writer.array(placement.table.size());
   for (const PartitionRow& row : placement.table) encode_row(row, writer);
   if (placement.grows || rises) writer.boolean(placement.grows);
   if (rises) writer.unsigned_integer(placement.target_n);
+  if (has_target_counts) encode_counts(placement.target_counts, writer);
 }
 
 Placement decode_placement(MsgpackReader& reader) {
@@ -175,13 +194,7 @@ Placement decode_placement(MsgpackReader& reader) {
   size_t extra = reader.fields(kPlacementFields);
   placement.id = static_cast<PlacementId>(reader.unsigned_integer(UINT16_MAX));
   placement.n = static_cast<uint8_t>(reader.unsigned_integer(limits::copies_max));
-  const size_t numbers = reader.array(1, kCountNumbers * limits::copies_max);
-  if (numbers % kCountNumbers != 0) reader.refuse();
-  for (size_t i = 0; i < numbers / kCountNumbers && reader.ok(); ++i) {
-    std::string dc(reader.text(limits::label_bytes_max));
-    const auto copies = static_cast<uint8_t>(reader.unsigned_integer(limits::copies_max));
-    placement.counts.push_back({std::move(dc), copies});
-  }
+  placement.counts = decode_counts(reader);
   const size_t rows = reader.array(1 + kRowFields, size_t{1} << limits::partition_bits_max);
   placement.table.reserve(rows);
   for (size_t i = 0; i < rows && reader.ok(); ++i) placement.table.push_back(decode_row(reader));
@@ -192,6 +205,10 @@ Placement decode_placement(MsgpackReader& reader) {
   if (extra > 0) {
     --extra;
     placement.target_n = static_cast<uint8_t>(reader.unsigned_integer(limits::copies_max));
+  }
+  if (extra > 0) {
+    --extra;
+    placement.target_counts = decode_counts(reader);
   }
   reader.skip(extra);
   return placement;

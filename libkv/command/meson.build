@@ -6,6 +6,8 @@ room_sources += files(
   'outcome.cc',
   'report_path.cc',
   'session.cc',
+  'status/obstacles.cc',
+  'status/slow_members.cc',
   'text_table.cc',
   'trace_text.cc',
   'admin/access_command.cc',

@@ -13,17 +13,8 @@ namespace kv {
 
 namespace {
 
-/// A member's keys: it has the cluster's own pair.
-Result<CurveKeys> keys_in(const std::string& key_file) {
-  KV_ASSIGN(const std::vector<KeyPair> keys, read_key_file(key_file));
-  CurveKeys all{keys.front().public_key, keys.front()};
-  for (size_t i = 1; i < keys.size(); ++i) all.other_server_keys.push_back(keys[i].public_key);
-  return all;
-}
-
 Result<CurveKeys> keys_of(const ClientSettings& settings) {
-  if (settings.secret_key.empty())
-    return settings.key_file.empty() ? CurveKeys() : keys_in(settings.key_file);
+  if (settings.secret_key.empty()) return keys_in(settings.key_file);
   KV_TRY(check_secret_file(settings.file));
   const auto wrong = [&settings](const Error& error) {
     return fail(ErrorKind::invalid, settings.file + ": cluster_key and secret_key: " + error.what);
@@ -44,6 +35,14 @@ Result<CurveKeys> keys_of(const ClientSettings& settings) {
 }
 
 }  // namespace
+
+Result<CurveKeys> keys_in(const std::string& key_file) {
+  if (key_file.empty()) return CurveKeys();
+  KV_ASSIGN(const std::vector<KeyPair> keys, read_key_file(key_file));
+  CurveKeys all{keys.front().public_key, keys.front()};
+  for (size_t i = 1; i < keys.size(); ++i) all.other_server_keys.push_back(keys[i].public_key);
+  return all;
+}
 
 Result<CurveKeys> member_keys() {
   KV_ASSIGN(const Settings settings, load_settings({}));

@@ -97,8 +97,7 @@ void AdminDesk::tell(PeerId to, msg::RequestId id, Answer answer, std::string de
 void AdminDesk::on_ask(PeerId from, const msg::Ask& ask, Instant now) {
   const Verb& verb = verb_named(ask.verb);
   if (verb.needs >= Needs::map) {
-    if (!watch_.map())
-      return tell(from, ask.id, Answer::no_map, "this coordinator has no cluster map yet");
+    if (!watch_.map()) return tell(from, ask.id, Answer::no_map, kNoMapYet);
     // A member that has left gets no newer maps. The sender may only want to know that it has left.
     if (watch_.map()->member(self_.number) == nullptr &&
         ask.arguments.find("may_be_old") == nullptr)

@@ -19,6 +19,10 @@
 
 namespace kv {
 
+inline constexpr const char* kNoMapYet =
+    "this coordinator has no cluster map yet: check that its kv-gossip runs; a new cluster needs "
+    "kv-init, a new member kv-member add, and a member with an empty disk gossip.seeds";
+
 class AdminDesk {
  public:
   /// `own_status` returns the coordinator's own counters.

@@ -50,6 +50,16 @@ size_t bytes_of_answer(const Answered& answered) {
   return 0;
 }
 
+/// [[upper edge in microseconds, count], …] of the buckets that are not empty.
+Report report_of_counts(const std::array<uint64_t, LatencyProfile::kBuckets>& counts) {
+  Report list = Report::array();
+  for (size_t bucket = 0; bucket < counts.size(); ++bucket) {
+    const auto edge = static_cast<uint64_t>(microseconds_of(LatencyProfile::upper_edge(bucket)));
+    if (counts[bucket] != 0) list.append(Report::array().append(edge).append(counts[bucket]));
+  }
+  return list;
+}
+
 }  // namespace
 
 CoordinatorService::CoordinatorService(Environment& environment, Transport& transport,
@@ -116,8 +126,10 @@ struct CoordinatorService::ClientReceiver {
 
   template <typename Reply, typename Request>
   void take(Request&& request) {
-    if (roles.allows(request)) return receiver.on(std::forward<Request>(request));
-    receiver.service.refuse<Reply>(receiver.from, request.id, Answer::denied, roles.why_denied());
+    auto objection = roles.objection(request);
+    if (!objection) return receiver.on(std::forward<Request>(request));
+    receiver.service.refuse<Reply>(receiver.from, request.id, Answer::denied,
+                                   std::move(*objection));
   }
 
   void on(msg::ClientPut&& request) { take<msg::PutDone>(std::move(request)); }
@@ -126,9 +138,10 @@ struct CoordinatorService::ClientReceiver {
   void on(msg::Hello&& hello) const { receiver.on(std::move(hello)); }
   void on_malformed(const Malformed& request) const { receiver.on_malformed(request); }
   void on(msg::Ask&& ask) const {
-    if (roles.allows(ask)) return receiver.on(std::move(ask));
+    auto objection = roles.objection(ask);
+    if (!objection) return receiver.on(std::move(ask));
     receiver.service.outbox_.add(receiver.from,
-                                 msg::Told{ask.id, Answer::denied, roles.why_denied(), {}});
+                                 msg::Told{ask.id, Answer::denied, std::move(*objection), {}});
   }
 };
 
@@ -201,7 +214,7 @@ bool CoordinatorService::admit(const Request& request, PeerId client, const Keys
     return false;
   };
   if (takes_no_more_) return no(Answer::busy, "this coordinator is stopping");
-  if (!watch_.map()) return no(Answer::no_map, "this coordinator has no cluster map yet");
+  if (!watch_.map()) return no(Answer::no_map, kNoMapYet);
   // Nobody tells a member that has gone who is up.
   const MemberInfo* self = watch_.map()->member(self_.number);
   if (self == nullptr || (self->state == MemberState::dead && !KV_PLANTED(count_the_dead)))
@@ -502,8 +515,10 @@ void CoordinatorService::tell_not_sent(uint64_t number, const std::vector<msg::R
 }
 
 void CoordinatorService::note_latency(const ClientReply& reply, Duration latency) {
-  if (std::holds_alternative<msg::GetDone>(reply)) get_latencies_.add(latency);
-  if (std::holds_alternative<msg::PutDone>(reply)) put_latencies_.add(latency);
+  const bool is_get = std::holds_alternative<msg::GetDone>(reply);
+  if (!is_get && !std::holds_alternative<msg::PutDone>(reply)) return;
+  (is_get ? get_latencies_ : put_latencies_).add(latency);
+  ++(is_get ? get_counts_ : put_counts_)[LatencyProfile::bucket_of(latency)];
 }
 
 void CoordinatorService::tell_trace(uint64_t number, PeerId client, const ClientReply& reply,
@@ -687,6 +702,16 @@ Report CoordinatorService::status() const {
   report.set("get_us_p99", microseconds(get_latencies_, 99));
   report.set("put_us_p50", microseconds(put_latencies_, 50));
   report.set("put_us_p99", microseconds(put_latencies_, 99));
+  report.set("get_us_counts", report_of_counts(get_counts_));
+  report.set("put_us_counts", report_of_counts(put_counts_));
+  Report replicas = Report::array();
+  for (const auto& [member, sum] : routing_.recent_answers(environment_.clock.now())) {
+    replicas.append(Report::object()
+                        .set("member", member)
+                        .set("answers", sum.count)
+                        .set("mean_us", static_cast<uint64_t>(microseconds_of(sum.mean()))));
+  }
+  report.set("replicas", std::move(replicas));
   Report silent = Report::array();
   for (const MemberNumber member : routing_.silent(environment_.clock.now())) silent.append(member);
   report.set("silent", std::move(silent));

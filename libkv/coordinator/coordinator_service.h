@@ -11,6 +11,7 @@
 // Without sockets or threads: the event loop and the simulator drive it alike.
 #pragma once
 
+#include <array>
 #include <memory>
 #include <set>
 #include <string>
@@ -160,6 +161,9 @@ class CoordinatorService final : public LoopHandler {
   Instant clocks_due_ = Instant::max();  ///< From the first view on.
   CoordinatorCounters counters_;
   LatencyProfile get_latencies_, put_latencies_;  ///< Of answers to clients.
+  /// The same since the start, by LatencyProfile's buckets. kv-top shows their differences.
+  using LatencyCounts = std::array<uint64_t, LatencyProfile::kBuckets>;
+  LatencyCounts get_counts_{}, put_counts_{};
   DispatchCounters frames_;
 };
 

@@ -50,9 +50,11 @@ Report report_of(const ClusterMap& map, const Keyspace& keyspace) {
   if (keyspace.w_quorum) report.set("w_quorum", to_string(*keyspace.w_quorum));
   report.set("lww", keyspace.last_write_wins).set("created_epoch", keyspace.created);
   report.set("ttl_seconds", seconds_of(keyspace.ttl));
-  if (placement == nullptr || placement->counts.empty()) return report;
+  if (placement == nullptr) return report;
+  const auto& wanted = placement->target_n != 0 ? placement->target_counts : placement->counts;
+  if (wanted.empty()) return report;
   Report counts = Report::object();
-  for (const DataCentreCount& count : placement->counts) counts.set(count.dc, count.copies);
+  for (const DataCentreCount& count : wanted) counts.set(count.dc, count.copies);
   report.set("copies_by_dc", std::move(counts));
   return report;
 }

@@ -1,24 +1,30 @@
 #include "libkv/coordinator/role_check.h"
 
-#include <algorithm>
-
+#include "libkv/base/contains.h"
 #include "libkv/coordinator/admin_desk.h"
 
 namespace kv {
 
-bool RoleCheck::allows(const msg::Ask& ask) const {
-  return has(AdminDesk::role_for(ask.verb));
+std::optional<std::string> RoleCheck::objection(const msg::Ask& ask) const {
+  return check(AdminDesk::role_for(ask.verb), "do this");
 }
 
-bool RoleCheck::has(ClientRole role, const std::string& keyspace) const {
-  if (!has(role)) return false;
-  const auto& allowed = access_->keyspaces;
-  return allowed.empty() || std::find(allowed.begin(), allowed.end(), keyspace) != allowed.end();
-}
-
-std::string RoleCheck::why_denied() const {
+std::optional<std::string> RoleCheck::check(ClientRole role, std::string_view action) const {
   if (access_ == nullptr) return "this client's key is no longer known";
-  return "client " + access_->name + " may not do this here";
+  if (access_->role >= role) return std::nullopt;
+  return "client " + access_->name + " may not " + std::string(action) + ": its role is " +
+         to_string(access_->role) + ", and that needs " + to_string(role) + " (kv-access)";
+}
+
+std::optional<std::string> RoleCheck::check(ClientRole role, const std::string& keyspace,
+                                            std::string_view action) const {
+  if (auto refusal = check(role, action)) return refusal;
+  if (access_->keyspaces.empty() || contains(access_->keyspaces, keyspace)) return std::nullopt;
+  std::string text =
+      "client " + access_->name + " may not use keyspace " + keyspace + ": it is limited to";
+  for (const std::string& allowed : access_->keyspaces)
+    text += (&allowed == access_->keyspaces.data() ? " " : ", ") + allowed;
+  return text + " (kv-access)";
 }
 
 }  // namespace kv

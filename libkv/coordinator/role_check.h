@@ -4,7 +4,9 @@
 // connections that are already open.
 #pragma once
 
+#include <optional>
 #include <string>
+#include <string_view>
 
 #include "libkv/protocol/messages/admin_messages.h"
 #include "libkv/protocol/messages/client_messages.h"
@@ -18,17 +20,22 @@ class RoleCheck {
   /// revoked: nothing is allowed.
   explicit RoleCheck(const ClientAccess* access) : access_(access) {}
 
-  bool allows(const msg::ClientPut& put) const { return has(ClientRole::write, put.keyspace); }
-  bool allows(const msg::ClientGet& get) const { return has(ClientRole::read, get.keyspace); }
-  bool allows(const msg::ClientScan& scan) const { return has(ClientRole::read, scan.keyspace); }
-  bool allows(const msg::Ask& ask) const;
-
-  /// The detail of the answer `denied`.
-  std::string why_denied() const;
+  /// Each returns nothing if the request is allowed, and otherwise the detail of `denied`.
+  std::optional<std::string> objection(const msg::ClientPut& put) const {
+    return check(ClientRole::write, put.keyspace, "write");
+  }
+  std::optional<std::string> objection(const msg::ClientGet& get) const {
+    return check(ClientRole::read, get.keyspace, "read");
+  }
+  std::optional<std::string> objection(const msg::ClientScan& scan) const {
+    return check(ClientRole::read, scan.keyspace, "read");
+  }
+  std::optional<std::string> objection(const msg::Ask& ask) const;
 
  private:
-  bool has(ClientRole role) const { return access_ != nullptr && access_->role >= role; }
-  bool has(ClientRole role, const std::string& keyspace) const;
+  std::optional<std::string> check(ClientRole role, std::string_view action) const;
+  std::optional<std::string> check(ClientRole role, const std::string& keyspace,
+                                   std::string_view action) const;
 
   const ClientAccess* access_;
 };

@@ -243,6 +243,7 @@ Instant GossipService::next_wake() const {
 }
 
 void GossipService::on_tick(Instant now) {
+  retry_commits(now);
   GossipActions actions;
   identity_.on_tick(now);
   clocks_.agree(environment_.clock.wall(), environment_.clock.now());
@@ -348,11 +349,32 @@ void GossipService::end_of_turn(Instant now) {
 
 // In order; what an action brings about is done before those that follow it.
 void GossipService::perform(GossipActions actions, Instant now) {
-  for (const GossipAction& action : actions) {
+  for (auto action = actions.begin(); action != actions.end(); ++action) {
     GossipActions more;
-    if (!perform_one(action, now, more)) return;
+    if (!perform_one(*action, now, more)) return hold_back({action, actions.end()});
     if (!more.empty()) perform(std::move(more), now);
   }
+}
+
+void GossipService::hold_back(GossipActions actions) {
+  constexpr size_t kHeldBackMax = 256;
+  if (!commit_is_retried_) return;
+  if (held_back_.size() == kHeldBackMax) return fail_for_good(store_error_);
+  held_back_.push_back(std::move(actions));
+}
+
+/// To the other members, the actions that waited look like messages that were slow.
+void GossipService::retry_commits(Instant now) {
+  if (!commit_is_retried_ || now < retry_commits_at_) return;
+  retry_commits_at_ = now + limits::metadata_retry_interval;
+  commit_is_retried_ = false;
+  for (GossipActions& actions : std::exchange(held_back_, {})) perform(std::move(actions), now);
+  if (commit_is_retried_ || !store_error_is_passing_) return;
+  store_failed_ = false;
+  store_error_.clear();
+  voter_.resume();
+  starts_.resume();
+  environment_.log.info("metadata_recovered", {});
 }
 
 bool GossipService::perform_one(const GossipAction& action, Instant now, GossipActions& more) {
@@ -402,12 +424,32 @@ void GossipService::transmit(Addressee to, const GossipMessage& message, Instant
 }
 
 bool GossipService::commit(const Persist& persist) {
+  if (commit_is_retried_) return false;
   const Status status = store_.commit(persist, environment_.clock.wall());
   if (status) return true;
+  const Error& error = status.error();
+  const bool stored_nothing = error.kind == ErrorKind::busy || error.kind == ErrorKind::no_space;
+  if (!stored_nothing || (store_failed_ && !store_error_is_passing_)) {
+    fail_for_good(error.what);
+    return false;
+  }
+  if (!store_failed_) {
+    environment_.log.error("metadata_failed", {{"reason", error.what},
+                                               {"consequence", "no votes until a retry succeeds"}});
+  }
   stop_voting();
-  environment_.log.error("metadata_failed", {{"reason", status.error().what},
-                                             {"consequence", "no votes until a restart"}});
+  store_error_ = error.what;
+  store_error_is_passing_ = commit_is_retried_ = true;
   return false;
+}
+
+void GossipService::fail_for_good(const std::string& reason) {
+  environment_.log.error("metadata_failed",
+                         {{"reason", reason}, {"consequence", "no votes until a restart"}});
+  stop_voting();
+  store_error_ = reason;
+  store_error_is_passing_ = commit_is_retried_ = false;
+  held_back_.clear();
 }
 
 /// Warns once if the cluster goes on without this member.
@@ -464,7 +506,7 @@ void GossipService::renew_store() {
   const Status status = set_store_id(environment_.entropy());
   environment_.log.error("store_was_rolled_back",
                          {{"renewed", status ? "yes" : status.error().what}});
-  if (!status) stop_voting();
+  if (!status) fail_for_good(status.error().what);
 }
 
 Status GossipService::set_store_id(uint64_t store_id) {
@@ -625,6 +667,9 @@ Report GossipService::status(Instant now) const {
   report.set("start_judged", own_start_.is_judged()).set("proposing", !proposer_.is_idle());
   identity_.report(now, &report);
   report.set("store_failed", store_failed_).set("store_was_rolled_back", store_was_old_);
+  if (store_failed_)
+    report.set("store_error", store_error_).set("store_is_retried", store_error_is_passing_);
+  report.set("cluster", directory_.cluster().to_hex());
   report.set("ill_health", detector_.ill_health());
   report.set("frames", counters_.frames).set("frames_refused", counters_.refused);
   report.set("frames_of_another_cluster", counters_.wrong_cluster);

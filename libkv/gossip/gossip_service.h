@@ -9,10 +9,12 @@
 // forgotten its promises. A displaced kv-gossip (identity.h) sends no heartbeats and judges
 // nothing, and its only vote is for the map that gives it its new address.
 //
-// After a failed commit it goes on gossiping, but neither votes nor records starts until its
-// restart.
+// After a failed commit it goes on gossiping, but neither votes nor records starts. If the commit
+// stored nothing (a full disk, no free descriptor), it is retried, and the actions behind it wait.
+// After any other failure, voting resumes only with a restart.
 #pragma once
 
+#include <deque>
 #include <memory>
 #include <vector>
 
@@ -74,6 +76,9 @@ class GossipService final : public LoopHandler {
   /// False: a commit failed, and what follows must not be done.
   bool perform_one(const GossipAction& action, Instant now, GossipActions& more);
   bool commit(const Persist& persist);
+  void hold_back(GossipActions actions);
+  void retry_commits(Instant now);
+  void fail_for_good(const std::string& reason);
   void adopt(const MapPointer& map, Instant now, GossipActions& more);
   void tell_if_given_up(const ClusterMap& map);
   void tell_differences(const ClusterMap& map);
@@ -116,6 +121,12 @@ class GossipService final : public LoopHandler {
   std::vector<PeerId> seeds_;
   DispatchCounters counters_;
   bool store_failed_ = false;
+  bool store_error_is_passing_ = false;  ///< The failed commit stored nothing.
+  bool commit_is_retried_ = false;       ///< Later commits wait behind it.
+  std::string store_error_;
+  /// Each begins with a commit that has not been made. They are performed in order.
+  std::deque<GossipActions> held_back_;
+  Instant retry_commits_at_{};
   bool store_was_old_ = false;
   bool store_is_new_ = false;  ///< This process has drawn its id, so it has forgotten no vote.
   static constexpr Duration kNamingInterval = 2s;

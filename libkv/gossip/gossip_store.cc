@@ -144,8 +144,12 @@ Result<GossipStore::Contents> GossipStore::open(uint64_t start_name) {
 
 Status GossipStore::commit(const Persist& persist, WallTime wall) {
   MetaTransaction transaction;
-  KV_TRY(std::visit([&](const auto& row) { return stage(row, wall, &transaction); }, persist.row));
+  KV_TRY(add(persist, wall, &transaction));
   return meta_.commit(transaction);
+}
+
+Status GossipStore::add(const Persist& persist, WallTime wall, MetaTransaction* transaction) {
+  return std::visit([&](const auto& row) { return stage(row, wall, transaction); }, persist.row);
 }
 
 Status GossipStore::stage(const AcceptorRow& row, WallTime, MetaTransaction* transaction) {

@@ -57,13 +57,18 @@ class GossipStore {
   /// Adds the removal of all that a vote rests on.
   Status forget_votes(MetaTransaction* transaction);
 
- private:
+  /// Adds the row to a transaction that the caller commits.
+  Status add(const Persist& persist, WallTime wall, MetaTransaction* transaction);
+
+  // These change nothing.
+  Result<MapPointer> read_map();
   Result<AcceptorRow> read_acceptor();
   Status read_starts(DaemonKind daemon, std::vector<StartRow>* starts);
+
+ private:
   Result<CapabilitiesRow> read_capabilities();
   static Status stage(const CapabilitiesRow& row, WallTime wall, MetaTransaction* transaction);
   static Status stage(const Lineage& lineage, WallTime wall, MetaTransaction* transaction);
-  Result<MapPointer> read_map();
   Result<uint64_t> read_start_number();
   Status stage(const StartsForgotten& forgotten, WallTime wall, MetaTransaction* transaction);
   static Status stage(const AcceptorRow& row, WallTime wall, MetaTransaction* transaction);

@@ -50,7 +50,8 @@ class MetaStore {
 
   /// Durable when it returns. After a failure the store refuses every later commit (what reached
   /// the disk is not known until the next open), but for three that say that nothing was stored:
-  /// `invalid`, `busy` (another program reads the file), `no_space` (found by a write).
+  /// `invalid`, `busy` (another program reads the file, or no descriptor is free), `no_space`
+  /// (found by a write).
   virtual Status commit(const MetaTransaction& transaction) = 0;
   /// not_found if there is no such row; corrupt if its checksum fails.
   virtual Result<std::string> get(const std::string& table, const std::string& key) = 0;

@@ -158,6 +158,10 @@ class SqliteMetaStore final : public MetaStore {
     if (harmless && ended) {
       const auto totals = read_totals(*connection_);
       if (totals && *totals == totals_) return error;
+      // Without a descriptor for the journal, SQLite can neither read nor write. The next commit
+      // checks the totals before it writes.
+      if (!totals && totals.error().kind == ErrorKind::busy && error.kind == ErrorKind::busy)
+        return error;
     }
     // Of another kind than those that say that nothing was stored.
     if (harmless) error.kind = ErrorKind::io;

@@ -49,6 +49,7 @@ int open(sqlite3_vfs* vfs, const char* name, sqlite3_file* file, int flags, int*
   auto opened = open_file(files, name, flags, *there);
   if (!opened) {
     self(vfs).remember(opened.error());
+    if (opened.error().kind == ErrorKind::busy) return SQLITE_BUSY;
     return opened.error().kind == ErrorKind::no_space ? SQLITE_FULL : SQLITE_CANTOPEN;
   }
   // A new file's name is not durable before its directory is synced; SQLite counts on xSync.

@@ -50,6 +50,10 @@ bool NetTransport::is_away(PeerId peer) const {
   return is_local(static_cast<uint64_t>(peer)) ? local_.is_away(peer) : zmq_.is_away(peer);
 }
 
+bool NetTransport::refuses_key(PeerId peer) const {
+  return !is_local(static_cast<uint64_t>(peer)) && zmq_.refuses_key(peer);
+}
+
 std::string NetTransport::key_of(PeerId peer) const {
   return is_local(static_cast<uint64_t>(peer)) ? std::string() : zmq_.key_of(peer);
 }

@@ -42,6 +42,7 @@ class NetTransport final : public Transport {
   size_t bytes_on_the_way(PeerId peer) const override { return zmq_.bytes_on_the_way(peer); }
   LinkState measure(PeerId peer, Instant now) override { return zmq_.measure(peer, now); }
   bool is_away(PeerId peer) const override;
+  bool refuses_key(PeerId peer) const override;
   bool is_dead(PeerId peer) const override;
   std::string key_of(PeerId peer) const override;
   uint64_t connections_dismissed() const override { return zmq_.connections_dismissed(); }

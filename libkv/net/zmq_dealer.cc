@@ -90,7 +90,21 @@ void ZmqDealer::take_events(Instant now) {
   }
 }
 
+void ZmqDealer::count_refusals(const zmq_event_t& event) {
+  if (event.event == ZMQ_EVENT_CONNECTED) {
+    is_shaking_hands_ = has_connected_ = true;
+  } else if (event.event == ZMQ_EVENT_HANDSHAKE_SUCCEEDED) {
+    is_shaking_hands_ = false;
+    refused_handshakes_ = 0;
+  } else if (event.event == ZMQ_EVENT_CONNECT_RETRIED) {
+    if (!std::exchange(has_connected_, false)) refused_handshakes_ = 0;  // Nobody listens.
+  } else if (std::exchange(is_shaking_hands_, false)) {
+    ++refused_handshakes_;
+  }
+}
+
 void ZmqDealer::take_event(const zmq_event_t& event, Instant now) {
+  count_refusals(event);
   if (event.event == ZMQ_EVENT_CONNECTED) {
     connection_ = event.value;
     meter_ = {};

@@ -39,6 +39,8 @@ class ZmqDealer {
   const SocketPointer& monitor() const { return monitor_; }
   const ByteCount& unsent() const { return unsent_; }
   bool is_away() const { return is_away_; }
+  /// One failure may be a peer that has just stopped. Each key is tried several times.
+  bool refuses_key() const { return keys() > 0 && refused_handshakes_ >= 4 * keys(); }
   /// The descriptor of the connection, or -1.
   int connection() const { return connection_; }
   LinkMeter& meter() { return meter_; }
@@ -53,6 +55,7 @@ class ZmqDealer {
  private:
   size_t keys() const;
   void take_event(const zmq_event_t& event, Instant now);
+  void count_refusals(const zmq_event_t& event);
   void choose_next();
   bool dial();
 
@@ -69,6 +72,9 @@ class ZmqDealer {
   bool is_away_ = false;
   bool was_established_ = false;  // The last attempt came through its handshake.
   bool failed_handshake_ = false;
+  size_t refused_handshakes_ = 0;  // In a row.
+  bool is_shaking_hands_ = false;
+  bool has_connected_ = false;  // Since libzmq last scheduled an attempt.
   Instant redial_at_ = Instant::max();
   LinkMeter meter_;
 };

@@ -153,6 +153,11 @@ bool ZmqTransport::is_away(PeerId peer) const {
   return dealer != nullptr && dealer->is_away();
 }
 
+bool ZmqTransport::refuses_key(PeerId peer) const {
+  const ZmqDealer* const dealer = dealer_of(peer);
+  return dealer != nullptr && dealer->refuses_key();
+}
+
 LinkState ZmqTransport::measure(PeerId peer, Instant now) {
   ZmqDealer* const dealer = dealer_of(peer);
   if (dealer == nullptr || dealer->connection() < 0) return {};

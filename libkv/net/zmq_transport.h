@@ -69,6 +69,7 @@ class ZmqTransport final : public Transport {
   size_t bytes_on_the_way(PeerId peer) const override;
   LinkState measure(PeerId peer, Instant now) override;
   bool is_away(PeerId peer) const override;
+  bool refuses_key(PeerId peer) const override;
   std::string key_of(PeerId peer) const override;
   uint64_t connections_dismissed() const override { return door_.refused(); }
   bool is_named_elsewhere() const override { return is_named_elsewhere_; }

@@ -7,6 +7,7 @@
 #include "libkv/node/engine_report.h"
 #include "libkv/node/formats/stored_map.h"
 #include "libkv/node/key_report.h"
+#include "libkv/ring/ring_report.h"
 #include "libkv/service/directory_identity.h"
 #include "libkv/service/verb_table.h"
 
@@ -146,6 +147,9 @@ void NodeService::watch_memory(Instant now) {
 void NodeService::watch_disk(Instant now) {
   reserve_.on_time(now);
   const EngineStats stats = engine_.stats();
+  recent_syncs_.add(
+      Duration(stats.sync_nanoseconds - std::exchange(sync_nanoseconds_, stats.sync_nanoseconds)),
+      now, stats.syncs - std::exchange(syncs_, stats.syncs));
   if (std::exchange(damaged_in_jobs_, stats.damaged_in_jobs) != stats.damaged_in_jobs)
     replica_->look_for_damage();
   disk_is_full_ = reserve_.is_full() || stats.merges_lack_room;
@@ -401,6 +405,8 @@ Report NodeService::status() const {
                        .set("partition", copy.partition)
                        .set("silent", silent));
   report.set("copies_refilling", std::move(lacking));
+  report.set("copies_damaged", report_of_partitions(replica_->damaged()));
+  report.set("copies_not_mended", report_of_partitions(replica_->not_mended()));
   Report dead = Report::array();
   for (const auto& [placement, records] : replica_->dead_records())
     dead.append(Report::object().set("placement", placement).set("records", records));
@@ -408,11 +414,15 @@ Report NodeService::status() const {
   report.set("trees_ready", counters.trees_ready).set("trees_building", counters.trees_building);
   report.set("trees_unreadable", counters.trees_unreadable);
   report.set("trees_stored", counters.trees_stored);
-  report.set("disk_is_full", disk_is_full_);
+  report.set("disk_is_full", disk_is_full_).set("log_failed", replica_->log_has_failed());
   if (reserve_.free()) report.set("disk_free_bytes", *reserve_.free());
   report.set("keys", counters.keys).set("disk_bytes", engine.disk_bytes);
   report.set("memtable_bytes", engine.memtable_bytes).set("log_bytes", engine.log_bytes);
   report.set("sstables", engine.sstables).set("syncs", engine.syncs);
+  report.set("sync_us_total", engine.sync_nanoseconds / 1000);
+  report.set(
+      "sync_us_recent",
+      static_cast<uint64_t>(microseconds_of(recent_syncs_.of(environment_.clock.now()).mean())));
   report.set("groups", engine.groups).set("flushes", engine.flushes);
   report.set("compactions", engine.compactions);
   report.set("write_stalls", engine.stalls).set("write_stall_ns_max", engine.stall_nanoseconds_max);

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "libkv/base/environment.h"
+#include "libkv/model/recent_times.h"
 #include "libkv/node/disk_reserve.h"
 #include "libkv/node/node_memory.h"
 #include "libkv/node/node_start.h"
@@ -123,7 +124,9 @@ class NodeService final : public LoopHandler, private ReplicaAnswers, private Re
   std::optional<Instant> stop_at_;
 
   bool map_is_being_kept_ = false;
-  std::optional<Instant> map_again_at_;  ///< It could not be kept, and that was told.
+  RecentTimes recent_syncs_;
+  uint64_t syncs_ = 0, sync_nanoseconds_ = 0;  ///< The engine's counters, as last added to it.
+  std::optional<Instant> map_again_at_;        ///< It could not be kept, and that was told.
   std::unordered_map<msg::RequestId, std::pair<PeerId, msg::RequestId>> root_askers_;
   LaneTasks tasks_;  // Last: its completions use what is above.
 };

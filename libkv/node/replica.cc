@@ -120,6 +120,7 @@ void Replica::on_tick() {
   (void)core_.store.note_damage();
   if (core_.partitions.map) damage_.settle_pending();
   core_.store.leaves.check_doubted();
+  if (core_.partitions.map) mending_.on_time();
   if (now >= next_retry_) {
     next_retry_ = now + limits::unreadable_retry_interval;
     core_.store.leaves.retry_unreadable();
@@ -157,6 +158,7 @@ void Replica::note_behind(std::function<void(const Status&)> done) {
 void Replica::accept_loss(const std::vector<PartitionKey>& partitions) {
   for (const PartitionKey& partition : partitions)
     core_.partitions.refilling.accept_loss(partition);
+  mending_.accept_loss(partitions);
   if (core_.partitions.map) purges_.keep_up(nullptr);
 }
 

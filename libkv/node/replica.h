@@ -137,6 +137,9 @@ class Replica {
   /// The partitions whose copy has lost something that is not here again yet; true: it is, and the
   /// copy only takes part in no round for linearizable keys yet.
   std::map<PartitionKey, bool> lacking() const;
+  bool log_has_failed() const { return core_.store.durable.failed(); }
+  const std::set<PartitionKey>& damaged() const { return core_.partitions.damaged; }
+  const std::set<PartitionKey>& not_mended() const { return mending_.not_mended(); }
   /// About how many records are deleted or have expired, by placement.
   std::map<PlacementId, uint64_t> dead_records();
 

@@ -49,7 +49,7 @@ std::string EndpointCheck::why_displaced(Instant now) const {
            number;
   return "it listens at " + configured_ + ", but the cluster map has " + mapped_ +
          ", which does not lead to it: correct kv.toml or the name, or, if member " + number +
-         " has moved, run kv-member endpoint";
+         " has moved, run kv-member endpoint (kv-recover if most members have)";
 }
 
 }  // namespace kv

@@ -37,6 +37,11 @@ class EndpointCheck {
   /// Returns false if it answers no probe.
   bool on_answer(const msg::HelloDone& answer, Instant now);
 
+  /// True if this is a probe, and not one of this process.
+  bool is_foreign_probe(const msg::Hello& hello) const {
+    return hello.software.empty() && hello.id != 0 && hello.id - process_ > endpoints_seen_;
+  }
+
   bool is_displaced() const;
   /// True if another process has lately answered as this member.
   bool has_rival(Instant now) const;

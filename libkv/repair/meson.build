@@ -1,4 +1,5 @@
 room_sources += files(
+  'machines/damaged_copies.cc',
   'repair_service.cc',
   'machines/anti_entropy.cc',
   'machines/hint_replay.cc',

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "libkv/ring/ring_report.h"
 #include "libkv/service/verb_table.h"
 
 namespace kv {
@@ -261,6 +262,7 @@ Report RepairService::status(Instant now) const {
   Report waits_for = Report::array();
   for (const MemberNumber member : purger_.waits_for()) waits_for.append(member);
   report.set("records_purged", purger_.purged()).set("purges_wait_for", std::move(waits_for));
+  report.set("copies_beyond_repair", report_of_partitions(anti_entropy_.beyond_repair()));
   // The oldest proof of equality over all partitions: absent while one has none yet.
   const auto proven = anti_entropy_.proven_equal();
   report.set("partitions_proven", proven.size());

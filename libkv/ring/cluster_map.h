@@ -94,6 +94,8 @@ struct Placement {
   bool grows = false;
   /// While N rises: the N that the admin has asked for (raise_copies.h). Else 0.
   uint8_t target_n = 0;
+  /// While N rises: the counts for that N, if it has any. `counts` are those of the present step.
+  std::vector<DataCentreCount> target_counts = {};
 
   uint8_t final_n() const { return target_n != 0 ? target_n : n; }
   friend bool operator==(const Placement&, const Placement&) = default;

@@ -4,6 +4,7 @@
 #include "libkv/base/contains.h"
 #include "libkv/base/limits.h"
 #include "libkv/ring/cluster_map.h"
+#include "libkv/ring/raise_copies.h"
 
 namespace kv {
 
@@ -160,6 +161,7 @@ Status check_placement(const ClusterMap& map, const Placement& placement) {
     return breach("N is to rise to " + std::to_string(placement.target_n));
   }
   KV_TRY(check_counts(placement));
+  if (placement.target_n != 0) KV_TRY(check_counts(after_raise(placement)));
   if (placement.table.size() != map.partitions()) {
     return breach(std::to_string(placement.table.size()) + " partitions, not " +
                   std::to_string(map.partitions()));

@@ -7,6 +7,7 @@
 #include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
 #include "libkv/model/ttl.h"
+#include "libkv/ring/lower_copies.h"
 #include "libkv/ring/placement_table.h"
 #include "libkv/ring/raise_copies.h"
 #include "libkv/ring/slot_members.h"
@@ -34,13 +35,16 @@ ClusterMap successor_of(const ClusterMap& map, std::string reason) {
   return next;
 }
 
-Status check_endpoints_are_free(const ClusterMap& map, const MemberInfo& info) {
-  for (const MemberInfo& member : map.members) {
+/// Takes the endpoints away from a dead member that has one of them, and refuses them otherwise.
+Status claim_endpoints(const MemberInfo& info, ClusterMap* map) {
+  for (MemberInfo& member : map->members) {
     if (member.number == info.number) continue;
     for (const std::string& endpoint : info.endpoints) {
-      if (!endpoint.empty() && std::ranges::count(member.endpoints, endpoint) > 0)
+      if (endpoint.empty() || std::ranges::count(member.endpoints, endpoint) == 0) continue;
+      if (member.state != MemberState::dead)
         return refusal("member " + std::to_string(info.number) + " has an endpoint of member " +
                        std::to_string(member.number) + ": " + endpoint);
+      std::ranges::fill(member.endpoints, "");
     }
   }
   return {};
@@ -96,14 +100,17 @@ uint64_t majority_of_copies(uint64_t n) {
   return n / 2 + 1;
 }
 
-Status check_raise(uint64_t n, const Placement& placement) {
-  if (n < placement.n)
-    return refusal("N is " + std::to_string(placement.n) + ", and can only rise");
-  if (n > limits::copies_max)
+Status check_copies(const KeyspaceChange& change, uint64_t n, const Placement& placement) {
+  if (change.n.value_or(n) != n)
+    return refusal("the data centres' copies are " + std::to_string(n) +
+                   ", not N=" + std::to_string(*change.n));
+  if (n < 1 || n > limits::copies_max)
     return refusal("N must be between 1 and " + std::to_string(limits::copies_max));
-  if (!placement.counts.empty())
-    return refusal(
-        "its copies are counted by data centre; make another keyspace, and copy: kv-dump");
+  if (n != placement.final_n() && change.counts.empty() && !after_raise(placement).counts.empty())
+    return refusal("its copies are counted by data centre: change them with --placement");
+  if (n < placement.n && (placement.target_n != 0 || placement.grows))
+    return refusal("N is rising, and is " + std::to_string(placement.n) +
+                   " by now: it cannot fall until that has ended");
   return {};
 }
 
@@ -168,6 +175,25 @@ Status set_target_replicas(const KeyspaceChange& change, const Placement& placem
   return {};
 }
 
+/// Lowers N, or changes the counts at the present N. R and W follow at once.
+Status change_copies_now(PlacementId id, uint8_t n, const std::vector<DataCentreCount>& counts,
+                         ClusterMap* map) {
+  Placement& placement = *std::ranges::find(map->placements, id, &Placement::id);
+  const uint8_t before = placement.n;
+  if (n < before) KV_TRY(lower_copies(id, n, counts, map));
+  for (Keyspace& keyspace : map->keyspaces) {
+    if (keyspace.placement != id || n == before) continue;
+    follow_copies(before, n, &keyspace);
+    keyspace.r = std::exchange(keyspace.target_r, 0);
+    keyspace.w = std::exchange(keyspace.target_w, 0);
+  }
+  if (counts.empty()) return {};
+  placement.counts = counts;
+  KV_TRY(compute_table(placement, map->partition_bits, map->active_members(), placement.table,
+                       limits::fallbacks_default));
+  return {};
+}
+
 void renew_rows_of(MemberNumber member, ClusterMap* map) {
   for (Placement& placement : map->placements)
     for (PartitionRow& row : placement.table)
@@ -192,6 +218,7 @@ void narrow_unused_placements(ClusterMap* map) {
   for (Placement& placement : map->placements) {
     if (is_used(*map, placement)) continue;
     placement.target_n = 0;
+    placement.target_counts.clear();
     if (compute_table(placement, map->partition_bits, map->active_members(), placement.table,
                       limits::fallbacks_default))
       continue;
@@ -256,6 +283,12 @@ Result<ClusterMap> with_keyspace(const ClusterMap& map, const WantedKeyspace& wa
   return next;
 }
 
+uint64_t KeyspaceChange::copies(uint64_t present) const {
+  uint64_t sum = 0;
+  for (const DataCentreCount& count : counts) sum += count.copies;
+  return counts.empty() ? n.value_or(present) : sum;
+}
+
 Result<ClusterMap> with_changed_keyspace(const ClusterMap& map, const std::string& name,
                                          const KeyspaceChange& change) {
   ClusterMap next = successor_of(map, "keyspace " + name + " changed");
@@ -266,18 +299,18 @@ Result<ClusterMap> with_changed_keyspace(const ClusterMap& map, const std::strin
     return refusal("keyspace " + name + " is linearizable: a majority always agrees");
   const Placement& placement = *map.placement(keyspace->placement);
   const uint64_t before = placement.final_n();
-  const uint64_t n = change.n.value_or(before);
-  if (n != before) {
-    KV_TRY(check_raise(n, placement));
-    for (Keyspace& sharing : next.keyspaces)
-      if (sharing.placement == placement.id) follow_copies(before, n, &sharing);
-  }
-  if (n == before && placement.target_n == 0) {
+  const uint64_t n = change.copies(before);
+  KV_TRY(check_copies(change, n, placement));
+  if (n <= before && placement.target_n == 0) {
+    KV_TRY(change_copies_now(placement.id, static_cast<uint8_t>(n), change.counts, &next));
     KV_TRY(set_replicas(change.r, change.w, n, &*keyspace));
   } else {
+    for (Keyspace& sharing : next.keyspaces)
+      if (sharing.placement == placement.id && n != before) follow_copies(before, n, &sharing);
     KV_TRY(set_target_replicas(change, placement, n, &*keyspace));
+    if (n != before || !change.counts.empty())
+      KV_TRY(begin_raise(placement.id, static_cast<uint8_t>(n), &next, change.counts));
   }
-  if (n != before) KV_TRY(begin_raise(placement.id, static_cast<uint8_t>(n), &next));
   if (change.ttl) KV_TRY(check_ttl(*change.ttl));
   keyspace->strict = change.strict.value_or(keyspace->strict);
   keyspace->ttl = change.ttl.value_or(keyspace->ttl);
@@ -315,10 +348,13 @@ Result<ClusterMap> with_emptied_keyspace(const ClusterMap& map, const std::strin
 
 Result<ClusterMap> with_member(const ClusterMap& map, const MemberInfo& newcomer) {
   const std::string name = name_of(newcomer.number);
+  if (map.is_dead(newcomer.number))
+    return refusal(name +
+                   " was declared dead, and is still listed: give the new one another number");
   if (newcomer.number == 0 || map.member(newcomer.number) != nullptr)
     return refusal("there is a " + name + " already");
-  KV_TRY(check_endpoints_are_free(map, newcomer));
   ClusterMap next = successor_of(map, name + " joins");
+  KV_TRY(claim_endpoints(newcomer, &next));
   const auto after = std::find_if(next.members.begin(), next.members.end(),
                                   [&](const auto& m) { return m.number > newcomer.number; });
   next.members.insert(after, newcomer);
@@ -363,7 +399,7 @@ Result<ClusterMap> with_labels(const ClusterMap& map, MemberNumber member, const
 Result<ClusterMap> with_endpoints(const ClusterMap& map, const MemberInfo& moved) {
   ClusterMap next = successor_of(map, name_of(moved.number) + " has other endpoints");
   KV_ASSIGN(MemberInfo * info, find_member(&next, moved.number));
-  KV_TRY(check_endpoints_are_free(map, moved));
+  KV_TRY(claim_endpoints(moved, &next));
   std::copy(std::begin(moved.endpoints), std::end(moved.endpoints), std::begin(info->endpoints));
   KV_TRY(check(next));
   return next;

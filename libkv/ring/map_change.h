@@ -41,18 +41,23 @@ Status add_keyspace(const WantedKeyspace& wanted, ClusterMap* map,
 
 Result<ClusterMap> with_keyspace(const ClusterMap& map, const WantedKeyspace& wanted);
 
-/// A setting that is left out stays as it is. N can only rise, for all keyspaces that share the
-/// table: R and W that were a majority stay one, and R + W above N stays above it. The new copies
-/// are made one after the other (raise_copies.h).
+/// A setting that is left out stays as it is. N and the counts change for all keyspaces that share
+/// the table: R and W that were a majority stay one, and R + W above N stays above it. New copies
+/// are made one after the other (raise_copies.h). N falls only by dead members' copies
+/// (lower_copies.h).
 struct KeyspaceChange {
   std::optional<uint64_t> n = {};
   std::optional<uint64_t> r = {}, w = {};  ///< Numbers, or those of a Quorum.
   std::optional<bool> strict = {};
   std::optional<Duration> ttl = {};  ///< Of values that are put from now on; zero: none.
-  bool is_empty() const { return !n && !r && !w && !strict && !ttl; }
+  /// Copies in each data centre, and N as their sum. Empty: no change.
+  std::vector<DataCentreCount> counts = {};
+  bool is_empty() const { return !n && !r && !w && !strict && !ttl && counts.empty(); }
+  /// Returns the N that it asks for, or `present`.
+  uint64_t copies(uint64_t present) const;
 };
-/// Errors: invalid (there is no such keyspace; R or W above N, or of a linearizable one; a lower N,
-/// or one above the hosts).
+/// Errors: invalid (there is no such keyspace; R or W above N, or of a linearizable one; a lower N
+/// without dead members, or one above the hosts).
 Result<ClusterMap> with_changed_keyspace(const ClusterMap& map, const std::string& name,
                                          const KeyspaceChange& change);
 /// Its data leaves the disks of all members. Errors: invalid (there is no such keyspace; a client
@@ -62,6 +67,7 @@ Result<ClusterMap> without_keyspace(const ClusterMap& map, const std::string& na
 /// invalid (there is no such keyspace).
 Result<ClusterMap> with_emptied_keyspace(const ClusterMap& map, const std::string& name);
 
+/// A dead member loses its endpoints if the newcomer has one of them.
 /// `newcomer`: as it introduces itself, its store id included; active, or standing by. Errors:
 /// invalid (its number or an endpoint is another's, there are as many members as may be).
 Result<ClusterMap> with_member(const ClusterMap& map, const MemberInfo& newcomer);

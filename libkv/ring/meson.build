@@ -1,6 +1,7 @@
 room_sources += files(
   'cluster_map.cc',
   'cluster_map_check.cc',
+  'lower_copies.cc',
   'map_change.cc',
   'member_checks.cc',
   'member_settings.cc',
@@ -14,6 +15,7 @@ room_sources += files(
   'raise_copies.cc',
   'ring_moves.cc',
   'ring_report.cc',
+  'shortage.cc',
   'view.cc',
   'voters.cc',
 )

@@ -48,6 +48,7 @@ void restore_second_release(const ClusterMap& held, ClusterMap* proposed) {
 void restore_targets(const ClusterMap& held, const Placement& before, Placement* placement,
                      ClusterMap* proposed) {
   placement->target_n = before.target_n;
+  placement->target_counts = before.target_counts;
   for (Keyspace& keyspace : proposed->keyspaces) {
     const Keyspace* known = held.keyspace(keyspace.name);
     if (keyspace.placement != before.id || known == nullptr) continue;
@@ -109,6 +110,12 @@ std::vector<Requirement> requirements_of(const ClusterMap& held, const ClusterMa
     const Placement* before = held.placement(placement.id);
     if (before != nullptr && placement.final_n() > before->final_n())
       found.push_back({kRaisesInSteps, "raising N"});
+    const auto uses_it = [&placement](const Keyspace& each) {
+      return each.placement == placement.id;
+    };
+    if (before != nullptr && placement.n < before->n &&
+        std::ranges::any_of(next.keyspaces, uses_it))
+      found.push_back({kKnowsMapChanges, "lowering N"});
   }
   for (const Keyspace& keyspace : next.keyspaces) {
     const Keyspace* before = held.keyspace(keyspace.id);

@@ -11,6 +11,7 @@ namespace kv {
 namespace {
 
 Status check_hosts_suffice(Placement placement, uint8_t n, const ClusterMap& map) {
+  placement.counts = counts_towards(placement.counts, placement.target_counts, n);
   placement.n = n;
   KV_TRY(compute_table(placement, map.partition_bits, map.active_members(), placement.table,
                        limits::fallbacks_default));
@@ -39,6 +40,7 @@ void widen_quorums(int n, Keyspace* keyspace) {
 
 void end_raise(Placement* placement, ClusterMap* map) {
   placement->target_n = 0;
+  placement->target_counts.clear();
   for (Keyspace& keyspace : map->keyspaces) {
     if (keyspace.placement != placement->id) continue;
     keyspace.r = keyspace.final_r();
@@ -49,8 +51,37 @@ void end_raise(Placement* placement, ClusterMap* map) {
 
 }  // namespace
 
-Status begin_raise(PlacementId id, uint8_t n, ClusterMap* map) {
+std::vector<DataCentreCount> counts_towards(const std::vector<DataCentreCount>& present,
+                                            const std::vector<DataCentreCount>& target, uint8_t n) {
+  std::vector<DataCentreCount> counts = target;
+  int left = n;
+  for (DataCentreCount& count : counts) {
+    const auto has = std::ranges::find(present, count.dc, &DataCentreCount::dc);
+    count.copies = has == present.end() ? 0 : std::min(count.copies, has->copies);
+    left -= count.copies;
+  }
+  for (size_t i = 0; i < counts.size(); ++i) {
+    const int more = std::min(left, target[i].copies - counts[i].copies);
+    counts[i].copies = static_cast<uint8_t>(counts[i].copies + more);
+    left -= more;
+  }
+  std::erase_if(counts, [](const DataCentreCount& count) { return count.copies == 0; });
+  return counts;
+}
+
+Placement after_raise(Placement placement) {
+  if (placement.target_n == 0) return placement;
+  placement.n = placement.target_n;
+  placement.counts = placement.target_counts;
+  return placement;
+}
+
+Status begin_raise(PlacementId id, uint8_t n, ClusterMap* map,
+                   const std::vector<DataCentreCount>& counts) {
   Placement& placement = *std::ranges::find(map->placements, id, &Placement::id);
+  placement.target_counts = counts;
+  // Slots in a data centre that is given up move before the first step.
+  placement.counts = counts_towards(placement.counts, counts, placement.n);
   KV_TRY(check_hosts_suffice(placement, n, *map));
   placement.target_n = n;
   while (KV_PLANTED(raise_at_once) && placement.n < n && take_raise_step(&placement, map)) {
@@ -81,6 +112,7 @@ bool take_raise_step(Placement* placement, ClusterMap* map) {
     row.slots.push_back({row.slots.front().owner, 0, SlotStage::stable});
     row.changed = map->epoch;
   }
+  placement->counts = counts_towards(placement->counts, placement->target_counts, n);
   placement->n = n;
   placement->grows = true;
   return true;

@@ -20,7 +20,16 @@ namespace kv {
 /// Sets the placement's target N. take_steps() takes the steps, each when all owners answer. `map`
 /// is the next map. Its keyspaces of that placement must have their target R and W.
 /// Errors: invalid (there are too few hosts).
-Status begin_raise(PlacementId id, uint8_t n, ClusterMap* map);
+Status begin_raise(PlacementId id, uint8_t n, ClusterMap* map,
+                   const std::vector<DataCentreCount>& counts = {});
+
+/// Returns the placement with the N and the counts that it will have. Its table stays as it is.
+Placement after_raise(Placement placement);
+
+/// Returns counts that add up to `n`, stay within `target`, and keep as many of `present` as they
+/// can. Empty if `target` is. REQUIRES: `present` adds up to at most `n`, and `target` to at least.
+std::vector<DataCentreCount> counts_towards(const std::vector<DataCentreCount>& present,
+                                            const std::vector<DataCentreCount>& target, uint8_t n);
 
 /// True if the placement has a target, and the moves of the last step have ended.
 bool is_ready_for_step(const ClusterMap& map, const Placement& placement);

@@ -8,6 +8,7 @@
 #include "libkv/base/planted.h"
 #include "libkv/ring/placement_table.h"
 #include "libkv/ring/raise_copies.h"
+#include "libkv/ring/shortage.h"
 #include "libkv/ring/slot_members.h"
 #include "libkv/ring/voters.h"
 
@@ -224,8 +225,7 @@ class TowardsPlan final : private NextRing {
   RingStep begin() {
     if (map_.moves_paused) return {};
     for (Placement& placement : next_.placements) {
-      const auto plan = compute_table(placement, map_.partition_bits, owners_of(placement),
-                                      placement.table, limits::fallbacks_default);
+      const auto plan = compute_table_with_the_dead(map_, placement, owners_of(placement));
       // Too few are left to take over: it stays as it is until there are more.
       if (!plan) continue;
       for (PartitionId id = 0; id < placement.table.size(); ++id)
@@ -375,11 +375,11 @@ Result<MovePlan> plan_moves(const ClusterMap& map) {
   MovePlan plan;
   for (const MemberInfo& member : map.members) plan.slots[member.number] = 0;
   for (const Placement& placement : map.placements) {
-    Placement raised = placement;
-    raised.n = placement.final_n();
-    KV_ASSIGN(const PlacementPlan table, compute_table(raised, map.partition_bits, owners,
-                                                       placement.table, limits::fallbacks_default));
+    KV_ASSIGN(const PlacementPlan table,
+              compute_table_with_the_dead(map, after_raise(placement), owners));
     plan.slots_moved += table.slots_moved;
+    if (const std::string lack = shortage_text(map, placement); !lack.empty())
+      plan.warnings.push_back(lack + ": kv-member add");
     plan.warnings.insert(plan.warnings.end(), table.warnings.begin(), table.warnings.end());
     Placement planned = placement;
     for (PartitionId id = 0; id < table.table.size(); ++id) {

@@ -62,7 +62,8 @@ struct MovePlan {
   std::vector<Placement> placements;     ///< As they are, with who is to take over each slot.
   std::vector<std::string> warnings;
 };
-/// Errors: invalid (the members that stay are too few).
+/// A placement that lacks hosts gets a warning, and dead members keep the slots that nobody can
+/// take (shortage.h). Errors: invalid (the members that stay are too few even so).
 Result<MovePlan> plan_moves(const ClusterMap& map);
 
 /// Moves that have begun and are not over.

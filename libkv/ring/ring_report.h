@@ -15,4 +15,13 @@ Report report_of_members(const std::vector<MemberNumber>& members);
 /// a slot that does not move has no successor.
 Report report_of_placements(const std::vector<Placement>& placements);
 
+/// [{placement, partition}]
+template <typename Partitions>
+Report report_of_partitions(const Partitions& partitions) {
+  Report list = Report::array();
+  for (const PartitionKey& key : partitions)
+    list.append(Report::object().set("placement", key.placement).set("partition", key.partition));
+  return list;
+}
+
 }  // namespace kv

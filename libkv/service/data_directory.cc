@@ -68,6 +68,13 @@ Status DataDirectory::bind(const ClusterId& cluster) {
   return {};
 }
 
+Status DataDirectory::rebind(const ClusterId& cluster, uint64_t store_id, MetaTransaction also) {
+  also.put(kIdentityTable, "cluster", cluster.to_hex());
+  KV_TRY(renew_store_id(store_id, std::move(also)));
+  note_bound_to(cluster);
+  return {};
+}
+
 Status DataDirectory::add_binding(const ClusterId& cluster, MetaTransaction* rows) const {
   if (cluster_ == cluster) return {};
   if (!cluster_.is_none())

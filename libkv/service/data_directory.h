@@ -33,7 +33,9 @@ class DataDirectory {
   const ClusterId& cluster() const { return cluster_; }
   /// Binds the directory to a cluster for good. wrong_cluster if it is bound to another one.
   Status bind(const ClusterId& cluster);
-  /// The same in two steps, for who does not wait for the file: the row that binds it, if there
+  /// Gives the directory to another cluster, with this store id, together with `also` (kv-recover).
+  Status rebind(const ClusterId& cluster, uint64_t store_id, MetaTransaction also);
+  /// bind() in two steps, for who does not wait for the file: the row that binds it, if there
   /// must be one; and, once that is committed, the note of it.
   Status add_binding(const ClusterId& cluster, MetaTransaction* rows) const;
   void note_bound_to(const ClusterId& cluster) { cluster_ = cluster; }

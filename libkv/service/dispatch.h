@@ -28,6 +28,10 @@ struct Identifying {
   requires TakesMessage<Handler, M>
   void on(M&& message) { handler.on(std::forward<M>(message)); }
   void on_malformed(const Malformed& message) { handler.on_malformed(message); }
+  void on(msg::Hello&& hello) {
+    identity.on_hello(hello, now);
+    if constexpr (TakesMessage<Handler, msg::Hello>) handler.on(std::move(hello));
+  }
   void on(msg::Misaddressed&& refusal) { identity.on_misaddressed(refusal, now); }
   void on(msg::HelloDone&& answer) {
     if (identity.take_probe_answer(answer, now)) return;
@@ -69,10 +73,14 @@ Epoch dispatch(const Frame& frame, const ClusterId& own, Log& log, DispatchCount
 template <typename Handler>
 Epoch dispatch(PeerId from, const Frame& frame, Instant now, Identity& identity,
                const ClusterId& own, Log& log, DispatchCounters* counters, Handler&& handler) {
-  return dispatch(
+  const uint64_t foreign = counters->wrong_cluster;
+  const Epoch epoch = dispatch(
       frame, own, log, counters,
       [&](const FrameHead& head) { return identity.admit(from, head, now); },
       Identifying<std::remove_reference_t<Handler>>{identity, handler, now});
+  if (counters->wrong_cluster != foreign)
+    identity.on_frame_of_another_cluster(FrameParser(frame).head(), now);
+  return epoch;
 }
 
 }  // namespace kv

@@ -42,11 +42,36 @@ void Identity::look_at_binding() {
 
 void Identity::on_tick(Instant now) {
   look_at_binding();
+  look_at_keys(now);
   const std::optional<msg::Hello> probe = check_.on_tick(now);
   if (!probe) return;
   outbox_.add(peers_.peer(self_, daemon_), *probe);
   // The first probe may yet confirm the endpoint.
   if (std::exchange(has_probed_, true)) log_changes(now);
+}
+
+void Identity::look_at_keys(Instant now) {
+  if (now < keys_due_) return;
+  keys_due_ = now + 1s;
+  const std::set<MemberNumber> known = std::exchange(other_key_, peers_.refusing_key());
+  for (const MemberNumber member : other_key_) {
+    if (known.contains(member)) continue;
+    log_.error("cluster_key_refused",
+               {{"member", member}, {"next", "give both members the same key_file, and restart"}});
+  }
+}
+
+void Identity::on_hello(const msg::Hello& hello, Instant now) {
+  if (sender_ != self_ || !check_.is_foreign_probe(hello)) return;
+  if (!clone_seen_at_ || now - *clone_seen_at_ > kReportFor)
+    log_.warning("clone_seen", {{"next", "stop the other process that runs as this member"}});
+  clone_seen_at_ = now;
+}
+
+void Identity::on_frame_of_another_cluster(const FrameHead& head, Instant now) {
+  constexpr size_t kStrangersMax = 64;
+  if (strangers_.size() >= kStrangersMax) strangers_.clear();
+  if (head.from != 0) note(&strangers_, head.from, head.from, now);
 }
 
 void Identity::log_changes(Instant now) {
@@ -66,6 +91,7 @@ bool Identity::note(Mistakes* mistakes, MemberNumber meant, MemberNumber other, 
 
 bool Identity::admit(PeerId from, const FrameHead& head, Instant now) {
   look_at_binding();
+  sender_ = head.from;
   if (head.to == 0) return true;
   if (head.to != self_ && !KV_PLANTED(answer_for_anyone)) {
     if (note(&misaddressed_, head.to, head.from, now))
@@ -126,6 +152,14 @@ void Identity::report(Instant now, Report* status) const {
   };
   add("misrouted", misrouted_, "answered");
   add("misaddressed", misaddressed_, "sender");
+  // A clone probes once a second.
+  if (clone_seen_at_ && now - *clone_seen_at_ < 3s) status->set("has_clone", true);
+  Report strangers = Report::array(), other_key = Report::array();
+  for (const auto& [member, seen] : strangers_)
+    if (now - seen.at < 3s) strangers.append(member);
+  for (const MemberNumber member : other_key_) other_key.append(member);
+  if (!strangers.elements().empty()) status->set("strangers", std::move(strangers));
+  if (!other_key.elements().empty()) status->set("other_key", std::move(other_key));
 }
 
 }  // namespace kv

@@ -4,11 +4,13 @@
 // - It notes which of its own peers' endpoints lead to other members.
 // - It checks that the map's endpoint leads to this process (endpoint_check.h), and that the map
 //   does not declare the member dead.
+// - It notes clones of its member, senders of another cluster, and members with another key.
 //
 // Not thread-safe.
 #pragma once
 
 #include <map>
+#include <set>
 
 #include "libkv/base/environment.h"
 #include "libkv/protocol/endpoint_check.h"
@@ -33,6 +35,10 @@ class Identity {
   /// Returns true if it answers this daemon's probe of its own endpoint.
   bool take_probe_answer(const msg::HelloDone& answer, Instant now);
 
+  /// Notes the probe of a process that takes this one's endpoint for its own.
+  void on_hello(const msg::Hello& hello, Instant now);
+  void on_frame_of_another_cluster(const FrameHead& head, Instant now);
+
   /// The answer to a Hello.
   msg::HelloDone introduce(msg::RequestId id, uint64_t capabilities, Epoch epoch) const;
   uint64_t process() const { return process_; }
@@ -48,7 +54,8 @@ class Identity {
   /// True if the member's endpoint has just led to another member.
   bool leads_elsewhere(MemberNumber member) const;
 
-  /// Adds `displaced`, `misrouted` and `misaddressed` to a status, as far as there are any.
+  /// Adds `displaced`, `misrouted`, `misaddressed`, `has_clone`, `strangers` and `other_key` to a
+  /// status, as far as there are any.
   void report(Instant now, Report* status) const;
 
  private:
@@ -62,6 +69,7 @@ class Identity {
   static bool note(Mistakes* mistakes, MemberNumber meant, MemberNumber other, Instant now);
   void log_changes(Instant now);
   void look_at_binding();
+  void look_at_keys(Instant now);
 
   Clock& clock_;
   Log& log_;
@@ -76,9 +84,14 @@ class Identity {
   EndpointCheck check_;
   bool is_dead_ = false;
   bool has_probed_ = false;
-  std::string logged_;     ///< Why it is displaced, as it was logged last.
-  Mistakes misrouted_;     ///< Own frames, with the member that they reached.
-  Mistakes misaddressed_;  ///< Others' frames, with their sender.
+  std::string logged_;       ///< Why it is displaced, as it was logged last.
+  Mistakes misrouted_;       ///< Own frames, with the member that they reached.
+  Mistakes misaddressed_;    ///< Others' frames, with their sender.
+  Mistakes strangers_;       ///< Frames of another cluster, by their sender.
+  MemberNumber sender_ = 0;  ///< Of the frame that is being handled.
+  std::optional<Instant> clone_seen_at_;
+  std::set<MemberNumber> other_key_;
+  Instant keys_due_{};
 };
 
 }  // namespace kv

@@ -28,13 +28,15 @@ Result<Lineage> decode_lineage(BytesView bytes) {
 
 }  // namespace
 
-Result<Lineage> begin_start(MetaStore& meta, Lineage first, uint64_t name) {
-  Lineage lineage = std::move(first);
+Result<Lineage> read_lineage(MetaStore& meta, Lineage first) {
   const auto row = meta.get(kOwnStartsTable, kLineageRow);
-  if (!row && row.error().kind != ErrorKind::not_found) return fail(row.error());
-  if (row) {
-    KV_ASSIGN(lineage, decode_lineage(*row));
-  }
+  if (row) return decode_lineage(*row);
+  if (row.error().kind != ErrorKind::not_found) return fail(row.error());
+  return first;
+}
+
+Result<Lineage> begin_start(MetaStore& meta, Lineage first, uint64_t name) {
+  KV_ASSIGN(Lineage lineage, read_lineage(meta, std::move(first)));
   lineage.begin(name | 1);
   MetaTransaction rows;
   add_lineage_row(lineage, &rows);

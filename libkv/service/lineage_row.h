@@ -11,6 +11,9 @@ namespace kv {
 /// directory that has none stored. Errors: corrupt, and those of the metadata.
 Result<Lineage> begin_start(MetaStore& meta, Lineage first, uint64_t name);
 
+/// Returns the stored lineage, or `first`. Errors: as above.
+Result<Lineage> read_lineage(MetaStore& meta, Lineage first);
+
 void add_lineage_row(const Lineage& lineage, MetaTransaction* rows);
 
 }  // namespace kv

@@ -28,6 +28,14 @@ Addressee Peers::peer(MemberNumber member, DaemonKind daemon) {
   return {found->second.peer, member};
 }
 
+std::set<MemberNumber> Peers::refusing_key() const {
+  std::set<MemberNumber> members;
+  for (const auto& [key, connection] : connections_)
+    if (connection.peer != PeerId::none && transport_.refuses_key(connection.peer))
+      members.insert(key.first);
+  return members;
+}
+
 const Transfers* Peers::measure(DaemonKind daemon, Instant now) {
   if (now - measured_at_ < LinkMeter::kInterval * 3 / 4) return nullptr;
   measured_at_ = now;

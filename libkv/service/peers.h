@@ -4,6 +4,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -32,6 +33,9 @@ class Peers {
   /// Measures the connections to one kind of daemon; call it with each tick. Returns null if the
   /// last measurement is recent, or none leads over a network. Valid until the next call.
   const Transfers* measure(DaemonKind daemon, Instant now);
+
+  /// The members that listen, and do not accept this daemon's cluster key.
+  std::set<MemberNumber> refusing_key() const;
 
  private:
   struct Connection {

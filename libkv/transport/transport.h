@@ -50,6 +50,8 @@ class Transport {
   /// An outgoing peer to which there is no connection, as the last one has broken or the last try
   /// has failed. What is sent waits for the next; who can do without it asks others instead.
   virtual bool is_away(PeerId) const { return false; }
+  /// True if somebody listens at the peer's endpoint, and every encrypted handshake fails.
+  virtual bool refuses_key(PeerId) const { return false; }
   /// One that is away because its process is dead, as far as this host can tell: nobody listens at
   /// its endpoint. A connection may also break while the process goes on.
   virtual bool is_dead(PeerId) const { return false; }

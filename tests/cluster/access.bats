@@ -26,7 +26,7 @@ as() {
   assert_equal "$(as reader kv-get greeting)" hello
   assert_equal "$(as reader kv-scan --keys)" greeting
   assert_exit 7 as reader kv-put greeting no
-  assert_message 'client reader may not do this here'
+  assert_message 'client reader may not write: its role is read, and that needs write'
   assert_exit 7 as reader kv-keyspace create more
   assert_exit 2 kv-access add both --role admin --keyspace-only sessions
   as reader kv-status >/dev/null

@@ -64,6 +64,7 @@ Status check_holders_run(const ClusterSurvey& found, const KnownLosses& losses) 
 std::set<PartitionKey> partitions_of(const KnownLosses& losses) {
   std::set<PartitionKey> all = losses.all_copies;
   all.insert(losses.quorum.begin(), losses.quorum.end());
+  all.insert(losses.blocks.begin(), losses.blocks.end());
   return all;
 }
 
@@ -73,9 +74,12 @@ Status wait_until_counted(Session& session, const std::set<PartitionKey>& partit
       session.clock().now() + std::max<Duration>(session.settings().timeout, 60s);
   for (LongWait wait(session.clock());; wait.pause()) {
     KV_ASSIGN(const ClusterSurvey found, survey_of(session));
-    const auto left = std::ranges::count_if(refilling_copies(found, true), [&](const Copy& copy) {
+    auto left = std::ranges::count_if(refilling_copies(found, true), [&](const Copy& copy) {
       return partitions.contains({static_cast<PlacementId>(std::get<1>(copy)),
                                   static_cast<PartitionId>(std::get<2>(copy))});
+    });
+    left += std::ranges::count_if(known_losses(found).blocks, [&](const PartitionKey& key) {
+      return partitions.contains(key);
     });
     if (left == 0) return {};
     const std::string text = std::to_string(left) + " copies are still being made equal";

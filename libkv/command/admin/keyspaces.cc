@@ -9,6 +9,7 @@
 #include "libkv/cli/setting_text.h"
 #include "libkv/cli/units.h"
 #include "libkv/command/admin/map_proposal.h"
+#include "libkv/command/admin/repair_command.h"
 #include "libkv/command/answers.h"
 #include "libkv/command/ask_coordinators.h"
 #include "libkv/command/report_path.h"
@@ -103,12 +104,54 @@ Status change_and_wait(Session& session, const ChangeMap& change) {
   return {};
 }
 
+/// Returns the keyspace's placement if the change lowers its N, and otherwise null.
+const Placement* lowered_placement(const ClusterMap& map, const std::string& name,
+                                   const KeyspaceChange& change) {
+  const Keyspace* keyspace = map.keyspace(name);
+  const Placement* placement = keyspace != nullptr ? map.placement(keyspace->placement) : nullptr;
+  return placement != nullptr && change.copies(placement->n) < placement->n ? placement : nullptr;
+}
+
+/// Fewer copies make smaller quorums, which meet every write only once the copies are equal
+/// (ring/lower_copies.h).
+Status make_copies_equal(Session& session, const ClusterMap& map, const std::string& name,
+                         const Messages& messages) {
+  KV_ASSIGN(const ClusterSurvey found,
+            survey(session.client(), session.clock(), {.timeout = session.settings().timeout}));
+  for (const MemberSurvey& member : found.members) {
+    const bool is_whole = member.status && flag_at(*member.status, {"node", "start_judged"}) &&
+                          number_at(*member.status, {"node", "epoch"}) >= map.epoch &&
+                          number_at(*member.status, {"node", "refilling"}) == 0 &&
+                          find_at(*member.status, {"repair", "error"}) == nullptr;
+    if (!is_whole && !map.is_dead(member.member))
+      return fail(ErrorKind::unavailable,
+                  "N was not lowered: member " + std::to_string(member.member) +
+                      " is away, refills or lacks the newest map; see kv-status, and try again");
+  }
+  return prove_equal(session, name, messages);
+}
+
+bool has_same_rows(const Placement& a, const Placement& b) {
+  return std::ranges::equal(a.table, b.table, {}, &PartitionRow::changed, &PartitionRow::changed);
+}
+
 }  // namespace
 
 Result<Report> change_keyspace(Session& session, const std::string& name,
-                               const KeyspaceChange& change) {
-  KV_TRY(change_and_wait(
-      session, [&](const ClusterMap& map) { return with_changed_keyspace(map, name, change); }));
+                               const KeyspaceChange& change, const Messages& messages) {
+  KV_ASSIGN(const HeldMap before, held_map(session));
+  const Placement* proven = lowered_placement(before.map, name, change);
+  if (proven != nullptr) {
+    KV_TRY(with_changed_keyspace(before.map, name, change));
+    KV_TRY(make_copies_equal(session, before.map, name, messages));
+  }
+  KV_TRY(change_and_wait(session, [&](const ClusterMap& map) -> Result<ClusterMap> {
+    const Placement* lowered = lowered_placement(map, name, change);
+    if (lowered != nullptr && (proven == nullptr || !has_same_rows(*proven, *lowered)))
+      return fail(ErrorKind::unavailable,
+                  "N was not lowered: partitions have changed meanwhile; try again");
+    return with_changed_keyspace(map, name, change);
+  }));
   KV_ASSIGN(const Report all,
             list_keyspaces(session.client(), session.clock(), session.settings().timeout));
   return keyspace_of(all, name);

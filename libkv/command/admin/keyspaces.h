@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "libkv/base/result.h"
+#include "libkv/cli/message.h"
 #include "libkv/client/client.h"
 #include "libkv/command/session.h"
 #include "libkv/ring/map_change.h"
@@ -20,7 +21,7 @@ Result<Report> create_keyspace(Client& client, Clock& clock, const WantedKeyspac
 
 /// Changes its settings, and waits as create_keyspace() does. Errors: the same.
 Result<Report> change_keyspace(Session& session, const std::string& name,
-                               const KeyspaceChange& change);
+                               const KeyspaceChange& change, const Messages& messages);
 /// Drops it, with all its keys, and waits until no coordinator knows it. Errors: the same.
 /// `id`: of the keyspace that the admin has agreed to. Another one of its name is not dropped.
 Status drop_keyspace(Session& session, const std::string& name, KeyspaceId id);

@@ -14,12 +14,14 @@
 #include "libkv/command/session.h"
 #include "libkv/command/status/cluster_status.h"
 #include "libkv/command/status/cluster_survey.h"
+#include "libkv/command/status/obstacles.h"
 #include "libkv/command/status/ring_svg.h"
 #include "libkv/command/text_table.h"
 #include "libkv/ring/map_change.h"
 #include "libkv/ring/member_checks.h"
 #include "libkv/ring/proposal_check.h"
 #include "libkv/ring/ring_report.h"
+#include "libkv/ring/shortage.h"
 
 namespace kv {
 
@@ -52,6 +54,20 @@ size_t staying(const ClusterMap& map) {
       std::count_if(map.members.begin(), map.members.end(), [](const MemberInfo& member) {
         return member.state == MemberState::active || member.state == MemberState::standby;
       }));
+}
+
+/// True if nothing can move any more, and only dead members' slots are left to move.
+bool only_lacks_hosts(const ClusterMap& map) {
+  std::set<MemberNumber> living;
+  for (const MemberInfo& member : map.members) {
+    if (member.state == MemberState::leaving) return false;
+    if (member.state != MemberState::dead) living.insert(member.number);
+  }
+  const auto is_short = [&map](const Placement& placement) {
+    return is_used(map, placement) && !shortage_text(map, placement).empty();
+  };
+  return std::ranges::any_of(map.placements, is_short) && !map.moves_paused &&
+         moves_left(map).slots == 0 && !begin_moves(map, living).next;
 }
 
 class MemberCommand {
@@ -87,8 +103,9 @@ class MemberCommand {
         guard(wanted, held.map, options_.dry_run ? session_.clock().now() : deadline);
     if (!options_.dry_run) KV_TRY(may_go);
     KV_ASSIGN(const ClusterMap next, apply(wanted, held.map));
+    if (!gives_up) KV_TRY(check_no_shorter(held.map, next));
     if (options_.svg) return draw(next);
-    KV_ASSIGN(Report plan, plan_for(wanted, held.map, next));
+    KV_ASSIGN(Report plan, plan_for(held.map, next));
     if (gives_up) dead_plan_.at_risk = puts_at_risk(held.map, wanted.member);
     if (!dead_plan_.at_risk.empty())
       plan["warnings"].append("other members are dead, too: the latest puts in " +
@@ -152,7 +169,7 @@ class MemberCommand {
       if (wanted.action == MemberChange::Action::dead) {
         KV_TRY(check_as_planned(map, wanted.member, dead_plan_));
       } else {
-        KV_TRY(plan_moves(without_unused_placements(next)));
+        KV_TRY(check_no_shorter(map, next));
       }
       if (staying(next) < std::min({size_t{3}, staying(map), staying(agreed)}))
         return fail(ErrorKind::invalid, kAloneWarning);
@@ -210,16 +227,15 @@ class MemberCommand {
     return found ? std::optional(std::move(*found)) : std::nullopt;
   }
 
-  /// A dead member must be given up even if no other can take its partitions yet.
-  Result<Report> plan_for(const MemberChange& wanted, const ClusterMap& map,
-                          const ClusterMap& next) {
+  /// The change was checked already, so too few members are only a warning.
+  Result<Report> plan_for(const ClusterMap& map, const ClusterMap& next) {
     const auto found = look();
     Result<Report> plan = plan_report(map, next, found ? copy_size(*found) : std::nullopt);
     const bool is_alone = staying(next) < 3 && staying(next) < staying(map);
     if (plan && is_alone) (*plan)["warnings"].append(kAloneWarning);
-    if (plan || wanted.action != MemberChange::Action::dead) return plan;
+    if (plan) return plan;
     Report warnings = Report::array().append(plan.error().what);
-    warnings.append("its copies are made anew once there is another member: kv-member add");
+    warnings.append("copies move once there are enough members: kv-member add");
     if (is_alone) warnings.append(kAloneWarning);
     return Report::object()
         .set("epoch", map.epoch)
@@ -245,6 +261,13 @@ class MemberCommand {
     for (LongWait wait(session_.clock());; wait.pause(), held = look()) {
       const bool is_new = held && held->map.epoch >= epoch;
       if (is_new && is_at_rest(held->map)) return std::move(held->map);
+      // New members are then awaited, which is not this command's business.
+      if (is_new && only_lacks_hosts(held->map)) {
+        for (const Placement& placement : without_unused_placements(held->map).placements)
+          if (const std::string lack = shortage_text(held->map, placement); !lack.empty())
+            messages_.say("all that can move has moved, but " + lack + ": kv-member add");
+        return std::move(held->map);
+      }
       if (wait.is_due())
         messages_.say(held ? remaining_in(held->map, &progress) : held.error().what);
     }
@@ -277,8 +300,10 @@ class MemberCommand {
                 " is down, and what it is to give or to take waits for it: start it, or, if it is "
                 "lost, kv-member dead " +
                 std::to_string(member.number);
-    if (found)
+    if (found) {
       for (const std::string& awaited : repairs_awaited(*found)) text += "; " + awaited;
+      for (const Obstacle& obstacle : obstacles(*found)) text += "; " + obstacle.text;
+    }
     return text + (map.moves_paused ? "; moves are paused: kv-member resume" : "");
   }
 

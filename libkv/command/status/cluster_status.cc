@@ -5,6 +5,7 @@
 
 #include "libkv/cli/units.h"
 #include "libkv/command/report_path.h"
+#include "libkv/command/status/slow_members.h"
 #include "libkv/command/text_table.h"
 
 namespace kv {
@@ -72,6 +73,10 @@ Report member_row(const ClusterSurvey& survey, const MemberSurvey& member, const
   for (const char* name :
        {"partitions_to_prove", "partitions_proven", "seconds_since_proven_equal"})
     row.set(name, copy_at(member, {"repair", name}));
+  const uint64_t answer = answer_microseconds(survey, member.member);
+  const uint64_t sync = member.status ? number_at(*member.status, {"node", "sync_us_recent"}) : 0;
+  row.set("answer_us", answer != 0 ? Report(answer) : Report());
+  row.set("sync_us", sync != 0 ? Report(sync) : Report());
   return row;
 }
 
@@ -146,6 +151,18 @@ Report status_of(const ClusterSurvey& survey) {
   status.set("members", std::move(members));
   status.set("disagreements", list_of(disagreements(survey)));
   return status.set("troubles", list_of(troubles(survey)));
+}
+
+Health health_of(const Report& status) {
+  const auto& found = elements_at(status, {"troubles"});
+  const bool fails =
+      number_at(status, {"verdict", "reads_fail"}) + number_at(status, {"verdict", "writes_fail"}) >
+      0;
+  if (!fails && found.empty() && text_at(status, {"verdict", "next"}).empty())
+    return {ExitCode::done, "healthy: " + verdict_text(status)};
+  std::string line = fails ? "failing: " : "degraded: ";
+  if (!found.empty()) line.append(found.front().as_text().value_or("")).append("; ");
+  return {fails ? ExitCode::unavailable : ExitCode::no, line + verdict_text(status)};
 }
 
 std::string status_text(const Report& status) {

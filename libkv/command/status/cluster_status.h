@@ -24,6 +24,7 @@
 #include <utility>
 #include <vector>
 
+#include "libkv/cli/exit_code.h"
 #include "libkv/command/status/cluster_survey.h"
 
 namespace kv {
@@ -31,6 +32,12 @@ namespace kv {
 Report status_of(const ClusterSurvey& survey);
 /// `reads and writes succeed in all 64 partitions; next: kv-wait --settled`
 std::string verdict_text(const Report& status);
+/// For monitoring: the exit code, and one line that begins with `healthy`, `degraded` or `failing`.
+struct Health {
+  ExitCode code = ExitCode::done;
+  std::string line;
+};
+Health health_of(const Report& status);
 /// As a table, and a line for each disagreement and each trouble.
 std::string status_text(const Report& status);
 
@@ -54,6 +61,8 @@ std::vector<std::string> disagreements(const ClusterSurvey& survey);
 /// writes, it was found damaged, or cannot be read through; and of its settings and its clock.
 std::vector<std::string> troubles(const ClusterSurvey& survey);
 
+/// One phrase for each refill that waits for a member that is away.
+std::vector<std::string> refills_awaited(const ClusterSurvey& survey);
 /// One phrase for each kv-repair that does not answer, while moves need it to fill copies or to
 /// deliver hints.
 std::vector<std::string> repairs_awaited(const ClusterSurvey& survey);

@@ -52,7 +52,7 @@ RowCopies count_copies(const Report& row, const PartitionKey& key, const std::se
 }
 
 /// Returns the cp and strict keyspaces in which the refilling copies form a write quorum. This must
-/// agree with AntiEntropy::has_whole_sources().
+/// agree with AntiEntropy::whole_sources().
 std::set<std::string> keyspaces_with_lost_quorum(const Report& ring, PlacementId placement,
                                                  const RowCopies& copies) {
   std::set<std::string> names;
@@ -70,10 +70,22 @@ std::set<std::string> keyspaces_with_lost_quorum(const Report& ring, PlacementId
   return names;
 }
 
+void add_lost_blocks(const ClusterSurvey& survey, KnownLosses* losses) {
+  for (const MemberSurvey& member : survey.members) {
+    if (!member.status) continue;
+    for (const Report& copy : elements_at(*member.status, {"repair", "copies_beyond_repair"})) {
+      losses->blocks.insert({static_cast<PlacementId>(number_at(copy, {"placement"})),
+                             static_cast<PartitionId>(number_at(copy, {"partition"}))});
+      losses->holders.insert(member.member);
+    }
+  }
+}
+
 }  // namespace
 
 KnownLosses known_losses(const ClusterSurvey& survey) {
   KnownLosses losses;
+  add_lost_blocks(survey, &losses);
   const std::set<Copy> refilling = refilling_copies(survey, false);
   if (refilling.empty()) return losses;
   std::set<uint64_t> dead;
@@ -104,6 +116,9 @@ std::vector<std::string> describe(const KnownLosses& losses, const ClusterSurvey
   if (!losses.quorum.empty())
     texts.push_back("a write quorum has lost data in " +
                     where_text(losses.quorum, losses.quorum_keyspaces));
+  if (!losses.blocks.empty())
+    texts.push_back("no copy can read the keys of some damaged blocks in " +
+                    where_text(losses.blocks, keyspaces_using(survey.ring, losses.blocks)));
   return texts;
 }
 

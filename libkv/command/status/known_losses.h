@@ -15,12 +15,14 @@ struct KnownLosses {
   std::set<PartitionKey> all_copies;
   /// So many copies have lost data that they form a write quorum of a cp or strict keyspace.
   std::set<PartitionKey> quorum;
-  /// The names of those keyspaces.
+  /// Blocks are damaged, and no other copy can read those keys.
+  std::set<PartitionKey> blocks;
+  /// The names of the keyspaces that have lost a quorum.
   std::set<std::string> quorum_keyspaces;
   /// The members that hold these partitions and are not dead.
   std::set<MemberNumber> holders;
 
-  bool empty() const { return all_copies.empty() && quorum.empty(); }
+  bool empty() const { return all_copies.empty() && quorum.empty() && blocks.empty(); }
 };
 KnownLosses known_losses(const ClusterSurvey& survey);
 

@@ -1,6 +1,7 @@
 #include "libkv/command/status/metrics_text.h"
 
 #include <map>
+#include <set>
 #include <vector>
 
 #include "libkv/command/report_path.h"
@@ -24,9 +25,12 @@ std::string metric_name(std::string_view text) {
 
 void add(const std::string& name, const std::string& labels, const Report& value,
          Samples* samples) {
+  // These lists would make series that come and go. Other metrics have their sizes or percentiles.
+  static const std::set<std::string, std::less<>> kLists = {
+      "copies_refilling", "copies_damaged", "copies_not_mended", "copies_beyond_repair",
+      "get_us_counts",    "put_us_counts",  "replicas"};
   for (const auto& [member, below] : value.members())
-    if (member != "copies_refilling")  // Their number is there.
-      add(name + "_" + metric_name(member), labels, below, samples);
+    if (!kLists.contains(member)) add(name + "_" + metric_name(member), labels, below, samples);
   // The elements of an array differ by their index.
   for (size_t i = 0; i < value.elements().size(); ++i)
     add(name, labels + ",index=\"" + std::to_string(i) + "\"", value.elements()[i], samples);

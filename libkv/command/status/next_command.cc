@@ -1,23 +1,14 @@
 #include <algorithm>
-#include <cstdlib>
 
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/cluster_status.h"
 #include "libkv/command/status/known_losses.h"
+#include "libkv/command/status/obstacles.h"
+#include "libkv/command/status/slow_members.h"
 
 namespace kv {
 
 namespace {
-
-/// True if `kv-cluster env` has set up this shell: its cluster is a throwaway one.
-bool is_throwaway() {
-  return std::getenv("KV_CLUSTER_DIR") != nullptr;
-}
-
-std::string on_its_host(const Report& row) {
-  const std::string host = text_at(row, {"host"});
-  return host.empty() ? "" : "on " + host + ": ";
-}
 
 /// Returns the command that starts the daemons of a member that are down; empty if all run.
 std::string start_command(const Report& row) {
@@ -32,21 +23,15 @@ std::string start_command(const Report& row) {
   return on_its_host(row) + "systemctl start" + units + otherwise;
 }
 
-/// Returns true if a member is dead, and too few others are left for as many copies.
-bool lacks_members(const Report& ring, const Report& members) {
-  uint64_t active = 0, dead = 0, copies = 0;
-  for (const Report& row : members.elements()) {
-    active += text_at(row, {"state"}) == "active" ? 1 : 0;
-    dead += text_at(row, {"state"}) == "dead" ? 1 : 0;
-  }
-  for (const Report& placement : elements_at(ring, {"placements"}))
-    copies = std::max(copies, number_at(placement, {"n"}));
-  return dead > 0 && active < copies;
-}
-
 }  // namespace
 
 std::string next_command(const ClusterSurvey& survey, const Report& members) {
+  const std::vector<Obstacle> found = obstacles(survey);
+  const auto first_that = [&found](bool Obstacle::*is_so) {
+    const auto first = std::ranges::find(found, true, is_so);
+    return first != found.end() ? &*first : nullptr;
+  };
+  if (const Obstacle* hiding = first_that(&Obstacle::hides_members)) return hiding->next;
   uint64_t owed = 0;
   for (const Report& row : members.elements()) {
     if (text_at(row, {"state"}) == "dead") continue;  // It is off for good.
@@ -64,12 +49,11 @@ std::string next_command(const ClusterSurvey& survey, const Report& members) {
   };
   for (const MemberSurvey& member : survey.members) {
     if (!has_nobody_to_ask(member)) continue;
-    const std::string number = std::to_string(member.member);
-    return "set gossip.seeds in member " + number + "'s kv.toml, then " +
-           (is_throwaway()
-                ? "kv-cluster restart " + number + " kv-gossip"
-                : on_its_host(row_of(member.member)) + "systemctl restart kv-gossip@" + number);
+    return "set gossip.seeds in member " + std::to_string(member.member) + "'s kv.toml, then " +
+           daemon_command("restart", row_of(member.member), {"kv-gossip"});
   }
+  // Without the voters, nothing else can be changed.
+  if (const Obstacle* urgent = first_that(&Obstacle::unsettles)) return urgent->next;
   for (const MemberSurvey& member : survey.members)
     if (member.status && flag_at(*member.status, {"node", "verdict_is_overdue"}) &&
         number_at(*member.status, {"epoch"}) != 0 &&
@@ -82,8 +66,8 @@ std::string next_command(const ClusterSurvey& survey, const Report& members) {
            std::to_string(apart[0].first) + " is wrong";
   // Until then nothing settles.
   if (flag_at(survey.ring, {"moves_paused"})) return "kv-member resume";
-  if (lacks_members(survey.ring, members))
-    return is_throwaway() ? "kv-cluster add" : "kv-member add, as copies have no member to go to";
+  if (!found.empty()) return found.front().next;
+  if (!slow_members(survey).empty()) return "recipe \"A member is slow\" in operations.md";
   return owed > 0 ? "kv-wait --settled" : "";
 }
 

@@ -8,6 +8,7 @@
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/cluster_status.h"
 #include "libkv/command/status/known_losses.h"
+#include "libkv/command/status/obstacles.h"
 #include "libkv/ring/ring_moves.h"
 
 namespace kv {
@@ -170,9 +171,7 @@ bool was_proven_equal(const ClusterSurvey& survey, Duration within) {
       });
 }
 
-}  // namespace
-
-std::vector<std::string> missing_for_ready(const ClusterSurvey& survey) {
+std::vector<std::string> missing_members(const ClusterSurvey& survey) {
   std::vector<std::string> missing;
   if (const std::string why = text_at(survey.ring, {"displaced"}); !why.empty())
     missing.push_back(why);
@@ -182,8 +181,9 @@ std::vector<std::string> missing_for_ready(const ClusterSurvey& survey) {
   return missing;
 }
 
-std::vector<std::string> missing_for_settled(const ClusterSurvey& survey, Duration waited) {
-  std::vector<std::string> missing = missing_for_ready(survey);
+std::vector<std::string> missing_work(const ClusterSurvey& survey, Duration waited) {
+  std::vector<std::string> missing = missing_members(survey);
+  for (std::string& text : refills_awaited(survey)) missing.push_back(std::move(text));
   for (const std::string& loss : describe(known_losses(survey), survey))
     missing.push_back(loss + ": see kv-member accept-loss");
   for (const Report& keyspace : elements_at(survey.ring, {"keyspaces"}))
@@ -210,6 +210,27 @@ std::vector<std::string> missing_for_settled(const ClusterSurvey& survey, Durati
   if (counts.differing != 0 && !was_proven_equal(survey, waited))
     missing.push_back(std::to_string(counts.differing) + " partitions have copies that differ");
   return missing;
+}
+
+/// Puts the causes that no waiting removes in front of what is missing.
+std::vector<std::string> with_causes(const ClusterSurvey& survey, std::vector<std::string> missing,
+                                     bool is_to_settle) {
+  std::vector<std::string> causes;
+  for (Obstacle& obstacle : obstacles(survey))
+    if (!missing.empty() || (is_to_settle && obstacle.unsettles))
+      causes.push_back(std::move(obstacle.text));
+  missing.insert(missing.begin(), causes.begin(), causes.end());
+  return missing;
+}
+
+}  // namespace
+
+std::vector<std::string> missing_for_ready(const ClusterSurvey& survey) {
+  return with_causes(survey, missing_members(survey), false);
+}
+
+std::vector<std::string> missing_for_settled(const ClusterSurvey& survey, Duration waited) {
+  return with_causes(survey, missing_work(survey, waited), true);
 }
 
 }  // namespace kv

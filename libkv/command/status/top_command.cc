@@ -11,6 +11,7 @@
 #include "libkv/command/outcome.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/session.h"
+#include "libkv/command/status/slow_members.h"
 #include "libkv/command/text_table.h"
 
 namespace kv {
@@ -51,7 +52,50 @@ void pause_until(Instant next, Clock& clock) {
   ::poll(nullptr, 0, static_cast<int>(pause / 1ms));
 }
 
+/// Null if there were no requests.
+Report percentile_of(const std::map<uint64_t, uint64_t>& counts, uint64_t percent) {
+  uint64_t total = 0, seen = 0;
+  for (const auto& [edge, count] : counts) total += count;
+  for (const auto& [edge, count] : counts) {
+    seen += count;
+    if (total > 0 && 100 * seen >= percent * total) return edge;
+  }
+  return {};
+}
+
 }  // namespace
+
+/// `kind`: get or put. An older coordinator has only percentiles of its last requests.
+void TopTable::add_latencies(const Report& status, const std::string& kind, Report* row) {
+  const Report* buckets = find_at(status, {"coordinator", kind + "_us_counts"});
+  Histogram recent;
+  if (buckets != nullptr) {
+    Histogram all;
+    for (const Report& bucket : buckets->elements())
+      if (const auto& pair = bucket.elements(); pair.size() == 2)
+        all[pair[0].as_unsigned().value_or(0)] = pair[1].as_unsigned().value_or(0);
+    Histogram& before = histograms_[{number_at(*row, {"member"}), kind}];
+    for (const auto& [edge, count] : all) recent[edge] = count - std::min(count, before[edge]);
+    before = std::move(all);
+  }
+  for (const uint64_t percent : {50, 99}) {
+    const std::string name = kind + "_us_p" + std::to_string(percent);
+    const uint64_t old = number_at(status, {"coordinator", name});
+    row->set(name, buckets == nullptr && old != 0 ? Report(old) : percentile_of(recent, percent));
+  }
+}
+
+void TopTable::add_sync_time(const Report& status, Report* row) {
+  const auto rise = [&](const char* counter) {
+    const uint64_t count = number_at(status, {"node", counter});
+    const uint64_t before = std::exchange(counts_[{number_at(*row, {"member"}), counter}], count);
+    return count - std::min(count, before);
+  };
+  const bool is_known = find_at(status, {"node", "sync_us_total"}) != nullptr;
+  const uint64_t syncs = is_known ? rise("syncs") : 0;
+  const uint64_t total = is_known ? rise("sync_us_total") : 0;
+  row->set("sync_us", syncs != 0 ? Report(total / syncs) : Report());
+}
 
 Report TopTable::look(const ClusterSurvey& survey, Instant now) {
   Report members = Report::array();
@@ -74,11 +118,11 @@ Report TopTable::look(const ClusterSurvey& survey, Instant now) {
       }
       row.set(std::string(counter.name) + "_per_second", std::move(rate));
     }
-    // 0: there were too few requests to tell.
-    for (const char* name : {"get_us_p50", "get_us_p99", "put_us_p50", "put_us_p99"})
-      row.set(name, number_at(status, {"coordinator", name}) == 0
-                        ? Report()
-                        : copy_at(status, {"coordinator", name}));
+    add_latencies(status, "get", &row);
+    add_latencies(status, "put", &row);
+    add_sync_time(status, &row);
+    const uint64_t answer = answer_microseconds(survey, member.member);
+    row.set("answer_us", answer != 0 ? Report(answer) : Report());
     row.set("operations", copy_at(status, {"coordinator", "operations"}));
     for (const char* name : {"hints", "owed", "refilling", "keys", "disk_bytes"})
       row.set(name, copy_at(status, {"node", name}));
@@ -89,7 +133,7 @@ Report TopTable::look(const ClusterSurvey& survey, Instant now) {
 
 std::string top_text(const Report& members) {
   TextTable table({"MEMBER", "GETS/S", "P50", "P99", "PUTS/S", "P50", "P99", "SCANS/S", "OPEN",
-                   "STALLS/S", "HINTS", "OWED", "REFILLING", "KEYS", "DISK"});
+                   "STALLS/S", "HINTS", "OWED", "REFILLING", "KEYS", "DISK", "ANSWER", "SYNC"});
   for (const Report& row : members.elements()) {
     const Report* disk = row.find("disk_bytes");
     table.add({shown_at(row, {"member"}), rate_text(row, "gets_per_second"),
@@ -99,7 +143,8 @@ std::string top_text(const Report& members) {
                shown_at(row, {"operations"}), rate_text(row, "stalls_per_second"),
                shown_at(row, {"hints"}), shown_at(row, {"owed"}), shown_at(row, {"refilling"}),
                shown_at(row, {"keys"}),
-               disk != nullptr && disk->as_unsigned() ? size_text(*disk->as_unsigned()) : "-"});
+               disk != nullptr && disk->as_unsigned() ? size_text(*disk->as_unsigned()) : "-",
+               latency_text(row, "answer_us"), latency_text(row, "sync_us")});
   }
   return table.text();
 }

@@ -6,6 +6,8 @@
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/cluster_status.h"
 #include "libkv/command/status/known_losses.h"
+#include "libkv/command/status/obstacles.h"
+#include "libkv/command/status/slow_members.h"
 
 namespace kv {
 
@@ -16,6 +18,9 @@ std::string counted(uint64_t count, const char* what) {
 }
 
 void look_at(const std::string& whose, const Report& node, std::vector<std::string>* found) {
+  // Once it has refilled, the damage of its start is history.
+  const bool is_repaired =
+      node.find("copies_damaged") != nullptr && number_at(node, {"refilling"}) == 0;
   const std::string refusing = text_at(node, {"storage", "refusing"});
   const uint64_t damaged = number_at(node, {"storage", "damaged_at_open"});
   const uint64_t unreadable = number_at(node, {"trees_unreadable"});
@@ -23,7 +28,7 @@ void look_at(const std::string& whose, const Report& node, std::vector<std::stri
   if (!refusing.empty()) found->push_back(whose + " takes no writes: " + refusing);
   if (refusing.empty() && flag_at(node, {"disk_is_full"}))
     found->push_back(whose + " takes deletes only: its disk is full");
-  if (damaged > 0)
+  if (damaged > 0 && !is_repaired)
     found->push_back(whose + " found damage when it started, in " + counted(damaged, "place") +
                      ": see storage_corrupt in its log");
   if (unreadable > 0)
@@ -133,7 +138,8 @@ void look_at_refills(const ClusterSurvey& survey, const MemberSurvey& member,
         !is_heard(survey, other, "kv-node"))
       found->push_back("member " + std::to_string(member.member) +
                        " cannot finish its refill while member " + std::to_string(other) +
-                       " is away");
+                       " is away: start it, or, if it is lost, kv-member dead " +
+                       std::to_string(other));
   }
 }
 
@@ -193,7 +199,8 @@ void look_at_voters(const ClusterSurvey& survey, std::vector<std::string>* found
   }
   if (!away.empty() && 2 * away.size() >= voters.size())
     found->push_back("the voters have no majority without member " + listed(away) +
-                     ": members and keyspaces cannot change");
+                     ": members and keyspaces cannot change; start them, or, if they are lost, use "
+                     "kv-recover");
 }
 
 /// True if a row lists the member as leaving: it stays there until its hints are delivered.
@@ -206,6 +213,14 @@ bool leaves_a_row(const Report& ring, MemberNumber member) {
 }
 
 }  // namespace
+
+std::vector<std::string> refills_awaited(const ClusterSurvey& survey) {
+  std::vector<std::string> found;
+  const std::set<Copy> refilling = refilling_copies(survey, false);
+  for (const MemberSurvey& member : survey.members)
+    look_at_refills(survey, member, refilling, &found);
+  return found;
+}
 
 std::vector<std::string> repairs_awaited(const ClusterSurvey& survey) {
   std::vector<std::string> found;
@@ -248,11 +263,13 @@ std::vector<std::pair<MemberNumber, int64_t>> clocks_apart(const ClusterSurvey& 
 
 std::vector<std::string> troubles(const ClusterSurvey& survey) {
   std::vector<std::string> found;
+  for (Obstacle& obstacle : obstacles(survey)) found.push_back(std::move(obstacle.text));
+  for (SlowMember& slow : slow_members(survey)) found.push_back(std::move(slow.text));
   look_at_identities(survey, &found);
   for (const std::string& loss : describe(known_losses(survey), survey))
     found.push_back(loss +
                     ": strict and cp requests fail there; put back any data directory that "
-                    "is missing, then kv-member accept-loss");
+                    "is missing, or, if the disks are dead, run kv-member accept-loss");
   if (flag_at(survey.ring, {"moves_paused"}))
     found.emplace_back("moves of partitions are paused: kv-member resume");
   for (std::string& text : repairs_awaited(survey)) found.push_back(std::move(text));

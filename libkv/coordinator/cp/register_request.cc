@@ -79,13 +79,24 @@ std::variant<msg::ClientPut, msg::ClientGet> message_of(const RegisterRequest& r
   return put;
 }
 
+namespace {
+
+const char* unmet_text(ConditionKind condition) {
+  if (condition == ConditionKind::absent) return "the condition is not met: the key exists";
+  if (condition == ConditionKind::present)
+    return "the condition is not met: the key does not exist";
+  return "the condition is not met: the key has changed since its context was read";
+}
+
+}  // namespace
+
 ClientReply reply_to(const RegisterRequest& request, Answer answer, const Version& version,
                      const Record& record, WallTime now, const RegisterFacts& facts) {
   if (request.change) {
     msg::PutDone done;
     done.id = request.id;
     done.answer = answer;
-    if (answer == Answer::conflict) done.detail = "the condition is not met";
+    if (answer == Answer::conflict) done.detail = unmet_text(request.change->condition);
     done.epoch = facts.epoch;
     done.slots = static_cast<uint8_t>(facts.slots);
     done.needed = static_cast<uint8_t>(facts.needed);

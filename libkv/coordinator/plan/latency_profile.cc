@@ -12,19 +12,23 @@ namespace {
 // Bucket edges in nanoseconds: 2^14 (16 µs), then two a doubling.
 constexpr int kFirstShift = 14;
 
-Duration upper_edge(size_t bucket) {
+}  // namespace
+
+Duration LatencyProfile::upper_edge(size_t bucket) {
   const int64_t power = int64_t{1} << (kFirstShift + static_cast<int>(bucket / 2));
   return Duration(bucket % 2 == 0 ? power : power + power / 2 - power / 16);
 }
 
-}  // namespace
-
-void LatencyProfile::add(Duration latency) {
+size_t LatencyProfile::bucket_of(Duration latency) {
   // Starts at the greatest power of two that is not above the latency.
   const auto units = static_cast<uint64_t>(std::max<int64_t>(latency.count(), 0)) >> kFirstShift;
   size_t bucket = std::min<size_t>(2 * std::bit_width(units / 2), kBuckets - 1);
   while (bucket + 1 < kBuckets && upper_edge(bucket) < latency) ++bucket;
-  ++counts_[bucket];
+  return bucket;
+}
+
+void LatencyProfile::add(Duration latency) {
+  ++counts_[bucket_of(latency)];
   if (++total_ < kSamplesMax) return;
   total_ = 0;
   for (uint32_t& count : counts_) total_ += count /= 2;

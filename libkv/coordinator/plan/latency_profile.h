@@ -19,11 +19,14 @@ class LatencyProfile {
   Duration percentile(unsigned percent, Duration unknown) const;
   uint32_t samples() const { return total_; }
 
+  static constexpr size_t kBuckets = 48;
+  static size_t bucket_of(Duration latency);
+  static Duration upper_edge(size_t bucket);
+
   static constexpr uint32_t kSamplesMin = 16;
   static constexpr uint32_t kSamplesMax = 2048;  ///< Then all counts are halved.
 
  private:
-  static constexpr size_t kBuckets = 48;
   std::array<uint32_t, kBuckets> counts_{};
   uint32_t total_ = 0;
 };

@@ -52,6 +52,7 @@ void Routing::on_view(const View& view) {
       opinion.back_off = Duration::zero();
       opinion.back_off_until = opinion.stops_until = Instant();
       opinion.cold_for = settings_.answers_until_warm;
+      opinion.recent = {};
     }
     if (up != opinion.up) opinion.heard_until = opinion.unheard_since = Instant();
     opinion.up = up;
@@ -77,6 +78,7 @@ void Routing::note(const MemberNote& note, Instant now) {
   if (note.told.run != 0) opinion.clock.hear(note.told, now);
   if (note.kind == MemberNote::Kind::timed_out) {
     opinion.heard_until = Instant();
+    opinion.recent.add(opinion.pace.durable_patience, now);
     note_timeout(opinion, now);
     return;
   }
@@ -89,6 +91,7 @@ void Routing::note(const MemberNote& note, Instant now) {
   const bool durable = note.kind == MemberNote::Kind::answered_durable;
   LatencyProfile& profile = durable ? opinion.durable_answers : opinion.answers;
   profile.add(note.latency);
+  opinion.recent.add(note.latency, now);
   const bool is_young = profile.samples() < kYoungSamples;
   if (is_young || ++opinion.notes % kNotesToPace == 0) opinion.pace = pace_of(opinion);
   opinion.timeouts = 0;
@@ -120,6 +123,14 @@ std::vector<MemberNumber> Routing::silent(Instant now) const {
       members.push_back(member);
   }
   return members;
+}
+
+std::map<MemberNumber, RecentTimes::Sum> Routing::recent_answers(Instant now) const {
+  std::map<MemberNumber, RecentTimes::Sum> sums;
+  for (const auto& [member, opinion] : opinions_)
+    if (const RecentTimes::Sum sum = opinion.recent.of(now); opinion.up && sum.count > 0)
+      sums[member] = sum;
+  return sums;
 }
 
 std::vector<MemberNumber> Routing::clocks_to_ask(Instant now) {

@@ -26,6 +26,7 @@
 #include "libkv/coordinator/plan/coordinator_actions.h"
 #include "libkv/coordinator/plan/latency_profile.h"
 #include "libkv/coordinator/plan/node_clock.h"
+#include "libkv/model/recent_times.h"
 #include "libkv/model/transfers.h"
 #include "libkv/ring/view.h"
 
@@ -96,6 +97,9 @@ class Routing {
   /// Members whose kv-node is up by the view, and has long not answered this coordinator.
   std::vector<MemberNumber> silent(Instant now) const;
 
+  /// How long each kv-node has taken to answer of late. A timeout counts as the time waited.
+  std::map<MemberNumber, RecentTimes::Sum> recent_answers(Instant now) const;
+
   /// Not up if the member is unknown.
   Candidate candidate(MemberNumber member, Instant now) const;
 
@@ -112,6 +116,7 @@ class Routing {
     bool full = false;
     uint32_t dc = 0;
     uint32_t host = 0;
+    RecentTimes recent;
     LatencyProfile answers;
     LatencyProfile durable_answers;
     unsigned timeouts = 0;  ///< Since the last answer.

@@ -65,6 +65,8 @@ class Voter {
 
   /// Votes no more until the process starts anew: its store has failed.
   void stop() { stopped_ = true; }
+  /// REQUIRES: all that it has asked to persist is durable.
+  void resume() { stopped_ = false; }
   /// The store has another id from now on, and knows of no votes: it was found to be an old one.
   void renew(uint64_t store_id) {
     settings_.store_id = store_id;

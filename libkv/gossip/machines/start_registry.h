@@ -50,6 +50,8 @@ class StartRegistry {
 
   /// Answers no from now on: the store has failed.
   void stop() { stopped_ = true; }
+  /// REQUIRES: all that it has asked to persist is durable.
+  void resume() { stopped_ = false; }
   /// The store has another id from now on, and knows of no starts.
   void renew(uint64_t store_id) {
     settings_.store_id = store_id;

@@ -87,7 +87,7 @@ void ReplicaCore::on_unreadable_hints(const UnreadableHints& hints) {
 }
 
 void ReplicaCore::note_unread(const PartitionKey& partition, const Error& why) {
-  if (why.kind != ErrorKind::corrupt || partitions.refilling.contains(partition)) return;
+  if (why.kind != ErrorKind::corrupt) return;
   store.leaves.doubt(partition);
 }
 
@@ -114,12 +114,8 @@ void ReplicaCore::on_unreadable(const PartitionKey& partition, const Error& erro
   environment.log.error("partition_unreadable", {{"placement", partition.placement},
                                                  {"partition", partition.partition},
                                                  {"why", error.what}});
-  if (error.kind != ErrorKind::corrupt) return;
-  WriteBatch batch;
-  partitions.refilling.mark(partition, &batch);
-  if (batch.empty()) return;
-  damage_met = true;
-  (void)store.apply(batch);  // Where nothing can be written, memory has the mark.
+  if (error.kind == ErrorKind::corrupt && partitions.damaged.insert(partition).second)
+    damage_met = true;
 }
 
 Answer answer_of(const Error& error) {

@@ -19,6 +19,7 @@ struct Listed {
   std::vector<msg::KeyAge> unlike;  // In place of `keys`, where the asker told what it holds.
   std::vector<msg::KeyName> to_agree;
   bool more = false;
+  std::vector<msg::Gap> gaps = {};
 
   Result<bool> visit(BytesView bytes, BytesView value) {
     const auto parsed = parse_record_key(bytes);
@@ -55,6 +56,15 @@ msg::LeafKeysTold empty(msg::RequestId id, Answer answer, Epoch epoch) {
   return told;
 }
 
+/// Adds what a salvage needs to know of the copy beside its keys.
+void describe_copy(const PartitionStates& states, const PartitionKey& partition,
+                   msg::LeafKeysTold* told) {
+  for (KeyRange& lost : states.refilling.lost_ranges(partition))
+    told->gaps.push_back({std::move(lost.from), std::move(lost.to), false});
+  told->silent = states.is_silent(partition);
+  told->in_doubt = states.in_doubt;
+}
+
 }  // namespace
 
 void list_keys(ReplicaCore& core, KeyListing listing) {
@@ -63,6 +73,12 @@ void list_keys(ReplicaCore& core, KeyListing listing) {
   walk.range = listed->listing.range;
   walk.slice_keys = limits::walk_slice_keys;
   walk.visit = [listed](BytesView key, BytesView value) { return listed->visit(key, value); };
+  if (listed->listing.salvages) {
+    walk.damaged = [listed](const Error&, const std::optional<KeyRange>& keys) {
+      const KeyRange range = keys.value_or(partition_range(Space::own, *listed->listing.salvages));
+      listed->gaps.push_back({range.from, range.to, true});
+    };
+  }
   ++core.walks;
   walk.paused = [&core, listed, epoch = core.epoch()](bool ended, const Status& status) {
     const KeyListing& asked = listed->listing;
@@ -84,6 +100,11 @@ void list_keys(ReplicaCore& core, KeyListing listing) {
       if (asked.held) told.lacked = asked.held->not_met();
       told.unlike = std::move(listed->unlike);
       told.clients = core.clients.per_second();
+      told.gaps = std::move(listed->gaps);
+      if (asked.salvages) {
+        if (!told.gaps.empty()) core.store.leaves.doubt(*asked.salvages);
+        describe_copy(core.partitions, *asked.salvages, &told);
+      }
       if (!told.more && asked.ended) asked.ended();
     }
     if (asked.takes_record && KV_PLANTED(list_before_sync)) {

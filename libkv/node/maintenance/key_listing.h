@@ -17,6 +17,7 @@ struct KeyListing {
   KeyRange range;
   size_t keys_max = 0;
   Instant deadline{};
+  std::optional<PartitionKey> salvages;  ///< Skip this copy's damaged blocks, and report its gaps.
   // Called beside the loop; an empty one takes everything.
   std::function<bool(const ParsedRecordKey&)> takes_key;
   std::function<bool(const Record&)> takes_record;

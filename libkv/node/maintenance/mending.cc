@@ -25,7 +25,7 @@ bool reaches_into(const std::vector<KeyRange>& damaged, const KeyRange& range) {
 }  // namespace
 
 void Mending::on(Asker asker, const msg::Mend& request, Instant) {
-  const auto answer = [&](Answer what) {
+  const auto answer = [this, asker, request](Answer what) {
     core_.answers.answer(asker, answer_to(request, what, core_.epoch()));
   };
   Standing standing;
@@ -41,6 +41,29 @@ void Mending::on(Asker asker, const msg::Mend& request, Instant) {
   if (running_ || waits || core_.store.stopping) return answer(Answer::busy);
   if (core_.store.leaves.state(request.partition) != Leaves::State::unreadable)
     return answer(Answer::ok);
+  begin(request.partition, answer);
+}
+
+void Mending::accept_loss(const std::vector<PartitionKey>& partitions) {
+  for (const PartitionKey& partition : partitions)
+    if (core_.partitions.damaged.contains(partition)) accepted_.insert(partition);
+}
+
+void Mending::on_time() {
+  std::set<PartitionKey>& damaged = core_.partitions.damaged;
+  std::erase_if(damaged, [this](const PartitionKey& partition) {
+    const Leaves::State state = core_.store.leaves.state(partition);
+    return state == Leaves::State::ready || state == Leaves::State::unknown;
+  });
+  const auto is_sound = [&damaged](const PartitionKey& each) { return !damaged.contains(each); };
+  std::erase_if(not_mended_, is_sound);
+  std::erase_if(accepted_, is_sound);
+  if (running_ || core_.store.stopping) return;
+  for (const PartitionKey& partition : accepted_)
+    if (!not_mended_.contains(partition)) return begin(partition, [](Answer) {});
+}
+
+void Mending::begin(const PartitionKey& partition, Done done) {
   running_ = true;
   struct Found {
     std::vector<KeyRange> damaged;
@@ -48,7 +71,7 @@ void Mending::on(Asker asker, const msg::Mend& request, Instant) {
   };
   auto found = std::make_shared<Found>();
   RangeWalk walk;
-  walk.range = partition_range(Space::own, request.partition);
+  walk.range = partition_range(Space::own, partition);
   walk.slice_keys = limits::walk_slice_keys;
   walk.visit = [](BytesView, BytesView) -> Result<bool> { return true; };
   walk.damaged = [found](const Error&, const std::optional<KeyRange>& keys) {
@@ -57,36 +80,35 @@ void Mending::on(Asker asker, const msg::Mend& request, Instant) {
     else
       found->is_known = false;
   };
-  walk.paused = [this, asker, request, found](bool ended, const Status& status) {
+  walk.paused = [this, partition, done = std::move(done), found](bool ended, const Status& status) {
     if (!ended) return true;
     running_ = false;
-    end(asker, request, found->damaged,
-        found->is_known ? status : fail(ErrorKind::corrupt, "no end of the damage is known"));
+    end(partition, found->damaged,
+        found->is_known ? status : fail(ErrorKind::corrupt, "no end of the damage is known"), done);
     return true;
   };
   begin_walk(core_.store.engine, core_.store.tasks, std::move(walk));
 }
 
-void Mending::end(Asker asker, const msg::Mend& request, const std::vector<KeyRange>& damaged,
-                  const Status& walked) {
-  Status done = walked;
-  if (done && !damaged.empty()) done = drop(request.partition, damaged);
+void Mending::end(const PartitionKey& partition, const std::vector<KeyRange>& damaged,
+                  const Status& walked, Done done) {
+  Status dropped = walked;
+  if (dropped && !damaged.empty()) dropped = drop(partition, damaged);
   core_.store.leaves.retry_unreadable();
-  if (!done && done.error().kind == ErrorKind::busy)
-    return core_.answers.answer(asker, answer_to(request, Answer::busy, core_.epoch()));
-  if (!done) {
-    core_.environment.log.error("partition_not_mended", {{"placement", request.partition.placement},
-                                                         {"partition", request.partition.partition},
-                                                         {"why", done.error().what}});
-    return core_.answers.answer(asker, answer_to(request, answer_of(done.error()), core_.epoch()));
+  if (!dropped && dropped.error().kind == ErrorKind::busy) return done(Answer::busy);
+  if (!dropped) {
+    if (dropped.error().kind == ErrorKind::corrupt) not_mended_.insert(partition);
+    core_.environment.log.error("partition_not_mended", {{"placement", partition.placement},
+                                                         {"partition", partition.partition},
+                                                         {"why", dropped.error().what}});
+    return done(answer_of(dropped.error()));
   }
-  core_.store.durable.when_all_durable([this, asker, request](const Status& durable) {
-    core_.answers.answer(asker,
-                         answer_to(request, durable ? Answer::ok : Answer::io, core_.epoch()));
-  });
+  core_.store.durable.when_all_durable(
+      [done = std::move(done)](const Status& durable) { done(durable ? Answer::ok : Answer::io); });
 }
 
 bool Mending::may_drop(const PartitionKey& partition) {
+  if (accepted_.contains(partition)) return true;
   const auto asked = asked_at_.find(partition);
   return (asked != asked_at_.end() && core_.now() - asked->second < kWordHolds) ||
          KV_PLANTED(mend_neighbours_alone);
@@ -123,7 +145,8 @@ Status Mending::drop(const PartitionKey& wanted, const std::vector<KeyRange>& da
   // The marks come first: a crash may keep them and not the drops, but not the reverse.
   WriteBatch marks;
   for (const PartitionKey& partition : hit) {
-    core_.partitions.refilling.mark(partition, &marks);
+    core_.partitions.refilling.mark_ranges(partition, damaged, &marks);
+    if (accepted_.contains(partition)) core_.partitions.refilling.accept_loss(partition);
     // It may be marked in memory alone, since the disk was full.
     marks.put(partition_row_key(Space::refilling, partition), {});
   }
@@ -139,6 +162,8 @@ Status Mending::drop(const PartitionKey& wanted, const std::vector<KeyRange>& da
   core_.store.leaves.set_partitions(core_.partitions.map->partition_bits, held);
   KV_TRY(dropped);
   for (const PartitionKey& partition : hit) {
+    core_.partitions.damaged.erase(partition);
+    accepted_.erase(partition);
     asked_at_.erase(partition);
     waits_for_.erase(partition);
     core_.partitions.dead.forget(partition);

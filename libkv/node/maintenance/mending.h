@@ -1,7 +1,7 @@
-// Mending takes out damage that is met while a kv-node runs. A block that fails its checksum keeps
-// its partition from being compared with the other copies, and so from being repaired. The member's
-// kv-repair asks for it to be mended once all other copies are whole
-// (repair/machines/anti_entropy.h):
+// Takes out damage that is met while a kv-node runs. A block that fails its checksum makes its own
+// keys unreadable, and keeps its partition from having a Merkle tree. The member's kv-repair asks
+// for it to be mended once the other copies have all that can still be read here
+// (repair/machines/damaged_copies.h). If no other copy has those keys, an admin must ask.
 //
 //   walk over the partition ─▶ the keys that broken blocks may hold ─▶ drop them ─▶ refill
 //
@@ -13,6 +13,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <vector>
 
 #include "libkv/node/core/replica_core.h"
@@ -27,9 +28,18 @@ class Mending {
   /// damage reaches into hints or into rows that only a start reads, or its end is not known.
   void on(Asker asker, const msg::Mend& request, Instant deadline);
 
+  /// Drops the damaged blocks of these copies although no other copy can replace them.
+  void accept_loss(const std::vector<PartitionKey>& partitions);
+  /// Forgets damage that is gone, and mends the next copy whose loss was accepted.
+  void on_time();
+  /// The copies whose damage cannot be dropped. Only an empty directory helps then.
+  const std::set<PartitionKey>& not_mended() const { return not_mended_; }
+
  private:
-  void end(Asker asker, const msg::Mend& request, const std::vector<KeyRange>& damaged,
-           const Status& walked);
+  using Done = std::function<void(Answer)>;
+  void begin(const PartitionKey& partition, Done done);
+  void end(const PartitionKey& partition, const std::vector<KeyRange>& damaged,
+           const Status& walked, Done done);
   Status drop(const PartitionKey& wanted, const std::vector<KeyRange>& damaged);
   /// True if kv-repair has asked for the partition of late: its other copies are whole.
   bool may_drop(const PartitionKey& partition);
@@ -37,6 +47,7 @@ class Mending {
 
   ReplicaCore& core_;
   bool running_ = false;
+  std::set<PartitionKey> accepted_, not_mended_;
   std::map<PartitionKey, Instant> asked_at_;
   /// The partitions that a partition's broken blocks reach into, itself among them.
   std::map<PartitionKey, std::vector<PartitionKey>> waits_for_;

@@ -53,6 +53,7 @@ void OwedAnswers::on(Asker asker, const msg::OwedList& request, Instant) {
   told.life = states.life;
   told.accepted = {states.refilling.accepted().begin(), states.refilling.accepted().end()};
   told.outdated = {states.outdated.begin(), states.outdated.end()};
+  told.damaged = {states.damaged.begin(), states.damaged.end()};
   told.refilling = told.incomplete = states.refilling.list();
   const std::vector<PartitionKey> filling = core_.partitions.filling.list();
   told.refilling.insert(told.refilling.end(), filling.begin(), filling.end());
@@ -146,6 +147,11 @@ void OwedAnswers::on(Asker asker, const msg::OwedPaid& request, Instant) {
                   partition, core_.partitions.map->row(partition)->changed, &batch)
             : core_.partitions.refilling.end(partition, &batch);
     if (was_marked) level.push_back(partition);
+  }
+  for (const PartitionKey& partition : request.caught_up) {
+    Standing standing;
+    if (core_.partitions.place(request.epoch, partition, &standing) == Answer::ok)
+      core_.partitions.refilling.note_caught_up(partition);
   }
   if (!apply_or_refuse(asker, request, batch)) return;
   for (const msg::OwedRepair& debt : paid) core_.partitions.owed.forget(debt);

@@ -90,6 +90,7 @@ void TreeAnswers::on(Asker asker, const msg::LeafKeys& request, Instant deadline
   listing.keys_max = limits::repair_keys_per_page;
   if (request.keys_max > 0) listing.keys_max = std::min<size_t>(listing.keys_max, request.keys_max);
   listing.deadline = deadline;
+  if (request.salvage) listing.salvages = request.partition;
   if (!request.all_leaves && !KV_PLANTED(list_equal_leaves)) {
     listing.takes_key = [leaves = request.leaves,
                          bits = core_.partitions.map->partition_bits](const ParsedRecordKey& key) {

@@ -65,6 +65,12 @@ struct PartitionStates {
   bool is_silent(const PartitionKey& partition) const {
     return in_doubt || refilling.is_silent(partition);
   }
+  /// True if the copy refills. One that has caught up counts for reads of sloppy keyspaces.
+  bool lacks_keys(KeyspaceId id, const PartitionKey& partition) const {
+    if (!refilling.has_caught_up(partition)) return refilling.contains(partition);
+    const Keyspace* keyspace = map->keyspace(id);
+    return keyspace == nullptr || keyspace->kind != KeyspaceKind::ap || keyspace->strict;
+  }
 
   /// True if only the overdue verdict keeps the copy from counting, so a sloppy read may use it.
   bool is_merely_unjudged(const PartitionKey& partition) const {
@@ -83,6 +89,8 @@ struct PartitionStates {
   uint64_t life = 0;              ///< As in msg::OwedTold.
   /// Copies that have missed a purge. They serve nothing until they are dropped or adopted.
   std::set<PartitionKey> outdated;
+  /// Copies with a block that fails its checksum. They serve all other keys (mending.h).
+  std::set<PartitionKey> damaged;
   Owed owed;
   HintTally hint_tally;
 

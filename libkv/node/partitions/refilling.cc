@@ -28,7 +28,24 @@ Result<Refilling> Refilling::load(Engine& engine, UnreadableRows* unreadable) {
   return refilling;
 }
 
+void Refilling::mark_ranges(const PartitionKey& partition, std::vector<KeyRange> lost,
+                            WriteBatch* batch) {
+  const std::vector<KeyRange> before = lost_ranges(partition);
+  lost.insert(lost.end(), before.begin(), before.end());
+  mark(partition, batch);
+  only_lost_[partition] = std::move(lost);
+}
+
+std::vector<KeyRange> Refilling::lost_ranges(const PartitionKey& partition) const {
+  if (!is_silent(partition)) return {};
+  const auto only = only_lost_.find(partition);
+  if (only != only_lost_.end()) return only->second;
+  return {partition_range(Space::own, partition)};
+}
+
 void Refilling::mark(const PartitionKey& partition, WriteBatch* batch) {
+  only_lost_.erase(partition);
+  caught_up_.erase(partition);
   returning_.erase(partition);
   if (partitions_.insert(partition).second) {
     accepted_.erase(partition);
@@ -39,6 +56,8 @@ void Refilling::mark(const PartitionKey& partition, WriteBatch* batch) {
 void Refilling::mark_all(WriteBatch* batch) {
   all_ = true;
   accepted_.clear();
+  only_lost_.clear();
+  caught_up_.clear();
   batch->put(refilling_all_key(), {});
 }
 

@@ -29,6 +29,10 @@ class Refilling {
   static Result<Refilling> load(Engine& engine, UnreadableRows* unreadable);
 
   void mark(const PartitionKey& partition, WriteBatch* batch);
+  /// As mark(), for a copy that has lost only these ranges.
+  void mark_ranges(const PartitionKey& partition, std::vector<KeyRange> lost, WriteBatch* batch);
+  /// Returns the ranges in which the copy may lack records. After a restart that is all of it.
+  std::vector<KeyRange> lost_ranges(const PartitionKey& partition) const;
   /// Everything that the next map makes this member hold.
   void mark_all(WriteBatch* batch);
   /// The map is known: turns "everything" into these partitions. Nothing to do unless pending,
@@ -46,6 +50,12 @@ class Refilling {
   bool contains(const PartitionKey& partition) const {
     return all_ || partitions_.count(partition) != 0;
   }
+  bool has_caught_up(const PartitionKey& partition) const { return caught_up_.contains(partition); }
+  /// The copy has all that the others have, and waits only for an admin to accept the loss in
+  /// another keyspace. The note is in memory only.
+  void note_caught_up(const PartitionKey& partition) {
+    if (!all_ && partitions_.contains(partition)) caught_up_.insert(partition);
+  }
   /// True if it takes part in no round for linearizable keys.
   bool is_silent(const PartitionKey& partition) const {
     return contains(partition) || returning_.count(partition) != 0;
@@ -58,6 +68,8 @@ class Refilling {
     partitions_.erase(partition);
     returning_.erase(partition);
     accepted_.erase(partition);
+    caught_up_.erase(partition);
+    only_lost_.erase(partition);
   }
 
   /// Notes that an admin has accepted the loss in this copy: its refill may end without a whole
@@ -92,7 +104,8 @@ class Refilling {
   bool hints_lost_ = false;
   std::set<PartitionKey> partitions_;
   std::map<PartitionKey, Epoch> returning_;
-  std::set<PartitionKey> accepted_;
+  std::set<PartitionKey> accepted_, caught_up_;
+  std::map<PartitionKey, std::vector<KeyRange>> only_lost_;
 };
 
 }  // namespace kv

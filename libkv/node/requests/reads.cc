@@ -160,10 +160,10 @@ void Reads::tell_read(ReadStep& step, Answer answer) {
     done.has_record = !step.request.digest_only && (bytes_max == 0 || bytes <= bytes_max);
     if (!done.has_record && bytes > limits::large_record_bytes) done.record_bytes = bytes;
     if (done.has_record) done.record = std::move(step.record);
-    done.refilling =
-        step.placed.standing.filling || core_.partitions.in_doubt ||
-        (step.placed.standing.slot && core_.partitions.refilling.contains(step.placed.partition) &&
-         !KV_PLANTED(serve_while_refilling));
+    done.refilling = step.placed.standing.filling || core_.partitions.in_doubt ||
+                     (step.placed.standing.slot &&
+                      core_.partitions.lacks_keys(step.request.keyspace, step.placed.partition) &&
+                      !KV_PLANTED(serve_while_refilling));
     done.unjudged =
         !step.placed.standing.filling && core_.partitions.is_merely_unjudged(step.placed.partition);
   } else {

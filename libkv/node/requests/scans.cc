@@ -34,7 +34,7 @@ Answer Scans::plan(const msg::ScanPage& request, std::vector<Source>* sources,
     if (core_.partitions.hint_tally.may_hold(partition))
       add(request, Space::hint, partition, sources);
     if (standing.filling || core_.partitions.in_doubt ||
-        (standing.slot && core_.partitions.refilling.contains(partition))) {
+        (standing.slot && core_.partitions.lacks_keys(request.keyspace, partition))) {
       refilling->push_back(id);
     }
   }

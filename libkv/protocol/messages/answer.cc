@@ -50,6 +50,9 @@ std::string in_words(Answer answer) {
   switch (answer) {
     case Answer::not_found:
       return "not found";
+    case Answer::invalid:
+      return "it refuses the request: either the value is over its value_bytes_max, or the context "
+             "has a timestamp far in the future";
     case Answer::corrupt:
       return "its data of this key is corrupt";
     case Answer::io:

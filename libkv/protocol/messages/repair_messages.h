@@ -128,8 +128,9 @@ struct LeafKeys {
   std::string last;         ///< The last key to look at; 0 and empty: to the end.
   uint64_t salt = 0;        ///< Not 0: `held` has short hashes (short_hash()).
   bool all_leaves = false;  ///< In place of `leaves`.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l)
-  static constexpr size_t kLaterFields = 5;
+  bool salvage = false;     ///< Skip damaged blocks, and report them in LeafKeysTold::gaps.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n)
+  static constexpr size_t kLaterFields = 6;
 };
 struct KeyName {
   KeyspaceId keyspace = 0;
@@ -148,6 +149,12 @@ struct KeyAge {
   WallTime newest;  ///< The timestamp of its newest sibling.
   KV_FIELDS(a, b, c)
 };
+/// A range of engine keys (kv-format(5)) in which a copy may lack records. `to` is exclusive.
+struct Gap {
+  std::string from, to;
+  bool is_damaged = false;  ///< It cannot be read. Otherwise it was lost, and refills.
+  KV_FIELDS(a, b, c)
+};
 struct LeafKeysTold {
   RequestId id = 0;
   Answer answer = Answer::ok;
@@ -160,8 +167,12 @@ struct LeafKeysTold {
   std::vector<uint32_t> lacked;  ///< Places in `held` of those that are not here.
   std::vector<KeyAge> unlike;    ///< Those here that are not in `held`.
   uint32_t clients = 0;          ///< Requests of clients that the node had in the last second.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j)
-  static constexpr size_t kLaterFields = 5;
+  // With LeafKeys::salvage:
+  std::vector<Gap> gaps;  ///< The damaged ranges within this page, and all lost ones.
+  bool silent = false;    ///< The copy takes no part in rounds for linearizable keys.
+  bool in_doubt = false;  ///< As in TreeRootsTold.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n)
+  static constexpr size_t kLaterFields = 8;
 };
 
 /// Whole records by key. Answered by Fetched, in the order asked for (absent ones empty).
@@ -246,8 +257,9 @@ struct OwedTold {
   std::vector<PartitionKey> incomplete;
   std::vector<PartitionKey> accepted;  ///< An admin has accepted the loss in these.
   std::vector<PartitionKey> outdated;  ///< These copies have missed a purge: see DropCopy.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i)
-  static constexpr size_t kLaterFields = 4;
+  std::vector<PartitionKey> damaged;   ///< These copies have blocks that cannot be read: see Mend.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j)
+  static constexpr size_t kLaterFields = 5;
 };
 
 /// The partition was made equal with these members since the marks: strike those debts that have
@@ -260,8 +272,10 @@ struct OwedPaid {
   std::vector<OwedRepair> paid;
   std::vector<PartitionKey> level;
   uint64_t life = 0;  ///< As OwedTold reported it; the node refuses another one. 0: any.
-  KV_FIELDS(a, b, c, d, e)
-  static constexpr size_t kLaterFields = 1;
+  /// These are level, too, but go on refilling, as a cp or strict keyspace has lost a write quorum.
+  std::vector<PartitionKey> caught_up;
+  KV_FIELDS(a, b, c, d, e, f)
+  static constexpr size_t kLaterFields = 2;
 };
 
 /// What do moves of partitions wait for at this node? Answered by MoveStatusTold.
@@ -340,8 +354,9 @@ struct DropCopy {
   KV_FIELDS(a, b, c)
 };
 
-/// The copy cannot be read through, and all others can: drop what its broken blocks may hold, and
-/// refill. Answered by Done, when durable. corrupt: it is not known what they may hold.
+/// The copy cannot be read through, and another one can replace its broken blocks: drop what its
+/// broken blocks may hold, and refill. Answered by Done, when durable. corrupt: it is not known
+/// what they may hold.
 struct Mend {
   using Told = struct Done;
   RequestId id = 0;

@@ -12,7 +12,7 @@
 namespace kv {
 
 AntiEntropy::AntiEntropy(MemberNumber self, RepairRequestIds ids, Settings settings, uint64_t seed)
-    : self_(self), ids_(ids), settings_(settings), random_(seed) {}
+    : self_(self), ids_(ids), settings_(settings), random_(seed), damaged_(self, settings.damage) {}
 
 std::set<MemberNumber> AntiEntropy::other_slots(const PartitionKey& partition) const {
   std::set<MemberNumber> members;
@@ -166,7 +166,7 @@ void AntiEntropy::on_owed(const msg::OwedTold& answer, Instant now, RepairAction
     if (view_.map && view_.map->moves_paused && filled_slot(partition) != nullptr) continue;
     for (const MemberNumber peer : sources(partition)) {
       const Task task{partition, self_, peer};
-      if (!is_equal_since(task, refilling[partition])) enqueue(task, true);
+      if (!is_level_since(task, refilling[partition])) enqueue(task, true);
     }
   }
   refilling_ = std::move(refilling);
@@ -174,6 +174,8 @@ void AntiEntropy::on_owed(const msg::OwedTold& answer, Instant now, RepairAction
   // What a comparison of roots has found equal meanwhile needs no exchange, and is told here.
   for (const msg::OwedRepair& owed : answer.owed) pay_debts(owed.partition, actions);
   for (const PartitionKey& partition : answer.refilling) tell_if_level(partition, actions);
+  damaged_.set(answer.damaged, now);
+  look_after_damage(now, actions);
   pump(now, actions);
 }
 
@@ -182,6 +184,7 @@ void AntiEntropy::note_losses(const msg::OwedTold& answer, Instant now) {
   if (std::exchange(life_, answer.life) != answer.life) {
     refilling_.clear();
     debts_.clear();
+    damaged_.set({}, now);
   }
   incomplete_ = {answer.incomplete.begin(), answer.incomplete.end()};
   accepted_ = {answer.accepted.begin(), answer.accepted.end()};
@@ -314,7 +317,7 @@ PartitionExchange::Slots AntiEntropy::slots_of(const PartitionKey& partition) co
 bool AntiEntropy::is_left_to_peer(const Task& task) const {
   const bool is_own_whole =
       refilling_.count(task.partition) == 0 && filled_slot(task.partition) == nullptr;
-  if (task.one != self_ || !is_own_whole ||
+  if (task.one != self_ || !is_own_whole || damaged_.contains(task.partition) ||
       !refill_themselves_.contains({task.partition, task.other}))
     return false;
   return std::ranges::any_of(other_slots(task.partition), [&](MemberNumber member) {
@@ -501,7 +504,15 @@ void AntiEntropy::reap(Instant now, RepairActions* actions) {
       ++counters_.failed;
       if (has_just_begun(ended.task.partition, now)) refills_begun_.erase(ended.task.partition);
       pace_of(ended.task.other).on_failure();
-      note_damage(ended, now, actions);
+      // The kv-node then tries to mend it, and reports that it cannot.
+      if (ended.task.one == self_ && ended.exchange->cannot_skip_own_damage()) {
+        damaged_.note_salvage(ended.task.partition, ended.task.other,
+                              {.refills = ended.exchange->peer_refills()}, now);
+      }
+      continue;
+    }
+    if (ended.exchange->state() == PartitionExchange::State::salvaged) {
+      note_salvage(ended, now, actions);
       continue;
     }
     if (ended.exchange->state() == PartitionExchange::State::in_doubt) {
@@ -523,39 +534,54 @@ void AntiEntropy::reap(Instant now, RepairActions* actions) {
   pump(now, actions);
 }
 
-/// Returns true if no other copy has anything that the whole ones lack: all are whole, or, after a
-/// while, the others refill, and this one has handed on what it owed them.
-bool AntiEntropy::may_mend(const PartitionKey& partition, const Damage& damage, Instant now) const {
-  size_t whole = 0, refilling = 0;
-  const std::set<MemberNumber> others = sources(partition);
-  for (const MemberNumber member : others) {
-    const auto seen = damage.seen.find(member);
-    if (seen == damage.seen.end() || now - seen->second.at >= settings_.mend_interval) continue;
-    ++(seen->second.refills ? refilling : whole);
-  }
-  if (whole == others.size()) return whole > 0;
-  const auto debt = debts_.lower_bound({partition, 0});
-  const bool owes = debt != debts_.end() && debt->first.first == partition;
-  return whole > 0 && whole + refilling == others.size() && !owes &&
-         now - damage.since >= settings_.mend_with_one_after;
+/// A salvage pays no debt and proves nothing equal. A successor waits until its source is mended.
+void AntiEntropy::note_salvage(const Running& ended, Instant now, RepairActions* actions) {
+  const auto& [partition, one, other] = ended.task;
+  const PartitionExchange& exchange = *ended.exchange;
+  if (one != self_ || exchange.met_doubt()) return;
+  damaged_.note_salvage(
+      partition, other,
+      {exchange.peer_is_silent(), exchange.peer_is_damaged(), exchange.gaps_overlap(false)}, now);
+  if (filled_slot(partition) != nullptr || damaged_.contains(partition)) return;
+  salvaged_at_[ended.task] = ended.began;
+  if (!exchange.peer_refills() &&
+      (!exchange.gaps_overlap(true) || KV_PLANTED(trust_damaged_copies)))
+    whole_at_[{partition, other}] = ended.began;
+  tell_if_level(partition, actions);
 }
 
-void AntiEntropy::note_damage(const Running& ended, Instant now, RepairActions* actions) {
-  const auto& [partition, one, other] = ended.task;
-  if (one != self_ || !ended.exchange->found_own_damage() || KV_PLANTED(never_mend)) return;
-  Damage& damage = damaged_.try_emplace(partition, Damage{{}, {}, now, 0}).first->second;
-  damage.seen[other] = {now, ended.exchange->peer_refills()};
-  if (now < damage.mend_at || (!may_mend(partition, damage, now) && !KV_PLANTED(mend_alone)))
-    return;
-  damage = {{}, now + settings_.mend_interval, damage.since, ids_.next()};
-  actions->sends.push_back({self_, msg::Mend{damage.asked, view_.epoch(), partition}});
+void AntiEntropy::look_after_damage(Instant now, RepairActions* actions) {
+  for (const PartitionKey& partition : damaged_.list()) {
+    const std::set<MemberNumber> others = sources(partition);
+    if (damaged_.may_mend(partition, others, now)) {
+      const msg::RequestId id = ids_.next();
+      damaged_.note_asked(partition, id, now);
+      actions->sends.push_back({self_, msg::Mend{id, view_.epoch(), partition}});
+      continue;
+    }
+    for (const MemberNumber member : others)
+      if (damaged_.needs_salvage(partition, member, now)) enqueue({partition, self_, member}, true);
+  }
+}
+
+std::vector<PartitionKey> AntiEntropy::beyond_repair() const {
+  std::vector<PartitionKey> partitions = damaged_.list();
+  std::erase_if(partitions, [this](const PartitionKey& partition) {
+    return !damaged_.is_beyond_repair(partition, sources(partition));
+  });
+  return partitions;
 }
 
 /// A node mends one partition at a time.
 void AntiEntropy::on_done(const msg::Done& answer, Instant now) {
-  if (answer.answer != Answer::busy) return;
-  for (auto& [partition, damage] : damaged_)
-    if (damage.asked == answer.id) damage.mend_at = now;
+  if (answer.answer == Answer::busy) damaged_.note_busy(answer.id, now);
+}
+
+/// True if the copy has all that the peer could read at that time.
+bool AntiEntropy::is_level_since(const Task& task, Instant since) const {
+  const auto salvaged = salvaged_at_.find(task);
+  return is_equal_since(task, since) ||
+         (salvaged != salvaged_at_.end() && salvaged->second >= since);
 }
 
 bool AntiEntropy::is_equal_since(const Task& task, Instant since) const {
@@ -598,7 +624,8 @@ bool AntiEntropy::needs_whole_source(const PartitionKey& partition) const {
 /// One whole source is enough, unless the copies that have lost data form a write quorum of a cp or
 /// strict keyspace: they may have acknowledged writes that no other copy has. With a dead member,
 /// an admin has accepted that.
-bool AntiEntropy::has_whole_sources(const PartitionKey& partition, Instant since) const {
+AntiEntropy::Sources AntiEntropy::whole_sources(const PartitionKey& partition,
+                                                Instant since) const {
   const std::vector<Slot>& slots = view_.map->row(partition)->slots;
   size_t whole = 0, dead = 0;
   bool has_source = false;
@@ -617,7 +644,9 @@ bool AntiEntropy::has_whole_sources(const PartitionKey& partition, Instant since
     if (keyspace.kind == KeyspaceKind::cp) return lost >= majority_of(slots);
     return keyspace.strict && lost >= keyspace.w;
   };
-  return has_source && (dead > 0 || std::ranges::none_of(view_.map->keyspaces, has_lost_quorum));
+  if (!has_source) return Sources::none;
+  const bool is_enough = dead > 0 || std::ranges::none_of(view_.map->keyspaces, has_lost_quorum);
+  return is_enough ? Sources::enough : Sources::too_few;
 }
 
 void AntiEntropy::tell_if_level(const PartitionKey& partition, RepairActions* actions) {
@@ -626,17 +655,18 @@ void AntiEntropy::tell_if_level(const PartitionKey& partition, RepairActions* ac
   // Level with every other slot, not only with those that are up: an acknowledged write may
   // stand on any W-1 of them. A successor's copy only has to be what the owner's is.
   for (const MemberNumber peer : sources(partition)) {
-    if (!is_equal_since({partition, self_, peer}, refilling->second)) return;
+    if (!is_level_since({partition, self_, peer}, refilling->second)) return;
   }
-  if (needs_whole_source(partition) && !has_whole_sources(partition, refilling->second)) return;
+  const Sources found =
+      needs_whole_source(partition) ? whole_sources(partition, refilling->second) : Sources::enough;
+  if (found == Sources::none) return;
   msg::OwedPaid level;
   level.life = life_;
   level.id = ids_.next();
   level.epoch = view_.epoch();
-  level.level.push_back(partition);
+  (found == Sources::enough ? level.level : level.caught_up).push_back(partition);
   actions->sends.push_back({self_, std::move(level)});
-  refilling_.erase(refilling);
-  damaged_.erase(partition);
+  if (found == Sources::enough) refilling_.erase(refilling);
 }
 
 size_t AntiEntropy::shared_partitions() const {

@@ -16,10 +16,9 @@
 // differ at a second look, a second later, are mended. Each leaf has then been equal once since the
 // first.
 //
-// A copy with a block that cannot be read can neither be compared nor refill. Once every other slot
-// has shown a copy that is whole, the own node is to drop what the block may hold (msg::Mend).
-// Copies that refill would wait for this one, and this one for them: so after a while one that is
-// whole suffices, if the own node owes none of the others anything.
+// A copy with a block that cannot be read is salvaged with every other one, and then drops what the
+// block may hold (damaged_copies.h). A refill can end beside such a copy, which counts as whole if
+// it can read the ranges that were lost.
 //
 // Of two members, both compare: each one's own kv-repair. A copy that refills is compared by its
 // member's alone, and one that a successor fills by that successor's, with its slot's owner: so
@@ -38,6 +37,7 @@
 #include <vector>
 
 #include "libkv/base/random.h"
+#include "libkv/repair/machines/damaged_copies.h"
 #include "libkv/repair/machines/pace.h"
 #include "libkv/repair/machines/partition_exchange.h"
 #include "libkv/ring/view.h"
@@ -50,10 +50,9 @@ class AntiEntropy {
     Duration interval = 5s;       ///< Between comparisons with a peer while idle.
     Duration owed_interval = 1s;  ///< Between looks at what the own node owes.
     Duration answer_timeout = 5s;
-    Duration mend_interval = 60s;         ///< Before the same partition is to be mended again.
-    Duration mend_with_one_after = 5min;  ///< Where other copies refill.
-    Pace::Bounds exchanges = {1, 2, 8};   ///< At once: fewer while the nodes have much to do.
-    Duration second_look_after = 1s;      ///< Where only the trees tell that copies differ.
+    DamagedCopies::Settings damage;
+    Pace::Bounds exchanges = {1, 2, 8};  ///< At once: fewer while the nodes have much to do.
+    Duration second_look_after = 1s;     ///< Where only the trees tell that copies differ.
     /// At the start of a refill, far sources wait so long for a near one that is suspected or
     /// fails.
     Duration near_source_wait = 3s;
@@ -80,6 +79,8 @@ class AntiEntropy {
     uint64_t records_moved_between_dcs = 0, records_streamed = 0;
   };
   const Counters& counters() const { return counters_; }
+  /// The own damaged copies whose blocks no other copy can replace.
+  std::vector<PartitionKey> beyond_repair() const;
   /// Compares all shared partitions at once, and not only when that is due.
   void compare_now(Instant now, RepairActions* actions);
   /// When each partition was last found equal with every other slot; absent: never yet.
@@ -112,17 +113,6 @@ class AntiEntropy {
     Instant began{};               ///< That look.
     Instant look_at{};
   };
-  /// An own copy that cannot be read through.
-  struct Damage {
-    struct Seen {
-      Instant at{};
-      bool refills = false;
-    };
-    std::map<MemberNumber, Seen> seen;  ///< Others' copies without damage, when last compared.
-    Instant mend_at{};                  ///< The node is not asked to mend it before.
-    Instant since{};                    ///< When it was found.
-    msg::RequestId asked = 0;
-  };
 
   struct Comparison {  ///< Roots asked of both sides, for one peer.
     msg::RequestId own_id = 0, peer_id = 0;
@@ -139,7 +129,8 @@ class AntiEntropy {
   void drop_outdated(const Comparison& comparison, RepairActions* actions);
   void note_losses(const msg::OwedTold& answer, Instant now);
   bool needs_whole_source(const PartitionKey& partition) const;
-  bool has_whole_sources(const PartitionKey& partition, Instant since) const;
+  enum class Sources : uint8_t { none, too_few, enough };
+  Sources whole_sources(const PartitionKey& partition, Instant since) const;
   void enqueue(const Task& task, bool urgent);
   void enqueue_debt(const Pair& debt, Instant since);
   bool is_slot(const PartitionKey& partition) const;
@@ -160,8 +151,9 @@ class AntiEntropy {
   void pump(Instant now, RepairActions* actions);
   void reap(Instant now, RepairActions* actions);
   void tell_if_level(const PartitionKey& partition, RepairActions* actions);
-  void note_damage(const Running& ended, Instant now, RepairActions* actions);
-  bool may_mend(const PartitionKey& partition, const Damage& damage, Instant now) const;
+  void note_salvage(const Running& ended, Instant now, RepairActions* actions);
+  void look_after_damage(Instant now, RepairActions* actions);
+  bool is_level_since(const Task& task, Instant since) const;
   /// The other members whose copies count: none that is being filled, and no dead one.
   std::set<MemberNumber> other_slots(const PartitionKey& partition) const;
   /// The slot that this member fills as a successor; null if it has none there.
@@ -191,10 +183,11 @@ class AntiEntropy {
   size_t fillers_ = 0;                         ///< Members that fill copies, by the map.
   std::map<PartitionKey, Instant> refilling_;  ///< Since when it is known to refill.
   std::set<PartitionKey> refills_begun_;       ///< Their nearest source was tried.
-  std::map<PartitionKey, Damage> damaged_;
-  std::map<Task, Instant> equal_at_;  ///< When the exchange or comparison began.
-  std::map<Pair, Instant> whole_at_;  ///< The same, for peers with a whole copy.
-  uint64_t life_ = 0;                 ///< Of the own node; this and the next three as last listed.
+  DamagedCopies damaged_;
+  std::map<Task, Instant> salvaged_at_;  ///< When the salvage began.
+  std::map<Task, Instant> equal_at_;     ///< When the exchange or comparison began.
+  std::map<Pair, Instant> whole_at_;     ///< The same, for peers with a whole copy.
+  uint64_t life_ = 0;  ///< Of the own node; this and the next three as last listed.
   std::set<PartitionKey> incomplete_, accepted_, outdated_;
   msg::RequestId owed_id_ = 0;
   Instant owed_at_{};

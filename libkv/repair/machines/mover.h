@@ -38,7 +38,7 @@ class Mover {
     Duration interval = 500ms;  ///< Between two rounds of questions, while something moves.
     Duration answer_timeout = 2s;
     Duration proposal_timeout = 10s;
-    Duration rest = 1min;  ///< A copy may be damaged, and filled, without a change of the view.
+    Duration rest = 10s;  ///< A copy may be damaged, and filled, without a change of the view.
     /// Before only some of the steps are taken; doubled each time.
     Duration pause_min = 10s, pause_max = 5min;
   };

@@ -106,27 +106,57 @@ void PartitionExchange::on_leaves(const msg::TreeLeavesTold& answer, Instant now
                                   RepairActions* actions) {
   Side* side = answered(answer.id, now);
   if (side == nullptr) return;
-  const bool is_own_damage = side == &sides_[0] && answer.answer == Answer::corrupt;
-  if (answer.answer != Answer::ok && !is_own_damage) {
-    state_ = State::failed;
-    return;
-  }
-  own_is_damaged_ = own_is_damaged_ || is_own_damage;
-  side->refills = side->refills || answer.refilling;
-  met_doubt_ = met_doubt_ || answer.in_doubt;
-  if (!is_own_damage) {
+  if (answer.answer == Answer::corrupt) {
+    side->is_damaged = true;
+  } else {
     side->nodes = answer;
-    if (!normalize(&*side->nodes)) {
+    if (answer.answer != Answer::ok || !normalize(&*side->nodes)) {
       state_ = State::failed;
       return;
     }
   }
-  if (own_is_damaged_) {
-    // The peer's word still counts: whether it could replace what is broken.
-    if (awaited_.empty()) state_ = State::failed;
+  side->refills = side->refills || answer.refilling;
+  met_doubt_ = met_doubt_ || answer.in_doubt;
+  if (!awaited_.empty()) return;
+  salvages() ? begin_salvage(actions) : compare_nodes(actions);
+}
+
+void PartitionExchange::begin_salvage(RepairActions* actions) {
+  // A kv-node of the first release cannot list all leaves.
+  const auto is_too_old = [](const Side& side) { return side.nodes && !side.nodes->streams; };
+  if (std::ranges::any_of(compared(), is_too_old)) {
+    state_ = State::failed;
     return;
   }
-  if (sides_[0].nodes && sides_[1].nodes) compare_nodes(actions);
+  salt_ = 0;  // A short hash may miss a difference, and there may be no later exchange.
+  differing_.clear();
+  ask_own_keys(actions);
+}
+
+void PartitionExchange::note_gaps(Side& side, const msg::LeafKeysTold& answer) {
+  for (const msg::Gap& gap : answer.gaps) {
+    const auto is_same = [&gap](const msg::Gap& known) {
+      return known.from == gap.from && known.to == gap.to && known.is_damaged == gap.is_damaged;
+    };
+    if (std::ranges::none_of(side.gaps, is_same)) side.gaps.push_back(gap);
+    (gap.is_damaged ? side.is_damaged : side.refills) = true;
+  }
+  side.is_silent = side.is_silent || answer.silent;
+  side.refills = side.refills || answer.in_doubt;
+  met_doubt_ = met_doubt_ || answer.in_doubt;
+}
+
+bool PartitionExchange::gaps_overlap(bool or_lost) const {
+  // An empty end means that there is none.
+  const auto begins_within = [](const msg::Gap& a, const msg::Gap& b) {
+    return b.to.empty() || a.from < b.to;
+  };
+  for (const msg::Gap& own : sides_[0].gaps)
+    for (const msg::Gap& peers : sides_[1].gaps)
+      if (peers.is_damaged && (own.is_damaged || or_lost) && begins_within(own, peers) &&
+          begins_within(peers, own))
+        return true;
+  return false;
 }
 
 /// Makes `leaves` what the other side's are compared with. False: it does not parse.
@@ -249,6 +279,7 @@ msg::LeafKeys PartitionExchange::next_page() const {
   keys.epoch = epoch_;
   keys.partition = partition_;
   keys.leaves = differing_;
+  keys.all_leaves = keys.salvage = salvages();
   keys.after_keyspace = after_.first;
   keys.after = after_.second;
   keys.keys_max = settings_.keys_per_page;
@@ -285,6 +316,8 @@ void PartitionExchange::on_keys(msg::LeafKeysTold answer, Instant now, RepairAct
   Side* side = answered(answer.id, now);
   if (side == nullptr) return;
   side->clients = answer.clients;
+  if (salvages()) note_gaps(*side, answer);
+  cannot_skip_ = salvages() && side == sides_.data() && answer.answer == Answer::corrupt;
   if (answer.compared && !answer.keys.empty()) {  // No kv-node answers so.
     state_ = State::failed;
     return;
@@ -371,7 +404,7 @@ void PartitionExchange::fetch_next(RepairActions* actions) {
       after_ = page_end_;
       ask_own_keys(actions);
     } else {
-      state_ = failed_once_ ? State::failed : State::equal;
+      state_ = failed_once_ ? State::failed : salvages() ? State::salvaged : State::equal;
     }
     return;
   }
@@ -550,7 +583,7 @@ void PartitionExchange::send_newer(RepairActions* actions) {
       to_fetch_.push_back(name);
       continue;
     }
-    if (peer_fetches_) {
+    if (peer_fetches_ && !salvages()) {
       is_partial_ = true;
       continue;
     }
@@ -563,6 +596,9 @@ void PartitionExchange::merge_fetched(RepairActions* actions) {
   for (size_t i = 0; i < fetching_.size(); ++i) {
     const msg::FetchedRecord& mine = sides_[0].fetched->records[i];
     const msg::FetchedRecord& theirs = sides_[1].fetched->records[i];
+    // The side that cannot read the key gets it when it refills.
+    if (salvages() && (mine.answer == Answer::corrupt || theirs.answer == Answer::corrupt))
+      continue;
     if (mine.record.kind == RecordKind::linearizable ||
         theirs.record.kind == RecordKind::linearizable) {
       level_register(i, actions);
@@ -609,7 +645,8 @@ void PartitionExchange::on_merged(const msg::Merged& answer, Instant now, Repair
   }
   if (answered(answer.id, now) == nullptr) return;
   KV_ASSERT(merges_waiting_ > 0);
-  if (answer.answer != Answer::ok) failed_once_ = true;
+  if (answer.answer != Answer::ok && !(salvages() && answer.answer == Answer::corrupt))
+    failed_once_ = true;
   if (const auto sent = sent_.extract(answer.id)) {
     const bool has_more = answer.answer == Answer::ok && answer.digest != sent.mapped().digest;
     if (has_more) to_fetch_.push_back(std::move(sent.mapped().name));

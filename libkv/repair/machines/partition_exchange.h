@@ -21,6 +21,9 @@
 // A linearizable key is copied only as a majority of the slots holds it: the other slots are
 // asked, too. Where none is held so, or one copy has more, a round is to agree on it first.
 //
+// A copy with a damaged block has no tree. Then the exchange is a *salvage*: it compares all keys
+// that both can list, skips those that one side cannot read, and ends as `salvaged`.
+//
 // Beside clients it rests between two fetches (pace.h). On a slow link it fetches fewer records at
 // once (page_size.h), and waits for as long as bytes move.
 //
@@ -46,7 +49,7 @@ namespace kv {
 
 class PartitionExchange {
  public:
-  enum class State { running, equal, in_doubt, failed };
+  enum class State { running, equal, in_doubt, salvaged, failed };
   struct Settings {
     Duration answer_timeout = 5s;
     uint32_t keys_per_page = 1000;
@@ -96,8 +99,14 @@ class PartitionExchange {
   /// True if the start of one of the two has no verdict. Its directory may yet be replaced
   /// unnoticed, so it proves nothing that they are equal.
   bool met_doubt() const { return met_doubt_; }
-  /// Failed, as the own copy has a block that cannot be read, and the peer's has none.
-  bool found_own_damage() const { return own_is_damaged_ && sides_[1].nodes; }
+  /// True if it failed because the own copy's damage cannot be skipped, and the peer's is whole.
+  bool cannot_skip_own_damage() const { return cannot_skip_ && !sides_[1].is_damaged; }
+  bool peer_is_damaged() const { return sides_[1].is_damaged; }
+  /// After a salvage: the peer takes no part in rounds for linearizable keys.
+  bool peer_is_silent() const { return sides_[1].refills || sides_[1].is_silent; }
+  /// After a salvage: true if the peer is damaged in a range in which the own copy is damaged, or,
+  /// with `or_lost`, has lost records.
+  bool gaps_overlap(bool or_lost) const;
   struct Trip {
     MemberNumber member = 0;
     Duration time{};
@@ -125,6 +134,8 @@ class PartitionExchange {
     std::optional<msg::Fetched> fetched;
     bool refills = false;
     uint32_t clients = 0;  ///< Their requests in a second, as it last told.
+    bool is_damaged = false, is_silent = false;
+    std::vector<msg::Gap> gaps = {};
   };
   using Name = std::pair<KeyspaceId, std::string>;
   /// A key whose own record may be newer than the peer's.
@@ -142,6 +153,9 @@ class PartitionExchange {
   bool asks_short() const { return salt_ != 0 && (level_ != 0 || suspected_); }
   bool normalize(msg::TreeLeavesTold* told) const;
   void compare_nodes(RepairActions* actions);
+  bool salvages() const { return sides_[0].is_damaged || sides_[1].is_damaged; }
+  void begin_salvage(RepairActions* actions);
+  void note_gaps(Side& side, const msg::LeafKeysTold& answer);
   bool begin_stream(RepairActions* actions);
   bool stream_awaits(msg::RequestId id) const { return stream_ && stream_->awaits(id); }
   void after_stream_step(Instant now, RepairActions* actions);
@@ -205,7 +219,7 @@ class PartitionExchange {
   bool failed_once_ = false;
   bool peer_fetches_ = false, is_partial_ = false;
   bool met_doubt_ = false;
-  bool own_is_damaged_ = false;
+  bool cannot_skip_ = false;
   uint64_t records_moved_ = 0, bytes_moved_ = 0;
 };
 

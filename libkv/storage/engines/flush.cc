@@ -8,6 +8,7 @@
 namespace kv {
 
 bool Flush::is_overwritten(BytesView key) const {
+  if (newer_drops_ != nullptr && newer_drops_->masks(key, flushed_)) return true;
   return std::any_of(newer_.begin(), newer_.end(), [&](const auto& memtable) {
     const Sequence at = KV_PLANTED(leave_out_undurable) ? ~Sequence{0} : durable_;
     return memtable->find(key, at).has_value();

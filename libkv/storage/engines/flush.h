@@ -24,9 +24,12 @@ class Flush {
         manifest_(manifest),
         output_(std::move(directory), OutputLevel{}, ~uint64_t{0}, salt_seed) {}
 
-  /// Leaves out what `newer` memtables have overwritten or deleted up to `durable`, which the log
-  /// still holds; for a disk without room for all. Before run().
+  /// Leaves out what `newer` memtables have overwritten, deleted or dropped up to `durable`, which
+  /// the log still holds; for a disk without room for all. Before run().
   void leave_out_overwritten(std::vector<std::shared_ptr<Memtable>> newer, Sequence durable) {
+    for (const auto& memtable : newer)
+      for (const RangeDrop& drop : memtable->drops())
+        if (drop.sequence <= durable) newer_drops_ = RangeDrops::with(newer_drops_, drop);
     newer_ = std::move(newer);
     durable_ = durable;
     is_whole_ = false;
@@ -55,6 +58,7 @@ class Flush {
   const Sequence flushed_;
   std::shared_ptr<const Version> version_;
   std::vector<std::shared_ptr<Memtable>> newer_;
+  RangeDrops::Ptr newer_drops_;
   Sequence durable_ = 0;
   bool is_whole_ = true;
   std::vector<RangeDrop> drops_;

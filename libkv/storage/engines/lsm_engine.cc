@@ -75,12 +75,18 @@ LsmEngine::LsmEngine(Environment& environment, Parts parts)
 Status LsmEngine::start(Sequence flushed) {
   durable_->store(log_.durable_sequence());
   manifest_.note_durable(durable_);
-  log_.on_syncs([this] { log_wait_ = compactor_.pace().begin_wait(environment_.clock.now()); },
-                [this, recovered = log_.durable_sequence()] {
-                  compactor_.pace().end_wait(log_wait_, environment_.clock.now());
-                  durable_->store(log_.durable_sequence());
-                  if (log_.durable_sequence() > recovered) release_held_flush();
-                });
+  log_.on_syncs(
+      [this] {
+        sync_began_ = environment_.clock.now();
+        log_wait_ = compactor_.pace().begin_wait(sync_began_);
+      },
+      [this, recovered = log_.durable_sequence()] {
+        const Instant now = environment_.clock.now();
+        counted_.sync_nanoseconds += static_cast<uint64_t>((now - sync_began_).count());
+        compactor_.pace().end_wait(log_wait_, now);
+        durable_->store(log_.durable_sequence());
+        if (log_.durable_sequence() > recovered) release_held_flush();
+      });
   log_.release(flushed);
   KV_TRY(log_.prepare());
   // Each start begins a new log segment. Many starts with few writes between would pile segments

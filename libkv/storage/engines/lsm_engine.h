@@ -169,6 +169,7 @@ class LsmEngine final : public Engine {
   FlushHooks flush_hooks_;
   /// Before this one is flushed, the tables may lack values that flushes have left out.
   Sequence whole_from_ = 0;
+  Instant sync_began_{};
   bool closed_ = false;
   bool drop_frees_tables_ = false;  // Once it is flushed: one in the active memtable.
   bool flush_running_ = false;

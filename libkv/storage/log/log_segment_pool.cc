@@ -93,6 +93,13 @@ Status LogSegmentPool::prepare_spare() {
 }
 
 Result<LogSegmentPool::Segment> LogSegmentPool::open_as(const std::string& path, uint64_t bytes) {
+  if (renamed_.path != path) KV_TRY(rename_spare(path, bytes));
+  if (!KV_PLANTED(skip_directory_sync)) KV_TRY(files_.sync_directory(directory_));
+  KV_ASSIGN(auto file, files_.open(path, OpenMode::write_through));
+  return Segment{std::move(file), renamed_.recycled};
+}
+
+Status LogSegmentPool::rename_spare(const std::string& path, uint64_t bytes) {
   Spare spare{{}, false};
   if (bytes != segment_bytes_ || !take(&spare)) {
     KV_ASSIGN(spare.path, make_fresh(bytes));
@@ -102,9 +109,8 @@ Result<LogSegmentPool::Segment> LogSegmentPool::open_as(const std::string& path,
     if (bytes == segment_bytes_) (void)add(spare);
     return fail(renamed.error());
   }
-  if (!KV_PLANTED(skip_directory_sync)) KV_TRY(files_.sync_directory(directory_));
-  KV_ASSIGN(auto file, files_.open(path, OpenMode::write_through));
-  return Segment{std::move(file), spare.recycled};
+  renamed_ = {path, spare.recycled};
+  return {};
 }
 
 }  // namespace kv

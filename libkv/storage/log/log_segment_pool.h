@@ -38,7 +38,8 @@ class LogSegmentPool {
     bool recycled = false;
   };
   /// A file under the name `path`, durable in its directory, with room for `bytes`. A spare if
-  /// `bytes` is the usual size and there is one. Errors: io; no_space, then all is as it was.
+  /// `bytes` is the usual size and there is one. Errors: io; after no_space or busy, the same call
+  /// may be repeated.
   Result<Segment> open_as(const std::string& path, uint64_t bytes);
 
   /// What fresh files were written through with.
@@ -54,6 +55,7 @@ class LogSegmentPool {
   };
   bool add(const Spare& spare);
   bool take(Spare* spare);
+  Status rename_spare(const std::string& path, uint64_t bytes);
   Result<std::string> make_fresh(uint64_t bytes);
   Status give_room(File& file, uint64_t bytes);
 
@@ -63,6 +65,7 @@ class LogSegmentPool {
   std::atomic<bool> prewrites_ = true;
   std::atomic<uint64_t> filled_bytes_ = 0;
   mutable std::mutex mutex_;
+  Spare renamed_{};  // The newest segment. Only open_as() uses it.
   std::vector<Spare> spares_;
   uint64_t next_spare_ = 1;
 };

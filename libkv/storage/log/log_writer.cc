@@ -72,7 +72,8 @@ Status LogWriter::write_piece(std::string& piece, Sequence durable, bool sync_no
       if (is_vouched_for) KV_TRY(sync(result));
       auto opened = open_segment(bytes);
       if (!opened) {
-        result->waits_for_room = opened.error().kind == ErrorKind::no_space;
+        result->waits_for_room =
+            opened.error().kind == ErrorKind::no_space || opened.error().kind == ErrorKind::busy;
         *written = static_cast<size_t>(record - piece.data());
         return fail(opened.error());
       }
@@ -86,8 +87,8 @@ Status LogWriter::write_piece(std::string& piece, Sequence durable, bool sync_no
   return put(BytesView(run, static_cast<size_t>(end - run)), sync_now, result);
 }
 
-/// A file for the next segment, with room for a record of `record_bytes`. After no_space all is as
-/// it was.
+/// A file for the next segment, with room for a record of `record_bytes`. After no_space or busy it
+/// may be called again.
 Result<LogSegmentPool::Segment> LogWriter::open_segment(uint64_t record_bytes) {
   const uint64_t header_bytes = log_record_bytes(encode_segment_header({}).size());
   const uint64_t capacity = std::max(pool_->segment_bytes(), header_bytes + record_bytes);

@@ -27,18 +27,18 @@ msg::Ask ask_with(const char* verb) {
 TEST(RoleCheckTest, AReaderMayNotWrite) {
   const ClientAccess access = access_with(ClientRole::read);
   const RoleCheck roles(&access);
-  EXPECT_TRUE(roles.allows(request_in<msg::ClientGet>("a")));
-  EXPECT_TRUE(roles.allows(request_in<msg::ClientScan>("a")));
-  EXPECT_FALSE(roles.allows(request_in<msg::ClientPut>("a")));
+  EXPECT_FALSE(roles.objection(request_in<msg::ClientGet>("a")));
+  EXPECT_FALSE(roles.objection(request_in<msg::ClientScan>("a")));
+  EXPECT_TRUE(roles.objection(request_in<msg::ClientPut>("a")));
 }
 
 TEST(RoleCheckTest, AListOfKeyspacesExcludesTheOthers) {
   const ClientAccess access = access_with(ClientRole::write, {"a"});
   const RoleCheck roles(&access);
-  EXPECT_TRUE(roles.allows(request_in<msg::ClientPut>("a")));
-  EXPECT_FALSE(roles.allows(request_in<msg::ClientPut>("b")));
-  EXPECT_FALSE(roles.allows(request_in<msg::ClientGet>("b")));
-  EXPECT_FALSE(roles.allows(request_in<msg::ClientScan>("b")));
+  EXPECT_FALSE(roles.objection(request_in<msg::ClientPut>("a")));
+  EXPECT_TRUE(roles.objection(request_in<msg::ClientPut>("b")));
+  EXPECT_TRUE(roles.objection(request_in<msg::ClientGet>("b")));
+  EXPECT_TRUE(roles.objection(request_in<msg::ClientScan>("b")));
 }
 
 TEST(RoleCheckTest, OnlyAnAdminMayChangeTheClusterOrUseAnUnknownVerb) {
@@ -46,18 +46,18 @@ TEST(RoleCheckTest, OnlyAnAdminMayChangeTheClusterOrUseAnUnknownVerb) {
   const ClientAccess admin = access_with(ClientRole::admin);
   for (const char* verb :
        {"coordinator", "cluster", "status", "ring", "keyspaces", "roots", "proofs"})
-    EXPECT_TRUE(RoleCheck(&writer).allows(ask_with(verb))) << verb;
+    EXPECT_FALSE(RoleCheck(&writer).objection(ask_with(verb))) << verb;
   for (const char* verb : {"map", "propose", "keyspace-create", "explain", "verify", "accept-loss",
                            "repair", "vouch", "unknown", ""}) {
-    EXPECT_FALSE(RoleCheck(&writer).allows(ask_with(verb))) << verb;
-    EXPECT_TRUE(RoleCheck(&admin).allows(ask_with(verb))) << verb;
+    EXPECT_TRUE(RoleCheck(&writer).objection(ask_with(verb))) << verb;
+    EXPECT_FALSE(RoleCheck(&admin).objection(ask_with(verb))) << verb;
   }
 }
 
 TEST(RoleCheckTest, ARevokedKeyMayDoNothing) {
   const RoleCheck roles(nullptr);
-  EXPECT_FALSE(roles.allows(request_in<msg::ClientGet>("a")));
-  EXPECT_FALSE(roles.allows(ask_with("status")));
+  EXPECT_TRUE(roles.objection(request_in<msg::ClientGet>("a")));
+  EXPECT_TRUE(roles.objection(ask_with("status")));
 }
 
 }  // namespace

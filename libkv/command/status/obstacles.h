@@ -1,0 +1,35 @@
+// Finds the states of a cluster that no waiting ends, each with its cause and its way out.
+// kv-status, kv-wait and `kv-member --wait` all report these. Pure, but for KV_CLUSTER_DIR in the
+// advice.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "libkv/command/status/cluster_survey.h"
+
+namespace kv {
+
+struct Obstacle {
+  std::string text;  ///< The cause and the cure.
+  std::string next;  ///< A command, or `recipe "NAME" in operations.md`.
+  /// It makes running members look stopped, so it comes before the advice to start them.
+  bool hides_members = false;
+  /// The cluster is not settled while this lasts, even if all copies are equal.
+  bool unsettles = false;
+};
+
+/// In the order in which they are to be removed.
+std::vector<Obstacle> obstacles(const ClusterSurvey& survey);
+
+/// Returns the command that runs `verb` (start, stop or restart) on some daemons of a member: by
+/// kv-cluster if that has set up this shell, and otherwise by systemctl. `row`: the member's, with
+/// its number and host.
+std::string daemon_command(const char* verb, const Report& row,
+                           const std::vector<const char*>& daemons);
+/// True if `kv-cluster env` has set up this shell: its cluster is a throwaway one.
+bool is_throwaway();
+/// `on h2: `, or nothing if the member's host is not known.
+std::string on_its_host(const Report& row);
+
+}  // namespace kv
