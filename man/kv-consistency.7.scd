@@ -346,14 +346,18 @@ member, empty its directory and start it. Run *kv-wait --settled* before you rep
 *Empty and old directories.* The voters record each start of a kv-node. A kv-node that writes renews its start every few
 seconds and when it stops, so a copy of its directory that was made while it ran is detected, too. Until a majority of them has confirmed that the
 directory continues the last recorded start, the member counts for no strict or cp request. That wait has no time limit, but
-sloppy requests resume after three seconds. If the voters are lost, *kv-member vouch* replaces their verdict. A directory
+sloppy requests resume after three seconds. If the voters are lost, *kv-member vouch* replaces their verdict, and *kv-recover*(1) replaces the voters. A directory
 that was wiped, restored or mounted late is *behind*: its copies refill from the other members before they count again.
 
 *Known losses.* A refill needs a whole copy as its source. If every copy of a partition has lost data (with N = 1, the only
 one), the refill does not end. The same holds if a write quorum has: a majority of a cp keyspace's copies, or W copies of a
 strict keyspace. Strict and cp requests to that partition fail, and so does *kv-dump*(1) without *--sloppy*.
 Sloppy requests use what is left, and scans print a warning. *kv-status*(1) names the partitions and keyspaces until an admin
-runs *kv-member accept-loss*.
+runs *kv-member accept-loss*. If one copy is still whole, sloppy keyspaces in the same partitions do not have to wait for that: they can be
+read and dumped as usual once the other copies have caught up.
+
+*Damaged blocks.* A damaged block makes only its own keys unreadable, and only at that member. They are fetched again from
+another copy. If no copy can read them, requests for them fail until *kv-member accept-loss* gives them up.
 
 # WHICH PROCESS IS A MEMBER
 
@@ -389,6 +393,7 @@ place of a snapshot.
 - In a sloppy keyspace, kv reports no loss while one replica is whole, even if W others have lost their data. Puts that only those
   replicas had are gone. Replace one disk at a time, and run *kv-wait --settled* in between.
 - *kv-member accept-loss* and *kv-member vouch* override kv's checks. After them, acknowledged writes may be missing.
+  The same holds after *kv-recover*(1), if its plan lists losses.
 
 ## Clones and dead members
 
@@ -397,6 +402,8 @@ place of a snapshot.
 - A member that was declared dead, and is cut off from all others, does not learn of it. Its own coordinator still serves gets with
   R = 1 and puts with W = 1, and those puts are lost. After a restart it serves only sloppy requests. Switch the machine off before
   you declare it dead.
+- Members that *kv-recover --lost* has left out do not learn of it. If they run, they may serve clients as the old cluster, and
+  those writes never reach the recovered one. Keep them off.
 
 ## Concurrent writes in ap keyspaces
 

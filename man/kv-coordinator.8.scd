@@ -78,7 +78,7 @@ with one request in flight polls for its answer in the same way, for up to 80 mi
 
 ; include daemon-log
 
-*kv-gossip*(8), *ADDRESSES*, describes the events that report a wrong address.
+*kv-gossip*(8), *ADDRESSES*, describes the events that report a wrong address, a clone or an outdated key.
 
 # EXIT STATUS
 

@@ -13,7 +13,7 @@ libkv/node/formats.
 
 *kv-fsck*(1) verifies it, but for what its page excepts; *kv-sst*(1) and *kv-log*(1) show single files.
 
-*DUMP* describes what *kv-dump*(1) writes.
+*DUMP* describes what *kv-dump*(1) writes, and *RECOVERY FILES* what *kv-recover*(1) writes.
 
 # CONVENTIONS
 
@@ -106,7 +106,7 @@ Numbers in values are decimal unless another form is named. A row that is not th
 :  the member's number
 |  identity
 :  store
-:  64 bits in hexadecimal without leading zeros, drawn when the directory was made
+:  64 bits in hexadecimal without leading zeros, drawn when the directory was made. *kv-recover*(1) replaces a kv-gossip's when it gives the cluster a new id
 |  identity
 :  cluster
 :  the cluster's id, 32 hexadecimal digits
@@ -156,7 +156,7 @@ Numbers in values are decimal unless another form is named. A row that is not th
 :  microseconds since 1970: every ballot for a linearizable key that was promised or accepted here has an earlier time
 |  map
 :  newest
-:  a cluster map: *kv-protocol*(7). While N rises, it has the target N, R and W, too
+:  a cluster map: *kv-protocol*(7). While N rises, it has the target N, counts, R and W, too
 |  gossip
 :  start
 :  how often the kv-gossip has started here
@@ -464,6 +464,34 @@ sibling   varint expiry  sized value
 Keys are in the order of their bytes. The siblings of a key are in the order of their values' bytes, then of
 their expiry. Each checksum is the seed of the next, so a missing or misplaced block fails its check.
 
+# RECOVERY FILES
+
+A member's state and a recovery (*kv-recover*(1)) are text. The first line has the kind, _kv-recover-state_ or
+_kv-recover-recovery_, a blank, and the version, 1. The rest is base64 in lines of 76 characters. A reader ignores a byte order mark
+and extra white space. The decoded bytes are a msgpack array, followed by its hash as a u64.
+
+```
+state     [member, endpoint, endpoint, endpoint, endpoint, store id, map, accepted map,
+           accepted counter, its member, starts, has data, running]
+  endpoint      from kv.toml: of kv-node, kv-gossip, kv-coordinator and kv-repair
+  store id      of the kv-gossip's directory; 0 if there is none
+  map           the newer one of the kv-gossip's and the kv-node's
+  accepted map  the map that it last accepted as a voter; its ballot follows
+  has data      false if the kv-node's directory is missing or new
+  running       array of the members that answered at their addresses in the map
+
+recovery  [old cluster, epoch, map, starts]
+  old cluster   its id, as 32 hexadecimal digits
+  epoch         of the map that the plan started from; no member may have a newer one
+  map           the new cluster map
+
+starts    array of [member, incarnation, start number, run, knew, behind, named,
+                    [retired incarnation, ...]]
+```
+
+A map is a bin with a cluster map (*kv-protocol*(7)); in a state, an empty bin means that there is none. The fields of a start are
+those of the table _starts_ in *METADATA*.
+
 # EXAMPLE
 
 The commit log of a directory, in Python, with XXH3 from its C library:
@@ -531,4 +559,4 @@ def dumped(data):
 
 # SEE ALSO
 
-*kv-node*(8), *kv-gossip*(8), *kv-fsck*(1), *kv-sst*(1), *kv-log*(1), *kv-dump*(1), *kv-protocol*(7), *kv.toml*(5)
+*kv-node*(8), *kv-gossip*(8), *kv-fsck*(1), *kv-sst*(1), *kv-log*(1), *kv-dump*(1), *kv-recover*(1), *kv-protocol*(7), *kv.toml*(5)

@@ -48,11 +48,13 @@ Without its own kv-gossip a daemon goes on by the last thing it was told.
 Before *kv-init*(1) there is no map, and a kv-gossip only answers who it is. The same holds for one
 that *kv-member*(1) is to add. One that lost its disk asks the _seeds_ of its settings for the map. It
 votes again once the others have agreed on a map with its new store, which it asks for by itself. If no seed answers
-with a map for three seconds, it takes the one of its own kv-node. If most voters have lost their directories, run
-*kv-member vouch* for a majority of them, and never *kv-init*.
+with a map for three seconds, it takes the one of its own kv-node. If half of the voters or more have lost their directories, use
+*kv-recover*(1), and never *kv-init*.
 
 What it decides is on its disk before it is said. After a failed commit it goes on gossiping,
-but neither votes nor records starts until it is started again.
+but neither votes nor records starts. If the commit stored nothing, because the disk was full or no file descriptor was free,
+kv-gossip retries it every three seconds, and votes again once it succeeds. After any other failure, such as a failed sync, it
+must be restarted.
 
 # ADDRESSES
 
@@ -66,8 +68,11 @@ Each daemon also checks who answers at its own endpoint in the cluster map. It i
 as its member. If its kv.toml has another endpoint, or the host name stands for another machine, it is also displaced until the
 map's endpoint has led to it. A displaced daemon logs _displaced_ with the reason. It serves no data, casts no vote and shows no
 start. The other members report it as down, but it answers *kv-status --endpoint* at its own address, and *kv-member endpoint*.
-If it is a clone of a member, stop it. If the member has moved, run *kv-member endpoint*. The daemon logs
-_endpoint\_confirmed_ when it serves again.
+If it is a clone of a member, stop it. If the member has moved, run *kv-member endpoint*, or *kv-recover*(1) if half of the voters or
+more have moved. The daemon logs _endpoint\_confirmed_ when it serves again.
+
+A daemon logs _clone\_seen_ when a second process with its member number contacts it. It logs _cluster\_key\_refused_ when another
+member accepts connections but repeatedly refuses its cluster key.
 
 # OPTIONS
 
@@ -94,13 +99,16 @@ Events worth an alarm:
 [[ *Event*
 :[ *What it means*
 |  metadata\_failed
-:  Its disk failed: no votes until a restart.
+:  A commit failed. The field _consequence_ says whether it is retried, or kv-gossip needs a restart. _metadata\_recovered_
+   follows when a retry has succeeded.
 |  store\_was\_rolled\_back
 :  Its directory is an older one than it had: it votes no more until a map change names it anew.
 |  start\_vouched\_for
 :  An admin has run *kv-member vouch*.
 |  displaced, endpoint\_leads\_to\_another\_member, frame\_for\_another\_member
 :  An address leads to the wrong process: see *ADDRESSES*.
+|  clone\_seen, cluster\_key\_refused
+:  A second process runs as this member, or another member has a different cluster key: see *ADDRESSES*.
 |  cluster\_not\_bound
 :  A map of another cluster came in.
 |  frame\_of\_another\_cluster
@@ -139,4 +147,4 @@ votes again only after a new map names it. *kv-consistency*(7), *LIMITS*, lists 
 
 # SEE ALSO
 
-*kv*(7), *kv.toml*(5), *kv-init*(1), *kv-node*(8), *kv-coordinator*(8), *kv-repair*(8), *kv-protocol*(7)
+*kv*(7), *kv.toml*(5), *kv-init*(1), *kv-recover*(1), *kv-node*(8), *kv-coordinator*(8), *kv-repair*(8), *kv-protocol*(7)

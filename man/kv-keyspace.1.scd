@@ -23,19 +23,27 @@ answers knows it, so that a put right behind it finds it. It is a change of the 
 which needs a majority of the voters. A name has 1 to 64 of A-Z a-z 0-9 \_ . - and does not
 begin with . or -.
 
-*alter* changes N, R, W, *--strict* or the time to live of one, while it is used. The kind stays. A value that was
+*alter* changes N, the placement, R, W, *--strict* or the time to live of one, while it is used. The kind stays. A value that was
 put before keeps its time. After a change of R, W or strictness, gets may miss earlier puts until the copies are equal
 (*kv-wait --settled*).
 
-N can only rise. Keyspaces that were made with the same N share their partitions, so all of them get the new N, and *alter*
+Keyspaces that were made with the same N and placement share their partitions, so a change of either applies to all of them, and *alter*
 names them. An R or W that was a majority stays one, and if R + W was above N, it stays above N.
 
-The cluster adds one copy at a time in the background, and resumes after a crash. Each step waits until all members that hold
+To raise N, the cluster adds one copy at a time in the background, and resumes after a crash. Each step waits until all members that hold
 the partitions run, and until no partition moves. *kv-ring*(1) shows the progress: 1,1>2,1 is a partition whose second copy is on
 its way to member 2. Until it arrives, one member counts twice: fewer members than W may hold a write, and the partition may be
 unavailable while that member is down. R and W may be higher
 than their final values during the steps, so that reads still see acknowledged writes. *show* prints the final values; *--json*
 has the present ones in _now_. A lower R or W takes effect after the last step. To cancel the remaining steps, run *alter --n* with the N in _now_.
+
+N can fall only by copies that are on dead members and are not moving to another member. That is the case when too few hosts are left.
+*alter* first makes the remaining copies equal, so all other members must run, and none may be refilling. N, R and W then change
+at once. N cannot fall while it is still rising.
+
+*alter --placement* sets the number of copies in each data centre, and gives up a data centre that it does not name. If the sum
+stays the same, copies move in the background. Otherwise N rises or falls as described above. A keyspace that has a placement
+cannot change its N with *--n* alone.
 
 *empty* removes all keys of a keyspace at once, however many they are; its settings and its clients' rights stay. A
 put that is on its way meanwhile may be removed, too. If a member does not answer, *empty* names it: keys put through
@@ -63,10 +71,10 @@ A change that a member of an older version would misread is refused, and the mes
 
 *--n* _N_
 	*create*: copies of each key, from 1 to 7; 3 if left out, or the number of members if that is less.
-	*alter*: more copies.
+	*alter*: more copies, or fewer by giving up those of dead members.
 
 *--placement* _DC_=_N_,...
-	*create*: so many copies in each data centre; N is their sum. Without it the copies are in as many data
+	*create*, *alter*: so many copies in each data centre; N is their sum. Without it the copies are in as many data
 	centres as there are.
 
 *--r* _R_
@@ -117,10 +125,12 @@ A change that a member of an older version would misread is refused, and the mes
 
 *2*
 	Bad usage or settings; *create*: a bad name, a name that is taken, N above the number
-	of members, R or W above N, R or W for *cp*; a member's version would misread the change.
+	of members, R or W above N, R or W for *cp*; a member's version would misread the change. *alter*: too few copies are on
+	dead members to lower N.
 
 *3*
-	No coordinator answered, or no majority of the voters: nothing was changed.
+	No coordinator answered, or no majority of the voters: nothing was changed. Also: N was not lowered, because a member is down or
+	refilling.
 
 *4*
 	*create*: no answer in time; the keyspace may have been made. *show* tells.
@@ -138,6 +148,7 @@ $ kv-keyspace create accounts --kind cp
 $ kv-keyspace create bills --placement dc1=2,dc2=1
 $ kv-keyspace alter carts --w 2
 $ kv-keyspace alter default --n 3
+$ kv-keyspace alter bills --placement dc1=2,dc3=1
 $ kv-keyspace list
 $ kv-keyspace show carts --json | jq .w
 ```

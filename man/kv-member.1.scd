@@ -37,6 +37,8 @@ meantime, nothing is changed (exit 2).
 *add*: a member joins. Its four daemons run, with a *kv.toml*(5) and a number of its own, and it
 belongs to no cluster yet. _ENDPOINT_ is that of its kv-gossip. It takes its share of every
 other member's partitions.
+It may use the addresses of a dead member, but not the number of one that is still listed. It is accepted even if a keyspace still
+lacks hosts afterwards: the new member takes over what it can, and dead members keep the remaining slots until more members join.
 
 *remove*: the member hands its partitions to the others. When it has handed on everything, it is
 gone from the list, and its daemons can be stopped. It is refused if fewer hosts would stay than a
@@ -69,7 +71,8 @@ go to another data centre together, as a host's name counts within its data cent
 *endpoint*: the member has other addresses. Change its *kv.toml*(5) first, and start its daemons again. _ENDPOINT_ is
 where its kv-gossip answers now; that tells the other three. Until the change is made, the member's daemons are
 displaced and serve no data (*kv-gossip*(8)). The change is refused while another process answers as member _N_ at the old
-endpoint, or if a new endpoint belongs to another member.
+endpoint, or if a new endpoint belongs to another member that is not dead. A majority of the voters must still be at their
+addresses; if more have moved, use *kv-recover*(1).
 
 With encryption *add*, *replace* and *endpoint* need the cluster's key, as a member's kv-gossip lets nobody else in: run
 them on a member's host, or name the key's file in *KV_KEY_FILE*.
@@ -83,7 +86,8 @@ Both actions override a safety check. They print what is at risk and ask first. 
 
 *accept-loss* applies to partitions in which every copy has lost data, or a write quorum of a cp or strict keyspace has. Strict and cp
 requests to them fail until the loss is accepted. The command lists the partitions and keyspaces, merges what their copies
-hold, and waits until the result counts as whole. Keys that all copies lack are given up. Every member that holds such a copy
+hold, and waits until the result counts as whole. Keys that all copies lack are given up. It also gives up the keys of damaged
+blocks that no copy can read (*kv-node*(8), *DAMAGED DATA*). Every member that holds such a copy
 must run and have the voters' verdict on its start, or be declared dead.
 
 *accept-loss* also adopts an old directory. If a member has run without its volume, the volume counts as old when it returns,
@@ -97,7 +101,7 @@ again. The command is refused if the member counts already, if a majority of the
 map. An empty directory still has to refill.
 
 Vouching does not replace lost members. Without a majority of the voters the cluster map cannot change, and requests that need
-more replicas than are running still fail. To recover, save each keyspace with *kv-dump --r 1*, and restore it in a new cluster.
+more replicas than are running still fail. To give the cluster new voters, use *kv-recover*(1).
 
 # MIXED VERSIONS
 
@@ -133,7 +137,8 @@ and the others go on. *--wait* and *kv-status*(1) name the daemon.
 
 *--wait*
 	Return when everything has moved. Every ten seconds stderr tells how many copies are filled, how fast, and how
-	much time is left, and which members or kv-repairs that are down it waits for. If it is interrupted, the moves go on.
+	much time is left, and which members or kv-repairs that are down it waits for. It also names the causes that waiting cannot
+	remove, as *kv-status*(1) does. If all that remains needs more hosts, it says so and exits 0. If it is interrupted, the moves go on.
 
 *--last-copies*
 	*dead*: go on although some keys have, or may have, no other copy. They are lost. The plan names their keyspaces,
@@ -165,7 +170,7 @@ and the others go on. *--wait* and *kv-status*(1) name the daemon.
 # EXIT STATUS
 
 *0*
-	Agreed; with *--wait*, everything has moved.
+	Agreed; with *--wait*, everything has moved that can move.
 
 *1*
 	The question was not answered with yes: nothing was changed.
@@ -213,4 +218,5 @@ $ kv-member add 4=ipc:///run/kv/4/gossip
 
 # SEE ALSO
 
-*kv*(7), *kv-consistency*(7), *kv-scale*(1), *kv-can-stop*(1), *kv-ring*(1), *kv-status*(1), *kv-wait*(1), *kv-init*(1)
+*kv*(7), *kv-consistency*(7), *kv-scale*(1), *kv-can-stop*(1), *kv-ring*(1), *kv-status*(1), *kv-wait*(1), *kv-init*(1),
+*kv-recover*(1)

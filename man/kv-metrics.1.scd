@@ -17,6 +17,10 @@ the way to the number in the member's status: *kv\_node\_mints{member="1"}*. A y
 *kv\_node\_start\_judged* and *kv\_gossip\_start\_judged* are 1 once the voters have confirmed that daemon's start.
 *kv\_node\_verdict\_is\_overdue* is 1 while a kv-node has waited more than three seconds for that.
 
+*kv\_node\_log\_failed* is 1 after a failed write or sync of the commit log, and *kv\_gossip\_store\_failed* is 1 while a kv-gossip cannot
+store its votes. *kv\_node\_sync\_us\_total* is the time of all log syncs, and *kv\_node\_sync\_us\_recent* is their mean in the last
+five to ten seconds, both in microseconds. Lists of partitions, latency histograms and the answer times of replicas are left out.
+
 Counters begin at 0 when their daemon starts. Names stay; new ones may come.
 
 # OPTIONS

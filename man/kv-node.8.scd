@@ -45,7 +45,7 @@ In an incident, run *kv-status*(1) first. It names the member and the problem, a
 When less than 16 MiB are free, kv-node refuses new values, and *kv-status*(1) reports that the member takes no writes. Gets and
 deletes still work: the file _reserve_ keeps space for deletes. Nothing is lost, and a kv-node that starts on a full disk serves gets.
 
-*What to do:* free space on the file system, or delete keys. Writes resume without a restart. Never delete files in the
+*What to do:* free space on the file system, delete keys, or drop or empty a keyspace. Writes resume without a restart. Never delete files in the
 member's directory.
 
 On a copy-on-write file system such as btrfs, a full disk can also fail a write whose space was allocated before. kv-node treats
@@ -54,7 +54,8 @@ that as a failed sync.
 # FAILED SYNC
 
 After a write or sync of the commit log has failed, kv-node logs _log\_failed_ and refuses all writes until it is restarted. It
-does not retry, because the kernel may have discarded the data. Gets still work.
+does not retry, because the kernel may have discarded the data. Gets still work. A log segment that could not be opened for lack
+of file descriptors is different: kv-node retries, and writes resume without a restart.
 
 *What to do:* check the disk, and then restart kv-node. If the disk is broken, replace it and start with an empty directory.
 
@@ -63,9 +64,10 @@ does not retry, because the kernel may have discarded the data. Gets still work.
 Every block has a checksum. A read of a damaged block fails as corrupt; it never returns an old value or "no such key". The
 coordinator then uses the other replicas, and a command exits 6 only if too few of them can answer.
 
-kv-node logs _partition\_unreadable_ and marks the replica as refilling. Other partitions are not affected. In the damaged
-replica it refuses writes to keys whose record it cannot read. Once the other replicas are whole, it drops the range that the block may have held, logs _partition\_mended_,
-and *kv-repair*(8) fetches those keys again. It waits up to five minutes for other replicas that are refilling.
+A damaged block makes only its own keys unreadable at this member. kv-node logs _partition\_unreadable_, refuses writes to keys
+whose record it cannot read, and keeps serving all other keys. *kv-repair*(8) first exchanges everything that is readable with every
+other replica. Then kv-node drops the range that the block may have held, logs _partition\_mended_, and refills the replica. This also
+works if several replicas of a partition are damaged, as long as another one can read that range.
 
 Until then the damaged table cannot be compacted, and neither can the tables in its key range. If it was just flushed, that
 holds for all newer tables. The block stays in its file, and *kv-fsck*(1) reports it, until a compaction rewrites the file.
@@ -74,7 +76,8 @@ holds for all newer tables. The block stays in its file, and *kv-fsck*(1) report
 
 - If kv-node logs _partition\_not\_mended_, or exits with 6, the damage is in hints or in data that a start needs. Stop it, empty
   its directory, and start it. It refills from the other members. Keep a copy of the directory if there are no other replicas.
-- If no other replica is whole, the partition keeps refilling and *kv-status*(1) reports a loss. See *kv-member*(1), *RECOVERY*.
+- If no other replica can read the damaged range, as with N = 1, the block stays and *kv-status*(1) reports a loss.
+  *kv-member accept-loss* gives up its keys.
 
 To find damage that no client reads, kv-node reads one partition every 30 minutes (256 partitions take five days), and all of
 them after any damage. *kv-repair-now --verify* starts that at once.
@@ -206,6 +209,8 @@ These events deserve an alert:
 :  The new incarnation could not be stored. Until it is, kv-node answers puts _busy_, and other replicas mint them.
 |  displaced, endpoint\_leads\_to\_another\_member, frame\_for\_another\_member
 :  An address leads to the wrong process. See *kv-gossip*(8), *ADDRESSES*.
+|  clone\_seen, cluster\_key\_refused
+:  A second process runs as this member, or another member has a different cluster key. See *kv-gossip*(8), *ADDRESSES*.
 
 # EXIT STATUS
 

@@ -390,6 +390,14 @@ coordinator:
 	_detail_ in place of counters. node and gossip have _start\_judged_, and node has _verdict\_is\_overdue_.
 	Any daemon may have _displaced_ (the reason), _misrouted_ (its own frames that reached another member: _meant_,
 	_answered_) and _misaddressed_ (frames that it refused: _meant_, _sender_).
+	It may also have _has\_clone_, _strangers_ (the numbers of members of another cluster that send to it) and _other\_key_
+	(members that refuse its cluster key).
+
+	node has _log\_failed_, _sync\_us\_total_, _sync\_us\_recent_, _copies\_damaged_ and _copies\_not\_mended_, and repair has
+	_copies\_beyond\_repair_; the last three are arrays of maps with placement and partition. gossip has _cluster_, and while
+	_store\_failed_ is true also _store\_error_ and _store\_is\_retried_. coordinator has _replicas_ (_member_, _answers_ and
+	_mean\_us_ of the last five to ten seconds), and the latency histograms _get\_us\_counts_ and _put\_us\_counts_: pairs of a
+	bucket's upper edge in microseconds and its count since the start.
 
 *coordinator*
 	The coordinator's own counters only.
@@ -412,7 +420,7 @@ coordinator:
 
 *accept-loss*
 	The argument is an array of maps with placement and partition. The refills of these copies at this member's kv-node may
-	end without a whole source. A new start forgets the request.
+	end without a whole source, and their damaged blocks are dropped. A new start forgets the request.
 
 *vouch*
 	This member's kv-node and kv-gossip count without the voters' verdict. The report has the answer of each, as _node_ and
@@ -502,20 +510,22 @@ A kv-repair also sends, to kv-nodes:
 71 LeafKeys       id, epoch u64, partition, leaves list of u32, after_keyspace u32,
                   after bytes, keys_max u32
                   {, held list of u64, last_keyspace u32, last bytes, salt u64,
-                  all_leaves bool}
+                  all_leaves bool, salvage bool}
 72 LeafKeysTold   id, answer, epoch u64, keys list of [keyspace u32, key, digest hash],
                   more bool {, to_agree list of [keyspace u32, key], compared bool,
                   lacked list of u32, unlike list of [keyspace u32, key, newest time],
-                  clients u32}
+                  clients u32, gaps list of [from bytes, to bytes, is_damaged bool],
+                  silent bool, in_doubt bool}
 73 Fetch          id, epoch u64, keys list of [keyspace u32, key]
 74 Fetched        id, answer, epoch u64, records list of
                   [answer, record, round u64 {, silent bool}] {, clients u32}
 75 OwedList       id
 76 OwedTold       id, answer, epoch u64, owed list of [partition, member u16, mark u64],
                   refilling list of partition {, life u64, incomplete list of partition,
-                  accepted list of partition, outdated list of partition}
+                  accepted list of partition, outdated list of partition,
+                  damaged list of partition}
 77 OwedPaid       id, epoch u64, paid list of [partition, member u16, mark u64],
-                  level list of partition {, life u64}
+                  level list of partition {, life u64, caught_up list of partition}
 78 MoveStatus     id, epoch u64
 79 MoveStatusTold id, answer, epoch u64, filling list of partition,
                   hints list of partition
@@ -538,6 +548,12 @@ A kv-repair also sends, to kv-nodes:
 _in\_doubt_ means that the kv-node's start has no verdict, so being equal to it proves nothing. _life_ changes with each start
 and each verdict "behind"; *OwedPaid* with another one than the present or 0 is refused. _incomplete_ copies need a whole source,
 unless their loss is _accepted_. _outdated_ copies have missed a purge; *DropCopy* drops them once a whole copy was seen elsewhere.
+_damaged_ copies have blocks that cannot be read; *Mend* drops those ranges. _caught\_up_ copies are in sync with all others, but
+keep refilling because a cp or strict keyspace has lost a write quorum. They count for reads of sloppy keyspaces.
+
+With _salvage_, *LeafKeys* skips damaged blocks, and the answer sets _gaps_, _silent_ and _in\_doubt_. A gap is a range of engine
+keys (*kv-format*(5)) in which the copy may lack records; _to_ is exclusive. With _is\_damaged_ it is an unreadable range in this
+page, and otherwise a range that was lost and is refilling. _silent_ means that the copy takes no part in rounds for linearizable keys.
 
 _held_ has what each key that the asker holds adds to its leaf (see *kv-format*(5)), up to the key _last_. A kv-node that
 has _compared_ them tells only the keys that are not among them, in _unlike_, and _lacked_ has the places in _held_ of those
@@ -615,10 +631,11 @@ member     [number, dc, rack, host, endpoints, weight, state, store id]
              endpoints: array of four, by daemon number; state: 0 active, 1 standby, 2 leaving,
              3 dead
 voters     array of member numbers
-placement  [id, n, counts, table, grows, target n]
+placement  [id, n, counts, table, grows, target n, target counts]
              counts: flat array, dc, copies, ...; table: a row for each partition; grows: missing,
              or true while members have two slots of a row, as N was raised; target n: the N that was
-             asked for, present only while N rises
+             asked for, present only while N rises; target counts: the counts for that N, present
+             only while N rises and if there are any; counts are then those of the present step
 row        [changed, owners, fallbacks, leaving, moves, purge round, floor]
              moves: flat array, slot index, successor, stage, ...
              the last two: missing if nothing was ever purged there

@@ -1,44 +1,146 @@
-kv(1)
+kv-recover(1)
 
 # NAME
 
-kv - list kv's commands, run one, or show its manual page
+kv-recover - recover a stopped cluster that has lost its voters, has moved, or is a copy
 
 # SYNOPSIS
 
-*kv*++
-*kv* _COMMAND_ [_ARGUMENT_...]++
-*kv* *help* [_PAGE_]
+*kv-recover* *state* [_KV.TOML_]++
+*kv-recover* *plan* [options] _STATE_...++
+*kv-recover* *apply* _RECOVERY_ [_KV.TOML_...]
 
 # DESCRIPTION
 
-For an overview of the store, see *kv*(7): run *kv help* or *man 7 kv*.
+A change of the cluster map normally needs a majority of the voters. *kv-recover* writes a new map into the directories of
+stopped members without a vote. It changes no keys or values. While a majority of the voters can still agree, use
+*kv-member*(1) instead.
 
-Without arguments, *kv* lists the commands by family.
+Stop all daemons of all members, and give each member's kv.toml the endpoints that it is to have. Then take three steps:
 
-*kv* _COMMAND_ runs the program *kv-*_COMMAND_ with the remaining arguments, so *kv get* _KEY_ is the same as *kv-get* _KEY_. It
-looks in *KV_BIN*, then in its own installation, then in *PATH*. *kv* is a shell script and adds some milliseconds to each call, so
-use *kv-get* and the others directly in loops.
+*state*
+	Prints one member's state: its endpoints, its newest map, its votes, and its record of starts. Run it for each surviving
+	member. It also checks for two seconds whether any member still answers at its address in the map.
 
-*kv help* _PAGE_ shows the manual page *kv-*_PAGE_, such as _get_, _node_, _consistency_ or _install_. *kv help toml* shows *kv.toml*(5).
+*plan*
+	Makes one recovery from the newest map in the states. It prints what it will do and what may be lost, asks for
+	confirmation, and writes the recovery file. A _STATE_ whose name ends in _.toml_ is read as the kv.toml of a member on this
+	host. Except with *--new-cluster*, *plan* refuses if a member was running when the states were read.
+
+*apply*
+	Writes the recovery into the directories of this host's members. Apply the same file to every member whose state was in the
+	plan, and then start them. It is safe to repeat, and must be repeated if it was interrupted. It refuses a member that the
+	recovery leaves out, or that has a newer map than the plan had.
+
+Without a _KV.TOML_, *state* and *apply* use _/etc/kv/member-\*.toml_; for *state* there must be only one. Run them as root or as
+the owner of the member's directory. Both kinds of file are text, and hold no secret keys (*kv-format*(5), *RECOVERY FILES*).
+
+# KINDS OF RECOVERY
+
+*plan* chooses the kind from the states and the options.
+
+## New addresses
+
+This kind applies if the states include a majority of the voters with their original directories. Each member that is given gets
+the endpoints of its kv.toml. The cluster keeps its id, its voters, all its members and all its data.
+
+A member that was not given keeps its old address. If it has moved, too, run *kv-member endpoint* afterwards.
+
+## New voters
+
+This kind applies if the states include no such majority. Every member that is not dead must either be given or be named in
+*--lost*. A member with a new, empty disk can be given, and then refills from the others. The voters are chosen from the members
+that are given, and those members get the endpoints of their kv.toml.
+
+The cluster keeps its keyspaces, its clients, its keys for encryption, and all data that the survivors hold. It gets a new id, so
+the members in *--lost* can never rejoin it. They are declared dead, and must stay off: together they could still serve clients
+as the old cluster.
+
+The following is lost, and *plan* names the keyspaces and counts the partitions:
+
+- All keys of a partition whose replicas were all on lost members or lost disks.
+- Acknowledged writes that had reached no survivor. Keys may then be missing, have old values, or return after a delete. This
+  also applies to cp keyspaces.
+- Changes of members, keyspaces and clients that no survivor had received.
+
+After the start, follow *kv-status*(1). Requests that need more replicas than are left fail until you add members or lower N
+(*kv-keyspace*(1)). Where a write quorum has lost its data, run *kv-member accept-loss*.
+
+## A copy
+
+With *--new-cluster*, copies of the members' directories become a cluster of their own, with a new id. The original cluster may
+keep running, and is not changed. Do not start the copies before *apply*. Name members that were not copied in *--lost*; the
+losses above then apply to the new cluster.
+
+The new cluster accepts the original's cluster key and client keys until you change them (*kv-access*(1)).
 
 # OPTIONS
+
+All of these but *--help* and *--version* are for *plan*.
+
+*--output* _FILE_
+	Write the recovery to _FILE_, which must not exist. Do not make a second plan once the first is applied to any member.
+
+*--lost* _LIST_
+	Confirm that these members, such as _2,3_, are off for good. It is refused while the voters have a majority, except with
+	*--new-cluster*; use *kv-member dead* then.
+
+*--new-cluster*
+	The members are copies, and become a cluster of their own.
+
+*--dry-run*
+	Print the plan, and write nothing.
+
+*--yes*
+	Do not ask. This is needed where there is no terminal.
+
+*--json*
+	Print the plan as one JSON object: _cluster_ and _epoch_ (of the map that it starts from), _new\_cluster_, and the arrays of
+	text _steps_ and _losses_.
 
 ; include help
 
 # EXIT STATUS
 
-The exit status is that of the command or of *man*(1). *kv* itself exits 2 for an unknown command or page, and 8 if a program
-that it needs is not installed.
+*0*
+	Done. *apply* also exits 0 for a member that has the recovery already.
+
+*1*
+	The question was not answered with yes, or a state or recovery file does not exist.
+
+*2*
+	Bad usage or settings; a daemon still runs; the plan or the recovery was refused. The message says what to do instead.
+
+*6*
+	A state, the recovery file or a member's metadata is damaged.
+
+*7*
+	Other users may read the cluster's key file.
+
+*8*
+	A file or stdout cannot be read or written.
 
 # EXAMPLES
 
+Members 2 and 3 of three are lost:
+
 ```
-$ kv put greeting hello
-$ kv get greeting
-$ kv help scan
+host1# systemctl stop kv.target
+host1# kv-recover state >1.state
+host1# kv-recover plan 1.state --lost 2,3 --output recovery
+host1# kv-recover apply recovery
+host1# systemctl start kv.target
 ```
+
+All members are on this host, and their kv.toml files have new endpoints:
+
+```
+# kv-recover plan /etc/kv/member-*.toml --output recovery
+# kv-recover apply recovery
+```
+
+The package's _operations.md_ has a full recipe for each kind.
 
 # SEE ALSO
 
-*kv*(7), *kv-cluster*(1)
+*kv*(7), *kv-status*(1), *kv-member*(1), *kv-keyspace*(1), *kv-gossip*(8), *kv-consistency*(7), *kv-format*(5)

@@ -32,7 +32,7 @@ A comparison looks at Merkle trees, and reads no records where they are equal. S
 
 *--verify*
 	First have each kv-node read its copies from the disk. Members with damaged blocks are named. The command then waits
-	until those copies are mended and equal; that needs the other copies to be whole. The reading does not give way to
+	until those copies are mended and equal; that needs another copy that can read the damaged keys. The reading does not give way to
 	clients. It empties the block cache, and drops the tables from the page cache. With *--member*, only one member bears that.
 	It takes as long as the disks need, unless *--timeout* is given. A kv-node that is restarted begins anew.
 
@@ -69,7 +69,7 @@ A comparison looks at Merkle trees, and reads no records where they are equal. S
 	No coordinator answered; or a member with a copy is away; or nothing more was proven equal for a minute.
 
 *6*
-	*--verify* has found damage where N is 1, so no other copy can mend it: *kv-fsck*(1).
+	*--verify* has found damage where N is 1, so no other copy can repair it. *kv-member accept-loss* gives up those keys.
 
 ; include exit-denied
 

@@ -46,6 +46,12 @@ kv-repair has copied (_kv\_repair\_records\_moved_), how many of them in streams
 and how many went from one data centre to another
 (_kv\_repair\_records\_moved\_between\_dcs_).
 
+*Damage.* A copy with a damaged block is first *salvaged*: it exchanges all readable records with every other copy, so a member that
+is down delays the repair. Then kv-repair tells its kv-node to drop the damaged range, and the copy refills. That needs another
+copy that is not refilling and can read the range. Damaged copies of one partition take turns, the lowest member first; a copy waits
+up to a minute for its turn, or for others that refill. If all other copies are damaged in the same range, nothing is dropped until
+*kv-member accept-loss*.
+
 *Moves.* Where members have come or gone (*kv-member*(1)), the kv-repair of a partition's next owner
 fetches what that one lacks. The kv-repair of the lowest member that runs asks all kv-nodes how
 far they are, and has the steps that are due agreed by the voters. It raises N in the same way, one copy at a time
@@ -80,7 +86,7 @@ displaced, or once it knows that its member was declared dead.
 
 ; include daemon-log
 
-*kv-gossip*(8), *ADDRESSES*, describes the events that report a wrong address.
+*kv-gossip*(8), *ADDRESSES*, describes the events that report a wrong address, a clone or an outdated key.
 
 # EXIT STATUS
 

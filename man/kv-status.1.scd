@@ -16,7 +16,8 @@ not answer within two seconds is a row like any other, not an error.
 
 A verdict comes first, on stderr. It says whether reads and writes succeed at the keyspaces' own R and W, or in
 how many partitions they fail, and which command to run next, if there is something to do. Where a part of the
-members is cut off, it holds for the coordinators that the settings name.
+members is cut off, it holds for the coordinators that the settings name. The advice follows _next:_. It is a command, or the
+name of a recipe in _/usr/share/doc/kv/operations.md_. Follow it, and run *kv-status* again until there is no more advice.
 
 The first line of stdout names the cluster, the epoch of its map, and how many partitions and
 members it has. Then comes a row for each member. The columns keep their names and order;
@@ -60,14 +61,24 @@ cluster does not hear another part.
 
 A line beginning with *trouble:* reports something that needs an admin:
 
-- A kv-node takes no writes (a full disk, a failed sync), found damage at its start, or cannot read blocks or hints. See
-  *kv-node*(8).
-- No whole copy of a partition is left, or a write quorum of a cp or strict keyspace has lost data. The line names the partitions and
-  keyspaces. Restore any missing data directory, then run *kv-member accept-loss*.
+- A kv-node takes no writes (a full disk, a failed sync), is refilling after damage that it found at its start, cannot read blocks
+  or hints, or has damage that it cannot repair. See *kv-node*(8).
+- A kv-gossip cannot store its votes. The line says whether it retries or needs a restart.
+- No whole copy of a partition is left, a write quorum of a cp or strict keyspace has lost data, or no copy can read the keys of
+  a damaged block. The line names the partitions and keyspaces. Restore any missing data directory. If the disks are dead, run
+  *kv-member accept-loss*.
+- A keyspace needs more hosts than are left, in all or in one data centre. Add members, or lower its N with *kv-keyspace alter*.
+- The voters have no majority, because too many are down or have lost their directories. Start them, or use *kv-recover*(1).
 - A member counts for no strict or cp request, because no majority of the voters has judged its start. Start the voters, or
-  run *kv-member vouch* if they are lost.
-- A daemon is displaced, or a member's address leads to another member. See *kv-gossip*(8).
-- Absent voters keep the cluster map from changing, moves are paused or wait for a kv-repair, or a member holds up a purge.
+  see *RECOVERY* in *kv-member*(1) if they are lost.
+- A daemon is displaced, or a member's address leads to another member. See *kv-gossip*(8). If the member has moved, the advice is
+  *kv-member endpoint*, or *kv-recover*(1) if no majority of the voters answers at their addresses.
+- A member refuses the others' cluster key, because one side has an outdated key file.
+- A process runs that must not: a member that was declared dead, a second process with a member's number, or a member of
+  another cluster, such as one that *kv-recover*(1) left out.
+- A member is slow. In the last five to ten seconds its kv-node has given at least 50 answers, and their mean time was at least 20 ms
+  and ten times that of the fastest member in its data centre. The line also gives the time of its syncs.
+- A refill waits for a member that is down, moves are paused or wait for a kv-repair, or a member holds up a purge.
 - A clock differs from the others by more than a second. With three or more members it is outvoted; correct it before a second
   clock goes wrong.
 - A member's kv.toml has settings that differ from the cluster map. The map takes precedence.
@@ -85,6 +96,15 @@ has not been judged.
 	has _trees\_building_, too: partitions whose Merkle trees are being read or built, which are not
 	compared till then; _hints\_unreadable_ and _trees\_unreadable_: hints that do not decode, and
 	partitions with damaged blocks, both 0 on a sound disk; and _storage_: see below.
+
+	A member's _answer\_us_ is the mean time in which its kv-node has answered the coordinators, and _sync\_us_ is the mean time of
+	its log syncs. Both are in microseconds, cover the last five to ten seconds, and are null if nothing was measured.
+
+*--check*
+	Print one line for monitoring, with the first trouble and the verdict. It begins with _healthy:_ (exit 0), _degraded:_
+	(exit 1) or _failing:_ (exit 3). The cluster is failing if reads or writes fail in any partition, or if no coordinator answers.
+	It is degraded if there is any other trouble or advice, even if that is only to wait for hints. This option cannot be
+	combined with *--json*.
 
 ; include endpoint
 
@@ -143,13 +163,16 @@ What the storage of a member's kv-node has counted since its start, in --json al
 # EXIT STATUS
 
 *0*
-	A coordinator answered; also if members are down or disagree.
+	A coordinator answered; also if members are down or disagree. With *--check*: the cluster is healthy.
+
+*1*
+	With *--check*: the cluster is degraded.
 
 *2*
 	Bad usage or settings.
 
 *3*
-	No coordinator answered; the message names those that were tried, and why.
+	No coordinator answered; the message names those that were tried, and why. With *--check* also: some reads or writes fail.
 
 ; include exit-denied
 
@@ -160,10 +183,11 @@ What the storage of a member's kv-node has counted since its start, in --json al
 
 ```
 $ kv-status
+$ kv-status --check
 $ kv-status --json | jq -r '.disagreements[]'
 $ kv-status --json | jq '.members[] | {member, memory: .storage.memory}'
 ```
 
 # SEE ALSO
 
-*kv*(7), *kv-ring*(1), *kv-wait*(1)
+*kv*(7), *kv-ring*(1), *kv-wait*(1), *kv-top*(1), *kv-recover*(1)

@@ -12,10 +12,16 @@ kv-top - show live what each member does
 
 Asks all members every two seconds, and prints a row for each. On a terminal each look takes the place of the last one.
 
-GETS/S, PUTS/S and SCANS/S are requests that clients have sent to the member's coordinator. The columns P50 and P99 behind
-them are the latencies that half, and 99 in 100, of the latest of them stayed within; linearizable keys are not in them. OPEN requests are being served.
-STALLS/S: so often writes had to wait for flushes or compactions. HINTS, OWED, REFILLING, KEYS and DISK are as in
-*kv-status*(1). A member that does not answer has *-* everywhere.
+GETS/S, PUTS/S and SCANS/S are requests that clients have sent to the member's coordinator. The columns P50 and P99 after
+them are the median and the 99th percentile of their latencies in the last interval; linearizable keys are not included. OPEN requests are being served.
+STALLS/S says how often writes had to wait for flushes or compactions. HINTS, OWED, REFILLING, KEYS and DISK are as in
+*kv-status*(1).
+
+ANSWER is the mean time in which the member's kv-node has answered the coordinators in the last five to ten seconds. SYNC is the
+mean time of its log syncs in the last interval. Use these two columns to find a slow member, because P50 and P99 rise at every
+coordinator that waits for it.
+
+A column has *-* if nothing was measured. A member that does not answer has *-* everywhere.
 
 # OPTIONS
 
@@ -26,7 +32,7 @@ STALLS/S: so often writes had to wait for flushes or compactions. HINTS, OWED, R
 	End after _N_ looks.
 
 *--json*
-	Print a JSON array for each look, with an object for each member.
+	Print a JSON array for each look, with an object for each member. ANSWER and SYNC are _answer\_us_ and _sync\_us_.
 
 ; include endpoint
 

@@ -29,6 +29,10 @@ some seconds. Damage on a disk that nobody has read yet is not seen: *kv-repair-
 
 A cluster with a known loss does not settle until an admin runs *kv-member accept-loss*. *kv-wait* names the partitions.
 
+If the cause is one that waiting cannot remove, such as too few hosts or an outdated cluster key, *kv-wait* prints it first, in the
+words of *kv-status*(1). A cluster is also not settled while a kv-node's log has failed, a kv-gossip cannot store its votes, or half of
+the voters or more have lost their directories.
+
 # OPTIONS
 
 *--ready*

@@ -189,7 +189,8 @@ may be stopped, *kv-metrics*(1) prints all counters for Prometheus, *kv-top*(1) 
 *kv-repair-now*(1) compares replicas at once.
 
 On the files of a stopped daemon: *kv-fsck*(1) verifies a whole directory; *kv-sst*(1) and *kv-log*(1) show
-and verify SSTables and commit logs; *kv-format*(5) describes every byte.
+and verify SSTables and commit logs; *kv-format*(5) describes every byte. *kv-recover*(1) recovers a cluster that has lost
+its voters, has new addresses, or is a copy.
 
 Daemons: *kv-node*(8), *kv-gossip*(8), *kv-coordinator*(8), *kv-repair*(8).
 

@@ -62,6 +62,7 @@ daemons only.
 
 The labels, weight and endpoints of a member become part of the cluster map by *kv-init*(1).
 After a change of endpoints, run *kv-member endpoint*: a daemon serves nothing while the map's endpoint does not lead to it.
+If half of the voters or more have new endpoints, use *kv-recover*(1).
 
 *gossip.endpoint* = an endpoint such as "ipc:///run/kv/node" or "tcp://127.0.0.1:7001"; required
 	In section _[gossip]_: where *kv-gossip*(8) listens.
