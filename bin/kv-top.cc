@@ -13,7 +13,7 @@ int main(int argc, char** argv) {
                   {"--json", "", "print a JSON array for each look", &options.json}},
       .examples = {{"kv-top", "until it is interrupted"},
                    {"kv-top --count 1", "rates of the last two seconds"}},
-      .notes = "Latencies are those of the latest requests at each member's coordinator.",
+      .notes = "Latencies are those of the last interval, at each member's coordinator.",
   };
   kv::add_client_options(program, flags, false);
   if (const auto code = kv::parse_command_line(program, argc, argv)) return kv::to_int(*code);

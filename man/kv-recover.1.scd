@@ -106,7 +106,7 @@ All of these but *--help* and *--version* are for *plan*.
 	Done. *apply* also exits 0 for a member that has the recovery already.
 
 *1*
-	The question was not answered with yes, or a state or recovery file does not exist.
+	The question was not answered with yes.
 
 *2*
 	Bad usage or settings; a daemon still runs; the plan or the recovery was refused. The message says what to do instead.

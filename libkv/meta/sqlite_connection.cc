@@ -83,8 +83,19 @@ Result<std::unique_ptr<SqliteConnection>> SqliteConnection::open(SqliteVfs& vfs,
   const int code = sqlite3_open_v2(path.c_str(), &database, flags, vfs.name());
   std::unique_ptr<SqliteConnection> connection(new SqliteConnection(vfs, path, database));
   if (code != SQLITE_OK) return fail(connection->error(code));
-  sqlite3_busy_timeout(database, static_cast<int>(busy_wait / 1ms));
+  connection->busy_wait_ = busy_wait;
+  sqlite3_busy_handler(database, wait_while_busy, connection.get());
   return connection;
+}
+
+/// Waits for another program's lock. It does not wait for a free descriptor, as the thread that it
+/// would block is the one that closes them.
+int SqliteConnection::wait_while_busy(void* connection, int waits) {
+  constexpr std::chrono::milliseconds kPause = 3ms;
+  const auto& self = *static_cast<const SqliteConnection*>(connection);
+  if (self.vfs_.lacks_descriptors() || waits * kPause >= self.busy_wait_) return 0;
+  sqlite3_sleep(static_cast<int>(kPause.count()));
+  return 1;
 }
 
 Result<SqliteStatement> SqliteConnection::prepare(const std::string& sql) {

@@ -71,6 +71,9 @@ class SqliteConnection {
   SqliteConnection(SqliteVfs& vfs, std::string path, sqlite3* database)
       : vfs_(vfs), path_(std::move(path)), database_(database, sqlite3_close) {}
 
+  static int wait_while_busy(void* connection, int waits);
+
+  Duration busy_wait_{};
   SqliteVfs& vfs_;
   std::string path_;
   std::unique_ptr<sqlite3, int (*)(sqlite3*)> database_;

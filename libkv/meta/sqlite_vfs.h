@@ -29,6 +29,8 @@ class SqliteVfs {
 
   /// Keeps what the environment said, since SQLite's codes carry neither path nor reason.
   void remember(const Error& error) { last_error_ = error; }
+  /// True if the last error was that the process has no free descriptor.
+  bool lacks_descriptors() const { return last_error_ && last_error_->kind == ErrorKind::busy; }
   /// The last remembered error, once.
   std::optional<Error> take_error() { return std::exchange(last_error_, std::nullopt); }
 

@@ -207,6 +207,8 @@ class RecoverCommand {
   template <typename Content>
   Result<Content> read_file(const std::string& path, Result<Content> (*decode)(BytesView)) {
     constexpr uint64_t kFileBytesMax = 64u << 20;
+    if (!environment_.files.exists(path).value_or(true))
+      return fail(ErrorKind::invalid, path + ": there is no such file");
     KV_ASSIGN(const std::unique_ptr<File> file, environment_.files.open(path, OpenMode::read));
     KV_ASSIGN(const uint64_t size, file->size());
     std::string text(std::min(size, kFileBytesMax), '\0');

@@ -378,12 +378,15 @@ Result<MovePlan> plan_moves(const ClusterMap& map) {
     KV_ASSIGN(const PlacementPlan table,
               compute_table_with_the_dead(map, after_raise(placement), owners));
     plan.slots_moved += table.slots_moved;
-    if (const std::string lack = shortage_text(map, placement); !lack.empty())
-      plan.warnings.push_back(lack + ": kv-member add");
-    plan.warnings.insert(plan.warnings.end(), table.warnings.begin(), table.warnings.end());
+    // The balance of a table with dead members means nothing.
+    const std::string lack = shortage_text(map, placement);
+    for (const std::string& text :
+         lack.empty() ? table.warnings : std::vector{lack + ": kv-member add"})
+      if (!contains(plan.warnings, text)) plan.warnings.push_back(text);
     Placement planned = placement;
     for (PartitionId id = 0; id < table.table.size(); ++id) {
-      for (const Slot& slot : table.table[id].slots) ++plan.slots[slot.owner];
+      for (const Slot& slot : table.table[id].slots)
+        if (!map.is_dead(slot.owner)) ++plan.slots[slot.owner];
       name_successors(table.table[id], &planned.table[id]);
     }
     plan.placements.push_back(std::move(planned));

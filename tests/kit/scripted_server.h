@@ -91,7 +91,7 @@ class ScriptedServer {
     std::string out(count, '\0');
     size_t got = 0;
     while (got < count) {
-      const ssize_t n = read(fd, out.data() + got, count - got);
+      const ssize_t n = ::read(fd, out.data() + got, count - got);
       if (n <= 0) break;
       got += static_cast<size_t>(n);
     }

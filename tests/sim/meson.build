@@ -24,6 +24,7 @@ kv_sim = executable('kv_sim', files(
     'mistakes.cc',
     'nemesis.cc',
     'purge_judge.cc',
+    'recovery_trials.cc',
     'repair_trials.cc',
     'ring_judge.cc',
     'round_judge.cc',
@@ -66,6 +67,10 @@ test('kv_sim-mistakes', kv_sim, suite: 'sim', timeout: 600,
 foreach world : ['restores', 'raises', 'clocks', 'slow_links']
   test('kv_sim-' + world, kv_sim, suite: 'sim', timeout: 600,
     args: ['--world', world, '--seed', '1', '--seeds', '3', '--seconds', '30'])
+endforeach
+foreach world : ['damage', 'addresses', 'recoveries']
+  test('kv_sim-' + world, kv_sim, suite: 'sim', timeout: 600,
+    args: ['--world', world, '--seed', '1', '--seeds', '8', '--seconds', '8'])
 endforeach
 # The other worlds move partitions by themselves.
 foreach world : ['hints', 'amnesia', 'strict', 'halves', 'retries', 'rot', 'repair']

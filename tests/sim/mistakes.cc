@@ -194,7 +194,7 @@ void Mistakes::declare_dead(const Admin& admin, Instant until) {
   if (map->member(number) == nullptr || map->is_dead(number)) return;
   if (!check_as_planned(*map, number, admin.plan)) return;
   if (Result<ClusterMap> next = with_state(*map, number, MemberState::dead);
-      next && plan_moves(*next))
+      next && has_enough_hosts(*next))
     cluster_.propose(nemesis_.any_member(), std::move(*next));
   later(100ms, [this, admin, until] { declare_dead(admin, until); });
 }

@@ -41,7 +41,8 @@ Nemesis::Nemesis(SimCluster& cluster, uint64_t seed, const SimWorld& world, cons
     pause_max_ = between(500ms, 2s);
   } else if (*world.faults != '\0') {
     enable(world.faults);
-    enabled_[static_cast<size_t>(FaultClass::member_change)] = cluster.has_outsiders();
+    enabled_[static_cast<size_t>(FaultClass::member_change)] =
+        cluster.has_outsiders() && !world.tries_new_voters;
     pause_max_ = world.strike_pause_max;
   }
 }

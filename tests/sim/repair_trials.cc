@@ -56,15 +56,53 @@ std::optional<Values> values_of(const SimMember& member) {
   return values;
 }
 
-/// A place in a table that lies in a client's value: `KEY=CLIENT/…` (sim_client.h).
-std::optional<uint64_t> offset_of_a_value(const SimBytes& table) {
+/// Returns the places in a table that lie in a client's value: `KEY=CLIENT/…` (sim_client.h).
+std::vector<uint64_t> offsets_of_values(const SimBytes& table) {
   constexpr size_t kDigits = 6;
   std::string bytes(table.size(), '\0');
   table.read(0, bytes);
+  std::vector<uint64_t> offsets;
   for (size_t at = bytes.find('='); at != std::string::npos; at = bytes.find('=', at + 1))
     if (at + kDigits < bytes.size() && bytes.find_first_not_of("0123456789", at + 1) > at + kDigits)
-      return at + kDigits;
-  return std::nullopt;
+      offsets.push_back(at + kDigits);
+  return offsets;
+}
+
+/// Flips a bit in one of the values of the member's largest table: the first, or a random one.
+/// Returns false if no table holds a value.
+bool rot_the_largest_table(SimMember& member, Random* random = nullptr) {
+  const DiskImage image = member.disk().snapshot();
+  const auto bytes_of = [&image](const std::string& path) -> const SimBytes& {
+    return image.bytes(*image.find(path));
+  };
+  std::string largest;
+  for (const std::string& path : image.paths())
+    if (path.ends_with(".sst") &&
+        (largest.empty() || bytes_of(path).size() > bytes_of(largest).size()))
+      largest = path;
+  if (largest.empty()) return false;
+  const std::vector<uint64_t> offsets = offsets_of_values(bytes_of(largest));
+  if (offsets.empty()) return false;
+  member.disk().rot(largest, offsets[random != nullptr ? random->below(offsets.size()) : 0]);
+  return true;
+}
+
+std::vector<KeyRange> unreadable_ranges(const SimMember& member) {
+  std::vector<KeyRange> ranges;
+  const auto row = member.daemon(DaemonKind::node)->engine()->iterate(space_range(Space::own));
+  for (;;) {
+    while (row->valid()) row->next();
+    if (row->status()) return ranges;
+    ranges.push_back(row->unreadable().value_or(space_range(Space::own)));
+    if (!row->pass_over()) return ranges;
+  }
+}
+
+bool overlap(const std::vector<KeyRange>& some, const std::vector<KeyRange>& others) {
+  return std::ranges::any_of(some, [&others](const KeyRange& a) {
+    return std::ranges::any_of(others,
+                               [&a](const KeyRange& b) { return a.from < b.to && b.from < a.to; });
+  });
 }
 
 class RepairTrials {
@@ -82,6 +120,7 @@ class RepairTrials {
   bool lose_records();
   bool rot_a_block();
   bool age_proofs();
+  bool rot_at_two_members(Random random);
 
  private:
   bool comes_true(Duration limit, const std::function<bool()>& condition);
@@ -93,7 +132,7 @@ class RepairTrials {
     return false;
   }
   void remove_some_records();
-  bool rot_the_largest_table();
+  void accept_losses();
 
   SimCluster& cluster_;
   std::map<MemberNumber, Values> before_;
@@ -150,26 +189,10 @@ bool RepairTrials::lose_records() {
          violated(*victim_, "unproven: the records that it has lost do not come back");
 }
 
-/// False if no table holds a value.
-bool RepairTrials::rot_the_largest_table() {
-  const DiskImage image = victim_->disk().snapshot();
-  const auto bytes_of = [&image](const std::string& path) -> const SimBytes& {
-    return image.bytes(*image.find(path));
-  };
-  std::string largest;
-  for (const std::string& path : image.paths())
-    if (path.ends_with(".sst") &&
-        (largest.empty() || bytes_of(path).size() > bytes_of(largest).size()))
-      largest = path;
-  const auto offset = largest.empty() ? std::nullopt : offset_of_a_value(bytes_of(largest));
-  if (offset) victim_->disk().rot(largest, *offset);
-  return offset.has_value();
-}
-
 bool RepairTrials::rot_a_block() {
   // The restart empties the cache of blocks.
   victim_->kill(DaemonKind::node);
-  const bool has_rotted = rot_the_largest_table();
+  const bool has_rotted = rot_the_largest_table(*victim_);
   if (!victim_->start_all()) return violated(*victim_, "unmended: it does not start");
   if (!has_rotted) return true;
   const bool is_mended = comes_true(kRepairLimit, [this] { return is_whole(*victim_); });
@@ -178,6 +201,47 @@ bool RepairTrials::rot_a_block() {
       return violated(*member,
                       "spread: its values have changed after another member's block rotted");
   return is_mended || violated(*victim_, "unmended: its values are not as before a block rotted");
+}
+
+void RepairTrials::accept_losses() {
+  std::vector<PartitionKey> all;
+  for (const Placement& placement : cluster_.map().placements)
+    for (PartitionId id = 0; id < placement.table.size(); ++id) all.push_back({placement.id, id});
+  for (const auto& member : cluster_.members())
+    member->daemon(DaemonKind::node)->process().in_turn([replica = member->replica(), all] {
+      replica->accept_loss(all);
+    });
+}
+
+/// Where both members have lost the same keys, a write quorum has lost data. Only then may the
+/// repair wait for an admin.
+bool RepairTrials::rot_at_two_members(Random random) {
+  std::vector<std::vector<KeyRange>> damage;
+  auto& members = cluster_.members();
+  const size_t first = random.below(members.size());
+  for (const size_t index : {first, (first + 1) % members.size()}) {
+    SimMember& member = *members[index];
+    member.kill(DaemonKind::node);
+    for (uint64_t blocks = 1 + random.below(3); blocks > 0; --blocks)
+      if (!rot_the_largest_table(member, &random))
+        return violated(member, "it has no table to rot");
+    if (!member.start_all()) return violated(member, "unmended: it does not start");
+    damage.push_back(unreadable_ranges(member));
+  }
+  const auto are_whole = [&] {
+    return std::ranges::all_of(members, [this](const auto& member) {
+      return is_whole(*member) && member->replica()->counters().refilling == 0;
+    });
+  };
+  bool is_mended = comes_true(8 * kRepairLimit, are_whole);
+  if (!is_mended && overlap(damage[0], damage[1])) {
+    cluster_.trace().info("loss_accepted", {});
+    accept_losses();
+    is_mended = comes_true(4 * kRepairLimit, are_whole);
+  }
+  std::string why = "the values are not as before two members' blocks rotted";
+  return (is_mended && cluster_.settle(kRepairLimit, &why)) ||
+         violated(*members[first], "unmended: " + why);
 }
 
 bool RepairTrials::age_proofs() {
@@ -203,6 +267,10 @@ void try_repair(SimCluster& cluster) {
   if (trials.await_purges() && trials.owe_repairs() && trials.lose_records() &&
       trials.rot_a_block())
     trials.age_proofs();
+}
+
+void try_damage(SimCluster& cluster, uint64_t seed) {
+  RepairTrials(cluster).rot_at_two_members(Random(seed));
 }
 
 }  // namespace kv

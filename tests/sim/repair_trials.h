@@ -19,4 +19,8 @@ namespace kv {
 /// partition has several copies, purges are hasty, and no value expires (sim_world.h).
 void try_repair(SimCluster& cluster);
 
+/// Random blocks rot on two members at once, and all copies must become as they were. REQUIRES: as
+/// above, but for the purges; every partition has a copy on a third member.
+void try_damage(SimCluster& cluster, uint64_t seed);
+
 }  // namespace kv

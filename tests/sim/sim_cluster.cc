@@ -8,6 +8,7 @@
 #include "libkv/node/formats/key_layout.h"
 #include "libkv/ring/map_change.h"
 #include "libkv/ring/ring_moves.h"
+#include "libkv/ring/shortage.h"
 #include "libkv/service/packing.h"
 
 namespace kv {
@@ -74,6 +75,12 @@ std::string first_moving_row(const ClusterMap& map) {
 }
 
 }  // namespace
+
+bool has_enough_hosts(const ClusterMap& map) {
+  return plan_moves(map) && std::ranges::all_of(map.placements, [&map](const Placement& each) {
+           return shortage_text(map, each).empty();
+         });
+}
 
 void SimTrace::write(LogLevel level, std::string_view line) {
   mix(hash64(line), static_cast<uint64_t>(scheduler_.now().time_since_epoch().count()));
@@ -253,13 +260,14 @@ void SimCluster::observe_arrival(SimHost from, SimHost to, const Frame& frame) {
     }
   };
   const Replica* replica = replica_at(to);
-  if (replica == nullptr) return;
+  if (replica == nullptr || is_left_out(from) || is_left_out(to)) return;
   show(frame, ArrivalWitness{*this, from, static_cast<MemberNumber>(to), replica->epoch()});
 }
 
 void SimCluster::observe(SimHost from, SimHost to, const Frame& frame) {
   trace_.mix(hash64(frame.view(), (uint64_t{from} << 32) | to),
              static_cast<uint64_t>(scheduler_.now().time_since_epoch().count()));
+  if (is_left_out(from) || is_left_out(to)) return;
   if (const Replica* replica = replica_at(from))
     ring_judge_.saw_serving(static_cast<MemberNumber>(from), replica->epoch());
   Witness witness{*this, from, to};
@@ -491,7 +499,7 @@ void SimCluster::begin_purges(const SimMember& through) {
 void SimCluster::declare_dead(const SimMember& through, MemberNumber dead) {
   change_map(through, [dead](const ClusterMap& held) -> Result<ClusterMap> {
     KV_ASSIGN(ClusterMap next, with_state(held, dead, MemberState::dead));
-    if (plan_moves(next)) return next;
+    if (has_enough_hosts(next)) return next;
     // Too few would stay: first, who leaves stays after all.
     for (const MemberInfo& member : held.members)
       if (member.state == MemberState::leaving)
@@ -504,7 +512,7 @@ bool SimCluster::can_lose(MemberNumber member) const {
   const MapPointer map = newest_map();
   if (map == nullptr || map->member(member) == nullptr) return false;
   const Result<ClusterMap> without = with_state(*map, member, MemberState::dead);
-  return without && plan_moves(*without);
+  return without && has_enough_hosts(*without);
 }
 
 void SimCluster::change_map(const SimMember& through,
@@ -582,7 +590,7 @@ Result<ClusterMap> SimCluster::with_other_members(const ClusterMap& held, Random
                ? with_labels(held, member.number(), {"", "r" + std::to_string(random.below(3)), ""})
                : with_weight(held, member.number(), 1 + static_cast<uint32_t>(random.below(3)));
   KV_ASSIGN(ClusterMap next, with_state(held, member.number(), MemberState::leaving));
-  KV_TRY(plan_moves(next));
+  if (!has_enough_hosts(next)) return fail(ErrorKind::invalid, "too few would stay");
   return next;
 }
 
@@ -608,7 +616,8 @@ Report SimCluster::ask(const SimMember& member, DaemonKind daemon, const std::st
 std::vector<Endpoint> SimCluster::coordinators() const {
   std::vector<Endpoint> endpoints;
   for (const auto& member : members_)
-    endpoints.push_back(member->info().endpoint(DaemonKind::coordinator));
+    if (!is_left_out(member->number()))
+      endpoints.push_back(member->info().endpoint(DaemonKind::coordinator));
   return endpoints;
 }
 
@@ -618,6 +627,7 @@ std::string SimCluster::unsettled() {
     return "partitions still move" + (map ? first_moving_row(*map) : "");
   for (const auto& member : members_) {
     const std::string name = "member " + std::to_string(member->number()) + ": ";
+    if (is_left_out(member->number())) continue;
     if (!member->runs_all()) return name + "a daemon does not run";
     if (newest_map()->member(member->number()) != nullptr &&
         !member->start_of(DaemonKind::node)->is_judged())

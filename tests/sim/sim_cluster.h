@@ -52,6 +52,9 @@ struct SimKeyspace {
   bool grows = false;  ///< `n` is what it grows to. Requests leave the quorums to it.
 };
 
+/// True if the map's moves can end without further members.
+bool has_enough_hosts(const ClusterMap& map);
+
 /// The log of all daemons: into the hash, and printed if asked for.
 class SimTrace final : public Log {
  public:
@@ -102,6 +105,8 @@ class SimCluster {
   void owe_everything(const SimMember& debtor);
   /// The report of a daemon for a verb; null if it does not answer soon.
   Report ask(const SimMember& member, DaemonKind daemon, const std::string& verb);
+  /// These members are no part of the cluster any more: the judges and new clients ignore them.
+  void leave_out(std::set<MemberNumber> members) { left_out_ = std::move(members); }
   /// Whether the others could take over what it has.
   bool can_lose(MemberNumber member) const;
   /// The newest map that a kv-gossip holds; null if none runs.
@@ -126,6 +131,9 @@ class SimCluster {
   void observe(SimHost from, SimHost to, const Frame& frame);
   void observe_arrival(SimHost from, SimHost to, const Frame& frame);
   const Replica* replica_at(SimHost host) const;
+  bool is_left_out(SimHost host) const {
+    return host <= members_.size() && left_out_.contains(static_cast<MemberNumber>(host));
+  }
   Engine* engine_at(SimHost host) const;
   void print_watched(SimHost from, SimHost to, const Frame& frame);
   void make_members(const SimClusterOptions& options);
@@ -154,6 +162,7 @@ class SimCluster {
   SimOperator operator_;
   std::vector<std::unique_ptr<SimMember>> members_;
   std::vector<std::unique_ptr<SimMember>> copies_;
+  std::set<MemberNumber> left_out_;
   std::vector<SimKeyspace> keyspaces_;
   ClusterMap map_;
   msg::RequestId next_id_ = 1;

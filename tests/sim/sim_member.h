@@ -44,6 +44,10 @@ class SimMember {
   /// All processes end; the disk comes back empty, or as it was.
   void wipe();
   void roll_back(const DiskImage& image);
+  /// Gives the member other endpoints from its next start on.
+  void move_endpoints() {
+    for (std::string& endpoint : world_.self.endpoints) endpoint += "/moved";
+  }
 
   /// Null unless it runs.
   SimDaemon* daemon(DaemonKind kind) const { return daemons_[static_cast<size_t>(kind)].get(); }

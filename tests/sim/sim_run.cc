@@ -7,6 +7,7 @@
 
 #include "libkv/base/contains.h"
 #include "libkv/node/formats/key_layout.h"
+#include "tests/sim/recovery_trials.h"
 #include "tests/sim/repair_trials.h"
 #include "tests/sim/sim_client.h"
 
@@ -45,6 +46,8 @@ class SimRun {
   SimRunResult result() const;
 
   bool run_faults();
+  bool settle();
+  bool try_recovery();
 
   const SimRunOptions options_;
   const SimWorld& world_;
@@ -94,13 +97,13 @@ unsigned SimRun::between(unsigned min, unsigned max) {
 
 void SimRun::make_clients() {
   const auto count = between(world_.clients_min, world_.clients_max);
-  keys_ = between(world_.keys_min, world_.keys_max);
+  if (clients_.empty()) keys_ = between(world_.keys_min, world_.keys_max);
   Duration pause_max = random_.chance(0.3) ? 10ms : 60ms;
   if (world_.client_pause_max != Duration::zero()) pause_max = world_.client_pause_max;
   for (unsigned i = 0; i < count; ++i) {
     SimClientOptions options;
     options.seed = random_.next();
-    options.host = kFirstClientHost + i;
+    options.host = kFirstClientHost + static_cast<SimHost>(clients_.size());
     options.keys = keys_;
     options.writes = world_.writes > 0 ? world_.writes : 0.3 + 0.5 * random_.unit();
     options.pause_max = pause_max;
@@ -131,7 +134,7 @@ void SimRun::finish_clients() {
 }
 
 void SimRun::read_everything() {
-  SimClient& client = *clients_.front();
+  SimClient& client = world_.tries_recovery ? *clients_.back() : *clients_.front();
   for (const SimKeyspace& keyspace : cluster_.keyspaces())
     for (unsigned number = 0; number < keys_; ++number) {
       const std::string key = SimClient::key_name(keyspace, number);
@@ -195,6 +198,29 @@ bool SimRun::run_faults() {
   return true;
 }
 
+bool SimRun::settle() {
+  std::string why;
+  if (cluster_.settle(kSettleLimit, &why)) return true;
+  cluster_.history().stale("not settled after " +
+                           std::to_string(static_cast<int>(seconds_of(kSettleLimit))) +
+                           " s: " + why);
+  return false;
+}
+
+/// Returns false after a violation. New clients are needed, as the coordinators change.
+bool SimRun::try_recovery() {
+  const auto use = [this] {
+    make_clients();
+    cluster_.run_for(5s);
+    finish_clients();
+  };
+  RecoveryTrials trials(cluster_, random_.next());
+  if (!trials.change_addresses()) return false;
+  finish_clients();
+  use();
+  return !world_.tries_new_voters || (settle() && trials.replace_voters(use));
+}
+
 SimRunResult SimRun::run() {
   if (const Status formed = cluster_.form(); !formed) {
     cluster_.history().violation("the cluster did not form: " + formed.error().what);
@@ -209,18 +235,16 @@ SimRunResult SimRun::run() {
   }
   if (!run_faults()) return result();
   nemesis_->stop_and_heal();
+  if (world_.tries_recovery && !try_recovery()) return result();
   finish_clients();
-  std::string why;
-  if (!cluster_.settle(kSettleLimit, &why))
-    cluster_.history().stale("not settled after " +
-                             std::to_string(static_cast<int>(seconds_of(kSettleLimit))) +
-                             " s: " + why);
+  settle();
   read_everything();
   for (const std::string& what : cluster_.linear_history().violations())
     cluster_.history().violation(what);
   check_leaves();
   check_moved_copies();
   if (world_.tries_repair) try_repair(cluster_);
+  if (world_.tries_damage) try_damage(cluster_, random_.next());
   return result();
 }
 

@@ -426,12 +426,45 @@ SimWorld slow_links() {
   return world;
 }
 
-const std::array<SimWorld, 26>& worlds() {
-  static const std::array<SimWorld, 26> all = {
-      any(),      hints(),     amnesia(),  strict(), retries(),   halves(), moves(),
-      purges(),   registers(), rot(),      deaths(), repair(),    lone(),   steps(),
-      graves(),   trials(),    verdicts(), rounds(), leaders(),   fills(),  layers(),
-      mistakes(), restores(),  raises(),   clocks(), slow_links()};
+/// Tables are written without faults. Then random blocks rot on two members.
+SimWorld damage() {
+  SimWorld world = trials();
+  world.name = "damage";
+  world.tries_repair = world.hasty_purges = false;
+  world.tries_damage = world.registers = true;
+  world.deletes = 0;
+  world.big_values = 0.6;
+  world.clients_min = 4;
+  return world;
+}
+
+/// kv-recover gives the members new addresses, while requests and moves are under way.
+SimWorld addresses() {
+  SimWorld world = registers();
+  world.name = "addresses";
+  world.faults = "loss,straggling,partition,daemon_kill,power_loss,map_change";
+  world.keyspace = "";
+  world.tries_recovery = true;
+  return world;
+}
+
+/// kv-recover replaces the voters, and the old ones come back.
+SimWorld recoveries() {
+  SimWorld world = addresses();
+  world.name = "recoveries";
+  world.members_max = 4;
+  world.outsiders = 2;
+  world.tries_new_voters = true;
+  return world;
+}
+
+const std::array<SimWorld, 29>& worlds() {
+  static const std::array<SimWorld, 29> all = {
+      any(),     hints(),      amnesia(),   strict(),    retries(),   halves(),
+      moves(),   purges(),     registers(), rot(),       deaths(),    repair(),
+      lone(),    steps(),      graves(),    trials(),    verdicts(),  rounds(),
+      leaders(), fills(),      layers(),    mistakes(),  restores(),  raises(),
+      clocks(),  slow_links(), damage(),    addresses(), recoveries()};
   return all;
 }
 

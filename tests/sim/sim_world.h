@@ -28,11 +28,14 @@ struct SimWorld {
   bool rises = false;               ///< There are keyspaces for the fault `raise_copies`.
   double clocks_apart_share = 0.5;  ///< Of seeds, those in which all clocks differ and drift.
   bool lone = false;                ///< There is a strict keyspace with one copy, `lone`.
-  bool hasty_purges = false;   ///< One follows another, and they trim every clock that they can.
-  bool all_purge = false;      ///< Every kv-repair leads purges, all the time.
-  bool tries_repair = false;   ///< The run ends with the trials of repair_trials.h.
-  unsigned outsiders = 0;      ///< Members that may join later.
-  double memory_engine = 0.4;  ///< The share of seeds that have it.
+  bool hasty_purges = false;      ///< One follows another, and they trim every clock that they can.
+  bool all_purge = false;         ///< Every kv-repair leads purges, all the time.
+  bool tries_repair = false;      ///< The run ends with the trials of repair_trials.h.
+  bool tries_damage = false;      ///< It ends with random damage on two members (repair_trials.h).
+  bool tries_recovery = false;    ///< It ends with new addresses (recovery_trials.h).
+  bool tries_new_voters = false;  ///< And then with new voters. The outsiders are kept for that.
+  unsigned outsiders = 0;         ///< Members that may join later.
+  double memory_engine = 0.4;     ///< The share of seeds that have it.
   unsigned clients_min = 2, clients_max = 5;
   unsigned keys_min = 4, keys_max = 15;
   const char* keyspace = "";  ///< To which most requests go.

@@ -3,7 +3,7 @@
 unit_tests = {}
 foreach room : ['base', 'model', 'ring', 'codec', 'protocol', 'meta', 'storage', 'wire', 'transport',
                 'service', 'coordinator', 'node', 'gossip', 'repair', 'net', 'zmtp', 'client', 'cli',
-                'command', 'inspect', 'sim']
+                'command', 'inspect', 'recover', 'sim']
   subdir(room)
 endforeach
 # To optimise the tests themselves takes more of a build than it saves when they run.

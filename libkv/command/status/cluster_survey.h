@@ -72,6 +72,11 @@ using Copy = std::tuple<uint64_t, uint64_t, uint64_t>;
 /// those that have it again, and take part in no round for linearizable keys yet.
 std::set<Copy> refilling_copies(const ClusterSurvey& survey, bool silent);
 
+inline bool is_declared_dead(const ClusterSurvey& survey, MemberNumber member) {
+  return std::ranges::any_of(elements_at(survey.ring, {"members"}), [member](const Report& row) {
+    return number_at(row, {"member"}) == member && text_at(row, {"state"}) == "dead";
+  });
+}
 /// Returns true if anybody hears that the member runs this daemon.
 bool is_heard(const ClusterSurvey& survey, MemberNumber member, const char* daemon);
 /// It does not answer where the map says, and yet others hear that its kv-coordinator runs.

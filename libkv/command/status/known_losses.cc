@@ -52,7 +52,7 @@ RowCopies count_copies(const Report& row, const PartitionKey& key, const std::se
 }
 
 /// Returns the cp and strict keyspaces in which the refilling copies form a write quorum. This must
-/// agree with AntiEntropy::whole_sources().
+/// agree with AntiEntropy::has_whole_sources().
 std::set<std::string> keyspaces_with_lost_quorum(const Report& ring, PlacementId placement,
                                                  const RowCopies& copies) {
   std::set<std::string> names;

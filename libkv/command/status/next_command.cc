@@ -68,7 +68,12 @@ std::string next_command(const ClusterSurvey& survey, const Report& members) {
   if (flag_at(survey.ring, {"moves_paused"})) return "kv-member resume";
   if (!found.empty()) return found.front().next;
   if (!slow_members(survey).empty()) return "recipe \"A member is slow\" in operations.md";
-  return owed > 0 ? "kv-wait --settled" : "";
+  if (owed > 0) return "kv-wait --settled";
+  for (const MemberSurvey& member : survey.members)
+    if (member.status && !elements_at(*member.status, {"settings_differ"}).empty())
+      return "set the cluster map's values in member " + std::to_string(member.member) +
+             "'s kv.toml, then " + daemon_command("restart", row_of(member.member), {});
+  return "";
 }
 
 }  // namespace kv

@@ -44,6 +44,7 @@ void missing_of_member(const MemberSurvey& member, std::vector<std::string>* mis
   for (const Report& row : member.cluster->find("members")->elements()) {
     const std::string subject = "member " + shown_at(row, {"member"});
     const std::string liveness = text_at(row, {"liveness"});
+    if (text_at(row, {"state"}) == "dead") continue;
     if (liveness != "alive") {
       missing->push_back(seen_by(member.member, subject, " is " + liveness));
       continue;
@@ -175,7 +176,8 @@ std::vector<std::string> missing_members(const ClusterSurvey& survey) {
   std::vector<std::string> missing;
   if (const std::string why = text_at(survey.ring, {"displaced"}); !why.empty())
     missing.push_back(why);
-  for (const MemberSurvey& member : survey.members) missing_of_member(member, &missing);
+  for (const MemberSurvey& member : survey.members)
+    if (!is_declared_dead(survey, member.member)) missing_of_member(member, &missing);
   // What members say differently that are all there: epochs above all.
   if (missing.empty()) missing = disagreements(survey);
   return missing;

@@ -80,12 +80,6 @@ void look_for_map(const MemberSurvey& member, std::vector<std::string>* found) {
                    "endpoints of other members' kv-gossip");
 }
 
-bool is_declared_dead(const ClusterSurvey& survey, MemberNumber member) {
-  return std::ranges::any_of(elements_at(survey.ring, {"members"}), [member](const Report& row) {
-    return number_at(row, {"member"}) == member && text_at(row, {"state"}) == "dead";
-  });
-}
-
 /// True if three members that are not dead take part in the cluster's time, and none runs an older
 /// version, which uses its own clock.
 bool is_outvoted(const ClusterSurvey& survey) {

@@ -15,8 +15,9 @@ bool has_answered(const MemberSurvey& member, bool with_roots) {
 }
 
 bool everybody_answered(const Result<ClusterSurvey>& found, bool with_roots) {
-  return found && std::all_of(found->members.begin(), found->members.end(),
-                              [&](const auto& member) { return has_answered(member, with_roots); });
+  return found && std::ranges::all_of(found->members, [&](const MemberSurvey& member) {
+           return has_answered(member, with_roots) || is_declared_dead(*found, member.member);
+         });
 }
 
 /// No time makes this one better: ask_first() says it of endpoints that can never be connected to.

@@ -14,14 +14,15 @@ MapSpread::MapSpread(const Settings& settings, Random random, MapPointer held, I
       heard_at_(now),
       next_pull_(now) {}
 
-// A new member has no map and so no addresses: it asks the first member that speaks to it.
+// A new member has no map and so no addresses: it asks the first member that speaks to it. Every
+// second pull takes that way, too, as the addresses in the old map may lead nowhere.
 void MapSpread::on_heard(MemberNumber from, AskerId teller, Epoch epoch, Instant now,
                          GossipActions& actions) {
   heard_at_ = now;
   if (epoch <= this->epoch() || now < next_pull_ || from == settings_.self) return;
   next_pull_ = now + settings_.pull_interval;
   const msg::MapPull pull{this->epoch()};
-  if (held_) {
+  if (held_ && pulls_++ % 2 == 0) {
     actions.push_back(Send{from, pull, nullptr});
   } else {
     actions.push_back(ReplyTo{teller, pull});
@@ -63,6 +64,7 @@ void MapSpread::take(const MapPointer& map, GossipActions& actions) {
   const bool older = map->epoch < epoch() && !KV_PLANTED(apply_older_map);
   if (older || map->epoch == epoch() || map->epoch == 0 || !check(*map)) return;
   held_ = map;
+  pulls_ = 0;
   actions.push_back(Persist{DecidedRow{map}});
   actions.push_back(Adopted{map});
   tell_some(actions);

@@ -58,6 +58,7 @@ class MapSpread {
   Instant heard_at_;
   Instant next_pull_;
   Instant next_seed_{};  ///< Not before then is a seed asked again.
+  size_t pulls_ = 0;     ///< Since the last new map.
   size_t pushes_ = 0;    ///< In the present interval.
 };
 

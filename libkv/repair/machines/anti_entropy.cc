@@ -504,6 +504,9 @@ void AntiEntropy::reap(Instant now, RepairActions* actions) {
       ++counters_.failed;
       if (has_just_begun(ended.task.partition, now)) refills_begun_.erase(ended.task.partition);
       pace_of(ended.task.other).on_failure();
+      const PartitionExchange& failed = *ended.exchange;
+      if (failed.only_lacks_agreement() && !failed.met_doubt() && !failed.is_partial())
+        caught_up_[ended.task] = {ended.began, !failed.peer_refills()};
       // The kv-node then tries to mend it, and reports that it cannot.
       if (ended.task.one == self_ && ended.exchange->cannot_skip_own_damage()) {
         damaged_.note_salvage(ended.task.partition, ended.task.other,
@@ -624,14 +627,12 @@ bool AntiEntropy::needs_whole_source(const PartitionKey& partition) const {
 /// One whole source is enough, unless the copies that have lost data form a write quorum of a cp or
 /// strict keyspace: they may have acknowledged writes that no other copy has. With a dead member,
 /// an admin has accepted that.
-AntiEntropy::Sources AntiEntropy::whole_sources(const PartitionKey& partition,
-                                                Instant since) const {
+bool AntiEntropy::has_whole_sources(const PartitionKey& partition, Instant since) const {
   const std::vector<Slot>& slots = view_.map->row(partition)->slots;
   size_t whole = 0, dead = 0;
   bool has_source = false;
   const auto is_whole = [&](MemberNumber member) {
-    const auto at = whole_at_.find({partition, member});
-    return at != whole_at_.end() && at->second >= since;
+    return is_whole_since({partition, member}, since);
   };
   for (const Slot& slot : slots) {
     whole += is_whole(slot.owner) ? 1 : 0;
@@ -644,29 +645,46 @@ AntiEntropy::Sources AntiEntropy::whole_sources(const PartitionKey& partition,
     if (keyspace.kind == KeyspaceKind::cp) return lost >= majority_of(slots);
     return keyspace.strict && lost >= keyspace.w;
   };
-  if (!has_source) return Sources::none;
-  const bool is_enough = dead > 0 || std::ranges::none_of(view_.map->keyspaces, has_lost_quorum);
-  return is_enough ? Sources::enough : Sources::too_few;
+  return has_source && (dead > 0 || std::ranges::none_of(view_.map->keyspaces, has_lost_quorum));
+}
+
+bool AntiEntropy::is_whole_since(const Pair& copy, Instant since) const {
+  const auto at = whole_at_.find(copy);
+  return at != whole_at_.end() && at->second >= since;
+}
+
+/// True if the refill would end but for cp and strict keyspaces.
+bool AntiEntropy::has_caught_up(const PartitionKey& partition, Instant since) const {
+  bool has_source = false;
+  for (const MemberNumber peer : sources(partition)) {
+    const auto found = caught_up_.find({partition, self_, peer});
+    const bool is_recent = found != caught_up_.end() && found->second.began >= since;
+    if (!is_recent && !is_level_since({partition, self_, peer}, since)) return false;
+    has_source = has_source || is_whole_since({partition, peer}, since) ||
+                 (is_recent && found->second.peer_is_whole);
+  }
+  return has_source;
 }
 
 void AntiEntropy::tell_if_level(const PartitionKey& partition, RepairActions* actions) {
   const auto refilling = refilling_.find(partition);
   if (refilling == refilling_.end()) return;
+  const Instant since = refilling->second;
   // Level with every other slot, not only with those that are up: an acknowledged write may
   // stand on any W-1 of them. A successor's copy only has to be what the owner's is.
-  for (const MemberNumber peer : sources(partition)) {
-    if (!is_level_since({partition, self_, peer}, refilling->second)) return;
-  }
-  const Sources found =
-      needs_whole_source(partition) ? whole_sources(partition, refilling->second) : Sources::enough;
-  if (found == Sources::none) return;
+  const auto is_level_with = [&](MemberNumber peer) {
+    return is_level_since({partition, self_, peer}, since);
+  };
+  const bool ends = std::ranges::all_of(sources(partition), is_level_with) &&
+                    (!needs_whole_source(partition) || has_whole_sources(partition, since));
+  if (!ends && !(needs_whole_source(partition) && has_caught_up(partition, since))) return;
   msg::OwedPaid level;
   level.life = life_;
   level.id = ids_.next();
   level.epoch = view_.epoch();
-  (found == Sources::enough ? level.level : level.caught_up).push_back(partition);
+  (ends ? level.level : level.caught_up).push_back(partition);
   actions->sends.push_back({self_, std::move(level)});
-  if (found == Sources::enough) refilling_.erase(refilling);
+  if (ends) refilling_.erase(refilling);
 }
 
 size_t AntiEntropy::shared_partitions() const {

@@ -129,8 +129,9 @@ class AntiEntropy {
   void drop_outdated(const Comparison& comparison, RepairActions* actions);
   void note_losses(const msg::OwedTold& answer, Instant now);
   bool needs_whole_source(const PartitionKey& partition) const;
-  enum class Sources : uint8_t { none, too_few, enough };
-  Sources whole_sources(const PartitionKey& partition, Instant since) const;
+  bool has_caught_up(const PartitionKey& partition, Instant since) const;
+  bool is_whole_since(const Pair& copy, Instant since) const;
+  bool has_whole_sources(const PartitionKey& partition, Instant since) const;
   void enqueue(const Task& task, bool urgent);
   void enqueue_debt(const Pair& debt, Instant since);
   bool is_slot(const PartitionKey& partition) const;
@@ -184,6 +185,12 @@ class AntiEntropy {
   std::map<PartitionKey, Instant> refilling_;  ///< Since when it is known to refill.
   std::set<PartitionKey> refills_begun_;       ///< Their nearest source was tried.
   DamagedCopies damaged_;
+  /// The last exchanges that made all but linearizable keys equal.
+  struct CatchUp {
+    Instant began{};
+    bool peer_is_whole = false;
+  };
+  std::map<Task, CatchUp> caught_up_;
   std::map<Task, Instant> salvaged_at_;  ///< When the salvage began.
   std::map<Task, Instant> equal_at_;     ///< When the exchange or comparison began.
   std::map<Pair, Instant> whole_at_;     ///< The same, for peers with a whole copy.

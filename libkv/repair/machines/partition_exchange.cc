@@ -404,7 +404,9 @@ void PartitionExchange::fetch_next(RepairActions* actions) {
       after_ = page_end_;
       ask_own_keys(actions);
     } else {
-      state_ = failed_once_ ? State::failed : salvages() ? State::salvaged : State::equal;
+      only_lacks_agreement_ = lacks_agreement_ && !failed_once_ && !salvages();
+      state_ = salvages() ? State::salvaged : State::equal;
+      if (failed_once_ || lacks_agreement_) state_ = State::failed;
     }
     return;
   }
@@ -557,7 +559,7 @@ void PartitionExchange::level_register(size_t index, RepairActions* actions) {
   if (is_late || agreed == nullptr || agreed->record.ballot < std::max(mine, theirs)) {
     // A round is to agree on it, and another exchange finds it.
     if (!is_late) actions->to_agree.push_back(fetching_[index]);
-    failed_once_ = true;
+    (is_late ? failed_once_ : lacks_agreement_) = true;
     return;
   }
   for (const size_t side : {0, 1}) {

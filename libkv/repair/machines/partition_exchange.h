@@ -101,6 +101,8 @@ class PartitionExchange {
   bool met_doubt() const { return met_doubt_; }
   /// True if it failed because the own copy's damage cannot be skipped, and the peer's is whole.
   bool cannot_skip_own_damage() const { return cannot_skip_ && !sides_[1].is_damaged; }
+  /// True if it failed, but made all keys equal except linearizable ones that await a round.
+  bool only_lacks_agreement() const { return only_lacks_agreement_; }
   bool peer_is_damaged() const { return sides_[1].is_damaged; }
   /// After a salvage: the peer takes no part in rounds for linearizable keys.
   bool peer_is_silent() const { return sides_[1].refills || sides_[1].is_silent; }
@@ -217,6 +219,7 @@ class PartitionExchange {
   std::optional<Instant> rests_until_;
   bool doubts_ = false;  ///< It was told to doubt a few leaves.
   bool failed_once_ = false;
+  bool lacks_agreement_ = false, only_lacks_agreement_ = false;
   bool peer_fetches_ = false, is_partial_ = false;
   bool met_doubt_ = false;
   bool cannot_skip_ = false;

@@ -1,5 +1,6 @@
 unit_tests += {'repair': files(
   'machines/anti_entropy_test.cc',
+  'machines/damaged_copies_test.cc',
   'machines/hint_replay_test.cc',
   'machines/mover_test.cc',
   'machines/partition_exchange_test.cc',

@@ -7,5 +7,6 @@ unit_tests += {'ring': files(
   'proposal_check_test.cc',
   'raise_copies_test.cc',
   'ring_moves_test.cc',
+  'shortage_test.cc',
   'voters_test.cc',
 )}

@@ -7,6 +7,7 @@
 
 #include "libkv/base/random.h"
 #include "libkv/ring/map_change.h"
+#include "libkv/ring/shortage.h"
 #include "libkv/ring/voters.h"
 
 namespace kv {
@@ -247,6 +248,10 @@ TEST(RingMoves, TooFewMembersCannotBePlanned) {
   EXPECT_FALSE(plan_moves(*with_state(map_of(3), 1, MemberState::leaving)));
 }
 
+bool has_enough_hosts(const ClusterMap& map) {
+  return plan_moves(map) && shortage_text(map, map.placements[0]).empty();
+}
+
 /// Labels, weights, and who comes and goes in the midst of moves, are random: each map is sound,
 /// and in the end everybody has what the table of the present members says.
 RC_GTEST_PROP(RingMoves, ComeToRestWhateverChanges, (uint64_t seed)) {
@@ -273,7 +278,7 @@ RC_GTEST_PROP(RingMoves, ComeToRestWhateverChanges, (uint64_t seed)) {
       next = with_weight(map, one, 1 + static_cast<uint32_t>(random.below(3)));
     } else if (what == 2) {
       next = with_state(map, one, random.chance(0.3) ? MemberState::dead : MemberState::leaving);
-      if (next && !plan_moves(*next)) continue;
+      if (next && !has_enough_hosts(*next)) continue;
     } else if (what == 3) {
       next = with_changed_keyspace(map, "default", {.n = map.placements[0].n + 1u});
     } else if (auto advanced = advance(map)) {
@@ -285,7 +290,7 @@ RC_GTEST_PROP(RingMoves, ComeToRestWhateverChanges, (uint64_t seed)) {
     RC_ASSERT(sound.has_value());
     map = std::move(*next);
   }
-  if (!plan_moves(map)) return;
+  if (!has_enough_hosts(map)) return;
   run(&map);
   RC_ASSERT(!map.placements[0].grows);
   RC_ASSERT(!::testing::Test::HasFailure());

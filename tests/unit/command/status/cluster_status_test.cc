@@ -37,7 +37,7 @@ TEST(ClusterStatus, ShowsARowForEachMember) {
 TEST(ClusterStatus, NobodyIsToStartAMemberThatIsDeclaredDead) {
   ::unsetenv("KV_CLUSTER_DIR");
   ClusterSurvey survey = sample_survey();
-  (*survey.members[1].status)["node"].set("error", "unavailable");
+  silence(survey, 2);
   Report members = Report::array();
   for (Report row : survey.ring.find("members")->elements())
     members.append(row.set("state", number_at(row, {"member"}) == 2 ? "dead" : "active"));
@@ -455,8 +455,9 @@ TEST(ClusterStatus, VotersWithoutAMajorityAreNamed) {
     return troubles(survey);
   };
   EXPECT_EQ(alive_up_to(2), Texts());
-  EXPECT_EQ(alive_up_to(1), Texts{"the voters have no majority without member 2 and 3: members and "
-                                  "keyspaces cannot change"});
+  EXPECT_EQ(alive_up_to(1),
+            Texts{"the voters have no majority without member 2 and 3: members and keyspaces "
+                  "cannot change; start them, or, if they are lost, use kv-recover"});
 }
 
 }  // namespace

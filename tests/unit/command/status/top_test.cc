@@ -27,6 +27,20 @@ TEST(Top, ARateIsOfTheTimeBetweenTwoLooks) {
   EXPECT_NE(top_text(second).find("2.5ms"), std::string::npos) << top_text(second);
 }
 
+TEST(Top, LatenciesAreThoseOfTheLastInterval) {
+  TopTable table;
+  const auto p99_with = [&table](uint64_t fast, uint64_t slow) {
+    ClusterSurvey survey = sample_survey();
+    Report counts = Report::array().append(Report::array().append(100).append(fast));
+    counts.append(Report::array().append(90'000).append(slow));
+    (*survey.members[0].status)["coordinator"].set("put_us_counts", std::move(counts));
+    return number_at(table.look(survey, kNow).elements()[0], {"put_us_p99"});
+  };
+  EXPECT_EQ(p99_with(10, 500), 90'000u);
+  EXPECT_EQ(p99_with(20, 500), 100u);
+  EXPECT_EQ(p99_with(20, 500), 0u) << "there was no put";
+}
+
 TEST(Top, ARestartHasNoRate) {
   TopTable table;
   table.look(survey_with_gets(1000), kNow);

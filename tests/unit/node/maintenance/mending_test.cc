@@ -54,7 +54,7 @@ TEST_F(MendingTest, WhatTheBlockHeldIsDroppedAndTheRestStays) {
 
 TEST_F(MendingTest, TheMarkIsOnTheDiskBeforeAnythingGoes) {
   engine->refuse_with = ErrorKind::no_space;
-  damage("k7");  // Memory alone knows that the copy refills.
+  damage("k7");
   EXPECT_EQ(mend("k7"), Answer::no_space);
   EXPECT_EQ(replica->counters().trees_unreadable, 1u);
   engine->refuse_with.reset();
@@ -74,7 +74,7 @@ TEST_F(MendingTest, ABlockThatReachesIntoASecondPartitionWaitsForThatOne) {
   engine->damaged_block = {own_key(first), own_key(second) + '\0'};
   damage(first);
   EXPECT_EQ(mend(first), Answer::busy);
-  EXPECT_EQ(refilling(), std::vector<PartitionKey>{partition(first)});
+  EXPECT_TRUE(refilling().empty());
   EXPECT_EQ(engine->rows().count(own_key(second)), 1u);
   // kv-repair asks for it once its other copies are whole.
   EXPECT_EQ(mend(second), Answer::ok);

@@ -555,7 +555,7 @@ TEST_F(LeavesTest, KeysThatTheAskerHoldsAlikeAreNotListed) {
   EXPECT_EQ(answers.last<msg::LeafKeysTold>().answer, Answer::invalid);
 }
 
-TEST_F(LeavesTest, ADamagedPartitionIsNotComparedAndIsRefilling) {
+TEST_F(LeavesTest, ADamagedPartitionIsNotComparedAndIsListedForRepair) {
   open();
   mint("k", "v");
   replica.reset();
@@ -567,7 +567,8 @@ TEST_F(LeavesTest, ADamagedPartitionIsNotComparedAndIsRefilling) {
   EXPECT_EQ(leaf_keys("k", {leaf("k")}).answer, Answer::corrupt);
   msg::OwedList request;
   replica->on({1}, request);
-  EXPECT_EQ(answers.last<msg::OwedTold>().refilling, std::vector<PartitionKey>{partition("k")});
+  EXPECT_EQ(answers.last<msg::OwedTold>().damaged, std::vector<PartitionKey>{partition("k")});
+  EXPECT_TRUE(answers.last<msg::OwedTold>().refilling.empty()) << "it serves its other keys";
 }
 
 // Else it would be taken for one that is merely behind, and never catch up.
@@ -592,7 +593,7 @@ TEST_F(LeavesTest, WhoeverMeetsDamageHasTheWholeCopyReadThrough) {
     run();
     EXPECT_EQ(replica->counters().trees_unreadable, 1u);
     replica->on({1}, msg::OwedList{});
-    EXPECT_EQ(answers.last<msg::OwedTold>().refilling, std::vector<PartitionKey>{partition("k")});
+    EXPECT_EQ(answers.last<msg::OwedTold>().damaged, std::vector<PartitionKey>{partition("k")});
   }
 }
 

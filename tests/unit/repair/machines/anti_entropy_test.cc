@@ -201,7 +201,11 @@ TEST(AntiEntropy, ARefillEndsOnlyWithAWholeSourceOrAnAcceptedLoss) {
       leaves.in_doubt = to != world.slot(0) && how.others_in_doubt;
       machine.on_leaves(leaves, kNow, &actions);
     }
-    return !AntiEntropyWorld::sent<msg::OwedPaid>(actions).empty();
+    const auto paid = AntiEntropyWorld::sent<msg::OwedPaid>(actions);
+    const bool is_level = !paid.empty() && !paid.back().second.level.empty();
+    const bool has_source = !how.others_in_doubt && (!how.others_refill || how.one_is_whole);
+    EXPECT_EQ(!paid.empty() && !paid.back().second.caught_up.empty(), has_source && !is_level);
+    return is_level;
   };
   EXPECT_TRUE(ends({}));
   EXPECT_FALSE(ends({.others_refill = true}));
@@ -548,61 +552,68 @@ TEST(AntiEntropy, NobodyComparesWithACopyThatIsBeingFilled) {
     EXPECT_NE(to, successor);
 }
 
-// While another copy is broken, too, or has lost something, what this one has may be the last.
-TEST(AntiEntropy, ADamagedCopyIsMendedOnceAllOthersAreWhole) {
-  const AntiEntropyWorld world;
-  const MemberNumber self = world.slot(0);
-  AntiEntropy machine = world.machine(self);
+/// Runs the exchanges that the first slot's kv-repair begins on `told`. `gaps`: of each member's
+/// copy; all that can be read is equal.
+RepairActions salvage_with(const AntiEntropyWorld& world, msg::OwedTold told,
+                           std::map<MemberNumber, std::vector<msg::Gap>> gaps) {
+  AntiEntropy machine = world.machine(world.slot(0));
   RepairActions actions;
   machine.on_view(world.view(), kNow, &actions);
-  Instant now = kNow;
-  // A round in which the other two answer so; how often the own node is asked to mend.
-  enum class Copy { whole, refilling, damaged, busy };
-  const auto exchange = [&](Copy second, Copy third) {
-    now += 2s;
+  for (Instant now = kNow; now < kNow + 4s; now += 1s) {
     machine.on_tick(now, &actions);
-    const auto asked = AntiEntropyWorld::sent<msg::OwedList>(std::exchange(actions, {}));
-    EXPECT_EQ(asked.size(), 1u);
-    msg::OwedTold told;
-    told.id = asked.back().second.id;
-    told.refilling = {world.partition()};
+    told.id = AntiEntropyWorld::sent<msg::OwedList>(actions).back().second.id;
+    size_t next = actions.sends.size();
     machine.on_owed(told, now, &actions);
-    for (size_t asked_leaves = 0; asked_leaves < 4; ++asked_leaves) {
-      const auto leaves = AntiEntropyWorld::sent<msg::TreeLeaves>(actions);
-      if (leaves.size() <= asked_leaves) {
-        ADD_FAILURE() << "both others are asked";
-        break;
+    for (; next < actions.sends.size(); ++next) {
+      const RepairActions::Send send = actions.sends[next];
+      const std::vector<msg::Gap>& own = gaps[send.to];
+      const bool is_damaged = std::ranges::any_of(own, &msg::Gap::is_damaged);
+      if (const auto* ask = std::get_if<msg::TreeLeaves>(&send.message)) {
+        msg::TreeLeavesTold leaves;
+        leaves.id = ask->id;
+        leaves.answer = is_damaged ? Answer::corrupt : Answer::ok;
+        leaves.refilling = !own.empty() && !is_damaged;
+        leaves.streams = true;
+        machine.on_leaves(leaves, now, &actions);
+      } else if (const auto* list = std::get_if<msg::LeafKeys>(&send.message)) {
+        msg::LeafKeysTold keys;
+        keys.id = list->id;
+        keys.gaps = own;
+        machine.on_keys(keys, now, &actions);
       }
-      const auto& [to, ask] = leaves[asked_leaves];
-      const Copy copy = to == self ? Copy::damaged : (to == world.slot(1) ? second : third);
-      msg::TreeLeavesTold answer;
-      answer.id = ask.id;
-      if (copy == Copy::damaged) answer.answer = Answer::corrupt;
-      if (copy == Copy::busy) answer.answer = Answer::busy;
-      answer.refilling = copy == Copy::refilling;
-      machine.on_leaves(answer, now, &actions);
     }
+  }
+  return actions;
+}
+
+TEST(AntiEntropy, ADamagedCopyIsMendedIfAnotherOneCanReadItsKeys) {
+  const AntiEntropyWorld world;
+  msg::OwedTold told;
+  told.damaged = {world.partition()};
+  const auto mends = [&](const msg::Gap& second, const msg::Gap& third) {
+    const RepairActions actions = salvage_with(
+        world, told,
+        {{world.slot(0), {{"c", "e", true}}}, {world.slot(1), {second}}, {world.slot(2), {third}}});
     return AntiEntropyWorld::sent<msg::Mend>(actions).size();
   };
-  EXPECT_EQ(exchange(Copy::whole, Copy::damaged), 0u);
-  EXPECT_EQ(exchange(Copy::busy, Copy::refilling), 0u);
-  now += AntiEntropy::Settings().mend_interval;
-  EXPECT_EQ(exchange(Copy::busy, Copy::whole), 0u) << "the other was whole a minute ago";
-  EXPECT_EQ(exchange(Copy::whole, Copy::whole), 1u);
-  EXPECT_EQ(exchange(Copy::whole, Copy::whole), 0u);  // That takes its time.
-  now += AntiEntropy::Settings().mend_interval;
-  ASSERT_EQ(exchange(Copy::whole, Copy::whole), 1u);
-  msg::Done busy;
-  busy.id = AntiEntropyWorld::sent<msg::Mend>(actions)[0].second.id;
-  busy.answer = Answer::busy;
-  machine.on_done(busy, now);
-  EXPECT_EQ(exchange(Copy::whole, Copy::whole), 1u);
-  // One that refills waits for this one, so that this one cannot wait for it for ever.
-  now += AntiEntropy::Settings().mend_interval;
-  size_t mended = 0;
-  while (mended == 0 && now - kNow < 1h) mended = exchange(Copy::whole, Copy::refilling);
-  EXPECT_EQ(mended, 1u);
-  EXPECT_GE(now - kNow, AntiEntropy::Settings().mend_with_one_after);
+  ASSERT_LT(world.slot(0), std::min(world.slot(1), world.slot(2))) << "the lowest member is first";
+  EXPECT_EQ(mends({"a", "c", true}, {"d", "f", true}), 1u);
+  EXPECT_EQ(mends({"a", "d", true}, {"d", "f", true}), 0u);
+}
+
+TEST(AntiEntropy, ARefillTrustsADamagedCopyOnlyIfItCanReadWhatWasLost) {
+  const AntiEntropyWorld world;
+  msg::OwedTold told;
+  told.refilling = told.incomplete = {world.partition()};
+  const auto ends = [&](const msg::Gap& damaged) {
+    const msg::Gap lost{"c", "e", false};
+    const RepairActions actions = salvage_with(
+        world, told,
+        {{world.slot(0), {lost}}, {world.slot(1), {damaged}}, {world.slot(2), {lost}}});
+    return !AntiEntropyWorld::sent<msg::OwedPaid>(actions).empty();
+  };
+  EXPECT_TRUE(ends({"e", "g", true}));
+  EXPECT_FALSE(ends({"d", "g", true}));
 }
 
 TEST(AntiEntropy, ACopyRefillsFromItsOwnDataCentreFirst) {

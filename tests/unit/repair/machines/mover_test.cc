@@ -35,11 +35,13 @@ class MoverTest : public LeaderTest<Mover> {
   std::optional<ClusterMap> proposed_;
 };
 
-TEST_F(MoverTest, AClusterAtRestIsAskedOnce) {
+TEST_F(MoverTest, AClusterAtRestIsAskedEveryTenSeconds) {
   look();
   EXPECT_EQ(asked_, 3u);
-  for (int i = 0; i < 20; ++i) pass(1s);
+  for (int i = 0; i < 9; ++i) pass(1s);
   EXPECT_EQ(asked_, 3u);
+  for (int i = 0; i < 9; ++i) pass(1s);
+  EXPECT_EQ(asked_, 6u);
   EXPECT_FALSE(proposed_);
 }
 

@@ -165,10 +165,12 @@ uint64_t rate_after_small_flushes(int count) {
   }
   const uint64_t flushes = engine.stats().flushes;
   for (int i = 0; i < count; ++i) {
-    put(i + 1);
-    const std::string previous = "k" + std::to_string(i % 50);
-    EXPECT_TRUE(engine.drop_range({i == 0 ? "k" : previous, i == 0 ? "l" : previous + '\0'},
-                                  Durability::none));
+    // Each drop frees the table with the previous key.
+    const std::string key = "m" + std::to_string(1000 + i);
+    WriteBatch batch;
+    batch.put(key, std::string(1000, 'v'));
+    EXPECT_TRUE(engine.apply(batch, Durability::none));
+    EXPECT_TRUE(engine.drop_range({"k", key}, Durability::none));
     world.run_until_idle();
   }
   EXPECT_GE(engine.stats().flushes, flushes + static_cast<uint64_t>(count));

@@ -1,0 +1,200 @@
+#!/usr/bin/env bats
+# The drill (drill.bash): disks are lost, damaged, full or slow, and hosts run out of something.
+
+load drill
+
+teardown() {
+  local process
+  for process in "${helpers[@]}"; do kill "$process" 2>/dev/null || true; done
+  remove_cluster
+}
+
+# pid_of MEMBER DAEMON
+pid_of() {
+  cut -d ' ' -f 1 "$KV_CLUSTER_DIR/member-$1/$2.pid"
+}
+
+# use_up_descriptors PID: lowers its limit to the first descriptor that is free.
+use_up_descriptors() {
+  local free=0
+  while [[ -L /proc/$1/fd/$free ]]; do free=$((free + 1)); done
+  prlimit --pid "$1" --nofile="$free:"
+}
+
+# put_big KEYSPACE MEGABYTES: stores values that do not compress, and keeps them in ./big.
+put_big() {
+  head -c "$2M" /dev/urandom | base64 -w 4000 | awk '{ printf "big%05d\t%s\n", NR, $0 }' >big
+  kv-put --tsv --keyspace "$1" --timeout 30s <big
+  kv-wait --settled
+}
+
+# is_in_a_table MEMBER TEXT
+is_in_a_table() {
+  grep -qsF -e "$2" "$(data "$1")"/node/*.sst
+}
+
+# damage_value MEMBER LINE: flips a bit in the value of that line of ./big, and restarts the kv-node.
+damage_value() {
+  local text
+  text=$(sed -n "$2p" big | cut -c 100-140)
+  await 60 is_in_a_table "$1" "$text"
+  kv-cluster stop "$1" kv-node
+  /usr/bin/python3 - "$text" "$(data "$1")"/node/*.sst <<'END'
+import sys
+for path in sys.argv[2:]:
+    with open(path, "r+b") as table:
+        at = table.read().find(sys.argv[1].encode())
+        if at >= 0:
+            table.seek(at)
+            table.write(b"!")
+END
+  kv-cluster start "$1" kv-node
+  await 30 reports "$1" .node.start_judged
+}
+
+@test "drill: two members have damaged blocks in one partition" {
+  start_cluster 3 --partitions 1
+  fill_keyspaces
+  kv-keyspace create big --kind cp
+  put_big big 2
+  for member in 1 2 3; do kv-cluster stop "$member" kv-repair; done
+  for line in 10 20 30; do
+    damage_value 2 "$line"
+    damage_value 3 "$((line + 600))"
+  done
+  cut -f 1 big | kv-get --tsv --keyspace big --timeout 30s - | cmp - big
+  assert_named 1 "member [23]'s kv-node has 1 partition with damaged blocks"
+  follow_advice ''
+  kv-repair-now --verify --timeout 60s
+  follow_advice ''
+  has_logged 2 kv-node partition_mended
+  has_logged 3 kv-node partition_mended
+  assert_nothing_is_lost
+  kv-cluster kill 1
+  cut -f 1 big | kv-get --tsv --keyspace big --timeout 30s - | cmp - big
+}
+
+@test "drill: all copies of a key are damaged" {
+  start_drill 3
+  kv-keyspace create big
+  put_big big 2
+  for member in 1 2 3; do kv-cluster stop "$member" kv-repair; done
+  for member in 1 2 3; do damage_value "$member" 300; done
+  for member in 1 2 3; do kv-cluster start "$member"; done
+  assert_exit 6 kv-get --keyspace big big00300
+  assert_named 1 'no copy can read the keys of some damaged blocks in partition . of keyspace'
+  follow_advice 'kv-member accept-loss'
+  grep 'damaged blocks' announced
+  # Only the keys of one block are gone.
+  kv-scan --tsv --keyspace big --r all | comm -3 big - | cut -f 1 >missing
+  grep -x big00300 missing
+  assert [ "$(wc -l <missing)" -le 8 ]
+  assert_nothing_is_lost
+}
+
+@test "drill: two of five disks are lost, and with them a majority of some cp keys' copies" {
+  start_cluster 5 --partitions 8
+  fill_keyspaces
+  for member in 4 5; do kv-cluster kill "$member" && kv-cluster wipe "$member"; done
+  for member in 4 5; do kv-cluster start "$member"; done
+  assert_named 3 'a write quorum has lost data in partitions? .* of keyspace cp, strict'
+  await 30 assert_exit 0 kv-dump --timeout 2s
+  grep ' 30 keys' err
+  assert_exit 3 kv-dump --timeout 1s --keyspace strict
+  follow_advice 'kv-member accept-loss'
+  assert_nothing_is_lost
+}
+
+@test "drill: a refill waits for a machine that is lost" {
+  start_cluster 5 --partitions 8
+  fill_keyspaces
+  lose_machines 5
+  kv-cluster kill 4
+  kv-cluster wipe 4
+  kv-cluster start 4
+  await 40 status_says 'member 4 cannot finish its refill while member 5 is away: .* kv-member dead 5'
+  assert_exit 1 kv-wait --settled --timeout 3s
+  grep 'member 4 cannot finish its refill while member 5 is away' err
+  follow_advice 'kv-cluster start 5'
+  assert_nothing_is_lost
+}
+
+@test "drill: a member with a new disk has no seeds" {
+  start_drill 3
+  cp "$(settings_of 3)" settings
+  kv-cluster kill 3
+  kv-cluster wipe 3
+  sed -i '/^seeds/d' "$(settings_of 3)"
+  kv-cluster start 3
+  by_hand() {
+    cp settings "$(settings_of 3)"
+    kv-cluster restart 3 kv-gossip
+  }
+  follow_advice ''
+  assert_nothing_is_lost
+}
+
+@test "drill: two voters are out of descriptors for a while" {
+  start_drill 3
+  for member in 2 3; do use_up_descriptors "$(pid_of "$member" kv-gossip)"; done
+  assert_fails kv-keyspace create during --timeout 2s
+  assert_named 1 "member 2's kv-gossip cannot store its votes, and keeps trying"
+  by_hand() {
+    for member in 2 3; do prlimit --pid "$(pid_of "$member" kv-gossip)" --nofile="$(ulimit -Hn):"; done
+  }
+  follow_advice 'check the open files'
+  has_logged 2 kv-gossip metadata_recovered
+  assert_nothing_is_lost
+}
+
+@test "drill: a disk is full, and a keyspace is dropped" {
+  unshare -rm true 2>/dev/null || skip 'needs a mount namespace'
+  start_drill 3
+  kv-cluster stop 2 kv-node
+  mv "$(data 2)/node" node
+  mkdir "$(data 2)/node"
+  unshare -rm sh -c 'mount -t tmpfs -o size=80m,mode=700 disk "$0" && cp -r node/. "$0" &&
+    kv-cluster start 2 kv-node' "$(data 2)/node" 3>&-
+  kv-keyspace create big
+  put_big big 20
+  cat /dev/zero >"/proc/$(pid_of 2 kv-node)/root$(data 2)/node/other" || true
+  assert_named 1 'the disk of member 2 is full'
+  by_hand() { kv-keyspace drop big --yes || kv-wait --settled --timeout 1s || true; }
+  follow_advice 'df -h'
+  kv-put --w all --keyspace strict k001 value
+  assert_nothing_is_lost
+}
+
+@test "drill: a member is slow" {
+  start_drill 3
+  kv-keyspace create load
+  /usr/bin/python3 - "$(pid_of 2 kv-node)" <<'END' 3>&- &
+import os, signal, sys, time
+signal.signal(signal.SIGTERM, lambda *_: sys.exit())
+while True:
+    try:
+        os.kill(int(sys.argv[1]), signal.SIGSTOP)
+        time.sleep(0.25)
+    finally:
+        os.kill(int(sys.argv[1]), signal.SIGCONT)
+    time.sleep(0.02)
+END
+  helpers+=($!)
+  kv-bench --keyspace load --workload put --records 100 --clients 2 --rate 200 --seconds 200 >bench 2>&1 3>&- &
+  helpers+=($!)
+  assert_named 1 'member 2 is slow'
+  assert_equal "$(kv-top --count 1 --json | jq -s '[.. | objects | select(.answer_us?)] | max_by(.answer_us).member')" 2
+  by_hand() { kill "${helpers[@]}" 2>/dev/null || kv-wait --settled --timeout 1s || true; }
+  follow_advice 'A member is slow'
+  assert_nothing_is_lost
+}
+
+@test "drill: a clock is wrong" {
+  type faketime >/dev/null || skip 'there is no faketime'
+  start_drill 3
+  FAKETIME_DONT_FAKE_MONOTONIC=1 faketime -m -f +2d kv-cluster restart 2
+  assert_named 1 "member 2's clock is "
+  by_hand() { kv-cluster restart 2 && kv-wait --ready; }
+  follow_advice timedatectl
+  assert_nothing_is_lost
+}

@@ -1,0 +1,84 @@
+#include "libkv/command/status/obstacles.h"
+
+#include <gtest/gtest.h>
+
+#include "libkv/command/status/cluster_status.h"
+#include "libkv/command/status/settled.h"
+#include "libkv/command/status/slow_members.h"
+#include "tests/unit/command/status/survey_sample.h"
+
+namespace kv {
+namespace {
+
+Report& daemon_of(ClusterSurvey& survey, size_t member, const char* daemon) {
+  return (*survey.members[member - 1].status)[daemon];
+}
+
+bool begins_a_line(const std::vector<std::string>& lines, const std::string& text) {
+  return std::ranges::any_of(lines,
+                             [&](const std::string& line) { return line.starts_with(text); });
+}
+
+TEST(Obstacles, VotersThatRunButMayNotVoteAreNoMajority) {
+  ClusterSurvey survey = sample_survey();
+  daemon_of(survey, 3, "gossip").set("voter", false);
+  EXPECT_TRUE(obstacles(survey).empty()) << "the other two will admit it";
+  daemon_of(survey, 2, "gossip").set("voter", false);
+  ASSERT_EQ(obstacles(survey).size(), 1u);
+  EXPECT_TRUE(begins_a_line(troubles(survey), "only 1 of 3 voters may vote"));
+  EXPECT_TRUE(begins_a_line(missing_for_settled(survey, 1h), "only 1 of 3 voters may vote"));
+}
+
+TEST(Obstacles, AnOutdatedKeyComesBeforeTheAdviceToStartTheMember) {
+  ClusterSurvey survey = sample_survey();
+  silence(survey, 3);
+  daemon_of(survey, 1, "gossip").set("other_key", Report::array().append(3));
+  EXPECT_TRUE(verdict_text(status_of(survey))
+                  .ends_with("next: recipe \"A member has an outdated key\" in operations.md"));
+  EXPECT_TRUE(
+      begins_a_line(missing_for_ready(survey), "member 3 listens, and refuses the cluster"));
+}
+
+TEST(Obstacles, AFailedSyncNeedsARestart) {
+  ClusterSurvey survey = sample_survey();
+  EXPECT_EQ(health_of(status_of(survey)).code, ExitCode::done);
+  daemon_of(survey, 2, "node").set("log_failed", true);
+  ASSERT_EQ(obstacles(survey).size(), 1u);
+  EXPECT_NE(obstacles(survey)[0].next.find("restart"), std::string::npos);
+  const Health health = health_of(status_of(survey));
+  EXPECT_EQ(health.code, ExitCode::no);
+  EXPECT_TRUE(health.line.starts_with("degraded: member 2's kv-node could not write"))
+      << health.line;
+}
+
+/// Member 1's coordinator has had this many answers of each member, member 2's in `mean_us`.
+ClusterSurvey survey_with_answers(uint64_t answers, uint64_t mean_us, uint64_t others_us) {
+  ClusterSurvey survey = sample_survey();
+  Report replicas = Report::array();
+  for (const unsigned member : {1, 2, 3}) {
+    Report replica = Report::object().set("member", member).set("answers", answers);
+    replicas.append(std::move(replica.set("mean_us", member == 2 ? mean_us : others_us)));
+  }
+  daemon_of(survey, 1, "coordinator").set("replicas", std::move(replicas));
+  return survey;
+}
+
+TEST(SlowMembers, TheReplicaIsNamedAndNotItsCoordinator) {
+  const auto slow = slow_members(survey_with_answers(100, 60'000, 500));
+  ASSERT_EQ(slow.size(), 1u);
+  EXPECT_EQ(slow[0].member, 2);
+  EXPECT_TRUE(slow_members(survey_with_answers(3, 60'000, 500)).empty()) << "too few answers";
+  EXPECT_TRUE(slow_members(survey_with_answers(100, 9'000, 100)).empty()) << "fast enough";
+  EXPECT_TRUE(slow_members(survey_with_answers(100, 60'000, 30'000)).empty()) << "all are slow";
+}
+
+TEST(SlowMembers, DistanceIsNoSlowness) {
+  ClusterSurvey survey = survey_with_answers(100, 60'000, 500);
+  std::vector<Report> rows = survey.ring.find("members")->elements();
+  rows[1].set("dc", "far");
+  survey.ring.set("members", Report::array().append(rows[0]).append(rows[1]).append(rows[2]));
+  EXPECT_TRUE(slow_members(survey).empty());
+}
+
+}  // namespace
+}  // namespace kv

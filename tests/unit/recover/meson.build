@@ -1,0 +1,3 @@
+unit_tests += {'recover': files(
+  'recovery_test.cc',
+)}
