@@ -1,6 +1,7 @@
 #include "libkv/base/posix_file_system.h"
 
 #include <algorithm>
+#include <atomic>
 #include <cstdio>
 #include <thread>
 
@@ -39,13 +40,19 @@ int flags_of(OpenMode mode) {
 }
 
 /// open(2), which waits a while if the process has no descriptor left. A burst of connections can
-/// use them all up until the transport has closed the surplus.
+/// use them all up until the transport has closed the surplus. After one wait in vain it fails at
+/// once until a descriptor is free again, so that the process keeps answering.
 int open_patiently(const std::string& path, int flags) {
   constexpr int kTries = 1000;
   constexpr std::chrono::milliseconds kPause{3};
+  static std::atomic<bool> has_waited_in_vain = false;  // The limit is the process's, too.
   for (int tries = 1;; ++tries) {
     const int opened = uninterrupted([&] { return ::open(path.c_str(), flags, kFileMode); });
-    if (opened >= 0 || (errno != EMFILE && errno != ENFILE) || tries == kTries) return opened;
+    const bool lacks_descriptor = opened < 0 && (errno == EMFILE || errno == ENFILE);
+    if (!lacks_descriptor || tries == kTries || has_waited_in_vain) {
+      has_waited_in_vain = lacks_descriptor;
+      return opened;
+    }
     std::this_thread::sleep_for(kPause);
   }
 }
