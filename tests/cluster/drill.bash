@@ -8,6 +8,7 @@ source "$BATS_TEST_DIRNAME/mistakes.bash"
 drill_keyspaces=(default strict cp)
 
 # fill_keyspaces [OPTION…]: each keyspace gets 30 keys, and 10 more that are deleted again.
+# shellcheck disable=SC2120 # The test files pass the options.
 fill_keyspaces() {
   local keyspace
   kv-keyspace create strict --strict "$@" >/dev/null

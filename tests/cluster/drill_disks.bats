@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The drill (drill.bash): disks are lost, damaged, full or slow, and hosts run out of something.
+# shellcheck disable=SC2317 # drill.bash calls by_hand.
 
 load drill
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The drill (drill.bash): members, voters and addresses are lost, or run where they must not.
+# shellcheck disable=SC2317 # drill.bash calls by_hand.
 
 load drill
 

@@ -339,6 +339,21 @@ bool Nemesis::owes_nothing(const SimMember* but) const {
   return true;
 }
 
+/// Where a strict keyspace has W = 1, one lost disk is a lost write quorum. kv reports that until
+/// the operator accepts it.
+void Nemesis::accept_lost_quorums(SimMember& member) {
+  const MapPointer map = cluster_.newest_map();
+  if (map == nullptr) return;
+  std::vector<PartitionKey> partitions;
+  for (const Keyspace& keyspace : map->keyspaces)
+    for (PartitionId id = 0; keyspace.strict && keyspace.w == 1 && id < map->partitions(); ++id)
+      partitions.push_back({keyspace.placement, id});
+  if (partitions.empty()) return;
+  member.daemon(DaemonKind::node)->process().in_turn([replica = member.replica(), partitions] {
+    replica->accept_loss(partitions);
+  });
+}
+
 // The member has its copies again when it has found out, then became level with all other slots,
 // and whatever others held for it or owed is settled.
 void Nemesis::watch_destroyed() {
@@ -347,6 +362,7 @@ void Nemesis::watch_destroyed() {
     if (const Replica* replica = destroyed_->replica(); replica != nullptr) {
       const bool refills = replica->counters().refilling != 0;
       refill_seen_ = refill_seen_ || refills;
+      if (refills) accept_lost_quorums(*destroyed_);
       if (refill_seen_ && !refills && owes_nothing()) destroyed_ = nullptr;
     }
     if (destroyed_ != nullptr) watch_destroyed();

@@ -50,9 +50,6 @@ std::string in_words(Answer answer) {
   switch (answer) {
     case Answer::not_found:
       return "not found";
-    case Answer::invalid:
-      return "it refuses the request: either the value is over its value_bytes_max, or the context "
-             "has a timestamp far in the future";
     case Answer::corrupt:
       return "its data of this key is corrupt";
     case Answer::io:
@@ -81,7 +78,11 @@ std::string in_words(Answer answer) {
 }
 
 std::string told_by(MemberNumber member, Answer answer) {
-  return "member " + std::to_string(member) + ": " + in_words(answer);
+  const std::string words = answer != Answer::invalid
+                                ? in_words(answer)
+                                : "it refuses the request: either the value is over its "
+                                  "value_bytes_max, or the context has a timestamp far in the future";
+  return "member " + std::to_string(member) + ": " + words;
 }
 
 }  // namespace kv
