@@ -35,7 +35,7 @@ _ROLE_ is one of
 [[ *Role*
 :[ *May*
 |  read
-:  get and scan; see the state of the cluster
+:  get, scan and watch; see the state of the cluster
 |  write
 :  put and delete too
 |  admin

@@ -276,13 +276,11 @@ acknowledged before it began, and may show a change that is still being agreed o
 $ kv-update hits --with 'read -r n; echo $((n + 1))'
 ```
 
-*A lock* that frees itself after 30 seconds. Work that takes more time than that may meet another's:
+*A lock.* *kv-lock*(1) renews its lock while the command runs, and stops the command before the lock can expire. A holder whose
+machine is paused past the ttl can still overlap with the next one, which the lock's fence exposes.
 
 ```
-$ if kv-put --if-absent --ttl 30s --context-to mine lock:backup "$HOSTNAME"; then
-      ./backup
-      kv-del --if-context mine lock:backup
-  fi
+$ kv-lock --keyspace locks report -- ./make-report
 ```
 
 *A queue* whose jobs run once each, however many take from it. A job that was taken by somebody who died stays taken
@@ -337,6 +335,11 @@ seconds, so a key that never rests keeps its pairs. Contexts that clients hold s
 A page of a scan looks at R copies of every key in it, as a get does. A strict scan with
 R + W > N shows every put that was acknowledged before the page was asked for. It mends
 nothing, and it is no snapshot: keys put while it runs may be in it or not.
+
+# WATCHES
+
+Once writes to a key stop and its replicas agree, the last line that *kv-watch*(1) has printed about it is its state. States in between may
+be skipped, a line may be repeated, and there is no order between keys. In a cp keyspace, a key never goes back to an older state.
 
 # WHEN DATA IS LOST
 
@@ -417,7 +420,7 @@ place of a snapshot.
 
 - If the clocks of two members are wrong, values can expire early or late. Correct a clock as soon as *kv-status*(1) reports it.
 - A member that starts with a wrong clock uses that clock until it hears from another member.
-- The members' times may differ by about half a second, so a lock can become free that much early. Allow for that in its *--ttl*.
+- The members' times may differ by about half a second, so a value can expire that much early. *kv-lock*(1) allows for that.
 
 ## Versions before 0.3.0
 

@@ -27,6 +27,9 @@ record to those that had an older one (*read repair*).
 *Scan*: it asks as many members as it takes to see R copies of every key, and merges their
 pages in key order.
 
+*Watch*: it asks the members that hold the watched keys which of them have changed, and answers when one reports a change
+(*kv-watch*(1)). The client keeps the positions, so any coordinator can continue a watch.
+
 What each answer means for the caller is told in *kv-consistency*(7). It also answers
 administration: what *kv-status*(1), *kv-ring*(1), *kv-explain*(1) and *kv-keyspace*(1) ask goes to
 a coordinator, which asks the daemons of its own member.

@@ -27,7 +27,7 @@ it deletes that, too.
 Of a stream, records are sent in batches, many being on their way at once, in bounded memory. A record
 that is bad, refused or unknown costs only itself: it is told on stderr (the first ten of
 them) and goes to the file of *--rejects*. Two records of one key in one stream may be stored in
-either order. At the end a line on stderr says how many were read, stored (that is, deleted) and
+either order. At the end a line on stderr says how many were read, deleted and
 rejected, in how many seconds, and how many a second; on a terminal the same is shown meanwhile.
 
 A stream starts with eight records under way. That number grows to 2,048, or 8 MiB, while answers

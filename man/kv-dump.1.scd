@@ -13,7 +13,7 @@ kv-dump - write a keyspace to stdout, for kv-restore
 Writes all keys of a keyspace, or those with a prefix, to stdout, in the order of their bytes: with
 their values, all siblings, and the instants at which they expire. Deleted keys are not in it. The stream is
 binary and checksummed; *kv-format*(5) describes it. *kv-restore*(1) reads it, in this cluster or
-another.
+another. To save all keyspaces with their settings, use *kv-backup*(1).
 
 Equal contents give equal dumps: nothing of the cluster, the time or the keyspace's name is in them.
 
@@ -91,7 +91,7 @@ a good backup.
 
 # EXAMPLES
 
-A backup, which takes its name only once it is whole:
+A dump that takes its name only once it is whole:
 
 ```
 $ kv-dump >backup.new && mv backup.new backup
@@ -119,4 +119,4 @@ $ kv-dump | cmp - backup
 
 # SEE ALSO
 
-*kv*(7), *kv-restore*(1), *kv-scan*(1), *kv-consistency*(7), *kv-format*(5)
+*kv*(7), *kv-backup*(1), *kv-restore*(1), *kv-scan*(1), *kv-consistency*(7), *kv-format*(5)

@@ -13,7 +13,7 @@ libkv/node/formats.
 
 *kv-fsck*(1) verifies it, but for what its page excepts; *kv-sst*(1) and *kv-log*(1) show single files.
 
-*DUMP* describes what *kv-dump*(1) writes, and *RECOVERY FILES* what *kv-recover*(1) writes.
+*DUMP* describes what *kv-dump*(1) writes, *BACKUPS* what *kv-backup*(1) writes, and *RECOVERY FILES* what *kv-recover*(1) writes.
 
 # CONVENTIONS
 
@@ -463,6 +463,31 @@ sibling   varint expiry  sized value
 
 Keys are in the order of their bytes. The siblings of a key are in the order of their values' bytes, then of
 their expiry. Each checksum is the seed of the next, so a missing or misplaced block fails its check.
+
+# BACKUPS
+
+*kv-backup*(1) makes one subdirectory for each backup. Its name is a serial number of at least six digits, a hyphen, and the time in UTC at which the
+backup began. The number is one more than the highest in the directory, and decides which backup is the newest.
+
+```
+DIR/000012-20261226T020000Z/MANIFEST
+                            cluster.map
+                            NAME.dump      one for each keyspace
+DIR/.partial/                              a backup that is being written or removed
+```
+
+_cluster.map_ is the encoded cluster map (*kv-protocol*(7)), which has the keyspaces' settings and the access list. Each _NAME.dump_ has the
+format in *DUMP*. A backup is written and synced in _.partial_, and then renamed. Readers ignore _.partial_.
+
+_MANIFEST_ is text. Each line ends in a newline, and all numbers are decimal.
+
+```
+kv-backup 1           the format's version
+time TIME             when the backup began, as in 2026-12-26T02:00:00.123456Z
+map HASH              hash(the bytes of cluster.map)
+keyspace NAME KEYS    one line for each keyspace, sorted by name; KEYS counts its dump's keys
+check HASH            hash(all bytes before this line)
+```
 
 # RECOVERY FILES
 

@@ -72,7 +72,7 @@ endpoint = ["tcp://10.0.0.1:7003", "tcp://10.0.0.2:7003", "tcp://10.0.0.3:7003"]
 |  *A new version*
 :  Install the package on each host. Then run *kv-rolling-restart* on one host after the other.
 |  *A backup*
-:  *kv-dump*(1), from any host.
+:  Run *systemctl enable --now kv-backup.timer* on one host. See *kv-backup*(1).
 |  *Figures*
 :  *kv-metrics*(1), for Prometheus.
 

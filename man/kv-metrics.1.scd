@@ -21,6 +21,9 @@ the way to the number in the member's status: *kv\_node\_mints{member="1"}*. A y
 store its votes. *kv\_node\_sync\_us\_total* is the time of all log syncs, and *kv\_node\_sync\_us\_recent* is their mean in the last
 five to ten seconds, both in microseconds. Lists of partitions, latency histograms and the answer times of replicas are left out.
 
+*kv\_coordinator\_watchers* is the number of watchers (*kv-watch*(1)) whose polls a coordinator is serving, and *kv\_node\_watchers* is the
+number of polls that wait at a kv-node.
+
 Counters begin at 0 when their daemon starts. Names stay; new ones may come.
 
 # OPTIONS

@@ -259,10 +259,12 @@ _unknown_ for a write.
 
 20 ClientScan   id u64, time_left duration, keyspace text, from bytes, to bytes,
                 reverse bool, keys_only bool, records_max u32, r u8, strict bool
-                {, takes_word bool, outlined bool, everywhere bool, traced u64, salvage bool}
+                {, takes_word bool, outlined bool, everywhere bool, traced u64, salvage bool,
+                watch watch_ask}
 21 ScanDone     id u64, answer, detail text, epoch u64,
                 records list of [key bytes, record record, round u64],
-                more bool, next bytes {, outlined bool, keyspace u32, doubtful u32}
+                more bool, next bytes {, outlined bool, keyspace u32, doubtful u32,
+                watch watch_news}
 
 22 Underway  id u64, time duration
 23 Traced    id u64, took duration,
@@ -320,6 +322,27 @@ incomplete.
 
 With _outlined_ a sibling has, in place of its value, the value's size (u64) and hash (two u64, the high half first),
 little-endian. The answer says so by _outlined_, too: without it the values are there.
+
+## Watches
+
+A *ClientScan* whose _watch_ has a _watcher_ other than 0 is a long poll for the names of keys that have changed. *ScanDone* answers it in
+its own _watch_, and has no records.
+
+```
+watch_ask   [watcher u64, keys list of bytes, epoch u64, keyspace u32, ring u64,
+             cursors list of cursor]
+watch_news  [is_watch bool, keys list of bytes, lost text, ring u64, cursors list of cursor]
+cursor      [member u16, run u64, position u64]
+```
+
+_watcher_ is a random number that the client keeps for the whole watch. _keys_ names the watched keys; if it is empty, the scan's range is
+watched. _epoch_, _keyspace_, _ring_ and _cursors_ are 0 or empty in the first poll. Later polls copy them from the last answer that was _ok_, and
+may go to any coordinator. A poll waits for a quarter of _time\_left_, and for at most ten seconds. If _is\_watch_ is false in an answer that is _ok_, the
+coordinator is older than 0.3.0 and has answered with a plain page.
+
+If _lost_ is not empty, it says why changes may be missing. The first answer always has it. The client must then forget its state, list the keys
+again, and get each of them. Otherwise it gets each key in the answer's _keys_. It must take values only from gets that it starts after the
+poll's answer, have at most one get in flight for a key, and repeat a get or page whose _epoch_ is lower than that of the answer with _lost_. *kv-watch*(1) states what this guarantees.
 
 # CONTEXTS AND RECORDS
 
@@ -477,6 +500,10 @@ To and from a kv-node:
 44 RegisterStep   id, epoch u64, time_left duration, keyspace u32, key bytes, verb u8,
                   ballot, record
 45 RegisterTold   id, answer, epoch u64, time u64, record, round u64
+46 PollChanges    id, watcher u64, wait duration, keyspace u32, keys list of bytes,
+                  from bytes, to bytes, run u64, position u64
+47 ChangesPolled  id, answer, run u64, position u64, lost bool, overflowed bool,
+                  keys list of bytes
 ```
 
 With _last\_resort_, a copy that refills or has no verdict may mint a sloppy put. A kv-node without a verdict takes only
@@ -486,6 +513,11 @@ every value that remains. _unjudged_ marks copies that are reported as refilling
 Linearizable keys are written by *RegisterStep* alone: _verb_ 0 reads, 1 has the kv-node promise to refuse lower
 ballots, 2 has it hold the record. The answer *conflict* means that a higher ballot was promised. _time_ is the highest
 one's.
+
+*PollChanges* asks a kv-node which of _keys_, or of the range if there are none, have changed since _position_ in its list of recent changes.
+_run_ is a random number that identifies that list, and is 0 if the coordinator has no position yet. With _wait_, the poll is answered only if there is a
+change within that time, or if the position should advance. It replaces an earlier poll of the same _watcher_, which gets no answer. In
+*ChangesPolled*, _lost_ means that the changes since the given position are unknown, and _overflowed_ that the cause was their number.
 
 A *moment* is a time on a kv-node's own clock. It is an array of _run_ u64, a random number of the kv-node's
 process, and _at_ duration, the time since that process began. _run_ 0 means no moment. A kv-node refuses a
@@ -674,6 +706,10 @@ its partition is the token's highest _partition bits_ bits. No client needs this
 :  16
 |  page of a scan
 :  4,000 records, about 1 MiB
+|  keys that a watch names
+:  1,000
+|  watchers at a coordinator
+:  1,024, and 16 MiB of requests; then _busy_
 |  time left
 :  1 hour
 |  operations in flight at a coordinator

@@ -8,7 +8,7 @@ kv-put - store a value under a key, or a stream of records
 
 *kv-put* [options] _KEY_ [_VALUE_]++
 *kv-put* [options] *--value* _TEXT_ _KEY_++
-*kv-put* *-0* | *--tsv* | *--jsonl* [options]++
+*kv-put* *-0* | *--tsv* | *--jsonl* | *--csv* [options]++
 *kv-put* *--files* [options] _PATH_...
 
 # DESCRIPTION
@@ -21,6 +21,9 @@ In a script *--value* is the safe form. If _v_ is empty, *kv-put k $v* has no _V
 it then stores the rest of the loop's own input (EXAMPLES), and says so if that is a file. A _VALUE_ of *-* means
 that the rest is meant.
 
+Under cron, stdin is empty, so *kv-put --ttl 1h* _KEY_ stores an empty value, and warns of it. To renew a value's time to live and
+keep the value, use *kv-update --ttl*.
+
 In a linearizable keyspace a put can be made only if a condition holds: see *--if-absent*.
 
 A put without a context replaces what is there. With *--context* it replaces exactly what that
@@ -31,9 +34,9 @@ It ends with 0 once W replicas have the value on disk.
 
 With a format, stores all records on stdin. Records are sent in batches, many being on their way
 at once, in bounded memory. A record that is bad, refused or unknown costs only itself: it is told
-on stderr by its line, or with *-0* its number (the first ten of them), and goes to the file of
+on stderr by its line, or with *-0* its number (the first ten; the summary counts all), and goes to the file of
 *--rejects*. If the keyspace does not exist, that is told once, and nothing more is read; with *--rejects* all is
-read, and goes there. Two records of one key in one stream may be stored in either order. At the end a line
+read, and goes there. Records of one key are stored in the order of the input, so the last one wins. At the end a line
 on stderr says how many were read, stored and rejected, in how many seconds, and how many a second;
 on a terminal the same is shown meanwhile.
 
@@ -60,6 +63,30 @@ time; a longer *--timeout* helps.
 *--tsv*
 	Read _KEY_ TAB _VALUE_, escaped, from stdin.
 
+*--csv*
+	Read a spreadsheet's rows from stdin. See *CSV*.
+
+*--header*
+	With *--csv*: the first row names the columns, and is not stored.
+
+*--separator* _CHAR_
+	With *--csv*: cells are separated by this character, or by _comma_, _semicolon_ or _tab_. By default it is detected.
+
+*--key-column* _COLUMN_
+	With *--csv*: this column has the keys. Give its number, from 1, or with *--header* its name. Default: _1_.
+
+*--value-column* _COLUMN_
+	With *--csv*: this column has the values, and the remaining columns are ignored.
+
+*--encoding* _NAME_
+	With *--csv*: the input is _utf-8_ (the default), _windows-1252_ or _iso-8859-1_. It is stored as UTF-8. A byte-order mark
+	overrides this option.
+
+*--keep-expiry*
+	With *--jsonl*: let each value expire at its record's _expiry_, a time in UTC such as _"2027-01-31T12:00:00Z"_, as *kv-get --meta*
+	prints it. It overrides _ttl_ and *--ttl*. Without this option, _expiry_ is ignored, and the first record that has one and no _ttl_
+	causes a warning.
+
 *--context* _FILE_
 	Replace exactly what the context in _FILE_ has seen, as *kv-get --context-to* saved it.
 
@@ -83,7 +110,7 @@ time; a longer *--timeout* helps.
 
 *--ttl* _DURATION_
 	Let the value expire after this time, such as _30m_ or _7d_, and at most 36500d. In a stream this
-	holds for each value, but in *--jsonl* not for one that has a _ttl_ of its own. Without it a value has its keyspace's ttl, or none, even if the one that it replaces did, or if *kv-scan* or *kv-get* printed it with an _expiry_.
+	holds for each value, but in *--jsonl* not for one that has a _ttl_ of its own. Without it a value has its keyspace's ttl, or none, even if the one that it replaces did. See also *--keep-expiry*.
 
 ; include w
 
@@ -94,7 +121,7 @@ time; a longer *--timeout* helps.
 	Of a stream: write each record that was not stored to _FILE_, as JSON Lines with _record_
 	(its line, or with *-0* its number, from 1) and _reason_. Where the record itself was bad,
 	_raw_ or _raw\_b64_ is what was read; over a limit only its start, and _cut_ is true. Any
-	other stands there with its key, value, context and ttl as in *--jsonl*, whatever it was read
+	other stands there with its key, value, context, ttl and expiry as in *--jsonl*, whatever it was read
 	as: *kv-put --jsonl* <_FILE_ tries them again. What _FILE_ held before is gone, but with
 	*--resume*, which goes on with it. It must not be the input itself.
 
@@ -153,18 +180,41 @@ A file that cannot be read or stored is named on stderr and left out, and the ex
 	and _ttl_ (a string such as _"30m"_), which count in place of *--context* and *--ttl*. A member that is null
 	counts as missing. Other members are passed over, so that what *kv-get* and *kv-scan* wrote can be read. Any bytes.
 
+	A _value_ that is an object, array, number or boolean is stored as its JSON text, without white space. A _key_ may be a number.
+	Numbers keep all their digits.
+
+# CSV
+
+*--csv* reads RFC 4180 as spreadsheets write it. A cell in double quotes may contain separators and line breaks, and a quote in it is
+written twice. Backslashes are ordinary characters. Lines may end in LF, CR LF or CR. Blank rows and empty columns at the end are ignored. UTF-16
+with a byte-order mark is converted.
+
+The separator (comma, semicolon or tab) and the number of columns are detected in the first 64 KiB. A first line such as _sep=;_ names the
+separator, as it does for Excel. With *--header*, rows of a single cell above the header are skipped as titles, with a warning.
+
+With two columns, one is the key and the other the value. With more, *--value-column* chooses the value. Without that option, *--header* is
+required, and the value is a JSON object that has each column except the key's as a string, under the column's name.
+
+Ambiguous input is refused before anything is stored (exit 2), and the message names the cause. The causes include a separator that
+cannot be determined, a start that is not UTF-8, and columns of the JSON object that have no name or the same name. A single row is
+rejected if it has the wrong number of cells, has text after a closing quote, or is not UTF-8.
+
+*kv-scan --csv* puts an apostrophe in front of a cell that a spreadsheet would run as a formula. *kv-put --csv* removes that apostrophe.
+
 # TEXT INPUT
 
 *--tsv* and *--jsonl* also read text as Windows, Excel and PowerShell save it. Lines may end in CR LF
 or be blank, and a byte-order mark is not part of the first key. UTF-16 with such a mark is
-converted. In *--tsv* a carriage return that ends a value is written \\r, and a backslash \\\\: in text of other
-programs, such as paths of Windows, double them first (*sed 's/\\\\/&&/g'*). All other bytes are kept,
+converted. In *--tsv* a carriage return that ends a value is written \\r, and a backslash \\\\. All other bytes are kept,
 whatever they are encoded in, and *-0* takes every byte as it is. Quotes are kept as well, even those that
 a spreadsheet puts around a cell with quotes or line breaks.
 
+So read a spreadsheet's file with *--csv*, even if it has tabs. *--tsv* warns once of each sign of such a file: a value with doubled quotes,
+a Windows path whose backslashes are read as escapes, and text that is not UTF-8.
+
 Some other input is refused as a whole, before anything is stored (exit 2): one that is
 compressed, an .xlsx, a dump of *kv-dump*(1), UTF-16 without a mark, a JSON array (*jq -c '.[]'* makes lines of it), lines that
-end in CR alone.
+end in CR alone. *--tsv* also refuses input that has commas or semicolons and no tabs.
 
 # EXIT STATUS
 
@@ -228,10 +278,18 @@ $ kv-put --tsv --rejects bad <pairs.tsv || jq -r .reason bad
 $ kv-put --jsonl <bad
 ```
 
-A lock, in a linearizable keyspace:
+Load a spreadsheet, with one JSON object for each row:
 
 ```
-$ kv-put --if-absent --ttl 30s lock:backup "$HOSTNAME"; [ $? = 5 ] && echo "somebody else has it"
+$ printf 'id,name,city\\n7,Ada,London\\n' | kv-put --csv --header --key-column id
+$ kv-get 7
+{"name":"Ada","city":"London"}
+```
+
+Claim a name once, in a linearizable keyspace. For a lock, use *kv-lock*(1).
+
+```
+$ kv-put --if-absent user:ada "$id"; [ $? = 5 ] && echo "the name is taken"
 ```
 
 Resolve siblings that are JSON arrays, in one step or in three. The put is made only if the others have succeeded. At the
@@ -260,4 +318,4 @@ $ kv-scan --jsonl >all && KV_ENDPOINT=tcp://127.0.0.1:8003 kv-put --jsonl <all
 
 # SEE ALSO
 
-*kv*(7), *kv-get*(1), *kv-del*(1), *kv-scan*(1), *kv-update*(1), *kv-consistency*(7)
+*kv*(7), *kv-get*(1), *kv-del*(1), *kv-scan*(1), *kv-update*(1), *kv-lock*(1), *kv-consistency*(7)

@@ -17,7 +17,7 @@ bytes. It asks for a page at a time and prints as the pages come, so it may be s
 
 What it prints, *kv-put* reads in the same format. No format has the time at which a value
 expires (*kv-put --ttl*): a copy made so has its keyspace's ttl, or none, unless *kv-put* is given a *--ttl* again,
-which then holds for all of it. *kv-get --meta* shows the times.
+which then holds for all of it. *kv-get --meta* prints values with their expiry, and *kv-put --jsonl --keep-expiry* stores both.
 
 *--prefix*, *--from* and *--to* may be combined: keys that satisfy all of them are printed.
 
@@ -29,12 +29,14 @@ As a last resort, a sloppy scan reads copies whose start the voters have not jud
 data. It then warns on stderr that keys may be missing or old; the exit code does not change. With *--strict* it fails instead.
 
 Without *--siblings*, a key with siblings is printed without a value: *--tsv* has *\\N* in its place, and
-*--jsonl* null. *-0* has no place for that, and leaves the key out. The key is named on stderr, and the exit code is 5.
+*--jsonl* null. *--csv* prints the key alone. *-0* has no place for that, and leaves the key out. The key is named on stderr, and the exit code is 5.
 *--jsonl --siblings* prints all siblings, and *kv-put --jsonl* stores them as siblings. If a page fails, the records
 before it are printed, and the exit code says that the rest is missing.
 
+The first ten keys that cannot be shown are named on stderr, and a last message counts the others.
+
 A pipeline ends with the exit code of its last command. So the output itself shows that something is missing: by
-such a key without a value, and by a last record without a key (*\\N* and null again, with *-0* a NUL alone).
+such a key without a value, and by a last record without a key (*\\N* and null again, with *-0* a NUL alone, with *--csv* the line _(records are missing in this output)_).
 *kv-put*, *kv-del* and *kv-get* notice this and end with 2. Plain lines of *--keys* cannot show it.
 
 # OPTIONS
@@ -80,6 +82,16 @@ such a key without a value, and by a last record without a key (*\\N* and null a
 *--tsv*
 	Records as _KEY_ TAB _VALUE_, escaped.
 
+*--csv*
+	Print _KEY_,_VALUE_ for spreadsheets. See *FORMATS*. It cannot be combined with *--meta*.
+
+*--header*
+	With *--csv*: begin with a row that names the columns.
+
+*--column* _NAME_
+	With *--csv*: read each value as a JSON object, and print its member _NAME_ as a column in place of the value. The option may be
+	repeated, and implies *--header*. A member that is missing or null gives an empty cell. A value that is not a JSON object is refused (exit 2).
+
 *--siblings*
 	With *--jsonl*: a line for each sibling, with its _dot_ and the _context_ that covers all.
 
@@ -113,6 +125,12 @@ such a key without a value, and by a last record without a key (*\\N* and null a
 *--jsonl*
 	An object a line: _key_ and _value_; _key\_b64_ or _value\_b64_, in base64, where the bytes are
 	not UTF-8; with *--siblings* also _dot_ and _context_. Any bytes.
+
+*--csv*
+	The output follows RFC 4180, with commas and CR LF, in UTF-8. A key or value that is not UTF-8, or has a NUL, is refused (exit 2).
+
+	A spreadsheet would run a cell as a formula if it begins with =, +, -, @, a tab or a carriage return. Such a cell gets an apostrophe in front,
+	unless it is a plain negative number. *kv-put --csv* removes the apostrophe again; other programs see it as part of the cell.
 
 # EXIT STATUS
 
@@ -150,6 +168,7 @@ $ kv-scan --prefix user: --limit 10
 $ kv-scan --count --prefix user:
 $ kv-scan --jsonl | kv-put --jsonl --keyspace copy
 $ kv-scan --prefix log:2026-11- --reverse --jsonl | head -n 20 | jq -r .value
+$ kv-scan --prefix user: --csv --column name --column city >users.csv
 ```
 
 The ten largest values; and deleting what was put before October, and is over a megabyte:
@@ -173,4 +192,4 @@ $ kv-scan --prefix old: --jsonl --siblings >old.jsonl &&
 
 # SEE ALSO
 
-*kv*(7), *kv-get*(1), *kv-put*(1), *kv-del*(1), *kv-consistency*(7)
+*kv*(7), *kv-get*(1), *kv-put*(1), *kv-del*(1), *kv-watch*(1), *kv-consistency*(7)

@@ -82,6 +82,8 @@ A line beginning with *trouble:* reports something that needs an admin:
 - A clock differs from the others by more than a second. With three or more members it is outvoted; correct it before a second
   clock goes wrong.
 - A member's kv.toml has settings that differ from the cluster map. The map takes precedence.
+  Once nothing more urgent is left, the advice is to "set the cluster map's values in member N's kv.toml", and to restart that member. The warning
+  names each setting that differs: an endpoint, a label or the weight.
 
 The verdict does not count members that were declared dead. For strict and cp keyspaces it also leaves out members whose start
 has not been judged.

@@ -6,7 +6,8 @@ kv-update - change a linearizable key by a Unix filter, as one step
 
 # SYNOPSIS
 
-*kv-update* _KEY_ *--with* _CMD_ [options]
+*kv-update* _KEY_ *--with* _CMD_ [options]++
+*kv-update* _KEY_ *--ttl* _DURATION_ [options]
 
 # DESCRIPTION
 
@@ -22,7 +23,13 @@ value has its keyspace's ttl, or none. The time that _CMD_ takes has no limit.
 
 Where very many change one key all the time, some may not get their turn within *--timeout*: exit code 5.
 
-It needs a keyspace made with *kv-keyspace create --kind cp*. For siblings in other keyspaces there is *kv-merge*(1).
+*--with* needs a keyspace made with *kv-keyspace create --kind cp*. For siblings in other keyspaces there is *kv-merge*(1).
+
+## Renewing a value
+
+With *--ttl* and without *--with*, *kv-update* stores the same value again with a new time to live. The key must exist. This also works
+in an ap keyspace, where a concurrent write becomes a sibling of the renewed value. A key that has siblings is refused. So is an *--lww*
+keyspace, because a renewal could undo another write there.
 
 # OPTIONS
 
@@ -32,6 +39,9 @@ It needs a keyspace made with *kv-keyspace create --kind cp*. For siblings in ot
 *--ttl* _DURATION_
 	Let the new value expire after this time, such as _30m_ or _7d_, and at most 36500d. The time begins anew with
 	each update.
+
+*--print*
+	Print the value that was stored, byte for byte. If nothing was stored, nothing is printed.
 
 ; include keyspace
 
@@ -50,6 +60,9 @@ It needs a keyspace made with *kv-keyspace create --kind cp*. For siblings in ot
 *0*
 	Stored.
 
+*1*
+	The key to renew does not exist.
+
 *2*
 	Usage, a malformed setting, no such keyspace, or one of another kind; _CMD_ wrote more than a value may have.
 	Nothing was stored.
@@ -61,12 +74,13 @@ It needs a keyspace made with *kv-keyspace create --kind cp*. For siblings in ot
 	Unknown: the value may have been stored. Read, then decide.
 
 *5*
-	Others kept changing the key. Nothing was stored.
+	Others kept changing the key, or the key to renew has siblings. Nothing was stored.
 
 ; include exit-denied
 
 *8*
-	_CMD_ failed; the message has its exit code, or the signal that ended it. Nothing was stored.
+	_CMD_ failed; the message has its exit code, or the signal that ended it. Nothing was stored. With *--print*, this code can also mean
+	that the value was stored and stdout could not be written.
 
 # ENVIRONMENT
 
@@ -81,6 +95,13 @@ $ kv-update hits --with 'read -r n; echo $((n + 1))'
 $ kv-update account:7 --with 'jq -c ".balance -= 5"'
 ```
 
+Draw a number that no other client gets, and give a session another hour:
+
+```
+$ ticket=$(kv-update tickets --print --with 'read -r n; echo $((n + 1))')
+$ kv-update --ttl 1h session:7
+```
+
 # SEE ALSO
 
-*kv*(7), *kv-put*(1), *kv-keyspace*(1), *kv-consistency*(7)
+*kv*(7), *kv-put*(1), *kv-lock*(1), *kv-keyspace*(1), *kv-consistency*(7)

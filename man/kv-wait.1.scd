@@ -20,6 +20,7 @@ time.
 have judged the start of every kv-node and kv-gossip, the coordinator that is asked is not displaced, every member sees every member alive, and all are at the same epoch. It is the condition after starting a
 cluster, and between two steps of a rolling restart. It is more than what is needed for
 service: with one member of three away, reads and writes go on, and *kv-wait --ready* waits.
+Members that were declared dead (*kv-member dead*) are ignored.
 
 *Settled*: ready; no partition moves, is still to move or has copies that are still to be spread, no N is still rising, and no member leaves;
 no member holds hints, owes repairs or refills, every Merkle tree is built, and all copies are equal. Paused moves are

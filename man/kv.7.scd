@@ -74,6 +74,9 @@ Each entry ends with the word that Dynamo, Cassandra or Riak use, if they have o
 *fallback*
 	A member that takes writes for a replica that is down. Some messages call it a *stand-in*. (Riak: fallback vnode.)
 
+*fence*
+	A number that rises with each holder of a lock, so that a resource can refuse a former holder. (Elsewhere: fencing token.)
+
 *hint, hinted handoff*
 	A write that a fallback keeps for a replica that is down, and its delivery when the replica returns. (Dynamo,
 	Cassandra, Riak: the same.)
@@ -175,7 +178,10 @@ Each entry ends with the word that Dynamo, Cassandra or Riak use, if they have o
 
 Plumbing, whose output is stable to the byte: *kv-get*(1), *kv-put*(1), *kv-del*(1), *kv-scan*(1).
 
-Whole keyspaces: *kv-dump*(1) and *kv-restore*(1). Siblings: *kv-merge*(1). Linearizable keys: *kv-update*(1).
+For scripts: *kv-watch*(1) follows the changes of keys, *kv-lock*(1) runs a command under a lock, *kv-update*(1) changes a linearizable
+key in one step, and *kv-merge*(1) merges siblings.
+
+Backups: *kv-backup*(1) saves the whole cluster, *kv-dump*(1) saves one keyspace, and *kv-restore*(1) restores either.
 
 Porcelain, for people: *kv-init*(1) makes a cluster, and *kv-member*(1) changes its members; *kv-status*(1), *kv-ring*(1) and
 *kv-explain*(1) show it; *kv-keyspace*(1) makes and lists keyspaces; *kv-wait*(1) waits until it is
@@ -194,6 +200,8 @@ its voters, has new addresses, or is a copy.
 
 Daemons: *kv-node*(8), *kv-gossip*(8), *kv-coordinator*(8), *kv-repair*(8).
 
+A duration is a whole number with one of the units ns, us, ms, s, m, h and d. Several such parts add up, as in _1h30m_.
+
 In all commands *--* ends the options, so that a key or value such as _-5_ may follow (*kv-put --
 offset -5*); stdout carries data and nothing else, and a message on stderr has the form
 
@@ -203,7 +211,7 @@ kv-get: KEY: unavailable: tried ENDPOINT (unavailable: 1 of 2 replicas answered 
 
 # EXIT STATUS
 
-The same in all programs:
+The codes are the same in all programs except *kv-lock*(1), which exits with the code of its command:
 
 [[ *Code*
 :[ *Meaning*
@@ -264,6 +272,7 @@ If several things went wrong, the first of these is returned: 7, 8, 2, 6, 4, 3, 
 
 *KV_KEY_FILE*
 	The file with the cluster's key, for tcp. It overrides a client's own key in kv.toml, and so grants full access.
+	Commands warn on stderr when both keys are set.
 
 *KV_BIN*, *KV_CLUSTER_DIR*
 	Where *kv-cluster*(1) finds the programs, and where it keeps its cluster.

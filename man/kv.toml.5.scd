@@ -124,7 +124,7 @@ the others reach it: a wildcard is refused. Without a _key\_file_ nothing is enc
 refuses (exit 2) to listen on any host but the loopback: 127.0.0.0/8, ::1 or localhost. The host may be a
 name; *kv-network*(7) tells how it is looked up.
 
-A *duration* is a whole number with one of ns us ms s m h d, in quotes. A *size* is a whole number
+A *duration* is a whole number with one of ns us ms s m h d, in quotes. Several such parts add up, as in "1h30m". A *size* is a whole number
 of bytes, or one with KiB, MiB or GiB, in quotes.
 
 # FILES

@@ -2,6 +2,7 @@
 # page, and that the page has its options.
 man_pages = files(
   'kv-access.1.scd',
+  'kv-backup.1.scd',
   'kv-bench.1.scd',
   'kv-can-stop.1.scd',
   'kv-cluster.1.scd',
@@ -18,6 +19,7 @@ man_pages = files(
   'kv-init.1.scd',
   'kv-install.7.scd',
   'kv-keyspace.1.scd',
+  'kv-lock.1.scd',
   'kv-log.1.scd',
   'kv-member.1.scd',
   'kv-merge.1.scd',
@@ -41,6 +43,7 @@ man_pages = files(
   'kv-top.1.scd',
   'kv-update.1.scd',
   'kv-wait.1.scd',
+  'kv-watch.1.scd',
   'kv.1.scd',
   'kv.7.scd',
   'kv.toml.5.scd',
