@@ -8,9 +8,14 @@ int main(int argc, char** argv) {
   kv::ClientFlags flags;
   kv::Program program{
       .name = "kv-restore",
-      .summary = "Put back what kv-dump wrote, from stdin",
+      .summary = "Restore a backup of kv-backup, or a dump from stdin",
       .options =
           {
+              {"--from", "DIR",
+               "restore this backup, or the newest in DIR: all of it, or only --keyspace",
+               &options.from},
+              {"--dry-run", "", "with --from: verify the backup, and only show the plan",
+               &options.dry_run},
               {"--keep-existing", "", "leave keys that are there as they are",
                &options.keep_existing},
               {"--resume", "FILE", "keep in FILE how far it came, and go on there",
@@ -18,13 +23,14 @@ int main(int argc, char** argv) {
               {"--w", "N", "wait for N replicas instead of the keyspace's W", &options.w},
               {"--strict", "", "count only the keys' own slots, no hints", &options.strict},
           },
-      .examples = {{"kv-restore <backup", "over what is there"},
+      .examples = {{"kv-restore --from /var/backups/kv", "keyspaces, data and clients"},
+                   {"kv-restore <backup", "over what is there"},
                    {"kv-restore --keep-existing <backup", "only the keys that are missing"},
                    {"zstd -dc users.zst | kv-restore --resume at", "may be interrupted"}},
       .notes =
           "Exit: 0 all is as the dump has it, 2 no dump, 3 unavailable, 4 unknown, 6 the dump is\n"
           "damaged or cut, 8 a local failure.",
-      .stray_hint = "the dump comes from stdin: kv-restore <FILE",
+      .stray_hint = "the dump comes from stdin: kv-restore <FILE; a backup needs --from",
   };
   kv::add_client_options(program, flags);
   kv::add_trace_option(program, flags);

@@ -26,6 +26,11 @@ int main(int argc, char** argv) {
                &options.null},
               {"--jsonl", "", "JSON Lines", &options.json_lines},
               {"--tsv", "", "KEY TAB VALUE, escaped (as without any of these)", &options.tsv},
+              {"--csv", "", "KEY,VALUE for spreadsheets", &options.csv},
+              {"--header", "", "with --csv: begin with the names of the columns", &options.header},
+              {"--column", "NAME",
+               "with --csv: this member of JSON values as a column; may be repeated",
+               &options.columns},
               {"--siblings", "", "with --jsonl: a line for each sibling", &options.siblings},
               {"--r", "N",
                "wait for N replicas instead of the keyspace's R; or one, quorum, all, local-quorum "

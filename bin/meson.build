@@ -4,7 +4,7 @@ plumbing = ['kv-config', 'kv-del', 'kv-get', 'kv-init', 'kv-put', 'kv-scan']
 # Run by people and scripts now and then; linked alike, so that they too need nothing installed.
 porcelain = ['kv-access', 'kv-bench', 'kv-can-stop', 'kv-explain', 'kv-keyspace', 'kv-member', 'kv-metrics', 'kv-ring',
   'kv-scale', 'kv-status', 'kv-wait']
-porcelain += ['kv-dump', 'kv-merge', 'kv-repair-now', 'kv-restore', 'kv-top', 'kv-update']
+porcelain += ['kv-backup', 'kv-dump', 'kv-lock', 'kv-merge', 'kv-repair-now', 'kv-restore', 'kv-top', 'kv-update', 'kv-watch']
 # A sanitizer's runtime is a shared library.
 plumbing_link_args = get_option('b_sanitize') == 'none' ? ['-static'] : []
 foreach name : plumbing + porcelain

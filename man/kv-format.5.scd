@@ -499,16 +499,17 @@ and extra white space. The decoded bytes are a msgpack array, followed by its ha
 state     [member, endpoint, endpoint, endpoint, endpoint, store id, map, accepted map,
            accepted counter, its member, starts, has data, running]
   endpoint      from kv.toml: of kv-node, kv-gossip, kv-coordinator and kv-repair
-  store id      of the kv-gossip's directory; 0 if there is none
+  store id      of the kv-gossip's directory
   map           the newer one of the kv-gossip's and the kv-node's
   accepted map  the map that it last accepted as a voter; its ballot follows
   has data      false if the kv-node's directory is missing or new
   running       array of the members that answered at their addresses in the map
 
-recovery  [old cluster, epoch, map, starts]
+recovery  [old cluster, epoch, map, starts, stores]
   old cluster   its id, as 32 hexadecimal digits
   epoch         of the map that the plan started from; no member may have a newer one
   map           the new cluster map
+  stores        [member, store id, ...] of the states in the plan
 
 starts    array of [member, incarnation, start number, run, knew, behind, named,
                     [retired incarnation, ...]]

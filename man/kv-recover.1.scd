@@ -20,7 +20,8 @@ Stop all daemons of all members, and give each member's kv.toml the endpoints th
 
 *state*
 	Prints one member's state: its endpoints, its newest map, its votes, and its record of starts. Run it for each surviving
-	member. It also checks for two seconds whether any member still answers at its address in the map.
+	member. It also checks for two seconds whether any member still answers at its address in the map. A missing
+	kv-gossip directory is created.
 
 *plan*
 	Makes one recovery from the newest map in the states. It prints what it will do and what may be lost, asks for
@@ -30,7 +31,7 @@ Stop all daemons of all members, and give each member's kv.toml the endpoints th
 *apply*
 	Writes the recovery into the directories of this host's members. Apply the same file to every member whose state was in the
 	plan, and then start them. It is safe to repeat, and must be repeated if it was interrupted. It refuses a member that the
-	recovery leaves out, or that has a newer map than the plan had.
+	recovery leaves out, that has a newer map than the plan had, or whose directory or endpoints are not those in its state.
 
 Without a _KV.TOML_, *state* and *apply* use _/etc/kv/member-\*.toml_; for *state* there must be only one. Run them as root or as
 the owner of the member's directory. Both kinds of file are text, and hold no secret keys (*kv-format*(5), *RECOVERY FILES*).
@@ -42,7 +43,10 @@ the owner of the member's directory. Both kinds of file are text, and hold no se
 ## New addresses
 
 This kind applies if the states include a majority of the voters with their original directories. Each member that is given gets
-the endpoints of its kv.toml. The cluster keeps its id, its voters, all its members and all its data.
+the endpoints of its kv.toml. The cluster keeps its id, its voters, all its members and all its data. The voters confirm the new
+addresses within seconds of their start. If the cluster has agreed on a newer map since the plan was made, that map prevails, and
+you must plan again.
+
 
 A member that was not given keeps its old address. If it has moved, too, run *kv-member endpoint* afterwards.
 

@@ -66,7 +66,7 @@ First, each keyspace of the backup is prepared:
 
 - A keyspace that is missing is created with the backup's settings.
 - An empty keyspace with other settings, such as _default_ in a new cluster, is dropped and created again.
-- A keyspace that has keys keeps them, and keeps its N and placement. Its R, W, strictness and ttl are set to the backup's, also with
+- A keyspace that has keys keeps them, and keeps its N and placement. Its R, W, strictness and ttl are set to the backup's, except with
   *--keep-existing*. If its kind (ap, lww or cp) differs from the backup's, the restore is refused, and you must drop the keyspace first.
 
 If the cluster has too few hosts for a keyspace that is created, the restore gives up the placement by data centre, and then lowers N.

@@ -8,7 +8,7 @@ if not get_option('systemd').disabled()
       install: true,
       install_dir: get_option('prefix') / 'lib/systemd/system')
   endforeach
-  foreach unit : ['kv-metrics@.service', 'kv-scale.service']
+  foreach unit : ['kv-backup.service', 'kv-metrics@.service',  'kv-scale.service']
     configure_file(
       input: unit + '.in',
       output: unit,
@@ -16,7 +16,8 @@ if not get_option('systemd').disabled()
       install: true,
       install_dir: get_option('prefix') / 'lib/systemd/system')
   endforeach
-  install_data('kv.target', 'kv-metrics.socket', install_dir: get_option('prefix') / 'lib/systemd/system')
+  install_data('kv.target', 'kv-backup.timer', 'kv-metrics.socket',
+    install_dir: get_option('prefix') / 'lib/systemd/system')
   install_data('kv.sysusers', rename: 'kv.conf',
     install_dir: get_option('prefix') / 'lib/sysusers.d')
 endif

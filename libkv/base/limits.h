@@ -85,6 +85,20 @@ inline constexpr Duration map_wait_max = 1s;
 inline constexpr Duration judgement_wait_max = 3s;    ///< For the voters' word on a start.
 inline constexpr Duration repair_request_time = 30s;  ///< Of requests that carry no time left.
 
+// Watches.
+inline constexpr size_t watched_keys_max = 1'000;  ///< Of one watcher that names its keys.
+inline constexpr size_t watchers_max = 1'024;      ///< Of a coordinator.
+inline constexpr size_t watchers_bytes_max = 16u << 20;
+inline constexpr size_t waiting_polls_max = 4'096;  ///< Of a kv-node.
+inline constexpr size_t waiting_polls_bytes_max = 8u << 20;
+inline constexpr size_t change_ring_keys = 65'536;
+inline constexpr size_t change_ring_bytes = 4u << 20;
+inline constexpr Duration change_ring_idle_time = 60s;  ///< Without a poll; then it is off.
+inline constexpr size_t changes_page_keys = 1'000;      ///< Of one kv-node's answer.
+inline constexpr size_t changes_page_bytes = 64u << 10;
+inline constexpr size_t changes_reply_keys = 4'000;  ///< Further pages wait for the next poll.
+inline constexpr Duration watch_wait_max = 10s;
+
 // The storage engine.
 inline constexpr size_t engine_key_bytes_max = 8u << 10;     ///< With the replica's prefix.
 inline constexpr size_t engine_value_bytes_max = 72u << 20;  ///< Values and their history.

@@ -58,8 +58,10 @@ Result<ClientSettings> load_client_settings(const ClientFlags& flags) {
     if (settings.has(name)) *into = settings.text(name);
   // A key file that the environment names counts above the client's key in the settings' file.
   const SettingValue* key_file = settings.find("key_file");
-  if (key_file != nullptr && key_file->origin == "KV_KEY_FILE")
+  if (key_file != nullptr && key_file->origin == "KV_KEY_FILE") {
+    client.ignores_client_key = !client.secret_key.empty();
     client.cluster_key = client.secret_key = "";
+  }
   client.file = settings.file().value_or("");
   if (client.endpoints.empty()) {
     return fail(ErrorKind::invalid,

@@ -36,7 +36,8 @@ struct ClientSettings {
   /// For tcp, as texts; empty if not set: the cluster's public key and this client's own, or the
   /// file with the key that members have.
   std::string cluster_key = {}, secret_key = {}, key_file = {};
-  std::string file = {};  ///< That was read; it may hold the secret.
+  std::string file = {};            ///< That was read; it may hold the secret.
+  bool ignores_client_key = false;  ///< The file has one, and KV_KEY_FILE overrides it.
 };
 
 /// Flags over environment over file over defaults. invalid if something is malformed or no endpoint

@@ -30,6 +30,9 @@ class FieldScanner {
   /// once, as its end may never come, and the next call passes over the rest.
   Result<std::optional<Field>> next(char delimiter, size_t bytes_max);
 
+  /// Returns what has been read behind the last field.
+  BytesView ahead() const { return {buffer_.data() + begin_, end_ - begin_}; }
+
   static constexpr size_t kept_bytes_max = 4096;
 
  private:

@@ -33,6 +33,12 @@ JsonLine& JsonLine::number(std::string_view name, std::optional<uint64_t> value)
   return value ? number(name, *value) : *this;
 }
 
+JsonLine& JsonLine::null(std::string_view name) {
+  begin(name);
+  text_ += "null";
+  return *this;
+}
+
 JsonLine& JsonLine::flag(std::string_view name, bool value) {
   begin(name);
   text_ += value ? "true" : "false";

@@ -22,6 +22,7 @@ class JsonLine {
   /// Left out if there is none.
   JsonLine& number(std::string_view name, std::optional<uint64_t> value);
   JsonLine& flag(std::string_view name, bool value);
+  JsonLine& null(std::string_view name);
 
   /// The object, closed, and a newline.
   std::string line() const { return (text_.empty() ? "{" : text_) + "}\n"; }

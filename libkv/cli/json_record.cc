@@ -44,6 +44,7 @@ class Events final : public nlohmann::json_sax<nlohmann::json> {
   Members members;
   std::string reason;
   bool is_malformed = false;
+  bool has_json_text = false;    ///< The key or the value is no string.
   bool has_huge_number = false;  ///< The parser has stopped at one that no double holds.
 
   explicit Events(bool has_value) { members.has_value = has_value; }
@@ -55,9 +56,9 @@ class Events final : public nlohmann::json_sax<nlohmann::json> {
     return true;
   }
   bool boolean(bool) override { return other(); }
-  bool number_integer(number_integer_t) override { return other(); }
-  bool number_unsigned(number_unsigned_t) override { return other(); }
-  bool number_float(number_float_t, const string_t&) override { return other(); }
+  bool number_integer(number_integer_t) override { return other(true); }
+  bool number_unsigned(number_unsigned_t) override { return other(true); }
+  bool number_float(number_float_t, const string_t&) override { return other(true); }
   bool binary(binary_t&) override { return other(); }
   bool start_array(size_t) override { return other() && deeper(); }
   bool start_object(size_t) override { return (depth_ == 0 || other()) && deeper(); }
@@ -91,9 +92,13 @@ class Events final : public nlohmann::json_sax<nlohmann::json> {
     return false;
   }
   // Anything that is not a string.
-  bool other() {
+  bool other(bool is_number = false) {
     if (depth_ == 0) return stop("not a JSON object");
     if (depth_ != 1 || target_ == nullptr) return true;
+    if (target_ == &members.value || (target_ == &members.key && is_number)) {
+      target_->emplace();
+      return has_json_text = true;
+    }
     const char* example = target_ == &members.ttl ? ", such as \"30m\"" : "";
     return stop('"' + name_ + "\" must be a string" + example);
   }
@@ -175,12 +180,51 @@ bool parse(BytesView line, Events& events) {
   return false;
 }
 
+std::string unquoted(const std::string& json) {
+  if (!json.starts_with('"')) return json;
+  return nlohmann::json::parse(json).get<std::string>();
+}
+
+/// Numbers keep their digits, which a parser would round. REQUIRES: `object` is a valid JSON
+/// object.
+std::map<std::string, std::string> members_of_valid(BytesView object) {
+  std::map<std::string, std::string> members;
+  std::string name, text;
+  size_t depth = 1;
+  for (size_t at = object.find('{') + 1; depth > 0;) {
+    const char c = object[at];
+    const size_t end = c == '"' ? after_string(object, at) : at + 1;
+    if (c == '{' || c == '[') ++depth;
+    if (c == '}' || c == ']') --depth;
+    if (depth == 1 && c == ':') {
+      name = std::exchange(text, "");
+    } else if (depth == 0 || (depth == 1 && c == ',')) {
+      if (!text.empty() && text != "null") members[unquoted(name)] = unquoted(text);
+      text.clear();
+    } else if (std::strchr(" \t\r\n", c) == nullptr) {
+      text += object.substr(at, end - at);
+    }
+    at = end;
+  }
+  return members;
+}
+
 }  // namespace
+
+Result<std::map<std::string, std::string>> json_members(BytesView object) {
+  const std::string text = without_numbers(object);
+  const size_t first = text.find_first_not_of(" \t\r\n");
+  if (first == std::string::npos || text[first] != '{' || text.find('\0') != std::string::npos ||
+      !nlohmann::json::accept(text))
+    return fail(ErrorKind::invalid, "the value is not a JSON object");
+  return members_of_valid(object);
+}
 
 Result<JsonRecord> parse_json_record(BytesView line, bool value_required) {
   Events events(value_required);
   bool is_parsed = parse(line, events);
-  if (events.has_huge_number) {
+  const bool has_huge_number = events.has_huge_number;
+  if (has_huge_number) {
     events = Events(value_required);
     is_parsed = parse(without_numbers(line), events);
   }
@@ -188,6 +232,13 @@ Result<JsonRecord> parse_json_record(BytesView line, bool value_required) {
     const bool is_foreign = events.is_malformed && !is_utf8(line);
     return fail(ErrorKind::invalid,
                 events.reason + (is_foreign ? ": the line is not UTF-8 (iconv converts it)" : ""));
+  }
+  std::optional<std::string> expiry;
+  if (events.has_json_text || has_huge_number || line.find("\"expiry\"") != BytesView::npos) {
+    auto members = members_of_valid(line);
+    if (members.contains("key")) events.members.key = std::move(members["key"]);
+    if (members.contains("value")) events.members.value = std::move(members["value"]);
+    if (members.contains("expiry") && value_required) expiry = std::move(members["expiry"]);
   }
   KV_ASSIGN(auto key, either(std::move(events.members.key), events.members.key_b64, "key"));
   KV_ASSIGN(auto value, either(std::move(events.members.value), events.members.value_b64, "value"));
@@ -197,7 +248,8 @@ Result<JsonRecord> parse_json_record(BytesView line, bool value_required) {
   JsonRecord record{.key = std::move(*key),
                     .value = {},
                     .context = std::move(events.members.context),
-                    .ttl = std::move(events.members.ttl)};
+                    .ttl = std::move(events.members.ttl),
+                    .expiry = std::move(expiry)};
   if (value) record.value = std::move(*value);
   return record;
 }

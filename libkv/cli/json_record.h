@@ -2,6 +2,7 @@
 // Pure.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 
@@ -13,13 +14,18 @@ namespace kv {
 struct JsonRecord {
   std::string key;
   std::string value;
-  std::optional<std::string> context, ttl;
+  std::optional<std::string> context, ttl, expiry;
 };
 
 /// Parses an object with "key" or "key_b64", "value" or "value_b64" (not both, not twice), and
 /// "context" and "ttl" if any; one that is null counts as none. Other members are passed over,
 /// whatever JSON they hold, so what kv-scan --meta wrote can be read; so is "ttl" if no value is
 /// required. Takes memory in proportion to the line. The reason of an error is for a person.
+/// A "value" that is no string is taken as compact JSON text, and so is a "key" that is a number.
 Result<JsonRecord> parse_json_record(BytesView line, bool value_required);
+
+/// Returns the members of a JSON object: strings as their text, and others as compact JSON. Those
+/// that are null are left out. Errors: invalid.
+Result<std::map<std::string, std::string>> json_members(BytesView object);
 
 }  // namespace kv

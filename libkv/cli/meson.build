@@ -1,6 +1,8 @@
 room_sources += files(
   'byte_source.cc',
   'client_options.cc',
+  'csv_reader.cc',
+  'csv_text.cc',
   'daemon_options.cc',
   'escaped_text.cc',
   'exit_code.cc',

@@ -5,6 +5,7 @@
 //   json_lines  {"key":…,"value":…} NEWLINE  `key_b64`, `value_b64` where bytes are not UTF-8;
 //               "context" and "ttl" if any; other members are ignored by readers
 //   lines       key NEWLINE …                keys only, as they are
+//   csv         key,value CR LF …            as spreadsheets have it (csv_text.h, csv_reader.h)
 //
 // All but nul are text, and are read as people's programs save text (text_source.h): UTF-16 is
 // converted; a byte-order mark before a line, a carriage return at its end, and blank lines are
@@ -23,7 +24,7 @@
 
 namespace kv {
 
-enum class RecordFormat { nul, tsv, json_lines, lines };
+enum class RecordFormat { nul, tsv, json_lines, lines, csv };
 
 /// What is enforced while reading, so that an endless record cannot eat memory.
 struct RecordLimits {
@@ -38,6 +39,8 @@ struct KeyValue {
   BytesView value;
   std::optional<BytesView> context = std::nullopt;
   std::optional<BytesView> ttl = std::nullopt;  ///< As it was written: `30m`. Not checked.
+  std::optional<BytesView> expiry =
+      std::nullopt;  ///< The same: an instant as kv-get --meta has it.
 };
 
 /// A record that cannot be taken. The reader goes on behind it.

@@ -1,10 +1,12 @@
 #include "libkv/cli/record_reader.h"
 
+#include <array>
 #include <utility>
 
 #include "libkv/base/assert.h"
 #include "libkv/base/json_text.h"
 #include "libkv/base/utf8.h"
+#include "libkv/cli/csv_reader.h"
 #include "libkv/cli/field_scanner.h"
 #include "libkv/cli/json_record.h"
 #include "libkv/cli/text_source.h"
@@ -51,16 +53,8 @@ class ScanningReader : public RecordReader {
   }
 
   ReadRecord checked(const KeyValue& record, BytesView raw) const {
-    if (record.key.empty()) return bad(kEmptyKey, raw);
-    if (record.key.size() > limits().key_bytes_max) {
-      return bad(over_limit("the key", limits().key_bytes_max), raw);
-    }
-    if (record.value.size() > limits().value_bytes_max) {
-      return bad(over_value_limit("the value", limits().value_bytes_max), raw);
-    }
-    if (record.context && record.context->size() > limits().context_bytes_max) {
-      return bad(over_limit("the context", limits().context_bytes_max), raw);
-    }
+    const Status fits = check_limits(record, limits());
+    if (!fits) return bad(fits.error().what, raw);
     return record;
   }
 
@@ -198,17 +192,24 @@ class TsvReader final : public LineReader {
   Status check_first(BytesView line, bool is_last) const override {
     const size_t tab = line.find('\t');
     const bool is_one = !options_.keys_only && line.find('\t', tab + 1) == BytesView::npos;
-    return is_last && !is_one && line.find('\r') != BytesView::npos ? refuse_old_mac_lines()
-                                                                    : Status();
+    if (is_last && !is_one && line.find('\r') != BytesView::npos) return refuse_old_mac_lines();
+    const BytesView ahead = scanner_.ahead();
+    const bool is_csv = !options_.keys_only && tab == BytesView::npos && has_csv_separator(line) &&
+                        has_csv_separator(ahead) && ahead.find('\t') == BytesView::npos;
+    if (!is_csv) return {};
+    return fail(ErrorKind::invalid, "the input has commas or semicolons, and no tabs: use --csv");
   }
 
   ReadRecord parse(BytesView line) override {
     const size_t tab = line.find('\t');
-    if (options_.keys_only != (tab == BytesView::npos)) {
-      return bad(options_.keys_only ? "a tab where only a key was expected"
-                                    : "no tab between key and value",
+    if (options_.keys_only && tab != BytesView::npos)
+      return bad("a tab where only a key was expected", line);
+    if (!options_.keys_only && tab == BytesView::npos)
+      return bad(has_csv_separator(line) ? "no tab between key and value; for CSV use --csv"
+                                         : "no tab between key and value",
                  line);
-    }
+    if (tab != BytesView::npos && line.find('\t', tab + 1) == line.size() - 1)
+      return bad("a second tab ends the line: --csv ignores an empty last column", line);
     if (line.substr(0, tab) == kNoTsvValue) return bad(kNotWhole, line);
     if (tab != BytesView::npos && line.substr(tab + 1) == kNoTsvValue)
       return bad("the key comes without its value, as one with siblings does", line);
@@ -217,10 +218,36 @@ class TsvReader final : public LineReader {
     auto read = unescape_tsv(line.substr(0, tab), key_);
     if (read && tab != BytesView::npos) read = unescape_tsv(line.substr(tab + 1), value_);
     if (!read) return bad(read.error().what, line);
+    if (options_.warn && tab != BytesView::npos) warn_of_spreadsheet(line.substr(tab + 1));
     return checked(KeyValue{.key = key_, .value = value_}, line);
   }
 
  private:
+  static bool has_csv_separator(BytesView text) {
+    return text.find_first_of(",;") != BytesView::npos;
+  }
+
+  void warn_of_spreadsheet(BytesView cell) {
+    const auto warn_once = [this](bool* has_warned, const char* what) {
+      if (!std::exchange(*has_warned, true)) options_.warn(place_text(place_) + ": " + what);
+    };
+    if (cell.starts_with('"') && cell.ends_with('"') && cell.find("\"\"", 1) != BytesView::npos)
+      warn_once(&has_warned_[0],
+                "the value is stored with its doubled quotes; for a spreadsheet's file use --csv");
+    if (cell.size() > 3 && cell.substr(1, 2) == ":\\" && cell[3] != '\\')
+      warn_once(&has_warned_[1],
+                "a drive letter is followed by escapes such as \\n; --csv keeps backslashes");
+    if (!has_warned_[2] && !is_utf8(key_))
+      warn_once(&has_warned_[2],
+                "the key is not UTF-8, and is stored as it is; --csv --encoding converts text");
+    // A binary value almost always has a control character.
+    const auto is_control = [](unsigned char byte) { return byte < '\t'; };
+    if (!has_warned_[2] && !is_utf8(value_) && std::ranges::none_of(value_, is_control))
+      warn_once(&has_warned_[2],
+                "the value is not UTF-8, and is stored as it is; --csv --encoding converts text");
+  }
+
+  std::array<bool, 3> has_warned_{};
   std::string key_;
   std::string value_;
 };
@@ -260,6 +287,7 @@ class JsonLinesReader final : public LineReader {
     KeyValue record{.key = parsed_.key, .value = parsed_.value};
     if (parsed_.context) record.context = *parsed_.context;
     if (parsed_.ttl) record.ttl = *parsed_.ttl;
+    if (parsed_.expiry) record.expiry = *parsed_.expiry;
     return checked(record, line);
   }
 
@@ -275,6 +303,18 @@ std::string start_of_reject(uint64_t place, const std::string& reason) {
 
 }  // namespace
 
+Status check_limits(const KeyValue& record, const RecordLimits& limits) {
+  const auto refuse = [](std::string why) { return fail(ErrorKind::invalid, std::move(why)); };
+  if (record.key.empty()) return refuse(kEmptyKey);
+  if (record.key.size() > limits.key_bytes_max)
+    return refuse(over_limit("the key", limits.key_bytes_max));
+  if (record.value.size() > limits.value_bytes_max)
+    return refuse(over_value_limit("the value", limits.value_bytes_max));
+  if (record.context && record.context->size() > limits.context_bytes_max)
+    return refuse(over_limit("the context", limits.context_bytes_max));
+  return {};
+}
+
 std::unique_ptr<RecordReader> make_record_reader(ByteSource& source, const ReaderOptions& options) {
   KV_ASSERT(options.format != RecordFormat::lines || options.keys_only);
   switch (options.format) {
@@ -286,6 +326,8 @@ std::unique_ptr<RecordReader> make_record_reader(ByteSource& source, const Reade
       return std::make_unique<JsonLinesReader>(source, options);
     case RecordFormat::lines:
       return std::make_unique<KeyLineReader>(source, options);
+    case RecordFormat::csv:
+      return make_csv_reader(source, options);
   }
   KV_ASSERT(false && "a RecordFormat outside its enumeration");
 }
@@ -311,6 +353,10 @@ std::string rejects_line(const RefusedRecord& refused) {
   if (refused.record.ttl) {
     line += ",\"ttl\":";
     append_json_string(line, *refused.record.ttl);
+  }
+  if (refused.record.expiry) {
+    line += ",\"expiry\":";
+    append_json_string(line, *refused.record.expiry);
   }
   return line + "}\n";
 }

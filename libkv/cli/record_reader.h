@@ -3,6 +3,7 @@
 // own the source.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 
@@ -12,11 +13,24 @@
 
 namespace kv {
 
+/// As the user has given them. A column is a name of the header, or a number from 1.
+struct CsvOptions {
+  bool header = false;
+  std::optional<std::string> separator = {}, encoding = {}, key_column = {}, value_column = {};
+  bool any() const { return header || separator || encoding || key_column || value_column; }
+};
+
 struct ReaderOptions {
   RecordFormat format = RecordFormat::nul;
   bool keys_only = false;
   RecordLimits limits = {};
+  CsvOptions csv = {};
+  /// Is told of input that is taken, but probably not as it was meant; once for each kind.
+  std::function<void(const std::string&)> warn = {};
 };
+
+/// Errors: invalid (the key is empty, or a part is over its limit).
+Status check_limits(const KeyValue& record, const RecordLimits& limits);
 
 class RecordReader {
  public:

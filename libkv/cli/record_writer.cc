@@ -3,6 +3,8 @@
 #include "libkv/base/assert.h"
 #include "libkv/base/json_text.h"
 #include "libkv/base/utf8.h"
+#include "libkv/cli/csv_text.h"
+#include "libkv/cli/json_record.h"
 #include "libkv/cli/tsv_text.h"
 
 namespace kv {
@@ -67,6 +69,28 @@ void append_json_record(std::string& out, const KeyValue& record, std::string_vi
 
 }  // namespace
 
+Status RecordWriter::write_header(std::vector<std::string> columns) {
+  columns_ = std::move(columns);
+  text_ = keys_only_ || !columns_.empty() ? "key" : "key,value";
+  for (const std::string& column : columns_) append_csv_cell(text_.append(","), column);
+  return sink_.write(text_.append("\r\n"));
+}
+
+Status RecordWriter::append_csv(const KeyValue& record) {
+  const auto is_text = [](BytesView cell) { return is_utf8(cell) && !has(cell, '\0'); };
+  if (!is_text(record.key) || !is_text(record.value))
+    return fail(ErrorKind::invalid, "is not UTF-8 text, which --csv cannot show: use --jsonl");
+  append_csv_cell(text_, record.key);
+  if (!columns_.empty()) {
+    KV_ASSIGN(auto members, json_members(record.value));
+    for (const std::string& column : columns_) append_csv_cell(text_.append(","), members[column]);
+  } else if (!keys_only_) {
+    append_csv_cell(text_.append(","), record.value);
+  }
+  text_ += "\r\n";
+  return {};
+}
+
 Status RecordWriter::compose(const KeyValue& record, std::string_view more_members) {
   text_.clear();
   switch (format_) {
@@ -74,6 +98,8 @@ Status RecordWriter::compose(const KeyValue& record, std::string_view more_membe
       return append_nul(text_, record, keys_only_);
     case RecordFormat::lines:
       return append_line(text_, record);
+    case RecordFormat::csv:
+      return append_csv(record);
     case RecordFormat::tsv:
       append_tsv_record(text_, record, keys_only_);
       return {};
@@ -105,6 +131,9 @@ Status RecordWriter::write_without_value(BytesView key, std::string_view more_me
     text_ += ",\"value\":null";
     if (!more_members.empty()) text_.append(",").append(more_members);
     text_ += "}\n";
+  } else if (format_ == RecordFormat::csv && is_utf8(key)) {
+    append_csv_cell(text_, key);
+    text_ += "\r\n";
   } else {
     miss();
   }
@@ -120,6 +149,8 @@ Status RecordWriter::finish() {
       return sink_.write(keys_only_ ? "\\N\n" : "\\N\t\\N\n");
     case RecordFormat::json_lines:
       return sink_.write(keys_only_ ? "{\"key\":null}\n" : "{\"key\":null,\"value\":null}\n");
+    case RecordFormat::csv:
+      return sink_.write("(records are missing in this output)\r\n");
     case RecordFormat::lines:
       return {};
   }

@@ -8,12 +8,14 @@
 //   tsv         KEY TAB \N                   \N TAB \N
 //   json_lines  {"key":KEY,"value":null}     {"key":null,"value":null}
 //   nul         as if it were not whole      a NUL alone: a record without a key or value
+//   csv         a row with the key alone     a row of one cell, which says so
 //   lines                                    nothing: a line may be any key
 #pragma once
 
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "libkv/base/result.h"
 #include "libkv/cli/output.h"
@@ -32,6 +34,10 @@ class RecordWriter {
   /// nowhere else.
   Status write(const KeyValue& record, std::string_view more_members = {});
 
+  /// Writes a header. With `columns`, each value must be a JSON object, and these members of it are
+  /// written in its place. REQUIRES: the format is csv, and nothing is written yet.
+  Status write_header(std::vector<std::string> columns);
+
   /// Writes facts about a key in place of its value: `columns` after it in tsv, `members` in its
   /// object in json_lines. REQUIRES: one of these formats.
   Status write_about(BytesView key, std::string_view columns, std::string_view members);
@@ -46,7 +52,10 @@ class RecordWriter {
  private:
   Status compose(const KeyValue& record, std::string_view more_members);
 
+  Status append_csv(const KeyValue& record);
+
   ByteSink& sink_;
+  std::vector<std::string> columns_;
   RecordFormat format_;
   bool keys_only_;
   bool is_whole_ = true;

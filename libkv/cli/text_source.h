@@ -21,6 +21,9 @@ class TextSource final : public ByteSource {
   /// than the first bytes only while these may still be the start of something else than text.
   Result<size_t> read(std::span<char> into) override;
 
+  /// True if the input is UTF-16. REQUIRES: read() was called.
+  bool is_converted() const { return encoding_ != Encoding::bytes; }
+
  private:
   enum class Encoding { bytes, utf16_little, utf16_big };
 

@@ -85,9 +85,18 @@ std::string format(uint64_t amount, std::span<const Unit> units) {
 Result<Duration> parse_duration(std::string_view text) {
   if (text == "0") return Duration(0);
   constexpr auto kMax = static_cast<uint64_t>(std::numeric_limits<Duration::rep>::max());
-  KV_ASSIGN(const uint64_t nanoseconds,
-            scale(text, kDurationUnits, kMax,
-                  "needs a whole number and a unit, one of ns us ms s m h d (as in 5s or 250ms)"));
+  constexpr const char* kDigits = "0123456789";
+  constexpr const char* kAccepted =
+      "needs a whole number and a unit, one of ns us ms s m h d (as in 250ms or 1h30m)";
+  uint64_t nanoseconds = 0;
+  do {
+    const size_t end =
+        std::min(text.find_first_of(kDigits, text.find_first_not_of(kDigits)), text.size());
+    KV_ASSIGN(const uint64_t part, scale(text.substr(0, end), kDurationUnits, kMax, kAccepted));
+    if (part > kMax - nanoseconds) return fail(ErrorKind::invalid, "is too large");
+    nanoseconds += part;
+    text.remove_prefix(end);
+  } while (!text.empty());
   return Duration(static_cast<Duration::rep>(nanoseconds));
 }
 

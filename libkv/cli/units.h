@@ -10,8 +10,9 @@
 
 namespace kv {
 
-/// A whole number with one of ns us ms s m h d; a bare `0` is allowed, any other number without
-/// a unit is not, because a guess between seconds and milliseconds is wrong half of the time.
+/// Whole numbers, each with one of ns us ms s m h d, as in `1h30m`; a bare `0` is allowed, any
+/// other number without a unit is not, because a guess between seconds and milliseconds is wrong
+/// half of the time.
 Result<Duration> parse_duration(std::string_view text);
 
 /// The shortest spelling that parse_duration() reads back as the same duration.

@@ -3,4 +3,6 @@ room_sources += files(
   'client_pool.cc',
   'client_request.cc',
   'coordinator_link.cc',
+  'watched_state.cc',
+  'watcher.cc',
 )

@@ -39,7 +39,7 @@ Result<Pipe> make_pipe() {
 }
 
 /// sh -c COMMAND with these as stdin and stdout, and signals as a shell would give them.
-Result<pid_t> start(const Filter& filter, const Descriptor& input, const Descriptor& output) {
+Result<pid_t> start(const Filter& filter, int input, int output) {
   std::vector<std::string> words{"sh", "-c", filter.command, "sh"};
   words.insert(words.end(), filter.arguments.begin(), filter.arguments.end());
   std::vector<char*> pointers;
@@ -48,8 +48,8 @@ Result<pid_t> start(const Filter& filter, const Descriptor& input, const Descrip
 
   posix_spawn_file_actions_t files;
   ::posix_spawn_file_actions_init(&files);
-  ::posix_spawn_file_actions_adddup2(&files, input.get(), STDIN_FILENO);
-  ::posix_spawn_file_actions_adddup2(&files, output.get(), STDOUT_FILENO);
+  ::posix_spawn_file_actions_adddup2(&files, input, STDIN_FILENO);
+  ::posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
   posix_spawnattr_t attributes;
   ::posix_spawnattr_init(&attributes);
   sigset_t defaults;
@@ -62,7 +62,7 @@ Result<pid_t> start(const Filter& filter, const Descriptor& input, const Descrip
       ::posix_spawn(&process, "/bin/sh", &files, &attributes, pointers.data(), environ);
   ::posix_spawnattr_destroy(&attributes);
   ::posix_spawn_file_actions_destroy(&files);
-  if (failed != 0) return cannot("the filter could not be started", failed);
+  if (failed != 0) return cannot((filter.name + " could not be started").c_str(), failed);
   return process;
 }
 
@@ -116,7 +116,7 @@ Result<std::string> run_filter(const Filter& filter, BytesView input) {
   std::signal(SIGPIPE, SIG_IGN);
   KV_ASSIGN(Pipe to, make_pipe());
   KV_ASSIGN(Pipe from, make_pipe());
-  KV_ASSIGN(const pid_t process, start(filter, to.reader, from.writer));
+  KV_ASSIGN(const pid_t process, start(filter, to.reader.get(), from.writer.get()));
   to.reader.close();
   from.writer.close();
   Result<std::string> output =
@@ -124,6 +124,14 @@ Result<std::string> run_filter(const Filter& filter, BytesView input) {
   const Status ended = wait_for(process, filter.name);
   if (output && !ended) return fail(ended.error());
   return output;
+}
+
+Status run_shell(const std::string& command, const std::string& name) {
+  KV_ASSIGN(Pipe nothing, make_pipe());
+  nothing.writer.close();
+  KV_ASSIGN(const pid_t process,
+            start({.command = command, .name = name}, nothing.reader.get(), STDOUT_FILENO));
+  return wait_for(process, name);
 }
 
 }  // namespace kv

@@ -22,4 +22,8 @@ struct Filter {
 /// allowed; it is ended by SIGPIPE then, or runs on without a reader).
 Result<std::string> run_filter(const Filter& filter, BytesView input);
 
+/// Runs a shell command with this process's stdout and stderr, and waits for it. Its stdin is
+/// empty. Errors: io, with `name` in the message.
+Status run_shell(const std::string& command, const std::string& name);
+
 }  // namespace kv

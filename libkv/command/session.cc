@@ -1,9 +1,11 @@
 #include "libkv/command/session.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <cstdio>
 
 #include "libkv/base/process_memory.h"
+#include "libkv/cli/message.h"
 #include "libkv/cli/setting_text.h"
 #include "libkv/command/ask_coordinators.h"
 #include "libkv/command/report_path.h"
@@ -71,6 +73,10 @@ Result<Session> Session::open(const ClientFlags& flags) {
   settle_allocator(kKeptBlockBytes);
   Session session;
   KV_ASSIGN(session.settings_, load_client_settings(flags));
+  if (session.settings_.ignores_client_key)
+    Messages(program_invocation_short_name)
+        .say("warning: KV_KEY_FILE is set, so the client's key in " + session.settings_.file +
+             " and its role are not used: unset KV_KEY_FILE");
   session.clock_ = std::make_unique<SystemClock>();
   KV_ASSIGN(CurveKeys keys, keys_of(session.settings_));
   ClientOptions options{.endpoints = session.settings_.endpoints, .keys = std::move(keys)};

@@ -29,6 +29,7 @@ class Session {
   Client& client() { return *client_; }
   Clock& clock() { return *clock_; }
   const ClientSettings& settings() const { return settings_; }
+  void use_keyspace(std::string name) { settings_.keyspace = std::move(name); }
 
   /// A get, put or scan of this session's keyspace and timeout, its other fields unset.
   template <typename Request>

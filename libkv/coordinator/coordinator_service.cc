@@ -94,6 +94,11 @@ struct CoordinatorService::Receiver {
   void on(msg::RegisterTold&& answer) const { service.route(std::move(answer), now); }
   void on(msg::ScanPageDone&& answer) const { service.route(std::move(answer), now); }
   void on(msg::Done&& answer) const { service.route(std::move(answer), now); }
+  void on(msg::ChangesPolled&& answer) const {
+    WatchDeskActions actions;
+    service.watchers_.on_answer(answer, now, &actions);
+    service.perform(actions);
+  }
   void on(msg::ViewTold&& told) const {
     const bool has_changed = service.watch_.on_view_told(told, now);
     service.wall_ = service.watch_.clock().wall();
@@ -286,9 +291,15 @@ void CoordinatorService::take(LinearizableKeys::Next next, Instant now) {
 }
 
 void CoordinatorService::begin_scan(PeerId client, msg::ClientScan request, Instant now) {
-  ++counters_.scans;
+  const bool is_watch = request.watch.watcher != 0;
+  if (!is_watch) ++counters_.scans;
   const Keyspace* keyspace = nullptr;
   if (!admit(request, client, &keyspace)) return;
+  if (is_watch) {
+    WatchDeskActions actions;
+    watchers_.begin(client, std::move(request), *watch_.map(), *keyspace, now, &actions);
+    return perform(actions);
+  }
   const uint64_t number = next_operation_++;
   ScanPlan plan = scan_plan_for(watch_.map(), *keyspace, routing_, now);
   auto machine = std::make_unique<ScanMachine>(settings_.scan, std::move(request), std::move(plan),
@@ -500,6 +511,14 @@ void CoordinatorService::perform(uint64_t number, Operation& operation, Coordina
   if (watch_.view().epoch() >= *actions.replan) replan(number, now);
 }
 
+void CoordinatorService::perform(const WatchDeskActions& actions) {
+  for (const auto& [member, poll] : actions.to_nodes) {
+    const Addressee to = watch_.node(member);
+    if (to.peer != PeerId::none && !transport_.is_away(to.peer)) outbox_.add(to, poll);
+  }
+  for (const auto& [client, done] : actions.replies) outbox_.add(client, done);
+}
+
 void CoordinatorService::tell_not_sent(uint64_t number, const std::vector<msg::RequestId>& ids,
                                        Instant now) {
   for (const msg::RequestId id : ids) {
@@ -591,6 +610,9 @@ void CoordinatorService::on_view(Instant now) {
   routing_.on_view(watch_.view());
   ask_clocks(now);
   admin_.on_view(now);
+  WatchDeskActions ended;
+  watchers_.on_map(watch_.view().epoch(), &ended);
+  perform(ended);
   const std::set<uint64_t> waiting = replanning_;
   for (const uint64_t number : waiting) {
     const Operation* const operation = find(number);
@@ -627,7 +649,8 @@ void CoordinatorService::on_transfers(const Transfers& transfers, Instant now) {
 
 Instant CoordinatorService::next_wake() const {
   return std::min({watch_.next_wake(), wakes_.next(), put_groups_.next_wake(),
-                   get_groups_.next_wake(), admin_.next_wake(), clocks_due_, cp_.next_wake()});
+                   get_groups_.next_wake(), admin_.next_wake(), clocks_due_, cp_.next_wake(),
+                   watchers_.next_wake()});
 }
 
 void CoordinatorService::on_tick(Instant now) {
@@ -635,6 +658,9 @@ void CoordinatorService::on_tick(Instant now) {
   watch_.on_tick(now);
   admin_.on_tick(now);
   for (const auto& [client, late] : cp_.on_tick(now)) reply(client, late);
+  WatchDeskActions ended;
+  watchers_.on_tick(now, &ended);
+  perform(ended);
   if (now >= clocks_due_) ask_clocks(now);
   if (const Transfers* transfers = watch_.measure_nodes(now)) on_transfers(*transfers, now);
   for (const uint64_t number : put_groups_.take_late(now)) hand_over(put_groups_, number);
@@ -682,6 +708,9 @@ void CoordinatorService::abandon_all() {
         operation->machine);
     perform(number, *operation, actions, now);
   }
+  WatchDeskActions ended;
+  watchers_.abandon_all(&ended);
+  perform(ended);
   outbox_.flush();
 }
 
@@ -694,6 +723,7 @@ Report CoordinatorService::status() const {
   report.set("unknown", counters_.answers_unknown).set("refused", counters_.answers_refused);
   report.set("busy", counters_.busy).set("late_answers", counters_.late_answers);
   report.set("replans", counters_.replans).set("not_sent", counters_.not_sent);
+  report.set("watchers", watchers_.watchers());
   report.set("grouped", counters_.grouped).set("handed_over", counters_.handed_over);
   const auto microseconds = [](const LatencyProfile& profile, unsigned percent) {
     return static_cast<uint64_t>(microseconds_of(profile.percentile(percent, Duration::zero())));

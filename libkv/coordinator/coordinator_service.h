@@ -1,8 +1,8 @@
 // kv-coordinator: takes clients' requests, and talks to kv-nodes for them. Keeps no data: any
 // member's serves any key. Plain gets and puts run in groups (group_desk.h). Each other request has
 // a machine of its own, and so has one that meets trouble in its group. linearizable_keys.h decides
-// about requests in cp keyspaces, role_check.h about permissions, and admin_desk.h has the admin
-// verbs.
+// about requests in cp keyspaces, role_check.h about permissions, watch_desk.h serves watchers, and
+// admin_desk.h has the admin verbs.
 //
 //   client ── ClientPut/Get/Scan ──▶ operation = machine + who asked ──▶ Mint, Merge, Read, …
 //          ◀── PutDone/GetDone/… ──        ▲            │
@@ -30,6 +30,7 @@
 #include "libkv/coordinator/read/scan_machine.h"
 #include "libkv/coordinator/request_traces.h"
 #include "libkv/coordinator/wake_queue.h"
+#include "libkv/coordinator/watch_desk.h"
 #include "libkv/service/dispatch.h"
 #include "libkv/service/map_watch.h"
 #include "libkv/service/outbox.h"
@@ -125,6 +126,7 @@ class CoordinatorService final : public LoopHandler {
   void route(Answered&& answered, Instant now);
   CoordinatorActions no_actions();
   void perform(uint64_t number, Operation& operation, CoordinatorActions& actions, Instant now);
+  void perform(const WatchDeskActions& actions);
   void tell_not_sent(uint64_t number, const std::vector<msg::RequestId>& ids, Instant now);
   void send(const std::vector<ToNode>& requests, std::vector<msg::RequestId>* not_sent);
   void reply(PeerId client, const ClientReply& reply);
@@ -155,6 +157,7 @@ class CoordinatorService final : public LoopHandler {
   uint64_t next_operation_;
   GroupDesk<PutGroup> put_groups_{settings_.put, routing_, next_operation_};
   GroupDesk<GetGroup> get_groups_{settings_.get, routing_, next_operation_};
+  WatchDesk watchers_{routing_, next_operation_};
   CoordinatorActions group_actions_;  ///< Empty between events.
   WallTime wall_{};                   ///< Read once for each frame and tick.
   bool takes_no_more_ = false;

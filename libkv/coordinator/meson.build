@@ -7,6 +7,7 @@ room_sources += files(
   'register_handover.cc',
   'request_traces.cc',
   'role_check.cc',
+  'watch_desk.cc',
   'cp/register_machine.cc',
   'cp/register_read.cc',
   'cp/register_request.cc',

@@ -262,6 +262,7 @@ void GossipService::on_tick(Instant now) {
     proposer_.finish(voter_.orphan(now), now, actions);
     show_own_start(now, actions);
     name_own_store(now, actions);
+    confirm_addresses(now, actions);
   }
   perform(std::exchange(actions, {}), now);
   look_at_capabilities(now, actions);
@@ -339,6 +340,19 @@ void GossipService::name_own_store(Instant now, GossipActions& actions) {
                                 std::make_shared<const ClusterMap>(std::move(next)),
                                 kOwnCapabilities};
   propose(propose_it, AskerId::nobody, now, actions);
+}
+
+/// The other daemons, and members that kv-recover has not seen, take only a map of a newer epoch.
+void GossipService::confirm_addresses(Instant now, GossipActions& actions) {
+  const MapPointer& held = spread_.held();
+  if (!held || held->reason != kUnconfirmedAddresses) return;
+  if (store_failed_ || !own_start_.is_judged() || now < next_confirming_) return;
+  next_confirming_ = now + kNamingInterval;
+  auto next = std::make_shared<ClusterMap>(*held);
+  ++next->epoch;
+  next->reason = "kv-recover: new addresses";
+  propose({environment_.entropy(), kNamingInterval, std::move(next), kOwnCapabilities},
+          AskerId::nobody, now, actions);
 }
 
 void GossipService::end_of_turn(Instant now) {

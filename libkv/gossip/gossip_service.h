@@ -98,6 +98,7 @@ class GossipService final : public LoopHandler {
   void look_at_capabilities(Instant now, GossipActions& actions);
   void stop_voting();
   void name_own_store(Instant now, GossipActions& actions);
+  void confirm_addresses(Instant now, GossipActions& actions);
   void tell_own_cluster(PeerId from, const Frame& frame);
   Addressee peer_of(const Send& send);
   void take_own(const GossipMessage& message, Instant now, GossipActions& more);
@@ -131,6 +132,7 @@ class GossipService final : public LoopHandler {
   bool store_is_new_ = false;  ///< This process has drawn its id, so it has forgotten no vote.
   static constexpr Duration kNamingInterval = 2s;
   Instant next_naming_{};
+  Instant next_confirming_{};
 
   FailureDetector detector_;
   MapSpread spread_;

@@ -38,6 +38,7 @@ room_sources += files(
   'partitions/rounds.cc',
   'partitions/standing.cc',
   'partitions/start_rows.cc',
+  'requests/change_polls.cc',
   'requests/reads.cc',
   'requests/registers.cc',
   'requests/scan_merge.cc',

@@ -203,6 +203,7 @@ void NodeService::end_of_turn(Instant now) {
   replica_->on_answers_taken();
   outbox_.flush();
   engine_.end_turn();
+  replica_->answer_watchers();
   outbox_.flush();  // What writes answer that waited for room in the log.
 }
 
@@ -397,7 +398,7 @@ Report NodeService::status() const {
   report.set("clocks_trimmed", counters.clocks_trimmed);
   report.set("hints_unreadable", counters.hints_unreadable);
   report.set("owed", counters.owed).set("refilling", counters.refilling);
-  report.set("filling", counters.filling);
+  report.set("filling", counters.filling).set("watchers", counters.watchers);
   Report lacking = Report::array();
   for (const auto& [copy, silent] : replica_->lacking())
     lacking.append(Report::object()

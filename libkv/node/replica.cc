@@ -47,6 +47,7 @@ Replica::Replica(Environment& environment, Engine& engine, MetaStore& meta, Memb
       writes_(core_),
       reads_(core_),
       scans_(core_),
+      polls_(core_),
       trees_(core_),
       streams_(core_),
       hints_(core_),
@@ -126,6 +127,7 @@ void Replica::on_tick() {
     core_.store.leaves.retry_unreadable();
   }
   checks_.on_time(now);
+  polls_.on_time(now);
 }
 
 void Replica::on_start_judged(bool known) {
@@ -193,6 +195,7 @@ ReplicaCounters Replica::counters() const {
   counters.trees_building = core_.store.leaves.building();
   counters.tree_walks = core_.store.leaves.walks();
   counters.trees_unreadable = core_.store.leaves.unreadable();
+  counters.watchers = polls_.waiting();
   counters.waiting_for_map = gate_.waiting();
   counters.waiting_for_room = core_.store.write_gate.waiting();
   return counters;

@@ -41,6 +41,7 @@
 #include "libkv/node/maintenance/stream_pages.h"
 #include "libkv/node/maintenance/tree_answers.h"
 #include "libkv/node/map_gate.h"
+#include "libkv/node/requests/change_polls.h"
 #include "libkv/node/requests/reads.h"
 #include "libkv/node/requests/registers.h"
 #include "libkv/node/requests/scans.h"
@@ -126,6 +127,9 @@ class Replica {
     scans_.go_on();
   }
 
+  /// Tells waiting watchers of this turn's writes. Call it at each turn's end.
+  void answer_watchers() { polls_.answer_waiting(); }
+
   /// Facts of one key, when they are there.
   void explain(KeyspaceId keyspace, const SharedBytes& key,
                std::function<void(const KeyFacts&)> done) {
@@ -172,6 +176,7 @@ class Replica {
   Writes writes_;
   Reads reads_;
   Scans scans_;
+  ChangePolls polls_;
   TreeAnswers trees_;
   StreamPages streams_;
   HintAnswers hints_;
@@ -216,8 +221,9 @@ void Replica::serve(Asker asker, const Request& request) {
   if constexpr (kIsOfClients<Request>) core_.clients.note();
   const Duration left = std::min(time_left(request), limits::request_timeout_max);
   const Instant deadline = core_.now() + left;
-  // It tells what the node owes by whichever map.
-  if constexpr (std::is_same_v<Request, msg::OwedList>) {
+  // These do not depend on the map.
+  if constexpr (std::is_same_v<Request, msg::OwedList> ||
+                std::is_same_v<Request, msg::PollChanges>) {
     return take_up(asker, request, deadline);
   } else {
     if (!core_.partitions.map) {
@@ -241,8 +247,8 @@ void Replica::take_up(Asker asker, const Request& request, Instant deadline) {
     static_assert((Serves<Parts, Request> + ...) == 1, "one part serves it");
     (offer(parts), ...);
   };
-  offer_all(writes_, reads_, scans_, trees_, streams_, hints_, owed_, purges_, registers_,
-            mending_);
+  offer_all(writes_, reads_, scans_, trees_, streams_, hints_, owed_, purges_, registers_, mending_,
+            polls_);
 }
 
 template <typename Request>

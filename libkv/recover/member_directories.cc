@@ -1,5 +1,7 @@
 #include "libkv/recover/member_directories.h"
 
+#include <algorithm>
+
 #include "libkv/base/contains.h"
 #include "libkv/gossip/gossip_store.h"
 #include "libkv/node/formats/incarnation_rows.h"
@@ -43,9 +45,20 @@ Result<bool> has_counted(MetaStore& node) {
   return lineage.has_counted();
 }
 
+/// Returns the map with the recovery's endpoints for the members that were given.
+ClusterMap with_new_addresses(ClusterMap map, const Recovery& recovery) {
+  for (MemberInfo& member : map.members) {
+    const MemberInfo* planned = recovery.map.member(member.number);
+    if (planned != nullptr && recovery.stores.contains(member.number))
+      std::ranges::copy(planned->endpoints, member.endpoints);
+  }
+  return map;
+}
+
 bool is_recovered(const OpenDirectory& opened, const Recovery& recovery) {
-  return opened.map && opened.map->cluster == recovery.map.cluster &&
-         (!recovery.keeps_id() || opened.map->epoch >= recovery.map.epoch);
+  if (!opened.map || opened.map->cluster != recovery.map.cluster) return false;
+  return !recovery.keeps_id() || (opened.map->epoch >= recovery.map.epoch &&
+                                  with_new_addresses(*opened.map, recovery) == *opened.map);
 }
 
 Status check_may_recover(const OpenDirectory& opened, const Recovery& recovery) {
@@ -80,6 +93,14 @@ Status recover_gossip(DataDirectory& directory, MemberNumber member, const Recov
     store_id = recovery.map.member(member)->store_id;
     KV_TRY(store.forget_votes(&rows));
   }
+  KV_ASSIGN(AcceptorRow acceptor, store.read_acceptor());
+  if (recovery.keeps_id() && acceptor.accepted && acceptor.accepted->epoch > recovery.map.epoch) {
+    // This map may become the next one, and must not bring the old addresses back.
+    ClusterMap accepted = with_new_addresses(*acceptor.accepted, recovery);
+    accepted.reason = kUnconfirmedAddresses;
+    acceptor.accepted = std::make_shared<const ClusterMap>(std::move(accepted));
+    KV_TRY(store.add(Persist{acceptor}, now, &rows));
+  }
   if (contains(recovery.map.voters, member))
     for (const StartRow& start : recovery.starts) KV_TRY(store.add(Persist{start}, now, &rows));
   KV_TRY(
@@ -91,8 +112,13 @@ Status recover_gossip(DataDirectory& directory, MemberNumber member, const Recov
 
 Result<Survivor> read_survivor(Environment& environment, const std::string& directory,
                                const MemberInfo& member) {
-  KV_ASSIGN(const OpenDirectory gossip,
+  KV_ASSIGN(OpenDirectory gossip,
             open_if_present(environment, directory, DaemonKind::gossip, member.number));
+  if (!gossip.directory) {
+    KV_ASSIGN(gossip.directory,
+              DataDirectory::open(environment, path_of(directory, DaemonKind::gossip),
+                                  DaemonKind::gossip, member.number));
+  }
   KV_ASSIGN(const OpenDirectory node,
             open_if_present(environment, directory, DaemonKind::node, member.number));
   if (gossip.map && node.map && gossip.map->cluster != node.map->cluster)
@@ -102,14 +128,12 @@ Result<Survivor> read_survivor(Environment& environment, const std::string& dire
                     "was interrupted, run it again");
   Survivor survivor;
   survivor.member = member;
-  survivor.member.store_id = gossip.directory ? gossip.directory->store_id() : 0;
+  survivor.member.store_id = gossip.directory->store_id();
   const bool node_is_newer = node.map && (!gossip.map || node.map->epoch > gossip.map->epoch);
   survivor.map = node_is_newer ? node.map : gossip.map;
-  if (gossip.directory) {
-    GossipStore store(gossip.directory->meta());
-    KV_ASSIGN(survivor.acceptor, store.read_acceptor());
-    KV_TRY(store.read_starts(DaemonKind::node, &survivor.starts));
-  }
+  GossipStore store(gossip.directory->meta());
+  KV_ASSIGN(survivor.acceptor, store.read_acceptor());
+  KV_TRY(store.read_starts(DaemonKind::node, &survivor.starts));
   if (node.directory) {
     KV_ASSIGN(survivor.has_counted, has_counted(node.directory->meta()));
   }
@@ -121,25 +145,29 @@ Result<bool> apply_recovery(Environment& environment, const std::string& directo
   if (recovery.map.member(member) == nullptr || recovery.map.is_dead(member))
     return fail(ErrorKind::invalid, "member " + std::to_string(member) +
                                         " is not part of the recovered cluster, and must stay off");
-  KV_ASSIGN(OpenDirectory gossip,
+  if (!recovery.stores.contains(member))
+    return fail(ErrorKind::invalid, "member " + std::to_string(member) +
+                                        " was not in the plan, and needs no recovery: start it");
+  KV_ASSIGN(const OpenDirectory gossip,
             open_if_present(environment, directory, DaemonKind::gossip, member));
   KV_ASSIGN(const OpenDirectory node,
             open_if_present(environment, directory, DaemonKind::node, member));
   KV_TRY(check_may_recover(gossip, recovery));
   KV_TRY(check_may_recover(node, recovery));
+  const bool is_planned =
+      gossip.directory && gossip.directory->store_id() == recovery.stores.at(member);
+  // A new store may have fetched the map from a recovered member, and then still lacks its new id.
+  const bool gossip_is_done =
+      is_recovered(gossip, recovery) &&
+      (recovery.keeps_id() || !is_planned || gossip.map->epoch > recovery.map.epoch);
+  if (!gossip_is_done && !is_planned)
+    return fail(ErrorKind::invalid,
+                directory +
+                    ": is not the directory whose state was in the plan: mount the member's disk, "
+                    "or plan again with new states");
   const bool node_is_done = !node.map || node.map->cluster == recovery.map.cluster;
   KV_TRY(recover_node(node, recovery));
-  // A new store may have fetched the map from a recovered member, and lacks its planned id.
-  const bool has_planned_store =
-      gossip.directory &&
-      (recovery.keeps_id() || !gossip.map || gossip.map->epoch > recovery.map.epoch ||
-       gossip.directory->store_id() == recovery.map.member(member)->store_id);
-  if (is_recovered(gossip, recovery) && has_planned_store) return !node_is_done;
-  if (!gossip.directory) {
-    KV_ASSIGN(gossip.directory,
-              DataDirectory::open(environment, path_of(directory, DaemonKind::gossip),
-                                  DaemonKind::gossip, member));
-  }
+  if (gossip_is_done) return !node_is_done;
   KV_TRY(recover_gossip(*gossip.directory, member, recovery, environment.clock.wall()));
   return true;
 }

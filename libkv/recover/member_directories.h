@@ -9,15 +9,16 @@
 
 namespace kv {
 
-/// `directory` has the subdirectories gossip and node. One that is missing is not created.
+/// `directory` has the subdirectories gossip and node. If gossip is missing it is created, so that
+/// the recovery can be bound to it.
 /// Errors: those of DataDirectory::open().
 Result<Survivor> read_survivor(Environment& environment, const std::string& directory,
                                const MemberInfo& member);
 
 /// Returns false if the member has this recovery already. No data is changed, only the cluster's id
 /// and map. If it is interrupted, the daemons refuse to serve until it is repeated.
-/// Errors: invalid (the recovery is not for this member, or the member has a newer map), and those
-/// of DataDirectory::open().
+/// Errors: invalid (the recovery is not for this member or directory, or the member has a newer
+/// map), and those of DataDirectory::open().
 Result<bool> apply_recovery(Environment& environment, const std::string& directory,
                             MemberNumber member, const Recovery& recovery);
 

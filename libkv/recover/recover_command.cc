@@ -191,16 +191,19 @@ class RecoverCommand {
   Status apply_to(const std::string& settings_file, const Recovery& recovery) {
     KV_ASSIGN(const MemberSettings settings, load_member_settings({.config = settings_file}));
     const MemberInfo member = member_in(settings);
+    const std::string name = "member " + std::to_string(member.number);
+    const MemberInfo* planned = recovery.map.member(member.number);
+    if (planned != nullptr && recovery.stores.contains(member.number) &&
+        !std::ranges::equal(member.endpoints, planned->endpoints))
+      return fail(ErrorKind::invalid,
+                  settings_file + ": has other endpoints than the plan has for " + name +
+                      ": use the kv.toml that the plan was made with. If that was a copy's, this "
+                      "member must not get the recovery");
     const AsOwner owner(settings.directory);
     const Result<bool> is_new =
         apply_recovery(environment_, settings.directory, member.number, recovery);
     if (!is_new) return fail(advise_to_stop(is_new.error(), settings.member));
-    const std::string name = "member " + std::to_string(member.number);
     messages_.say(name + (*is_new ? " is recovered" : " has this recovery already"));
-    if (!std::ranges::equal(member.endpoints, recovery.map.member(member.number)->endpoints))
-      messages_.say(name +
-                    " has other endpoints in its kv.toml than in the recovery, and will "
-                    "serve nothing until you run kv-member endpoint");
     return {};
   }
 

@@ -144,24 +144,33 @@ Result<Survivor> decode_survivor(BytesView text) {
 
 std::string encode_recovery(const Recovery& recovery) {
   MsgpackWriter writer;
-  writer.array(4);
+  writer.array(5);
   writer.text(recovery.from.to_hex());
   writer.unsigned_integer(recovery.based_on);
   writer.bytes(encode_map(recovery.map));
   write_starts(recovery.starts, writer);
+  writer.array(2 * recovery.stores.size());
+  for (const auto& [member, store_id] : recovery.stores) {
+    writer.unsigned_integer(member);
+    writer.unsigned_integer(store_id);
+  }
   return to_file(kRecoveryKind, writer.take());
 }
 
 Result<Recovery> decode_recovery(BytesView text) {
   KV_ASSIGN(const std::string bytes, from_file(kRecoveryKind, text));
   MsgpackReader reader(bytes);
-  const size_t extra = reader.fields(4);
+  const size_t extra = reader.fields(5);
   const auto from = ClusterId::from_hex(std::string(reader.text(32)));
   if (!from) reader.refuse();
   Recovery recovery;
   recovery.based_on = reader.unsigned_integer();
   KV_ASSIGN(recovery.map, decode_map(reader.bytes()));
   recovery.starts = read_start_list(reader);
+  for (size_t left = reader.array() / 2; left > 0; --left) {
+    const MemberNumber member = read_member_number(reader);
+    recovery.stores[member] = reader.unsigned_integer();
+  }
   reader.skip(extra);
   KV_TRY(reader.finish("a recovery"));
   recovery.from = *from;

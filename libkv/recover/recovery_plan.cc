@@ -7,6 +7,7 @@
 #include "libkv/ring/map_change.h"
 #include "libkv/ring/slot_members.h"
 #include "libkv/ring/voters.h"
+#include "libkv/transport/endpoint.h"
 
 namespace kv {
 
@@ -43,7 +44,9 @@ Result<MapPointer> newest_decided(const Survivors& survivors) {
       return refuse_plan("the members are of two clusters, " + newest->cluster.to_hex() + " and " +
                          map->cluster.to_hex() +
                          "; if a recovery was applied to some of them, apply it to the others");
-    if (map && (!newest || map->epoch > newest->epoch)) newest = map;
+    const bool replaces =
+        map && newest && map->epoch == newest->epoch && newest->reason == kUnconfirmedAddresses;
+    if (map && (!newest || map->epoch > newest->epoch || replaces)) newest = map;
   }
   if (!newest)
     return refuse_plan("none of these members has a cluster map: nothing is left to recover");
@@ -88,6 +91,10 @@ Status check_members_given(const ClusterMap& map, const Survivors& survivors,
       return refuse_plan("member " + std::to_string(number) +
                          " was removed or declared dead, or never joined: leave it out");
     running.insert(survivor->running.begin(), survivor->running.end());
+    if (wishes.is_copy && survivor->running.contains(number) &&
+        std::ranges::equal(map.member(number)->endpoints, survivor->member.endpoints))
+      return refuse_plan("the original of member " + std::to_string(number) +
+                         " runs at the endpoints in the copy's kv.toml: give the copy its own");
   }
   if (running.empty() || wishes.is_copy) return {};
   return refuse_plan("member " + comma_list(running) +
@@ -110,7 +117,12 @@ Status set_endpoints(const Survivors& survivors, ClusterMap* map, std::vector<st
     }
     for (const std::string& endpoint : member.endpoints) {
       const auto [user, is_free] = users.emplace(endpoint, member.number);
-      if (!is_free && !endpoint.empty() && user->second != member.number)
+      if (!is_free && !endpoint.empty() && user->second == member.number)
+        return refuse_plan("member " + std::to_string(member.number) + " would have the endpoint " +
+                           endpoint + " twice: correct its kv.toml");
+      if (const auto parsed = parse_endpoint(endpoint); !parsed && endpoint.starts_with("tcp:"))
+        return refuse_plan("member " + std::to_string(member.number) + ": " + parsed.error().what);
+      if (!is_free && !endpoint.empty())
         return refuse_plan("members " + std::to_string(user->second) + " and " +
                            std::to_string(member.number) + " would both have the endpoint " +
                            endpoint + ": correct their kv.toml, and give the states of both");
@@ -248,7 +260,11 @@ Result<RecoveryPlan> plan_recovery(const std::vector<Survivor>& given, const Rec
     return refuse_plan(
         "the voters still have a majority: recover without --lost if addresses have changed, start "
         "the members, and then run kv-member dead");
-  RecoveryPlan plan{{base->cluster, base->epoch, *base, {}}, {}, {}};
+  // Voters that remain finish the vote on an accepted map themselves.
+  const ClusterMap& start = keeps_id ? *decided : *base;
+  RecoveryPlan plan{{start.cluster, start.epoch, start, {}}, {}, {}};
+  for (const auto& [number, survivor] : survivors)
+    plan.recovery.stores[number] = survivor->member.store_id;
   ClusterMap& map = plan.recovery.map;
   std::set<MemberNumber> gone = emptied(*base, survivors);
   if (!keeps_id) {
@@ -256,15 +272,17 @@ Result<RecoveryPlan> plan_recovery(const std::vector<Survivor>& given, const Rec
     KV_TRY(replace_voters(survivors, wishes, random, &plan));
   }
   KV_TRY(set_endpoints(survivors, &map, &plan.steps));
+  for (const MemberInfo& member : map.members)
+    if (keeps_id && !plan.steps.empty() && !survivors.contains(member.number) &&
+        !map.is_dead(member.number))
+      plan.steps.push_back("member " + std::to_string(member.number) +
+                           " was not given, and keeps its endpoints");
   if (keeps_id && plan.steps.empty())
     return refuse_plan(
         "there is nothing to recover: the voters have a majority, and every kv.toml has the "
         "endpoints of the cluster map. Start the members; for a copy, use --new-cluster");
   if (keeps_id) {
-    // Members that have missed this recovery, or got another one, must not reach the same epoch
-    // with a different map.
-    map.epoch += 100 + random.below(900);
-    map.reason = "kv-recover: new addresses";
+    map.reason = kUnconfirmedAddresses;
     plan.steps.emplace_back("the cluster keeps its id, its voters and all its members");
   }
   if (!gone.empty())

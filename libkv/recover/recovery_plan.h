@@ -3,8 +3,8 @@
 // There are two kinds of recovery:
 //
 // - Only addresses change. The members that are given include a majority of the voters with their
-//   stores, so every map that was ever agreed is known to one of them. The cluster keeps its id,
-//   and nobody is excluded.
+//   stores. The map keeps its epoch, and they vote on it when they run (kUnconfirmedAddresses). The
+//   cluster keeps its id, and nobody is excluded.
 // - The voters are replaced, or a copy becomes a cluster of its own. The members that are given are
 //   all that remain; the others are declared dead. The cluster gets a new id, so the excluded
 //   members can never mix with it, whatever they have agreed on among themselves.
@@ -12,6 +12,7 @@
 // New voters inherit the old ones' records of starts, so an empty or old directory still refills.
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -23,7 +24,7 @@ namespace kv {
 
 /// What a stopped member's settings and directories hold.
 struct Survivor {
-  /// Its number and endpoints are from kv.toml; its store id is 0 without a kv-gossip directory.
+  /// Its number and endpoints are from kv.toml, and its store id is its kv-gossip directory's.
   MemberInfo member;
   MapPointer map;  ///< The newer of its kv-gossip's and its kv-node's; null if neither has one.
   AcceptorRow acceptor;
@@ -43,6 +44,9 @@ struct Recovery {
   Epoch based_on = 0;  ///< No member may have a newer map of the cluster `from`.
   ClusterMap map;
   std::vector<StartRow> starts;  ///< For the new voters.
+  /// The members that were given, with their store ids. The recovery is for these directories only:
+  /// a later, empty one must not get the votes of its predecessor.
+  std::map<MemberNumber, uint64_t> stores = {};
 
   bool keeps_id() const { return map.cluster == from; }
 };

@@ -115,6 +115,11 @@ struct ClientAccess {
   friend bool operator==(const ClientAccess&, const ClientAccess&) = default;
 };
 
+/// The reason of a map whose addresses kv-recover has changed without a vote. It keeps the epoch of
+/// the map that it was made from, so it can never replace a later one. The members propose it as
+/// the next epoch once they run.
+inline constexpr const char* kUnconfirmedAddresses = "kv-recover: new addresses, not yet confirmed";
+
 struct ClusterMap {
   ClusterId cluster;
   Epoch epoch = 0;

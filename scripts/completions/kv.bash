@@ -40,12 +40,16 @@ _kv_keyspaces() {
   kv-keyspace list --timeout 500ms 2>/dev/null | awk 'NR > 1 { print $1 }'
 }
 
-# The first keys that begin with $1, as the shell wants them written.
+# The first keys that begin with $1, as the shell wants them written. They are those of the keyspace
+# that the command line names.
 _kv_keys() {
-  local key
+  local key keyspace=() pattern="[[:space:]]--keyspace[=[:space:]]+[\"']?([^\"'[:space:]]+)"
+  if [[ $COMP_LINE =~ $pattern ]]; then
+    keyspace=(--keyspace "${BASH_REMATCH[1]}")
+  fi
   while IFS= read -r key; do
     printf '%q\n' "$key"
-  done < <(kv-scan --keys --limit 100 --timeout 500ms --prefix "$1" 2>/dev/null)
+  done < <(kv-scan --keys --limit 100 --timeout 500ms "${keyspace[@]}" --prefix "$1" 2>/dev/null)
 }
 
 _kv() {

@@ -3,7 +3,9 @@
 # this file's.
 
 function __kv_keys
-    kv-scan --keys --limit 100 --timeout 500ms --prefix (commandline --current-token) 2>/dev/null
+    set --local line (commandline --current-process --tokenize | string join ' ')
+    set --local keyspace (string replace --regex --filter '.* --keyspace[= ](\S+).*' -- '--keyspace=$1' "$line")
+    kv-scan --keys --limit 100 --timeout 500ms $keyspace --prefix (commandline --current-token) 2>/dev/null
 end
 
 function __kv_keyspaces
@@ -44,7 +46,7 @@ function __kv_complete --argument-names command
             case keyspace
                 set --append words --no-files --arguments '(__kv_keyspaces)'
             case prefix from
-                set --append words --no-files --arguments '(__kv_keys)'
+                test "$value" = DIR; or set --append words --no-files --arguments '(__kv_keys)'
         end
         complete $words
     end

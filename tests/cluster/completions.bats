@@ -36,6 +36,9 @@ complete_in_bash() {
   assert_equal "$(complete_in_bash 'kv-del --strict ca')" 'cart\ 7'
   assert_equal "$(complete_in_bash 'kv-get --keyspace c')" carts
   assert_equal "$(complete_in_bash 'kv-get --keyspace=c')" carts
+  kv-put --keyspace carts user:77 d
+  assert_equal "$(complete_in_bash 'kv-get --keyspace carts us')" user:77
+  assert_equal "$(complete_in_bash 'kv-scan --keyspace=carts --prefix us')" user:77
   assert_equal "$(complete_in_bash 'kv-restore ')" ''
   assert_equal "$(complete_in_bash 'kv-keyspace --timeout 2s ')" $'create\nalter\nempty\ndrop\nlist\nshow'
   assert_equal "$(complete_in_bash 'kv-keyspace drop c')" carts
@@ -48,6 +51,7 @@ make_keys() {
   start_cluster 1 --partitions 4
   printf '%s\tx\n' user:1 user:23 'cart 7' | kv-put --tsv 2>/dev/null
   kv-keyspace create carts >/dev/null
+  kv-put --keyspace carts user:77 x
 }
 
 @test "fish: options with what they do, keys and keyspaces" {
@@ -65,6 +69,7 @@ make_keys() {
   assert_equal "$(complete_in_fish 'kv-get us')" $'user:1\nuser:23'
   assert_equal "$(complete_in_fish 'kv-scan --prefix ca')" 'cart 7'
   assert_equal "$(complete_in_fish 'kv-get --keyspace c')" carts
+  assert_equal "$(complete_in_fish 'kv-get --keyspace carts us')" user:77
   assert_equal "$(complete_in_fish 'kv-keyspace cr')" create
   assert_equal "$(complete_in_fish 'kv-keyspace drop c')" carts
 }
@@ -90,6 +95,7 @@ kv-get user:2,user:23
 kv-get ca,cart\ 7
 kv-scan --prefix ca,cart\ 7
 kv-get --keyspace ca,carts
+kv-get --keyspace carts us,r:77
 kv-keyspace cr,create
 kv resto,restore
 kv get --sib,siblings

@@ -44,7 +44,8 @@ load networks
   set_hosts '2001:db8:1::2 host1' '10.9.0.1 host1'
   kv-cluster restart 2
   kv-wait --ready --timeout 60s
-  kv-put --endpoint "tcp://host1:$port" --timeout 2s --w all --strict key value
+  kv-put --endpoint "tcp://host1:$port" --timeout 30s --w all --strict key value
+  assert_equal "$(kv-get --endpoint "tcp://host1:$port" --timeout 2s --r 1 key)" value
 }
 
 @test "a member whose name is 127.0.1.1 on its own host is reached at its real address" {

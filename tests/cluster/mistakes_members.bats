@@ -125,7 +125,9 @@ assert_raise_ends_without_loss() {
   kv-cluster restart 1
   kv-wait --settled
   refute has_logged 1 kv-node data_lost
-  assert_no_trouble
+  await 20 has_trouble 'two processes run as member 2'
+  in_copy kv-cluster down
+  await 20 status_is '.troubles == []'
 }
 
 # The clone runs in a second network, in which the members' host name stands for the original machine.

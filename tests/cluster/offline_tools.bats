@@ -15,7 +15,7 @@ END
 
 # One kv-node's directory for all tests of this file: with a table, and a log of several segments.
 setup_file() {
-  local i
+  local i node
   KV_CLUSTER_DIR=$(mktemp -d /tmp/kv-test.XXXXXX)
   export KV_CLUSTER_DIR
   cd "$BATS_FILE_TMPDIR" || return 1
@@ -28,7 +28,10 @@ setup_file() {
   await 30 manifest_names_a_table
   # A group each, so that the newest segment has several.
   for i in one two three; do kv-put "$i" word; done
+  # Every two seconds the kv-node notes how much of its log is durable, so it is killed at once.
+  read -r node _ <"$KV_CLUSTER_DIR/member-1/kv-node.pid"
   kv-put last word
+  kill -KILL "$node"
   kv-cluster kill 1
   cp -r "$KV_CLUSTER_DIR/member-1/data" killed
   # A clean stop says that what the log has was durable.

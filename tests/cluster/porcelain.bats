@@ -384,12 +384,12 @@ puts_until() {
 @test "kv-top: rates and latencies of each member" {
   start_cluster 3
   kv-bench --workload load --records 200 --seconds 10 >out
-  kv-bench --workload a --records 200 --clients 4 --seconds 4 >bench &
+  kv-bench --workload a --records 200 --clients 4 --seconds 60 >bench 3>&- &
   local load=$!
   assert_exit 0 kv-top --interval 1s --count 2
-  wait "$load"
   assert_equal "$(grep -c ^MEMBER out)" 2
-  assert_exit 0 kv-top --interval 100ms --count 1 --json
+  assert_exit 0 kv-top --interval 1s --count 1 --json
+  kill "$load"
   assert_equal "$(jq -c '[.[].member]' out)" '[1,2,3]'
   jq -e 'map(.put_us_p99 // 0) | max > 0' out
   assert_exit 2 kv-top --count -1

@@ -109,20 +109,23 @@ all_copies_have() {
 
 bytes_read_by() { awk '/^read_bytes/ { print $2 }' "/proc/$1/io"; }
 
+# Sets `tables`, and reads them into the page cache. It fails while one is written or compacted away.
+cache_tables() {
+  tables=("$KV_CLUSTER_DIR"/member-2/data/node/*.sst)
+  kv-sst --verify "${tables[@]}" && sync "${tables[@]}" && cat "${tables[@]}" >/dev/null
+}
+
 @test "kv-repair-now --verify reads the disk itself, and damage without another copy is exit 6" {
   start_cluster 3 --partitions 8
   kv-keyspace create single --n 1 --r 1 --w 1
   head -c 24M /dev/urandom | base64 -w 4000 | awk '{ printf "key-%06d\t%s\n", NR, $0 }' |
     kv-put --tsv --keyspace single --timeout 60s
-  await 60 compgen -G "$KV_CLUSTER_DIR/member-2/data/node/*.sst"
-  local node before tables=("$KV_CLUSTER_DIR"/member-2/data/node/*.sst)
+  local node before tables
   read -r node _ <"$KV_CLUSTER_DIR/member-2/kv-node.pid"
-  await 60 kv-sst --verify "${tables[0]}" # It is written to its end.
-  sync "${tables[0]}"
-  cat "${tables[@]}" >/dev/null
+  await 60 cache_tables
   before=$(bytes_read_by "$node")
   assert_exit 0 kv-repair-now --verify --keyspace single
-  if [[ $(stat -f -c %T "${tables[0]}") != tmpfs ]]; then
+  if [[ $(stat -f -c %T "$KV_CLUSTER_DIR") != tmpfs ]]; then
     assert [ "$(bytes_read_by "$node")" -gt $((before + 500000)) ]
   fi
   flip_in_each_table 2

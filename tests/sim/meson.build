@@ -34,6 +34,7 @@ kv_sim = executable('kv_sim', files(
     'sim_member.cc',
     'sim_operator.cc',
     'sim_run.cc',
+    'sim_watcher.cc',
     'sim_world.cc',
   ), dependencies: [kv_sim_world_dep, kv_memory_engine_dep, libkv_dep])
 # Two at a time; the first ones twice, to compare their traces.
@@ -68,7 +69,7 @@ foreach world : ['restores', 'raises', 'clocks', 'slow_links']
   test('kv_sim-' + world, kv_sim, suite: 'sim', timeout: 600,
     args: ['--world', world, '--seed', '1', '--seeds', '3', '--seconds', '30'])
 endforeach
-foreach world : ['damage', 'addresses', 'recoveries']
+foreach world : ['damage', 'addresses', 'recoveries', 'watches']
   test('kv_sim-' + world, kv_sim, suite: 'sim', timeout: 600,
     args: ['--world', world, '--seed', '1', '--seeds', '8', '--seconds', '8'])
 endforeach

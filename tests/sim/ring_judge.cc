@@ -34,7 +34,9 @@ void RingJudge::saw_asked(MemberNumber member, Epoch epoch) {
 }
 
 void RingJudge::saw_map(const MapPointer& map) {
-  if (map != nullptr && maps_.of(map->epoch) != nullptr && *maps_.of(map->epoch) != *map)
+  const ClusterMap* known = map != nullptr ? maps_.of(map->epoch) : nullptr;
+  if (known != nullptr && *known != *map && map->reason != kUnconfirmedAddresses &&
+      known->reason != kUnconfirmedAddresses)
     history_.stale("map " + std::to_string(map->epoch) + ": forked: " + map->reason);
   const MapPointer before = maps_.newest();
   if (map == nullptr || !maps_.add(map)) return;

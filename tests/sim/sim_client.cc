@@ -296,6 +296,7 @@ void SimClient::put_over(const msg::PutDone& done, Instant now) {
 void SimClient::get_over(const msg::GetDone& done, Instant now) {
   last_get_ = done;
   if (done.answer != Answer::ok && done.answer != Answer::not_found) return;
+  if (done.record.kind == RecordKind::linearizable) return;
   contexts_[key_] = done.record.context;
   cluster_.history().saw_visible(key_, done.record, now);
   if (strict_get_.n == 0) return;

@@ -72,6 +72,7 @@ Status SimDaemon::open_node(const SimDaemonWorld& world) {
   settings.replica.purge_age = History::kPurgeAge;
   settings.replica.purge_sweep_interval = 10s;
   settings.replica.purge_dead_min = 1;
+  settings.replica.change_ring_keys = 48;
   if (world.hasty_purges) settings.replica.clock_pairs_max = kHastyClockPairsMax;
   KV_ASSIGN(node_,
             NodeService::open(environment_, process_, *directory_, *engine_, world.self, settings));

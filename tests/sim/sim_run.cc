@@ -10,6 +10,7 @@
 #include "tests/sim/recovery_trials.h"
 #include "tests/sim/repair_trials.h"
 #include "tests/sim/sim_client.h"
+#include "tests/sim/sim_watcher.h"
 
 namespace kv {
 
@@ -18,6 +19,7 @@ namespace {
 /// How long a healed cluster may take to become equal.
 constexpr Duration kSettleLimit = 180s;
 constexpr SimHost kFirstClientHost = 200'000;
+constexpr SimHost kFirstWatcherHost = 300'000;
 
 const SimWorld& world_for(const SimRunOptions& options) {
   if (options.world != nullptr) return *options.world;
@@ -48,6 +50,9 @@ class SimRun {
   bool run_faults();
   bool settle();
   bool try_recovery();
+  void make_watchers();
+  void check_mirrors();
+  void try_watches();
 
   const SimRunOptions options_;
   const SimWorld& world_;
@@ -56,6 +61,7 @@ class SimRun {
   SimCluster cluster_;
   const Instant began_;
   std::vector<std::unique_ptr<SimClient>> clients_;
+  std::vector<std::unique_ptr<SimWatcher>> watchers_;
   std::unique_ptr<Nemesis> nemesis_;
   unsigned keys_ = 0;
 };
@@ -221,12 +227,60 @@ bool SimRun::try_recovery() {
   return !world_.tries_new_voters || (settle() && trials.replace_voters(use));
 }
 
+/// Each keyspace gets a watcher of all its keys, and one of three single keys.
+void SimRun::make_watchers() {
+  for (const SimKeyspace& keyspace : cluster_.keyspaces()) {
+    WatchTarget target;
+    target.keyspace = keyspace.name;
+    for (int i = 0; i < 2; ++i) {
+      const SimHost host = kFirstWatcherHost + static_cast<SimHost>(watchers_.size());
+      watchers_.push_back(
+          std::make_unique<SimWatcher>(cluster_, host, keyspace, target, random_.next()));
+      target.keys = {SimClient::key_name(keyspace, 0), SimClient::key_name(keyspace, 1),
+                     SimClient::key_name(keyspace, 2)};
+    }
+  }
+}
+
+void SimRun::check_mirrors() {
+  // This outlasts a watcher's longest pause, a poll that was lost, and one that waits.
+  cluster_.run_for(20s);
+  SimClient& client = *clients_.front();
+  for (const auto& watcher : watchers_)
+    for (unsigned number = 0; number < keys_; ++number) {
+      const std::string key = SimClient::key_name(watcher->keyspace(), number);
+      if (!watcher->watches(key)) continue;
+      const Record* stored = nullptr;
+      for (int tries = 0; stored == nullptr && tries < 5; ++tries) {
+        client.read_all(watcher->keyspace(), key);
+        cluster_.run_for(1ms);
+        while (!client.idle()) cluster_.run_for(1ms);
+        const msg::GetDone& got = client.last_get();
+        if (got.answer == Answer::ok || got.answer == Answer::not_found) stored = &got.record;
+      }
+      if (stored == nullptr) return cluster_.history().stale(key + ": cannot be read");
+      watcher->check(key, *stored);
+    }
+}
+
+/// Only the last writes before a rest can show that a watcher misses some, so there are several.
+void SimRun::try_watches() {
+  for (int rests = 0; rests < 3; ++rests) {
+    for (auto& client : clients_) client->run();
+    cluster_.run_for(3s);
+    finish_clients();
+    if (!settle()) return;
+    check_mirrors();
+  }
+}
+
 SimRunResult SimRun::run() {
   if (const Status formed = cluster_.form(); !formed) {
     cluster_.history().violation("the cluster did not form: " + formed.error().what);
     return result();
   }
   make_clients();
+  if (world_.watched) make_watchers();
   nemesis_ = std::make_unique<Nemesis>(cluster_, random_.next(), world_, options_.only);
   if (options_.faults) {
     if (nemesis_->destroys()) cluster_.history().set_copies_lost(1);
@@ -237,7 +291,10 @@ SimRunResult SimRun::run() {
   nemesis_->stop_and_heal();
   if (world_.tries_recovery && !try_recovery()) return result();
   finish_clients();
-  settle();
+  if (settle() && world_.watched) {
+    check_mirrors();
+    try_watches();
+  }
   read_everything();
   for (const std::string& what : cluster_.linear_history().violations())
     cluster_.history().violation(what);

@@ -458,13 +458,31 @@ SimWorld recoveries() {
   return world;
 }
 
-const std::array<SimWorld, 29>& worlds() {
-  static const std::array<SimWorld, 29> all = {
-      any(),     hints(),      amnesia(),   strict(),    retries(),   halves(),
-      moves(),   purges(),     registers(), rot(),       deaths(),    repair(),
-      lone(),    steps(),      graves(),    trials(),    verdicts(),  rounds(),
-      leaders(), fills(),      layers(),    mistakes(),  restores(),  raises(),
-      clocks(),  slow_links(), damage(),    addresses(), recoveries()};
+/// Watchers follow the keys through kills, overflows, purges and moves.
+SimWorld watches() {
+  SimWorld world = registers();
+  world.name = "watches";
+  world.faults = "loss,straggling,partition,stall,daemon_kill,member_kill,member_change";
+  world.network_share = 0.02;
+  world.watched = world.hasty_purges = true;
+  world.memory_engine = 0.8;
+  world.keyspace = "one";
+  world.keys_min = 20;
+  world.keys_max = 40;
+  world.writes = 0.8;
+  world.deletes = 0.5;
+  world.expiries = world.big_values = 0;
+  world.client_pause_max = 40ms;
+  return world;
+}
+
+const std::array<SimWorld, 30>& worlds() {
+  static const std::array<SimWorld, 30> all = {
+      any(),     hints(),      amnesia(),   strict(),    retries(),    halves(),
+      moves(),   purges(),     registers(), rot(),       deaths(),     repair(),
+      lone(),    steps(),      graves(),    trials(),    verdicts(),   rounds(),
+      leaders(), fills(),      layers(),    mistakes(),  restores(),   raises(),
+      clocks(),  slow_links(), damage(),    addresses(), recoveries(), watches()};
   return all;
 }
 

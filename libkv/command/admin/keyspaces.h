@@ -38,6 +38,12 @@ Result<Report> list_keyspaces(Client& client, Clock& clock, Duration timeout);
 /// not_found if `keyspaces` has none of that name.
 Result<Report> keyspace_of(const Report& keyspaces, const std::string& name);
 
+/// True if values of this keyspace of list_keyspaces() expire by default.
+inline bool has_ttl(const Report& keyspace) {
+  const Report* ttl = keyspace.find("ttl_seconds");
+  return ttl != nullptr && ttl->as_real().value_or(0) > 0;
+}
+
 /// Adds dead_records, about how many deleted and expired records of its partitions are on the
 /// disks, and purges_wait_for, the members that hold their purge up.
 void add_what_waits(Session& session, Report* keyspace);

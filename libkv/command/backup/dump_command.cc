@@ -28,6 +28,8 @@ class Dump {
     }
   }
 
+  uint64_t keys() const { return writer_.counts().keys; }
+
   std::string summary() const {
     const DumpCounts& counts = writer_.counts();
     std::string text = "dumped " + std::to_string(counts.keys) + " keys";
@@ -53,24 +55,42 @@ class Dump {
   uint64_t bytes_ = 0;
 };
 
-Result<std::string> dump(const DumpOptions& options, const ClientFlags& flags,
-                         const Messages& messages) {
-  KV_ASSIGN(Session session, Session::open(flags));
+struct Dumped {
+  uint64_t keys = 0;
+  std::string summary;
+};
+
+Result<Dumped> dump_to(ByteSink& sink, Session& session, const DumpOptions& options,
+                       const Messages& messages) {
   auto request = session.request<msg::ClientScan>();
   request.r = options.r.count;
   request.strict = !options.sloppy;
   request.everywhere = true;
   request.salvage = options.sloppy || options.r.count == 1;
   KeyScan scan(session, {.prefix = options.prefix, .from = {}, .to = {}}, request);
-  Output output;
-  Dump dump(session, output);
+  Dump dump(session, sink);
   KV_TRY(dump.run(scan));
-  KV_TRY(output.finish());
   scan.warn_if_doubtful(messages);
-  return dump.summary();
+  return Dumped{dump.keys(), dump.summary()};
+}
+
+Result<std::string> dump(const DumpOptions& options, const ClientFlags& flags,
+                         const Messages& messages) {
+  KV_ASSIGN(Session session, Session::open(flags));
+  Output output;
+  KV_ASSIGN(Dumped dumped, dump_to(output, session, options, messages));
+  KV_TRY(output.finish());
+  return std::move(dumped.summary);
 }
 
 }  // namespace
+
+Result<uint64_t> write_dump(Session& session, const DumpOptions& options, ByteSink& sink,
+                            const Messages& messages) {
+  KV_ASSIGN(const Dumped dumped, dump_to(sink, session, options, messages));
+  messages.say(dumped.summary);
+  return dumped.keys;
+}
 
 ExitCode run_dump(const DumpOptions& options, const ClientFlags& flags, const Messages& messages) {
   if (::isatty(1) != 0)

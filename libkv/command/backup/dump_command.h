@@ -12,15 +12,21 @@
 #include "libkv/cli/client_options.h"
 #include "libkv/cli/exit_code.h"
 #include "libkv/cli/message.h"
+#include "libkv/cli/output.h"
 #include "libkv/cli/program.h"
+#include "libkv/command/session.h"
 
 namespace kv {
 
 struct DumpOptions {
-  std::optional<std::string> prefix;
-  Replicas r;
+  std::optional<std::string> prefix = {};
+  Replicas r = {};
   bool sloppy = false;
 };
+
+/// Dumps the session's keyspace, says its summary, and returns the number of keys.
+Result<uint64_t> write_dump(Session& session, const DumpOptions& options, ByteSink& sink,
+                            const Messages& messages);
 
 ExitCode run_dump(const DumpOptions& options, const ClientFlags& flags, const Messages& messages);
 

@@ -13,10 +13,12 @@
 #include "libkv/command/admin/keyspaces.h"
 #include "libkv/command/answers.h"
 #include "libkv/command/backup/dump_format.h"
+#include "libkv/command/backup/restore_backup.h"
 #include "libkv/command/bulk/missing_keyspace.h"
 #include "libkv/command/bulk/resume_file.h"
 #include "libkv/command/bulk/settled_keys.h"
 #include "libkv/command/bulk/window.h"
+#include "libkv/command/keys/put_ttl.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/session.h"
@@ -29,9 +31,6 @@ constexpr uint64_t kMessagesMax = 10;
 /// An older member takes the time that is left, and not the instant: by so much two expiry instants
 /// may differ and yet be of one value.
 constexpr Duration kExpirySlack = 1s;
-/// A put without an expiry gets its keyspace's time to live. So this one stands for none: the year
-/// 2100.
-constexpr WallTime kNever{4'102'444'800s};
 
 struct Restored {
   uint64_t number = 0;
@@ -60,7 +59,7 @@ std::string summary(const Figures& figures, Duration took) {
 }
 
 bool is_near(const std::optional<WallTime>& a, const std::optional<WallTime>& b) {
-  return std::chrono::abs(a.value_or(kNever) - b.value_or(kNever)) <= kExpirySlack;
+  return std::chrono::abs(a.value_or(kNeverExpires) - b.value_or(kNeverExpires)) <= kExpirySlack;
 }
 
 bool has(const std::vector<DumpedSibling>& siblings, const Sibling& wanted) {
@@ -97,8 +96,7 @@ class Restore {
               }),
         began_(session.clock().now()) {}
 
-  ExitCode run() {
-    DescriptorSource source(0, "stdin");
+  ExitCode run(DescriptorSource& source) {
     source.while_waiting([this](int input) {
       gets_.work_until_readable(input);
       puts_.work_until_readable(input);
@@ -113,7 +111,8 @@ class Restore {
     if (!read) tell_end(read.error());
     if (read && resume_ && figures_.read < resume_->settled()) tell_short_input();
     if (!local_) code_ = combine(code_, tell_failure(messages_, local_.error()));
-    messages_.say(summary(figures_, session_.clock().now() - began_));
+    messages_.say(summary(figures_, session_.clock().now() - began_) + " into keyspace " +
+                  printable(session_.settings().keyspace));
     return code_;
   }
 
@@ -196,8 +195,7 @@ class Restore {
     KV_ASSIGN(const Report all,
               list_keyspaces(session_.client(), session_.clock(), settings.timeout));
     KV_ASSIGN(const Report keyspace, keyspace_of(all, settings.keyspace));
-    const Report* const ttl = find_at(keyspace, {"ttl_seconds"});
-    keyspace_has_ttl_ = ttl != nullptr && ttl->as_real().value_or(0) > 0;
+    keyspace_has_ttl_ = has_ttl(keyspace);
     return {};
   }
 
@@ -212,7 +210,7 @@ class Restore {
       put.w = options_.w.count;
       put.strict = options_.strict;
       if (sibling.expiry || keyspace_has_ttl_ == true)
-        session_.expire_at(sibling.expiry.value_or(kNever), &put);
+        session_.expire_at(sibling.expiry.value_or(kNeverExpires), &put);
       if (siblings.size() > 1) {
         put.mode = PutMode::over_context;
         put.context = there;
@@ -234,7 +232,10 @@ class Restore {
   void stop(const Restored& key) {
     if (!std::exchange(lacks_keyspace_, true)) {
       progress_.clear();
-      const Error error = missing_keyspace(session_.settings().keyspace);
+      const Error error{ErrorKind::invalid,
+                        "no keyspace " + printable(session_.settings().keyspace) +
+                            ": create it with the --kind and --ttl that it had, which a dump does "
+                            "not record; kv-restore --from does that for a backup of kv-backup"};
       code_ = combine(code_, tell_failure(messages_, error));
     }
     ++figures_.refused;
@@ -309,13 +310,24 @@ class Restore {
 
 }  // namespace
 
+ExitCode restore_dump(Session& session, DescriptorSource& source, const RestoreOptions& options,
+                      const Messages& messages) {
+  return Restore(session, options, messages).run(source);
+}
+
 ExitCode run_restore(const RestoreOptions& options, const ClientFlags& flags,
                      const Messages& messages) {
-  if (::isatty(STDIN_FILENO) != 0)
+  if (options.dry_run && !options.from) return tell_usage(messages, "--dry-run needs --from");
+  if (!options.from && ::isatty(STDIN_FILENO) != 0)
     return tell_usage(messages, "stdin is a terminal: the dump is read from there, as in <FILE");
   Result<Session> session = Session::open(flags);
   if (!session) return tell_failure(messages, session.error());
-  return Restore(*session, options, messages).run();
+  if (options.from) {
+    const Result<ExitCode> code = restore_backup(*session, options, flags.keyspace, messages);
+    return code ? *code : tell_failure(messages, code.error());
+  }
+  DescriptorSource source(0, "stdin");
+  return restore_dump(*session, source, options, messages);
 }
 
 }  // namespace kv

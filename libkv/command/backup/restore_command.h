@@ -16,19 +16,27 @@
 #include <optional>
 #include <string>
 
+#include "libkv/cli/byte_source.h"
 #include "libkv/cli/client_options.h"
 #include "libkv/cli/exit_code.h"
 #include "libkv/cli/message.h"
 #include "libkv/cli/program.h"
+#include "libkv/command/session.h"
 
 namespace kv {
 
 struct RestoreOptions {
+  std::optional<std::string> from;  ///< A backup (restore_backup.h), in place of stdin.
+  bool dry_run = false;
   bool keep_existing = false;
   std::optional<std::string> resume;
   Replicas w;
   bool strict = false;
 };
+
+/// Restores one dump into the session's keyspace. Tells its failures and its summary.
+ExitCode restore_dump(Session& session, DescriptorSource& source, const RestoreOptions& options,
+                      const Messages& messages);
 
 ExitCode run_restore(const RestoreOptions& options, const ClientFlags& flags,
                      const Messages& messages);

@@ -11,18 +11,17 @@ namespace kv {
 
 namespace {
 
-/// The first key after all that begin with `prefix`; empty if there is none (all bytes are 0xff).
-std::string after_prefix(std::string prefix) {
-  while (!prefix.empty() && static_cast<unsigned char>(prefix.back()) == 0xff) prefix.pop_back();
-  if (!prefix.empty()) prefix.back() = static_cast<char>(prefix.back() + 1);
-  return prefix;
-}
-
 /// A page that was asked ahead may time out while the caller is busy for longer than this. Then it
 /// is asked anew.
 constexpr Duration kBusy = 1s;
 
 }  // namespace
+
+std::string after_prefix(std::string prefix) {
+  while (!prefix.empty() && static_cast<unsigned char>(prefix.back()) == 0xff) prefix.pop_back();
+  if (!prefix.empty()) prefix.back() = static_cast<char>(prefix.back() + 1);
+  return prefix;
+}
 
 KeyScan::KeyScan(Session& session, const ScanRange& range, msg::ClientScan request,
                  std::optional<uint64_t> keys_max)

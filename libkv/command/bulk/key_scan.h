@@ -22,6 +22,9 @@ struct ScanRange {
   std::optional<std::string> to;    ///< Excluded.
 };
 
+/// The first key after all that begin with `prefix`; empty if there is none (all bytes are 0xff).
+std::string after_prefix(std::string prefix);
+
 class KeyScan {
  public:
   /// `request`: how to scan. Its keyspace, r, strict, reverse, keys_only and outlined hold. The

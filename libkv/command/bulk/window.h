@@ -74,6 +74,11 @@ class Window {
       hand_out();
     }
   }
+  /// Goes on with those in flight while the condition holds.
+  template <typename Condition>
+  void work_while(Condition holds) {
+    while (!entries_.empty() && holds()) turn();
+  }
   /// Waits for all.
   void finish() {
     while (!entries_.empty()) turn();

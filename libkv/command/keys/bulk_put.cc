@@ -2,6 +2,7 @@
 
 #include <cstdio>
 #include <memory>
+#include <unordered_set>
 #include <utility>
 
 #include "libkv/base/hash.h"
@@ -27,7 +28,7 @@ struct Sent {
   uint64_t place;
   SharedBytes key;
   SharedBytes value;
-  std::optional<std::string> context, ttl;
+  std::optional<std::string> context, ttl, expiry;
 };
 
 /// Copies a field that the reader will overwrite.
@@ -48,6 +49,7 @@ class BulkPut {
         began_(session.clock().now()) {}
 
   Result<BulkPutFigures> run() {
+    figures_.deletes = options_.tombstones;
     if (options_.resume) {
       KV_ASSIGN(resume_, ResumeFile::open(*options_.resume, session_.settings().keyspace));
     }
@@ -130,6 +132,14 @@ class BulkPut {
     if (record.ttl) {
       KV_ASSIGN(put.ttl, parse_ttl(*record.ttl));
     }
+    if (record.expiry && options_.keeps_expiry) {
+      KV_ASSIGN(const WallTime expiry, parse_expiry(*record.expiry));
+      session_.expire_at(expiry, &put);
+    } else if (record.expiry && !record.ttl && !std::exchange(has_dropped_expiry_, true)) {
+      progress_.clear();
+      messages_.say(reader_.place_text(sent.place),
+                    "warning: the records' expiry is not stored; --keep-expiry stores it");
+    }
     return put;
   }
 
@@ -144,8 +154,8 @@ class BulkPut {
 
   void send(const KeyValue& record) {
     if (warns_of_pairs_) warn_if_pair(record.key);
-    Sent sent{reader_.place(), copies_.copy_of(record.key), copies_.copy_of(record.value),
-              owned(record.context), owned(record.ttl)};
+    Sent sent{reader_.place(),       copies_.copy_of(record.key), copies_.copy_of(record.value),
+              owned(record.context), owned(record.ttl),           owned(record.expiry)};
     Result<msg::ClientPut> put = compose_put(sent, record);
     if (!put) {
       window_.finish();
@@ -153,11 +163,18 @@ class BulkPut {
       return settled();
     }
     const size_t bytes = put->key.size() + put->value.size() + 200;
+    // Two puts of one key must not overtake each other: the later record wins.
+    if (put->mode != PutMode::sibling && !options_.tombstones) {
+      const uint64_t key = hash64(sent.key.view());
+      window_.work_while([&] { return keys_in_flight_.contains(key); });
+      keys_in_flight_.insert(key);
+    }
     window_.add(std::move(sent), std::move(*put), bytes);
   }
 
   void take(const Sent& sent, const ClientReply& reply) {
     const auto& done = std::get<msg::PutDone>(reply);
+    keys_in_flight_.erase(hash64(sent.key.view()));
     if (done.answer == Answer::ok) {
       ++figures_.stored;
     } else {
@@ -192,6 +209,7 @@ class BulkPut {
     KeyValue record{sent.key.view(), sent.value.view()};
     if (sent.context) record.context = *sent.context;
     if (sent.ttl) record.ttl = *sent.ttl;
+    if (sent.expiry) record.expiry = *sent.expiry;
     keep(rejects_line({sent.place, reason, record, options_.tombstones}));
   }
 
@@ -232,6 +250,8 @@ class BulkPut {
   Window<Sent> window_;
   std::unique_ptr<ResumeFile> resume_;
   std::unique_ptr<RejectsFile> rejects_;
+  std::unordered_set<uint64_t> keys_in_flight_;  ///< Their hashes.
+  bool has_dropped_expiry_ = false;
   BulkPutFigures figures_;
   Status failed_;
   bool is_stuck_ =
@@ -258,7 +278,11 @@ ExitCode bulk_put_stdin(Session& session, RecordFormat format, const BulkPutOpti
   const RecordLimits record_limits{limits::key_bytes_max, session.settings().value_bytes_max,
                                    64u << 10};
   const auto reader = make_record_reader(
-      source, {.format = format, .keys_only = options.tombstones, .limits = record_limits});
+      source, {.format = format,
+               .keys_only = options.tombstones,
+               .limits = record_limits,
+               .csv = options.csv,
+               .warn = [&messages](const std::string& what) { messages.say("warning: " + what); }});
   const Instant began = session.clock().now();
   const auto figures = bulk_put(session, *reader, &source, options, messages);
   if (!figures) {
@@ -272,7 +296,7 @@ ExitCode bulk_put_stdin(Session& session, RecordFormat format, const BulkPutOpti
 std::string summary(const BulkPutFigures& figures, Duration took) {
   std::string text = "read " + std::to_string(figures.read);
   if (figures.skipped > 0) text += ", skipped " + std::to_string(figures.skipped);
-  text += ", stored " + std::to_string(figures.stored);
+  text += (figures.deletes ? ", deleted " : ", stored ") + std::to_string(figures.stored);
   text += ", rejected " + std::to_string(figures.rejected);
   return text + " in " + rate_text(figures.stored + figures.rejected, took);
 }

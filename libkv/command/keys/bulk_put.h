@@ -19,7 +19,9 @@ struct BulkPutOptions {
   PutMode mode = PutMode::over_what_is_there;
   std::optional<CausalContext> context;  ///< For every record that brings none.
   Condition condition;
-  Duration ttl{};  ///< For every record that brings none.
+  Duration ttl{};             ///< For every record that brings none.
+  bool keeps_expiry = false;  ///< A record's expiry counts above any time to live.
+  CsvOptions csv;
   uint8_t w = 0;
   bool strict = false;
   std::optional<std::string> rejects;  ///< A file to be written.
@@ -31,6 +33,7 @@ struct BulkPutOptions {
 
 struct BulkPutFigures {
   uint64_t read = 0, skipped = 0, stored = 0, rejected = 0;
+  bool deletes = false;            ///< `stored` counts deletes.
   ExitCode code = ExitCode::done;  ///< Of all outcomes together.
 };
 

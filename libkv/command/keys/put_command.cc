@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "libkv/cli/byte_source.h"
+#include "libkv/cli/csv_reader.h"
 #include "libkv/cli/units.h"
 #include "libkv/command/answers.h"
 #include "libkv/command/bulk/missing_keyspace.h"
@@ -82,7 +83,8 @@ bool takes_rest_of_list(const PutOptions& options) {
 
 Status check_one(const PutOptions& options) {
   if (options.rejects || options.resume)
-    return fail(ErrorKind::invalid, "--rejects and --resume are for a stream: -0, --jsonl, --tsv");
+    return fail(ErrorKind::invalid,
+                "--rejects and --resume are for a stream: -0, --jsonl, --tsv, --csv");
   if (!options.key) return fail(ErrorKind::invalid, "no key");
   if (options.value && options.file)
     return fail(ErrorKind::invalid, "the value is given twice: as an argument and by --file");
@@ -118,6 +120,11 @@ Result<ExitCode> put_one(Session& session, const PutOptions& options, const Mess
     messages.say(*options.key,
                  "its value is the rest of stdin, whose beginning something else has read: in a "
                  "loop use --value, or say - if that is meant");
+  const bool reads_stdin = !options.value && !options.file && !options.exact_value;
+  if (options.ttl && reads_stdin && put.value.view().empty())
+    messages.say(*options.key,
+                 "warning: stdin is empty, so the value is now empty, too; kv-update --ttl renews "
+                 "a value's time and keeps it");
   std::unique_ptr<ContextFile> context_to;
   if (options.context_to) {
     KV_ASSIGN(context_to, ContextFile::open(*options.context_to));
@@ -157,11 +164,14 @@ ExitCode put_stream(Session& session, const PutOptions& options, const Messages&
     return failed(messages, Error{ErrorKind::invalid, "--value is for one key"});
   const RecordFormat format = options.json_lines ? RecordFormat::json_lines
                               : options.tsv      ? RecordFormat::tsv
+                              : options.is_csv   ? RecordFormat::csv
                                                  : RecordFormat::nul;
   BulkPutOptions bulk;
   bulk.ttl = carried_ttl(options.ttl);
   bulk.w = options.w.count;
   bulk.strict = options.strict;
+  bulk.csv = options.csv;
+  bulk.keeps_expiry = options.keep_expiry;
   bulk.rejects = options.rejects;
   bulk.resume = options.resume;
   const Result<Condition> condition = read_condition(options.condition);
@@ -176,6 +186,16 @@ ExitCode put_stream(Session& session, const PutOptions& options, const Messages&
   return bulk_put_stdin(session, format, bulk, messages);
 }
 
+Status check_format(const PutOptions& options, int formats) {
+  const auto usage = [](const char* what) { return fail(ErrorKind::invalid, what); };
+  if (formats > 1) return usage("-0, --jsonl, --tsv and --csv exclude each other");
+  if (options.csv.any() && !options.is_csv)
+    return usage("--header, --separator, --key-column, --value-column and --encoding need --csv");
+  if (options.is_csv && options.files) return usage("--files and --csv exclude each other");
+  if (options.keep_expiry && !options.json_lines) return usage("--keep-expiry needs --jsonl");
+  return check_csv_options(options.csv);
+}
+
 }  // namespace
 
 ExitCode run_put(const PutOptions& options, const ClientFlags& flags, const Messages& messages) {
@@ -188,9 +208,9 @@ ExitCode run_put(const PutOptions& options, const ClientFlags& flags, const Mess
   if (options.context && options.condition.any())
     return failed(messages,
                   Error{ErrorKind::invalid, "--context is a condition by itself: none beside it"});
-  const int formats = options.null + options.json_lines + options.tsv;
-  if (formats > 1)
-    return failed(messages, Error{ErrorKind::invalid, "-0, --jsonl and --tsv exclude each other"});
+  const int formats = options.null + options.json_lines + options.tsv + options.is_csv;
+  if (const Status fine = check_format(options, formats); !fine)
+    return failed(messages, fine.error());
   Result<Session> session = Session::open(flags);
   if (!session) return failed(messages, session.error());
   if (options.files) return put_files(*session, options, messages);

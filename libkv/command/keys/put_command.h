@@ -8,6 +8,7 @@
 #include "libkv/cli/exit_code.h"
 #include "libkv/cli/message.h"
 #include "libkv/cli/program.h"
+#include "libkv/cli/record_reader.h"
 #include "libkv/command/keys/condition.h"
 
 namespace kv {
@@ -17,7 +18,9 @@ struct PutOptions {
   std::optional<std::string> value;
   std::optional<std::string> file;
   std::optional<std::string> exact_value;  ///< Of --value: whatever it is, stdin is not read.
-  bool null = false, json_lines = false, tsv = false;
+  bool null = false, json_lines = false, tsv = false, is_csv = false;
+  CsvOptions csv;
+  bool keep_expiry = false;
   std::optional<std::string> context, context_to;
   bool sibling = false;
   ConditionOptions condition;

@@ -1,6 +1,7 @@
 #include "libkv/command/keys/put_ttl.h"
 
 #include <chrono>
+#include <ctime>
 
 #include "libkv/cli/units.h"
 #include "libkv/model/ttl.h"
@@ -18,6 +19,21 @@ Status check_ttl(const std::string& name, const std::optional<Duration>& ttl) {
 
 Duration carried_ttl(const std::optional<Duration>& ttl) {
   return std::chrono::ceil<std::chrono::microseconds>(ttl.value_or(Duration::zero()));
+}
+
+Result<WallTime> parse_expiry(std::string_view text) {
+  const std::string whole(text);
+  std::tm parts{};
+  const char* rest = ::strptime(whole.c_str(), "%Y-%m-%dT%H:%M:%S", &parts);
+  const std::string end = rest != nullptr ? rest : "";
+  const bool has_fraction = end.size() > 2 && end.front() == '.' && end.back() == 'Z';
+  std::string fraction = has_fraction ? end.substr(1, end.size() - 2) : "";
+  fraction.resize(6, '0');
+  const Result<uint64_t> microseconds = parse_number(fraction);
+  // 1970 stands for no expiry in a put, and a Duration ends in 2262.
+  if ((end != "Z" && !has_fraction) || !microseconds || parts.tm_year < 71 || parts.tm_year > 300)
+    return fail(ErrorKind::invalid, "expiry: not an instant such as \"2027-01-31T12:00:00Z\"");
+  return wall_time_of(int64_t{::timegm(&parts)} * 1'000'000 + static_cast<int64_t>(*microseconds));
 }
 
 Result<Duration> parse_ttl(std::string_view text) {

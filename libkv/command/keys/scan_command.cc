@@ -12,7 +12,9 @@ namespace {
 /// One value a key is all that -0 and --tsv can hold: kv-put would store siblings over each other.
 Error refuse_siblings(const msg::KeyRecord& found, const ScanOptions& options) {
   return {ErrorKind::conflict, std::to_string(found.record.siblings.size()) + " siblings, which " +
-                                   (options.null ? "-0" : "--tsv") +
+                                   (options.null  ? "-0"
+                                    : options.csv ? "--csv"
+                                                  : "--tsv") +
                                    " cannot show: use --jsonl --siblings"};
 }
 
@@ -43,9 +45,13 @@ msg::ClientScan request_for(Session& session, const ScanOptions& options) {
 
 ExitCode print_records(KeyScan& scan, const ScanOptions& options, RecordWriter& writer,
                        const Messages& messages) {
+  constexpr uint64_t kShownMax = 10;
   ExitCode code = ExitCode::done;
+  uint64_t refused = 0;
   while (true) {
     const auto page = scan.next();
+    if ((!page || page->empty()) && refused > kShownMax)
+      messages.say(std::to_string(refused - kShownMax) + " more keys could not be shown");
     if (!page) {
       writer.miss();
       return combine(code, tell_failure(messages, page.error()));
@@ -58,9 +64,10 @@ ExitCode print_records(KeyScan& scan, const ScanOptions& options, RecordWriter& 
       const Status shown = write_record(found, options, writer);
       if (shown) continue;
       if (options.keys_only) writer.miss();
-      messages.say(found.key.view(), shown.error());
+      const bool ends = exit_code_of(shown.error().kind) == ExitCode::local;
+      if (++refused <= kShownMax || ends) messages.say(found.key.view(), shown.error());
       code = combine(code, exit_code_of(shown.error().kind));
-      if (exit_code_of(shown.error().kind) == ExitCode::local) return code;
+      if (ends) return code;
     }
   }
 }
@@ -68,13 +75,18 @@ ExitCode print_records(KeyScan& scan, const ScanOptions& options, RecordWriter& 
 RecordFormat format_of(const ScanOptions& options) {
   if (options.null) return RecordFormat::nul;
   if (options.json_lines) return RecordFormat::json_lines;
+  if (options.csv) return RecordFormat::csv;
   return options.keys_only && !options.tsv ? RecordFormat::lines : RecordFormat::tsv;
 }
 
 Status check(const ScanOptions& options) {
   const auto usage = [](const char* what) { return fail(ErrorKind::invalid, what); };
-  const int formats = options.null + options.json_lines + options.tsv;
-  if (formats > 1) return usage("-0, --jsonl and --tsv exclude each other");
+  const int formats = options.null + options.json_lines + options.tsv + options.csv;
+  if (formats > 1) return usage("-0, --jsonl, --tsv and --csv exclude each other");
+  if (!options.csv && (options.header || !options.columns.empty()))
+    return usage("--header and --column need --csv");
+  if (options.csv && options.meta) return usage("--meta prints tabs or --jsonl, and not --csv");
+  if (options.keys_only && !options.columns.empty()) return usage("--keys prints no --column");
   if (options.siblings && !options.json_lines) return usage("--siblings needs --jsonl");
   if (options.count && (formats > 0 || options.keys_only || options.meta))
     return usage("--count prints a number: no format, --keys or --meta");
@@ -100,8 +112,10 @@ ExitCode run_scan(const ScanOptions& options, const ClientFlags& flags, const Me
   if (options.count) return print_count(*session, scan, messages);
   Output output;
   RecordWriter writer(output, format_of(options), options.keys_only || options.meta);
-  ExitCode code = print_records(scan, options, writer, messages);
   // A failed write is kept, and returned by the output's own finish().
+  if (options.header || !options.columns.empty())
+    static_cast<void>(writer.write_header(options.columns));
+  ExitCode code = print_records(scan, options, writer, messages);
   static_cast<void>(writer.finish());
   if (const Status finished = output.finish(); !finished)
     code = combine(code, tell_failure(messages, finished.error()));

@@ -19,6 +19,8 @@ struct ScanOptions {
   bool count = false;  ///< Print how many keys there are, alone.
   bool meta = false;   ///< Of each key what is known about its values, in their place.
   bool null = false, json_lines = false, tsv = false, siblings = false;
+  bool csv = false, header = false;
+  std::vector<std::string> columns;  ///< Of JSON objects, for csv.
   Replicas r;
   bool strict = false;
 };

@@ -58,12 +58,15 @@ Status show(BytesView key, const Record& record, const ShowOptions& options, Rec
   return {};
 }
 
-Status show_meta(BytesView key, const Record& outlined, RecordWriter& writer) {
+std::optional<WallTime> last_expiry(const Record& record) {
   std::optional<WallTime> expiry = WallTime::min();
-  for (const Sibling& sibling : outlined.siblings) {
-    // No expiry is later than any.
+  for (const Sibling& sibling : record.siblings)
     expiry = expiry && sibling.expiry ? std::max(expiry, sibling.expiry) : std::nullopt;
-  }
+  return expiry;
+}
+
+Status show_meta(BytesView key, const Record& outlined, RecordWriter& writer) {
+  const std::optional<WallTime> expiry = last_expiry(outlined);
   const std::string size = std::to_string(outlined_bytes(outlined));
   const std::string siblings = std::to_string(outlined.siblings.size());
   const std::string expires = expiry ? time_text(*expiry) : "";

@@ -29,6 +29,9 @@ Status show(BytesView key, const Record& record, const ShowOptions& options, Rec
 /// outlined (model/value_outline.h).
 Status show_meta(BytesView key, const Record& outlined, RecordWriter& writer);
 
+/// Returns when the last sibling expires; none if one never does.
+std::optional<WallTime> last_expiry(const Record& record);
+
 /// `2026-11-21T01:02:03.123456Z`
 std::string time_text(WallTime time);
 

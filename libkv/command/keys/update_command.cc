@@ -24,10 +24,32 @@ namespace {
 constexpr Duration kPauseMin = 2ms;
 constexpr int kPausesLeft = 8;
 
+/// Stores the same value again. In an ap keyspace, a write at the same time becomes its sibling.
+Result<msg::ClientPut> renewal(Session& session, const UpdateOptions& options,
+                               const msg::GetDone& got) {
+  const std::string key = printable(options.key);
+  if (got.answer != Answer::ok) return fail(ErrorKind::not_found, key + ": no such key");
+  if (got.record.kind == RecordKind::last_write_wins)
+    return fail(ErrorKind::invalid, "keyspace " + session.settings().keyspace +
+                                        " is lww, where a renewal could undo another write: put "
+                                        "the value again with --ttl");
+  if (got.record.siblings.size() > 1)
+    return fail(ErrorKind::conflict, key + ": has siblings: merge them first with kv-merge");
+  msg::ClientPut put = session.request<msg::ClientPut>();
+  put.put = session.client().next_put_id();
+  put.key = SharedBytes::copy_of(options.key);
+  put.value = got.record.siblings.at(0).value;
+  put.ttl = carried_ttl(options.ttl);
+  put.mode = PutMode::over_context;
+  put.context = got.record.context;
+  return put;
+}
+
 /// The change of what was read: only if it is still there. None: there was nothing, and is to be
 /// nothing.
 Result<std::optional<msg::ClientPut>> next_put(Session& session, const UpdateOptions& options,
                                                const msg::GetDone& got) {
+  if (!options.with) return renewal(session, options, got);
   const bool is_there = got.answer == Answer::ok;
   const std::optional<Version> version = version_in(got.record.context);
   const bool is_register = got.record.kind == RecordKind::linearizable;
@@ -38,7 +60,7 @@ Result<std::optional<msg::ClientPut>> next_put(Session& session, const UpdateOpt
                     "has, and kv-merge is for siblings");
   const BytesView value = is_there ? got.record.siblings.at(0).value.view() : BytesView();
   constexpr size_t bytes_max = limits::value_bytes_max_ceiling;
-  KV_ASSIGN(std::string changed, run_filter({options.with, {}, bytes_max}, value));
+  KV_ASSIGN(std::string changed, run_filter({*options.with, {}, bytes_max}, value));
   if (!is_there && changed.empty()) return std::nullopt;
   msg::ClientPut put = session.request<msg::ClientPut>();
   put.put = session.client().next_put_id();
@@ -52,8 +74,9 @@ Result<std::optional<msg::ClientPut>> next_put(Session& session, const UpdateOpt
 
 Result<ExitCode> update(const UpdateOptions& options, const ClientFlags& flags,
                         const Messages& messages) {
-  if (options.with.empty())
-    return fail(ErrorKind::invalid, "no filter: --with CMD says what changes the value");
+  if (options.with ? options.with->empty() : !options.ttl)
+    return fail(ErrorKind::invalid,
+                "no filter: --with CMD says what changes the value; --ttl alone renews its time");
   KV_TRY(check_ttl("--ttl", options.ttl));
   KV_ASSIGN(Session session, Session::open(flags));
   const Instant deadline = session.clock().now() + session.settings().timeout;
@@ -71,8 +94,10 @@ Result<ExitCode> update(const UpdateOptions& options, const ClientFlags& flags,
                    ": no such key, and CMD printed nothing: nothing was stored");
       return ExitCode::done;
     }
+    const SharedBytes value = put->value;
     const msg::PutDone done = session.client().put(std::move(*put));
-    if (done.answer == Answer::ok) return ExitCode::done;
+    if (done.answer == Answer::ok)
+      return options.print ? print(messages, value.view()) : ExitCode::done;
     if (done.answer != Answer::conflict) return fail(error_of_change(done.answer, done.detail));
     const Instant now = session.clock().now();
     if (now >= deadline)

@@ -17,7 +17,8 @@ namespace kv {
 
 struct UpdateOptions {
   std::string key;
-  std::string with;  ///< The filter, a shell command.
+  std::optional<std::string> with;  ///< The filter, a shell command. None: only `ttl` is renewed.
+  bool print = false;
   std::optional<Duration> ttl;
 };
 

@@ -82,6 +82,7 @@ Report member_row(const ClusterSurvey& survey, const MemberSurvey& member, const
 
 // `alive`, or, where the others do not see it alike, `alive:1,down:2`.
 std::string seen_text(const Report& row) {
+  if (text_at(row, {"state"}) == "dead" && number_at(row, {"seen", "alive"}) == 0) return "dead";
   std::string text;
   size_t kinds = 0;
   for (const char* liveness : {"alive", "suspect", "down"}) {

@@ -38,7 +38,8 @@ std::string next_command(const ClusterSurvey& survey, const Report& members) {
     if (const std::string start = start_command(row); !start.empty()) return start;
     const std::string member = shown_at(row, {"member"});
     if (flag_at(row, {"disk_is_full"}))
-      return on_its_host(row) + "df -h, as the disk of member " + member + " is full";
+      return on_its_host(row) + "df -h, as the disk of member " + member +
+             " is full; then recipe \"A disk is full\" in operations.md";
     owed += number_at(row, {"hints"}) + number_at(row, {"owed"}) + number_at(row, {"refilling"});
   }
   const auto row_of = [&members](MemberNumber member) -> const Report& {

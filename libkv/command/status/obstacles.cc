@@ -159,12 +159,13 @@ class ObstacleSearch {
       if (has_lost_vote || is_dead(number)) barred.push_back(number);
     }
     if (barred.empty() || 2 * barred.size() < voters.size()) return;
-    found_.push_back(
-        {"only " + std::to_string(voters.size() - barred.size()) + " of " +
-             std::to_string(voters.size()) + " voters may vote, as member " + listed(barred) +
-             " lost the directory with its votes: members and keyspaces cannot change, "
-             "and no start is confirmed; use kv-recover",
-         recipe("The voters have lost their majority"), false, true});
+    found_.push_back({"only " + std::to_string(voters.size() - barred.size()) + " of " +
+                          std::to_string(voters.size()) + " voters may vote, as member" +
+                          (barred.size() == 1 ? " " : "s ") + listed(barred) +
+                          (barred.size() == 1 ? " has lost its" : " have lost their") +
+                          " votes: members and keyspaces cannot change, "
+                          "and no start is confirmed; use kv-recover",
+                      recipe("The voters have lost their majority"), false, true});
   }
 
   /// It may not have heard yet that it is a voter. Without any map, it has lost its directory.
@@ -205,7 +206,7 @@ class ObstacleSearch {
              (is_by_dc ? " in " + shortage.dc : "") +
              ", so its missing copies cannot be made: kv-member add, or give them up with "
              "kv-keyspace alter " +
-             keyspace + (is_by_dc ? " --placement" : " --n"),
+             keyspace + (is_by_dc ? " --placement" : " --n NUMBER"),
          is_by_dc         ? recipe("A data centre is lost")
          : is_throwaway() ? "kv-cluster add"
                           : "kv-member add, as copies have no member to go to"});

@@ -221,6 +221,9 @@ std::vector<std::string> with_causes(const ClusterSurvey& survey, std::vector<st
   for (Obstacle& obstacle : obstacles(survey))
     if (!missing.empty() || (is_to_settle && obstacle.unsettles))
       causes.push_back(std::move(obstacle.text));
+  for (const MemberSurvey& member : survey.members)
+    if (!missing.empty() && member.status && flag_at(*member.status, {"node", "disk_is_full"}))
+      causes.push_back("the disk of " + member_text(member.member) + " is full");
   missing.insert(missing.begin(), causes.begin(), causes.end());
   return missing;
 }

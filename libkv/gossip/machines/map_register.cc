@@ -357,7 +357,7 @@ void Proposer::on_tick(Instant now, GossipActions& actions) {
     end(accept_went_out_ ? Answer::unknown : Answer::unavailable,
         std::to_string(answered) + " of " + std::to_string(voters) + " voters " +
             (accepting ? "accepted, " : "promised, ") + std::to_string(majority_of(voters)) +
-            " are needed",
+            " are needed; kv-status names the cause",
         now, actions);
   }
   if (phase_ == Phase::idle || now < resend_at_) return;

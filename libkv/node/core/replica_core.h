@@ -16,6 +16,7 @@
 #include "libkv/node/core/put_memory.h"
 #include "libkv/node/core/replica_answers.h"
 #include "libkv/node/partitions/partition_states.h"
+#include "libkv/node/store/change_ring.h"
 #include "libkv/node/store/lookahead.h"
 #include "libkv/node/store/replica_store.h"
 
@@ -41,6 +42,7 @@ struct ReplicaSettings {
   size_t scan_pages_at_once = limits::scan_pages_at_once;
   /// An asker that leaves so much untaken gets no page of a scan.
   size_t untaken_bytes_max = limits::untaken_bytes_max;
+  size_t change_ring_keys = limits::change_ring_keys;
 };
 
 struct ReplicaCounters {
@@ -55,7 +57,7 @@ struct ReplicaCounters {
   uint64_t hints = 0, hints_unreadable = 0, hint_bytes = 0, owed = 0, refilling = 0, filling = 0;
   uint64_t keys = 0, trees_ready = 0, trees_stored = 0, trees_building = 0, tree_walks = 0,
            trees_unreadable = 0;
-  uint64_t waiting_for_map = 0, waiting_for_room = 0;
+  uint64_t waiting_for_map = 0, waiting_for_room = 0, watchers = 0;
 };
 
 struct ReplicaCore {
@@ -77,6 +79,14 @@ struct ReplicaCore {
   Instant remembers_since(const PartitionKey& partition) const;
   /// The puts whose siblings `before` shows and `after` does not are remembered.
   void note_dropped(KeyspaceId keyspace, BytesView key, const Record& before, const Record& after);
+
+  /// Tells watchers of a write. A round that only accepts a linearizable value again is no change;
+  /// otherwise a watcher's own gets would wake it.
+  void note_written(KeyspaceId keyspace, BytesView key, const Record& before, const Record& after) {
+    if (changes.run() == 0) return;
+    if (after.kind != RecordKind::linearizable || version_of(before, 0) != version_of(after, 0))
+      changes.add(keyspace, key);
+  }
 
   /// Drops ranges of own data and leaves, one after the other. Errors: the engine's.
   Status drop(const std::vector<KeyRange>& ranges);
@@ -118,6 +128,8 @@ struct ReplicaCore {
   std::unique_ptr<Promises> promises;  ///< Set when the replica opens.
   ReplicaCounters counters;
   ClientLoad clients;
+  /// Switch it off when data is lost, so that watchers list their keys again.
+  ChangeRing changes{settings.change_ring_keys, limits::change_ring_bytes};
   bool damage_met = false;  ///< A copy that was thought whole is not.
   size_t walks = 0;  ///< Scans and listings that run or wait, at most limits::range_walks_max.
   PartitionStates partitions;

@@ -162,8 +162,11 @@ Answer HintAnswers::strike_one(const PartitionKey& partition, const std::string&
   }
   const auto sequence = core_.store.apply(batch);
   if (!sequence) return answer_of(sequence.error());
-  if (bytes_after == 0)
+  if (bytes_after == 0) {
     core_.note_dropped(strike.keyspace, strike.key.view(), hint->stored.record, Record());
+    // A watcher may have read this hint, although the slots already had a newer value.
+    core_.changes.add(strike.keyspace, strike.key.view());
+  }
   core_.partitions.hint_tally.changed(partition, found->value->size(), bytes_after);
   ++core_.counters.hints_struck;
   return Answer::ok;

@@ -121,6 +121,7 @@ void Registers::accept(const AskedPointer& asked, const Record& held) {
   if (!applied) return refuse(*asked, answer_of(applied.error()));
   core_.partitions.dead.changed(asked->partition, held, stored.record);
   core_.store.leaves.changed(leaf);
+  core_.note_written(request.keyspace, request.key.view(), held, stored.record);
   tell(asked, {});
 }
 

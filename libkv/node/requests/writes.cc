@@ -193,6 +193,7 @@ void Writes::run_mint(const Step<msg::Mint>& step, const Result<Lookup>& found) 
   const auto written = write(step.place, *held, after, request.owed);
   if (!written) return refuse(step.asker, request, answer_of(written.error()));
   ++core_.counters.mints;
+  note_written(step.place, *held, after);
   tell_made(step, std::move(after.stored), false);
   core_.store.durable.when_durable(written->sequence, mint_durable(step));
 }
@@ -269,6 +270,7 @@ void Writes::run_merge(const Step<msg::Merge>& step, const Result<Lookup>& found
     const auto done = write(step.place, *held, after, step.request.owed);
     if (!done) return refuse(step.asker, step.request, answer_of(done.error()));
     written = *done;
+    if (!KV_PLANTED(ring_only_for_mints)) note_written(step.place, *held, after);
   } else {
     const auto sequence = write_owed(step.place.partition, step.request.owed);
     if (!sequence) return refuse(step.asker, step.request, answer_of(sequence.error()));
@@ -367,6 +369,7 @@ void Writes::run_take_over(const Place& place, const Record& incoming, const Res
   StoredHint after = held->hint;
   if (!join(&after, incoming)) return then(Answer::ok);
   const auto written = write(place, *held, after, {});
+  if (written) note_written(place, *held, after);
   then(written ? Answer::ok : answer_of(written.error()));
 }
 
@@ -406,6 +409,11 @@ Result<Writes::Written> Writes::write(const Place& place, const Held& before,
     core_.partitions.dead.note_long_clock(place.partition, core_.environment.clock.wall());
   core_.store.leaves.changed(leaf);
   return Written{sequence, digest};
+}
+
+void Writes::note_written(const Place& place, const Held& before, const StoredHint& after) {
+  core_.note_written(place.keyspace, place.name.view(), before.hint.stored.record,
+                     after.stored.record);
 }
 
 void Writes::note_dropped(const Place& place, const Held& before, const StoredHint& after) {

@@ -112,6 +112,7 @@ class Writes {
 
   Result<Written> write(const Place& place, const Held& before, const StoredHint& after,
                         const msg::Members& owed);
+  void note_written(const Place& place, const Held& before, const StoredHint& after);
   void note_dropped(const Place& place, const Held& before, const StoredHint& after);
   Status check_hint_budget(const Place& place, const Held& before, const StoredHint& after,
                            size_t bytes_after);

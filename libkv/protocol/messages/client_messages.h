@@ -161,6 +161,37 @@ struct GetDone {
   KV_FIELDS(a, b, c, d, e, f, g)
 };
 
+/// How far a watcher has read the changes of one kv-node.
+struct ChangeCursor {
+  MemberNumber member = 0;
+  uint64_t run = 0;
+  uint64_t position = 0;
+  KV_FIELDS(a, b, c)
+};
+
+/// Makes a scan a long poll for the keys that have changed. It waits for a quarter of its time at
+/// most. The last four fields repeat the previous reply, and are empty at first.
+struct WatchAsk {
+  uint64_t watcher = 0;           ///< A random number of the client's. 0: it is a plain scan.
+  std::vector<std::string> keys;  ///< If there are none, the scan's range is watched.
+  Epoch epoch = 0;
+  KeyspaceId keyspace = 0;
+  uint64_t ring = 0;
+  std::vector<ChangeCursor> cursors;
+  KV_FIELDS(a, b, c, d, e, f)
+};
+
+struct WatchNews {
+  bool is_watch = false;  ///< An older coordinator answers with a plain page instead.
+  std::vector<std::string> keys;
+  /// If not empty, why changes may be missing: the client must list the keys again. The cursors are
+  /// valid from now on.
+  std::string lost;
+  uint64_t ring = 0;  ///< Changes when partitions of the watched keys move.
+  std::vector<ChangeCursor> cursors;
+  KV_FIELDS(a, b, c, d, e)
+};
+
 /// One page of a scan, in key order. Answered by ScanDone.
 struct ClientScan {
   RequestId id = 0;
@@ -180,8 +211,9 @@ struct ClientScan {
   /// If nothing better answers, copies whose start has no verdict count, as they do for a sloppy
   /// scan. Without `strict`, so do the copies of a partition that has lost all of them.
   bool salvage = false;
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p)
-  static constexpr size_t kLaterFields = 5;
+  WatchAsk watch = {};
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q)
+  static constexpr size_t kLaterFields = 6;
 };
 
 struct ScanDone {
@@ -196,8 +228,9 @@ struct ScanDone {
   KeyspaceId keyspace = 0;  ///< Changes when the keyspace is emptied, or dropped and made again.
   /// The number of partitions that were read without a copy that is known to be whole.
   uint32_t doubtful = 0;
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j)
-  static constexpr size_t kLaterFields = 3;
+  WatchNews watch = {};
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k)
+  static constexpr size_t kLaterFields = 4;
 };
 
 }  // namespace kv::msg

@@ -25,7 +25,8 @@ inline constexpr int kMessageNumber = 0;
   X(21, ScanDone) X(22, Underway) X(23, Traced)                                                     \
   X(32, Mint) X(33, MintMade) X(34, MintDurable) X(35, Merge) X(36, Merged) X(37, Read)  \
   X(38, ReadDone) X(39, ScanPage) X(40, ScanPageDone) X(41, Owe) X(42, FindPut)          \
-  X(43, PutFound) X(44, RegisterStep) X(45, RegisterTold)                                                                        \
+  X(43, PutFound) X(44, RegisterStep) X(45, RegisterTold) X(46, PollChanges)             \
+  X(47, ChangesPolled)                                                                   \
   X(64, HintList) X(65, HintsListed) X(66, HintStrikes) X(67, TreeRoots)                 \
   X(68, TreeRootsTold) X(69, TreeLeaves) X(70, TreeLeavesTold) X(71, LeafKeys)           \
   X(72, LeafKeysTold) X(73, Fetch) X(74, Fetched) X(75, OwedList) X(76, OwedTold)        \

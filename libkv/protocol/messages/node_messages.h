@@ -10,6 +10,7 @@
 // the one the node holds.
 #pragma once
 
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -265,6 +266,34 @@ struct RegisterTold {
   Record record;      ///< As it is now.
   Round round = 0;
   KV_FIELDS(a, b, c, d, e, f)
+};
+
+/// Which of these keys have changed since a position of the node's ring? Answered by ChangesPolled.
+/// With `wait`, it is answered only if there is news within that time, or if the position should be
+/// moved on. It replaces an earlier poll of the same watcher, which gets no answer.
+struct PollChanges {
+  using Told = struct ChangesPolled;
+  RequestId id = 0;
+  uint64_t watcher = 0;
+  Duration wait{};
+  KeyspaceId keyspace = 0;
+  std::vector<std::string> keys;  ///< If there are none: the range.
+  std::string from;               ///< Inclusive.
+  std::string to;                 ///< Exclusive; empty: no end.
+  uint64_t run = 0;               ///< 0: the asker has no position yet.
+  uint64_t position = 0;
+  KV_FIELDS(a, b, c, d, e, f, g, h, i)
+};
+
+struct ChangesPolled {
+  RequestId id = 0;
+  Answer answer = Answer::ok;
+  uint64_t run = 0;
+  uint64_t position = 0;    ///< From where to poll next.
+  bool lost = false;        ///< The changes since the given position are unknown.
+  bool overflowed = false;  ///< They are lost because there were too many.
+  std::vector<std::string> keys;
+  KV_FIELDS(a, b, c, d, e, f, g)
 };
 
 /// Keep a repair owed to `members` for these partitions. Answered by Done, when durable.

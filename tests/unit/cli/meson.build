@@ -1,4 +1,5 @@
 unit_tests += {'cli': files(
+  'csv_test.cc',
   'daemon_options_test.cc',
   'exit_code_test.cc',
   'options_test.cc',

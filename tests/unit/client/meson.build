@@ -2,4 +2,5 @@ unit_tests += {'client': files(
   'client_request_test.cc',
   'client_test.cc',
   'numbered_table_test.cc',
+  'watched_state_test.cc',
 )}

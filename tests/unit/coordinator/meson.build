@@ -5,6 +5,7 @@ unit_tests += {'coordinator': files(
   'request_traces_test.cc',
   'role_check_test.cc',
   'wake_queue_test.cc',
+  'watch_desk_test.cc',
   'cp/register_machine_test.cc',
   'cp/register_world_test.cc',
   'plan/node_clock_test.cc',

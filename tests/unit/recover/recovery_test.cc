@@ -50,20 +50,21 @@ TEST_F(RecoveryTest, NewAddressesKeepTheIdAndLoseNothing) {
   const RecoveryPlan made = plan({moved(1), moved(2)});
   EXPECT_TRUE(made.recovery.keeps_id());
   EXPECT_TRUE(made.losses.empty());
-  EXPECT_GT(made.recovery.map.epoch, map_.epoch + 1);
+  // With a higher epoch, a recovery that is applied late would replace maps agreed on meanwhile.
+  EXPECT_EQ(made.recovery.map.epoch, map_.epoch);
   EXPECT_EQ(made.recovery.map.member(2)->endpoints[0], "sim://2/moved");
   EXPECT_EQ(*made.recovery.map.member(3), *map_.member(3));
 }
 
 TEST_F(RecoveryTest, AMapThatMayHaveBeenAgreedIsKept) {
-  std::vector<Survivor> survivors = {moved(1), moved(2)};
+  std::vector<Survivor> survivors = {moved(1), moved(2), moved(3)};
   for (const uint64_t counter : {2, 1}) {
     AcceptorRow& row = survivors[2 - counter].acceptor;
     row.accepted_ballot.counter = counter;
     row.accepted = std::make_shared<const ClusterMap>(
         with_keyspace(map_, {.name = "ballot" + std::to_string(counter)}).value());
   }
-  const ClusterMap map = plan(survivors).recovery.map;
+  const ClusterMap map = plan(survivors, {.lost = {}, .is_copy = true}).recovery.map;
   EXPECT_NE(map.keyspace("ballot2"), nullptr);
   EXPECT_EQ(map.keyspace("ballot1"), nullptr);
 }
@@ -94,6 +95,9 @@ TEST_F(RecoveryTest, OnlyACopyIsRecoveredWhileTheClusterRuns) {
   const RecoveryPlan made = plan(survivors, {.lost = {}, .is_copy = true});
   EXPECT_FALSE(made.recovery.keeps_id());
   EXPECT_TRUE(made.losses.empty());
+  survivors[1] = whole(2);
+  survivors[1].running = {2};
+  EXPECT_TRUE(is_refused("give the copy its own", survivors, {.lost = {}, .is_copy = true}));
 }
 
 TEST_F(RecoveryTest, MistakesAreRefused) {
@@ -106,6 +110,8 @@ TEST_F(RecoveryTest, MistakesAreRefused) {
   Survivor second = whole(2);
   second.member.endpoints[0] = "sim://3";
   EXPECT_TRUE(is_refused("would both have the endpoint", {whole(1), second}));
+  second.member.endpoints[0] = "tcp://*:7000";
+  EXPECT_TRUE(is_refused("tcp://*:7000", {whole(1), second}));
   map_.cluster = {8, 9};
   EXPECT_TRUE(is_refused("of two clusters", {whole(1), second}));
 }

@@ -1,0 +1,266 @@
+#include "libkv/cli/csv_reader.h"
+
+#include <algorithm>
+#include <cctype>
+#include <deque>
+#include <set>
+
+#include "libkv/base/json_text.h"
+#include "libkv/base/utf8.h"
+#include "libkv/cli/csv_text.h"
+#include "libkv/cli/message.h"
+#include "libkv/cli/text_source.h"
+#include "libkv/cli/units.h"
+
+namespace kv {
+
+namespace {
+
+constexpr size_t kSampleBytes = 64 << 10;
+constexpr const char* kNotUtf8 =
+    "not UTF-8: name the encoding with --encoding (Excel's is often windows-1252)";
+
+enum class CsvEncoding : uint8_t { utf8, latin1, windows_1252 };
+
+Result<CsvEncoding> encoding_named(const std::optional<std::string>& given) {
+  std::string name;
+  for (const char c : given.value_or("utf8"))
+    if (c != '-' && c != '_') name += static_cast<char>(std::tolower(static_cast<uint8_t>(c)));
+  // UTF-16 is recognised by its byte-order mark.
+  if (name == "utf8" || name == "utf16") return CsvEncoding::utf8;
+  if (name == "latin1" || name == "iso88591") return CsvEncoding::latin1;
+  if (name == "windows1252" || name == "cp1252") return CsvEncoding::windows_1252;
+  return fail(ErrorKind::invalid, "--encoding " + printable(*given) +
+                                      ": not utf-8, windows-1252 or iso-8859-1; convert the file "
+                                      "with iconv -t UTF-8");
+}
+
+std::string to_utf8(BytesView text, CsvEncoding encoding) {
+  // The bytes 0x80 to 0x9f, as the WHATWG Encoding Standard maps them.
+  constexpr char16_t kWindows1252[] = {
+      0x20ac, 0x81,   0x201a, 0x192,  0x201e, 0x2026, 0x2020, 0x2021, 0x2c6,  0x2030, 0x160,
+      0x2039, 0x152,  0x8d,   0x17d,  0x8f,   0x90,   0x2018, 0x2019, 0x201c, 0x201d, 0x2022,
+      0x2013, 0x2014, 0x2dc,  0x2122, 0x161,  0x203a, 0x153,  0x9d,   0x17e,  0x178};
+  std::string converted;
+  for (const char c : text) {
+    const auto byte = static_cast<uint8_t>(c);
+    const bool is_special = encoding == CsvEncoding::windows_1252 && byte >= 0x80 && byte < 0xa0;
+    append_code_point(converted, is_special ? kWindows1252[byte - 0x80] : char32_t{byte});
+  }
+  return converted;
+}
+
+Result<char> separator_named(const std::string& name) {
+  if (name == "comma") return ',';
+  if (name == "semicolon") return ';';
+  if (name == "tab" || name == "\\t") return '\t';
+  if (name.size() == 1 && name.find_first_of("\"\r\n") == std::string::npos) return name[0];
+  return fail(ErrorKind::invalid,
+              "--separator " + printable(name) + ": not one character, comma, semicolon or tab");
+}
+
+class CsvReader final : public RecordReader {
+ public:
+  CsvReader(ByteSource& source, const ReaderOptions& options)
+      : options_(options), text_(source), encoding_(encoding_named(options.csv.encoding).value()) {}
+
+  Result<std::optional<ReadRecord>> next() override {
+    if (!parser_) KV_TRY(begin());
+    while (rows_.empty() && !has_ended_) {
+      std::string chunk;
+      KV_TRY(read_more(&chunk));
+      KV_TRY(parse(chunk));
+    }
+    if (rows_.empty() && !end_) return fail(end_.error());
+    if (rows_.empty()) return std::nullopt;
+    row_ = std::move(rows_.front());
+    rows_.pop_front();
+    Result<KeyValue> record = record_of_row();
+    if (record) return *record;
+    return BadRecord{row_.line, record.error().what, row_.raw, row_.is_too_long};
+  }
+  uint64_t place() const override { return row_.line; }
+  std::string place_text(uint64_t place) const override { return "line " + std::to_string(place); }
+
+ private:
+  Status read_more(std::string* text) {
+    const size_t held = text->size();
+    text->resize(held + kSampleBytes);
+    KV_ASSIGN(const size_t count, text_.read(std::span(*text).subspan(held)));
+    text->resize(held + count);
+    has_ended_ = count == 0;
+    return {};
+  }
+
+  Status parse(BytesView text) {
+    const auto keep = [this](CsvRow& row) {
+      const bool is_blank = row.width() == 0 || row.raw.find_first_not_of(' ') == std::string::npos;
+      if (is_blank && !row.is_too_long) return;
+      for (std::string& cell : row.cells) {
+        if (encoding_ != CsvEncoding::utf8) cell = to_utf8(cell, encoding_);
+        cell.erase(0, cell.size() - without_formula_guard(cell).size());
+      }
+      rows_.push_back(std::move(row));
+    };
+    while (parser_->feed(&text)) keep(parser_->row());
+    if (!has_ended_) return {};
+    const Result<bool> has_last = parser_->finish();
+    if (!has_last) end_ = fail(has_last.error());
+    if (has_last.value_or(false)) keep(parser_->row());
+    return {};
+  }
+
+  Status begin() {
+    std::string held;
+    while (!has_ended_ && held.size() < kSampleBytes) KV_TRY(read_more(&held));
+    BytesView sample = held;
+    if (sample.starts_with(kByteOrderMark) || text_.is_converted()) encoding_ = CsvEncoding::utf8;
+    if (sample.starts_with(kByteOrderMark)) sample.remove_prefix(kByteOrderMark.size());
+    const BytesView lines = has_ended_ ? sample : sample.substr(0, sample.rfind('\n') + 1);
+    if (encoding_ == CsvEncoding::utf8 && !is_utf8(lines))
+      return fail(ErrorKind::invalid, std::string("the input is ") + kNotUtf8);
+    KV_ASSIGN(const char separator, take_separator(&sample));
+    const RecordLimits& limits = options_.limits;
+    // Columns that are not stored need room, too.
+    parser_.emplace(separator, limits.key_bytes_max + 2 * limits.value_bytes_max);
+    KV_TRY(parse(sample));
+    if (has_ended_) KV_TRY(end_);
+    if (options_.csv.header) KV_TRY(take_header());
+    return choose_columns();
+  }
+
+  /// Excel names the separator in a first line such as `sep=;`. Only its line end is left.
+  Result<char> take_separator(BytesView* sample) const {
+    constexpr size_t kHintBytes = 5;
+    const bool has_hint =
+        sample->starts_with("sep=") && sample->find_first_of("\r\n") == kHintBytes;
+    const char hinted = has_hint ? (*sample)[kHintBytes - 1] : ',';
+    if (has_hint) sample->remove_prefix(kHintBytes);
+    if (options_.csv.separator) return separator_named(*options_.csv.separator);
+    if (has_hint || sample->find_first_not_of(" \r\n") == BytesView::npos) return hinted;
+    return detect_separator(*sample, has_ended_);
+  }
+
+  Status take_header() {
+    while (rows_.size() > 1 && rows_.front().width() == 1) {
+      if (options_.warn)
+        options_.warn(place_text(rows_.front().line) + ": skipped, as a title above the header");
+      rows_.pop_front();
+    }
+    if (rows_.empty())
+      return has_ended_ ? Status() : fail(ErrorKind::invalid, "the header is over 64KiB long");
+    names_ = std::move(rows_.front().cells);
+    rows_.pop_front();
+    while (!names_.empty() && names_.back().empty()) names_.pop_back();
+    for (std::string& name : names_) {
+      name.erase(name.find_last_not_of(' ') + 1);
+      name.erase(0, name.find_first_not_of(' '));
+    }
+    return {};
+  }
+
+  Result<size_t> find_column(const char* option, const std::string& given) const {
+    const std::string prefix = std::string(option) + " " + printable(given) + ": ";
+    const auto matches = std::ranges::count(names_, given);
+    if (matches > 1) return fail(ErrorKind::invalid, prefix + "several columns have that name");
+    if (matches == 1) return static_cast<size_t>(std::ranges::find(names_, given) - names_.begin());
+    const uint64_t number = parse_number(given).value_or(0);
+    if (number >= 1 && number <= width_) return number - 1;
+    std::string known = "the columns are 1 to " + std::to_string(width_);
+    for (const std::string& name : names_) known += (&name == names_.data() ? ": " : ", ") + name;
+    return fail(ErrorKind::invalid,
+                prefix + known + (names_.empty() ? "; names need --header" : ""));
+  }
+
+  /// Without a header, the width is the one that most rows have.
+  size_t usual_width() const {
+    std::vector<size_t> counts;
+    for (const CsvRow& row : rows_) counts.push_back(row.cells.size());
+    if (counts.empty()) return 0;
+    std::ranges::sort(counts);
+    const size_t cells = counts[(counts.size() - 1) / 2];
+    size_t width = 0;
+    for (const CsvRow& row : rows_)
+      if (row.cells.size() == cells) width = std::max(width, row.width());
+    return width;
+  }
+
+  Status choose_columns() {
+    if (rows_.empty() && has_ended_) return {};
+    const CsvOptions& csv = options_.csv;
+    width_ = std::max<size_t>(2, csv.header ? names_.size() : usual_width());
+    KV_ASSIGN(key_column_, csv.key_column ? find_column("--key-column", *csv.key_column) : 0);
+    if (csv.value_column) {
+      KV_ASSIGN(value_column_, find_column("--value-column", *csv.value_column));
+    } else if (width_ == 2) {
+      value_column_ = 1 - key_column_;
+    } else if (!csv.header) {
+      return fail(ErrorKind::invalid,
+                  "the rows have " + std::to_string(width_) +
+                      " columns: use --header to store the others as a JSON object, or name one "
+                      "with --value-column");
+    }
+    std::set<std::string> seen;
+    for (size_t i = 0; !value_column_ && i < width_; ++i)
+      if (i != key_column_ && (names_[i].empty() || !seen.insert(names_[i]).second))
+        return fail(
+            ErrorKind::invalid,
+            "column " + std::to_string(i + 1) +
+                " has no name of its own in the header: give it one, or use --value-column");
+    return {};
+  }
+
+  Status check_row() const {
+    const auto refuse = [](std::string why) { return fail(ErrorKind::invalid, std::move(why)); };
+    if (row_.is_too_long) return refuse("the row is too long (see KV_VALUE_BYTES_MAX)");
+    if (row_.is_malformed)
+      return refuse("text follows a closing quote: a quote within quotes is written twice");
+    if (row_.cells.size() < width_ || row_.width() > width_)
+      return refuse("the row has " + std::to_string(row_.cells.size()) +
+                    (row_.cells.size() == 1 ? " cell, and not " : " cells, and not ") +
+                    std::to_string(width_));
+    const auto is_text = [](const std::string& cell) { return is_utf8(cell); };
+    return std::ranges::all_of(row_.cells, is_text) ? Status() : refuse(kNotUtf8);
+  }
+
+  Result<KeyValue> record_of_row() {
+    KV_TRY(check_row());
+    object_.clear();
+    for (size_t i = 0; !value_column_ && i < width_; ++i) {
+      if (i == key_column_) continue;
+      append_json_string(object_.append(object_.empty() ? "{" : ","), names_[i]);
+      append_json_string(object_.append(":"), row_.cells[i]);
+    }
+    const KeyValue record{row_.cells[key_column_],
+                          value_column_ ? row_.cells[*value_column_] : object_.append("}")};
+    KV_TRY(check_limits(record, options_.limits));
+    return record;
+  }
+
+  const ReaderOptions options_;
+  TextSource text_;
+  CsvEncoding encoding_;
+  std::optional<CsvParser> parser_;
+  bool has_ended_ = false;
+  Status end_;  ///< What is wrong with the end of the input.
+  std::deque<CsvRow> rows_;
+  CsvRow row_;
+  std::string object_;
+  std::vector<std::string> names_;
+  size_t width_ = 2, key_column_ = 0;
+  std::optional<size_t> value_column_;  ///< None: a JSON object of all but the key.
+};
+
+}  // namespace
+
+Status check_csv_options(const CsvOptions& options) {
+  KV_TRY(encoding_named(options.encoding));
+  if (options.separator) KV_TRY(separator_named(*options.separator));
+  return {};
+}
+
+std::unique_ptr<RecordReader> make_csv_reader(ByteSource& source, const ReaderOptions& options) {
+  return std::make_unique<CsvReader>(source, options);
+}
+
+}  // namespace kv

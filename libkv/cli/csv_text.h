@@ -1,0 +1,63 @@
+// CSV (RFC 4180) as spreadsheets write it: rows of cells, and the guard against formulas. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "libkv/base/bytes.h"
+#include "libkv/base/result.h"
+
+namespace kv {
+
+struct CsvRow {
+  std::vector<std::string> cells;
+  uint64_t line = 0;             ///< Where it begins, from 1.
+  std::string raw;               ///< The start of its text.
+  bool is_too_long = false;      ///< Then `cells` are incomplete.
+  bool has_stray_quote = false;  ///< Within a cell that is not quoted. It is kept.
+  bool is_malformed = false;     ///< Text follows a closing quote.
+
+  /// Returns the number of cells without the empty ones at the end.
+  size_t width() const;
+};
+
+/// Cuts text into rows. Lines end in LF, CR LF or CR. Memory is bounded by `row_bytes_max`.
+class CsvParser {
+ public:
+  CsvParser(char separator, size_t row_bytes_max, uint64_t first_line = 1)
+      : separator_(separator), row_bytes_max_(row_bytes_max), line_(first_line) {}
+
+  /// Consumes `*text` up to the end of a row, and returns true if it has reached one.
+  bool feed(BytesView* text);
+  /// At the end of the input: returns true if a last row lacks its line end.
+  /// Errors: invalid (a quote is not closed).
+  Result<bool> finish();
+  /// Valid after feed() or finish() has returned true, until the next call.
+  CsvRow& row() { return row_; }
+
+ private:
+  enum class State : uint8_t { before_row, before_cell, plain, quoted, after_quote };
+  bool take(char c);
+  void keep(char c);
+
+  const char separator_;
+  const size_t row_bytes_max_;
+  uint64_t line_;
+  State state_ = State::before_row;
+  bool follows_return_ = false;
+  size_t row_bytes_ = 0;
+  CsvRow row_;
+};
+
+/// Returns the separator (comma, semicolon or tab) that gives `sample` the most regular rows.
+/// `is_whole`: the input ends with it. Errors: invalid (none fits, or two fit equally well).
+Result<char> detect_separator(BytesView sample, bool is_whole);
+
+/// Appends a cell, quoted if needed. One that a spreadsheet would run as a formula gets an
+/// apostrophe in front, as OWASP advises ("CSV Injection").
+void append_csv_cell(std::string& out, BytesView cell);
+/// Removes that apostrophe again.
+BytesView without_formula_guard(BytesView cell);
+
+}  // namespace kv

@@ -1,0 +1,123 @@
+#include "libkv/command/backup/restore_backup.h"
+
+#include "libkv/base/contains.h"
+#include "libkv/command/admin/keyspaces.h"
+#include "libkv/command/admin/map_proposal.h"
+#include "libkv/command/backup/backup_directory.h"
+#include "libkv/command/backup/restore_plan.h"
+#include "libkv/command/bulk/key_scan.h"
+#include "libkv/command/outcome.h"
+
+namespace kv {
+
+namespace {
+
+Result<bool> has_no_keys(Session& session) {
+  auto request = session.request<msg::ClientScan>();
+  request.keys_only = request.strict = request.everywhere = true;
+  KV_ASSIGN(const auto page, KeyScan(session, {}, request, 1).next());
+  return page.empty();
+}
+
+Result<std::vector<KeyspaceStep>> plan_keyspaces(Session& session, const Backup& backup,
+                                                 const ClusterMap& present,
+                                                 const std::optional<std::string>& only,
+                                                 bool keeps_existing) {
+  if (only && backup.map.keyspace(*only) == nullptr)
+    return fail(ErrorKind::invalid, backup.path + " has no keyspace " + printable(*only));
+  std::vector<KeyspaceStep> steps;
+  for (const Keyspace& keyspace : backup.map.keyspaces) {
+    if (only && *only != keyspace.name) continue;
+    KV_TRY(verify_dump(backup, keyspace.name));
+    session.use_keyspace(keyspace.name);
+    KV_ASSIGN(const bool is_empty,
+              present.keyspace(keyspace.name) != nullptr ? has_no_keys(session) : false);
+    KV_ASSIGN(KeyspaceStep step, plan_keyspace(backup.map, keyspace.name, present, is_empty));
+    if (keeps_existing && step.action == KeyspaceStep::Action::alter) {
+      step.action = KeyspaceStep::Action::keep;
+      step.text = "keyspace " + keyspace.name + " exists, and keeps its settings";
+    }
+    steps.push_back(std::move(step));
+  }
+  return steps;
+}
+
+Status take_step(Session& session, const KeyspaceStep& step, const ClusterMap& present,
+                 const Messages& messages) {
+  const std::string& name = step.wanted.name;
+  if (step.action == KeyspaceStep::Action::alter)
+    KV_TRY(change_keyspace(session, name, step.change, messages));
+  if (step.action == KeyspaceStep::Action::replace) {
+    // Time has passed since the plan.
+    KV_ASSIGN(const bool is_empty, has_no_keys(session));
+    if (!is_empty)
+      return fail(ErrorKind::unavailable,
+                  "keyspace " + name + " has got keys meanwhile: run this again");
+    KV_TRY(drop_keyspace(session, name, present.keyspace(name)->id));
+  }
+  if (step.action == KeyspaceStep::Action::replace || step.action == KeyspaceStep::Action::create)
+    KV_TRY(create_keyspace(session.client(), session.clock(), step.wanted,
+                           session.settings().timeout));
+  return {};
+}
+
+/// A client may be limited to a keyspace that was dropped before the backup, so this does not check
+/// the names, as with_client() would.
+Status add_clients(Session& session, const std::vector<ClientAccess>& clients) {
+  if (clients.empty()) return {};
+  KV_ASSIGN(HeldMap held, held_map(session));
+  const auto with_clients = [&](ClusterMap next) -> Result<ClusterMap> {
+    ++next.epoch;
+    next.reason = "clients restored";
+    for (const ClientAccess& client : clients)
+      if (!contains(next.clients, client)) next.clients.push_back(client);
+    KV_TRY(check(next));
+    return next;
+  };
+  KV_TRY(change_map(session, std::move(held), with_clients));
+  return {};
+}
+
+}  // namespace
+
+Result<ExitCode> restore_backup(Session& session, const RestoreOptions& options,
+                                const std::optional<std::string>& only, const Messages& messages) {
+  KV_ASSIGN(const Backup backup, find_backup(*options.from));
+  KV_ASSIGN(const HeldMap held, held_map(session));
+  KV_ASSIGN(const auto steps,
+            plan_keyspaces(session, backup, held.map, only, options.keep_existing));
+  const ClientSteps clients = only ? ClientSteps() : plan_clients(backup.map, held.map);
+  std::string plan = "backup " + backup.path + " of cluster " + backup.map.cluster.to_hex() +
+                     ", begun " + backup.time + ":\n";
+  for (const KeyspaceStep& step : steps)
+    plan += "  " + step.text + "; it gets " + std::to_string(backup.keys.at(step.wanted.name)) +
+            " keys\n";
+  for (const std::string& text : clients.texts) plan += "  " + text + "\n";
+  Output output;
+  KV_TRY(output.write(plan));
+  KV_TRY(output.flush());
+  if (options.dry_run) return ExitCode::done;
+
+  for (const KeyspaceStep& step : steps) {
+    session.use_keyspace(step.wanted.name);
+    KV_TRY(take_step(session, step, held.map, messages));
+  }
+  ExitCode code = ExitCode::done;
+  for (const KeyspaceStep& step : steps) {
+    const std::string& name = step.wanted.name;
+    session.use_keyspace(name);
+    RestoreOptions own = options;
+    if (own.resume) *own.resume += "." + name + ".keys";
+    KV_TRY(with_dump(backup, name, [&](int descriptor) {
+      DescriptorSource source(descriptor, backup.dump_path(name));
+      code = combine(code, restore_dump(session, source, own, messages));
+      return Status();
+    }));
+  }
+  // Clients come last, so that none takes a keyspace that is half restored for the truth.
+  if (code == ExitCode::done) KV_TRY(add_clients(session, clients.added));
+  if (code != ExitCode::done) messages.say("the restore is incomplete: run it again to go on");
+  return code;
+}
+
+}  // namespace kv

@@ -1,0 +1,161 @@
+#include "libkv/command/keys/watch_command.h"
+
+#include <algorithm>
+#include <csignal>
+#include <utility>
+
+#include <poll.h>
+#include <unistd.h>
+
+#include "libkv/cli/json_line.h"
+#include "libkv/cli/output.h"
+#include "libkv/client/watcher.h"
+#include "libkv/command/answers.h"
+#include "libkv/command/bulk/key_scan.h"
+#include "libkv/command/filter.h"
+#include "libkv/command/keys/shown_record.h"
+#include "libkv/command/outcome.h"
+#include "libkv/command/session.h"
+
+namespace kv {
+
+namespace {
+
+/// While changes keep coming, the command runs this long after the first at the latest.
+constexpr Duration kCommandDelayMax = 1s;
+
+void add_values(const Record& record, bool keys_only, JsonLine& line) {
+  if (record.siblings.size() > 1) {
+    if (!keys_only) line.null("value");
+    line.number("siblings", record.siblings.size());
+  } else if (!keys_only) {
+    line.bytes("value", record.siblings.front().value.view());
+  }
+  if (const std::optional<WallTime> expiry = last_expiry(record)) {
+    line.text("expiry", time_text(*expiry));
+  } else {
+    line.null("expiry");
+  }
+}
+
+std::string line_of(const WatchEvent& event, bool keys_only) {
+  JsonLine line;
+  switch (event.kind) {
+    case WatchEvent::Kind::put:
+      add_values(event.record, keys_only, line.text("event", "put").bytes("key", event.key));
+      break;
+    case WatchEvent::Kind::removed:
+      line.text("event", "delete").bytes("key", event.key);
+      break;
+    case WatchEvent::Kind::synced:
+      line.text("event", "synced");
+      break;
+    case WatchEvent::Kind::reset:
+      line.text("event", "reset").text("reason", event.reason);
+      break;
+  }
+  return line.line();
+}
+
+WatchTarget target_of(const WatchOptions& options, const ClientSettings& settings) {
+  const std::string prefix = options.prefix.value_or("");
+  return {settings.keyspace, options.keys,   prefix,          after_prefix(prefix),
+          options.r.count,   options.strict, settings.timeout};
+}
+
+/// Ends the process as a write would, if stdout is a pipe whose reader has gone. Otherwise
+/// `kv-watch KEY | head -n 1` would last until the next change.
+void end_if_unread() {
+  pollfd output{STDOUT_FILENO, 0, 0};
+  if (::poll(&output, 1, 0) <= 0 || (output.revents & POLLERR) == 0) return;
+  static_cast<void>(std::signal(SIGPIPE, SIG_DFL));
+  static_cast<void>(std::raise(SIGPIPE));
+}
+
+class WatchLoop {
+ public:
+  WatchLoop(const WatchOptions& options, Session& session, const Messages& messages)
+      : options_(options),
+        session_(session),
+        messages_(messages),
+        watcher_(target_of(options, session.settings()),
+                 session.client().next_put_id().client | 1) {}
+
+  /// Returns after a failure, or after the first change with --once.
+  Status run() {
+    while (true) {
+      WatcherActions actions;
+      watcher_.on_tick(now(), &actions);
+      for (auto& [number, reply] : std::exchange(replies_, {})) {
+        const WallTime wall = expires(reply) ? session_.cluster_time() : WallTime();
+        if (!actions.failure) watcher_.on_reply(number, std::move(reply), now(), wall, &actions);
+      }
+      KV_TRY(perform(std::move(actions)));
+      if (command_due_ && (options_.once || watcher_.is_quiet() || now() >= *command_due_)) {
+        command_due_.reset();
+        Status ran = options_.command ? run_shell(*options_.command, "the command") : Status();
+        if (options_.once) return ran;
+        if (!ran) messages_.say(ran.error().what);
+      }
+      const Instant wake = std::min(watcher_.next_wake(), now() + 200ms);
+      session_.client().turn(replies_.empty() ? wake - std::min(wake, now()) : Duration::zero());
+      if (replies_.empty()) end_if_unread();
+    }
+  }
+
+ private:
+  Instant now() { return session_.clock().now(); }
+
+  /// Asking for the cluster's time costs a request, so that is done only when it is needed.
+  bool expires(const ClientReply& reply) const {
+    const auto* got = std::get_if<msg::GetDone>(&reply);
+    return got != nullptr && !options_.keys.empty() &&
+           std::ranges::any_of(got->record.siblings,
+                               [](const Sibling& each) { return each.expiry.has_value(); });
+  }
+
+  Status perform(WatcherActions actions) {
+    for (auto& [number, request] : actions.requests)
+      session_.client().start(std::move(request), [this, id = number](ClientReply reply) {
+        replies_.emplace_back(id, std::move(reply));
+      });
+    session_.client().flush();
+    for (const WatchEvent& event : actions.events) {
+      KV_TRY(output_.write(line_of(event, options_.keys_only)));
+      if (event.is_change && !command_due_) command_due_ = now() + kCommandDelayMax;
+      if (event.is_change && options_.once) break;
+    }
+    KV_TRY(output_.flush());
+    if (actions.trouble)
+      messages_.say(actions.trouble->empty()
+                        ? "the cluster answers again"
+                        : "warning: changes may be late; still trying: " + *actions.trouble);
+    if (actions.failure)
+      return fail(error_of_read(actions.failure->first, actions.failure->second));
+    return {};
+  }
+
+  const WatchOptions& options_;
+  Session& session_;
+  const Messages& messages_;
+  Watcher watcher_;
+  Output output_;
+  std::vector<std::pair<uint64_t, ClientReply>> replies_;
+  std::optional<Instant> command_due_;
+};
+
+}  // namespace
+
+ExitCode run_watch(const WatchOptions& options, const ClientFlags& flags,
+                   const Messages& messages) {
+  if (options.keys.empty() && !options.prefix)
+    return tell_usage(messages, "nothing to watch: name keys, or give --prefix ('' for all keys)");
+  if (!options.keys.empty() && options.prefix)
+    return tell_usage(messages, "keys and --prefix exclude each other");
+  Result<Session> session = Session::open(flags);
+  if (!session) return tell_failure(messages, session.error());
+  const Status ended = WatchLoop(options, *session, messages).run();
+  return ended ? ExitCode::done : tell_failure(messages, ended.error());
+}
+
+}  // namespace kv

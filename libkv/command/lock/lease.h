@@ -1,0 +1,58 @@
+// A lock in a cp keyspace: a key whose value names its holder, and which expires unless it is
+// renewed. All calls block, for at most the request timeout each. Not thread-safe.
+//
+// A put whose result is unknown is resolved by reading the key, as the holder's text is unique.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "libkv/command/session.h"
+
+namespace kv {
+
+class Lease {
+ public:
+  /// The cluster's members may disagree by this much on when a value expires.
+  static constexpr Duration kClockError = 500ms;
+
+  /// Errors: invalid (there is no such keyspace, or it is not cp), unavailable, denied.
+  static Result<Lease> open(Session& session, std::string key, Duration ttl);
+
+  /// Takes the lock and raises its fence. Errors: conflict, which names the holder; unavailable and
+  /// unknown, after which it may be called again; invalid, denied.
+  Status acquire();
+  /// Errors: conflict (the lock is lost), and others after which it may be called again.
+  Status renew();
+  Status release();
+
+  /// No other holder can have the lock before this instant of the session's clock.
+  Instant held_until() const { return renewed_at_ + ttl_ - kClockError - ttl_ / 20; }
+  Instant renewed_at() const { return renewed_at_; }
+  /// Higher than that of every earlier holder.
+  uint64_t fence() const { return fence_; }
+
+ private:
+  struct Stored {
+    std::string value;
+    Version version;
+  };
+
+  Lease(Session& session, std::string key, Duration ttl);
+  Result<std::optional<Stored>> read(const std::string& key);
+  msg::ClientPut put_if(const std::string& key, const std::optional<Version>& version);
+  Result<Version> send(msg::ClientPut put);
+  Status write_lock(const std::optional<Version>& version);
+  Status raise_fence();
+  Duration timeout() const;
+
+  Session& session_;
+  std::string key_, holder_;
+  Duration ttl_;
+  bool keyspace_has_ttl_ = false;
+  Version version_;
+  Instant renewed_at_{};  ///< When the last successful put was sent.
+  uint64_t fence_ = 0;
+};
+
+}  // namespace kv

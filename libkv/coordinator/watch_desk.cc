@@ -1,0 +1,208 @@
+#include "libkv/coordinator/watch_desk.h"
+
+#include <algorithm>
+
+#include "libkv/base/hash.h"
+#include "libkv/model/token.h"
+#include "libkv/ring/slot_members.h"
+
+namespace kv {
+
+namespace {
+
+size_t bytes_of_watch(const msg::ClientScan& request) {
+  size_t bytes = request.from.size() + request.to.size() +
+                 request.watch.cursors.size() * sizeof(msg::ChangeCursor);
+  for (const std::string& key : request.watch.keys) bytes += sizeof(std::string) + key.size();
+  return bytes;
+}
+
+/// Says why the changes since a member's cursor are unknown.
+std::string loss_text(MemberNumber member, const msg::ChangeCursor& cursor,
+                      const msg::ChangesPolled& told) {
+  const std::string name = "member " + std::to_string(member);
+  if (told.overflowed) return "the watcher fell too far behind the changes at " + name;
+  if (cursor.run == 0) return name + " answers for the first time";
+  return name + " has restarted, has lost data, or was not polled for a minute";
+}
+
+}  // namespace
+
+std::optional<std::pair<Answer, std::string>> WatchDesk::objection(const msg::ClientScan& request,
+                                                                   Epoch epoch) const {
+  const auto is_bad = [](const std::string& key) {
+    return key.empty() || key.size() > limits::key_bytes_max;
+  };
+  if (request.watch.keys.size() > limits::watched_keys_max)
+    return {{Answer::invalid, "a watch has at most " + std::to_string(limits::watched_keys_max) +
+                                  " keys: watch a prefix instead"}};
+  if (std::ranges::any_of(request.watch.keys, is_bad) ||
+      std::max(request.from.size(), request.to.size()) > limits::key_bytes_max)
+    return {{Answer::invalid,
+             "a key must have 1 to " + std::to_string(limits::key_bytes_max) + " bytes"}};
+  if (request.watch.epoch > epoch)
+    return {{Answer::stale_epoch, "its cluster map is older than the watcher's"}};
+  if (polls_.size() >= limits::watchers_max ||
+      bytes_ + bytes_of_watch(request) > limits::watchers_bytes_max)
+    return {{Answer::busy, "it has " + std::to_string(polls_.size()) +
+                               " watchers, and takes no more: use another coordinator"}};
+  return std::nullopt;
+}
+
+WatchDesk::Holders WatchDesk::holders_of_keys(const ClusterMap& map, const Keyspace& keyspace,
+                                              const std::vector<std::string>& keys) {
+  if (std::exchange(holders_epoch_, map.epoch) != map.epoch) holders_.clear();
+  if (keys.empty() && holders_.contains(keyspace.id)) return holders_[keyspace.id];
+  Holders holders;
+  Epoch changed = 0;
+  const auto add = [&](const PartitionRow& row) {
+    for (const Slot& slot : row.slots)
+      for (const MemberNumber member : members_of(slot)) holders.members.insert(member);
+    holders.members.insert(row.fallbacks.begin(), row.fallbacks.end());
+    changed = std::max(changed, row.changed);
+  };
+  const std::vector<PartitionRow>& table = map.placement(keyspace.placement)->table;
+  for (const std::string& key : keys)
+    add(table[partition_of(token_of(keyspace.id, key), map.partition_bits)]);
+  if (keys.empty()) std::ranges::for_each(table, add);
+  std::erase_if(holders.members, [&map](MemberNumber member) { return map.is_dead(member); });
+  holders.ring = hash64(std::to_string(keyspace.placement), changed);
+  if (keys.empty()) holders_[keyspace.id] = holders;
+  return holders;
+}
+
+void WatchDesk::begin(PeerId client, msg::ClientScan request, const ClusterMap& map,
+                      const Keyspace& keyspace, Instant now, WatchDeskActions* actions) {
+  msg::ScanDone reply;
+  reply.id = request.id;
+  reply.epoch = map.epoch;
+  if (auto refusal = objection(request, map.epoch)) {
+    std::tie(reply.answer, reply.detail) = std::move(*refusal);
+    actions->replies.emplace_back(client, std::move(reply));
+    return;
+  }
+  const Holders holders = holders_of_keys(map, keyspace, request.watch.keys);
+  const msg::WatchAsk& watch = request.watch;
+  reply.keyspace = keyspace.id;
+  reply.watch.is_watch = true;
+  reply.watch.ring = holders.ring;
+  if (watch.ring != holders.ring) reply.watch.lost = "partitions have moved";
+  if (watch.keyspace != keyspace.id) reply.watch.lost = "the keyspace was emptied or made anew";
+  if (watch.cursors.empty()) reply.watch.lost = "the watch begins";
+
+  const uint64_t number = next_id_++;
+  Poll& poll = polls_[number];
+  poll.client = client;
+  poll.reply = std::move(reply);
+  // A client turns to another coordinator after a third of its time.
+  const Duration longest = std::min(request.time_left / 4, limits::watch_wait_max);
+  poll.until = now + std::max(longest, Duration::zero());
+  poll.patient_until = now;
+  for (const MemberNumber member : holders.members) {
+    Source& source = poll.sources[member];
+    const auto known = std::ranges::find(watch.cursors, member, &msg::ChangeCursor::member);
+    source.cursor = known != watch.cursors.end() ? *known : msg::ChangeCursor{member};
+    // A member that has never answered may be of a version that has no watches.
+    const Candidate candidate = routing_.candidate(member, now);
+    source.is_awaited = candidate.live && (watch.cursors.empty() || source.cursor.run != 0);
+    if (source.is_awaited)
+      poll.patient_until = std::max(poll.patient_until, now + candidate.patience);
+  }
+  poll.bytes = bytes_of_watch(request);
+  bytes_ += poll.bytes;
+  poll.request = std::move(request);
+  for (auto& [member, source] : poll.sources) ask(number, source, Duration::zero(), actions);
+  go_on(number, now, actions);
+}
+
+void WatchDesk::ask(uint64_t number, Source& source, Duration wait, WatchDeskActions* actions) {
+  const Poll& poll = polls_.at(number);
+  source.asked = next_id_++;
+  asked_[source.asked] = {number, source.cursor.member};
+  actions->to_nodes.emplace_back(
+      source.cursor.member,
+      msg::PollChanges{source.asked, poll.request.watch.watcher, wait, poll.reply.keyspace,
+                       poll.request.watch.keys, poll.request.from, poll.request.to,
+                       source.cursor.run, source.cursor.position});
+}
+
+void WatchDesk::on_answer(const msg::ChangesPolled& told, Instant now, WatchDeskActions* actions) {
+  const auto asked = asked_.extract(told.id);
+  if (!asked) return;
+  const auto [number, member] = asked.mapped();
+  Poll& poll = polls_.at(number);
+  Source& source = poll.sources.at(member);
+  source.is_awaited = false;
+  // What finds no room keeps its cursor, and comes with a later poll.
+  const bool has_room = poll.keys.size() < limits::changes_reply_keys;
+  if (told.answer == Answer::ok && has_room) {
+    source.has_answered = true;
+    if (told.lost && poll.reply.watch.lost.empty())
+      poll.reply.watch.lost = loss_text(member, source.cursor, told);
+    source.cursor = {member, told.run, told.position};
+    poll.keys.insert(told.keys.begin(), told.keys.end());
+    if (poll.keys.empty() && poll.reply.watch.lost.empty() && now < poll.until)
+      ask(number, source, poll.until - now, actions);
+  }
+  go_on(number, now, actions);
+}
+
+void WatchDesk::go_on(uint64_t number, Instant now, WatchDeskActions* actions) {
+  Poll& poll = polls_.at(number);
+  const auto any_source = [&poll](bool Source::*flag) {
+    return std::ranges::any_of(poll.sources,
+                               [flag](const auto& each) { return each.second.*flag; });
+  };
+  const bool has_news =
+      (!poll.keys.empty() || !poll.reply.watch.lost.empty()) && any_source(&Source::has_answered);
+  Instant wake = poll.until;
+  if (has_news) wake = any_source(&Source::is_awaited) ? std::min(wake, poll.patient_until) : now;
+  if (wake <= now) return finish(number, actions);
+  wakes_.erase({poll.wake, number});
+  poll.wake = wake;
+  wakes_.emplace(wake, number);
+}
+
+void WatchDesk::finish(uint64_t number, WatchDeskActions* actions) {
+  Poll poll = std::move(polls_.extract(number).mapped());
+  wakes_.erase({poll.wake, number});
+  bytes_ -= poll.bytes;
+  msg::ScanDone& reply = poll.reply;
+  size_t answered = 0;
+  for (const auto& [member, source] : poll.sources) {
+    asked_.erase(source.asked);
+    answered += source.has_answered ? 1 : 0;
+    if (source.cursor.run != 0) reply.watch.cursors.push_back(source.cursor);
+  }
+  reply.watch.keys.assign(poll.keys.begin(), poll.keys.end());
+  // Silence means little at a coordinator that is cut off from most members.
+  const bool has_news = answered > 0 && (!poll.keys.empty() || !reply.watch.lost.empty());
+  if (reply.answer == Answer::ok && !has_news && 2 * answered < poll.sources.size()) {
+    reply.answer = Answer::unavailable;
+    reply.detail = std::to_string(answered) + " of " + std::to_string(poll.sources.size()) +
+                   " members answered";
+  }
+  actions->replies.emplace_back(poll.client, std::move(reply));
+}
+
+void WatchDesk::on_map(Epoch epoch, WatchDeskActions* actions) {
+  for (auto next = polls_.begin(); next != polls_.end();) {
+    const auto& [number, poll] = *next++;
+    if (poll.reply.epoch < epoch) finish(number, actions);
+  }
+}
+
+void WatchDesk::on_tick(Instant now, WatchDeskActions* actions) {
+  while (next_wake() <= now) finish(wakes_.begin()->second, actions);
+}
+
+void WatchDesk::abandon_all(WatchDeskActions* actions) {
+  while (!polls_.empty()) {
+    auto& [number, poll] = *polls_.begin();
+    poll.reply.answer = Answer::busy;
+    poll.reply.detail = "this coordinator is stopping";
+    finish(number, actions);
+  }
+}
+
+}  // namespace kv

@@ -1,0 +1,93 @@
+// Serves watchers: scans for the keys that have changed since a client's cursors (msg::WatchAsk).
+//
+//   poll ─▶ ask each member that holds the keys ─▶ nothing new ─▶ ask it again, and let it wait
+//                       │ news                                           │ news
+//                       ▼                                                ▼
+//           reply, once the live members have all given their first answer
+//
+// The first answers are awaited so that a busy member cannot crowd out the others' news. Cursors
+// belong to the client, so any coordinator can serve its next poll. A silent member's cursor is
+// returned unchanged.
+//
+// Pure; deterministic. Not thread-safe.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "libkv/coordinator/plan/routing.h"
+#include "libkv/transport/transport.h"
+
+namespace kv {
+
+struct WatchDeskActions {
+  std::vector<std::pair<MemberNumber, msg::PollChanges>> to_nodes;
+  std::vector<std::pair<PeerId, msg::ScanDone>> replies;
+};
+
+class WatchDesk {
+ public:
+  /// Request ids are drawn from `next_id`. Both must outlive it.
+  WatchDesk(const Routing& routing, uint64_t& next_id) : routing_(routing), next_id_(next_id) {}
+
+  /// REQUIRES: the keyspace is one of the map's.
+  void begin(PeerId client, msg::ClientScan request, const ClusterMap& map,
+             const Keyspace& keyspace, Instant now, WatchDeskActions* actions);
+  void on_answer(const msg::ChangesPolled& told, Instant now, WatchDeskActions* actions);
+  /// Ends the polls that were begun with an older map.
+  void on_map(Epoch epoch, WatchDeskActions* actions);
+  void on_tick(Instant now, WatchDeskActions* actions);
+  /// Answers all polls with `busy`, so that their clients turn to another coordinator.
+  void abandon_all(WatchDeskActions* actions);
+
+  Instant next_wake() const { return wakes_.empty() ? Instant::max() : wakes_.begin()->first; }
+  size_t watchers() const { return polls_.size(); }
+
+ private:
+  /// The members that hold some keys, and a hash that changes when their partitions' rows do.
+  struct Holders {
+    std::set<MemberNumber> members;
+    uint64_t ring = 0;
+  };
+  struct Source {
+    msg::ChangeCursor cursor;
+    msg::RequestId asked = 0;
+    bool has_answered = false;
+    bool is_awaited = false;
+  };
+  struct Poll {
+    PeerId client = PeerId::none;
+    msg::ClientScan request;
+    msg::ScanDone reply;
+    std::map<MemberNumber, Source> sources;
+    std::set<std::string> keys;
+    size_t bytes = 0;
+    Instant patient_until{};  ///< With the members that are awaited.
+    Instant until{};
+    Instant wake{};
+  };
+
+  std::optional<std::pair<Answer, std::string>> objection(const msg::ClientScan& request,
+                                                          Epoch epoch) const;
+  Holders holders_of_keys(const ClusterMap& map, const Keyspace& keyspace,
+                          const std::vector<std::string>& keys);
+  void ask(uint64_t number, Source& source, Duration wait, WatchDeskActions* actions);
+  void go_on(uint64_t number, Instant now, WatchDeskActions* actions);
+  void finish(uint64_t number, WatchDeskActions* actions);
+
+  const Routing& routing_;
+  uint64_t& next_id_;
+  std::map<uint64_t, Poll> polls_;
+  std::map<msg::RequestId, std::pair<uint64_t, MemberNumber>> asked_;  // To the poll and member.
+  std::set<std::pair<Instant, uint64_t>> wakes_;
+  size_t bytes_ = 0;
+  Epoch holders_epoch_ = 0;
+  std::map<KeyspaceId, Holders> holders_;  // Of whole keyspaces, by that epoch's map.
+};
+
+}  // namespace kv

@@ -1,0 +1,130 @@
+#!/usr/bin/env bats
+# Files that people have go in and come out, and pipelines lose nothing silently.
+
+load setup
+
+readonly oui=/usr/share/ieee-data/oui.csv
+
+# records_of FILE: its rows by Assignment, of which the last wins, as Python reads them. The
+# apostrophe that keeps a cell from being a formula is left out.
+records_of() {
+  /usr/bin/python3 - "$1" <<'END'
+import csv, json, sys
+rows = csv.DictReader(open(sys.argv[1], newline="", encoding="utf-8"))
+key = "Assignment" if "Assignment" in rows.fieldnames else "key"
+last = {row.pop(key): {name: cell.lstrip("'") for name, cell in row.items()} for row in rows}
+for each in sorted(last.items()):
+    print(json.dumps(each, sort_keys=True))
+END
+}
+
+export_oui() {
+  kv-scan --csv --header --column Registry --column 'Organization Name' \
+    --column 'Organization Address' "$@"
+}
+
+@test "the IEEE's registry comes out with the same records, also after a spreadsheet has saved it" {
+  start_cluster 1 --partitions 4
+  records_of "$oui" >expected
+  (($(wc -l <expected) > 30000))
+  kv-put --csv --header --key-column Assignment <"$oui"
+  export_oui >exported.csv
+  records_of exported.csv | cmp expected -
+
+  /usr/bin/python3 - "$oui" <<'END'
+import csv, sys
+rows = list(csv.reader(open(sys.argv[1], newline="", encoding="utf-8")))
+for name, encoding, style in [("semicolons", "utf-8-sig", {"delimiter": ";"}),
+                              ("unicode", "utf-16", {"delimiter": "\t"}),
+                              ("quoted", "utf-8", {"quoting": csv.QUOTE_ALL, "lineterminator": "\n"})]:
+    with open(name, "w", newline="", encoding=encoding) as file:
+        csv.writer(file, **style).writerows(rows)
+END
+  local variant
+  for variant in semicolons unicode quoted; do
+    kv-keyspace create "$variant"
+    kv-put --keyspace "$variant" --csv --header --key-column Assignment <"$variant"
+    export_oui --keyspace "$variant" | cmp exported.csv -
+  done
+  kv-keyspace create again
+  kv-put --keyspace again --csv --header <exported.csv
+  kv-scan --keyspace again --jsonl | cmp <(kv-scan --jsonl) -
+}
+
+@test "of two rows with one key the last wins, and a long file needs no more memory" {
+  start_cluster 1 --partitions 4
+  local rows
+  for rows in 20000 200000; do
+    seq "$rows" | awk '{ printf "key-%d,%d\r\n", $1 % 5000, $1 }' >rows.csv
+    /usr/bin/python3 -c 'import resource, subprocess
+subprocess.run(["kv-put", "--csv"], check=True)
+print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss)' <rows.csv >"peak-$rows"
+    tail -n 5000 rows.csv | LC_ALL=C sort | cmp <(kv-scan --csv) -
+  done
+  (($(<peak-200000) < $(<peak-20000) + 2048))
+}
+
+@test "a spreadsheet's file that is given as --tsv gets one message that names the cure" {
+  start_cluster 1 --partitions 4
+  assert_exit 2 kv-put --tsv < <(printf 'id,name\r\nuser:1,"Smith, Alice"\r\nuser:2,Bob\r\n')
+  assert_equal "$(grep -c -- --csv err)" 1
+  assert_exit 0 kv-put --tsv < <(printf 'a\t"{""x"":1}"\r\nb\t"He said ""hi"""\r\n')
+  assert_equal "$(grep -c 'warning.*--csv' err)" 1
+  assert_equal "$(kv-get a)" '"{""x"":1}"'
+  assert_exit 0 kv-put --tsv < <(printf 'dir\tC:\\new\\table\r\n')
+  assert_equal "$(grep -c 'warning.*drive letter' err)" 1
+  assert_exit 0 kv-put --tsv < <(printf 'M\xfcller\tK\xf6ln\r\nx\t\xe4\r\n')
+  assert_equal "$(grep -c 'warning.*not UTF-8' err)" 1
+  assert_exit 0 kv-put --tsv < <(printf 'x\tK\xf6ln\r\n')
+  assert_equal "$(grep -c 'warning.*not UTF-8' err)" 1
+  assert_exit 2 kv-put --csv < <(printf 'M\xfcller\tK\xf6ln\r\n')
+  grep -q -- --encoding err
+  kv-put --csv --encoding windows-1252 < <(printf 'M\xfcller\tK\xf6ln\r\n')
+  assert_equal "$(kv-get Müller)" Köln
+  printf '%s\n' '{"key":"DE","value":{"name":"Germany"}}' '{"key":7,"value":12.5}' | kv-put --jsonl
+  assert_equal "$(kv-get DE) $(kv-get 7)" '{"name":"Germany"} 12.5'
+}
+
+expiry_of() {
+  kv-scan --meta --jsonl --prefix "$@" | jq -r .expiry
+}
+
+@test "an expiry is kept or its loss is reported, and --ttl alone renews a value" {
+  start_cluster 1 --partitions 4
+  kv-put --ttl 1h30m lease mine
+  kv-get --jsonl --meta lease | jq -c 'del(.context)' >record
+  kv-keyspace create copy
+  assert_exit 0 kv-put --keyspace copy --jsonl < <(cat record record)
+  assert_equal "$(grep -c -- --keep-expiry err)" 1
+  assert_equal "$(expiry_of lease --keyspace copy)" null
+  kv-put --keyspace copy --jsonl --keep-expiry <record
+  assert_equal "$(expiry_of lease --keyspace copy)" "$(expiry_of lease)"
+
+  kv-update --ttl 3h lease
+  assert_equal "$(kv-get lease)" mine
+  [[ $(expiry_of lease) > $(expiry_of lease --keyspace copy) ]]
+  assert_exit 1 kv-update --ttl 3h absent
+  assert_exit 0 kv-put --ttl 1h lease </dev/null
+  assert_message 'kv-update --ttl'
+}
+
+@test "kv-update --print hands out each number once" {
+  start_cluster 1 --partitions 4
+  kv-keyspace create numbers --kind cp
+  kv-put --keyspace numbers next 0
+  seq 20 | xargs -P 5 -I{} kv-update --keyspace numbers --print --with 'expr "$(cat)" + 1' next >numbers
+  sort -n numbers | diff - <(seq 20)
+}
+
+@test "messages: many refused values are counted, deletes are called so, and an unused key is named" {
+  start_cluster 1 --partitions 4 --encrypted
+  seq -f 'key-%g'$'\t''a\0b' 100 | kv-put --tsv
+  assert_exit 2 kv-scan -0
+  assert_equal "$(wc -l <err)" 11
+  grep -q '90 more keys' err
+  assert_exit 0 kv-del --prefix key- --yes
+  grep -q 'deleted 100' err
+  kv-access add reader >reader.toml
+  KV_CONFIG=reader.toml assert_exit 0 kv-put key value
+  assert_message 'KV_KEY_FILE is set'
+}

@@ -1,0 +1,102 @@
+#include <gtest/gtest.h>
+#include <rapidcheck/gtest.h>
+
+#include "libkv/cli/record_reader.h"
+#include "libkv/cli/record_writer.h"
+#include "libkv/cli/units.h"
+
+namespace kv {
+namespace {
+
+using Lines = std::vector<std::string>;
+
+/// Returns `KEY=VALUE` for each record, `!LINE` for a bad one, and the error that ends the input.
+Lines read_csv(const std::string& input, const CsvOptions& csv = {}) {
+  StringSource source(input, 3);
+  const auto reader = make_record_reader(source, {.format = RecordFormat::csv, .csv = csv});
+  Lines lines;
+  for (;;) {
+    const auto next = reader->next();
+    if (!next) lines.push_back(next.error().what);
+    if (!next || !*next) return lines;
+    const ReadRecord& read = next->value();
+    if (const auto* record = std::get_if<KeyValue>(&read)) {
+      lines.push_back(std::string(record->key) + "=" + std::string(record->value));
+    } else {
+      lines.push_back("!" + std::to_string(std::get<BadRecord>(read).place));
+    }
+  }
+}
+
+testing::AssertionResult csv_is_refused(const std::string& input, const char* cure,
+                                        const CsvOptions& csv = {}) {
+  const Lines lines = read_csv(input, csv);
+  if (lines.size() == 1 && lines[0].find(cure) != std::string::npos)
+    return testing::AssertionSuccess();
+  return testing::AssertionFailure() << testing::PrintToString(lines);
+}
+
+TEST(Csv, ReadsWhatSpreadsheetsWrite) {
+  EXPECT_EQ(read_csv("id,name\r\nu:1,\"Smith, Alice\"\r\nu:2,Bob\r\n", {.header = true}),
+            (Lines{"u:1=Smith, Alice", "u:2=Bob"}));
+  EXPECT_EQ(read_csv("a\t\"{\"\"x\"\":1}\"\r\n\"b\"\t\"two\nlines\""),
+            (Lines{"a={\"x\":1}", "b=two\nlines"}));
+  EXPECT_EQ(read_csv("dir\tC:\\new\\table\r\n"), Lines{"dir=C:\\new\\table"});
+  EXPECT_EQ(read_csv("u:1\tAlice\t\r\nu:2\tBob\t\r\n"), (Lines{"u:1=Alice", "u:2=Bob"}));
+  EXPECT_EQ(read_csv("\xef\xbb\xbfsep=;\r\na;1,5\r\n;\r\nb;2,5\r\n"), (Lines{"a=1,5", "b=2,5"}));
+  EXPECT_EQ(read_csv("\x80;\xfc\n", {.encoding = "windows-1252"}), Lines{"€=ü"});
+}
+
+TEST(Csv, FurtherColumnsBecomeAnObjectOrAreChosen) {
+  const std::string input = "name,id,city\nAl \"A\",1,Rome\n";
+  EXPECT_EQ(read_csv(input, {.header = true, .key_column = "id"}),
+            Lines{R"(1={"name":"Al \"A\"","city":"Rome"})"});
+  EXPECT_EQ(read_csv(input, {.header = true, .key_column = "2", .value_column = "city"}),
+            Lines{"1=Rome"});
+}
+
+TEST(Csv, AmbiguousInputIsRefusedWithTheCure) {
+  EXPECT_TRUE(csv_is_refused("a;1,5\nb;2,5\n", "--separator"));
+  EXPECT_TRUE(csv_is_refused("a,1,2\nb,3,4\n", "--value-column"));
+  EXPECT_TRUE(csv_is_refused("a,\xfc\n", "--encoding"));
+  EXPECT_TRUE(csv_is_refused("a,1\nb,\"cut\n", "never closed"));
+  EXPECT_TRUE(csv_is_refused("id,x,x\n1,2,3\n", "no name of its own", {.header = true}));
+  EXPECT_TRUE(csv_is_refused("id,x\n1,2\n", "id, x", {.header = true, .key_column = "ID"}));
+}
+
+TEST(Csv, ABadRowCostsOnlyItself) {
+  EXPECT_EQ(read_csv("a,1\nb,\"x\ny\"\nc,1,2\n,1\nd,\"x\"y\ne,5\n"),
+            (Lines{"a=1", "b=x\ny", "!4", "!5", "!6", "e=5"}));
+}
+
+TEST(Csv, FormulasStayText) {
+  StringSink sink;
+  RecordWriter writer(sink, RecordFormat::csv);
+  for (const char* value : {"=1+1", "@x", "-1.5", "'=1"}) EXPECT_TRUE(writer.write({"k", value}));
+  EXPECT_EQ(sink.text, "k,'=1+1\r\nk,'@x\r\nk,-1.5\r\nk,''=1\r\n");
+}
+
+RC_GTEST_PROP(Csv, ReadsBackWhatItWrites, ()) {
+  const auto text =
+      rc::gen::container<std::string>(rc::gen::elementOf(std::string("a1 ,;\t\"'=-\r\n\\")));
+  const auto pairs = *rc::gen::container<std::vector<std::pair<std::string, std::string>>>(
+      rc::gen::pair(rc::gen::nonEmpty(text), text));
+  StringSink sink;
+  RecordWriter writer(sink, RecordFormat::csv);
+  Lines expected;
+  for (const auto& [key, value] : pairs) {
+    RC_ASSERT(writer.write({key, value}).has_value());
+    expected.emplace_back(key).append("=").append(value);
+  }
+  RC_ASSERT(read_csv(sink.text) == expected);
+}
+
+TEST(Durations, MayHaveSeveralUnits) {
+  EXPECT_EQ(parse_duration("1h30m").value(), 90min);
+  EXPECT_EQ(parse_duration("1m1s500ms").value(), 61500ms);
+  for (const char* text : {"1h30", "h30m", "30m1h", "1h1h"})
+    EXPECT_FALSE(parse_duration(text)) << text;
+}
+
+}  // namespace
+}  // namespace kv

@@ -1,0 +1,102 @@
+#include "libkv/coordinator/watch_desk.h"
+
+#include <gtest/gtest.h>
+
+#include "tests/unit/ring/moving_maps.h"
+
+namespace kv {
+namespace {
+
+class WatchDeskTest : public testing::Test {
+ protected:
+  WatchDeskTest() {
+    View view{std::make_shared<const ClusterMap>(map_), {}};
+    for (const MemberInfo& member : map_.members)
+      view.liveness[member.number] = {Liveness::alive, 15};
+    routing_.on_view(view);
+    request_.time_left = 20s;
+    request_.watch.watcher = 1;
+    begin();
+    for (MemberNumber member = 1; member <= 3; ++member) answer(member, {}, true);
+    request_.watch = {
+        1, {}, reply().epoch, reply().keyspace, reply().watch.ring, reply().watch.cursors};
+    actions_ = {};
+  }
+  void begin() { desk_.begin(PeerId{1}, request_, map_, map_.keyspaces[0], now_, &actions_); }
+  /// Answers the member's newest poll, and moves its position by one.
+  void answer(MemberNumber member, std::vector<std::string> keys, bool lost = false) {
+    msg::PollChanges poll;
+    for (const auto& [to, each] : actions_.to_nodes)
+      if (to == member) poll = each;
+    desk_.on_answer({poll.id, Answer::ok, 7, poll.position + 1, lost, false, std::move(keys)}, now_,
+                    &actions_);
+  }
+  void pass(Duration time) { desk_.on_tick(now_ += time, &actions_); }
+  const msg::ScanDone& reply() const {
+    return actions_.replies.at(actions_.replies.size() - 1).second;
+  }
+
+  ClusterMap map_ = map_with(3, {.n = 3});
+  Routing routing_{1, {}};
+  uint64_t next_id_ = 1;
+  WatchDesk desk_{routing_, next_id_};
+  Instant now_{1h};
+  msg::ClientScan request_;
+  WatchDeskActions actions_;
+};
+
+TEST_F(WatchDeskTest, OneMembersNewsDoNotCrowdOutAnothers) {
+  begin();
+  answer(1, {"a"});
+  answer(2, {"a", "b"});
+  EXPECT_TRUE(actions_.replies.empty());
+  answer(3, {});
+  EXPECT_EQ(reply().watch.keys, (std::vector<std::string>{"a", "b"}));
+  EXPECT_EQ(reply().watch.lost, "");
+}
+
+TEST_F(WatchDeskTest, AWaitingPollEndsWithTheFirstNews) {
+  begin();
+  for (MemberNumber member = 1; member <= 3; ++member) answer(member, {});
+  EXPECT_EQ(actions_.to_nodes.back().second.wait, 5s);
+  pass(4s);
+  EXPECT_TRUE(actions_.replies.empty());
+  answer(2, {"a"});
+  EXPECT_EQ(reply().watch.keys.size(), 1u);
+  EXPECT_EQ(desk_.watchers(), 0u);
+}
+
+TEST_F(WatchDeskTest, ASilentMemberKeepsItsCursor) {
+  begin();
+  answer(1, {"a"});
+  answer(2, {});
+  pass(1s);
+  EXPECT_EQ(reply().watch.cursors.at(0).position, 2u);
+  EXPECT_EQ(reply().watch.cursors.at(2).position, 1u);
+}
+
+TEST_F(WatchDeskTest, ACoordinatorThatIsCutOffSaysSo) {
+  begin();
+  answer(1, {});
+  pass(5s);
+  EXPECT_EQ(reply().answer, Answer::unavailable);
+}
+
+TEST_F(WatchDeskTest, AChangedRingLosesChangesAndAnOlderMapServesNobody) {
+  map_.placements[0].table[0].changed = ++map_.epoch;
+  begin();
+  for (MemberNumber member = 1; member <= 3; ++member) answer(member, {});
+  EXPECT_EQ(reply().watch.lost, "partitions have moved");
+  request_.watch.epoch = map_.epoch + 1;
+  begin();
+  EXPECT_EQ(reply().answer, Answer::stale_epoch);
+}
+
+TEST_F(WatchDeskTest, WatchersAreBounded) {
+  for (size_t i = 0; i <= limits::watchers_max; ++i) begin();
+  EXPECT_EQ(desk_.watchers(), limits::watchers_max);
+  EXPECT_EQ(reply().answer, Answer::busy);
+}
+
+}  // namespace
+}  // namespace kv
