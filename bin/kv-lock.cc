@@ -14,7 +14,7 @@ int main(int argc, char** argv) {
                    "the lock of a holder that has died is free after this time (30s)",
                    &options.ttl},
                   {"--wait", "DURATION", "wait at most this long for the lock", &options.wait},
-                  {"--nonblock", "", "do not wait for the lock", &options.nonblock}},
+                  {"-n,--nonblock", "", "do not wait for the lock", &options.nonblock}},
       .examples = {{"kv-lock --keyspace locks --nonblock report -- make-report --all",
                     "on one host at a time"},
                    {"kv-lock --keyspace locks deploy -- sh -c 'echo $KV_LOCK_FENCE'",

@@ -32,6 +32,8 @@ int main(int argc, char** argv) {
                "with --csv: this member of JSON values as a column; may be repeated",
                &options.columns},
               {"--siblings", "", "with --jsonl: a line for each sibling", &options.siblings},
+              {"--expiry", "", "with --jsonl: add expiry, timestamp and size to each value",
+               &options.expiry},
               {"--r", "N",
                "wait for N replicas instead of the keyspace's R; or one, quorum, all, local-quorum "
                "or each-quorum",

@@ -21,7 +21,7 @@ int main(int argc, char** argv) {
                   {"--strict", "", "count only what the slots hold durably", &options.strict}},
       .examples = {{"kv-watch --prefix config/", "follow a folder of settings"},
                    {"kv-watch nginx.conf --exec 'systemctl reload nginx'", "reload on a change"},
-                   {"kv-watch --once job/done >/dev/null", "wait until a key changes"}},
+                   {"kv-watch --once config/flags >/dev/null", "wait until a key changes"}},
       .notes =
           "Events: put and delete; synced, once the present state is printed; reset, if changes\n"
           "were missed: forget all keys then, as the whole state follows again.",

@@ -18,7 +18,7 @@ A backup holds a dump of each keyspace, with its keys, values, siblings and expi
 keyspaces' settings and the clients' public keys and roles. It does not hold the cluster's secret key or the members' settings, so
 keep a copy of _/etc/kv_, too. The files are not encrypted, and only their owner can read them. *kv-format*(5) describes them.
 
-A backup is complete or absent. It is written to _DIR/.partial_, and gets its name only when all of it is on disk. A run that fails
+A backup is complete or absent. It is written to _DIR/.kv-backup-partial_, and gets its name only when all of it is on disk. A run that fails
 or is killed leaves the earlier backups whole, and the next run removes what is left of it. Only one *kv-backup* at a time can write
 to a directory.
 

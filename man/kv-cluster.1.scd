@@ -75,7 +75,8 @@ Members are numbered from 1. _DAEMON_ is kv-node, kv-gossip, kv-coordinator or k
 	*up*: all daemons listen on free loopback ports in place of Unix sockets.
 
 *--encrypted*
-	*up*: like *--tcp*, with a cluster key.
+	*up*: like *--tcp*, with a cluster key. A _cluster.key_ that is already in the cluster's directory is used.
+
 
 *--address* _A_
 	*up*: with *--encrypted*, listen at address _A_ in place of 127.0.0.1.

@@ -473,11 +473,11 @@ backup began. The number is one more than the highest in the directory, and deci
 DIR/000012-20261226T020000Z/MANIFEST
                             cluster.map
                             NAME.dump      one for each keyspace
-DIR/.partial/                              a backup that is being written or removed
+DIR/.kv-backup-partial/                    a backup that is being written or removed
 ```
 
 _cluster.map_ is the encoded cluster map (*kv-protocol*(7)), which has the keyspaces' settings and the access list. Each _NAME.dump_ has the
-format in *DUMP*. A backup is written and synced in _.partial_, and then renamed. Readers ignore _.partial_.
+format in *DUMP*. A backup is written and synced in _.kv-backup-partial_, and then renamed. Readers ignore _.kv-backup-partial_.
 
 _MANIFEST_ is text. Each line ends in a newline, and all numbers are decimal.
 

@@ -24,8 +24,8 @@ twice a second, and get the lock in no particular order.
 ## The command
 
 _COMMAND_ runs without a shell, in a process group of its own, with the stdin, stdout and stderr of *kv-lock*. The lock is held until
-every process of that group has ended, including those in the background. *kv-lock* forwards SIGHUP, SIGINT, SIGQUIT and SIGTERM
-to the group. On a terminal, the command cannot be suspended with Ctrl-Z.
+the command and all its descendants have ended, including those in the background or in other process groups. "The group" below means
+all of them. *kv-lock* forwards SIGHUP, SIGINT, SIGQUIT and SIGTERM to the group. On a terminal, the command cannot be suspended with Ctrl-Z.
 
 ## When the lock cannot be renewed
 
@@ -46,7 +46,7 @@ skipped. Send it with each request to the resource that the lock protects. If th
 seen and refuses lower ones, a former holder cannot overwrite its successor's work.
 
 The counter is the key _KEY_*:fence* in the same keyspace. It stays after the lock is released, and the keyspace's ttl does not
-apply to it. If you delete it, or restore an older value from a backup, numbers are used again.
+apply to it. If you delete it, empty the keyspace, or restore an older value from a backup, numbers are used again.
 
 # OPTIONS
 
@@ -56,7 +56,7 @@ apply to it. If you delete it, or restore an older value from a backup, numbers 
 *--wait* _DURATION_
 	Wait at most this long for the lock.
 
-*--nonblock*
+*-n*, *--nonblock*
 	Try only once. If the lock is held, name the holder on stderr and exit 123. This option and *--wait* exclude each other.
 
 ; include keyspace
@@ -100,7 +100,8 @@ expires by itself.
 - A holder that is paused past its ttl can overlap with the next one. This happens if a whole machine or container is suspended: the
   lock expires, and the command runs again for a while before it is stopped. The fence exposes this case, because the old holder
   has the lower number.
-- A process that leaves the command's process group, as a daemon does, is neither waited for nor stopped.
+- A process that starts a session of its own, as a daemon does, is neither waited for nor stopped.
+- If both *kv-lock* and its guard get SIGKILL, as from *pkill -9 -f*, the command is killed, but its children go on.
 - If you delete a lock's key, a waiter can take the lock before the holder's next renewal notices the loss.
 - The lock depends on the cluster's time and on a majority of its key's replicas. *kv-consistency*(7) lists the failures that
   break these, under LIMITS.
@@ -125,6 +126,12 @@ Skip a job if another host is running it. A host that starts after the job has e
 
 ```
 $ kv-lock --keyspace locks --nonblock report -- make-report --all
+```
+
+The same in a crontab, which has no *KV_ENDPOINT*, so the settings come from a client's file:
+
+```
+0 2 * * * kv-lock --config /etc/report/kv.toml --keyspace locks -n report -- make-report
 ```
 
 Use a shell to pass the fence as an argument:

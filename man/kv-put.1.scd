@@ -83,7 +83,7 @@ time; a longer *--timeout* helps.
 	overrides this option.
 
 *--keep-expiry*
-	With *--jsonl*: let each value expire at its record's _expiry_, a time in UTC such as _"2027-01-31T12:00:00Z"_, as *kv-get --meta*
+	With *--jsonl*: let each value expire at its record's _expiry_, a time in UTC such as _"2027-01-31T12:00:00Z"_, as *kv-scan --expiry*
 	prints it. It overrides _ttl_ and *--ttl*. Without this option, _expiry_ is ignored, and the first record that has one and no _ttl_
 	causes a warning.
 
@@ -132,7 +132,7 @@ time; a longer *--timeout* helps.
 	one on that was unavailable or unknown, or had no keyspace, nothing does, so that it is tried again. The
 	last ones may be stored twice, which is harmless. An input with fewer records than
 	_FILE_ says is refused (exit 2): it is not the same. So is another keyspace, or an input whose skipped records
-	have other keys: _FILE_.sum has their hash. Both files stay after the end. Remove _FILE_ before another job.
+	have other keys or values: _FILE_.sum has their hash. If the same job makes other values each time, remove _FILE_.sum alone. Both files stay after the end. Remove _FILE_ before another job.
 
 *--files*
 	Store files and trees: all arguments are paths. See *FILES*.
@@ -191,13 +191,14 @@ with a byte-order mark is converted.
 
 The separator (comma, semicolon or tab) and the number of columns are detected in the first 64 KiB. A first line such as _sep=;_ names the
 separator, as it does for Excel. With *--header*, rows of a single cell above the header are skipped as titles, with a warning.
+The first row that has the key of the row before it causes a warning, too, because that often means a wrong *--key-column*.
 
 With two columns, one is the key and the other the value. With more, *--value-column* chooses the value. Without that option, *--header* is
 required, and the value is a JSON object that has each column except the key's as a string, under the column's name.
 
 Ambiguous input is refused before anything is stored (exit 2), and the message names the cause. The causes include a separator that
 cannot be determined, a start that is not UTF-8, and columns of the JSON object that have no name or the same name. A single row is
-rejected if it has the wrong number of cells, has text after a closing quote, or is not UTF-8.
+rejected if it has the wrong number of cells, has a space before an opening quote or text after a closing one, or is not UTF-8.
 
 *kv-scan --csv* puts an apostrophe in front of a cell that a spreadsheet would run as a formula. *kv-put --csv* removes that apostrophe.
 

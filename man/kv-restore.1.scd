@@ -73,7 +73,8 @@ If the cluster has too few hosts for a keyspace that is created, the restore giv
 R and W are adjusted so that a majority stays a majority, and R + W stays above N if it was. The plan shows the difference.
 Keyspaces that are not in the backup are not changed.
 
-Next, each dump is restored as described above.
+Next, each dump is restored as described above. In a keyspace that is in use, this also sets back counters, the locks of
+*kv-lock*(1) and their fences, and so stops the commands that hold those locks. *--keep-existing* leaves present keys alone.
 
 Last, if all keys were restored, the backup's clients are added. Their files work again if the new cluster has the old cluster's key and
 endpoints. A client is left out if another has its name or key. In the cluster that the backup came from, a client that was removed since stays
@@ -102,7 +103,8 @@ If a restore is interrupted or incomplete, run the same command again.
 	unfinished, and adds the others. _FILE_.sum has a hash of the keyspace and of the settled keys and values, so
 	another dump or keyspace is refused (exit 2). Both files stay after the end: remove _FILE_ before another restore.
 
-	With *--from*, each keyspace has its own pair of files, _FILE.KEYSPACE.keys_ and _FILE.KEYSPACE.keys.sum_.
+	With *--from*, each keyspace has its own pair of files, _FILE.KEYSPACE.keys_ and _FILE.KEYSPACE.keys.sum_. Every key that
+	was refused is tried again. The files are ignored for a keyspace that is empty, and removed when the restore has succeeded.
 
 ; include w
 

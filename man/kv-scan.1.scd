@@ -17,7 +17,7 @@ bytes. It asks for a page at a time and prints as the pages come, so it may be s
 
 What it prints, *kv-put* reads in the same format. No format has the time at which a value
 expires (*kv-put --ttl*): a copy made so has its keyspace's ttl, or none, unless *kv-put* is given a *--ttl* again,
-which then holds for all of it. *kv-get --meta* prints values with their expiry, and *kv-put --jsonl --keep-expiry* stores both.
+which then holds for all of it. To keep each value's expiry, use *kv-scan --jsonl --expiry | kv-put --jsonl --keep-expiry*.
 
 *--prefix*, *--from* and *--to* may be combined: keys that satisfy all of them are printed.
 
@@ -71,6 +71,9 @@ such a key without a value, and by a last record without a key (*\\N* and null a
 	_EXPIRY_ is when the last of them expires, or *-*; _TIME_ is when the newest was put; _SIBLINGS_ is
 	how many there are, 1 without a conflict. Times are in UTC and sort as text. With *--jsonl*:
 	_key_, _size_, _expiry_ (or null), _timestamp_ and _siblings_.
+
+*--expiry*
+	With *--jsonl*: add _expiry_ (or null), _timestamp_ and _size_ to each value's line.
 
 *-0*, *--null*
 	Records as _KEY_ NUL _VALUE_ NUL; with *--keys*, _KEY_ NUL. A key or value that has a NUL

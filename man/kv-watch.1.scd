@@ -83,6 +83,7 @@ value at the _expiry_ of its last _put_ line.
 
 	Two runs never overlap. The watch pauses during a run, and changes that happen meanwhile cause another. The command's stdin is
 	empty, and it shares stdout and stderr with *kv-watch*. If it fails, *kv-watch* says so on stderr and continues.
+	A put of the same value counts as a change. A command that is running when *kv-watch* is killed runs to its end.
 
 ; include r
 
@@ -142,7 +143,7 @@ $ kv-watch nginx.conf --exec './fetch-config && systemctl reload nginx' >/dev/nu
 Wait up to ten minutes for a key to change:
 
 ```
-$ timeout 10m kv-watch --once job/done >/dev/null
+$ timeout 10m kv-watch --once config/flags >/dev/null
 ```
 
 Keep a mirror of a prefix, and print it as one object whenever it is complete and has changed. This example assumes UTF-8 text that

@@ -142,9 +142,16 @@ class CsvReader final : public RecordReader {
   }
 
   Status take_header() {
-    while (rows_.size() > 1 && rows_.front().width() == 1) {
+    const auto header =
+        std::ranges::find_if(rows_, [](const CsvRow& row) { return row.width() > 1; });
+    for (auto titles = header != rows_.end() ? header - rows_.begin() : 0; titles > 0; --titles) {
+      const std::string place = place_text(rows_.front().line);
+      if (rows_.front().cells.size() > 1 && header->width() == 2)
+        return fail(ErrorKind::invalid, place +
+                                            ": may be a title, or a row with an empty cell: name "
+                                            "both columns in the first line");
       if (options_.warn)
-        options_.warn(place_text(rows_.front().line) + ": skipped, as a title above the header");
+        options_.warn(place + ": skipped as a title; the header is " + place_text(header->line));
       rows_.pop_front();
     }
     if (rows_.empty())
@@ -215,6 +222,7 @@ class CsvReader final : public RecordReader {
     if (row_.is_too_long) return refuse("the row is too long (see KV_VALUE_BYTES_MAX)");
     if (row_.is_malformed)
       return refuse("text follows a closing quote: a quote within quotes is written twice");
+    if (row_.has_late_quote) return refuse("a space stands before an opening quote: remove it");
     if (row_.cells.size() < width_ || row_.width() > width_)
       return refuse("the row has " + std::to_string(row_.cells.size()) +
                     (row_.cells.size() == 1 ? " cell, and not " : " cells, and not ") +
@@ -234,6 +242,11 @@ class CsvReader final : public RecordReader {
     const KeyValue record{row_.cells[key_column_],
                           value_column_ ? row_.cells[*value_column_] : object_.append("}")};
     KV_TRY(check_limits(record, options_.limits));
+    if (record.key == last_key_ && options_.warn && !std::exchange(has_repeated_, true))
+      options_.warn(place_text(row_.line) +
+                    ": has the key of the row before it, and replaces that; --key-column chooses "
+                    "another column");
+    last_key_ = record.key;
     return record;
   }
 
@@ -246,6 +259,8 @@ class CsvReader final : public RecordReader {
   std::deque<CsvRow> rows_;
   CsvRow row_;
   std::string object_;
+  std::string last_key_;
+  bool has_repeated_ = false;
   std::vector<std::string> names_;
   size_t width_ = 2, key_column_ = 0;
   std::optional<size_t> value_column_;  ///< None: a JSON object of all but the key.

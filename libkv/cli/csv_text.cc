@@ -69,7 +69,8 @@ bool CsvParser::take(char c) {
     state_ = State::quoted;
   } else {
     row_.is_malformed = row_.is_malformed || state_ == State::after_quote;
-    row_.has_stray_quote = row_.has_stray_quote || c == '"';
+    if (c == '"' && !std::exchange(row_.has_stray_quote, true))
+      row_.has_late_quote = row_.cells.back().find_first_not_of(' ') == std::string::npos;
     keep(c);
     state_ = State::plain;
   }
@@ -112,7 +113,8 @@ Result<char> detect_separator(BytesView sample, bool is_whole) {
                 "separator with --separator, and check the quotes");
   // Text has commas and semicolons in every row far more often than it has tabs.
   if (tabs == best) return '\t';
-  if (commas == semicolons)
+  // Where semicolons separate, numbers often have commas, so a small lead means nothing.
+  if (commas == best && 3 * semicolons.first >= 2 * commas.first && semicolons.second > 0)
     return fail(ErrorKind::invalid,
                 "the separator may be a comma or a semicolon: name it with --separator");
   return commas == best ? ',' : ';';

@@ -16,6 +16,7 @@ struct CsvRow {
   std::string raw;               ///< The start of its text.
   bool is_too_long = false;      ///< Then `cells` are incomplete.
   bool has_stray_quote = false;  ///< Within a cell that is not quoted. It is kept.
+  bool has_late_quote = false;   ///< A quote follows the spaces at a cell's start.
   bool is_malformed = false;     ///< Text follows a closing quote.
 
   /// Returns the number of cells without the empty ones at the end.

@@ -273,7 +273,8 @@ class JsonLinesReader final : public LineReader {
     const bool ends = second == BytesView::npos;
     if (line[first] == '[' && (ends || line[second] == '{'))
       return fail(ErrorKind::invalid,
-                  "the input is a JSON array, not one object a line: jq -c '.[]' makes them");
+                  "the input is a JSON array, not one object a line: jq -c '.[]' makes them, and "
+                  "jq -c '.[] | {key: .id, value: .}' also names their keys");
     if (line[first] == '{' && ends && !is_last)
       return fail(ErrorKind::invalid,
                   "the input has objects over several lines, not one a line: jq -c . makes them");

@@ -83,6 +83,8 @@ Status RecordWriter::append_csv(const KeyValue& record) {
   append_csv_cell(text_, record.key);
   if (!columns_.empty()) {
     KV_ASSIGN(auto members, json_members(record.value));
+    if (!std::exchange(has_written_object_, true)) unseen_columns_ = columns_;
+    std::erase_if(unseen_columns_, [&](const std::string& name) { return members.contains(name); });
     for (const std::string& column : columns_) append_csv_cell(text_.append(","), members[column]);
   } else if (!keys_only_) {
     append_csv_cell(text_.append(","), record.value);

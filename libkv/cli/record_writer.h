@@ -38,6 +38,9 @@ class RecordWriter {
   /// written in its place. REQUIRES: the format is csv, and nothing is written yet.
   Status write_header(std::vector<std::string> columns);
 
+  /// Returns the columns that no value has had so far; none before the first value.
+  const std::vector<std::string>& unseen_columns() const { return unseen_columns_; }
+
   /// Writes facts about a key in place of its value: `columns` after it in tsv, `members` in its
   /// object in json_lines. REQUIRES: one of these formats.
   Status write_about(BytesView key, std::string_view columns, std::string_view members);
@@ -55,7 +58,8 @@ class RecordWriter {
   Status append_csv(const KeyValue& record);
 
   ByteSink& sink_;
-  std::vector<std::string> columns_;
+  std::vector<std::string> columns_, unseen_columns_;
+  bool has_written_object_ = false;
   RecordFormat format_;
   bool keys_only_;
   bool is_whole_ = true;

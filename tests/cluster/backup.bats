@@ -38,7 +38,8 @@ contents() {
   assert_equal "$(<out)" "$(<path)"
 
   mkdir -p "$KV_CLUSTER_DIR"
-  start_cluster 2 --partitions 4 --encrypted
+  cp -p cluster.key "$KV_CLUSTER_DIR"
+  start_cluster 2 --partitions 4 --encrypted --partitions 4 --encrypted
   kv-cluster down
   cp -p cluster.key "$KV_KEY_FILE"
   start_cluster 2
@@ -97,6 +98,21 @@ is_writing() {
   done
   assert_exit 2 kv-scan --keyspace locks
   assert_exit 2 kv-restore --from nowhere
+}
+
+@test "a resumed restore fails as long as keys are refused, and skips nothing in an empty keyspace" {
+  start_cluster 1 --partitions 4
+  kv-put a small
+  head -c 2000 /dev/zero | kv-put b
+  kv-backup backups
+  kv-cluster down --purge
+  start_cluster 1 --partitions 4 --set value_bytes_max=1000
+  assert_exit 2 kv-restore --from backups --resume progress
+  assert_exit 2 kv-restore --from backups --resume progress
+  kv-cluster down --purge
+  start_cluster 1 --partitions 4
+  kv-restore --from backups --resume progress
+  assert_equal "$(kv-scan --keys)" $'a\nb'
 }
 
 @test "one keyspace is restored alone, and never into one of another kind that has keys" {

@@ -86,6 +86,21 @@ assert_holder_exits() {
   kv-cluster resume 1 kv-node
 }
 
+@test "descendants in other process groups are waited for and stopped, and daemons are not" {
+  start_locks 1
+  kv-lock job -- sh -c 'timeout 20 sh -c "sleep 0.3; touch done" & exit 0'
+  assert_file_exist 'done'
+  kv-lock job -- sh -c 'timeout 20 sh -c "echo \$\$ >command.pid; sleep 20"; true' 3>&- &
+  holder=$!
+  await 10 test -s command.pid
+  kill "$holder"
+  assert_holder_exits 143
+  command_is_gone
+  kv-lock job -- setsid -f sh -c 'echo $$ >daemon.pid; exec sleep 20' 3>&- >/dev/null 2>&1
+  await 10 test -s daemon.pid
+  kill "$(<daemon.pid)"
+}
+
 @test "a holder that is paused past its ttl is exposed by the fence" {
   start_locks 1
   hold --ttl 2s

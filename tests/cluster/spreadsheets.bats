@@ -92,7 +92,7 @@ expiry_of() {
 @test "an expiry is kept or its loss is reported, and --ttl alone renews a value" {
   start_cluster 1 --partitions 4
   kv-put --ttl 1h30m lease mine
-  kv-get --jsonl --meta lease | jq -c 'del(.context)' >record
+  kv-scan --jsonl --expiry >record
   kv-keyspace create copy
   assert_exit 0 kv-put --keyspace copy --jsonl < <(cat record record)
   assert_equal "$(grep -c -- --keep-expiry err)" 1
@@ -106,6 +106,17 @@ expiry_of() {
   assert_exit 1 kv-update --ttl 3h absent
   assert_exit 0 kv-put --ttl 1h lease </dev/null
   assert_message 'kv-update --ttl'
+}
+
+@test "a wrong key column, a column that no value has, and a resume file of other values are named" {
+  start_cluster 1 --partitions 4
+  assert_exit 0 kv-put --csv --header < <(printf 'kind,id,name\nuser,1,Al\nuser,2,Bo\nuser,3,Cy\n')
+  assert_equal "$(grep -c 'warning.*--key-column' err)" 1
+  assert_exit 0 kv-scan --csv --column name --column Name
+  assert_message '--column Name: no value has such a member'
+  kv-put --csv --resume position <<<'a,1'
+  assert_exit 2 kv-put --csv --resume position <<<'a,2'
+  assert_message 'belongs to another input'
 }
 
 @test "kv-update --print hands out each number once" {

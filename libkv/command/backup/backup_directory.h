@@ -4,7 +4,8 @@
 //                               cluster.map   their settings, and the access list
 //                               NAME.dump     for each keyspace
 //
-// A backup is written below DIR/.partial, and gets its name by a rename once all of it is durable.
+// A backup is written below DIR/.kv-backup-partial, and gets its name by a rename once all of it is
+// durable.
 #pragma once
 
 #include <functional>
@@ -61,7 +62,7 @@ class NewBackup {
 
  private:
   explicit NewBackup(std::string directory) : directory_(std::move(directory)) {}
-  std::string partial() const { return directory_ + "/.partial"; }
+  std::string partial() const { return directory_ + "/.kv-backup-partial"; }
 
   const std::string directory_;
   PosixFileSystem files_;

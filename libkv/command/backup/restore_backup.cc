@@ -1,5 +1,7 @@
 #include "libkv/command/backup/restore_backup.h"
 
+#include <cstdio>
+
 #include "libkv/base/contains.h"
 #include "libkv/command/admin/keyspaces.h"
 #include "libkv/command/admin/map_proposal.h"
@@ -37,6 +39,9 @@ Result<std::vector<KeyspaceStep>> plan_keyspaces(Session& session, const Backup&
       step.action = KeyspaceStep::Action::keep;
       step.text = "keyspace " + keyspace.name + " exists, and keeps its settings";
     }
+    if (!keeps_existing && !is_empty && keyspace.kind == KeyspaceKind::cp &&
+        present.keyspace(keyspace.name) != nullptr)
+      step.text += "; locks, their fences and counters in it go back to the backup's values";
     steps.push_back(std::move(step));
   }
   return steps;
@@ -107,7 +112,12 @@ Result<ExitCode> restore_backup(Session& session, const RestoreOptions& options,
     const std::string& name = step.wanted.name;
     session.use_keyspace(name);
     RestoreOptions own = options;
-    if (own.resume) *own.resume += "." + name + ".keys";
+    if (own.resume) {
+      *own.resume += "." + name + ".keys";
+      // What an earlier run has restored may have been dropped since.
+      KV_ASSIGN(const bool is_empty, has_no_keys(session));
+      if (is_empty) static_cast<void>(std::remove(own.resume->c_str()));
+    }
     KV_TRY(with_dump(backup, name, [&](int descriptor) {
       DescriptorSource source(descriptor, backup.dump_path(name));
       code = combine(code, restore_dump(session, source, own, messages));
@@ -116,6 +126,10 @@ Result<ExitCode> restore_backup(Session& session, const RestoreOptions& options,
   }
   // Clients come last, so that none takes a keyspace that is half restored for the truth.
   if (code == ExitCode::done) KV_TRY(add_clients(session, clients.added));
+  for (const KeyspaceStep& step : steps)
+    for (const char* suffix : {".keys", ".keys.sum"})
+      if (code == ExitCode::done && options.resume)
+        static_cast<void>(std::remove((*options.resume + "." + step.wanted.name + suffix).c_str()));
   if (code != ExitCode::done) messages.say("the restore is incomplete: run it again to go on");
   return code;
 }

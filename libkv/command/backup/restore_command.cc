@@ -252,7 +252,8 @@ class Restore {
     } else if (figures_.refused == kMessagesMax + 1) {
       messages_.say("more keys were not restored");
     }
-    if (code == ExitCode::unavailable || code == ExitCode::unknown)
+    // A backup is restored whole, or else a second run must fail, too.
+    if (options_.from || code == ExitCode::unavailable || code == ExitCode::unknown)
       settled_.fail(key.number);
     else
       settle(key.number);

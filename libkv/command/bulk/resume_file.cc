@@ -68,7 +68,8 @@ Status ResumeFile::note_read(uint64_t hash) {
   if (read_.records != settled_.records || read_.hash == settled_.hash) return {};
   return fail(ErrorKind::invalid, path_ +
                                       ": belongs to another input or keyspace, and nothing was "
-                                      "done: remove it to start a new job");
+                                      "done: remove it to start a new job, or remove " +
+                                      path_ + ".sum to skip that many records all the same");
 }
 
 Status ResumeFile::settle_one(Instant now) {

@@ -75,9 +75,10 @@ class BulkPut {
       KV_ASSIGN(const std::optional<ReadRecord> read, reader_.next());
       if (!read) return {};
       ++figures_.read;
-      // Keys only: a producer may make other values each time, such as timestamps.
+
       const KeyValue* pair = std::get_if<KeyValue>(&*read);
-      if (resume_) KV_TRY(resume_->note_read(pair != nullptr ? hash64(pair->key) : 0));
+      if (resume_)
+        KV_TRY(resume_->note_read(pair != nullptr ? hash64(pair->value, hash64(pair->key)) : 0));
       if (resume_ && figures_.read <= resume_->settled()) {
         ++figures_.skipped;
         continue;

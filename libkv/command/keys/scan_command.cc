@@ -24,7 +24,8 @@ Status write_record(const msg::KeyRecord& found, const ScanOptions& options, Rec
   const BytesView key = found.key.view();
   if (options.keys_only) return writer.write({key, {}});
   if (options.meta) return show_meta(key, found.record, writer);
-  const ShowOptions show_options{options.siblings, false, options.json_lines && options.siblings};
+  const ShowOptions show_options{options.siblings, options.expiry,
+                                 options.json_lines && options.siblings};
   const Status shown = show(key, found.record, show_options, writer);
   if (shown || exit_code_of(shown.error().kind) == ExitCode::local) return shown;
   KV_TRY(writer.write_without_value(
@@ -87,6 +88,8 @@ Status check(const ScanOptions& options) {
     return usage("--header and --column need --csv");
   if (options.csv && options.meta) return usage("--meta prints tabs or --jsonl, and not --csv");
   if (options.keys_only && !options.columns.empty()) return usage("--keys prints no --column");
+  if (options.expiry && (!options.json_lines || options.keys_only || options.meta))
+    return usage("--expiry needs --jsonl, without --keys or --meta");
   if (options.siblings && !options.json_lines) return usage("--siblings needs --jsonl");
   if (options.count && (formats > 0 || options.keys_only || options.meta))
     return usage("--count prints a number: no format, --keys or --meta");
@@ -116,6 +119,8 @@ ExitCode run_scan(const ScanOptions& options, const ClientFlags& flags, const Me
   if (options.header || !options.columns.empty())
     static_cast<void>(writer.write_header(options.columns));
   ExitCode code = print_records(scan, options, writer, messages);
+  for (const std::string& column : writer.unseen_columns())
+    messages.say("warning: --column " + printable(column) + ": no value has such a member");
   static_cast<void>(writer.finish());
   if (const Status finished = output.finish(); !finished)
     code = combine(code, tell_failure(messages, finished.error()));

@@ -18,7 +18,7 @@ struct ScanOptions {
   bool reverse = false, keys_only = false;
   bool count = false;  ///< Print how many keys there are, alone.
   bool meta = false;   ///< Of each key what is known about its values, in their place.
-  bool null = false, json_lines = false, tsv = false, siblings = false;
+  bool null = false, json_lines = false, tsv = false, siblings = false, expiry = false;
   bool csv = false, header = false;
   std::vector<std::string> columns;  ///< Of JSON objects, for csv.
   Replicas r;

@@ -4,6 +4,11 @@
 #include <array>
 #include <cerrno>
 #include <csignal>
+#include <filesystem>
+#include <fstream>
+#include <map>
+#include <set>
+#include <sstream>
 #include <system_error>
 
 #include <poll.h>
@@ -92,24 +97,68 @@ struct Launch {
   ::_exit(error == ENOENT ? kNotFound : kCannotRun);
 }
 
-/// Returns when all processes of the group have ended.
+/// Returns the process groups of the guard's living descendants within this session. Programs such
+/// as timeout(1) make groups of their own.
+std::set<pid_t> groups_below(pid_t guard) {
+  struct Process {
+    pid_t id = 0, group = 0;
+  };
+  std::multimap<pid_t, Process> by_parent;
+  const pid_t own_session = ::getsid(0);
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry("/proc", error), end; !error && entry != end;
+       entry.increment(error)) {
+    std::string stat;
+    std::getline(std::ifstream(entry->path() / "stat"), stat, '\0');
+    Process process;
+    pid_t parent = 0, session = 0;
+    char state = 0;
+    std::istringstream(stat) >> process.id;
+    std::istringstream(stat.substr(stat.rfind(')') + 1)) >> state >> parent >> process.group >>
+        session;
+    if (process.id > 0 && session == own_session && state != 'Z')
+      by_parent.emplace(parent, process);
+  }
+  std::set<pid_t> groups;
+  for (std::vector<pid_t> parents{guard}; !parents.empty();) {
+    const auto child = by_parent.extract(parents.back());
+    if (!child) parents.pop_back();
+    if (!child) continue;
+    parents.push_back(child.mapped().id);
+    if (child.mapped().group != guard) groups.insert(child.mapped().group);
+  }
+  return groups;
+}
+
+/// A stopped process takes a signal only once it is continued.
+void signal_command(pid_t guard, pid_t first_group, int signal) {
+  std::set<pid_t> groups = groups_below(guard);
+  groups.insert(first_group);
+  for (const pid_t group : groups) {
+    ::kill(-group, signal);
+    ::kill(-group, SIGCONT);
+  }
+}
+
+/// Returns when all of the command's processes have ended.
 End watch_group(pid_t group, int socket, Deadline deadline, Clock& clock) {
   const sigset_t children = set_of({SIGCHLD});
   const int signals = ::signalfd(-1, &children, SFD_CLOEXEC);
   End end;
   for (;;) {
     int status = 0;
-    for (pid_t ended = 0; (ended = ::waitpid(-1, &status, WNOHANG)) > 0;)
+    pid_t ended = 0;
+    while ((ended = ::waitpid(-1, &status, WNOHANG)) > 0)
       if (ended == group)
         end.code = WIFSIGNALED(status) ? kBySignal + WTERMSIG(status) : WEXITSTATUS(status);
-    if (::kill(-group, 0) != 0 && errno == ESRCH) return end;
+    const bool has_children = ended == 0;
+    const bool group_has_ended = ::kill(-group, 0) != 0 && errno == ESRCH;
+    if (group_has_ended && (!has_children || groups_below(::getpid()).empty())) return end;
     const Instant now = clock.now();
-    if (now >= deadline.term && !std::exchange(end.was_stopped, true)) {
-      ::kill(-group, SIGTERM);
-      ::kill(-group, SIGCONT);
-    }
-    if (now >= deadline.kill) ::kill(-group, SIGKILL);
-    // A process may leave the group without a signal to anybody.
+    if (now >= deadline.term && !std::exchange(end.was_stopped, true))
+      signal_command(::getpid(), group, SIGTERM);
+    if (now >= deadline.kill) signal_command(::getpid(), group, SIGKILL);
+    // A process may leave the session without a signal to anybody.
     Instant wake = std::min(now + 1s, end.was_stopped ? deadline.kill : deadline.term);
     if (wake <= now) wake = now + 20ms;
     const auto [has_message, has_signal] = poll_both(socket, signals, wake - now);
@@ -180,7 +229,7 @@ std::optional<End> GuardedCommand::wait(Instant until) {
   do {
     const auto [has_ended, has_signal] = poll_both(socket_, signals_, until - clock_.now());
     if (has_ended) return collect();
-    if (has_signal) ::kill(-group_, take_signal(signals_));
+    if (has_signal) signal_command(guard_, group_, take_signal(signals_));
   } while (clock_.now() < until);
   return std::nullopt;
 }

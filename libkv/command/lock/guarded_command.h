@@ -3,7 +3,8 @@
 //   kv-lock ── deadlines, by a socket ──▶ guard ──▶ the command, in a process group of its own
 //
 // The guard is a second process, so it also stops the command if kv-lock is killed, paused or
-// blocked. If the guard is killed, kv-lock kills the command. Not thread-safe.
+// blocked. It looks after all descendants but daemons, which have a session of their own. If the
+// guard is killed, kv-lock kills the command. Not thread-safe.
 #pragma once
 
 #include <memory>
@@ -40,7 +41,7 @@ class GuardedCommand {
 
   /// Has no effect once the command has been told to stop.
   void set_deadline(Deadline deadline) const;
-  /// Returns nothing if any process of the command's group still runs at `until`.
+  /// Returns nothing if any of the command's processes still runs at `until`.
   std::optional<End> wait(Instant until);
 
  private:

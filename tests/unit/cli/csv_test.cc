@@ -57,6 +57,8 @@ TEST(Csv, FurtherColumnsBecomeAnObjectOrAreChosen) {
 
 TEST(Csv, AmbiguousInputIsRefusedWithTheCure) {
   EXPECT_TRUE(csv_is_refused("a;1,5\nb;2,5\n", "--separator"));
+  EXPECT_TRUE(csv_is_refused("name;price, EUR\na;1,5\nb;2,5\nTotal, net\n", "--separator"));
+  EXPECT_TRUE(csv_is_refused("id,\na,1\nb,2\n", "may be a title", {.header = true}));
   EXPECT_TRUE(csv_is_refused("a,1,2\nb,3,4\n", "--value-column"));
   EXPECT_TRUE(csv_is_refused("a,\xfc\n", "--encoding"));
   EXPECT_TRUE(csv_is_refused("a,1\nb,\"cut\n", "never closed"));
@@ -67,6 +69,7 @@ TEST(Csv, AmbiguousInputIsRefusedWithTheCure) {
 TEST(Csv, ABadRowCostsOnlyItself) {
   EXPECT_EQ(read_csv("a,1\nb,\"x\ny\"\nc,1,2\n,1\nd,\"x\"y\ne,5\n"),
             (Lines{"a=1", "b=x\ny", "!4", "!5", "!6", "e=5"}));
+  EXPECT_EQ(read_csv("a, \"x, y\"\n", {.value_column = "2"}), Lines{"!1"});
 }
 
 TEST(Csv, FormulasStayText) {

@@ -7,7 +7,7 @@
 namespace kv {
 namespace {
 
-class WatchDeskTest : public testing::Test {
+class WatchDeskTest : public ::testing::Test {
  protected:
   WatchDeskTest() {
     View view{std::make_shared<const ClusterMap>(map_), {}};

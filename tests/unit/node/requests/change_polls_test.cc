@@ -79,7 +79,6 @@ TEST_F(ChangePollsTest, TheEndOfAHintIsAChange) {
   msg::HintStrikes strikes;
   strikes.epoch = replica->epoch();
   msg::HintStrike& strike = strikes.strikes.emplace_back();
-  strike.partition = partition("a1");
   strike.keyspace = kKeyspace;
   strike.key = bytes("a1");
   strike.owner = 1;
