@@ -53,6 +53,11 @@ sodium = dependency('libsodium')
 fmt = dependency('fmt')
 spdlog = dependency('spdlog')
 json = dependency('nlohmann_json')
+# For the gateways alone.
+lua = dependency('lua5.4', 'lua-5.4', 'lua', version: '>=5.4')
+libmd = dependency('libmd')
+hiredis = dependency('hiredis')
+microhttpd = dependency('libmicrohttpd')
 uring = dependency('liburing', version: '>=2.2', required: get_option('uring'))
 
 foreach header : ['msgpack.hpp', 'tl/expected.hpp', 'CLI/CLI.hpp', 'zmq.hpp',

@@ -24,3 +24,5 @@ foreach name : ['kv-fsck', 'kv-log', 'kv-recover', 'kv-sst']
     dependencies: [libkv_plumbing_dep, engine_libraries], link_args: file_link_args, install: true,
     build_by_default: ships)
 endforeach
+programs += executable('kv-import-redis', 'kv-import-redis.cc', dependencies: libkv_dep, install: true,
+  build_by_default: ships)

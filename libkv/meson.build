@@ -1,6 +1,7 @@
 # Compiled against these, linked against none: a static library hands its libraries on to whatever
 # links it, and a plumbing command must not inherit libzmq.
-libkv_libraries = [threads, sqlite, xxhash, lz4, zstd, zmq, sodium, fmt, spdlog, json, uring]
+libkv_libraries = [threads, sqlite, xxhash, lz4, zstd, zmq, sodium, fmt, spdlog, json, uring, lua, libmd,
+  hiredis, microhttpd]
 libkv_headers = []
 foreach library : libkv_libraries
   libkv_headers += library.partial_dependency(compile_args: true, includes: true)
@@ -43,7 +44,9 @@ foreach room : [
     ['cli', ['base']],
     ['command', ['client', 'protocol', 'cli']],
     ['inspect', ['node', 'command']],
-    ['recover', ['node', 'gossip', 'command']]]
+    ['recover', ['node', 'gossip', 'command']],
+    ['gateway', ['command', 'net']],
+    ['gateway/redis', ['gateway']]]
   room_sources = []
   subdir(room[0])
   sources = []
@@ -66,7 +69,7 @@ foreach room : [
 endforeach
 # From these one comes to all others. The linker takes what a program uses.
 libkv = [libkv_rooms['coordinator'], libkv_rooms['recover'], libkv_rooms['repair'], libkv_rooms['net'],
-  libkv_rooms['inspect']]
+  libkv_rooms['inspect'], libkv_rooms['gateway/redis']]
 
 # What a daemon or a test links.
 libkv_dep = declare_dependency(link_with: libkv, include_directories: root,

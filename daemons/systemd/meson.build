@@ -1,6 +1,6 @@
 # The units, where systemd looks for those of packages.
 if not get_option('systemd').disabled()
-  foreach daemon : ['node', 'gossip', 'coordinator', 'repair']
+  foreach daemon : ['node', 'gossip', 'coordinator', 'repair', 'redis', 'http']
     configure_file(
       input: 'kv-' + daemon + '@.service.in',
       output: 'kv-' + daemon + '@.service',
@@ -8,7 +8,7 @@ if not get_option('systemd').disabled()
       install: true,
       install_dir: get_option('prefix') / 'lib/systemd/system')
   endforeach
-  foreach unit : ['kv-backup.service', 'kv-metrics@.service',  'kv-scale.service']
+  foreach unit : ['kv-backup.service', 'kv-metrics@.service', 'kv-scale.service']
     configure_file(
       input: unit + '.in',
       output: unit,

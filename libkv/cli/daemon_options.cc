@@ -12,13 +12,6 @@
 namespace kv {
 namespace {
 
-LogLevel log_level_of(const std::string& name) {
-  for (const LogLevel level : {LogLevel::debug, LogLevel::warning, LogLevel::error}) {
-    if (name == to_string(level)) return level;
-  }
-  return LogLevel::info;
-}
-
 Status failed(const std::string& what) {
   return fail(ErrorKind::io, what + ": " + std::strerror(errno));
 }
@@ -65,11 +58,18 @@ Status check_range(const Settings& settings, const char* name, uint64_t max) {
 
 }  // namespace
 
-void add_daemon_options(Program& program, DaemonFlags& flags) {
+LogLevel log_level_of(const std::string& name) {
+  for (const LogLevel level : {LogLevel::debug, LogLevel::warning, LogLevel::error}) {
+    if (name == to_string(level)) return level;
+  }
+  return LogLevel::info;
+}
+
+void add_daemon_options(Program& program, DaemonFlags& flags, const std::string& whose) {
   program.options.push_back({.names = "--config",
                              .value_name = "FILE",
-                             .help = "the member's settings (KV_CONFIG; ~/.config/kv/kv.toml, "
-                                     "/etc/kv/kv.toml)",
+                             .help = whose + " settings (KV_CONFIG; ~/.config/kv/kv.toml, "
+                                             "/etc/kv/kv.toml)",
                              .target = &flags.config});
   program.options.push_back({.names = "--log-level",
                              .value_name = "LEVEL",

@@ -20,7 +20,11 @@ struct DaemonFlags {
   std::optional<uint64_t> ready_fd = std::nullopt;
 };
 
-void add_daemon_options(Program& program, DaemonFlags& flags);
+/// `whose` says in the help whose settings the file has.
+void add_daemon_options(Program& program, DaemonFlags& flags,
+                        const std::string& whose = "the member's");
+
+LogLevel log_level_of(const std::string& name);
 
 /// What every daemon needs to know of its member.
 struct MemberSettings {

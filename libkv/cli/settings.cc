@@ -120,6 +120,10 @@ Status check_setting(SettingType type, std::string_view text) {
       return check_choice(text, {"debug", "info", "warning", "error"});
     case SettingType::compression:
       return check_choice(text, {"lz4", "zstd"});
+    case SettingType::flag:
+      return check_choice(text, {"true", "false"});
+    case SettingType::names:
+      return split_list(text).empty() ? Status(fail(ErrorKind::invalid, "is empty")) : Status();
   }
   KV_ASSERT(false && "a SettingType outside its enumeration");
 }

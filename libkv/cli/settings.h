@@ -33,6 +33,8 @@ enum class SettingType {
   labels,       ///< {dc="dc1", rack="r1", host="h1"}; elsewhere dc=dc1,rack=r1
   log_level,    ///< debug, info, warning or error
   compression,  ///< lz4 or zstd
+  flag,         ///< true or false
+  names,        ///< A list of words; in the environment separated by commas or spaces.
 };
 
 /// How a type is called in messages and the manual.
@@ -77,6 +79,9 @@ class Settings {
   uint64_t size(std::string_view full_name) const;
   std::vector<std::string> endpoints(std::string_view full_name) const;
   LabelTable labels(std::string_view full_name) const;
+  bool flag(std::string_view full_name) const { return text(full_name) == "true"; }
+  /// Empty if it has no value.
+  std::vector<std::string> names(std::string_view full_name) const { return endpoints(full_name); }
 
   /// The value, or the error a daemon shows that cannot start without: it names the setting and
   /// what was read.

@@ -95,7 +95,11 @@ class Reader {
       if (setting.type == SettingType::number) return std::nullopt;
     }
     if (setting.type == SettingType::labels) return spell_labels(node);
-    if (setting.type == SettingType::endpoints && node.is_array()) return spell_list(node);
+    const bool is_list =
+        setting.type == SettingType::endpoints || setting.type == SettingType::names;
+    if (is_list && node.is_array()) return spell_list(node);
+    if (setting.type == SettingType::flag && node.is_boolean())
+      return node.as_boolean()->get() ? "true" : "false";
     if (const auto* text = node.as_string()) return text->get();
     return std::nullopt;
   }

@@ -42,6 +42,18 @@ constexpr Setting kSettings[] = {
     {"client", "keyspace", text, "default", "KV_KEYSPACE", "The keyspace a command works in."},
     {"client", "timeout", duration, "5s", "KV_TIMEOUT",
      "How long a command waits for an operation before it gives up."},
+    {"redis", "listen", endpoints, "tcp://127.0.0.1:6379", "", "Where kv-redis listens."},
+    {"redis", "databases", names, "redis", "",
+     "The cp keyspaces that kv-redis serves as the databases 0, 1, and so on."},
+    {"redis", "password_file", text, "", "", "The file with the password that clients must give."},
+    {"redis", "plaintext", flag, "false", "",
+     "Whether kv-redis may listen beyond the loopback, although it does not encrypt."},
+    {"redis", "scripts", flag, "true", "", "Whether clients may run Lua scripts."},
+    {"redis", "metrics", endpoint, "", "", "Where kv-redis serves its metrics to Prometheus."},
+    {"redis", "connections_max", number, "10000", "", "How many clients may be connected."},
+    {"redis", "memory", size, "256MiB", "",
+     "What all connections together may hold in requests and unread replies."},
+    {"redis", "idle_timeout", duration, "1h", "", "A connection that is idle this long is closed."},
 };
 
 }  // namespace
@@ -76,6 +88,10 @@ const char* to_string(SettingType type) {
       return "one of debug, info, warning, error";
     case compression:
       return "one of lz4, zstd";
+    case flag:
+      return "true or false";
+    case names:
+      return "a name or a list of names";
   }
   return "";
 }

@@ -3,7 +3,7 @@
 fs = import('fs')
 corpus_driver = static_library('kv_corpus_driver', 'corpus_driver.cc', include_directories: root,
   dependencies: libkv_headers)
-foreach target : ['block', 'frame', 'log_segment', 'log_survey', 'manifest', 'table', 'table_walk']
+foreach target : ['block', 'frame', 'log_segment', 'log_survey', 'manifest', 'resp', 'table', 'table_walk']
   source = files(target + '_fuzz.cc')
   kept = meson.current_source_dir() / 'corpus' / target + '.hex'
   test('fuzz-smoke-' + target,

@@ -3,19 +3,19 @@
 unit_tests = {}
 foreach room : ['base', 'model', 'ring', 'codec', 'protocol', 'meta', 'storage', 'wire', 'transport',
                 'service', 'coordinator', 'node', 'gossip', 'repair', 'net', 'zmtp', 'client', 'cli',
-                'command', 'inspect', 'recover', 'sim']
+                'command', 'inspect', 'recover', 'gateway', 'sim']
   subdir(room)
 endforeach
 # To optimise the tests themselves takes more of a build than it saves when they run.
 quick = get_option('optimization') != '0'
 # The others are built without an engine, or the simulated world.
 with_engine = ['storage', 'storage_threads', 'node']
-without_world = ['cli', 'codec', 'wire']
+without_world = ['cli', 'codec', 'wire', 'gateway']
 foreach name, sources : unit_tests
   test('unit-' + name, executable('unit_' + name, sources,
       override_options: quick ? ['optimization=0'] : [],
       cpp_args: quick ? ['-g0'] : [],
-      link_with: libkv_rooms.get(name.split('_')[0], []),
+      link_with: name == 'gateway' ? libkv : libkv_rooms.get(name.split('_')[0], []),
       include_directories: root,
       dependencies: [name in without_world ? [] : kv_sim_world_dep,
         name in with_engine ? kv_memory_engine_dep : [], libkv_libraries, gtest, gtest_main, rapidcheck]),

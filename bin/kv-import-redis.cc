@@ -1,0 +1,30 @@
+// kv-import-redis: the way from a running Redis to kv-redis.
+#include "libkv/cli/options.h"
+#include "libkv/gateway/redis/redis_import.h"
+
+int main(int argc, char** argv) {
+  kv::redis::ImportOptions options;
+  kv::ClientFlags flags;
+  kv::Program program{
+      .name = "kv-import-redis",
+      .summary = "Copy the strings and hashes of a running Redis, with their expiry",
+      .arguments = {{"SOURCE", "the Redis: HOST[:PORT], or the path of its socket",
+                     &options.source}},
+      .options = {{"--database", "N", "the database to copy (0)", &options.database},
+                  {"--match", "PATTERN", "only keys that match, as in SCAN", &options.pattern},
+                  {"--password-file", "FILE", "the file with the Redis's password",
+                   &options.password_file},
+                  {"--user", "NAME", "the user that the password belongs to", &options.user},
+                  {"--keep-existing", "", "leave keys alone that kv has already",
+                   &options.keep_existing},
+                  {"--json", "", "print the counts as JSON", &options.json}},
+      .examples = {{"kv-import-redis localhost:6379", "database 0, into the keyspace redis"},
+                   {"kv-import-redis cache1 --database 2 --keyspace sessions", "another database"}},
+      .notes =
+          "Without --keyspace, keys go to the keyspace that kv-redis serves as that database.\n"
+          "Exit: 0 all keys are copied, 1 some were left behind for their type or size.",
+  };
+  kv::add_client_options(program, flags);
+  if (const auto code = kv::parse_command_line(program, argc, argv)) return kv::to_int(*code);
+  return kv::to_int(kv::redis::run_import(options, flags, kv::Messages(program.name)));
+}

@@ -1,0 +1,88 @@
+#include "libkv/gateway/gateway_process.h"
+
+#include <cerrno>
+#include <csignal>
+
+#include <sys/signalfd.h>
+
+#include "libkv/base/descriptor_limit.h"
+#include "libkv/base/posix_error.h"
+#include "libkv/base/stderr_log.h"
+#include "libkv/cli/message.h"
+#include "libkv/cli/options.h"
+
+namespace kv {
+
+namespace {
+
+struct GatewayFlags {
+  DaemonFlags daemon;
+  std::optional<std::string> listen;
+};
+
+/// Threads that start later inherit the mask, so none of them takes these signals.
+Result<Descriptor> take_stop_signals() {
+  static_cast<void>(std::signal(SIGPIPE, SIG_IGN));
+  sigset_t signals;
+  sigemptyset(&signals);
+  sigaddset(&signals, SIGTERM);
+  sigaddset(&signals, SIGINT);
+  ::pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+  Descriptor descriptor(::signalfd(-1, &signals, SFD_NONBLOCK | SFD_CLOEXEC));
+  if (!descriptor.valid()) return fail(posix_error("signals", "signalfd", errno));
+  return descriptor;
+}
+
+Status serve_as_gateway(const std::string& name, const std::string& section,
+                        const GatewayFlags& flags,
+                        const std::function<Status(GatewayProcess&)>& serve) {
+  SettingSources sources{.file = flags.daemon.config};
+  if (flags.daemon.log_level)
+    sources.flags.push_back({"log_level", "--log-level", *flags.daemon.log_level});
+  if (flags.listen) sources.flags.push_back({section + ".listen", "--listen", *flags.listen});
+  KV_ASSIGN(const Settings settings, load_settings(sources));
+  KV_ASSIGN(Session session, Session::open({.config = flags.daemon.config}));
+  KV_ASSIGN(const Descriptor signals, take_stop_signals());
+  StderrLog log;
+  log.set_level(log_level_of(settings.text("log_level")));
+  const auto announce = [&](const std::vector<Listener>& listeners) -> Status {
+    for (const Listener& listener : listeners)
+      log.info("listening",
+               {{"daemon", name}, {"endpoint", listener.endpoint}, {"version", KV_VERSION}});
+    KV_TRY(announce_ready(flags.daemon));
+    if (const Status told = notify_service_manager(); !told)
+      log.warning("service_manager_not_notified", {{"why", told.error().what}});
+    return {};
+  };
+  const size_t descriptors = raise_descriptor_limit();
+  const size_t kept = std::min<size_t>(descriptors / 2, 256);  // For the cluster's connections.
+  GatewayProcess process{settings, session, log, signals.get(), descriptors - kept, announce};
+  KV_TRY(serve(process));
+  log.info("stopped");
+  return {};
+}
+
+}  // namespace
+
+std::shared_ptr<Client> GatewayProcess::make_client() const {
+  const Client& first = session.client();
+  return std::make_shared<Client>(
+      ClientOptions{.endpoints = first.endpoints(), .keys = first.keys()}, session.clock(),
+      system_entropy());
+}
+
+int run_gateway(int argc, char** argv, Program program, const std::string& section,
+                const std::function<Status(GatewayProcess&)>& serve) {
+  GatewayFlags flags;
+  program.options.push_back({"--listen", "LIST",
+                             "where to listen: tcp://HOST:PORT or ipc://PATH, separated by commas",
+                             &flags.listen});
+  add_daemon_options(program, flags.daemon, "the client's and the gateway's");
+  if (const auto code = parse_command_line(program, argc, argv)) return to_int(*code);
+  const Status served = serve_as_gateway(program.name, section, flags, serve);
+  if (served) return 0;
+  Messages(program.name).say(served.error().what);
+  return to_int(exit_code_of(served.error().kind));
+}
+
+}  // namespace kv

@@ -1,0 +1,52 @@
+#include "libkv/gateway/gateway_settings.h"
+
+#include <algorithm>
+
+#include "libkv/base/utf8.h"
+#include "libkv/cli/byte_source.h"
+#include "libkv/zmtp/key_pair.h"
+
+namespace kv {
+
+Result<std::string> read_secret(const std::string& path) {
+  constexpr size_t kSecretBytesMax = 1024;
+  KV_ASSIGN(std::string secret, read_path(path, kSecretBytesMax));
+  KV_TRY(check_secret_file(path));
+  if (secret.starts_with(kByteOrderMark)) secret.erase(0, kByteOrderMark.size());
+  secret.erase(secret.find_last_not_of(" \t\r\n") + 1);
+  const auto is_control = [](unsigned char byte) { return byte < ' '; };
+  if (secret.empty() || std::ranges::any_of(secret, is_control))
+    return fail(ErrorKind::invalid, path + ": must hold the secret alone, as one line of UTF-8");
+  return secret;
+}
+
+bool is_secret(BytesView given, BytesView secret) {
+  if (secret.empty()) return false;
+  volatile size_t difference = given.size() ^ secret.size();
+  for (size_t i = 0; i < given.size(); ++i)
+    difference = difference | static_cast<unsigned char>(given[i] ^ secret[i % secret.size()]);
+  return difference == 0;
+}
+
+Result<GatewaySettings> gateway_settings(const Settings& settings, const std::string& section,
+                                         const std::string& secret_setting) {
+  const auto too_low = [&](const char* name, const char* least) {
+    const std::string full_name = section + "." + name;
+    return fail(ErrorKind::invalid,
+                settings.find(full_name)->origin + ": " + full_name + " must be at least " + least);
+  };
+  GatewaySettings gateway;
+  gateway.listen = settings.endpoints(section + ".listen");
+  gateway.connections_max = settings.number(section + ".connections_max");
+  gateway.memory_bytes_max = settings.size(section + ".memory");
+  gateway.idle_timeout = settings.duration(section + ".idle_timeout");
+  if (gateway.connections_max == 0) return too_low("connections_max", "1");
+  if (gateway.memory_bytes_max < (1u << 20)) return too_low("memory", "1MiB");
+  if (gateway.idle_timeout < 1s) return too_low("idle_timeout", "1s");
+  if (const std::string name = section + "." + secret_setting; settings.has(name)) {
+    KV_ASSIGN(gateway.secret, read_secret(settings.text(name)));
+  }
+  return gateway;
+}
+
+}  // namespace kv

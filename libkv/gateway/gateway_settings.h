@@ -1,0 +1,31 @@
+// The settings that kv-redis and kv-http have in common, each in its own section of kv.toml.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "libkv/base/bytes.h"
+#include "libkv/cli/settings.h"
+
+namespace kv {
+
+struct GatewaySettings {
+  std::vector<std::string> listen;
+  std::string secret;  ///< The password or token; empty if none is needed.
+  size_t connections_max = 0;
+  size_t memory_bytes_max = 0;  ///< Of all connections' requests and unread responses.
+  Duration idle_timeout{};
+};
+
+/// `secret_setting` names the secret's file, such as `password_file`.
+/// Errors: invalid; denied (others may read that file); io.
+Result<GatewaySettings> gateway_settings(const Settings& settings, const std::string& section,
+                                         const std::string& secret_setting);
+
+/// Returns a file's one line. Errors: as above.
+Result<std::string> read_secret(const std::string& path);
+
+/// Its time does not depend on where the two differ.
+bool is_secret(BytesView given, BytesView secret);
+
+}  // namespace kv

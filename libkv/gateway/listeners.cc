@@ -1,0 +1,94 @@
+#include "libkv/gateway/listeners.h"
+
+#include <cerrno>
+#include <memory>
+
+#include <arpa/inet.h>
+#include <netdb.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+
+#include "libkv/net/ipc_bind.h"
+
+namespace kv {
+
+namespace {
+
+bool is_loopback_address(const sockaddr* address) {
+  if (address->sa_family == AF_INET6)
+    return IN6_IS_ADDR_LOOPBACK(&reinterpret_cast<const sockaddr_in6*>(address)->sin6_addr);
+  return ntohl(reinterpret_cast<const sockaddr_in*>(address)->sin_addr.s_addr) >> 24 == 127;
+}
+
+/// Leaves errno if the result is not valid.
+Descriptor bound_socket(const sockaddr* address, socklen_t length) {
+  Descriptor socket(::socket(address->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  const int on = 1;
+  if (!socket.valid()) return socket;
+  ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+  if (address->sa_family == AF_INET6)
+    ::setsockopt(socket.get(), IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof on);
+  if (::bind(socket.get(), address, length) != 0 || ::listen(socket.get(), SOMAXCONN) != 0)
+    socket.close();
+  return socket;
+}
+
+Status listen_at_path(const std::string& endpoint, const std::string& path,
+                      std::vector<Listener>* listeners) {
+  KV_TRY(clear_ipc_path(path));
+  sockaddr_un address{};
+  address.sun_family = AF_UNIX;
+  path.copy(address.sun_path, sizeof address.sun_path - 1);
+  const mode_t mask = ::umask(0117);
+  Descriptor socket = bound_socket(reinterpret_cast<const sockaddr*>(&address), sizeof address);
+  ::umask(mask);
+  if (!socket.valid()) return cannot_bind(endpoint, errno);
+  listeners->push_back({std::move(socket), endpoint, false});
+  return {};
+}
+
+Status listen_at_port(const std::string& endpoint, const std::string& place,
+                      const std::string& objection, std::vector<Listener>* listeners) {
+  const size_t colon = place.rfind(':');
+  std::string host = place.substr(0, colon);
+  if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
+  hints.ai_flags = AI_PASSIVE | AI_NUMERICSERV;
+  addrinfo* found = nullptr;
+  if (const int failed = ::getaddrinfo(host == "*" ? nullptr : host.c_str(),
+                                       place.substr(colon + 1).c_str(), &hints, &found))
+    return fail(ErrorKind::unavailable, endpoint + ": " + ::gai_strerror(failed));
+  const std::unique_ptr<addrinfo, void (*)(addrinfo*)> addresses(found, ::freeaddrinfo);
+  for (const addrinfo* each = found; each != nullptr; each = each->ai_next)
+    if (!objection.empty() && !is_loopback_address(each->ai_addr))
+      return fail(ErrorKind::invalid, std::string(endpoint).append(": ").append(objection));
+  const size_t before = listeners->size();
+  int error = 0;
+  for (const addrinfo* each = found; each != nullptr; each = each->ai_next) {
+    Descriptor socket = bound_socket(each->ai_addr, each->ai_addrlen);
+    error = errno;
+    // A name may have addresses that this host lacks, as `localhost` has where IPv6 is off.
+    if (!socket.valid() && error != EADDRNOTAVAIL && error != EAFNOSUPPORT)
+      return cannot_bind(endpoint, error);
+    if (socket.valid()) listeners->push_back({std::move(socket), endpoint, true});
+  }
+  if (listeners->size() == before) return cannot_bind(endpoint, error);
+  return {};
+}
+
+}  // namespace
+
+Result<std::vector<Listener>> listen_at(const std::vector<std::string>& endpoints,
+                                        const std::string& objection) {
+  constexpr size_t kSchemeBytes = 6;
+  std::vector<Listener> listeners;
+  for (const std::string& endpoint : endpoints) {
+    const std::string place = endpoint.substr(kSchemeBytes);
+    KV_TRY(endpoint.starts_with("ipc://") ? listen_at_path(endpoint, place, &listeners)
+                                          : listen_at_port(endpoint, place, objection, &listeners));
+  }
+  return listeners;
+}
+
+}  // namespace kv

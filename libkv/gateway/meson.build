@@ -1,0 +1,5 @@
+room_sources += files(
+  'gateway_process.cc',
+  'gateway_settings.cc',
+  'listeners.cc',
+)

@@ -1,0 +1,126 @@
+#include "libkv/gateway/redis/conversation.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace kv::redis {
+
+namespace {
+
+constexpr size_t kWindowMax = 512;
+constexpr size_t kCostlyWeight = 32;
+/// The window is such that replies like the latest one would take about this much.
+constexpr size_t kInFlightBytes = 8u << 20;
+constexpr size_t kUnreadBytesMax = 1u << 20;
+constexpr size_t kReadAheadBytes = 64u << 10;
+constexpr size_t kArgumentsMax = 65'536;
+constexpr RequestLimits kLimitsBeforeAuthentication{16u << 10, 10};
+constexpr Duration kTurnTimeMax = 2ms;
+
+/// Drops the front of a buffer once that is worth the copy. An empty buffer keeps little memory.
+void drop_taken(std::string& buffer, size_t& taken) {
+  constexpr size_t kKeptBytes = 4096;
+  if (2 * taken < buffer.size()) return;
+  buffer.erase(0, std::exchange(taken, 0));
+  if (buffer.empty() && buffer.capacity() > kKeptBytes) std::string().swap(buffer);
+}
+
+}  // namespace
+
+bool Conversation::is_blocked_by_output() const {
+  return output().size() >= kUnreadBytesMax;
+}
+
+bool Conversation::wants_input() const {
+  const size_t most = is_blocked_by_output() && is_authenticated()
+                          ? shared_.settings.request_bytes_max()
+                          : kReadAheadBytes;
+  return !input_has_ended_ && !has_stopped_ && unparsed() < most;
+}
+
+bool Conversation::is_over() const {
+  const bool has_no_more = has_stopped_ || (input_has_ended_ && unparsed() == 0 && !next_);
+  return has_no_more && slots_.empty() && output().empty();
+}
+
+size_t Conversation::held_bytes() const {
+  return input_.size() + parser_.held_bytes() + (next_ ? bytes_of(*next_) : 0) + slot_bytes_ +
+         dispatcher_->held_bytes() + output_.size();
+}
+
+void Conversation::take_output(size_t bytes) {
+  output_taken_ += bytes;
+  drop_taken(output_, output_taken_);
+}
+
+/// Returns true if there is a command in `next_`.
+bool Conversation::parse_next() {
+  if (next_) return true;
+  BytesView input = BytesView(input_).substr(input_taken_);
+  auto parsed =
+      parser_.next(&input, is_authenticated()
+                               ? RequestLimits{shared_.settings.request_bytes_max(), kArgumentsMax}
+                               : kLimitsBeforeAuthentication);
+  input_taken_ = input_.size() - input.size();
+  drop_taken(input_, input_taken_);
+  if (parsed) return (next_ = std::move(*parsed)).has_value();
+  has_stopped_ = true;
+  protocol_error_ = parsed.error().what;
+  if (parsed.error().kind == ErrorKind::invalid)
+    add_slot(0, Overlap::freely)(Reply::error(protocol_error_));
+  return false;
+}
+
+bool Conversation::may_begin(Overlap overlap) const {
+  if (is_blocked_by_output()) return false;
+  return slots_.empty() ||
+         (overlap != Overlap::never && weight_ < window_ && slot_bytes_ < kInFlightBytes);
+}
+
+bool Conversation::advance() {
+  const Instant end = shared_.link.now() + kTurnTimeMax;
+  while (!has_stopped_ && parse_next()) {
+    const Overlap overlap = dispatcher_->overlap_of(*next_);
+    if (!may_begin(overlap)) return false;
+    Arguments arguments = *std::exchange(next_, std::nullopt);
+    Respond respond = add_slot(bytes_of(arguments), overlap);
+    dispatcher_->execute(std::move(arguments), std::move(respond));
+    has_stopped_ = dispatcher_->has_quit();
+    if (unparsed() > 0 && shared_.link.now() >= end) return true;
+  }
+  return false;
+}
+
+Respond Conversation::add_slot(size_t request_bytes, Overlap overlap) {
+  const size_t weight = overlap == Overlap::freely   ? 1
+                        : overlap == Overlap::costly ? kCostlyWeight
+                                                     : kWindowMax;
+  slots_.push_back({request_bytes, weight});
+  slot_bytes_ += request_bytes;
+  weight_ += weight;
+  return [weak = weak_from_this(), number = first_slot_ + slots_.size() - 1](const Reply& reply) {
+    if (const auto self = weak.lock()) self->on_reply(number, reply);
+  };
+}
+
+void Conversation::on_reply(uint64_t number, const Reply& reply) {
+  if (reply.is_error()) {
+    ++shared_.counters.errors;
+    shared_.counters.unknown += reply.text.starts_with("UNKNOWN") ? 1 : 0;
+    shared_.counters.unavailable += reply.text.starts_with("TRYAGAIN") ? 1 : 0;
+  }
+  window_ =
+      std::clamp<size_t>(kInFlightBytes / reply.bytes(), 1, std::min(window_ + 1, kWindowMax));
+  Slot& slot = slots_[number - first_slot_];
+  slot.is_done = true;
+  append_reply(number == first_slot_ ? output_ : slot.reply, reply, dispatcher_->speaks_resp3());
+  slot_bytes_ += slot.reply.size();
+  for (; !slots_.empty() && slots_.front().is_done; slots_.pop_front(), ++first_slot_) {
+    output_ += slots_.front().reply;
+    slot_bytes_ -= slots_.front().request_bytes + slots_.front().reply.size();
+    weight_ -= slots_.front().weight;
+  }
+  wake_();
+}
+
+}  // namespace kv::redis

@@ -1,0 +1,82 @@
+// One connection without its socket: bytes come in, commands are carried out, and their replies go
+// out in the same order. Not thread-safe.
+//
+// Several commands are in flight at a time, fewer if replies are large. None is begun while many
+// replies are unread. Input is still taken then, up to a bound, because some clients send a whole
+// pipeline before they read.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "libkv/gateway/redis/dispatcher.h"
+#include "libkv/gateway/redis/request_parser.h"
+
+namespace kv::redis {
+
+/// REQUIRES: a shared_ptr owns it.
+class Conversation : public std::enable_shared_from_this<Conversation> {
+ public:
+  /// `wake` asks for a call of advance().
+  Conversation(SharedState& shared, uint64_t id, std::function<void()> wake)
+      : shared_(shared),
+        wake_(std::move(wake)),
+        dispatcher_(std::make_shared<Dispatcher>(shared, id)) {}
+
+  void receive(BytesView bytes) { input_.append(bytes); }
+  /// No more comes. Whole commands that have arrived are still carried out.
+  void end_input() { input_has_ended_ = true; }
+  /// Begins no more commands.
+  void stop() { has_stopped_ = true; }
+  /// Begins the commands that it can, for a few milliseconds at most. Returns true if it has more.
+  bool advance();
+
+  BytesView output() const { return BytesView(output_).substr(output_taken_); }
+  void take_output(size_t bytes);
+
+  bool wants_input() const;
+  bool is_blocked_by_output() const;
+  bool has_commands_in_flight() const { return !slots_.empty(); }
+  /// Nothing more will be done or sent.
+  bool is_over() const;
+  bool is_authenticated() const { return dispatcher_->is_authenticated(); }
+  /// Why the client's bytes were refused; empty if they were not.
+  const std::string& protocol_error() const { return protocol_error_; }
+  size_t held_bytes() const;
+
+ private:
+  /// The place of one command's reply.
+  struct Slot {
+    size_t request_bytes = 0;
+    size_t weight = 0;
+    bool is_done = false;
+    std::string reply = {};
+  };
+
+  bool parse_next();
+  bool may_begin(Overlap overlap) const;
+  Respond add_slot(size_t request_bytes, Overlap overlap);
+  void on_reply(uint64_t number, const Reply& reply);
+  size_t unparsed() const { return input_.size() - input_taken_; }
+
+  SharedState& shared_;
+  const std::function<void()> wake_;
+  const std::shared_ptr<Dispatcher> dispatcher_;
+  RequestParser parser_;
+  std::string input_, output_;
+  size_t input_taken_ = 0, output_taken_ = 0;
+  std::optional<Arguments> next_;  // Parsed, and not yet begun.
+  std::deque<Slot> slots_;
+  uint64_t first_slot_ = 0;  // The number of slots_.front().
+  size_t slot_bytes_ = 0;
+  size_t weight_ = 0;   // Of the commands in slots_.
+  size_t window_ = 16;  // The weight that may be in flight.
+  bool input_has_ended_ = false;
+  bool has_stopped_ = false;
+  std::string protocol_error_;
+};
+
+}  // namespace kv::redis

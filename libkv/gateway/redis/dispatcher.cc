@@ -1,0 +1,383 @@
+#include "libkv/gateway/redis/dispatcher.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "libkv/gateway/redis/script_commands.h"
+#include "libkv/gateway/redis/server_info.h"
+
+namespace kv::redis {
+
+namespace {
+
+/// What becomes of a command between MULTI and EXEC.
+enum class InTransaction : uint8_t { queued, runs, refused };
+
+Reply ping(const Arguments& arguments, SharedState& /*shared*/) {
+  if (arguments.size() > 2) return arity_error("ping");
+  return arguments.size() == 1 ? Reply::status("PONG") : Reply::bulk(arguments[1]);
+}
+
+Reply echo(const Arguments& arguments, SharedState& /*shared*/) {
+  return Reply::bulk(arguments[1]);
+}
+
+Reply tell_time(const Arguments& /*arguments*/, SharedState& shared) {
+  return time_reply(shared.link.wall());
+}
+
+/// There are no functions, so removing all of them succeeds.
+Reply function_command(const Arguments& arguments, SharedState& /*shared*/) {
+  if (is_word(arguments[1], "flush")) return Reply::ok();
+  if (is_word(arguments[1], "list")) return Reply::array();
+  return unknown_subcommand_error(arguments[0], arguments[1]);
+}
+
+Reply several_keys_error() {
+  return Reply::error(
+      "CROSSSLOT with WATCH, a transaction may use only the one watched key, as kv changes no two "
+      "atomically");
+}
+
+Reply command_entry(std::string_view name, int arity, const KeyCommand* command) {
+  const bool has_keys = command != nullptr;
+  Reply flags = Reply::array();
+  if (has_keys) flags.items.push_back(Reply::status(command->writes ? "write" : "readonly"));
+  const int last = !has_keys ? 0 : command->spread == KeySpread::one ? 1 : -1;
+  const int step = !has_keys ? 0 : command->spread == KeySpread::pairs ? 2 : 1;
+  return Reply::array({Reply::bulk(name), Reply::integer(arity), flags,
+                       Reply::integer(has_keys ? 1 : 0), Reply::integer(last), Reply::integer(step),
+                       Reply::array(), Reply::array(), Reply::array(), Reply::array()});
+}
+
+}  // namespace
+
+/// It has one of the three handlers. A script has none.
+struct Dispatcher::Command {
+  std::string_view name;
+  int arity = 0;
+  Reply (*stateless)(const Arguments&, SharedState&) = nullptr;
+  Reply (Dispatcher::*at_once)(const Arguments&) = nullptr;
+  void (Dispatcher::*later)(const Arguments&, const Respond&) = nullptr;
+  Overlap overlap = Overlap::freely;
+  InTransaction in_transaction = InTransaction::queued;
+};
+
+std::span<const Dispatcher::Command> Dispatcher::commands() {
+  using enum InTransaction;
+  using enum Overlap;
+  using D = Dispatcher;
+  static constexpr Command kCommands[] = {
+      {"ping", -1, ping},
+      {"echo", 2, echo},
+      {"time", 1, tell_time},
+      {"info", -1, info_command},
+      {"config", -2, config_command},
+      {"script", -2, script_command},
+      {"function", -2, function_command},
+      {"client", -2, {}, &D::on_client},
+      {"command", -1, {}, &D::on_command},
+      {"unwatch", 1, {}, &D::on_unwatch},
+      {"auth", -2, {}, &D::on_auth, {}, freely, refused},
+      {"select", 2, {}, &D::on_select, {}, freely, refused},
+      {"hello", -1, {}, &D::on_hello, {}, never, refused},
+      {"reset", 1, {}, &D::on_reset, {}, never, runs},
+      {"quit", -1, {}, &D::on_quit, {}, freely, runs},
+      {"multi", 1, {}, &D::on_multi, {}, freely, runs},
+      {"discard", 1, {}, &D::on_discard, {}, freely, runs},
+      {"exec", 1, {}, {}, &D::on_exec, costly, runs},
+      {"watch", -2, {}, {}, &D::on_watch, never, runs},
+      {"scan", -2, {}, {}, &D::on_walk, never, refused},
+      {"keys", 2, {}, {}, &D::on_walk, never, refused},
+      {"dbsize", 1, {}, {}, &D::on_walk, never, refused},
+      {"flushdb", -1, {}, {}, &D::on_walk, never, refused},
+      {"flushall", -1, {}, {}, &D::on_walk, never, refused},
+      {"eval", -3, {}, {}, {}, costly},
+      {"evalsha", -3, {}, {}, {}, costly},
+      {"eval_ro", -3, {}, {}, {}, costly},
+      {"evalsha_ro", -3, {}, {}, {}, costly},
+  };
+  return kCommands;
+}
+
+const Dispatcher::Command* Dispatcher::find_command(const std::string& name) {
+  const auto found = std::ranges::find(commands(), name, &Command::name);
+  return found == commands().end() ? nullptr : &*found;
+}
+
+Overlap Dispatcher::overlap_of(const Arguments& arguments) const {
+  const Command* command = find_command(lower_case(arguments[0]));
+  if (command == nullptr) return arguments.size() > 64 ? Overlap::costly : Overlap::freely;
+  const bool runs = !transaction_ || command->in_transaction == InTransaction::runs;
+  return runs ? command->overlap : Overlap::freely;
+}
+
+std::optional<Reply> Dispatcher::objection(const std::string& name,
+                                           const Arguments& arguments) const {
+  const bool needs_no_password =
+      name == "auth" || name == "hello" || name == "quit" || name == "reset";
+  if (!is_authenticated_ && !needs_no_password)
+    return Reply::error("NOAUTH Authentication required.");
+  if (const KeyCommand* command = find_key_command(name))
+    return check_arguments(*command, arguments);
+  const Command* command = find_command(name);
+  if (command == nullptr) return unknown_command_error(name, arguments);
+  if (!has_arity(command->arity, arguments.size())) return arity_error(name);
+  if (transaction_ && command->in_transaction == InTransaction::refused)
+    return Reply::error("ERR Command not allowed inside a transaction");
+  return std::nullopt;
+}
+
+void Dispatcher::execute(Arguments arguments, Respond respond) {
+  ++shared_.counters.commands;
+  if (arguments.size() > 2 && is_word(arguments[0], "memory") && is_word(arguments[1], "usage")) {
+    arguments.erase(arguments.begin());
+    arguments[0] = "memory|usage";
+  }
+  const std::string name = lower_case(arguments[0]);
+  if (std::optional<Reply> error = objection(name, arguments)) {
+    if (transaction_) transaction_->is_broken = true;
+    watch_has_failed_ = watch_has_failed_ || name == "watch";
+    return respond(std::move(*error));
+  }
+  const Command* command = find_key_command(name) != nullptr ? nullptr : find_command(name);
+  if (transaction_ && (command == nullptr || command->in_transaction == InTransaction::queued))
+    return respond(enqueue(std::move(arguments)));
+  if (command != nullptr && command->later != nullptr)
+    return (this->*command->later)(arguments, respond);
+  KeyJob job{id_, keyspace()};
+  job.parts.push_back(plan(std::move(arguments), nullptr));
+  if (job.parts[0].steps.empty()) return respond(std::move(job.parts[0].reply));
+  run(std::move(job), std::move(respond));
+}
+
+/// A command without a key is carried out here.
+JobPart Dispatcher::plan(Arguments arguments, const std::shared_ptr<Duration>& script_time) {
+  const std::string name = lower_case(arguments[0]);
+  if (const KeyCommand* command = find_key_command(name))
+    return part_of(*command, std::move(arguments), shared_);
+  const Command& command = *find_command(name);
+  if (command.stateless != nullptr) return {.reply = command.stateless(arguments, shared_)};
+  if (command.at_once != nullptr) return {.reply = (this->*command.at_once)(arguments)};
+  return script_part(arguments, shared_, script_time);
+}
+
+void Dispatcher::run(KeyJob job, Respond respond) {
+  if (auto error = shared_.check_keyspace(job.keyspace)) return respond(std::move(*error));
+  run_job(std::move(job), shared_, std::move(respond));
+}
+
+// Transactions.
+
+Reply Dispatcher::on_multi(const Arguments& /*arguments*/) {
+  if (transaction_) return Reply::error("ERR MULTI calls can not be nested");
+  transaction_.emplace();
+  return Reply::ok();
+}
+
+Reply Dispatcher::enqueue(Arguments arguments) {
+  const size_t bytes = transaction_->bytes + sizeof(Arguments) + bytes_of(arguments);
+  if (bytes > shared_.settings.request_bytes_max()) {
+    transaction_->is_broken = true;
+    return Reply::error("ERR the transaction is too large: split it");
+  }
+  transaction_->bytes = bytes;
+  transaction_->commands.push_back(std::move(arguments));
+  return Reply::status("QUEUED");
+}
+
+Reply Dispatcher::on_discard(const Arguments& arguments) {
+  if (!std::exchange(transaction_, std::nullopt)) return Reply::error("ERR DISCARD without MULTI");
+  return on_unwatch(arguments);
+}
+
+Reply Dispatcher::on_unwatch(const Arguments& /*arguments*/) {
+  watch_.reset();
+  watch_has_failed_ = false;
+  return Reply::ok();
+}
+
+void Dispatcher::on_watch(const Arguments& arguments, const Respond& respond) {
+  if (transaction_) return respond(Reply::error("ERR WATCH inside MULTI is not allowed"));
+  const std::string& key = arguments[1];
+  std::optional<Reply> error = check_key(key);
+  if (!error) error = shared_.check_keyspace(keyspace());
+  if (std::count(arguments.begin() + 1, arguments.end(), key) != std::ssize(arguments) - 1 ||
+      (watch_ && (watch_->keyspace != keyspace() || watch_->watched.key != key)))
+    error = several_keys_error();
+  watch_has_failed_ = watch_has_failed_ || error;
+  if (error || watch_) return respond(error.value_or(Reply::ok()));
+  const auto done = [self = shared_from_this(), key, respond](const KeyOutcome& outcome) {
+    self->watch_has_failed_ = self->watch_has_failed_ || outcome.failure;
+    if (!outcome.failure) self->watch_ = {self->keyspace(), {key, outcome.version}};
+    respond(outcome.failure.value_or(Reply::ok()));
+  };
+  shared_.queues.add(keyspace(), key, {.connection = id_, .done = done});
+}
+
+void Dispatcher::on_exec(const Arguments& /*arguments*/, const Respond& respond) {
+  std::optional<Transaction> transaction = std::exchange(transaction_, std::nullopt);
+  if (!transaction) return respond(Reply::error("ERR EXEC without MULTI"));
+  const std::optional<Watch> watch = std::exchange(watch_, std::nullopt);
+  if (std::exchange(watch_has_failed_, false) || transaction->is_broken)
+    return respond(Reply::error("EXECABORT Transaction discarded because of previous errors."));
+  KeyJob job{id_, keyspace(), {}, true};
+  const auto script_time = std::make_shared<Duration>();
+  size_t reply_bytes = 0;
+  for (Arguments& arguments : transaction->commands) {
+    JobPart& part = job.parts.emplace_back(plan(std::move(arguments), script_time));
+    reply_bytes += part.reply.bytes();
+    if (reply_bytes > kReplyBytesMax) return respond(reply_too_large_error());
+    for (const auto& [key, step] : part.steps)
+      if (watch && (watch->keyspace != keyspace() || watch->watched.key != key))
+        return respond(several_keys_error());
+  }
+  if (watch) {
+    job.keyspace = watch->keyspace;
+    job.watched = watch->watched;
+  }
+  run(std::move(job), respond);
+}
+
+void Dispatcher::on_walk(const Arguments& arguments, const Respond& respond) {
+  const std::string name = lower_case(arguments[0]);
+  std::vector<std::string> keyspaces{keyspace()};
+  if (name == "flushall") keyspaces = shared_.settings.databases;
+  for (const std::string& each : keyspaces)
+    if (auto error = shared_.check_keyspace(each)) return respond(*error);
+  const Walk walk{shared_, keyspaces.back(), id_, weak_from_this(), respond};
+  keyspaces.pop_back();
+  if (name == "scan") return scan_page(walk, arguments);
+  if (name == "keys") return list_keys(walk, arguments[1]);
+  if (name == "dbsize") return count_keys(walk);
+  const bool has_mode = is_word(arguments.back(), "sync") || is_word(arguments.back(), "async");
+  if (arguments.size() > (has_mode ? 2u : 1u)) return respond(syntax_error());
+  delete_all_keys(walk, std::move(keyspaces));
+}
+
+// The connection.
+
+Reply Dispatcher::authenticate(BytesView user, BytesView password) {
+  constexpr unsigned kWrongPasswordsMax = 5;
+  const std::string& secret = shared_.settings.gateway.secret;
+  if (user == "default" && (secret.empty() || is_secret(password, secret))) {
+    is_authenticated_ = true;
+    return Reply::ok();
+  }
+  has_quit_ = ++wrong_passwords_ >= kWrongPasswordsMax;
+  return Reply::error("WRONGPASS invalid username-password pair or user is disabled.");
+}
+
+Reply Dispatcher::on_auth(const Arguments& arguments) {
+  if (arguments.size() > 3) return syntax_error();
+  if (arguments.size() == 2 && shared_.settings.gateway.secret.empty())
+    return Reply::error(
+        "ERR AUTH <password> called without any password configured for the default user. Are you "
+        "sure your configuration is correct?");
+  return authenticate(arguments.size() == 3 ? BytesView(arguments[1]) : "default",
+                      arguments.back());
+}
+
+Reply Dispatcher::set_name(const std::string& name) {
+  if (name.size() > limits::label_bytes_max ||
+      std::ranges::any_of(name, [](char c) { return c < '!' || c > '~'; }))
+    return Reply::error("ERR Client names cannot contain spaces, newlines or special characters.");
+  name_ = name;
+  return Reply::ok();
+}
+
+Reply Dispatcher::on_hello(const Arguments& arguments) {
+  const std::optional<int64_t> version =
+      arguments.size() > 1 ? parse_integer(arguments[1]) : 2 + int{speaks_resp3_};
+  if (!version) return Reply::error("ERR Protocol version is not an integer or out of range");
+  if (*version != 2 && *version != 3) return Reply::error("NOPROTO unsupported protocol version");
+  for (size_t i = 2; i < arguments.size(); i += 2) {
+    Reply taken =
+        Reply::error("ERR Syntax error in HELLO option '" + arguments[i].substr(0, 128) + "'");
+    if (is_word(arguments[i], "auth") && i + 2 < arguments.size()) {
+      taken = authenticate(arguments[i + 1], arguments[i + 2]);
+      ++i;
+    } else if (is_word(arguments[i], "setname") && i + 1 < arguments.size()) {
+      taken = set_name(arguments[i + 1]);
+    }
+    if (taken.is_error()) return taken;
+  }
+  if (!is_authenticated_)
+    return Reply::error(
+        "NOAUTH HELLO must be called with the client already authenticated, or with "
+        "the option AUTH <user> <pass>");
+  speaks_resp3_ = *version == 3;
+  const auto text = Reply::bulk;
+  return Reply::map({text("server"), text("redis"), text("version"), text(kRedisVersion),
+                     text("proto"), Reply::integer(*version), text("id"), Reply::count(id_),
+                     text("mode"), text("standalone"), text("role"), text("master"),
+                     text("modules"), Reply::array()});
+}
+
+Reply Dispatcher::on_select(const Arguments& arguments) {
+  const std::optional<int64_t> number = parse_integer(arguments[1]);
+  if (!number) return not_an_integer_error();
+  if (*number < 0 || *number >= std::ssize(shared_.settings.databases))
+    return Reply::error("ERR DB index is out of range");
+  database_ = static_cast<size_t>(*number);
+  return Reply::ok();
+}
+
+Reply Dispatcher::on_client(const Arguments& arguments) {
+  const std::string action = lower_case(arguments[1]);
+  const size_t count = arguments.size() - 2;
+  if (action == "id" && count == 0) return Reply::count(id_);
+  if (action == "getname" && count == 0) return name_.empty() ? Reply() : Reply::bulk(name_);
+  if (action == "setname" && count == 1) return set_name(arguments[2]);
+  // A library's name is only ever displayed, and no client or key is evicted anyway.
+  if ((action == "setinfo" && count == 2) ||
+      ((action == "no-evict" || action == "no-touch") && count == 1))
+    return Reply::ok();
+  if (action != "info" && action != "list")
+    return unknown_subcommand_error(arguments[0], arguments[1]);
+  return {Reply::Kind::verbatim, 0,
+          "id=" + std::to_string(id_) + " name=" + name_ + " db=" + std::to_string(database_) +
+              " user=default resp=" + (speaks_resp3_ ? "3" : "2") + "\n"};
+}
+
+Reply Dispatcher::on_command(
+    const Arguments& arguments) {  // NOLINT(*-to-static): it is in the table.
+  Reply all = Reply::array();
+  for (const Command& command : commands())
+    all.items.push_back(command_entry(command.name, command.arity, nullptr));
+  for (const auto group : {string_commands(), generic_commands(), hash_commands()})
+    for (const KeyCommand& command : group)
+      all.items.push_back(command_entry(command.name, command.arity, &command));
+  const std::string action = arguments.size() > 1 ? lower_case(arguments[1]) : "info";
+  if (action == "count") return Reply::count(all.items.size());
+  if (action == "docs") return Reply::map();
+  if (action == "list")
+    for (Reply& entry : all.items) entry = Reply(entry.items[0]);
+  if (action != "info" && action != "list")
+    return unknown_subcommand_error(arguments[0], arguments[1]);
+  if (action == "list" || arguments.size() <= 2) return all;
+  Reply asked = Reply::array();
+  for (size_t i = 2; i < std::min(arguments.size(), all.items.size() + 2); ++i) {
+    const auto entry = std::ranges::find_if(
+        all.items, [&](const Reply& each) { return is_word(arguments[i], each.items[0].text); });
+    asked.items.push_back(entry != all.items.end() ? *entry : Reply());
+  }
+  return asked;
+}
+
+Reply Dispatcher::on_quit(const Arguments& /*arguments*/) {
+  has_quit_ = true;
+  return Reply::ok();
+}
+
+Reply Dispatcher::on_reset(const Arguments& arguments) {
+  on_unwatch(arguments);
+  transaction_.reset();
+  is_authenticated_ = shared_.settings.gateway.secret.empty();
+  speaks_resp3_ = false;
+  database_ = 0;
+  name_.clear();
+  return Reply::status("RESET");
+}
+
+}  // namespace kv::redis

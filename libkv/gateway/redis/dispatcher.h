@@ -1,0 +1,88 @@
+// Carries out one connection's commands, and keeps its state: authentication, protocol version,
+// database, transaction and watched key. Commands for keys are in key_commands.h; all others have a
+// row in this class's table. Not thread-safe.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "libkv/gateway/redis/key_jobs.h"
+#include "libkv/gateway/redis/key_walks.h"
+
+namespace kv::redis {
+
+/// How a command may overlap with the others of its connection.
+enum class Overlap : uint8_t {
+  freely,  ///< Commands for one key still take effect in order.
+  costly,  ///< The same, but only a few at a time.
+  never,
+};
+
+/// REQUIRES: a shared_ptr owns it.
+class Dispatcher : public std::enable_shared_from_this<Dispatcher> {
+ public:
+  Dispatcher(SharedState& shared, uint64_t id)
+      : shared_(shared), id_(id), is_authenticated_(shared.settings.gateway.secret.empty()) {}
+
+  Overlap overlap_of(const Arguments& arguments) const;
+  void execute(Arguments arguments, Respond respond);
+
+  bool is_authenticated() const { return is_authenticated_; }
+  bool speaks_resp3() const { return speaks_resp3_; }
+  /// The connection is to be closed after the replies so far.
+  bool has_quit() const { return has_quit_; }
+  size_t held_bytes() const { return transaction_ ? transaction_->bytes : 0; }
+
+ private:
+  struct Command;
+  struct Transaction {
+    std::vector<Arguments> commands;
+    size_t bytes = 0;
+    bool is_broken = false;  ///< A command was refused, so EXEC must fail.
+  };
+  struct Watch {
+    std::string keyspace;
+    WatchedKey watched;
+  };
+
+  static std::span<const Command> commands();
+  static const Command* find_command(const std::string& name);
+  std::optional<Reply> objection(const std::string& name, const Arguments& arguments) const;
+  Reply enqueue(Arguments arguments);
+  JobPart plan(Arguments arguments, const std::shared_ptr<Duration>& script_time);
+  void run(KeyJob job, Respond respond);
+  const std::string& keyspace() const { return shared_.settings.databases[database_]; }
+
+  Reply authenticate(BytesView user, BytesView password);
+  Reply set_name(const std::string& name);
+  Reply on_auth(const Arguments& arguments);
+  Reply on_hello(const Arguments& arguments);
+  Reply on_select(const Arguments& arguments);
+  Reply on_client(const Arguments& arguments);
+  Reply on_command(const Arguments& arguments);
+  Reply on_quit(const Arguments& arguments);
+  Reply on_reset(const Arguments& arguments);
+  Reply on_multi(const Arguments& arguments);
+  Reply on_discard(const Arguments& arguments);
+  Reply on_unwatch(const Arguments& arguments);
+  void on_exec(const Arguments& arguments, const Respond& respond);
+  void on_watch(const Arguments& arguments, const Respond& respond);
+  void on_walk(const Arguments& arguments, const Respond& respond);
+
+  SharedState& shared_;
+  const uint64_t id_;
+  bool is_authenticated_;
+  unsigned wrong_passwords_ = 0;
+  bool speaks_resp3_ = false;
+  bool has_quit_ = false;
+  size_t database_ = 0;
+  std::string name_;
+  std::optional<Transaction> transaction_;
+  std::optional<Watch> watch_;
+  bool watch_has_failed_ = false;  // EXEC must not run as if nothing were watched.
+};
+
+}  // namespace kv::redis

@@ -1,0 +1,90 @@
+#include "libkv/gateway/redis/key_commands.h"
+
+#include <algorithm>
+#include <iterator>
+#include <unordered_map>
+
+#include "libkv/base/limits.h"
+
+namespace kv::redis {
+
+namespace {
+
+size_t stride_of(const KeyCommand& command, const Arguments& arguments) {
+  if (command.spread == KeySpread::one) return arguments.size();
+  return command.spread == KeySpread::pairs ? 2 : 1;
+}
+
+}  // namespace
+
+const KeyCommand* find_key_command(std::string_view name) {
+  static const auto by_name = [] {
+    std::unordered_map<std::string_view, const KeyCommand*> all;
+    for (const auto group : {string_commands(), generic_commands(), hash_commands()})
+      for (const KeyCommand& command : group) all[command.name] = &command;
+    return all;
+  }();
+  const auto found = by_name.find(name);
+  return found == by_name.end() ? nullptr : found->second;
+}
+
+bool has_arity(int arity, size_t arguments) {
+  return arity > 0 ? std::cmp_equal(arguments, arity) : std::cmp_greater_equal(arguments, -arity);
+}
+
+std::optional<Reply> check_key(BytesView key) {
+  if (!key.empty() && key.size() <= limits::key_bytes_max) return std::nullopt;
+  return Reply::error("ERR a key must have 1 to " + std::to_string(limits::key_bytes_max) +
+                      " bytes, and this one has " + std::to_string(key.size()));
+}
+
+std::optional<Reply> check_arguments(const KeyCommand& command, const Arguments& arguments) {
+  if (!has_arity(command.arity, arguments.size())) return arity_error(command.name);
+  for (size_t i = 1; i < arguments.size(); i += stride_of(command, arguments))
+    if (auto error = check_key(arguments[i])) return error;
+  return std::nullopt;
+}
+
+std::optional<Reply> check_pairs(const KeyCommand& command, const Arguments& arguments,
+                                 const KeyState& any_key) {
+  if (command.spread != KeySpread::pairs) return std::nullopt;
+  if (arguments.size() % 2 == 0) return arity_error(command.name);
+  for (size_t i = 2; i < arguments.size(); i += 2)
+    if (auto error = any_key.check_size(stored_bytes_of_string(arguments[i]))) return error;
+  return std::nullopt;
+}
+
+std::vector<Arguments> split_by_key(const KeyCommand& command, Arguments arguments) {
+  std::vector<Arguments> parts;
+  if (command.spread == KeySpread::one) {
+    parts.push_back(std::move(arguments));
+    return parts;
+  }
+  const size_t stride = stride_of(command, arguments);
+  for (size_t i = 1; i < arguments.size(); ++i) {
+    if ((i - 1) % stride == 0) parts.push_back({arguments[0]});
+    parts.back().push_back(std::move(arguments[i]));
+  }
+  return parts;
+}
+
+Reply join_replies(KeySpread spread, std::span<Reply> replies) {
+  if (spread == KeySpread::one) return std::move(replies[0]);
+  const auto failed = std::ranges::find_if(replies, &Reply::is_error);
+  if (failed != replies.end()) return std::move(*failed);
+  if (spread == KeySpread::pairs) return Reply::ok();
+  if (spread == KeySpread::list)
+    return Reply::array({std::move_iterator(replies.begin()), std::move_iterator(replies.end())});
+  int64_t sum = 0;
+  for (const Reply& reply : replies) sum += reply.number;
+  return Reply::integer(sum);
+}
+
+bool overwrites(const KeyCommand& command, const Arguments& arguments) {
+  if (command.name != "set")
+    return command.name == "setex" || command.name == "psetex" || command.name == "mset";
+  return arguments.size() == 3 ||
+         (arguments.size() == 5 && (is_word(arguments[3], "ex") || is_word(arguments[3], "px")));
+}
+
+}  // namespace kv::redis

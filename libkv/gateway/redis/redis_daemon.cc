@@ -1,0 +1,145 @@
+#include "libkv/gateway/redis/redis_daemon.h"
+
+#include <map>
+#include <utility>
+
+#include "libkv/command/ask_coordinators.h"
+#include "libkv/command/report_path.h"
+#include "libkv/gateway/redis/fit_keyspace.h"
+#include "libkv/gateway/redis/redis_server.h"
+#include "libkv/gateway/refreshed.h"
+
+namespace kv::redis {
+
+namespace {
+
+/// What kv-redis needs to know of the cluster, as of the last answer.
+struct ClusterFacts {
+  std::optional<Error> unknown_because = Error{ErrorKind::unavailable, "not asked yet"};
+  /// By keyspace: why it cannot be served, or an empty text.
+  std::map<std::string, std::string> objections;
+  std::chrono::microseconds clock_offset{};  ///< The cluster's time less this host's.
+};
+
+ClusterFacts ask_cluster(Client& client, Clock& clock, ClusterFacts before) {
+  const WallTime asked = clock.wall();
+  const Result<Informed> told = ask_first(client, clock, "cluster", Report(), 2s);
+  if (!told && before.unknown_because) before.unknown_because = told.error();
+  if (!told) return before;
+  ClusterFacts facts{std::nullopt, {}};
+  for (const Report& keyspace : elements_at(told->report, {"keyspaces"}))
+    facts.objections[text_at(keyspace, {"name"})] = unfit_for_redis(keyspace);
+  // This host's clock is taken for right if the cluster's reading fell within the request.
+  const WallTime read =
+      wall_time_of(static_cast<int64_t>(number_at(told->report, {"cluster_time"})));
+  if (read != WallTime())
+    facts.clock_offset = read - std::clamp(read, asked, std::max(asked, clock.wall()));
+  return facts;
+}
+
+/// Replies are handed on outside the client's turn, so that their handlers may send again.
+class ClientLink final : public ClusterLink {
+ public:
+  explicit ClientLink(Session& session) : session_(session) {}
+
+  void send(ClientMessage request, std::function<void(ClientReply)> done) override {
+    std::visit([this](auto& each) { each.time_left = session_.settings().timeout; }, request);
+    if (auto* put = std::get_if<msg::ClientPut>(&request))
+      put->put = session_.client().next_put_id();
+    session_.client().start(std::move(request),
+                            [this, done = std::move(done)](ClientReply reply) mutable {
+                              arrived_.emplace_back(std::move(done), std::move(reply));
+                            });
+  }
+  Instant now() override { return session_.clock().now(); }
+  WallTime wall() override { return session_.clock().wall() + clock_offset_; }
+
+  void set_clock_offset(std::chrono::microseconds offset) { clock_offset_ = offset; }
+  void hand_on_replies() {
+    handing_.swap(arrived_);
+    for (auto& [done, reply] : handing_) done(std::move(reply));
+    handing_.clear();
+  }
+
+ private:
+  Session& session_;
+  std::chrono::microseconds clock_offset_{};
+  std::vector<std::pair<std::function<void(ClientReply)>, ClientReply>> arrived_, handing_;
+};
+
+Result<RedisSettings> redis_settings(const GatewayProcess& process) {
+  RedisSettings settings;
+  KV_ASSIGN(settings.gateway, gateway_settings(process.settings, "redis", "password_file"));
+  settings.gateway.connections_max =
+      std::min(settings.gateway.connections_max, process.connections_possible);
+  settings.databases = process.settings.names("redis.databases");
+  settings.has_scripts = process.settings.flag("redis.scripts");
+  settings.value_bytes_max = process.session.settings().value_bytes_max;
+  settings.timeout = process.session.settings().timeout;
+  return settings;
+}
+
+std::optional<Reply> objection_to(const ClusterFacts& facts, const std::string& keyspace) {
+  if (facts.unknown_because)
+    return cluster_error(
+        facts.unknown_because->kind == ErrorKind::denied ? Answer::denied : Answer::unavailable,
+        facts.unknown_because->what);
+  const auto known = facts.objections.find(keyspace);
+  if (known == facts.objections.end()) return Reply::error("ERR " + no_redis_keyspace(keyspace));
+  return known->second.empty() ? std::nullopt : std::optional(Reply::error("ERR " + known->second));
+}
+
+/// A cluster that does not answer, or a keyspace that is missing, may be there later.
+Status check_databases(const ClusterFacts& facts, const RedisSettings& settings, Log& log) {
+  for (const std::string& keyspace : settings.databases) {
+    const std::optional<Reply> objection = objection_to(facts, keyspace);
+    if (objection && facts.objections.contains(keyspace))
+      return fail(ErrorKind::invalid, facts.objections.at(keyspace));
+    if (objection)
+      log.warning("database_not_served", {{"keyspace", keyspace}, {"why", objection->text}});
+  }
+  return {};
+}
+
+}  // namespace
+
+Status serve_redis(GatewayProcess& process) {
+  KV_ASSIGN(const RedisSettings settings, redis_settings(process));
+  const bool may_reach_out =
+      !settings.gateway.secret.empty() && process.settings.flag("redis.plaintext");
+  KV_ASSIGN(std::vector<Listener> listeners,
+            listen_at(settings.gateway.listen,
+                      may_reach_out
+                          ? ""
+                          : "reaches beyond this host, and kv-redis does not encrypt: that needs "
+                            "password_file and plaintext = true in [redis]; see kv-redis(8)"));
+  const auto ask = [client = process.make_client(), &clock = process.session.clock()](
+                       const ClusterFacts& before) { return ask_cluster(*client, clock, before); };
+  Refreshed<ClusterFacts> refreshed(ask({}), ask, 2s, 100ms);
+  std::shared_ptr<const ClusterFacts> facts = refreshed.get();
+  KV_TRY(check_databases(*facts, settings, process.log));
+
+  ClientLink link(process.session);
+  SharedState shared(settings, link, system_entropy());
+  shared.check_keyspace = [&](const std::string& keyspace) {
+    std::optional<Reply> objection = objection_to(*facts, keyspace);
+    if (objection) refreshed.hurry();
+    return objection;
+  };
+  KV_TRY(process.announce(listeners));
+  RedisServer server(shared, std::move(listeners), process.stop_signals, process.log);
+  while (!server.has_stopped()) {
+    const Instant now = link.now();
+    const Instant wake = std::clamp(shared.queues.next_wake(), now, now + 500ms);
+    process.session.client().turn(server.has_work() ? Duration::zero() : wake - now,
+                                  server.descriptor());
+    facts = refreshed.get();
+    link.set_clock_offset(facts->clock_offset);
+    link.hand_on_replies();
+    server.serve();
+    shared.queues.advance();
+  }
+  return {};
+}
+
+}  // namespace kv::redis

@@ -1,0 +1,305 @@
+#include "libkv/gateway/redis/redis_import.h"
+
+#include <csignal>
+#include <map>
+#include <memory>
+
+#include <hiredis/hiredis.h>
+
+#include "libkv/cli/progress.h"
+#include "libkv/cli/units.h"
+#include "libkv/command/answers.h"
+#include "libkv/command/bulk/window.h"
+#include "libkv/command/outcome.h"
+#include "libkv/gateway/gateway_settings.h"
+#include "libkv/gateway/redis/fit_keyspace.h"
+#include "libkv/gateway/redis/key_commands.h"
+#include "libkv/model/ttl.h"
+
+namespace kv::redis {
+
+namespace {
+
+using SourceReply = std::unique_ptr<redisReply, void (*)(void*)>;
+
+BytesView text_of(const redisReply& reply) {
+  return {reply.str, reply.len};
+}
+
+/// A blocking connection to the Redis that is copied.
+class Source {
+ public:
+  static Result<Source> open(const ImportOptions& options, Duration timeout);
+
+  void send(const Arguments& arguments) {
+    std::vector<const char*> starts;
+    std::vector<size_t> sizes;
+    for (const std::string& argument : arguments) {
+      starts.push_back(argument.data());
+      sizes.push_back(argument.size());
+    }
+    redisAppendCommandArgv(context_.get(), static_cast<int>(starts.size()), starts.data(),
+                           sizes.data());
+  }
+  Result<SourceReply> receive() {
+    void* got = nullptr;
+    if (redisGetReply(context_.get(), &got) != REDIS_OK)
+      return fail(ErrorKind::unavailable, name_ + ": " + context_->errstr);
+    SourceReply reply(static_cast<redisReply*>(got), freeReplyObject);
+    if (reply->type != REDIS_REPLY_ERROR) return reply;
+    const BytesView why = text_of(*reply);
+    const bool is_denied =
+        why.starts_with("NOAUTH") || why.starts_with("WRONGPASS") || why.starts_with("NOPERM");
+    return fail(
+        is_denied ? ErrorKind::denied : ErrorKind::invalid,
+        name_ + ": " + printable(why) + (is_denied ? " (see --password-file and --user)" : ""));
+  }
+  Result<SourceReply> call(const Arguments& arguments) {
+    send(arguments);
+    return receive();
+  }
+
+ private:
+  std::unique_ptr<redisContext, void (*)(redisContext*)> context_{nullptr, redisFree};
+  std::string name_;
+};
+
+Result<Source> Source::open(const ImportOptions& options, Duration timeout) {
+  const timeval time{timeout / 1s, timeout % 1s / 1us};
+  std::string host = options.source;
+  if (host.find("://") != std::string::npos || host.find('@') != std::string::npos)
+    return fail(ErrorKind::invalid,
+                "SOURCE is HOST[:PORT] or a socket's path, and no URL: see "
+                "--database, --user and --password-file");
+  const size_t colon =
+      host.ends_with(']') || host.starts_with('/') ? std::string::npos : host.rfind(':');
+  const uint64_t port =
+      colon == std::string::npos ? 6379 : parse_number(host.substr(colon + 1)).value_or(0);
+  if (port == 0 || port > UINT16_MAX)
+    return fail(ErrorKind::invalid,
+                printable(host) + ": the port must be a number from 1 to 65535");
+  host = host.substr(0, colon);
+  if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
+  Source source;
+  source.name_ = "Redis at " + printable(options.source);
+  source.context_.reset(host.starts_with('/')
+                            ? redisConnectUnixWithTimeout(host.c_str(), time)
+                            : redisConnectWithTimeout(host.c_str(), static_cast<int>(port), time));
+  if (source.context_->err != 0)
+    return fail(ErrorKind::unavailable, source.name_ + ": " + source.context_->errstr);
+  redisSetTimeout(source.context_.get(), time);
+  if (options.password_file) {
+    KV_ASSIGN(const std::string password, read_secret(*options.password_file));
+    KV_TRY(source.call(options.user ? Arguments{"AUTH", *options.user, password}
+                                    : Arguments{"AUTH", password}));
+  }
+  if (options.database != 0) KV_TRY(source.call({"SELECT", std::to_string(options.database)}));
+  return source;
+}
+
+class Import {
+ public:
+  Import(Session& session, Source source, const ImportOptions& options, const Messages& messages)
+      : session_(session),
+        source_(std::move(source)),
+        options_(options),
+        messages_(messages),
+        window_(session.client(), {}, [this](const Found& found, const ClientReply& reply) {
+          on_stored(found, std::get<msg::PutDone>(reply));
+        }) {}
+
+  ExitCode run() {
+    const Status copied = copy_all();
+    window_.finish();
+    progress_.clear();
+    if (!copied) code_ = combine(code_, tell_failure(messages_, copied.error()));
+    return combine(code_, print(messages_, options_.json ? json_line(report()) : summary()));
+  }
+
+ private:
+  struct Found {
+    std::string key, type;
+    size_t size = 0;  ///< Bytes of a string, or fields of a hash.
+  };
+
+  Status copy_all() {
+    std::string cursor = "0";
+    do {
+      KV_ASSIGN(const SourceReply page,
+                source_.call({"SCAN", cursor, "MATCH", options_.pattern, "COUNT", "500"}));
+      if (page->elements != 2)
+        return fail(ErrorKind::invalid, "the source does not answer as Redis does");
+      cursor = text_of(*page->element[0]);
+      std::vector<Found> keys;
+      for (const redisReply* key : std::span(page->element[1]->element, page->element[1]->elements))
+        keys.push_back({std::string(text_of(*key)), ""});
+      KV_TRY(choose(&keys));
+      KV_TRY(copy(keys));
+      const Instant now = session_.clock().now();
+      if (progress_.is_due(now))
+        progress_.show("copied " + std::to_string(copied_["string"] + copied_["hash"]), now);
+    } while (cursor != "0" && code_ != ExitCode::denied && code_ != ExitCode::unavailable &&
+             code_ != ExitCode::unknown);
+    return cursor == "0" ? Status()
+                         : fail(ErrorKind::unavailable, "not all keys were read: run it again");
+  }
+
+  /// Removes the keys that kv cannot hold, without fetching their values.
+  Status choose(std::vector<Found>* keys) {
+    for (const Found& found : *keys) source_.send({"TYPE", found.key});
+    for (Found& found : *keys) {
+      KV_ASSIGN(const SourceReply type, source_.receive());
+      found.type = text_of(*type);
+    }
+    std::erase_if(*keys, [this](const Found& found) {
+      if (found.type != "string" && found.type != "hash" && found.type != "none") leave(found.type);
+      return found.type != "string" && found.type != "hash";
+    });
+    for (const Found& found : *keys)
+      send_alone({found.type == "string" ? "STRLEN" : "HLEN", found.key});
+    for (Found& found : *keys) {
+      KV_ASSIGN(const SourceReply both, receive_alone());
+      found.size = static_cast<size_t>(both->element[0]->integer);
+    }
+    std::erase_if(*keys, [this](const Found& found) {
+      const bool fits = !check_key(found.key) && found.size <= session_.settings().value_bytes_max;
+      if (!fits) leave_oversized(found);
+      return !fits;
+    });
+    return {};
+  }
+
+  /// In a transaction with the key's time to live. A key whose type has changed fails only there.
+  void send_alone(const Arguments& command) {
+    for (const Arguments& each : {Arguments{"MULTI"}, command, {"PTTL", command[1]}, {"EXEC"}})
+      source_.send(each);
+  }
+  Result<SourceReply> receive_alone() {
+    for (int i = 0; i < 3; ++i) KV_TRY(source_.receive());
+    KV_ASSIGN(SourceReply both, source_.receive());
+    if (both->elements != 2)
+      return fail(ErrorKind::invalid, "the source does not answer as Redis does");
+    return both;
+  }
+
+  Status copy(const std::vector<Found>& keys) {
+    const WallTime asked = session_.cluster_time();
+    for (const Found& found : keys)
+      send_alone({found.type == "string" ? "GET" : "HGETALL", found.key});
+    for (const Found& found : keys) {
+      KV_ASSIGN(const SourceReply both, receive_alone());
+      const redisReply& value = *both->element[0];
+      const std::chrono::milliseconds left(
+          std::min<int64_t>(both->element[1]->integer, kTtlMax / 1ms));
+      if (value.type == REDIS_REPLY_ERROR) {
+        leave("changed its type");
+      } else if (left != -2ms) {
+        store(found, value, left < 0ms ? std::nullopt : std::optional(asked + left));
+      }
+    }
+    return {};
+  }
+
+  void store(const Found& found, const redisReply& value, std::optional<WallTime> expiry) {
+    Hash hash;
+    for (size_t i = 0; i + 1 < value.elements; i += 2)
+      hash.set(text_of(*value.element[i]), text_of(*value.element[i + 1]));
+    auto put = session_.request<msg::ClientPut>();
+    put.value = SharedBytes(encode_value(
+        found.type == "hash" ? Value(std::move(hash)) : Value(std::string(text_of(value)))));
+    if (put.value.size() > session_.settings().value_bytes_max) return leave_oversized(found);
+    put.put = session_.client().next_put_id();
+    put.key = SharedBytes::copy_of(found.key);
+    if (expiry) session_.expire_at(*expiry, &put);
+    if (options_.keep_existing) put.condition = ConditionKind::absent;
+    const size_t bytes = put.key.size() + put.value.size() + 200;
+    window_.add(found, std::move(put), bytes);
+  }
+
+  void on_stored(const Found& found, const msg::PutDone& done) {
+    if (done.answer == Answer::ok || done.answer == Answer::conflict) {
+      ++(done.answer == Answer::ok ? copied_[found.type] : kept_);
+      return;
+    }
+    const Error error = error_of_change(done.answer, done.detail);
+    code_ = combine(code_, exit_code_of(error.kind));
+    if (leave("not stored")) messages_.say(found.key, error);
+  }
+
+  void leave_oversized(const Found& found) {
+    if (leave("over a limit"))
+      messages_.say(found.key, "is left behind: a key has 1 to 1024 bytes, and a value at most " +
+                                   format_size(session_.settings().value_bytes_max));
+  }
+
+  /// Returns true for the first ten of a kind.
+  bool leave(const std::string& kind) {
+    code_ = combine(code_, ExitCode::no);
+    return ++left_[kind] <= 10;
+  }
+
+  Report report() const {
+    Report report = Report::object().set("keyspace", session_.settings().keyspace);
+    report.set("copied", Report::object()).set("kept", kept_).set("left_behind", Report::object());
+    for (const auto& [type, count] : copied_) report["copied"].set(type, count);
+    for (const auto& [kind, count] : left_) report["left_behind"].set(kind, count);
+    return report;
+  }
+
+  std::string summary() const {
+    const auto listed = [](const std::map<std::string, uint64_t>& counts) {
+      std::string text;
+      for (const auto& [kind, count] : counts)
+        text.append(text.empty() ? "" : ", ").append(kind + " ").append(std::to_string(count));
+      return (text.empty() ? "nothing" : text) + "\n";
+    };
+    return "copied into keyspace " + session_.settings().keyspace + ": " + listed(copied_) +
+           (kept_ > 0 ? "there already: " + std::to_string(kept_) + "\n" : "") +
+           "left behind: " + listed(left_);
+  }
+
+  Session& session_;
+  Source source_;
+  const ImportOptions& options_;
+  const Messages& messages_;
+  Window<Found> window_;
+  Progress progress_;
+  std::map<std::string, uint64_t> copied_{{"hash", 0}, {"string", 0}}, left_;
+  uint64_t kept_ = 0;
+  ExitCode code_ = ExitCode::done;
+};
+
+/// Unless a keyspace is named, it is the one that kv-redis serves under the database's number.
+Status choose_keyspace(Session& session, const ImportOptions& options, const ClientFlags& flags) {
+  KV_ASSIGN(const Settings settings, load_settings(setting_sources(flags)));
+  const std::vector<std::string> databases = settings.names("redis.databases");
+  if (!flags.keyspace && options.database >= databases.size())
+    return fail(ErrorKind::invalid, "no keyspace is set for database " +
+                                        std::to_string(options.database) +
+                                        ": name one with --keyspace");
+  if (!flags.keyspace) session.use_keyspace(databases[options.database]);
+  const std::string& name = session.settings().keyspace;
+  KV_ASSIGN(const Report all,
+            list_keyspaces(session.client(), session.clock(), session.settings().timeout));
+  const Result<Report> keyspace = keyspace_of(all, name);
+  const std::string objection = keyspace ? unfit_for_redis(*keyspace) : no_redis_keyspace(name);
+  return objection.empty() ? Status() : fail(ErrorKind::invalid, objection);
+}
+
+}  // namespace
+
+ExitCode run_import(const ImportOptions& options, const ClientFlags& flags,
+                    const Messages& messages) {
+  if (options.user && !options.password_file)
+    return tell_usage(messages, "--user needs --password-file");
+  static_cast<void>(std::signal(SIGPIPE, SIG_IGN));
+  Result<Session> session = Session::open(flags);
+  if (!session) return tell_failure(messages, session.error());
+  if (const Status chosen = choose_keyspace(*session, options, flags); !chosen)
+    return tell_failure(messages, chosen.error());
+  Result<Source> source = Source::open(options, session->settings().timeout);
+  if (!source) return tell_failure(messages, source.error());
+  return Import(*session, std::move(*source), options, messages).run();
+}
+
+}  // namespace kv::redis

@@ -1,0 +1,24 @@
+// The settings of kv-redis: the section [redis] of kv.toml.
+#pragma once
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "libkv/base/limits.h"
+#include "libkv/gateway/gateway_settings.h"
+
+namespace kv::redis {
+
+struct RedisSettings {
+  GatewaySettings gateway = {};
+  std::vector<std::string> databases = {};  ///< Keyspaces, by the number that SELECT takes.
+  bool has_scripts = true;
+  size_t value_bytes_max = limits::value_bytes_max_default;
+  Duration timeout = 5s;
+
+  /// Of one command or transaction. A value that is somewhat too large gets an ordinary error.
+  size_t request_bytes_max() const { return std::max<size_t>(16u << 20, 2 * value_bytes_max); }
+};
+
+}  // namespace kv::redis

@@ -1,0 +1,66 @@
+// A reply in the Redis protocol (RESP), and its encoding in versions 2 and 3. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "libkv/base/bytes.h"
+#include "libkv/base/time.h"
+#include "libkv/protocol/messages/answer.h"
+
+namespace kv::redis {
+
+struct Reply {
+  enum class Kind : uint8_t {
+    null,
+    null_array,
+    status,
+    error,
+    integer,
+    bulk,
+    verbatim,  ///< Text for people; a bulk string in RESP2.
+    array,
+    map,    ///< `items` has keys and values in turn.
+    pairs,  ///< The same; RESP3 has it as an array of pairs.
+  };
+  Kind kind = Kind::null;
+  int64_t number = 0;
+  std::string text = {};
+  std::vector<Reply> items = {};
+
+  static Reply status(std::string words) { return {Kind::status, 0, std::move(words)}; }
+  static Reply ok() { return status("OK"); }
+  /// `words` begins with the code that clients parse, such as `ERR`.
+  static Reply error(std::string words) { return {Kind::error, 0, std::move(words)}; }
+  static Reply integer(int64_t value) { return {Kind::integer, value}; }
+  static Reply count(size_t value) { return integer(static_cast<int64_t>(value)); }
+  static Reply bulk(BytesView bytes) { return {Kind::bulk, 0, std::string(bytes)}; }
+  static Reply array(std::vector<Reply> all = {}) { return {Kind::array, 0, {}, std::move(all)}; }
+  static Reply map(std::vector<Reply> all = {}) { return {Kind::map, 0, {}, std::move(all)}; }
+
+  bool is_error() const { return kind == Kind::error; }
+  /// True if it may be large, unlike a status or a number.
+  bool has_data() const { return kind == Kind::bulk || !items.empty(); }
+  /// About how much memory it takes.
+  size_t bytes() const;
+};
+
+void append_reply(std::string& out, const Reply& reply, bool resp3);
+
+/// Returns the error for a request that the cluster has not carried out. Its code is TRYAGAIN if
+/// nothing was stored, and UNKNOWN if a write may have been.
+Reply cluster_error(Answer answer, const std::string& detail);
+
+/// The reply of TIME.
+Reply time_reply(WallTime now);
+
+Reply syntax_error();
+Reply wrong_type_error();
+Reply not_an_integer_error();
+Reply arity_error(BytesView command);
+Reply unknown_subcommand_error(BytesView command, BytesView subcommand);
+Reply reply_too_large_error();
+
+}  // namespace kv::redis

@@ -1,0 +1,93 @@
+#include "libkv/gateway/redis/script_commands.h"
+
+#include <algorithm>
+
+#include "libkv/gateway/redis/lua_sandbox.h"
+
+namespace kv::redis {
+
+namespace {
+
+constexpr size_t kScriptBytesMax = 1u << 20;
+constexpr Duration kTransactionScriptTimeMax = 1s;
+
+Reply scripts_are_off() {
+  return Reply::error("ERR scripts are turned off: see scripts in [redis] of kv.toml");
+}
+
+/// Returns the script's hash, or an error.
+Reply load_script(const std::string& source, SharedState& shared) {
+  if (source.size() > kScriptBytesMax) return Reply::error("ERR a script has at most 1MiB");
+  const std::string hash = sha1_hex(source);
+  if (!shared.scripts.find(hash)) {
+    if (auto error = check_script(source)) return *error;
+    shared.scripts.add(hash, source);
+  }
+  return Reply::bulk(hash);
+}
+
+std::optional<Reply> take_keys(const Arguments& arguments, ScriptCall* call) {
+  const std::optional<int64_t> count = parse_integer(arguments[2]);
+  if (!count) return not_an_integer_error();
+  if (*count < 0) return Reply::error("ERR Number of keys can't be negative");
+  if (*count > std::ssize(arguments) - 3)
+    return Reply::error("ERR Number of keys can't be greater than number of args");
+  call->keys.assign(arguments.begin() + 3, arguments.begin() + 3 + *count);
+  call->values.assign(arguments.begin() + 3 + *count, arguments.end());
+  if (call->keys.empty()) return std::nullopt;
+  if (std::ranges::count(call->keys, call->keys[0]) != *count)
+    return Reply::error("CROSSSLOT a script may use only one key, as kv changes no two atomically");
+  return check_key(call->keys[0]);
+}
+
+}  // namespace
+
+JobPart script_part(const Arguments& arguments, SharedState& shared,
+                    const std::shared_ptr<Duration>& spent) {
+  if (!shared.settings.has_scripts) return {.reply = scripts_are_off()};
+  const std::string name = lower_case(arguments[0]);
+  ScriptCall call{{}, {}, {}, name.ends_with("_ro")};
+  if (auto error = take_keys(arguments, &call)) return {.reply = *error};
+  const Reply hash = name.starts_with("evalsha") ? Reply::bulk(lower_case(arguments[1]))
+                                                 : load_script(arguments[1], shared);
+  if (hash.is_error()) return {.reply = hash};
+  const RecentTexts::Text source = shared.scripts.find(hash.text);
+  if (!source) return {.reply = Reply::error("NOSCRIPT No matching script. Please use EVAL.")};
+  call.source = *source;
+  const auto run = [source, call, spent, &link = shared.link](KeyState& key) {
+    if (spent && *spent > kTransactionScriptTimeMax)
+      return Reply::error("ERR the script was not run: those of this transaction have taken 1 s");
+    const Instant began = link.now();
+    Reply reply = run_script(call, key);
+    if (spent) *spent += link.now() - began;
+    return reply;
+  };
+  JobPart part;
+  if (call.keys.empty()) {
+    KeyState none = shared.queues.empty_state();
+    part.reply = run(none);
+  } else {
+    part.steps.emplace_back(call.keys[0], KeyStep{.script = run});
+  }
+  return part;
+}
+
+Reply script_command(const Arguments& arguments, SharedState& shared) {
+  if (!shared.settings.has_scripts) return scripts_are_off();
+  const std::string action = lower_case(arguments[1]);
+  if (action == "load")
+    return arguments.size() == 3 ? load_script(arguments[2], shared) : arity_error("script|load");
+  if (action == "kill") return Reply::error("NOTBUSY No scripts in execution right now.");
+  if (action == "flush") {
+    shared.scripts.clear();
+    return Reply::ok();
+  }
+  if (action != "exists") return unknown_subcommand_error(arguments[0], arguments[1]);
+  if (arguments.size() < 3) return arity_error("script|exists");
+  Reply known = Reply::array();
+  for (size_t i = 2; i < arguments.size(); ++i)
+    known.items.push_back(Reply::integer(shared.scripts.find(lower_case(arguments[i])) ? 1 : 0));
+  return known;
+}
+
+}  // namespace kv::redis

@@ -1,0 +1,47 @@
+// What all connections of one kv-redis share. Not thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "libkv/gateway/redis/key_queues.h"
+#include "libkv/gateway/redis/recent_texts.h"
+#include "libkv/gateway/redis/redis_settings.h"
+
+namespace kv::redis {
+
+/// Takes a command's reply, now or later.
+using Respond = std::function<void(Reply)>;
+
+struct RedisCounters {
+  uint64_t connections = 0;  ///< That are open now.
+  uint64_t accepted = 0, rejected = 0;
+  uint64_t dropped = 0;  ///< Connections that were closed for a protocol error or at a limit.
+  uint64_t commands = 0, errors = 0;
+  uint64_t unavailable = 0, unknown = 0;  ///< Of the errors.
+};
+
+struct SharedState {
+  /// Both must outlive it. `seed` must be unpredictable.
+  SharedState(const RedisSettings& the_settings, ClusterLink& the_link, uint64_t seed)
+      : settings(the_settings),
+        link(the_link),
+        random(seed),
+        queues(link, settings.value_bytes_max, settings.timeout, random.next()),
+        began(link.now()) {}
+
+  const RedisSettings& settings;
+  ClusterLink& link;
+  /// Returns an error if the keyspace cannot be served.
+  std::function<std::optional<Reply>(const std::string& keyspace)> check_keyspace;
+  Random random;
+  KeyQueues queues;
+  RecentTexts scripts{16u << 20};
+  RecentTexts cursors{16u << 20};
+  RedisCounters counters;
+  const Instant began;
+};
+
+}  // namespace kv::redis

@@ -1,0 +1,225 @@
+#!/usr/bin/env bats
+# kv-redis with real clients, beside a real Redis, and under faults.
+
+load gateways
+
+# start_redis_cluster MEMBERS [OPTION…]: sets `port`.
+start_redis_cluster() {
+  port=$(free_port)
+  start_cluster "$@" --partitions 4 --redis "$port"
+}
+
+cli() {
+  redis-cli -p "$port" "$@"
+}
+
+# run_python SCRIPT ARGUMENT…
+run_python() {
+  PYTHONDONTWRITEBYTECODE=1 /usr/bin/python3 "$BATS_TEST_DIRNAME/redis/$1" "${@:2}"
+}
+
+# A real Redis, on the Unix socket $real.
+start_real_redis() {
+  real=$KV_CLUSTER_DIR/real.sock
+  redis-server --port 0 --unixsocket "$real" --save '' "$@" >real.log 3>&- &
+  started+=($!)
+  await 20 test -S "$real"
+}
+
+@test "redis-cli: a string is kv's value, --pipe loads, and --scan lists" {
+  start_redis_cluster 3
+  assert_equal "$(cli set greeting hello ex 100)" OK
+  assert_equal "$(kv-get --keyspace redis greeting)" hello
+  kv-put --keyspace redis --ttl 1h other world
+  assert_equal "$(cli -3 mget greeting other)" $'hello\nworld'
+  (($(cli ttl other) > 3500))
+  seq -f $'SET key:%g value\r' 5000 | cli --pipe | grep -q 'errors: 0, replies: 5000'
+  cli --scan --pattern 'key:*' | sort | diff - <(seq -f 'key:%g' 5000 | sort)
+  assert_equal "$(cli dbsize)" 5002
+  cli scan 12345 | grep -q 'ERR invalid cursor'
+  cli set brief value px 200
+  await 10 eval '[[ $(cli exists brief) == 0 ]]'
+  printf '%s\n' 'RENAME a b' 'LPUSH a b' 'WATCH a b' 'EVAL return 2 a b' 'SELECT 1' PING |
+    cli | grep . >replies
+  assert_equal "$(cut -d ' ' -f 1 replies | paste -sd ' ')" 'ERR ERR CROSSSLOT CROSSSLOT ERR PONG'
+  grep -q 'kv changes one key at a time' replies
+  grep -q 'only strings and hashes' replies
+}
+
+@test "redis-benchmark runs, loses no increment, and a thousand connections take little memory" {
+  start_redis_cluster 1
+  redis-benchmark -p "$port" -n 3000 -t ping,set,get,incr,hset,mset --csv >out 2>err
+  assert_equal "$(wc -l <out) $(<err)" '8 '
+  assert_equal "$(cli get counter:__rand_int__)" 3000
+  redis-benchmark -p "$port" -n 5000 -c 1000 -r 5000 -t set -q
+  (($(peak_mib "$(kv-cluster pids | awk '$1 == "redis" { print $3 }')") < 64))
+}
+
+@test "redis-py, django-redis, Flask-Session, PHP's sessions and Rails's cache work unchanged" {
+  start_redis_cluster 3
+  run_python libraries.py "$port"
+  seq 24 | xargs -P 8 -I{} php "$BATS_TEST_DIRNAME/redis/session.php" "$port" >visits
+  sort -n visits | diff - <(seq 24)
+  ruby "$BATS_TEST_DIRNAME/redis/rails_cache.rb" "$port"
+}
+
+@test "random commands get the replies that a real Redis gives" {
+  start_redis_cluster 1
+  start_real_redis
+  local seed
+  for seed in 1 2 3 4; do run_python differential.py "$port" "$real" "$seed" 5000; done
+}
+
+@test "bad clients get an error or are disconnected, within bounded memory" {
+  start_redis_cluster 1
+  run_python bad_clients.py "$port"
+  (($(peak_mib "$(kv-cluster pids | awk '$1 == "redis" { print $3 }')") < 256))
+}
+
+@test "an address beyond the loopback, an open password file and an unfit keyspace are refused" {
+  start_cluster 1 --partitions 4
+  local socket=$KV_CLUSTER_DIR/redis.sock
+  echo secret >password
+  chmod 644 password
+  printf '[redis]\npassword_file = "password"\n' >open.toml
+  assert_exit 7 kv-redis --config open.toml --listen "ipc://$socket"
+  chmod 600 password
+  assert_exit 2 kv-redis --config open.toml --listen tcp://0.0.0.0:1
+  assert_message 'plaintext = true'
+  printf '[redis]\nplaintext = true\n' >plain.toml
+  assert_exit 2 kv-redis --config plain.toml --listen 'tcp://*:1'
+  kv-keyspace create redis
+  assert_exit 2 kv-redis --listen "ipc://$socket"
+  assert_message 'is not cp'
+  kv-keyspace drop redis --yes
+  start_gateway late kv-redis --listen "ipc://$socket"
+  assert_exit 2 kv-redis --listen "ipc://$socket"
+  redis-cli -s "$socket" get key | grep -q 'kv-keyspace create redis --kind cp'
+  kv-keyspace create redis --kind cp --ttl 1h
+  await 10 eval 'redis-cli -s "$socket" get key | grep -q "has a ttl"'
+  kv-keyspace alter redis --ttl 0
+  await 10 eval '[[ $(redis-cli -s "$socket" set key value) == OK ]]'
+}
+
+@test "a gateway has a password, databases, limits and its client's role" {
+  start_cluster 1 --partitions 4 --encrypted
+  kv-keyspace create one --kind cp
+  kv-keyspace create two --kind cp
+  port=$(free_port)
+  (umask 077 && printf 'secret\r\n' >password && kv-access add shop --role write --keyspace-only one >shop.toml)
+  cat >>shop.toml <<END
+[redis]
+listen = "tcp://127.0.0.1:$port"
+password_file = "password"
+databases = ["two", "one"]
+scripts = false
+connections_max = 2
+idle_timeout = "2s"
+END
+  start_gateway shop env -u KV_KEY_FILE -u KV_ENDPOINT kv-redis --config shop.toml
+  cli get key | grep -q ^NOAUTH
+  cli auth wrong | grep -q ^WRONGPASS
+  export REDISCLI_AUTH=secret
+  assert_equal "$(cli -3 -n 1 set key value)" OK
+  assert_equal "$(kv-get --keyspace one key)" value
+  cli set key value | grep -q '^NOPERM client shop may not use keyspace two'
+  cli eval 'return 1' 0 | grep -q 'scripts are turned off'
+  local first second
+  exec {first}<>"/dev/tcp/127.0.0.1/$port" {second}<>"/dev/tcp/127.0.0.1/$port"
+  timeout 5 cat <"/dev/tcp/127.0.0.1/$port" | grep -q 'max number of clients'
+  timeout 10 cat <&"$first"
+  timeout 10 cat <&"$second"
+  assert_equal "$(cli ping)" PONG
+}
+
+@test "a stop finishes open commands, and without a majority a write says whether it may be stored" {
+  start_redis_cluster 3
+  cli set key before
+  kv-cluster pause 2 kv-node
+  kv-cluster pause 3 kv-node
+  cli incr counter | grep -q ^TRYAGAIN
+  local connection
+  exec {connection}<>"/dev/tcp/127.0.0.1/$port"
+  printf 'PING\r\nGET key\r\n' >&"$connection"
+  read -r _ <&"$connection"
+  kill "$(kv-cluster pids | awk '$1 == "redis" { print $3 }')"
+  await 10 eval 'kv-cluster log redis | grep -q stopping'
+  kv-cluster resume 2 kv-node
+  assert_equal "$(timeout 20 cat <&"$connection")" $'$6\r\nbefore\r'
+  await 10 eval 'kv-cluster log redis | grep -q stopped'
+}
+
+@test "kv-import-redis copies strings and hashes with their expiry, and counts what it leaves" {
+  start_redis_cluster 1
+  start_real_redis --requirepass secret
+  (umask 077 && echo secret >password)
+  {
+    seq -f 'SET key:%g value' 2000
+    printf '%s\n' 'SET "binary\x00" "\xffkv-redish\x01a\x01b" EX 5000' 'HSET cart apples 3 pears 4' \
+      'EXPIRE cart 7000' 'RPUSH queue job' 'SADD tags a' 'SADD more b' 'SETRANGE huge 2000000 x' 'SET "" empty'
+  } | REDISCLI_AUTH=secret redis-cli -s "$real" >/dev/null
+  assert_exit 7 kv-import-redis "$real"
+  grep -q -- --password-file err
+  assert_exit 2 kv-import-redis "$real" --password-file password --keyspace default
+  assert_exit 1 kv-import-redis "$real" --password-file password
+  diff - out <<'END'
+copied into keyspace redis: hash 1, string 2001
+left behind: list 1, over a limit 2, set 2
+END
+  assert_equal "$(cli hgetall cart | paste -sd ' ') $(cli ttl key:7)" 'apples 3 pears 4 -1'
+  (($(cli ttl cart) > 6900 && $(cli ttl cart) <= 7000))
+  assert_equal "$(echo 'GET "binary\x00"' | cli --no-raw)" '"\xffkv-redish\x01a\x01b"'
+  cli set key:1 newer
+  assert_exit 0 kv-import-redis "$real" --password-file password --match 'key:*' --keep-existing --json
+  assert_equal "$(jq .kept out) $(cli get key:1)" '2000 newer'
+}
+
+await_progress() {
+  local wanted=$(($(wc -l <progress) + 500))
+  await 60 eval "((\$(wc -l <progress) >= $wanted))"
+}
+
+@test "counters and locks stay linearizable while members and gateways are killed and the network is cut" {
+  local network=() endpoints i
+  if unshare --net true 2>/dev/null && ip link add kvredis type bridge 2>/dev/null; then
+    ip link delete kvredis
+    network=(--netns)
+  fi
+  start_cluster 3 --partitions 4 "${network[@]}"
+  kv-keyspace create redis --kind cp
+  IFS=, read -ra endpoints <<<"$KV_ENDPOINT"
+  gateway() {
+    KV_ENDPOINT=${endpoints[$1 % 3]},${endpoints[($1 + 1) % 3]},${endpoints[($1 + 2) % 3]} \
+      start_gateway "gateway-$1" kv-redis --listen "ipc://$KV_CLUSTER_DIR/redis-$1"
+  }
+  for i in 0 1 2; do gateway "$i"; done
+  touch progress calm
+  run_python histories.py "$KV_CLUSTER_DIR"/redis-{0,1,2} >histories.log 2>&1 3>&- &
+  local clients=$!
+  await_progress
+  for i in 1 2; do
+    rm calm
+    kv-cluster kill "$i"
+    touch calm
+    await_progress
+    kill -KILL "$(<"gateway-$i.pid")"
+    await_progress
+    gateway "$i"
+    kv-cluster start "$i"
+    kv-wait --ready
+    await_progress
+  done
+  rm calm
+  if ((${#network[@]} > 0)); then
+    kv-cluster cut 1 3
+    kv-cluster cut 2 3
+    await_progress
+    await 30 eval 'kv-member list --json | jq -e "any(.liveness != \"alive\")" >/dev/null'
+    await_progress
+    kv-cluster heal
+  fi
+  await_progress
+  touch stop
+  wait "$clients"
+  cat histories.log
+}

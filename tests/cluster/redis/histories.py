@@ -1,0 +1,128 @@
+"""Clients of several gateways increment counters and take a lock, and their history is then checked.
+
+usage: histories.py ADDRESS...
+
+It runs until the file `stop` exists, and appends a line to the file `progress` for each success. While
+the file `calm` exists, no command that begins may fail.
+
+A counter's history is linearizable if no value is returned twice, a command that begins after another
+has ended returns no lower value, and no value needs more increments than may have taken effect by then.
+"""
+
+import bisect
+import collections
+import itertools
+import os
+import random
+import sys
+import threading
+import time
+
+from resp import Connection
+
+COUNTERS = ["counter:0", "counter:1", "fence"]
+RELEASE = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end return 0"
+
+# `value` is None if the outcome is unknown. Commands that surely had no effect are left out.
+Operation = collections.namedtuple("Operation", "begun ended is_increment value")
+histories = {key: [] for key in COUNTERS}
+holds = []  # From when to when somebody certainly had the lock.
+faults = []
+progress = open("progress", "ab", buffering=0)
+
+
+class Client:
+    def __init__(self, number):
+        self.addresses = itertools.islice(itertools.cycle(sys.argv[1:]), number, None)
+        self.connection = None
+        self.name = f"client-{number}"
+
+    def call(self, *command):
+        """Returns None if the outcome is unknown, and ("-", text) if it had no effect."""
+        was_calm = os.path.exists("calm")
+        while self.connection is None:
+            try:
+                self.connection = Connection(next(self.addresses))
+            except OSError:
+                continue
+        try:
+            reply = self.connection.call(*command)
+        except (OSError, EOFError):
+            self.connection = None
+            return None
+        if reply[0] != "-":
+            progress.write(b"\n")
+        elif not reply[1].startswith((b"UNKNOWN", b"TRYAGAIN")) or (was_calm and os.path.exists("calm")):
+            faults.append(f"{command}: {reply[1]}")
+        return None if reply[0] == "-" and reply[1].startswith(b"UNKNOWN") else reply
+
+    def count(self, name, key):
+        begun = time.monotonic()
+        reply = self.call(name, key)
+        if reply is None and name == "INCR":
+            histories[key].append(Operation(begun, float("inf"), True, None))
+        elif reply is not None and reply[0] != "-":
+            histories[key].append(Operation(begun, time.monotonic(), name == "INCR", max(int(reply[1]), 0)))
+
+    def take_lock(self):
+        reply = self.call("SET", "lock", self.name, "NX", "GET")
+        if reply is not None and reply[1] in (b"-1", self.name.encode()):
+            begun = time.monotonic()
+            self.count("INCR", "fence")
+            holds.append((begun, time.monotonic()))
+        if reply is None or reply[1] in (b"-1", self.name.encode()):
+            # A new name, so that a release that takes effect late cannot end a later hold.
+            while (self.call("EVAL", RELEASE, 1, "lock", self.name) or "-")[0] != ":":
+                pass
+            self.name += "'"
+
+    def run(self):
+        while not os.path.exists("stop"):
+            if random.random() < 0.3:
+                self.take_lock()
+            else:
+                self.count(random.choice(["INCR", "INCR", "GET"]), random.choice(COUNTERS[:2]))
+
+
+def check_counter(key, operations):
+    known = [each for each in operations if each.value is not None]
+    made = [each.value for each in known if each.is_increment]
+    assert len(made) == len(set(made)), f"{key}: two increments have returned one value"
+    by_end = sorted(known, key=lambda each: each.ended)
+    ends = [each.ended for each in by_end]
+    highest = [0, *itertools.accumulate((each.value for each in by_end), max)]
+    for each in known:
+        before = highest[bisect.bisect_left(ends, each.begun)]
+        assert each.value >= before + each.is_increment, f"{key}: {each} began after {before} was returned"
+    # Each value up to the last was made by one increment, which began before that value was seen.
+    seen_at = [float("inf")] * (highest[-1] + 2)
+    for each in known:
+        seen_at[each.value] = min(seen_at[each.value], each.ended)
+    seen_at = list(itertools.accumulate(reversed(seen_at), min))[::-1]
+    began = {each.value: each.begun for each in known if each.is_increment}
+    unknown = sorted((each.begun for each in operations if each.value is None), reverse=True)
+    for value in range(1, highest[-1] + 1):
+        assert value in began or unknown, f"{key}: an increment was applied twice to make {value}"
+        assert (began.get(value) or unknown.pop()) < seen_at[value], f"{key}: {value} was seen too early"
+
+
+def main():
+    threading.excepthook = lambda failure: faults.append(repr(failure.exc_value))
+    clients = [Client(number) for number in range(9)]
+    threads = [threading.Thread(target=client.run) for client in clients]
+    for thread in threads:
+        thread.start()
+    for thread in threads:
+        thread.join()
+    for key in COUNTERS:
+        clients[0].count("GET", key)
+        check_counter(key, histories[key])
+    holds.sort()
+    assert len(holds) > 10, "the lock was hardly ever taken"
+    assert all(one[1] < other[0] for one, other in zip(holds, holds[1:])), "two clients held the lock"
+    assert not faults, faults[:10]
+    every = [each for operations in histories.values() for each in operations]
+    print(f"{len(every)} operations, {sum(each.value is None for each in every)} unknown, {len(holds)} holds")
+
+
+main()

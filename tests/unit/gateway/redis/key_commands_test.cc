@@ -1,0 +1,114 @@
+// tests/cluster/redis/differential.py compares these commands with Redis at large. Here are what it
+// cannot show: exact times, limits, and what is stored.
+#include "libkv/gateway/redis/key_commands.h"
+
+#include <gtest/gtest.h>
+#include <rapidcheck/gtest.h>
+
+#include "libkv/gateway/redis/lua_sandbox.h"
+
+namespace kv::redis {
+namespace {
+
+class KeyCommandsTest : public ::testing::Test {
+ protected:
+  static std::string text_of(const Reply& reply, bool resp3 = false) {
+    std::string text;
+    append_reply(text, reply, resp3);
+    return text;
+  }
+  Reply reply_to(const Arguments& arguments) {
+    return find_key_command(arguments[0])->run(key_, arguments);
+  }
+  std::string run(const Arguments& arguments) { return text_of(reply_to(arguments)); }
+  std::string eval(const std::string& source) {
+    return text_of(run_script({source, {"k"}, {}}, key_));
+  }
+
+  Random random_{1};
+  KeyState key_{.now = WallTime(1000s), .stored_bytes_max = 20, .random = &random_};
+};
+
+TEST_F(KeyCommandsTest, RelativeAndAbsoluteTimesAreKeptApart) {
+  run({"set", "k", "v", "px", "1500"});
+  EXPECT_TRUE(key_.expiry.value().is_relative);
+  EXPECT_EQ(run({"ttl", "k"}) + run({"pexpiretime", "k"}), ":2\r\n:1001500\r\n");
+  EXPECT_EQ(run({"pexpireat", "k", "1001500", "gt"}), ":0\r\n");
+  EXPECT_EQ(run({"expireat", "k", "2000", "gt"}), ":1\r\n");
+  EXPECT_FALSE(key_.expiry.value().is_relative);
+  run({"append", "k", "w"});
+  run({"set", "k", "x", "keepttl"});
+  EXPECT_EQ(run({"ttl", "k"}), ":1000\r\n");
+  run({"pexpireat", "k", "9223372036854775807"});
+  EXPECT_EQ(run({"expiretime", "k"}), ":7258118400\r\n");
+  run({"expireat", "k", "1000"});
+  EXPECT_FALSE(key_.exists());
+}
+
+TEST_F(KeyCommandsTest, ACommandThatFailsOrOnlyReadsWritesNothing) {
+  run({"hset", "k", "f", "v"});
+  for (const Arguments& arguments :
+       std::vector<Arguments>{{"hset", "k", "a", "1", "f", "too long now"},
+                              {"hincrby", "k", "f", "1"},
+                              {"hdel", "k", "none"},
+                              {"hsetnx", "k", "f", "w"},
+                              {"set", "k", "v", "nx"},
+                              {"set", "k", "v", "get"},
+                              {"set", "k", std::string(21, 'x')},
+                              {"persist", "k"},
+                              {"incr", "k"}})
+    reply_to(arguments);
+  EXPECT_EQ(key_.writes, 1u);
+  EXPECT_EQ(text_of(reply_to({"hgetall", "k"}), true), "%1\r\n$1\r\nf\r\n$1\r\nv\r\n");
+}
+
+TEST_F(KeyCommandsTest, AHashMayFillTheLimitExactlyAndEndsWithItsLastField) {
+  EXPECT_EQ(run({"hset", "k", "f", "1234567"}), ":1\r\n");
+  EXPECT_EQ(encode_value(key_.value),
+            "\xffkv-redish\1f\7"
+            "1234567");
+  EXPECT_TRUE(reply_to({"hset", "k", "f", "12345678"}).is_error());
+  run({"expire", "k", "5"});
+  run({"hdel", "k", "f"});
+  EXPECT_FALSE(key_.exists() || key_.expiry);
+}
+
+TEST_F(KeyCommandsTest, RandomFieldsRepeatOnlyForANegativeCount) {
+  run({"hset", "k", "a", "1", "b", "2"});
+  EXPECT_EQ(reply_to({"hrandfield", "k", "5"}).items.size(), 2u);
+  EXPECT_EQ(reply_to({"hrandfield", "k", "-5"}).items.size(), 5u);
+  EXPECT_TRUE(
+      text_of(reply_to({"hrandfield", "k", "1", "withvalues"}), true).starts_with("*1\r\n*2\r\n"));
+}
+
+TEST_F(KeyCommandsTest, AScriptKeepsItsWritesAfterAnErrorButNotAfterALimit) {
+  EXPECT_EQ(eval("redis.call('set', KEYS[1], 4 / 2) error('no')"), "-ERR user_script:1: no\r\n");
+  EXPECT_TRUE(eval("redis.call('del', KEYS[1]) while true do end")
+                  .starts_with("-ERR the script was stopped"));
+  EXPECT_EQ(run({"get", "k"}), "$1\r\n2\r\n");
+  EXPECT_EQ(key_.writes, 1u);
+}
+
+TEST_F(KeyCommandsTest, AScriptLeavesNothingForTheNext) {
+  eval("rawset(_G, 'left', 1) string.upper = nil");
+  EXPECT_EQ(eval("return {rawget(_G, 'left') or 0, ('a'):upper()}"), "*2\r\n:0\r\n$1\r\nA\r\n");
+}
+
+RC_GTEST_PROP(StoredValue, EveryStringComesBackAsThatString,
+              (const std::string& tail, bool is_reserved)) {
+  const std::string text = (is_reserved ? "\xffkv-redish" : "") + tail;
+  const std::string stored = encode_value(text);
+  RC_ASSERT(stored.size() == stored_bytes_of_string(text));
+  RC_ASSERT(std::get<std::string>(decode_value(stored)) == text);
+  RC_ASSERT(is_reserved || stored == text);
+}
+
+TEST(Patterns, MatchAsRedisDoes) {
+  EXPECT_TRUE(matches("h?l*o[a-c]\\*", "hellob*"));
+  EXPECT_FALSE(matches("h[^e]llo", "hello"));
+  EXPECT_FALSE(matches("a*a*a*a*a*a*a*a*a*a*a*a*a*a*b", std::string(1000, 'a')));
+  EXPECT_EQ(literal_prefix("user\\*:1*x"), "user*:1");
+}
+
+}  // namespace
+}  // namespace kv::redis
