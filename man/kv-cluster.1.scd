@@ -22,6 +22,7 @@ Runs the daemons of a cluster as the calling user, for development and for tryin
 crash or a reboot. For a cluster that keeps real data, see *kv-install*(7).
 
 Members are numbered from 1. _DAEMON_ is kv-node, kv-gossip, kv-coordinator or kv-repair; without it, an action applies to all four.
+In place of _M_, the word *redis* names the gateway of *--redis* for *kill*, *stop*, *start*, *restart*, *pause*, *resume* and *log*; it takes no _DAEMON_.
 
 *up* _N_
 	Creates a cluster of _N_ members and waits until it serves. If the cluster exists, starts it again with its data and its
@@ -59,6 +60,10 @@ Members are numbered from 1. _DAEMON_ is kv-node, kv-gossip, kv-coordinator or k
 	*up*: member 1 serves clients on TCP port _P_ of 127.0.0.1, member 2 on _P_+1, and so on. Without *--encrypted*, every user
 	of this machine can connect and has full access.
 
+*--redis* _PORT_
+	*up*: create the cp keyspace _redis_, and start *kv-redis*(8) on this port of 127.0.0.1 with that keyspace as database 0. It also adds the
+	gateway to a cluster that exists, and later *up* commands start it again. Every user of this machine can connect, unless a password is set.
+
 *--partitions* _Q_
 	*up*: the number of partitions. Default: 64.
 
@@ -70,6 +75,7 @@ Members are numbered from 1. _DAEMON_ is kv-node, kv-gossip, kv-coordinator or k
 
 *--set* _NAME_=_VALUE_
 	*up*: write a setting of *kv.toml*(5) for all members, such as _value\_bytes\_max=64MiB_ or _node.memory=1GiB_. It may be repeated.
+	A name such as _redis.scripts_ sets a setting of the gateway. The option applies only when the cluster is created.
 
 *--tcp*
 	*up*: all daemons listen on free loopback ports in place of Unix sockets.
@@ -126,6 +132,9 @@ Members are numbered from 1. _DAEMON_ is kv-node, kv-gossip, kv-coordinator or k
 _KV\_CLUSTER\_DIR/member-M/_
 	The member's kv.toml, _data/_, a log and a pid file for each daemon, and the sockets.
 
+_KV\_CLUSTER\_DIR/gateway-redis/_
+	The log and pid file of kv-redis, and its kv.toml, which each *up* writes anew.
+
 The default cluster has its sockets in *$XDG_RUNTIME_DIR*. A logout removes them while the daemons keep running; *up* then
 restarts the daemons.
 
@@ -148,6 +157,14 @@ $ kv-status
 $ kv-cluster down --purge
 ```
 
+One member for an application that uses Redis:
+
+```
+$ kv-cluster up 1 --redis 6379 --set redis.idle_timeout=24h
+$ redis-cli set greeting hello
+$ kv-cluster log redis
+```
+
 # SEE ALSO
 
-*kv*(7), *kv-install*(7), *kv-status*(1)
+*kv*(7), *kv-install*(7), *kv-redis*(8), *kv-status*(1)

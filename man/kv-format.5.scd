@@ -14,6 +14,7 @@ libkv/node/formats.
 *kv-fsck*(1) verifies it, but for what its page excepts; *kv-sst*(1) and *kv-log*(1) show single files.
 
 *DUMP* describes what *kv-dump*(1) writes, *BACKUPS* what *kv-backup*(1) writes, and *RECOVERY FILES* what *kv-recover*(1) writes.
+*REDIS VALUES* describes the values that *kv-redis*(8) stores.
 
 # CONVENTIONS
 
@@ -518,6 +519,25 @@ starts    array of [member, incarnation, start number, run, knew, behind, named,
 A map is a bin with a cluster map (*kv-protocol*(7)); in a state, an empty bin means that there is none. The fields of a start are
 those of the table _starts_ in *METADATA*.
 
+# REDIS VALUES
+
+*kv-redis*(8) and *kv-import-redis*(1) store each Redis key under the same key in kv, and its expiry as the value's expiry. The value has one
+of three forms:
+
+```
+string          its bytes, if they do not begin with the prefix
+escaped string  prefix | "s" | its bytes, which begin with the prefix
+hash            prefix | "h" | (sized field | sized value)*
+
+prefix          the byte 0xff, then "kv-redis": 9 bytes
+```
+
+UTF-8 never contains the byte 0xff, so text is always stored unchanged. A hash has at least one field, and its fields are in the order in which
+they were added. For example, _HSET cart apples 3_ stores the prefix, _h_, the byte 6, _apples_, the byte 1, and _3_.
+
+A value that begins with the prefix is read as a plain string if fewer than two bytes follow the prefix, if the next byte is neither _s_ nor _h_, or if
+its fields do not parse. *kv-put*(1) does not escape what it stores.
+
 # EXAMPLE
 
 The commit log of a directory, in Python, with XXH3 from its C library:
@@ -585,4 +605,4 @@ def dumped(data):
 
 # SEE ALSO
 
-*kv-node*(8), *kv-gossip*(8), *kv-fsck*(1), *kv-sst*(1), *kv-log*(1), *kv-dump*(1), *kv-recover*(1), *kv-protocol*(7), *kv.toml*(5)
+*kv-node*(8), *kv-gossip*(8), *kv-fsck*(1), *kv-sst*(1), *kv-log*(1), *kv-dump*(1), *kv-recover*(1), *kv-redis*(8), *kv-protocol*(7), *kv.toml*(5)

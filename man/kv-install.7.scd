@@ -73,6 +73,9 @@ endpoint = ["tcp://10.0.0.1:7003", "tcp://10.0.0.2:7003", "tcp://10.0.0.3:7003"]
 :  Install the package on each host. Then run *kv-rolling-restart* on one host after the other.
 |  *A backup*
 :  Run *systemctl enable --now kv-backup.timer* on one host. See *kv-backup*(1).
+|  *Redis clients*
+:  Install the package on the application's host, put a client's file at _/etc/kv/redis-NAME.toml_, and run
+   *systemctl enable --now kv-redis@NAME*. *kv-redis*(8) has the steps.
 |  *Figures*
 :  *kv-metrics*(1), for Prometheus.
 

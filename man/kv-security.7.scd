@@ -63,6 +63,34 @@ address, the stranger's connections may send one message, of up to 80 MiB each, 
 A daemon limits how large a message may be, how many requests wait, and how much memory they take, before it acts on
 them.
 
+# GATEWAYS
+
+A gateway such as *kv-redis*(8) holds the key of one client. Whoever can use the gateway can do everything that this client's role allows in the
+keyspaces that the gateway serves; with the role _write_, that includes FLUSHALL. Give each application its own client and its own gateway, and limit
+the client with *--keyspace-only*. Do not give a gateway the cluster's key.
+
+By default kv-redis listens on the loopback without a password, so every user of its host can use it. To restrict that, set _redis.password\_file_, or
+listen only on a Unix socket, which has mode 0660 and so admits the daemon's user and group. The metrics at _redis.metrics_ need no password.
+
+The gateway's connections to the cluster are encrypted like those of any client, but its own clients' connections are not. kv-redis therefore refuses
+to listen beyond the loopback unless it has a password and _redis.plaintext_ is true. Anyone who can observe that network then sees the password
+and the data.
+
+Before it has authenticated, a connection may send requests of at most 16 KiB, and is closed after ten seconds or five wrong passwords. New connections
+are not slowed down, so choose a long random password. A connection that sends HTTP is closed, so that a web page cannot make a browser send commands.
+
+The unit kv-redis@NAME runs as the user _kv_. It hides the data, sockets and backups of members on the same host, and _/etc/kv/cluster.key_. It does not
+hide the files of other gateways in _/etc/kv_.
+
+## Lua scripts
+
+Clients of kv-redis can run Lua 5.4 scripts inside the gateway's process. Each run gets a new interpreter, and can reach only the one key that it has
+declared. It has no files, processes, network, modules, coroutines or debug library, and cannot load code or bytecode. It is stopped, and its writes are
+undone, at 2 million instructions, 16 MiB of memory or 100 ms of processor time.
+
+Other clients of the gateway wait while a script runs, and a flaw in the Lua library could expose the gateway's key. Keep that library up to date, and set
+_redis.scripts_ to false if the application needs no scripts.
+
 # SEE ALSO
 
-*kv*(7), *kv-access*(1), *kv-install*(7), *kv-network*(7),  *kv.toml*(5), *kv-protocol*(7)
+*kv*(7), *kv-access*(1), *kv-install*(7), *kv-network*(7), *kv-redis*(8), *kv.toml*(5), *kv-protocol*(7)

@@ -77,6 +77,10 @@ Each entry ends with the word that Dynamo, Cassandra or Riak use, if they have o
 *fence*
 	A number that rises with each holder of a lock, so that a resource can refuse a former holder. (Elsewhere: fencing token.)
 
+*gateway*
+	A daemon that serves another protocol to applications, and is itself a client of the cluster, such as *kv-redis*(8). It keeps no
+	data and is not part of a member.
+
 *hint, hinted handoff*
 	A write that a fallback keeps for a replica that is down, and its delivery when the replica returns. (Dynamo,
 	Cassandra, Riak: the same.)
@@ -199,6 +203,8 @@ and verify SSTables and commit logs; *kv-format*(5) describes every byte. *kv-re
 its voters, has new addresses, or is a copy.
 
 Daemons: *kv-node*(8), *kv-gossip*(8), *kv-coordinator*(8), *kv-repair*(8).
+
+For applications: the gateway *kv-redis*(8) serves Redis clients, and *kv-import-redis*(1) copies the data of a running Redis.
 
 A duration is a whole number with one of the units ns, us, ms, s, m, h and d. Several such parts add up, as in _1h30m_.
 

@@ -116,6 +116,41 @@ They stand in section _[client]_.
 	How long a command waits for an operation before it gives up. It waits longer while the data is moving over a slow link
 	(*kv-network*(7)).
 
+# SETTINGS OF KV-REDIS
+
+They stand in section _[redis]_. *kv-redis*(8) also uses _log\_level_, _value\_bytes\_max_, and the endpoints, keys and timeout in _[client]_.
+
+*redis.listen* = an endpoint or a list of endpoints; default *tcp://127.0.0.1:6379*
+	Where kv-redis listens. A Unix socket gets mode 0660. An address beyond the loopback, which may be the wildcard _0.0.0.0_, needs both
+	_password\_file_ and _plaintext_.
+
+*redis.databases* = a name or a list of names; default *redis*
+	The keyspaces that are served as the databases 0, 1, and so on. Each must be of the kind cp and have no default time to live.
+	*kv-import-redis*(1) uses this list, too.
+
+*redis.password_file* = text
+	A file whose one line is the password that clients must give with AUTH or HELLO. Only its owner may be able to read it. It is read
+	at the start. Without it, clients need no password.
+
+*redis.plaintext* = true or false; default *false*
+	Allows kv-redis to listen beyond the loopback, although the password and the data then cross the network unencrypted.
+
+*redis.scripts* = true or false; default *true*
+	Whether clients may run Lua scripts. Most libraries for locks and rate limits need them.
+
+*redis.metrics* = an endpoint such as "ipc:///run/kv/node" or "tcp://127.0.0.1:7001"
+	Where kv-redis serves Prometheus metrics over HTTP, at _/metrics_ and without a password. Without it, they are not served.
+
+*redis.connections_max* = a whole number; default *10000*
+	How many clients may be connected. Further ones get an error. A low limit on open files lowers this number.
+
+*redis.memory* = a size such as "64MiB"; default *256MiB*
+	How much all connections together may hold in requests and unread replies; at least 1 MiB. Above that, the connection that holds the
+	most is closed.
+
+*redis.idle_timeout* = a duration such as "5s"; default *1h*
+	A connection that is idle for this long is closed. At least 1s.
+
 # VALUES
 
 An *endpoint* is _ipc:///absolute/path_, of at most 107 bytes, or _tcp://host:port_, with a port
@@ -134,6 +169,9 @@ _/etc/kv/kv.toml_, _~/.config/kv/kv.toml_
 
 _/etc/kv/member-N.toml_
 	What the systemd units kv-node@N, kv-gossip@N, kv-coordinator@N and kv-repair@N read.
+
+_/etc/kv/redis-NAME.toml_
+	What the systemd unit kv-redis@NAME reads.
 
 # EXAMPLES
 
@@ -167,4 +205,4 @@ password. An ipc endpoint is open to the daemon's own user alone.
 
 # SEE ALSO
 
-*kv*(7), *kv-access*(1), *kv-config*(1), *kv-init*(1)
+*kv*(7), *kv-access*(1), *kv-config*(1), *kv-init*(1), *kv-redis*(8)

@@ -1,0 +1,118 @@
+kv-import-redis(1)
+
+# NAME
+
+kv-import-redis - copy the strings and hashes of a running Redis, with their expiry
+
+# SYNOPSIS
+
+*kv-import-redis* [options] _SOURCE_
+
+# DESCRIPTION
+
+Copies one database of a Redis into a keyspace, in the form that *kv-redis*(8) serves. _SOURCE_ is _HOST_[:_PORT_], with 6379 as the default port, or
+the absolute path of a Unix socket. URLs, TLS and the redirections of Redis Cluster are not supported.
+
+The command changes nothing in Redis, and writes directly to the cluster, so no gateway needs to run. The keyspace must exist, be of the kind cp,
+and have no default time to live.
+
+Each key is read atomically with its expiry, but the copy as a whole is not a snapshot. Stop the application's writes first if you need an exact
+copy. A second run overwrites the keys again; it does not delete keys that have disappeared from Redis. A time to live is cut to 36,500 days.
+
+Keys of other types are left behind. So are the empty key, keys of more than 1,024 bytes, and values over _value\_bytes\_max_ (*kv.toml*(5)).
+
+# OUTPUT
+
+At the end it prints how many keys it has copied, by type, and how many it has left behind, by Redis type or by one of these reasons:
+
+*over a limit*
+	The key or the value does not fit. The first ten such keys are named on stderr.
+
+*changed its type*
+	The key got another type while it was being read.
+
+*not stored*
+	The put failed, or its outcome is unknown. The first ten such keys are named on stderr.
+
+Redis may list a key twice during a scan, and the key is then counted twice.
+
+# OPTIONS
+
+*--database* _N_
+	The Redis database to copy. Default: 0.
+
+*--keyspace* _NAME_
+	The keyspace to write to. Default: the one that _redis.databases_ in kv.toml names for database _N_, which is _redis_ for database 0 if
+	that is not set. *KV_KEYSPACE* and _client.keyspace_ do not apply.
+
+*--match* _PATTERN_
+	Copy only the keys that match this pattern of Redis's SCAN.
+
+*--password-file* _FILE_
+	Read Redis's password from _FILE_. It has one line, and only its owner may be able to read it.
+
+*--user* _NAME_
+	The Redis user that the password belongs to. It needs *--password-file*.
+
+*--keep-existing*
+	Do not overwrite keys that the keyspace already has. They are counted as _there already_, not as left behind.
+
+*--json*
+	Print one JSON object with _keyspace_, _copied_, _kept_ and _left\_behind_.
+
+; include endpoint
+
+; include timeout
+
+; include config
+
+; include help
+
+# EXIT STATUS
+
+*0*
+	Nothing was left behind.
+
+*1*
+	The copy is finished, but some keys were left behind for their type or size.
+
+*2*
+	The usage or a setting is wrong, the keyspace is missing or unsuitable, or Redis refused a command.
+
+*3*
+	Redis or the cluster did not answer. Some keys may have been copied; run the command again.
+
+*4*
+	A put got no answer in time, and may have been stored. Run the command again.
+
+*7*
+	Redis needs a password or refused it, kv denied the writes (*kv-access*(1)), or other users may read a file with a password or key.
+
+*8*
+	A file cannot be read, or stdout cannot be written.
+
+# ENVIRONMENT
+
+*KV_ENDPOINT*, *KV_TIMEOUT*, *KV_CONFIG*
+	See *OPTIONS*. The timeout applies to Redis, too.
+
+# EXAMPLES
+
+Copy database 0 into the keyspace _redis_:
+
+```
+$ kv-import-redis localhost:6379
+copied into keyspace redis: hash 1, string 2001
+left behind: list 1, set 2
+```
+
+Copy only the sessions of database 2:
+
+```
+$ kv-keyspace create sessions --kind cp
+$ kv-import-redis cache1 --database 2 --match 'session:*' --keyspace sessions
+```
+
+# SEE ALSO
+
+*kv*(7), *kv-redis*(8), *kv-keyspace*(1), *kv.toml*(5)

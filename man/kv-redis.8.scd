@@ -1,0 +1,234 @@
+kv-redis(8)
+
+# NAME
+
+kv-redis - let Redis clients use a kv cluster
+
+# SYNOPSIS
+
+*kv-redis* [options]
+
+# DESCRIPTION
+
+kv-redis is a *gateway*: it accepts the Redis protocol (RESP2, RESP3 and inline commands), and carries out each command as a
+client of a kv cluster. It has strings, hashes, expiry, transactions and Lua scripts, with the replies of Redis 7.0.
+
+It keeps no data, so any number of gateways may serve the same keys. Run one on each host of the application. When a coordinator
+fails, the gateway switches to another, and the application's connections stay open.
+
+Each Redis database is a cp keyspace without a default time to live. Every command on one key is therefore linearizable, also across
+gateways, and a write is acknowledged only when a majority of the key's replicas has synced it. *kv-get*(1) and *kv-put*(1) see the same
+strings and expiry times; *kv-format*(5), REDIS VALUES, describes how a hash is stored.
+
+_/usr/share/doc/kv/applications.md_ has settings for web frameworks, and a table of the differences from Redis.
+
+# SETTINGS
+
+kv-redis reads the sections _[client]_ and _[redis]_ of one file (*kv.toml*(5)). Start with the file that *kv-access add* prints: the role
+and keyspaces of that client apply to everyone who uses the gateway. Without a section _[redis]_, it listens on 127.0.0.1:6379, asks
+for no password, and serves the keyspace _redis_ as database 0.
+
+kv-redis does not encrypt its clients' connections. It listens beyond the loopback only if both _password\_file_ and _plaintext = true_
+are set. A Unix socket has mode 0660, so the daemon's user and group can connect. See *kv-security*(7), GATEWAYS.
+
+# COMMANDS
+
+*Strings*
+	GET, MGET, SET, MSET, SETEX, PSETEX, SETNX, GETSET, GETDEL, GETEX, APPEND, STRLEN, GETRANGE, SUBSTR, SETRANGE, INCR, INCRBY,
+	INCRBYFLOAT, DECR, DECRBY.
+
+*Hashes*
+	HSET, HSETNX, HMSET, HGET, HMGET, HGETALL, HDEL, HEXISTS, HLEN, HKEYS, HVALS, HSTRLEN, HINCRBY, HINCRBYFLOAT, HSCAN, HRANDFIELD.
+	A hash is one value, so each change rewrites all of it. HSCAN returns all matching fields in one page.
+
+*Keys*
+	DEL, UNLINK, EXISTS, TYPE, TOUCH, EXPIRE, PEXPIRE, EXPIREAT, PEXPIREAT, TTL, PTTL, EXPIRETIME, PEXPIRETIME, PERSIST, MEMORY USAGE.
+
+*Whole databases*
+	SCAN, KEYS, DBSIZE, FLUSHDB, FLUSHALL. See *SCANS*.
+
+*Transactions and scripts*
+	MULTI, EXEC, DISCARD, WATCH, UNWATCH, EVAL, EVALSHA, EVAL\_RO, EVALSHA\_RO, SCRIPT (LOAD, EXISTS, FLUSH, KILL).
+
+*Connection and server*
+	HELLO, AUTH, SELECT, RESET, QUIT, PING, ECHO, TIME, INFO, COMMAND, CONFIG GET, CLIENT (ID, GETNAME, SETNAME, INFO, LIST).
+	The only user is _default_. CLIENT LIST shows only the caller's connection.
+
+CLIENT SETINFO, NO-EVICT and NO-TOUCH, FUNCTION FLUSH and LIST, and CONFIG SET of Redis's encoding thresholds are accepted and have no
+effect. Any other command gets an error, and the connection stays open. In particular, there are no lists, sets, sorted sets, streams
+or pub/sub, and no RENAME, COPY or MSETNX.
+
+# ATOMICITY AND ORDER
+
+kv changes one key at a time. A command, a transaction or a script is atomic if it uses only one key.
+
+MGET, MSET, DEL, EXISTS and a transaction without WATCH may use several keys. Each key is then handled atomically, but another client
+can see some keys changed before the others, and a failure can leave only some of them changed.
+
+A connection can watch one key, and the transaction that follows may use only that key. SELECT, AUTH, HELLO and the commands on whole
+databases are not allowed between MULTI and EXEC.
+
+Replies always come in the order of the commands. *A pipeline keeps its order for each key, but not across keys*: after _SET a 1_ and
+_SET b 1_ in one pipeline, another client may see _b_ before _a_. If the order matters, wait for the first reply. WATCH, SCAN, KEYS, DBSIZE,
+FLUSHDB, FLUSHALL, HELLO and RESET wait for all earlier commands of their connection, and later commands wait for them.
+
+# SCANS
+
+SCAN examines at least 100 keys for a page, if that many remain, even with a lower COUNT. MATCH and TYPE then filter the page. If a
+pattern begins with literal text, as _session:\*_ does, only keys with that prefix are read.
+
+A cursor is valid on every connection to the gateway that returned it. The gateway keeps the newest 16 MiB of cursors in memory. A cursor
+that is older, or that comes from another gateway or from before a restart, gets an error; start again with 0.
+
+KEYS, DBSIZE, FLUSHDB and FLUSHALL go through the keys page by page, so they are slow in a large database and are not atomic. ASYNC
+has no effect.
+
+# SCRIPTS
+
+A script may declare one key or none, and can call the commands for strings, hashes and expiry on that key. If another gateway changes the key at
+the same time, the script runs again on the new value; only the last run takes effect.
+
+The language is Lua 5.4, where Redis has 5.1. Integers are exact in 64 bits. A division with */* gives a float, which concatenation writes
+as _3.0_; *tostring* and *redis.call* write it as _3_. Scripts have the libraries _string_, _table_ and _math_, the older names _unpack_,
+_table.getn_ and _math.pow_, and these functions of _redis_: _call_, _pcall_, _error\_reply_, _status\_reply_, _sha1hex_, and _log_ and
+_replicate\_commands_, which do nothing. They have no _cjson_, _cmsgpack_, _struct_ or _bit_; use Lua's bitwise operators and _string.pack_ for
+the last two.
+
+A script is stopped after 2 million instructions, at 16 MiB of memory, or after 100 ms of processor time, and its writes are then undone. A
+script that raises an error keeps its earlier writes, as in Redis. Once the scripts of a transaction have taken one second, its remaining
+scripts fail.
+
+Each gateway caches the newest 16 MiB of scripts in memory. For any other script, EVALSHA replies NOSCRIPT.
+
+# ERRORS
+
+Besides Redis's usual errors, a client can get these:
+
+*TRYAGAIN*
+	The command was not carried out and nothing was stored, for example because no majority of the key's replicas answered. It is safe to retry.
+
+*UNKNOWN*
+	The write may or may not have been stored, or only some of several keys were written. The gateway does not repeat it. Read the key before you retry
+	a command such as INCR.
+
+*NOPERM*
+	The role or the keyspaces of the gateway's client do not allow the command (*kv-access*(1)).
+
+*CROSSSLOT*
+	A script, a WATCH or a watched transaction names more than one key.
+
+In a transaction on several keys, TRYAGAIN, UNKNOWN and NOPERM appear among the replies of EXEC, each for its own command.
+
+# LIMITS
+
+[[ *What*
+:[ *Limit*
+|  a key
+:  1 to 1,024 bytes
+|  a string, or a whole hash
+:  _value\_bytes\_max_, by default 1 MiB
+|  a request
+:  65,536 arguments and 16 MiB (or twice _value\_bytes\_max_, if that is more)
+|  a transaction
+:  as many bytes as a request
+|  a reply
+:  32 MiB
+|  a script's source
+:  1 MiB
+|  an expiry
+:  a later time is cut to the start of the year 2200
+
+To store larger values, raise _value\_bytes\_max_ on all members and in the gateway's file. Keys are never evicted.
+
+kv-redis closes a connection that breaks the protocol, exceeds the limits of a request, or sends HTTP. It also closes one that gives five wrong
+passwords, has not authenticated after ten seconds, stops reading its replies while it keeps sending, or is idle for _redis.idle\_timeout_. If all
+connections together hold more than _redis.memory_, it closes the one that holds the most.
+
+# OPERATION
+
+; include daemon-readiness
+
+It also starts if the cluster does not answer or a keyspace does not exist yet. It then logs _database\_not\_served_, and commands on keys fail until the
+keyspace is available. PING does not ask the cluster; use GET for a health check.
+
+On SIGTERM or SIGINT it stops accepting connections and commands, finishes the commands that it has begun, and exits. It waits for them at most
+one second longer than _client.timeout_.
+
+The log goes to stderr in the format of *kv-node*(8). The warning _connection\_dropped_ says why a client was disconnected, at most once a second.
+
+INFO shows the gateway's counters. If _redis.metrics_ is set, kv-redis also serves Prometheus metrics at _/metrics_ on that endpoint, without a
+password. _/usr/share/doc/kv/metrics.md_ lists them.
+
+# OPTIONS
+
+*--listen* _LIST_
+	Where to listen: _tcp://HOST:PORT_ or _ipc://PATH_, separated by commas. Overrides _redis.listen_.
+
+; include config
+
+; include daemon-options
+
+; include help
+
+# EXIT STATUS
+
+*0*
+	It stopped cleanly after SIGTERM or SIGINT.
+
+*2*
+	The usage or a setting is wrong. An endpoint is in use, or it is beyond the loopback without _password\_file_ and _plaintext_. A database's
+	keyspace is not cp, or has a default time to live.
+
+*3*
+	An endpoint's address is on no interface, or its name is not known.
+
+*7*
+	The system did not allow it to listen on an endpoint. A file with a password or key is not readable, or other users may read it.
+
+*8*
+	A file or network operation failed on this host.
+
+The systemd unit restarts the daemon after every exit status except 0, 2 and 7.
+
+# ENVIRONMENT
+
+*KV_ENDPOINT*, *KV_TIMEOUT*, *KV_VALUE_BYTES_MAX*, *KV_KEY_FILE*
+	They override the file; see *kv.toml*(5).
+
+; include daemon-environment
+
+# FILES
+
+_/etc/kv/redis-NAME.toml_
+	The settings that the unit kv-redis@NAME reads. The file holds a secret, so it must belong to the user _kv_ and have mode 600.
+
+_/run/kv-redis-NAME/_
+	The directory in which that unit may create a Unix socket.
+
+# EXAMPLES
+
+A gateway for the client _shop_, on a member's host:
+
+```
+# kv-keyspace create redis --kind cp
+# (umask 077; kv-access add shop --role write --keyspace-only redis >shop.toml)
+# install -o kv -m 600 shop.toml /etc/kv/redis-shop.toml
+# systemctl enable --now kv-redis@shop
+$ redis-cli incr visits
+(integer) 1
+```
+
+A section for two databases, on a Unix socket and with metrics:
+
+```
+[redis]
+listen = "ipc:///run/kv-redis-shop/socket"
+databases = ["sessions", "cache"]
+metrics = "tcp://127.0.0.1:9708"
+```
+
+*kv-cluster up 3 --redis 6379* starts a throwaway cluster with a gateway.
+
+# SEE ALSO
+
+*kv*(7), *kv-import-redis*(1), *kv-access*(1), *kv-keyspace*(1), *kv.toml*(5), *kv-security*(7), *kv-consistency*(7)
