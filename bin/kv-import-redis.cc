@@ -11,6 +11,8 @@ int main(int argc, char** argv) {
       .arguments = {{"SOURCE", "the Redis: HOST[:PORT], or the path of its socket",
                      &options.source}},
       .options = {{"--database", "N", "the database to copy (0)", &options.database},
+                  {"--keyspace", "NAME", "the cp keyspace to fill (that of redis.databases)",
+                   &flags.keyspace},
                   {"--match", "PATTERN", "only keys that match, as in SCAN", &options.pattern},
                   {"--password-file", "FILE", "the file with the Redis's password",
                    &options.password_file},
@@ -24,7 +26,7 @@ int main(int argc, char** argv) {
           "Without --keyspace, keys go to the keyspace that kv-redis serves as that database.\n"
           "Exit: 0 all keys are copied, 1 some were left behind for their type or size.",
   };
-  kv::add_client_options(program, flags);
+  kv::add_client_options(program, flags, false);
   if (const auto code = kv::parse_command_line(program, argc, argv)) return kv::to_int(*code);
   return kv::to_int(kv::redis::run_import(options, flags, kv::Messages(program.name)));
 }

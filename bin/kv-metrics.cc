@@ -34,20 +34,34 @@ bool pass_over_request() {
 }
 
 std::string as_http(const std::string& text) {
-  return "HTTP/1.0 200 OK\r\nContent-Type: text/plain; version=0.0.4\r\nContent-Length: " +
-         std::to_string(text.size()) + "\r\nConnection: close\r\n\r\n" + text;
+  return std::string("HTTP/1.0 200 OK\r\nContent-Type: ") + kv::kMetricsContentType +
+         "\r\nContent-Length: " + std::to_string(text.size()) + "\r\nConnection: close\r\n\r\n" +
+         text;
+}
+
+kv::Result<kv::ClusterSurvey> survey_for_metrics(kv::Session& session) {
+  constexpr int kCensusMilliseconds = 300;
+  const kv::SurveyOptions options{
+      .timeout = session.settings().timeout, .with_histograms = true, .with_sizes = true};
+  auto found = kv::survey(session.client(), session.clock(), options);
+  // A member that does not answer makes each survey slow, and a scraper's time is limited.
+  if (!found || !kv::is_census_new(*found) || found->took > std::chrono::seconds(1)) return found;
+  ::poll(nullptr, 0, kCensusMilliseconds);
+  return kv::survey(session.client(), session.clock(), options);
 }
 
 }  // namespace
 
 int main(int argc, char** argv) {
-  bool http = false;
+  bool http = false, describe = false;
   kv::ClientFlags flags;
   kv::Program program{
       .name = "kv-metrics",
-      .summary = "Print every member's counters for Prometheus",
+      .summary = "Print the metrics of the cluster for Prometheus",
       .options = {{"--http", "", "answer one HTTP request on stdin and stdout, as systemd hands it",
-                   &http}},
+                   &http},
+                  {"--describe", "", "list all metrics with their meaning, in Markdown",
+                   &describe}},
       .examples = {{"kv-metrics >/var/lib/node_exporter/kv.prom", "for the textfile collector"},
                    {"systemctl enable --now kv-metrics.socket", "serve them on 127.0.0.1:9707"}},
   };
@@ -55,15 +69,17 @@ int main(int argc, char** argv) {
   if (const auto code = kv::parse_command_line(program, argc, argv)) return kv::to_int(*code);
 
   const kv::Messages messages(program.name);
+  if (describe) return kv::to_int(kv::print(messages, kv::metrics_manual()));
   if (http && !pass_over_request()) {
     messages.say("no HTTP request came within 2 seconds");
     return kv::to_int(kv::ExitCode::usage);
   }
   auto session = kv::Session::open(flags);
   if (!session) return kv::to_int(kv::tell_failure(messages, session.error()));
-  const auto found =
-      kv::survey(session->client(), session->clock(), {.timeout = session->settings().timeout});
+  const auto found = survey_for_metrics(*session);
   if (!found) return kv::to_int(kv::tell_failure(messages, found.error()));
-  const std::string text = kv::metrics_text(*found);
+  kv::MetricsPage page;
+  kv::add_cluster_metrics(*found, &page);
+  const std::string text = page.text();
   return kv::to_int(kv::print(messages, http ? as_http(text) : text));
 }

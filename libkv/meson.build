@@ -46,7 +46,8 @@ foreach room : [
     ['inspect', ['node', 'command']],
     ['recover', ['node', 'gossip', 'command']],
     ['gateway', ['command', 'net']],
-    ['gateway/redis', ['gateway']]]
+    ['gateway/redis', ['gateway']],
+    ['gateway/http', ['gateway']]]
   room_sources = []
   subdir(room[0])
   sources = []
@@ -69,7 +70,7 @@ foreach room : [
 endforeach
 # From these one comes to all others. The linker takes what a program uses.
 libkv = [libkv_rooms['coordinator'], libkv_rooms['recover'], libkv_rooms['repair'], libkv_rooms['net'],
-  libkv_rooms['inspect'], libkv_rooms['gateway/redis']]
+  libkv_rooms['inspect'], libkv_rooms['gateway/redis'], libkv_rooms['gateway/http']]
 
 # What a daemon or a test links.
 libkv_dep = declare_dependency(link_with: libkv, include_directories: root,

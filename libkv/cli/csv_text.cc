@@ -1,6 +1,7 @@
 #include "libkv/cli/csv_text.h"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <utility>
 
@@ -21,12 +22,23 @@ bool needs_formula_guard(BytesView cell) {
          cell.find_first_not_of("0123456789.", 1) != BytesView::npos;
 }
 
-/// Of the rows with the most frequent number of cells: how many have sound quotes, and how many
-/// there are.
-std::pair<size_t, size_t> regular_rows(BytesView sample, bool is_whole, char separator) {
+/// How well a separator fits a sample.
+struct Fit {
+  /// Of the rows with the most frequent number of cells: how many have sound quotes, and how many
+  /// there are.
+  std::pair<size_t, size_t> regular_rows;
+  bool has_bad_quotes = false;
+  bool is_perfect = false;  ///< All rows are regular, and have sound quotes.
+};
+
+Fit fit_of(BytesView sample, bool is_whole, char separator) {
+  Fit fit;
+  size_t rows_in_all = 0;
   std::map<size_t, std::pair<size_t, size_t>> by_cells;
   CsvParser parser(separator, sample.size() + 1);
-  const auto count = [&by_cells](const CsvRow& row) {
+  const auto count = [&](const CsvRow& row) {
+    rows_in_all += row.raw.empty() ? 0 : 1;
+    fit.has_bad_quotes = fit.has_bad_quotes || row.is_malformed || row.has_stray_quote;
     if (row.cells.size() < 2 || row.is_malformed) return;
     by_cells[row.cells.size()].first += row.has_stray_quote ? 0 : 1;
     ++by_cells[row.cells.size()].second;
@@ -35,9 +47,9 @@ std::pair<size_t, size_t> regular_rows(BytesView sample, bool is_whole, char sep
   // One row may be longer than the sample.
   const bool counts_last = is_whole ? parser.finish().value_or(false) : by_cells.empty();
   if (counts_last) count(parser.row());
-  std::pair<size_t, size_t> best;
-  for (const auto& [cells, rows] : by_cells) best = std::max(best, rows);
-  return best;
+  for (const auto& [cells, rows] : by_cells) fit.regular_rows = std::max(fit.regular_rows, rows);
+  fit.is_perfect = rows_in_all > 0 && fit.regular_rows.first == rows_in_all;
+  return fit;
 }
 
 }  // namespace
@@ -103,9 +115,14 @@ Result<bool> CsvParser::finish() {
 }
 
 Result<char> detect_separator(BytesView sample, bool is_whole) {
-  const auto tabs = regular_rows(sample, is_whole, '\t');
-  const auto commas = regular_rows(sample, is_whole, ',');
-  const auto semicolons = regular_rows(sample, is_whole, ';');
+  std::array fits = {fit_of(sample, is_whole, '\t'), fit_of(sample, is_whole, ','),
+                     fit_of(sample, is_whole, ';')};
+  // With the wrong separator, the lines within a quoted cell look like rows, and may be the most.
+  const bool one_is_perfect = std::ranges::any_of(fits, &Fit::is_perfect);
+  for (Fit& fit : fits)
+    if (one_is_perfect && fit.has_bad_quotes) fit.regular_rows = {};
+  const auto tabs = fits[0].regular_rows, commas = fits[1].regular_rows,
+             semicolons = fits[2].regular_rows;
   const auto best = std::max({tabs, commas, semicolons});
   if (best.second == 0)
     return fail(ErrorKind::invalid,

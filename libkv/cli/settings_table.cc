@@ -54,6 +54,16 @@ constexpr Setting kSettings[] = {
     {"redis", "memory", size, "256MiB", "",
      "What all connections together may hold in requests and unread replies."},
     {"redis", "idle_timeout", duration, "1h", "", "A connection that is idle this long is closed."},
+    {"http", "listen", endpoints, "tcp://127.0.0.1:7080", "", "Where kv-http listens."},
+    {"http", "token_file", text, "", "", "The file with the token that clients must send."},
+    {"http", "certificate_file", text, "", "",
+     "The file with the TLS certificate and its chain, in PEM."},
+    {"http", "private_key_file", text, "", "", "The file with that certificate's key, in PEM."},
+    {"http", "origins", names, "", "", "The origins of the web pages that may use kv-http (CORS)."},
+    {"http", "connections_max", number, "2000", "", "How many clients may be connected."},
+    {"http", "memory", size, "256MiB", "",
+     "What all connections together may hold in requests and unread responses."},
+    {"http", "idle_timeout", duration, "2m", "", "A connection that is idle this long is closed."},
 };
 
 }  // namespace

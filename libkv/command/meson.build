@@ -59,6 +59,8 @@ room_sources += files(
   'status/disagreements.cc',
   'status/explanation.cc',
   'status/known_losses.cc',
+  'status/metric_table.cc',
+  'status/metrics_page.cc',
   'status/metrics_text.cc',
   'status/next_command.cc',
   'status/obstacles.cc',

@@ -77,7 +77,8 @@ ClientRole AdminDesk::role_for(std::string_view verb) {
 }
 
 AdminDesk::AdminDesk(Environment& environment, Transport& transport, const MemberInfo& self,
-                     MapWatch& watch, Outbox& outbox, std::function<Report()> own_status)
+                     MapWatch& watch, Outbox& outbox,
+                     std::function<Report(const Report&)> own_status)
     : clock_(environment.clock),
       self_(self),
       watch_(watch),
@@ -110,7 +111,7 @@ void AdminDesk::on_ask(PeerId from, const msg::Ask& ask, Instant now) {
 }
 
 void AdminDesk::tell_counters(PeerId from, const msg::Ask& ask, Instant) {
-  tell(from, ask.id, Answer::ok, "", own_status_());
+  tell(from, ask.id, Answer::ok, "", own_status_(ask.arguments));
 }
 
 template <Report (AdminDesk::*kMake)() const>
@@ -150,8 +151,8 @@ void AdminDesk::gather_status(PeerId from, const msg::Ask& ask, Instant now) {
   gathering.report.set("member", self_.number).set("epoch", watch_.view().epoch());
   gathering.report.set("gossip_lost", watch_.gossip_is_lost(now));
   gathering.report.set("settings_differ", settings_that_differ());
-  gathering.report.set("coordinator", own_status_());
-  ask_into(gathering, own_node_, "node", "status", Report());
+  gathering.report.set("coordinator", own_status_(ask.arguments));
+  ask_into(gathering, own_node_, "node", "status", ask.arguments);
   ask_into(gathering, watch_.gossip(), "gossip", "status", Report());
   ask_into(gathering, own_repair_, "repair", "status", Report());
   start(std::move(gathering));

@@ -25,9 +25,9 @@ inline constexpr const char* kNoMapYet =
 
 class AdminDesk {
  public:
-  /// `own_status` returns the coordinator's own counters.
+  /// `own_status` returns the coordinator's own counters, given the arguments of the question.
   AdminDesk(Environment& environment, Transport& transport, const MemberInfo& self, MapWatch& watch,
-            Outbox& outbox, std::function<Report()> own_status);
+            Outbox& outbox, std::function<Report(const Report&)> own_status);
 
   /// Returns the role that a client needs for `verb`; admin if the verb is unknown.
   static ClientRole role_for(std::string_view verb);
@@ -92,7 +92,7 @@ class AdminDesk {
   const MemberInfo self_;
   MapWatch& watch_;
   Outbox& outbox_;
-  const std::function<Report()> own_status_;
+  const std::function<Report(const Report&)> own_status_;
   Addressee own_node_;
   Addressee own_repair_;
   std::map<uint64_t, Gathering> gatherings_;

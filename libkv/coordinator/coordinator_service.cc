@@ -6,6 +6,7 @@
 
 #include "libkv/base/planted.h"
 #include "libkv/coordinator/role_check.h"
+#include "libkv/model/latency_report.h"
 
 namespace kv {
 
@@ -50,16 +51,6 @@ size_t bytes_of_answer(const Answered& answered) {
   return 0;
 }
 
-/// [[upper edge in microseconds, count], …] of the buckets that are not empty.
-Report report_of_counts(const std::array<uint64_t, LatencyProfile::kBuckets>& counts) {
-  Report list = Report::array();
-  for (size_t bucket = 0; bucket < counts.size(); ++bucket) {
-    const auto edge = static_cast<uint64_t>(microseconds_of(LatencyProfile::upper_edge(bucket)));
-    if (counts[bucket] != 0) list.append(Report::array().append(edge).append(counts[bucket]));
-  }
-  return list;
-}
-
 }  // namespace
 
 CoordinatorService::CoordinatorService(Environment& environment, Transport& transport,
@@ -71,7 +62,8 @@ CoordinatorService::CoordinatorService(Environment& environment, Transport& tran
       outbox_(transport),
       watch_(environment, DaemonKind::coordinator, self, nullptr, transport, outbox_),
       routing_(self.number, settings.routing),
-      admin_(environment, transport, self, watch_, outbox_, [this] { return status(); }),
+      admin_(environment, transport, self, watch_, outbox_,
+             [this](const Report& arguments) { return status(arguments); }),
       cp_(self.number, settings_.registers,
           {environment, transport, watch_, outbox_, routing_, traces_, next_operation_}),
       // A number of an earlier run of this coordinator must not meet one of this run.
@@ -206,6 +198,7 @@ void CoordinatorService::refuse(PeerId client, msg::RequestId id, Answer answer,
   reply.answer = answer;
   reply.detail = std::move(detail);
   reply.epoch = watch_.view().epoch();
+  requests_.note_outcome(reply);
   outbox_.add(client, reply);
 }
 
@@ -331,7 +324,7 @@ void CoordinatorService::perform_in_group(uint64_t number, const GroupOrigin& or
   send(actions.to_nodes, &not_sent);
   for (const MemberNote& note : actions.notes) routing_.note(note, now);
   if (actions.reply) {
-    note_latency(*actions.reply, now - origin.begun);
+    requests_.note_latency(*actions.reply, now - origin.begun);
     reply(origin.client, *actions.reply);
   }
   actions.to_nodes.clear();
@@ -485,7 +478,7 @@ void CoordinatorService::perform(uint64_t number, Operation& operation, Coordina
   }
   if (actions.reply) {
     operation.answered = true;
-    note_latency(*actions.reply, now - operation.begun);
+    requests_.note_latency(*actions.reply, now - operation.begun);
     tell_trace(number, operation.client, *actions.reply, now);
     reply(operation.client, *actions.reply);
   }
@@ -493,6 +486,8 @@ void CoordinatorService::perform(uint64_t number, Operation& operation, Coordina
     tell_trace(number, static_cast<PeerId>(client), done, now);
     reply(static_cast<PeerId>(client), done);
   }
+  for (size_t i = 0; i < actions.arrivals.size(); ++i)
+    requests_.note_latency(actions.replies[i].second, now - actions.arrivals[i]);
   cp_.on_answered(actions.replies.size());
   if (actions.finished) return end(number, operation, actions.needs_round, now);
   if (const auto* rounds = std::get_if<std::unique_ptr<RegisterMachine>>(&operation.machine)) {
@@ -533,13 +528,6 @@ void CoordinatorService::tell_not_sent(uint64_t number, const std::vector<msg::R
   }
 }
 
-void CoordinatorService::note_latency(const ClientReply& reply, Duration latency) {
-  const bool is_get = std::holds_alternative<msg::GetDone>(reply);
-  if (!is_get && !std::holds_alternative<msg::PutDone>(reply)) return;
-  (is_get ? get_latencies_ : put_latencies_).add(latency);
-  ++(is_get ? get_counts_ : put_counts_)[LatencyProfile::bucket_of(latency)];
-}
-
 void CoordinatorService::tell_trace(uint64_t number, PeerId client, const ClientReply& reply,
                                     Instant now) {
   if (!traces_.any()) return;
@@ -548,6 +536,7 @@ void CoordinatorService::tell_trace(uint64_t number, PeerId client, const Client
 }
 
 void CoordinatorService::reply(PeerId client, const ClientReply& reply) {
+  requests_.note_outcome(reply);
   std::visit(
       [&](const auto& done) {
         switch (done.answer) {
@@ -714,7 +703,7 @@ void CoordinatorService::abandon_all() {
   outbox_.flush();
 }
 
-Report CoordinatorService::status() const {
+Report CoordinatorService::status(const Report& arguments) const {
   Report report = Report::object();
   report.set("member", self_.number).set("epoch", watch_.view().epoch());
   report.set("operations", operations()).set("operations_bytes", operations_bytes());
@@ -725,15 +714,15 @@ Report CoordinatorService::status() const {
   report.set("replans", counters_.replans).set("not_sent", counters_.not_sent);
   report.set("watchers", watchers_.watchers());
   report.set("grouped", counters_.grouped).set("handed_over", counters_.handed_over);
-  const auto microseconds = [](const LatencyProfile& profile, unsigned percent) {
-    return static_cast<uint64_t>(microseconds_of(profile.percentile(percent, Duration::zero())));
-  };
-  report.set("get_us_p50", microseconds(get_latencies_, 50));
-  report.set("get_us_p99", microseconds(get_latencies_, 99));
-  report.set("put_us_p50", microseconds(put_latencies_, 50));
-  report.set("put_us_p99", microseconds(put_latencies_, 99));
-  report.set("get_us_counts", report_of_counts(get_counts_));
-  report.set("put_us_counts", report_of_counts(put_counts_));
+  requests_.report_percentiles(&report);
+  if (arguments.find("histograms") != nullptr) {
+    requests_.report_details(&report);
+    for (const auto& [member, latencies] : routing_.all_answers()) {
+      Report peer = Report::object().set("member", member);
+      report_latencies("answer", latencies, &peer);
+      report["peers"].append(std::move(peer));
+    }
+  }
   Report replicas = Report::array();
   for (const auto& [member, sum] : routing_.recent_answers(environment_.clock.now())) {
     replicas.append(Report::object()

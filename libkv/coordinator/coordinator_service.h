@@ -28,6 +28,7 @@
 #include "libkv/coordinator/put/put_group.h"
 #include "libkv/coordinator/read/get_group.h"
 #include "libkv/coordinator/read/scan_machine.h"
+#include "libkv/coordinator/request_stats.h"
 #include "libkv/coordinator/request_traces.h"
 #include "libkv/coordinator/wake_queue.h"
 #include "libkv/coordinator/watch_desk.h"
@@ -131,13 +132,13 @@ class CoordinatorService final : public LoopHandler {
   void send(const std::vector<ToNode>& requests, std::vector<msg::RequestId>* not_sent);
   void reply(PeerId client, const ClientReply& reply);
   void tell_trace(uint64_t number, PeerId client, const ClientReply& reply, Instant now);
-  void note_latency(const ClientReply& reply, Duration latency);
+
   void on_view(Instant now);
   void ask_clocks(Instant now);
   void on_transfers(const Transfers& transfers, Instant now);
   std::vector<uint64_t> operation_numbers() const;
   void replan(uint64_t number, Instant now);
-  Report status() const;
+  Report status(const Report& arguments) const;
 
   Environment& environment_;
   Transport& transport_;
@@ -163,10 +164,7 @@ class CoordinatorService final : public LoopHandler {
   bool takes_no_more_ = false;
   Instant clocks_due_ = Instant::max();  ///< From the first view on.
   CoordinatorCounters counters_;
-  LatencyProfile get_latencies_, put_latencies_;  ///< Of answers to clients.
-  /// The same since the start, by LatencyProfile's buckets. kv-top shows their differences.
-  using LatencyCounts = std::array<uint64_t, LatencyProfile::kBuckets>;
-  LatencyCounts get_counts_{}, put_counts_{};
+  RequestStats requests_;
   DispatchCounters frames_;
 };
 

@@ -5,6 +5,7 @@ room_sources += files(
   'linearizable_keys.cc',
   'register_desk.cc',
   'register_handover.cc',
+  'request_stats.cc',
   'request_traces.cc',
   'role_check.cc',
   'watch_desk.cc',

@@ -45,10 +45,9 @@ Status serve_as_gateway(const std::string& name, const std::string& section,
   KV_ASSIGN(const Descriptor signals, take_stop_signals());
   StderrLog log;
   log.set_level(log_level_of(settings.text("log_level")));
-  const auto announce = [&](const std::vector<Listener>& listeners) -> Status {
-    for (const Listener& listener : listeners)
-      log.info("listening",
-               {{"daemon", name}, {"endpoint", listener.endpoint}, {"version", KV_VERSION}});
+  const auto announce = [&](const std::vector<std::string>& endpoints) -> Status {
+    for (const std::string& endpoint : endpoints)
+      log.info("listening", {{"daemon", name}, {"endpoint", endpoint}, {"version", KV_VERSION}});
     KV_TRY(announce_ready(flags.daemon));
     if (const Status told = notify_service_manager(); !told)
       log.warning("service_manager_not_notified", {{"why", told.error().what}});

@@ -24,7 +24,7 @@ struct GatewayProcess {
   /// How many connections the limit on descriptors leaves room for.
   size_t connections_possible = 0;
   /// Logs the endpoints, and tells whoever has started the gateway that it is ready.
-  std::function<Status(const std::vector<Listener>&)> announce;
+  std::function<Status(const std::vector<std::string>&)> announce;
 
   /// Returns a second client of the same cluster, for another thread.
   std::shared_ptr<Client> make_client() const;

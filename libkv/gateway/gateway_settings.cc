@@ -3,14 +3,21 @@
 #include <algorithm>
 
 #include "libkv/base/utf8.h"
-#include "libkv/cli/byte_source.h"
+#include "libkv/command/context_file.h"
 #include "libkv/zmtp/key_pair.h"
 
 namespace kv {
 
+Result<std::string> read_setting_file(const std::string& path, size_t bytes_max) {
+  return read_file(path, bytes_max).map_error([](Error error) {
+    error.kind = ErrorKind::invalid;
+    return error;
+  });
+}
+
 Result<std::string> read_secret(const std::string& path) {
   constexpr size_t kSecretBytesMax = 1024;
-  KV_ASSIGN(std::string secret, read_path(path, kSecretBytesMax));
+  KV_ASSIGN(std::string secret, read_setting_file(path, kSecretBytesMax));
   KV_TRY(check_secret_file(path));
   if (secret.starts_with(kByteOrderMark)) secret.erase(0, kByteOrderMark.size());
   secret.erase(secret.find_last_not_of(" \t\r\n") + 1);

@@ -18,9 +18,13 @@ struct GatewaySettings {
 };
 
 /// `secret_setting` names the secret's file, such as `password_file`.
-/// Errors: invalid; denied (others may read that file); io.
+/// Errors: invalid; denied (others may read that file).
 Result<GatewaySettings> gateway_settings(const Settings& settings, const std::string& section,
                                          const std::string& secret_setting);
+
+/// Reads a file that a setting names. Errors: invalid, whatever went wrong, so that a service
+/// manager does not restart the daemon in vain.
+Result<std::string> read_setting_file(const std::string& path, size_t bytes_max);
 
 /// Returns a file's one line. Errors: as above.
 Result<std::string> read_secret(const std::string& path);

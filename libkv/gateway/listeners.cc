@@ -5,6 +5,7 @@
 
 #include <arpa/inet.h>
 #include <netdb.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 
@@ -89,6 +90,18 @@ Result<std::vector<Listener>> listen_at(const std::vector<std::string>& endpoint
                                           : listen_at_port(endpoint, place, objection, &listeners));
   }
   return listeners;
+}
+
+Descriptor accept_from(const Listener& listener) {
+  constexpr int kOn = 1, kKeepAliveSeconds = 60;
+  Descriptor socket(
+      ::accept4(listener.socket.get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
+  if (socket.valid() && listener.is_tcp) {
+    ::setsockopt(socket.get(), IPPROTO_TCP, TCP_NODELAY, &kOn, sizeof kOn);
+    ::setsockopt(socket.get(), SOL_SOCKET, SO_KEEPALIVE, &kOn, sizeof kOn);
+    ::setsockopt(socket.get(), IPPROTO_TCP, TCP_KEEPIDLE, &kKeepAliveSeconds, sizeof(int));
+  }
+  return socket;
 }
 
 }  // namespace kv

@@ -22,4 +22,8 @@ struct Listener {
 Result<std::vector<Listener>> listen_at(const std::vector<std::string>& endpoints,
                                         const std::string& objection);
 
+/// Returns a connection that does not block, or an invalid descriptor if none is waiting. A TCP
+/// connection sends at once, and notices a peer that has vanished.
+Descriptor accept_from(const Listener& listener);
+
 }  // namespace kv

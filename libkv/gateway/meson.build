@@ -1,5 +1,6 @@
 room_sources += files(
   'gateway_process.cc',
   'gateway_settings.cc',
+  'http_server.cc',
   'listeners.cc',
 )

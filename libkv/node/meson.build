@@ -22,6 +22,7 @@ room_sources += files(
   'maintenance/hint_answers.cc',
   'maintenance/hint_promotion.cc',
   'maintenance/key_listing.cc',
+  'maintenance/keyspace_census.cc',
   'maintenance/mending.cc',
   'maintenance/moved_copies.cc',
   'maintenance/owed_answers.cc',

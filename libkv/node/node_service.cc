@@ -4,6 +4,7 @@
 
 #include "libkv/base/planted.h"
 #include "libkv/meta/lane_commit.h"
+#include "libkv/model/latency_report.h"
 #include "libkv/node/engine_report.h"
 #include "libkv/node/formats/stored_map.h"
 #include "libkv/node/key_report.h"
@@ -279,7 +280,19 @@ void NodeService::on_ask(PeerId from, const msg::Ask& ask) {
 }
 
 void NodeService::tell_status(PeerId from, const msg::Ask& ask) {
-  outbox_.add(from, msg::Told{ask.id, Answer::ok, "", status()});
+  Report report = status();
+  if (ask.arguments.find("histograms") != nullptr)
+    report_latencies("sync", engine_.stats().sync_times, &report);
+  if (ask.arguments.find("sizes") != nullptr) {
+    report.set("census_is_new", !replica_->census().is_running());
+    for (const auto& [id, count] : replica_->census().counts())
+      report["keyspaces"].append(Report::object()
+                                     .set("id", id)
+                                     .set("partitions", count.partitions)
+                                     .set("keys", count.keys)
+                                     .set("bytes", count.bytes));
+  }
+  outbox_.add(from, msg::Told{ask.id, Answer::ok, "", std::move(report)});
 }
 
 void NodeService::on_verify(PeerId from, const msg::Ask& ask) {

@@ -107,6 +107,7 @@ void Replica::serve_gathered() {
 }
 
 void Replica::on_tick() {
+  census_.on_tick();
   const Instant now = core_.now();
   core_.clients.on_time(now);
   core_.incarnation.on_time(now);

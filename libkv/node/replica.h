@@ -33,6 +33,7 @@
 #include "libkv/node/maintenance/dropped_keyspaces.h"
 #include "libkv/node/maintenance/hint_answers.h"
 #include "libkv/node/maintenance/hint_promotion.h"
+#include "libkv/node/maintenance/keyspace_census.h"
 #include "libkv/node/maintenance/mending.h"
 #include "libkv/node/maintenance/moved_copies.h"
 #include "libkv/node/maintenance/owed_answers.h"
@@ -137,6 +138,7 @@ class Replica {
   }
   std::vector<PartitionKey> held() const { return core_.partitions.held(); }
   PartitionChecks& checks() { return checks_; }
+  KeyspaceCensus& census() { return census_; }
   ReplicaCounters counters() const;
   /// The partitions whose copy has lost something that is not here again yet; true: it is, and the
   /// copy only takes part in no round for linearizable keys yet.
@@ -189,6 +191,7 @@ class Replica {
   Registers registers_;
   Mending mending_;
   PartitionChecks checks_;
+  KeyspaceCensus census_{core_};
   std::vector<std::pair<Asker, std::variant<msg::Mint, msg::Merge, msg::Read>>> gathered_;
   MapGate gate_;
   const WaitingRequests waiting_;  // For a newer map.

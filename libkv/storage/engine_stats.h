@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "libkv/base/latency_counts.h"
+
 namespace kv {
 
 struct LevelStats {
@@ -37,6 +39,7 @@ struct EngineStats {
   uint64_t bytes_written_user = 0, bytes_written_log = 0, bytes_written_flush = 0,
            bytes_written_compaction = 0;
   uint64_t sync_nanoseconds = 0;  ///< The time of all syncs of the log together.
+  LatencyCounts sync_times;
   uint64_t syncs = 0, groups = 0, flushes = 0, compactions = 0;
   /// Waits of the engine's own making. Stalls: writes were refused, until there was room. Delays:
   /// what room_at() told writers to wait.

@@ -52,7 +52,7 @@ for _ in range(10):
         pass
 END
   assert_equal "$(kv-get --timeout 30s key)" value
-  kv-metrics | grep -q '^kv_coordinator_connections_dismissed{.*} [1-9]'
+  kv-metrics | grep -q '^kv_coordinator_connections_dismissed_total{.*} [1-9]'
   assert [ "$(peak_mib coordinator)" -lt 320 ]
 }
 

@@ -168,7 +168,7 @@ left behind: list 1, over a limit 2, set 2
 END
   assert_equal "$(cli hgetall cart | paste -sd ' ') $(cli ttl key:7)" 'apples 3 pears 4 -1'
   (($(cli ttl cart) > 6900 && $(cli ttl cart) <= 7000))
-  assert_equal "$(echo 'GET "binary\x00"' | cli --no-raw)" '"\xffkv-redish\x01a\x01b"'
+  assert_equal "$(printf '%s\n' 'GET "binary\x00"' | cli --no-raw)" '"\xffkv-redish\x01a\x01b"'
   cli set key:1 newer
   assert_exit 0 kv-import-redis "$real" --password-file password --match 'key:*' --keep-existing --json
   assert_equal "$(jq .kept out) $(cli get key:1)" '2000 newer'

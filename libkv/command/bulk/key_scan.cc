@@ -23,9 +23,9 @@ std::string after_prefix(std::string prefix) {
   return prefix;
 }
 
-KeyScan::KeyScan(Session& session, const ScanRange& range, msg::ClientScan request,
-                 std::optional<uint64_t> keys_max)
-    : session_(session), request_(std::move(request)), left_(keys_max.value_or(~uint64_t{0})) {
+ScanCursor::ScanCursor(const ScanRange& range, msg::ClientScan request,
+                       std::optional<uint64_t> keys_max)
+    : request_(std::move(request)), left_(keys_max.value_or(~uint64_t{0})) {
   request_.from = range.from.value_or("");
   request_.to = range.to.value_or("");
   if (range.prefix) {
@@ -38,12 +38,43 @@ KeyScan::KeyScan(Session& session, const ScanRange& range, msg::ClientScan reque
   if (ends_before_all || (!request_.to.empty() && request_.from >= request_.to)) left_ = 0;
 }
 
-void KeyScan::ask() {
-  request_.records_max =
+msg::ClientScan ScanCursor::request() const {
+  msg::ClientScan request = request_;
+  request.records_max =
       static_cast<uint32_t>(std::min<uint64_t>(left_, limits::scan_page_records_max));
+  return request;
+}
+
+Status ScanCursor::take(const msg::ScanDone& page) {
+  if (page.answer != Answer::ok) return fail(error_of_read(page.answer, page.detail));
+  if (page.keyspace != 0 && keyspace_ != 0 && page.keyspace != keyspace_)
+    return fail(ErrorKind::unavailable,
+                "keyspace " + request_.keyspace +
+                    " was emptied or made anew meanwhile: the result is incomplete");
+  if (page.keyspace != 0) keyspace_ = page.keyspace;
+  doubtful_ = std::max(doubtful_, page.doubtful);
+  left_ = page.more ? left_ - std::min<uint64_t>(left_, page.records.size()) : 0;
+  (request_.reverse ? request_.to : request_.from) = page.next;
+  return {};
+}
+
+std::string ScanCursor::warning() const {
+  if (doubtful_ == 0) return "";
+  return std::to_string(doubtful_) + (doubtful_ == 1 ? " partition was" : " partitions were") +
+         " read from copies that have lost data or have no verdict on their start: keys may be "
+         "missing or old (see kv-status)";
+}
+
+KeyScan::KeyScan(Session& session, const ScanRange& range, msg::ClientScan request,
+                 std::optional<uint64_t> keys_max)
+    : session_(session),
+      outlines_(request.outlined),
+      cursor_(range, std::move(request), keys_max) {}
+
+void KeyScan::ask() {
   asked_ = std::make_shared<Page>();
   asked_at_ = session_.clock().now();
-  session_.client().start(request_, [page = asked_](ClientReply got) {
+  session_.client().start(cursor_.request(), [page = asked_](ClientReply got) {
     *page = std::get<msg::ScanDone>(std::move(got));
   });
 }
@@ -55,28 +86,20 @@ msg::ScanDone KeyScan::wait_for_page() {
 }
 
 Result<std::vector<msg::KeyRecord>> KeyScan::next() {
-  while (left_ > 0) {
+  while (!cursor_.is_over()) {
     const bool was_busy = asked_ != nullptr && session_.clock().now() - asked_at_ > kBusy;
     if (asked_ == nullptr) ask();
     msg::ScanDone page = wait_for_page();
     if (page.answer != Answer::ok && was_busy) continue;
-    if (page.answer != Answer::ok) return fail(error_of_read(page.answer, page.detail));
-    if (page.keyspace != 0 && keyspace_ != 0 && page.keyspace != keyspace_)
-      return fail(ErrorKind::unavailable,
-                  "keyspace " + request_.keyspace +
-                      " was emptied or made anew meanwhile: the result is incomplete");
-    if (page.keyspace != 0) keyspace_ = page.keyspace;
-    doubtful_ = std::max(doubtful_, page.doubtful);
-    left_ = page.more ? left_ - std::min<uint64_t>(left_, page.records.size()) : 0;
-    (request_.reverse ? request_.to : request_.from) = page.next;
-    if (left_ > 0) {
+    KV_TRY(cursor_.take(page));
+    if (!cursor_.is_over()) {
       ask();
       session_.client().turn(Duration::zero());
     }
     // A page may have met nothing but tombstones.
     if (page.records.empty()) continue;
     // A coordinator of the first release sends values all the same.
-    if (request_.outlined && !page.outlined)
+    if (outlines_ && !page.outlined)
       for (msg::KeyRecord& found : page.records) outline_values(&found.record);
     return std::move(page.records);
   }
@@ -84,11 +107,8 @@ Result<std::vector<msg::KeyRecord>> KeyScan::next() {
 }
 
 void KeyScan::warn_if_doubtful(const Messages& messages) const {
-  if (doubtful_ == 0) return;
-  messages.say("warning: " + std::to_string(doubtful_) +
-               (doubtful_ == 1 ? " partition was" : " partitions were") +
-               " read from copies that have lost data or have no verdict on their "
-               "start: keys may be missing or old (see kv-status)");
+  if (const std::string warning = cursor_.warning(); !warning.empty())
+    messages.say("warning: " + warning);
 }
 
 Result<uint64_t> count_keys(Session& session, KeyScan& scan) {

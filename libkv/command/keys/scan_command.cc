@@ -18,22 +18,6 @@ Error refuse_siblings(const msg::KeyRecord& found, const ScanOptions& options) {
                                    " cannot show: use --jsonl --siblings"};
 }
 
-/// The record of a key has no value if that cannot be shown. -0 has no place for such a record:
-/// there only the end of the output says that one is missing.
-Status write_record(const msg::KeyRecord& found, const ScanOptions& options, RecordWriter& writer) {
-  const BytesView key = found.key.view();
-  if (options.keys_only) return writer.write({key, {}});
-  if (options.meta) return show_meta(key, found.record, writer);
-  const ShowOptions show_options{options.siblings, options.expiry,
-                                 options.json_lines && options.siblings};
-  const Status shown = show(key, found.record, show_options, writer);
-  if (shown || exit_code_of(shown.error().kind) == ExitCode::local) return shown;
-  KV_TRY(writer.write_without_value(
-      key, "\"siblings\":" + std::to_string(found.record.siblings.size())));
-  const bool has_siblings = shown.error().kind == ErrorKind::conflict;
-  return has_siblings && !options.json_lines ? fail(refuse_siblings(found, options)) : shown;
-}
-
 msg::ClientScan request_for(Session& session, const ScanOptions& options) {
   msg::ClientScan request = session.request<msg::ClientScan>();
   request.reverse = options.reverse;
@@ -62,7 +46,7 @@ ExitCode print_records(KeyScan& scan, const ScanOptions& options, RecordWriter& 
       return code;
     }
     for (const msg::KeyRecord& found : *page) {
-      const Status shown = write_record(found, options, writer);
+      const Status shown = write_scanned(found, options, writer);
       if (shown) continue;
       if (options.keys_only) writer.miss();
       const bool ends = exit_code_of(shown.error().kind) == ExitCode::local;
@@ -106,6 +90,21 @@ ExitCode print_count(Session& session, KeyScan& scan, const Messages& messages) 
 }
 
 }  // namespace
+
+Status write_scanned(const msg::KeyRecord& found, const ScanOptions& options,
+                     RecordWriter& writer) {
+  const BytesView key = found.key.view();
+  if (options.keys_only) return writer.write({key, {}});
+  if (options.meta) return show_meta(key, found.record, writer);
+  const ShowOptions show_options{options.siblings, options.expiry,
+                                 options.json_lines && options.siblings};
+  const Status shown = show(key, found.record, show_options, writer);
+  if (shown || exit_code_of(shown.error().kind) == ExitCode::local) return shown;
+  KV_TRY(writer.write_without_value(
+      key, "\"siblings\":" + std::to_string(found.record.siblings.size())));
+  const bool has_siblings = shown.error().kind == ErrorKind::conflict;
+  return has_siblings && !options.json_lines ? fail(refuse_siblings(found, options)) : shown;
+}
 
 ExitCode run_scan(const ScanOptions& options, const ClientFlags& flags, const Messages& messages) {
   if (const Status fine = check(options); !fine) return tell_failure(messages, fine.error());

@@ -8,6 +8,7 @@
 #include "libkv/cli/exit_code.h"
 #include "libkv/cli/message.h"
 #include "libkv/cli/program.h"
+#include "libkv/cli/record_writer.h"
 #include "libkv/command/bulk/key_scan.h"
 
 namespace kv {
@@ -24,6 +25,11 @@ struct ScanOptions {
   Replicas r;
   bool strict = false;
 };
+
+/// Writes one record as kv-scan prints it. If its value cannot be shown, the record has none, and
+/// the error says why. -0 has no place for such a record: there only the end of the output says
+/// that one is missing.
+Status write_scanned(const msg::KeyRecord& found, const ScanOptions& options, RecordWriter& writer);
 
 ExitCode run_scan(const ScanOptions& options, const ClientFlags& flags, const Messages& messages);
 

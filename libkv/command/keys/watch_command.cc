@@ -38,25 +38,6 @@ void add_values(const Record& record, bool keys_only, JsonLine& line) {
   }
 }
 
-std::string line_of(const WatchEvent& event, bool keys_only) {
-  JsonLine line;
-  switch (event.kind) {
-    case WatchEvent::Kind::put:
-      add_values(event.record, keys_only, line.text("event", "put").bytes("key", event.key));
-      break;
-    case WatchEvent::Kind::removed:
-      line.text("event", "delete").bytes("key", event.key);
-      break;
-    case WatchEvent::Kind::synced:
-      line.text("event", "synced");
-      break;
-    case WatchEvent::Kind::reset:
-      line.text("event", "reset").text("reason", event.reason);
-      break;
-  }
-  return line.line();
-}
-
 WatchTarget target_of(const WatchOptions& options, const ClientSettings& settings) {
   const std::string prefix = options.prefix.value_or("");
   return {settings.keyspace, options.keys,   prefix,          after_prefix(prefix),
@@ -121,7 +102,7 @@ class WatchLoop {
       });
     session_.client().flush();
     for (const WatchEvent& event : actions.events) {
-      KV_TRY(output_.write(line_of(event, options_.keys_only)));
+      KV_TRY(output_.write(watch_line(event, options_.keys_only)));
       if (event.is_change && !command_due_) command_due_ = now() + kCommandDelayMax;
       if (event.is_change && options_.once) break;
     }
@@ -145,6 +126,25 @@ class WatchLoop {
 };
 
 }  // namespace
+
+std::string watch_line(const WatchEvent& event, bool keys_only) {
+  JsonLine line;
+  switch (event.kind) {
+    case WatchEvent::Kind::put:
+      add_values(event.record, keys_only, line.text("event", "put").bytes("key", event.key));
+      break;
+    case WatchEvent::Kind::removed:
+      line.text("event", "delete").bytes("key", event.key);
+      break;
+    case WatchEvent::Kind::synced:
+      line.text("event", "synced");
+      break;
+    case WatchEvent::Kind::reset:
+      line.text("event", "reset").text("reason", event.reason);
+      break;
+  }
+  return line.line();
+}
 
 ExitCode run_watch(const WatchOptions& options, const ClientFlags& flags,
                    const Messages& messages) {

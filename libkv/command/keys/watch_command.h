@@ -9,6 +9,7 @@
 #include "libkv/cli/client_options.h"
 #include "libkv/cli/exit_code.h"
 #include "libkv/cli/message.h"
+#include "libkv/client/watcher.h"
 
 namespace kv {
 
@@ -21,6 +22,9 @@ struct WatchOptions {
   Replicas r;
   bool strict = false;
 };
+
+/// Returns the event as a line of JSON.
+std::string watch_line(const WatchEvent& event, bool keys_only);
 
 ExitCode run_watch(const WatchOptions& options, const ClientFlags& flags, const Messages& messages);
 

@@ -37,6 +37,9 @@ Result<ClusterSurvey> survey(Client& client, Clock& clock, const SurveyOptions& 
   KV_ASSIGN(Informed first, ask_first(client, clock, "ring", Report(), options.timeout));
   ClusterSurvey found{std::move(first.report), {}, {}};
   const size_t verbs = options.with_roots ? 3 : 2;
+  Report details;
+  if (options.with_histograms) details.set("histograms", true);
+  if (options.with_sizes) details.set("sizes", true);
   std::vector<Question> questions;
   if (const Report* members = found.ring.find("members")) {
     for (const Report& row : members->elements()) {
@@ -46,7 +49,7 @@ Result<ClusterSurvey> survey(Client& client, Clock& clock, const SurveyOptions& 
       const std::vector<Endpoint>& named = client.endpoints();
       member.is_named = std::find(named.begin(), named.end(), member.endpoint) != named.end();
       for (size_t v = 0; v < verbs; ++v)
-        questions.push_back({member.endpoint, kVerbs[v], Report()});
+        questions.push_back({member.endpoint, kVerbs[v], v == 1 ? details : Report()});
       found.members.push_back(std::move(member));
     }
   }

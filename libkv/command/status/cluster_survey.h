@@ -38,6 +38,8 @@ struct SurveyOptions {
   bool with_roots = false;
   Duration timeout{};            ///< For the first answer.
   Duration member_timeout = 2s;  ///< For each member's; at most `timeout`.
+  bool with_histograms = false;
+  bool with_sizes = false;  ///< Of keyspaces. Asking makes the kv-nodes count them for a while.
 };
 
 /// Errors: as ask_first(). A member that does not answer is a row.

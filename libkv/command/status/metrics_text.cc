@@ -1,64 +1,134 @@
 #include "libkv/command/status/metrics_text.h"
 
-#include <map>
-#include <set>
-#include <vector>
+#include <cmath>
 
+#include "libkv/base/contains.h"
 #include "libkv/command/report_path.h"
+#include "libkv/command/status/cluster_status.h"
 
 namespace kv {
 
 namespace {
 
-/// By name, as all samples of one must stand together.
-using Samples = std::map<std::string, std::vector<std::string>>;
-
-std::string metric_name(std::string_view text) {
-  std::string name;
-  for (const char c : text) {
-    const bool is_allowed =
-        (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_';
-    name += is_allowed ? c : '_';
-  }
-  return name;
+uint64_t count_able_voters(const ClusterSurvey& survey) {
+  return static_cast<uint64_t>(std::ranges::count_if(survey.members, [&](const MemberSurvey& each) {
+    return each.status && flag_at(*each.status, {"gossip", "voter"}) &&
+           contains(elements_at(survey.ring, {"voters"}), Report(each.member));
+  }));
 }
 
-void add(const std::string& name, const std::string& labels, const Report& value,
-         Samples* samples) {
-  // These lists would make series that come and go. Other metrics have their sizes or percentiles.
-  static const std::set<std::string, std::less<>> kLists = {
-      "copies_refilling", "copies_damaged", "copies_not_mended", "copies_beyond_repair",
-      "get_us_counts",    "put_us_counts",  "replicas"};
-  for (const auto& [member, below] : value.members())
-    if (!kLists.contains(member)) add(name + "_" + metric_name(member), labels, below, samples);
-  // The elements of an array differ by their index.
-  for (size_t i = 0; i < value.elements().size(); ++i)
-    add(name, labels + ",index=\"" + std::to_string(i) + "\"", value.elements()[i], samples);
-  std::string text;
-  if (const auto flag = value.as_boolean()) {
-    text = *flag ? "1" : "0";
-  } else if (value.as_real()) {
-    text = json_line(value);
-    text.pop_back();
+uint64_t count_moving_replicas(const Report& ring) {
+  uint64_t moving = 0;
+  for (const Report& placement : elements_at(ring, {"placements"}))
+    for (const Report& row : elements_at(placement, {"rows"}))
+      for (const Report& slot : elements_at(row, {"slots"}))
+        moving += number_at(slot, {"successor"}) != 0 ? 1 : 0;
+  return moving;
+}
+
+void add_proof_metrics(const Report& status, MetricsPage* page) {
+  double oldest = 0;
+  uint64_t unproven = 0;
+  for (const Report& row : elements_at(status, {"members"})) {
+    oldest = std::max(oldest, copy_at(row, {"seconds_since_proven_equal"}).as_real().value_or(0));
+    const uint64_t needed = number_at(row, {"partitions_to_prove"});
+    unproven += needed - std::min(needed, number_at(row, {"partitions_proven"}));
   }
-  if (!text.empty()) (*samples)[name].push_back(name + "{" + labels + "} " + text + "\n");
+  page->add("kv_cluster_proof_age_seconds", "", oldest);
+  page->add("kv_cluster_replicas_unproven", "", unproven);
+}
+
+void add_verdict_metrics(const ClusterSurvey& survey, const Report& status, MetricsPage* page) {
+  const ExitCode health = health_of(status).code;
+  page->add("kv_cluster_reachable", "", true);
+  page->add("kv_cluster_health", "", health == ExitCode::done ? 0 : health == ExitCode::no ? 1 : 2);
+  page->add("kv_cluster_troubles", "", elements_at(status, {"troubles"}).size());
+  page->add("kv_cluster_partitions", "", copy_at(status, {"verdict", "partitions"}));
+  page->add("kv_cluster_partitions_unreadable", "", copy_at(status, {"verdict", "reads_fail"}));
+  page->add("kv_cluster_partitions_unwritable", "", copy_at(status, {"verdict", "writes_fail"}));
+  page->add("kv_cluster_voters", "", elements_at(status, {"voters"}).size());
+  page->add("kv_cluster_voters_able", "", count_able_voters(survey));
+  page->add("kv_cluster_moving_replicas", "", count_moving_replicas(survey.ring));
+}
+
+void add_row_metrics(const Report& row, MetricsPage* page) {
+  const std::string member = metric_label("member", shown_at(row, {"member"}));
+  page->add("kv_up", member, flag_at(row, {"answers"}));
+  const Report daemons = copy_at(row, {"daemons"});
+  for (const auto& [daemon, runs] : daemons.members())
+    page->add("kv_daemon_up", member + "," + metric_label("daemon", daemon), runs);
+  std::string labels = member;
+  for (const char* name : {"dc", "rack", "host", "state"})
+    labels.append(",").append(metric_label(name, text_at(row, {name})));
+  page->add("kv_member_info", labels, 1);
+}
+
+void add_request_metrics(const std::string& member, const Report& coordinator, MetricsPage* page) {
+  const Report outcomes = copy_at(coordinator, {"outcomes"});
+  for (const auto& [kind, counts] : outcomes.members()) {
+    const std::string labels = member + "," + metric_label("kind", kind);
+    for (const auto& [outcome, count] : counts.members())
+      page->add("kv_requests_total", labels + "," + metric_label("outcome", outcome), count);
+    page->add_histogram("kv_request_duration_seconds", labels, coordinator, kind);
+  }
+  // These grow with the square of the cluster's size, so they have half as many buckets.
+  for (const Report& peer : elements_at(coordinator, {"peers"}))
+    page->add_histogram("kv_peer_duration_seconds",
+                        member + "," + metric_label("peer", shown_at(peer, {"member"})), peer,
+                        "answer", 2);
 }
 
 }  // namespace
 
-std::string metrics_text(const ClusterSurvey& survey) {
-  Samples samples;
+void add_cluster_metrics(const ClusterSurvey& survey, MetricsPage* page) {
+  const Report status = status_of(survey);
+  add_verdict_metrics(survey, status, page);
+  add_proof_metrics(status, page);
+  for (const auto& [name, size] : keyspace_sizes(survey)) {
+    page->add("kv_keyspace_keys", metric_label("keyspace", name), size.keys);
+    page->add("kv_keyspace_bytes", metric_label("keyspace", name), size.bytes);
+  }
+  for (const Report& row : elements_at(status, {"members"})) add_row_metrics(row, page);
+  for (const MemberSurvey& each : survey.members) {
+    if (!each.status) continue;
+    const std::string member = metric_label("member", std::to_string(each.member));
+    page->add_by_path("kv", member, *each.status);
+    if (const Report* coordinator = each.status->find("coordinator"))
+      add_request_metrics(member, *coordinator, page);
+    if (const Report* node = each.status->find("node"))
+      page->add_histogram("kv_node_sync_duration_seconds", member, *node, "sync");
+  }
+}
+
+std::map<std::string, KeyspaceSize> keyspace_sizes(const ClusterSurvey& survey) {
+  std::map<uint64_t, std::pair<uint64_t, KeyspaceSize>> sums;
   for (const MemberSurvey& member : survey.members) {
-    const std::string labels = "member=\"" + std::to_string(member.member) + "\"";
-    add("kv_up", labels, Report(member.status.has_value()), &samples);
-    if (member.status) add("kv", labels, *member.status, &samples);
+    if (!member.status || is_declared_dead(survey, member.member)) continue;
+    for (const Report& count : elements_at(*member.status, {"node", "keyspaces"})) {
+      auto& [partitions, size] = sums[number_at(count, {"id"})];
+      partitions += number_at(count, {"partitions"});
+      size.keys += number_at(count, {"keys"});
+      size.bytes += number_at(count, {"bytes"});
+    }
   }
-  std::string text;
-  for (const auto& [name, lines] : samples) {
-    text += "# TYPE " + name + " untyped\n";
-    for (const std::string& line : lines) text += line;
+  std::map<std::string, KeyspaceSize> sizes;
+  for (const Report& keyspace : elements_at(survey.ring, {"keyspaces"})) {
+    const auto& [partitions, size] = sums[number_at(keyspace, {"id"})];
+    if (partitions == 0) continue;
+    const double factor = static_cast<double>(number_at(survey.ring, {"partitions"})) /
+                          static_cast<double>(partitions);
+    const auto scaled = [factor](uint64_t sum) {
+      return static_cast<uint64_t>(std::llround(factor * static_cast<double>(sum)));
+    };
+    sizes[text_at(keyspace, {"name"})] = {scaled(size.keys), scaled(size.bytes)};
   }
-  return text;
+  return sizes;
+}
+
+bool is_census_new(const ClusterSurvey& survey) {
+  return std::ranges::any_of(survey.members, [](const MemberSurvey& member) {
+    return member.status && flag_at(*member.status, {"node", "census_is_new"});
+  });
 }
 
 }  // namespace kv

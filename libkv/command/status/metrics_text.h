@@ -1,16 +1,25 @@
-// The status of all members as metrics for Prometheus (text format 0.0.4). Pure.
-//
-//   kv_node_mints{member="1"} 1234
+// The metrics of a cluster and its members, from a survey. Pure.
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <string>
 
 #include "libkv/command/status/cluster_survey.h"
+#include "libkv/command/status/metrics_page.h"
 
 namespace kv {
 
-/// Every number and every yes or no of each member's status; the name is the way to it. `kv_up`
-/// says of each member whether it has answered.
-std::string metrics_text(const ClusterSurvey& survey);
+/// Histograms and sizes appear only if the survey has asked for them.
+void add_cluster_metrics(const ClusterSurvey& survey, MetricsPage* page);
+
+struct KeyspaceSize {
+  uint64_t keys = 0, bytes = 0;
+};
+/// Extrapolates from the partitions that members have counted. A keyspace that none has counted yet
+/// is missing.
+std::map<std::string, KeyspaceSize> keyspace_sizes(const ClusterSurvey& survey);
+/// True if a kv-node has only just begun to count, so that a second survey would find more.
+bool is_census_new(const ClusterSurvey& survey);
 
 }  // namespace kv

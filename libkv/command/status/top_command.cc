@@ -159,8 +159,8 @@ ExitCode run_top(const TopOptions& options, const ClientFlags& flags, const Mess
   Output output;
   for (uint64_t looks = 0;; ++looks) {
     const Instant next = session->clock().now() + options.interval;
-    const auto found =
-        survey(session->client(), session->clock(), {.timeout = session->settings().timeout});
+    const auto found = survey(session->client(), session->clock(),
+                              {.timeout = session->settings().timeout, .with_histograms = true});
     if (!found) {
       // One that has begun goes on: a cluster that is in trouble is what is watched.
       const ExitCode code = tell_failure(messages, found.error());

@@ -225,6 +225,7 @@ void RegisterMachine::agreed(const Step& step) {
     const Version version = asked.outcome->version.value_or(version_of(record_, round_));
     step.out.replies.emplace_back(asked.client, reply_to(asked.request, asked.outcome->answer,
                                                          version, record_, judged_at_, facts));
+    step.out.arrivals.push_back(asked.request.arrived);
   }
   asked_ = std::move(later);
   pause_ = settings_.pause_min;
@@ -331,6 +332,7 @@ void RegisterMachine::fail(const Asked& asked, Answer answer, const std::string&
   step.out.replies.emplace_back(
       asked.client,
       refusal_of(asked.request, may_be_made ? Answer::unknown : answer, why, facts()));
+  step.out.arrivals.push_back(asked.request.arrived);
 }
 
 void RegisterMachine::fail_late(const Step& step) {

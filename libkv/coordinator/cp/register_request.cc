@@ -25,6 +25,7 @@ Duration time_for_put(Duration time_left) {
 
 RegisterRequest::RegisterRequest(msg::ClientGet get, Instant now)
     : id(get.id),
+      arrived(now),
       deadline(deadline_of(time_for_get(get.time_left), now)),
       keyspace(std::move(get.keyspace)),
       key(get.key),
@@ -35,6 +36,7 @@ RegisterRequest::RegisterRequest(msg::ClientGet get, Instant now)
 
 RegisterRequest::RegisterRequest(msg::ClientPut put, Instant now)
     : id(put.id),
+      arrived(now),
       deadline(deadline_of(time_for_put(put.time_left), now)),
       keyspace(std::move(put.keyspace)),
       key(put.key),

@@ -17,6 +17,7 @@ struct RegisterRequest {
   RegisterRequest(msg::ClientPut put, Instant now);
 
   msg::RequestId id = 0;
+  Instant arrived{};
   Instant deadline{};
   std::string keyspace;
   SharedBytes key;

@@ -59,6 +59,7 @@ struct CoordinatorActions {
   std::optional<msg::Underway> underway;  ///< For the client, who then waits longer.
   /// Rounds serve several clients: each one's reply, by the number that add() was given.
   std::vector<std::pair<uint64_t, ClientReply>> replies;
+  std::vector<Instant> arrivals;  ///< Of the requests that `replies` answers, in the same order.
   /// Clients that wait for a transfer, by the same numbers; 0 is the operation's own client.
   std::vector<std::pair<uint64_t, msg::Underway>> underways;
   std::vector<MemberNote> notes;

@@ -7,7 +7,7 @@
 #include <array>
 #include <cstdint>
 
-#include "libkv/base/time.h"
+#include "libkv/base/latency_counts.h"
 
 namespace kv {
 
@@ -19,10 +19,7 @@ class LatencyProfile {
   Duration percentile(unsigned percent, Duration unknown) const;
   uint32_t samples() const { return total_; }
 
-  static constexpr size_t kBuckets = 48;
-  static size_t bucket_of(Duration latency);
-  static Duration upper_edge(size_t bucket);
-
+  static constexpr size_t kBuckets = LatencyCounts::kBuckets;
   static constexpr uint32_t kSamplesMin = 16;
   static constexpr uint32_t kSamplesMax = 2048;  ///< Then all counts are halved.
 

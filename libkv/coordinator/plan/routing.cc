@@ -79,6 +79,7 @@ void Routing::note(const MemberNote& note, Instant now) {
   if (note.kind == MemberNote::Kind::timed_out) {
     opinion.heard_until = Instant();
     opinion.recent.add(opinion.pace.durable_patience, now);
+    opinion.all.add(opinion.pace.durable_patience);
     note_timeout(opinion, now);
     return;
   }
@@ -92,6 +93,7 @@ void Routing::note(const MemberNote& note, Instant now) {
   LatencyProfile& profile = durable ? opinion.durable_answers : opinion.answers;
   profile.add(note.latency);
   opinion.recent.add(note.latency, now);
+  opinion.all.add(note.latency);
   const bool is_young = profile.samples() < kYoungSamples;
   if (is_young || ++opinion.notes % kNotesToPace == 0) opinion.pace = pace_of(opinion);
   opinion.timeouts = 0;
@@ -131,6 +133,13 @@ std::map<MemberNumber, RecentTimes::Sum> Routing::recent_answers(Instant now) co
     if (const RecentTimes::Sum sum = opinion.recent.of(now); opinion.up && sum.count > 0)
       sums[member] = sum;
   return sums;
+}
+
+std::map<MemberNumber, LatencyCounts> Routing::all_answers() const {
+  std::map<MemberNumber, LatencyCounts> answers;
+  for (const auto& [member, opinion] : opinions_)
+    if (opinion.all.total_microseconds > 0) answers[member] = opinion.all;
+  return answers;
 }
 
 std::vector<MemberNumber> Routing::clocks_to_ask(Instant now) {

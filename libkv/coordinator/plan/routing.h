@@ -100,6 +100,9 @@ class Routing {
   /// How long each kv-node has taken to answer of late. A timeout counts as the time waited.
   std::map<MemberNumber, RecentTimes::Sum> recent_answers(Instant now) const;
 
+  /// The same since the start, for the members that were ever asked.
+  std::map<MemberNumber, LatencyCounts> all_answers() const;
+
   /// Not up if the member is unknown.
   Candidate candidate(MemberNumber member, Instant now) const;
 
@@ -117,6 +120,7 @@ class Routing {
     uint32_t dc = 0;
     uint32_t host = 0;
     RecentTimes recent;
+    LatencyCounts all;
     LatencyProfile answers;
     LatencyProfile durable_answers;
     unsigned timeouts = 0;  ///< Since the last answer.

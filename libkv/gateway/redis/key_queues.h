@@ -22,7 +22,7 @@
 #include <utility>
 #include <vector>
 
-#include "libkv/gateway/redis/cluster_link.h"
+#include "libkv/gateway/cluster_link.h"
 #include "libkv/gateway/redis/key_commands.h"
 
 namespace kv::redis {

@@ -12,6 +12,7 @@ room_sources += files(
   'lua_sandbox.cc',
   'redis_daemon.cc',
   'redis_import.cc',
+  'redis_metrics.cc',
   'redis_server.cc',
   'reply.cc',
   'request_parser.cc',

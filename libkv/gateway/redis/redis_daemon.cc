@@ -5,7 +5,9 @@
 
 #include "libkv/command/ask_coordinators.h"
 #include "libkv/command/report_path.h"
+#include "libkv/gateway/client_link.h"
 #include "libkv/gateway/redis/fit_keyspace.h"
+#include "libkv/gateway/redis/redis_metrics.h"
 #include "libkv/gateway/redis/redis_server.h"
 #include "libkv/gateway/refreshed.h"
 
@@ -29,43 +31,9 @@ ClusterFacts ask_cluster(Client& client, Clock& clock, ClusterFacts before) {
   ClusterFacts facts{std::nullopt, {}};
   for (const Report& keyspace : elements_at(told->report, {"keyspaces"}))
     facts.objections[text_at(keyspace, {"name"})] = unfit_for_redis(keyspace);
-  // This host's clock is taken for right if the cluster's reading fell within the request.
-  const WallTime read =
-      wall_time_of(static_cast<int64_t>(number_at(told->report, {"cluster_time"})));
-  if (read != WallTime())
-    facts.clock_offset = read - std::clamp(read, asked, std::max(asked, clock.wall()));
+  facts.clock_offset = clock_offset_of(told->report, asked, clock.wall());
   return facts;
 }
-
-/// Replies are handed on outside the client's turn, so that their handlers may send again.
-class ClientLink final : public ClusterLink {
- public:
-  explicit ClientLink(Session& session) : session_(session) {}
-
-  void send(ClientMessage request, std::function<void(ClientReply)> done) override {
-    std::visit([this](auto& each) { each.time_left = session_.settings().timeout; }, request);
-    if (auto* put = std::get_if<msg::ClientPut>(&request))
-      put->put = session_.client().next_put_id();
-    session_.client().start(std::move(request),
-                            [this, done = std::move(done)](ClientReply reply) mutable {
-                              arrived_.emplace_back(std::move(done), std::move(reply));
-                            });
-  }
-  Instant now() override { return session_.clock().now(); }
-  WallTime wall() override { return session_.clock().wall() + clock_offset_; }
-
-  void set_clock_offset(std::chrono::microseconds offset) { clock_offset_ = offset; }
-  void hand_on_replies() {
-    handing_.swap(arrived_);
-    for (auto& [done, reply] : handing_) done(std::move(reply));
-    handing_.clear();
-  }
-
- private:
-  Session& session_;
-  std::chrono::microseconds clock_offset_{};
-  std::vector<std::pair<std::function<void(ClientReply)>, ClientReply>> arrived_, handing_;
-};
 
 Result<RedisSettings> redis_settings(const GatewayProcess& process) {
   RedisSettings settings;
@@ -126,8 +94,13 @@ Status serve_redis(GatewayProcess& process) {
     if (objection) refreshed.hurry();
     return objection;
   };
-  KV_TRY(process.announce(listeners));
   RedisServer server(shared, std::move(listeners), process.stop_signals, process.log);
+  if (process.settings.has("redis.metrics")) {
+    KV_ASSIGN(auto metrics, start_metrics_server(process.settings.text("redis.metrics"), shared,
+                                                 process.session.clock(), process.log));
+    server.serve_too(std::move(metrics));
+  }
+  KV_TRY(process.announce(settings.gateway.listen));
   while (!server.has_stopped()) {
     const Instant now = link.now();
     const Instant wake = std::clamp(shared.queues.next_wake(), now, now + 500ms);

@@ -5,8 +5,6 @@
 #include <cerrno>
 #include <utility>
 
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 
@@ -16,7 +14,8 @@ namespace kv::redis {
 
 namespace {
 
-/// Connections count from 1, and listeners down from here.
+/// Connections count from 1, and listeners down from kSignalsId.
+constexpr uint64_t kMetricsId = 0;
 constexpr uint64_t kSignalsId = UINT64_MAX;
 /// Of one connection. More than one reply of the largest size.
 constexpr size_t kHeldBytesMax = 3 * kReplyBytesMax;
@@ -43,6 +42,11 @@ RedisServer::RedisServer(SharedState& shared, std::vector<Listener> listeners, i
     poll_for(listeners_[i].socket.get(), kSignalsId - 1 - i, 0, EPOLLIN);
 }
 
+void RedisServer::serve_too(std::unique_ptr<HttpServer> metrics) {
+  metrics_ = std::move(metrics);
+  poll_for(metrics_->descriptor(), kMetricsId, 0, EPOLLIN);
+}
+
 /// A socket without events leaves the poller, which would otherwise keep reporting its hang-up.
 void RedisServer::poll_for(int socket, uint64_t id, uint32_t before, uint32_t events) const {
   if (events == before) return;
@@ -59,6 +63,8 @@ void RedisServer::serve() {
     const uint64_t id = event.data.u64;
     if (id == kSignalsId) {
       begin_stop();
+    } else if (id == kMetricsId) {
+      metrics_->serve();
     } else if (kSignalsId - 1 - id < listeners_.size()) {
       accept_all(listeners_[kSignalsId - 1 - id]);
     } else if (const auto found = connections_.find(id); found != connections_.end()) {
@@ -68,26 +74,21 @@ void RedisServer::serve() {
   }
   for (const uint64_t id : std::exchange(woken_, {})) advance(id);
   enforce_memory_limit();
-  if (const Instant now = shared_.link.now(); now >= next_sweep_) close_idle(now);
+  const Instant now = shared_.link.now();
+  if (metrics_ && (now >= next_sweep_ || metrics_->has_work())) metrics_->serve();
+  if (now >= next_sweep_) close_idle(now);
 }
 
 void RedisServer::accept_all(const Listener& listener) {
-  constexpr int kAcceptedAtOnce = 64, kKeepAliveSeconds = 60;
+  constexpr int kAcceptedAtOnce = 64;
   for (int i = 0; i < kAcceptedAtOnce; ++i) {
-    Descriptor socket(
-        ::accept4(listener.socket.get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
+    Descriptor socket = accept_from(listener);
     if (!socket.valid()) return;
     if (connections_.size() >= shared_.settings.gateway.connections_max) {
       constexpr BytesView kRefusal = "-ERR max number of clients reached\r\n";
       ::send(socket.get(), kRefusal.data(), kRefusal.size(), MSG_NOSIGNAL);
       ++shared_.counters.rejected;
       continue;
-    }
-    if (listener.is_tcp) {
-      const int on = 1;
-      ::setsockopt(socket.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-      ::setsockopt(socket.get(), SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
-      ::setsockopt(socket.get(), IPPROTO_TCP, TCP_KEEPIDLE, &kKeepAliveSeconds, sizeof(int));
     }
     const uint64_t id = ++shared_.counters.accepted;
     const Instant now = shared_.link.now();

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "libkv/base/log.h"
+#include "libkv/gateway/http_server.h"
 #include "libkv/gateway/listeners.h"
 #include "libkv/gateway/redis/conversation.h"
 
@@ -18,12 +19,15 @@ class RedisServer {
   /// `shared` and `log` must outlive it. It stops once `stop_signals` can be read.
   RedisServer(SharedState& shared, std::vector<Listener> listeners, int stop_signals, Log& log);
 
+  /// From now on serve() drives this server, too.
+  void serve_too(std::unique_ptr<HttpServer> metrics);
+
   /// Becomes readable when serve() has something to do.
   int descriptor() const { return poller_.get(); }
   /// Reads what has arrived, begins commands, and sends the replies that are ready.
   void serve();
   /// True if serve() is due without new input.
-  bool has_work() const { return !woken_.empty(); }
+  bool has_work() const { return !woken_.empty() || (metrics_ && metrics_->has_work()); }
   /// True once it was told to stop, and has sent all replies or has waited long enough.
   bool has_stopped() const;
 
@@ -56,6 +60,7 @@ class RedisServer {
   std::vector<Listener> listeners_;
   const int stop_signals_;
   Descriptor poller_;
+  std::unique_ptr<HttpServer> metrics_;
   std::unordered_map<uint64_t, Connection> connections_;
   std::vector<uint64_t> woken_;
   std::vector<char> buffer_;

@@ -78,10 +78,11 @@ std::string in_words(Answer answer) {
 }
 
 std::string told_by(MemberNumber member, Answer answer) {
-  const std::string words = answer != Answer::invalid
-                                ? in_words(answer)
-                                : "it refuses the request: either the value is over its "
-                                  "value_bytes_max, or the context has a timestamp far in the future";
+  const std::string words =
+      answer != Answer::invalid
+          ? in_words(answer)
+          : "it refuses the request: either the value is over its "
+            "value_bytes_max, or the context has a timestamp far in the future";
   return "member " + std::to_string(member) + ": " + words;
 }
 

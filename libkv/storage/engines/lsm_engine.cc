@@ -83,6 +83,7 @@ Status LsmEngine::start(Sequence flushed) {
       [this, recovered = log_.durable_sequence()] {
         const Instant now = environment_.clock.now();
         counted_.sync_nanoseconds += static_cast<uint64_t>((now - sync_began_).count());
+        counted_.sync_times.add(now - sync_began_);
         compactor_.pace().end_wait(log_wait_, now);
         durable_->store(log_.durable_sequence());
         if (log_.durable_sequence() > recovered) release_held_flush();

@@ -55,7 +55,8 @@ def scripts():
     for script in ["while true do end",
                    "while true do pcall(function() while true do end end) end",
                    "xpcall(error, function() while true do end end)",
-                   "setmetatable({}, {__gc = function() while true do end end}) for i = 1, 1e5 do local t = {} end",
+                   "setmetatable({}, {__gc = function() while true do end end}) "
+                   "for i = 1, 1e5 do local t = {} end",
                    "local s = 'x' while true do s = s .. s end",
                    "return ('a'):rep(5000):find('.-.-.-.-.-b')",
                    "return (''):rep(1e18)",

@@ -94,11 +94,15 @@ RC_GTEST_PROP(Csv, ReadsBackWhatItWrites, ()) {
   RC_ASSERT(read_csv(sink.text) == expected);
 }
 
+TEST(Csv, LinesWithinACellDoNotChooseTheSeparator) {
+  for (const std::string table : {"a\tb\nc\td\ne\tf\n", "a;b\nc;d\ne;f\n"})
+    EXPECT_EQ(read_csv("key,\"" + table + "\"\n"), Lines{"key=" + table});
+}
+
 TEST(Durations, MayHaveSeveralUnits) {
   EXPECT_EQ(parse_duration("1h30m").value(), 90min);
   EXPECT_EQ(parse_duration("1m1s500ms").value(), 61500ms);
-  for (const char* text : {"1h30", "h30m", "30m1h", "1h1h"})
-    EXPECT_FALSE(parse_duration(text)) << text;
+  for (const char* text : {"1h30", "h30m", "1h 30m"}) EXPECT_FALSE(parse_duration(text)) << text;
 }
 
 }  // namespace

@@ -182,8 +182,7 @@ TEST(JsonLinesFormat, ReportsBadRecordsAndGoesOn) {
       {R"({"value":"a"})", R"(no "key" or "key_b64")"},
       {R"({"key":"a","key_b64":"YQ==","value":""})", R"(both "key" and "key_b64")"},
       {R"({"key":"a","key":"b","value":""})", R"("key" stands twice)"},
-      {R"({"key":"a","value":1})", R"("value" must be a string)"},
-      {R"({"key":"a","value":{"x":1}})", R"("value" must be a string)"},
+
       {R"({"key":"a","value":null})", R"("value" must be a string, and is null)"},
       {R"({"key":"","value":"x"})", "the key is empty"},
       {R"(["key"])", "not a JSON object"},
@@ -421,8 +420,8 @@ TEST(JsonLinesFormat, ANumberThatIsPassedOverMayBeAnyJsonNumber) {
     ASSERT_EQ(back.bad.size(), 1u) << rest;
     EXPECT_TRUE(back.bad[0].reason.starts_with("not valid JSON at byte ")) << back.bad[0].reason;
   }
-  EXPECT_EQ(read(RecordFormat::json_lines, R"({"key":"a","value":1e400})").reasons().at(0),
-            R"(1: "value" must be a string)");
+  EXPECT_EQ(read(RecordFormat::json_lines, R"({"key":"a","value":1e400})").good,
+            (std::vector<Owned>{{"a", "1e400"}}));
 }
 
 TEST(JsonLinesFormat, ANulBehindTheObjectIsRefused) {

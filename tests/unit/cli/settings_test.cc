@@ -47,7 +47,7 @@ TEST(Settings, FlagBeatsEnvironmentBeatsDefault) {
 
 TEST(Settings, ErrorsNameTheSource) {
   const std::string accepted =
-      "needs a whole number and a unit, one of ns us ms s m h d (as in 5s or 250ms)";
+      "needs a whole number and a unit, one of ns us ms s m h d (as in 250ms or 1h30m)";
   EXPECT_EQ(load_settings(sources({{"KV_TIMEOUT", "soon"}})).error().what,
             "KV_TIMEOUT: 'soon': " + accepted);
   EXPECT_EQ(load_settings(sources({}, {{"client.timeout", "--timeout", "5"}})).error().what,

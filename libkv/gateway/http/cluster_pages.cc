@@ -1,0 +1,138 @@
+#include "libkv/gateway/http/cluster_pages.h"
+
+#include <algorithm>
+
+#include "libkv/command/bulk/missing_keyspace.h"
+#include "libkv/command/status/cluster_status.h"
+#include "libkv/command/status/explanation.h"
+#include "libkv/command/status/metrics_text.h"
+#include "libkv/gateway/http/console_status.h"
+#include "libkv/gateway/http/key_requests.h"
+
+namespace kv::http {
+
+namespace {
+
+constexpr Duration kSurveyAgeMax = 800ms;
+constexpr size_t kExplainsWaitingMax = 8;
+
+HttpResponse uncached(HttpResponse response) {
+  response.headers.emplace_back("Cache-Control", "no-store");
+  return response;
+}
+
+}  // namespace
+
+/// All that one survey gives. It is made beside the loop, as that takes long in a large cluster.
+struct ClusterPages::Pages {
+  Instant taken{};
+  bool has_details = false;  ///< /health needs no sizes, and should not keep the census running.
+  Health health;
+  std::string metrics;
+  HttpResponse status;
+};
+
+ClusterPages::ClusterPages(const GatewayProcess& process,
+                           std::function<void(MetricsPage*)> add_own_metrics)
+    : clock_(process.session.clock()),
+      timeout_(process.session.settings().timeout),
+      add_own_metrics_(std::move(add_own_metrics)),
+      survey_client_(process.make_client()),
+      explain_client_(process.make_client()) {}
+
+void ClusterPages::attach_to(HttpServer& server) {
+  for (BlockingCalls* calls : {&surveys_, &explains_})
+    server.also_wait_for(calls->descriptor(), [calls] { calls->complete(); });
+}
+
+std::shared_ptr<const ClusterPages::Pages> ClusterPages::make_pages(Client& client, Clock& clock,
+                                                                    Duration timeout,
+                                                                    bool with_details) {
+  const Result<ClusterSurvey> found = survey_once_noticed(
+      client, clock,
+      {.timeout = timeout, .with_histograms = with_details, .with_sizes = with_details});
+  auto pages = std::make_shared<Pages>();
+  pages->taken = clock.now();
+  pages->has_details = with_details;
+  pages->health = found ? health_of(status_of(*found))
+                        : Health{ExitCode::unavailable, "failing: " + found.error().what};
+  MetricsPage metrics;
+  if (!found) {
+    metrics.add("kv_cluster_reachable", "", false);
+    pages->status = error_response(found.error());
+  } else if (with_details) {
+    add_cluster_metrics(*found, &metrics);
+    pages->status = {200,
+                     {{"Content-Type", "application/json"}},
+                     SharedBytes(json_line(console_status(*found, pages->taken)))};
+  }
+  pages->metrics = metrics.text();
+  return pages;
+}
+
+void ClusterPages::serve(const Route& route, std::shared_ptr<HttpExchange> exchange,
+                         bool is_authorized) {
+  if (route.kind == Route::Kind::explain) return explain(route, std::move(exchange));
+  Waiting waiting{route.kind, is_authorized, std::move(exchange)};
+  if (can_answer(waiting)) return answer(waiting);
+  waiting_.push_back(std::move(waiting));
+  if (surveys_.pending() == 0) begin_survey();
+}
+
+bool ClusterPages::can_answer(const Waiting& waiting) const {
+  return pages_ && clock_.now() - pages_->taken < kSurveyAgeMax &&
+         (pages_->has_details || waiting.kind == Route::Kind::health);
+}
+
+void ClusterPages::begin_survey() {
+  const bool with_details = std::ranges::any_of(
+      waiting_, [](const Waiting& each) { return each.kind != Route::Kind::health; });
+  surveys_.start([this, with_details] {
+    return [this, pages = make_pages(*survey_client_, clock_, timeout_, with_details)] {
+      pages_ = pages;
+      for (Waiting& waiting : std::exchange(waiting_, {})) {
+        if (pages->has_details || waiting.kind == Route::Kind::health) {
+          answer(waiting);
+        } else {
+          waiting_.push_back(std::move(waiting));
+        }
+      }
+      if (!waiting_.empty()) begin_survey();
+    };
+  });
+}
+
+void ClusterPages::answer(const Waiting& waiting) const {
+  HttpResponse response = pages_->status;
+  if (waiting.kind == Route::Kind::health) {
+    const std::string& line = pages_->health.line;
+    response = text_response(pages_->health.code == ExitCode::unavailable ? 503 : 200,
+                             waiting.is_authorized ? line : line.substr(0, line.find(':')));
+  } else if (waiting.kind == Route::Kind::metrics) {
+    MetricsPage own;
+    add_own_metrics_(&own);
+    response = {
+        200, {{"Content-Type", kMetricsContentType}}, SharedBytes(pages_->metrics + own.text())};
+  }
+  waiting.exchange->respond(uncached(std::move(response)));
+}
+
+void ClusterPages::explain(const Route& route, std::shared_ptr<HttpExchange> exchange) {
+  if (explains_.pending() >= kExplainsWaitingMax)
+    return exchange->respond(error_response({ErrorKind::busy, "too many lookups are waiting"}));
+  explains_.start([this, route, exchange = std::move(exchange)] {
+    const std::string key = route.key.value_or("");
+    Result<Informed> told =
+        ask_first(*explain_client_, clock_, "explain",
+                  Report::object().set("keyspace", route.keyspace).set("key", key), timeout_);
+    if (!told && told.error().kind == ErrorKind::not_found)
+      told = fail(missing_keyspace(route.keyspace));
+    HttpResponse response = told ? text_response(200, "") : error_response(told.error());
+    if (told)
+      response.body =
+          SharedBytes(explanation_text(printable(key), with_differences(std::move(told->report))));
+    return [exchange, response] { exchange->respond(uncached(response)); };
+  });
+}
+
+}  // namespace kv::http

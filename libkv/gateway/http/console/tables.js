@@ -1,0 +1,94 @@
+// The tables of members and of keyspaces.
+import { ageText, byId, countText, html, sizeText, stateLabel, timeText, update } from './elements.js';
+import { isDown, swatch } from './ring.js';
+
+/** @typedef {import('./types.js').Status} Status */
+/** @typedef {import('./types.js').Member} Member */
+/** @typedef {import('./types.js').Keyspace} Keyspace */
+/**
+ * @template Row
+ * @typedef {{title: string, help?: string, isNumber?: boolean, cell: (row: Row) => Node | string}} Column
+ */
+
+/**
+ * @template Row
+ * @param {Column<Row>[]} columns
+ * @param {Row[]} rows
+ */
+function table(columns, rows) {
+  /** @type {(column: Column<Row>) => string} */
+  const style = (column) => (column.isNumber ? 'number' : '');
+  const head = columns.map((column) =>
+    html('th', { class: style(column), scope: 'col', title: column.help || '' }, column.title));
+  const body = rows.map((row) =>
+    html('tr', {}, ...columns.map((column) => html('td', { class: style(column) }, column.cell(row)))));
+  return html('table', {}, html('thead', {}, html('tr', {}, ...head)), html('tbody', {}, ...body));
+}
+
+/**
+ * @template Row
+ * @param {string} title
+ * @param {string} help
+ * @param {(row: Row) => number | null | undefined} value
+ * @param {(value: number) => string} format
+ * @returns {Column<Row>}
+ */
+function numbers(title, help, value, format = countText) {
+  /** @type {(number: unknown) => string} */
+  const text = (number) => (typeof number === 'number' ? format(number) : '–');
+  return { title, help, isNumber: true, cell: (row) => text(value(row)) };
+}
+
+/**
+ * Returns what is wrong with a member, to follow its number; empty if nothing is.
+ * @type {(member: Member) => string}
+ */
+export function problemOf(member) {
+  const missing = Object.keys(member.daemons).filter((daemon) => !member.daemons[daemon]);
+  if (member.state === 'dead') return 'declared dead';
+  if (missing.length === Object.keys(member.daemons).length) return 'down';
+  if (missing.length > 0) return `without ${missing.join(', ')}`;
+  return member.disk_is_full ? 'out of disk space' : '';
+}
+
+/** @type {(member: Member) => Node} */
+function stateOf(member) {
+  const problem = problemOf(member);
+  if (problem) return stateLabel(isDown(member) ? 'failing' : 'degraded', problem);
+  return stateLabel('healthy', member.state === 'active' ? 'up' : `up, ${member.state}`);
+}
+
+/** @param {Status} status */
+export function showMembers(status) {
+  /** @type {Column<Member>[]} */
+  const columns = [
+    { title: 'Member', cell: (row) => html('span', {}, swatch(row), String(row.member)) },
+    { title: 'State', cell: stateOf },
+    { title: 'Host', cell: (row) => row.host },
+    { title: 'Data centre, rack', cell: (row) => [row.dc, row.rack].filter(Boolean).join(', ') },
+    { title: 'Voter', cell: (row) => (status.voters.includes(row.member) ? 'yes' : '') },
+    numbers('Replicas', 'The partitions that it holds', (row) => row.slots),
+    numbers('Keys', 'Including deleted keys that are not yet purged', (row) => row.keys),
+    numbers('Disk', 'Tables and commit log', (row) => row.disk_bytes, sizeText),
+    numbers('Answers in', 'The mean time of its kv-node, as coordinators see it', (row) => row.answer_us, timeText),
+    numbers('Hints', 'Writes that it keeps for other members', (row) => row.hints),
+    numbers('Owed', 'Repairs that it owes to other members', (row) => row.owed),
+    numbers('Refilling', 'Replicas that are getting lost data back', (row) => row.refilling),
+    numbers('Proven equal', 'The age of its oldest proof that replicas agree', (row) => row.seconds_since_proven_equal,
+      (seconds) => `${ageText(seconds)} ago`),
+  ];
+  update(byId('members'), [table(columns, status.members)]);
+}
+
+/** @param {Status} status */
+export function showKeyspaces(status) {
+  /** @type {Column<Keyspace>[]} */
+  const columns = [
+    { title: 'Name', cell: (row) => row.name },
+    { title: 'Kind', cell: (row) => [row.kind, row.strict && 'strict', row.lww && 'lww'].filter(Boolean).join(', ') },
+    { title: 'N/R/W', cell: (row) => `${row.n}/${row.r}/${row.w}` },
+    numbers('Keys', 'Keys that have a value', (row) => row.keys),
+    numbers('Size', 'Keys and values', (row) => row.bytes, sizeText),
+  ];
+  update(byId('keyspaces'), [table(columns, status.keyspaces)]);
+}

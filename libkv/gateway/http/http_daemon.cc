@@ -1,0 +1,206 @@
+#include "libkv/gateway/http/http_daemon.h"
+
+#include <sys/signalfd.h>
+
+#include "libkv/base/process_memory.h"
+#include "libkv/command/ask_coordinators.h"
+#include "libkv/gateway/client_link.h"
+#include "libkv/gateway/http/admission.h"
+#include "libkv/gateway/http/cluster_pages.h"
+#include "libkv/gateway/http/console_files.h"
+#include "libkv/gateway/http/key_requests.h"
+#include "libkv/gateway/http/streams.h"
+#include "libkv/gateway/refreshed.h"
+#include "libkv/zmtp/key_pair.h"
+
+namespace kv::http {
+
+namespace {
+
+using std::chrono::microseconds;
+
+Result<HttpSettings> http_settings(const GatewayProcess& process) {
+  HttpSettings settings;
+  KV_ASSIGN(settings.gateway, gateway_settings(process.settings, "http", "token_file"));
+  settings.gateway.connections_max =
+      std::min(settings.gateway.connections_max, process.connections_possible);
+  settings.timeout = process.session.settings().timeout;
+  settings.origins = process.settings.names("http.origins");
+  for (const std::string& origin : settings.origins)
+    if (!is_origin(origin))
+      return fail(ErrorKind::invalid,
+                  "http.origins: " + origin +
+                      " is not an origin such as https://shop.example:8443, in lower case and "
+                      "without a path");
+  return settings;
+}
+
+Status read_certificate(const Settings& settings, HttpServerOptions* options) {
+  constexpr size_t kPemBytesMax = 1u << 20;
+  if (settings.has("http.certificate_file") != settings.has("http.private_key_file"))
+    return fail(ErrorKind::invalid,
+                "TLS needs both http.certificate_file and http.private_key_file");
+  if (!settings.has("http.certificate_file")) return {};
+  const std::string key_file = settings.text("http.private_key_file");
+  const std::string certificate_file = settings.text("http.certificate_file");
+  KV_ASSIGN(options->certificate, read_setting_file(certificate_file, kPemBytesMax));
+  KV_ASSIGN(options->private_key, read_setting_file(key_file, kPemBytesMax));
+  if (options->certificate.empty())
+    return fail(ErrorKind::invalid, certificate_file + ": is empty");
+  return check_secret_file(key_file);
+}
+
+HttpResponse file_response(const ConsoleFile& file) {
+  return {200,
+          {{"Content-Type", file.type},
+           {"Cache-Control", "no-cache"},
+           {"Content-Security-Policy",
+            "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"}},
+          SharedBytes(nullptr, file.content)};
+}
+
+class HttpDaemon {
+ public:
+  HttpDaemon(GatewayProcess& process, HttpSettings settings)
+      : process_(process),
+        settings_(std::move(settings)),
+        link_(process.session),
+        streams_(link_, settings_.timeout, system_entropy()),
+        pages_(process, [this](MetricsPage* page) { add_metrics(page); }) {}
+
+  Status start();
+  void run();
+
+ private:
+  void handle(const std::shared_ptr<HttpExchange>& exchange);
+  void write_key(Route route, const std::shared_ptr<HttpExchange>& exchange);
+  void add_metrics(MetricsPage* page) const;
+  void begin_stop();
+
+  GatewayProcess& process_;
+  const HttpSettings settings_;
+  ClientLink link_;
+  Streams streams_;
+  ClusterPages pages_;
+  std::unique_ptr<HttpServer> server_;
+  size_t writing_bytes_ = 0;
+  std::optional<Instant> stop_at_;
+};
+
+Status HttpDaemon::start() {
+  HttpServerOptions options{
+      .limits = settings_.gateway,
+      .body_bytes_max = process_.session.settings().value_bytes_max,
+      .admit =
+          [this](HttpExchange& each) {
+            return admit(settings_, each.request, &each.common_headers);
+          },
+      .handle = [this](const std::shared_ptr<HttpExchange>& each) { handle(each); }};
+  KV_TRY(read_certificate(process_.settings, &options));
+  const bool may_reach_out = !settings_.gateway.secret.empty() && !options.certificate.empty();
+  KV_ASSIGN(
+      std::vector<Listener> listeners,
+      listen_at(settings_.gateway.listen,
+                may_reach_out ? ""
+                              : "reaches beyond this host: that needs token_file, "
+                                "certificate_file and private_key_file in [http]; see kv-http(8)"));
+  KV_ASSIGN(server_, HttpServer::start(std::move(options), std::move(listeners),
+                                       process_.session.clock(), process_.log));
+  pages_.attach_to(*server_);
+  server_->also_wait_for(process_.stop_signals, [this] { begin_stop(); });
+  return process_.announce(settings_.gateway.listen);
+}
+
+void HttpDaemon::run() {
+  // Only watches need the cluster's time: no member reports that a key has expired.
+  const auto ask_time = [client = process_.make_client(),
+                         &clock = process_.session.clock()](microseconds before) {
+    const WallTime asked = clock.wall();
+    const Result<Informed> told = ask_first(*client, clock, "cluster", Report(), 1s);
+    return told ? clock_offset_of(told->report, asked, clock.wall()) : before;
+  };
+  Refreshed<microseconds> clock_offset({}, ask_time, 10s, 1s);
+  clock_offset.hurry();
+  while (!stop_at_ || (server_->counters().connections > 0 && link_.now() < *stop_at_)) {
+    const Instant now = link_.now();
+    const Instant wake = std::clamp(streams_.next_wake(), now, now + 250ms);
+    process_.session.client().turn(server_->has_work() ? Duration::zero() : wake - now,
+                                   server_->descriptor());
+    if (streams_.size() > 0) link_.set_clock_offset(*clock_offset.get());
+    link_.hand_on_replies();
+    streams_.advance();
+    server_->serve();
+  }
+}
+
+void HttpDaemon::begin_stop() {
+  signalfd_siginfo taken{};
+  if (::read(process_.stop_signals, &taken, sizeof taken) < 0 || stop_at_) return;
+  process_.log.info("stopping", {{"connections", server_->counters().connections}});
+  stop_at_ = link_.now() + settings_.timeout + 1s;
+  server_->begin_stop();
+  streams_.end_watches();
+}
+
+void HttpDaemon::handle(const std::shared_ptr<HttpExchange>& exchange) {
+  tl::expected<Route, HttpResponse> route = route_of(exchange->request);
+  if (!route) return exchange->respond(std::move(route.error()));
+  switch (route->kind) {
+    case Route::Kind::get: {
+      msg::ClientGet get = get_for(*route);
+      return link_.send(std::move(get), [exchange,
+                                         asked = std::move(*route)](const ClientReply& reply) {
+        exchange->respond(response_to_get(asked, exchange->request, std::get<msg::GetDone>(reply)));
+      });
+    }
+    case Route::Kind::put:
+    case Route::Kind::remove:
+      return write_key(std::move(*route), exchange);
+    case Route::Kind::scan:
+    case Route::Kind::watch:
+      return streams_.begin(*route, exchange);
+    case Route::Kind::file:
+      return exchange->respond(file_response(*console_file(route->file)));
+    default:
+      return pages_.serve(*route, exchange, is_authorized(settings_, exchange->request));
+  }
+}
+
+void HttpDaemon::write_key(Route route, const std::shared_ptr<HttpExchange>& exchange) {
+  Result<msg::ClientPut> put = put_for(route, exchange->request);
+  if (!put) return exchange->respond(error_response(put.error()));
+  const SharedBytes value = put->value;
+  // A put that is on its way holds memory whether or not its connection is closed.
+  if (writing_bytes_ > 0 && writing_bytes_ + value.size() > settings_.gateway.memory_bytes_max)
+    return exchange->respond(error_response(
+        {ErrorKind::busy, "the values that are being written are over http.memory; retry"}));
+  writing_bytes_ += value.size();
+  link_.send(std::move(*put),
+             [this, exchange, value, route = std::move(route)](const ClientReply& reply) {
+               writing_bytes_ -= value.size();
+               exchange->respond(response_to_put(route, value, std::get<msg::PutDone>(reply)));
+             });
+}
+
+void HttpDaemon::add_metrics(MetricsPage* page) const {
+  const HttpCounters& counters = server_->counters();
+  for (const auto& [status, count] : counters.responses)
+    page->add("kv_http_responses_total", metric_label("code", std::to_string(status)), count);
+  page->add("kv_http_connections", "", counters.connections);
+  page->add("kv_http_connections_rejected_total", "", counters.rejected);
+  page->add("kv_http_connections_dropped_total", "", counters.dropped);
+  page->add("kv_http_streams", "", streams_.size());
+  page->add("kv_http_resident_bytes", "", resident_bytes());
+}
+
+}  // namespace
+
+Status serve_http(GatewayProcess& process) {
+  KV_ASSIGN(HttpSettings settings, http_settings(process));
+  HttpDaemon daemon(process, std::move(settings));
+  KV_TRY(daemon.start());
+  daemon.run();
+  return {};
+}
+
+}  // namespace kv::http

@@ -1,0 +1,195 @@
+#include "libkv/gateway/http/key_requests.h"
+
+#include <cinttypes>
+#include <cstdio>
+
+#include "libkv/base/hash.h"
+#include "libkv/cli/setting_text.h"
+#include "libkv/codec/context_codec.h"
+#include "libkv/command/answers.h"
+#include "libkv/command/bulk/missing_keyspace.h"
+#include "libkv/command/keys/put_ttl.h"
+#include "libkv/command/keys/shown_record.h"
+#include "libkv/model/register.h"
+
+namespace kv::http {
+
+namespace {
+
+/// Stands for a tag that no cp key has. A cp keyspace then answers *conflict*, and an ap keyspace
+/// refuses the condition.
+constexpr Version kNoSuchVersion{UINT64_MAX, UINT64_MAX};
+
+std::string entity_tag(const CausalContext& context, const std::string& context_text,
+                       BytesView value) {
+  const Hash128 hash = hash128(value);
+  char digits[33];
+  static_cast<void>(
+      std::snprintf(digits, sizeof digits, "%016" PRIx64 "%016" PRIx64, hash.high, hash.low));
+  return '"' + (version_in(context) ? context_text + "." : "") + digits + '"';
+}
+
+/// Quotes are optional, because shells tend to eat them.
+std::string_view without_quotes(std::string_view tag) {
+  return tag.size() >= 2 && tag.front() == '"' && tag.back() == '"' ? tag.substr(1, tag.size() - 2)
+                                                                    : tag;
+}
+
+Version version_in_tag(std::string_view tag) {
+  tag = without_quotes(tag);
+  const Result<CausalContext> context = context_from_text(tag.substr(0, tag.find('.')));
+  return context ? version_in(*context).value_or(kNoSuchVersion) : kNoSuchVersion;
+}
+
+bool lists_tag(const std::string& header, const std::string& tag, bool takes_weak) {
+  return std::ranges::any_of(split_list(header), [&](std::string_view each) {
+    if (takes_weak && each.starts_with("W/")) each.remove_prefix(2);
+    return each == "*" || without_quotes(each) == without_quotes(tag);
+  });
+}
+
+HttpResponse key_error(const Route& route, Answer answer, const std::string& detail, Error error) {
+  if (lacks_keyspace(answer, detail)) return error_response(missing_keyspace(route.keyspace));
+  HttpResponse response = error_response(error);
+  const std::string what = error.kind == ErrorKind::not_found
+                               ? "no such key"
+                               : std::string(to_string(error.kind)) + ": " + error.what;
+  response.body = SharedBytes(printable(route.key.value_or("")) + ": " + what + "\n");
+  return response;
+}
+
+HttpResponse siblings_response(const Route& route, const Record& record) {
+  StringSink lines;
+  RecordWriter writer(lines, RecordFormat::json_lines);
+  // JSON Lines can hold any record, and a string takes any write.
+  static_cast<void>(
+      show(route.key.value_or(""), record, {.siblings = true, .context = true}, writer));
+  return {route.siblings ? 200u : 300u,
+          {{"Content-Type", kJsonLinesType}},
+          SharedBytes(std::move(lines.text))};
+}
+
+HttpResponse value_response(const HttpRequest& request, const Record& record,
+                            const std::string& context) {
+  const Sibling& sibling = record.siblings.front();
+  const std::string tag = entity_tag(record.context, context, sibling.value.view());
+  const std::string* wanted = request.header("if-match");
+  if (wanted != nullptr && !lists_tag(*wanted, tag, false))
+    return text_response(412, "the value does not have the entity tag of If-Match");
+  const std::string* known = request.header("if-none-match");
+  // A 304 has the value only for its Content-Length: the server sends no body with it.
+  HttpResponse response{known != nullptr && lists_tag(*known, tag, true) ? 304u : 200u,
+                        {{"Content-Type", "application/octet-stream"}, {"ETag", tag}},
+                        sibling.value};
+  if (sibling.expiry) response.headers.emplace_back("Kv-Expiry", time_text(*sibling.expiry));
+  return response;
+}
+
+Status set_condition(const HttpRequest& request, msg::ClientPut* put) {
+  const auto invalid = [](const std::string& what) { return fail(ErrorKind::invalid, what); };
+  const std::string* match = request.header("if-match");
+  const std::string* none = request.header("if-none-match");
+  const std::string* context = request.header("kv-context");
+  if ((match != nullptr) + (none != nullptr) + (context != nullptr) +
+          (put->mode == PutMode::sibling) >
+      1)
+    return invalid("If-Match, If-None-Match, Kv-Context and ?sibling exclude each other");
+  if (none != nullptr && *none != "*") return invalid("a write takes only If-None-Match: *");
+  if (match != nullptr && split_list(*match).size() != 1)
+    return invalid("a write takes If-Match with * or with one entity tag");
+  if (none != nullptr) put->condition = ConditionKind::absent;
+  if (match != nullptr) {
+    put->condition = *match == "*" ? ConditionKind::present : ConditionKind::version;
+    if (*match != "*") put->version = version_in_tag(*match);
+  }
+  if (context == nullptr) return {};
+  Result<CausalContext> parsed = context_from_text(*context);
+  if (!parsed) return invalid("Kv-Context: " + parsed.error().what);
+  put->context = std::move(*parsed);
+  put->mode = PutMode::over_context;
+  return {};
+}
+
+}  // namespace
+
+HttpResponse error_response(const Error& error) {
+  const auto with = [&error](unsigned status) { return text_response(status, error.what); };
+  switch (error.kind) {
+    case ErrorKind::invalid:
+      return with(400);
+    case ErrorKind::denied:
+      return with(403);
+    case ErrorKind::not_found:
+      return with(404);
+    case ErrorKind::conflict:
+      return with(412);
+    case ErrorKind::unknown:
+      return with(504);
+    case ErrorKind::unavailable:
+    case ErrorKind::busy: {
+      HttpResponse response = with(503);
+      response.headers.emplace_back("Retry-After", "1");
+      return response;
+    }
+    default:
+      return with(500);
+  }
+}
+
+msg::ClientGet get_for(const Route& route) {
+  msg::ClientGet get;
+  get.keyspace = route.keyspace;
+  get.key = SharedBytes::copy_of(route.key.value_or(""));
+  get.r = route.replicas;
+  get.strict = route.strict;
+  return get;
+}
+
+HttpResponse response_to_get(const Route& route, const HttpRequest& request,
+                             const msg::GetDone& done) {
+  const bool is_missing = done.answer == Answer::not_found && done.detail.empty();
+  const std::string context = context_to_text(done.record.context);
+  HttpResponse response;
+  if (done.answer != Answer::ok) {
+    response = key_error(route, done.answer, done.detail, error_of_read(done.answer, done.detail));
+    if (!is_missing) return response;
+  } else if (route.siblings || done.record.siblings.size() != 1) {
+    response = siblings_response(route, done.record);
+  } else {
+    response = value_response(request, done.record, context);
+  }
+  response.headers.emplace_back("Kv-Context", context);
+  response.headers.emplace_back("Cache-Control", "no-cache");
+  return response;
+}
+
+Result<msg::ClientPut> put_for(const Route& route, HttpRequest& request) {
+  // Ignoring one of these would store something other than what the client means.
+  for (const char* name : {"content-range", "content-encoding", "if-unmodified-since"})
+    if (const std::string* value = request.header(name); value != nullptr && *value != "identity")
+      return fail(ErrorKind::invalid, std::string("a write does not take the header ") + name);
+  msg::ClientPut put;
+  put.keyspace = route.keyspace;
+  put.key = SharedBytes::copy_of(route.key.value_or(""));
+  put.tombstone = route.kind == Route::Kind::remove;
+  if (!put.tombstone) put.value = SharedBytes(std::exchange(request.body, {}));
+  put.ttl = carried_ttl(route.ttl);
+  put.w = route.replicas;
+  put.strict = route.strict;
+  if (route.siblings) put.mode = PutMode::sibling;
+  KV_TRY(set_condition(request, &put));
+  return put;
+}
+
+HttpResponse response_to_put(const Route& route, const SharedBytes& value,
+                             const msg::PutDone& done) {
+  if (done.answer != Answer::ok)
+    return key_error(route, done.answer, done.detail, error_of_change(done.answer, done.detail));
+  const std::string context = context_to_text(done.context);
+  HttpResponse response{204, {{"Kv-Context", context}}};
+  if (route.kind == Route::Kind::put)
+    response.headers.emplace_back("ETag", entity_tag(done.context, context, value.view()));
+  return response;
+}
+
+}  // namespace kv::http

@@ -1,0 +1,20 @@
+console_types = {'html': 'text/html', 'css': 'text/css', 'js': 'text/javascript', 'svg': 'image/svg+xml'}
+console_rows = ''
+foreach name : ['index.html', 'console.css', 'console.js', 'charts.js', 'elements.js', 'lookup.js', 'ring.js',
+    'tables.js', 'icon.svg']
+  console_rows += '{"' + (name == 'index.html' ? '/' : '/console/' + name) + '", "'
+  console_rows += console_types[name.split('.')[1]] + '; charset=utf-8", '
+  console_rows += 'R"file(' + fs.read('console' / name) + ')file"},\n'
+endforeach
+
+room_sources += files(
+  'admission.cc',
+  'cluster_pages.cc',
+  'console_status.cc',
+  'http_daemon.cc',
+  'key_requests.cc',
+  'route.cc',
+  'streams.cc',
+)
+room_sources += configure_file(input: 'console_files.cc.in', output: 'console_files.cc',
+  configuration: {'files': console_rows})

@@ -1,0 +1,203 @@
+#include "libkv/gateway/http/route.h"
+
+#include <charconv>
+#include <map>
+
+#include "libkv/base/limits.h"
+#include "libkv/cli/message.h"
+#include "libkv/cli/units.h"
+#include "libkv/command/keys/put_ttl.h"
+#include "libkv/gateway/http/console_files.h"
+#include "libkv/model/keyspace.h"
+
+namespace kv::http {
+
+namespace {
+
+using Kind = Route::Kind;
+
+Result<std::string> percent_decoded(std::string_view text, bool is_query) {
+  std::string bytes;
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (text[i] != '%') {
+      bytes += is_query && text[i] == '+' ? ' ' : text[i];
+      continue;
+    }
+    const std::string_view digits = text.substr(i + 1, 2);
+    uint8_t byte = 0;
+    const char* end = digits.data() + digits.size();
+    if (digits.size() != 2 || std::from_chars(digits.data(), end, byte, 16).ptr != end)
+      return fail(ErrorKind::invalid,
+                  "a % in the URL must be followed by two hexadecimal digits; write %25 for a %");
+    bytes += static_cast<char>(byte);
+    i += 2;
+  }
+  return bytes;
+}
+
+/// The parameters of a query. Each is taken once, so that those that are left can be refused.
+class Query {
+ public:
+  static Result<Query> parse(std::string_view text) {
+    Query query;
+    while (!text.empty()) {
+      const std::string_view pair = text.substr(0, text.find('&'));
+      text.remove_prefix(std::min(pair.size() + 1, text.size()));
+      if (pair.empty()) continue;
+      const size_t equals = std::min(pair.find('='), pair.size());
+      KV_ASSIGN(const std::string name, percent_decoded(pair.substr(0, equals), true));
+      KV_ASSIGN(std::string value,
+                percent_decoded(pair.substr(std::min(equals + 1, pair.size())), true));
+      if (!query.values_.emplace(name, std::move(value)).second)
+        return fail(ErrorKind::invalid, "?" + printable(name) + " is given twice");
+    }
+    return query;
+  }
+
+  std::optional<std::string> text(const std::string& name) {
+    known_.append(known_.empty() ? "" : ", ").append(name);
+    auto found = values_.extract(name);
+    return found ? std::optional(std::move(found.mapped())) : std::nullopt;
+  }
+  Status flag(const std::string& name, bool* target) {
+    const std::string value = text(name).value_or("false");
+    *target = value.empty() || value == "true" || value == "1";
+    if (*target || value == "false" || value == "0") return {};
+    return fail(ErrorKind::invalid, "?" + name + " takes no value, or true or false");
+  }
+  template <typename Parse, typename Target>
+  Status value(const std::string& name, Parse read, Target* target) {
+    const std::optional<std::string> given = text(name);
+    if (!given) return {};
+    const auto parsed = read(*given);
+    if (!parsed) return fail(ErrorKind::invalid, "?" + name + ": " + parsed.error().what);
+    *target = *parsed;
+    return {};
+  }
+  Status check_all_taken() const {
+    if (values_.empty()) return {};
+    return fail(ErrorKind::invalid, "this request has no parameter ?" +
+                                        printable(values_.begin()->first) + "; it has " + known_);
+  }
+
+ private:
+  std::map<std::string, std::string> values_;
+  std::string known_;
+};
+
+Status read_write_options(Query& query, Route* route) {
+  KV_TRY(query.value("w", parse_replicas, &route->replicas));
+  if (route->kind == Kind::remove) return {};
+  KV_TRY(query.flag("sibling", &route->siblings));
+  KV_TRY(query.value("ttl", parse_duration, &route->ttl));
+  return check_ttl("?ttl", route->ttl);
+}
+
+Status read_read_options(Query& query, Route* route) {
+  bool watches = false;
+  KV_TRY(query.flag("watch", &watches));
+  KV_TRY(query.value("r", parse_replicas, &route->replicas));
+  route->kind = watches ? Kind::watch : route->key ? Kind::get : Kind::scan;
+  if (!route->key) route->range = {query.text("prefix"), query.text("from"), query.text("to")};
+  if (route->kind != Kind::get) KV_TRY(query.flag("keys", &route->keys_only));
+  if (!watches) KV_TRY(query.flag("siblings", &route->siblings));
+  if (route->kind != Kind::scan) return {};
+  KV_TRY(query.flag("expiry", &route->expiry));
+  KV_TRY(query.flag("reverse", &route->reverse));
+  return query.value("limit", parse_number, &route->limit);
+}
+
+Status check_names(const Route& route) {
+  if (!is_keyspace_name(route.keyspace))
+    return fail(ErrorKind::invalid, "'" + printable(route.keyspace) +
+                                        "' is not a keyspace's name; the path is /v1/KEYSPACE/KEY");
+  if (route.key && (route.key->empty() || route.key->size() > limits::key_bytes_max))
+    return fail(ErrorKind::invalid, "a key has 1 to " + std::to_string(limits::key_bytes_max) +
+                                        " bytes, this one " + std::to_string(route.key->size()));
+  return {};
+}
+
+/// `rest` is the path after /v1/.
+Result<Route> data_route(const HttpRequest& request, std::string_view rest, Query query) {
+  Route route;
+  const size_t slash = std::min(rest.find('/'), rest.size());
+  KV_ASSIGN(route.keyspace, percent_decoded(rest.substr(0, slash), false));
+  route.key = query.text("key");
+  if (slash + 1 < rest.size()) {
+    if (route.key)
+      return fail(ErrorKind::invalid, "the key is given twice: in the path and by ?key");
+    KV_ASSIGN(route.key, percent_decoded(rest.substr(slash + 1), false));
+  }
+  KV_TRY(check_names(route));
+  KV_TRY(query.flag("strict", &route.strict));
+  route.kind = request.method == "PUT" ? Kind::put : Kind::remove;
+  KV_TRY(request.reads() ? read_read_options(query, &route) : read_write_options(query, &route));
+  KV_TRY(query.check_all_taken());
+  return route;
+}
+
+Result<Route> explain_route(Query query) {
+  Route route;
+  route.kind = Kind::explain;
+  route.keyspace = query.text("keyspace").value_or("");
+  route.key = query.text("key").value_or("");
+  KV_TRY(check_names(route));
+  return route;
+}
+
+std::optional<Kind> kind_of_page(std::string_view path) {
+  if (path == "/health") return Kind::health;
+  if (path == "/metrics") return Kind::metrics;
+  if (path == "/console/status") return Kind::status;
+  if (path == "/console/explain") return Kind::explain;
+  return console_file(path) != nullptr ? std::optional(Kind::file) : std::nullopt;
+}
+
+tl::unexpected<HttpResponse> not_allowed(const HttpRequest& request, const std::string& allowed,
+                                         const char* hint = "") {
+  HttpResponse response =
+      text_response(405, printable(request.method) + " is not allowed here; use " + allowed + hint);
+  response.headers.emplace_back("Allow", allowed);
+  return tl::unexpected(std::move(response));
+}
+
+}  // namespace
+
+std::string_view path_of(std::string_view target) {
+  // A proxy may send the whole URL.
+  if (target.starts_with("http://") || target.starts_with("https://"))
+    target.remove_prefix(std::min(target.find('/', sizeof "https:/"), target.size()));
+  return target.substr(0, target.find('?'));
+}
+
+tl::expected<Route, HttpResponse> route_of(const HttpRequest& request) {
+  constexpr std::string_view kData = "/v1/";
+  const std::string_view target = request.target, path = path_of(target);
+  const bool is_data = path.starts_with(kData);
+  const std::optional<Kind> page = is_data ? std::nullopt : kind_of_page(path);
+  if (!is_data && !page)
+    return tl::unexpected(text_response(404, "no such page; keys are at /v1/KEYSPACE/KEY"));
+  if (!request.reads() && !is_data) return not_allowed(request, "GET, HEAD");
+  if (!request.reads() && request.method != "PUT" && request.method != "DELETE")
+    return not_allowed(request, "GET, HEAD, PUT, DELETE");
+
+  const size_t mark = target.find('?');
+  Result<Query> query = Query::parse(mark == std::string_view::npos ? "" : target.substr(mark + 1));
+  Result<Route> route = Route();
+  if (!query) {
+    route = fail(query.error());
+  } else if (is_data) {
+    route = data_route(request, path.substr(kData.size()), std::move(*query));
+  } else if (page == Kind::explain) {
+    route = explain_route(std::move(*query));
+  } else {
+    route->kind = page.value_or(Kind::file);
+    route->file = path;
+  }
+  if (!route) return tl::unexpected(text_response(400, route.error().what));
+  if (!request.reads() && !route->key)
+    return not_allowed(request, "GET, HEAD", ", or name a key: /v1/KEYSPACE/KEY");
+  return std::move(*route);
+}
+
+}  // namespace kv::http

@@ -1,0 +1,44 @@
+// Reads a request's method and target: what is asked for, and with which options. Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "libkv/command/bulk/key_scan.h"
+#include "libkv/gateway/http_exchange.h"
+
+namespace kv::http {
+
+struct Route {
+  enum class Kind : uint8_t {
+    get,
+    put,
+    remove,
+    scan,
+    watch,
+    health,
+    metrics,
+    status,
+    explain,
+    file
+  };
+  Kind kind = Kind::file;
+  std::string file;  ///< Of the console: its path.
+  std::string keyspace;
+  std::optional<std::string> key;
+  ScanRange range;
+  std::optional<uint64_t> limit;
+  std::optional<Duration> ttl;
+  uint8_t replicas = 0;  ///< R or W; 0: the keyspace's.
+  bool strict = false, keys_only = false, reverse = false, expiry = false;
+  bool siblings = false;  ///< A read lists all siblings, and a put adds one.
+};
+
+/// The error is the response for the client: 400, 404 or 405.
+tl::expected<Route, HttpResponse> route_of(const HttpRequest& request);
+
+/// Returns the target's path, not decoded.
+std::string_view path_of(std::string_view target);
+
+}  // namespace kv::http

@@ -1,0 +1,229 @@
+#include "libkv/gateway/http/streams.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "libkv/cli/json_line.h"
+#include "libkv/client/watcher.h"
+#include "libkv/command/answers.h"
+#include "libkv/command/keys/scan_command.h"
+#include "libkv/command/keys/watch_command.h"
+#include "libkv/gateway/http/key_requests.h"
+
+namespace kv::http {
+
+class Streams::Stream {
+ public:
+  Stream(Streams& owner, uint64_t id, std::shared_ptr<HttpExchange> exchange)
+      : owner_(owner), exchange_(std::move(exchange)), id_(id) {
+    exchange_->on_progress = [&owner, id] { owner.woken_.push_back(id); };
+  }
+  Stream(const Stream&) = delete;
+  Stream& operator=(const Stream&) = delete;
+  virtual ~Stream() { exchange_->on_progress = nullptr; }
+
+  /// Returns false once the stream is over.
+  virtual bool advance() = 0;
+  virtual Instant next_wake() const { return Instant::max(); }
+  bool is_closed() const { return exchange_->is_closed(); }
+
+ protected:
+  /// The reply appears in `replies_` under the number.
+  void send(uint64_t number, ClientMessage request) {
+    owner_.link_.send(std::move(request), [&owner = owner_, id = id_, number](ClientReply reply) {
+      const auto found = owner.streams_.find(id);
+      if (found == owner.streams_.end()) return;
+      found->second->replies_.emplace_back(number, std::move(reply));
+      owner.woken_.push_back(id);
+    });
+  }
+  bool has_begun() const { return exchange_->response().has_value(); }
+  void begin(const char* type, HttpHeaders headers = {}) {
+    if (has_begun()) return;
+    headers.insert(headers.end(), {{"Content-Type", type}, {"Cache-Control", "no-store"}});
+    exchange_->begin_stream({200, std::move(headers)});
+  }
+  /// Once the status has left, only `last_line` and the missing end can tell of the error.
+  void fail_with(const Error& error, BytesView last_line) {
+    if (!has_begun()) return exchange_->respond(error_response(error));
+    exchange_->write(last_line);
+    exchange_->finish(false);
+  }
+
+  Streams& owner_;
+  const std::shared_ptr<HttpExchange> exchange_;
+  std::vector<std::pair<uint64_t, ClientReply>> replies_;
+
+ private:
+  const uint64_t id_;
+};
+
+class Streams::ScanStream final : public Stream {
+ public:
+  ScanStream(Streams& owner, uint64_t id, std::shared_ptr<HttpExchange> exchange,
+             const Route& route)
+      : Stream(owner, id, std::move(exchange)), cursor_(route.range, scan_for(route), route.limit) {
+    options_.json_lines = true;
+    options_.keys_only = route.keys_only;
+    options_.siblings = route.siblings;
+    options_.expiry = route.expiry;
+  }
+
+  bool advance() override {
+    for (auto& [number, reply] : std::exchange(replies_, {})) {
+      is_asking_ = false;
+      const auto& page = std::get<msg::ScanDone>(reply);
+      if (const Status taken = cursor_.take(page); !taken) {
+        fail_with(taken.error(),
+                  JsonLine().null("key").null("value").text("error", taken.error().what).line());
+        return false;
+      }
+      write(page);
+    }
+    if (cursor_.is_over()) {
+      begin(kJsonLinesType);
+      exchange_->finish(true);
+      return false;
+    }
+    if (exchange_->unsent_bytes() == 0 && !std::exchange(is_asking_, true))
+      send(0, cursor_.request());
+    return true;
+  }
+
+ private:
+  static msg::ClientScan scan_for(const Route& route) {
+    msg::ClientScan scan;
+    scan.keyspace = route.keyspace;
+    scan.reverse = route.reverse;
+    scan.keys_only = route.keys_only;
+    scan.r = route.replicas;
+    scan.strict = route.strict;
+    return scan;
+  }
+
+  void write(const msg::ScanDone& page) {
+    const std::string warning = cursor_.warning();
+    begin(kJsonLinesType, warning.empty() ? HttpHeaders() : HttpHeaders{{"Kv-Warning", warning}});
+    StringSink lines;
+    RecordWriter writer(lines, RecordFormat::json_lines, options_.keys_only);
+    // The only possible error is a key with siblings, and its line says so.
+    for (const msg::KeyRecord& found : page.records)
+      static_cast<void>(write_scanned(found, options_, writer));
+    exchange_->write(lines.text);
+  }
+
+  ScanCursor cursor_;
+  ScanOptions options_;
+  bool is_asking_ = false;
+};
+
+class Streams::WatchStream final : public Stream {
+ public:
+  WatchStream(Streams& owner, uint64_t id, std::shared_ptr<HttpExchange> exchange,
+              const Route& route)
+      : Stream(owner, id, std::move(exchange)),
+        watcher_(target_for(route, owner.timeout_), owner.random_.next() | 1),
+        keys_only_(route.keys_only) {
+    const std::string* accepted = exchange_->request.header("accept");
+    sends_events_ = accepted != nullptr && accepted->find(kEventsType) != std::string::npos;
+  }
+
+  bool advance() override {
+    if (owner_.ends_watches_) return end({ErrorKind::unavailable, "kv-http is stopping"});
+    const Instant now = owner_.link_.now();
+    WatcherActions actions;
+    watcher_.on_tick(now, &actions);
+    for (auto& [number, reply] : std::exchange(replies_, {}))
+      if (!actions.failure)
+        watcher_.on_reply(number, std::move(reply), now, owner_.link_.wall(), &actions);
+    if (!actions.events.empty() || actions.trouble)
+      begin(sends_events_ ? kEventsType : kJsonLinesType);
+    for (const WatchEvent& event : actions.events)
+      exchange_->write(framed(watch_line(event, keys_only_)));
+    if (actions.failure) return end(error_of_read(actions.failure->first, actions.failure->second));
+    if (now >= next_heartbeat_) {
+      // Proxies close a quiet connection. JSON Lines has no comments that could prevent it.
+      if (sends_events_ && has_begun()) exchange_->write(":\n\n");
+      next_heartbeat_ = now + 15s;
+    }
+    std::ranges::move(actions.requests, std::back_inserter(held_));
+    if (exchange_->unsent_bytes() < kUnreadBytesMax)
+      for (auto& [number, request] : std::exchange(held_, {})) send(number, std::move(request));
+    return true;
+  }
+
+  Instant next_wake() const override { return std::min(watcher_.next_wake(), next_heartbeat_); }
+
+ private:
+  static constexpr const char* kEventsType = "text/event-stream";
+  static constexpr size_t kUnreadBytesMax = 64u << 10;
+
+  static WatchTarget target_for(const Route& route, Duration timeout) {
+    const ScanCursor range(route.range, {});
+    const msg::ClientScan bounds = range.request();
+    WatchTarget target{route.keyspace, {},           bounds.from, bounds.to,
+                       route.replicas, route.strict, timeout};
+    if (route.key) target.keys = {*route.key};
+    return target;
+  }
+
+  std::string framed(const std::string& line) const {
+    return sends_events_ ? "data: " + line + "\n" : line;
+  }
+  bool end(const Error& error) {
+    fail_with(error, framed(JsonLine().text("event", "error").text("reason", error.what).line()));
+    return false;
+  }
+
+  Watcher watcher_;
+  const bool keys_only_;
+  bool sends_events_ = false;
+  Instant next_heartbeat_{};
+  std::vector<std::pair<uint64_t, ClientMessage>> held_;  // Until the client reads.
+};
+
+Streams::Streams(ClusterLink& link, Duration timeout, uint64_t seed)
+    : link_(link), timeout_(timeout), random_(seed) {}
+
+Streams::~Streams() = default;
+
+void Streams::begin(const Route& route, std::shared_ptr<HttpExchange> exchange) {
+  const uint64_t id = ++last_id_;
+  if (route.kind == Route::Kind::scan) {
+    streams_[id] = std::make_unique<ScanStream>(*this, id, std::move(exchange), route);
+  } else if (ScanCursor(route.range, {}).is_over()) {
+    return exchange->respond(text_response(400, "no key can be in this range: nothing to watch"));
+  } else {
+    streams_[id] = std::make_unique<WatchStream>(*this, id, std::move(exchange), route);
+  }
+  woken_.push_back(id);
+}
+
+void Streams::advance() {
+  if (const Instant now = link_.now(); now >= next_wake_) {
+    next_wake_ = Instant::max();
+    for (const auto& [id, stream] : streams_) {
+      const Instant wake = stream->next_wake();
+      if (wake <= now) woken_.push_back(id);
+      if (wake > now) next_wake_ = std::min(next_wake_, wake);
+    }
+  }
+  for (const uint64_t id : std::exchange(woken_, {})) advance(id);
+}
+
+void Streams::advance(uint64_t id) {
+  const auto found = streams_.find(id);
+  if (found == streams_.end()) return;
+  if (found->second->is_closed() || !found->second->advance()) {
+    streams_.erase(found);
+  } else {
+    next_wake_ = std::min(next_wake_, found->second->next_wake());
+  }
+}
+
+void Streams::end_watches() {
+  ends_watches_ = true;
+  for (const auto& [id, stream] : streams_) woken_.push_back(id);
+}
+
+}  // namespace kv::http

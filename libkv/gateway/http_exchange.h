@@ -1,0 +1,117 @@
+// One HTTP request and its response, between the server that has the socket and the handler that
+// answers. Either may outlive the other's interest in it. Pure; not thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "libkv/base/bytes.h"
+
+namespace kv {
+
+struct HttpRequest {
+  std::string method;
+  std::string target;  ///< The path and the query, not decoded.
+  /// By name in lower case. The values of a repeated header are joined by commas.
+  std::map<std::string, std::string, std::less<>> headers = {};
+  std::string body = {};
+  bool is_tcp = true;
+
+  /// Returns null if the request has no such header.
+  const std::string* header(std::string_view name) const {
+    const auto found = headers.find(name);
+    return found == headers.end() ? nullptr : &found->second;
+  }
+  bool reads() const { return method == "GET" || method == "HEAD"; }
+};
+
+using HttpHeaders = std::vector<std::pair<const char*, std::string>>;
+
+struct HttpResponse {
+  unsigned status = 200;
+  HttpHeaders headers = {};
+  SharedBytes body = {};
+};
+
+/// Returns a response whose body is the message as a line of text.
+inline HttpResponse text_response(unsigned status, const std::string& message) {
+  return {status, {{"Content-Type", "text/plain; charset=utf-8"}}, SharedBytes(message + "\n")};
+}
+
+class HttpExchange {
+ public:
+  enum class Stream : uint8_t { none, open, finished, broken };
+
+  HttpRequest request;
+  HttpHeaders common_headers;  ///< They are added to whatever response it gets.
+
+  // For the handler. These do nothing once the exchange is closed.
+  void respond(HttpResponse response) { start(std::move(response), Stream::none); }
+  /// Begins a response whose body follows by write().
+  void begin_stream(HttpResponse head) { start(std::move(head), Stream::open); }
+  void write(BytesView bytes) {
+    if (!is_closed_) unsent_.append(bytes);
+    notify();
+  }
+  /// A stream that is not whole ends without its last chunk, which clients report as an error.
+  void finish(bool is_whole) {
+    stream_ = is_whole ? Stream::finished : Stream::broken;
+    notify();
+  }
+  size_t unsent_bytes() const { return unsent_.size() - sent_; }
+  bool is_closed() const { return is_closed_; }
+  /// Is called when the last unsent byte has left, and when the exchange is closed.
+  std::function<void()> on_progress;
+
+  // For the server.
+  const std::optional<HttpResponse>& response() const { return response_; }
+  Stream stream() const { return stream_; }
+  /// Moves up to `capacity` unsent bytes to `buffer`, and returns their number.
+  size_t take(char* buffer, size_t capacity) {
+    const size_t count = unsent_.copy(buffer, capacity, sent_);
+    sent_ += count;
+    if (count == 0 || sent_ < unsent_.size()) return count;
+    drop_unsent();
+    if (on_progress) on_progress();
+    return count;
+  }
+  size_t held_bytes() const {
+    return request.body.size() + unsent_.size() + (response_ ? response_->body.size() : 0);
+  }
+  void close() {
+    is_closed_ = true;
+    on_output = nullptr;
+    drop_unsent();
+    if (on_progress) std::exchange(on_progress, nullptr)();
+  }
+  /// Is called when there is something new to send.
+  std::function<void()> on_output;
+
+ private:
+  void start(HttpResponse response, Stream stream) {
+    if (is_closed_) return;
+    response_ = std::move(response);
+    stream_ = stream;
+    notify();
+  }
+  void notify() const {
+    if (on_output) on_output();
+  }
+  void drop_unsent() {
+    std::string().swap(unsent_);
+    sent_ = 0;
+  }
+
+  std::optional<HttpResponse> response_;
+  Stream stream_ = Stream::none;
+  std::string unsent_;
+  size_t sent_ = 0;
+  bool is_closed_ = false;
+};
+
+}  // namespace kv

@@ -1,0 +1,491 @@
+#include "libkv/gateway/http_server.h"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstdarg>
+#include <cstdio>
+#include <unordered_map>
+
+#include <fcntl.h>
+#include <microhttpd.h>
+#include <poll.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+
+#include "libkv/base/posix_error.h"
+#include "libkv/cli/units.h"
+
+namespace kv {
+
+namespace {
+
+/// A request's head must arrive within this time, and its body may not pause for longer.
+constexpr Duration kHttpPatience = 5s;
+constexpr int64_t kBodyBytesPerSecondMin = 1024;
+/// After an early refusal the client may still be sending. Closing at once would reset the
+/// connection, and the client would never read why.
+constexpr Duration kLinger = 2s;
+constexpr size_t kLingeringMax = 32;
+/// Of a chunked body that is over the limit, so much more is discarded in order to answer 413.
+constexpr size_t kDiscardedBytesMax = 8u << 20;
+/// Holds a request's head, so it is also the limit of its size.
+constexpr size_t kConnectionPoolBytes = 32u << 10;
+
+std::string lower_case_of(std::string text) {
+  for (char& c : text) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  return text;
+}
+
+class MicroServer final : public HttpServer {
+ public:
+  MicroServer(HttpServerOptions options, std::vector<Listener> listeners, Clock& clock, Log& log)
+      : options_(std::move(options)), listeners_(std::move(listeners)), clock_(clock), log_(log) {}
+  MicroServer(const MicroServer&) = delete;
+  MicroServer& operator=(const MicroServer&) = delete;
+  ~MicroServer() override;
+  Status open();
+
+  int descriptor() const override { return poller_.get(); }
+  void also_wait_for(int descriptor, std::function<void()> ready) override;
+  void serve() override;
+  bool has_work() const override;
+  void begin_stop() override;
+  const HttpCounters& counters() const override { return counters_; }
+
+ private:
+  enum class Phase : uint8_t { idle, head, body, handled, responding };
+  struct Connection {
+    MicroServer* server = nullptr;
+    MHD_Connection* handle = nullptr;
+    int socket = -1;
+    bool is_tcp = false;
+    Phase phase = Phase::head;
+    Instant deadline{};  ///< Of the phases before `handled`.
+    std::shared_ptr<HttpExchange> exchange;
+    size_t body_bytes = 0;  ///< That have arrived, kept or not.
+    size_t held_bytes = 0;
+    bool is_suspended = false;
+    bool is_closing = false;
+    bool lingers = false;
+  };
+
+  // libmicrohttpd's callbacks.
+  static void on_message(void* self, const char* format, va_list arguments);
+  static void on_connection(void* self, MHD_Connection* handle, void** context,
+                            MHD_ConnectionNotificationCode code);
+  static void* on_target(void* self, const char* target, MHD_Connection* handle);
+  static MHD_Result on_request(void* self, MHD_Connection* handle, const char* path,
+                               const char* method, const char* version, const char* data,
+                               size_t* size, void** context);
+  static ssize_t on_stream(void* connection, uint64_t position, char* buffer, size_t capacity);
+  static void on_completed(void* self, MHD_Connection* handle, void** context,
+                           MHD_RequestTerminationCode code);
+
+  MHD_Result take_head(Connection& connection, const char* method);
+  MHD_Result take_body(Connection& connection, BytesView bytes);
+  MHD_Result handle(Connection& connection);
+  MHD_Result send_response(Connection& connection);
+  HttpResponse too_large() const;
+  void accept_all(const Listener& listener);
+  bool make_room();
+  void suspend(Connection& connection);
+  void resume(Connection& connection);
+  void count_memory(Connection& connection);
+  void close(Connection& connection);
+  void drop(Connection& connection, const char* why);
+  void sweep(Instant now);
+  void discard_input(int socket);
+
+  const HttpServerOptions options_;
+  std::vector<Listener> listeners_;
+  Clock& clock_;
+  Log& log_;
+  Descriptor poller_{::epoll_create1(EPOLL_CLOEXEC)};
+  std::map<int, std::function<void()>> awaited_;
+  MHD_Daemon* daemon_ = nullptr;
+  std::string last_message_;
+  std::unordered_map<MHD_Connection*, Connection> connections_;
+  std::map<int, std::pair<Descriptor, Instant>> lingering_;
+  size_t closing_ = 0;  // Connections that libmicrohttpd has yet to let go.
+  size_t held_bytes_ = 0;
+  bool has_resumed_ = false;
+  bool is_stopping_ = false;
+  Instant next_sweep_{}, next_warning_{};
+  HttpCounters counters_;
+};
+
+Status MicroServer::open() {
+  if (!poller_.valid()) return fail(posix_error("the HTTP server", "epoll_create1", errno));
+  const auto pointer = [](const std::string& text) { return const_cast<char*>(text.c_str()); };
+  static const std::string kPriorities = "NORMAL:-VERS-TLS1.0:-VERS-TLS1.1";
+  const bool has_tls = !options_.certificate.empty();
+  std::array<MHD_OptionItem, 4> tls = {
+      {{has_tls ? MHD_OPTION_HTTPS_MEM_CERT : MHD_OPTION_END, 0, pointer(options_.certificate)},
+       {MHD_OPTION_HTTPS_MEM_KEY, 0, pointer(options_.private_key)},
+       {MHD_OPTION_HTTPS_PRIORITIES, 0, pointer(kPriorities)},
+       {MHD_OPTION_END, 0, nullptr}}};
+  const unsigned flags = MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME |
+                         MHD_USE_ERROR_LOG | (has_tls ? MHD_USE_TLS : 0);
+  const auto idle_seconds =
+      static_cast<unsigned>(std::min<int64_t>(options_.limits.idle_timeout / 1s, INT32_MAX));
+  // clang-format off
+  daemon_ = MHD_start_daemon(flags, 0, nullptr, nullptr, &on_request, this,
+                             MHD_OPTION_EXTERNAL_LOGGER, &on_message, this,
+                             MHD_OPTION_NOTIFY_CONNECTION, &on_connection, this,
+                             MHD_OPTION_URI_LOG_CALLBACK, &on_target, this,
+                             MHD_OPTION_NOTIFY_COMPLETED, &on_completed, this,
+                             MHD_OPTION_CONNECTION_LIMIT, unsigned{INT32_MAX},
+                             MHD_OPTION_CONNECTION_TIMEOUT, idle_seconds,
+                             MHD_OPTION_CONNECTION_MEMORY_LIMIT, kConnectionPoolBytes,
+                             MHD_OPTION_ARRAY, tls.data(), MHD_OPTION_END);
+  // clang-format on
+  if (daemon_ == nullptr && has_tls)
+    return fail(ErrorKind::invalid,
+                "http.certificate_file and http.private_key_file must hold a certificate and its "
+                "unencrypted key, both in PEM");
+  if (daemon_ == nullptr) return fail(ErrorKind::io, "the HTTP server: " + last_message_);
+  also_wait_for(MHD_get_daemon_info(daemon_, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd, [] {});
+  for (const Listener& listener : listeners_)
+    also_wait_for(listener.socket.get(), [this, &listener] { accept_all(listener); });
+  return {};
+}
+
+MicroServer::~MicroServer() {
+  if (daemon_ == nullptr) return;
+  // libmicrohttpd aborts if it is stopped while a connection is suspended.
+  for (auto& [handle, connection] : connections_) close(connection);
+  MHD_run(daemon_);
+  MHD_stop_daemon(daemon_);
+}
+
+void MicroServer::also_wait_for(int descriptor, std::function<void()> ready) {
+  epoll_event event{EPOLLIN, {.fd = descriptor}};
+  ::epoll_ctl(poller_.get(), EPOLL_CTL_ADD, descriptor, &event);
+  awaited_[descriptor] = std::move(ready);
+}
+
+bool MicroServer::has_work() const {
+  MHD_UNSIGNED_LONG_LONG milliseconds = 0;
+  return has_resumed_ || (MHD_get_timeout(daemon_, &milliseconds) == MHD_YES && milliseconds == 0);
+}
+
+void MicroServer::serve() {
+  std::array<epoll_event, 16> events{};
+  const int count = ::epoll_wait(poller_.get(), events.data(), events.size(), 0);
+  for (const epoll_event& event : std::span(events).first(static_cast<size_t>(std::max(count, 0))))
+    if (const auto found = awaited_.find(event.data.fd); found != awaited_.end()) {
+      const std::function<void()> ready = found->second;  // It may remove itself.
+      ready();
+    }
+  if (const Instant now = clock_.now(); now >= next_sweep_) sweep(now);
+  // A response takes libmicrohttpd several runs. The bound leaves time for the caller's work.
+  for (int run = 0; run == 0 || (run < 3 && has_work()); ++run) {
+    has_resumed_ = false;
+    MHD_run(daemon_);
+    while (held_bytes_ > options_.limits.memory_bytes_max)
+      drop(std::ranges::max_element(connections_, {},
+                                    [](const auto& each) { return each.second.held_bytes; })
+               ->second,
+           "all connections together are over http.memory, and it holds the most");
+  }
+}
+
+void MicroServer::begin_stop() {
+  is_stopping_ = true;
+  for (const Listener& listener : listeners_) {
+    ::epoll_ctl(poller_.get(), EPOLL_CTL_DEL, listener.socket.get(), nullptr);
+    awaited_.erase(listener.socket.get());
+  }
+  listeners_.clear();
+  for (auto& [handle, connection] : connections_)
+    if (!connection.exchange) close(connection);
+}
+
+void MicroServer::accept_all(const Listener& listener) {
+  constexpr int kAcceptedAtOnce = 64;
+  for (int i = 0; i < kAcceptedAtOnce; ++i) {
+    Descriptor socket = accept_from(listener);
+    if (!socket.valid()) return;
+    if (!make_room()) {
+      constexpr BytesView kRefusal =
+          "HTTP/1.1 503 Service Unavailable\r\nRetry-After: 1\r\nConnection: close\r\n"
+          "Content-Length: 21\r\n\r\ntoo many connections\n";
+      if (options_.certificate.empty())
+        ::send(socket.get(), kRefusal.data(), kRefusal.size(), MSG_NOSIGNAL);
+      ++counters_.rejected;
+      continue;
+    }
+    sockaddr_storage address{};
+    socklen_t length = sizeof address;
+    ::getpeername(socket.get(), reinterpret_cast<sockaddr*>(&address), &length);
+    MHD_add_connection(daemon_, socket.release(), reinterpret_cast<sockaddr*>(&address), length);
+  }
+}
+
+/// At the limit, a connection that has no request in progress gives way to the new one.
+bool MicroServer::make_room() {
+  if (connections_.size() - closing_ < options_.limits.connections_max) return true;
+  Connection* oldest = nullptr;
+  for (auto& [handle, connection] : connections_)
+    if (connection.phase <= Phase::head && !connection.is_closing &&
+        (oldest == nullptr || connection.deadline < oldest->deadline))
+      oldest = &connection;
+  if (oldest != nullptr) drop(*oldest, "http.connections_max is reached, and it has no request");
+  return oldest != nullptr;
+}
+
+void MicroServer::on_message(void* self, const char* format, va_list arguments) {
+  std::array<char, 256> text{};
+  // NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): libmicrohttpd has begun the list.
+  static_cast<void>(std::vsnprintf(text.data(), text.size(), format, arguments));
+  std::string& message = static_cast<MicroServer*>(self)->last_message_;
+  message = text.data();
+  message.erase(message.find_last_not_of(".\n") + 1);
+  static_cast<MicroServer*>(self)->log_.debug("http", {{"what", message}});
+}
+
+void MicroServer::on_connection(void* self, MHD_Connection* handle, void** /*context*/,
+                                MHD_ConnectionNotificationCode code) {
+  MicroServer& server = *static_cast<MicroServer*>(self);
+  Connection& connection = server.connections_[handle];
+  if (code == MHD_CONNECTION_NOTIFY_STARTED) {
+    connection.server = &server;
+    connection.handle = handle;
+    connection.socket =
+        MHD_get_connection_info(handle, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+    int domain = 0;
+    socklen_t length = sizeof domain;
+    ::getsockopt(connection.socket, SOL_SOCKET, SO_DOMAIN, &domain, &length);
+    connection.is_tcp = domain != AF_UNIX;
+    connection.deadline = server.clock_.now() + kHttpPatience;
+  } else {
+    if (connection.lingers && server.lingering_.size() < kLingeringMax)
+      if (const int copy = ::fcntl(connection.socket, F_DUPFD_CLOEXEC, 0); copy >= 0) {
+        server.lingering_[copy] = {Descriptor(copy), server.clock_.now() + kLinger};
+        server.also_wait_for(copy, [&server, copy] { server.discard_input(copy); });
+      }
+    if (connection.exchange) connection.exchange->close();
+    server.held_bytes_ -= connection.held_bytes;
+    server.closing_ -= connection.is_closing ? 1 : 0;
+    server.connections_.erase(handle);
+  }
+  server.counters_.connections = server.connections_.size();
+}
+
+void MicroServer::discard_input(int socket) {
+  std::array<char, 64u << 10> buffer;  // NOLINT(*-member-init): nothing reads it.
+  const ssize_t count = ::recv(socket, buffer.data(), buffer.size(), MSG_DONTWAIT);
+  if ((count > 0 || (count < 0 && errno == EAGAIN)) && clock_.now() < lingering_.at(socket).second)
+    return;
+  ::epoll_ctl(poller_.get(), EPOLL_CTL_DEL, socket, nullptr);
+  awaited_.erase(socket);
+  lingering_.erase(socket);
+}
+
+/// Only here is the target not yet decoded, and so not cut off at a NUL.
+void* MicroServer::on_target(void* self, const char* target, MHD_Connection* handle) {
+  MicroServer& server = *static_cast<MicroServer*>(self);
+  Connection& connection = server.connections_.at(handle);
+  if (connection.phase == Phase::idle) connection.deadline = server.clock_.now() + kHttpPatience;
+  connection.phase = Phase::head;
+  connection.exchange = std::make_shared<HttpExchange>();
+  connection.exchange->request.target = target != nullptr ? target : "";
+  connection.exchange->request.is_tcp = connection.is_tcp;
+  connection.body_bytes = 0;
+  return &connection;
+}
+
+MHD_Result MicroServer::on_request(void* self, MHD_Connection* /*handle*/, const char* /*path*/,
+                                   const char* method, const char* /*version*/, const char* data,
+                                   size_t* size, void** context) {
+  MicroServer& server = *static_cast<MicroServer*>(self);
+  Connection& connection = *static_cast<Connection*>(*context);
+  if (connection.is_closing) return MHD_NO;
+  if (connection.phase == Phase::head) return server.take_head(connection, method);
+  if (*size != 0) return server.take_body(connection, {data, std::exchange(*size, 0)});
+  return server.handle(connection);
+}
+
+MHD_Result MicroServer::take_head(Connection& connection, const char* method) {
+  HttpExchange& exchange = *connection.exchange;
+  exchange.request.method = method;
+  const auto add = [](void* request, MHD_ValueKind, const char* name, const char* value) {
+    std::string& all = static_cast<HttpRequest*>(request)->headers[lower_case_of(name)];
+    all.append(all.empty() ? "" : ", ").append(value != nullptr ? value : "");
+    all.erase(all.find_last_not_of(" \t") + 1);
+    return MHD_YES;
+  };
+  MHD_get_connection_values(connection.handle, MHD_HEADER_KIND, add, &exchange.request);
+  connection.phase = Phase::body;
+  connection.deadline = clock_.now() + kHttpPatience;
+
+  const std::string* declared = exchange.request.header("content-length");
+  const std::string* coding = exchange.request.header("transfer-encoding");
+  const Result<uint64_t> length = declared != nullptr ? parse_number(*declared) : 0;
+  std::optional<HttpResponse> refusal = options_.admit ? options_.admit(exchange) : std::nullopt;
+  // A proxy in front might see the body end elsewhere, and take its rest for another request.
+  const bool is_ambiguous =
+      !length ||
+      (coding != nullptr && (declared != nullptr || lower_case_of(*coding) != "chunked"));
+  if (!refusal && is_ambiguous)
+    refusal =
+        text_response(400, "a body needs either one Content-Length or Transfer-Encoding: chunked");
+  if (!refusal && *length > options_.body_bytes_max) refusal = too_large();
+  if (!refusal) return MHD_YES;
+  exchange.respond(std::move(*refusal));
+  // A response at this point closes the connection. Without a body, the next call sends it.
+  connection.lingers = is_ambiguous || coding != nullptr || *length != 0;
+  return connection.lingers ? send_response(connection) : MHD_YES;
+}
+
+HttpResponse MicroServer::too_large() const {
+  return text_response(413, "the value is over the limit of " +
+                                format_size(options_.body_bytes_max) +
+                                " (value_bytes_max in the gateway's kv.toml)");
+}
+
+MHD_Result MicroServer::take_body(Connection& connection, BytesView bytes) {
+  std::string& body = connection.exchange->request.body;
+  connection.body_bytes += bytes.size();
+  if (connection.body_bytes <= options_.body_bytes_max) {
+    body.append(bytes);
+  } else {
+    std::string().swap(body);
+  }
+  const Duration earned =
+      Duration(1s) * static_cast<int64_t>(bytes.size()) / kBodyBytesPerSecondMin;
+  connection.deadline = std::min(connection.deadline + earned, clock_.now() + kHttpPatience);
+  count_memory(connection);
+  return connection.body_bytes > options_.body_bytes_max + kDiscardedBytesMax ? MHD_NO : MHD_YES;
+}
+
+MHD_Result MicroServer::handle(Connection& connection) {
+  HttpExchange& exchange = *connection.exchange;
+  if (std::exchange(connection.phase, Phase::handled) == Phase::body && !exchange.response()) {
+    if (connection.body_bytes > options_.body_bytes_max) {
+      exchange.respond(too_large());
+    } else {
+      options_.handle(connection.exchange);
+    }
+  }
+  exchange.on_output = [this, &connection] { resume(connection); };
+  if (exchange.response()) return send_response(connection);
+  suspend(connection);
+  return MHD_YES;
+}
+
+MHD_Result MicroServer::send_response(Connection& connection) {
+  constexpr size_t kStreamBlockBytes = 32u << 10;
+  const HttpExchange& exchange = *connection.exchange;
+  if (!exchange.response()) return MHD_NO;
+  const HttpResponse& response = *exchange.response();
+  connection.phase = Phase::responding;
+  count_memory(connection);
+  // The exchange keeps the body until the request is completed.
+  MHD_Response* out =
+      exchange.stream() == HttpExchange::Stream::none
+          ? MHD_create_response_from_buffer(response.body.size(),
+                                            const_cast<char*>(response.body.view().data()),
+                                            MHD_RESPMEM_PERSISTENT)
+          : MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, kStreamBlockBytes, &on_stream,
+                                              &connection, nullptr);
+  if (out == nullptr) return MHD_NO;
+  for (const HttpHeaders* headers : {&response.headers, &exchange.common_headers})
+    for (const auto& [name, value] : *headers) MHD_add_response_header(out, name, value.c_str());
+  if (is_stopping_) MHD_add_response_header(out, "Connection", "close");
+  ++counters_.responses[response.status];
+  const MHD_Result queued = MHD_queue_response(connection.handle, response.status, out);
+  MHD_destroy_response(out);
+  return queued;
+}
+
+ssize_t MicroServer::on_stream(void* connection, uint64_t /*position*/, char* buffer,
+                               size_t capacity) {
+  Connection& own = *static_cast<Connection*>(connection);
+  if (own.is_closing || !own.exchange) return MHD_CONTENT_READER_END_WITH_ERROR;
+  const size_t count = own.exchange->take(buffer, capacity);
+  own.server->count_memory(own);
+  if (count > 0) return static_cast<ssize_t>(count);
+  const HttpExchange::Stream stream = own.exchange->stream();
+  if (stream == HttpExchange::Stream::finished) return MHD_CONTENT_READER_END_OF_STREAM;
+  if (stream == HttpExchange::Stream::broken) return MHD_CONTENT_READER_END_WITH_ERROR;
+  own.server->suspend(own);
+  return 0;
+}
+
+void MicroServer::on_completed(void* self, MHD_Connection* handle, void** /*context*/,
+                               MHD_RequestTerminationCode /*code*/) {
+  MicroServer& server = *static_cast<MicroServer*>(self);
+  Connection& connection = server.connections_.at(handle);
+  if (connection.exchange) std::exchange(connection.exchange, nullptr)->close();
+  connection.phase = Phase::idle;
+  connection.deadline = server.clock_.now() + server.options_.limits.idle_timeout;
+  server.count_memory(connection);
+  if (server.is_stopping_) server.close(connection);
+}
+
+void MicroServer::suspend(Connection& connection) {
+  count_memory(connection);
+  connection.is_suspended = true;
+  MHD_suspend_connection(connection.handle);
+}
+
+void MicroServer::resume(Connection& connection) {
+  count_memory(connection);
+  if (!std::exchange(connection.is_suspended, false)) return;
+  has_resumed_ = true;
+  MHD_resume_connection(connection.handle);
+}
+
+void MicroServer::count_memory(Connection& connection) {
+  const size_t held =
+      connection.exchange && !connection.is_closing ? connection.exchange->held_bytes() : 0;
+  held_bytes_ += held - std::exchange(connection.held_bytes, held);
+}
+
+/// libmicrohttpd has no call for this. It notices the socket's end in its next run.
+void MicroServer::close(Connection& connection) {
+  if (std::exchange(connection.is_closing, true)) return;
+  ++closing_;
+  if (connection.exchange) connection.exchange->close();
+  ::shutdown(connection.socket, SHUT_RDWR);
+  resume(connection);
+}
+
+void MicroServer::drop(Connection& connection, const char* why) {
+  ++counters_.dropped;
+  if (const Instant now = clock_.now(); now >= next_warning_) {
+    next_warning_ = now + 1s;
+    log_.warning("connection_dropped", {{"why", why}, {"so_far", counters_.dropped}});
+  }
+  close(connection);
+}
+
+void MicroServer::sweep(Instant now) {
+  next_sweep_ = now + 500ms;
+  for (auto& [handle, connection] : connections_) {
+    if (connection.is_closing) continue;
+    if (connection.phase <= Phase::body && now >= connection.deadline) {
+      // Browsers open connections that they never use.
+      connection.exchange ? drop(connection, "its request has stalled") : close(connection);
+    } else if (connection.phase == Phase::responding && connection.is_suspended) {
+      // libmicrohttpd does not watch a suspended connection, and a watch may be quiet for ever.
+      pollfd hang_up{connection.socket, POLLRDHUP, 0};
+      if (::poll(&hang_up, 1, 0) > 0) close(connection);
+    }
+  }
+  for (auto next = lingering_.begin(); next != lingering_.end();) discard_input((next++)->first);
+}
+
+}  // namespace
+
+Result<std::unique_ptr<HttpServer>> HttpServer::start(HttpServerOptions options,
+                                                      std::vector<Listener> listeners, Clock& clock,
+                                                      Log& log) {
+  auto server = std::make_unique<MicroServer>(std::move(options), std::move(listeners), clock, log);
+  KV_TRY(server->open());
+  return server;
+}
+
+}  // namespace kv

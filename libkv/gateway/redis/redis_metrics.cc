@@ -1,0 +1,46 @@
+#include "libkv/gateway/redis/redis_metrics.h"
+
+#include "libkv/base/process_memory.h"
+#include "libkv/command/status/metrics_page.h"
+
+namespace kv::redis {
+
+namespace {
+
+HttpResponse metrics_response(const SharedState& shared) {
+  const RedisCounters& counters = shared.counters;
+  const KeyQueueCounters& requests = shared.queues.counters();
+  MetricsPage page;
+  page.add("kv_redis_commands_total", "", counters.commands);
+  page.add("kv_redis_errors_total", "", counters.errors);
+  page.add("kv_redis_unavailable_total", "", counters.unavailable);
+  page.add("kv_redis_unknown_total", "", counters.unknown);
+  page.add("kv_redis_gets_total", "", requests.gets);
+  page.add("kv_redis_puts_total", "", requests.puts);
+  page.add("kv_redis_conflicts_total", "", requests.conflicts);
+  page.add("kv_redis_connections", "", counters.connections);
+  page.add("kv_redis_connections_accepted_total", "", counters.accepted);
+  page.add("kv_redis_connections_rejected_total", "", counters.rejected);
+  page.add("kv_redis_connections_dropped_total", "", counters.dropped);
+  page.add("kv_redis_resident_bytes", "", resident_bytes());
+  return {200, {{"Content-Type", kMetricsContentType}}, SharedBytes(page.text())};
+}
+
+}  // namespace
+
+Result<std::unique_ptr<HttpServer>> start_metrics_server(const std::string& endpoint,
+                                                         const SharedState& shared, Clock& clock,
+                                                         Log& log) {
+  KV_ASSIGN(std::vector<Listener> listeners, listen_at({endpoint}, ""));
+  const auto handle = [&shared](const std::shared_ptr<HttpExchange>& exchange) {
+    const HttpRequest& request = exchange->request;
+    const bool is_for_metrics = request.target.substr(0, request.target.find('?')) == "/metrics";
+    exchange->respond(request.reads() && is_for_metrics
+                          ? metrics_response(shared)
+                          : text_response(404, "this port has only GET /metrics"));
+  };
+  const GatewaySettings limits{{}, {}, 32, 1u << 20, std::chrono::minutes(5)};
+  return HttpServer::start({.limits = limits, .handle = handle}, std::move(listeners), clock, log);
+}
+
+}  // namespace kv::redis

@@ -1,0 +1,66 @@
+// Counts the live keys of each keyspace, and their bytes, for metrics.
+//
+// Nothing on the write path keeps these numbers, so the census reads the data. It runs only while
+// somebody asks for its results, and at a bounded rate. It reads a keyspace partition by partition,
+// and stops after the partition in which it has seen enough records. A small keyspace is thus
+// counted exactly, and a large one by a sample of partitions that changes with each round.
+//
+// Lives on the loop's thread; reads on Lane::read.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "libkv/node/core/replica_core.h"
+
+namespace kv {
+
+struct KeyspaceCount {
+  uint64_t partitions = 0;  ///< That were read.
+  uint64_t keys = 0;        ///< In these, without deleted and expired ones.
+  uint64_t bytes = 0;       ///< Of these keys and their values.
+};
+
+class KeyspaceCensus {
+ public:
+  explicit KeyspaceCensus(ReplicaCore& core) : core_(core) {}
+
+  /// Returns the latest counts, and keeps the census running for some minutes. The first call
+  /// returns none.
+  const std::map<KeyspaceId, KeyspaceCount>& counts();
+  bool is_running() const { return wanted_until_.has_value(); }
+  void on_tick();
+
+ private:
+  struct Slice;
+  /// The keyspace that is being read.
+  struct Pass {
+    KeyspaceId keyspace = 0;
+    std::vector<PartitionKey> partitions;  ///< That are left. The last one is being read.
+    std::string from;                      ///< Within that one; empty: its beginning.
+    KeyspaceCount count;                   ///< Of whole partitions.
+    KeyspaceCount part;                    ///< Of the one that is being read.
+    int64_t cost = 0;
+  };
+
+  bool is_countable(const PartitionKey& partition) const;
+  bool begin_pass();
+  void read_slice();
+  void end_slice(const Slice& slice, const Status& status);
+
+  ReplicaCore& core_;
+  std::map<KeyspaceId, KeyspaceCount> counts_;
+  std::optional<Pass> pass_;
+  KeyspaceId last_keyspace_ = 0;
+  size_t rounds_ = 0;
+  bool is_reading_ = false;
+  int64_t credit_ = 0;
+  Instant credited_at_{};
+  Instant next_round_{};
+  std::optional<Instant> wanted_until_;
+};
+
+}  // namespace kv
