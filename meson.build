@@ -96,6 +96,7 @@ if with_tests
 endif
 subdir('scripts')
 subdir('scripts/completions')
+subdir('monitoring')
 subdir('man')
 if with_tests
   # The tests of commands and clusters run these.

@@ -47,6 +47,6 @@ await() {
   shift
   until "$@"; do
     ((SECONDS < deadline)) || fail "not in time: $*"
-    read -r -t 0.05 <> <(:) || true
+    sleep 0.05
   done
 }

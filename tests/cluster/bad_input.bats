@@ -151,7 +151,8 @@ assert_no_keyspace() {
   kv-dump >dump 2>err
   assert_no_keyspace kv-put k v
   assert_no_keyspace kv-put --tsv --resume put-at <lines
-  assert_no_keyspace kv-restore --resume restore-at <dump
+  assert_exit 2 kv-restore --resume restore-at --keyspace carts <dump
+  assert_equal "$(grep -c 'no keyspace carts: create it with the --kind and --ttl' err)" 1
   mkdir tree
   touch tree/{1..20}
   assert_no_keyspace kv-put --files tree
@@ -189,7 +190,7 @@ assert_no_keyspace() {
   jq -r .raw rejects | cmp - <(sed -n 2,5p lines)
   kv-scan --tsv | cmp - <(printf 'a\tone\nc\ttwo\n')
   {
-    printf '{"key":"j1","value":"v"}\n{"key":"j2"}\n{"key":"j3","value":7}\nnot json\n'
+    printf '{"key":"j1","value":"v"}\n{"key":"j2"}\n{"key":"j3","value":null}\nnot json\n'
     printf '{"key":"j4","value_b64":"*"}\n{"key":"j5","value":"v","context":"junk"}\n'
     printf '{"key":"j6","value":"v"}\n'
   } >lines

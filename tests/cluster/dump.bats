@@ -39,7 +39,7 @@ siblings_of() {
   start_cluster 3 --partitions 16
   assert_equal "$(kv-scan --keys | wc -l)" 0
   assert_exit 0 kv-restore <before
-  grep -qE '^kv-restore: read 1760, restored 1760 in [0-9.]+ s \([0-9]+/s\)$' err
+  grep -qE '^kv-restore: read 1760, restored 1760 in [0-9.]+ s \([0-9]+/s\) into keyspace default$' err
   assert_equal "$(wc -c <out)" 0
   kv-dump 2>err | cmp - before
   kv-get large | cmp - large

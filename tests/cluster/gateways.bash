@@ -36,3 +36,16 @@ teardown() {
   if [[ -z ${BATS_TEST_COMPLETED-} ]]; then tail -n 20 ./*.log "$KV_CLUSTER_DIR"/gateway-*/*.log 2>/dev/null || true; fi
   remove_cluster
 }
+
+# run_script FOLDER/SCRIPT ARGUMENT…: with Debian's Python, which has the libraries.
+run_script() {
+  PYTHONDONTWRITEBYTECODE=1 /usr/bin/python3 "$BATS_TEST_DIRNAME/$1" "${@:2}"
+}
+
+# start_http_cluster MEMBERS [OPTION…]: with the cp keyspace `locks`. Sets `port` and `url`.
+start_http_cluster() {
+  port=$(free_port)
+  url=http://127.0.0.1:$port
+  start_cluster "$@" --partitions 4 --http "$port"
+  kv-keyspace create locks --kind cp >/dev/null
+}

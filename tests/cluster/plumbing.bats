@@ -448,7 +448,7 @@ saves_nothing() {
   assert_exit 0 script -qec 'kv-del --prefix tmp:0' /dev/null <<<yes
   assert_equal "$(kv-scan --keys | paste -sd ' ')" 'tmp tmq'
   assert_exit 0 kv-del --prefix tm --yes
-  grep -q 'read 2, stored 2, rejected 0' err
+  grep -q 'read 2, deleted 2, rejected 0' err
   assert_exit 0 kv-del --prefix tm --yes
   kv-put tmp v
   kv-cluster kill 1 kv-node
@@ -463,7 +463,7 @@ saves_nothing() {
   kv-put --jsonl <lines 2>err
   assert_equal "$(kv-scan --keys --jsonl | wc -l)" 3
   head -n 2 lines | kv-del --jsonl 2>err
-  grep -q 'read 2, stored 2, rejected 0' err
+  grep -q 'read 2, deleted 2, rejected 0' err
   kv-scan --jsonl | cmp - <(tail -n 1 lines)
   # What its context has not seen stays.
   kv-get --jsonl kept >seen
@@ -516,7 +516,7 @@ lives() {
   lives 3600 none
   jq -r .reason rejects >reasons
   cmp reasons - <<'END'
-ttl: needs a whole number and a unit, one of ns us ms s m h d (as in 5s or 250ms)
+ttl: needs a whole number and a unit, one of ns us ms s m h d (as in 250ms or 1h30m)
 "ttl" must be a string, such as "30m"
 ttl: must be more than 0s
 ttl: at most 36500d; without it a value stays

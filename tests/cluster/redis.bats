@@ -13,11 +13,6 @@ cli() {
   redis-cli -p "$port" "$@"
 }
 
-# run_python SCRIPT ARGUMENT…
-run_python() {
-  PYTHONDONTWRITEBYTECODE=1 /usr/bin/python3 "$BATS_TEST_DIRNAME/redis/$1" "${@:2}"
-}
-
 # A real Redis, on the Unix socket $real.
 start_real_redis() {
   real=$KV_CLUSTER_DIR/real.sock
@@ -57,7 +52,7 @@ start_real_redis() {
 
 @test "redis-py, django-redis, Flask-Session, PHP's sessions and Rails's cache work unchanged" {
   start_redis_cluster 3
-  run_python libraries.py "$port"
+  run_script redis/libraries.py "$port"
   seq 24 | xargs -P 8 -I{} php "$BATS_TEST_DIRNAME/redis/session.php" "$port" >visits
   sort -n visits | diff - <(seq 24)
   ruby "$BATS_TEST_DIRNAME/redis/rails_cache.rb" "$port"
@@ -67,12 +62,12 @@ start_real_redis() {
   start_redis_cluster 1
   start_real_redis
   local seed
-  for seed in 1 2 3 4; do run_python differential.py "$port" "$real" "$seed" 5000; done
+  for seed in 1 2 3 4; do run_script redis/differential.py "$port" "$real" "$seed" 5000; done
 }
 
 @test "bad clients get an error or are disconnected, within bounded memory" {
   start_redis_cluster 1
-  run_python bad_clients.py "$port"
+  run_script redis/bad_clients.py "$port"
   (($(peak_mib "$(kv-cluster pids | awk '$1 == "redis" { print $3 }')") < 256))
 }
 
@@ -194,7 +189,7 @@ await_progress() {
   }
   for i in 0 1 2; do gateway "$i"; done
   touch progress calm
-  run_python histories.py "$KV_CLUSTER_DIR"/redis-{0,1,2} >histories.log 2>&1 3>&- &
+  run_script redis/histories.py "$KV_CLUSTER_DIR"/redis-{0,1,2} >histories.log 2>&1 3>&- &
   local clients=$!
   await_progress
   for i in 1 2; do
@@ -222,4 +217,17 @@ await_progress() {
   touch stop
   wait "$clients"
   cat histories.log
+}
+
+@test "kv-redis serves its metrics" {
+  local metrics
+  metrics=$(free_port)
+  start_redis_cluster 1 --set "redis.metrics=tcp://127.0.0.1:$metrics"
+  cli set a 1
+  cli lpush a 1
+  curl -fsS "http://127.0.0.1:$metrics/metrics" >page
+  promtool check metrics <page
+  grep -qx 'kv_redis_puts_total 1' page
+  grep -qx 'kv_redis_errors_total 1' page
+  assert_exit 22 curl -fsS "http://127.0.0.1:$metrics/"
 }

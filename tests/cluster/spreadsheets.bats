@@ -116,7 +116,7 @@ expiry_of() {
   assert_message '--column Name: no value has such a member'
   kv-put --csv --resume position <<<'a,1'
   assert_exit 2 kv-put --csv --resume position <<<'a,2'
-  assert_message 'belongs to another input'
+  grep -q 'belongs to another input' err
 }
 
 @test "kv-update --print hands out each number once" {

@@ -17,11 +17,11 @@ let shown = null;
 export const isDown = (member) => member.state === 'dead' || !member.daemons['kv-node'];
 
 /**
- * Neighbours in number are far apart in hue. A member that is down is hatched instead.
+ * Neighbours in number are far apart in hue, and none is red. A member that is down is hatched instead.
  * @type {(member: Member) => string}
  */
 const fillOf = (member) =>
-  (isDown(member) ? 'url(#hatch)' : `hsl(${(member.member * 137.5 + 75) % 360} 48% var(--member-lightness))`);
+  (isDown(member) ? 'url(#hatch)' : `hsl(${35 + ((member.member * 173) % 280)} 48% var(--member-lightness))`);
 
 /** @type {(member: Member) => SVGElement} */
 export const swatch = (member) => svg('svg', { width: 12, height: 12, 'aria-hidden': 'true' },

@@ -1,0 +1,148 @@
+# Alert rules for Prometheus. Each `runbook_url` leads to a recipe in the operations manual.
+#
+# One job is one cluster, and its name must begin with `kv`. Every target of the job reports the whole
+# cluster, so the rules merge the targets' series.
+groups:
+  - name: kv
+    rules:
+      - alert: KvUnreachable
+        expr: |-
+          max by (job) (kv_cluster_reachable) == 0
+          or max by (job) (up{job=~"kv.*"}) == 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: No kv coordinator answers, or no exporter does.
+          runbook_url: file:///usr/share/doc/kv/operations.md#a-member-is-down
+
+      - alert: KvReadsFail
+        expr: max by (job) (kv_cluster_partitions_unreadable) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: Reads fail in {{ $value }} partitions.
+          runbook_url: file:///usr/share/doc/kv/operations.md#a-member-is-down
+
+      - alert: KvWritesFail
+        expr: max by (job) (kv_cluster_partitions_unwritable) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: Writes fail in {{ $value }} partitions.
+          runbook_url: file:///usr/share/doc/kv/operations.md#a-member-is-down
+
+      - alert: KvVotersLackMajority
+        expr: 2 * max by (job) (kv_cluster_voters_able) <= max by (job) (kv_cluster_voters)
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: No majority of the voters can vote, so no member can start and the cluster map cannot change.
+          runbook_url: file:///usr/share/doc/kv/operations.md#the-voters-have-lost-their-majority
+
+      - alert: KvRequestsFail
+        expr: |-
+          sum by (job) (rate(kv_requests_total{outcome=~"failed|unknown"}[5m]))
+          > 0.02 * sum by (job) (rate(kv_requests_total[5m]))
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: More than 2 % of requests fail.
+          runbook_url: file:///usr/share/doc/kv/operations.md#requests-fail
+
+      - alert: KvMemberDown
+        expr: |-
+          max by (job, member) (kv_up) == 0
+          unless on (job, member) kv_member_info{state="dead"}
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: Member {{ $labels.member }} does not answer.
+          runbook_url: file:///usr/share/doc/kv/operations.md#a-member-is-down
+
+      - alert: KvDaemonDown
+        expr: |-
+          max by (job, member, daemon) (kv_daemon_up) == 0
+          and on (job, member) kv_up == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: The {{ $labels.daemon }} of member {{ $labels.member }} does not run.
+          runbook_url: file:///usr/share/doc/kv/operations.md#a-member-is-down
+
+      - alert: KvDiskFull
+        expr: max by (job, member) (kv_node_disk_is_full) == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: Member {{ $labels.member }} refuses values, because its disk is full.
+          runbook_url: file:///usr/share/doc/kv/operations.md#a-disk-is-full
+
+      - alert: KvDiskFillsUp
+        expr: |-
+          min by (job, member) (predict_linear(kv_node_disk_free_bytes[6h], 86400)) < 0
+          and on (job, member) kv_node_disk_free_bytes < kv_node_disk_bytes
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: At this rate the disk of member {{ $labels.member }} is full within a day.
+          runbook_url: file:///usr/share/doc/kv/operations.md#a-disk-is-full
+
+      - alert: KvDiskFailed
+        expr: max by (job, member) (kv_node_log_failed + kv_gossip_store_failed) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: Member {{ $labels.member }} cannot write to its disk.
+          runbook_url: file:///usr/share/doc/kv/operations.md#replace-a-dead-disk
+
+      - alert: KvDataCorrupt
+        expr: max by (job, member) (kv_node_trees_unreadable + kv_node_hints_unreadable) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Member {{ $labels.member }} has damaged data that has not been repaired.
+          runbook_url: file:///usr/share/doc/kv/operations.md#data-is-corrupt
+
+      - alert: KvMemberSlow
+        expr: |-
+          max by (job, member) (rate(kv_node_sync_duration_seconds_sum[5m])
+            / rate(kv_node_sync_duration_seconds_count[5m])) > 0.1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: Syncs at member {{ $labels.member }} take more than 100 ms on average.
+          runbook_url: file:///usr/share/doc/kv/operations.md#a-member-is-slow
+
+      - alert: KvReplicasUnproven
+        expr: |-
+          max by (job) (kv_cluster_proof_age_seconds) > 3600
+          or max by (job) (kv_cluster_replicas_unproven) > 0
+        for: 6h
+        labels:
+          severity: warning
+        annotations:
+          summary: Some replicas have not been found equal to the others for six hours.
+          runbook_url: file:///usr/share/doc/kv/operations.md#the-cluster-stays-degraded
+
+      - alert: KvDegraded
+        expr: |-
+          max by (job) (kv_cluster_health) > 0
+          unless on (job) (kv_cluster_moving_replicas > 0 and kv_cluster_troubles == 0)
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: kv-status has not found the cluster healthy for an hour.
+          runbook_url: file:///usr/share/doc/kv/operations.md#the-cluster-stays-degraded

@@ -1,0 +1,296 @@
+#!/usr/bin/env bats
+# kv-http with curl: every route and status code, and clients that misbehave.
+
+load gateways
+
+# expect STATUS PATH [CURL OPTION…]: leaves the files `head` and `body`.
+expect() {
+  local status=$1 path=$2 got
+  shift 2
+  : >body
+  got=$(curl -sS -m 30 --globoff -D head -o body -w '%{http_code}' "$@" "$url$path")
+  [[ $got == "$status" ]] || fail "$path $*: $got and not $status: $(head -c 500 body)"
+}
+
+# put STATUS PATH VALUE [CURL OPTION…]
+put() {
+  expect "$1" "$2" -X PUT --data-binary "$3" "${@:4}"
+}
+
+header() {
+  tr -d '\r' <head | sed -n "s/^$1: //Ip"
+}
+
+# watch_into FILE PATH [CURL OPTION…]
+watch_into() {
+  curl -sSN --globoff "${@:3}" "$url$2" >"$1" 2>"$1.err" 3>&- &
+  started+=($!)
+  await 10 grep -q synced "$1"
+}
+
+metric_is() {
+  curl -fsS "$url/metrics" | grep -qx "$1 $2"
+}
+
+@test "get, put and delete, in ap and cp keyspaces" {
+  start_http_cluster 3
+  head -c 1048576 /dev/urandom >large
+  local space tag
+  for space in default locks; do
+    expect 404 "/v1/$space/a"
+    assert_equal "$(<body)" 'a: no such key'
+    put 204 "/v1/$space/a" '<b>one</b>' -H 'Content-Type: text/html'
+    tag=$(header etag)
+    assert_equal "$(kv-get --keyspace "$space" a)" '<b>one</b>'
+    expect 200 "/v1/$space/a?r=all"
+    assert_equal "$(<body) $(header etag)" "<b>one</b> $tag"
+    assert_equal "$(header content-type) $(header x-content-type-options)" 'application/octet-stream nosniff'
+    expect 200 "/v1/$space/a" --head
+    assert_equal "$(header content-length)" 10
+    expect 304 "/v1/$space/a" -H "If-None-Match: \"other\", W/$tag"
+    kv-put --keyspace "$space" a two
+    expect 200 "/v1/$space/a" -H "If-None-Match: $tag"
+    expect 412 "/v1/$space/a" -H "If-Match: $tag"
+    expect 204 "/v1/$space/a" -X DELETE
+    assert_exit 1 kv-get --keyspace "$space" a
+
+    put 204 "/v1/$space/empty" ''
+    expect 200 "/v1/$space/empty"
+    assert_file_empty body
+    expect 204 "/v1/$space/large" -T large
+    expect 204 "/v1/$space/chunked" -T - <large
+    expect 200 "/v1/$space/chunked"
+    cmp body large
+    put 204 "/v1/$space/brief?ttl=2s" soon
+    expect 200 "/v1/$space/brief"
+    [[ $(header kv-expiry) == 2*Z ]]
+  done
+  await 10 eval '[[ $(curl -s "$url/v1/locks/brief") == *"no such key" ]]'
+}
+
+@test "keys of all byte values, in the path and by ?key" {
+  start_http_cluster 1
+  local space byte hex all=
+  for ((byte = 0; byte < 256; ++byte)); do
+    printf -v hex %02x "$byte"
+    all+=%$hex
+    for space in default locks; do
+      printf 'next\nurl = "%s"\nrequest = PUT\ndata = "%s"\nfail\n' "$url/v1/$space/k%$hex" "$hex"
+    done
+  done >puts
+  curl -sS -K <(tail -n +2 puts)
+  for space in default locks; do
+    kv-scan --keyspace "$space" --jsonl >scanned
+    assert_equal "$(jq -j .value scanned)" "${all//%/}"
+    expect 200 "/v1/$space/"
+    cmp body scanned
+    expect 200 "/v1/$space/?key=k%00"
+    assert_equal "$(<body)" 00
+    put 204 "/v1/$space/?key=$all" every
+    expect 200 "/v1/$space/$all"
+    assert_equal "$(<body)" every
+    put 204 "/v1/$space/?key=.." dots
+    put 204 "/v1/$space/a+b//c" plus
+    put 204 "/v1/$space/?key=a+b" space
+    assert_equal "$(kv-get --keyspace "$space" --tsv .. a+b//c 'a b' | cut -f 2 | xargs)" 'dots plus space'
+  done
+}
+
+@test "a cp keyspace has conditions, and an ap keyspace siblings" {
+  start_http_cluster 3
+  local first context
+  put 412 /v1/locks/a one -H 'If-Match: *'
+  put 204 /v1/locks/a one -H 'If-None-Match: *'
+  first=$(header etag)
+  put 412 /v1/locks/a two -H 'If-None-Match: *'
+  put 412 /v1/locks/a two -H 'If-Match: "nonsense"'
+  put 412 /v1/locks/a two -H "If-Match: W/$first"
+  put 204 /v1/locks/a two -H "If-Match: $first"
+  put 204 /v1/locks/a one -H 'If-Match: *'
+  # The value is the first one again, and the version is not.
+  expect 412 /v1/locks/a -X DELETE -H "If-Match: $first"
+  expect 200 /v1/locks/a
+  expect 204 /v1/locks/a -X DELETE -H "If-Match: $(header etag)"
+
+  put 204 /v1/default/cart bread
+  context=$(header kv-context)
+  put 400 /v1/default/cart milk -H "If-Match: $(header etag)"
+  grep -q 'has no conditional puts' body
+  put 400 /v1/default/cart milk -H 'If-None-Match: *'
+  put 204 '/v1/default/cart?w=all' milk -H "Kv-Context: $context"
+  put 204 '/v1/default/cart?w=all' eggs -H "Kv-Context: $context"
+  expect 300 /v1/default/cart
+  kv-get --siblings cart | cmp - body
+  put 204 /v1/default/cart 'milk eggs' -H "Kv-Context: $(header kv-context)"
+  expect 200 /v1/default/cart
+  put 204 '/v1/default/cart?sibling' tea
+  expect 200 '/v1/default/cart?siblings'
+  assert_equal "$(jq -r .value body | sort | xargs)" 'milk eggs tea'
+}
+
+@test "bad requests are refused with the reason, and change nothing" {
+  start_http_cluster 1
+  put 204 /v1/default/a kept
+  local path name
+  for path in 'a?ttl=soon' 'a?ttl=0' 'a?tll=1h' 'a?w=9' 'a?w=1&w=1' 'a?key=b' 'a%zz' 'a%' '?key=' \
+    "$(printf 'k%.0s' {1..1025})"; do
+    put 400 "/v1/default/$path" lost
+    assert_file_not_empty body
+  done
+  for name in 'Kv-Context: nonsense' 'Content-Encoding: gzip' 'Content-Range: bytes 0-3/9' 'If-None-Match: "a"'; do
+    put 400 /v1/default/a lost -H "$name"
+  done
+  put 400 /v1/missing/a lost
+  grep -q 'kv-keyspace create missing' body
+  for path in /v1/missing/a /v1/missing/ '/v1/missing/?watch' '/v1/default/?limit=-1' /v1/; do expect 400 "$path"; done
+  expect 404 /nowhere
+  expect 405 /v1/default/a --data lost
+  assert_equal "$(header allow)" 'GET, HEAD, PUT, DELETE'
+  expect 405 /v1/default/ -X DELETE
+  put 405 /metrics lost
+  head -c 1048577 /dev/zero >large
+  expect 413 /v1/default/a -T large
+  expect 413 /v1/default/a -T large -H Expect:
+  expect 413 /v1/default/a -T - <large
+  assert_equal "$(kv-scan)" $'a\tkept'
+}
+
+@test "scans give the lines of kv-scan, and a broken one is not taken for whole" {
+  start_http_cluster 1
+  seq -f "k%05g	$(printf 'v%.0s' {1..2000})" 12000 | kv-put --tsv
+  put_siblings two a b
+  kv-put --keyspace locks --ttl 1h a 1
+  same() { expect 200 "/v1/default/?$1" && { kv-scan --jsonl "${@:2}" 2>/dev/null || true; } | cmp - body; }
+  same ''
+  same 'prefix=k001&keys' --prefix k001 --keys
+  same 'from=k00010&to=k00020&limit=3&reverse' --from k00010 --to k00020 --limit 3 --reverse
+  same 'prefix=t&siblings' --prefix t --siblings
+  same 'prefix=none' --prefix none
+  expect 200 '/v1/locks/?expiry&strict'
+  kv-scan --keyspace locks --jsonl --expiry | cmp - body
+
+  # The reader pauses, so the gateway has fetched only a part when the keyspace is emptied.
+  { curl -sS "$url/v1/default/" || echo $? >code; } | { read -r _ && kv-keyspace empty default --yes >&2 && tail -n 1 >last; }
+  assert_equal "$(<code)" 18
+  jq -e '.key == null and (.error | contains("incomplete"))' last
+}
+
+@test "watches stream changes as lines or as events, and end with their client or the gateway" {
+  start_http_cluster 3
+  kv-put app/a 1
+  watch_into lines '/v1/default/?watch&prefix=app/'
+  watch_into events '/v1/locks/leader?watch' -H 'Accept: text/event-stream'
+  kv-put other 1
+  kv-del app/a
+  kv-put --keyspace locks --ttl 1s leader me
+  await 10 grep -q delete lines
+  assert_equal "$(jq -r '.event + " " + .key' lines | xargs)" 'put app/a synced delete app/a'
+  await 10 grep -qx 'data: {"event":"delete","key":"leader"}' events
+  grep -q '^data: {"event":"put","key":"leader","value":"me"' events
+  metric_is kv_http_streams 2
+  kill "${started[1]}"
+  await 10 metric_is kv_http_streams 1
+  kv-cluster stop http
+  await 10 grep -q '"event":"error","reason":"kv-http is stopping"' lines
+  kv-cluster log http | grep -q stopped
+}
+
+@test "without replicas the status says whether anything may have been stored" {
+  KV_TIMEOUT=2s start_http_cluster 3
+  expect 200 /health
+  assert_equal "$(<body)" "$(kv-status --check)"
+  kv-cluster kill 3
+  await 20 eval 'curl -fsS "$url/health" | grep -q ^degraded'
+  put 204 /v1/locks/a 1
+  kv-cluster kill 2
+  await 20 eval 'expect 503 /health 2>/dev/null'
+  put 503 "/v1/default/a?strict" 2
+  assert_equal "$(header retry-after)" 1
+  expect 503 /v1/locks/a
+  expect 503 '/v1/default/?strict'
+  kv-cluster pause 1 kv-coordinator
+  put 504 /v1/default/a 3
+  grep -q '^a: unknown: ' body
+  kv-cluster kill 1
+  await 20 metric_is kv_cluster_reachable 0
+  expect 503 /console/status
+  kv-cluster up 3
+  await 20 eval 'expect 200 /v1/locks/a 2>/dev/null'
+  assert_equal "$(<body)" 1
+}
+
+@test "a token, TLS, and the role of the gateway's client" {
+  start_cluster 1 --encrypted --partitions 4
+  (umask 077 && echo s3cret >token && kv-access add reader --role read >http.toml)
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=localhost \
+    -keyout key.pem -out certificate.pem 2>/dev/null
+  kv-put a 1
+  unset KV_ENDPOINT KV_KEY_FILE
+  port=$(free_port)
+  printf '[http]\ntoken_file = "%s"\n' "$PWD/token" >>http.toml
+  assert_exit 2 kv-http --config http.toml --listen "tcp://0.0.0.0:$port"
+  assert_message 'needs token_file, certificate_file and private_key_file'
+  printf 'certificate_file = "%s"\nprivate_key_file = "%s"\n' "$PWD"/{certificate,key}.pem >>http.toml
+  sed 's/key.pem/token/' http.toml | (umask 077 && cat >wrong.toml)
+  assert_exit 2 kv-http --config wrong.toml --listen "tcp://127.0.0.1:$port"
+  assert_message 'both in PEM'
+  start_gateway http kv-http --config http.toml --listen "tcp://127.0.0.1:$port"
+  url=https://localhost:$port
+  export CURL_CA_BUNDLE=$PWD/certificate.pem
+  local path right='Authorization: Bearer s3cret'
+  for path in /v1/default/a /v1/default/ /metrics /console/status /console/explain; do
+    expect 401 "$path"
+    expect 401 "$path" -H 'Authorization: Bearer s3cre'
+  done
+  [[ $(header www-authenticate) == Bearer* ]]
+  expect 200 /v1/default/a -H "$right" -H 'Host: kv.example'
+  put 403 /v1/default/a 2 -H "$right"
+  expect 403 '/console/explain?keyspace=default&key=a' -H "$right"
+  expect 200 /metrics -H "$right"
+  expect 200 /
+  expect 200 /health
+  assert_equal "$(<body)" healthy
+  run curl -fsS -H "$right" "http://localhost:$port/v1/default/a"
+  assert_failure
+}
+
+@test "web pages reach the gateway only if their origin is allowed" {
+  start_http_cluster 1 --set http.origins=https://shop.example
+  put 403 /v1/default/a 1 -H "Host: rebound.example:$port"
+  put 403 /v1/default/a 1 -H 'Host: 127.0.0.1.example'
+  put 403 /v1/default/a 1 -H 'Origin: https://other.example'
+  expect 403 /v1/default/a -X OPTIONS -H 'Origin: null'
+  assert_equal "$(header access-control-allow-origin)" ''
+  expect 404 /v1/default/a -H "Origin: $url"
+  expect 404 /v1/default/a -H "Host: localhost:$port"
+  expect 204 /v1/default/a -X OPTIONS -H 'Origin: https://shop.example'
+  [[ $(header access-control-allow-methods) == *PUT* ]]
+  put 204 /v1/default/a 1 -H 'Origin: https://shop.example'
+  assert_equal "$(header access-control-allow-origin)" https://shop.example
+  start_gateway unix kv-http --listen "ipc://$KV_CLUSTER_DIR/http.sock"
+  assert_equal "$(curl -fsS --unix-socket "$KV_CLUSTER_DIR/http.sock" http://any/v1/default/a)" 1
+}
+
+@test "clients that stall, flood or never read are closed, and others are served" {
+  start_http_cluster 1 --set http.memory=16MiB --set http.connections_max=100
+  head -c 1000000 /dev/urandom | kv-put large
+  kv-put small 1
+  run_script http/bad_clients.py "$port"
+  (($(peak_mib "$(kv-cluster pids | awk '$1 == "http" { print $3 }')") < 200))
+  assert_exit 1 kv-get partial
+}
+
+@test "a stop finishes the request that is in progress" {
+  start_http_cluster 1
+  kv-put a 1
+  exec 4<>"/dev/tcp/127.0.0.1/$port"
+  printf 'PUT /v1/default/a HTTP/1.1\r\nContent-Length: 1\r\nExpect: 100-continue\r\n\r\n' >&4
+  read -r -t 10 line <&4
+  [[ $line == *'100 Continue'* ]]
+  kill "$(kv-cluster pids | awk '$1 == "http" { print $3 }')"
+  await 10 eval 'kv-cluster log http | grep -q stopping'
+  printf 2 >&4
+  timeout 10 cat <&4 >response
+  grep -q '204 No Content' response
+  assert_equal "$(kv-get a)" 2
+}

@@ -1,0 +1,95 @@
+"""Misbehaves towards a kv-http in several ways, and checks that others are served meanwhile.
+
+usage: bad_clients.py PORT
+
+The gateway has 16 MiB and 100 connections, and the keys `small` and `large`.
+"""
+
+import select
+import socket
+import sys
+import time
+import urllib.request
+
+PORT = int(sys.argv[1])
+PUT = b"PUT /v1/default/partial HTTP/1.1\r\nHost: localhost\r\n"
+
+
+def connect(data=b""):
+    connection = socket.socket()
+    connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+    connection.settimeout(20)
+    connection.connect(("127.0.0.1", PORT))
+    connection.sendall(data)
+    return connection
+
+
+def get(path):
+    with urllib.request.urlopen(f"http://127.0.0.1:{PORT}{path}", timeout=4) as response:
+        return response.read()
+
+
+def check_served():
+    assert get("/v1/default/small") == b"1"
+
+
+def dropped():
+    lines = get("/metrics").decode().splitlines()
+    return next(int(line.split()[1]) for line in lines if line.startswith("kv_http_connections_dropped"))
+
+
+def is_closed(connection):
+    poller = select.poll()
+    poller.register(connection, select.POLLRDHUP)
+    return bool(poller.poll(200))
+
+
+def refuses_at_once():
+    for request, status in [
+            (PUT + b"Content-Length: 99999999999\r\n\r\n", b"413"),
+            (PUT + b"Content-Length: 2000000\r\n\r\n" + bytes(2000000), b"413"),
+            (PUT + b"Content-Length: 1\r\nContent-Length: 2\r\n\r\nab", b"400"),
+            (PUT + b"Content-Length: 1\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n", b"400"),
+            (PUT + b"Transfer-Encoding: chunked\r\n\r\nzz\r\n", b"400"),
+            (b"GET /v1/default/small HTTP/9.9\r\n\r\n", b"505")]:
+        answer = connect(request).recv(100)
+        assert answer.split()[1:2] == [status], (request[:100], answer)
+    check_served()
+
+
+def closes_those_that_stall():
+    began = time.monotonic()
+    silent = [connect(), connect(b"GET /v1/def"), connect(PUT), connect(PUT + b"Content-Length: 9\r\n\r\nabc")]
+    trickling = [connect(PUT + b"Name: "), connect(PUT + b"Content-Length: 900\r\n\r\n")]
+    while still_open := [each for each in silent + trickling if not is_closed(each)]:
+        assert time.monotonic() - began < 15, f"{len(still_open)} stalled connections are open"
+        for each in set(trickling) & set(still_open):
+            try:
+                each.send(b"x")
+            except OSError:
+                pass
+        check_served()
+
+
+def makes_room_for_new_connections():
+    idle = [connect() for _ in range(300)]
+    check_served()
+    assert is_closed(idle[0])
+
+
+def bounds_what_nobody_reads():
+    before = dropped()
+    deaf = [connect(b"GET /v1/default/large HTTP/1.1\r\nHost: localhost\r\n\r\n" * 50) for _ in range(60)]
+    deadline = time.monotonic() + 30
+    while dropped() < before + 30:
+        assert time.monotonic() < deadline, "the connections that hold over http.memory stay open"
+        check_served()
+    for each in deaf:
+        each.close()
+    assert len(get("/v1/default/large")) == 1000000
+
+
+refuses_at_once()
+closes_those_that_stall()
+makes_room_for_new_connections()
+bounds_what_nobody_reads()

@@ -1,0 +1,76 @@
+#include "libkv/gateway/http/route.h"
+
+#include <gtest/gtest.h>
+#include <rapidcheck/gtest.h>
+
+#include "libkv/gateway/http/admission.h"
+#include "libkv/gateway/http/key_requests.h"
+
+namespace kv::http {
+namespace {
+
+unsigned status_of(const std::string& method, const std::string& target) {
+  const auto route = route_of({method, target});
+  return route ? 200 : route.error().status;
+}
+
+unsigned admitted(const HttpSettings& settings, const char* header, const std::string& value) {
+  HttpHeaders common;
+  return admit(settings, {"GET", "/v1/a/b", {{header, value}}}, &common)
+      .value_or(HttpResponse())
+      .status;
+}
+
+TEST(HttpRoute, APlusIsASpaceOnlyInTheQuery) {
+  EXPECT_EQ(route_of({"GET", "/v1/s/a+%2Fb%00"}).value().key, std::string("a+/b\0", 5));
+  EXPECT_EQ(route_of({"GET", "/v1/s?key=a+%2B"}).value().key, "a +");
+  EXPECT_EQ(route_of({"GET", "http://host:1/v1/s/a"}).value().key, "a");
+}
+
+TEST(HttpRoute, AParameterOfAnotherRouteIsRefused) {
+  EXPECT_EQ(status_of("GET", "/v1/s/?prefix=a&watch=true"), 200u);
+  for (const char* target : {"/v1/s/a?prefix=a", "/v1/s/?watch&limit=1", "/v1/s/a?ttl=1h",
+                             "/v1/s/a%-1", "/v1/s/?keys=maybe"})
+    EXPECT_EQ(status_of("GET", target), 400u) << target;
+  EXPECT_EQ(status_of("DELETE", "/v1/s/?prefix=a"), 400u);
+}
+
+RC_GTEST_PROP(HttpRoute, AnyTargetIsRoutedOrRefused, ()) {
+  const auto rest =
+      *rc::gen::container<std::string>(rc::gen::elementOf(std::string("/?&=%+.a0key")));
+  const auto route = route_of({"PUT", "/v1/s" + rest});
+  RC_ASSERT(route ? !route->key.value_or("").empty() : route.error().status / 100 == 4);
+}
+
+TEST(HttpAdmission, WithoutATokenTheHostMustBeTheLoopback) {
+  for (const char* host : {"localhost", "LOCALHOST:80", "127.0.0.1:1", "[::1]", "[::1]:80"})
+    EXPECT_EQ(admitted({}, "host", host), 200u) << host;
+  for (const char* host : {"", "localhost.example", "127.0.0.1.example:80", "10.0.0.1", "[::2]",
+                           "example, localhost"})
+    EXPECT_EQ(admitted({}, "host", host), 403u) << host;
+}
+
+TEST(HttpAdmission, OnlyTheWholeTokenIsRight) {
+  HttpSettings settings;
+  settings.gateway.secret = "abc";
+  EXPECT_EQ(admitted(settings, "authorization", "bearer abc"), 200u);
+  for (const char* given : {"", "Bearer", "Bearer ", "Bearer ab", "Bearer abcabc", "Basic abc"})
+    EXPECT_EQ(admitted(settings, "authorization", given), 401u) << given;
+}
+
+TEST(HttpKeys, EachAnswerOfTheClusterHasItsStatus) {
+  const Route route = route_of({"PUT", "/v1/s/a"}).value();
+  const std::pair<Answer, unsigned> expected[] = {
+      {Answer::ok, 204},          {Answer::invalid, 400}, {Answer::denied, 403},
+      {Answer::conflict, 412},    {Answer::corrupt, 500}, {Answer::no_space, 503},
+      {Answer::unavailable, 503}, {Answer::busy, 503},    {Answer::unknown, 504},
+      {Answer{250}, 504}};
+  for (const auto& [answer, status] : expected) {
+    msg::PutDone done;
+    done.answer = answer;
+    EXPECT_EQ(response_to_put(route, {}, done).status, status) << static_cast<int>(answer);
+  }
+}
+
+}  // namespace
+}  // namespace kv::http
