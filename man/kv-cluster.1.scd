@@ -22,7 +22,7 @@ Runs the daemons of a cluster as the calling user, for development and for tryin
 crash or a reboot. For a cluster that keeps real data, see *kv-install*(7).
 
 Members are numbered from 1. _DAEMON_ is kv-node, kv-gossip, kv-coordinator or kv-repair; without it, an action applies to all four.
-In place of _M_, the word *redis* names the gateway of *--redis* for *kill*, *stop*, *start*, *restart*, *pause*, *resume* and *log*; it takes no _DAEMON_.
+In place of _M_, the word *redis* or *http* names that gateway for *kill*, *stop*, *start*, *restart*, *pause*, *resume*, *dir* and *log*; it takes no _DAEMON_.
 
 *up* _N_
 	Creates a cluster of _N_ members and waits until it serves. If the cluster exists, starts it again with its data and its
@@ -64,6 +64,10 @@ In place of _M_, the word *redis* names the gateway of *--redis* for *kill*, *st
 	*up*: create the cp keyspace _redis_, and start *kv-redis*(8) on this port of 127.0.0.1 with that keyspace as database 0. It also adds the
 	gateway to a cluster that exists, and later *up* commands start it again. Every user of this machine can connect, unless a password is set.
 
+*--http* _PORT_
+	*up*: start *kv-http*(8) on this port of 127.0.0.1; its console is at _http://127.0.0.1:PORT/_. Like *--redis*, it also works on a cluster that
+	exists. Every user of this machine can connect, unless a token is set.
+
 *--partitions* _Q_
 	*up*: the number of partitions. Default: 64.
 
@@ -75,7 +79,8 @@ In place of _M_, the word *redis* names the gateway of *--redis* for *kill*, *st
 
 *--set* _NAME_=_VALUE_
 	*up*: write a setting of *kv.toml*(5) for all members, such as _value\_bytes\_max=64MiB_ or _node.memory=1GiB_. It may be repeated.
-	A name such as _redis.scripts_ sets a setting of the gateway. The option applies only when the cluster is created.
+	The members' settings apply only when the cluster is created. A name such as _redis.scripts_ or _http.origins_ sets a setting of that
+	gateway. This also works on a cluster that exists, and restarts the gateway.
 
 *--tcp*
 	*up*: all daemons listen on free loopback ports in place of Unix sockets.
@@ -132,8 +137,8 @@ In place of _M_, the word *redis* names the gateway of *--redis* for *kill*, *st
 _KV\_CLUSTER\_DIR/member-M/_
 	The member's kv.toml, _data/_, a log and a pid file for each daemon, and the sockets.
 
-_KV\_CLUSTER\_DIR/gateway-redis/_
-	The log and pid file of kv-redis, and its kv.toml, which each *up* writes anew.
+_KV\_CLUSTER\_DIR/gateway-redis/_, _KV\_CLUSTER\_DIR/gateway-http/_
+	The gateway's log and pid file, and its kv.toml, which each *up* writes anew.
 
 The default cluster has its sockets in *$XDG_RUNTIME_DIR*. A logout removes them while the daemons keep running; *up* then
 restarts the daemons.
@@ -165,6 +170,14 @@ $ redis-cli set greeting hello
 $ kv-cluster log redis
 ```
 
+Three members with the HTTP gateway and its console:
+
+```
+$ kv-cluster up 3 --http 7080
+$ curl localhost:7080/health
+$ kv-cluster up 3 --set http.origins=http://localhost:3000
+```
+
 # SEE ALSO
 
-*kv*(7), *kv-install*(7), *kv-redis*(8), *kv-status*(1)
+*kv*(7), *kv-http*(8), *kv-install*(7), *kv-redis*(8), *kv-status*(1)

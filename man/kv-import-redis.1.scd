@@ -77,7 +77,7 @@ Redis may list a key twice during a scan, and the key is then counted twice.
 	The copy is finished, but some keys were left behind for their type or size.
 
 *2*
-	The usage or a setting is wrong, the keyspace is missing or unsuitable, or Redis refused a command.
+	The usage or a setting is wrong, the password's file cannot be read, the keyspace is missing or unsuitable, or Redis refused a command.
 
 *3*
 	Redis or the cluster did not answer. Some keys may have been copied; run the command again.
@@ -89,7 +89,7 @@ Redis may list a key twice during a scan, and the key is then counted twice.
 	Redis needs a password or refused it, kv denied the writes (*kv-access*(1)), or other users may read a file with a password or key.
 
 *8*
-	A file cannot be read, or stdout cannot be written.
+	Another file cannot be read, or stdout cannot be written.
 
 # ENVIRONMENT
 

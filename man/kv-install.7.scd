@@ -76,8 +76,10 @@ endpoint = ["tcp://10.0.0.1:7003", "tcp://10.0.0.2:7003", "tcp://10.0.0.3:7003"]
 |  *Redis clients*
 :  Install the package on the application's host, put a client's file at _/etc/kv/redis-NAME.toml_, and run
    *systemctl enable --now kv-redis@NAME*. *kv-redis*(8) has the steps.
-|  *Figures*
-:  *kv-metrics*(1), for Prometheus.
+|  *HTTP and console*
+:  Put a client's file at _/etc/kv/http-NAME.toml_, and run *systemctl enable --now kv-http@NAME*. *kv-http*(8) has the steps.
+|  *Monitoring*
+:  Prometheus scrapes *kv-http*(8) or *kv-metrics*(1). Alert rules and a Grafana dashboard are in _/usr/share/kv/monitoring_.
 
 _/usr/share/doc/kv/operations.md_ has a recipe for each common task, also for dead disks and corruption.
 

@@ -2,7 +2,7 @@ kv-metrics(1)
 
 # NAME
 
-kv-metrics - print every member's counters for Prometheus
+kv-metrics - print the metrics of the cluster for Prometheus
 
 # SYNOPSIS
 
@@ -10,23 +10,20 @@ kv-metrics - print every member's counters for Prometheus
 
 # DESCRIPTION
 
-Asks all members how they are and prints every number in Prometheus's text format. A metric's name is
-the way to the number in the member's status: *kv\_node\_mints{member="1"}*. A yes is 1, a no is 0.
-*kv\_up* says of each member whether it has answered.
+kv-metrics asks all members for their status, and prints the metrics of the whole cluster in Prometheus's text format, each with its type and help
+text. A member's metrics have the label _member_, and _kv\_up_ says whether that member answered. It needs the role _read_.
 
-*kv\_node\_start\_judged* and *kv\_gossip\_start\_judged* are 1 once the voters have confirmed that daemon's start.
-*kv\_node\_verdict\_is\_overdue* is 1 while a kv-node has waited more than three seconds for that.
+_/usr/share/doc/kv/metrics.md_ lists every metric with its type, unit, labels and meaning. Counters begin at 0 when their daemon starts. Released names
+do not change, and new ones may be added.
 
-*kv\_node\_log\_failed* is 1 after a failed write or sync of the commit log, and *kv\_gossip\_store\_failed* is 1 while a kv-gossip cannot
-store its votes. *kv\_node\_sync\_us\_total* is the time of all log syncs, and *kv\_node\_sync\_us\_recent* is their mean in the last
-five to ten seconds, both in microseconds. Lists of partitions, latency histograms and the answer times of replicas are left out.
+The kv-nodes count the sizes of keyspaces in the background, and only for ten minutes after somebody has asked. The first run may therefore lack some sizes.
 
-*kv\_coordinator\_watchers* is the number of watchers (*kv-watch*(1)) whose polls a coordinator is serving, and *kv\_node\_watchers* is the
-number of polls that wait at a kv-node.
-
-Counters begin at 0 when their daemon starts. Names stay; new ones may come.
+*kv-http*(8) serves the same metrics at _/metrics_. The recipe "Monitor" in _/usr/share/doc/kv/operations.md_ sets up scraping, alerts and a dashboard.
 
 # OPTIONS
+
+*--describe*
+	Print the list of all metrics in Markdown, and exit. This needs no cluster.
 
 *--http*
 	Answer one HTTP request on stdin and stdout. The unit _kv-metrics.socket_ starts it so for each
@@ -43,7 +40,7 @@ Counters begin at 0 when their daemon starts. Names stay; new ones may come.
 # EXIT STATUS
 
 *0*
-	At least one coordinator answered.
+	At least one coordinator answered, or *--describe* printed its list.
 
 *2*
 	Bad usage or settings.
@@ -59,10 +56,19 @@ Counters begin at 0 when their daemon starts. Names stay; new ones may come.
 # EXAMPLES
 
 ```
-$ kv-metrics | grep kv_coordinator_puts
+$ kv-metrics | grep ^kv_cluster_
+$ kv-metrics --describe | grep kv_requests_total
 $ systemctl enable --now kv-metrics.socket && curl -s 127.0.0.1:9707
 ```
 
+# FILES
+
+_/usr/share/kv/monitoring/kv-alerts.yml_
+	Alert rules for Prometheus.
+
+_/usr/share/kv/monitoring/kv-dashboard.json_
+	A dashboard for Grafana.
+
 # SEE ALSO
 
-*kv-status*(1), *kv-scale*(1), *kv*(7)
+*kv-http*(8), *kv-status*(1), *kv-scale*(1), *kv*(7)

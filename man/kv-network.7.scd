@@ -83,8 +83,8 @@ If messages that have only begun to arrive exceed 256 MiB together, the connecti
 A daemon takes 1,024 connections from one address. In all it takes 16,384, or a third of its limit of open files if that is
 less. At that limit a new connection displaces one that has not sent a message yet.
 
-*kv-metrics*(1) counts the connections that were closed by any of these rules in _kv\_coordinator\_connections\_dismissed_ and
-_kv\_node\_connections\_dismissed_.
+*kv-metrics*(1) counts the connections that were closed by any of these rules in _kv\_coordinator\_connections\_dismissed\_total_ and
+_kv\_node\_connections\_dismissed\_total_.
 
 # LIMITS
 

@@ -419,11 +419,22 @@ coordinator:
 	node has _log\_failed_, _sync\_us\_total_, _sync\_us\_recent_, _copies\_damaged_ and _copies\_not\_mended_, and repair has
 	_copies\_beyond\_repair_; the last three are arrays of maps with placement and partition. gossip has _cluster_, and while
 	_store\_failed_ is true also _store\_error_ and _store\_is\_retried_. coordinator has _replicas_ (_member_, _answers_ and
-	_mean\_us_ of the last five to ten seconds), and the latency histograms _get\_us\_counts_ and _put\_us\_counts_: pairs of a
-	bucket's upper edge in microseconds and its count since the start.
+	_mean\_us_ of the last five to ten seconds).
+
+	Two optional arguments add details. Only their presence matters, not their value.
+
+	With _histograms_, coordinator has the latency histograms _get\_us\_counts_, _put\_us\_counts_ and _scan\_us\_counts_, and node has
+	_sync\_us\_counts_. Each is an array of pairs: a bucket's upper edge in microseconds, and its count since the start. Empty buckets are left
+	out, and the name with _total_ in place of _counts_ has the sum of the times. coordinator also has _peers_ (maps with _member_,
+	_answer\_us\_counts_ and _answer\_us\_total_), and _outcomes_, which gives for each of put, get and scan the counts _ok_, _conflict_,
+	_rejected_, _unknown_ and _failed_.
+
+	With _sizes_, node has _keyspaces_: maps with the keyspace's _id_, the number of _partitions_ that were read, and the live _keys_ and their
+	_bytes_ in those partitions. The request keeps a count running in the background for ten minutes. If it has started that count,
+	_census\_is\_new_ is true, and _keyspaces_ may be missing.
 
 *coordinator*
-	The coordinator's own counters only.
+	The coordinator's own counters only. It also takes _histograms_.
 
 *explain*
 	Arguments keyspace and key (both str): epoch, keyspace, token, partition, slots,

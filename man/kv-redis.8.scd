@@ -177,13 +177,13 @@ password. _/usr/share/doc/kv/metrics.md_ lists them.
 
 *2*
 	The usage or a setting is wrong. An endpoint is in use, or it is beyond the loopback without _password\_file_ and _plaintext_. A database's
-	keyspace is not cp, or has a default time to live.
+	keyspace is not cp, or has a default time to live. The password's file cannot be read.
 
 *3*
 	An endpoint's address is on no interface, or its name is not known.
 
 *7*
-	The system did not allow it to listen on an endpoint. A file with a password or key is not readable, or other users may read it.
+	The system did not allow it to listen on an endpoint. A file with a key is not readable, or other users may read a file with a password or key.
 
 *8*
 	A file or network operation failed on this host.

@@ -65,9 +65,28 @@ them.
 
 # GATEWAYS
 
-A gateway such as *kv-redis*(8) holds the key of one client. Whoever can use the gateway can do everything that this client's role allows in the
+A gateway, *kv-redis*(8) or *kv-http*(8), holds the key of one client. Whoever can use the gateway can do everything that this client's role allows in the
 keyspaces that the gateway serves; with the role _write_, that includes FLUSHALL. Give each application its own client and its own gateway, and limit
 the client with *--keyspace-only*. Do not give a gateway the cluster's key.
+
+The units kv-redis@NAME and kv-http@NAME run as the user _kv_. They hide the data, sockets and backups of members on the same host, and
+_/etc/kv/cluster.key_. They do not hide the files of other gateways in _/etc/kv_.
+
+## kv-http
+
+By default kv-http listens on the loopback without a token, so every user of its host can use it. To restrict that, set _http.token\_file_, or listen
+only on a Unix socket, which has mode 0660. It refuses to listen beyond the loopback unless it has both a token and TLS. Wrong tokens are not slowed
+down, so choose a long random one.
+
+There is one token for all routes: whoever may scrape the metrics or open the console may also use the keys. For monitoring, run a separate gateway whose
+client has the role _read_, and limit it with *--keyspace-only*. Without the token, a caller gets only the console's static files and the one word of _/health_.
+
+A browser on the gateway's host can reach the loopback, so kv-http guards against web pages. It refuses a request whose _Origin_ is neither its own nor in
+_http.origins_. Without a token, it also refuses a _Host_ that does not name the loopback, which defeats DNS rebinding. Values are sent as
+_application/octet-stream_ with headers that keep a browser from rendering them or loading them as scripts. The console shows keys and values as text, and
+its content security policy allows only its own files.
+
+## kv-redis
 
 By default kv-redis listens on the loopback without a password, so every user of its host can use it. To restrict that, set _redis.password\_file_, or
 listen only on a Unix socket, which has mode 0660 and so admits the daemon's user and group. The metrics at _redis.metrics_ need no password.
@@ -78,9 +97,6 @@ and the data.
 
 Before it has authenticated, a connection may send requests of at most 16 KiB, and is closed after ten seconds or five wrong passwords. New connections
 are not slowed down, so choose a long random password. A connection that sends HTTP is closed, so that a web page cannot make a browser send commands.
-
-The unit kv-redis@NAME runs as the user _kv_. It hides the data, sockets and backups of members on the same host, and _/etc/kv/cluster.key_. It does not
-hide the files of other gateways in _/etc/kv_.
 
 ## Lua scripts
 
@@ -93,4 +109,4 @@ _redis.scripts_ to false if the application needs no scripts.
 
 # SEE ALSO
 
-*kv*(7), *kv-access*(1), *kv-install*(7), *kv-network*(7), *kv-redis*(8), *kv.toml*(5), *kv-protocol*(7)
+*kv*(7), *kv-access*(1), *kv-http*(8), *kv-install*(7), *kv-network*(7), *kv-redis*(8), *kv.toml*(5), *kv-protocol*(7)

@@ -78,7 +78,7 @@ Each entry ends with the word that Dynamo, Cassandra or Riak use, if they have o
 	A number that rises with each holder of a lock, so that a resource can refuse a former holder. (Elsewhere: fencing token.)
 
 *gateway*
-	A daemon that serves another protocol to applications, and is itself a client of the cluster, such as *kv-redis*(8). It keeps no
+	A daemon that serves another protocol to applications, and is itself a client of the cluster: *kv-redis*(8) or *kv-http*(8). It keeps no
 	data and is not part of a member.
 
 *hint, hinted handoff*
@@ -195,7 +195,7 @@ Across hosts: *kv-install*(7) explains the installation. *kv-access*(1) makes th
 *kv-network*(7) covers host names, slow links and floods.
 
 For operation: *kv-scale*(1) adds and removes members as the load changes, *kv-can-stop*(1) says whether a member
-may be stopped, *kv-metrics*(1) prints all counters for Prometheus, *kv-top*(1) shows live what each member does, and
+may be stopped, *kv-metrics*(1) prints the metrics for Prometheus, *kv-top*(1) shows live what each member does, and
 *kv-repair-now*(1) compares replicas at once.
 
 On the files of a stopped daemon: *kv-fsck*(1) verifies a whole directory; *kv-sst*(1) and *kv-log*(1) show
@@ -205,6 +205,7 @@ its voters, has new addresses, or is a copy.
 Daemons: *kv-node*(8), *kv-gossip*(8), *kv-coordinator*(8), *kv-repair*(8).
 
 For applications: the gateway *kv-redis*(8) serves Redis clients, and *kv-import-redis*(1) copies the data of a running Redis.
+The gateway *kv-http*(8) serves keys over HTTP, and has a console that shows the cluster in a browser.
 
 A duration is a whole number with one of the units ns, us, ms, s, m, h and d. Several such parts add up, as in _1h30m_.
 

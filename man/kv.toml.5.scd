@@ -151,6 +151,40 @@ They stand in section _[redis]_. *kv-redis*(8) also uses _log\_level_, _value\_b
 *redis.idle_timeout* = a duration such as "5s"; default *1h*
 	A connection that is idle for this long is closed. At least 1s.
 
+# SETTINGS OF KV-HTTP
+
+They stand in section _[http]_. *kv-http*(8) also uses _log\_level_, _value\_bytes\_max_, and the endpoints, keys and timeout in _[client]_. It reads
+the files that are named here at its start.
+
+*http.listen* = an endpoint or a list of endpoints; default *tcp://127.0.0.1:7080*
+	Where kv-http listens. A Unix socket gets mode 0660. An address beyond the loopback, which may be the wildcard _0.0.0.0_, needs
+	_token\_file_, _certificate\_file_ and _private\_key\_file_.
+
+*http.token_file* = text
+	A file whose one line is the token that clients must send as _Authorization: Bearer TOKEN_. Only its owner may be able to read it.
+	Without it, clients need no token.
+
+*http.certificate_file* = text
+	A file with the TLS certificate and its chain, in PEM. With it, all endpoints speak only HTTPS. It needs _private\_key\_file_.
+
+*http.private_key_file* = text
+	A file with the certificate's unencrypted key, in PEM. Only its owner may be able to read it.
+
+*http.origins* = a name or a list of names
+	The origins of the web pages that may use the gateway (CORS), such as _https://shop.example:8443_. Write each in lower case and without
+	a path. Without it, requests from the pages of other origins are refused.
+
+*http.connections_max* = a whole number; default *2000*
+	How many clients may be connected. At the limit, a new connection displaces an idle one, or is refused. A low limit on open files lowers
+	this number.
+
+*http.memory* = a size such as "64MiB"; default *256MiB*
+	How much all connections together may hold in requests and unread responses; at least 1 MiB. Above that, the connection that holds the
+	most is closed.
+
+*http.idle_timeout* = a duration such as "5s"; default *2m*
+	A connection that is idle for this long is closed. A watch that waits for changes is not idle. At least 1s.
+
 # VALUES
 
 An *endpoint* is _ipc:///absolute/path_, of at most 107 bytes, or _tcp://host:port_, with a port
@@ -170,8 +204,8 @@ _/etc/kv/kv.toml_, _~/.config/kv/kv.toml_
 _/etc/kv/member-N.toml_
 	What the systemd units kv-node@N, kv-gossip@N, kv-coordinator@N and kv-repair@N read.
 
-_/etc/kv/redis-NAME.toml_
-	What the systemd unit kv-redis@NAME reads.
+_/etc/kv/redis-NAME.toml_, _/etc/kv/http-NAME.toml_
+	What the systemd units kv-redis@NAME and kv-http@NAME read.
 
 # EXAMPLES
 
@@ -205,4 +239,4 @@ password. An ipc endpoint is open to the daemon's own user alone.
 
 # SEE ALSO
 
-*kv*(7), *kv-access*(1), *kv-config*(1), *kv-init*(1), *kv-redis*(8)
+*kv*(7), *kv-access*(1), *kv-config*(1), *kv-http*(8), *kv-init*(1), *kv-redis*(8)

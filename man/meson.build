@@ -16,6 +16,7 @@ man_pages = files(
   'kv-fsck.1.scd',
   'kv-get.1.scd',
   'kv-gossip.8.scd',
+  'kv-http.8.scd',
   'kv-import-redis.1.scd',
   'kv-init.1.scd',
   'kv-install.7.scd',
