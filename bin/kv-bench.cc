@@ -28,6 +28,7 @@ struct Words {
   std::string workload = "a";
   uint64_t records = 10'000;
   uint64_t value_bytes = 1'000;
+  uint64_t group_size = 0;
   uint64_t clients = 1;
   uint64_t threads = 1;
   uint64_t connections = 1;
@@ -60,6 +61,8 @@ kv::Status check_descriptors(const Words& words) {
 kv::Status check(const Words& words) {
   KV_TRY(within("--records", words.records, 1, kRecordsMax));
   KV_TRY(within("--value-bytes", words.value_bytes, 0, kv::limits::value_bytes_max_default));
+  KV_TRY(within("--group-size", words.group_size, words.workload == "g" ? 1 : 0,
+                kv::limits::scan_page_records_max));
   KV_TRY(within("--clients", words.clients, 1, kClientsMax));
   KV_TRY(within("--threads", words.threads, 1, kThreadsMax));
   KV_TRY(within("--connections", words.connections, 1, kConnectionsMax));
@@ -76,6 +79,7 @@ kv::BenchOptions options_of(const Words& words, const kv::ClientSettings& settin
   options.timeout = settings.timeout;
   options.records = words.records;
   options.value_bytes = words.value_bytes;
+  options.group_size = words.group_size;
   options.clients = words.clients;
   options.threads = words.threads;
   options.connections = words.connections;
@@ -118,11 +122,13 @@ int main(int argc, char** argv) {
   kv::Program program{
       .name = "kv-bench",
       .summary = "Measure operations a second and how long each takes",
-      .options = {{"--workload", "NAME", "what to do; the letters are YCSB's", &words.workload,
-                   kv::workload_names()},
+      .options = {{"--workload", "NAME", "what to do; a to f are YCSB's, and g scans key groups",
+                   &words.workload, kv::workload_names()},
                   {"--records", "N", "how many records there are, or load shall make (10000)",
                    &words.records},
                   {"--value-bytes", "V", "size of a value (1000)", &words.value_bytes},
+                  {"--group-size", "G", "name the records GROUP/RECORD, with G in each group",
+                   &words.group_size},
                   {"--clients", "C", "logical clients, each with one operation in flight (1)",
                    &words.clients},
                   {"--threads", "T", "threads to share the clients (1)", &words.threads},

@@ -15,7 +15,8 @@ namespace {
 struct Words {
   std::string action;
   std::optional<std::string> name;
-  std::optional<std::string> kind, placement;
+  std::optional<std::string> kind, placement, group_by;
+  std::optional<uint64_t> group_fields;
   kv::WantedKeyspace keyspace;
   kv::Replicas r, w;
   std::optional<kv::Duration> ttl;
@@ -39,6 +40,10 @@ kv::Status check(const Words& words) {
   const bool for_both = wanted.n || wanted.r || wanted.w || wanted.strict || words.ttl;
   if (action != "create" && (wanted.last_write_wins || words.kind))
     return usage("--kind and --lww are create's");
+  if (action != "create" && (words.group_by || words.group_fields))
+    return usage("key groups are fixed at creation: copy the keys into a new keyspace instead");
+  if (words.group_by.value_or("").empty() && (words.group_by || words.group_fields))
+    return usage("key groups need a separator, as in --group-by /");
   if (action != "create" && action != "alter" && words.placement)
     return usage("--placement is for create and alter");
   if (action != "create" && action != "alter" && for_both)
@@ -127,6 +132,7 @@ kv::Result<kv::Report> perform(kv::Session& session, Words& words, const kv::Mes
   if (words.action == "create") {
     words.keyspace.name = *words.name;
     words.keyspace.ttl = words.ttl.value_or(kv::Duration::zero());
+    words.keyspace.groups = {words.group_by.value_or(""), words.group_fields.value_or(1)};
     if (words.kind == "cp") words.keyspace.kind = kv::KeyspaceKind::cp;
     if (words.placement) {
       KV_ASSIGN(words.keyspace.counts, kv::parse_copies_by_dc(*words.placement));
@@ -174,6 +180,12 @@ int main(int argc, char** argv) {
             &words.keyspace.last_write_wins},
            {"--ttl", "DURATION",
             "create, alter: values expire after this time, unless a put says another", &words.ttl},
+           {"--group-by", "SEPARATOR",
+            "create: keys that are equal up to SEPARATOR share a partition, and are scanned "
+            "quickly",
+            &words.group_by},
+           {"--group-fields", "N", "create: a group ends with the N-th separator (1)",
+            &words.group_fields},
            {"--sloppy", "", "alter: stand-ins count again", &words.sloppy},
            {"--yes", "", "empty, drop: do not ask", &words.yes},
            {"--json", "", "print JSON: an array for list, else an object", &json}},
@@ -182,6 +194,7 @@ int main(int argc, char** argv) {
                    {"kv-keyspace alter default --n 3", "begun on one member; now there are three"},
                    {"kv-keyspace create bills --placement dc1=2,dc2=1",
                     "a copy in the other house"},
+                   {"kv-keyspace create events --group-by /", "ann/1 and ann/2 lie together"},
                    {"kv-keyspace list", "all of them"}},
   };
   kv::add_client_options(program, flags, false);

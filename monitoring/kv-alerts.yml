@@ -86,9 +86,7 @@ groups:
           runbook_url: file:///usr/share/doc/kv/operations.md#a-disk-is-full
 
       - alert: KvDiskFillsUp
-        expr: |-
-          min by (job, member) (predict_linear(kv_node_disk_free_bytes[6h], 86400)) < 0
-          and on (job, member) kv_node_disk_free_bytes < kv_node_disk_bytes
+        expr: min by (job, member) (predict_linear(kv_node_disk_free_bytes[6h], 86400)) < 0
         for: 30m
         labels:
           severity: warning

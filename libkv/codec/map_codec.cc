@@ -8,7 +8,7 @@ namespace kv {
 
 namespace {
 
-constexpr uint64_t kMapFormat = 1;
+constexpr uint64_t kMapFormat = 1, kMapFormatWithGroups = 2;
 constexpr size_t kMapFields = 9;  ///< In the first release.
 constexpr size_t kClientFields = 4;
 constexpr size_t kMemberFields = 8;
@@ -18,6 +18,7 @@ constexpr size_t kPurgeFields = 2;
 constexpr size_t kKeyspaceFields = 9;  ///< And two more for quorums by data centre.
 constexpr size_t kQuorumFields = 2;
 constexpr size_t kTargetFields = 2;  ///< Follow those while N rises.
+constexpr size_t kGroupFields = 2;   ///< Follow those with key groups.
 constexpr size_t kCountNumbers = 2;
 constexpr size_t kMoveNumbers = 3;
 constexpr size_t kClusterIdBytes = 16;
@@ -215,10 +216,11 @@ Placement decode_placement(MsgpackReader& reader) {
 }
 
 void encode_keyspace(const Keyspace& keyspace, MsgpackWriter& writer) {
-  const bool has_targets = keyspace.target_r != 0 || keyspace.target_w != 0;
+  const bool has_targets =
+      keyspace.target_r != 0 || keyspace.target_w != 0 || keyspace.groups.any();
   const bool has_quorums = keyspace.r_quorum || keyspace.w_quorum || has_targets;
   writer.array(kKeyspaceFields + (has_quorums ? kQuorumFields : 0) +
-               (has_targets ? kTargetFields : 0));
+               (has_targets ? kTargetFields : 0) + (keyspace.groups.any() ? kGroupFields : 0));
   writer.unsigned_integer(keyspace.id);
   writer.text(keyspace.name);
   writer.unsigned_integer(static_cast<uint64_t>(keyspace.kind));
@@ -235,6 +237,9 @@ void encode_keyspace(const Keyspace& keyspace, MsgpackWriter& writer) {
   if (!has_targets) return;
   writer.unsigned_integer(keyspace.target_r);
   writer.unsigned_integer(keyspace.target_w);
+  if (!keyspace.groups.any()) return;
+  writer.bytes(keyspace.groups.separator);
+  writer.unsigned_integer(keyspace.groups.fields);
 }
 
 Keyspace decode_keyspace(MsgpackReader& reader) {
@@ -264,6 +269,11 @@ Keyspace decode_keyspace(MsgpackReader& reader) {
     extra -= kTargetFields;
     keyspace.target_r = static_cast<uint8_t>(reader.unsigned_integer(limits::copies_max));
     keyspace.target_w = static_cast<uint8_t>(reader.unsigned_integer(limits::copies_max));
+  }
+  if (extra >= kGroupFields) {
+    extra -= kGroupFields;
+    keyspace.groups.separator = reader.bytes(KeyGroups::kSeparatorBytesMax);
+    keyspace.groups.fields = reader.unsigned_integer(KeyGroups::kFieldsMax);
   }
   reader.skip(extra);
   return keyspace;
@@ -316,7 +326,7 @@ std::string encode_map(const ClusterMap& map) {
   const bool has_clients = !map.clients.empty() || has_dropped;
   writer.array(kMapFields + (has_clients ? 1 : 0) + (has_dropped ? 1 : 0) +
                (map.moves_paused ? 1 : 0));
-  writer.unsigned_integer(kMapFormat);
+  writer.unsigned_integer(map.has_key_groups() ? kMapFormatWithGroups : kMapFormat);
   encode_cluster_id(map.cluster, writer);
   writer.unsigned_integer(map.epoch);
   writer.unsigned_integer(map.partition_bits);
@@ -337,7 +347,7 @@ Result<ClusterMap> decode_map(BytesView bytes) {
   MsgpackReader reader(bytes);
   ClusterMap map;
   size_t extra = reader.fields(kMapFields);
-  reader.format(kMapFormat);
+  reader.format(kMapFormatWithGroups);
   map.cluster = decode_cluster_id(reader);
   map.epoch = reader.unsigned_integer();
   map.partition_bits = static_cast<uint8_t>(reader.unsigned_integer(limits::partition_bits_max));

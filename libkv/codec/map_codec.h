@@ -2,9 +2,10 @@
 // rules by check() (ring/cluster_map.h). Pure.
 //
 // On disk and on the wire: never change; fields are only added at the end, and a decoder passes
-// over those it does not know. A greater format number is refused.
+// over those it does not know. A greater format number is refused. A map has the format 2 only
+// while a keyspace has key groups: an older version would seek its keys in the wrong partitions.
 //
-//   map        [1, cluster id (16 bytes), epoch, partition bits, members, voters, placements,
+//   map        [1 or 2, cluster id (16 bytes), epoch, partition bits, members, voters, placements,
 //               keyspaces, reason, clients]      the last is missing where there are none
 //   member     [number, dc, rack, host, endpoints by daemon, weight, state, store id]
 //   placement  [id, n, counts, table]       counts: flat array, dc, copies, …; table: Q rows
@@ -15,7 +16,8 @@
 //                listed)
 //   keyspace   [id, name, kind, placement, r, w, flags, ttl in nanoseconds, created]
 //                flags  1: strict, 2: last write wins
-//                then the quorums of R and W, and the target R and W, as far as one is set
+//                then the quorums of R and W, the target R and W, and the separator and the fields
+//                of key groups, as far as one is set
 //   client     [name, public key (32 bytes), role, names of keyspaces]
 #pragma once
 

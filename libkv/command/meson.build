@@ -38,6 +38,7 @@ room_sources += files(
   'bulk/key_scan.cc',
   'bulk/missing_keyspace.cc',
   'bulk/resume_file.cc',
+  'bulk/unordered_scan.cc',
   'keys/bulk_put.cc',
   'keys/condition.cc',
   'keys/delete_command.cc',

@@ -195,6 +195,10 @@ void AdminDesk::gather_explain(PeerId from, const msg::Ask& ask, Instant now) {
   Report& report = gathering.report;
   report.set("epoch", list.epoch).set("keyspace", keyspace->name);
   report.set("token", token_of(keyspace->id, *key));
+  if (keyspace->groups.any()) {
+    const BytesView group = keyspace->groups.group_of(*key);
+    report.set("group", group).set("group_token", token_of(keyspace->id, group));
+  }
   report.set("partition", list.partition.partition);
   Report slots = Report::array();
   std::vector<MemberNumber> members;
@@ -337,7 +341,7 @@ Report AdminDesk::cluster() const {
   Report report = Report::object();
   report.set("cluster", map.cluster.to_hex()).set("epoch", map.epoch);
   report.set("partitions", map.partitions()).set("reason", map.reason);
-  report.set("asked_member", self_.number);
+  report.set("asked_member", self_.number).set("capabilities", watch_.capabilities());
   if (map.moves_paused) report.set("moves_paused", true);
   report.set("wall_time", static_cast<uint64_t>(microseconds_of(clock_.wall())));
   report.set("cluster_time", static_cast<uint64_t>(microseconds_of(watch_.clock().wall())));

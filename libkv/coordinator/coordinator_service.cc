@@ -274,9 +274,35 @@ void CoordinatorService::begin_get(PeerId client, msg::ClientGet&& request, Inst
     return refuse<msg::GetDone>(client, request.id, Answer::invalid,
                                 "a key has 1 to " + std::to_string(limits::key_bytes_max) +
                                     " bytes, not " + std::to_string(request.key.size()));
-  if (keyspace->kind == KeyspaceKind::cp)
-    return take(cp_.get(client, std::move(request), *keyspace, now), now);
-  begin_keyed(get_groups_, settings_.get, client, std::move(request), *keyspace, now);
+  if (keyspace->kind != KeyspaceKind::cp)
+    return begin_keyed(get_groups_, settings_.get, client, std::move(request), *keyspace, now);
+  if (!begin_in_group(get_groups_, client, request, *keyspace, now))
+    take(cp_.get(client, std::move(request), *keyspace, now), now);
+}
+
+/// A read changes nothing, so a linearizable get that its group could not answer begins anew.
+void CoordinatorService::begin_get_again(msg::ClientGet request, const GroupOrigin& origin) {
+  const Instant now = environment_.clock.now();
+  request.time_left = std::max<Duration>(request.time_left - (now - origin.begun), 1ms);
+  const Keyspace* keyspace = nullptr;
+  if (!admit(request, origin.client, &keyspace)) return;
+  if (keyspace->created > origin.epoch)
+    return refuse<msg::GetDone>(origin.client, request.id, Answer::unavailable,
+                                "the keyspace was emptied meanwhile");
+  take(cp_.get(origin.client, std::move(request), *keyspace, now), now);
+}
+
+/// Returns false, and leaves the request as it is, if it needs a machine.
+template <typename Group>
+bool CoordinatorService::begin_in_group(GroupDesk<Group>& desk, PeerId client,
+                                        typename Group::Request& request, const Keyspace& keyspace,
+                                        Instant now) {
+  const MapPointer& map = watch_.map();
+  const uint64_t number = desk.begin(client, request, map, keyspace, moment(now), &group_actions_);
+  if (number == 0) return false;
+  ++counters_.grouped;
+  perform_in_group(number, {client, now, map->epoch}, now);
+  return true;
 }
 
 void CoordinatorService::take(LinearizableKeys::Next next, Instant now) {
@@ -294,7 +320,7 @@ void CoordinatorService::begin_scan(PeerId client, msg::ClientScan request, Inst
     return perform(actions);
   }
   const uint64_t number = next_operation_++;
-  ScanPlan plan = scan_plan_for(watch_.map(), *keyspace, routing_, now);
+  ScanPlan plan = scan_plan_for(watch_.map(), *keyspace, request, routing_, now);
   auto machine = std::make_unique<ScanMachine>(settings_.scan, std::move(request), std::move(plan),
                                                number << kRequestIdBits);
   begin(number, client, std::move(machine), now);
@@ -305,14 +331,9 @@ void CoordinatorService::begin_keyed(GroupDesk<Group>& desk,
                                      const typename Group::Settings& settings, PeerId client,
                                      typename Group::Request&& request, const Keyspace& keyspace,
                                      Instant now) {
-  const MapPointer& map = watch_.map();
-  if (const uint64_t number =
-          desk.begin(client, request, map, keyspace, moment(now), &group_actions_)) {
-    ++counters_.grouped;
-    return perform_in_group(number, {client, now, map->epoch}, now);
-  }
+  if (begin_in_group(desk, client, request, keyspace, now)) return;
   const uint64_t number = next_operation_++;
-  Plan plan = plan_for(map, keyspace, request.key.view(), routing_, now);
+  Plan plan = plan_for(watch_.map(), keyspace, request.key.view(), routing_, now);
   auto machine = std::make_unique<typename Group::Machine>(
       settings, std::move(request), std::move(plan), number << kRequestIdBits);
   begin(number, client, std::move(machine), now);
@@ -340,6 +361,7 @@ template <typename Group>
 void CoordinatorService::hand_over(GroupDesk<Group>& desk, uint64_t number) {
   ++counters_.handed_over;
   auto [handed, origin] = desk.hand_over(number);
+  if (handed.again) return begin_get_again(std::move(*handed.again), origin);
   Operation& operation = operations_[number];
   operation.client = origin.client;
   operation.begun = origin.begun;
@@ -576,8 +598,8 @@ void CoordinatorService::replan(uint64_t number, Instant now) {
           machine->abandon(Answer::unavailable, "the keyspace was emptied meanwhile", moment(now),
                            &actions);
         } else if constexpr (std::is_same_v<std::decay_t<decltype(*machine)>, ScanMachine>) {
-          machine->replan(scan_plan_for(watch_.map(), *keyspace, routing_, now), moment(now),
-                          &actions);
+          machine->replan(scan_plan_for(watch_.map(), *keyspace, machine->request(), routing_, now),
+                          moment(now), &actions);
         } else {
           machine->replan(
               plan_for(watch_.map(), *keyspace, machine->request().key.view(), routing_, now),

@@ -108,6 +108,10 @@ class CoordinatorService final : public LoopHandler {
   template <typename Group>
   void begin_keyed(GroupDesk<Group>& desk, const typename Group::Settings& settings, PeerId client,
                    typename Group::Request&& request, const Keyspace& keyspace, Instant now);
+  template <typename Group>
+  bool begin_in_group(GroupDesk<Group>& desk, PeerId client, typename Group::Request& request,
+                      const Keyspace& keyspace, Instant now);
+  void begin_get_again(msg::ClientGet request, const GroupOrigin& origin);
   void perform_in_group(uint64_t number, const GroupOrigin& origin, Instant now);
   template <typename Group>
   void hand_over(GroupDesk<Group>& desk, uint64_t number);

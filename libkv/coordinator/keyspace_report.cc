@@ -28,6 +28,9 @@ WantedKeyspace wanted_keyspace(const Report& arguments) {
   if (const Report* counts = arguments.find("copies_by_dc"))
     for (const auto& [dc, copies] : counts->members())
       wanted.counts.push_back({dc, static_cast<uint8_t>(copies.as_unsigned().value_or(0))});
+  if (const Report* separator = arguments.find("group_by"))
+    wanted.groups.separator = separator->as_text().value_or("");
+  wanted.groups.fields = number(arguments, "group_fields").value_or(1);
   wanted.strict = flag(arguments, "strict");
   wanted.last_write_wins = flag(arguments, "lww");
   wanted.ttl =
@@ -50,6 +53,8 @@ Report report_of(const ClusterMap& map, const Keyspace& keyspace) {
   if (keyspace.w_quorum) report.set("w_quorum", to_string(*keyspace.w_quorum));
   report.set("lww", keyspace.last_write_wins).set("created_epoch", keyspace.created);
   report.set("ttl_seconds", seconds_of(keyspace.ttl));
+  if (keyspace.groups.any())
+    report.set("group_by", keyspace.groups.separator).set("group_fields", keyspace.groups.fields);
   if (placement == nullptr) return report;
   const auto& wanted = placement->target_n != 0 ? placement->target_counts : placement->counts;
   if (wanted.empty()) return report;

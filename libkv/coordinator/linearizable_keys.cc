@@ -29,7 +29,8 @@ LinearizableKeys::Next LinearizableKeys::put(PeerId client, msg::ClientPut&& req
     }
   }
   if (!request.tombstone && request.ttl == Duration::zero()) request.ttl = keyspace.ttl;
-  if (request.w != 0) return invalid("a majority agrees on a linearizable key: it has no W");
+  if (request.w != 0)
+    return invalid("W cannot be set in a cp keyspace: writes always need a majority");
   return join_rounds(client, RegisterRequest(std::move(request), now), keyspace, now);
 }
 
@@ -37,7 +38,7 @@ LinearizableKeys::Next LinearizableKeys::get(PeerId client, msg::ClientGet&& req
                                              const Keyspace& keyspace, Instant now) {
   if (request.r != 0 && request.r != static_cast<uint8_t>(msg::Quorum::all)) {
     return Refuse<msg::GetDone>{client, request.id, Answer::invalid,
-                                "a majority agrees on a linearizable key: it has no R"};
+                                "R cannot be set in a cp keyspace: reads always need a majority"};
   }
   const uint64_t number = shared_.next_operation++;
   Plan plan = plan_for(shared_.watch.map(), keyspace, request.key.view(), shared_.routing, now);

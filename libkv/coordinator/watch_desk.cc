@@ -50,9 +50,13 @@ std::optional<std::pair<Answer, std::string>> WatchDesk::objection(const msg::Cl
 }
 
 WatchDesk::Holders WatchDesk::holders_of_keys(const ClusterMap& map, const Keyspace& keyspace,
-                                              const std::vector<std::string>& keys) {
+                                              const msg::ClientScan& request) {
+  const std::vector<std::string>& keys = request.watch.keys;
+  const PartitionSpan span =
+      partitions_of_range(keyspace, request.from, request.to, map.partition_bits);
+  const bool is_of_all = keys.empty() && span.size() == map.partitions();
   if (std::exchange(holders_epoch_, map.epoch) != map.epoch) holders_.clear();
-  if (keys.empty() && holders_.contains(keyspace.id)) return holders_[keyspace.id];
+  if (is_of_all && holders_.contains(keyspace.id)) return holders_[keyspace.id];
   Holders holders;
   Epoch changed = 0;
   const auto add = [&](const PartitionRow& row) {
@@ -62,12 +66,11 @@ WatchDesk::Holders WatchDesk::holders_of_keys(const ClusterMap& map, const Keysp
     changed = std::max(changed, row.changed);
   };
   const std::vector<PartitionRow>& table = map.placement(keyspace.placement)->table;
-  for (const std::string& key : keys)
-    add(table[partition_of(token_of(keyspace.id, key), map.partition_bits)]);
-  if (keys.empty()) std::ranges::for_each(table, add);
+  for (const std::string& key : keys) add(table[partition_of(keyspace, key, map.partition_bits)]);
+  for (PartitionId id = span.first; keys.empty() && id < span.end; ++id) add(table[id]);
   std::erase_if(holders.members, [&map](MemberNumber member) { return map.is_dead(member); });
   holders.ring = hash64(std::to_string(keyspace.placement), changed);
-  if (keys.empty()) holders_[keyspace.id] = holders;
+  if (is_of_all) holders_[keyspace.id] = holders;
   return holders;
 }
 
@@ -81,7 +84,7 @@ void WatchDesk::begin(PeerId client, msg::ClientScan request, const ClusterMap& 
     actions->replies.emplace_back(client, std::move(reply));
     return;
   }
-  const Holders holders = holders_of_keys(map, keyspace, request.watch.keys);
+  const Holders holders = holders_of_keys(map, keyspace, request);
   const msg::WatchAsk& watch = request.watch;
   reply.keyspace = keyspace.id;
   reply.watch.is_watch = true;

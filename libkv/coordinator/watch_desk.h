@@ -75,7 +75,7 @@ class WatchDesk {
   std::optional<std::pair<Answer, std::string>> objection(const msg::ClientScan& request,
                                                           Epoch epoch) const;
   Holders holders_of_keys(const ClusterMap& map, const Keyspace& keyspace,
-                          const std::vector<std::string>& keys);
+                          const msg::ClientScan& request);
   void ask(uint64_t number, Source& source, Duration wait, WatchDeskActions* actions);
   void go_on(uint64_t number, Instant now, WatchDeskActions* actions);
   void finish(uint64_t number, WatchDeskActions* actions);

@@ -18,7 +18,11 @@ inline constexpr Capabilities kRaisesInSteps = 1u << 2;
 /// Since 0.3.0: as a voter, it judges the starts of kv-gossips, too.
 inline constexpr Capabilities kJudgesStores = 1u << 3;
 
-inline constexpr Capabilities kOwnCapabilities = kKnowsMapChanges | kRaisesInSteps | kJudgesStores;
+/// Since 0.3.0: key groups, and with them the map's format 2.
+inline constexpr Capabilities kKnowsKeyGroups = 1u << 4;
+
+inline constexpr Capabilities kOwnCapabilities =
+    kKnowsMapChanges | kRaisesInSteps | kJudgesStores | kKnowsKeyGroups;
 
 /// Returns the bits of a daemon from its answer to Hello. Version 0.2.0 announces none, and is
 /// recognised by its `software` string.

@@ -7,6 +7,7 @@
 
 #include "libkv/base/time.h"
 #include "libkv/model/ids.h"
+#include "libkv/model/key_groups.h"
 #include "libkv/model/record.h"
 
 namespace kv {
@@ -38,6 +39,7 @@ struct Keyspace {
   Epoch created = 0;
   /// While N rises: the R and W that follow the last step (raise_copies.h). Else 0.
   uint8_t target_r = 0, target_w = 0;
+  KeyGroups groups = {};  ///< Fixed at creation.
 
   uint8_t final_r() const { return target_r != 0 ? target_r : r; }
   uint8_t final_w() const { return target_w != 0 ? target_w : w; }

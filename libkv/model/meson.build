@@ -1,6 +1,7 @@
 room_sources += files(
   'clock_trim.cc',
   'ids.cc',
+  'key_groups.cc',
   'keyspace.cc',
   'merkle_tree.cc',
   'mint.cc',

@@ -9,6 +9,7 @@
 // A published map is immutable and shared (`std::shared_ptr<const ClusterMap>`).
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -142,7 +143,10 @@ struct ClusterMap {
   const ClientAccess* client(const std::string& key) const;  ///< Null if there is none.
   const Keyspace* keyspace(const std::string& name) const;   ///< Null if there is none.
   const Keyspace* keyspace(KeyspaceId id) const;             ///< Null if there is none.
-  const Placement* placement(PlacementId id) const;          ///< Null if there is none.
+  bool has_key_groups() const {
+    return std::ranges::any_of(keyspaces, [](const Keyspace& each) { return each.groups.any(); });
+  }
+  const Placement* placement(PlacementId id) const;  ///< Null if there is none.
   std::vector<MemberInfo> active_members() const;
   /// Null if the placement or the partition is unknown.
   const PartitionRow* row(const PartitionKey& key) const;

@@ -259,7 +259,9 @@ Status add_keyspace(const WantedKeyspace& wanted, ClusterMap* map,
         "a linearizable keyspace has no R, W, strict or last-write-wins: a majority "
         "always agrees");
   KV_TRY(check_ttl(wanted.ttl));
+  KV_TRY(wanted.groups.check());
   Keyspace keyspace;
+  keyspace.groups = wanted.groups;
   KV_TRY(set_replicas(wanted.r.value_or(majority_of_copies(n)),
                       wanted.w.value_or(majority_of_copies(n)), n, &keyspace));
   keyspace.id = new_keyspace_id(*map);

@@ -31,6 +31,7 @@ struct WantedKeyspace {
   KeyspaceKind kind = KeyspaceKind::ap;
   /// Copies in each data centre. N is their sum, if it is left out.
   std::vector<DataCentreCount> counts = {};
+  KeyGroups groups = {};
 };
 
 /// Adds it to a map that is being made. Keyspaces of one N and the same counts share a table.

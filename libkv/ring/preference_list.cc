@@ -5,8 +5,7 @@
 namespace kv {
 
 PreferenceList preference_list(const ClusterMap& map, const Keyspace& keyspace, BytesView key) {
-  const Token token = token_of(keyspace.id, key);
-  const PartitionKey partition{keyspace.placement, partition_of(token, map.partition_bits)};
+  const PartitionKey partition{keyspace.placement, partition_of(keyspace, key, map.partition_bits)};
   const PartitionRow* row = map.row(partition);
   // A map that check() accepts has a full table for every placement that a keyspace names.
   KV_ASSERT(row != nullptr);

@@ -121,6 +121,8 @@ std::vector<Requirement> requirements_of(const ClusterMap& held, const ClusterMa
     const Keyspace* before = held.keyspace(keyspace.id);
     if (keyspace.kind == KeyspaceKind::cp && before == nullptr)
       found.push_back({kKnowsMapChanges, "a cp keyspace"});
+    if (keyspace.groups.any() && before == nullptr)
+      found.push_back({kKnowsKeyGroups, "a keyspace with key groups"});
     if (has_quorum_by_dc(keyspace) && (before == nullptr || !has_quorum_by_dc(*before)))
       found.push_back({kKnowsMapChanges, "a quorum by data centre"});
   }
@@ -137,7 +139,8 @@ Capabilities capabilities_in_use(const ClusterMap& map) {
   const bool rises = std::ranges::any_of(
       map.placements, [](const Placement& placement) { return placement.target_n != 0; });
   // Every new member takes part in moves.
-  return kKnowsMapChanges | (rises ? kRaisesInSteps : 0);
+  return kKnowsMapChanges | (rises ? kRaisesInSteps : 0) |
+         (map.has_key_groups() ? kKnowsKeyGroups : 0);
 }
 
 }  // namespace kv

@@ -69,7 +69,7 @@ foreach world : ['restores', 'raises', 'clocks', 'slow_links']
   test('kv_sim-' + world, kv_sim, suite: 'sim', timeout: 600,
     args: ['--world', world, '--seed', '1', '--seeds', '3', '--seconds', '30'])
 endforeach
-foreach world : ['damage', 'addresses', 'recoveries', 'watches']
+foreach world : ['damage', 'addresses', 'recoveries', 'watches', 'groups', 'group_repair']
   test('kv_sim-' + world, kv_sim, suite: 'sim', timeout: 600,
     args: ['--world', world, '--seed', '1', '--seeds', '8', '--seconds', '8'])
 endforeach

@@ -231,8 +231,14 @@ void SimClient::begin_scan(const SimKeyspace& keyspace, Instant now) {
   const unsigned r = quorum(keyspace.r, keyspace, &scan.r);
   scan_ = {};
   scan_.strict = keyspace.strict || scan.strict;
+  unsigned keys = options_.keys;
+  if (keyspace.grouped && random_.chance(0.7)) {
+    keys = std::min(keys, 10u);
+    scan.from = keyspace.name + "/100";
+    scan.to = after_prefix(scan.from);
+  }
   std::vector<std::string> never_deleted;
-  for (unsigned i = 1; i < options_.keys; i += 2) never_deleted.push_back(key_name(keyspace, i));
+  for (unsigned i = 1; i < keys; i += 2) never_deleted.push_back(key_name(keyspace, i));
   if (scan_.strict)
     scan_.expected = cluster_.history().known_to_strict(never_deleted, r, keyspace.n);
   scan_.terms = {now, now, r, keyspace.n};
@@ -314,6 +320,8 @@ void SimClient::scan_page_over(const msg::ScanDone& done, Instant now) {
     if (scan_.strict) history.saw_strict_row(key, row.record, scan_.terms);
     if (!scan_.last.empty() && (scan.reverse ? key >= scan_.last : key <= scan_.last))
       history.violation(key + ": a scan shows it after " + scan_.last);
+    if (key < scan.from || (!scan.to.empty() && key >= scan.to))
+      history.violation(key + ": a scan shows it outside its range");
     scan_.last = key;
     scan_.shown.insert(key);
   }

@@ -404,6 +404,9 @@ FirstMapOptions SimCluster::first_map_options() {
     options.keyspaces.push_back({.name = "rising_cp", .n = 2, .kind = KeyspaceKind::cp});
     options.keyspaces.push_back({.name = "rising", .n = 2, .r = 2, .w = w, .strict = true});
   }
+  // Keys end in 1000, 1001 and so on, so the first ten are equal up to their second 0.
+  for (WantedKeyspace& keyspace : options.keyspaces)
+    if (options_.grouped) keyspace.groups = {"0", 2};
   return options;
 }
 
@@ -425,6 +428,7 @@ Status SimCluster::form() {
   for (const Keyspace& keyspace : map_.keyspaces)
     keyspaces_.push_back({keyspace.name, map_.placement(keyspace.placement)->n, keyspace.r,
                           keyspace.w, keyspace.strict, keyspace.kind == KeyspaceKind::cp});
+  for (SimKeyspace& keyspace : keyspaces_) keyspace.grouped = options_.grouped;
   if (options_.grows) {
     keyspaces_.back().grows = true;
     keyspaces_.back().n = kGrownCopies;

@@ -36,7 +36,8 @@ struct SimClusterOptions {
   std::string watched;        ///< And every message about this key.
   bool registers = false;     ///< There is a linearizable keyspace, too.
   bool lone = false;          ///< A strict keyspace with one copy.
-  bool hasty_purges = false;  ///< As SimWorld says.
+  bool grouped = false;       ///< As SimWorld says.
+  bool hasty_purges = false;  ///< The same.
   bool all_purge = false;     ///< The same.
   bool grows = false;         ///< There is a keyspace `narrow`, whose copies become three.
   bool rises = false;  ///< There are keyspaces `rising` and `rising_cp`, whose N starts at 2.
@@ -50,6 +51,7 @@ struct SimKeyspace {
   bool linearizable = false;
   bool lone = false;   ///< A strict keyspace with one copy.
   bool grows = false;  ///< `n` is what it grows to. Requests leave the quorums to it.
+  bool grouped = false;
 };
 
 /// True if the map's moves can end without further members.

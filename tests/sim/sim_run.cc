@@ -85,6 +85,7 @@ SimClusterOptions SimRun::cluster_options() {
   options.hasty_purges = world_.hasty_purges;
   options.all_purge = world_.all_purge;
   options.lone = world_.lone;
+  options.grouped = world_.grouped;
   options.grows = world_.grows;
   options.rises = world_.rises;
   options.trace = options_.trace;

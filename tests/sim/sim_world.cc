@@ -476,13 +476,36 @@ SimWorld watches() {
   return world;
 }
 
-const std::array<SimWorld, 30>& worlds() {
-  static const std::array<SimWorld, 30> all = {
-      any(),     hints(),      amnesia(),   strict(),    retries(),    halves(),
-      moves(),   purges(),     registers(), rot(),       deaths(),     repair(),
-      lone(),    steps(),      graves(),    trials(),    verdicts(),   rounds(),
-      leaders(), fills(),      layers(),    mistakes(),  restores(),   raises(),
-      clocks(),  slow_links(), damage(),    addresses(), recoveries(), watches()};
+/// Key groups are written, scanned and watched through kills, purges and moves.
+SimWorld groups() {
+  SimWorld world = watches();
+  world.name = "groups";
+  world.grouped = true;
+  world.keyspace = "strict";
+  world.keys_min = 12;
+  world.keys_max = 24;
+  world.writes = 0.5;
+  world.scans = 0.5;
+  return world;
+}
+
+/// Anti-entropy alone makes the copies of key groups equal.
+SimWorld group_repair() {
+  SimWorld world = repair();
+  world.name = "group_repair";
+  world.grouped = true;
+  world.keys_min = 15;
+  world.keys_max = 30;
+  return world;
+}
+
+const std::array<SimWorld, 32>& worlds() {
+  static const std::array<SimWorld, 32> all = {
+      any(),        hints(),     amnesia(),  strict(),      retries(),    halves(), moves(),
+      purges(),     registers(), rot(),      deaths(),      repair(),     lone(),   steps(),
+      graves(),     trials(),    verdicts(), rounds(),      leaders(),    fills(),  layers(),
+      mistakes(),   restores(),  raises(),   clocks(),      slow_links(), damage(), addresses(),
+      recoveries(), watches(),   groups(),   group_repair()};
   return all;
 }
 

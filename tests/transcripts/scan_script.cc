@@ -33,7 +33,7 @@ class ScanScript final : public RingScript {
 
   ScanPlan scan_plan() const {
     const MapPointer& map = ring_->view.map;
-    return scan_plan_for(map, map->keyspaces[0], routing_, at_.now);
+    return scan_plan_for(map, map->keyspaces[0], {}, routing_, at_.now);
   }
 
   void obey(const Words& words, CoordinatorActions* actions) override {

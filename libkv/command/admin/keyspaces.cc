@@ -15,6 +15,7 @@
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/cluster_status.h"
 #include "libkv/command/text_table.h"
+#include "libkv/model/capabilities.h"
 
 namespace kv {
 
@@ -34,6 +35,9 @@ Report arguments_of(const WantedKeyspace& keyspace) {
     for (const DataCentreCount& count : keyspace.counts) counts.set(count.dc, count.copies);
     arguments.set("copies_by_dc", std::move(counts));
   }
+  if (keyspace.groups.any())
+    arguments.set("group_by", keyspace.groups.separator)
+        .set("group_fields", keyspace.groups.fields);
   if (keyspace.last_write_wins) arguments.set("lww", true);
   if (keyspace.ttl > Duration::zero()) arguments.set("ttl", microseconds_of(keyspace.ttl));
   return arguments;
@@ -74,6 +78,11 @@ Result<Report> create_keyspace(Client& client, Clock& clock, const WantedKeyspac
   const Instant deadline = clock.now() + timeout;
   // First somebody who answers: then only the change itself can be lost without a word.
   KV_ASSIGN(const Informed first, ask_first(client, clock, "cluster", Report(), timeout));
+  // An older member would make the keyspace without groups, which cannot be changed afterwards.
+  if (keyspace.groups.any() && (number_at(first.report, {"capabilities"}) & kKnowsKeyGroups) == 0)
+    return fail(ErrorKind::invalid, "the member at " + first.endpoint +
+                                        " runs an older version, which has no key groups: upgrade "
+                                        "all members first");
   const Duration left = std::max<Duration>(deadline - clock.now(), 1ms);
   const Result<msg::Told> told =
       client.ask(first.endpoint, "keyspace-create", arguments_of(keyspace), left);
@@ -288,6 +297,11 @@ std::string replicas_text(const Report& keyspace, const std::string& which) {
   return text_at(keyspace, {which + "_quorum"}, shown_at(keyspace, {which}));
 }
 
+std::string separator_text(const Report& keyspace) {
+  const std::string separator = text_at(keyspace, {"group_by"});
+  return separator.empty() ? "-" : "'" + printable(separator) + "'";
+}
+
 std::string lww_text(const Report& keyspace) {
   return flag_at(keyspace, {"lww"}) ? "yes" : "-";
 }
@@ -314,6 +328,8 @@ std::string keyspaces_text(const Report& keyspaces) {
   add_column("TTL", ttl_text);
   add_column("LWW", lww_text);
   add_column("PLACEMENT", placement_text);
+  add_column("GROUP-BY", separator_text);
+  add_column("FIELDS", [](const Report& keyspace) { return shown_at(keyspace, {"group_fields"}); });
   TextTable table(std::move(rows[0]));
   for (size_t i = 1; i < rows.size(); ++i) table.add(std::move(rows[i]));
   return table.text();

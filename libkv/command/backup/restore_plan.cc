@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "libkv/base/contains.h"
+#include "libkv/cli/message.h"
 #include "libkv/cli/units.h"
 #include "libkv/ring/raise_copies.h"
 
@@ -17,7 +18,8 @@ WantedKeyspace settings_in(const ClusterMap& map, const std::string& name) {
                         .n = placement.n,
                         .ttl = keyspace.ttl,
                         .kind = keyspace.kind,
-                        .counts = placement.counts};
+                        .counts = placement.counts,
+                        .groups = keyspace.groups};
   if (keyspace.kind == KeyspaceKind::cp) return wanted;
   wanted.r = keyspace.r_quorum ? static_cast<uint8_t>(*keyspace.r_quorum) : keyspace.final_r();
   wanted.w = keyspace.w_quorum ? static_cast<uint8_t>(*keyspace.w_quorum) : keyspace.final_w();
@@ -54,6 +56,12 @@ std::string copies_text(const WantedKeyspace& wanted) {
   return text;
 }
 
+std::string groups_text(const KeyGroups& groups) {
+  if (!groups.any()) return "no key groups";
+  return "groups by '" + printable(groups.separator) + "'" +
+         (groups.fields > 1 ? " with " + std::to_string(groups.fields) + " fields" : "");
+}
+
 /// Names every setting, so equal texts are equal settings.
 std::string keyspace_settings_text(const WantedKeyspace& wanted) {
   const auto replicas_text = [](uint64_t replicas) {
@@ -63,6 +71,7 @@ std::string keyspace_settings_text(const WantedKeyspace& wanted) {
   std::string text = kind_text(wanted) + ", " + copies_text(wanted);
   if (wanted.r) text += ", R=" + replicas_text(*wanted.r) + ", W=" + replicas_text(*wanted.w);
   if (wanted.strict) text += ", strict";
+  if (wanted.groups.any()) text += ", " + groups_text(wanted.groups);
   return wanted.ttl > Duration::zero() ? text + ", ttl " + format_duration(wanted.ttl) : text;
 }
 
@@ -94,6 +103,7 @@ Result<KeyspaceStep> plan_keyspace(const ClusterMap& saved_map, const std::strin
                                           kind_text(saved) + ": drop it first");
     step.wanted = with_copies(saved, *there->n);
     step.wanted.counts = there->counts;
+    step.wanted.groups = there->groups;
     step.action = Action::alter;
     step.change = {.r = step.wanted.r, .w = step.wanted.w, .ttl = step.wanted.ttl};
     if (saved.kind == KeyspaceKind::ap) step.change.strict = step.wanted.strict;
@@ -110,6 +120,9 @@ Result<KeyspaceStep> plan_keyspace(const ClusterMap& saved_map, const std::strin
   if (copies_text(step.wanted) != copies_text(saved))
     step.text += "; the backup has " + copies_text(saved) +
                  (there && !is_empty ? "" : ", for which hosts are lacking");
+  if (step.wanted.groups != saved.groups)
+    step.text +=
+        "; the backup has " + groups_text(saved.groups) + ": drop the keyspace to get that";
   return step;
 }
 

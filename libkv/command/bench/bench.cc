@@ -9,6 +9,7 @@
 #include "libkv/base/posix_environment.h"
 #include "libkv/client/client_pool.h"
 #include "libkv/command/answers.h"
+#include "libkv/model/key_groups.h"
 
 namespace kv {
 
@@ -133,9 +134,13 @@ class Bencher {
     }
   }
 
+  std::string key_of(size_t who) const {
+    return bench_key(begun_[who].step.record, options_.group_size);
+  }
+
   void get(size_t who) {
     auto get = request<msg::ClientGet>(options_.keyspace);
-    get.key = SharedBytes(bench_key(begun_[who].step.record));
+    get.key = SharedBytes(key_of(who));
     get.r = options_.r;
     client_of(who).start(std::move(get), [this, who](ClientReply reply) {
       auto& got = std::get<msg::GetDone>(reply);
@@ -147,7 +152,7 @@ class Bencher {
 
   void put(size_t who, PutMode mode, CausalContext context) {
     auto put = request<msg::ClientPut>(options_.keyspace);
-    put.key = SharedBytes(bench_key(begun_[who].step.record));
+    put.key = SharedBytes(key_of(who));
     put.value = SharedBytes(bench_value(options_.value_bytes, chooser_.random()));
     put.mode = mode;
     put.context = std::move(context);
@@ -161,12 +166,19 @@ class Bencher {
 
   void scan(size_t who) {
     auto scan = request<msg::ClientScan>(options_.keyspace);
-    scan.from = bench_key(begun_[who].step.record);
+    scan.from = key_of(who);
     scan.records_max = begun_[who].step.scan_records;
+    if (options_.workload.scans_groups) {
+      scan.from.erase(scan.from.find('/') + 1);
+      scan.to = after_prefix(scan.from);
+      scan.records_max = static_cast<uint32_t>(options_.group_size);
+    }
     scan.r = options_.r;
     client_of(who).start(std::move(scan), [this, who](ClientReply reply) {
       const auto& done = std::get<msg::ScanDone>(reply);
-      finish(who, done.answer, done.detail);
+      const bool lacks_group =
+          options_.workload.scans_groups && done.answer == Answer::ok && done.records.empty();
+      finish(who, lacks_group ? Answer::not_found : done.answer, done.detail);
     });
   }
 

@@ -28,12 +28,13 @@ struct BenchOptions {
   Duration timeout{};               ///< Of an operation.
   uint64_t records = 0;             ///< At least 1.
   uint64_t value_bytes = 0;
-  uint64_t clients = 1;                     ///< Shared out over the threads.
-  uint64_t threads = 1;                     ///< At most as many as clients.
-  uint64_t connections = 1;                 ///< Of each thread; at most one a client.
-  uint64_t rate = 0;                        ///< Operations a second of all threads; 0: closed loop.
-  Duration duration{};                      ///< Zero: load runs until all is loaded.
-  uint8_t r = 0, w = 0;                     ///< 0: the keyspace's.
+  uint64_t group_size = 0;   ///< Records in each key group; 0: the keys have no separator.
+  uint64_t clients = 1;      ///< Shared out over the threads.
+  uint64_t threads = 1;      ///< At most as many as clients.
+  uint64_t connections = 1;  ///< Of each thread; at most one a client.
+  uint64_t rate = 0;         ///< Operations a second of all threads; 0: closed loop.
+  Duration duration{};       ///< Zero: load runs until all is loaded.
+  uint8_t r = 0, w = 0;      ///< 0: the keyspace's.
   const std::atomic<bool>* stop = nullptr;  ///< Once it is true, no more operations begin.
 };
 

@@ -1,7 +1,6 @@
 #include "libkv/command/bench/workload.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <cstring>
 #include <utility>
 
@@ -19,8 +18,9 @@ const std::vector<Workload>& all_workloads() {
       {"load", 0, 0, 1, 0, Choice::in_order},   {"a", 0.5, 0.5, 0, 0, Choice::zipfian},
       {"b", 0.95, 0.05, 0, 0, Choice::zipfian}, {"c", 1, 0, 0, 0, Choice::zipfian},
       {"d", 0.95, 0, 0.05, 0, Choice::latest},  {"e", 0, 0, 0.05, 0.95, Choice::zipfian},
-      {"f", 0.5, 0, 0, 0, Choice::zipfian},     {"put", 0, 1, 0, 0, Choice::uniform},
-      {"get", 1, 0, 0, 0, Choice::uniform},     {"change", 0, 0, 0, 0, Choice::uniform},
+      {"f", 0.5, 0, 0, 0, Choice::zipfian},     {"g", 0, 0, 0, 1, Choice::uniform, true},
+      {"put", 0, 1, 0, 0, Choice::uniform},     {"get", 1, 0, 0, 0, Choice::uniform},
+      {"change", 0, 0, 0, 0, Choice::uniform},
   };
   return all;
 }
@@ -138,10 +138,12 @@ uint64_t StepChooser::choose_record() {
   KV_ASSERT(false);
 }
 
-std::string bench_key(uint64_t record) {
-  char key[40];
-  std::snprintf(key, sizeof(key), "bench:%012llu", static_cast<unsigned long long>(record));
-  return key;
+std::string bench_key(uint64_t record, uint64_t group_size) {
+  const auto digits = [](uint64_t number) {
+    const std::string text = std::to_string(number);
+    return std::string(12 - std::min<size_t>(text.size(), 12), '0') + text;
+  };
+  return "bench:" + (group_size > 0 ? digits(record / group_size) + "/" : "") + digits(record);
 }
 
 std::string bench_value(size_t bytes, Random& random) {

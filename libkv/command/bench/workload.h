@@ -8,6 +8,7 @@
 //   d     95 % reads, 5 % inserts            the newest most often
 //   e     95 % short scans, 5 % inserts      zipfian; 1 to 100 records
 //   f     half reads, half read-modify-write zipfian
+//   g     scans of one key group             uniform; not YCSB's
 //   put   updates                            uniform
 //   get   reads                              uniform
 //   change  read-modify-writes               uniform
@@ -43,6 +44,7 @@ struct Workload {
   std::string name;
   double reads = 0, updates = 0, inserts = 0, scans = 0;  ///< What is left: read-modify-writes.
   Choice choice = Choice::uniform;
+  bool scans_groups = false;
 };
 
 /// All names, in the order of the picture.
@@ -93,7 +95,8 @@ class StepChooser {
 };
 
 /// `bench:000000000042`: keys in the order of their numbers.
-std::string bench_key(uint64_t record);
+/// With a `group_size`, so many keys in a row begin with the same `bench:000000000000/`.
+std::string bench_key(uint64_t record, uint64_t group_size = 0);
 /// Bytes that do not compress.
 std::string bench_value(size_t bytes, Random& random);
 

@@ -17,10 +17,10 @@ constexpr Duration kBusy = 1s;
 
 }  // namespace
 
-std::string after_prefix(std::string prefix) {
-  while (!prefix.empty() && static_cast<unsigned char>(prefix.back()) == 0xff) prefix.pop_back();
-  if (!prefix.empty()) prefix.back() = static_cast<char>(prefix.back() + 1);
-  return prefix;
+std::string doubtful_text(uint64_t partitions) {
+  return std::to_string(partitions) + (partitions == 1 ? " partition was" : " partitions were") +
+         " read from copies that have lost data or have no verdict on their start: keys may be "
+         "missing or old (see kv-status)";
 }
 
 ScanCursor::ScanCursor(const ScanRange& range, msg::ClientScan request,
@@ -58,11 +58,31 @@ Status ScanCursor::take(const msg::ScanDone& page) {
   return {};
 }
 
-std::string ScanCursor::warning() const {
-  if (doubtful_ == 0) return "";
-  return std::to_string(doubtful_) + (doubtful_ == 1 ? " partition was" : " partitions were") +
-         " read from copies that have lost data or have no verdict on their start: keys may be "
-         "missing or old (see kv-status)";
+ScanCursor ScanCursor::within(PartitionSpan span) const {
+  ScanCursor part = *this;
+  part.request_.span = span;
+  return part;
+}
+
+PendingPage::PendingPage(Session& session, msg::ClientScan request)
+    : session_(&session), request_(std::move(request)) {
+  ask();
+}
+
+void PendingPage::ask() {
+  page_ = std::make_shared<std::optional<msg::ScanDone>>();
+  asked_at_ = session_->clock().now();
+  session_->client().start(request_, [page = page_](ClientReply got) {
+    *page = std::get<msg::ScanDone>(std::move(got));
+  });
+}
+
+msg::ScanDone PendingPage::wait() {
+  for (bool was_busy = session_->clock().now() - asked_at_ > kBusy;; was_busy = false) {
+    while (!*page_) session_->client().turn(1s);
+    if ((*page_)->answer == Answer::ok || !was_busy) return std::move(**page_);
+    ask();
+  }
 }
 
 KeyScan::KeyScan(Session& session, const ScanRange& range, msg::ClientScan request,
@@ -71,29 +91,13 @@ KeyScan::KeyScan(Session& session, const ScanRange& range, msg::ClientScan reque
       outlines_(request.outlined),
       cursor_(range, std::move(request), keys_max) {}
 
-void KeyScan::ask() {
-  asked_ = std::make_shared<Page>();
-  asked_at_ = session_.clock().now();
-  session_.client().start(cursor_.request(), [page = asked_](ClientReply got) {
-    *page = std::get<msg::ScanDone>(std::move(got));
-  });
-}
-
-msg::ScanDone KeyScan::wait_for_page() {
-  const std::shared_ptr<Page> page = std::exchange(asked_, nullptr);
-  while (!*page) session_.client().turn(1s);
-  return std::move(**page);
-}
-
 Result<std::vector<msg::KeyRecord>> KeyScan::next() {
   while (!cursor_.is_over()) {
-    const bool was_busy = asked_ != nullptr && session_.clock().now() - asked_at_ > kBusy;
-    if (asked_ == nullptr) ask();
-    msg::ScanDone page = wait_for_page();
-    if (page.answer != Answer::ok && was_busy) continue;
+    msg::ScanDone page = asked_ ? asked_->wait() : PendingPage(session_, cursor_.request()).wait();
+    asked_.reset();
     KV_TRY(cursor_.take(page));
     if (!cursor_.is_over()) {
-      ask();
+      asked_.emplace(session_, cursor_.request());
       session_.client().turn(Duration::zero());
     }
     // A page may have met nothing but tombstones.
@@ -107,11 +111,10 @@ Result<std::vector<msg::KeyRecord>> KeyScan::next() {
 }
 
 void KeyScan::warn_if_doubtful(const Messages& messages) const {
-  if (const std::string warning = cursor_.warning(); !warning.empty())
-    messages.say("warning: " + warning);
+  if (cursor_.doubtful() > 0) messages.say("warning: " + doubtful_text(cursor_.doubtful()));
 }
 
-Result<uint64_t> count_keys(Session& session, KeyScan& scan) {
+Result<uint64_t> count_keys(Session& session, RecordPages& scan) {
   Progress progress;
   uint64_t count = 0;
   while (true) {

@@ -12,6 +12,7 @@
 #include "libkv/base/result.h"
 #include "libkv/cli/message.h"
 #include "libkv/command/session.h"
+#include "libkv/model/key_groups.h"
 
 namespace kv {
 
@@ -22,8 +23,8 @@ struct ScanRange {
   std::optional<std::string> to;    ///< Excluded.
 };
 
-/// The first key after all that begin with `prefix`; empty if there is none (all bytes are 0xff).
-std::string after_prefix(std::string prefix);
+/// Says that so many partitions were read without a copy that is known to be whole.
+std::string doubtful_text(uint64_t partitions);
 
 /// The position of a scan between its pages. Pure.
 class ScanCursor {
@@ -38,8 +39,13 @@ class ScanCursor {
   /// Moves behind the page. Errors: as answers.h has them; unavailable, if the keyspace was emptied
   /// since the first page.
   Status take(const msg::ScanDone& page);
-  /// Not empty if some partitions were read without a copy that is known to be whole.
-  std::string warning() const;
+  /// How many partitions were read without a copy that is known to be whole.
+  uint32_t doubtful() const { return doubtful_; }
+
+  /// Returns a copy that reads only these partitions.
+  ScanCursor within(PartitionSpan span) const;
+  /// Pages fail from now on unless the keyspace has this id.
+  void expect_keyspace(KeyspaceId id) { keyspace_ = id; }
 
  private:
   msg::ClientScan request_;
@@ -48,7 +54,34 @@ class ScanCursor {
   uint64_t left_;  ///< Keys that are still wanted; 0 at the end of the range, too.
 };
 
-class KeyScan {
+/// A page that was asked for ahead of its use.
+class PendingPage {
+ public:
+  /// The session must outlive it.
+  PendingPage(Session& session, msg::ClientScan request);
+  /// Other requests of the session go on meanwhile. Call it once.
+  msg::ScanDone wait();
+
+ private:
+  void ask();
+
+  Session* session_;
+  msg::ClientScan request_;
+  std::shared_ptr<std::optional<msg::ScanDone>>
+      page_;  // The client shares it until it is answered.
+  Instant asked_at_{};
+};
+
+class RecordPages {
+ public:
+  virtual ~RecordPages() = default;
+  /// Returns the next records; none at the end.
+  virtual Result<std::vector<msg::KeyRecord>> next() = 0;
+  /// Warns if some partitions were read without a copy that is known to be whole.
+  virtual void warn_if_doubtful(const Messages& messages) const = 0;
+};
+
+class KeyScan final : public RecordPages {
  public:
   /// `request`: how to scan. Its keyspace, r, strict, reverse, keys_only and outlined hold. The
   /// session must outlive the scan.
@@ -58,24 +91,17 @@ class KeyScan {
   /// A page of the next keys, in order; none at the end. Other requests of the session go on while
   /// it waits, and the cluster works on the page after this one while the caller uses it. Errors:
   /// those of ScanCursor::take().
-  Result<std::vector<msg::KeyRecord>> next();
-
-  /// Warns if some partitions were read without a copy that is known to be whole.
-  void warn_if_doubtful(const Messages& messages) const;
+  Result<std::vector<msg::KeyRecord>> next() override;
+  void warn_if_doubtful(const Messages& messages) const override;
 
  private:
-  using Page = std::optional<msg::ScanDone>;
-  void ask();
-  msg::ScanDone wait_for_page();
-
   Session& session_;
-  std::shared_ptr<Page> asked_;  ///< The session's client shares it until it is answered.
-  Instant asked_at_{};
+  std::optional<PendingPage> asked_;
   const bool outlines_;
   ScanCursor cursor_;
 };
 
 /// Counts the keys to come, and shows its progress on a terminal. `request` of the scan: keys_only.
-Result<uint64_t> count_keys(Session& session, KeyScan& scan);
+Result<uint64_t> count_keys(Session& session, RecordPages& scan);
 
 }  // namespace kv

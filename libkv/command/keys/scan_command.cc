@@ -1,6 +1,7 @@
 #include "libkv/command/keys/scan_command.h"
 
 #include "libkv/cli/output.h"
+#include "libkv/command/bulk/unordered_scan.h"
 #include "libkv/command/keys/shown_record.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/session.h"
@@ -20,7 +21,7 @@ Error refuse_siblings(const msg::KeyRecord& found, const ScanOptions& options) {
 
 msg::ClientScan request_for(Session& session, const ScanOptions& options) {
   msg::ClientScan request = session.request<msg::ClientScan>();
-  request.reverse = options.reverse;
+  request.reverse = options.reverse && !options.count;
   request.keys_only = options.keys_only || options.count;
   request.outlined = options.meta;
   request.r = options.r.count;
@@ -28,7 +29,7 @@ msg::ClientScan request_for(Session& session, const ScanOptions& options) {
   return request;
 }
 
-ExitCode print_records(KeyScan& scan, const ScanOptions& options, RecordWriter& writer,
+ExitCode print_records(RecordPages& scan, const ScanOptions& options, RecordWriter& writer,
                        const Messages& messages) {
   constexpr uint64_t kShownMax = 10;
   ExitCode code = ExitCode::done;
@@ -74,6 +75,8 @@ Status check(const ScanOptions& options) {
   if (options.keys_only && !options.columns.empty()) return usage("--keys prints no --column");
   if (options.expiry && (!options.json_lines || options.keys_only || options.meta))
     return usage("--expiry needs --jsonl, without --keys or --meta");
+  if (options.reverse && (options.unordered || options.segment))
+    return usage("--reverse asks for an order, and --unordered and --segment have none");
   if (options.siblings && !options.json_lines) return usage("--siblings needs --jsonl");
   if (options.count && (formats > 0 || options.keys_only || options.meta))
     return usage("--count prints a number: no format, --keys or --meta");
@@ -82,10 +85,13 @@ Status check(const ScanOptions& options) {
   return {};
 }
 
-ExitCode print_count(Session& session, KeyScan& scan, const Messages& messages) {
-  const auto count = count_keys(session, scan);
+ExitCode print_count(Session& session, UnorderedScan& unordered, KeyScan& ordered,
+                     const ScanOptions& options, const Messages& messages) {
+  Result<uint64_t> count = count_keys(session, unordered);
+  const bool needs_order = unordered.has_met_old_version() && !options.segment;
+  if (needs_order) count = count_keys(session, ordered);
   if (!count) return tell_failure(messages, count.error());
-  scan.warn_if_doubtful(messages);
+  needs_order ? ordered.warn_if_doubtful(messages) : unordered.warn_if_doubtful(messages);
   return print(messages, std::to_string(*count) + "\n");
 }
 
@@ -108,10 +114,17 @@ Status write_scanned(const msg::KeyRecord& found, const ScanOptions& options,
 
 ExitCode run_scan(const ScanOptions& options, const ClientFlags& flags, const Messages& messages) {
   if (const Status fine = check(options); !fine) return tell_failure(messages, fine.error());
+  const Result<Segment> segment = options.segment ? parse_segment(*options.segment) : Segment();
+  if (!segment) return tell_failure(messages, segment.error());
   Result<Session> session = Session::open(flags);
   if (!session) return tell_failure(messages, session.error());
-  KeyScan scan(*session, options.range, request_for(*session, options), options.limit);
-  if (options.count) return print_count(*session, scan, messages);
+  // Neither asks anything before its first page is wanted.
+  const msg::ClientScan request = request_for(*session, options);
+  KeyScan ordered(*session, options.range, request, options.limit);
+  UnorderedScan unordered(*session, options.range, request, *segment, options.limit);
+  if (options.count) return print_count(*session, unordered, ordered, options, messages);
+  RecordPages& scan =
+      options.unordered || options.segment ? static_cast<RecordPages&>(unordered) : ordered;
   Output output;
   RecordWriter writer(output, format_of(options), options.keys_only || options.meta);
   // A failed write is kept, and returned by the output's own finish().

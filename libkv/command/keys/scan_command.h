@@ -17,8 +17,10 @@ struct ScanOptions {
   ScanRange range;
   std::optional<uint64_t> limit;
   bool reverse = false, keys_only = false;
-  bool count = false;  ///< Print how many keys there are, alone.
-  bool meta = false;   ///< Of each key what is known about its values, in their place.
+  bool unordered = false;
+  std::optional<std::string> segment;  ///< `I/N`. It implies `unordered`.
+  bool count = false;                  ///< Print how many keys there are, alone.
+  bool meta = false;  ///< Of each key what is known about its values, in their place.
   bool null = false, json_lines = false, tsv = false, siblings = false, expiry = false;
   bool csv = false, header = false;
   std::vector<std::string> columns;  ///< Of JSON objects, for csv.

@@ -6,6 +6,7 @@
 #include <map>
 #include <vector>
 
+#include "libkv/cli/message.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/text_table.h"
 
@@ -152,6 +153,9 @@ std::string explanation_text(const std::string& key, const Report& explained) {
   std::string out = "key " + key + "\n";
   out += "keyspace " + shown_at(explained, {"keyspace"}) + " epoch " +
          shown_at(explained, {"epoch"}) + "\n";
+  if (explained.find("group") != nullptr)
+    out += "group " + printable(text_at(explained, {"group"})) + " token " +
+           hexadecimal(number_at(explained, {"group_token"})) + "\n";
   out += "token " + hexadecimal(number_at(explained, {"token"})) + " partition " +
          shown_at(explained, {"partition"}) + " slots " +
          numbers(elements_at(explained, {"slots"})) + " fallbacks " +

@@ -62,6 +62,8 @@ struct HandedOver {
   Instant wake_at{};
   size_t bytes = 0;       ///< Of the key and the values that it holds.
   bool answered = false;  ///< The client has its reply.
+  /// In place of a machine: a get of a linearizable key, which is to begin anew.
+  std::optional<msg::ClientGet> again = {};
 };
 
 }  // namespace kv

@@ -7,6 +7,8 @@
 #include "libkv/base/assert.h"
 #include "libkv/base/planted.h"
 #include "libkv/coordinator/read/get_messages.h"
+#include "libkv/model/register.h"
+#include "libkv/ring/slot_members.h"
 
 namespace kv {
 
@@ -17,11 +19,14 @@ bool GetGroup::is_plain(const Request& request) {
 GetGroup::GetGroup(const Settings& settings, GroupTerms terms, std::vector<Entry> room)
     : settings_(settings),
       terms_(std::move(terms)),
-      strict_(terms_.strict || terms_.plan.keyspace->strict),
+      is_linearizable_(terms_.plan.keyspace->kind == KeyspaceKind::cp),
+      strict_(terms_.strict || terms_.plan.keyspace->strict || is_linearizable_),
       entries_(std::move(room)) {
   const Plan& plan = terms_.plan;
   const auto& slots = plan.list.slots;
-  const auto rule = quorum_for(plan, terms_.quorum, 'R');
+  if (is_linearizable_ && terms_.quorum != 0) return;
+  const auto rule = quorum_for(
+      plan, is_linearizable_ ? static_cast<uint8_t>(majority_of(slots)) : terms_.quorum, 'R');
   if (!rule || rule->parts().size() > 1) return;
   // A strict get must see a moving slot's record at both of its members.
   const auto moves = [](const Slot& slot) { return slot.successor != 0; };
@@ -55,7 +60,11 @@ void GetGroup::add(Request&& request, CoordinatorActions* actions) {
   get.bytes = get.request.key.size();
 }
 
-bool GetGroup::agrees(const Entry& get, size_t reader, const msg::ReadDone& done) const {
+bool GetGroup::agrees(const Entry& get, size_t reader, const msg::ReadDone& done,
+                      WallTime now) const {
+  // Only a round may tell that a value has expired.
+  const bool has_ended = has_expired(done.record, now) && !KV_PLANTED(read_expired);
+  if (is_linearizable_ && (!done.is_of_register || has_ended)) return false;
   const bool is_whole = done.answer == Answer::ok && done.record_bytes == 0 &&
                         (!done.refilling || KV_PLANTED(group_counts_refilling)) &&
                         done.has_record == (reader == 0) &&
@@ -70,9 +79,12 @@ bool GetGroup::on_answer(msg::ReadDone& done, const Moment& at, CoordinatorActio
   Entry& get = entries_[index];
   const bool is_awaited = reader < readers_.size() && (get.answered >> reader & 1) == 0;
   if (!is_awaited || at.now >= deadline_of(get.request.time_left, terms_.begun.now) ||
-      !agrees(get, reader, done))
+      !agrees(get, reader, done, at.wall) ||
+      (is_linearizable_ && has_expired(get.record, at.wall) && !KV_PLANTED(read_expired)))
     return false;
-  const auto kind = strict_ ? MemberNote::Kind::answered_durable : MemberNote::Kind::answered;
+  // Linearizable keys are durable nearly always, and the choice of readers needs these times.
+  const auto kind = strict_ && !is_linearizable_ ? MemberNote::Kind::answered_durable
+                                                 : MemberNote::Kind::answered;
   actions->notes.push_back({readers_[reader], kind, at.now - terms_.begun.now, {}});
   get.answered |= static_cast<uint8_t>(1u << reader);
   get.digest = done.digest;
@@ -85,6 +97,7 @@ bool GetGroup::on_answer(msg::ReadDone& done, const Moment& at, CoordinatorActio
   auto& reply = std::get<msg::GetDone>(actions->reply.emplace(std::in_place_type<msg::GetDone>));
   reply.id = get.request.id;
   reply.replicas = reply.needed = static_cast<uint8_t>(readers_.size());
+  if (is_linearizable_) get.record.context = context_of(version_of(get.record, get.round));
   show_record(std::move(get.record), terms_.plan, at.wall, &reply);
   get.is_open = false;
   get.request.key = {};
@@ -96,6 +109,7 @@ HandedOver<GetMachine> GetGroup::hand_over(size_t index) {
   Entry& get = entries_[index];
   KV_ASSERT(get.is_open);
   get.is_open = false;
+  if (is_linearizable_) return {.machine = nullptr, .again = std::move(get.request)};
   const msg::RequestId base = terms_.base_of(index);
   Plan plan = terms_.plan_of(get.request.key.view());
   auto machine =

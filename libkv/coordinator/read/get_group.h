@@ -6,6 +6,9 @@
 // Everything else is GetMachine's work: copies that differ, refusals, hedges, stand-ins and large
 // records.
 //
+// A get of a linearizable key takes the same course with a majority: a record that a majority holds
+// durably is the key's value (cp/register_read.h). At any trouble it begins anew as a RegisterRead.
+//
 // Pure; deterministic. Not thread-safe.
 #pragma once
 
@@ -57,10 +60,11 @@ class GetGroup {
   HandedOver<Machine> hand_over(size_t index);
 
  private:
-  bool agrees(const Entry& get, size_t reader, const msg::ReadDone& done) const;
+  bool agrees(const Entry& get, size_t reader, const msg::ReadDone& done, WallTime now) const;
 
   const Settings& settings_;
   GroupTerms terms_;
+  bool is_linearizable_ = false;
   bool strict_ = false;
   InlineVector<MemberNumber, 4> readers_;  ///< A get's request ids are their indices.
   Duration hedge_after_ = Duration::max();

@@ -63,7 +63,7 @@ void ScanMachine::ask_members(const Step& step) {
 // A key is at N of all members: each holds that share of the page, and a little more by chance.
 // Who asks again had many that are not shown, such as tombstones, and gets twice as many each time.
 uint32_t ScanMachine::records_per_page(const Stream& stream) const {
-  const size_t members = std::max<size_t>(plan_.candidates.size(), 1);
+  const size_t members = std::max<size_t>(plan_.readers, 1);
   const size_t share = records_max_ * plan_.placement->n / members;
   const size_t first = std::min(records_max_, share + share / 4 + 16);
   return static_cast<uint32_t>(
@@ -84,6 +84,7 @@ void ScanMachine::send_page(MemberNumber member, Stream& stream, const Step& ste
   page.from = request_.reverse ? request_.from : stream.cursor;
   page.to = request_.reverse ? stream.cursor : request_.to;
   page.reverse = request_.reverse;
+  if (plan_.span.size() < plan_.map->partitions()) page.span = plan_.span;
   page.records_max = records_per_page(stream);
   page.outlined = request_.keys_only || request_.outlined;
   if (stream.record_bytes == 0) page.record_bytes_max = limits::large_record_bytes;
@@ -174,8 +175,8 @@ bool ScanMachine::take_page(MemberNumber member, Stream& stream, msg::ScanPageDo
   stream.page = std::move(done.records);
   stream.position = 0;
   std::erase_if(stream.page, [&](const msg::KeyRecord& record) {
-    const Token token = token_of(plan_.keyspace->id, record.key.view());
-    const PartitionId partition = partition_of(token, plan_.map->partition_bits);
+    const PartitionId partition =
+        partition_of(*plan_.keyspace, record.key.view(), plan_.map->partition_bits);
     return !speaks_for(plan_, member, partition, hints_count_);
   });
   // A kv-node of the first release sends values all the same.
@@ -385,6 +386,9 @@ void ScanMachine::finish_page(bool more, const Step& step) {
   done.outlined = request_.outlined;
   done.keyspace = plan_.keyspace->id;
   done.doubtful = static_cast<uint32_t>(doubtful_);
+  done.partitions = static_cast<uint32_t>(plan_.map->partitions());
+  done.span =
+      partitions_of_range(*plan_.keyspace, request_.from, request_.to, plan_.map->partition_bits);
   if (done.more) done.next = start_after(*frontier_);
   finished_ = true;
   step.out.reply = std::move(done);
@@ -423,10 +427,9 @@ std::string ScanMachine::facts() const {
   }
   const size_t lacking = partitions_lacking(plan_, quorum(), answering);
   const std::string r = is_by_dc(asked_) ? to_string(asked_) : std::to_string(needed_);
-  std::string facts = std::to_string(lacking) + " of " +
-                      std::to_string(plan_.placement->table.size()) + " partitions lack " +
-                      needed_text() + " (R=" + r + ", epoch " + std::to_string(plan_.map->epoch) +
-                      ")";
+  std::string facts = std::to_string(lacking) + " of " + std::to_string(plan_.span.size()) +
+                      " partitions lack " + needed_text() + " (R=" + r + ", epoch " +
+                      std::to_string(plan_.map->epoch) + ")";
   if (asked_ == Quorum::each)
     for (const std::string& dc : dcs_lacking(plan_, quorum(), answering))
       facts += "; " + no_majority_in(dc);

@@ -82,7 +82,7 @@ void leave_out_spares(const ScanPlan& plan, const ScanQuorum& quorum,
                       std::set<MemberNumber>* asked) {
   std::vector<int> spare;  ///< For each part of each row: how many slots may be left out.
   std::map<MemberNumber, std::vector<size_t>> answers_for;  ///< A part for each of its slots.
-  for (const PartitionRow& row : plan.placement->table) {
+  for (const PartitionRow& row : plan.rows()) {
     for (const RowPart& part : parts_of(plan, quorum, row)) {
       size_t live = 0;
       for (const MemberNumber reader : part.readers()) {
@@ -135,8 +135,8 @@ bool is_lacking(const ScanPlan& plan, const ScanQuorum& quorum, const Answering&
 
 }  // namespace
 
-ScanPlan scan_plan_for(const MapPointer& map, const Keyspace& keyspace, const Routing& routing,
-                       Instant now) {
+ScanPlan scan_plan_for(const MapPointer& map, const Keyspace& keyspace,
+                       const msg::ClientScan& request, const Routing& routing, Instant now) {
   ScanPlan plan;
   plan.map = map;
   plan.keyspace = map->keyspace(keyspace.id);
@@ -147,16 +147,19 @@ ScanPlan scan_plan_for(const MapPointer& map, const Keyspace& keyspace, const Ro
     if (plan.candidates.count(member) != 0) return;
     plan.candidates.emplace(member, routing.candidate(member, now));
   };
-  for (const PartitionRow& row : plan.placement->table) {
+  plan.span = partitions_of_range(keyspace, request.from, request.to, map->partition_bits)
+                  .limited_to(request.span);
+  for (const PartitionRow& row : plan.rows())
     for (const Slot& slot : row.slots) add(reader_of(slot));
+  plan.readers = plan.candidates.size();
+  for (const PartitionRow& row : plan.rows())
     for (MemberNumber fallback : row.fallbacks) add(fallback);
-  }
   return plan;
 }
 
 std::set<MemberNumber> members_to_ask(const ScanPlan& plan, const ScanQuorum& quorum) {
   std::set<MemberNumber> asked;
-  for (const PartitionRow& row : plan.placement->table) {
+  for (const PartitionRow& row : plan.rows()) {
     for (const RowPart& part : parts_of(plan, quorum, row))
       ask_of_part(plan, quorum, row, part, &asked);
   }
@@ -167,7 +170,7 @@ std::set<MemberNumber> members_to_ask(const ScanPlan& plan, const ScanQuorum& qu
 size_t partitions_lacking(const ScanPlan& plan, const ScanQuorum& quorum,
                           const Answering& answering) {
   size_t lacking = 0;
-  for (PartitionId partition = 0; partition < plan.placement->table.size(); ++partition) {
+  for (PartitionId partition = plan.span.first; partition < plan.span.end; ++partition) {
     const auto parts = parts_of(plan, quorum, plan.placement->table[partition]);
     const bool lacks = std::any_of(parts.begin(), parts.end(), [&](const RowPart& part) {
       return is_lacking(plan, quorum, answering, partition, part);
@@ -181,7 +184,7 @@ std::set<std::string> dcs_lacking(const ScanPlan& plan, const ScanQuorum& quorum
                                   const Answering& answering) {
   KV_ASSERT(quorum.asked == Quorum::each);
   std::set<std::string> dcs;
-  for (PartitionId partition = 0; partition < plan.placement->table.size(); ++partition) {
+  for (PartitionId partition = plan.span.first; partition < plan.span.end; ++partition) {
     for (const RowPart& part : parts_of(plan, quorum, plan.placement->table[partition]))
       if (is_lacking(plan, quorum, answering, partition, part))
         dcs.insert(plan.map->member(part.readers()[0])->labels.dc);
@@ -191,6 +194,7 @@ std::set<std::string> dcs_lacking(const ScanPlan& plan, const ScanQuorum& quorum
 
 bool speaks_for(const ScanPlan& plan, MemberNumber member, PartitionId partition,
                 bool hints_count) {
+  if (!plan.span.contains(partition)) return false;
   const PartitionRow& row = plan.placement->table[partition];
   const bool reads = std::any_of(row.slots.begin(), row.slots.end(),
                                  [member](const Slot& s) { return reader_of(s) == member; });

@@ -1,4 +1,4 @@
-// What one page of a scan is planned with: the whole ring of a keyspace's placement, and how its
+// What one page of a scan is planned with: the partitions that may have its keys, and how their
 // members look from here. Whom to ask, and whether those who answered are enough.
 //
 // A page is complete where, for every partition, R of its slots answered; where hints count, a
@@ -8,10 +8,12 @@
 
 #include <map>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
 #include "libkv/coordinator/plan/routing.h"
+#include "libkv/model/token.h"
 #include "libkv/ring/view.h"
 
 namespace kv {
@@ -20,12 +22,18 @@ struct ScanPlan {
   MapPointer map;  ///< Keeps the others alive.
   const Keyspace* keyspace = nullptr;
   const Placement* placement = nullptr;
+  PartitionSpan span;  ///< That are read: all, those that the client names, or that of a key group.
+  size_t readers = 0;  ///< How many members read a slot of these.
   std::map<MemberNumber, Candidate> candidates;
+
+  std::span<const PartitionRow> rows() const {
+    return std::span(placement->table).subspan(span.size() > 0 ? span.first : 0, span.size());
+  }
 };
 
 /// REQUIRES: the keyspace is one of the map's, which has its placement's whole table.
-ScanPlan scan_plan_for(const MapPointer& map, const Keyspace& keyspace, const Routing& routing,
-                       Instant now);
+ScanPlan scan_plan_for(const MapPointer& map, const Keyspace& keyspace,
+                       const msg::ClientScan& request, const Routing& routing, Instant now);
 
 struct ScanQuorum {
   size_t needed = 1;

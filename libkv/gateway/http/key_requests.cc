@@ -20,13 +20,12 @@ namespace {
 /// refuses the condition.
 constexpr Version kNoSuchVersion{UINT64_MAX, UINT64_MAX};
 
-std::string entity_tag(const CausalContext& context, const std::string& context_text,
-                       BytesView value) {
+std::string entity_tag(bool has_version, const std::string& context, BytesView value) {
   const Hash128 hash = hash128(value);
   char digits[33];
   static_cast<void>(
       std::snprintf(digits, sizeof digits, "%016" PRIx64 "%016" PRIx64, hash.high, hash.low));
-  return '"' + (version_in(context) ? context_text + "." : "") + digits + '"';
+  return '"' + (has_version ? context + "." : "") + digits + '"';
 }
 
 /// Quotes are optional, because shells tend to eat them.
@@ -72,7 +71,8 @@ HttpResponse siblings_response(const Route& route, const Record& record) {
 HttpResponse value_response(const HttpRequest& request, const Record& record,
                             const std::string& context) {
   const Sibling& sibling = record.siblings.front();
-  const std::string tag = entity_tag(record.context, context, sibling.value.view());
+  const std::string tag =
+      entity_tag(record.kind == RecordKind::linearizable, context, sibling.value.view());
   const std::string* wanted = request.header("if-match");
   if (wanted != nullptr && !lists_tag(*wanted, tag, false))
     return text_response(412, "the value does not have the entity tag of If-Match");
@@ -187,8 +187,10 @@ HttpResponse response_to_put(const Route& route, const SharedBytes& value,
     return key_error(route, done.answer, done.detail, error_of_change(done.answer, done.detail));
   const std::string context = context_to_text(done.context);
   HttpResponse response{204, {{"Kv-Context", context}}};
+  // The context of a new sibling names only its put, as a version does.
+  const bool has_version = version_in(done.context) && !route.siblings;
   if (route.kind == Route::Kind::put)
-    response.headers.emplace_back("ETag", entity_tag(done.context, context, value.view()));
+    response.headers.emplace_back("ETag", entity_tag(has_version, context, value.view()));
   return response;
 }
 

@@ -73,7 +73,12 @@ class Streams::ScanStream final : public Stream {
     for (auto& [number, reply] : std::exchange(replies_, {})) {
       is_asking_ = false;
       const auto& page = std::get<msg::ScanDone>(reply);
-      if (const Status taken = cursor_.take(page); !taken) {
+      const bool was_trusted = has_begun() && cursor_.doubtful() == 0;
+      Status taken = cursor_.take(page);
+      // It is too late for the header that warns.
+      if (taken && was_trusted && page.doubtful > 0)
+        taken = fail(ErrorKind::unavailable, doubtful_text(page.doubtful));
+      if (!taken) {
         fail_with(taken.error(),
                   JsonLine().null("key").null("value").text("error", taken.error().what).line());
         return false;
@@ -102,8 +107,9 @@ class Streams::ScanStream final : public Stream {
   }
 
   void write(const msg::ScanDone& page) {
-    const std::string warning = cursor_.warning();
-    begin(kJsonLinesType, warning.empty() ? HttpHeaders() : HttpHeaders{{"Kv-Warning", warning}});
+    HttpHeaders headers;
+    if (page.doubtful > 0) headers.emplace_back("Kv-Warning", doubtful_text(page.doubtful));
+    begin(kJsonLinesType, std::move(headers));
     StringSink lines;
     RecordWriter writer(lines, RecordFormat::json_lines, options_.keys_only);
     // The only possible error is a key with siblings, and its line says so.

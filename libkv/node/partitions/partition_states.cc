@@ -17,7 +17,9 @@ Answer PartitionStates::place(Epoch planned, KeyspaceId keyspace_id, BytesView k
   if (keyspace == nullptr) return Answer::not_found;
   placed->kind = keyspace->record_kind();
   placed->token = token_of(keyspace_id, key);
-  placed->partition = {keyspace->placement, partition_of(placed->token, map->partition_bits)};
+  placed->partition = {keyspace->placement, keyspace->groups.any()
+                                                ? partition_of(*keyspace, key, map->partition_bits)
+                                                : partition_of(placed->token, map->partition_bits)};
   return place(planned, placed->partition, &placed->standing);
 }
 

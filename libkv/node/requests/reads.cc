@@ -16,6 +16,7 @@ struct Reads::ReadStep {
   Instant deadline;
   Placed placed;
   bool wants_hint = false;
+  bool is_of_register = false;  // As of the beginning.
   Record record;
   Round round = 0;
   std::unique_ptr<const msg::FindPut> search;  // What it is for, if not for a Read.
@@ -77,7 +78,8 @@ void Reads::begin_read(const std::shared_ptr<ReadStep>& step) {
   const PartitionKey partition = step->placed.partition;
   step->record.kind = step->placed.kind;
   step->round = core_.partitions.round_of(partition);
-  step->wants_hint = core_.partitions.hint_tally.may_hold(partition);
+  step->is_of_register = request.durable && speaks_in_rounds(step->placed);
+  step->wants_hint = !step->is_of_register && core_.partitions.hint_tally.may_hold(partition);
   if (!step->placed.standing.holds_own()) return read_hint(step);
   set_record_key(&key_, Space::own, partition, request.keyspace, request.key.view());
   look_up(key_, [this, step](const Result<Lookup>& found) {
@@ -90,6 +92,12 @@ void Reads::begin_read(const std::shared_ptr<ReadStep>& step) {
     }
     read_hint(step);
   });
+}
+
+/// The terms on which Registers answers for a key.
+bool Reads::speaks_in_rounds(const Placed& placed) const {
+  return placed.kind == RecordKind::linearizable && placed.standing.holds_own() &&
+         !core_.store.stopping && !core_.partitions.is_silent(placed.partition);
 }
 
 void Reads::read_hint(const std::shared_ptr<ReadStep>& step) {
@@ -118,7 +126,8 @@ void Reads::finish_read(const std::shared_ptr<ReadStep>& step) {
   Answer answer =
       core_.partitions.place(request.epoch, request.keyspace, request.key.view(), &step->placed);
   if (answer == Answer::ok && core_.now() >= step->deadline) answer = Answer::late;
-  if (answer != Answer::ok || !request.durable || is_durable(*step))
+  if (answer != Answer::ok || !request.durable || is_durable(*step) ||
+      (step->is_of_register && KV_PLANTED(show_before_durable)))
     return tell_when_taken(step, answer);
   core_.store.durable.when_all_durable([this, step](const Status& durable) {
     tell_when_taken(step, durable ? Answer::ok : Answer::io);
@@ -164,6 +173,7 @@ void Reads::tell_read(ReadStep& step, Answer answer) {
                      (step.placed.standing.slot &&
                       core_.partitions.lacks_keys(step.request.keyspace, step.placed.partition) &&
                       !KV_PLANTED(serve_while_refilling));
+    done.is_of_register = step.is_of_register && speaks_in_rounds(step.placed);
     done.unjudged =
         !step.placed.standing.filling && core_.partitions.is_merely_unjudged(step.placed.partition);
   } else {

@@ -61,6 +61,7 @@ class Reads {
   void look_ahead(const msg::Fetch& request, size_t from);
 
   void begin_read(const std::shared_ptr<ReadStep>& step);
+  bool speaks_in_rounds(const Placed& placed) const;
   void read_hint(const std::shared_ptr<ReadStep>& step);
   void finish_read(const std::shared_ptr<ReadStep>& step);
   bool is_durable(const ReadStep& step) const;

@@ -23,7 +23,9 @@ Answer Scans::plan(const msg::ScanPage& request, std::vector<Source>* sources,
   if (keyspace == nullptr) return Answer::not_found;
   const Placement* placement = core_.partitions.map->placement(keyspace->placement);
   if (placement == nullptr) return Answer::not_found;
-  for (PartitionId id = 0; id < placement->table.size(); ++id) {
+  const PartitionSpan span =
+      PartitionSpan{0, static_cast<uint32_t>(placement->table.size())}.limited_to(request.span);
+  for (PartitionId id = span.first; id < span.end; ++id) {
     const PartitionKey partition{placement->id, id};
     const PartitionRow& row = placement->table[id];
     const Standing standing = standing_of(row, core_.partitions.member);

@@ -212,8 +212,9 @@ struct ClientScan {
   /// scan. Without `strict`, so do the copies of a partition that has lost all of them.
   bool salvage = false;
   WatchAsk watch = {};
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q)
-  static constexpr size_t kLaterFields = 6;
+  PartitionSpan span = {};  ///< If set, only the keys of these partitions are wanted.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, s)
+  static constexpr size_t kLaterFields = 7;
 };
 
 struct ScanDone {
@@ -229,8 +230,11 @@ struct ScanDone {
   /// The number of partitions that were read without a copy that is known to be whole.
   uint32_t doubtful = 0;
   WatchNews watch = {};
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k)
-  static constexpr size_t kLaterFields = 4;
+  /// The cluster's number of partitions. 0 from an older coordinator, which ignores the span.
+  uint32_t partitions = 0;
+  PartitionSpan span = {};  ///< Those that may have keys of the range, whichever were asked for.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n)
+  static constexpr size_t kLaterFields = 6;
 };
 
 }  // namespace kv::msg

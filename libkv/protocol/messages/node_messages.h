@@ -21,6 +21,7 @@
 #include "libkv/model/mint.h"
 #include "libkv/model/record.h"
 #include "libkv/model/register.h"
+#include "libkv/model/token.h"
 #include "libkv/protocol/messages/answer.h"
 
 /// A letter for each field of the message, in order; but `m`, which is the message itself.
@@ -188,8 +189,10 @@ struct ReadDone {
   uint64_t record_bytes = 0;  ///< Of a large record that was left out.
   /// `refilling` is set only because the voters' verdict is overdue: no loss is known.
   bool unjudged = false;
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j)
-  static constexpr size_t kLaterFields = 2;
+  /// It was a durable read of a linearizable key, at a copy that takes part in rounds.
+  bool is_of_register = false;
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k)
+  static constexpr size_t kLaterFields = 3;
 };
 
 /// Records of a keyspace in key order, of all partitions (and hints) that the node holds.
@@ -205,8 +208,9 @@ struct ScanPage {
   uint32_t records_max = 0;
   uint64_t record_bytes_max = 0;  ///< The page ends before a larger one; 0: it does not.
   bool outlined = false;          ///< Outlines replace the values (model/value_outline.h).
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j)
-  static constexpr size_t kLaterFields = 2;
+  PartitionSpan span = {};        ///< If set, only these are read. An older kv-node reads all.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k)
+  static constexpr size_t kLaterFields = 3;
 };
 
 struct KeyRecord {

@@ -119,9 +119,7 @@ tests:
   - interval: 1m
     input_series:
       - {series: 'kv_node_disk_free_bytes{job="kv",member="1"}', values: '9000-1x90'}
-      - {series: 'kv_node_disk_bytes{job="kv",member="1"}', values: '10000x90'}
       - {series: 'kv_node_disk_free_bytes{job="kv",member="2"}', values: '9000-50x90'}
-      - {series: 'kv_node_disk_bytes{job="kv",member="2"}', values: '10000x90'}
     alert_rule_test:
       - {alertname: KvDiskFillsUp, eval_time: 20m}
       - alertname: KvDiskFillsUp

@@ -1,5 +1,6 @@
 unit_tests += {'model': files(
   'history_test.cc',
+  'key_groups_test.cc',
   'merkle_tree_test.cc',
   'mint_test.cc',
   'record_test.cc',

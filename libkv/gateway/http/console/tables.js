@@ -86,6 +86,7 @@ export function showKeyspaces(status) {
   const columns = [
     { title: 'Name', cell: (row) => row.name },
     { title: 'Kind', cell: (row) => [row.kind, row.strict && 'strict', row.lww && 'lww'].filter(Boolean).join(', ') },
+    { title: 'Groups', cell: (row) => (row.group_by ? `*${row.group_by}`.repeat(row.group_fields || 1) : '') },
     { title: 'N/R/W', cell: (row) => `${row.n}/${row.r}/${row.w}` },
     numbers('Keys', 'Keys that have a value', (row) => row.keys),
     numbers('Size', 'Keys and values', (row) => row.bytes, sizeText),

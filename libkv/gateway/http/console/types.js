@@ -35,6 +35,8 @@
  * @property {number} w
  * @property {boolean} strict
  * @property {boolean} lww
+ * @property {string} [group_by]
+ * @property {number} [group_fields]
  * @property {number} [keys] Missing until it has been counted.
  * @property {number} [bytes]
  */

@@ -48,8 +48,8 @@ class ScanWorld {
     routing_.on_view(ring.publish());
     scan.time_left = 5s;
     const auto& map = ring.view.map;
-    ScanMachine machine(settings, scan, scan_plan_for(map, map->keyspaces[0], routing_, at_.now),
-                        0);
+    ScanMachine machine(settings, scan,
+                        scan_plan_for(map, map->keyspaces[0], {}, routing_, at_.now), 0);
     CoordinatorActions actions;
     machine.start(at_, &actions);
     for (int steps = 0; steps < 1000; ++steps) {
@@ -228,7 +228,7 @@ TEST(ScanMachine, UnavailableComesSoonWhereThoseThatAreNotUpAreDead) {
   msg::ClientScan scan;
   scan.time_left = 5s;
   const auto& map = ring.view.map;
-  ScanMachine machine({}, scan, scan_plan_for(map, map->keyspaces[0], routing, at.now), 0);
+  ScanMachine machine({}, scan, scan_plan_for(map, map->keyspaces[0], {}, routing, at.now), 0);
   CoordinatorActions actions;
   machine.start(at, &actions);
   ASSERT_EQ(actions.to_nodes.size(), 3u);
@@ -374,7 +374,7 @@ TEST(ScanMachine, ALateMemberIsWaitedForWhereTheOthersDoNotSuffice) {
   msg::ClientScan scan;
   scan.time_left = 5s;
   const auto& map = ring.view.map;
-  ScanMachine machine({}, scan, scan_plan_for(map, map->keyspaces[0], routing, at.now), 0);
+  ScanMachine machine({}, scan, scan_plan_for(map, map->keyspaces[0], {}, routing, at.now), 0);
   CoordinatorActions actions;
   machine.start(at, &actions);
   std::map<MemberNumber, msg::RequestId> asked;

@@ -39,14 +39,15 @@ RC_GTEST_PROP(HttpRoute, AnyTargetIsRoutedOrRefused, ()) {
   const auto rest =
       *rc::gen::container<std::string>(rc::gen::elementOf(std::string("/?&=%+.a0key")));
   const auto route = route_of({"PUT", "/v1/s" + rest});
-  RC_ASSERT(route ? !route->key.value_or("").empty() : route.error().status / 100 == 4);
+  const bool is_sound = route ? !route->key.value_or("").empty() : route.error().status / 100 == 4;
+  RC_ASSERT(is_sound);
 }
 
 TEST(HttpAdmission, WithoutATokenTheHostMustBeTheLoopback) {
   for (const char* host : {"localhost", "LOCALHOST:80", "127.0.0.1:1", "[::1]", "[::1]:80"})
     EXPECT_EQ(admitted({}, "host", host), 200u) << host;
-  for (const char* host : {"", "localhost.example", "127.0.0.1.example:80", "10.0.0.1", "[::2]",
-                           "example, localhost"})
+  for (const char* host :
+       {"", "localhost.example", "127.0.0.1.example:80", "10.0.0.1", "[::2]", "example, localhost"})
     EXPECT_EQ(admitted({}, "host", host), 403u) << host;
 }
 

@@ -1,0 +1,62 @@
+// Reads a range of keys partition by partition, for readers that need no order. An ordered page
+// seeks in every partition; this seeks in each about once.
+//
+// It asks for spans of neighbouring partitions, several at a time. A span is made as wide as fills
+// about one page, judging by the partitions that were read so far.
+//
+// Not thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string_view>
+
+#include "libkv/command/bulk/key_scan.h"
+
+namespace kv {
+
+/// One of `count` parts of a keyspace, which together have each key once.
+struct Segment {
+  uint64_t number = 1;  ///< From 1.
+  uint64_t count = 1;
+};
+/// Reads `I/N`. Errors: invalid.
+Result<Segment> parse_segment(std::string_view text);
+
+class UnorderedScan final : public RecordPages {
+ public:
+  /// As KeyScan, but `request` must not be in reverse.
+  UnorderedScan(Session& session, const ScanRange& range, msg::ClientScan request, Segment segment,
+                std::optional<uint64_t> keys_max);
+
+  /// Errors: those of ScanCursor::take(); unavailable, if a coordinator is of an older version.
+  Result<std::vector<msg::KeyRecord>> next() override;
+  void warn_if_doubtful(const Messages& messages) const override;
+  /// True if next() has failed because a coordinator cannot read by partition.
+  bool has_met_old_version() const { return has_met_old_version_; }
+
+ private:
+  struct Span {
+    ScanCursor cursor;
+    PendingPage page;
+    uint64_t records = 0;
+  };
+  Status find_partitions();
+  void open_spans();
+  uint32_t span_width() const;
+  Status take(ScanCursor& cursor, const msg::ScanDone& page);
+
+  Session& session_;
+  ScanCursor whole_;  // Each span's cursor begins as a copy of it.
+  const Segment segment_;
+  uint64_t left_;
+  bool has_begun_ = false;
+  bool has_met_old_version_ = false;
+  uint32_t next_partition_ = 0, end_partition_ = 0;
+  std::deque<Span> spans_;
+  uint64_t partitions_read_ = 0, records_read_ = 0, doubtful_ = 0;
+};
+
+}  // namespace kv
