@@ -1,14 +1,14 @@
 # Alert rules for Prometheus. Each `runbook_url` leads to a recipe in the operations manual.
 #
 # One job is one cluster, and its name must begin with `kv`. Every target of the job reports the whole
-# cluster, so the rules merge the targets' series.
+# cluster, so the rules merge the targets' series. A job that scrapes kv-redis must have `redis` in its name.
 groups:
   - name: kv
     rules:
       - alert: KvUnreachable
         expr: |-
           max by (job) (kv_cluster_reachable) == 0
-          or max by (job) (up{job=~"kv.*"}) == 0
+          or max by (job) (up{job=~"kv.*", job!~".*redis.*"}) == 0
         for: 1m
         labels:
           severity: critical
@@ -41,7 +41,7 @@ groups:
           severity: critical
         annotations:
           summary: No majority of the voters can vote, so no member can start and the cluster map cannot change.
-          runbook_url: file:///usr/share/doc/kv/operations.md#the-voters-have-lost-their-majority
+          runbook_url: file:///usr/share/doc/kv/operations.md#a-member-is-down
 
       - alert: KvRequestsFail
         expr: |-
@@ -51,7 +51,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: More than 2 % of requests fail.
+          summary: More than 2 % of the tries of requests fail.
           runbook_url: file:///usr/share/doc/kv/operations.md#requests-fail
 
       - alert: KvMemberDown

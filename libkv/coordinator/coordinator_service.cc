@@ -262,7 +262,7 @@ void CoordinatorService::begin_put(PeerId client, msg::ClientPut&& request, Inst
     return take(cp_.put(client, std::move(request), *keyspace, now), now);
   if (request.condition != ConditionKind::none)
     return no("keyspace " + request.keyspace +
-              " has no conditional puts: kv-keyspace create --kind cp makes one that has");
+              " has no conditional puts: they need a keyspace made with --kind cp");
   begin_keyed(put_groups_, settings_.put, client, std::move(request), *keyspace, now);
 }
 

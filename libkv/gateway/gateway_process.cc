@@ -42,6 +42,8 @@ Status serve_as_gateway(const std::string& name, const std::string& section,
   if (flags.listen) sources.flags.push_back({section + ".listen", "--listen", *flags.listen});
   KV_ASSIGN(const Settings settings, load_settings(sources));
   KV_ASSIGN(Session session, Session::open({.config = flags.daemon.config}));
+  if (session.settings().timeout < 10ms)
+    return fail(ErrorKind::invalid, "client.timeout must be at least 10ms");
   KV_ASSIGN(const Descriptor signals, take_stop_signals());
   StderrLog log;
   log.set_level(log_level_of(settings.text("log_level")));

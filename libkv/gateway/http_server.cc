@@ -283,7 +283,7 @@ void MicroServer::discard_input(int socket) {
   lingering_.erase(socket);
 }
 
-/// Only here is the target not yet decoded, and so not cut off at a NUL.
+/// Only here is the target not yet decoded, and so not cut off at a %00.
 void* MicroServer::on_target(void* self, const char* target, MHD_Connection* handle) {
   MicroServer& server = *static_cast<MicroServer*>(self);
   Connection& connection = server.connections_.at(handle);
@@ -391,6 +391,9 @@ MHD_Result MicroServer::send_response(Connection& connection) {
           : MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, kStreamBlockBytes, &on_stream,
                                               &connection, nullptr);
   if (out == nullptr) return MHD_NO;
+  // Version 0.9.75 would send the last chunk even in answer to HEAD. This flag forbids chunks.
+  if (exchange.stream() != HttpExchange::Stream::none && exchange.request.method == "HEAD")
+    MHD_set_response_options(out, MHD_RF_HTTP_VERSION_1_0_ONLY, MHD_RO_END);
   for (const HttpHeaders* headers : {&response.headers, &exchange.common_headers})
     for (const auto& [name, value] : *headers) MHD_add_response_header(out, name, value.c_str());
   if (is_stopping_) MHD_add_response_header(out, "Connection", "close");

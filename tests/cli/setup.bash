@@ -46,7 +46,7 @@ await() {
   local deadline=$((SECONDS + $1))
   shift
   until "$@"; do
-    ((SECONDS < deadline)) || fail "not in time: $*"
+    ((SECONDS < deadline)) || fail "not in time: $*" || return 1
     sleep 0.05
   done
 }

@@ -166,6 +166,7 @@ metric_is() {
   same 'from=k00010&to=k00020&limit=3&reverse' --from k00010 --to k00020 --limit 3 --reverse
   same 'prefix=t&siblings' --prefix t --siblings
   same 'prefix=none' --prefix none
+  assert_equal "$(curl -sSv --head "$url/v1/default/" 2>&1 | grep -ci 'excess\|chunked')" 0
   expect 200 '/v1/locks/?expiry&strict'
   kv-scan --keyspace locks --jsonl --expiry | cmp - body
 

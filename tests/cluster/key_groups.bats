@@ -70,11 +70,11 @@ assert_whole() {
   kv-keyspace create events --group-by / >/dev/null
   kv-keyspace create ledger --kind cp --group-by / >/dev/null
   events >all
-  grep -v '^user2' all >rest
+  grep '^user1' all >rest
   local space
   for space in events ledger; do
     kv-put --keyspace "$space" --tsv <all
-    kv-del --keyspace "$space" --prefix user2 --yes
+    kv-scan --keyspace "$space" --keys --from user2 | kv-del --keyspace "$space" -
   done
   kv-cluster add 1
   for space in events ledger; do assert_whole "$space" rest; done
@@ -97,7 +97,7 @@ assert_whole() {
   events | tee all | kv-put --keyspace events --tsv
   kv-backup backups
   kv-keyspace drop events --yes
-  kv-restore --from backups --yes
+  kv-restore --from backups
   kv-keyspace show events --json | jq -e '.group_by == "/"'
   assert_whole events all
   kv-keyspace empty events --yes
@@ -147,6 +147,6 @@ assert_whole() {
   export KV_KEYSPACE=events
   kv-bench --workload load --records 500 --group-size 50 --value-bytes 10
   assert_equal "$(kv-scan --count --prefix bench:000000000003/)" 50
-  kv-bench --workload g --records 500 --group-size 50 --seconds 1 --json | jq -e '.operations > 0 and .errors == 0'
+  kv-bench --workload g --records 500 --group-size 50 --seconds 1 --json | jq -e '.operations > 0 and .errors == {} and .missed == 0'
   assert_exit 2 kv-bench --workload g
 }

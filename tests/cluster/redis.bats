@@ -231,3 +231,25 @@ await_progress() {
   grep -qx 'kv_redis_errors_total 1' page
   assert_exit 22 curl -fsS "http://127.0.0.1:$metrics/"
 }
+
+@test "kv-import-redis copies a Redis whose memory is full" {
+  start_redis_cluster 1
+  start_real_redis
+  redis-cli -s "$real" mset a 1 b 2
+  redis-cli -s "$real" config set maxmemory 1
+  redis-cli -s "$real" set c 3 | grep -q OOM
+  kv-import-redis "$real"
+  assert_equal "$(cli mget a b | xargs)" '1 2'
+}
+
+@test "a stop delivers the reply of every command that was carried out" {
+  start_redis_cluster 1
+  exec 4<>"/dev/tcp/127.0.0.1/$port"
+  yes $'INCR counter\r' | head -n 1000000 >&4 3>&- &
+  started+=($!)
+  await 20 eval '(($(cli get counter | grep . || echo 0) > 1000))'
+  kill "$(kv-cluster pids | awk '$1 == "redis" { print $3 }')"
+  await 10 eval 'kv-cluster log redis | grep -q stopping'
+  timeout 20 cat <&4 >replies
+  assert_equal "$(tail -n 1 replies | tr -d ':\r')" "$(kv-get --keyspace redis counter)"
+}

@@ -357,7 +357,8 @@ constexpr MetricGroup kMetricGroups[] = {
     {"Members", "These, and those of the four daemons below, have the label `member`.",
      kMemberMetrics},
     {"kv-coordinator",
-     "A client may try a request at several coordinators, and each try counts. A delete counts as "
+     "A client retries a request that fails, at the same coordinator or another, and each try "
+     "counts. A delete counts as "
      "a put, and each page of a scan as a scan.",
      kCoordinatorMetrics},
     {"kv-node", "", kNodeMetrics},

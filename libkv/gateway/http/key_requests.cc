@@ -104,7 +104,7 @@ Status set_condition(const HttpRequest& request, msg::ClientPut* put) {
   }
   if (context == nullptr) return {};
   Result<CausalContext> parsed = context_from_text(*context);
-  if (!parsed) return invalid("Kv-Context: " + parsed.error().what);
+  if (!parsed) return invalid("Kv-Context must be that header of an earlier response, unchanged");
   put->context = std::move(*parsed);
   put->mode = PutMode::over_context;
   return {};

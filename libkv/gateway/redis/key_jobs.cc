@@ -22,6 +22,13 @@ struct RunningJob {
   bool is_transaction = false;
   bool has_one_key = false;
   Respond respond;
+  std::shared_ptr<size_t> bytes_of_all_jobs;
+  size_t bytes_of_all_jobs_max = 0;
+
+  RunningJob() = default;
+  RunningJob(const RunningJob&) = delete;
+  RunningJob& operator=(const RunningJob&) = delete;
+  ~RunningJob() { *bytes_of_all_jobs -= reply_bytes; }
 };
 
 Reply reply_of_part(const RunningJob::Part& part, std::span<Reply> replies) {
@@ -50,8 +57,16 @@ void take_outcome(RunningJob& job, const std::vector<size_t>& places, KeyOutcome
   for (size_t i = 0; i < places.size(); ++i) {
     Reply& reply = job.replies[places[i]];
     reply = outcome.failure ? *outcome.failure : std::move(outcome.replies[i]);
-    job.reply_bytes += reply.bytes();
-    if (job.reply_bytes > kReplyBytesMax && reply.has_data()) reply = reply_too_large_error();
+    const size_t bytes = reply.bytes();
+    if (reply.has_data() && job.reply_bytes + bytes > kReplyBytesMax) {
+      reply = reply_too_large_error();
+    } else if (reply.has_data() && *job.bytes_of_all_jobs + bytes > job.bytes_of_all_jobs_max) {
+      reply = Reply::error(
+          "ERR the command was carried out, but its reply does not fit into redis.memory");
+    } else {
+      job.reply_bytes += bytes;
+      *job.bytes_of_all_jobs += bytes;
+    }
   }
   if (--job.operations_left == 0) finish_job(job);
 }
@@ -84,6 +99,8 @@ void run_job(KeyJob job, SharedState& shared, Respond respond) {
   if (!job.is_transaction && job.parts[0].spread == KeySpread::one && !job.parts[0].steps.empty())
     return run_single_step(std::move(job), shared, std::move(respond));
   const auto running = std::make_shared<RunningJob>();
+  running->bytes_of_all_jobs = shared.unfinished_reply_bytes;
+  running->bytes_of_all_jobs_max = shared.settings.gateway.memory_bytes_max;
   std::map<std::string, std::pair<KeyOperation, std::vector<size_t>>> by_key;
   if (job.watched) by_key[job.watched->key].first.watched = job.watched->version;
   for (JobPart& part : job.parts) {

@@ -17,11 +17,27 @@ constexpr size_t kBatchReplyBytesMax = 4u << 20;
 constexpr Duration kBatchTimeMax = 5ms;
 constexpr Duration kYieldInterval = 100ms, kYieldTime = 3ms;
 
-KeyOutcome run_operation(const KeyOperation& operation, KeyState& state, size_t* reply_bytes) {
+constexpr Duration kOperationTimeMax = 500ms;
+
+/// An operation that takes too long is undone as a whole.
+KeyOutcome run_operation(const KeyOperation& operation, KeyState& state, ClusterLink& link,
+                         size_t* reply_bytes) {
   KeyOutcome outcome;
   const uint64_t writes = state.writes;
+  const bool has_several = operation.steps.size() > 1;
+  std::optional<KeyState> before = has_several ? std::optional(state) : std::nullopt;
+  const Instant end = has_several ? link.now() + kOperationTimeMax : Instant::max();
   size_t bytes = 0;
   for (const KeyStep& step : operation.steps) {
+    if (before && link.now() >= end) {
+      state = std::move(*before);
+      return {.failure = Reply::error("ERR the commands for one key have taken over 500 ms, and "
+                                      "were undone: send fewer at a time")};
+    }
+    if (bytes > kReplyBytesMax && !step.script && !step.command->writes) {
+      outcome.replies.push_back(reply_too_large_error());
+      continue;
+    }
     Reply reply = step.script ? step.script(state) : step.command->run(state, step.arguments);
     bytes += reply.bytes();
     if (bytes > kReplyBytesMax && reply.has_data()) reply = reply_too_large_error();
@@ -82,7 +98,8 @@ void KeyQueues::begin(Queue& queue) {
   if (begins_by_overwriting(queue.waiting.front().operation)) {
     KeyState state = empty_state();
     run_batch(queue, queue.waiting.size(), std::nullopt, state);
-    if (!queue.waiting.front().outcome.replies.front().is_error())
+    const KeyOutcome& first = queue.waiting.front().outcome;
+    if (!first.failure && !first.replies.front().is_error())
       return put(queue, std::move(state), std::nullopt);
   } else if (known) {
     known->state.now = link_.wall();
@@ -138,8 +155,8 @@ void KeyQueues::run_batch(Queue& queue, size_t most, const std::optional<Version
   for (queue.batch = 0; queue.batch < most && reply_bytes < kBatchReplyBytesMax;) {
     auto& [operation, deadline, outcome] = queue.waiting[queue.batch++];
     const bool is_aborted = operation.watched && (state.writes > 0 || operation.watched != version);
-    outcome =
-        is_aborted ? KeyOutcome{.is_aborted = true} : run_operation(operation, state, &reply_bytes);
+    outcome = is_aborted ? KeyOutcome{.is_aborted = true}
+                         : run_operation(operation, state, link_, &reply_bytes);
     // Only the batch's last state gets a version.
     if (operation.steps.empty() || (queue.batch < most && link_.now() >= end)) break;
   }

@@ -41,6 +41,10 @@ Result<RedisSettings> redis_settings(const GatewayProcess& process) {
   settings.gateway.connections_max =
       std::min(settings.gateway.connections_max, process.connections_possible);
   settings.databases = process.settings.names("redis.databases");
+  for (const std::string& keyspace : settings.databases)
+    if (std::ranges::count(settings.databases, keyspace) > 1)
+      return fail(ErrorKind::invalid, "redis.databases names " + keyspace +
+                                          " twice: each database needs its own keyspace");
   settings.has_scripts = process.settings.flag("redis.scripts");
   settings.value_bytes_max = process.session.settings().value_bytes_max;
   settings.timeout = process.session.settings().timeout;

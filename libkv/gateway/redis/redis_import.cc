@@ -1,14 +1,17 @@
 #include "libkv/gateway/redis/redis_import.h"
 
+#include <cerrno>
 #include <csignal>
 #include <map>
 #include <memory>
 
 #include <hiredis/hiredis.h>
+#include <poll.h>
 
 #include "libkv/cli/progress.h"
 #include "libkv/cli/units.h"
 #include "libkv/command/answers.h"
+#include "libkv/command/bulk/missing_keyspace.h"
 #include "libkv/command/bulk/window.h"
 #include "libkv/command/outcome.h"
 #include "libkv/gateway/gateway_settings.h"
@@ -41,13 +44,17 @@ class Source {
     redisAppendCommandArgv(context_.get(), static_cast<int>(starts.size()), starts.data(),
                            sizes.data());
   }
+  /// An error reply is a failure, except WRONGTYPE.
   Result<SourceReply> receive() {
     void* got = nullptr;
-    if (redisGetReply(context_.get(), &got) != REDIS_OK)
-      return fail(ErrorKind::unavailable, name_ + ": " + context_->errstr);
+    while (redisGetReplyFromReader(context_.get(), &got) != REDIS_OK || got == nullptr)
+      if (context_->err != 0 || !move_bytes())
+        return fail(
+            ErrorKind::unavailable,
+            name_ + ": " + (errno == EAGAIN ? "no answer within --timeout" : context_->errstr));
     SourceReply reply(static_cast<redisReply*>(got), freeReplyObject);
-    if (reply->type != REDIS_REPLY_ERROR) return reply;
     const BytesView why = text_of(*reply);
+    if (reply->type != REDIS_REPLY_ERROR || why.starts_with("WRONGTYPE")) return reply;
     const bool is_denied =
         why.starts_with("NOAUTH") || why.starts_with("WRONGPASS") || why.starts_with("NOPERM");
     return fail(
@@ -59,7 +66,21 @@ class Source {
     return receive();
   }
 
+  /// Is called before a long wait for the Redis.
+  std::function<void()> on_stall;
+
  private:
+  bool move_bytes() {
+    constexpr int kStallMilliseconds = 20;
+    errno = 0;
+    for (int is_done = 0; is_done == 0;)
+      if (redisBufferWrite(context_.get(), &is_done) != REDIS_OK) return false;
+    pollfd input{context_->fd, POLLIN, 0};
+    if (on_stall && ::poll(&input, 1, kStallMilliseconds) == 0) on_stall();
+    errno = 0;
+    return redisBufferRead(context_.get()) == REDIS_OK;
+  }
+
   std::unique_ptr<redisContext, void (*)(redisContext*)> context_{nullptr, redisFree};
   std::string name_;
 };
@@ -108,9 +129,14 @@ class Import {
           on_stored(found, std::get<msg::PutDone>(reply));
         }) {}
 
-  ExitCode run() {
-    const Status copied = copy_all();
+  /// `keyspace` is the id that the session's keyspace has now.
+  ExitCode run(uint64_t keyspace) {
+    // The puts in flight would time out while the Redis stalls.
+    source_.on_stall = [this] { window_.finish(); };
+    Status copied = copy_all();
     window_.finish();
+    if (copied) copied = check_still_has(keyspace);
+    is_complete_ = copied.has_value();
     progress_.clear();
     if (!copied) code_ = combine(code_, tell_failure(messages_, copied.error()));
     return combine(code_, print(messages_, options_.json ? json_line(report()) : summary()));
@@ -121,6 +147,15 @@ class Import {
     std::string key, type;
     size_t size = 0;  ///< Bytes of a string, or fields of a hash.
   };
+
+  Status check_still_has(uint64_t id) {
+    const std::string& name = session_.settings().keyspace;
+    KV_ASSIGN(const Report all,
+              list_keyspaces(session_.client(), session_.clock(), session_.settings().timeout));
+    if (number_at(keyspace_of(all, name).value_or(Report()), {"id"}) == id) return {};
+    return fail(ErrorKind::unavailable,
+                "keyspace " + name + " was emptied or dropped meanwhile: run the import again");
+  }
 
   Status copy_all() {
     std::string cursor = "0";
@@ -139,7 +174,7 @@ class Import {
       if (progress_.is_due(now))
         progress_.show("copied " + std::to_string(copied_["string"] + copied_["hash"]), now);
     } while (cursor != "0" && code_ != ExitCode::denied && code_ != ExitCode::unavailable &&
-             code_ != ExitCode::unknown);
+             code_ != ExitCode::unknown && !lacks_keyspace_);
     return cursor == "0" ? Status()
                          : fail(ErrorKind::unavailable, "not all keys were read: run it again");
   }
@@ -156,10 +191,10 @@ class Import {
       return found.type != "string" && found.type != "hash";
     });
     for (const Found& found : *keys)
-      send_alone({found.type == "string" ? "STRLEN" : "HLEN", found.key});
+      source_.send({found.type == "string" ? "STRLEN" : "HLEN", found.key});
     for (Found& found : *keys) {
-      KV_ASSIGN(const SourceReply both, receive_alone());
-      found.size = static_cast<size_t>(both->element[0]->integer);
+      KV_ASSIGN(const SourceReply size, source_.receive());
+      found.size = static_cast<size_t>(size->integer);
     }
     std::erase_if(*keys, [this](const Found& found) {
       const bool fits = !check_key(found.key) && found.size <= session_.settings().value_bytes_max;
@@ -169,31 +204,23 @@ class Import {
     return {};
   }
 
-  /// In a transaction with the key's time to live. A key whose type has changed fails only there.
-  void send_alone(const Arguments& command) {
-    for (const Arguments& each : {Arguments{"MULTI"}, command, {"PTTL", command[1]}, {"EXEC"}})
-      source_.send(each);
-  }
-  Result<SourceReply> receive_alone() {
-    for (int i = 0; i < 3; ++i) KV_TRY(source_.receive());
-    KV_ASSIGN(SourceReply both, source_.receive());
-    if (both->elements != 2)
-      return fail(ErrorKind::invalid, "the source does not answer as Redis does");
-    return both;
-  }
-
+  /// It uses no MULTI, which a Redis refuses when its memory is full.
   Status copy(const std::vector<Found>& keys) {
     const WallTime asked = session_.cluster_time();
-    for (const Found& found : keys)
-      send_alone({found.type == "string" ? "GET" : "HGETALL", found.key});
     for (const Found& found : keys) {
-      KV_ASSIGN(const SourceReply both, receive_alone());
-      const redisReply& value = *both->element[0];
-      const std::chrono::milliseconds left(
-          std::min<int64_t>(both->element[1]->integer, kTtlMax / 1ms));
+      source_.send({found.type == "string" ? "GET" : "HGETALL", found.key});
+      source_.send({"PTTL", found.key});
+    }
+    for (const Found& found : keys) {
+      KV_ASSIGN(const SourceReply got, source_.receive());
+      KV_ASSIGN(const SourceReply ttl, source_.receive());
+      const redisReply& value = *got;
+      const std::chrono::milliseconds left(std::min<int64_t>(ttl->integer, kTtlMax / 1ms));
+      const bool is_gone =
+          value.type == REDIS_REPLY_NIL || (value.type == REDIS_REPLY_ARRAY && value.elements == 0);
       if (value.type == REDIS_REPLY_ERROR) {
         leave("changed its type");
-      } else if (left != -2ms) {
+      } else if (left != -2ms && !is_gone) {
         store(found, value, left < 0ms ? std::nullopt : std::optional(asked + left));
       }
     }
@@ -221,6 +248,7 @@ class Import {
       ++(done.answer == Answer::ok ? copied_[found.type] : kept_);
       return;
     }
+    lacks_keyspace_ = lacks_keyspace_ || lacks_keyspace(done.answer, done.detail);
     const Error error = error_of_change(done.answer, done.detail);
     code_ = combine(code_, exit_code_of(error.kind));
     if (leave("not stored")) messages_.say(found.key, error);
@@ -228,8 +256,11 @@ class Import {
 
   void leave_oversized(const Found& found) {
     if (leave("over a limit"))
-      messages_.say(found.key, "is left behind: a key has 1 to 1024 bytes, and a value at most " +
-                                   format_size(session_.settings().value_bytes_max));
+      messages_.say(found.key,
+                    check_key(found.key)
+                        ? "is left behind: a key must have 1 to 1024 bytes"
+                        : "is left behind: its value is over value_bytes_max, which is " +
+                              format_size(session_.settings().value_bytes_max));
   }
 
   /// Returns true for the first ten of a kind.
@@ -255,7 +286,8 @@ class Import {
     };
     return "copied into keyspace " + session_.settings().keyspace + ": " + listed(copied_) +
            (kept_ > 0 ? "there already: " + std::to_string(kept_) + "\n" : "") +
-           "left behind: " + listed(left_);
+           (is_complete_ ? "left behind: " : "the import is incomplete; left behind so far: ") +
+           listed(left_);
   }
 
   Session& session_;
@@ -266,11 +298,14 @@ class Import {
   Progress progress_;
   std::map<std::string, uint64_t> copied_{{"hash", 0}, {"string", 0}}, left_;
   uint64_t kept_ = 0;
+  bool lacks_keyspace_ = false, is_complete_ = false;
   ExitCode code_ = ExitCode::done;
 };
 
 /// Unless a keyspace is named, it is the one that kv-redis serves under the database's number.
-Status choose_keyspace(Session& session, const ImportOptions& options, const ClientFlags& flags) {
+/// Returns its id.
+Result<uint64_t> choose_keyspace(Session& session, const ImportOptions& options,
+                                 const ClientFlags& flags) {
   KV_ASSIGN(const Settings settings, load_settings(setting_sources(flags)));
   const std::vector<std::string> databases = settings.names("redis.databases");
   if (!flags.keyspace && options.database >= databases.size())
@@ -283,7 +318,8 @@ Status choose_keyspace(Session& session, const ImportOptions& options, const Cli
             list_keyspaces(session.client(), session.clock(), session.settings().timeout));
   const Result<Report> keyspace = keyspace_of(all, name);
   const std::string objection = keyspace ? unfit_for_redis(*keyspace) : no_redis_keyspace(name);
-  return objection.empty() ? Status() : fail(ErrorKind::invalid, objection);
+  if (!objection.empty()) return fail(ErrorKind::invalid, objection);
+  return number_at(*keyspace, {"id"});
 }
 
 }  // namespace
@@ -295,11 +331,11 @@ ExitCode run_import(const ImportOptions& options, const ClientFlags& flags,
   static_cast<void>(std::signal(SIGPIPE, SIG_IGN));
   Result<Session> session = Session::open(flags);
   if (!session) return tell_failure(messages, session.error());
-  if (const Status chosen = choose_keyspace(*session, options, flags); !chosen)
-    return tell_failure(messages, chosen.error());
+  const Result<uint64_t> keyspace = choose_keyspace(*session, options, flags);
+  if (!keyspace) return tell_failure(messages, keyspace.error());
   Result<Source> source = Source::open(options, session->settings().timeout);
   if (!source) return tell_failure(messages, source.error());
-  return Import(*session, std::move(*source), options, messages).run();
+  return Import(*session, std::move(*source), options, messages).run(*keyspace);
 }
 
 }  // namespace kv::redis

@@ -151,6 +151,7 @@ void RedisServer::advance(uint64_t id) {
   write(connection);
   connection.is_woken = false;
   if (has_more || (was_blocked && !conversation.is_blocked_by_output())) wake(id);
+  if (conversation.is_over() && stop_at_ && lingers(id, connection)) return;
   if (conversation.is_over())
     return conversation.protocol_error().empty() ? close(id)
                                                  : drop(id, conversation.protocol_error());
@@ -161,6 +162,17 @@ void RedisServer::advance(uint64_t id) {
   const uint32_t events = (conversation.wants_input() ? uint32_t{EPOLLIN} : 0) |
                           (conversation.output().empty() ? 0 : uint32_t{EPOLLOUT});
   poll_for(connection.socket.get(), id, std::exchange(connection.events, events), events);
+}
+
+/// Closing a socket with unread input resets it, and that discards the replies still on their way.
+/// So such input is read and dropped, until the client closes or the time is over.
+bool RedisServer::lingers(uint64_t id, Connection& connection) {
+  const int socket = connection.socket.get();
+  const ssize_t count = ::recv(socket, buffer_.data(), buffer_.size(), 0);
+  if (count == 0 || (count < 0 && !(connection.lingers && would_block()))) return false;
+  if (!std::exchange(connection.lingers, true)) ::shutdown(socket, SHUT_WR);
+  poll_for(socket, id, std::exchange(connection.events, EPOLLIN), EPOLLIN);
+  return true;
 }
 
 void RedisServer::close(uint64_t id) {

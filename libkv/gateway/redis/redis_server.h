@@ -37,9 +37,11 @@ class RedisServer {
     std::shared_ptr<Conversation> conversation;
     Instant active_at{};  ///< When bytes last moved.
     Instant opened_at{};
+
     uint32_t events = 0;  ///< That the poller waits for.
     size_t held_bytes = 0;
     bool is_woken = false;
+    bool lingers = false;
     bool is_broken = false;  ///< Its replies are discarded.
   };
 
@@ -50,6 +52,7 @@ class RedisServer {
   void read(Connection& connection);
   void write(Connection& connection);
   void advance(uint64_t id);
+  bool lingers(uint64_t id, Connection& connection);
   void close(uint64_t id);
   void drop(uint64_t id, const std::string& why);
   void enforce_memory_limit();

@@ -41,8 +41,8 @@ struct Reply {
   static Reply map(std::vector<Reply> all = {}) { return {Kind::map, 0, {}, std::move(all)}; }
 
   bool is_error() const { return kind == Kind::error; }
-  /// True if it may be large, unlike a status or a number.
-  bool has_data() const { return kind == Kind::bulk || !items.empty(); }
+  /// True if it may be large, unlike a number or a usual status. A script's status has any size.
+  bool has_data() const { return kind == Kind::bulk || !items.empty() || text.size() > 256; }
   /// About how much memory it takes.
   size_t bytes() const;
 };

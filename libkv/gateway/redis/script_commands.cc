@@ -36,7 +36,7 @@ std::optional<Reply> take_keys(const Arguments& arguments, ScriptCall* call) {
   call->values.assign(arguments.begin() + 3 + *count, arguments.end());
   if (call->keys.empty()) return std::nullopt;
   if (std::ranges::count(call->keys, call->keys[0]) != *count)
-    return Reply::error("CROSSSLOT a script may use only one key, as kv changes no two atomically");
+    return Reply::error("CROSSSLOT a script may use only one key, as kv changes one key at a time");
   return check_key(call->keys[0]);
 }
 
@@ -54,11 +54,15 @@ JobPart script_part(const Arguments& arguments, SharedState& shared,
   const RecentTexts::Text source = shared.scripts.find(hash.text);
   if (!source) return {.reply = Reply::error("NOSCRIPT No matching script. Please use EVAL.")};
   call.source = *source;
-  const auto run = [source, call, spent, &link = shared.link](KeyState& key) {
+  // Only the first run counts: after a conflict the transaction must do what it did before.
+  const auto run = [source, call, spent, has_run = std::make_shared<bool>(),
+                    &link = shared.link](KeyState& key) {
+    if (*has_run) return run_script(call, key);
     if (spent && *spent > kTransactionScriptTimeMax)
       return Reply::error("ERR the script was not run: those of this transaction have taken 1 s");
     const Instant began = link.now();
     Reply reply = run_script(call, key);
+    *has_run = true;
     if (spent) *spent += link.now() - began;
     return reply;
   };

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -36,6 +37,8 @@ struct SharedState {
   ClusterLink& link;
   /// Returns an error if the keyspace cannot be served.
   std::function<std::optional<Reply>(const std::string& keyspace)> check_keyspace;
+  /// Of the replies that wait for other keys of their command or transaction.
+  const std::shared_ptr<size_t> unfinished_reply_bytes = std::make_shared<size_t>();
   Random random;
   KeyQueues queues;
   RecentTexts scripts{16u << 20};

@@ -21,6 +21,10 @@ class Hash {
   using Fields = std::list<std::pair<std::string, std::string>>;
 
   Hash() = default;
+  Hash(const Hash& other) {
+    for (const auto& [field, value] : other.fields_) set(field, value);
+  }
+  Hash& operator=(const Hash&) = delete;
   Hash(Hash&&) = default;
   Hash& operator=(Hash&&) = default;
   ~Hash() = default;

@@ -54,7 +54,7 @@ tests:
           - exp_labels: {job: kv, severity: critical}
             exp_annotations:
               summary: No majority of the voters can vote, so no member can start and the cluster map cannot change.
-              runbook_url: file:///usr/share/doc/kv/operations.md#the-voters-have-lost-their-majority
+              runbook_url: file:///usr/share/doc/kv/operations.md#a-member-is-down
 
   - interval: 1m
     input_series:
@@ -68,7 +68,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: kv, severity: critical}
             exp_annotations:
-              summary: More than 2 % of requests fail.
+              summary: More than 2 % of the tries of requests fail.
               runbook_url: file:///usr/share/doc/kv/operations.md#requests-fail
 
   - interval: 1m

@@ -94,6 +94,10 @@ def shows_a_cluster():
     run("kv-cluster", "resume", "http")
     WebDriverWait(browser, 20, 0.1).until(lambda _: text_of("stale") == "")
 
+    run("kv-cluster", "kill", "1")
+    run("kv-cluster", "kill", "3")
+    await_text("verdict", "Failing no coordinator answered")
+
 
 def asks_for_the_token(token):
     await_text("sign-in", "This gateway needs its token")

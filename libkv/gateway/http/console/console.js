@@ -11,6 +11,7 @@ const PAUSE_MILLISECONDS = 1000;
 /** A survey takes some seconds while a member does not answer. */
 const STALE_SECONDS = 7;
 const TIMEOUT_MILLISECONDS = 20000;
+const UNREACHABLE = 'The gateway cannot reach the cluster.';
 
 /** When the last status came, or the page was loaded. */
 let updatedAt = Date.now();
@@ -34,7 +35,8 @@ function showVerdict(status) {
     `member ${member.member}${member.host ? ` on ${member.host}` : ''} is ${problemOf(member)}`);
   const findings = [...members, ...status.troubles, ...status.disagreements];
   const word = status.health[0].toUpperCase() + status.health.slice(1);
-  byId('verdict').className = `card wide ${status.health}`;
+  byId('verdict').hidden = false;
+  byId('verdict').className = `card ${status.health}`;
   update(byId('verdict'), [
     html('p', {}, stateLabel(status.health, word), ` ${status.verdict}`),
     ...(findings.length ? [html('ul', {}, ...findings.map((text) => html('li', {}, text)))] : []),
@@ -50,6 +52,16 @@ function show(status) {
   for (const part of [showVerdict, showRing, showCharts, showMembers, showKeyspaces, offerKeyspaces]) part(status);
 }
 
+/** @param {string} why */
+function showUnreachable(why) {
+  byId('verdict').hidden = false;
+  byId('verdict').className = 'card failing';
+  update(byId('verdict'), [
+    html('p', {}, stateLabel('failing', 'Failing'), ` ${why}`),
+    html('p', {}, html('b', {}, 'Next step: '), "check that the members run, and the gateway's endpoints and key."),
+  ]);
+}
+
 function showStaleness() {
   const age = (Date.now() - updatedAt) / 1000;
   const isStale = byId('sign-in').hidden && (failure !== '' || age > STALE_SECONDS);
@@ -57,6 +69,7 @@ function showStaleness() {
   byId('stale').hidden = !isStale;
   byId('stale').textContent = isStale ? `▲ ${what} ${failure || 'The gateway is slow to answer.'}` : '';
   byId('cluster').classList.toggle('stale', isStale);
+  byId('verdict').classList.toggle('stale', isStale && failure !== UNREACHABLE);
   document.title = isStale ? 'kv: stale' : title;
 }
 
@@ -68,10 +81,11 @@ async function refresh() {
     updatedAt = Date.now();
     failure = '';
   } else if (response.status === 401) {
-    byId('cluster').hidden = true;
+    byId('cluster').hidden = byId('verdict').hidden = true;
     byId('sign-in-problem').textContent = sessionStorage.getItem('token') ? 'That token is wrong.' : '';
   } else {
-    failure = `The gateway says: ${(await response.text()).trim()}`;
+    showUnreachable((await response.text()).trim());
+    failure = UNREACHABLE;
   }
 }
 

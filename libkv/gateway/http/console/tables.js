@@ -85,8 +85,12 @@ export function showKeyspaces(status) {
   /** @type {Column<Keyspace>[]} */
   const columns = [
     { title: 'Name', cell: (row) => row.name },
-    { title: 'Kind', cell: (row) => [row.kind, row.strict && 'strict', row.lww && 'lww'].filter(Boolean).join(', ') },
-    { title: 'Groups', cell: (row) => (row.group_by ? `*${row.group_by}`.repeat(row.group_fields || 1) : '') },
+    {
+      title: 'Kind',
+      cell: (row) => [row.kind, row.strict && 'strict', row.lww && 'lww', row.group_by && `groups by ${row.group_by}`]
+        .filter(Boolean).join(', '),
+    },
+
     { title: 'N/R/W', cell: (row) => `${row.n}/${row.r}/${row.w}` },
     numbers('Keys', 'Keys that have a value', (row) => row.keys),
     numbers('Size', 'Keys and values', (row) => row.bytes, sizeText),

@@ -36,7 +36,7 @@
  * @property {boolean} strict
  * @property {boolean} lww
  * @property {string} [group_by]
- * @property {number} [group_fields]
+
  * @property {number} [keys] Missing until it has been counted.
  * @property {number} [bytes]
  */

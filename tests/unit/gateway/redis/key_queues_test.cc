@@ -150,5 +150,21 @@ TEST_F(KeyQueuesTest, AKeyThatIsWrittenAllTheTimeIsLeftToOtherGatewaysForAMoment
   EXPECT_EQ(replies_, (Replies{"OK", "2"}));
 }
 
+TEST_F(KeyQueuesTest, ATransactionThatTakesTooLongIsUndoneAsAWhole) {
+  const KeyStep increment{find_key_command("incr"), {"incr", "k"}};
+  const KeyStep slow{.script = [this](KeyState&) {
+    cluster_.time += 1s;
+    return Reply::ok();
+  }};
+  bool has_failed = false;
+  queues_.add("redis", "k", {1, {increment, slow, increment}, {}, [&](const KeyOutcome& outcome) {
+                               has_failed = outcome.failure.has_value();
+                             }});
+  add({"incr", "k"});
+  finish();
+  EXPECT_TRUE(has_failed);
+  EXPECT_EQ(cluster_.value, "1");
+}
+
 }  // namespace
 }  // namespace kv::redis
