@@ -27,12 +27,13 @@ void CompactionPace::begin_step(Instant now) {
   step_began_ = now;
 }
 
-Duration CompactionPace::end_step(double debt, Instant now) {
+Duration CompactionPace::end_step(double debt, Instant now, Duration time_min) {
   stepping_ = false;
   step_ended_ = now;
   if (now - judged_ >= kJudgeInterval) judge(now);
   used_share_ = std::max(share_, std::min(debt, 1.0));
-  if (used_share_ >= 1 || KV_PLANTED(compact_without_rest)) {
+  const Duration for_rate = time_min - (now - step_began_);
+  if ((used_share_ >= 1 && for_rate <= Duration::zero()) || KV_PLANTED(compact_without_rest)) {
     owed_ = {};
     return {};
   }
@@ -40,6 +41,7 @@ Duration CompactionPace::end_step(double debt, Instant now) {
   // No more than one rest is owed: a step that had to wait for a flush was not that long.
   owed_ = std::min(owed_ + Duration(static_cast<Duration::rep>(step * (1 / used_share_ - 1))),
                    kLongestRest);
+  owed_ = std::max(owed_, for_rate);
   if (owed_ < kShortestRest) return {};
   resting_ = true;
   return std::exchange(owed_, Duration{});

@@ -8,7 +8,7 @@
 //   share: of the time, that steps have, from 1/8 to 15/16
 //
 // Debt has the last word: the share is at least what the debt is of the bound from which writers
-// would be slowed (write_pace.h). While nobody waits for the disk there are no rests. Rests are
+// would be slowed (write_pace.h). While nobody waits for the disk it asks for no rests. Rests are
 // taken at once, not after each step: within a shorter one no wait would lie. Where compactions
 // hardly lengthen waits, as on a fast virtual disk, rests change neither throughput nor latency.
 //
@@ -28,8 +28,9 @@ namespace kv {
 class CompactionPace {
  public:
   void begin_step(Instant now);
-  /// How long to rest before the next. `debt`: the worst one, as a share of its soft bound.
-  Duration end_step(double debt, Instant now);
+  /// How long to rest before the next. `debt`: the worst one, as a share of its soft bound. The
+  /// step and its rest take at least `time_min` (compaction_rate.h).
+  Duration end_step(double debt, Instant now, Duration time_min = {});
   /// There was no other step: what end_step() said is still owed.
   void cancel_rest(Duration rest);
 

@@ -62,6 +62,7 @@ void Compactor::begin(CompactionPlan plan, const VersionPtr& version) {
 
 void Compactor::step() {
   pace_.begin_step(environment_.clock.now());
+  bytes_before_step_ = compaction_->bytes_so_far();
   tasks_.run(
       Lane::background, [compaction = compaction_] { compaction->step(); }, [this] { stepped(); });
 }
@@ -78,7 +79,11 @@ void Compactor::stepped() {
 /// Whether a rest follows the step that has ended.
 bool Compactor::rests() {
   const Instant now = environment_.clock.now();
-  const Duration rest = pace_.end_step(hooks_.debt(), now);
+  const uint64_t bytes =
+      std::max(compaction_->bytes_so_far(), bytes_before_step_) - bytes_before_step_;
+  const double debt = hooks_.debt();
+  rate_.note_written(hooks_.user_bytes(), now);
+  const Duration rest = pace_.end_step(debt, now, rate_.time_for(bytes, debt, now));
   if (compaction_->over()) {
     pace_.cancel_rest(rest);
   } else if (rest > Duration::zero()) {

@@ -12,6 +12,7 @@
 
 #include "libkv/base/lane_tasks.h"
 #include "libkv/storage/engines/compaction_pace.h"
+#include "libkv/storage/engines/compaction_rate.h"
 #include "libkv/storage/levels/compaction.h"
 #include "libkv/storage/levels/compaction_picker.h"
 
@@ -23,6 +24,8 @@ class Compactor {
   struct Hooks {
     /// What compactions owe, as a share of the bound from which writers are slowed.
     std::function<double()> debt;
+    /// What clients have written since the engine was opened.
+    std::function<uint64_t()> user_bytes;
     /// One is over, whatever became of it: the caller's to install, and to end where its files may
     /// be removed.
     std::function<void(std::shared_ptr<Compaction>)> over;
@@ -96,6 +99,8 @@ class Compactor {
   std::weak_ptr<const Version> settled_;  // Of which there is nothing to compact.
   std::shared_ptr<Compaction> compaction_;
   CompactionPace pace_;
+  CompactionRate rate_;
+  uint64_t bytes_before_step_ = 0;
   std::optional<Instant> step_at_;  // The next step, until when it rests.
   bool stopped_ = false;
 

@@ -69,6 +69,7 @@ LsmEngine::LsmEngine(Environment& environment, Parts parts)
       compactor_(environment, tasks_, compaction_options(options_), cache_, table_directory_,
                  manifest_,
                  {.debt = [this] { return pace_.compaction_debt(); },
+                  .user_bytes = [this] { return counted_.bytes_written_user; },
                   .over = [this](auto ended) { compaction_over(std::move(ended)); }}),
       tasks_(environment.executor) {}
 
@@ -161,12 +162,27 @@ void LsmEngine::rest_if_undone(const Error& error) {
 }
 
 TablePtr LsmEngine::new_table(const TableInfo& info) const {
-  return std::make_shared<TableFile>(info, std::make_shared<TableLife>(info.number, obsolete_));
+  return std::make_shared<TableFile>(
+      info, std::make_shared<TableLife>(info.number, obsolete_, info.file_bytes));
 }
 
+/// A file system that discards freed blocks holds up syncs of the log while it does. So large
+/// tables are removed one at a time, with pauses, unless their room is needed (as RocksDB's
+/// DeleteScheduler does).
 void LsmEngine::remove_obsolete_files() {
-  const std::vector<uint64_t> numbers = obsolete_->take();
-  if (numbers.empty()) return;
+  constexpr uint64_t kBytesAtOnce = 1u << 20, kBacklogBytesMax = 1u << 30;
+  constexpr Duration kPausePerMebibyte = 10ms;
+  const uint64_t backlog = obsolete_->bytes();
+  if (backlog == 0) return removal_at_.reset();
+  const Instant now = environment_.clock.now();
+  const bool is_urgent = closed_ || wants_room_ || resting_ || !log_.is_sound() ||
+                         compactor_.lack_of_room() != nullptr || backlog > kBacklogBytesMax;
+  if (!is_urgent && removal_at_ && now < *removal_at_) return;
+  const auto [taken, bytes] = obsolete_->take(is_urgent ? UINT64_MAX : kBytesAtOnce);
+  const std::vector<uint64_t>& numbers = taken;
+  removal_at_.reset();
+  if (obsolete_->bytes() > 0)
+    removal_at_ = now + kPausePerMebibyte * static_cast<int64_t>(bytes >> 20);
   tasks_.run(
       Lane::background,
       [cache = cache_, numbers] {

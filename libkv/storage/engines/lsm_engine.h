@@ -158,6 +158,7 @@ class LsmEngine final : public Engine {
   Manifest manifest_;
   std::shared_ptr<TableCache> cache_;
   std::shared_ptr<ObsoleteTables> obsolete_;
+  std::optional<Instant> removal_at_;  // Of the next of those.
   std::shared_ptr<TableDirectory> table_directory_;
   std::shared_ptr<const ReadView> view_;
   const std::shared_ptr<ArenaBlocks> blocks_;

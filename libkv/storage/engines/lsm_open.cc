@@ -85,7 +85,7 @@ class LsmOpener {
   Status open_next_table() {
     const TableInfo& info = state_.tables[opened_tables_++];
     auto table = std::make_shared<TableFile>(
-        info, std::make_shared<TableLife>(info.number, parts_.obsolete));
+        info, std::make_shared<TableLife>(info.number, parts_.obsolete, info.file_bytes));
     KV_TRY(check_table(*table));
     levels_[info.level].push_back(std::move(table));
     return {};

@@ -53,6 +53,7 @@ Instant LsmEngine::next_wake() const {
   if (closed_) return Instant::max();
   Instant at = std::min(log_.next_wake(), compactor_.next_wake());
   if (resting_) at = std::min(at, resting_since_ + limits::disk_full_retry_interval);
+  if (removal_at_) at = std::min(at, *removal_at_);
   if (flush_at_) at = std::min(at, *flush_at_);
   // The first tick after a write sets the time.
   if (tidied_at_ != log_.last_sequence() && !wants_room_) return at;

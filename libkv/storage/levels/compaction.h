@@ -48,6 +48,10 @@ class Compaction {
   /// The drops of the version whose rows went with it.
   const std::vector<Sequence>& drops_removed() const { return drops_removed_; }
   uint64_t written_bytes() const { return output_.written_bytes() + staying_.written_bytes(); }
+  /// The same with the tables that are not complete yet.
+  uint64_t bytes_so_far() const {
+    return written_bytes() + output_.open_bytes() + staying_.open_bytes();
+  }
   /// After an error that would be met again: the numbers of the inputs that cannot be read
   /// through, or of all of them, where each can, yet not together.
   const std::vector<uint64_t>& unreadable() const { return unreadable_; }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <atomic>
+#include <deque>
 #include <memory>
 #include <mutex>
 #include <utility>
@@ -16,18 +17,31 @@ namespace kv {
 /// Numbers of tables whose files nobody needs any more, put there by whichever thread let go last.
 class ObsoleteTables {
  public:
-  void add(uint64_t number) {
+  void add(uint64_t number, uint64_t bytes) {
     const std::lock_guard lock(mutex_);
-    numbers_.push_back(number);
+    tables_.emplace_back(number, bytes);
+    bytes_ += bytes;
   }
-  std::vector<uint64_t> take() {
+  uint64_t bytes() const {
     const std::lock_guard lock(mutex_);
-    return std::exchange(numbers_, {});
+    return bytes_;
+  }
+  /// Takes the oldest ones until they have `enough` bytes. Returns their numbers and their size.
+  std::pair<std::vector<uint64_t>, uint64_t> take(uint64_t enough) {
+    const std::lock_guard lock(mutex_);
+    std::pair<std::vector<uint64_t>, uint64_t> taken;
+    for (; !tables_.empty() && taken.second < enough; tables_.pop_front()) {
+      taken.first.push_back(tables_.front().first);
+      taken.second += tables_.front().second;
+    }
+    bytes_ -= taken.second;
+    return taken;
   }
 
  private:
-  std::mutex mutex_;
-  std::vector<uint64_t> numbers_;
+  mutable std::mutex mutex_;
+  std::deque<std::pair<uint64_t, uint64_t>> tables_;
+  uint64_t bytes_ = 0;
 };
 
 /// How long a table's file is needed: by all the TableFiles of its number (a table that moves to
@@ -35,10 +49,10 @@ class ObsoleteTables {
 /// its number goes to `obsolete`.
 class TableLife {
  public:
-  TableLife(uint64_t number, std::shared_ptr<ObsoleteTables> obsolete)
-      : number_(number), obsolete_(std::move(obsolete)) {}
+  TableLife(uint64_t number, std::shared_ptr<ObsoleteTables> obsolete, uint64_t bytes)
+      : number_(number), bytes_(bytes), obsolete_(std::move(obsolete)) {}
   ~TableLife() {
-    if (dropped_) obsolete_->add(number_);
+    if (dropped_) obsolete_->add(number_, bytes_);
   }
   TableLife(const TableLife&) = delete;
   TableLife& operator=(const TableLife&) = delete;
@@ -46,11 +60,11 @@ class TableLife {
   /// The manifest no longer names it. REQUIRES: the loop's thread.
   void drop() {
     dropped_ = true;
-    if (KV_PLANTED(remove_tables_in_use)) obsolete_->add(number_);
+    if (KV_PLANTED(remove_tables_in_use)) obsolete_->add(number_, bytes_);
   }
 
  private:
-  const uint64_t number_;
+  const uint64_t number_, bytes_;
   std::shared_ptr<ObsoleteTables> obsolete_;
   bool dropped_ = false;
 };

@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "libkv/base/random.h"
+#include "libkv/storage/engines/compaction_rate.h"
 
 namespace kv {
 namespace {
@@ -77,6 +78,21 @@ TEST_F(CompactionPaceTest, WhenNobodyWaitsAnyMoreTheyHaveAllTheTime) {
   run(3s, {});
   EXPECT_EQ(pace.share(), 1);
   EXPECT_GT(run(10s, {}), 0.99);
+}
+
+TEST_F(CompactionPaceTest, TheRateFollowsWritesAndDebt) {
+  constexpr uint64_t kMebibyte = 1u << 20;
+  CompactionRate rate;
+  rate.note_written(kMebibyte, now);
+  EXPECT_EQ(rate.time_for(kMebibyte, 0, now), 62'500us);
+  EXPECT_EQ(rate.time_for(kMebibyte, 0.75, now), 15'625us);
+  EXPECT_EQ(rate.time_for(kMebibyte, 1, now), Duration::zero());
+  EXPECT_EQ(rate.time_for(kMebibyte, 0, now + 1s), Duration::zero()) << "nobody writes";
+  rate.note_written(9 * kMebibyte, now + 1s);
+  EXPECT_EQ(rate.time_for(kMebibyte, 0, now + 1s), 15'625us);
+
+  pace.begin_step(now);
+  EXPECT_EQ(pace.end_step(0, now + 2ms, 60ms), 58ms);
 }
 
 TEST_F(CompactionPaceTest, DebtHasTheLastWord) {

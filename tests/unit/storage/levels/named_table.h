@@ -20,7 +20,8 @@ inline TablePtr named_table(size_t level, uint64_t number, const std::string& fi
   info.entries = 10;
   info.removals = removals;
   info.sequence_min = info.sequence_max = number;
-  return std::make_shared<TableFile>(info, std::make_shared<TableLife>(number, obsolete));
+  return std::make_shared<TableFile>(
+      info, std::make_shared<TableLife>(number, obsolete, info.file_bytes));
 }
 
 }  // namespace kv
