@@ -14,21 +14,21 @@ kv-access - let clients connect over tcp, each by a key of its own
 
 # DESCRIPTION
 
-A cluster across hosts has a key. All its members have it in a file, which *kv.toml*(5) names as
-_key\_file_. It encrypts what goes over tcp, and lets members know each other. Who has it may do
-everything.
+A cluster across hosts has a secret key. Each member keeps it in the file that _key\_file_ names (*kv.toml*(5)). The key encrypts
+tcp connections, and members authenticate each other with it. Anyone who has this key has full access to the cluster.
 
-*new-cluster-key* prints such a file. *cluster-key* prints the line by which clients know the cluster.
+*new-cluster-key* prints a new key file. *cluster-key* prints the setting with the cluster's public key, which clients need.
 
-*add* lets a client in by a key of its own, and prints the settings that the client needs: the
-coordinators, the cluster's public key and its own secret one. The secret is kept nowhere else.
-A file that *add* or *new-cluster-key* prints to gets mode 600, as no program of kv takes a key that others may
-read. On a host with other users set *umask 077* before, too: they could open the file until then.
+*add* creates a key for a client, and prints that client's settings: the coordinators, the cluster's public key and the client's
+secret key. The secret key is stored nowhere else. *add* needs an encrypted cluster; start a throwaway one with *kv-cluster up --encrypted*.
 
-*remove* takes it away. It holds at once, for connections that stand too: as soon as a coordinator
-has the new cluster map, which is a matter of a second.
+If the output of *add* or *new-cluster-key* goes to a file, that file gets mode 600, because kv refuses a key that other users may
+read. On a host with other users, also set *umask 077* first, or they could open the file before its mode is changed.
 
-*list* prints the clients with their public keys. It is what the command does without a word.
+*remove* revokes a client's key. That takes effect as soon as a coordinator has the new cluster map, usually within a second, and it also
+applies to connections that are already open.
+
+*list* prints the clients with their public keys. It is the default action.
 
 _ROLE_ is one of
 
@@ -37,12 +37,14 @@ _ROLE_ is one of
 |  read
 :  get, scan and watch; see the state of the cluster
 |  write
-:  put and delete too
+:  also put and delete
 |  admin
-:  also make keyspaces, and change members and clients. What needs the cluster's key, too, *kv-member*(1) says
+:  also make keyspaces, and change members and clients
 
-Clients connect to coordinators only. The other daemons' ports let members in alone. An ipc endpoint
-asks for no key: it is open to the daemon's own user.
+The role _admin_ is not enough for *kv-member add*, *replace* and *endpoint*, which also need the cluster's key (*kv-member*(1)).
+
+Clients connect only to coordinators; the ports of the other daemons accept only members. An ipc endpoint
+needs no key, and only the daemon's own user can connect to it.
 
 # OPTIONS
 
@@ -50,7 +52,7 @@ asks for no key: it is open to the daemon's own user.
 	What the client may do; _read_ if it is not given.
 
 *--keyspace-only* _KEYSPACE_
-	Only here. It may be given several times; without it, everywhere. Not for an _admin_.
+	Limit the client to this keyspace. The option may be repeated. Without it, the client may use all keyspaces. An _admin_ cannot be limited.
 
 *--json*
 	Print JSON: an array of clients, each with _name_, _role_, _public\_key_, _keyspaces_.
@@ -75,7 +77,7 @@ asks for no key: it is open to the daemon's own user.
 	No coordinator answered, or no majority of the voters: nothing was changed.
 
 *4*
-	No answer in time; the change may have been made. *list* tells.
+	No answer in time; the change may have been made. Check with *list*.
 
 ; include exit-denied
 
@@ -111,7 +113,7 @@ web$ KV_CONFIG=web.toml kv-get --keyspace sessions 4711
 
 # BUGS
 
-A client that is removed in one half of a cut network is let in by the other until they meet again.
+If the network is split, coordinators that have not received the new cluster map accept a removed client until the split ends.
 
 # SEE ALSO
 

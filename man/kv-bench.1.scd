@@ -24,7 +24,7 @@ due and could not be begun because all clients were busy is told at the end.
 SIGINT or SIGTERM ends the run early. *kv-bench* waits for the operations in flight, prints the
 figures, and then dies of that signal. The same signal again ends it at once.
 
-The workloads, whose letters are those of YCSB:
+These are the workloads; *a* to *f* are those of YCSB:
 
 |[ *load*
 :< Insert every record once, in order.
@@ -40,6 +40,8 @@ The workloads, whose letters are those of YCSB:
 :  95 % scans of 1 to 100 records, zipfian, and 5 % inserts.
 |  *f*
 :  Half reads, half read-modify-writes (a get, then a put with its context), zipfian.
+|  *g*
+:  Scans of one key group, every group as often as another. It needs *--group-size*.
 |  *put*
 :  Updates, every record as often as another.
 |  *get*
@@ -62,6 +64,10 @@ bytes, which do not compress. Nothing is removed at the end: use a keyspace of i
 
 *--value-bytes* _V_
 	The size of a value (1000).
+
+*--group-size* _G_
+	Name the records *bench:*_GROUP_/_RECORD_, with _G_ records in each group; _G_ is at most 4,000. Give *load* and the later runs the same _G_.
+	The records of a group share a partition only in a keyspace that was created with *--group-by /*.
 
 *--clients* _C_
 	Logical clients (1).
@@ -125,6 +131,9 @@ $ kv-keyspace create bench
 $ kv-bench --keyspace bench --workload load --records 100000 --clients 64
 $ kv-bench --keyspace bench --workload a --records 100000 --clients 64 --seconds 30
 $ kv-bench --keyspace bench --workload get --records 100000 --clients 64 --rate 5000
+$ kv-keyspace create groups --group-by /
+$ kv-bench --keyspace groups --workload load --group-size 50 --clients 64
+$ kv-bench --keyspace groups --workload g --group-size 50
 ```
 
 # SEE ALSO

@@ -267,7 +267,7 @@ was quicker.
 *Unknown.* Exit 4 means what it means elsewhere: the change may have been made, and shows later or never. It is never
 made twice.
 
-*Between keys* there is no order, and no transaction. A scan reads a majority key by key. It misses nothing that was
+*Between keys* there is no order, and no transaction, even within a key group. A scan reads a majority key by key. It misses nothing that was
 acknowledged before it began, and may show a change that is still being agreed on.
 
 *A counter.* As many as count at the same time, none whose exit code is 0 is lost:
@@ -335,6 +335,9 @@ seconds, so a key that never rests keeps its pairs. Contexts that clients hold s
 A page of a scan looks at R copies of every key in it, as a get does. A strict scan with
 R + W > N shows every put that was acknowledged before the page was asked for. It mends
 nothing, and it is no snapshot: keys put while it runs may be in it or not.
+
+The same holds for a scan within a key group, and for an unordered scan. Key groups (*kv-keyspace*(1)) change only where keys are stored. A scan
+within one group needs only the replicas of its partition, so it also succeeds while other partitions are unavailable.
 
 # WATCHES
 

@@ -24,8 +24,12 @@ them.
 digest; asks one more if an answer is late; merges what it got; answers; and sends the merged
 record to those that had an older one (*read repair*).
 
+*Get of a cp key*: it asks a majority of the slots, one for the record and the others for a digest, and answers if they all hold the
+same record durably. If an answer is late, is a refusal or differs, or if the value has expired, the get starts again as a read of
+the key's register, which can complete an unfinished change.
+
 *Scan*: it asks as many members as it takes to see R copies of every key, and merges their
-pages in key order.
+pages in key order. A range within one key group (*kv-keyspace*(1)) needs only R members. A client may also limit a scan to some partitions.
 
 *Watch*: it asks the members that hold the watched keys which of them have changed, and answers when one reports a change
 (*kv-watch*(1)). The client keeps the positions, so any coordinator can continue a watch.
@@ -50,8 +54,8 @@ start, until it knows the cluster's time.
 At most 65,536 operations are in flight, and at most 256 MiB of their keys and values; beyond that
 it answers _busy_.
 
-Gets and puts that arrive together and go to the same members run as a group, which takes less
-processor time. A request leaves its group if an answer is late, is a refusal, or shows that copies
+Gets and puts that arrive together and go to the same members run as a request group, which takes less
+processor time. That includes gets of cp keys, but not their puts. A request leaves its group if an answer is late, is a refusal, or shows that copies
 differ. *kv-metrics*(1) counts both: *kv\_coordinator\_grouped* and *kv\_coordinator\_handed\_over*.
 
 While messages follow each other within 200 microseconds (80 with more than 16 connections), each daemon polls for the

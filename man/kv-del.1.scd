@@ -17,7 +17,8 @@ keys on stdin. Without a format each line is a key, taken as it is. *kv-scan --k
 formats. Do not forget its *--keys*: with *-0*, each value would be taken for a key, and that key deleted.
 Without a format, *kv-del* warns of the first line that looks like a pair. Deleting a key that is not there succeeds, too (exit 0).
 
-With *--prefix* it deletes all keys that begin with _P_. On a terminal it first counts them and asks.
+With *--prefix* it deletes all keys that begin with _P_. On a terminal it first counts them and asks. If _P_ includes a whole key group with its last
+separator (*kv-keyspace*(1)), only one partition is searched. The keys are still deleted separately, so a reader may see a part of the group.
 
 A delete is a put of a tombstone, so that replicas which missed it learn of it. Without a
 context it deletes every value that the replicas report, whatever its timestamp, so it may also remove a put that overlaps

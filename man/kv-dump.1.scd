@@ -13,7 +13,7 @@ kv-dump - write a keyspace to stdout, for kv-restore
 Writes all keys of a keyspace, or those with a prefix, to stdout, in the order of their bytes: with
 their values, all siblings, and the instants at which they expire. Deleted keys are not in it. The stream is
 binary and checksummed; *kv-format*(5) describes it. *kv-restore*(1) reads it, in this cluster or
-another. To save all keyspaces with their settings, use *kv-backup*(1).
+another. A dump does not record the keyspace's settings, such as its key groups. To save all keyspaces with their settings, use *kv-backup*(1).
 
 Equal contents give equal dumps: nothing of the cluster, the time or the keyspace's name is in them.
 

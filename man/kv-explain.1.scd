@@ -15,7 +15,10 @@ token falls into, the members that own the partition's slots, and its fallbacks.
 asks each of these for its own copy, without merging or repairing anything. With encryption that needs the role _admin_
 (*kv-access*(1)).
 
-A row for each of them shows: the member; its ROLE, *slot-0* being the first; where its
+In a keyspace with key groups (*kv-keyspace*(1)), a line _group_ shows the key's group and the group's token. That token chooses the
+partition, and the key's own token chooses only the Merkle leaf.
+
+A row for each slot and fallback shows: the member; its ROLE, *slot-0* being the first; where its
 copy was FOUND (*memtable*, *cache* or *disk* with the level of the table, *nowhere*; *unavailable*: the member
 did not answer), the
 LEAF of the partition's Merkle tree that covers the key, the DIGEST of the record, how many
@@ -41,7 +44,7 @@ explained all the same.
 *--json*
 	Print one JSON object: _key_ (or _key_b64_), _token_, _partition_, _slots_,
 	_fallbacks_, _replicas_ by member, _slots_differ_, and _seconds\_since\_proven\_equal_ of the
-	partition's copies (null if that is not known).
+	partition's copies (null if that is not known). With key groups it also has _group_ and _group\_token_.
 
 ; include keyspace
 

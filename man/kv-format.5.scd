@@ -416,10 +416,14 @@ to the partition. A start that finds damage drops the whole space.
 
 The space is a u8. The partition of a user's key: *kv-protocol*(7), THE CLUSTER MAP.
 
+A cluster map has format 1, or format 2 while a keyspace has key groups. That applies to the maps in the metadata, in backups and in the files of
+*kv-recover*(1). Versions before 0.3.0 refuse format 2, because they would look for the keys in the wrong partitions. The map returns to format 1
+when the last such keyspace is dropped.
+
 *MERKLE LEAF*: the keys of a partition fall into leaves by the bits of their token that follow the
 partition's, so many that partition and leaf together have 20. The sum, modulo 2^64, is that of _hash_ over
 four u64 for each key: its token, its keyspace, and the high and the low half of its record's digest
-(*kv-protocol*(7)).
+(*kv-protocol*(7)). The token is that of the whole key, also with key groups, so a large group spreads over all leaves.
 
 *STORED RECORD*, in msgpack, where _record_ is that of *kv-protocol*(7):
 

@@ -21,7 +21,7 @@ _/usr/share/doc/kv/applications.md_ has a shopping cart in curl and in Python.
 
 kv-http reads the sections _[client]_ and _[http]_ of one file (*kv.toml*(5)). Start with the file that *kv-access add* prints: the role
 and keyspaces of that client apply to everyone who uses the gateway. Without a section _[http]_, it listens on 127.0.0.1:7080, without
-TLS, and asks for no token.
+TLS, and asks for no token. _client.timeout_ must be at least 10ms.
 
 # ROUTES
 
@@ -137,8 +137,10 @@ line in which _value_ is null and _siblings_ is their number.
 *?siblings*
 	Returns a line for each sibling, with its _dot_ and _context_.
 
-The header _Kv-Warning_ says that the first page was read from replicas that may lack keys. Later pages cannot add this warning; use *?strict* to
-rule such replicas out.
+A range within one key group reads only one partition, as in *kv-scan*(1).
+
+The header _Kv-Warning_ says that the scan reads replicas that may lack keys. If only a later page needs such replicas, it is too late for the header, so
+the stream breaks with the error line below. A retry then gets the header, if those replicas are still needed. Use *?strict* to rule them out.
 
 If a scan fails before its first page, the status reports the error. If it fails later, status 200 has already been sent. kv-http then writes
 a last line, and closes the connection without the final chunk:
@@ -183,6 +185,30 @@ answer, a survey can take some seconds.
 The page at _/_ shows the verdict of *kv-status*(1) with its next step, the ring, the members, charts of request rates and latency, and the keyspaces
 with their sizes. It refreshes about once a second, and shows a warning if a refresh fails or its data is more than seven seconds old. It loads nothing
 from other hosts, and has no controls that change the cluster.
+
+In the ring, the partitions run clockwise. Each band is one replica, in the colour of its member, and the first replica is outermost. Hatched replicas
+are on members that are down, and a mark on the rim shows a partition that is moving. Click a member in the legend to highlight its replicas.
+
+The table of members has these figures:
+
+[[ *Column*
+:[ *Meaning*
+|  Replicas
+:  the number of partition replicas that the member holds
+|  Keys
+:  its keys, including deleted ones that are not yet purged
+|  Disk
+:  the size of its tables and commit log
+|  Answers in
+:  its kv-node's mean response time, if it was asked in the last seconds
+|  Hints, Owed
+:  the writes that it keeps for other members, and the repairs that it owes them
+|  Refilling
+:  its replicas that are fetching lost data
+|  Proven equal
+:  the age of its oldest proof that replicas agree
+
+A keyspace's keys and size count one replica, before compression. They are estimates in a large keyspace.
 
 "Look up a key" shows the first 4 KiB of a key's value, and its replicas as *kv-explain*(1) does. The replicas are shown only if the gateway's client has
 the role _admin_.

@@ -10,13 +10,15 @@ kv-import-redis - copy the strings and hashes of a running Redis, with their exp
 
 # DESCRIPTION
 
-Copies one database of a Redis into a keyspace, in the form that *kv-redis*(8) serves. _SOURCE_ is _HOST_[:_PORT_], with 6379 as the default port, or
+Copies one database of a Redis into a keyspace, in the form that *kv-redis*(8) serves. To copy several databases, run it once for each.
+_SOURCE_ is _HOST_[:_PORT_], with 6379 as the default port, or
 the absolute path of a Unix socket. URLs, TLS and the redirections of Redis Cluster are not supported.
 
 The command changes nothing in Redis, and writes directly to the cluster, so no gateway needs to run. The keyspace must exist, be of the kind cp,
-and have no default time to live.
+and have no default time to live. The import fails if the keyspace is emptied or dropped meanwhile.
 
-Each key is read atomically with its expiry, but the copy as a whole is not a snapshot. Stop the application's writes first if you need an exact
+It uses no MULTI, so it also works on a Redis whose memory is full. A key's value and its expiry are read by two commands, and the copy
+is not a snapshot. Stop the application's writes first if you need an exact
 copy. A second run overwrites the keys again; it does not delete keys that have disappeared from Redis. A time to live is cut to 36,500 days.
 
 Keys of other types are left behind. So are the empty key, keys of more than 1,024 bytes, and values over _value\_bytes\_max_ (*kv.toml*(5)).
@@ -33,6 +35,8 @@ At the end it prints how many keys it has copied, by type, and how many it has l
 
 *not stored*
 	The put failed, or its outcome is unknown. The first ten such keys are named on stderr.
+
+If the import ends early, the last line begins with "the import is incomplete". *--json* has no such field, so check the exit code.
 
 Redis may list a key twice during a scan, and the key is then counted twice.
 
@@ -80,7 +84,7 @@ Redis may list a key twice during a scan, and the key is then counted twice.
 	The usage or a setting is wrong, the password's file cannot be read, the keyspace is missing or unsuitable, or Redis refused a command.
 
 *3*
-	Redis or the cluster did not answer. Some keys may have been copied; run the command again.
+	Redis or the cluster did not answer, or the keyspace was emptied or dropped meanwhile. Some keys may have been copied; run the command again.
 
 *4*
 	A put got no answer in time, and may have been stored. Run the command again.

@@ -23,7 +23,7 @@ answers knows it, so that a put right behind it finds it. It is a change of the 
 which needs a majority of the voters. A name has 1 to 64 of A-Z a-z 0-9 \_ . - and does not
 begin with . or -.
 
-*alter* changes N, the placement, R, W, *--strict* or the time to live of one, while it is used. The kind stays. A value that was
+*alter* changes N, the placement, R, W, *--strict* or the time to live of one, while it is used. The kind and the key groups stay. A value that was
 put before keeps its time. After a change of R, W or strictness, gets may miss earlier puts until the copies are equal
 (*kv-wait --settled*).
 
@@ -55,10 +55,63 @@ On a terminal both ask first. The data leaves the disks by itself, and cannot be
 before. If the keyspace is emptied or recreated while the question is open, nothing is removed.
 
 A change that a member of an older version would misread is refused, and the message names that member (*kv-member*(1),
-*MIXED VERSIONS*). Raising N needs version 0.3.0 on all members. *drop*, *empty*, *--kind cp* and quorums by data centre need 0.2.0.
+*MIXED VERSIONS*). Raising N and *--group-by* need version 0.3.0 on all members. *drop*, *empty*, *--kind cp* and quorums by data centre need 0.2.0.
 
-*list* prints a row for each; *show*, and *create* and *alter* when they are done, a row for one. Columns for the time to live, *--lww* and
-*--placement* stand there if a keyspace has any. If a member that is away keeps deleted and expired records on the disks, *show* says so on stderr.
+*list* prints a row for each; *show*, and *create* and *alter* when they are done, a row for one. The columns TTL, LWW, PLACEMENT,
+GROUP-BY (the separator, in quotes) and FIELDS appear only if a keyspace has that setting. If a member that is away keeps deleted and expired records on the disks, *show* says so on stderr.
+
+# KEY GROUPS
+
+By default, the hash of the whole key chooses its partition. Neighbouring keys are therefore spread over the cluster, and even a
+short scan must search every partition. In a keyspace that is created with *--group-by*, the hash of the key's *group* chooses the
+partition. A scan, count, prefix delete or watch within one group then involves only that partition's replicas, however large the
+cluster is. Both ap and cp keyspaces can have groups.
+
+The group is the beginning of the key, up to and including the first separator, or the _N_-th with *--group-fields* _N_. A key that has
+too few separators is a group of its own.
+
+```
+options                          key            group
+--group-by /                     cart:7/bread   cart:7/
+--group-by /                     cart:7         cart:7
+--group-by / --group-fields 2    eu/ann/42      eu/ann/
+```
+
+A prefix selects one group only if it includes the group's last separator: use *--prefix cart:7/*, not *--prefix cart:7*. Other ranges
+return correct results, too, but search every partition (*kv-scan*(1)). *kv-explain*(1) shows a key's group.
+
+The keys of a group remain separate records. There is no transaction among them, and a scan of a group is not a snapshot.
+
+## Choosing groups
+
+Begin each key with the thing that the application lists by, such as a user, a cart or a device. Put the sort order after the separator, as in
+_ann/2027-01-31T12:00:00_. Choose a separator that cannot occur in the group's name. Aim for many more groups than partitions, each
+with a small share of the data and of the requests. A date or a country alone makes a poor group, because few groups then take all the load.
+
+kv does not limit the size of a group, and never splits one. A very large or very busy group has these costs:
+
+- Only the N members of its partition serve it, each with one event loop in its kv-node. More members do not make that group faster, and other
+  keys on those members wait behind its requests.
+- Its partition moves and refills as a whole, so each of the N members needs disk space for all of it.
+- The members' disks fill unevenly, because kv balances the number of partitions and not their sizes.
+- The parts of *kv-scan --segment* differ in size.
+- The keyspace's key count and size in the metrics and the console become rough, because they are estimated from a sample of partitions.
+
+If a group can grow without bound, add a field that divides it. With *--group-fields 2* and keys such as _sensor7/2027-01/31T12:00_, each month of
+each sensor is a group.
+
+## Changing groups, and older versions
+
+The separator and the number of fields are fixed at creation. To change them, create another keyspace and copy the keys while nobody writes:
+
+```
+$ kv-keyspace create events2 --group-by /
+$ kv-dump --keyspace events | kv-restore --keyspace events2
+```
+
+*--group-by* is refused until all members run version 0.3.0. While a keyspace with groups exists, the cluster map has format 2. Older
+daemons, and older admin commands that read the map, refuse that format. *You cannot downgrade a member until all such keyspaces are dropped.*
+Older clients can still get, put and scan the keys.
 
 # OPTIONS
 
@@ -98,6 +151,12 @@ A change that a member of an older version would misread is refused, and the mes
 *--ttl* _DURATION_
 	*create*, *alter*: values expire after this time, unless a put gives another one. _0s_: they do not.
 
+*--group-by* _SEPARATOR_
+	*create*: keys that are equal up to and including _SEPARATOR_ share a partition. The separator has 1 to 8 bytes. See *KEY GROUPS*.
+
+*--group-fields* _N_
+	*create*, with *--group-by*: a group ends with the _N_-th separator. _N_ is from 1 to 8, and 1 by default.
+
 *--yes*
 	*empty*, *drop*: do not ask.
 
@@ -105,7 +164,7 @@ A change that a member of an older version would misread is refused, and the mes
 	Print JSON: an array for *list*, an object for *create* and *show*. With *show* it has _dead\_records_, about how
 	many deleted and expired records wait to be purged from the partitions of this N, and _purges\_wait\_for_, the members
 	for which a purge that is due waits. Few dead records wait for up to a day (*kv-consistency*(7)). A kv-node counts only records that were written since it started.
-	While N rises, _now_ has the present _n_, _r_ and _w_.
+	While N rises, _now_ has the present _n_, _r_ and _w_. A keyspace with key groups has _group\_by_ and _group\_fields_.
 
 ; include endpoint
 
@@ -146,6 +205,7 @@ A change that a member of an older version would misread is refused, and the mes
 $ kv-keyspace create carts --n 3 --w 1
 $ kv-keyspace create accounts --kind cp
 $ kv-keyspace create bills --placement dc1=2,dc2=1
+$ kv-keyspace create events --group-by /
 $ kv-keyspace alter carts --w 2
 $ kv-keyspace alter default --n 3
 $ kv-keyspace alter bills --placement dc1=2,dc3=1
@@ -155,4 +215,4 @@ $ kv-keyspace show carts --json | jq .w
 
 # SEE ALSO
 
-*kv*(7), *kv-consistency*(7), *kv-ring*(1)
+*kv*(7), *kv-consistency*(7), *kv-ring*(1), *kv-scan*(1)

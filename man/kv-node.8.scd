@@ -105,6 +105,13 @@ If the directory is removed or moved while kv-node runs, it exits with 8.
 When flushes and compactions fall behind, kv-node delays each write by up to 10 ms. If that is not enough, writes wait, and one
 whose time runs out is answered _late_. *kv-status --json* counts both, as _delays_ and _waits_.
 
+While clients write, kv-node limits the rate of compactions, so that syncs of the log do not wait behind them. The limit is eight times the rate
+of the clients' writes, and at least 16 MiB a second. It rises as compactions fall behind, and is lifted when writes have to be delayed or when nobody has written
+for a second.
+
+For the same reason, large tables that a compaction has replaced are removed with pauses between them, so their space returns a little later. There are no
+pauses if disk space is short, after a storage error, or if more than 1 GiB is waiting for removal.
+
 After five seconds without writes, kv-node flushes the memtable, removes spare log segments, and merges tables where that frees space.
 
 Gets that miss the memory read through io\_uring. Threads read blocks above 64 KiB and blocks for scans. They read all blocks if

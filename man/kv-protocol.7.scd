@@ -87,6 +87,8 @@ receiver does not know is passed over without an answer.
 :  array of two u64: client, number
 |  partition
 :  array of two: placement u16, partition u32
+|  span
+:  array of two u32: first, end. It names the partitions from first up to, but not including, end
 |  context
 :  *CONTEXTS AND RECORDS*
 |  record
@@ -113,8 +115,9 @@ msgpack's unsigned forms; any width that holds it will do.
 - Numbers of messages and of answers are never given a second meaning.
 - _Hello_ tells capabilities, a set of bits. A peer that never said hello is served as one
   without capabilities. Saying it is optional.
-- The capabilities 2, 4 and 8 describe a member's version. 2 (since 0.2.0): moves, purges, cp keyspaces, quorums by data
-  centre, clients and dropped keyspaces. 4 (0.3.0): N rises in steps. 8 (0.3.0): it judges the starts of kv-gossips. Version
+- The capabilities 2, 4, 8 and 16 describe a member's version. 2 (since 0.2.0): moves, purges, cp keyspaces, quorums by data
+  centre, clients and dropped keyspaces. 4 (0.3.0): N rises in steps. 8 (0.3.0): it judges the starts of kv-gossips. 16, which is
+  bit 4 (0.3.0): key groups, and format 2 of the map. Version
   0.2.0 announces none, and is recognised by _software_. A map that needs a capability is refused until every member that is
   not dead has reported it.
 - With capability 1 a peer takes *Packed*: a frame of _frame\_bytes_ bytes, compressed by zstd, whose messages
@@ -260,11 +263,11 @@ _unknown_ for a write.
 20 ClientScan   id u64, time_left duration, keyspace text, from bytes, to bytes,
                 reverse bool, keys_only bool, records_max u32, r u8, strict bool
                 {, takes_word bool, outlined bool, everywhere bool, traced u64, salvage bool,
-                watch watch_ask}
+                watch watch_ask, span span}
 21 ScanDone     id u64, answer, detail text, epoch u64,
                 records list of [key bytes, record record, round u64],
                 more bool, next bytes {, outlined bool, keyspace u32, doubtful u32,
-                watch watch_news}
+                watch watch_news, partitions u32, span span}
 
 22 Underway  id u64, time duration
 23 Traced    id u64, took duration,
@@ -319,6 +322,13 @@ whose copies have all lost data. _doubtful_ is the number of partitions that wer
 
 _keyspace_ is the keyspace's id. If it changes between two pages, the keyspace was emptied or recreated, and the scan is
 incomplete.
+
+A request's _span_ limits the page to the keys of those partitions, still in key order. If its _end_ is 0, it stands for all partitions. In
+the answer, _partitions_ is the cluster's number of partitions, and _span_ has those that may hold keys of the range, whichever were asked for: one
+if the range lies within a key group, and otherwise all. A coordinator before 0.3.0 ignores the request's _span_, and its _partitions_ is missing or 0.
+
+To read a keyspace without order, first ask with the empty span [1, 1], which reads nothing and returns these two fields. Then divide the answer's
+_span_ into smaller ones, and page through each. Check _partitions_ in every answer, because an older coordinator would repeat the keys of other spans.
 
 With _outlined_ a sibling has, in place of its value, the value's size (u64) and hash (two u64, the high half first),
 little-endian. The answer says so by _outlined_, too: without it the values are there.
@@ -385,6 +395,7 @@ coordinator:
 	member, liveness, dc, rack, host, weight, daemons, endpoint, slots, first\_slots) and
 	keyspaces. _endpoint_ is the member's coordinator: this is how a client learns of all
 	of them from one. _wall\_time_ is the host's clock and _cluster\_time_ the cluster's, in microseconds since 1970.
+	_capabilities_ has the bits that this coordinator and its kv-gossip share.
 	_displaced_ has the reason if this coordinator is displaced.
 
 *ring*
@@ -393,12 +404,13 @@ coordinator:
 
 *keyspaces*
 	An array: name, id, kind, n, r, w, strict, lww, created\_epoch; r\_quorum and w\_quorum where they are counted by
-	data centre. While N rises, n, r and w are the targets, and _now_ has the present n, r and w.
+	data centre. While N rises, n, r and w are the targets, and _now_ has the present n, r and w. A keyspace with key groups has group\_by and group\_fields.
 
 *keyspace-create*
-	Arguments name and, if wanted, n, r, w (integers; 253 and 252 as in the map), strict (boolean). Answers with
+	Arguments name and, if wanted, n, r, w (integers; 253 and 252 as in the map), strict (boolean), group\_by (str, the
+	separator of key groups) and group\_fields (integer). Answers with
 	_epoch_ once a majority of the voters has agreed; _unknown_ if they did not answer in
-	time.
+	time. An older coordinator ignores group\_by and creates a keyspace without groups, so first check that *cluster* reports capability 16.
 
 *map*
 	The encoded cluster _map_, this _member_, and the _capabilities_ that its coordinator and kv-gossip share.
@@ -438,7 +450,7 @@ coordinator:
 
 *explain*
 	Arguments keyspace and key (both str): epoch, keyspace, token, partition, slots,
-	fallbacks, and replicas, a map from member number to what that kv-node has of the key.
+	fallbacks, and replicas, a map from member number to what that kv-node has of the key. With key groups it also has group and group\_token.
 
 *roots*
 	The root hash of every partition at this member's kv-node.
@@ -498,9 +510,11 @@ To and from a kv-node:
 37 Read           id, epoch u64, time_left duration, keyspace u32, key bytes,
                   digest_only bool, durable bool {, record_bytes_max u64}
 38 ReadDone       id, answer, epoch u64, round u64, digest hash, has_record bool,
-                  record, refilling bool {, record_bytes u64, unjudged bool}
+                  record, refilling bool {, record_bytes u64, unjudged bool,
+                  is_of_register bool}
 39 ScanPage       id, epoch u64, time_left duration, keyspace u32, from bytes, to bytes,
-                  reverse bool, records_max u32 {, record_bytes_max u64, outlined bool}
+                  reverse bool, records_max u32 {, record_bytes_max u64, outlined bool,
+                  span span}
 40 ScanPageDone   id, answer, epoch u64, records list of [key, record, round],
                   exhausted bool, refilling list of u32
                   {, record_bytes u64, outlined bool, unjudged list of u32}
@@ -520,6 +534,11 @@ To and from a kv-node:
 With _last\_resort_, a copy that refills or has no verdict may mint a sloppy put. A kv-node without a verdict takes only
 _tentative_ merges, which count for no strict quorum and release no hint. _deletes_ marks a plain delete: _older_ then names
 every value that remains. _unjudged_ marks copies that are reported as refilling only because the verdict is overdue.
+
+The _span_ of *ScanPage* limits the partitions that are read, as in *ClientScan*. An older kv-node reads all of them.
+
+_is\_of\_register_ says that the *Read* was a durable read of a linearizable key, at a replica that takes part in rounds. A coordinator answers a
+get of such a key from *ReadDone* only if a majority sets this field and has the same digest. Otherwise it starts again with *RegisterStep*.
 
 Linearizable keys are written by *RegisterStep* alone: _verb_ 0 reads, 1 has the kv-node promise to refuse lower
 ballots, 2 has it hold the record. The answer *conflict* means that a higher ballot was promised. _time_ is the highest
@@ -666,8 +685,9 @@ of a kv-gossip, and *StartVoted* answers it. *StartRecords* passes a voter's sta
 # THE CLUSTER MAP
 
 ```
-map        [1, cluster id (bin 16), epoch, partition bits, members, voters, placements,
+map        [format, cluster id (bin 16), epoch, partition bits, members, voters, placements,
             keyspaces, reason, clients, dropped, moves paused]
+             format: 2 while a keyspace has key groups, otherwise 1
              clients, then the ids of keyspaces that were dropped, then whether moves are paused:
              missing as far as nothing more is to be said
 member     [number, dc, rack, host, endpoints, weight, state, store id]
@@ -683,10 +703,11 @@ row        [changed, owners, fallbacks, leaving, moves, purge round, floor]
              moves: flat array, slot index, successor, stage, ...
              the last two: missing if nothing was ever purged there
 keyspace   [id, name, kind, placement, r, w, flags, ttl in nanoseconds, created,
-            r quorum, w quorum, target r, target w]
+            r quorum, w quorum, target r, target w, separator (bin), fields]
              kind: 0 AP, 1 CP; flags: 1 strict, 2 last write wins; the quorums: missing, or 0,
              or, in place of r and w, 253 local-quorum and 252 each-quorum; the targets: R and W
-             after the last step, present only while N rises
+             after the last step while N rises, otherwise missing or 0; separator and fields:
+             present only with key groups
 client     [name, public key (bin 32), role, names of keyspaces]
              role: 0 read, 1 write, 2 admin; no keyspaces: all
 ```
@@ -695,7 +716,9 @@ Records that are read from a partition carry its _purge round_. A slot refuses a
 and a fallback a hint of one below the round.
 
 Texts in a map are str. A key's token is XXH3-64 of the key with the keyspace's id as the seed;
-its partition is the token's highest _partition bits_ bits. No client needs this.
+its partition is the token's highest _partition bits_ bits. With key groups, the partition is taken in the same way from the token of the key's
+group. The group is the key up to and including the _fields_-th occurrence of _separator_, or the whole key if it has fewer. Occurrences are
+found from the left, and do not overlap. No client needs this.
 
 # LIMITS
 

@@ -28,6 +28,9 @@ kv-redis reads the sections _[client]_ and _[redis]_ of one file (*kv.toml*(5)).
 and keyspaces of that client apply to everyone who uses the gateway. Without a section _[redis]_, it listens on 127.0.0.1:6379, asks
 for no password, and serves the keyspace _redis_ as database 0.
 
+_client.timeout_ must be at least 10ms, and _redis.databases_ may not name a keyspace twice. If a keyspace's kind or default time to live
+changes, the gateway notices that within two seconds.
+
 kv-redis does not encrypt its clients' connections. It listens beyond the loopback only if both _password\_file_ and _plaintext = true_
 are set. A Unix socket has mode 0660, so the daemon's user and group can connect. See *kv-security*(7), GATEWAYS.
 
@@ -65,6 +68,8 @@ kv changes one key at a time. A command, a transaction or a script is atomic if 
 MGET, MSET, DEL, EXISTS and a transaction without WATCH may use several keys. Each key is then handled atomically, but another client
 can see some keys changed before the others, and a failure can leave only some of them changed.
 
+If a transaction's commands for one key take over 500 ms, they are undone as a whole, with an error. Its commands for other keys are not undone.
+
 A connection can watch one key, and the transaction that follows may use only that key. SELECT, AUTH, HELLO and the commands on whole
 databases are not allowed between MULTI and EXEC.
 
@@ -89,7 +94,8 @@ A script may declare one key or none, and can call the commands for strings, has
 the same time, the script runs again on the new value; only the last run takes effect.
 
 The language is Lua 5.4, where Redis has 5.1. Integers are exact in 64 bits. A division with */* gives a float, which concatenation writes
-as _3.0_; *tostring* and *redis.call* write it as _3_. Scripts have the libraries _string_, _table_ and _math_, the older names _unpack_,
+as _3.0_; *tostring* and *redis.call* write it as _3_. _string.format('%d', 7/2)_ is an error, because the float is not a whole number; use
+_math.floor(7/2)_ or _7//2_. Scripts have the libraries _string_, _table_ and _math_, the older names _unpack_,
 _table.getn_ and _math.pow_, and these functions of _redis_: _call_, _pcall_, _error\_reply_, _status\_reply_, _sha1hex_, and _log_ and
 _replicate\_commands_, which do nothing. They have no _cjson_, _cmsgpack_, _struct_ or _bit_; use Lua's bitwise operators and _string.pack_ for
 the last two.
@@ -119,6 +125,9 @@ Besides Redis's usual errors, a client can get these:
 
 In a transaction on several keys, TRYAGAIN, UNKNOWN and NOPERM appear among the replies of EXEC, each for its own command.
 
+Without a majority, a command fails only after _client.timeout_, which is 5 seconds by default. Give the Redis library a longer socket timeout than that.
+Otherwise it gives up before it learns whether the write was stored.
+
 # LIMITS
 
 [[ *What*
@@ -143,6 +152,9 @@ To store larger values, raise _value\_bytes\_max_ on all members and in the gate
 kv-redis closes a connection that breaks the protocol, exceeds the limits of a request, or sends HTTP. It also closes one that gives five wrong
 passwords, has not authenticated after ten seconds, stops reading its replies while it keeps sending, or is idle for _redis.idle\_timeout_. If all
 connections together hold more than _redis.memory_, it closes the one that holds the most.
+
+Replies that wait for other keys of their command or transaction also count against _redis.memory_. A reply that does not fit is replaced by an error, although
+its command was carried out.
 
 # OPERATION
 

@@ -30,7 +30,8 @@ A keyspace made with *--lww* keeps one of a key's siblings.
 
 Keys are sent in batches, many at once, in bounded memory. A key that cannot be stored does not stop the others;
 the first ten such keys are named on stderr. If the keyspace does not exist, nothing more is read. A dump does not
-record its keyspace's settings, so create the keyspace with the *--kind* and *--ttl* that it had. At the
+record its keyspace's settings, so create the keyspace with the *--kind*, *--ttl*, *--group-by* and *--group-fields* that it had. A dump can also be
+restored into a keyspace with other key groups, or with none. At the
 end a line on stderr names the keyspace and counts the keys by what became of them; on a terminal it is shown meanwhile:
 
 [[ *Word*
@@ -64,9 +65,9 @@ changes nothing. It then prints its plan on stdout, and carries it out without a
 
 First, each keyspace of the backup is prepared:
 
-- A keyspace that is missing is created with the backup's settings.
+- A keyspace that is missing is created with the backup's settings, including its key groups.
 - An empty keyspace with other settings, such as _default_ in a new cluster, is dropped and created again.
-- A keyspace that has keys keeps them, and keeps its N and placement. Its R, W, strictness and ttl are set to the backup's, except with
+- A keyspace that has keys keeps them, and keeps its N, placement and key groups; the plan says if they differ from the backup's. Its R, W, strictness and ttl are set to the backup's, except with
   *--keep-existing*. If its kind (ap, lww or cp) differs from the backup's, the restore is refused, and you must drop the keyspace first.
 
 If the cluster has too few hosts for a keyspace that is created, the restore gives up the placement by data centre, and then lowers N.

@@ -39,6 +39,26 @@ A pipeline ends with the exit code of its last command. So the output itself sho
 such a key without a value, and by a last record without a key (*\\N* and null again, with *-0* a NUL alone, with *--csv* the line _(records are missing in this output)_).
 *kv-put*, *kv-del* and *kv-get* notice this and end with 2. Plain lines of *--keys* cannot show it.
 
+## Which partitions a scan reads
+
+Each page of an ordered scan searches every partition, so its cost grows with the number of partitions. There are two ways to avoid that.
+
+In a keyspace with key groups (*kv-keyspace*(1)), a range that lies within one group is read from R replicas of one partition. *The
+prefix must include the group's last separator.* With *--group-by /*:
+
+```
+--prefix ann/                    one partition
+--prefix ann/2027-               one partition
+--prefix ann/ --from ann/2027    one partition
+--from ann/2026 --to ann/2027    one partition
+--prefix ann                     all partitions: anna/1 matches, too
+--from ann/2027                  all partitions: the range has no end
+```
+
+In any keyspace, *--unordered*, *--segment* and *--count* read partition by partition, and search each about once. Use them for a large
+range whose order does not matter. *--unordered* and *--segment* need a coordinator of version 0.3.0 or newer. With an older one, *--count* reads
+in key order.
+
 # OPTIONS
 
 *--prefix* _P_
@@ -56,6 +76,15 @@ such a key without a value, and by a last record without a key (*\\N* and null a
 *--reverse*
 	From the last key to the first.
 
+*--unordered*
+	Print the keys in no particular order, which is faster for a large range. With *--limit*, it is not defined which keys are printed. It
+	cannot be combined with *--reverse*.
+
+*--segment* _I_/_N_
+	Read only the _I_-th of _N_ parts of the keyspace, so that _N_ processes can share a scan. _I_ is from 1 to _N_, and _N_ is at most 65,536. It implies
+	*--unordered*. The _N_ parts together have each key once. A part consists of whole partitions, so a key group is never divided, and some parts
+	are empty if _N_ exceeds the number of partitions.
+
 *--keys*
 	Print keys only. Without a format some keys are refused and left out (exit 2): those that have
 	a newline, end in a carriage return, or begin with a byte-order mark, since
@@ -63,7 +92,7 @@ such a key without a value, and by a last record without a key (*\\N* and null a
 	read them with the same option.
 
 *--count*
-	Print how many keys there are, and nothing else. No number is printed if a page fails.
+	Print how many keys there are, and nothing else. The keys are counted partition by partition. No number is printed if a page fails.
 
 *--meta*
 	Print what is known about each key's values in their place: _KEY_ TAB _SIZE_ TAB _EXPIRY_ TAB
@@ -146,7 +175,8 @@ If several things went wrong, the gravest decides: 7, 8, 2, 6, 4, 3, 5, 1.
 	Usage, a malformed setting, no such keyspace, R above N, a record the format cannot show.
 
 *3*
-	Unavailable: for some partition too few replicas answered in time; or the keyspace was emptied.
+	Unavailable: for some partition too few replicas answered in time; or the keyspace was emptied. With *--unordered* or
+	*--segment*: the coordinator is older than 0.3.0.
 
 *5*
 	A key has siblings.
@@ -174,6 +204,13 @@ $ kv-scan --prefix log:2026-11- --reverse --jsonl | head -n 20 | jq -r .value
 $ kv-scan --prefix user: --csv --column name --column city >users.csv
 ```
 
+The last 50 events of one user, in a keyspace with *--group-by /*; and an export by four processes:
+
+```
+$ kv-scan --keyspace events --prefix ann/ --reverse --limit 50
+$ seq 4 | xargs -P 4 -I % sh -c 'kv-scan --segment %/4 --jsonl >part%.jsonl'
+```
+
 The ten largest values; and deleting what was put before October, and is over a megabyte:
 
 ```
@@ -195,4 +232,4 @@ $ kv-scan --prefix old: --jsonl --siblings >old.jsonl &&
 
 # SEE ALSO
 
-*kv*(7), *kv-get*(1), *kv-put*(1), *kv-del*(1), *kv-watch*(1), *kv-consistency*(7)
+*kv*(7), *kv-get*(1), *kv-put*(1), *kv-del*(1), *kv-watch*(1), *kv-keyspace*(1), *kv-consistency*(7)

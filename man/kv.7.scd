@@ -89,6 +89,10 @@ Each entry ends with the word that Dynamo, Cassandra or Riak use, if they have o
 	A random number in a kv-node's dots. The kv-node draws a new one when it may have lost writes, so that no dot is
 	used twice. (Riak: vnode id and actor epoch.)
 
+*key group*
+	The keys that are equal up to a separator, in a keyspace that was created with *--group-by*. They share a partition, so a scan
+	of them reads only that one. (Cassandra: a partition, named by its partition key.)
+
 *keyspace*
 	A set of keys with its own N, R, W and kind. The keyspace _default_ is created with the cluster. (Cassandra: keyspace.
 	Riak: bucket type.)
@@ -119,7 +123,8 @@ Each entry ends with the word that Dynamo, Cassandra or Riak use, if they have o
 
 *partition, token*
 	A key's token is the hash of its keyspace and its name. A partition is one of the equal ranges of tokens. Their
-	number is fixed when the cluster is created. (Dynamo, Riak: partition. Cassandra: token range (its partition is
+	number is fixed when the cluster is created. With key groups, the token of the key's group chooses the partition.
+	(Dynamo, Riak: partition. Cassandra: token range (its partition is
 	something else).)
 
 *placement*
@@ -146,6 +151,10 @@ Each entry ends with the word that Dynamo, Cassandra or Riak use, if they have o
 *ring*
 	All placements together. For each partition it names the slots, in order of preference, and then the fallbacks.
 	(Dynamo, Riak: ring; one row is a preference list.)
+
+*segment*
+	One of the parts into which *kv-scan --segment* divides a keyspace. It consists of whole partitions. (Elsewhere: a segment of a
+	parallel scan.) The files of the commit log are also called segments.
 
 *settled*
 	All members run, no hint, owed repair, refill or move is pending, and the replicas are equal. *kv-wait --settled*

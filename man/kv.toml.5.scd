@@ -114,7 +114,7 @@ They stand in section _[client]_.
 
 *client.timeout* = a duration such as "5s"; default *5s*; environment *KV_TIMEOUT*
 	How long a command waits for an operation before it gives up. It waits longer while the data is moving over a slow link
-	(*kv-network*(7)).
+	(*kv-network*(7)). For *kv-redis*(8) and *kv-http*(8) it must be at least 10ms.
 
 # SETTINGS OF KV-REDIS
 
@@ -126,7 +126,7 @@ They stand in section _[redis]_. *kv-redis*(8) also uses _log\_level_, _value\_b
 
 *redis.databases* = a name or a list of names; default *redis*
 	The keyspaces that are served as the databases 0, 1, and so on. Each must be of the kind cp and have no default time to live.
-	*kv-import-redis*(1) uses this list, too.
+	No keyspace may be named twice. *kv-import-redis*(1) uses this list, too.
 
 *redis.password_file* = text
 	A file whose one line is the password that clients must give with AUTH or HELLO. Only its owner may be able to read it. It is read
@@ -146,7 +146,7 @@ They stand in section _[redis]_. *kv-redis*(8) also uses _log\_level_, _value\_b
 
 *redis.memory* = a size such as "64MiB"; default *256MiB*
 	How much all connections together may hold in requests and unread replies; at least 1 MiB. Above that, the connection that holds the
-	most is closed.
+	most is closed. Replies that wait for other keys of their command or transaction count against this limit, too.
 
 *redis.idle_timeout* = a duration such as "5s"; default *1h*
 	A connection that is idle for this long is closed. At least 1s.
