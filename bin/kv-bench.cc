@@ -61,8 +61,9 @@ kv::Status check_descriptors(const Words& words) {
 kv::Status check(const Words& words) {
   KV_TRY(within("--records", words.records, 1, kRecordsMax));
   KV_TRY(within("--value-bytes", words.value_bytes, 0, kv::limits::value_bytes_max_default));
-  KV_TRY(within("--group-size", words.group_size, words.workload == "g" ? 1 : 0,
-                kv::limits::scan_page_records_max));
+  if (words.workload == "g" && words.group_size == 0)
+    return kv::fail(kv::ErrorKind::invalid, "workload g needs the --group-size of the load");
+  KV_TRY(within("--group-size", words.group_size, 0, kv::limits::scan_page_records_max));
   KV_TRY(within("--clients", words.clients, 1, kClientsMax));
   KV_TRY(within("--threads", words.threads, 1, kThreadsMax));
   KV_TRY(within("--connections", words.connections, 1, kConnectionsMax));

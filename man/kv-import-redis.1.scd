@@ -30,13 +30,13 @@ At the end it prints how many keys it has copied, by type, and how many it has l
 *over a limit*
 	The key or the value does not fit. The first ten such keys are named on stderr.
 
-*changed its type*
+*changed its type*, *changed its expiry*
 	The key got another type while it was being read.
 
 *not stored*
 	The put failed, or its outcome is unknown. The first ten such keys are named on stderr.
 
-If the import ends early, the last line begins with "the import is incomplete". *--json* has no such field, so check the exit code.
+If the import ends early, the last line begins with "the import is incomplete". With *--json*, _incomplete_ is then true.
 
 Redis may list a key twice during a scan, and the key is then counted twice.
 

@@ -59,7 +59,7 @@ class File {
     return sync();
   }
   /// A hint that the range may go to the disk now, so that a later sync has less to wait for.
-  /// Promises nothing, and tells of no failure: sync() does.
+  /// It may wait for earlier ranges. Promises nothing, and tells of no failure: sync() does.
   virtual void begin_writeback(uint64_t /*offset*/, uint64_t /*length*/) {}
   /// A hint that the system may drop the file's synced pages, so that reads go to the disk.
   virtual void drop_cached() {}

@@ -79,7 +79,13 @@ Status PosixFile::write_at(uint64_t offset, BytesView bytes) {
 }
 
 void PosixFile::begin_writeback(uint64_t offset, uint64_t length) {
-  // An error of the disk is kept by the kernel for the next fdatasync of this descriptor.
+  // Waiting for what lies before keeps the disk's queue short, so a sync of another file is never
+  // behind more than this piece. The wait takes the kernel's error, which sync() must still report.
+  const bool has_failed =
+      offset > 0 && ::sync_file_range(descriptor_.get(), 0, static_cast<off64_t>(offset),
+                                      SYNC_FILE_RANGE_WAIT_BEFORE) != 0;
+  if (has_failed && errno != ENOSYS && errno != EINVAL && errno != EPERM) writeback_error_ = errno;
+  // An error of this one is kept by the kernel.
   (void)::sync_file_range(descriptor_.get(), static_cast<off64_t>(offset),
                           static_cast<off64_t>(length), SYNC_FILE_RANGE_WRITE);
 }
@@ -89,6 +95,7 @@ void PosixFile::drop_cached() {
 }
 
 Status PosixFile::sync() {
+  if (writeback_error_ != 0) return fail(posix_error(path_, "sync", writeback_error_));
   if (uninterrupted([&] { return ::fdatasync(descriptor_.get()); }) != 0)
     return fail(posix_error(path_, "sync", errno));
   return {};

@@ -35,6 +35,7 @@ class PosixFile : public File {
  private:
   Descriptor descriptor_;
   std::string path_;
+  int writeback_error_ = 0;
 };
 
 }  // namespace kv

@@ -122,7 +122,7 @@ is_writing() {
   kv-keyspace drop locks --yes
   kv-keyspace drop sessions --yes
   assert_exit 2 kv-restore --keyspace locks <"$(<path)/locks.dump"
-  grep -q -- '--kind and --ttl' err
+  grep -q -- '--kind, --ttl and --group-by' err
   kv-keyspace create locks
   kv-put --keyspace locks mine 1
   assert_exit 2 kv-restore --from backups --keyspace locks

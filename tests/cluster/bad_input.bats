@@ -152,7 +152,7 @@ assert_no_keyspace() {
   assert_no_keyspace kv-put k v
   assert_no_keyspace kv-put --tsv --resume put-at <lines
   assert_exit 2 kv-restore --resume restore-at --keyspace carts <dump
-  assert_equal "$(grep -c 'no keyspace carts: create it with the --kind and --ttl' err)" 1
+  assert_equal "$(grep -c 'no keyspace carts: create it with the --kind, --ttl and --group-by' err)" 1
   mkdir tree
   touch tree/{1..20}
   assert_no_keyspace kv-put --files tree

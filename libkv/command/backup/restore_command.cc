@@ -232,10 +232,11 @@ class Restore {
   void stop(const Restored& key) {
     if (!std::exchange(lacks_keyspace_, true)) {
       progress_.clear();
-      const Error error{ErrorKind::invalid,
-                        "no keyspace " + printable(session_.settings().keyspace) +
-                            ": create it with the --kind and --ttl that it had, which a dump does "
-                            "not record; kv-restore --from does that for a backup of kv-backup"};
+      const Error error{
+          ErrorKind::invalid,
+          "no keyspace " + printable(session_.settings().keyspace) +
+              ": create it with the --kind, --ttl and --group-by that it had, which a dump does "
+              "not record; kv-restore --from does that for a backup of kv-backup"};
       code_ = combine(code_, tell_failure(messages_, error));
     }
     ++figures_.refused;

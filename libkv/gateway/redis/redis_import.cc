@@ -208,10 +208,12 @@ class Import {
   Status copy(const std::vector<Found>& keys) {
     const WallTime asked = session_.cluster_time();
     for (const Found& found : keys) {
+      source_.send({"PTTL", found.key});
       source_.send({found.type == "string" ? "GET" : "HGETALL", found.key});
       source_.send({"PTTL", found.key});
     }
     for (const Found& found : keys) {
+      KV_ASSIGN(const SourceReply ttl_before, source_.receive());
       KV_ASSIGN(const SourceReply got, source_.receive());
       KV_ASSIGN(const SourceReply ttl, source_.receive());
       const redisReply& value = *got;
@@ -220,6 +222,8 @@ class Import {
           value.type == REDIS_REPLY_NIL || (value.type == REDIS_REPLY_ARRAY && value.elements == 0);
       if (value.type == REDIS_REPLY_ERROR) {
         leave("changed its type");
+      } else if (!is_gone && left != -2ms && (ttl_before->integer < 0) != (left < 0ms)) {
+        leave("changed its expiry");  // The value may belong to either.
       } else if (left != -2ms && !is_gone) {
         store(found, value, left < 0ms ? std::nullopt : std::optional(asked + left));
       }
@@ -272,6 +276,7 @@ class Import {
   Report report() const {
     Report report = Report::object().set("keyspace", session_.settings().keyspace);
     report.set("copied", Report::object()).set("kept", kept_).set("left_behind", Report::object());
+    if (!is_complete_) report.set("incomplete", true);
     for (const auto& [type, count] : copied_) report["copied"].set(type, count);
     for (const auto& [kind, count] : left_) report["left_behind"].set(kind, count);
     return report;
