@@ -287,7 +287,7 @@ The body of an error is a line of text that gives the reason.
 |  a value
 :  _value\_bytes\_max_, by default 1 MiB
 |  a request's URL and headers
-:  about 32 KiB, which must arrive within five seconds
+:  about 16 KiB, which must arrive within five seconds
 |  a request's body
 :  at least 1 KiB a second, with no pause of five seconds
 |  connections

@@ -29,8 +29,9 @@ constexpr Duration kLinger = 2s;
 constexpr size_t kLingeringMax = 32;
 /// Of a chunked body that is over the limit, so much more is discarded in order to answer 413.
 constexpr size_t kDiscardedBytesMax = 8u << 20;
-/// Holds a request's head, so it is also the limit of its size.
-constexpr size_t kConnectionPoolBytes = 32u << 10;
+/// Holds a request's head, so it is also the limit of its size. libmicrohttpd clears it for each
+/// request, which is a large part of a get's cost.
+constexpr size_t kConnectionPoolBytes = 16u << 10;
 
 std::string lower_case_of(std::string text) {
   for (char& c : text) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;

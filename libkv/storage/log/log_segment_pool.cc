@@ -9,13 +9,14 @@ namespace kv {
 
 namespace {
 
-constexpr size_t kFillBytes = 1 << 20;
+constexpr size_t kFillBytes = 128 << 10;
 
 Status fill_with_zeros(File& file, uint64_t bytes) {
   const std::string zeros(static_cast<size_t>(std::min<uint64_t>(bytes, kFillBytes)), '\0');
   for (uint64_t offset = 0; offset < bytes; offset += zeros.size()) {
     const auto piece = static_cast<size_t>(std::min<uint64_t>(bytes - offset, zeros.size()));
     KV_TRY(file.write_at(offset, BytesView(zeros).substr(0, piece)));
+    file.begin_writeback(offset, piece);  // All at once, it would hold up the log's syncs.
   }
   return {};
 }
