@@ -31,7 +31,7 @@ At the end it prints how many keys it has copied, by type, and how many it has l
 	The key or the value does not fit. The first ten such keys are named on stderr.
 
 *changed its type*, *changed its expiry*
-	The key got another type while it was being read.
+	The key got another type, or got or lost its expiry, while it was being read.
 
 *not stored*
 	The put failed, or its outcome is unknown. The first ten such keys are named on stderr.

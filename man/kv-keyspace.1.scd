@@ -152,7 +152,7 @@ Older clients can still get, put and scan the keys.
 	*create*, *alter*: values expire after this time, unless a put gives another one. _0s_: they do not.
 
 *--group-by* _SEPARATOR_
-	*create*: keys that are equal up to and including _SEPARATOR_ share a partition. The separator has 1 to 8 bytes. See *KEY GROUPS*.
+	*create*: keys that are equal up to and including _SEPARATOR_ share a partition. The separator has 1 to 8 bytes of UTF-8. See *KEY GROUPS*.
 
 *--group-fields* _N_
 	*create*, with *--group-by*: a group ends with the _N_-th separator. _N_ is from 1 to 8, and 1 by default.

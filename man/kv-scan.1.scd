@@ -55,8 +55,8 @@ prefix must include the group's last separator.* With *--group-by /*:
 --from ann/2027                  all partitions: the range has no end
 ```
 
-In any keyspace, *--unordered*, *--segment* and *--count* read partition by partition, and search each about once. Use them for a large
-range whose order does not matter. *--unordered* and *--segment* need a coordinator of version 0.3.0 or newer. With an older one, *--count* reads
+In any keyspace, *--unordered*, *--segment* and *--count* read one partition after the other, so they need no merge. Use them for a large
+range whose order does not matter. *--unordered* and *--segment* need members of version 0.3.0 or newer. With an older one, *--count* reads
 in key order.
 
 # OPTIONS
@@ -176,7 +176,7 @@ If several things went wrong, the gravest decides: 7, 8, 2, 6, 4, 3, 5, 1.
 
 *3*
 	Unavailable: for some partition too few replicas answered in time; or the keyspace was emptied. With *--unordered* or
-	*--segment*: the coordinator is older than 0.3.0.
+	*--segment*: the coordinator is older than 0.3.0. An older kv-node behind a newer coordinator gives exit 2.
 
 *5*
 	A key has siblings.
@@ -208,7 +208,7 @@ The last 50 events of one user, in a keyspace with *--group-by /*; and an export
 
 ```
 $ kv-scan --keyspace events --prefix ann/ --reverse --limit 50
-$ seq 4 | xargs -P 4 -I % sh -c 'kv-scan --segment %/4 --jsonl >part%.jsonl'
+$ seq 4 | xargs -P 4 -I % sh -c 'kv-scan --keyspace events --segment %/4 --jsonl >part%.jsonl'
 ```
 
 The ten largest values; and deleting what was put before October, and is over a megabyte:

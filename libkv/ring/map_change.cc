@@ -6,6 +6,7 @@
 #include "libkv/base/contains.h"
 #include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
+#include "libkv/base/utf8.h"
 #include "libkv/model/ttl.h"
 #include "libkv/ring/lower_copies.h"
 #include "libkv/ring/placement_table.h"
@@ -260,6 +261,8 @@ Status add_keyspace(const WantedKeyspace& wanted, ClusterMap* map,
         "always agrees");
   KV_TRY(check_ttl(wanted.ttl));
   KV_TRY(wanted.groups.check());
+  if (!is_utf8(wanted.groups.separator))
+    return refusal("the separator of key groups must be UTF-8");
   Keyspace keyspace;
   keyspace.groups = wanted.groups;
   KV_TRY(set_replicas(wanted.r.value_or(majority_of_copies(n)),

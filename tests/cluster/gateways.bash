@@ -45,7 +45,7 @@ run_script() {
 # start_http_cluster MEMBERS [OPTION…]: with the cp keyspace `locks`. Sets `port` and `url`.
 start_http_cluster() {
   port=$(free_port)
-  url=http://127.0.0.1:$port
+  export url=http://127.0.0.1:$port
   start_cluster "$@" --partitions 4 --http "$port"
   kv-keyspace create locks --kind cp >/dev/null
 }

@@ -18,7 +18,7 @@ put() {
 }
 
 header() {
-  tr -d '\r' <head | sed -n "s/^$1: //Ip"
+  tr -d '\r' <./head | sed -n "s/^$1: //Ip"
 }
 
 # watch_into FILE PATH [CURL OPTION…]

@@ -108,6 +108,7 @@ assert_whole() {
   assert_exit 2 kv-keyspace create other --group-fields 2
   assert_exit 2 kv-keyspace create other --group-by / --group-fields 0
   assert_exit 2 kv-keyspace create other --group-by 123456789
+  assert_exit 2 kv-keyspace create other --group-by $'\xff'
   assert_exit 1 kv-keyspace show other
 }
 

@@ -34,8 +34,10 @@ UnorderedScan::UnorderedScan(Session& session, const ScanRange& range, msg::Clie
       segment_(segment),
       left_(whole_.is_over() ? 0 : keys_max.value_or(UINT64_MAX)) {}
 
-/// An older coordinator ignores the span, and its page would repeat the keys of other spans.
+/// An older coordinator ignores the span, and its page would repeat the keys of other spans. A
+/// newer one answers *invalid* if a kv-node does so.
 Status UnorderedScan::take(ScanCursor& cursor, const msg::ScanDone& page) {
+  has_met_old_version_ = page.answer == Answer::invalid;
   if (page.answer != Answer::ok || page.partitions != 0) return cursor.take(page);
   has_met_old_version_ = true;
   return fail(

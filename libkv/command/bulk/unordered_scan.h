@@ -34,7 +34,7 @@ class UnorderedScan final : public RecordPages {
   /// Errors: those of ScanCursor::take(); unavailable, if a coordinator is of an older version.
   Result<std::vector<msg::KeyRecord>> next() override;
   void warn_if_doubtful(const Messages& messages) const override;
-  /// True if next() has failed because a coordinator cannot read by partition.
+  /// True if next() may have failed because a member cannot read by partition.
   bool has_met_old_version() const { return has_met_old_version_; }
 
  private:

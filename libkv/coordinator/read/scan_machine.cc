@@ -117,6 +117,13 @@ void ScanMachine::on_answer(msg::ScanPageDone done, const Moment& at, Coordinato
     wait_for_large(member, *stream, done.record_bytes, step);
     return settle(step);
   }
+  if (request_.span.is_set() && ignores_span(done)) {
+    fail(Answer::invalid,
+         "member " + std::to_string(member) +
+             " runs a version before 0.3.0, which cannot read by partition: upgrade it",
+         step);
+    return settle(step);
+  }
   const Answer answer = done.answer;
   const Epoch epoch = done.epoch;
   const bool has_lost = !done.refilling.empty();
@@ -130,6 +137,14 @@ void ScanMachine::on_answer(msg::ScanPageDone done, const Moment& at, Coordinato
   if (answer == Answer::corrupt) corrupt_.insert(member);
   lose(member, step);
   settle(step);
+}
+
+/// Such a kv-node would read the whole keyspace for each of a client's spans.
+bool ScanMachine::ignores_span(const msg::ScanPageDone& done) const {
+  return std::ranges::any_of(done.records, [this](const msg::KeyRecord& record) {
+    return !plan_.span.contains(
+        partition_of(*plan_.keyspace, record.key.view(), plan_.map->partition_bits));
+  });
 }
 
 // Its page is asked for again, with the time that it takes at each step of its way. The client is

@@ -59,7 +59,8 @@ def refuses_at_once():
 
 def closes_those_that_stall():
     began = time.monotonic()
-    silent = [connect(), connect(b"GET /v1/def"), connect(PUT), connect(PUT + b"Content-Length: 9\r\n\r\nabc")]
+    beginnings = [b"GET /v1/def", PUT, PUT + b"Content-Length: 9\r\n\r\nabc"]
+    silent = [connect()] + [connect(beginning) for beginning in beginnings]
     trickling = [connect(PUT + b"Name: "), connect(PUT + b"Content-Length: 900\r\n\r\n")]
     while still_open := [each for each in silent + trickling if not is_closed(each)]:
         assert time.monotonic() - began < 15, f"{len(still_open)} stalled connections are open"

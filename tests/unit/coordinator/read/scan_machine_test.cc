@@ -49,7 +49,7 @@ class ScanWorld {
     scan.time_left = 5s;
     const auto& map = ring.view.map;
     ScanMachine machine(settings, scan,
-                        scan_plan_for(map, map->keyspaces[0], {}, routing_, at_.now), 0);
+                        scan_plan_for(map, map->keyspaces[0], scan, routing_, at_.now), 0);
     CoordinatorActions actions;
     machine.start(at_, &actions);
     for (int steps = 0; steps < 1000; ++steps) {
