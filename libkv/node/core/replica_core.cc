@@ -24,7 +24,9 @@ ReplicaCore::ReplicaCore(Environment& the_environment, Engine& the_engine, MetaS
       incarnation(std::move(the_incarnation)),
       turns(the_engine, the_settings.parked_steps_max),
       puts(the_environment.clock, {limits::dropped_puts_max, limits::refused_puts_max}),
-      partitions(the_member, the_environment.clock.wall()),
+      // A first start sees every record arrive, also those that were deleted before it.
+      partitions(the_member,
+                 incarnation.start_number() <= 1 ? WallTime{} : the_environment.clock.wall()),
       store(the_environment, the_engine, the_meta, the_settings.durability, leaves_hooks()) {}
 
 // Leaves are few, bounded and not waited for by anybody: they do not queue for room.

@@ -1,7 +1,7 @@
 // About how many records of each partition are dead: deletes, and values whose time is over. It
 // says where a purge is worth a walk, and decides nothing.
 //
-// Only records made since the start are counted; a walk now and then finds the others. Values that
+// Only records made since `began` are counted; a walk now and then finds the others. Values that
 // will expire are counted by when, in steps that are coarse where a value lives long:
 //
 //   now ──┤ dead ├─ 1 s ─┼─ 1 s ─┼── … ──┼──── a sixteenth of its life ────┼──▶

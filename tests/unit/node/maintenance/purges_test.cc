@@ -150,6 +150,17 @@ TEST_F(PurgesTest, MuchThatIsDeadIsTold) {
   EXPECT_EQ(dead, 21u);
 }
 
+TEST_F(PurgesTest, ANewMemberCountsTheDeletesThatAreOlderThanItself) {
+  settings.purge_dead_min = 1;
+  open();
+  Record deleted = foreign(2, 1, "");
+  deleted.siblings[0].tombstone = true;
+  deleted.siblings[0].timestamp = WallTime(1h);
+  merge("k", deleted);
+  run();
+  EXPECT_EQ(status().dead.size(), 1u);
+}
+
 TEST_F(PurgesTest, EachPartitionIsWalkedOverOnceAfterARestart) {
   open();
   remove("k");
