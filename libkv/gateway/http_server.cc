@@ -38,6 +38,13 @@ std::string lower_case_of(std::string text) {
   return text;
 }
 
+/// libmicrohttpd 0.9 passes the target as a C string, so a raw NUL byte would shorten it to another
+/// key. The request line is split in place, and the version directly follows a whole target.
+bool is_target_cut_short(uintptr_t target_end, const char* version) {
+  const uintptr_t gap = reinterpret_cast<uintptr_t>(version) - target_end;
+  return gap > 1 && gap < kConnectionPoolBytes;
+}
+
 class MicroServer final : public HttpServer {
  public:
   MicroServer(HttpServerOptions options, std::vector<Listener> listeners, Clock& clock, Log& log)
@@ -64,7 +71,8 @@ class MicroServer final : public HttpServer {
     Phase phase = Phase::head;
     Instant deadline{};  ///< Of the phases before `handled`.
     std::shared_ptr<HttpExchange> exchange;
-    size_t body_bytes = 0;  ///< That have arrived, kept or not.
+    uintptr_t target_end = 0;  ///< The address of the first NUL byte after the target's start.
+    size_t body_bytes = 0;     ///< That have arrived, kept or not.
     size_t held_bytes = 0;
     bool is_suspended = false;
     bool is_closing = false;
@@ -83,7 +91,7 @@ class MicroServer final : public HttpServer {
   static void on_completed(void* self, MHD_Connection* handle, void** context,
                            MHD_RequestTerminationCode code);
 
-  MHD_Result take_head(Connection& connection, const char* method);
+  MHD_Result take_head(Connection& connection, const char* method, const char* version);
   MHD_Result take_body(Connection& connection, BytesView bytes);
   MHD_Result handle(Connection& connection);
   MHD_Result send_response(Connection& connection);
@@ -292,23 +300,25 @@ void* MicroServer::on_target(void* self, const char* target, MHD_Connection* han
   connection.phase = Phase::head;
   connection.exchange = std::make_shared<HttpExchange>();
   connection.exchange->request.target = target != nullptr ? target : "";
+  connection.target_end =
+      reinterpret_cast<uintptr_t>(target) + connection.exchange->request.target.size();
   connection.exchange->request.is_tcp = connection.is_tcp;
   connection.body_bytes = 0;
   return &connection;
 }
 
 MHD_Result MicroServer::on_request(void* self, MHD_Connection* /*handle*/, const char* /*path*/,
-                                   const char* method, const char* /*version*/, const char* data,
+                                   const char* method, const char* version, const char* data,
                                    size_t* size, void** context) {
   MicroServer& server = *static_cast<MicroServer*>(self);
   Connection& connection = *static_cast<Connection*>(*context);
   if (connection.is_closing) return MHD_NO;
-  if (connection.phase == Phase::head) return server.take_head(connection, method);
+  if (connection.phase == Phase::head) return server.take_head(connection, method, version);
   if (*size != 0) return server.take_body(connection, {data, std::exchange(*size, 0)});
   return server.handle(connection);
 }
 
-MHD_Result MicroServer::take_head(Connection& connection, const char* method) {
+MHD_Result MicroServer::take_head(Connection& connection, const char* method, const char* version) {
   HttpExchange& exchange = *connection.exchange;
   exchange.request.method = method;
   const auto add = [](void* request, MHD_ValueKind, const char* name, const char* value) {
@@ -332,6 +342,8 @@ MHD_Result MicroServer::take_head(Connection& connection, const char* method) {
   if (!refusal && is_ambiguous)
     refusal =
         text_response(400, "a body needs either one Content-Length or Transfer-Encoding: chunked");
+  if (!refusal && is_target_cut_short(connection.target_end, version))
+    refusal = text_response(400, "the URL contains a raw NUL byte; write %00 for it");
   if (!refusal && *length > options_.body_bytes_max) refusal = too_large();
   if (!refusal) return MHD_YES;
   exchange.respond(std::move(*refusal));

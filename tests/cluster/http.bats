@@ -281,6 +281,16 @@ metric_is() {
   assert_exit 1 kv-get partial
 }
 
+@test "a raw NUL byte in a URL is refused, and does not reach a shorter key" {
+  start_http_cluster 1
+  kv-put a 1
+  exec 4<>"/dev/tcp/127.0.0.1/$port"
+  printf 'DELETE /v1/default/a\0b HTTP/1.1\r\nConnection: close\r\n\r\n' >&4
+  timeout 10 cat <&4 >response
+  grep -q '400 Bad Request' response
+  assert_equal "$(kv-get a)" 1
+}
+
 @test "a stop finishes the request that is in progress" {
   start_http_cluster 1
   kv-put a 1
