@@ -44,6 +44,11 @@ kv::Status check(const Words& words) {
     return usage("key groups are fixed at creation: copy the keys into a new keyspace instead");
   if (words.group_by.value_or("").empty() && (words.group_by || words.group_fields))
     return usage("key groups need a separator, as in --group-by /");
+  if (const std::string separator = words.group_by.value_or("");
+      separator.starts_with("--") && separator.size() > 2 && separator[2] >= 'a' &&
+      separator[2] <= 'z')
+    return usage("--group-by needs a separator, as in --group-by /, but is followed by " +
+                 separator);
   if (action != "create" && action != "alter" && words.placement)
     return usage("--placement is for create and alter");
   if (action != "create" && action != "alter" && for_both)
@@ -165,7 +170,7 @@ int main(int argc, char** argv) {
             &words.kind},
            {"--n", "N",
             "create: copies (min(3, members)); alter: more copies, which are made while it serves, "
-            "or fewer, by those of dead members",
+            "or fewer, by giving up the copies of dead members",
             &words.keyspace.n},
            {"--placement", "DC=N,…", "create, alter: so many copies in each data centre",
             &words.placement},
@@ -193,7 +198,7 @@ int main(int argc, char** argv) {
                    {"kv-keyspace alter carts --w 2", "from now on for two"},
                    {"kv-keyspace alter default --n 3", "begun on one member; now there are three"},
                    {"kv-keyspace create bills --placement dc1=2,dc2=1",
-                    "a copy in the other house"},
+                    "two copies in one data centre, and one in another"},
                    {"kv-keyspace create events --group-by /", "ann/1 and ann/2 lie together"},
                    {"kv-keyspace list", "all of them"}},
   };

@@ -16,7 +16,8 @@ int main(int argc, char** argv) {
             &options.words}},
       .options =
           {
-              {"--yes", "", "do not ask, as there is nobody without a terminal", &options.yes},
+              {"--yes", "", "do not ask for confirmation; required without a terminal",
+               &options.yes},
               {"--dry-run", "", "show the plan and change nothing, as plan does", &options.dry_run},
               {"--wait", "", "return when everything has moved", &options.wait},
               {"--standby", "", "add: it gets no partitions before it is made active",

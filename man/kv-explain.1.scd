@@ -24,7 +24,7 @@ did not answer), the
 LEAF of the partition's Merkle tree that covers the key, the DIGEST of the record, how many
 SIBLINGS it has, and its causal CONTEXT. NOTE says *DIFFERS* where a slot's record is not
 the one most slots have (on a tie, the one of the earliest slot), *refilling* where the
-member lost data of this partition and is fetching it, or awaits the verdict on its start, *hint* where it holds a record for
+member lost data of this partition and is fetching it, or has restarted and waits for the voters to confirm its data, *hint* where it holds a record for
 a member that was away.
 
 Below, each sibling of each copy: its dot, its size or *deleted*, and when it was written,
@@ -44,7 +44,8 @@ explained all the same.
 *--json*
 	Print one JSON object: _key_ (or _key_b64_), _token_, _partition_, _slots_,
 	_fallbacks_, _replicas_ by member, _slots_differ_, and _seconds\_since\_proven\_equal_ of the
-	partition's copies (null if that is not known). With key groups it also has _group_ and _group\_token_.
+	partition's copies (null if that is not known). With key groups it also has _group_ and _group\_token_. Tokens are
+	64-bit numbers, which jq 1.6 and JavaScript round.
 
 ; include keyspace
 

@@ -37,7 +37,7 @@ Prints the cluster's id, the counts, the voters and the keyspaces.
 *--partitions* _Q_
 	Into how many equal partitions the keys are divided: a power of two up to 16,384; _256_
 	if it is not given. It cannot be changed later. More partitions spread more evenly over
-	many members, and cost a little each.
+	many members, but slow down ordered scans that are not within one key group (*kv-keyspace*(1)).
 
 *--timeout* _DURATION_
 	Give up after this time; _10s_ if it is not given.

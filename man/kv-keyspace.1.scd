@@ -64,7 +64,7 @@ GROUP-BY (the separator, in quotes) and FIELDS appear only if a keyspace has tha
 
 By default, the hash of the whole key chooses its partition. Neighbouring keys are therefore spread over the cluster, and even a
 short scan must search every partition. In a keyspace that is created with *--group-by*, the hash of the key's *group* chooses the
-partition. A scan, count, prefix delete or watch within one group then involves only that partition's replicas, however large the
+partition. A scan, count, prefix delete or watch within one group then involves only that partition's replicas and fallbacks, however large the
 cluster is. Both ap and cp keyspaces can have groups.
 
 The group is the beginning of the key, up to and including the first separator, or the _N_-th with *--group-fields* _N_. A key that has

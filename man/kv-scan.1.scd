@@ -25,7 +25,7 @@ It is no snapshot: what is put or deleted while it runs may be in it or not. A k
 there all the time is in it, in every format that can show it. Each partition needs one whole copy for that, or the
 scan fails as unavailable. It also fails if the keyspace is emptied or recreated while it runs.
 
-As a last resort, a sloppy scan reads copies whose start the voters have not judged, and partitions whose copies have all lost
+As a last resort, a sloppy scan reads from restarted members whose data the voters have not yet confirmed, and from partitions whose copies have all lost
 data. It then warns on stderr that keys may be missing or old; the exit code does not change. With *--strict* it fails instead.
 
 Without *--siblings*, a key with siblings is printed without a value: *--tsv* has *\\N* in its place, and

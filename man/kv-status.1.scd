@@ -74,6 +74,7 @@ A line beginning with *trouble:* reports something that needs an admin:
 - A daemon is displaced, or a member's address leads to another member. See *kv-gossip*(8). If the member has moved, the advice is
   *kv-member endpoint*, or *kv-recover*(1) if no majority of the voters answers at their addresses.
 - A member refuses the others' cluster key, because one side has an outdated key file.
+- A member runs a version before 0.3.0 although a keyspace has key groups. Upgrade it. Its row in *--json* has _too\_old_.
 - A process runs that must not: a member that was declared dead, a second process with a member's number, or a member of
   another cluster, such as one that *kv-recover*(1) left out.
 - A member is slow. In the last five to ten seconds its kv-node has given at least 50 answers, and their mean time was at least 20 ms

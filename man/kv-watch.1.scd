@@ -69,7 +69,7 @@ value at the _expiry_ of its last _put_ line.
 
 *--prefix* _P_
 	Watch all keys that begin with _P_, in place of named keys. An empty _P_ watches the whole keyspace. If _P_ includes a whole key group with its last
-	separator (*kv-keyspace*(1)), only the members of that group's partition are polled. Restarts of other members and moves of other
+	separator (*kv-keyspace*(1)), only the replicas and fallbacks of that group's partition are polled (*kv-explain* lists them). Restarts of other members and moves of other
 	partitions then cause no reset.
 
 *--keys*

@@ -82,6 +82,8 @@ GossipService::GossipService(Environment& environment, Transport& transport,
                                  : "asking the seeds"}});
     return;
   }
+  board_.assume_of_node(capabilities_.own());
+  detector_.announce(board_.capabilities());
   tell_if_given_up(*contents.map);
   tell_differences(*contents.map);
   peers_.set_map(*contents.map);

@@ -65,6 +65,7 @@ void WatchBoard::on_watch(const msg::Watch& watch, AskerId id, const News& news,
   watcher.daemon = watch.daemon;
   watcher.is_own = watch.member == settings_.self && !watch.is_displaced;
   watcher.capabilities = watch.capabilities;
+  if (watcher.is_own) last_heard_[watch.daemon] = watch.capabilities;
   watcher.sent_at = watch.sent_at;
   watcher.disk_is_full = watch.disk_is_full;
   watcher.seen_at = now;
@@ -120,8 +121,9 @@ Capabilities WatchBoard::capabilities() const {
   // be of version 0.2.0. Only kv-gossip's version matters for judging.
   Capabilities bits = kOwnCapabilities;
   for (const auto& [id, watcher] : watchers_)
-    if (watcher.is_own) bits &= watcher.capabilities | kKnowsMapChanges | kJudgesStores;
-  return bits;
+    if (watcher.is_own) bits &= watcher.capabilities;
+  for (const auto& [daemon, heard] : last_heard_) bits &= heard;
+  return bits | kKnowsMapChanges | kJudgesStores;
 }
 
 uint8_t WatchBoard::daemons_up() const {

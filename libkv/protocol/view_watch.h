@@ -95,8 +95,11 @@ class WatchBoard {
   Instant next_wake() const;
   /// Bits by DaemonKind, and kNodeIsFull.
   uint8_t daemons_up() const;
-  /// The member's bits: fewer than this kv-gossip's while a daemon of an older version runs.
+  /// The member's bits: fewer than this kv-gossip's if a daemon had an older version when it was
+  /// last heard. A silent daemon may only be paused.
   Capabilities capabilities() const;
+  /// The kv-node is taken to have these bits until it is heard.
+  void assume_of_node(Capabilities bits) { last_heard_[DaemonKind::node] = bits; }
 
  private:
   struct Watcher {
@@ -114,6 +117,7 @@ class WatchBoard {
 
   const Settings settings_;
   std::map<AskerId, Watcher> watchers_;
+  std::map<DaemonKind, Capabilities> last_heard_;
 };
 
 }  // namespace kv

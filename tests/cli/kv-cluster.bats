@@ -180,6 +180,14 @@ PROGRAM
   assert_equal "$(cat "$KV_CLUSTER_DIR"/member-*/kv.toml | grep -o ':[0-9]*"' | sort -u | wc -l)" 8
 }
 
+@test "env prints nothing if the programs are missing" {
+  kv-cluster up 1
+  cp -r "$BATS_TEST_DIRNAME/../../scripts" .
+  assert_exit 8 env KV_BIN= PATH=/usr/bin:/bin scripts/kv-cluster env
+  assert_message 'kv-coordinator is not installed'
+  [[ ! -s out ]]
+}
+
 @test "env is what a shell needs" {
   kv-cluster up 2
   eval "$(kv-cluster env)"

@@ -105,6 +105,7 @@ assert_whole() {
   assert_exit 2 kv-keyspace alter events --group-by :
   assert_message 'fixed at creation'
   assert_exit 2 kv-keyspace create other --group-by ''
+  assert_exit 2 kv-keyspace create other --group-by --strict
   assert_exit 2 kv-keyspace create other --group-fields 2
   assert_exit 2 kv-keyspace create other --group-by / --group-fields 0
   assert_exit 2 kv-keyspace create other --group-by 123456789

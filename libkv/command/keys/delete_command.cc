@@ -132,7 +132,7 @@ Result<ExitCode> delete_prefix(Session& session, const DeleteOptions& options,
   if (!options.yes) {
     if (!can_ask())
       return fail(ErrorKind::invalid,
-                  "--prefix asks before it deletes, and here is no terminal: --yes agrees");
+                  "--prefix needs a confirmation, but there is no terminal; --yes agrees");
     KeyScan counted = scan_of(session, prefix);
     const auto count = count_keys(session, counted);
     if (!count) return tell_failure(messages, count.error());

@@ -65,6 +65,7 @@ Report member_row(const ClusterSurvey& survey, const MemberSurvey& member, const
   }
   row.set("answers", member.status.has_value());
   if (!member.status) row.set("why", member.why);
+  if (is_too_old(survey, member)) row.set("too_old", true);
   row.set("seen", seen(survey, member.member)).set("daemons", daemons(survey, member));
   row.set("elsewhere", is_elsewhere(survey, member)).set("epoch", copy_at(member, {"epoch"}));
   for (const char* name : {"keys", "disk_bytes", "hints", "hints_unreadable", "owed", "refilling",

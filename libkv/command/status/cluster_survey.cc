@@ -110,4 +110,20 @@ bool is_elsewhere(const ClusterSurvey& survey, const MemberSurvey& member) {
   return !member.status && is_heard(survey, member.member, "kv-coordinator");
 }
 
+bool is_too_old(const ClusterSurvey& survey, const MemberSurvey& member) {
+  // Versions before 0.3.0 are recognised by fields that their reports lack.
+  const auto lacks = [&member](const char* daemon, const char* field) {
+    const Report* report = member.status ? member.status->find(daemon) : nullptr;
+    return report != nullptr && report->find("error") == nullptr && report->find(field) == nullptr;
+  };
+  const bool is_old = lacks("gossip", "start_judged") || lacks("node", "copies_damaged") ||
+                      (member.cluster && member.cluster->find("capabilities") == nullptr);
+  const auto sees_groups = [](const MemberSurvey& other) {
+    return other.cluster &&
+           std::ranges::any_of(elements_at(*other.cluster, {"keyspaces"}),
+                               [](const Report& each) { return each.find("group_by") != nullptr; });
+  };
+  return is_old && std::ranges::any_of(survey.members, sees_groups);
+}
+
 }  // namespace kv

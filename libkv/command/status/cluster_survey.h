@@ -83,5 +83,7 @@ inline bool is_declared_dead(const ClusterSurvey& survey, MemberNumber member) {
 bool is_heard(const ClusterSurvey& survey, MemberNumber member, const char* daemon);
 /// It does not answer where the map says, and yet others hear that its kv-coordinator runs.
 bool is_elsewhere(const ClusterSurvey& survey, const MemberSurvey& member);
+/// True if one of its daemons is of a version that cannot read the present cluster map.
+bool is_too_old(const ClusterSurvey& survey, const MemberSurvey& member);
 
 }  // namespace kv

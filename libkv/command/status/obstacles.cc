@@ -27,6 +27,7 @@ class ObstacleSearch {
     find_changed_addresses();
     find_other_keys();
     find_strangers();
+    find_old_versions();
     for (const MemberSurvey& member : survey_.members)
       if (member.status) find_at_member(member.member, *member.status);
     find_lost_voters();
@@ -101,6 +102,16 @@ class ObstacleSearch {
                                          "file there; otherwise stop it"
                                        : "stop it; it may have been left out by kv-recover"),
                         recipe("A process that must not run"), true});
+    }
+  }
+
+  void find_old_versions() {
+    for (const MemberSurvey& member : survey_.members) {
+      if (is_dead(member.member) || !is_too_old(survey_, member)) continue;
+      found_.push_back({"member " + std::to_string(member.member) +
+                            " runs a version before 0.3.0, which cannot read a cluster map with "
+                            "key groups: upgrade it, and restart its daemons",
+                        daemon_command("restart", row_of(member.member), {}), true, true});
     }
   }
 

@@ -443,6 +443,7 @@ std::string ScanMachine::facts() const {
   const size_t lacking = partitions_lacking(plan_, quorum(), answering);
   const std::string r = is_by_dc(asked_) ? to_string(asked_) : std::to_string(needed_);
   std::string facts = std::to_string(lacking) + " of " + std::to_string(plan_.span.size()) +
+                      (plan_.span.size() < plan_.map->partitions() ? " requested" : "") +
                       " partitions lack " + needed_text() + " (R=" + r + ", epoch " +
                       std::to_string(plan_.map->epoch) + ")";
   if (asked_ == Quorum::each)

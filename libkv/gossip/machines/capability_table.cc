@@ -65,7 +65,7 @@ std::optional<CapabilityTable::Objection> CapabilityTable::objection(const Clust
       return Objection{
           member.number, is_known,
           is_known ? name + " runs an older version, which would misread " + required.change +
-                         ": upgrade it, or remove it with kv-member"
+                         ": upgrade and start all its daemons, or remove it with kv-member"
                    : name + " has not reported its version, and an older one would misread " +
                          required.change + ": start it, or remove it with kv-member"};
     }

@@ -27,6 +27,11 @@ class CapabilityTable {
   /// Notes an answer; the next look() takes it over.
   void on_hello_done(const msg::HelloDone& answer);
 
+  /// This member's own bits as they were last noted; 0 if an older version wrote its store.
+  Capabilities own() const {
+    const auto known = known_.bits.find(self_);
+    return known != known_.bits.end() ? known->second : 0;
+  }
   /// True if the member is known to lack one of these bits.
   bool lacks(MemberNumber member, Capabilities bits) const;
   /// True if the member runs now, in a version that judges no starts of kv-gossips.

@@ -120,6 +120,16 @@ TEST_F(WatchBoardTest, ADaemonThatCeasesToWatchIsNotUp) {
   EXPECT_EQ(board_.daemons_up(), kGossip);
 }
 
+TEST_F(WatchBoardTest, AnOlderDaemonCountsUntilANewerOneTakesItsPlace) {
+  EXPECT_EQ(board_.capabilities(), kOwnCapabilities);
+  watch(AskerId{1}, 1, 7);  // Like version 0.2.0, it announces no bits.
+  board_.on_tick(Instant() + 1h);
+  EXPECT_EQ(board_.capabilities() & kKnowsKeyGroups, 0u) << "it may only be paused";
+  const msg::Watch newer{DaemonKind::node, 1, 1, 7, false, kOwnCapabilities};
+  board_.on_watch(newer, AskerId{2}, news_, Instant() + 1h, actions_);
+  EXPECT_EQ(board_.capabilities(), kOwnCapabilities);
+}
+
 TEST_F(WatchBoardTest, AnotherMembersDaemonIsAnsweredButNotCounted) {
   EXPECT_EQ(watch(AskerId{1}, 0, 0, Instant(), 2).map, news_.map);
   EXPECT_EQ(board_.daemons_up(), kGossip);

@@ -39,6 +39,20 @@ TEST(Obstacles, AnOutdatedKeyComesBeforeTheAdviceToStartTheMember) {
       begins_a_line(missing_for_ready(survey), "member 3 listens, and refuses the cluster"));
 }
 
+TEST(Obstacles, AMemberThatCannotReadTheMapIsNamed) {
+  ClusterSurvey survey = sample_survey();
+  for (const size_t member : {1, 2}) {
+    daemon_of(survey, member, "gossip").set("start_judged", true);
+    daemon_of(survey, member, "node").set("copies_damaged", 0);
+    survey.members[member - 1].cluster->set("capabilities", 30);
+  }
+  EXPECT_TRUE(obstacles(survey).empty()) << "old and new members serve together";
+  survey.members[0].cluster->set("keyspaces",
+                                 Report::array().append(Report::object().set("group_by", "/")));
+  ASSERT_EQ(obstacles(survey).size(), 1u);
+  EXPECT_TRUE(begins_a_line(troubles(survey), "member 3 runs a version before 0.3.0"));
+}
+
 TEST(Obstacles, AFailedSyncNeedsARestart) {
   ClusterSurvey survey = sample_survey();
   EXPECT_EQ(health_of(status_of(survey)).code, ExitCode::done);
