@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <thread>
 
+#include "libkv/cli/exit_code.h"
 #include "libkv/cli/units.h"
 #include "libkv/command/keys/put_ttl.h"
 #include "libkv/command/lock/guarded_command.h"

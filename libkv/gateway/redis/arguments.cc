@@ -63,7 +63,7 @@ std::optional<Number> parse_whole(BytesView text) {
 
 size_t bytes_of(const Arguments& arguments) {
   size_t bytes = 0;
-  for (const std::string& argument : arguments) bytes += sizeof argument + argument.size();
+  for (const std::string& argument : arguments) bytes += sizeof(std::string) + argument.size();
   return bytes;
 }
 

@@ -171,7 +171,7 @@ void Dispatcher::run(KeyJob job, Respond respond) {
 
 Reply Dispatcher::on_multi(const Arguments& /*arguments*/) {
   if (transaction_) return Reply::error("ERR MULTI calls can not be nested");
-  transaction_.emplace();
+  transaction_ = Transaction{};
   return Reply::ok();
 }
 

@@ -95,7 +95,8 @@ bool KeyspaceCensus::begin_pass() {
     // Members and rounds begin at different partitions, so that the samples differ.
     const size_t first =
         (rounds_ * 37 + size_t{core_.partitions.member} * 101) % pass.partitions.size();
-    std::ranges::rotate(pass.partitions, pass.partitions.begin() + static_cast<ptrdiff_t>(first));
+    const auto begin = pass.partitions.begin();
+    std::rotate(begin, begin + static_cast<ptrdiff_t>(first), pass.partitions.end());
     pass_ = std::move(pass);
     return true;
   }

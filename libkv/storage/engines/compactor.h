@@ -69,8 +69,11 @@ class Compactor {
   Instant next_wake() const;
   void on_tick(Instant now);
 
-  /// Tables that could not be read through may now be, without what the drops mask.
-  void on_drops() { picker_.try_unreadable_again(); }
+  /// Without what the drops mask, damaged tables may now be readable, and a merge may now fit.
+  void on_drops() {
+    picker_.try_unreadable_again();
+    stop_asking();
+  }
   /// What the levels below 0 hold over their targets.
   uint64_t excess_bytes(const Version& version) const { return picker_.excess_bytes(version); }
   /// Is to hear of all waits for the disk.

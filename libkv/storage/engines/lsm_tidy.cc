@@ -10,9 +10,12 @@
 //
 // One step at a time, and none while other work runs. A write ends it, unless the disk is full:
 // then it goes on beside them, and less is worth a merge.
+#include <algorithm>
+
 #include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
 #include "libkv/storage/engines/lsm_engine.h"
+#include "libkv/storage/levels/drop_plans.h"
 
 namespace kv {
 
@@ -45,7 +48,9 @@ MergeGain LsmEngine::gain_wanted() const {
 bool LsmEngine::flush_frees_much() const {
   const Memtable& active = *view_->active;
   const Version& version = *view_->version;
-  return CompactionPicker::are_many(active.removals(), version) ||
+  const auto masks_tables = [&version](const RangeDrop& drop) { return may_mask(version, drop); };
+  return std::ranges::any_of(active.drops(), masks_tables) ||
+         CompactionPicker::are_many(active.removals(), version) ||
          CompactionPicker::may_free({active_bytes_, active.entries()},
                                     {version.bytes(), version.entries()}, gain_wanted());
 }

@@ -169,6 +169,32 @@ TEST_F(EngineTidyTest, WhereRoomIsWantedShortValuesReplaceLongOnesBesideWrites) 
   check();
 }
 
+TEST_F(EngineTidyTest, ADropThatCoversNoWholeTableFreesItsPartWithoutAnotherWrite) {
+  Random random(1);
+  for (int i = 1'000; i < 2'000; ++i) {
+    std::string value(40, ' ');
+    for (char& byte : value) byte = static_cast<char>(random.below(256));
+    WriteBatch batch;
+    batch.put("k" + std::to_string(i), value);
+    ASSERT_TRUE(engine().apply(batch, Durability::always));
+    world.run_until_idle();
+  }
+  idle();
+
+  const TableInfo table = std::ranges::max(tables(), {}, &TableInfo::entries);
+  ASSERT_GT(table.entries, 10u);
+  // The table's first and last keys stay.
+  ASSERT_TRUE(engine().drop_range({table.first_key + "!", table.last_key}, Durability::always));
+  world.run_until_idle();
+  idle();
+  uint64_t entries = 0;
+  for (const TableInfo& left : tables()) {
+    EXPECT_NE(left.number, table.number);
+    entries += left.entries;
+  }
+  EXPECT_EQ(entries, 1'000 - (table.entries - 2));
+}
+
 TEST_F(EngineTidyTest, WhileThereAreWritesNothingIsTidied) {
   write(3'000);
   const uint64_t flushes = engine().stats().flushes;
