@@ -339,15 +339,20 @@ bool Nemesis::owes_nothing(const SimMember* but) const {
   return true;
 }
 
-/// Where a strict keyspace has W = 1, one lost disk is a lost write quorum. kv reports that until
-/// the operator accepts it.
+/// One lost disk is a lost write quorum where a strict keyspace has W = 1, or where its member has
+/// W slots while N rises. kv reports that until the operator accepts it.
 void Nemesis::accept_lost_quorums(SimMember& member) {
   const MapPointer map = cluster_.newest_map();
   if (map == nullptr) return;
   std::vector<PartitionKey> partitions;
-  for (const Keyspace& keyspace : map->keyspaces)
-    for (PartitionId id = 0; keyspace.strict && keyspace.w == 1 && id < map->partitions(); ++id)
-      partitions.push_back({keyspace.placement, id});
+  for (const Keyspace& keyspace : map->keyspaces) {
+    for (PartitionId id = 0; keyspace.strict && id < map->partitions(); ++id) {
+      const PartitionKey partition{keyspace.placement, id};
+      const auto own = static_cast<size_t>(
+          std::ranges::count(map->row(partition)->slots, member.info().number, &Slot::owner));
+      if (keyspace.w == 1 || own >= keyspace.w) partitions.push_back(partition);
+    }
+  }
   if (partitions.empty()) return;
   member.daemon(DaemonKind::node)->process().in_turn([replica = member.replica(), partitions] {
     replica->accept_loss(partitions);
