@@ -29,7 +29,15 @@ kv::Result<kv::Report> explain(kv::Session& session, const std::string& key) {
 std::string json_of(const std::string& key, const kv::Report& explained) {
   std::string line = "{";
   kv::append_json_bytes(line, "key", key);
-  return line + "," + kv::json_line(explained).substr(1);
+  kv::Report rest = kv::Report::object();
+  for (const auto& [name, value] : explained.members()) {
+    if (name == "group") {
+      kv::append_json_bytes(line += ',', "group", value.as_text().value_or(""));
+    } else {
+      rest.set(name, value);
+    }
+  }
+  return line + "," + kv::json_line(rest).substr(1);
 }
 
 }  // namespace

@@ -431,7 +431,7 @@ Upgrade all members and commands to remove these limits.
 
 - An older member uses its own clock. It does not detect a wrong address, or that it is a clone or was declared dead.
 - An older *kv-member* checks a change only before it asks for confirmation, so two admins can make changes that are unsafe together.
-- Members that go back to an older version while a keyspace has key groups cannot read newer cluster maps. If they missed that keyspace's creation,
+- Members that go back to an older version while a keyspace has key groups cannot read newer cluster maps. If they stopped in the seconds in which that keyspace was created,
   they start, and serve by their last map, even keyspaces that were dropped since. *kv-status* names them.
 
 # SEE ALSO

@@ -44,7 +44,7 @@ explained all the same.
 *--json*
 	Print one JSON object: _key_ (or _key_b64_), _token_, _partition_, _slots_,
 	_fallbacks_, _replicas_ by member, _slots_differ_, and _seconds\_since\_proven\_equal_ of the
-	partition's copies (null if that is not known). With key groups it also has _group_ and _group\_token_. Tokens are
+	partition's copies (null if that is not known). With key groups it also has _group_ (or _group_b64_) and _group\_token_. Tokens are
 	64-bit numbers, which jq 1.6 and JavaScript round.
 
 ; include keyspace

@@ -109,7 +109,7 @@ $ kv-keyspace create events2 --group-by /
 $ kv-dump --keyspace events | kv-restore --keyspace events2
 ```
 
-*--group-by* is refused until all members run version 0.3.0. While a keyspace with groups exists, the cluster map has format 2. Older
+*--group-by* is refused until all members run version 0.3.0. The first such keyspace also needs every member to be up. While a keyspace with groups exists, the cluster map has format 2. Older
 daemons, and older admin commands that read the map, refuse that format. *You cannot downgrade a member until all such keyspaces are dropped.*
 Older clients can still get, put and scan the keys.
 

@@ -71,6 +71,22 @@ bool all_have(const Client& client, uint64_t epoch, Duration timeout) {
   });
 }
 
+/// An older version refuses to start on a stored map with key groups. A member that missed that map
+/// could be downgraded, and would then serve by an outdated one.
+Status check_all_members_run(const Report& cluster) {
+  const auto has_groups = [](const Report& each) { return each.find("group_by") != nullptr; };
+  if (std::ranges::any_of(elements_at(cluster, {"keyspaces"}), has_groups)) return {};
+  for (const Report& member : elements_at(cluster, {"members"})) {
+    const bool runs =
+        text_at(member, {"liveness"}) == "alive" && flag_at(member, {"daemons", "kv-node"});
+    if (!runs && text_at(member, {"state"}) != "dead")
+      return fail(ErrorKind::unavailable,
+                  "the first keyspace with key groups needs all members, and member " +
+                      shown_at(member, {"member"}) + " is down: start it, or declare it dead");
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<Report> create_keyspace(Client& client, Clock& clock, const WantedKeyspace& keyspace,
@@ -83,6 +99,14 @@ Result<Report> create_keyspace(Client& client, Clock& clock, const WantedKeyspac
     return fail(ErrorKind::invalid, "the member at " + first.endpoint +
                                         " runs an older version, which has no key groups: upgrade "
                                         "all members first");
+  // A member that has just started, or is slow for a moment, gets half of the time.
+  Status all_run = keyspace.groups.any() ? check_all_members_run(first.report) : Status();
+  while (!all_run && clock.now() < deadline - timeout / 2) {
+    ::poll(nullptr, 0, static_cast<int>(kPollInterval / 1ms));
+    KV_ASSIGN(const Informed again, ask_first(client, clock, "cluster", Report(), timeout / 2));
+    all_run = check_all_members_run(again.report);
+  }
+  KV_TRY(all_run);
   const Duration left = std::max<Duration>(deadline - clock.now(), 1ms);
   const Result<msg::Told> told =
       client.ask(first.endpoint, "keyspace-create", arguments_of(keyspace), left);
