@@ -581,7 +581,7 @@ void GossipService::take_own(const GossipMessage& message, Instant now, GossipAc
 /// Restores what an older program has left out of a proposal, and refuses one that a member would
 /// misread (ring/proposal_check.h).
 void GossipService::vet(WaitingProposal proposal, Instant now, GossipActions& actions) {
-  constexpr Duration kWaitForVersions = 1500ms;
+  constexpr Duration kLongestWait = 1500ms;
   constexpr size_t kWaitingMax = 16;
   msg::Propose& asked = proposal.propose;
   const auto refuse = [&](Answer answer, std::string why) {
@@ -593,8 +593,14 @@ void GossipService::vet(WaitingProposal proposal, Instant now, GossipActions& ac
     return propose(asked, proposal.asker, now, actions);
   if (identity_.is_displaced() && !identity_.may_propose(*asked.map, now))
     return refuse(Answer::no_map, identity_.why_displaced(now));
-  if (asked.map->epoch > held->epoch + 1)
+  // A newer map, or the version of a member that has just started, comes within a few heartbeats.
+  const Duration waited = now - proposal.came;
+  const bool may_wait = waiting_proposals_.size() < kWaitingMax &&
+                        waited < std::min(kLongestWait, asked.time_left / 2);
+  if (asked.map->epoch > held->epoch + 1) {
+    if (may_wait) return waiting_proposals_.push_back(std::move(proposal));
     return refuse(Answer::unavailable, "epoch " + std::to_string(held->epoch) + " is the one held");
+  }
   // The proposer reports whether it was decided, or another one.
   if (asked.map->epoch <= held->epoch) return propose(asked, proposal.asker, now, actions);
   if ((asked.capabilities & kRaisesInSteps) == 0 && !KV_PLANTED(take_maps_as_they_come)) {
@@ -604,15 +610,11 @@ void GossipService::vet(WaitingProposal proposal, Instant now, GossipActions& ac
     asked.capabilities = kOwnCapabilities;
   }
   const auto objection = capabilities_.objection(*held, *asked.map);
-  const Duration waited = now - proposal.came;
   if (!objection) {
     asked.time_left -= waited;
     return propose(asked, proposal.asker, now, actions);
   }
-  // A member that has just started or joined is heard within a few heartbeats.
-  const bool waits = !objection->is_known && waiting_proposals_.size() < kWaitingMax &&
-                     waited < std::min(kWaitForVersions, asked.time_left / 2);
-  if (!waits) return refuse(Answer::invalid, objection->text);
+  if (objection->is_known || !may_wait) return refuse(Answer::invalid, objection->text);
   waiting_proposals_.push_back(std::move(proposal));
 }
 

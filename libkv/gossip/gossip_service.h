@@ -62,7 +62,7 @@ class GossipService final : public LoopHandler {
 
  private:
   struct Receiver;
-  /// A proposal that waits to hear the version of a member.
+  /// A proposal that waits for the map that it was made from, or to hear the version of a member.
   struct WaitingProposal {
     msg::Propose propose;
     AskerId asker = AskerId::nobody;

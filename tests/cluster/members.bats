@@ -185,7 +185,8 @@ strike() {
   kv-cluster kill 2
   kv-cluster kill 3
   kv-member remove 1 --yes --timeout 30s
-  has_live_voters() { kv-ring --json | jq -e '.voters == [3, 4, 5]'; }
+  # The member that is suspected first gives up its place.
+  has_live_voters() { kv-ring --json | jq -e '.voters | IN([2, 4, 5], [3, 4, 5])' >/dev/null; }
   await 60 has_live_voters
   kv-member undo 1 --yes --timeout 30s
 }

@@ -329,7 +329,15 @@ Answer Proposer::outcome(const Proposal& proposal, bool accept_went_out) const {
   return accept_went_out ? Answer::unknown : Answer::conflict;
 }
 
+// Another reason proves that another map was decided. The same reason proves nothing.
+bool Proposer::has_lost(const ClusterMap& proposed) const {
+  const auto decided = reasons_.find(proposed.epoch);
+  return decided != reasons_.end() && decided->second != proposed.reason;
+}
+
 void Proposer::on_map(MapPointer map, Instant now, GossipActions& actions) {
+  if (held_) reasons_[held_->epoch] = held_->reason;
+  if (reasons_.size() > settings_.reasons_max) reasons_.erase(reasons_.begin());
   held_ = std::move(map);
   if (phase_ == Phase::idle || current().map->epoch > epoch_held()) return;
   const Answer result = outcome(current(), accept_went_out_);
@@ -346,6 +354,7 @@ void Proposer::answer(const Proposal& proposal, Answer result, std::string detai
                       GossipActions& actions) const {
   if (proposal.answered_to_nobody) return;
   msg::Proposed proposed{proposal.id, result, epoch_held(), std::move(detail)};
+  if (result == Answer::conflict && has_lost(*proposal.map)) proposed.epoch = proposal.map->epoch;
   actions.push_back(ReplyTo{proposal.asker, std::move(proposed)});
 }
 

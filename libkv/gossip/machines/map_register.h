@@ -107,11 +107,14 @@ class Proposer {
     Duration backoff = 25ms;  ///< Doubled with each defeat, up to 32 times; then drawn below that.
     Duration finish_within = 5s;
     size_t queue_max = 16;
+    size_t reasons_max = 256;
   };
   Proposer(const Settings& settings, Random random, MapPointer held);
 
   /// Answered by Proposed: ok, conflict (another map was decided), unknown (an Accept of this map
   /// went out and time ran out), unavailable (time ran out before), invalid, or busy.
+  /// The answer names the epoch that is held, except that a conflict names the proposal's own if
+  /// that epoch is known to have another map. Then no other proposer has decided this map either.
   void on_propose(const msg::Propose& propose, AskerId asker, Instant now, GossipActions& actions);
   /// Has the map of an abandoned proposal (Voter::orphan) decided, without an answer to anybody.
   void finish(MapPointer orphan, Instant now, GossipActions& actions);
@@ -154,11 +157,13 @@ class Proposer {
   void answer(const Proposal& proposal, Answer answer, std::string detail,
               GossipActions& actions) const;
   Answer outcome(const Proposal& proposal, bool accept_went_out) const;
+  bool has_lost(const ClusterMap& proposed) const;
 
   const Settings settings_;
   Random random_;
   MapPointer held_;
-  std::deque<Proposal> queue_;  ///< The front one is being led.
+  std::map<Epoch, std::string> reasons_;  ///< Of the latest maps that were held here.
+  std::deque<Proposal> queue_;   ///< The front one is being led.
 
   Phase phase_ = Phase::idle;
   MapPointer pursued_;            ///< Its own map, or one found accepted.

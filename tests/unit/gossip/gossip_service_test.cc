@@ -228,6 +228,38 @@ TEST_F(GossipServiceTest, AProposalOfAnOlderCommandKeepsTheFieldsThatItSkipped) 
   EXPECT_EQ(*members_[0]->service->map(), *with_weight(map, 2, 7));
 }
 
+TEST_F(GossipServiceTest, AProposalThatLostWhileItsFirstVoterWasSilentIsAConflict) {
+  ClusterMap map = first_map();
+  map.voters = {1, 2};
+  ASSERT_EQ(propose(1, map), Answer::ok);
+  // Member 3 passes the proposal on to voter 1, which does not get it, and a second later to 2.
+  network_.cut(3, 1);
+  asker_.ask(3, msg::Propose{9, 3s, std::make_shared<const ClusterMap>(*with_weight(map, 3, 5))});
+  run(100ms);
+  network_.heal_all();
+  for (const uint32_t weight : {2u, 3u}) {
+    map = *with_weight(map, 1, weight);
+    asker_.ask(1, msg::Propose{1, 3s, std::make_shared<const ClusterMap>(map)});
+    run(300ms);
+  }
+  ASSERT_EQ(members_[1]->service->map()->epoch, 3u);
+  run(1s);
+  ASSERT_TRUE(asker_.proposed);
+  EXPECT_EQ(asker_.proposed->id, 9u);
+  EXPECT_EQ(asker_.proposed->answer, Answer::conflict);
+}
+
+TEST_F(GossipServiceTest, AProposalWaitsForTheMapThatItWasMadeFrom) {
+  ASSERT_EQ(propose(1, first_map()), Answer::ok);
+  const ClusterMap second = *with_weight(first_map(), 1, 2);
+  const ClusterMap third = *with_weight(second, 1, 3);
+  EXPECT_EQ(propose(2, third), Answer::unavailable);
+  asker_.ask(2, msg::Propose{9, 3s, std::make_shared<const ClusterMap>(third)});
+  run(100ms);
+  propose(1, second);
+  EXPECT_EQ(*members_[0]->service->map(), third);
+}
+
 TEST_F(GossipServiceTest, AWatcherIsToldTheMapAndWhoDied) {
   ASSERT_EQ(propose(1, first_map()), Answer::ok);
   asker_.ask(1, msg::Watch{DaemonKind::node, 1, 0, 0});

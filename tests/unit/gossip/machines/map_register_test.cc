@@ -256,6 +256,24 @@ TEST_F(ProposerTest, OnlyAMapThatWentOutToBeAcceptedMayHaveBeenDecided) {
   EXPECT_EQ(answers(), (std::vector<Answer>{Answer::unknown, Answer::unavailable}));
 }
 
+// ProposalRelay takes only a conflict that names the proposal's own epoch as certain.
+TEST_F(ProposerTest, AConflictNamesTheEpochOfTheProposalOnlyIfItIsKnownToHaveLost) {
+  const MapPointer second = next_of(first_, "second");
+  const MapPointer third = next_of(*second, "third");
+  const MapPointer skipped = next_of(*third, "fourth");
+  for (const MapPointer& map : {second, third, next_of(*skipped, "fifth")})
+    proposer_->on_map(map, Instant(), actions_);
+  const auto epoch_named = [this](const MapPointer& map) {
+    proposer_->on_propose({7, 1s, map}, AskerId{1}, Instant(), actions_);
+    const auto& told = std::get<msg::Proposed>(std::get<ReplyTo>(actions_.back()).message);
+    EXPECT_EQ(told.answer, Answer::conflict);
+    return told.epoch;
+  };
+  EXPECT_EQ(epoch_named(next_of(first_, "other")), second->epoch);
+  EXPECT_EQ(epoch_named(second), skipped->epoch + 1);
+  EXPECT_EQ(epoch_named(next_of(*third, "other")), skipped->epoch + 1);
+}
+
 TEST_F(ProposerTest, OfTooManyProposalsTheLastIsRefused) {
   for (size_t i = 0; i < Proposer::Settings().queue_max; ++i) propose("a");
   EXPECT_TRUE(answers().empty());
