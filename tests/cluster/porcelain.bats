@@ -167,6 +167,9 @@ await_column() {
   kv-cluster wipe 3
   kv-cluster start 3 kv-gossip
   kv-cluster start 3 kv-node
+  # A wiped kv-node cannot look a key up until it has the cluster map.
+  all_answer() { kv-explain --json k | jq -e 'all(.replicas[]; .error == null)'; }
+  await 30 all_answer
   assert_exit 0 kv-explain --json k
   assert_equal "$(field slots_differ out)" true
   assert_equal "$(field replicas.3.differs out)" true
