@@ -260,6 +260,21 @@ TEST_F(GossipServiceTest, AProposalWaitsForTheMapThatItWasMadeFrom) {
   EXPECT_EQ(*members_[0]->service->map(), third);
 }
 
+TEST_F(GossipServiceTest, AVoterWhoseDiskIsFullStillLeadsChanges) {
+  ClusterMap map = first_map();
+  ASSERT_EQ(propose(1, map), Answer::ok);
+  members_[0]->disk.fail_nth(1, FaultKind::no_space, true);
+  for (const uint32_t weight : {2u, 3u}) {
+    map = *with_weight(map, 2, weight);
+    EXPECT_EQ(propose(1, map), Answer::ok);
+  }
+  map = *with_weight(map, 2, 4);
+  ASSERT_EQ(propose(2, map), Answer::ok);
+  map = *with_weight(map, 2, 5);
+  EXPECT_EQ(propose(1, map), Answer::ok);
+  EXPECT_EQ(*members_[2]->service->map(), map);
+}
+
 TEST_F(GossipServiceTest, AWatcherIsToldTheMapAndWhoDied) {
   ASSERT_EQ(propose(1, first_map()), Answer::ok);
   asker_.ask(1, msg::Watch{DaemonKind::node, 1, 0, 0});

@@ -163,6 +163,31 @@ TEST_F(ProposalRelayTest, PassesTheAnswerBack) {
   EXPECT_EQ(relay_.next_wake(), Instant::max());
 }
 
+TEST_F(ProposalRelayTest, ARefusalLeadsToTheNextVoterAndIsCertainOnceAllHaveRefused) {
+  const uint64_t id = relay();
+  relay_.on_proposed({id, Answer::no_map, 0, ""}, Instant() + 10ms, actions_);
+  ASSERT_EQ(actions_.size(), 2u);
+  const auto& second = std::get<Send>(actions_[1]);
+  EXPECT_EQ(second.to, 3);
+  const uint64_t second_id = std::get<msg::Propose>(second.message).id;
+  EXPECT_EQ(told(Answer::unavailable, 1, second_id), Answer::unavailable);
+}
+
+TEST_F(ProposalRelayTest, AnEarlyRefusalDoesNotEndTheCopyOfAnotherVoter) {
+  const uint64_t id = relay();
+  relay_.on_tick(Instant() + 1s, actions_);
+  relay_.on_proposed({id, Answer::unavailable, 1, ""}, Instant() + 1500ms, actions_);
+  ASSERT_EQ(actions_.size(), 2u);
+  const uint64_t second_id = std::get<msg::Propose>(std::get<Send>(actions_[1]).message).id;
+  EXPECT_EQ(told(Answer::ok, 2, second_id), Answer::ok);
+}
+
+TEST_F(ProposalRelayTest, AnObjectionIsUncertainWhileAnotherVoterHasACopy) {
+  const uint64_t id = relay();
+  relay_.on_tick(Instant() + 1s, actions_);
+  EXPECT_EQ(told(Answer::invalid, 1, id), Answer::unknown);
+}
+
 TEST_F(ProposalRelayTest, TriesAnotherVoterAndThenKnowsLess) {
   const uint64_t id = relay();
   relay_.on_tick(Instant() + 1s, actions_);
