@@ -272,8 +272,8 @@ void GossipService::on_tick(Instant now) {
 }
 
 void GossipService::look_at_capabilities(Instant now, GossipActions& actions) {
-  if (!spread_.held() || store_failed_) return;
-  if (capabilities_.look(detector_.table(), board_.capabilities(), now, actions))
+  if (!spread_.held()) return;
+  if (!store_failed_ && capabilities_.look(detector_.table(), board_.capabilities(), now, actions))
     own_start_.show_again();
   for (WaitingProposal& proposal : std::exchange(waiting_proposals_, {}))
     vet(std::move(proposal), now, actions);
@@ -367,16 +367,22 @@ void GossipService::end_of_turn(Instant now) {
 void GossipService::perform(GossipActions actions, Instant now) {
   for (auto action = actions.begin(); action != actions.end(); ++action) {
     GossipActions more;
-    if (!perform_one(*action, now, more)) return hold_back({action, actions.end()});
+    if (!perform_one(*action, now, more)) return hold_back({action, actions.end()}, now);
     if (!more.empty()) perform(std::move(more), now);
   }
 }
 
-void GossipService::hold_back(GossipActions actions) {
+void GossipService::hold_back(GossipActions actions, Instant now) {
   constexpr size_t kHeldBackMax = 256;
-  if (!commit_is_retried_) return;
-  if (held_back_.size() == kHeldBackMax) return fail_for_good(store_error_);
-  held_back_.push_back(std::move(actions));
+  // The proposer stores nothing, so a voter whose disk fails can still lead the others.
+  GossipActions more;
+  for (const GossipAction& action : actions) {
+    const auto* adopted = std::get_if<Adopted>(&action);
+    if (adopted != nullptr) proposer_.on_map(adopted->map, now, more);
+  }
+  if (commit_is_retried_ && held_back_.size() == kHeldBackMax) fail_for_good(store_error_);
+  if (commit_is_retried_) held_back_.push_back(std::move(actions));
+  perform(std::move(more), now);
 }
 
 /// To the other members, the actions that waited look like messages that were slow.
@@ -396,7 +402,10 @@ void GossipService::retry_commits(Instant now) {
 bool GossipService::perform_one(const GossipAction& action, Instant now, GossipActions& more) {
   if (const auto* persist = std::get_if<Persist>(&action)) return commit(*persist);
   if (const auto* decided = std::get_if<Decided>(&action)) {
-    if (!store_failed_) spread_.on_decided(decided->map, now, more);
+    if (!store_failed_)
+      spread_.on_decided(decided->map, now, more);
+    else if (spread_.held())
+      proposer_.on_map(decided->map, now, more);
   } else if (const auto* adopted = std::get_if<Adopted>(&action)) {
     adopt(adopted->map, now, more);
   } else if (const auto* seed = std::get_if<SendToSeed>(&action)) {
@@ -611,7 +620,7 @@ void GossipService::vet(WaitingProposal proposal, Instant now, GossipActions& ac
   }
   const auto objection = capabilities_.objection(*held, *asked.map);
   if (!objection) {
-    asked.time_left -= waited;
+    asked.time_left = std::max<Duration>(asked.time_left - waited, 1ms);
     return propose(asked, proposal.asker, now, actions);
   }
   if (objection->is_known || !may_wait) return refuse(Answer::invalid, objection->text);

@@ -76,7 +76,7 @@ class GossipService final : public LoopHandler {
   /// False: a commit failed, and what follows must not be done.
   bool perform_one(const GossipAction& action, Instant now, GossipActions& more);
   bool commit(const Persist& persist);
-  void hold_back(GossipActions actions);
+  void hold_back(GossipActions actions, Instant now);
   void retry_commits(Instant now);
   void fail_for_good(const std::string& reason);
   void adopt(const MapPointer& map, Instant now, GossipActions& more);

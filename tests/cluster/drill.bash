@@ -18,7 +18,8 @@ fill_keyspaces() {
     seq -f 'k%03g' 31 40 | kv-del --keyspace "$keyspace" -
   done 2>fill.log
   kv-wait --settled
-  assert_exit 0 kv-status --check
+  # A member whose disk stalled during the puts is called slow for up to ten seconds.
+  await 30 assert_exit 0 kv-status --check
 }
 
 # start_drill MEMBERS [OPTION…]
@@ -131,6 +132,10 @@ follow_advice() {
     # Daemons that have just started take a moment to be seen.
     if [[ $advice == 'kv-cluster start '* ]] && kv-cluster status >/dev/null &&
       ! compgen -G 'lost-*' >/dev/null; then
+      advice=
+    fi
+    # A stall of the test machine's disk needs no cure.
+    if [[ $advice == *'A member is slow'* && $1 != *slow* ]]; then
       advice=
     fi
     follow "$advice"

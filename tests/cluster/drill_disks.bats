@@ -23,6 +23,7 @@ use_up_descriptors() {
 }
 
 # put_big KEYSPACE MEGABYTES: stores values that do not compress, and keeps them in ./big.
+# An idle kv-node is sure to flush them only if they exceed one log segment, which has 4 MiB.
 put_big() {
   head -c "$2M" /dev/urandom | base64 -w 4000 | awk '{ printf "big%05d\t%s\n", NR, $0 }' >big
   kv-put --tsv --keyspace "$1" --timeout 30s <big
@@ -57,7 +58,7 @@ END
   start_cluster 3 --partitions 1
   fill_keyspaces
   kv-keyspace create big --kind cp
-  put_big big 2
+  put_big big 4
   for member in 1 2 3; do kv-cluster stop "$member" kv-repair; done
   for line in 10 20 30; do
     damage_value 2 "$line"
@@ -78,7 +79,7 @@ END
 @test "drill: all copies of a key are damaged" {
   start_drill 3
   kv-keyspace create big
-  put_big big 2
+  put_big big 4
   for member in 1 2 3; do kv-cluster stop "$member" kv-repair; done
   for member in 1 2 3; do damage_value "$member" 300; done
   for member in 1 2 3; do kv-cluster start "$member"; done

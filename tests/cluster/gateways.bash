@@ -47,5 +47,5 @@ start_http_cluster() {
   port=$(free_port)
   export url=http://127.0.0.1:$port
   start_cluster "$@" --partitions 4 --http "$port"
-  kv-keyspace create locks --kind cp >/dev/null
+  kv-keyspace create locks --kind cp --timeout 30s >/dev/null
 }

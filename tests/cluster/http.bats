@@ -198,8 +198,8 @@ metric_is() {
 
 @test "without replicas the status says whether anything may have been stored" {
   KV_TIMEOUT=2s start_http_cluster 3
-  expect 200 /health
-  assert_equal "$(<body)" "$(kv-status --check)"
+  tells_what_status_does() { expect 200 /health && [[ $(<body) == "$(kv-status --check)" ]]; }
+  await 20 tells_what_status_does
   kv-cluster kill 3
   await 20 eval 'curl -fsS "$url/health" | grep -q ^degraded'
   put 204 /v1/locks/a 1

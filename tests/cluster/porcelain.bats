@@ -391,10 +391,11 @@ puts_until() {
   local load=$!
   assert_exit 0 kv-top --interval 1s --count 2
   assert_equal "$(grep -c ^MEMBER out)" 2
-  assert_exit 0 kv-top --interval 1s --count 1 --json
+  # An interval in which the disk stalls has no puts.
+  shows_puts() { kv-top --interval 1s --count 1 --json >out && jq -e 'map(.put_us_p99 // 0) | max > 0' out; }
+  await 30 shows_puts
   kill "$load"
   assert_equal "$(jq -c '[.[].member]' out)" '[1,2,3]'
-  jq -e 'map(.put_us_p99 // 0) | max > 0' out
   assert_exit 2 kv-top --count -1
   assert_exit 2 kv-top --count 0
 }

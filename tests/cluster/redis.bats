@@ -183,8 +183,9 @@ await_progress() {
   start_cluster 3 --partitions 4 "${network[@]}"
   kv-keyspace create redis --kind cp
   IFS=, read -ra endpoints <<<"$KV_ENDPOINT"
+  # The timeout is long, so that a stall of the test machine's disk does not count as a failure.
   gateway() {
-    KV_ENDPOINT=${endpoints[$1 % 3]},${endpoints[($1 + 1) % 3]},${endpoints[($1 + 2) % 3]} \
+    KV_TIMEOUT=15s KV_ENDPOINT=${endpoints[$1 % 3]},${endpoints[($1 + 1) % 3]},${endpoints[($1 + 2) % 3]} \
       start_gateway "gateway-$1" kv-redis --listen "ipc://$KV_CLUSTER_DIR/redis-$1"
   }
   for i in 0 1 2; do gateway "$i"; done

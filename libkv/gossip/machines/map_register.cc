@@ -336,6 +336,7 @@ bool Proposer::has_lost(const ClusterMap& proposed) const {
 }
 
 void Proposer::on_map(MapPointer map, Instant now, GossipActions& actions) {
+  if (map->epoch <= epoch_held()) return;
   if (held_) reasons_[held_->epoch] = held_->reason;
   if (reasons_.size() > settings_.reasons_max) reasons_.erase(reasons_.begin());
   held_ = std::move(map);

@@ -120,7 +120,7 @@ class Proposer {
   void finish(MapPointer orphan, Instant now, GossipActions& actions);
   void on_promise(const msg::Promise& promise, Instant now, GossipActions& actions);
   void on_accepted(const msg::Accepted& accepted, Instant now, GossipActions& actions);
-  /// A newer decided map is held from now on: may end proposals.
+  /// Takes a decided map, if it is newer: may end proposals. The map need not be durable here.
   void on_map(MapPointer map, Instant now, GossipActions& actions);
   void on_tick(Instant now, GossipActions& actions);
   /// Proposals do not time out while a map is on its way to or from a voter.
@@ -163,7 +163,7 @@ class Proposer {
   Random random_;
   MapPointer held_;
   std::map<Epoch, std::string> reasons_;  ///< Of the latest maps that were held here.
-  std::deque<Proposal> queue_;   ///< The front one is being led.
+  std::deque<Proposal> queue_;            ///< The front one is being led.
 
   Phase phase_ = Phase::idle;
   MapPointer pursued_;            ///< Its own map, or one found accepted.

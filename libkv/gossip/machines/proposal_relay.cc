@@ -31,6 +31,8 @@ void ProposalRelay::try_next(Relayed& relayed, Instant now, GossipActions& actio
   msg::Propose copy = relayed.propose;
   // The voter gives up first, so that its refusal still arrives.
   copy.time_left = (relayed.deadline - now) / 16 * 15;
+  copy.id += relayed.tried;
+  relayed.unanswered.insert(copy.id);
   const MemberNumber voter = relayed.voters[relayed.tried % relayed.voters.size()];
   ++relayed.tried;
   relayed.try_another_at = now + settings_.try_another_after;
@@ -40,17 +42,24 @@ void ProposalRelay::try_next(Relayed& relayed, Instant now, GossipActions& actio
 void ProposalRelay::on_proposed(const msg::Proposed& proposed, Instant now,
                                 GossipActions& actions) {
   const auto found = std::find_if(relayed_.begin(), relayed_.end(), [&](const Relayed& relayed) {
-    return relayed.propose.id == proposed.id;
+    return relayed.unanswered.contains(proposed.id);
   });
   if (found == relayed_.end()) return;
+  found->unanswered.erase(proposed.id);
+  const bool another_may_win = !found->unanswered.empty();
+  // A voter that refuses early is overloaded, lags or is displaced. Another one may lead.
+  const bool is_refusal = proposed.answer == Answer::busy || proposed.answer == Answer::no_map ||
+                          proposed.answer == Answer::unavailable;
+  const Duration whole = std::min(found->propose.time_left, limits::request_timeout_max);
+  if (is_refusal && found->deadline - now > whole / 2) {
+    if (found->tried < found->voters.size()) return try_next(*found, now, actions);
+    if (another_may_win) return;
+  }
+  const bool is_decided =
+      proposed.answer == Answer::ok ||
+      (proposed.answer == Answer::conflict && proposed.epoch <= found->propose.map->epoch);
   msg::Proposed told = proposed;
-  const bool one_copy = found->tried == 1;
-  const bool moved_on = told.answer == Answer::conflict && told.epoch > found->propose.map->epoch;
-  if (!one_copy && (moved_on || told.answer == Answer::unavailable)) told.answer = Answer::unknown;
-  // A voter whose queue is full has not begun: another may.
-  const bool another = told.answer == Answer::busy && now < found->deadline;
-  if (another && found->tried < found->voters.size()) return try_next(*found, now, actions);
-  if (!one_copy && told.answer == Answer::busy) told.answer = Answer::unknown;
+  if (another_may_win && !is_decided) told.answer = Answer::unknown;
   answer(*found, std::move(told), actions);
   relayed_.erase(found);
 }

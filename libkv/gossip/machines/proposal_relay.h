@@ -2,11 +2,14 @@
 //
 // A voter that does not answer may be dead, so after a while the same map goes to another. That is
 // safe: the map is the same, whoever leads it. But an answer that comes when several had it says
-// less: "conflict", with an epoch beyond the proposal's own, may mean that another copy won before.
+// less: "conflict", with an epoch beyond the proposal's own, may mean that another copy won before,
+// and after a refusal another copy may still win. Each copy has a request id of its own, so the
+// relay knows which ones are unanswered.
 //
 // Pure: time and randomness are handed in. Not thread-safe.
 #pragma once
 
+#include <set>
 #include <vector>
 
 #include "libkv/base/random.h"
@@ -34,11 +37,12 @@ class ProposalRelay {
 
  private:
   struct Relayed {
-    msg::Propose propose;  ///< Under an id of this relay.
+    msg::Propose propose;  ///< Its id is that of the first copy; the others count up from it.
     msg::RequestId asked_id = 0;
     AskerId asker = AskerId::nobody;
     std::vector<MemberNumber> voters;
     size_t tried = 0;  ///< How many copies went out.
+    std::set<msg::RequestId> unanswered;
     Instant deadline;
     Instant try_another_at;
   };

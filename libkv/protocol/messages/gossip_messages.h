@@ -111,7 +111,8 @@ struct Propose {
 struct Proposed {
   RequestId id = 0;
   Answer answer = Answer::ok;  ///< conflict: another map was decided; unknown: it may yet be.
-  Epoch epoch = 0;             ///< Of the newest map known.
+  /// Of the newest map known. A conflict names the proposal's epoch if another map is known for it.
+  Epoch epoch = 0;
   std::string detail;
   KV_FIELDS(a, b, c, d)
 };
