@@ -9,20 +9,29 @@ namespace {
 constexpr Duration kContendedFor = 100ms;
 /// One that does not answer may be dead: then the client is to try again soon.
 constexpr Duration kPatience = 1s;
+constexpr Duration kLookAgainAfter = 100ms;
 
 }  // namespace
+
+bool RegisterHandover::is_live(MemberNumber member) const {
+  // One that has just died is still up by the view, but its kv-node has left the connection.
+  const View& view = watch_.view();
+  return view.is_up(member, DaemonKind::node) && view.is_up(member, DaemonKind::coordinator) &&
+         !transport_.is_away(watch_.node(member).peer);
+}
+
+// Giving a change up makes its outcome unknown. A leader that is live may just wait for a disk.
+bool RegisterHandover::may_wait_longer(const Waiting& waiting, Instant now) const {
+  return waiting.is_change && now < waiting.deadline && is_live(waiting.leader) &&
+         !transport_.is_away(watch_.coordinator(waiting.leader).peer);
+}
 
 std::optional<MemberNumber> RegisterHandover::leader_of(const Keyspace& keyspace,
                                                         BytesView key) const {
   const View& view = watch_.view();
   for (const Slot& slot : preference_list(*view.map, keyspace, key).slots) {
     if (slot.owner == self_) return std::nullopt;
-    // One that has just died is still up by the view, but its kv-node has left the connection.
-    const bool is_live = view.is_up(slot.owner, DaemonKind::node) &&
-                         view.is_up(slot.owner, DaemonKind::coordinator) &&
-                         !transport_.is_away(watch_.node(slot.owner).peer);
-    if (!is_live) continue;
-    return slot.owner;
+    if (is_live(slot.owner)) return slot.owner;
   }
   return std::nullopt;
 }
@@ -40,7 +49,12 @@ bool RegisterHandover::is_contended(const std::string& name, Instant now) const 
 void RegisterHandover::hand_on(PeerId client, const RegisterRequest& request, MemberNumber to,
                                Instant now) {
   const msg::RequestId id = next_id_++;
-  waiting_[id] = {client, request.id, request.change.has_value(), request.in_doubt,
+  waiting_[id] = {client,
+                  request.id,
+                  request.change.has_value(),
+                  request.in_doubt,
+                  to,
+                  request.deadline,
                   std::min(request.deadline, now + kPatience)};
   wake_ = std::min(wake_, waiting_[id].until);
   std::visit([&](const auto& message) { outbox_.add(watch_.coordinator(to), message); },
@@ -66,7 +80,9 @@ std::vector<RegisterHandover::Told> RegisterHandover::on_tick(Instant now) {
   if (now < wake_) return late;
   wake_ = Instant::max();
   for (auto it = waiting_.begin(); it != waiting_.end();) {
-    const Waiting& waiting = it->second;
+    Waiting& waiting = it->second;
+    if (now >= waiting.until && may_wait_longer(waiting, now))
+      waiting.until = std::min(waiting.deadline, now + kLookAgainAfter);
     if (now < waiting.until) {
       wake_ = std::min(wake_, waiting.until);
       ++it;

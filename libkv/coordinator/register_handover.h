@@ -45,8 +45,12 @@ class RegisterHandover {
     msg::RequestId id = 0;  ///< The client's.
     bool is_change = false;
     bool in_doubt = false;  ///< When it was handed on: a refusal does not say that it is not made.
-    Instant until{};
+    MemberNumber leader = 0;
+    Instant deadline{};
+    Instant until{};  ///< When it is given up, unless the leader is only slow.
   };
+  bool is_live(MemberNumber member) const;
+  bool may_wait_longer(const Waiting& waiting, Instant now) const;
 
   const MemberNumber self_;
   msg::RequestId next_id_;

@@ -55,10 +55,10 @@ assert_holder_exits() {
 
 @test "a job that outlasts the ttl keeps the lock, and others are told who has it" {
   start_locks 1
-  hold --ttl 2s
+  hold --ttl 6s
   assert_exit 123 kv-lock --nonblock job -- touch ran
   assert_message "process $holder"
-  assert_exit 123 kv-lock --wait 3s job -- touch ran
+  assert_exit 123 kv-lock --wait 7s job -- touch ran
   assert_file_not_exist ran
   touch stop
   kv-lock --wait 10s job -- touch ran

@@ -2,6 +2,7 @@ unit_tests += {'coordinator': files(
   'coordinator_service_test.cc',
   'group_desk_test.cc',
   'put_get_world_test.cc',
+  'register_handover_test.cc',
   'request_traces_test.cc',
   'role_check_test.cc',
   'wake_queue_test.cc',

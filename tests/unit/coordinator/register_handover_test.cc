@@ -1,0 +1,79 @@
+#include "libkv/coordinator/register_handover.h"
+
+#include <gtest/gtest.h>
+
+#include "tests/kit/kept_frames.h"
+#include "tests/sim/sim_environment.h"
+#include "tests/unit/ring/moving_maps.h"
+
+namespace kv {
+namespace {
+
+// Member 1 has handed a put to member 2, which has not answered yet.
+class RegisterHandoverTest : public ::testing::Test {
+ protected:
+  RegisterHandoverTest() {
+    tell_liveness_of_leader(Liveness::alive);
+    msg::ClientPut put;
+    put.time_left = 4s;
+    handover_.hand_on(PeerId{9}, RegisterRequest(put, now_), 2, now_);
+  }
+
+  void tell_liveness_of_leader(Liveness liveness) {
+    constexpr uint8_t kAllDaemons = 15;
+    watch_.on_view_told({map_->epoch, map_, ++liveness_version_, {{2, liveness, kAllDaemons}}},
+                        now_);
+  }
+
+  /// Returns the answers that the client gets within `time`.
+  std::vector<Answer> pass(Duration time) {
+    std::vector<Answer> answers;
+    for (now_ += time; handover_.next_wake() <= now_;)
+      for (const auto& [client, reply] : handover_.on_tick(handover_.next_wake()))
+        answers.push_back(std::get<msg::PutDone>(reply).answer);
+    return answers;
+  }
+
+  const MapPointer map_ = std::make_shared<const ClusterMap>(map_with(3, {.n = 3}));
+  SimScheduler scheduler_;
+  SimDisk disk_{1};
+  NullLog log_;
+  SimEnvironment environment_{scheduler_, disk_, log_, {}};
+  testing::KeptFrames transport_;
+  Outbox outbox_{transport_};
+  MapWatch watch_{environment_.environment(),
+                  DaemonKind::coordinator,
+                  map_->members[0],
+                  nullptr,
+                  transport_,
+                  outbox_};
+  RegisterHandover handover_{1, 100, transport_, watch_, outbox_};
+  Instant now_{1h};
+  uint64_t liveness_version_ = 0;
+};
+
+// A second try of an increment would find the key changed, and could only report `unknown`.
+TEST_F(RegisterHandoverTest, AChangeWaitsForALeaderWhoseDiskStalls) {
+  EXPECT_TRUE(pass(3s).empty());
+  msg::PutDone done;
+  done.id = 100;
+  EXPECT_TRUE(handover_.on_reply(done));
+}
+
+TEST_F(RegisterHandoverTest, AChangeWaitsNoLongerThanItsTime) {
+  EXPECT_EQ(pass(5s), std::vector{Answer::unknown});
+}
+
+TEST_F(RegisterHandoverTest, AChangeIsGivenUpWhenTheLeaderIsSuspected) {
+  EXPECT_TRUE(pass(1500ms).empty());
+  tell_liveness_of_leader(Liveness::suspect);
+  EXPECT_EQ(pass(200ms), std::vector{Answer::unknown});
+}
+
+TEST_F(RegisterHandoverTest, AChangeIsGivenUpAfterASecondIfTheConnectionHasBroken) {
+  transport_.all_away = true;
+  EXPECT_EQ(pass(1s), std::vector{Answer::unknown});
+}
+
+}  // namespace
+}  // namespace kv
