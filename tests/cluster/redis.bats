@@ -175,7 +175,7 @@ await_progress() {
 }
 
 @test "counters and locks stay linearizable while members and gateways are killed and the network is cut" {
-  local network=() endpoints i
+  local network=() endpoints i each
   if unshare --net true 2>/dev/null && ip link add kvredis type bridge 2>/dev/null; then
     ip link delete kvredis
     network=(--netns)
@@ -196,6 +196,8 @@ await_progress() {
   for i in 1 2; do
     rm calm
     kv-cluster kill "$i"
+    # A gateway that has not run since the kill cannot know of it.
+    for each in 0 1 2; do redis-cli -s "$KV_CLUSTER_DIR/redis-$each" ping >/dev/null; done
     touch calm
     await_progress
     kill -KILL "$(<"gateway-$i.pid")"

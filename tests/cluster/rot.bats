@@ -73,7 +73,7 @@ all_copies_have() {
   head -c 8M /dev/urandom | base64 -w 4000 | awk '{ printf "key-%06d\t%s\n", NR, $0 }' >pairs
   kv-put --tsv <pairs
   # Without writes a kv-node flushes its log.
-  await 60 compgen -G "$KV_CLUSTER_DIR/member-2/data/node/*.sst"
+  await 60 tables_are_at_rest 2
   kv-wait --settled --timeout 60s
   kv-cluster stop 2
   flip_in_each_table 2
@@ -88,7 +88,7 @@ all_copies_have() {
   start_cluster 3 --partitions 8
   head -c 8M /dev/urandom | base64 -w 4000 | awk '{ printf "key-%06d\t%s\n", NR, $0 }' >pairs
   kv-put --tsv --w 3 <pairs
-  await 60 compgen -G "$KV_CLUSTER_DIR/member-2/data/node/*.sst"
+  await 60 tables_are_at_rest 2
   kv-wait --settled --timeout 60s
   assert_exit 0 kv-repair-now --verify --json
   assert_equal "$(jq -c '[.copies, .damaged]' out)" '[24,0]'
@@ -122,6 +122,7 @@ cache_tables() {
     kv-put --tsv --keyspace single --timeout 60s
   local node before tables
   read -r node _ <"$KV_CLUSTER_DIR/member-2/kv-node.pid"
+  await 60 tables_are_at_rest 2
   await 60 cache_tables
   before=$(bytes_read_by "$node")
   assert_exit 0 kv-repair-now --verify --keyspace single
@@ -138,7 +139,7 @@ cache_tables() {
   start_cluster 3 --partitions 2
   head -c 3M /dev/urandom | base64 -w 4000 | awk '{ printf "key-%06d\t%s\n", NR, $0 }' >pairs
   kv-put --tsv --w 3 <pairs
-  await 60 compgen -G "$KV_CLUSTER_DIR/member-2/data/node/*.sst"
+  await 60 tables_are_at_rest 2
   kv-wait --settled --timeout 60s
   kv-cluster stop 2
   flip_in_each_table 2

@@ -2,8 +2,8 @@
 
 usage: histories.py ADDRESS...
 
-It runs until the file `stop` exists, and appends a line to the file `progress` for each success. While
-the file `calm` exists, no command that begins may fail.
+It runs until the file `stop` exists, and appends a line to the file `progress` for each success. No
+command may fail if the file `calm` exists from its beginning to its end.
 
 A counter's history is linearizable if no value is returned twice, a command that begins after another
 has ended returns no lower value, and no value needs more increments than may have taken effect by then.
@@ -31,6 +31,14 @@ faults = []
 progress = open("progress", "ab", buffering=0)
 
 
+def calm_since():
+    """Returns when the present calm period began, or None if there is none."""
+    try:
+        return os.stat("calm").st_mtime_ns
+    except FileNotFoundError:
+        return None
+
+
 class Client:
     def __init__(self, number):
         self.addresses = itertools.islice(itertools.cycle(sys.argv[1:]), number, None)
@@ -39,7 +47,7 @@ class Client:
 
     def call(self, *command):
         """Returns None if the outcome is unknown, and ("-", text) if it had no effect."""
-        was_calm = os.path.exists("calm")
+        calm = calm_since()
         while self.connection is None:
             try:
                 self.connection = Connection(next(self.addresses))
@@ -52,7 +60,7 @@ class Client:
             return None
         if reply[0] != "-":
             progress.write(b"\n")
-        elif not reply[1].startswith((b"UNKNOWN", b"TRYAGAIN")) or (was_calm and os.path.exists("calm")):
+        elif not reply[1].startswith((b"UNKNOWN", b"TRYAGAIN")) or (calm and calm == calm_since()):
             faults.append(f"{command}: {reply[1]}")
         return None if reply[0] == "-" and reply[1].startswith(b"UNKNOWN") else reply
 
