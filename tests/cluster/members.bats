@@ -313,7 +313,7 @@ sum_of() {
 kv-member --json | jq -r --argjson n "$1" '.[] | select(.member == $n) | "\(.member) \(.slots)"' >>removed
 HOOK
   chmod +x hooks/*
-  kv-scale --target 200 --interval 300ms --window 1s --pause 2s --hooks ./hooks >scale.log &
+  timeout 230 kv-scale --target 200 --interval 300ms --window 1s --pause 2s --hooks ./hooks >scale.log 3>&- &
   local scaling=$! readers=() i
   for i in 1 2 3; do
     read_until_stopped k &
@@ -394,6 +394,21 @@ HOOK
   chmod o+w etc/scale.d
   assert_exit 2 "${scale[@]}" --target 1
   assert_message 'other users can change these hooks'
+}
+
+@test "kv-scale runs the remove hook for each member, also if two stand by before copies move" {
+  start_cluster 5 --partitions 8
+  mkdir hooks
+  printf '#!/bin/sh\necho "$1" >>removed\n' >hooks/remove
+  chmod +x hooks/remove
+  kv-member pause --yes
+  timeout 120 kv-scale --target 100000 --interval 300ms --window 600ms --pause 1s --hooks ./hooks >scale.log 3>&- &
+  local scaling=$!
+  await 30 eval '(($(grep -c " shrink " scale.log) >= 2))'
+  assert_file_not_exist removed
+  kv-member resume --yes
+  await 30 has_removed 2
+  kill "$scaling"
 }
 
 has_removed() {

@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <fstream>
 #include <map>
+#include <set>
 #include <sstream>
 
 #include <poll.h>
@@ -156,7 +157,7 @@ class Scaling {
       if (options_.once && is_over && counts_.empty())
         return fail(looked ? ErrorKind::unavailable : looked.error().kind,
                     "no member has told its load");
-      if (options_.once && !retiring_ && is_over) return outcome_;
+      if (options_.once && retiring_.empty() && is_over) return outcome_;
       const Duration pause = std::max<Duration>(next - session_.clock().now(), 1ms);
       ::poll(nullptr, 0, static_cast<int>(pause / 1ms));
     }
@@ -194,12 +195,15 @@ class Scaling {
 
   /// Runs the hook that takes a member's machine away, once no partition lists the member.
   Status let_go(const ClusterMap& map) {
-    if (!retiring_) return {};
-    const MemberInfo* member = map.member(*retiring_);
-    const bool stands_by = member != nullptr && member->state == MemberState::standby;
-    if (stands_by && is_listed(map, *retiring_)) return {};
-    const std::string number = std::to_string(*std::exchange(retiring_, std::nullopt));
-    return stands_by ? run_hook("remove", number) : Status();
+    for (const MemberNumber number : std::set(retiring_)) {
+      const MemberInfo* member = map.member(number);
+      const bool stands_by = member != nullptr && member->state == MemberState::standby;
+      if (stands_by && is_listed(map, number)) continue;
+      retiring_.erase(number);
+      // A hook may take long, so the next one waits for a fresh map.
+      if (stands_by) return run_hook("remove", std::to_string(number));
+    }
+    return {};
   }
 
   /// The rate is of what all coordinators have begun since the last look. A coordinator that does
@@ -280,7 +284,7 @@ class Scaling {
         ": member " + std::to_string(leaver->member) + " stands by: " + leaver->reason;
     if (options_.dry_run) return {};
     KV_TRY(set_state(std::move(held), leaver->member, MemberState::standby));
-    if (has_hook("remove")) retiring_ = leaver->member;
+    if (has_hook("remove")) retiring_.insert(leaver->member);
     return {};
   }
 
@@ -342,8 +346,8 @@ class Scaling {
   std::map<MemberNumber, uint64_t> counts_;  ///< Requests, as last told.
   std::map<MemberNumber, uint64_t> served_;  ///< Operations of the kv-nodes, as last told.
   std::vector<MemberNumber> answering_;
-  Epoch changed_ = 0;                     ///< The map of the last change.
-  std::optional<MemberNumber> retiring_;  ///< Came to stand by, and has partitions yet.
+  Epoch changed_ = 0;                ///< The map of the last change.
+  std::set<MemberNumber> retiring_;  ///< These were made standbys, and still have partitions.
   Instant looked_at_{};
   bool told_ = true;
   ExitCode outcome_ = ExitCode::done;  ///< For --once: of the last hook or change that failed.
