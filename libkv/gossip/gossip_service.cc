@@ -273,8 +273,11 @@ void GossipService::on_tick(Instant now) {
 
 void GossipService::look_at_capabilities(Instant now, GossipActions& actions) {
   if (!spread_.held()) return;
-  if (!store_failed_ && capabilities_.look(detector_.table(), board_.capabilities(), now, actions))
+  // A voter whose disk has failed still checks proposals, so the table must stay current in memory.
+  GossipActions changes;
+  if (capabilities_.look(detector_.table(), board_.capabilities(), now, changes))
     own_start_.show_again();
+  perform(std::move(changes), now);
   for (WaitingProposal& proposal : std::exchange(waiting_proposals_, {}))
     vet(std::move(proposal), now, actions);
 }
