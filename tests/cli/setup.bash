@@ -20,6 +20,19 @@ export PATH
 unset KV_CONFIG KV_ENDPOINT KV_KEYSPACE KV_TIMEOUT KV_LOG_LEVEL KV_VALUE_BYTES_MAX KV_NODE_MEMORY KV_NODE_COMPRESSION KV_SESSION KV_KEY_FILE XDG_CONFIG_HOME
 export HOME=$BATS_TEST_TMPDIR
 
+# `jq -e` of jq 1.6 succeeds on empty input, so a command that fails would meet any condition.
+jq() {
+  local printed code=0
+  if [[ $1 != -e ]]; then
+    command jq "$@"
+    return
+  fi
+  printed=$(command jq "$@") || code=$?
+  [[ -n $printed ]] || return 4
+  printf '%s\n' "$printed"
+  return "$code"
+}
+
 # assert_exit CODE COMMAND…: runs it with stdout and stderr in files, and compares the exit code.
 # Then `cmp - out` and `grep … err` see the bytes.
 assert_exit() {
