@@ -515,6 +515,24 @@ assert_refused() {
   assert_exit 2 kv-keyspace alter default --n 2
 }
 
+@test "alter waits for a member that is not ready before it lowers N" {
+  start_cluster 3 --partitions 4
+  kv-put key value --w 3
+  kv-cluster kill 3
+  await 30 kv-member dead 3 --yes
+  kv-cluster kill 2 kv-repair
+  assert_exit 3 kv-keyspace alter default --n 2 --timeout 3s
+  assert_message 'N was not lowered: member 2 is away'
+
+  kv-keyspace alter default --n 2 --timeout 60s --json >altered 2>progress 3>&- &
+  local alter=$!
+  await 40 grep -q 'waiting: member 2 is away' progress
+  kv-cluster start 2 kv-repair
+  wait "$alter"
+  assert_equal "$(jq .n altered)" 2
+  assert_equal "$(kv-get key --r 2)" value
+}
+
 @test "copies are counted by data centre, and follow a member's labels" {
   start_cluster 5 --dc 2 --partitions 16
   kv-keyspace create bills --placement dc1=2,dc2=1

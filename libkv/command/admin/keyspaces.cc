@@ -8,6 +8,7 @@
 #include "libkv/base/limits.h"
 #include "libkv/cli/setting_text.h"
 #include "libkv/cli/units.h"
+#include "libkv/command/admin/long_wait.h"
 #include "libkv/command/admin/map_proposal.h"
 #include "libkv/command/admin/repair_command.h"
 #include "libkv/command/answers.h"
@@ -145,46 +146,75 @@ const Placement* lowered_placement(const ClusterMap& map, const std::string& nam
   return placement != nullptr && change.copies(placement->n) < placement->n ? placement : nullptr;
 }
 
-/// Fewer copies make smaller quorums, which meet every write only once the copies are equal
-/// (ring/lower_copies.h).
-Status make_copies_equal(Session& session, const ClusterMap& map, const std::string& name,
-                         const Messages& messages) {
-  KV_ASSIGN(const ClusterSurvey found,
-            survey(session.client(), session.clock(), {.timeout = session.settings().timeout}));
+/// Returns a member whose copies cannot be compared by `map` now, or 0.
+MemberNumber first_unready_member(const ClusterSurvey& found, const ClusterMap& map) {
   for (const MemberSurvey& member : found.members) {
-    const bool is_whole = member.status && flag_at(*member.status, {"node", "start_judged"}) &&
+    const bool is_ready = member.status && flag_at(*member.status, {"node", "start_judged"}) &&
                           number_at(*member.status, {"node", "epoch"}) >= map.epoch &&
                           number_at(*member.status, {"node", "refilling"}) == 0 &&
-                          find_at(*member.status, {"repair", "error"}) == nullptr;
-    if (!is_whole && !map.is_dead(member.member))
-      return fail(ErrorKind::unavailable,
-                  "N was not lowered: member " + std::to_string(member.member) +
-                      " is away, refills or lacks the newest map; see kv-status, and try again");
+                          number_at(*member.status, {"repair", "epoch"}) >= map.epoch;
+    if (!is_ready && !map.is_dead(member.member)) return member.member;
   }
-  return prove_equal(session, name, messages);
+  return 0;
+}
+
+/// A new map takes a moment to reach all members, and they come often while partitions move.
+Status wait_for_members(Session& session, const ClusterMap& map, const Messages& messages) {
+  const Duration timeout = session.settings().timeout;
+  const Instant deadline = session.clock().now() + timeout;
+  for (LongWait wait(session.clock());; wait.pause()) {
+    KV_ASSIGN(const ClusterSurvey found,
+              survey(session.client(), session.clock(), {.timeout = timeout}));
+    const MemberNumber member = first_unready_member(found, map);
+    if (member == 0) return {};
+    const std::string why =
+        "member " + std::to_string(member) + " is away, refills or lacks the newest map";
+    if (session.clock().now() >= deadline)
+      return fail(ErrorKind::unavailable,
+                  "N was not lowered: " + why + "; see kv-status, and try again");
+    if (wait.is_due()) messages.say("waiting: " + why);
+  }
 }
 
 bool has_same_rows(const Placement& a, const Placement& b) {
   return std::ranges::equal(a.table, b.table, {}, &PartitionRow::changed, &PartitionRow::changed);
 }
 
-}  // namespace
-
-Result<Report> change_keyspace(Session& session, const std::string& name,
-                               const KeyspaceChange& change, const Messages& messages) {
+/// Fewer copies make smaller quorums, which meet every write only once the copies are equal
+/// (ring/lower_copies.h). A move that advances after that proof voids it: then this sets
+/// `proof_is_outdated`, and fails without a change.
+Status try_change(Session& session, const std::string& name, const KeyspaceChange& change,
+                  const Messages& messages, bool* proof_is_outdated) {
   KV_ASSIGN(const HeldMap before, held_map(session));
   const Placement* proven = lowered_placement(before.map, name, change);
   if (proven != nullptr) {
     KV_TRY(with_changed_keyspace(before.map, name, change));
-    KV_TRY(make_copies_equal(session, before.map, name, messages));
+    KV_TRY(wait_for_members(session, before.map, messages));
+    KV_TRY(prove_equal(session, name, messages));
   }
-  KV_TRY(change_and_wait(session, [&](const ClusterMap& map) -> Result<ClusterMap> {
+  return change_and_wait(session, [&](const ClusterMap& map) -> Result<ClusterMap> {
     const Placement* lowered = lowered_placement(map, name, change);
-    if (lowered != nullptr && (proven == nullptr || !has_same_rows(*proven, *lowered)))
-      return fail(ErrorKind::unavailable,
-                  "N was not lowered: partitions have changed meanwhile; try again");
+    *proof_is_outdated =
+        lowered != nullptr && (proven == nullptr || !has_same_rows(*proven, *lowered));
+    if (*proof_is_outdated)
+      return fail(
+          ErrorKind::unavailable,
+          "N was not lowered: partitions keep moving; try again when kv-ring shows no moves");
     return with_changed_keyspace(map, name, change);
-  }));
+  });
+}
+
+}  // namespace
+
+Result<Report> change_keyspace(Session& session, const std::string& name,
+                               const KeyspaceChange& change, const Messages& messages) {
+  constexpr unsigned kProofsMax = 5;
+  for (unsigned proofs = 1;; ++proofs) {
+    bool proof_is_outdated = false;
+    const Status changed = try_change(session, name, change, messages, &proof_is_outdated);
+    if (changed) break;
+    if (!proof_is_outdated || proofs == kProofsMax) return fail(changed.error());
+  }
   KV_ASSIGN(const Report all,
             list_keyspaces(session.client(), session.clock(), session.settings().timeout));
   return keyspace_of(all, name);
