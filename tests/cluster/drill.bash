@@ -15,8 +15,12 @@ fill_keyspaces() {
   kv-keyspace create cp --kind cp "$@" >/dev/null
   for keyspace in "${drill_keyspaces[@]}"; do
     pairs 40 value | kv-put --tsv --keyspace "$keyspace"
-    seq -f 'k%03g' 31 40 | kv-del --keyspace "$keyspace" -
   done 2>fill.log
+  # A sloppy delete can miss a value that is still a hint (kv-consistency(7)).
+  kv-wait --settled
+  for keyspace in "${drill_keyspaces[@]}"; do
+    seq -f 'k%03g' 31 40 | kv-del --keyspace "$keyspace" -
+  done 2>>fill.log
   kv-wait --settled
   # A member whose disk stalled during the puts is called slow for up to ten seconds.
   await 30 assert_exit 0 kv-status --check
