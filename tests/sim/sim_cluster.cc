@@ -501,6 +501,7 @@ void SimCluster::begin_purges(const SimMember& through) {
 }
 
 void SimCluster::declare_dead(const SimMember& through, MemberNumber dead) {
+  declared_dead_.insert(dead);
   change_map(through, [dead](const ClusterMap& held) -> Result<ClusterMap> {
     KV_ASSIGN(ClusterMap next, with_state(held, dead, MemberState::dead));
     if (has_enough_hosts(next)) return next;
@@ -633,8 +634,10 @@ std::string SimCluster::unsettled() {
     const std::string name = "member " + std::to_string(member->number()) + ": ";
     if (is_left_out(member->number())) continue;
     if (!member->runs_all()) return name + "a daemon does not run";
-    if (newest_map()->member(member->number()) != nullptr &&
-        !member->start_of(DaemonKind::node)->is_judged())
+    const bool is_in_map = newest_map()->member(member->number()) != nullptr;
+    // A dead member that was started again cannot deliver its hints, as nobody listens to it.
+    if (!is_in_map && declared_dead_.contains(member->number())) continue;
+    if (is_in_map && !member->start_of(DaemonKind::node)->is_judged())
       return name + "its start has no verdict";
     const ReplicaCounters counters = member->replica()->counters();
     if (counters.hints != 0) return name + std::to_string(counters.hints) + " hints";

@@ -165,6 +165,7 @@ class SimCluster {
   std::vector<std::unique_ptr<SimMember>> members_;
   std::vector<std::unique_ptr<SimMember>> copies_;
   std::set<MemberNumber> left_out_;
+  std::set<MemberNumber> declared_dead_;
   std::vector<SimKeyspace> keyspaces_;
   ClusterMap map_;
   msg::RequestId next_id_ = 1;
