@@ -25,8 +25,8 @@ secret key. The secret key is stored nowhere else. *add* needs an encrypted clus
 If the output of *add* or *new-cluster-key* goes to a file, that file gets mode 600, because kv refuses a key that other users may
 read. On a host with other users, also set *umask 077* first, or they could open the file before its mode is changed.
 
-*remove* revokes a client's key. That takes effect as soon as a coordinator has the new cluster map, usually within a second, and it also
-applies to connections that are already open.
+*remove* revokes a client's key. That also applies to connections that are already open. A coordinator enforces a change as soon as it
+has the new cluster map; *add* and *remove* wait for that at all coordinators that answer, but not beyond *--timeout*.
 
 *list* prints the clients with their public keys. It is the default action.
 

@@ -89,6 +89,30 @@ put_is_refused() {
   assert_exit 7 as web kv-get before
 }
 
+@test "add and remove return only when a coordinator that lags has the change" {
+  start_cluster 3 --encrypted
+  local third
+  third=$(cut -d , -f 3 <<<"$KV_ENDPOINT")
+  # change_while_third_lags COMMAND…: member 3 gets the new map only after the others have it.
+  change_while_third_lags() {
+    local epoch command
+    epoch=$(kv-ring --json | jq .epoch)
+    kv-cluster pause 3 kv-gossip
+    "$@" 3>&- &
+    command=$!
+    await 10 grep -q "map_adopted epoch=$((epoch + 1)) " "$KV_CLUSTER_DIR/member-2/kv-gossip.log"
+    await 10 grep -q "map epoch=$((epoch + 1)) " "$KV_CLUSTER_DIR/member-1/kv-node.log"
+    kv-ring >/dev/null
+    kill -0 "$command" || fail "it did not wait for member 3: $*"
+    kv-cluster resume 3 kv-gossip
+    wait "$command"
+  }
+  change_while_third_lags add_client web --role read --timeout 60s
+  assert_exit 1 as web kv-get --endpoint "$third" key
+  change_while_third_lags kv-access remove web --timeout 60s
+  assert_exit 7 as web kv-get --endpoint "$third" key
+}
+
 @test "kv-bench works with a key, as every command does" {
   start_cluster 3 --encrypted
   assert_exit 0 kv-bench --workload load --records 100 --clients 10 --threads 2

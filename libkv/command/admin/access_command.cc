@@ -93,8 +93,8 @@ Result<ExitCode> add(Session& session, const AccessOptions& options, const Messa
   client.key = own.public_key;
   KV_ASSIGN(HeldMap held, held_map(session));
   const std::string text = settings_text(held.map, client, session.client().keys(), own);
-  KV_TRY(change_map(session, std::move(held),
-                    [&client](const ClusterMap& map) { return with_client(map, client); }));
+  KV_TRY(change_clients(session, std::move(held),
+                        [&client](const ClusterMap& map) { return with_client(map, client); }));
   return print_secret(messages, text);
 }
 
@@ -120,7 +120,7 @@ Result<ExitCode> run(const AccessOptions& options, const ClientFlags& flags,
   KV_ASSIGN(HeldMap held, held_map(session));
   if (action == "list")
     return print(messages, options.json ? json_line(report_of(held.map)) : text_of(held.map));
-  KV_TRY(change_map(session, std::move(held), [&options](const ClusterMap& map) {
+  KV_TRY(change_clients(session, std::move(held), [&options](const ClusterMap& map) {
     return without_client(map, options.words[1]);
   }));
   return ExitCode::done;

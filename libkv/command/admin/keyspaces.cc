@@ -62,16 +62,6 @@ Status check_made(const Report& made, const WantedKeyspace& wanted) {
                                       "asked runs an older version");
 }
 
-bool all_have(const Client& client, uint64_t epoch, Duration timeout) {
-  std::vector<Question> questions;
-  for (const Endpoint& endpoint : client.endpoints())
-    questions.push_back({endpoint, "cluster", Report()});
-  const auto answers = ask_each(client.keys(), questions, timeout);
-  return std::all_of(answers.begin(), answers.end(), [&](const Result<Report>& answer) {
-    return !answer || number_at(*answer, {"epoch"}) >= epoch;
-  });
-}
-
 /// An older version refuses to start on a stored map with key groups. A member that missed that map
 /// could be downgraded, and would then serve by an outdated one.
 Status check_all_members_run(const Report& cluster) {
@@ -115,8 +105,7 @@ Result<Report> create_keyspace(Client& client, Clock& clock, const WantedKeyspac
     return fail(ErrorKind::unknown, "the keyspace may have been made: " + told.error().what);
   if (told->answer != Answer::ok) return fail(error_of_change(told->answer, told->detail));
   const uint64_t epoch = number_at(told->report, {"epoch"});
-  while (clock.now() < deadline && !all_have(client, epoch, deadline - clock.now()))
-    ::poll(nullptr, 0, static_cast<int>(kPollInterval / 1ms));
+  wait_for_coordinators(client, clock, client.endpoints(), epoch, deadline);
   KV_ASSIGN(const Report all,
             list_keyspaces(client, clock, std::max<Duration>(deadline - clock.now(), 100ms)));
   KV_ASSIGN(Report made, keyspace_of(all, keyspace.name));
@@ -132,9 +121,8 @@ Status change_and_wait(Session& session, const ChangeMap& change) {
   const Instant deadline = session.clock().now() + timeout;
   KV_ASSIGN(HeldMap held, held_map(session));
   KV_ASSIGN(const Epoch epoch, change_map(session, std::move(held), change));
-  while (session.clock().now() < deadline &&
-         !all_have(session.client(), epoch, deadline - session.clock().now()))
-    ::poll(nullptr, 0, static_cast<int>(kPollInterval / 1ms));
+  wait_for_coordinators(session.client(), session.clock(), session.client().endpoints(), epoch,
+                        deadline);
   return {};
 }
 

@@ -1,5 +1,7 @@
 #include "libkv/command/admin/map_proposal.h"
 
+#include <algorithm>
+
 #include <poll.h>
 
 #include "libkv/codec/map_codec.h"
@@ -13,6 +15,7 @@ namespace kv {
 namespace {
 
 constexpr Duration kRetryInterval = 50ms;
+constexpr Duration kSpreadPollInterval = 20ms;
 
 /// A kv-gossip of this version checks all members. An older one would drop the target N unasked.
 Status check_can_pass_on(const HeldMap& held, const ClusterMap& next) {
@@ -55,6 +58,33 @@ Result<Epoch> change_map(Session& session, HeldMap held, const ChangeMap& change
     ::poll(nullptr, 0, static_cast<int>(kRetryInterval / 1ms));
     KV_ASSIGN(held, held_map(session));
   }
+}
+
+void wait_for_coordinators(const Client& client, Clock& clock,
+                           const std::vector<Endpoint>& coordinators, Epoch epoch,
+                           Instant deadline) {
+  std::vector<Question> questions;
+  questions.reserve(coordinators.size());
+  for (const Endpoint& endpoint : coordinators)
+    questions.push_back({endpoint, "cluster", Report()});
+  const auto lags = [epoch](const Result<Report>& answer) {
+    return answer && number_at(*answer, {"epoch"}) < epoch;
+  };
+  for (Instant now = clock.now(); now < deadline; now = clock.now()) {
+    if (std::ranges::none_of(ask_each(client.keys(), questions, deadline - now), lags)) return;
+    ::poll(nullptr, 0, static_cast<int>(kSpreadPollInterval / 1ms));
+  }
+}
+
+Status change_clients(Session& session, HeldMap held, const ChangeMap& change) {
+  const Instant deadline = session.clock().now() + session.settings().timeout;
+  std::vector<Endpoint> coordinators;
+  for (const MemberInfo& member : held.map.members)
+    if (!held.map.is_dead(member.number))
+      coordinators.push_back(member.endpoint(DaemonKind::coordinator));
+  KV_ASSIGN(const Epoch epoch, change_map(session, std::move(held), change));
+  wait_for_coordinators(session.client(), session.clock(), coordinators, epoch, deadline);
+  return {};
 }
 
 }  // namespace kv

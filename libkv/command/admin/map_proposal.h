@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <vector>
 
 #include "libkv/command/session.h"
 #include "libkv/model/capabilities.h"
@@ -26,5 +27,14 @@ Result<HeldMap> held_map(Session& session, bool may_be_old = false);
 /// of `change`.
 using ChangeMap = std::function<Result<ClusterMap>(const ClusterMap&)>;
 Result<Epoch> change_map(Session& session, HeldMap held, const ChangeMap& change);
+
+/// Waits until each of `coordinators` has `epoch` or does not answer, but not beyond `deadline`.
+void wait_for_coordinators(const Client& client, Clock& clock,
+                           const std::vector<Endpoint>& coordinators, Epoch epoch,
+                           Instant deadline);
+
+/// As change_map(), for a change of the clients. A client may use any coordinator, so this waits
+/// until the session's timeout for all of them to get the new map.
+Status change_clients(Session& session, HeldMap held, const ChangeMap& change);
 
 }  // namespace kv

@@ -79,8 +79,7 @@ Status add_clients(Session& session, const std::vector<ClientAccess>& clients) {
     KV_TRY(check(next));
     return next;
   };
-  KV_TRY(change_map(session, std::move(held), with_clients));
-  return {};
+  return change_clients(session, std::move(held), with_clients);
 }
 
 }  // namespace
