@@ -667,7 +667,7 @@ start_on_small_disk() {
   await 20 puts_find_no_room
   kv-status >status
   grep -q "member 2's kv-node takes deletes only: its disk is full" status
-  assert_exit 3 kv-put new value
+  assert_unavailable kv-put new value
   assert_message 'member 3: no space left on the device'
   assert_exit 1 kv-get new --r 1
   kv-del doomed --w 3

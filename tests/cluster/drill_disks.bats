@@ -108,7 +108,7 @@ END
   for member in 4 5; do kv-cluster start "$member"; done
   assert_named 3 'a write quorum has lost data in partitions? .* of keyspace cp, strict'
   await 30 assert_exit 0 kv-dump --timeout 2s
-  grep ' 30 keys' err
+  assert_message ' 30 keys'
   assert_exit 3 kv-dump --timeout 1s --keyspace strict
   follow_advice 'kv-member accept-loss'
   assert_nothing_is_lost

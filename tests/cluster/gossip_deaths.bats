@@ -69,7 +69,7 @@ await_not_alive() {
   # A try has a third of the time: the coordinator's word, not the client's, shows that it was kept.
   assert_exit 3 kv-get --timeout 1s a
   assert_message "unavailable: 1 of 2 replicas answered (R=2"
-  assert_exit 3 kv-put --timeout 1s a 2
+  assert_unavailable kv-put --timeout 1s a 2
   assert_message "unavailable: 1 of 2 replicas can be reached (W=2"
   # Nothing was stored by it, and what one replica can do it does.
   [[ $(kv-get --r 1 a) == 1 ]]

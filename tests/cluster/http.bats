@@ -205,7 +205,7 @@ metric_is() {
   put 204 /v1/locks/a 1
   kv-cluster kill 2
   await 20 eval 'expect 503 /health 2>/dev/null'
-  put 503 "/v1/default/a?strict" 2
+  await 20 put 503 "/v1/default/a?strict" 2
   assert_equal "$(header retry-after)" 1
   expect 503 /v1/locks/a
   expect 503 '/v1/default/?strict'

@@ -33,6 +33,7 @@ assert_whole() {
   local -x KV_KEYSPACE
   for KV_KEYSPACE in events ledger; do
     kv-put --tsv <all
+    kv-wait --settled
     assert_whole "$KV_KEYSPACE" all
     kv-explain user17/100 | grep -q '^group user17/ '
     assert_equal "$(for key in user17/{100,129,none}; do kv-explain --json "$key" | jq .partition; done | uniq | wc -l)" 1
@@ -43,6 +44,7 @@ assert_whole() {
     assert_equal "$(kv-scan --keys --prefix user17/ --reverse --limit 2 | xargs)" 'user17/129 user17/128'
     assert_equal "$(kv-scan --keys --from user17/128 --to user18/101 | xargs)" 'user17/128 user17/129 user18 user18/100'
     kv-del --prefix user17/ --yes
+    kv-wait --settled
     grep -v ^user17/ all >rest
     assert_whole "$KV_KEYSPACE" rest
   done

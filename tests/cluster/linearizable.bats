@@ -226,9 +226,9 @@ preference_of() {
   export KV_TIMEOUT=3s
   # Sloppy: stand-ins keep it, and hand it back.
   KV_KEYSPACE=default kv-put "${key_of[0]}" new
-  KV_KEYSPACE=strict assert_exit 3 kv-put "${key_of[1]}" new
+  KV_KEYSPACE=strict assert_unavailable kv-put "${key_of[1]}" new
   KV_KEYSPACE=strict assert_exit 3 kv-get "${key_of[1]}"
-  KV_KEYSPACE=agreed assert_exit 3 kv-put "${key_of[2]}" new
+  KV_KEYSPACE=agreed assert_unavailable kv-put "${key_of[2]}" new
   KV_KEYSPACE=agreed assert_exit 3 kv-get "${key_of[2]}"
   kv-cluster start "${slots[0]}"
   kv-cluster start "${slots[1]}"

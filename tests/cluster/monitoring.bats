@@ -56,6 +56,7 @@ has_data() {
 @test "metrics count keyspaces, requests of both kinds, failing partitions and voters" {
   start_http_cluster 4
   seq -f $'k%04g\t12345' 3000 | kv-put --tsv
+  kv-wait --settled
   kv-del k0001
   kv-put --ttl 1ms k0002 brief
   kv-put --keyspace locks --if-absent a 1

@@ -39,7 +39,7 @@ sees_down() {
   done
   assert_exit 3 on 3 kv-get --keyspace strict --timeout 2s k
   assert_exit 3 on 3 kv-get --keyspace sold --timeout 2s k
-  assert_exit 3 on 3 kv-put --keyspace sold --timeout 6s k minority
+  assert_unavailable on 3 kv-put --keyspace sold --timeout 6s k minority
   assert_equal "$(on 3 kv-get --r 1 k)" before
   kv-cluster heal
   kv-wait --settled --timeout 60s

@@ -462,11 +462,11 @@ assert_dc2_is_missed() {
   assert_exit 0 kv-put --keyspace near k w --timeout 10s
   assert_equal "$(kv-get --keyspace near k --timeout 10s)" w
   assert_equal "$(kv-scan --keys --keyspace near --timeout 10s)" k
-  assert_exit 3 kv-put --keyspace safe k w --timeout 2s
+  assert_unavailable kv-put --keyspace safe k w --timeout 2s
   # With N = 3 there are members that stand in, and all of them are here.
   local key
   for key in 1 2 3 4 5 6; do
-    assert_exit 3 kv-put --keyspace default --w each-quorum "$key" x --timeout 2s
+    assert_unavailable kv-put --keyspace default --w each-quorum "$key" x --timeout 2s
   done
   # The dark data centre comes back, and gets what it has missed.
   for member in 2 4 6; do kv-cluster start "$member"; done

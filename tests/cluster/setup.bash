@@ -20,6 +20,18 @@ put_siblings() {
   done
 }
 
+# assert_unavailable COMMAND…: as `assert_exit 3`, for a write that a running coordinator refuses. If the
+# last refusal comes too late, the client must say unknown, and then the write is repeated.
+assert_unavailable() {
+  local code
+  for _ in 1 2 3 4; do
+    code=0
+    "$@" >out 2>err || code=$?
+    [[ $code == 4 ]] || break
+  done
+  [[ $code == 3 ]] || fail "exit $code, not 3, from: $*: $(<err)"
+}
+
 # tables_are_at_rest MEMBER: its idle kv-node has flushed its log and emptied level 0, and every table
 # file is in the manifest. Until then, a file that a test damages may be replaced or discarded.
 tables_are_at_rest() {
