@@ -318,8 +318,8 @@ replica holds, and those values at other replicas that have older timestamps. A 
 instant that the minting replica sets.
 
 With sloppy quorums, a plain delete or put can miss an acknowledged value that is still a hint or at a late replica. That value
-then stays. A replica that stalls for a tenth of a second can cause this, if the cluster has more members than N. Use a strict keyspace,
-or *--strict* on all writes, where a delete must remove every earlier put.
+then stays. A replica that stalls for a tenth of a second can cause this, if the cluster has more members than N. If a delete must remove
+every earlier put, make all writes strict, with W above N / 2.
 
 Tombstones and expired values leave the disk by a *purge*: once every copy has the same, and nothing older can come
 back from a hint, a repair or a member that was away. No clock decides it. It takes about half a minute where an

@@ -38,7 +38,8 @@ than their final values during the steps, so that reads still see acknowledged w
 has the present ones in _now_. A lower R or W takes effect after the last step. To cancel the remaining steps, run *alter --n* with the N in _now_.
 
 N can fall only by copies that are on dead members and are not moving to another member. That is the case when too few hosts are left.
-*alter* first makes the remaining copies equal, so all other members must run, and none may be refilling; it waits for that until *--timeout*. N, R and W then change
+*alter* first makes the remaining copies equal, so all other members must run, and none may be refilling. It gives them *--timeout* to get ready.
+The comparison takes as long as it makes progress, and is repeated if partitions move meanwhile. N, R and W then change
 at once. N cannot fall while it is still rising.
 
 *alter --placement* sets the number of copies in each data centre, and gives up a data centre that it does not name. If the sum

@@ -111,6 +111,11 @@ put_is_refused() {
   assert_exit 1 as web kv-get --endpoint "$third" key
   change_while_third_lags kv-access remove web --timeout 60s
   assert_exit 7 as web kv-get --endpoint "$third" key
+
+  kv-cluster pause 3 kv-gossip
+  assert_exit 0 kv-access add late --role read
+  assert_message "the coordinator at $third does not enforce the change yet"
+  grep -q ^secret_key out
 }
 
 @test "kv-bench works with a key, as every command does" {

@@ -91,11 +91,15 @@ Result<ExitCode> add(Session& session, const AccessOptions& options, const Messa
   KV_TRY(need_cluster_key(session));
   const KeyPair own = new_key_pair();
   client.key = own.public_key;
-  KV_ASSIGN(HeldMap held, held_map(session));
+  KV_ASSIGN(const HeldMap held, held_map(session));
   const std::string text = settings_text(held.map, client, session.client().keys(), own);
-  KV_TRY(change_clients(session, std::move(held),
-                        [&client](const ClusterMap& map) { return with_client(map, client); }));
-  return print_secret(messages, text);
+  KV_ASSIGN(const Epoch epoch, change_map(session, held, [&client](const ClusterMap& map) {
+              return with_client(map, client);
+            }));
+  // The secret exists nowhere else, so it is printed before a wait that may be interrupted.
+  const ExitCode printed = print_secret(messages, text);
+  wait_until_enforced(session, held.map, epoch, messages);
+  return printed;
 }
 
 Result<ExitCode> run(const AccessOptions& options, const ClientFlags& flags,
@@ -117,12 +121,13 @@ Result<ExitCode> run(const AccessOptions& options, const ClientFlags& flags,
     KV_TRY(need_cluster_key(session));
     return print(messages, cluster_key_line(session.client().keys()));
   }
-  KV_ASSIGN(HeldMap held, held_map(session));
+  KV_ASSIGN(const HeldMap held, held_map(session));
   if (action == "list")
     return print(messages, options.json ? json_line(report_of(held.map)) : text_of(held.map));
-  KV_TRY(change_clients(session, std::move(held), [&options](const ClusterMap& map) {
-    return without_client(map, options.words[1]);
-  }));
+  KV_ASSIGN(const Epoch epoch, change_map(session, held, [&options](const ClusterMap& map) {
+              return without_client(map, options.words[1]);
+            }));
+  wait_until_enforced(session, held.map, epoch, messages);
   return ExitCode::done;
 }
 

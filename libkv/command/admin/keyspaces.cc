@@ -146,15 +146,21 @@ MemberNumber first_unready_member(const ClusterSurvey& found, const ClusterMap& 
   return 0;
 }
 
-/// A new map takes a moment to reach all members, and they come often while partitions move.
-Status wait_for_members(Session& session, const ClusterMap& map, const Messages& messages) {
+/// Returns the map once all members are ready to compare their copies by it, or at once if `change`
+/// does not lower N. A new map takes a moment to reach all members, and maps change often while
+/// partitions move.
+Result<ClusterMap> map_for_proof(Session& session, const std::string& name,
+                                 const KeyspaceChange& change, const Messages& messages) {
   const Duration timeout = session.settings().timeout;
   const Instant deadline = session.clock().now() + timeout;
   for (LongWait wait(session.clock());; wait.pause()) {
+    KV_ASSIGN(HeldMap held, held_map(session));
+    if (lowered_placement(held.map, name, change) == nullptr) return std::move(held.map);
+    KV_TRY(with_changed_keyspace(held.map, name, change));
     KV_ASSIGN(const ClusterSurvey found,
               survey(session.client(), session.clock(), {.timeout = timeout}));
-    const MemberNumber member = first_unready_member(found, map);
-    if (member == 0) return {};
+    const MemberNumber member = first_unready_member(found, held.map);
+    if (member == 0) return std::move(held.map);
     const std::string why =
         "member " + std::to_string(member) + " is away, refills or lacks the newest map";
     if (session.clock().now() >= deadline)
@@ -173,13 +179,9 @@ bool has_same_rows(const Placement& a, const Placement& b) {
 /// `proof_is_outdated`, and fails without a change.
 Status try_change(Session& session, const std::string& name, const KeyspaceChange& change,
                   const Messages& messages, bool* proof_is_outdated) {
-  KV_ASSIGN(const HeldMap before, held_map(session));
-  const Placement* proven = lowered_placement(before.map, name, change);
-  if (proven != nullptr) {
-    KV_TRY(with_changed_keyspace(before.map, name, change));
-    KV_TRY(wait_for_members(session, before.map, messages));
-    KV_TRY(prove_equal(session, name, messages));
-  }
+  KV_ASSIGN(const ClusterMap before, map_for_proof(session, name, change, messages));
+  const Placement* proven = lowered_placement(before, name, change);
+  if (proven != nullptr) KV_TRY(prove_equal(session, name, messages));
   return change_and_wait(session, [&](const ClusterMap& map) -> Result<ClusterMap> {
     const Placement* lowered = lowered_placement(map, name, change);
     *proof_is_outdated =

@@ -60,31 +60,38 @@ Result<Epoch> change_map(Session& session, HeldMap held, const ChangeMap& change
   }
 }
 
-void wait_for_coordinators(const Client& client, Clock& clock,
-                           const std::vector<Endpoint>& coordinators, Epoch epoch,
-                           Instant deadline) {
+std::vector<Endpoint> wait_for_coordinators(const Client& client, Clock& clock,
+                                            const std::vector<Endpoint>& coordinators, Epoch epoch,
+                                            Instant deadline) {
   std::vector<Question> questions;
   questions.reserve(coordinators.size());
   for (const Endpoint& endpoint : coordinators)
     questions.push_back({endpoint, "cluster", Report()});
-  const auto lags = [epoch](const Result<Report>& answer) {
-    return answer && number_at(*answer, {"epoch"}) < epoch;
-  };
+  std::vector<Endpoint> lagging;
   for (Instant now = clock.now(); now < deadline; now = clock.now()) {
-    if (std::ranges::none_of(ask_each(client.keys(), questions, deadline - now), lags)) return;
+    // The last question gets some time too, so that a coordinator that lags is not taken as silent.
+    const auto answers = ask_each(client.keys(), questions, std::max<Duration>(deadline - now, 1s));
+    lagging.clear();
+    for (size_t i = 0; i < answers.size(); ++i)
+      if (answers[i] && number_at(*answers[i], {"epoch"}) < epoch)
+        lagging.push_back(coordinators[i]);
+    if (lagging.empty()) break;
     ::poll(nullptr, 0, static_cast<int>(kSpreadPollInterval / 1ms));
   }
+  return lagging;
 }
 
-Status change_clients(Session& session, HeldMap held, const ChangeMap& change) {
-  const Instant deadline = session.clock().now() + session.settings().timeout;
+void wait_until_enforced(Session& session, const ClusterMap& map, Epoch epoch,
+                         const Messages& messages) {
   std::vector<Endpoint> coordinators;
-  for (const MemberInfo& member : held.map.members)
-    if (!held.map.is_dead(member.number))
+  for (const MemberInfo& member : map.members)
+    if (!map.is_dead(member.number))
       coordinators.push_back(member.endpoint(DaemonKind::coordinator));
-  KV_ASSIGN(const Epoch epoch, change_map(session, std::move(held), change));
-  wait_for_coordinators(session.client(), session.clock(), coordinators, epoch, deadline);
-  return {};
+  const Instant deadline = session.clock().now() + session.settings().timeout;
+  for (const Endpoint& endpoint :
+       wait_for_coordinators(session.client(), session.clock(), coordinators, epoch, deadline))
+    messages.say("the coordinator at " + endpoint +
+                 " does not enforce the change yet, as it has an older cluster map: see kv-status");
 }
 
 }  // namespace kv

@@ -5,6 +5,7 @@
 #include <functional>
 #include <vector>
 
+#include "libkv/cli/message.h"
 #include "libkv/command/session.h"
 #include "libkv/model/capabilities.h"
 #include "libkv/ring/cluster_map.h"
@@ -28,13 +29,15 @@ Result<HeldMap> held_map(Session& session, bool may_be_old = false);
 using ChangeMap = std::function<Result<ClusterMap>(const ClusterMap&)>;
 Result<Epoch> change_map(Session& session, HeldMap held, const ChangeMap& change);
 
-/// Waits until each of `coordinators` has `epoch` or does not answer, but not beyond `deadline`.
-void wait_for_coordinators(const Client& client, Clock& clock,
-                           const std::vector<Endpoint>& coordinators, Epoch epoch,
-                           Instant deadline);
+/// Waits until each of `coordinators` has `epoch` or does not answer, or until `deadline`. Returns
+/// those that still answer with an older map.
+std::vector<Endpoint> wait_for_coordinators(const Client& client, Clock& clock,
+                                            const std::vector<Endpoint>& coordinators, Epoch epoch,
+                                            Instant deadline);
 
-/// As change_map(), for a change of the clients. A client may use any coordinator, so this waits
-/// until the session's timeout for all of them to get the new map.
-Status change_clients(Session& session, HeldMap held, const ChangeMap& change);
+/// Follows a change of the clients, which was made over `map` and has `epoch`. A client may use any
+/// coordinator, so this waits for all of them, and warns of those that lag after the timeout.
+void wait_until_enforced(Session& session, const ClusterMap& map, Epoch epoch,
+                         const Messages& messages);
 
 }  // namespace kv

@@ -68,9 +68,10 @@ Status take_step(Session& session, const KeyspaceStep& step, const ClusterMap& p
 
 /// A client may be limited to a keyspace that was dropped before the backup, so this does not check
 /// the names, as with_client() would.
-Status add_clients(Session& session, const std::vector<ClientAccess>& clients) {
+Status add_clients(Session& session, const std::vector<ClientAccess>& clients,
+                   const Messages& messages) {
   if (clients.empty()) return {};
-  KV_ASSIGN(HeldMap held, held_map(session));
+  KV_ASSIGN(const HeldMap held, held_map(session));
   const auto with_clients = [&](ClusterMap next) -> Result<ClusterMap> {
     ++next.epoch;
     next.reason = "clients restored";
@@ -79,7 +80,9 @@ Status add_clients(Session& session, const std::vector<ClientAccess>& clients) {
     KV_TRY(check(next));
     return next;
   };
-  return change_clients(session, std::move(held), with_clients);
+  KV_ASSIGN(const Epoch epoch, change_map(session, held, with_clients));
+  wait_until_enforced(session, held.map, epoch, messages);
+  return {};
 }
 
 }  // namespace
@@ -124,7 +127,7 @@ Result<ExitCode> restore_backup(Session& session, const RestoreOptions& options,
     }));
   }
   // Clients come last, so that none takes a keyspace that is half restored for the truth.
-  if (code == ExitCode::done) KV_TRY(add_clients(session, clients.added));
+  if (code == ExitCode::done) KV_TRY(add_clients(session, clients.added, messages));
   for (const KeyspaceStep& step : steps)
     for (const char* suffix : {".keys", ".keys.sum"})
       if (code == ExitCode::done && options.resume)
