@@ -63,7 +63,7 @@ assert_whole() {
   await 20 grep -q synced changes
   kv-put eu:ann:2 b
   wait "$watcher"
-  assert_equal "$(jq -r '.key // empty' changes | xargs)" 'eu:ann:1 eu:ann:2'
+  assert_equal "$(since_reset changes | jq -r '.key // empty' | xargs)" 'eu:ann:1 eu:ann:2'
   assert_equal "$(kv-scan --prefix eu:ann: --count)" 2
 }
 

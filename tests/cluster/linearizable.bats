@@ -103,8 +103,7 @@ hits_are_above() {
   kv-cluster kill 3
   run kv-get --timeout 1s k
   assert_equal "$status" 3
-  run kv-put --timeout 1s k x
-  assert_equal "$status" 3
+  assert_unavailable kv-put --timeout 1s k x
   kv-cluster start 3
   assert_equal "$(kv-get k)" w
 }

@@ -42,7 +42,7 @@ has_data() {
   kv-put a 1
   kv-del b
   curl -fsS "$url/health"
-  await 20 eval 'curl -fsS "$url/metrics" | tee page | grep -q ^kv_keyspace_keys'
+  await 20 eval 'curl -fsS "$url/metrics" >page && grep -q ^kv_keyspace_keys page'
   kv-metrics --describe | sed -n 's/^| `\([a-z_0-9]*\)`.*/\1/p' | sort >listed
   assert_equal "$(grep -vxFf listed "$BATS_TEST_DIRNAME/http/released_metrics.txt")" ''
   # These lists are empty in a small and healthy cluster.

@@ -32,6 +32,23 @@ assert_unavailable() {
   [[ $code == 3 ]] || fail "exit $code, not 3, from: $*: $(<err)"
 }
 
+# await_watch FILE: a watch of several members has begun. A member whose first answer is late causes a
+# reset, so this waits for the answers of all.
+await_watch() {
+  await 20 grep -q synced "$1"
+  kv-wait --ready --timeout 30s
+  await 20 ends_synced "$1"
+}
+
+ends_synced() {
+  grep . "$1" | tail -n 1 | grep -q synced
+}
+
+# since_reset FILE: prints a watch's lines after its last reset.
+since_reset() {
+  tac "$1" | sed '/"event":"reset"/,$d' | tac
+}
+
 # tables_are_at_rest MEMBER: its idle kv-node has flushed its log and emptied level 0, and every table
 # file is in the manifest. Until then, a file that a test damages may be replaced or discarded.
 tables_are_at_rest() {

@@ -72,7 +72,8 @@ setup_slow_member() { # COUNT: the last member is behind a link of 2 Mbit/s with
   kv-cluster stop 2 kv-gossip
   set_link 1e6 150
   before=$(carried_to_member)
-  kv-keyspace create sessions --endpoint "$(endpoint_of 1 coordinator)"
+  # The voters go on while bytes move, even if the command's own time is over.
+  kv-keyspace create sessions --endpoint "$(endpoint_of 1 coordinator)" || [[ $? == 4 ]]
   has_it() { kv-keyspace list --endpoint "$(endpoint_of 3 coordinator)" | grep -q sessions; }
   await 60 has_it
   # The map has 300 KB. It comes once to be accepted, and once when it is decided.

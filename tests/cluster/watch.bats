@@ -45,6 +45,7 @@ watchers_are() {
   kv-put k/old 1
   kv-put other 1
   start_watch --prefix k/
+  await_watch events
   kv-put l 1
   kv-put k/new $'two\nlines'
   await 10 has_line k/new
@@ -56,7 +57,7 @@ watchers_are() {
   await 10 has_line siblings
   kv-put --ttl 1h k/last 1
   await 10 has_line k/last
-  diff <(sed -E 's/"20[-0-9T:.]+Z"/TIME/' events) - <<'END'
+  diff <(since_reset events | sed -E 's/"20[-0-9T:.]+Z"/TIME/') - <<'END'
 {"event":"put","key":"k/old","value":"1","expiry":null}
 {"event":"synced"}
 {"event":"put","key":"k/new","value":"two\nlines","expiry":null}
