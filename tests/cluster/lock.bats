@@ -18,6 +18,7 @@ start_locks() {
 
 # hold [OPTION…]: takes the lock `job` in the background until the file `stop` exists. Sets `holder`.
 hold() {
+  rm -f command.pid
   kv-lock "$@" job -- sh -c 'echo "$KV_LOCK_FENCE" >fence; echo $$ >command.pid
     until [ -e stop ]; do sleep 0.05; done' 2>holder.err 3>&- &
   holder=$!

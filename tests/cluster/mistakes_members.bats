@@ -29,6 +29,7 @@ in_copy() {
 
 # run_until_question COMMAND: starts it on a terminal, and returns when it asks for agreement.
 run_until_question() {
+  rm -f terminal
   mkfifo answers
   exec {answers}<>answers
   script -qefc "$1" /dev/null <answers >terminal 3>&- &
