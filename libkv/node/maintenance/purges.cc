@@ -1,6 +1,7 @@
 #include "libkv/node/maintenance/purges.h"
 
 #include <algorithm>
+#include <atomic>
 #include <memory>
 #include <utility>
 
@@ -77,6 +78,14 @@ bool Purges::is_trim_due(const PartitionKey& partition) const {
          then - listed >= core_.settings.purge_sweep_interval / kWalksPerSweep;
 }
 
+/// The last walk came in the middle of many deletes, and the rest is too small for a purge of its
+/// own.
+bool Purges::is_rest_due(const PartitionKey& partition, uint64_t dead, Instant now) const {
+  const auto found = rest_at_.find(partition);
+  return found != rest_at_.end() && now >= found->second && dead > 0 &&
+         dead < core_.settings.purge_dead_min;
+}
+
 void Purges::on(Asker asker, const msg::PurgeStatus& request, Instant) {
   msg::PurgeStatusTold told = answer_to(request, Answer::ok, core_.epoch());
   const WallTime wall = core_.environment.clock.wall();
@@ -101,7 +110,8 @@ void Purges::on(Asker asker, const msg::PurgeStatus& request, Instant) {
       const bool is_much = dead >= core_.settings.purge_dead_min && tree != nullptr &&
                            dead * kDeadOneIn >= tree->keys();
       const bool is_uncounted = id < to_sweep && !listed_until_.contains(partition);
-      if (is_much || is_sweep_due(partition, now) || is_trim_due(partition) || is_uncounted)
+      if (is_much || is_sweep_due(partition, now) || is_trim_due(partition) || is_uncounted ||
+          is_rest_due(partition, dead, now))
         told.dead.push_back({partition, std::max<uint64_t>(dead, 1)});
     }
   }
@@ -130,12 +140,22 @@ void Purges::on(Asker asker, const msg::DeadKeys& request, Instant deadline) {
   listing.range = partition_range(Space::own, request.partition);
   listing.keys_max = std::min<size_t>(request.keys_max, limits::purge_keys_max);
   listing.deadline = deadline;
-  listing.takes_record = [then](const Record& record) { return is_long_dead(record, then); };
+  const WallTime wall = core_.environment.clock.wall();
+  const auto has_young = std::make_shared<std::atomic<bool>>(false);
+  listing.takes_record = [then, wall, has_young](const Record& record) {
+    if (is_long_dead(record, then)) return true;
+    if (record.is_dead(wall)) *has_young = true;
+    return false;
+  };
   listing.is_to_agree = [then](const Record& record) { return has_expired_unagreed(record, then); };
   listing.is_to_trim = [then, pairs_max = core_.settings.clock_pairs_max](const Record& record) {
     return has_long_clock(record, pairs_max) && is_unchanged_since(record, then);
   };
-  listing.ended = [this, then, partition = request.partition] {
+  listing.ended = [this, then, wall, has_young, partition = request.partition] {
+    // A walk for a few records leads to no further one, or rare deletes would keep it walking.
+    rest_at_.erase(partition);
+    if (*has_young && core_.partitions.dead.dead(partition, wall) >= core_.settings.purge_dead_min)
+      rest_at_[partition] = core_.now() + core_.settings.purge_age;
     listed_until_[partition] = then;
     sweep_at_[partition] = core_.now() + core_.settings.purge_sweep_interval;
   };

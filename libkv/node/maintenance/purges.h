@@ -40,6 +40,7 @@ class Purges {
   bool is_sweep_due(const PartitionKey& partition, Instant now);
   double share_to_sweep(Instant now) const;
   bool is_trim_due(const PartitionKey& partition) const;
+  bool is_rest_due(const PartitionKey& partition, uint64_t dead, Instant now) const;
   WallTime old_enough() const;
   void finish_one(const std::shared_ptr<Purging>& purging, Answer answer);
   Answer purge_one(const PartitionKey& partition, const msg::KeyDigest& key,
@@ -48,6 +49,7 @@ class Purges {
   ReplicaCore& core_;
   std::map<PartitionKey, Instant> sweep_at_;
   std::map<PartitionKey, WallTime> listed_until_;  // Older records were in the last whole list.
+  std::map<PartitionKey, Instant> rest_at_;        // When its too young records can be purged.
   bool waits_ = false;                             // For partitions to refill.
   bool drops_wait_ = false;                        // A drop has failed, and is retried.
 };

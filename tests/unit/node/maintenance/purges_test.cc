@@ -150,6 +150,38 @@ TEST_F(PurgesTest, MuchThatIsDeadIsTold) {
   EXPECT_EQ(dead, 21u);
 }
 
+TEST_F(PurgesTest, DeletesThatWereTooYoungForAPurgeGetOneMoreWalk) {
+  settings.purge_dead_min = 4;
+  open();
+  int number = 0;
+  const auto remove_in_one_partition = [&](int count) {
+    while (count > 0) {
+      const std::string key = "k" + std::to_string(++number);
+      if (partition(key) != partition("k")) continue;
+      remove(key);
+      --count;
+    }
+  };
+  const auto purge_listed = [&] {
+    const std::vector<msg::KeyDigest> keys = dead_keys("k").keys;
+    EXPECT_EQ(purge("k", keys), Answer::ok);
+    return keys.size();
+  };
+  remove_in_one_partition(6);
+  pass(6s);
+  remove_in_one_partition(2);
+  EXPECT_EQ(purge_listed(), 6u);
+  pass(2s);
+  EXPECT_TRUE(status().dead.empty()) << "they are still too young";
+  pass(4s);
+  EXPECT_EQ(status().dead.size(), 1u);
+
+  remove_in_one_partition(1);
+  EXPECT_EQ(purge_listed(), 2u);
+  pass(6s);
+  EXPECT_TRUE(status().dead.empty()) << "a single delete is worth no walk";
+}
+
 TEST_F(PurgesTest, ANewMemberCountsTheDeletesThatAreOlderThanItself) {
   settings.purge_dead_min = 1;
   open();
