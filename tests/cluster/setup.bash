@@ -1,14 +1,49 @@
 # shellcheck shell=bash
-# A cluster for each test, in a directory of its own, and nothing left running afterwards whatever
-# the test did. A socket's path must be short, so the directory is under /tmp.
+# Clusters for tests. A test that injects no fault calls use_shared_cluster, and any other calls
+# start_cluster. Nothing is left running after a file of tests, whatever they did.
 
 # shellcheck source=tests/cli/setup.bash
 source "$BATS_TEST_DIRNAME/../cli/setup.bash"
 
-# start_cluster N [OPTION…]: up, and the shell set as `kv-cluster env` says.
+# Purges, flushes and anti-entropy come sooner than in production (kv.toml(5)).
+export KV_TIMER_SPEEDUP=${KV_TIMER_SPEEDUP:-10}
+
+# new_cluster_directory [PARENT]: prints a path that is short enough for sockets. By default it is on a
+# tmpfs, where a sync does not wait for the writes of other programs.
+new_cluster_directory() {
+  mktemp -d "${1:-${KV_TEST_DIRECTORY:-/dev/shm}}/kv-test.XXXXXX"
+}
+
+# keep_cluster_on_disk: call it before start_cluster in a test whose subject is the disk.
+keep_cluster_on_disk() {
+  rmdir "$KV_CLUSTER_DIR"
+  KV_CLUSTER_DIR=$(new_cluster_directory /var/tmp)
+}
+
+# start_cluster N [OPTION…]: starts a cluster for this test alone, and sets the shell's environment.
 start_cluster() {
   kv-cluster up "$@"
   eval "$(kv-cluster env)"
+}
+
+# use_shared_cluster [N [OPTION…]]: uses the cluster that this file's tests share, by default one of
+# three members, and starts it if need be. Each list of arguments has a cluster of its own. The test gets
+# a new keyspace, in KV_KEYSPACE. It must leave the members and their settings as they are, and the names
+# of any further keyspaces must begin with $KV_KEYSPACE.
+use_shared_cluster() {
+  [[ $# != 0 ]] || set -- 3
+  local arguments="$*"
+  shared_environment=$BATS_FILE_TMPDIR/shared-${arguments//[^[:alnum:]]/_}
+  if [[ -e $shared_environment ]]; then
+    rmdir "$KV_CLUSTER_DIR"
+  else
+    kv-cluster up "$@"
+    kv-cluster env >"$shared_environment"
+  fi
+  # shellcheck disable=SC1090 # kv-cluster wrote it.
+  source "$shared_environment"
+  kv-keyspace create "test$BATS_TEST_NUMBER" >/dev/null
+  export KV_KEYSPACE=test$BATS_TEST_NUMBER
 }
 
 # put_siblings KEY VALUE…: each value beside the others.
@@ -60,15 +95,18 @@ tables_are_at_rest() {
 }
 
 setup() {
-  KV_CLUSTER_DIR=$(mktemp -d /tmp/kv-test.XXXXXX)
+  KV_CLUSTER_DIR=$(new_cluster_directory)
   export KV_CLUSTER_DIR
   cd "$BATS_TEST_TMPDIR" || return 1
 }
 
-# Stops the cluster in $KV_CLUSTER_DIR, and removes it.
+# Stops the cluster in $KV_CLUSTER_DIR, and removes it. A shared cluster stays unless the test has failed.
 remove_cluster() {
   local member daemon
-  # A failed test is told by its logs.
+  if [[ -n ${shared_environment-} ]]; then
+    [[ -z ${BATS_TEST_COMPLETED-} ]] || return 0
+    rm -f "$shared_environment"
+  fi
   if [[ -z ${BATS_TEST_COMPLETED-} ]]; then
     for member in "$KV_CLUSTER_DIR"/member-*; do
       for daemon in "$member"/*.log; do
@@ -85,4 +123,18 @@ remove_cluster() {
 
 teardown() {
   remove_cluster
+}
+
+# Removes the shared clusters. It fails if one of their daemons has ended.
+teardown_file() {
+  local environment code=0
+  for environment in "$BATS_FILE_TMPDIR"/shared-*; do
+    [[ -e $environment ]] || continue
+    # shellcheck disable=SC1090 # kv-cluster wrote it.
+    source "$environment"
+    kv-cluster status || code=1
+    kv-cluster down --purge
+    rm -rf "$KV_CLUSTER_DIR"
+  done
+  return "$code"
 }
