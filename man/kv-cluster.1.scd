@@ -21,6 +21,9 @@ kv-cluster - run a throwaway cluster on this machine, without root
 Runs the daemons of a cluster as the calling user, for development and for trying out failures. Nothing restarts them after a
 crash or a reboot. For a cluster that keeps real data, see *kv-install*(7).
 
+The cluster does not use _~/.config/kv/kv.toml_, _/etc/kv/kv.toml_, *KV_CONFIG*, *KV_ENDPOINT*, *KV_KEY_FILE* or *KV_KEYSPACE*, so it can run
+beside a real cluster.
+
 Members are numbered from 1. _DAEMON_ is kv-node, kv-gossip, kv-coordinator or kv-repair; without it, an action applies to all four.
 In place of _M_, the word *redis* or *http* names that gateway for *kill*, *stop*, *start*, *restart*, *pause*, *resume*, *dir* and *log*; it takes no _DAEMON_.
 
@@ -32,13 +35,15 @@ In place of _M_, the word *redis* or *http* names that gateway for *kill*, *stop
 	Stops all daemons.
 
 *env*
-	Prints the variables that the commands need. Use it as *eval "$(kv-cluster env)"*.
+	Prints the variables that the commands need. Use it as *eval "$(kv-cluster env)"*. They hide the settings of any other
+	cluster from that shell: *KV_CONFIG* names _/dev/null_ (with *--netns*, a client's file), *KV_KEY_FILE* names this cluster's key
+	or is unset, and *KV_KEYSPACE* is unset unless the shell already uses this cluster. Use another shell for the other cluster.
 
 *status*, *pids*
 	Show the daemons. *status* exits 0 only if all run. The state _lost_ means that a daemon runs but its socket is gone.
 
 *kill*, *stop*, *start*, *restart*, *pause*, *resume*
-	*kill* sends SIGKILL, *stop* SIGTERM, *pause* SIGSTOP and *resume* SIGCONT. *stop* and *start* wait until they are done.
+	*kill* sends SIGKILL, *stop* SIGTERM, *pause* SIGSTOP and *resume* SIGCONT. *kill*, *stop*, *pause* and *start* wait until they are done.
 
 *add*, *remove*
 	_N_ members (default 1) join, or member _M_ leaves. Both return when the data has moved. A member that *kv-member*(1) has
@@ -58,7 +63,10 @@ In place of _M_, the word *redis* or *http* names that gateway for *kill*, *stop
 
 *--port* _P_
 	*up*: member 1 serves clients on TCP port _P_ of 127.0.0.1, member 2 on _P_+1, and so on. Without *--encrypted*, every user
-	of this machine can connect and has full access.
+	of this machine can connect and has full access. If the default directory already has a cluster without this port, the new cluster
+	gets a directory beside it, _kv-cluster-port-P_.
+
+	With any other command, the option selects the cluster that was made with this port.
 
 *--redis* _PORT_
 	*up*: create the cp keyspace _redis_, and start *kv-redis*(8) on this port of 127.0.0.1 with that keyspace as database 0. It also adds the
@@ -149,8 +157,9 @@ One member on a fixed port, for an application under development:
 
 ```
 $ kv-cluster up 1 --port 7003
-$ export KV_ENDPOINT=tcp://127.0.0.1:7003
+$ export KV_ENDPOINT=tcp://127.0.0.1:7003   # or: eval "$(kv-cluster env --port 7003)"
 $ kv-put greeting hello
+$ kv-cluster down --port 7003
 ```
 
 Three members, of which one is killed:

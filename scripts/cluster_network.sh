@@ -9,15 +9,14 @@
 # What one member sends to another is lost once its neighbour table names a station that nobody has:
 # that needs no packet filter, and no sender is told. Loss by chance needs nftables.
 #
-# Uses members and die of kv-cluster. All names come from the cluster's directory, so that clusters
+# It uses die of lib.sh. All names come from the cluster's directory, so that clusters
 # side by side do not meet.
 
 readonly nobodys_station=02:00:00:00:00:01
 
-# name_network DIRECTORY: for the cluster there; in $network_name and $network_prefix.
+# name_network CHECKSUM: sets $network_name and $network_prefix from a checksum of the cluster's directory.
 name_network() {
-  local sum
-  sum=$(printf '%s' "$1" | cksum | cut -d ' ' -f 1)
+  local sum=$1
   network_name=kv$((sum % 1000000))
   network_prefix=10.$((64 + sum / 256 % 64)).$((sum % 256))
 }
@@ -78,9 +77,9 @@ leave_network() {
   done
 }
 
+# remove_network MEMBER…
 remove_network() {
-  # shellcheck disable=SC2046 # Numbers.
-  leave_network $(members)
+  leave_network "$@"
   ip link delete "$network_name" 2>/dev/null || true
 }
 
@@ -90,9 +89,10 @@ lose_way() {
     lladdr "$nobodys_station" dev eth0 nud permanent
 }
 
+# heal_network MEMBER…
 heal_network() {
   local member
-  for member in $(members); do
+  for member in "$@"; do
     ip -n "$(network_namespace "$member")" neighbour flush nud permanent
     lose_by_chance "$member" 0
   done

@@ -3,7 +3,8 @@
 # the programs are. The script's name stands in $script for messages.
 
 # $library is scripts/ in a checkout, and PREFIX/libexec/kv in an installation.
-library=$(cd "${BASH_SOURCE[0]%/*}" && pwd)
+library=${BASH_SOURCE[0]%/*}
+[[ $library == /* && $library != */.* ]] || library=$(cd "$library" && pwd)
 project=${library%/*}
 script=${0##*/}
 
@@ -38,35 +39,41 @@ print_help() {
   sed -n '2,/^[^#]/ { s/^# \{0,1\}//p }' "$0"
 }
 
-# Where the programs may be, in order: $KV_BIN, the build directory or the installation, then PATH.
-program_directories() {
+# locate_program NAME: sets $program to its path, or fails. It looks in $KV_BIN, then in the build
+# directory or the installation, and then in PATH.
+locate_program() {
   local base own=${project%/*}/bin
   if is_checkout; then
     own=$project/build
   fi
-  for base in "${KV_BIN-}" "$own"; do
-    if [[ -n $base ]]; then
-      printf '%s\n' "$base" "$base/bin" "$base/daemons"
-    fi
+  for base in ${KV_BIN:+"$KV_BIN"} "$own"; do
+    for program in "$base/$1" "$base/bin/$1" "$base/daemons/$1"; do
+      if [[ -f $program && -x $program ]]; then
+        return 0
+      fi
+    done
   done
+  program=$(type -P "$1")
+}
+
+# require_program NAME: sets $program to its path, or exits.
+require_program() {
+  locate_program "$1" && return
+  is_checkout || die "$1 is not installed: put its directory in PATH or in KV_BIN"
+  die "$1 is not built: run scripts/build, or name its directory in KV_BIN"
 }
 
 # find_program NAME: prints its path, or fails.
 find_program() {
-  local directory
-  while read -r directory; do
-    if [[ -f $directory/$1 && -x $directory/$1 ]]; then
-      printf '%s\n' "$directory/$1"
-      return
-    fi
-  done < <(program_directories)
-  type -P "$1"
+  local program
+  locate_program "$1" && printf '%s\n' "$program"
 }
 
+# need_program NAME: prints its path, or exits.
 need_program() {
-  find_program "$1" && return
-  is_checkout || die "$1 is not installed: put its directory in PATH or in KV_BIN"
-  die "$1 is not built: run scripts/build, or name its directory in KV_BIN"
+  local program
+  require_program "$1"
+  printf '%s\n' "$program"
 }
 
 # A string as TOML writes it.

@@ -4,7 +4,9 @@
 setup() {
   load setup
   cd "$BATS_TEST_TMPDIR" || return
-  KV_CLUSTER_DIR=$(mktemp -d /tmp/kv-test.XXXXXX)/c
+  top=$(mktemp -d /tmp/kv-test.XXXXXX)
+  KV_CLUSTER_DIR=$top/c
+  unset XDG_RUNTIME_DIR XDG_STATE_HOME
   KV_BIN=$BATS_TEST_TMPDIR/bin
   export KV_CLUSTER_DIR KV_BIN KV_CLUSTER_READY_SECONDS=20
   mkdir "$KV_BIN"
@@ -18,14 +20,17 @@ setup() {
 }
 
 teardown() {
-  kv-cluster down --purge
-  rm -rf "${KV_CLUSTER_DIR%/c}"
+  local shape
+  while read -r shape; do
+    KV_CLUSTER_DIR=${shape%/*} kv-cluster down --purge
+  done < <(find "$top" -type f -name cluster)
+  rm -rf "$top"
 }
 
 # A daemon that is ready at once, ends on SIGTERM, and says so in its log.
 stand_in() {
   cat >"$KV_BIN/$1" <<'PROGRAM'
-#!/usr/bin/env python3
+#!/usr/bin/python3 -IS
 import os, signal, sys
 def ended(*_):
     print("ended", file=sys.stderr, flush=True)
@@ -68,7 +73,7 @@ PROGRAM
 }
 
 @test "without KV_CLUSTER_DIR data lies where a logout leaves it" {
-  local runtime=$BATS_TEST_TMPDIR/run state=$BATS_TEST_TMPDIR/state directory=$KV_CLUSTER_DIR
+  local runtime=$top/run state=$top/state
   mkdir "$runtime"
   unset KV_CLUSTER_DIR
   export XDG_RUNTIME_DIR=$runtime XDG_STATE_HOME=$state
@@ -83,7 +88,7 @@ PROGRAM
   mkdir "$runtime/kv-cluster"
   touch "$runtime/kv-cluster/cluster"
   assert_equal "$(kv-cluster env | sed -n 's/^export KV_CLUSTER_DIR=//p')" "$runtime/kv-cluster"
-  export KV_CLUSTER_DIR=$directory
+  rm -r "$runtime/kv-cluster"
 }
 
 @test "kill, stop, start, restart, pause and resume" {
@@ -242,4 +247,71 @@ PROGRAM
   kv-cluster down
   KV_CLUSTER_DIR=${KV_CLUSTER_DIR}2 assert_exit 0 kv-cluster status
   KV_CLUSTER_DIR=${KV_CLUSTER_DIR}2 kv-cluster down --purge
+}
+
+@test "ten and more members are listed in numeric order" {
+  mkdir -p "$KV_CLUSTER_DIR"/member-{1,2,10,2.old}
+  echo '3 64 1 ipc' >"$KV_CLUSTER_DIR/cluster"
+  assert_exit 2 kv-cluster dir 3
+  assert_message 'there are: 1 2 10'
+}
+
+# Prints a loopback port on which nobody listens. The mock daemons do not bind it.
+unused_port() {
+  /usr/bin/python3 -ISc 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])'
+}
+
+@test "--port beside the default cluster makes a second cluster, which the port selects" {
+  local port pids
+  port=$(unused_port)
+  unset KV_CLUSTER_DIR
+  export XDG_STATE_HOME=$top/state
+  kv-cluster up 2
+  pids=$(kv-cluster pids)
+  eval "$(kv-cluster env)"
+  assert_exit 0 kv-cluster down --purge --port "$port"
+  assert_exit 0 kv-cluster up 1 --port "$port"
+  assert_message "kv-cluster down --port $port"
+  assert_equal "$(kv-cluster pids --port "$port" | wc -l)" 4
+  assert_equal "$(eval "$(kv-cluster env --port "$port")" && echo "$KV_ENDPOINT")" "tcp://127.0.0.1:$port"
+  assert_exit 2 kv-cluster up 1 --port "$port"
+  assert_message 'is up already'
+  kv-cluster down --port "$port"
+  assert_exit 1 kv-cluster status --port "$port"
+  assert_equal "$(kv-cluster pids)" "$pids"
+
+  # It keeps its data when the default cluster is gone.
+  touch "$(kv-cluster dir 1 --port "$port")/data/kept"
+  kv-cluster down --purge
+  kv-cluster up 1 --port "$port"
+  assert_file_exist "$(kv-cluster dir 1 --port "$port")/data/kept"
+  kv-cluster down --purge --port "$port"
+  assert_equal "$(ls "$XDG_STATE_HOME")" ''
+
+  # Alone, it is the default cluster.
+  assert_exit 0 kv-cluster up 1 --port "$port"
+  assert_file_empty err
+  assert_equal "$(kv-cluster pids)" "$(kv-cluster pids --port "$port")"
+  assert_exit 0 kv-cluster status
+}
+
+@test "--port does not select a cluster that was made without it" {
+  kv-cluster up 1
+  assert_exit 2 kv-cluster down --purge --port 7003
+  assert_message 'was not made with --port 7003'
+  assert_exit 2 kv-cluster status --port
+  assert_exit 0 kv-cluster status
+}
+
+@test "an installed kv-cluster finds its library and the programs beside it" {
+  mkdir -p prefix/libexec/kv
+  cp "$project"/scripts/{kv-cluster,lib.sh,cluster_network.sh} prefix/libexec/kv
+  mv "$KV_BIN" prefix/bin
+  cp prefix/bin/kv-wait prefix/bin/kv-get
+  ln -s ../libexec/kv/kv-cluster prefix/bin
+  env -u KV_BIN PATH=/usr/bin:/bin bash -ec '
+    prefix/bin/kv-cluster up 1
+    eval "$(prefix/bin/kv-cluster env)"
+    [[ $(type -P kv-get) -ef prefix/bin/kv-get ]]
+    kv-cluster status'
 }
