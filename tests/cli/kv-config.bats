@@ -57,7 +57,9 @@ setup() {
       head -c 20000000 /dev/zero | tr '\0' x
       await 20 grep -q 'over the limit' err
     } >input
-    wait $! || assert_equal "$?" 2
+    code=0
+    wait $! || code=$?
+    assert_equal "$code" 2
   done
 }
 
@@ -118,11 +120,17 @@ setup() {
   kv-config >/dev/full 2>err || code=$?
   assert_equal "$code" 8
   assert_equal "$(<err)" "kv-config: stdout: No space left on device"
+  code=0
   kv-config >&- 2>err || code=$?
   assert_equal "$code" 8
   # The reader is gone before the writer begins.
-  { await 10 test -e gone; kv-config 2>err || echo $? >code; } | { exec <&-; touch gone; }
-  assert_equal "$(<code)" 141
+  mkfifo pipe
+  local reader writer
+  exec {reader}<>pipe
+  exec {writer}>pipe {reader}<&-
+  code=0
+  kv-config 1>&"$writer" 2>err || code=$?
+  assert_equal "$code" 141
   assert_file_empty err
 }
 

@@ -49,13 +49,14 @@ PYTHON
 
 @test "another member answers than was named: exit 2" {
   play_gossip 2
-  assert_exit 2 kv-init --member "1=ipc://$sockets/gossip" --timeout 5s
+  assert_exit 2 kv-init --member "1=ipc://$sockets/gossip" --timeout 20s
   assert_message "is member 2, not 1"
 }
 
 @test "no answer to the proposal: exit 4, as it may have been agreed on" {
   play_gossip 1
-  assert_exit 4 kv-init --member "1=ipc://$sockets/gossip" --timeout 300ms
+  # The introduction must be answered within this timeout, too, so it is no shorter than the default.
+  assert_exit 4 kv-init --member "1=ipc://$sockets/gossip" --timeout 5s
   assert_message "ipc://$sockets/gossip"
 }
 

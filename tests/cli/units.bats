@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The systemd units, by systemd's own tools.
+# bats file_tags=package
 
 load setup
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The console of kv-http, in headless Chromium.
+# bats file_tags=browser
 
 load gateways
 

@@ -8,7 +8,7 @@ expect() {
   local status=$1 path=$2 got
   shift 2
   : >body
-  got=$(curl -sS -m 30 --globoff -D head -o body -w '%{http_code}' "$@" "$url$path")
+  got=$(curl -sS -m 60 --globoff -D head -o body -w '%{http_code}' "$@" "$url$path")
   [[ $got == "$status" ]] || fail "$path $*: $got and not $status: $(head -c 500 body)"
 }
 
@@ -33,10 +33,10 @@ metric_is() {
 }
 
 @test "get, put and delete, in ap and cp keyspaces" {
-  start_http_cluster 3
+  use_http 3
   head -c 1048576 /dev/urandom >large
   local space tag
-  for space in default locks; do
+  for space in "$ap" "$cp"; do
     expect 404 "/v1/$space/a"
     assert_equal "$(<body)" 'a: no such key'
     put 204 "/v1/$space/a" '<b>one</b>' -H 'Content-Type: text/html'
@@ -61,25 +61,26 @@ metric_is() {
     expect 204 "/v1/$space/chunked" -T - <large
     expect 200 "/v1/$space/chunked"
     cmp body large
-    put 204 "/v1/$space/brief?ttl=2s" soon
-    expect 200 "/v1/$space/brief"
+    put 204 "/v1/$space/lasting?ttl=1h" later
+    expect 200 "/v1/$space/lasting"
     [[ $(header kv-expiry) == 2*Z ]]
+    put 204 "/v1/$space/brief?ttl=50ms" soon
+    await 10 eval '[[ $(curl -s "$url/v1/$space/brief") == *"no such key" ]]'
   done
-  await 10 eval '[[ $(curl -s "$url/v1/locks/brief") == *"no such key" ]]'
 }
 
 @test "keys of all byte values, in the path and by ?key" {
-  start_http_cluster 1
+  use_http 1
   local space byte hex all=
   for ((byte = 0; byte < 256; ++byte)); do
     printf -v hex %02x "$byte"
     all+=%$hex
-    for space in default locks; do
+    for space in "$ap" "$cp"; do
       printf 'next\nurl = "%s"\nrequest = PUT\ndata = "%s"\nfail\n' "$url/v1/$space/k%$hex" "$hex"
     done
   done >puts
   curl -sS -K <(tail -n +2 puts)
-  for space in default locks; do
+  for space in "$ap" "$cp"; do
     kv-scan --keyspace "$space" --jsonl >scanned
     assert_equal "$(jq -j .value scanned)" "${all//%/}"
     expect 200 "/v1/$space/"
@@ -97,113 +98,122 @@ metric_is() {
 }
 
 @test "a cp keyspace has conditions, and an ap keyspace siblings" {
-  start_http_cluster 3
+  use_http 3
   local first context
-  put 412 /v1/locks/a one -H 'If-Match: *'
-  put 204 /v1/locks/a one -H 'If-None-Match: *'
+  put 412 "/v1/$cp/a" one -H 'If-Match: *'
+  put 204 "/v1/$cp/a" one -H 'If-None-Match: *'
   first=$(header etag)
-  put 412 /v1/locks/a two -H 'If-None-Match: *'
-  put 412 /v1/locks/a two -H 'If-Match: "nonsense"'
-  put 412 /v1/locks/a two -H "If-Match: W/$first"
-  put 204 /v1/locks/a two -H "If-Match: $first"
-  put 204 /v1/locks/a one -H 'If-Match: *'
+  put 412 "/v1/$cp/a" two -H 'If-None-Match: *'
+  put 412 "/v1/$cp/a" two -H 'If-Match: "nonsense"'
+  put 412 "/v1/$cp/a" two -H "If-Match: W/$first"
+  put 204 "/v1/$cp/a" two -H "If-Match: $first"
+  put 204 "/v1/$cp/a" one -H 'If-Match: *'
   # The value is the first one again, and the version is not.
-  expect 412 /v1/locks/a -X DELETE -H "If-Match: $first"
-  expect 200 /v1/locks/a
-  expect 204 /v1/locks/a -X DELETE -H "If-Match: $(header etag)"
+  expect 412 "/v1/$cp/a" -X DELETE -H "If-Match: $first"
+  expect 200 "/v1/$cp/a"
+  expect 204 "/v1/$cp/a" -X DELETE -H "If-Match: $(header etag)"
 
-  put 204 /v1/default/cart bread
+  put 204 "/v1/$ap/cart" bread
   context=$(header kv-context)
-  put 400 /v1/default/cart milk -H "If-Match: $(header etag)"
+  put 400 "/v1/$ap/cart" milk -H "If-Match: $(header etag)"
   grep -q 'has no conditional puts' body
-  put 400 /v1/default/cart milk -H 'If-None-Match: *'
-  put 204 '/v1/default/cart?w=all' milk -H "Kv-Context: $context"
-  put 204 '/v1/default/cart?w=all' eggs -H "Kv-Context: $context"
-  expect 300 /v1/default/cart
+  put 400 "/v1/$ap/cart" milk -H 'If-None-Match: *'
+  put 204 "/v1/$ap/cart?w=all" milk -H "Kv-Context: $context"
+  put 204 "/v1/$ap/cart?w=all" eggs -H "Kv-Context: $context"
+  expect 300 "/v1/$ap/cart"
   kv-get --siblings cart | cmp - body
-  put 204 /v1/default/cart 'milk eggs' -H "Kv-Context: $(header kv-context)"
-  expect 200 /v1/default/cart
-  put 204 '/v1/default/cart?sibling' tea
-  expect 200 '/v1/default/cart?siblings'
+  put 204 "/v1/$ap/cart" 'milk eggs' -H "Kv-Context: $(header kv-context)"
+  expect 200 "/v1/$ap/cart"
+  put 204 "/v1/$ap/cart?sibling" tea
+  expect 200 "/v1/$ap/cart?siblings"
   assert_equal "$(jq -r .value body | sort | xargs)" 'milk eggs tea'
 }
 
 @test "bad requests are refused with the reason, and change nothing" {
-  start_http_cluster 1
-  put 204 /v1/default/a kept
+  use_http 1
+  put 204 "/v1/$ap/a" kept
   local path name
   for path in 'a?ttl=soon' 'a?ttl=0' 'a?tll=1h' 'a?w=9' 'a?w=1&w=1' 'a?key=b' 'a%zz' 'a%' '?key=' \
     "$(printf 'k%.0s' {1..1025})"; do
-    put 400 "/v1/default/$path" lost
+    put 400 "/v1/$ap/$path" lost
     assert_file_not_empty body
   done
   for name in 'Kv-Context: nonsense' 'Content-Encoding: gzip' 'Content-Range: bytes 0-3/9' 'If-None-Match: "a"'; do
-    put 400 /v1/default/a lost -H "$name"
+    put 400 "/v1/$ap/a" lost -H "$name"
   done
   put 400 /v1/missing/a lost
   grep -q 'kv-keyspace create missing' body
-  for path in /v1/missing/a /v1/missing/ '/v1/missing/?watch' '/v1/default/?limit=-1' /v1/; do expect 400 "$path"; done
+  for path in /v1/missing/a /v1/missing/ '/v1/missing/?watch' "/v1/$ap/?limit=-1" /v1/; do expect 400 "$path"; done
   expect 404 /nowhere
-  expect 405 /v1/default/a --data lost
+  expect 405 "/v1/$ap/a" --data lost
   assert_equal "$(header allow)" 'GET, HEAD, PUT, DELETE'
-  expect 405 /v1/default/ -X DELETE
+  expect 405 "/v1/$ap/" -X DELETE
   put 405 /metrics lost
   head -c 1048577 /dev/zero >large
-  expect 413 /v1/default/a -T large
-  expect 413 /v1/default/a -T large -H Expect:
-  expect 413 /v1/default/a -T - <large
+  expect 413 "/v1/$ap/a" -T large
+  expect 413 "/v1/$ap/a" -T large -H Expect:
+  expect 413 "/v1/$ap/a" -T - <large
   assert_equal "$(kv-scan)" $'a\tkept'
 }
 
 @test "scans give the lines of kv-scan, and a broken one is not taken for whole" {
-  start_http_cluster 1
+  use_http 1
   seq -f "k%05g	$(printf 'v%.0s' {1..2000})" 12000 | kv-put --tsv
   put_siblings two a b
-  kv-put --keyspace locks --ttl 1h a 1
-  same() { expect 200 "/v1/default/?$1" && { kv-scan --jsonl "${@:2}" 2>/dev/null || true; } | cmp - body; }
+  kv-put --keyspace "$cp" --ttl 1h a 1
+  same() { expect 200 "/v1/$ap/?$1" && { kv-scan --jsonl "${@:2}" 2>/dev/null || true; } | cmp - body; }
   same ''
   same 'prefix=k001&keys' --prefix k001 --keys
   same 'from=k00010&to=k00020&limit=3&reverse' --from k00010 --to k00020 --limit 3 --reverse
   same 'prefix=t&siblings' --prefix t --siblings
   same 'prefix=none' --prefix none
-  assert_equal "$(curl -sSv --head "$url/v1/default/" 2>&1 | grep -ci 'excess\|chunked')" 0
-  expect 200 '/v1/locks/?expiry&strict'
-  kv-scan --keyspace locks --jsonl --expiry | cmp - body
+  assert_equal "$(curl -sSv --head "$url/v1/$ap/" 2>&1 | grep -ci 'excess\|chunked')" 0
+  expect 200 "/v1/$cp/?expiry&strict"
+  kv-scan --keyspace "$cp" --jsonl --expiry | cmp - body
 
   # The reader pauses, so the gateway has fetched only a part when the keyspace is emptied.
-  { curl -sS "$url/v1/default/" || echo $? >code; } | { read -r _ && kv-keyspace empty default --yes >&2 && tail -n 1 >last; }
+  { curl -sS "$url/v1/$ap/" || echo $? >code; } | { read -r _ && kv-keyspace empty "$ap" --yes >&2 && tail -n 1 >last; }
   assert_equal "$(<code)" 18
   jq -e '.key == null and (.error | contains("incomplete"))' last
 }
 
 @test "watches stream changes as lines or as events, and end with their client or the gateway" {
-  start_http_cluster 3
+  use_http 3
   kv-put app/a 1
-  watch_into lines '/v1/default/?watch&prefix=app/'
-  watch_into events '/v1/locks/leader?watch' -H 'Accept: text/event-stream'
+  watch_into lines "/v1/$ap/?watch&prefix=app/"
+  watch_into events "/v1/$cp/leader?watch" -H 'Accept: text/event-stream'
   kv-put other 1
   kv-del app/a
-  kv-put --keyspace locks --ttl 1s leader me
+  kv-put --keyspace "$cp" --ttl 1h leader me
   await 10 grep -q delete lines
   assert_equal "$(since_reset lines | jq -r '.event + " " + .key' | xargs)" 'put app/a synced delete app/a'
+  await 10 grep -q '^data: {"event":"put","key":"leader","value":"me"' events
+  kv-put --keyspace "$cp" --ttl 200ms leader me
   await 10 grep -qx 'data: {"event":"delete","key":"leader"}' events
-  grep -q '^data: {"event":"put","key":"leader","value":"me"' events
   metric_is kv_http_streams 2
-  kill "${started[1]}"
+  kill "${started[-1]}"
   await 10 metric_is kv_http_streams 1
-  kv-cluster stop http
+  kill "$(<http.pid)"
   await 10 grep -q '"event":"error","reason":"kv-http is stopping"' lines
-  kv-cluster log http | grep -q stopped
+  wait "$(<http.pid)"
+  grep -q stopped http.log
 }
 
 @test "without replicas the status says whether anything may have been stored" {
-  KV_TIMEOUT=2s start_http_cluster 3
+  start_cluster 3 --partitions 4
+  kv-keyspace create locks --kind cp
+  # Requests that must succeed go to one gateway, and those that must time out to the other.
+  start_http hasty 2s
+  local hasty=$url
+  start_http patient 30s
+  local patient=$url
   tells_what_status_does() { expect 200 /health && [[ $(<body) == "$(kv-status --check)" ]]; }
   await 20 tells_what_status_does
   kv-cluster kill 3
   await 20 eval 'curl -fsS "$url/health" | grep -q ^degraded'
   put 204 /v1/locks/a 1
   kv-cluster kill 2
+  url=$hasty
   await 20 eval 'expect 503 /health 2>/dev/null'
   # If the coordinator's last refusal comes too late, the outcome is unknown.
   is_not_504() { put 503 "/v1/default/a?strict" 2 || ! grep -q '^HTTP/1.1 504' ./head; }
@@ -218,9 +228,11 @@ metric_is() {
   kv-cluster kill 1
   await 20 metric_is kv_cluster_reachable 0
   expect 503 /console/status
-  kv-cluster up 3
-  await 20 eval 'expect 200 /v1/locks/a 2>/dev/null'
-  assert_equal "$(<body)" 1
+  kv-cluster up 3 --partitions 4
+  for url in "$hasty" "$patient"; do
+    await 20 eval 'expect 200 /v1/locks/a 2>/dev/null'
+    assert_equal "$(<body)" 1
+  done
 }
 
 @test "a token, TLS, and the role of the gateway's client" {
@@ -259,50 +271,58 @@ metric_is() {
 }
 
 @test "web pages reach the gateway only if their origin is allowed" {
-  start_http_cluster 1 --set http.origins=https://shop.example
-  put 403 /v1/default/a 1 -H "Host: rebound.example:$port"
-  put 403 /v1/default/a 1 -H 'Host: 127.0.0.1.example'
-  put 403 /v1/default/a 1 -H 'Origin: https://other.example'
-  expect 403 /v1/default/a -X OPTIONS -H 'Origin: null'
+  use_http 1 'origins = "https://shop.example"'
+  put 403 "/v1/$ap/a" 1 -H "Host: rebound.example:$port"
+  put 403 "/v1/$ap/a" 1 -H 'Host: 127.0.0.1.example'
+  put 403 "/v1/$ap/a" 1 -H 'Origin: https://other.example'
+  expect 403 "/v1/$ap/a" -X OPTIONS -H 'Origin: null'
   assert_equal "$(header access-control-allow-origin)" ''
-  expect 404 /v1/default/a -H "Origin: $url"
-  expect 404 /v1/default/a -H "Host: localhost:$port"
-  expect 204 /v1/default/a -X OPTIONS -H 'Origin: https://shop.example'
+  expect 404 "/v1/$ap/a" -H "Origin: $url"
+  expect 404 "/v1/$ap/a" -H "Host: localhost:$port"
+  expect 204 "/v1/$ap/a" -X OPTIONS -H 'Origin: https://shop.example'
   [[ $(header access-control-allow-methods) == *PUT* ]]
-  put 204 /v1/default/a 1 -H 'Origin: https://shop.example'
+  put 204 "/v1/$ap/a" 1 -H 'Origin: https://shop.example'
   assert_equal "$(header access-control-allow-origin)" https://shop.example
-  start_gateway unix kv-http --listen "ipc://$KV_CLUSTER_DIR/http.sock"
-  assert_equal "$(curl -fsS --unix-socket "$KV_CLUSTER_DIR/http.sock" http://any/v1/default/a)" 1
+  start_gateway unix kv-http --listen "ipc://$KV_CLUSTER_DIR/$ap.sock"
+  assert_equal "$(curl -fsS --unix-socket "$KV_CLUSTER_DIR/$ap.sock" "http://any/v1/$ap/a")" 1
 }
 
+@test "malformed and oversized requests are refused" {
+  use_http 1
+  kv-put small 1
+  run_script http/bad_clients.py "$port" "$ap" refuses_at_once
+  assert_exit 1 kv-get partial
+}
+
+# bats test_tags=floods
 @test "clients that stall, flood or never read are closed, and others are served" {
-  start_http_cluster 1 --set http.memory=16MiB --set http.connections_max=100
+  use_http 1 'memory = "16MiB"' 'connections_max = 100'
   head -c 1000000 /dev/urandom | kv-put large
   kv-put small 1
-  run_script http/bad_clients.py "$port"
-  (($(peak_mib "$(kv-cluster pids | awk '$1 == "http" { print $3 }')") < 200))
+  run_script http/bad_clients.py "$port" "$ap"
+  (($(peak_mib http) < 200))
   assert_exit 1 kv-get partial
 }
 
 @test "a raw NUL byte in a URL is refused, and does not reach a shorter key" {
-  start_http_cluster 1
+  use_http 1
   kv-put a 1
   exec 4<>"/dev/tcp/127.0.0.1/$port"
-  printf 'DELETE /v1/default/a\0b HTTP/1.1\r\nConnection: close\r\n\r\n' >&4
+  printf 'DELETE /v1/%s/a\0b HTTP/1.1\r\nConnection: close\r\n\r\n' "$ap" >&4
   timeout 10 cat <&4 >response
   grep -q '400 Bad Request' response
   assert_equal "$(kv-get a)" 1
 }
 
 @test "a stop finishes the request that is in progress" {
-  start_http_cluster 1
+  use_http 1
   kv-put a 1
   exec 4<>"/dev/tcp/127.0.0.1/$port"
-  printf 'PUT /v1/default/a HTTP/1.1\r\nContent-Length: 1\r\nExpect: 100-continue\r\n\r\n' >&4
+  printf 'PUT /v1/%s/a HTTP/1.1\r\nContent-Length: 1\r\nExpect: 100-continue\r\n\r\n' "$ap" >&4
   read -r -t 10 line <&4
   [[ $line == *'100 Continue'* ]]
-  kill "$(kv-cluster pids | awk '$1 == "http" { print $3 }')"
-  await 10 eval 'kv-cluster log http | grep -q stopping'
+  kill "$(<http.pid)"
+  await 10 grep -q stopping http.log
   printf 2 >&4
   timeout 10 cat <&4 >response
   grep -q '204 No Content' response

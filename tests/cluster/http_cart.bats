@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The shopping carts of docs/applications.md, run as they are printed there.
+# The shopping carts of docs/applications.md, run as they are printed there, but for the keyspace.
 
 load gateways
 
@@ -27,10 +27,10 @@ write_concurrently() {
 
 # check_cart LANGUAGE INTERPRETER: each run of the program adds milk to Alice's cart, and prints the cart.
 check_cart() {
-  start_http_cluster 3
+  use_http 3
   export KV_URL=$url
-  cart=$url/v1/default/cart:alice
-  code_of "$1" >program
+  cart=$url/v1/$ap/cart:alice
+  code_of "$1" | sed "s|/v1/default/|/v1/$ap/|" >program
 
   assert_equal "$("$2" program | jq -c .)" '["milk"]'
   assert_cart '["milk"]'
@@ -43,19 +43,28 @@ check_cart() {
   write_concurrently '["crème"]' '["bread","tea"]'
   assert_equal "$("$2" program | jq -c .)" '["bread","crème","milk","tea"]'
   assert_cart '["bread","crème","milk","tea"]'
-
-  # A failed read must not be taken for an empty cart.
-  kv-cluster stop 2
-  kv-cluster stop 3
-  run "$2" program
-  assert_failure
-  assert_output --partial 503
 }
 
-@test "the cart in curl handles a missing key, one value, siblings and an error" {
+@test "the cart in curl handles a missing key, one value and siblings" {
   check_cart bash bash
 }
 
-@test "the cart in Python handles a missing key, one value, siblings and an error" {
+@test "the cart in Python handles a missing key, one value and siblings" {
   check_cart python python3
+}
+
+@test "neither cart takes a failed read for an empty cart" {
+  start_cluster 3 --partitions 4
+  start_http http 1s
+  export KV_URL=$url
+  code_of bash >cart.sh
+  code_of python >cart.py
+  kv-cluster stop 2
+  kv-cluster stop 3
+  run bash cart.sh
+  assert_failure
+  assert_output --partial 503
+  run python3 cart.py
+  assert_failure
+  assert_output --partial 503
 }

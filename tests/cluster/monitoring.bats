@@ -22,8 +22,6 @@ has_data() {
 
 @test "docs/metrics.md is the table's, and each alert has a test and a recipe" {
   kv-metrics --describe | diff - "$root/docs/metrics.md"
-  promtool check rules "$root/monitoring/kv-alerts.yml"
-  promtool test rules "$BATS_TEST_DIRNAME/http/alerts_test.yml"
   local name
   while read -r name; do
     grep -qx " *- alertname: $name" "$BATS_TEST_DIRNAME/http/alerts_test.yml" || fail "$name has no test"
@@ -37,24 +35,46 @@ has_data() {
   done < <(grep -ohE 'kv_[a-z_]+' "$root"/monitoring/kv-* | sort -u)
 }
 
-@test "released metrics stay, all listed ones exist, and promtool objects to no new one" {
-  start_http_cluster 3
+# bats test_tags=prometheus
+@test "promtool accepts the alert rules, and their tests pass" {
+  promtool check rules "$root/monitoring/kv-alerts.yml"
+  promtool test rules "$BATS_TEST_DIRNAME/http/alerts_test.yml"
+}
+
+# Leaves the metrics of a cluster that has served requests in the file `page`.
+fetch_metrics() {
+  use_http 3
   kv-put a 1
   kv-del b
   curl -fsS "$url/health"
   await 20 eval 'curl -fsS "$url/metrics" >page && grep -q ^kv_keyspace_keys page'
+}
+
+@test "released metrics stay, and all listed ones exist" {
+  fetch_metrics
   kv-metrics --describe | sed -n 's/^| `\([a-z_0-9]*\)`.*/\1/p' | sort >listed
   assert_equal "$(grep -vxFf listed "$BATS_TEST_DIRNAME/http/released_metrics.txt")" ''
-  # These lists are empty in a small and healthy cluster.
-  assert_equal "$(grep -vxFf <(awk '$2 == "TYPE" { print $3 }' page) listed | grep -v '^kv_redis\|_levels_' | xargs)" \
-    'kv_coordinator_silent kv_repair_purges_wait_for'
+  # These two lists are empty in a small cluster, except while a member is slow.
+  lacks_only_empty_lists() {
+    curl -fsS "$url/metrics" | awk '$2 == "TYPE" { print $3 }' >present
+    grep -vxFf present listed | grep -v '^kv_redis\|_levels_' | xargs >missing.log
+    [[ $(<missing.log) == 'kv_coordinator_silent kv_repair_purges_wait_for' ]]
+  }
+  await 30 lacks_only_empty_lists
+}
+
+# bats test_tags=prometheus
+@test "promtool objects to no new metric" {
+  promtool --version
+  fetch_metrics
   promtool check metrics <page >objections 2>&1 || true
   assert_equal "$(awk 'NR == FNR { released[$1]; next } !($1 in released)' \
     "$BATS_TEST_DIRNAME/http/released_metrics.txt" objections)" ''
 }
 
 @test "metrics count keyspaces, requests of both kinds, failing partitions and voters" {
-  start_http_cluster 4
+  start_cluster 4 --partitions 4
+  kv-keyspace create locks --kind cp
   seq -f $'k%04g\t12345' 3000 | kv-put --tsv
   kv-wait --settled
   kv-del k0001
@@ -64,16 +84,22 @@ has_data() {
   await 20 metric_is 'kv_keyspace_keys{keyspace="default"}' 2998
   await 20 metric_is 'kv_keyspace_bytes{keyspace="default"}' 29980
   await 20 metric_is 'kv_keyspace_keys{keyspace="locks"}' 1
-  assert_equal "$(sum_of kv_request_duration_seconds_count)" 3004
-  assert_equal "$(kv-metrics | awk '/outcome="conflict"/ { sum += $2 } END { print sum }')" 1
-  metric_is kv_cluster_voters_able 3
+  # Each try of a request counts. tests/bench/request_counts checks that a quiet cluster needs no retry.
+  local retries timed conflicts
+  retries=$(($(sum_of 'kv_coordinator_puts{') - 3004))
+  timed=$(sum_of kv_request_duration_seconds_count)
+  conflicts=$(kv-metrics | awk '/outcome="conflict"/ { sum += $2 } END { print sum }')
+  ((timed >= 3004 && timed <= 3004 + retries && conflicts >= 1 && conflicts <= 1 + retries)) ||
+    fail "$timed requests were timed, with $conflicts conflicts and $retries retries"
+  await 20 metric_is kv_cluster_voters_able 3
   kv-cluster kill 1
   kv-cluster kill 2
   await 20 metric_is kv_cluster_health 2
-  metric_is kv_cluster_voters_able 1
+  await 20 metric_is kv_cluster_voters_able 1
   (($(sum_of kv_cluster_partitions_unreadable) > 0 && $(sum_of kv_cluster_partitions_unwritable) > 0))
 }
 
+# bats test_tags=prometheus
 @test "Prometheus has data for every query of the dashboard, and a killed member fires its alert" {
   start_http_cluster 3
   local listen query

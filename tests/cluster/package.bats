@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # The Debian package, in a world of its own: file system, processes and network are a copy that goes
 # with the test.
+# bats file_tags=package
 
 load setup
 

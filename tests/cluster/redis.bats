@@ -9,25 +9,49 @@ start_redis_cluster() {
   start_cluster "$@" --partitions 4 --redis "$port"
 }
 
+# start_redis NAME TIMEOUT [SETTING…]: starts a kv-redis for the keyspace $database, with these lines in
+# [redis]. Sets `port`.
+start_redis() {
+  port=$(free_port)
+  printf '%s\n' '[redis]' "databases = \"$database\"" "${@:3}" >"$1.toml"
+  KV_TIMEOUT=$2 start_gateway "$1" kv-redis --config "$1.toml" --listen "tcp://127.0.0.1:$port"
+}
+
+# use_redis MEMBERS [SETTING…]: starts the test's own gateway `redis` on a shared cluster.
+use_redis() {
+  use_shared_cluster "$1" --partitions 4
+  database=$KV_KEYSPACE-redis
+  kv-keyspace create "$database" --kind cp --timeout 30s >/dev/null
+  start_redis redis 30s "${@:2}"
+}
+
+# assert_ttl KEY SECONDS SINCE: the key got this ttl after $SECONDS was SINCE.
+assert_ttl() {
+  local ttl
+  ttl=$(cli ttl "$1")
+  ((ttl <= $2 && ttl >= $2 - (SECONDS - $3) - 2)) || fail "$1 has the ttl $ttl"
+}
+
 cli() {
   redis-cli -p "$port" "$@"
 }
 
 # A real Redis, on the Unix socket $real.
 start_real_redis() {
-  real=$KV_CLUSTER_DIR/real.sock
+  real=$KV_CLUSTER_DIR/real-$BATS_TEST_NUMBER.sock
   redis-server --port 0 --unixsocket "$real" --save '' "$@" >real.log 3>&- &
   started+=($!)
   await 20 test -S "$real"
 }
 
 @test "redis-cli: a string is kv's value, --pipe loads, and --scan lists" {
-  start_redis_cluster 3
-  assert_equal "$(cli set greeting hello ex 100)" OK
-  assert_equal "$(kv-get --keyspace redis greeting)" hello
-  kv-put --keyspace redis --ttl 1h other world
+  use_redis 3
+  local began=$SECONDS
+  assert_equal "$(cli set greeting hello ex 3600)" OK
+  assert_equal "$(kv-get --keyspace "$database" greeting)" hello
+  kv-put --keyspace "$database" --ttl 1h other world
   assert_equal "$(cli -3 mget greeting other)" $'hello\nworld'
-  (($(cli ttl other) > 3500))
+  assert_ttl other 3600 "$began"
   seq -f $'SET key:%g value\r' 5000 | cli --pipe | grep -q 'errors: 0, replies: 5000'
   cli --scan --pattern 'key:*' | sort | diff - <(seq -f 'key:%g' 5000 | sort)
   assert_equal "$(cli dbsize)" 5002
@@ -41,17 +65,24 @@ start_real_redis() {
   grep -q 'only strings and hashes' replies
 }
 
-@test "redis-benchmark runs, loses no increment, and a thousand connections take little memory" {
-  start_redis_cluster 1
+@test "redis-benchmark runs, and loses no increment" {
+  use_redis 1
   redis-benchmark -p "$port" -n 3000 -t ping,set,get,incr,hset,mset --csv >out 2>err
   assert_equal "$(wc -l <out) $(<err)" '8 '
   assert_equal "$(cli get counter:__rand_int__)" 3000
-  redis-benchmark -p "$port" -n 5000 -c 1000 -r 5000 -t set -q
-  (($(peak_mib "$(kv-cluster pids | awk '$1 == "redis" { print $3 }')") < 64))
 }
 
+# bats test_tags=floods
+@test "a thousand connections take little memory" {
+  use_redis 1
+  redis-benchmark -p "$port" -n 3000 -t ping,set,get,incr,hset,mset -q
+  redis-benchmark -p "$port" -n 5000 -c 1000 -r 5000 -t set -q
+  (($(peak_mib redis) < 64))
+}
+
+# bats test_tags=libraries
 @test "redis-py, django-redis, Flask-Session, PHP's sessions and Rails's cache work unchanged" {
-  start_redis_cluster 3
+  use_redis 3
   run_script redis/libraries.py "$port"
   seq 24 | xargs -P 8 -I{} php "$BATS_TEST_DIRNAME/redis/session.php" "$port" >visits
   sort -n visits | diff - <(seq 24)
@@ -59,16 +90,22 @@ start_real_redis() {
 }
 
 @test "random commands get the replies that a real Redis gives" {
-  start_redis_cluster 1
+  use_redis 1
   start_real_redis
   local seed
   for seed in 1 2 3 4; do run_script redis/differential.py "$port" "$real" "$seed" 5000; done
 }
 
+@test "broken requests, oversized values and forbidden scripts get an error" {
+  use_redis 1
+  run_script redis/bad_clients.py "$port" broken_requests large_things script_sandbox
+}
+
+# bats test_tags=floods
 @test "bad clients get an error or are disconnected, within bounded memory" {
-  start_redis_cluster 1
+  use_redis 1
   run_script redis/bad_clients.py "$port"
-  (($(peak_mib "$(kv-cluster pids | awk '$1 == "redis" { print $3 }')") < 256))
+  (($(peak_mib redis) < 256))
 }
 
 @test "an address beyond the loopback, an open password file and an unfit keyspace are refused" {
@@ -96,7 +133,7 @@ start_real_redis() {
   await 10 eval '[[ $(redis-cli -s "$socket" set key value) == OK ]]'
 }
 
-@test "a gateway has a password, databases, limits and its client's role" {
+@test "a gateway has a password, databases and its client's role" {
   start_cluster 1 --partitions 4 --encrypted
   kv-keyspace create one --kind cp
   kv-keyspace create two --kind cp
@@ -108,8 +145,6 @@ listen = "tcp://127.0.0.1:$port"
 password_file = "password"
 databases = ["two", "one"]
 scripts = false
-connections_max = 2
-idle_timeout = "2s"
 END
   start_gateway shop env -u KV_KEY_FILE -u KV_ENDPOINT kv-redis --config shop.toml
   cli get key | grep -q ^NOAUTH
@@ -119,35 +154,53 @@ END
   assert_equal "$(kv-get --keyspace one key)" value
   cli set key value | grep -q '^NOPERM client shop may not use keyspace two'
   cli eval 'return 1' 0 | grep -q 'scripts are turned off'
-  local first second
+}
+
+@test "a gateway limits its connections, and closes idle ones" {
+  use_redis 1 'connections_max = 2'
+  local first second connection reply
   exec {first}<>"/dev/tcp/127.0.0.1/$port" {second}<>"/dev/tcp/127.0.0.1/$port"
-  timeout 5 cat <"/dev/tcp/127.0.0.1/$port" | grep -q 'max number of clients'
-  timeout 10 cat <&"$first"
-  timeout 10 cat <&"$second"
-  assert_equal "$(cli ping)" PONG
+  for connection in "$first" "$second"; do
+    printf 'PING\r\n' >&"$connection"
+    read -r reply <&"$connection"
+    assert_equal "$reply" $'+PONG\r'
+  done
+  timeout 20 cat <"/dev/tcp/127.0.0.1/$port" | grep -q 'max number of clients'
+  exec {first}>&-
+  await 20 eval '[[ $(cli ping) == PONG ]]'
+
+  start_redis impatient 30s 'idle_timeout = "1s"' 'connections_max = 1'
+  timeout 20 cat <"/dev/tcp/127.0.0.1/$port" >replies
+  assert_file_empty replies
+  await 20 eval '[[ $(cli ping) == PONG ]]'
 }
 
 @test "a stop finishes open commands, and without a majority a write says whether it may be stored" {
   start_redis_cluster 3
+  local hasty=$port database=redis
+  start_redis patient 60s
   cli set key before
   kv-cluster pause 2 kv-node
   kv-cluster pause 3 kv-node
-  cli incr counter | grep -q ^TRYAGAIN
+  run redis-cli -p "$hasty" incr counter
+  assert_output --regexp ^TRYAGAIN
   local connection
   exec {connection}<>"/dev/tcp/127.0.0.1/$port"
-  printf 'PING\r\nGET key\r\n' >&"$connection"
+  # cat sends both commands in one write, so the reply to PING shows that GET has arrived.
+  cat <<<$'PING\r\nGET key\r' >&"$connection"
   read -r _ <&"$connection"
-  kill "$(kv-cluster pids | awk '$1 == "redis" { print $3 }')"
-  await 10 eval 'kv-cluster log redis | grep -q stopping'
+  kill "$(<patient.pid)"
+  await 10 grep -q stopping patient.log
   kv-cluster resume 2 kv-node
-  assert_equal "$(timeout 20 cat <&"$connection")" $'$6\r\nbefore\r'
-  await 10 eval 'kv-cluster log redis | grep -q stopped'
+  assert_equal "$(timeout 60 cat <&"$connection")" $'$6\r\nbefore\r'
+  await 10 grep -q stopped patient.log
 }
 
 @test "kv-import-redis copies strings and hashes with their expiry, and counts what it leaves" {
   start_redis_cluster 1
   start_real_redis --requirepass secret
   (umask 077 && echo secret >password)
+  local began=$SECONDS
   {
     seq -f 'SET key:%g value' 2000
     printf '%s\n' 'SET "binary\x00" "\xffkv-redish\x01a\x01b" EX 5000' 'HSET cart apples 3 pears 4' \
@@ -162,7 +215,7 @@ copied into keyspace redis: hash 1, string 2001
 left behind: list 1, over a limit 2, set 2
 END
   assert_equal "$(cli hgetall cart | paste -sd ' ') $(cli ttl key:7)" 'apples 3 pears 4 -1'
-  (($(cli ttl cart) > 6900 && $(cli ttl cart) <= 7000))
+  assert_ttl cart 7000 "$began"
   assert_equal "$(printf '%s\n' 'GET "binary\x00"' | cli --no-raw)" '"\xffkv-redish\x01a\x01b"'
   cli set key:1 newer
   assert_exit 0 kv-import-redis "$real" --password-file password --match 'key:*' --keep-existing --json
@@ -174,6 +227,7 @@ await_progress() {
   await 60 eval "((\$(wc -l <progress) >= $wanted))"
 }
 
+# bats test_tags=faults
 @test "counters and locks stay linearizable while members and gateways are killed and the network is cut" {
   local network=() endpoints i each
   if unshare --net true 2>/dev/null && ip link add kvredis type bridge 2>/dev/null; then
@@ -222,37 +276,46 @@ await_progress() {
   cat histories.log
 }
 
-@test "kv-redis serves its metrics" {
-  local metrics
+# Leaves the metrics of a gateway that has served a put and an error in the file `page`. Sets `metrics`.
+fetch_metrics() {
   metrics=$(free_port)
-  start_redis_cluster 1 --set "redis.metrics=tcp://127.0.0.1:$metrics"
+  use_redis 1 "metrics = \"tcp://127.0.0.1:$metrics\""
   cli set a 1
   cli lpush a 1
   curl -fsS "http://127.0.0.1:$metrics/metrics" >page
+}
+
+# bats test_tags=prometheus
+@test "promtool accepts the metrics of kv-redis" {
+  fetch_metrics
   promtool check metrics <page
+}
+
+@test "kv-redis serves its metrics" {
+  fetch_metrics
   grep -qx 'kv_redis_puts_total 1' page
   grep -qx 'kv_redis_errors_total 1' page
   assert_exit 22 curl -fsS "http://127.0.0.1:$metrics/"
 }
 
 @test "kv-import-redis copies a Redis whose memory is full" {
-  start_redis_cluster 1
+  use_redis 1
   start_real_redis
   redis-cli -s "$real" mset a 1 b 2
   redis-cli -s "$real" config set maxmemory 1
   redis-cli -s "$real" set c 3 | grep -q OOM
-  kv-import-redis "$real"
+  kv-import-redis "$real" --config redis.toml
   assert_equal "$(cli mget a b | xargs)" '1 2'
 }
 
 @test "a stop delivers the reply of every command that was carried out" {
-  start_redis_cluster 1
+  use_redis 1
   exec 4<>"/dev/tcp/127.0.0.1/$port"
   yes $'INCR counter\r' | head -n 1000000 >&4 3>&- &
   started+=($!)
   await 20 eval '(($(cli get counter | grep . || echo 0) > 1000))'
-  kill "$(kv-cluster pids | awk '$1 == "redis" { print $3 }')"
-  await 10 eval 'kv-cluster log redis | grep -q stopping'
+  kill "$(<redis.pid)"
+  await 10 grep -q stopping redis.log
   timeout 20 cat <&4 >replies
-  assert_equal "$(tail -n 1 replies | tr -d ':\r')" "$(kv-get --keyspace redis counter)"
+  assert_equal "$(tail -n 1 replies | tr -d ':\r')" "$(kv-get --keyspace "$database" counter)"
 }

@@ -28,6 +28,8 @@ check_throwaway_cluster() {
   assert_exit 0 kv-put greeting hello
   assert_file_empty err
   assert_equal "$(curl -fsS "http://127.0.0.1:$port/v1/default/greeting")" hello
+  kv-cluster stop http
+  kv-cluster log http | grep -q stopped
 }
 
 @test "the user's kv.toml, with the key and keyspace of another cluster, is not used" {

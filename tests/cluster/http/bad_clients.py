@@ -1,8 +1,9 @@
 """Misbehaves towards a kv-http in several ways, and checks that others are served meanwhile.
 
-usage: bad_clients.py PORT
+usage: bad_clients.py PORT KEYSPACE [SCENARIO…]
 
-The gateway has 16 MiB and 100 connections, and the keys `small` and `large`.
+Without a SCENARIO it runs all. For that, the gateway has 16 MiB and 100 connections,
+and the keyspace has the keys `small` and `large`.
 """
 
 import select
@@ -12,7 +13,8 @@ import time
 import urllib.request
 
 PORT = int(sys.argv[1])
-PUT = b"PUT /v1/default/partial HTTP/1.1\r\nHost: localhost\r\n"
+KEYS = f"/v1/{sys.argv[2]}/"
+PUT = f"PUT {KEYS}partial HTTP/1.1\r\nHost: localhost\r\n".encode()
 
 
 def connect(data=b""):
@@ -24,13 +26,14 @@ def connect(data=b""):
     return connection
 
 
-def get(path):
-    with urllib.request.urlopen(f"http://127.0.0.1:{PORT}{path}", timeout=4) as response:
+def get(path, patience=4):
+    """By default it gives up before the gateway would close a stalled connection."""
+    with urllib.request.urlopen(f"http://127.0.0.1:{PORT}{path}", timeout=patience) as response:
         return response.read()
 
 
-def check_served():
-    assert get("/v1/default/small") == b"1"
+def check_served(patience=4):
+    assert get(KEYS + "small", patience) == b"1"
 
 
 def dropped():
@@ -51,10 +54,10 @@ def refuses_at_once():
             (PUT + b"Content-Length: 1\r\nContent-Length: 2\r\n\r\nab", b"400"),
             (PUT + b"Content-Length: 1\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n", b"400"),
             (PUT + b"Transfer-Encoding: chunked\r\n\r\nzz\r\n", b"400"),
-            (b"GET /v1/default/small HTTP/9.9\r\n\r\n", b"505")]:
+            (f"GET {KEYS}small HTTP/9.9\r\n\r\n".encode(), b"505")]:
         answer = connect(request).recv(100)
         assert answer.split()[1:2] == [status], (request[:100], answer)
-    check_served()
+    check_served(patience=60)
 
 
 def closes_those_that_stall():
@@ -80,17 +83,17 @@ def makes_room_for_new_connections():
 
 def bounds_what_nobody_reads():
     before = dropped()
-    deaf = [connect(b"GET /v1/default/large HTTP/1.1\r\nHost: localhost\r\n\r\n" * 50) for _ in range(60)]
+    request = f"GET {KEYS}large HTTP/1.1\r\nHost: localhost\r\n\r\n".encode()
+    deaf = [connect(request * 50) for _ in range(60)]
     deadline = time.monotonic() + 30
     while dropped() < before + 30:
         assert time.monotonic() < deadline, "the connections that hold over http.memory stay open"
         check_served()
     for each in deaf:
         each.close()
-    assert len(get("/v1/default/large")) == 1000000
+    assert len(get(KEYS + "large")) == 1000000
 
 
-refuses_at_once()
-closes_those_that_stall()
-makes_room_for_new_connections()
-bounds_what_nobody_reads()
+ALL = [refuses_at_once, closes_those_that_stall, makes_room_for_new_connections, bounds_what_nobody_reads]
+for scenario in [globals()[name] for name in sys.argv[3:]] or ALL:
+    scenario()

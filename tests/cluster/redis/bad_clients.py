@@ -1,6 +1,8 @@
 """Clients that misbehave get a quick error or lose their connection, and another is served meanwhile.
 
-usage: bad_clients.py PORT
+usage: bad_clients.py PORT [SCENARIO…]
+
+Without a SCENARIO it runs all.
 """
 
 import contextlib
@@ -9,7 +11,7 @@ import sys
 from resp import Connection, encode
 
 PORT = sys.argv[1]
-good = Connection(PORT, timeout=10)
+good = Connection(PORT, timeout=60 if sys.argv[2:] else 10)
 
 
 def check_others_are_served():
@@ -50,7 +52,15 @@ def large_things():
     assert b"ask for less" in good.call("HRANDFIELD", "hash", -2**40)[1]
 
 
-def scripts():
+def script_sandbox():
+    assert b"stopped at its limit" in good.call("EVAL", "while true do end", 0)[1]
+    for name in "os", "io", "require", "load", "loadfile", "dofile", "debug", "package", "coroutine":
+        assert b"nonexistent global" in good.call("EVAL", f"return {name}", 0)[1]
+    assert b"binary chunk" in good.call("EVAL", b"\x1bLuaT\0", 0)[1]
+    assert b"not its KEYS[1]" in good.call("EVAL", "return redis.call('get', 'big')", 1, "kept")[1]
+
+
+def script_limits():
     good.call("SET", "kept", "before")
     for script in ["while true do end",
                    "while true do pcall(function() while true do end end) end",
@@ -66,10 +76,6 @@ def scripts():
         kind, text = good.call("EVAL", "redis.call('set', KEYS[1], 'after') " + script, 1, "kept")
         assert kind == "-" and b"stopped at its limit" in text, (script, text)
     assert good.call("GET", "kept") == ("$", b"before")
-    for name in "os", "io", "require", "load", "loadfile", "dofile", "debug", "package", "coroutine":
-        assert b"nonexistent global" in good.call("EVAL", f"return {name}", 0)[1]
-    assert b"binary chunk" in good.call("EVAL", b"\x1bLuaT\0", 0)[1]
-    assert b"not its KEYS[1]" in good.call("EVAL", "return redis.call('get', 'big')", 1, "kept")[1]
     looping = Connection(PORT)
     looping.send(*[["EVAL", "while true do end", 1, f"key{i}"] for i in range(100)])
     check_others_are_served()
@@ -88,7 +94,6 @@ def never_reading():
     raise AssertionError("a client that never reads was not disconnected")
 
 
-broken_requests()
-large_things()
-scripts()
-never_reading()
+ALL = [broken_requests, large_things, script_sandbox, script_limits, never_reading]
+for scenario in [globals()[name] for name in sys.argv[2:]] or ALL:
+    scenario()
