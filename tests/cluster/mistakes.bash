@@ -1,8 +1,21 @@
 # shellcheck shell=bash
-# Helpers for the tests of operators' mistakes (mistakes_*.bats).
+# Helpers for the tests that inject faults, such as operators' mistakes (mistakes_*.bats).
 
 # shellcheck source=tests/cluster/setup.bash
 source "$BATS_TEST_DIRNAME/setup.bash"
+
+helpers=()
+
+# in_background COMMAND…: runs it until the test ends.
+in_background() {
+  "$@" 3>&- &
+  helpers+=("$!")
+}
+
+teardown() {
+  remove_cluster
+  kill "${helpers[@]}" 2>/dev/null || true
+}
 
 # coordinator MEMBER: prints the endpoint of its kv-coordinator.
 coordinator() {
@@ -36,6 +49,18 @@ assert_fails() {
   local code=0
   "$@" >out 2>err || code=$?
   [[ $code == [34] ]] || fail "exit $code, not 3 or 4, from: $*: $(<err)"
+}
+
+# await_reason CODE REGEX COMMAND…: repeats a command with a short timeout until its stderr matches.
+# Every run must exit with CODE, but one that hears no reply in time cannot name the reason.
+await_reason() {
+  local code=$1 reason=$2 deadline=$((SECONDS + 60))
+  shift 2
+  while true; do
+    assert_exit "$code" "$@" || return 1
+    ! grep -qE -- "$reason" err || return 0
+    ((SECONDS < deadline)) || fail "no \"$reason\" from: $*: $(<err)" || return 1
+  done
 }
 
 # reports MEMBER FILTER: the jq filter is true for the status of the member's daemons.

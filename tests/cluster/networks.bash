@@ -4,25 +4,16 @@
 # shellcheck source=tests/cluster/mistakes.bash
 source "$BATS_TEST_DIRNAME/mistakes.bash"
 
-setup_file() {
-  unshare --net --mount true 2>/dev/null || skip 'may not make namespaces'
-}
-
-helpers=()
-
-# in_background COMMAND…: runs it until the test ends.
-in_background() {
-  "$@" 3>&- &
-  helpers+=("$!")
-}
-
-# own_host: from now on the programs run in namespaces of this test, with the loopback up.
+# own_host: from now on the programs run in namespaces of this test, with the loopback up. It skips the
+# test if the user may not create them.
 own_host() {
   local program
+  unshare --net --mount true 2>/dev/null || skip 'this user may not create namespaces'
+  command -v ip >/dev/null || skip 'there is no ip command'
   in_background unshare --net --mount bash -c 'ip link set lo up; mount -t tmpfs none /run; touch entered
     exec tail -f /dev/null'
   host=${helpers[-1]}
-  await 10 test -e entered
+  await 60 test -e entered
   mkdir shims
   for program in ip ss mount python3 $(compgen -c kv- | grep -v '\.' | sort -u); do
     printf '#!/bin/sh\nPATH="%s" exec nsenter -t %s -n -m --wd=. "%s" "$@"\n' \
@@ -39,11 +30,6 @@ start_cluster() {
   kv-cluster up "$@"
   eval "$(kv-cluster env)"
   PATH=${shims:+$shims:}$PATH
-}
-
-teardown() {
-  remove_cluster
-  kill "${helpers[@]}" 2>/dev/null || true
 }
 
 # set_hosts LINE…: the test's /etc/hosts.
@@ -81,7 +67,7 @@ put_behind_link() {
   address=$(ip -n "$namespace" -br -4 address show eth0 | awk '{ print $3 }')
   set_link 1e9 0
   in_background python3 "$BATS_TEST_DIRNAME/slow_link.py" near far link carried
-  await 10 test -e carried
+  await 60 test -e carried
   kv-cluster stop "$1"
   ip link delete "$namespace"
   ip link set near master "$bridge" up

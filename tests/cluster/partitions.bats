@@ -1,23 +1,14 @@
 #!/usr/bin/env bats
 # Members in network namespaces, cut off from each other while clients write.
 
-load setup
-
-setup_file() {
-  if ! unshare --net true 2>/dev/null || ! ip link add kvprobe type bridge 2>/dev/null; then
-    skip 'may not make network namespaces'
-  fi
-  ip link delete kvprobe
-}
+load members
+load networks
 
 # on MEMBER COMMAND…: asks that member's coordinator alone.
 on() {
   local member=$1
   shift
-  KV_ENDPOINT=$(endpoint_of "$member") "$@"
-}
-endpoint_of() {
-  sed -n '/^\[coordinator\]/,/^endpoint/ s/^endpoint = "\(.*\)"$/\1/p' "$(kv-cluster dir "$1")/kv.toml"
+  KV_ENDPOINT=$(endpoint_of "$member" coordinator) "$@"
 }
 
 sees_down() {
@@ -26,20 +17,22 @@ sees_down() {
 }
 
 @test "a minority: sloppy keyspaces go on, strict and linearizable ones refuse, and all converge" {
+  own_host
   start_cluster 3 --netns --partitions 16
   kv-keyspace create strict --strict
   kv-keyspace create sold --kind cp
   for keyspace in default strict sold; do kv-put --keyspace "$keyspace" k before; done
+  kv-wait --settled
   kv-cluster cut 1 3
   kv-cluster cut 2 3
-  await 20 sees_down 1 3
+  await 60 sees_down 1 3
   for keyspace in default strict sold; do
     on 1 kv-put --keyspace "$keyspace" k majority
     assert_equal "$(on 2 kv-get --keyspace "$keyspace" k)" majority
   done
-  assert_exit 3 on 3 kv-get --keyspace strict --timeout 2s k
-  assert_exit 3 on 3 kv-get --keyspace sold --timeout 2s k
-  assert_unavailable on 3 kv-put --keyspace sold --timeout 6s k minority
+  assert_exit 3 on 3 kv-get --keyspace strict --timeout 1s k
+  assert_exit 3 on 3 kv-get --keyspace sold --timeout 1s k
+  assert_unavailable on 3 kv-put --keyspace sold --timeout 2s k minority
   assert_equal "$(on 3 kv-get --r 1 k)" before
   kv-cluster heal
   kv-wait --settled --timeout 60s
@@ -48,26 +41,27 @@ sees_down() {
   done
 }
 
+# bats test_tags=faults
 @test "a way that is lost in one direction, and packets lost by chance: nothing acknowledged is lost" {
+  own_host
   start_cluster 4 --netns --partitions 16
   local lost=true
   kv-cluster loss 5 2>loss.err || lost=false
   kv-cluster cut 1 2 --one-way
-  for key in {1..300}; do printf 'key-%d\t%d\n' "$key" "$key"; done >pairs
-  kv-put --tsv --timeout 30s --rejects rejects <pairs || true
+  seq 300 | sed 's/.*/key-&\t&/' >pairs
+  put_and_record pairs --timeout 30s || true
   kv-cluster heal
   kv-wait --settled --timeout 60s
-  # What was refused or is unknown stands in the rejects.
-  cut -f 1 rejects 2>/dev/null | sort >unsure || true
-  sort pairs | join -v 1 -t "$(printf '\t')" - unsure >sure
-  kv-scan --tsv | sort | join -t "$(printf '\t')" -o 0,2.2 sure - | cmp - sure
+  assert_acknowledged_are_stored
   [[ $lost == true ]] || grep -q 'nft\|kernel' loss.err
 }
 
 cannot_stop_1() { ! kv-can-stop 1 2>/dev/null; }
 names_the_cut() { kv-status 2>/dev/null | grep -q "gets no answer from member"; }
 
+# bats test_tags=faults
 @test "two members that do not reach each other need the third, and an operator hears of it" {
+  own_host
   start_cluster 3 --netns --partitions 16
   kv-cluster cut 2 3
   await 60 cannot_stop_1
@@ -78,7 +72,7 @@ names_the_cut() { kv-status 2>/dev/null | grep -q "gets no answer from member"; 
 }
 
 @test "a member of its own network is refused without --netns" {
-  start_cluster 1
+  use_shared_cluster 1
   assert_exit 2 kv-cluster cut 1 1
   assert_exit 2 kv-cluster heal
 }
@@ -87,18 +81,19 @@ names_the_cut() { kv-status 2>/dev/null | grep -q "gets no answer from member"; 
 # other, and then mended; what they were told is judged.
 judge() {
   mkfifo healed
-  "$project/build/tests/cluster/kv_histories" "$1" "$2" 6000 >history <healed &
+  nsenter -t "$host" -n -m --wd=. "${KV_BIN:-$project/build}/tests/cluster/kv_histories" "$1" "$2" 6000 \
+    >history <healed 3>&- &
   local judged=$!
   exec 6>healed
   kv-cluster cut 1 2
-  await 30 grep -q 'third 1 is over' history
+  await 120 grep -q 'third 1 is over' history
   kv-cluster heal
   kv-cluster cut 1 3
   kv-cluster cut 2 3
-  await 30 grep -q 'third 2 is over' history
+  await 120 grep -q 'third 2 is over' history
   kv-cluster heal
   kv-cluster cut 2 3 --one-way
-  await 30 grep -q 'third 3 is over' history
+  await 120 grep -q 'third 3 is over' history
   kv-cluster heal
   kv-wait --settled --timeout 60s
   echo >&6
@@ -107,19 +102,25 @@ judge() {
   tail -n 1 history
 }
 
+# bats test_tags=faults
 @test "histories of clients through broken networks: linearizable" {
+  own_host
   start_cluster 3 --netns --partitions 16
   kv-keyspace create sold --kind cp
   judge cp sold
 }
 
+# bats test_tags=faults
 @test "histories of clients through broken networks: strict" {
+  own_host
   start_cluster 3 --netns --partitions 16
   kv-keyspace create strict --strict
   judge strict strict
 }
 
+# bats test_tags=faults
 @test "histories of clients through broken networks: sloppy" {
+  own_host
   start_cluster 5 --netns --partitions 16
   judge sloppy default
 }

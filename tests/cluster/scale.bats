@@ -1,0 +1,154 @@
+#!/usr/bin/env bats
+# kv-scale lets members join and stand by, and runs its hooks.
+
+load members
+
+# read_until_stopped KEY: gets it about 200 times a second until ./stop exists. Failures go to ./failed.
+read_until_stopped() {
+  while [[ ! -e stop && -d $KV_CLUSTER_DIR ]]; do
+    printf '%s\n' "$1"{,,,,,,,,,,,,,,,,,,,}
+    sleep 0.1
+  done | kv-get --tsv - >values 2>>failed || echo "get: $?" >>failed
+}
+
+has_served_gets() {
+  kv-metrics | grep -q '^kv_coordinator_gets{.*} [1-9]'
+}
+
+# begin_reading KEY: returns when the gets have begun.
+begin_reading() {
+  read_until_stopped "$1" 3>&- &
+  reader=$!
+  await 60 has_served_gets
+}
+
+end_reading() {
+  touch stop
+  wait "$reader"
+}
+
+has_removed() {
+  [[ -e removed && $(wc -l <removed) == "$1" ]]
+}
+
+has_active() {
+  [[ $(kv-member --json | jq '[.[] | select(.state == "active" and .slots > 0)] | length') == "$1" ]]
+}
+
+# The target is so low that any reader exceeds it, however slow the machine is.
+@test "load rises and standby members join, load falls and they stand by again" {
+  start_cluster 3 --standby 2 --partitions 16
+  assert_equal "$(copies)" '16 16 16 0 0'
+  kv-put --strict --w all k v
+  mkdir hooks
+  printf '#!/bin/sh\n' >hooks/add
+  # A machine may be taken away only once nothing lies there.
+  cat >hooks/remove <<'HOOK'
+#!/bin/sh
+kv-member --json | jq -r --argjson n "$1" '.[] | select(.member == $n) | "\(.member) \(.slots)"' >>removed
+HOOK
+  chmod +x hooks/*
+  begin_reading k
+  in_background kv-scale --target 1 --interval 300ms --window 3s --pause 1s --hooks ./hooks >scale.log
+  await 100 has_active 5
+  end_reading
+  await 100 has_removed 2
+  has_active 3
+  [[ ! -s failed ]] || fail "$(head -n 3 failed)"
+  assert_equal "$(awk '$7 != "stay" { print $7 }' scale.log | paste -sd ' ')" 'grow grow shrink shrink'
+  assert_equal "$(sort removed)" $'4 0\n5 0'
+  # The same looks can be judged again, by another target.
+  assert_equal "$(kv-scale --target 100000 --replay scale.log | awk '$7 == "grow"' | wc -l)" 0
+}
+
+@test "the member that serves least stands by, and kv-scale says why" {
+  start_cluster 4 --partitions 16
+  # Only one key is read, and member 2 has no copy of it.
+  local key
+  for key in {1..100}; do
+    if kv-explain "$key" --json | jq -e '.slots | index(2) == null'; then break; fi
+  done
+  kv-keyspace alter default --r all
+  kv-put --strict --w all "$key" v
+  begin_reading "$key"
+  local scale=(kv-scale --once --target 100000000 --interval 300ms --window 1s)
+  "${scale[@]}" --dry-run >dry.log
+  "${scale[@]}" >scale.log
+  end_reading
+  local reason='member 2 stands by: it serves [0-9.]* operations/s, about the least of the members'
+  grep "$reason" scale.log
+  grep "$reason" dry.log
+  assert_equal "$(kv-member --json | jq -r '.[1].state')" standby
+}
+
+# assert_wants_to_grow CODE COMMAND…: kv-scale --once finds too much load, and exits with CODE. It rightly
+# does nothing if the reader has stalled during its window, and then it watches another one.
+assert_wants_to_grow() {
+  local expected=$1 code
+  shift
+  sees_load() {
+    code=0
+    "$@" --target 1 --min 4 >out 2>err || code=$?
+    grep -q 'no member stands by' out
+  }
+  await 60 sees_load "$@"
+  assert_equal "$code" "$expected"
+}
+
+@test "kv-scale finds its hooks beside the settings file, unless --hooks names others" {
+  start_cluster 4 --partitions 8
+  mkdir -p etc/scale.d other
+  touch etc/kv.toml
+  printf '#!/bin/sh\necho beside >>ran\n' >etc/scale.d/add
+  printf '#!/bin/sh\necho named >>ran\n' >other/add
+  chmod 755 etc/scale.d etc/scale.d/add other/add
+  local scale=(kv-scale --config etc/kv.toml --once --interval 300ms --window 600ms)
+  kv-put k v
+  begin_reading k
+  assert_wants_to_grow 0 "${scale[@]}"
+  assert_wants_to_grow 0 "${scale[@]}" --hooks other
+  # A hook is run by the program of its #! line, even without the permission to execute.
+  printf '%s\n' '#!/usr/bin/env python3' 'raise SystemExit(40 + 2)' >other/add
+  for mode in 755 644; do
+    chmod "$mode" other/add
+    assert_wants_to_grow 8 "${scale[@]}" --hooks other
+    assert_message 'the hook other/add ended with exit code 42'
+  done
+  end_reading
+  assert_equal "$(cat ran)" $'beside\nnamed'
+  # A hook that is missing there is no error.
+  assert_exit 0 "${scale[@]}" --target 100000000
+  grep -q ' shrink ' out
+  assert_equal "$(cat err)" ''
+  # The hook would take away the machine that kv-scale runs on.
+  printf '#!/bin/sh\necho "removed $1" >>ran\n' >etc/scale.d/remove
+  chmod 775 etc/scale.d/remove
+  kv-wait --settled --timeout 60s
+  kv-member label 4 "host=$(uname -n)" --yes
+  kv-member active 4 --yes --wait --timeout 60s
+  assert_exit 2 "${scale[@]}" --target 100000000
+  grep -q 'member 3 stands by' out
+  assert_message 'scale.d/remove: other users can change these hooks'
+  assert_equal "$(cat ran)" $'beside\nnamed'
+  chmod o+w etc/scale.d
+  assert_exit 2 "${scale[@]}" --target 1
+  assert_message 'other users can change these hooks'
+}
+
+@test "kv-scale runs the remove hook for each member, also if two stand by before copies move" {
+  start_cluster 5 --partitions 8
+  mkdir hooks
+  printf '#!/bin/sh\necho "$1" >>removed\n' >hooks/remove
+  chmod +x hooks/remove
+  kv-member pause --yes
+  in_background kv-scale --target 100000 --interval 300ms --window 600ms --pause 1s --hooks ./hooks >scale.log
+  await 100 eval '(($(grep -c " shrink " scale.log) >= 2))'
+  assert_file_not_exist removed
+  kv-member resume --yes
+  await 100 has_removed 2
+}
+
+@test "kv-scale --once fails if nobody answers" {
+  assert_exit 3 kv-scale --once --target 10 --window 100ms --interval 100ms --timeout 200ms \
+    --endpoint "ipc://$KV_CLUSTER_DIR/nobody"
+}
