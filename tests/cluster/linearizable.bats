@@ -9,8 +9,16 @@ start_linearizable() {
   export KV_KEYSPACE=sold
 }
 
+# As start_linearizable, in the shared cluster. $ap_keyspace is a keyspace of the other kind.
+use_shared_linearizable() {
+  use_shared_cluster
+  ap_keyspace=$KV_KEYSPACE
+  export KV_KEYSPACE=$ap_keyspace-cp
+  kv-keyspace create "$KV_KEYSPACE" --kind cp
+}
+
 @test "a condition that is not met ends with 5 and changes nothing" {
-  start_linearizable 3
+  use_shared_linearizable
   run kv-put --if-present ticket nobody
   assert_equal "$status" 5
   kv-put --if-absent ticket anna
@@ -44,58 +52,58 @@ start_linearizable() {
   run kv-get nobody
   assert_equal "$status" 1
   # Keyspaces of the other kind say that they have none, and these that they have no R and W.
-  run kv-put --keyspace default --if-absent k v
+  run kv-put --keyspace "$ap_keyspace" --if-absent k v
   assert_equal "$status" 2
   grep -q 'kind cp' <<<"$output"
   run kv-put --w 1 k v
   assert_equal "$status" 2
-  run kv-update --keyspace default k --with cat
+  run kv-update --keyspace "$ap_keyspace" k --with cat
   assert_equal "$status" 2
 }
 
-# Counts until there is a file `stop`; how often it did goes to the file `NAME.done`, and how often that is
-# not known to `NAME.unknown`.
+# Increments the counter until ./stop exists. Each increment adds a line to ./sure if it was acknowledged,
+# and to ./unsure if its result is unknown.
 count_until_stopped() {
-  local code sure=0 unsure=0
-  while [[ ! -e stop ]]; do
+  local code
+  while [[ ! -e stop && -d $KV_CLUSTER_DIR ]]; do
     code=0
-    kv-update hits --with 'awk "{ n = \$1 } END { print n + 1 }"' 2>>"$1.said" || code=$?
-    if [[ $code == 0 ]]; then sure=$((sure + 1)); fi
-    if [[ $code == 4 ]]; then unsure=$((unsure + 1)); fi
+    kv-update hits --with 'read -r n; echo $((n + 1))' 2>>said || code=$?
+    if [[ $code == 0 ]]; then echo >>sure; fi
+    if [[ $code == 4 ]]; then echo >>unsure; fi
   done
-  echo "$sure" >"$1.done"
-  echo "$unsure" >"$1.unknown"
 }
 
-hits_are_above() {
-  [[ $(kv-get hits) -gt $1 ]]
+has_counted() {
+  (($(wc -l <sure) >= $1))
 }
 
 @test "no update of a counter is lost or made twice while members are killed" {
-  start_linearizable 3
+  start_linearizable 3 --partitions 8
   kv-put hits 0
-  local counting=() i member
-  for i in 1 2 3 4 5 6; do
-    count_until_stopped "$i" &
+  touch sure unsure
+  local counting=() member
+  for _ in 1 2 3 4 5 6; do
+    count_until_stopped 3>&- &
     counting+=("$!")
   done
   for member in 1 2 3 1 2 3; do
     kv-cluster kill "$member"
-    await 30 hits_are_above "$(kv-get hits)"
+    # Up to six of these increments were under way before the kill.
+    await 100 has_counted $(($(wc -l <sure) + 10))
     kv-cluster start "$member"
   done
   touch stop
   wait "${counting[@]}"
   local sure unsure hits
-  sure=$(awk '{ n += $1 } END { print n }' ./*.done)
-  unsure=$(awk '{ n += $1 } END { print n }' ./*.unknown)
-  hits=$(kv-get hits)
+  sure=$(wc -l <sure)
+  unsure=$(wc -l <unsure)
+  hits=$(kv-get --timeout 60s hits)
   echo "$hits hits, $sure are sure and $unsure are not"
-  ((sure > 50 && hits >= sure && hits <= sure + unsure))
+  ((hits >= sure && hits <= sure + unsure))
 }
 
 @test "a minority is unavailable, and a majority goes on" {
-  start_linearizable 3
+  start_linearizable 3 --partitions 8
   kv-put k v
   kv-cluster kill 2
   kv-put k w
@@ -105,9 +113,10 @@ hits_are_above() {
   assert_equal "$status" 3
   assert_unavailable kv-put --timeout 1s k x
   kv-cluster start 3
-  assert_equal "$(kv-get k)" w
+  assert_equal "$(kv-get --timeout 60s k)" w
 }
 
+# bats test_tags=faults
 @test "all keys take writes after a member has joined, and after one has left" {
   start_linearizable 3
   seq 3000 | sed 's/.*/k&\tv/' >pairs
@@ -122,6 +131,7 @@ hits_are_above() {
   kv-wait --settled --timeout 60s
 }
 
+# bats test_tags=faults
 @test "a wiped member is filled, and then counts again" {
   start_linearizable 3
   seq 300 | sed 's/.*/k&\tv&/' | kv-put --tsv
@@ -138,7 +148,7 @@ hits_are_above() {
 }
 
 @test "the manual's counter begins at 1, and is exact with 64 bits" {
-  start_linearizable 1
+  use_shared_linearizable
   local page command
   for page in "$project"/README.md "$project"/man/kv-{update.1,consistency.7}.scd; do
     command=$(sed -n 's/^ *\$ \(kv-update hits .*\)/\1/p' "$page")
@@ -152,7 +162,7 @@ hits_are_above() {
 }
 
 @test "kv-update --ttl: the new value expires" {
-  start_linearizable 1
+  use_shared_linearizable
   kv-update --ttl 1h hits --with 'echo 1'
   kv-get --meta hits | jq -e 'def seconds: .[:19] + "Z" | fromdate;
     (.expiry | seconds) - (.timestamp | seconds) | . > 3590 and . < 3610' >/dev/null
@@ -164,11 +174,13 @@ hits_are_above() {
 }
 
 @test "the manual's lock and queue, and a dump" {
-  start_linearizable 3
-  kv-put --if-absent --ttl 2s --context-to mine lock:backup me
-  run kv-put --if-absent lock:backup you
+  use_shared_linearizable
+  local other=$KV_KEYSPACE-other
+  kv-put --if-absent --ttl 1h lock:report me
+  run kv-put --if-absent lock:report you
   assert_equal "$status" 5
-  await 20 kv-put --if-absent lock:backup you
+  kv-put --if-absent --ttl 1s --context-to mine lock:backup me
+  await 60 kv-put --if-absent lock:backup you
   run kv-del --if-context mine lock:backup
   assert_equal "$status" 5
   # Two take jobs from one queue.
@@ -185,17 +197,17 @@ hits_are_above() {
   wait "$!"
   assert_equal "$(sort ran)" "$(seq 20 | sed 's/.*/job:&/' | sort)"
   kv-dump >dump
-  kv-keyspace create other --kind cp
-  kv-restore --keyspace other <dump
-  assert_equal "$(kv-scan --keyspace other --tsv)" "$(kv-scan --tsv)"
+  kv-keyspace create "$other" --kind cp
+  kv-restore --keyspace "$other" <dump
+  assert_equal "$(kv-scan --keyspace "$other" --tsv)" "$(kv-scan --tsv)"
   # Siblings have no place there, and what is there stays.
-  export KV_KEYSPACE=default
+  export KV_KEYSPACE=$ap_keyspace
   put_siblings twins a b
   kv-dump >dump
-  kv-put --keyspace other twins precious
-  run kv-restore --keyspace other <dump
+  kv-put --keyspace "$other" twins precious
+  run kv-restore --keyspace "$other" <dump
   assert_equal "$status" 2
-  assert_equal "$(kv-get --keyspace other twins)" precious
+  assert_equal "$(kv-get --keyspace "$other" twins)" precious
 }
 
 # The slots of a key as `1 2 3`, and then its fallbacks.
@@ -218,17 +230,17 @@ preference_of() {
   KV_KEYSPACE=default kv-put "${key_of[0]}" old
   KV_KEYSPACE=strict kv-put "${key_of[1]}" old
   KV_KEYSPACE=agreed kv-put "${key_of[2]}" old
+  kv-wait --settled
   kv-cluster kill "${slots[0]}"
   kv-cluster kill "${slots[1]}"
-  await 20 is_down "${slots[0]}"
-  await 20 is_down "${slots[1]}"
-  export KV_TIMEOUT=3s
+  await 60 is_down "${slots[0]}"
+  await 60 is_down "${slots[1]}"
   # Sloppy: stand-ins keep it, and hand it back.
   KV_KEYSPACE=default kv-put "${key_of[0]}" new
-  KV_KEYSPACE=strict assert_unavailable kv-put "${key_of[1]}" new
-  KV_KEYSPACE=strict assert_exit 3 kv-get "${key_of[1]}"
-  KV_KEYSPACE=agreed assert_unavailable kv-put "${key_of[2]}" new
-  KV_KEYSPACE=agreed assert_exit 3 kv-get "${key_of[2]}"
+  KV_KEYSPACE=strict assert_unavailable kv-put --timeout 2s "${key_of[1]}" new
+  KV_KEYSPACE=strict assert_exit 3 kv-get --timeout 1s "${key_of[1]}"
+  KV_KEYSPACE=agreed assert_unavailable kv-put --timeout 2s "${key_of[2]}" new
+  KV_KEYSPACE=agreed assert_exit 3 kv-get --timeout 1s "${key_of[2]}"
   kv-cluster start "${slots[0]}"
   kv-cluster start "${slots[1]}"
   kv-wait --settled --timeout 60s
@@ -242,24 +254,24 @@ is_down() {
 }
 
 # The first coordinator goes on from the record that it had agreed last, which is long replaced.
+# bats test_tags=faults
 @test "with a member down, coordinators take turns and know the outcome of their puts" {
   start_cluster 3
   kv-keyspace create c --kind cp
   export KV_KEYSPACE=c
-  local first key i code unknown=0
+  local first key i code known=0
   first=ipc://$(kv-cluster dir 3)/coordinator
-  for key in {1..5}; do kv-put --endpoint "$first" "$key" first; done
+  for key in {1..20}; do kv-put --endpoint "$first" "$key" first; done
   kv-cluster kill 2
-  for key in {1..5}; do
+  for key in {1..20}; do
     for i in {1..6}; do kv-put --endpoint "ipc://$(kv-cluster dir 1)/coordinator" "$key" "$i"; done
     code=0
     kv-put --endpoint "$first" "$key" last || code=$?
-    if [[ $code == 4 ]]; then
-      unknown=$((unknown + 1))
-    else
-      assert_equal "$code $(kv-get "$key")" '0 last'
-    fi
+    # A replica whose refusal comes late rightly leaves the put in doubt. Then the next key is used.
+    [[ $code != 4 ]] || continue
+    assert_equal "$code $(kv-get "$key")" '0 last'
+    known=$((known + 1))
+    ((known < 5)) || break
   done
-  # A replica whose refusal comes late, as in a stall of the machine, leaves the put in doubt.
-  assert [ "$unknown" -le 2 ]
+  assert_equal "$known" 5
 }

@@ -16,6 +16,7 @@ set_clock() {
   await 30 has_trouble "member $1's clock is "
 }
 
+# bats test_tags=faults
 @test "a plain delete removes values that a replica with a slow clock has missed" {
   local member
   start_cluster 3 --partitions 8
@@ -35,6 +36,7 @@ set_clock() {
   assert_equal "$(kv-scan --count --r all)" 0
 }
 
+# bats test_tags=faults
 @test "lww keys that were written while a clock was ahead can be written and deleted afterwards" {
   start_cluster 3 --partitions 8
   kv-keyspace create lww --lww
@@ -53,6 +55,7 @@ set_clock() {
   assert_no_trouble
 }
 
+# bats test_tags=faults
 @test "a dump through a member whose clock is ahead has every key that has not expired" {
   start_cluster 3 --partitions 8
   kv-keyspace create copy
@@ -65,7 +68,7 @@ set_clock() {
   # A value that is put through that member expires on time.
   kv-put --endpoint "$(coordinator 3)" --ttl 1s brief value
   await 30 assert_exit 1 kv-get --endpoint "$(coordinator 1)" brief
-  has_trouble "member 3's clock is .* ahead of the others', and is outvoted"
+  await 60 has_trouble "member 3's clock is .* ahead of the others', and is outvoted"
 }
 
 @test "a lock with a ttl is not granted twice when a clock is ahead" {

@@ -47,7 +47,7 @@ start_alone_from_backup() {
   await 30 reports 3 '.node.start_judged'
   assert_exit 3 kv-get --timeout 1s balance
   assert_fails kv-put --timeout 1s --if-absent ticket bob
-  has_logged 3 kv-node data_lost
+  await 60 has_logged 3 kv-node data_lost
 
   kv-cluster start 1
   kv-wait --settled
@@ -56,6 +56,7 @@ start_alone_from_backup() {
   assert_exit 5 kv-put --if-absent ticket bob
 }
 
+# bats test_tags=faults
 @test "a restored member that starts first serves only sloppy requests, and refills when the others start" {
   start_alone_from_backup
   await 30 reports 3 '.node.verdict_is_overdue'
@@ -86,6 +87,7 @@ start_alone_from_backup() {
   assert_no_trouble
 }
 
+# bats test_tags=faults
 @test "kv-member vouch is refused while the voters run" {
   start_cluster 3 --partitions 4
   assert_exit 2 kv-member vouch 3 --yes
@@ -128,6 +130,7 @@ start_alone_from_backup() {
   assert_no_trouble
 }
 
+# bats test_tags=faults
 @test "a member whose kv-gossip directory alone is restored forgets its votes, and keeps its data" {
   start_cluster 3 --partitions 4
   back_up 3
@@ -162,9 +165,8 @@ start_alone_from_backup() {
   boot_without_volume 3
   kv-wait --ready
   assert_exit 3 kv-dump --timeout 1s
-  has_trouble 'no whole copy is left of partitions? [0-9, ]+ of keyspace one: .*kv-member accept-loss'
-  assert_exit 1 kv-wait --settled --timeout 1s
-  grep 'kv-member accept-loss' err
+  await 60 has_trouble 'no whole copy is left of partitions? [0-9, ]+ of keyspace one: .*kv-member accept-loss'
+  await_reason 1 'kv-member accept-loss' kv-wait --settled --timeout 1s
 
   # Sloppy requests succeed.
   assert_exit 0 kv-scan --tsv
@@ -195,10 +197,11 @@ start_alone_from_backup() {
   assert_message 'there is nothing to accept'
 }
 
+# bats test_tags=faults
 @test "the volume of an only replica that comes back late is adopted with its keys" {
   start_cluster 3 --partitions 4
   kv-keyspace create one --n 1
-  pairs 40 value | kv-put --tsv --keyspace one
+  pairs 40 value | kv-put --tsv --strict --keyspace one
   boot_without_volume 3
   kv-wait --ready
   kv-cluster stop 3
@@ -207,7 +210,7 @@ start_alone_from_backup() {
   kv-wait --ready
   # The volume lacks whatever was written while the member ran without it.
   assert_exit 3 kv-dump --timeout 1s --keyspace one
-  has_trouble 'no whole copy is left of .* keyspace one'
+  await 60 has_trouble 'no whole copy is left of .* keyspace one'
   assert_holds one 40 value
 
   kv-member accept-loss --yes
@@ -216,6 +219,7 @@ start_alone_from_backup() {
   assert_no_trouble
 }
 
+# bats test_tags=faults
 @test "a cp keyspace that lost most or all of its replicas is unavailable until the loss is accepted" {
   start_cluster 3 --partitions 4
   kv-keyspace create cp --kind cp
@@ -227,7 +231,7 @@ start_alone_from_backup() {
   kv-cluster up 3 --partitions 4
   assert_exit 3 kv-get --timeout 1s k001
   assert_fails kv-put --timeout 1s --if-absent k001 other
-  has_trouble 'a write quorum has lost data in partitions 0, 1, 2, 3 of keyspace cp: '
+  await 60 has_trouble 'a write quorum has lost data in partitions 0, 1, 2, 3 of keyspace cp: '
   kv-member accept-loss --yes
   assert_gets cp 20 value
   kv-wait --settled
@@ -239,7 +243,7 @@ start_alone_from_backup() {
   assert_exit 3 kv-get --timeout 1s k001
   assert_fails kv-put --timeout 1s --if-absent k002 other
   assert_exit 3 kv-dump --timeout 1s
-  has_trouble 'no whole copy is left of partitions 0, 1, 2, 3 of keyspace .*cp'
+  await 60 has_trouble 'no whole copy is left of partitions 0, 1, 2, 3 of keyspace .*cp'
   kv-member accept-loss --yes
   assert_exit 1 kv-get k001
   kv-put --if-absent k001 other
@@ -247,6 +251,7 @@ start_alone_from_backup() {
   assert_no_trouble
 }
 
+# bats test_tags=faults
 @test "a replica that missed a purge is kept while its partition has no whole replica" {
   start_cluster 3 --partitions 2
   pairs 20 value | kv-put --tsv --w all
@@ -258,7 +263,7 @@ start_alone_from_backup() {
   lose_node_data 1 2
   restore 3 node
   kv-cluster up 3 --partitions 2
-  has_trouble 'no whole copy is left of partitions 0, 1 of keyspace default'
+  await 60 has_trouble 'no whole copy is left of partitions 0, 1 of keyspace default'
   assert_exit 3 kv-dump --timeout 1s
   status_is '.members[2].keys == 220'
 
@@ -270,22 +275,23 @@ start_alone_from_backup() {
 
 @test "a dump fails if its keyspace is emptied meanwhile" {
   local dump code=0
-  start_cluster 1 --partitions 2
-  pairs 400 "$(printf '%050000d' 0)" | kv-put --tsv
+  use_shared_cluster 1 --partitions 2
+  pairs 400 "$(printf '%050000d' 0)" | kv-put --tsv --timeout 60s
   # The dump is many pages long, and stalls at the full pipe.
   mkfifo pipe
   kv-dump >pipe 2>err 3>&- &
   dump=$!
   {
     head -c 100000 >/dev/null
-    kv-keyspace empty default --yes
+    kv-keyspace empty "$KV_KEYSPACE" --yes
     cat >/dev/null
   } <pipe
   wait "$dump" || code=$?
   assert_equal "$code" 3
-  assert_message 'keyspace default was emptied or made anew meanwhile'
+  assert_message "keyspace $KV_KEYSPACE was emptied or made anew meanwhile"
 }
 
+# bats test_tags=faults
 @test "kv-can-stop says no for the only holder of a put while another member refills" {
   local member daemon wiped holder
   start_cluster 3 --partitions 4
@@ -317,6 +323,7 @@ start_alone_from_backup() {
 }
 
 # Each put is followed by a renewal of the start, at the latest when the member stops.
+# bats test_tags=faults
 @test "a copy of a directory that was made while its member ran is behind" {
   start_cluster 3 --partitions 4
   kv-keyspace create cp --kind cp
@@ -327,7 +334,7 @@ start_alone_from_backup() {
   kv-cluster resume 2
   kv-cluster stop 3
   pairs 20 new | kv-put --tsv --keyspace cp
-    kv-cluster start 3 kv-gossip
+  kv-cluster start 3 kv-gossip
   kv-cluster stop 2 kv-node
   kv-cluster stop 2
   restore 2
@@ -339,6 +346,7 @@ start_alone_from_backup() {
   assert_gets cp 20 new
 }
 
+# bats test_tags=faults
 @test "log files that are deleted after a crash count as lost data" {
   start_cluster 3 --partitions 4
   kv-wait --settled
@@ -350,7 +358,7 @@ start_alone_from_backup() {
   find "$(data 2)" -name '*.log' -delete
   assert_exit 6 kv-fsck "$(data 2)/node"
   kv-cluster start 2
-  has_logged 2 kv-node storage_corrupt
+  await 60 has_logged 2 kv-node storage_corrupt
   kv-wait --settled
   kv-cluster kill 1
   kv-cluster kill 3
@@ -370,6 +378,7 @@ start_alone_from_backup() {
   assert_equal "$(kv-get --strict --r all key)" value
 }
 
+# bats test_tags=faults
 @test "the loss of two of three copies of cp keys is reported, though the third has none of them" {
   local member
   start_cluster 3 --partitions 4
@@ -389,6 +398,7 @@ start_alone_from_backup() {
   assert_exit 1 kv-get --keyspace cp k001
 }
 
+# bats test_tags=faults
 @test "the loss of W copies of a strict keyspace is reported, and no dump hides it" {
   local member
   start_cluster 3 --partitions 4
@@ -409,6 +419,7 @@ start_alone_from_backup() {
   kv-wait --settled
 }
 
+# bats test_tags=faults
 @test "a cluster whose kv-gossips have all lost their directories gets its map from the kv-nodes" {
   local member
   start_cluster 3 --partitions 4

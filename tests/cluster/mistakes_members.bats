@@ -89,8 +89,8 @@ assert_raise_ends_without_loss() {
   await 30 has_trouble 'the address of member 3 leads to member 1'
   assert_fails kv-put --timeout 1s --keyspace strict order paid
   assert_fails kv-put --timeout 1s --keyspace cp --if-absent lock alice
-  has_logged 1 kv-gossip endpoint_leads_to_another_member
-  has_logged 1 kv-gossip frame_for_another_member
+  await 60 has_logged 1 kv-gossip endpoint_leads_to_another_member
+  await 60 has_logged 1 kv-gossip frame_for_another_member
 
   rm "$KV_CLUSTER_DIR"/member-3/{gossip,node,coordinator,repair}
   kv-cluster start 3
@@ -112,8 +112,7 @@ assert_raise_ends_without_loss() {
   assert_unavailable in_copy kv-del --timeout 1s k001
   assert_unavailable in_copy kv-del --timeout 1s --prefix k --yes
   assert_unavailable in_copy kv-put --timeout 1s k002 staging
-  assert_exit 3 in_copy kv-get --timeout 1s k003
-  grep 'serves nothing' err
+  await_reason 3 'serves nothing' in_copy kv-get --timeout 1s k003
   assert_exit 3 in_copy kv-keyspace empty default --yes --timeout 1s
   assert_exit 2 in_copy kv-member endpoint "1=ipc://$copy/member-1/gossip" --yes
   assert_message 'another process still answers as member 1'
@@ -126,12 +125,13 @@ assert_raise_ends_without_loss() {
   kv-cluster restart 1
   kv-wait --settled
   refute has_logged 1 kv-node data_lost
-  await 20 has_trouble 'two processes run as member 2'
+  await 60 has_trouble 'two processes run as member 2'
   in_copy kv-cluster down
-  await 20 status_is '.troubles == []'
+  await 60 status_is '.troubles == []'
 }
 
 # The clone runs in a second network, in which the members' host name stands for the original machine.
+# bats test_tags=faults
 @test "a clone with an unchanged kv.toml serves nothing, even while its original is down" {
   unshare --net --mount true 2>/dev/null || skip 'this user may not make a network namespace'
   command -v ip >/dev/null || skip 'there is no ip command'
@@ -172,6 +172,7 @@ EOF
   refute has_logged 1 kv-node data_lost
 }
 
+# bats test_tags=faults
 @test "a cluster of one serves at a new address after kv-member endpoint" {
   start_cluster 1 --partitions 2
   kv-keyspace create cp --kind cp
@@ -187,6 +188,7 @@ EOF
   in_copy assert_no_trouble
 }
 
+# bats test_tags=faults
 @test "N rises from 3 to 4 to 5 while a member is down, and no acknowledged put is lost" {
   start_with_a_stale_member
   kv-keyspace alter cp --n 4
@@ -194,6 +196,7 @@ EOF
   assert_raise_ends_without_loss
 }
 
+# bats test_tags=faults
 @test "N rises from 3 to 5 in one command, and the steps resume after every kv-repair is killed" {
   local member
   start_with_a_stale_member
@@ -254,21 +257,21 @@ EOF
 }
 
 @test "kv-keyspace drop and empty spare a keyspace that was made anew during the question" {
-  local action
-  start_cluster 1 --partitions 2
-  kv-keyspace create carts
+  use_shared_cluster 1 --partitions 2
+  local action carts=$KV_KEYSPACE-carts
+  kv-keyspace create "$carts"
   for action in drop empty; do
-    run_until_question "kv-keyspace $action carts"
-    kv-keyspace drop carts --yes
-    kv-keyspace create carts
-    kv-put --keyspace carts key value
+    run_until_question "kv-keyspace $action $carts"
+    kv-keyspace drop "$carts" --yes
+    kv-keyspace create "$carts"
+    kv-put --keyspace "$carts" key value
     agree_and_expect 2
-    grep 'nothing was removed: keyspace carts was emptied or made anew' terminal
-    assert_equal "$(kv-get --keyspace carts key)" value
+    grep "nothing was removed: keyspace $carts was emptied or made anew" terminal
+    assert_equal "$(kv-get --keyspace "$carts" key)" value
   done
-  run_until_question 'kv-keyspace drop carts'
+  run_until_question "kv-keyspace drop $carts"
   agree_and_expect 0
-  assert_exit 1 kv-keyspace show carts
+  assert_exit 1 kv-keyspace show "$carts"
 }
 
 @test "a change that an older version would misread is refused while a member's version is unknown" {

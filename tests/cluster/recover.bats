@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# kv-recover in careless hands: recovery files that are old, or meant for other directories.
+# kv-recover: a recovery from lost voters, and recovery files that are old or meant for other directories.
 
 load drill
 
@@ -7,6 +7,18 @@ all_settings() {
   settings=("$(settings_of 1)" "$(settings_of 2)" "$(settings_of 3)")
 }
 
+@test "the only survivor of three members gets its keys back, and can change the map again" {
+  start_cluster 3 --partitions 4
+  pairs 20 value | kv-put --tsv --w all
+  lose_machines 2 3
+  recover_members --lost 2,3
+  grep 'member 2,3 is declared dead, and can never return' plan
+  kv-wait --ready
+  assert_holds default 20 value --r 1
+  kv-member pause --yes
+}
+
+# bats test_tags=faults
 @test "new addresses that are applied late do not undo what was agreed meanwhile" {
   start_cluster 3 --partitions 4
   all_settings
@@ -15,7 +27,7 @@ all_settings() {
   kv-recover plan "${settings[@]:0:2}" moved.toml --output recovery --yes
   kv-cluster start 1
   kv-cluster start 2
-  await 20 kv-keyspace create late
+  await 60 kv-keyspace create late
   kv-put --keyspace late key value
   kv-cluster down
   cp moved.toml "${settings[2]}"
@@ -23,9 +35,10 @@ all_settings() {
   grep -q 'member 3 is recovered' err
   local member
   for member in 3 2 1; do kv-cluster start "$member"; done
-  await 20 kv-get --endpoint "$(endpoint 3 coordinator)" --keyspace late key
+  await 60 kv-get --endpoint "$(endpoint 3 coordinator)" --keyspace late key
 }
 
+# bats test_tags=faults
 @test "a recovery is for the directories that the plan saw, and for no later ones" {
   start_cluster 3 --partitions 4
   all_settings

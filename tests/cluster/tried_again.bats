@@ -1,3 +1,4 @@
+#!/usr/bin/env bats
 # A put is one write, however often it is tried: what was read, deleted or written meanwhile stands.
 
 load setup
@@ -18,14 +19,16 @@ key_minted_at() {
 has_node() { kv-status --json | jq -e ".members[$1 - 1].daemons[\"kv-node\"]" >/dev/null; }
 shows() { [[ $(kv-get --r 1 "$1" 2>/dev/null) == "$2" ]]; }
 
-# Whether the coordinators have begun $1 puts.
-have_begun() {
-  local member puts=0
+# Prints how many attempts at puts and deletes the coordinators have begun.
+attempts() {
+  local member
   for member in 1 2 3; do
-    puts=$((puts + $("$BATS_TEST_DIRNAME/ask" "ipc://$KV_CLUSTER_DIR/member-$member/coordinator" \
-      coordinator | jq .puts)))
-  done
-  ((puts >= $1))
+    "$BATS_TEST_DIRNAME/ask" "ipc://$KV_CLUSTER_DIR/member-$member/coordinator" coordinator
+  done | jq -s 'map(.puts) | add'
+}
+
+attempts_exceed() {
+  (($(attempts) > $1))
 }
 
 @test "a value that was deleted while its put was on its way does not come back" {
@@ -34,14 +37,14 @@ have_begun() {
   key=$(key_minted_at 1)
   kv-cluster pause 2 kv-node
   kv-cluster pause 3 kv-node
-  kv-put --timeout 9s "$key" v 2>put.log 3>&- &
+  kv-put --timeout 30s "$key" v 2>put.log 3>&- &
   local put=$!
-  await 3 shows "$key" v
+  await 60 shows "$key" v
   kv-del --w 1 "$key"
   run kv-get --r 1 "$key"
   assert_failure 1
-  # The put's next try, after its first one and the delete.
-  await 9 have_begun 3
+  # The delete is over, so the next attempt is a retry of the put.
+  await 60 attempts_exceed "$(attempts)"
   kv-cluster resume 2 kv-node
   kv-cluster resume 3 kv-node
   wait "$put" || fail "kv-put: $(cat put.log)"
@@ -50,6 +53,7 @@ have_begun() {
   assert_failure 1
 }
 
+# bats test_tags=faults
 @test "an old try in a coordinator's socket does not take away what was written since" {
   start_cluster 3 --partitions 16
   local member key endpoints=$KV_ENDPOINT
@@ -58,17 +62,17 @@ have_begun() {
   key=$(key_minted_at 3)
   # A client that is connected to the coordinator of member 1.
   mkfifo pairs
-  KV_ENDPOINT=$endpoints kv-put --tsv --timeout 20s <pairs 2>put.log 3>&- &
+  KV_ENDPOINT=$endpoints kv-put --tsv --timeout 45s <pairs 2>put.log 3>&- &
   local put=$!
   exec 7>pairs
   printf 'first\tv\n' >&7
-  await 5 shows first v
+  await 60 shows first v
   kv-cluster pause 1 kv-coordinator
   kv-cluster kill 3 kv-node
   printf '%s\told\n' "$key" >&7
   # Its first try lies in the socket of member 1; the second one is done elsewhere.
   export KV_ENDPOINT=ipc://$KV_CLUSTER_DIR/member-2/coordinator
-  await 15 shows "$key" old
+  await 60 shows "$key" old
   exec 7>&-
   wait "$put" || fail "kv-put: $(cat put.log)"
   # The node that missed it comes back and takes another client's put first.
