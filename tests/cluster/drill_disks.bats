@@ -2,6 +2,8 @@
 # The drill (drill.bash): disks are lost, damaged, full or slow, and hosts run out of something.
 # shellcheck disable=SC2317 # drill.bash calls by_hand.
 
+# bats file_tags=drill
+
 load drill
 
 teardown() {
@@ -60,6 +62,7 @@ END
 }
 
 @test "drill: two members have damaged blocks in one partition" {
+  keep_cluster_on_disk
   start_cluster 3 --partitions 1
   fill_keyspaces
   kv-keyspace create big --kind cp
@@ -83,6 +86,7 @@ END
 }
 
 @test "drill: all copies of a key are damaged" {
+  keep_cluster_on_disk
   start_drill 3
   kv-keyspace create big
   put_big big 4
@@ -122,8 +126,7 @@ END
   kv-cluster wipe 4
   kv-cluster start 4
   await 40 status_says 'member 4 cannot finish its refill while member 5 is away: .* kv-member dead 5'
-  assert_exit 1 kv-wait --settled --timeout 3s
-  grep 'member 4 cannot finish its refill while member 5 is away' err
+  await_reason 1 'member 4 cannot finish its refill while member 5 is away' kv-wait --settled --timeout 3s
   follow_advice 'kv-cluster start 5'
   assert_nothing_is_lost
 }
@@ -174,6 +177,7 @@ END
   assert_nothing_is_lost
 }
 
+# bats test_tags=heavy
 @test "drill: a member is slow" {
   start_drill 3
   kv-keyspace create load

@@ -2,6 +2,8 @@
 # The drill (drill.bash): members, voters and addresses are lost, or run where they must not.
 # shellcheck disable=SC2317 # drill.bash calls by_hand.
 
+# bats file_tags=drill
+
 load drill
 
 teardown() {
@@ -42,8 +44,7 @@ move_address() {
   await 30 kv-member dead 4 --yes
   await 30 kv-member dead 5 --yes
   assert_named 1 'keyspace cp needs 2 more hosts'
-  assert_exit 1 kv-wait --settled --timeout 1s
-  grep 'needs 2 more hosts' err
+  await_reason 1 'needs 2 more hosts' kv-wait --settled --timeout 1s
   follow_advice 'kv-cluster add'
   status_is '[.members[] | .member] == [1, 2, 3, 6, 7]'
   assert_nothing_is_lost

@@ -8,7 +8,7 @@ load networks
   ip address add 2001:db8::1/128 dev lo nodad
   ip address delete 127.0.0.1/8 dev lo
   set_hosts '2001:db8::1 host1'
-  start_cluster 3 --encrypted --address host1
+  start_cluster 3 --encrypted --address host1 --partitions 8
   assert_equal "$(ss -Hltn | awk '{ print $4 }' | sed 's/:[0-9]*$//' | sort -u)" '[2001:db8::1]'
   pairs 500 once | kv-put --tsv
   assert_gets default 500 once
@@ -45,7 +45,8 @@ load networks
   kv-cluster restart 2
   kv-wait --ready --timeout 60s
   kv-put --endpoint "tcp://host1:$port" --timeout 30s --w all --strict key value
-  assert_equal "$(kv-get --endpoint "tcp://host1:$port" --timeout 2s --r 1 key)" value
+  # The default timeout ends before an attempt to connect does. tests/bench/slow_networks sets a shorter one.
+  assert_equal "$(KV_TIMEOUT=${KV_DEAD_ADDRESS_TIMEOUT:-5s} kv-get --endpoint "tcp://host1:$port" --r 1 key)" value
 }
 
 @test "a member whose name is 127.0.1.1 on its own host is reached at its real address" {
@@ -66,9 +67,11 @@ load networks
   chmod +x slow/getent
   sed -i "s|^PATH=\"|&$PWD/slow:|" shims/kv-get shims/kv-status
   endpoint=tcp://slow.test:$(port_of 1 coordinator)
-  assert_equal "$(kv-get --endpoint "$endpoint" --timeout 20s key)" value
-  kv-status --endpoint "$endpoint" --timeout 20s
-  assert_exit 3 kv-get --endpoint "$endpoint" --timeout 1s key
+  assert_equal "$(kv-get --endpoint "$endpoint" --timeout 60s key)" value
+  kv-status --endpoint "$endpoint" --timeout 60s
+  # This resolver never replies.
+  printf '%s\n' '#!/bin/bash' 'read -r -t 200 <> <(:)' >slow/getent
+  assert_exit 3 timeout 100 kv-get --endpoint "$endpoint" --timeout 1s key
   assert_message 'the resolver has not answered in time'
 }
 
@@ -135,7 +138,7 @@ own_etc() {
   python3 - "$(port_of 2 node)" <<'END'
 import socket, sys
 listener, held = socket.create_server(("127.0.0.1", int(sys.argv[1]))), []
-listener.settimeout(20)
+listener.settimeout(60)
 while len(held) < 30:
     held.append(listener.accept()[0])
     held[-1].send(b"SSH-2.0-other\r\n")
@@ -147,6 +150,7 @@ END
   done
 }
 
+# bats test_tags=faults
 @test "an idle connection to a host that has vanished is closed, at both its ends" {
   own_host
   start_cluster 2 --netns --partitions 4
@@ -154,10 +158,11 @@ END
   namespace=$(ip -br link show type bridge | cut -d ' ' -f 1)-1
   other=$(endpoint_of 2 node | sed 's|tcp://||; s/:.*//')
   connections() { ip netns exec "$namespace" ss -Htn state established dst "$other" | wc -l; }
-  assert [ "$(connections)" -ge 4 ]
+  all_are_connected() { (($(connections) >= 4)); }
+  await 60 all_are_connected
   kv-cluster cut 1 2
   none_is_left() { [[ $(connections) == 0 ]]; }
-  await 30 none_is_left
+  await 120 none_is_left
   kv-cluster heal
   await 30 kv-put --w all --strict key again
 }

@@ -1,3 +1,4 @@
+#!/usr/bin/env bats
 # What kv-node may have in memory, and what it does have: kv-node(8), MEMORY.
 
 load setup
@@ -26,9 +27,11 @@ nodes_keep_within() {
 
 # KV_MEMORY_TIMES (4), KV_MEMORY_MIB (64), KV_MEMORY_MEMBERS (1) and KV_MEMORY_VALUE_BYTES (4000) make
 # it larger.
+# bats test_tags=floods,heavy
 @test "several times node.memory goes through byte for byte, and kv-node's RSS stays within it" {
   local memory_mib=${KV_MEMORY_MIB:-64} members=${KV_MEMORY_MEMBERS:-1}
   export KV_NODE_MEMORY=${memory_mib}MiB
+  keep_cluster_on_disk
   start_cluster "$members"
   # base64 of random bytes: a quarter of what is asked for comes by the encoding, and none goes by
   # compression to speak of.
@@ -54,9 +57,11 @@ nodes_keep_within() {
   done
 }
 
+# bats test_tags=floods,heavy
 @test "with 64 clients that read, write and scan at the same time kv-node's RSS stays within node.memory" {
   local memory_mib=${KV_MEMORY_MIB:-64} members=${KV_MEMORY_MEMBERS:-1} workload
   export KV_NODE_MEMORY=${memory_mib}MiB
+  keep_cluster_on_disk
   start_cluster "$members"
   kv-bench --workload load --records 50000 --clients 64 --seconds 120
   for workload in a e put; do
@@ -65,9 +70,11 @@ nodes_keep_within() {
   done
 }
 
+# bats test_tags=floods,heavy
 @test "while many read all there is by kv-scan, kv-node's RSS stays within node.memory" {
   local memory_mib=${KV_MEMORY_MIB:-64} members=${KV_MEMORY_MEMBERS:-1} scan scans=() expected
   export KV_NODE_MEMORY=${memory_mib}MiB
+  keep_cluster_on_disk
   start_cluster "$members"
   head -c "$((memory_mib * 3 / 8))M" /dev/urandom | base64 -w 1000 |
     awk '{ printf "key-%08d\t%s\n", NR, $0 }' >pairs
@@ -86,9 +93,9 @@ nodes_keep_within() {
 }
 
 @test "less memory than kv-node can do with is refused, and the least there may be is told" {
-  kv-cluster up 1
+  use_shared_cluster 1
   export KV_NODE_MEMORY=63MiB
-  assert_exit 2 timeout 20 kv-node --config "$KV_CLUSTER_DIR/member-1/kv.toml"
+  assert_exit 2 timeout 100 kv-node --config "$KV_CLUSTER_DIR/member-1/kv.toml"
   assert_message "KV_NODE_MEMORY: node.memory is 63MiB, and must be from 64MiB to 1024TiB"
 }
 

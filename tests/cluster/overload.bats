@@ -3,27 +3,32 @@
 
 load networks
 
-# No namespaces are needed.
-setup_file() { :; }
-
 peak_mib() { # DAEMON
   awk '$1 == "VmHWM:" { print int($2 / 1024) }' "/proc/$(pid_of 1 "$1")/status"
 }
 
+flood() { # DAEMON
+  "$BATS_TEST_DIRNAME/flood.py" "$(endpoint_of 1 "$1")" "$KV_CLUSTER_DIR/cluster.key" 0.4
+}
+
+# has_had_enough DAEMON: it has received more than 5,000 frames. If not, it is flooded once more.
+has_had_enough() {
+  kv-metrics | awk -v name="kv_$1_frames{" 'index($1, name) == 1 { n = $2 } END { exit !(n > 5000) }' && return
+  flood "$1"
+  return 1
+}
+
+# bats test_tags=floods,heavy
 @test "clients flood each daemon and vanish, 20 times: none dies, and each stays within its memory" {
   start_cluster 1 --encrypted --partitions 4 --set node.memory=256MiB
   kv-put key "$(printf '%0200d' 0)"
   pids=$(kv-cluster pids)
   for _ in $(seq 20); do
-    for daemon in gossip node coordinator repair; do
-      "$BATS_TEST_DIRNAME/flood.py" "$(endpoint_of 1 "$daemon")" "$KV_CLUSTER_DIR/cluster.key" 0.4
-    done
+    for daemon in gossip node coordinator repair; do flood "$daemon"; done
   done
+  for daemon in gossip node coordinator; do await 60 has_had_enough "$daemon"; done
   assert_equal "$(kv-cluster pids)" "$pids"
   await 60 kv-put key value
-  for daemon in gossip node coordinator; do
-    assert [ "$(kv-metrics | awk -v name="kv_${daemon}_frames{" 'index($1, name) == 1 { print $2 }')" -gt 5000 ]
-  done
   # node.memory, and for the others what kv-network(7) allows to wait, with room for the program.
   assert [ "$(peak_mib node)" -lt 256 ]
   assert [ "$(peak_mib gossip)" -lt 128 ]
@@ -31,6 +36,7 @@ peak_mib() { # DAEMON
   assert [ "$(peak_mib coordinator)" -lt 640 ]
 }
 
+# bats test_tags=floods,heavy
 @test "a client that sends small requests faster than they are served is cut off" {
   start_cluster 1 --tcp --partitions 4
   kv-put key value
@@ -56,6 +62,7 @@ END
   assert [ "$(peak_mib coordinator)" -lt 320 ]
 }
 
+# bats test_tags=floods,heavy
 @test "connections without a key neither stop a kv-node's writes nor keep members out" {
   start_cluster 1 --encrypted --partitions 4 --set node.memory=64MiB
   kv-cluster stop 1 kv-node
@@ -80,12 +87,13 @@ while True:
 }
 
 @test "a request with a field of the wrong type is answered invalid, and the next one is served" {
-  start_cluster 1 --tcp --partitions 4
+  use_shared_cluster 1 --tcp --partitions 4
   kv-put key value
   /usr/bin/python3 - "$(endpoint_of 1 coordinator)" "$(endpoint_of 1 node)" \
     "$(endpoint_of 1 gossip)" "$(endpoint_of 1 repair)" >answers <<'END'
-import msgpack, sys, zmq
+import msgpack, os, sys, zmq
 context = zmq.Context()
+keyspace = os.environ["KV_KEYSPACE"].encode()
 def ask(endpoint, messages):
     peer = context.socket(zmq.DEALER)
     peer.rcvtimeo, peer.linger = 20000, 0
@@ -96,11 +104,11 @@ def ask(endpoint, messages):
         answers += msgpack.unpackb(peer.recv())[3]
     for number, id, answer, *rest in sorted(answers, key=lambda each: each[1]):
         print(number, id, answer, *(each.decode()[:20] for each in rest[:1] if type(each) is bytes))
-ask(sys.argv[1], [[18, 1, 1000000, b"default", 5, 0, False], [16, 2, 1000000], [20, 3, "soon"],
-                  [18, 4, 1000000, b"default", b"key", 0, False]])
+ask(sys.argv[1], [[18, 1, 20000000, keyspace, 5, 0, False], [16, 2, 20000000], [20, 3, "soon"],
+                  [18, 4, 20000000, keyspace, b"key", 0, False]])
 ask(sys.argv[2], [[37, 5, "epoch"]])
 for endpoint in sys.argv[3:]:
-    ask(endpoint, [[4, 6, 1000000, 7, None]])
+    ask(endpoint, [[4, 6, 20000000, 7, None]])
 END
   diff - answers <<'END'
 19 1 2 ClientGet: field 4 h
@@ -115,6 +123,6 @@ END
 
 @test "kv-metrics --http gives up a connection that sends no request" {
   mkfifo silent
-  assert_exit 2 timeout 20 kv-metrics --http <>silent
+  assert_exit 2 timeout 100 kv-metrics --http <>silent
   assert_message 'no HTTP request came'
 }

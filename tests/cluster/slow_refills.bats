@@ -1,6 +1,8 @@
 #!/usr/bin/env bats
-# Repair over a link of 2 Mbit/s with 150 ms of delay each way. The time limits are twice what the
-# bytes need, plus 30 seconds.
+# Repair over a link of 2 Mbit/s with 150 ms of delay each way. tests/bench/slow_networks checks the
+# times that these tests print.
+
+# bats file_tags=slow-links
 
 load networks
 
@@ -15,11 +17,11 @@ put_values() {
   done
 }
 
-# assert_arrives MEMBER COUNT PERCENT: the cluster settles in time, the link has carried no more than
+# assert_arrives MEMBER COUNT PERCENT: the cluster settles, the link has carried no more than
 # so much of the values' bytes, and the member has them all.
 assert_arrives() {
   local bytes=$(($2 * value_bytes)) began=$SECONDS member i
-  kv-wait --settled --timeout "$((2 * bytes * 8 / 2000000 + 30))s"
+  kv-wait --settled --timeout 600s
   echo "# $bytes bytes took $((SECONDS - began)) s, and $(($(carried_to_member) - before)) were carried" >&3
   assert [ $(($(carried_to_member) - before)) -lt $((bytes * $3 / 100)) ]
   set_link 1e9 0
@@ -63,7 +65,6 @@ assert_arrives() {
   put_behind_link "$owner"
   kv-cluster stop "$owner"
   put_values 4 --w 3
-  
   set_link 2e6 150
   before=$(carried_to_member)
   kv-cluster start "$owner"

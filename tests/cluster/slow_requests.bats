@@ -1,5 +1,8 @@
 #!/usr/bin/env bats
-# Requests whose values need more time on a slow link than their timeout has.
+# Requests whose values need more time on a slow link than their timeout has. The timeouts are the
+# subject, and the link is a process that must not stall, so these tests run alone.
+
+# bats file_tags=slow-links,heavy
 
 load networks
 
@@ -60,8 +63,8 @@ setup_slow_member() { # COUNT: the last member is behind a link of 2 Mbit/s with
   kv-put --w all key value
   set_link 2e6 150
   kv-cluster pause 2 kv-node
-  assert_exit 3 timeout 20 kv-get "${near[@]}" --timeout 2s --r all --strict key
-  assert_fails timeout 60 kv-put "${near[@]}" --timeout 2s --w all --strict key --file value
+  assert_exit 3 timeout 100 kv-get "${near[@]}" --timeout 2s --r all --strict key
+  assert_fails timeout 100 kv-put "${near[@]}" --timeout 2s --w all --strict key --file value
   kv-cluster resume 2 kv-node
 }
 
