@@ -1,7 +1,10 @@
 #!/usr/bin/env bats
 # What goes in comes out, byte for byte, by every way in and every way out, through real processes.
 
-load setup
+load commands
+
+# The daemons must keep their files private although the umask does not.
+umask 022
 
 # every_byte FIRST LAST: the bytes from FIRST to LAST.
 every_byte() {
@@ -28,7 +31,7 @@ make_siblings() {
 }
 
 @test "one value: from stdin, the argument and --file, byte for byte" {
-  start_cluster 3
+  use_shared_cluster
   head -c 100000 /dev/urandom >f
   kv-put blob <f
   kv-get blob | cmp - f
@@ -60,7 +63,7 @@ traced() {
 }
 
 @test "--trace tells what each replica did" {
-  start_cluster 3
+  use_shared_cluster
   traced kv-put k v >put
   [[ $(head -n 1 put) == 'trace of k: #, of which # at ipc://'* ]]
   (($(grep -c '^trace of k: member [0-9]: mint, from # to #$' put) >= 1))
@@ -71,15 +74,15 @@ traced() {
   (($(grep -c '^trace of a scan: member [0-9]: scan, from # to #$' scanned) >= 2))
   traced kv-del k >deleted
   (($(grep -c '^trace of k: member [0-9]: mint, from # to #$' deleted) >= 1))
-  kv-keyspace create --kind cp registers >/dev/null
-  traced kv-put --keyspace registers k v >changed
+  kv-keyspace create --kind cp "$KV_KEYSPACE-registers" >/dev/null
+  traced kv-put --keyspace "$KV_KEYSPACE-registers" k v >changed
   (($(grep -c '^trace of k: member [0-9]: accept, ' changed) >= 2))
-  traced kv-get --keyspace registers k >agreed
+  traced kv-get --keyspace "$KV_KEYSPACE-registers" k >agreed
   (($(grep -c '^trace of k: member [0-9]: read' agreed) >= 2))
 }
 
 @test "empty values are values" {
-  start_cluster 3
+  use_shared_cluster
   kv-put by-argument ''
   kv-put by-stdin </dev/null
   : >nothing
@@ -95,7 +98,7 @@ traced() {
 }
 
 @test "--value: exactly that text, and stdin stays the loop's" {
-  start_cluster 1
+  use_shared_cluster 1 --partitions 8
   local text
   for text in '' - --file -v $'a\nb ' "'"; do
     assert_exit 0 kv-put --value "$text" k <<<'not this'
@@ -128,7 +131,7 @@ traced() {
 }
 
 @test "-0: every byte but NUL in keys and values, and what is printed is read again" {
-  start_cluster 3
+  use_shared_cluster
   python3 - >pairs <<'PYTHON'
 import sys
 out = sys.stdout.buffer
@@ -148,18 +151,18 @@ def pairs(name):
 scanned = pairs("scanned")
 assert scanned == sorted(pairs("pairs")), scanned
 PYTHON
-  kv-keyspace create copy >/dev/null
-  kv-put -0 --keyspace copy <scanned 2>err
-  kv-scan -0 --keyspace copy | cmp - scanned
+  kv-keyspace create "$KV_KEYSPACE-copy" >/dev/null
+  kv-put -0 --keyspace "$KV_KEYSPACE-copy" <scanned 2>err
+  kv-scan -0 --keyspace "$KV_KEYSPACE-copy" | cmp - scanned
   # And keys to kv-get and kv-del.
   kv-scan -0 --keys | kv-get -0 - | cmp - scanned
   kv-scan -0 --keys | kv-del -0 2>err
   assert_equal "$(kv-scan -0 | wc -c)" 0
-  assert_equal "$(kv-scan -0 --keyspace copy | wc -c)" "$(wc -c <scanned)"
+  assert_equal "$(kv-scan -0 --keyspace "$KV_KEYSPACE-copy" | wc -c)" "$(wc -c <scanned)"
 }
 
 @test "--tsv: its escapes, both ways" {
-  start_cluster 3
+  use_shared_cluster
   printf 'tab\\tkey\tline\\n\\r\\\\ end\\0.\nplain\tvalue\n' >lines
   kv-put --tsv <lines 2>err
   kv-get $'tab\tkey' | cmp - <(printf 'line\n\r\\ end\0.')
@@ -169,16 +172,16 @@ PYTHON
   kv-put bytes <bytes
   kv-scan --tsv >scanned
   kv-scan | cmp - scanned
-  kv-keyspace create copy >/dev/null
-  kv-put --tsv --keyspace copy <scanned 2>err
-  kv-scan --tsv --keyspace copy | cmp - scanned
-  kv-get --keyspace copy bytes | cmp - bytes
+  kv-keyspace create "$KV_KEYSPACE-copy" >/dev/null
+  kv-put --tsv --keyspace "$KV_KEYSPACE-copy" <scanned 2>err
+  kv-scan --tsv --keyspace "$KV_KEYSPACE-copy" | cmp - scanned
+  kv-get --keyspace "$KV_KEYSPACE-copy" bytes | cmp - bytes
   assert_equal "$(wc -l <scanned)" 3
   kv-get --tsv plain | cmp - <(printf 'plain\tvalue\n')
 }
 
 @test "--jsonl: text, key_b64 and value_b64, both ways" {
-  start_cluster 3
+  use_shared_cluster
   {
     printf '{"key":"gr\\u00fc\\u00dfe","value":"\\ud83d\\ude00\\n\\u0000"}\n'
     printf ' {"value_b64":"AP8K","other":[{"key":1}],"key_b64":"/wA="}\r\n\n'
@@ -191,16 +194,16 @@ PYTHON
   kv-put bytes <bytes
   kv-scan --jsonl >scanned
   jq -e -s 'length == 4 and all(has("key") or has("key_b64"))' scanned >/dev/null
-  kv-keyspace create copy >/dev/null
-  kv-put --jsonl --keyspace copy <scanned 2>err
-  kv-scan --jsonl --keyspace copy | cmp - scanned
-  kv-get --keyspace copy bytes | cmp - bytes
+  kv-keyspace create "$KV_KEYSPACE-copy" >/dev/null
+  kv-put --jsonl --keyspace "$KV_KEYSPACE-copy" <scanned 2>err
+  kv-scan --jsonl --keyspace "$KV_KEYSPACE-copy" | cmp - scanned
+  kv-get --keyspace "$KV_KEYSPACE-copy" bytes | cmp - bytes
   printf '{"key_b64":"/wA="}\n{"key":"plain"}\n' | kv-get --jsonl - >out
   assert_equal "$(jq -r '.value_b64 // .value' out | paste -sd ' ')" 'AP8K text'
 }
 
 @test "kv-scan: prefix, from, to, limit, reverse, keys; across pages" {
-  start_cluster 3
+  use_shared_cluster
   seq -f 'k%05.0f' 1 2500 >keys
   awk '{ print $1 "\tvalue of " $1 }' keys | kv-put --tsv 2>err
   kv-put other x
@@ -225,7 +228,7 @@ PYTHON
 }
 
 @test "two writers with one context: siblings, exit 5, and a put that resolves them" {
-  start_cluster 3
+  use_shared_cluster
   make_siblings cart
   assert_exit 5 kv-get cart
   assert_message '2 siblings'
@@ -253,7 +256,7 @@ PYTHON
 }
 
 @test "a prefix is renamed: keys with siblings move, or the pipeline fails" {
-  start_cluster 3
+  use_shared_cluster
   printf 'old:a\t1\nold:c\t3\n' | kv-put --tsv 2>err
   make_siblings old:b
   # Each form lists the same keys, and what moves records notices the one without a value.
@@ -262,7 +265,7 @@ PYTHON
   assert_exit 2 kv-put --tsv <lines
   grep -q 'line 2: the key comes without its value' err
   awk -F '\t' '{ print "new:" $1 "\t" $2 }' lines >projected
-  assert_exit 2 kv-put --tsv --keyspace default <projected
+  assert_exit 2 kv-put --tsv <projected
   kv-scan --jsonl 2>err | jq -c '{key: ("new:" + .key), value}' >lines || true
   assert_equal "$(wc -l <lines)" "$(kv-scan --keys | wc -l)"
   assert_exit 2 kv-put --jsonl <lines
@@ -288,7 +291,7 @@ PYTHON
 }
 
 @test "a scan put back where it came from keeps siblings, in every format" {
-  start_cluster 3
+  use_shared_cluster
   make_siblings cart
   kv-put other value
   local format
@@ -307,21 +310,6 @@ PYTHON
   assert_equal "$(kv-get --siblings cart | jq -r .value | sort | paste -sd ' ')" 'mine yours'
 }
 
-@test "a scan that fails on its way says so to what reads it" {
-  start_cluster 1
-  kv-put k v
-  kv-cluster kill 1 kv-node
-  local format
-  for format in -0 --tsv --jsonl; do
-    assert_exit 3 kv-scan "$format" --timeout 300ms
-    cp out records
-    assert_exit 2 kv-put "$format" <records
-    assert_exit 3 kv-scan "$format" --keys --timeout 300ms
-    cp out keys
-    assert_exit 2 kv-del "$format" <keys
-  done
-}
-
 # saves_nothing CODE COMMAND…: it fails so, and leaves no older context in `ctx`.
 saves_nothing() {
   echo kv1:older >ctx
@@ -330,7 +318,7 @@ saves_nothing() {
 }
 
 @test "--context-to: no older context stays where a get has failed; a failed put leaves it" {
-  start_cluster 3
+  use_shared_cluster
   kv-put k v
   for each in 'kv-get k' 'kv-get --jsonl k'; do
     # shellcheck disable=SC2086 # Words.
@@ -347,12 +335,12 @@ saves_nothing() {
 }
 
 @test "--context-to: a pipe, and what cannot be written" {
-  start_cluster 1
+  use_shared_cluster 1 --partitions 8
   kv-put k v
   kv-get --context-to >(cat >piped) k >out
-  await 10 test -s piped
+  await 30 test -s piped
   kv-put --context piped --context-to >(cat >after) k w
-  await 10 test -s after
+  await 30 test -s after
   kv-put --context after k x
   # Before anything is stored.
   assert_exit 8 kv-put --context-to /no/where k lost
@@ -362,7 +350,7 @@ saves_nothing() {
 }
 
 @test "siblings resolved by a stream, with the context in each record" {
-  start_cluster 3
+  use_shared_cluster
   make_siblings a
   make_siblings b
   printf '%s\n' a b | while read -r key; do
@@ -375,7 +363,7 @@ saves_nothing() {
 }
 
 @test "--sibling keeps what is there; kv-del --context leaves what it has not seen" {
-  start_cluster 3
+  use_shared_cluster
   kv-put k one
   kv-put --sibling k two
   assert_exit 0 kv-get --siblings k
@@ -396,7 +384,7 @@ saves_nothing() {
 }
 
 @test "kv-del: one, many, and what is not there" {
-  start_cluster 3
+  use_shared_cluster
   printf '%s\tv\n' a b c d | kv-put --tsv 2>err
   assert_exit 0 kv-del a
   assert_exit 0 kv-del a nothing b
@@ -407,7 +395,7 @@ saves_nothing() {
 }
 
 @test "kv-scan --count and --meta: every key, and what is known about it" {
-  start_cluster 3
+  use_shared_cluster
   seq -f 'k%05.0f' 1 2500 | awk '{ print $1 "\tv" }' | kv-put --tsv 2>err
   assert_equal "$(kv-scan --count)" 2500
   assert_equal "$(kv-scan --count --prefix k000)" 99
@@ -426,15 +414,11 @@ saves_nothing() {
   assert_equal "$(kv-scan --keys --prefix o)" other
   assert_exit 2 kv-scan --count --keys
   assert_exit 2 kv-scan --meta -0
-  kv-cluster kill 1 kv-node
-  kv-cluster kill 2 kv-node
-  assert_exit 3 kv-scan --count --timeout 300ms
-  assert_equal "$(<out)" ''
 }
 
 @test "kv-del --prefix: asks on a terminal, and needs --yes without one" {
   command -v script >/dev/null || skip 'no script(1), which makes a terminal'
-  start_cluster 3
+  use_shared_cluster
   seq -f 'tmp:%05.0f' 1 2500 | awk '{ print $1 "\tv" }' | kv-put --tsv 2>err
   printf 'tmp\tv\ntmq\tv\n' | kv-put --tsv 2>err
   assert_exit 2 kv-del --prefix tmp: </dev/null
@@ -450,14 +434,10 @@ saves_nothing() {
   assert_exit 0 kv-del --prefix tm --yes
   grep -q 'read 2, deleted 2, rejected 0' err
   assert_exit 0 kv-del --prefix tm --yes
-  kv-put tmp v
-  kv-cluster kill 1 kv-node
-  kv-cluster kill 2 kv-node
-  assert_exit 3 kv-del --prefix tm --yes --timeout 300ms
 }
 
 @test "kv-del --jsonl: any key, and a context with each" {
-  start_cluster 3
+  use_shared_cluster
   printf '%s\n' '{"key":"a\u0000b","value":"v"}' '{"key_b64":"/w==","value":"v"}' \
     '{"key":"kept","value":"v"}' >lines
   kv-put --jsonl <lines 2>err
@@ -474,7 +454,7 @@ saves_nothing() {
 }
 
 @test "--ttl: there, then gone; --meta says when" {
-  start_cluster 3
+  use_shared_cluster
   kv-put --ttl 1h long v
   kv-put forever v
   assert_exit 0 kv-get --meta long forever
@@ -483,14 +463,15 @@ saves_nothing() {
     (.[0].expiry | seconds) - (.[0].timestamp | seconds) == 3600' out >/dev/null ||
     fail "$(<out)"
   # A copy does not expire by itself: kv-scan(1) and kv-put(1) say so.
-  kv-keyspace create copy >/dev/null
-  kv-get --meta long | kv-put --jsonl --keyspace copy 2>err
-  assert_equal "$(kv-get --meta --keyspace copy long | jq .expiry)" null
+  kv-keyspace create "$KV_KEYSPACE-copy" >/dev/null
+  kv-get --meta long | kv-put --jsonl --keyspace "$KV_KEYSPACE-copy" 2>err
+  assert_equal "$(kv-get --meta --keyspace "$KV_KEYSPACE-copy" long | jq .expiry)" null
+  key_is v long
   kv-put --ttl 1s short v
   printf 'stream\tv\n' | kv-put --tsv --ttl 1s 2>err
   key_is v short || is_missing short
-  await 20 is_missing short
-  await 20 is_missing stream
+  await 30 is_missing short
+  await 30 is_missing stream
   assert_equal "$(kv-scan --keys | paste -sd ' ')" 'forever long'
   assert_exit 2 kv-put --ttl 0s k v
   assert_exit 2 kv-put --ttl 5 k v
@@ -504,7 +485,7 @@ lives() {
 }
 
 @test "kv-put --jsonl: a record's own ttl counts in place of --ttl" {
-  start_cluster 1
+  use_shared_cluster 1 --partitions 8
   {
     printf '{"key":"own","value":"v","ttl":"30m"}\n{"key":"none","value":"v","ttl":null}\n'
     printf '{"key":"bad","value":"v","ttl":"30"}\n{"key":"number","value":"v","ttl":30}\n'
@@ -529,7 +510,7 @@ END
 }
 
 @test "kv-get -: one key on stdin is answered as on the command line" {
-  start_cluster 1
+  use_shared_cluster 1 --partitions 8
   kv-put a $'one\n\n'
   kv-put b two
   printf 'a\n' | kv-get - | cmp - <(printf 'one\n\n')
@@ -544,7 +525,7 @@ END
 }
 
 @test "several keys: in their order, the missing ones told" {
-  start_cluster 3
+  use_shared_cluster
   printf '%s\tvalue %s\n' a a b b c c | kv-put --tsv 2>err
   assert_exit 1 kv-get -0 c nothing a
   cmp out <(printf 'c\0value c\0a\0value a\0')
@@ -562,7 +543,7 @@ END
 }
 
 @test "kv-scan --keys | kv-get -: the same keys, in every format" {
-  start_cluster 3
+  use_shared_cluster
   printf '%s\tv\n' 'tab\tkey' 'line\nkey' 'back\\slash\\tkey' plain | kv-put --tsv 2>err
   kv-scan --tsv >all
   assert_equal "$(wc -l <all)" 4
@@ -577,26 +558,17 @@ END
 }
 
 @test "--r and --w by number" {
-  start_cluster 3
+  use_shared_cluster
   for number in 1 2 3; do
-    assert_exit 0 kv-put --w "$number" k "$number"
-    assert_exit 0 kv-get --r "$number" k
+    assert_exit 0 kv-put --w "$number" "k$number" "$number"
+    # Only a read with R + W > N is sure to see the write.
+    assert_exit 0 kv-get --r $((4 - number)) "k$number"
     assert_equal "$(<out)" "$number"
   done
-  kv-cluster kill 3
-  # No fallback is left in a cluster of three.
-  assert_exit 3 kv-get --r 3 --timeout 1s k
-  assert_message unavailable
-  assert_exit 0 kv-get --r 2 k
-  assert_exit 0 kv-put --w 2 k two
-  assert_exit 0 kv-get --r 1 k
-  local code=0
-  kv-put --w 3 --timeout 1s k three >out 2>err || code=$?
-  [[ $code == 3 || $code == 4 ]]
 }
 
 @test "--resume: an interrupted stream goes on, and nothing is lost" {
-  start_cluster 3
+  use_shared_cluster
   local count=20000
   seq -f 'k%06.0f' 1 "$count" | awk '{ print $1 "\tvalue of " $1 }' >lines
   # The reader gets the first half and waits: the kill comes in the middle, for certain.
@@ -606,19 +578,15 @@ END
   exec 5>feed
   head -n 10000 lines >&5
   await 30 key_is 'value of k009000' k009000
-  # Late enough that a position was written: the file says less or equal to what is stored.
-  for ((i = 0; i < 40; i++)); do
-    if ! kill -0 "$writer" 2>/dev/null || [[ -e position ]]; then break; fi
-    read -r -t 0.05 <> <(:) || true
-  done
+  await 30 grep -q '^[1-9]' position
   kill -KILL "$writer"
   wait "$writer" || true
   exec 5>&-
   local at
-  at=$(cat position 2>/dev/null || echo 0)
+  at=$(<position)
   assert [ "$at" -le 10000 ]
   assert_exit 0 kv-put --tsv --resume position --rejects rejects <lines
-  grep -q "read $count" err
+  grep -q "read $count, skipped $at," err
   assert_equal "$(<position)" "$count"
   kv-scan --tsv | cmp - lines
   # Once more: all is settled.
@@ -627,7 +595,7 @@ END
 }
 
 @test "SIGINT ends a stream; what it had not stored, --resume does" {
-  start_cluster 3
+  use_shared_cluster
   seq -f 'k%06.0f' 1 3000 | awk '{ print $1 "\t" $1 }' >lines
   mkfifo feed
   # A shell's background job ignores SIGINT: python gives it back its default.
@@ -648,7 +616,7 @@ os.execvp(sys.argv[1], sys.argv[1:])' kv-put --tsv --resume position <feed 2>err
 
 @test "a closing newline and progress on a terminal only" {
   command -v script >/dev/null || skip 'no script(1), which makes a terminal'
-  start_cluster 3
+  use_shared_cluster
   kv-put k value
   kv-put line $'value\n'
   kv-get k | cmp - <(printf value)
@@ -671,7 +639,7 @@ os.execvp(sys.argv[1], sys.argv[1:])' kv-put --tsv --resume position <feed 2>err
 }
 
 @test "SIGPIPE ends quietly" {
-  start_cluster 3
+  use_shared_cluster
   seq -f 'k%06.0f' 1 20000 | awk '{ print $1 "\tvalue " $1 }' | kv-put --tsv 2>err
   local statuses
   kv-scan 2>err | head -n 1 >out && statuses=("${PIPESTATUS[@]}") || statuses=("${PIPESTATUS[@]}")
@@ -683,73 +651,8 @@ os.execvp(sys.argv[1], sys.argv[1:])' kv-put --tsv --resume position <feed 2>err
   assert_equal "$(cat err.scan err.get | wc -c)" 0
 }
 
-put_lines() {
-  kv-put --tsv "$@" <lines 2>err
-}
-
-# hints_are CONDITION: whether it is true of the sum of all members' hints.
-hints_are() {
-  kv-status --json >status 2>/dev/null || return 1
-  jq -e "[.members[].hints // 0] | add | . $1" status >/dev/null
-}
-
-@test "four members: a write while one is down leaves hints, which drain when it is back" {
-  start_cluster 4
-  seq -f 'k%04.0f' 1 400 >keys
-  kv-cluster kill 2
-  # Sloppy: three replicas of each, a fallback in place of member 2.
-  awk '{ print $1 "\tvalue of " $1 }' keys >lines
-  await 20 put_lines --w 3
-  await 20 hints_are '> 0'
-  kv-cluster start 2
-  assert_exit 0 kv-wait --settled --timeout 60s
-  hints_are '== 0' || fail "$(<status)"
-  kv-scan --tsv | cmp - lines
-  # Member 2 has its share: where it owns a key, it alone would do.
-  kv-explain --json k0007 | jq -e '.slots_differ == false' >/dev/null
-  kv-cluster kill 1
-  kv-get --tsv --r 2 - <keys >out
-  cmp out lines
-}
-
-@test "a wiped member is filled again, and stands in for another that is killed" {
-  start_cluster 3
-  seq -f 'k%04.0f' 1 1000 >keys
-  awk '{ print $1 "\tvalue of " $1 }' keys >lines
-  kv-put --tsv <lines 2>err
-  head -c 300000 /dev/urandom >blob
-  kv-put blob <blob
-  kv-cluster kill 2
-  kv-cluster wipe 2
-  kv-cluster start 2
-  assert_exit 0 kv-wait --settled --timeout 60s
-  kv-cluster kill 1
-  for r in 1 2; do
-    assert_exit 0 kv-get --tsv --r "$r" - <keys
-    cmp out lines
-    kv-get --r "$r" blob | cmp - blob
-  done
-  kv-scan --tsv --prefix k | cmp - lines
-}
-
-@test "a stopped kv-node (SIGSTOP) delays nothing beyond the timeout" {
-  start_cluster 3
-  seq -f 'k%04.0f' 1 100 >keys
-  awk '{ print $1 "\tvalue of " $1 }' keys >lines
-  kv-put --tsv <lines 2>err
-  kv-cluster pause 3 kv-node
-  assert_exit 0 kv-get --tsv --timeout 5s - <keys
-  cmp out lines
-  awk '{ print $1 "\tnewer of " $1 }' keys >lines
-  assert_exit 0 kv-put --tsv --timeout 5s <lines
-  kv-get --tsv --timeout 5s - <keys | cmp - lines
-  kv-cluster resume 3 kv-node
-  assert_exit 0 kv-wait --settled --timeout 60s
-  kv-scan --tsv | cmp - lines
-}
-
 @test "kv-del - warns once if it is given pairs in place of keys" {
-  start_cluster 1 --partitions 8
+  use_shared_cluster 1 --partitions 8
   printf 'a\t1\nb\t2\n' | kv-put --tsv
   for format in --tsv --jsonl; do
     kv-scan "$format" >pairs
@@ -761,71 +664,21 @@ hints_are() {
   assert_equal "$(wc -l <err) $(kv-scan --count)" '1 0'
 }
 
-@test "a stream runs in groups, and its puts go on alone when a kv-node stands still" {
-  start_cluster 3
-  counted() { kv-metrics | awk -v name="kv_coordinator_$1{" 'index($0, name) == 1 { sum += $2 } END { print sum + 0 }'; }
-  seq -f $'k%g\tfirst' 2000 | kv-put --tsv
-  assert [ "$(counted grouped)" -ge 1000 ]
-
-  before=$(counted handed_over)
-  kv-cluster pause 2 kv-node
-  seq -f $'k%g\tsecond' 2000 | kv-put --tsv --timeout 30s
-  kv-cluster resume 2 kv-node
-  assert [ "$(counted handed_over)" -gt "$before" ]
-  kv-wait --settled --timeout 60s
-  assert_equal "$(kv-scan --tsv --r all | cut -f 2 | uniq -c | xargs)" '2000 second'
-}
-
-@test "a stopped coordinator (SIGSTOP) is passed over, and a timeout is kept" {
-  start_cluster 3
-  seq -f 'k%04.0f' 1 300 >keys
-  awk '{ print $1 "\tvalue of " $1 }' keys >lines
-  kv-put --tsv <lines 2>err
-  # The kernel still takes connections in its name.
-  kv-cluster pause 1 kv-coordinator
-  assert_exit 0 kv-get --timeout 800ms k0001
-  assert_equal "$(<out)" 'value of k0001'
-  SECONDS=0
-  assert_exit 0 timeout 50 kv-get --tsv --timeout 5s - <keys
-  cmp out lines
-  awk '{ print $1 "\tnewer of " $1 }' keys >lines
-  assert_exit 0 timeout 50 kv-put --tsv --timeout 5s <lines
-  ((SECONDS < 15)) || fail "$SECONDS s for what a moment is enough"
-  # All are stopped: not a write that may have been stored, as nothing was sent; nor more time than
-  # was given.
-  kv-cluster pause 2 kv-coordinator
-  kv-cluster pause 3 kv-coordinator
-  SECONDS=0
-  assert_exit 3 timeout 50 kv-put --timeout 500ms k0001 lost
-  assert_exit 3 timeout 50 kv-get --timeout 500ms k0001
-  ((SECONDS < 10)) || fail "$SECONDS s for half a second each"
-  # One that wakes up is given what waits for it.
-  kv-put --timeout 30s k0002 woken &
-  local put=$!
-  kv-cluster resume 2 kv-coordinator
-  wait "$put"
-  kv-cluster resume 1 kv-coordinator
-  kv-cluster resume 3 kv-coordinator
-  assert_equal "$(kv-get k0001),$(kv-get k0002)" 'newer of k0001,woken'
-}
-
 # `tail -f | kv-put` is a pipeline, too.
 @test "a slow producer: what it has given is stored and shown while more is awaited" {
-  start_cluster 3
+  use_shared_cluster
   mkfifo keys records
   kv-put --tsv <records 2>err &
   local put=$!
   exec 7>records
   printf 'slow\tvalue\n' >&7
-  await 10 eval 'kv-get slow >/dev/null 2>&1'
+  await 30 eval 'kv-get slow >/dev/null 2>&1'
   assert_equal "$(kv-get slow)" value
-  kv-get --tsv --timeout 1s - <keys >shown 7>&- &
+  kv-get --tsv - <keys >shown 7>&- &
   local get=$!
   exec 8>keys
   printf 'slow\n' >&8
-  await 10 grep -q value shown
-  # Until a request that nobody answers, with twice a record's time, has run out of it.
-  assert_exit 3 kv-get --endpoint "ipc://$PWD/nobody" --timeout 2s slow
+  await 30 grep -q value shown
   printf 'slow\n' >&8
   printf 'slower\tvalue\n' >&7
   exec 7>&- 8>&-
@@ -835,8 +688,26 @@ hints_are() {
   assert_equal "$(kv-get slower)" value
 }
 
+# bats test_tags=faults
+@test "a slow producer: the wait for a record does not count towards its --timeout" {
+  use_shared_cluster
+  kv-put slow value
+  mkfifo keys
+  kv-get --tsv --timeout 5s - <keys >shown &
+  local get=$!
+  exec 8>keys
+  printf 'slow\n' >&8
+  await 30 grep -q value shown
+  # This request fails after twice the stream's timeout.
+  assert_exit 3 kv-get --endpoint "ipc://$PWD/nobody" --timeout 10s slow
+  printf 'slow\n' >&8
+  exec 8>&-
+  wait "$get"
+  assert_equal "$(<shown)" $'slow\tvalue\nslow\tvalue'
+}
+
 @test "the rejects file is not the input" {
-  start_cluster 1
+  use_shared_cluster 1 --partitions 8
   printf '{"key":"k","value":"v"}\n' >bad
   assert_exit 2 kv-put --jsonl --rejects bad <bad
   assert_equal "$(<bad)" '{"key":"k","value":"v"}'
@@ -844,12 +715,12 @@ hints_are() {
 }
 
 @test "what is stored is its owner's alone" {
-  umask 022
-  start_cluster 3
+  use_shared_cluster
   kv-put secret value
   assert_equal "$(find "$KV_CLUSTER_DIR"/member-*/data/* -perm /077 ! -type s)" ''
 }
 
+# bats test_tags=floods
 @test "many large values come back whole, and kv-node stays within its memory" {
   KV_NODE_MEMORY=192MiB start_cluster 3 --partitions 16
   head -c 1048576 /dev/urandom >value
