@@ -1,7 +1,8 @@
 #!/usr/bin/env bats
-# kv-backup and kv-restore --from: a whole cluster is saved, and made again.
+# kv-backup and kv-restore --from: a whole cluster is saved, and made again. A backup has every keyspace, so
+# these tests cannot share a cluster.
 
-load setup
+load commands
 
 keyspaces=(default sessions locks)
 
@@ -39,7 +40,7 @@ contents() {
 
   mkdir -p "$KV_CLUSTER_DIR"
   cp -p cluster.key "$KV_CLUSTER_DIR"
-  start_cluster 2 --partitions 4 --encrypted --partitions 4 --encrypted
+  start_cluster 2 --partitions 4 --encrypted
   kv-cluster down
   cp -p cluster.key "$KV_KEY_FILE"
   start_cluster 2
@@ -67,13 +68,12 @@ is_writing() {
   fill_cluster
   kv-backup --keep 1 backups >path
   kv-cluster pause 1 kv-node
-  kv-backup --keep 1 --timeout 60s backups 3>&- &
-  await 20 is_writing
+  kv-backup --keep 1 backups 3>&- &
+  await 30 is_writing
   assert_exit 2 kv-backup backups
   kill -KILL $!
   wait $! || true
-  assert_exit 3 kv-backup --keep 1 --timeout 500ms backups
-  grep -q 'no backup was made' err
+  await_message 3 'no backup was made' kv-backup --keep 1 --timeout 500ms backups
   kv-cluster resume 1 kv-node
   assert_equal "$(kv-backup --verify backups)" "$(<path)"
 

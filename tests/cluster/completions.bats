@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # What the shells complete, from the programs' own --help and from the cluster.
 
-load setup
+load commands
 
 # complete_in_bash LINE: what Tab would offer at its end, a line each.
 complete_in_bash() {
@@ -25,18 +25,30 @@ complete_in_bash() {
   assert_equal "$(complete_in_bash 'kv-get --si')" --siblings
 }
 
+# Stores the keys that the shells find. The completions give up after 500 ms, which a busy machine may
+# need, so wrappers give their commands more time.
+make_keys() {
+  use_shared_cluster 1 --partitions 4
+  printf '%s\tx\n' user:1 user:23 'cart 7' | kv-put --tsv 2>/dev/null
+  # The tests complete this name, so they share the keyspace.
+  kv-keyspace show carts >/dev/null 2>&1 || kv-keyspace create carts >/dev/null
+  kv-put --keyspace carts user:77 x
+  mkdir patient
+  local program
+  for program in kv-scan kv-keyspace; do
+    printf '#!/bin/bash\nexec %q "${@/#500ms/60s}"\n' "$(type -P "$program")" >"patient/$program"
+    chmod +x "patient/$program"
+  done
+  PATH=$PWD/patient:$PATH
+}
+
 @test "bash: keys and keyspaces, with the colons at which readline breaks words" {
-  start_cluster 1 --partitions 4
-  kv-put user:1 a
-  kv-put user:23 b
-  kv-put 'cart 7' c
-  kv-keyspace create carts >/dev/null
+  make_keys
   assert_equal "$(complete_in_bash 'kv-get us')" $'user:1\nuser:23'
   assert_equal "$(complete_in_bash 'kv-get user:2')" 23
   assert_equal "$(complete_in_bash 'kv-del --strict ca')" 'cart\ 7'
   assert_equal "$(complete_in_bash 'kv-get --keyspace c')" carts
   assert_equal "$(complete_in_bash 'kv-get --keyspace=c')" carts
-  kv-put --keyspace carts user:77 d
   assert_equal "$(complete_in_bash 'kv-get --keyspace carts us')" user:77
   assert_equal "$(complete_in_bash 'kv-scan --keyspace=carts --prefix us')" user:77
   assert_equal "$(complete_in_bash 'kv-restore ')" ''
@@ -46,14 +58,7 @@ complete_in_bash() {
   assert_equal "$(complete_in_bash 'kv-member remove ')" ''
 }
 
-# make_keys: what the shells below find.
-make_keys() {
-  start_cluster 1 --partitions 4
-  printf '%s\tx\n' user:1 user:23 'cart 7' | kv-put --tsv 2>/dev/null
-  kv-keyspace create carts >/dev/null
-  kv-put --keyspace carts user:77 x
-}
-
+# bats test_tags=package
 @test "fish: options with what they do, keys and keyspaces" {
   type fish || skip 'there is no fish'
   make_keys
@@ -74,6 +79,7 @@ make_keys() {
   assert_equal "$(complete_in_fish 'kv-keyspace drop c')" carts
 }
 
+# bats test_tags=package
 @test "zsh: options, keys and keyspaces, typed on a terminal" {
   type zsh || skip 'there is no zsh'
   make_keys
@@ -103,11 +109,15 @@ kv-keyspace drop ca,carts
 EOF
 }
 
-@test "kv completes its commands, and then as they do" {
+@test "bash: kv completes its commands, and then as they do" {
   assert_equal "$(complete_in_bash 'kv resto')" restore
   assert_equal "$(complete_in_bash 'kv help resto')" restore
   assert_equal "$(complete_in_bash 'kv get --si')" --siblings
   assert_equal "$(complete_in_bash 'kv member plan rem')" remove
+}
+
+# bats test_tags=package
+@test "fish: kv completes its commands, and then as they do" {
   type fish || skip 'there is no fish'
   mkdir completions
   ln -s "$project/scripts/completions/kv.fish" completions/kv.fish

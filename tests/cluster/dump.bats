@@ -1,10 +1,7 @@
 #!/usr/bin/env bats
 # kv-dump and kv-restore: what was dumped is there again, wherever, whenever and however often.
 
-load setup
-
-# A loaded machine is slow, and no failure.
-export KV_TIMEOUT=60s
+load commands
 
 # Keys of every kind: binary ones, siblings, empty and large values, those that expire.
 fill() {
@@ -47,14 +44,14 @@ siblings_of() {
 }
 
 @test "a restore that is repeated writes nothing, and one over changes writes those alone" {
-  start_cluster 3 --partitions 16
+  use_shared_cluster 3 --partitions 16
   fill
   kv-dump >before 2>err
-  kv-explain cart:7 >explained
+  kv-get --r all --siblings cart:7 >dots
   assert_exit 0 kv-restore <before
   grep -q 'read 1759, restored 0, unchanged 1759 in' err
   # Not even the dots of siblings are new.
-  kv-explain cart:7 | diff - explained
+  kv-get --r all --siblings cart:7 | diff - dots
   kv-put many:1 changed
   kv-del many:2
   kv-get --siblings --context-to context cart:7 >siblings
@@ -69,7 +66,7 @@ siblings_of() {
 }
 
 @test "--keep-existing leaves what is there" {
-  start_cluster 3 --partitions 16
+  use_shared_cluster 3 --partitions 16
   kv-put one 1
   kv-put two 2
   put_siblings cart milk bread
@@ -102,53 +99,72 @@ siblings_of() {
 }
 
 @test "a keyspace's time to live does not take away a restored value that had none" {
-  start_cluster 1 --partitions 8
+  use_shared_cluster 3 --partitions 16
   kv-put forever value
   kv-dump >before 2>err
-  kv-keyspace create brief --ttl 500ms
-  export KV_KEYSPACE=brief
+  kv-keyspace create "$KV_KEYSPACE-brief" --ttl 500ms
+  KV_KEYSPACE+=-brief
   assert_exit 0 kv-restore <before
   assert_regex "$(kv-get --meta forever | jq -r .expiry)" '^2100-01-01'
   assert_exit 0 kv-restore <before
   grep -q 'restored 0, unchanged 1' err
 }
 
+# backdate DUMP: moves each expiry of 2099-01-01 to 2001-01-01, and corrects the checksums (kv-format(5)).
+backdate() {
+  python3 - "$1" <<'PYTHON'
+import calendar, ctypes, struct, sys
+xxh = ctypes.CDLL("libxxhash.so.0").XXH3_64bits_withSeed
+xxh.restype = ctypes.c_uint64
+xxh.argtypes = [ctypes.c_char_p, ctypes.c_size_t, ctypes.c_uint64]
+
+def expiry(year):
+    """Both years make a varint of eight bytes."""
+    microseconds = calendar.timegm((year, 1, 1, 0, 0, 0)) * 10**6
+    return bytes(microseconds >> 7 * i & 127 | (128 if i < 7 else 0) for i in range(8))
+
+with open(sys.argv[1], "rb") as file:
+    parts = [file.read(24)]
+    (chain,) = struct.unpack("<Q", parts[0][16:])
+    while length := file.read(8)[:4]:
+        body = file.read(int.from_bytes(length, "little") + 8)[:-8].replace(expiry(2099), expiry(2001))
+        check = xxh(length, 4, chain) % 2**32
+        chain = xxh(body, len(body), chain)
+        parts += [length, struct.pack("<I", check), body, struct.pack("<Q", chain)]
+with open(sys.argv[1], "wb") as file:
+    file.writelines(parts)
+PYTHON
+}
+
 @test "expiry: what has expired is left out, and the rest expires when it would have" {
-  start_cluster 3 --partitions 16
+  use_shared_cluster 3 --partitions 16
   kv-put --ttl 1h long value
-  kv-put --ttl 2s short value
   put_siblings both stays
-  kv-put --sibling --ttl 2s both goes
+  printf '{"key":"%s","value":"goes","expiry":"2099-01-01T00:00:00Z"}\n' short both |
+    kv-put --jsonl --keep-expiry --sibling
   expiry=$(kv-get --meta long | jq -r .expiry)
   kv-dump >before 2>err
   grep -q 'dumped 3 keys, 4 values' err
-  gone() { ! kv-get short >out 2>err && [[ $(siblings_of both) == stays ]]; }
-  await 20 gone
-  kv-del long
-  kv-del both
+  backdate before
+  kv-del long short both
   assert_exit 0 kv-restore <before
   grep -q 'read 3, restored 2, expired 1 in' err
   assert_exit 1 kv-get short
   assert_equal "$(kv-get both)" stays
-  # The instant is the same but for what a put takes.
-  python3 - "$expiry" "$(kv-get --meta long | jq -r .expiry)" <<'PYTHON'
-import datetime, sys
-before, after = (datetime.datetime.fromisoformat(t.rstrip("Z")) for t in sys.argv[1:])
-assert abs((after - before).total_seconds()) < 10, sys.argv
-PYTHON
+  assert_equal "$(kv-get --meta long | jq -r .expiry)" "$expiry"
   assert_exit 0 kv-restore <before
   grep -q 'restored 0, unchanged 2, expired 1 in' err
 }
 
 @test "--prefix and --keyspace" {
-  start_cluster 3 --partitions 16
+  use_shared_cluster 3 --partitions 16
   fill
   kv-dump --prefix every: >every 2>err
   grep -q 'dumped 255 keys' err
-  kv-keyspace create other >/dev/null
-  assert_exit 0 kv-restore --keyspace other <every
-  assert_equal "$(kv-scan --keyspace other --tsv | wc -l)" 255
-  kv-dump --keyspace other 2>err | cmp - every
+  kv-keyspace create "$KV_KEYSPACE-other" >/dev/null
+  assert_exit 0 kv-restore --keyspace "$KV_KEYSPACE-other" <every
+  assert_equal "$(kv-scan --keyspace "$KV_KEYSPACE-other" --tsv | wc -l)" 255
+  kv-dump --keyspace "$KV_KEYSPACE-other" 2>err | cmp - every
   assert_exit 2 kv-dump --keyspace nowhere
   assert_message 'no keyspace'
   assert_exit 2 kv-restore --keyspace nowhere <every
@@ -159,7 +175,7 @@ PYTHON
 }
 
 @test "a damaged or cut dump: exit 6, the offset, and what was restored before it" {
-  start_cluster 3 --partitions 16
+  use_shared_cluster 3 --partitions 16
   # Several blocks.
   python3 -c 'for i in range(2000): print(f"key-{i:04}\t" + "x" * 500)' | kv-put --tsv 2>err
   kv-dump >whole 2>err
@@ -169,22 +185,22 @@ data = bytearray(open("whole", "rb").read())
 data[len(data) * 3 // 4] ^= 1
 open("damaged", "wb").write(data)
 PYTHON
-  kv-keyspace create a >/dev/null
-  assert_exit 6 kv-restore --keyspace a <damaged
+  kv-keyspace create "$KV_KEYSPACE-a" >/dev/null
+  assert_exit 6 kv-restore --keyspace "$KV_KEYSPACE-a" <damaged
   grep -qE '^kv-restore: corrupt: offset [0-9]+: .*; the [0-9]+ keys before it, up to key-[0-9]+,' err
   restored=$(sed -nE 's/.* the ([0-9]+) keys before it.*/\1/p' err)
   assert [ "$restored" -gt 500 ]
-  assert_equal "$(kv-scan --keyspace a --keys | wc -l)" "$restored"
+  assert_equal "$(kv-scan --keyspace "$KV_KEYSPACE-a" --keys | wc -l)" "$restored"
   grep -q "read $restored, restored $restored in" err
   # The rest, from a whole one.
-  assert_exit 0 kv-restore --keyspace a <whole
+  assert_exit 0 kv-restore --keyspace "$KV_KEYSPACE-a" <whole
   grep -q "unchanged $restored" err
-  kv-dump --keyspace a 2>err | cmp - whole
+  kv-dump --keyspace "$KV_KEYSPACE-a" 2>err | cmp - whole
 
-  kv-keyspace create b >/dev/null
+  kv-keyspace create "$KV_KEYSPACE-b" >/dev/null
   for part in 0 10 24 "$((size / 2))" "$((size - 1))"; do
     head -c "$part" whole >cut-dump
-    assert_exit 6 kv-restore --keyspace b <cut-dump
+    assert_exit 6 kv-restore --keyspace "$KV_KEYSPACE-b" <cut-dump
     grep -q "offset $part" err
   done
   assert_exit 2 kv-restore <<<'{"key":"a","value":"b"}'
@@ -195,76 +211,76 @@ PYTHON
 
 @test "a dump says so when it is not whole" {
   start_cluster 3 --partitions 16
-  kv-put k v
+  kv-put --w 3 k v
   kv-cluster kill 3
   assert_exit 0 kv-dump
   mv out dump
   kv-cluster kill 2
-  assert_exit 3 kv-dump --timeout 1s
+  assert_exit 3 kv-dump --timeout 500ms
   assert_message unavailable
   mv out cut-dump
-  assert_exit 6 kv-restore --timeout 1s <cut-dump
-  assert_unavailable kv-restore --timeout 1s <dump
+  assert_exit 6 kv-restore --timeout 500ms <cut-dump
+  assert_unavailable kv-restore --timeout 500ms <dump
   assert_exit 0 kv-dump --sloppy --r 1
   cmp out dump
   assert_exit 8 bash -c 'kv-dump --sloppy --r 1 >/dev/full'
 }
 
 @test "--resume goes on where an interrupted restore was" {
-  start_cluster 3 --partitions 16
+  use_shared_cluster 3 --partitions 16
   fill
   kv-dump >whole 2>err
   size=$(wc -c <whole)
-  kv-keyspace create copy >/dev/null
+  kv-keyspace create "$KV_KEYSPACE-copy" >/dev/null
   # The dump comes from a slow producer, which is stopped in the middle; then the same again, whole.
   mkfifo pipe
-  kv-restore --keyspace copy --resume position <pipe 2>err &
+  kv-restore --keyspace "$KV_KEYSPACE-copy" --resume position <pipe 2>err &
   restore=$!
   exec 9>pipe
   head -c "$((size - 30))" whole >&9
-  half_done() { [[ $(kv-scan --keyspace copy --keys --prefix every:a | wc -l) == 1 ]]; }
-  await 20 half_done
+  half_done() { [[ $(kv-scan --keyspace "$KV_KEYSPACE-copy" --keys --prefix every:a | wc -l) == 1 ]]; }
+  await 30 half_done
   kill -9 "$restore"
   wait "$restore" || true
   exec 9>&-
   grep -qE '^[0-9]+$' position
-  assert_exit 0 kv-restore --keyspace copy --resume position <whole
+  assert_exit 0 kv-restore --keyspace "$KV_KEYSPACE-copy" --resume position <whole
   assert_equal "$(<position)" 1759
-  kv-dump --keyspace copy 2>err | cmp - whole
-  assert_exit 0 kv-restore --keyspace copy --resume position <whole
+  kv-dump --keyspace "$KV_KEYSPACE-copy" 2>err | cmp - whole
+  assert_exit 0 kv-restore --keyspace "$KV_KEYSPACE-copy" --resume position <whole
   grep -q 'read 1759, skipped 1759, restored 0 in' err
   kv-dump --prefix many: >part 2>err
-  assert_exit 2 kv-restore --keyspace copy --resume position <part
+  assert_exit 2 kv-restore --keyspace "$KV_KEYSPACE-copy" --resume position <part
   grep -q 'is it the same dump' err
   # A file that is left from another job must not make this one skip keys.
   assert_exit 2 kv-restore --resume position <whole
   grep -q 'belongs to another input or keyspace' err
   kv-put '!first' value
   kv-dump >longer 2>err
-  assert_exit 2 kv-restore --keyspace copy --resume position <longer
-  assert_exit 0 kv-restore --keyspace copy --resume position <whole
+  assert_exit 2 kv-restore --keyspace "$KV_KEYSPACE-copy" --resume position <longer
+  assert_exit 0 kv-restore --keyspace "$KV_KEYSPACE-copy" --resume position <whole
 }
 
 @test "--resume with --keep-existing completes the siblings of a key that was interrupted" {
-  start_cluster 3 --partitions 16
+  use_shared_cluster 3 --partitions 16
   put_siblings cart milk bread
   kv-dump >whole 2>err
-  kv-keyspace create copy >/dev/null
+  kv-keyspace create "$KV_KEYSPACE-copy" >/dev/null
   # As an interrupted run leaves it.
-  kv-put --keyspace copy cart milk
+  kv-put --keyspace "$KV_KEYSPACE-copy" cart milk
   echo 0 >position
-  assert_exit 0 kv-restore --keyspace copy --keep-existing --resume position <whole
+  assert_exit 0 kv-restore --keyspace "$KV_KEYSPACE-copy" --keep-existing --resume position <whole
   grep -q 'read 1, restored 1 in' err
-  kv-dump --keyspace copy 2>err | cmp - whole
+  kv-dump --keyspace "$KV_KEYSPACE-copy" 2>err | cmp - whole
   # Without an earlier run it is somebody's choice.
-  kv-keyspace create other >/dev/null
-  kv-put --keyspace other cart milk
-  assert_exit 0 kv-restore --keyspace other --keep-existing --resume new <whole
+  kv-keyspace create "$KV_KEYSPACE-other" >/dev/null
+  kv-put --keyspace "$KV_KEYSPACE-other" cart milk
+  assert_exit 0 kv-restore --keyspace "$KV_KEYSPACE-other" --keep-existing --resume new <whole
   grep -q 'kept 1 in' err
 }
 
 @test "kv-format(5) describes a dump to the byte" {
-  start_cluster 3 --partitions 16
+  use_shared_cluster 3 --partitions 16
   fill
   kv-dump >dump 2>err
   kv-scan -0 --prefix many: >scanned

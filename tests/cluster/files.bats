@@ -1,10 +1,7 @@
 #!/usr/bin/env bats
 # kv-put --files and kv-get --to: files and trees there and back.
 
-load setup
-
-# A loaded machine is slow, and no failure.
-export KV_TIMEOUT=60s
+load commands
 
 make_tree() {
   python3 - <<'PYTHON'
@@ -26,7 +23,7 @@ PYTHON
 }
 
 @test "a tree with names of every kind comes back as it was" {
-  start_cluster 3 --partitions 16
+  use_shared_cluster 3 --partitions 16
   make_tree
   assert_exit 0 kv-put --files tree
   grep -qE '^kv-put: stored [0-9]+ files, [0-9]+ bytes in [0-9.]+ s$' err
@@ -51,7 +48,7 @@ PYTHON
   grep -qF 'tree/../one: invalid: another file has this key already' err
   # A time to live holds here, too, however short.
   kv-put --files --ttl 1ns --prefix brief/ one
-  await 10 eval '! kv-get brief/one >out 2>err'
+  await 30 eval '! kv-get brief/one >out 2>err'
   # Over what is there.
   printf two | kv-put site/one
   assert_exit 0 kv-get --to there site/one
@@ -59,7 +56,7 @@ PYTHON
 }
 
 @test "5,000 small files come back" {
-  start_cluster 3 --partitions 16
+  use_shared_cluster 3 --partitions 16
   python3 - <<'PYTHON'
 import os
 for i in range(5000):
@@ -73,7 +70,7 @@ PYTHON
 }
 
 @test "names that leave the directory are refused, one by one" {
-  start_cluster 3 --partitions 16
+  use_shared_cluster 3 --partitions 16
   for key in "$PWD/outside" ../outside a/../../outside link/outside good; do
     kv-put -- "$key" value
   done
@@ -91,7 +88,7 @@ PYTHON
 }
 
 @test "what cannot be stored is told, and costs only itself" {
-  start_cluster 3 --partitions 16
+  use_shared_cluster 3 --partitions 16
   mkdir tree
   echo good >tree/good
   head -c 2000000 /dev/zero >tree/large
@@ -110,7 +107,6 @@ PYTHON
 }
 
 @test "what goes with --files and --to, and what does not" {
-  export KV_ENDPOINT=ipc:///nobody/listens.sock
   assert_exit 2 kv-put --files
   assert_exit 2 kv-put --files --jsonl file
   assert_exit 2 kv-put --files --value value file

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # What a newcomer meets first: the command kv, kv-cluster --port, and the package without root.
 
-load setup
+load commands
 
 # Prints a port that is free together with the two after it.
 free_port() {
@@ -21,7 +21,7 @@ END
 }
 
 @test "kv runs a command with its arguments, input and exit code" {
-  start_cluster 1 --partitions 4
+  use_shared_cluster 1 --partitions 4
   printf 'a\0b' | kv put 'odd key'
   kv get 'odd key' | cmp - <(printf 'a\0b')
   assert_exit 1 kv get missing
@@ -62,6 +62,7 @@ END
   kv-cluster up 1 --partitions 4 --port "$port"
 }
 
+# bats test_tags=package
 @test "the package, only unpacked, runs a cluster, and names no file of the source tree" {
   dpkg-deb --extract "$("$project/scripts/package" "$PWD")" tree
   # shellcheck disable=SC2016

@@ -1,13 +1,10 @@
 #!/usr/bin/env bats
 # kv-merge: siblings through a filter.
 
-load setup
-
-# A loaded machine is slow, and no failure.
-export KV_TIMEOUT=60s
+load commands
 
 @test "kv-merge: siblings become what the filter makes of them" {
-  start_cluster 3 --partitions 16
+  use_shared_cluster 3 --partitions 16
   put_siblings cart:7 '["milk","eggs"]' '["bread","eggs"]'
   assert_exit 0 kv-merge cart:7 --with 'jq -sc "add | unique"'
   assert_equal "$(wc -c <out)" 0
@@ -25,9 +22,9 @@ export KV_TIMEOUT=60s
 }
 
 @test "kv-merge: a filter that fails stores nothing, and its status is told" {
-  start_cluster 3 --partitions 16
+  use_shared_cluster 3 --partitions 16
   put_siblings k one two
-  kv-explain k >before
+  kv-get --r all --siblings k >before
   assert_exit 8 kv-merge k --with 'echo part; exit 3'
   assert_message 'kv-merge: k: '
   assert_message 'exit code 3'
@@ -36,14 +33,14 @@ export KV_TIMEOUT=60s
   assert_exit 8 kv-merge k --with /no/such/program
   assert_exit 2 kv-merge k --with 'cat /dev/zero'
   assert_message 'over the limit'
-  kv-explain k | diff - before
+  kv-get --r all --siblings k | diff - before
   assert_exit 2 kv-merge k
   assert_message '--with'
   assert_exit 2 kv-merge --keyspace nowhere k --with cat
 }
 
 @test "kv-merge --files: values of any bytes" {
-  start_cluster 3 --partitions 16
+  use_shared_cluster 3 --partitions 16
   printf 'a\0b' | kv-put --sibling k
   printf 'longer\0\n\0' | kv-put --sibling k
   mkdir tmp
@@ -53,7 +50,7 @@ export KV_TIMEOUT=60s
 }
 
 @test "kv-merge: who was quicker is merged in turn, and not for ever" {
-  start_cluster 3 --partitions 16
+  use_shared_cluster 3 --partitions 16
   put_siblings k a b
   # While the filter runs for the first time somebody else writes.
   assert_exit 0 kv-merge k --with 'sort -u; [ -e ran ] || { touch ran; kv-put --sibling k c; }'
@@ -65,11 +62,14 @@ export KV_TIMEOUT=60s
 }
 
 @test "kv-merge: the merged value expires with the last of its siblings" {
-  start_cluster 3 --partitions 16
+  use_shared_cluster 3 --partitions 16
   kv-put --sibling --ttl 1h k a
   kv-put --sibling --ttl 2h k b
+  local last
+  last=$(kv-scan --meta --jsonl | jq -r .expiry)
+  jq -e '(.[:19] + "Z" | fromdate) - now > 3600' <<<"\"$last\""
   assert_exit 0 kv-merge k --with cat
-  kv-get --meta k | jq -e '(.expiry[:19] + "Z" | fromdate) - now | . > 7000 and . <= 7201'
+  assert_equal "$(kv-get --meta k | jq -r .expiry)" "$last"
   kv-put --sibling k c
   assert_exit 0 kv-merge k --with cat
   assert_equal "$(kv-get --meta k | jq .expiry)" null

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Files that people have go in and come out, and pipelines lose nothing silently.
 
-load setup
+load commands
 
 readonly oui=/usr/share/ieee-data/oui.csv
 
@@ -24,7 +24,7 @@ export_oui() {
 }
 
 @test "the IEEE's registry comes out with the same records, also after a spreadsheet has saved it" {
-  start_cluster 1 --partitions 4
+  use_shared_cluster 1 --partitions 4
   records_of "$oui" >expected
   (($(wc -l <expected) > 30000))
   kv-put --csv --header --key-column Assignment <"$oui"
@@ -42,17 +42,25 @@ for name, encoding, style in [("semicolons", "utf-8-sig", {"delimiter": ";"}),
 END
   local variant
   for variant in semicolons unicode quoted; do
-    kv-keyspace create "$variant"
-    kv-put --keyspace "$variant" --csv --header --key-column Assignment <"$variant"
-    export_oui --keyspace "$variant" | cmp exported.csv -
+    kv-keyspace create "$KV_KEYSPACE-$variant"
+    kv-put --keyspace "$KV_KEYSPACE-$variant" --csv --header --key-column Assignment <"$variant"
+    export_oui --keyspace "$KV_KEYSPACE-$variant" | cmp exported.csv -
   done
-  kv-keyspace create again
-  kv-put --keyspace again --csv --header <exported.csv
-  kv-scan --keyspace again --jsonl | cmp <(kv-scan --jsonl) -
+  kv-keyspace create "$KV_KEYSPACE-again"
+  kv-put --keyspace "$KV_KEYSPACE-again" --csv --header <exported.csv
+  kv-scan --keyspace "$KV_KEYSPACE-again" --jsonl | cmp <(kv-scan --jsonl) -
 }
 
-@test "of two rows with one key the last wins, and a long file needs no more memory" {
-  start_cluster 1 --partitions 4
+@test "of two rows with one key the last wins" {
+  use_shared_cluster 1 --partitions 4
+  seq 20000 | awk '{ printf "key-%d,%d\r\n", $1 % 5000, $1 }' >rows.csv
+  kv-put --csv <rows.csv
+  tail -n 5000 rows.csv | LC_ALL=C sort | cmp <(kv-scan --csv) -
+}
+
+# bats test_tags=floods
+@test "a long file needs no more memory than a short one" {
+  use_shared_cluster 1 --partitions 4
   local rows
   for rows in 20000 200000; do
     seq "$rows" | awk '{ printf "key-%d,%d\r\n", $1 % 5000, $1 }' >rows.csv
@@ -65,7 +73,7 @@ print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss)' <rows.csv >"peak-
 }
 
 @test "a spreadsheet's file that is given as --tsv gets one message that names the cure" {
-  start_cluster 1 --partitions 4
+  use_shared_cluster 1 --partitions 4
   assert_exit 2 kv-put --tsv < <(printf 'id,name\r\nuser:1,"Smith, Alice"\r\nuser:2,Bob\r\n')
   assert_equal "$(grep -c -- --csv err)" 1
   assert_exit 0 kv-put --tsv < <(printf 'a\t"{""x"":1}"\r\nb\t"He said ""hi"""\r\n')
@@ -90,26 +98,26 @@ expiry_of() {
 }
 
 @test "an expiry is kept or its loss is reported, and --ttl alone renews a value" {
-  start_cluster 1 --partitions 4
+  use_shared_cluster 1 --partitions 4
   kv-put --ttl 1h30m lease mine
   kv-scan --jsonl --expiry >record
-  kv-keyspace create copy
-  assert_exit 0 kv-put --keyspace copy --jsonl < <(cat record record)
+  kv-keyspace create "$KV_KEYSPACE-copy"
+  assert_exit 0 kv-put --keyspace "$KV_KEYSPACE-copy" --jsonl < <(cat record record)
   assert_equal "$(grep -c -- --keep-expiry err)" 1
-  assert_equal "$(expiry_of lease --keyspace copy)" null
-  kv-put --keyspace copy --jsonl --keep-expiry <record
-  assert_equal "$(expiry_of lease --keyspace copy)" "$(expiry_of lease)"
+  assert_equal "$(expiry_of lease --keyspace "$KV_KEYSPACE-copy")" null
+  kv-put --keyspace "$KV_KEYSPACE-copy" --jsonl --keep-expiry <record
+  assert_equal "$(expiry_of lease --keyspace "$KV_KEYSPACE-copy")" "$(expiry_of lease)"
 
   kv-update --ttl 3h lease
   assert_equal "$(kv-get lease)" mine
-  [[ $(expiry_of lease) > $(expiry_of lease --keyspace copy) ]]
+  [[ $(expiry_of lease) > $(expiry_of lease --keyspace "$KV_KEYSPACE-copy") ]]
   assert_exit 1 kv-update --ttl 3h absent
   assert_exit 0 kv-put --ttl 1h lease </dev/null
   assert_message 'kv-update --ttl'
 }
 
 @test "a wrong key column, a column that no value has, and a resume file of other values are named" {
-  start_cluster 1 --partitions 4
+  use_shared_cluster 1 --partitions 4
   assert_exit 0 kv-put --csv --header < <(printf 'kind,id,name\nuser,1,Al\nuser,2,Bo\nuser,3,Cy\n')
   assert_equal "$(grep -c 'warning.*--key-column' err)" 1
   assert_exit 0 kv-scan --csv --column name --column Name
@@ -120,10 +128,11 @@ expiry_of() {
 }
 
 @test "kv-update --print hands out each number once" {
-  start_cluster 1 --partitions 4
-  kv-keyspace create numbers --kind cp
-  kv-put --keyspace numbers next 0
-  seq 20 | xargs -P 5 -I{} kv-update --keyspace numbers --print --with 'expr "$(cat)" + 1' next >numbers
+  use_shared_cluster 1 --partitions 4
+  kv-keyspace create "$KV_KEYSPACE-numbers" --kind cp
+  KV_KEYSPACE+=-numbers
+  kv-put next 0
+  seq 20 | xargs -P 5 -I{} kv-update --print --with 'expr "$(cat)" + 1' next >numbers
   sort -n numbers | diff - <(seq 20)
 }
 
