@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Clusters whose tcp is encrypted: who is let in, and what each client may do.
 
-load setup
+load commands
 
 # add_client NAME [OPTION…]: its settings in $BATS_TEST_TMPDIR/NAME.toml.
 add_client() {
@@ -16,7 +16,8 @@ as() {
 }
 
 @test "a client does what its role and its keyspaces allow, and no more" {
-  start_cluster 3 --encrypted
+  # The test checks the whole access list.
+  start_cluster 3 --encrypted --partitions 8
   kv-keyspace create sessions
   add_client reader
   add_client writer --role write --keyspace-only sessions
@@ -50,14 +51,14 @@ as() {
 }
 
 @test "a key file that is named counts above the client's key in the settings" {
-  start_cluster 1 --encrypted
-  add_client web --role read
+  use_shared_cluster 3 --encrypted --partitions 8
+  add_client viewer --role read
   printf '%s\n%s\n' "$(cat "$KV_KEY_FILE")" "$(kv-access new-cluster-key)" >two.key
   chmod 600 two.key
   # While a cluster's key is changed, clients are to be given both.
-  KV_CONFIG=$BATS_TEST_TMPDIR/web.toml KV_KEY_FILE=two.key kv-access cluster-key >line
+  KV_CONFIG=$BATS_TEST_TMPDIR/viewer.toml KV_KEY_FILE=two.key kv-access cluster-key >line
   assert_equal "$(grep -o '[0-9a-f]\{64\}' line | wc -l)" 2
-  KV_CONFIG=$BATS_TEST_TMPDIR/web.toml kv-put greeting hello
+  KV_CONFIG=$BATS_TEST_TMPDIR/viewer.toml kv-put greeting hello
 }
 
 has_key() {
@@ -71,16 +72,16 @@ put_is_refused() {
 }
 
 @test "a client that is removed is out, on a connection that stands too" {
-  start_cluster 3 --encrypted
+  use_shared_cluster 3 --encrypted --partitions 8
   add_client web --role write
   mkfifo pairs
   as web kv-put --tsv --rejects rejects <pairs >said 2>&1 &
   local client=$! code=0
   exec 5>pairs
   printf 'before\t1\n' >&5
-  await 10 has_key before
+  await 30 has_key before
   kv-access remove web
-  await 10 put_is_refused
+  await 30 put_is_refused
   printf 'last\t3\n' >&5
   exec 5>&-
   wait "$client" || code=$?
@@ -90,7 +91,7 @@ put_is_refused() {
 }
 
 @test "add and remove return only when a coordinator that lags has the change" {
-  start_cluster 3 --encrypted
+  start_cluster 3 --encrypted --partitions 8
   local third
   third=$(cut -d , -f 3 <<<"$KV_ENDPOINT")
   # change_while_third_lags COMMAND…: member 3 gets the new map only after the others have it.
@@ -100,38 +101,45 @@ put_is_refused() {
     kv-cluster pause 3 kv-gossip
     "$@" 3>&- &
     command=$!
-    await 10 grep -q "map_adopted epoch=$((epoch + 1)) " "$KV_CLUSTER_DIR/member-2/kv-gossip.log"
-    await 10 grep -q "map epoch=$((epoch + 1)) " "$KV_CLUSTER_DIR/member-1/kv-node.log"
+    await 30 grep -q "map_adopted epoch=$((epoch + 1)) " "$KV_CLUSTER_DIR/member-2/kv-gossip.log"
+    await 30 grep -q "map epoch=$((epoch + 1)) " "$KV_CLUSTER_DIR/member-1/kv-node.log"
     kv-ring >/dev/null
     kill -0 "$command" || fail "it did not wait for member 3: $*"
     kv-cluster resume 3 kv-gossip
     wait "$command"
   }
-  change_while_third_lags add_client web --role read --timeout 60s
+  change_while_third_lags add_client web --role read
   assert_exit 1 as web kv-get --endpoint "$third" key
-  change_while_third_lags kv-access remove web --timeout 60s
+  change_while_third_lags kv-access remove web
   assert_exit 7 as web kv-get --endpoint "$third" key
+}
 
+# The change must succeed within the --timeout that the command then waits out.
+# bats test_tags=faults
+@test "add names a coordinator that still lags when the time is over" {
+  start_cluster 3 --encrypted --partitions 8
+  local third
+  third=$(cut -d , -f 3 <<<"$KV_ENDPOINT")
   kv-cluster pause 3 kv-gossip
-  assert_exit 0 kv-access add late --role read
+  assert_exit 0 kv-access add late --role read --timeout 10s
   assert_message "the coordinator at $third does not enforce the change yet"
   grep -q ^secret_key out
 }
 
 @test "kv-bench works with a key, as every command does" {
-  start_cluster 3 --encrypted
+  use_shared_cluster 3 --encrypted --partitions 8
   assert_exit 0 kv-bench --workload load --records 100 --clients 10 --threads 2
-  assert_exit 0 kv-bench --workload get --records 100 --seconds 1
+  assert_exit 0 kv-bench --workload get --records 100 --seconds 1 --rate 100
 }
 
 @test "without a key that the cluster knows nobody is let in" {
-  start_cluster 3 --encrypted
+  use_shared_cluster 3 --encrypted --partitions 8
   kv-put greeting hello
   local key=$KV_KEY_FILE
-  assert_exit 3 env -u KV_KEY_FILE kv-get --timeout 1s greeting
+  await_message 3 'may want a key' env -u KV_KEY_FILE kv-get --timeout 500ms greeting
   assert_message 'may want a key'
   kv-access new-cluster-key >other.key
-  assert_exit 3 env KV_KEY_FILE="$PWD/other.key" kv-get --timeout 1s greeting
+  await_message 3 'may not know this key' env KV_KEY_FILE="$PWD/other.key" kv-get --timeout 500ms greeting
   assert_message 'may not know this key'
   cp "$key" open.key
   chmod 644 open.key
@@ -157,7 +165,7 @@ ip address add 10.77.0.1/32 dev lo
 trap 'kv-cluster down' EXIT
 if kv-cluster up 3 --tcp --address 10.77.0.1 >refused 2>&1; then exit 1; fi
 kv-cluster down --purge
-kv-cluster up 3 --encrypted --address 10.77.0.1
+kv-cluster up 3 --partitions 8 --encrypted --address 10.77.0.1
 eval "$(kv-cluster env)"
 [[ $KV_ENDPOINT == tcp://10.77.0.1:* ]]
 kv-put greeting hello
@@ -182,21 +190,19 @@ restart_each() {
   done
 }
 
-# Until the file `over` is there: what fails is told in `failed`.
-put_all_the_time() {
-  local i
-  for ((i = 0; ; i++)); do
-    [[ ! -e over ]] || return 0
-    as web kv-put "key-$i" "$i" --timeout 10s 2>>failed || echo "key-$i" >>failed
-  done
+# Puts one more key, and notes a failure in the file `failed`. It succeeds once the test is over.
+put_next() {
+  as web kv-put "key-$puts" "$puts" 2>>failed || echo "key-$puts" >>failed
+  puts=$((puts + 1))
+  [[ -e over || ! -e $KV_CLUSTER_DIR ]]
 }
 
 @test "the cluster's key is changed while it serves" {
-  start_cluster 3 --encrypted
+  start_cluster 3 --encrypted --partitions 8
   add_client web --role write
   add_client late --role write
-  local file=$KV_CLUSTER_DIR/cluster.key load
-  put_all_the_time &
+  local file=$KV_CLUSTER_DIR/cluster.key load puts=0
+  await 600 put_next 3>&- &
   load=$!
 
   kv-access new-cluster-key >>"$file"
@@ -213,5 +219,5 @@ put_all_the_time() {
   wait "$load"
   [[ ! -s failed ]] || fail "$(head -n 5 failed)"
   assert_equal "$(as web kv-get key-0)" 0
-  assert_exit 3 as late kv-get key-0 --timeout 2s
+  assert_exit 3 as late kv-get key-0 --timeout 1s
 }

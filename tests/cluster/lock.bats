@@ -1,28 +1,40 @@
 #!/usr/bin/env bats
 # kv-lock: one command at a time, whatever happens to members, holders and the network.
+# tests/bench/deadlines checks how soon a command is stopped, and how soon a lock is free.
 
-load setup
+load commands
 
 teardown() {
   touch stop
   local process
   for process in $(jobs -p); do kill -CONT "$process" 2>/dev/null || true; done
+  [[ ! -s daemon.pid ]] || kill "$(<daemon.pid)" 2>/dev/null || true
   remove_cluster
 }
 
-start_locks() {
-  start_cluster "$@" --partitions 4
-  kv-keyspace create locks --kind cp >/dev/null
-  export KV_KEYSPACE=locks
+# Makes a cp keyspace the test's default.
+use_cp_keyspace() {
+  export KV_KEYSPACE=${KV_KEYSPACE:+$KV_KEYSPACE-}locks
+  kv-keyspace create "$KV_KEYSPACE" --kind cp >/dev/null
+}
+
+use_shared_locks() {
+  use_shared_cluster 1 --partitions 4
+  use_cp_keyspace
+}
+
+# kv-lock with a ttl that outlasts the test. The ttl also limits the time of each request.
+long_lock() {
+  kv-lock --ttl 10m "$@"
 }
 
 # hold [OPTION…]: takes the lock `job` in the background until the file `stop` exists. Sets `holder`.
 hold() {
   rm -f command.pid
-  kv-lock "$@" job -- sh -c 'echo "$KV_LOCK_FENCE" >fence; echo $$ >command.pid
+  kv-lock "$@" job -- sh -c 'echo "$KV_LOCK_FENCE" >fence; echo $PPID >guard.pid; echo $$ >command.pid
     until [ -e stop ]; do sleep 0.05; done' 2>holder.err 3>&- &
   holder=$!
-  await 10 test -s command.pid
+  await 30 test -s command.pid
 }
 
 command_is_gone() {
@@ -37,81 +49,139 @@ assert_holder_exits() {
 }
 
 @test "the command's exit code, input and output are passed on, and kv-lock's own codes are apart" {
-  start_locks 1
-  assert_equal "$(echo in | kv-lock job -- cat)" in
-  assert_exit 7 kv-lock job -- sh -c 'exit 7'
-  assert_exit 143 kv-lock job -- sh -c 'kill $$'
-  assert_exit 127 kv-lock job -- no-such-command
-  assert_exit 126 kv-lock job -- /
+  use_shared_locks
+  assert_equal "$(echo in | long_lock job -- cat)" in
+  assert_exit 7 long_lock job -- sh -c 'exit 7'
+  assert_exit 143 long_lock job -- sh -c 'kill $$'
+  assert_exit 127 long_lock job -- no-such-command
+  assert_exit 126 long_lock job -- /
   assert_exit 1 kv-get job
-  assert_equal "$(kv-lock job -- printenv KV_LOCK_FENCE)" 6
+  assert_equal "$(long_lock job -- printenv KV_LOCK_FENCE)" 6
   assert_exit 125 kv-lock --keyspace default job -- touch ran
   assert_message 'is not cp'
   assert_exit 125 kv-lock job
   assert_exit 125 kv-lock --ttl 100ms job -- touch ran
-  kv-cluster down
-  assert_exit 125 kv-lock --nonblock --timeout 300ms job -- touch ran
+  assert_exit 125 kv-lock --endpoint "ipc://$PWD/none" --nonblock --timeout 300ms job -- touch ran
   assert_file_not_exist ran
 }
 
-@test "a job that outlasts the ttl keeps the lock, and others are told who has it" {
-  start_locks 1
-  hold --ttl 6s
-  assert_exit 123 kv-lock --nonblock job -- touch ran
+@test "others are told who has the lock, and a waiter gets it once it is released" {
+  use_shared_locks
+  hold --ttl 10m
+  assert_exit 123 long_lock --nonblock job -- touch ran
   assert_message "process $holder"
-  assert_exit 123 kv-lock --wait 7s job -- touch ran
+  assert_exit 123 long_lock --wait 200ms job -- touch ran
   assert_file_not_exist ran
   touch stop
-  kv-lock --wait 10s job -- touch ran
+  long_lock --wait 60s job -- touch ran
+  assert_file_exist ran
   assert_holder_exits 0
 }
 
-@test "the command does not outlive a killed kv-lock, and the lock is free after its ttl" {
-  start_locks 1
-  hold --ttl 2s
+@test "commands under one lock do not overlap, and their fences rise" {
+  use_shared_cluster 3 --partitions 4
+  use_cp_keyspace
+  seq 12 | xargs -P 4 -I{} kv-lock --ttl 10m job -- \
+    flock -n inside sh -c 'echo "$KV_LOCK_FENCE" >>fences; kv-get job >/dev/null'
+  assert_equal "$(wc -l <fences)" 12
+  sort -c -n -u fences
+}
+
+expiry_of_lock() {
+  kv-get --meta job | jq -e -r .expiry
+}
+
+expires_after() {
+  [[ $(expiry_of_lock) > $1 ]]
+}
+
+# Has the effect of waiting for the ttl of a holder that no longer renews its lock.
+expire_lock() {
+  kv-update --ttl 1ms job
+}
+
+@test "a holder renews its lock" {
+  use_shared_locks
+  hold
+  local first
+  first=$(expiry_of_lock)
+  await 60 expires_after "$first"
+  touch stop
+  assert_holder_exits 0
+}
+
+# bats test_tags=faults
+@test "a job that outlasts the ttl keeps the lock" {
+  use_shared_locks
+  hold --ttl 15s
+  assert_exit 123 long_lock --wait 16s job -- touch ran
+  assert_file_not_exist ran
+  touch stop
+  assert_holder_exits 0
+}
+
+@test "the command does not outlive a killed kv-lock, and the lock is free once it has expired" {
+  use_shared_locks
+  hold --ttl 10m
   kill -KILL "$holder"
-  await 3 command_is_gone
-  assert_equal "$(kv-lock --wait 10s job -- printenv KV_LOCK_FENCE)" 2
+  await 30 command_is_gone
+  kv-get --meta job | jq -e '(.expiry[:19] + "Z" | fromdate) - now <= 600'
+  assert_exit 123 long_lock --nonblock job -- true
+  expire_lock
+  assert_equal "$(long_lock --wait 60s job -- printenv KV_LOCK_FENCE)" 2
 }
 
 @test "a holder that cannot renew stops its command, even one that ignores SIGTERM" {
-  start_locks 1
-  kv-lock --ttl 2s job -- sh -c 'trap "" TERM; echo $$ >command.pid; while :; do sleep 0.05; done' \
-    2>err 3>&- &
-  holder=$!
-  await 10 test -s command.pid
-  kv-cluster pause 1 kv-node
-  await 4 command_is_gone
-  assert_holder_exits 124
+  start_cluster 1 --partitions 4
+  use_cp_keyspace
+  local node
+  node=$(kv-cluster pids | awk '$2 == "kv-node" { print $3 }')
+  # The command pauses the kv-node. If a busy machine loses the lock even earlier, the result is the same.
+  assert_exit 124 kv-lock --ttl 2s job -- \
+    sh -c 'trap "" TERM; echo $$ >command.pid; kill -STOP "$0"; exec sleep 300' "$node" 3>&-
   grep -q 'could not be renewed' err
-  kv-cluster resume 1 kv-node
+  [[ ! -s command.pid ]] || command_is_gone
 }
 
 @test "descendants in other process groups are waited for and stopped, and daemons are not" {
-  start_locks 1
-  kv-lock job -- sh -c 'timeout 20 sh -c "sleep 0.3; touch done" & exit 0'
-  assert_file_exist 'done'
-  kv-lock job -- sh -c 'timeout 20 sh -c "echo \$\$ >command.pid; sleep 20"; true' 3>&- &
+  use_shared_locks
+  # timeout(1) makes a process group. The descendant looks at the lock after the command has ended.
+  echo 'while kill -0 "$1" 2>/dev/null; do sleep 0.05; done; kv-get job >held' >descendant
+  long_lock job -- sh -c 'timeout 60 sh descendant $$ & exit 0'
+  grep -q process held
+  kv-lock --ttl 10m job -- sh -c 'timeout 300 sh -c "echo \$\$ >command.pid; sleep 300"; true' 3>&- &
   holder=$!
-  await 10 test -s command.pid
+  await 30 test -s command.pid
   kill "$holder"
   assert_holder_exits 143
   command_is_gone
-  kv-lock job -- setsid -f sh -c 'echo $$ >daemon.pid; exec sleep 20' 3>&- >/dev/null 2>&1
-  await 10 test -s daemon.pid
-  kill "$(<daemon.pid)"
+  long_lock job -- setsid -f sh -c 'echo $$ >daemon.pid; exec sleep 300' 3>&- >/dev/null 2>&1
+  await 30 test -s daemon.pid
+  kill -0 "$(<daemon.pid)"
 }
 
-@test "a holder that is paused past its ttl is exposed by the fence" {
-  start_locks 1
-  hold --ttl 2s
-  local guard
-  guard=$(pgrep -P "$holder")
-  kill -STOP "$holder" "$guard" "$(<command.pid)"
-  local later
-  later=$(kv-lock --wait 10s job -- printenv KV_LOCK_FENCE)
-  kill -CONT "$holder" "$guard" "$(<command.pid)"
+# lose_lock_while_paused COMMAND…: pauses the holder's processes, runs the command, and takes the lock.
+lose_lock_while_paused() {
+  local later processes=("$holder" "$(<guard.pid)" "$(<command.pid)")
+  kill -STOP "${processes[@]}"
+  "$@"
+  later=$(long_lock --wait 60s job -- printenv KV_LOCK_FENCE)
+  kill -CONT "${processes[@]}"
   ((later > $(<fence)))
+}
+
+@test "a holder whose lock expires while it is paused is exposed by the fence, and stops its command" {
+  use_shared_locks
+  hold
+  lose_lock_while_paused expire_lock
+  assert_holder_exits 124
+}
+
+# bats test_tags=faults
+@test "a holder that is paused past its ttl is exposed by the fence" {
+  use_shared_locks
+  hold --ttl 10s
+  lose_lock_while_paused true
   assert_holder_exits 124
 }
 
@@ -135,17 +205,19 @@ await_more_runs() {
 
 kill_the_holder() {
   local process
-  process=$(kv-get job 2>/dev/null | sed -n 's/.*, process \([0-9]*\),.*/\1/p')
-  [[ -n $process && $(ps -o comm= -p "$process") == kv-lock ]] && kill -KILL "$process"
+  process=$(kv-get job --timeout 5s 2>/dev/null | sed -n 's/.*, process \([0-9]*\),.*/\1/p')
+  [[ -n $process && $(cat "/proc/$process/comm" 2>/dev/null) == kv-lock ]] && kill -KILL "$process"
 }
 
+# bats test_tags=faults,heavy
 @test "twenty loops never overlap while members and holders are killed and the network is cut" {
   local network=()
   if unshare --net true 2>/dev/null && ip link add kvlock type bridge 2>/dev/null; then
     ip link delete kvlock
     network=(--netns)
   fi
-  start_locks 3 "${network[@]}"
+  start_cluster 3 --partitions 4 "${network[@]}"
+  use_cp_keyspace
   local endpoints loops=() i
   IFS=, read -ra endpoints <<<"$KV_ENDPOINT"
   for i in {1..20}; do

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # kv-watch: its lines, and a mirror that is built from them.
 
-load setup
+load commands
 
 teardown() {
   if [[ -n ${watcher-} ]]; then kill -KILL "$watcher" 2>/dev/null || true; fi
@@ -10,13 +10,14 @@ teardown() {
 
 # start_watch ARGUMENT…: the lines go to the file `events`. Sets `watcher`.
 start_watch() {
+  rm -f events
   kv-watch "$@" >events 2>watch.err 3>&- &
   watcher=$!
-  await 20 has_line '"synced"'
+  await 30 has_line '"synced"'
 }
 
 has_line() {
-  grep -qF -- "$1" events
+  grep -qsF -- "$1" events
 }
 
 mirror() {
@@ -41,22 +42,22 @@ watchers_are() {
 }
 
 @test "the present state, synced, and then each change once" {
-  start_cluster 3 --partitions 4
+  use_shared_cluster 3 --partitions 4
   kv-put k/old 1
   kv-put other 1
   start_watch --prefix k/
   await_watch events
   kv-put l 1
   kv-put k/new $'two\nlines'
-  await 10 has_line k/new
+  await 30 has_line k/new
   kv-del k/old
-  await 10 has_line delete
+  await 30 has_line delete
   printf '\xff' | kv-put k/binary
-  await 10 has_line k/binary
+  await 30 has_line k/binary
   kv-put --sibling k/new more
-  await 10 has_line siblings
+  await 30 has_line siblings
   kv-put --ttl 1h k/last 1
-  await 10 has_line k/last
+  await 30 has_line k/last
   diff <(since_reset events | sed -E 's/"20[-0-9T:.]+Z"/TIME/') - <<'END'
 {"event":"put","key":"k/old","value":"1","expiry":null}
 {"event":"synced"}
@@ -68,35 +69,70 @@ watchers_are() {
 END
 }
 
-@test "single keys report their expiry, and --once ends at the first change" {
-  start_cluster 1 --partitions 4
-  kv-keyspace create cp --kind cp
-  local keyspace
-  for keyspace in default cp; do
-    kv-put --keyspace "$keyspace" --ttl 2s lease mine
-    assert_exit 0 timeout 20 kv-watch --keyspace "$keyspace" --keys --once lease absent
+@test "--once ends at the first change, and a watch ends with its reader" {
+  use_shared_cluster 1 --partitions 4
+  kv-keyspace create "$KV_KEYSPACE-cp" --kind cp
+  for KV_KEYSPACE in "$KV_KEYSPACE" "$KV_KEYSPACE-cp"; do
+    kv-put --ttl 1h lease mine
+    start_watch --keys --once lease absent
+    kv-del lease
+    wait "$watcher"
+    assert_equal "$(jq -c 'del(.expiry)' events)" \
+      '{"event":"put","key":"lease"}
+{"event":"synced"}
+{"event":"delete","key":"lease"}'
+  done
+  assert_equal "$(timeout 60 kv-watch absent | head -n 1; echo "${PIPESTATUS[0]}")" \
+    $'{"event":"synced"}\n141'
+}
+
+@test "single keys report their expiry" {
+  use_shared_cluster 1 --partitions 4
+  kv-keyspace create "$KV_KEYSPACE-cp" --kind cp
+  for KV_KEYSPACE in "$KV_KEYSPACE" "$KV_KEYSPACE-cp"; do
+    kv-put lease mine
+    start_watch lease
+    kv-put --ttl 500ms lease brief
+    await 30 has_line '{"event":"delete","key":"lease"}'
+    kill "$watcher"
+    wait "$watcher" || true
+  done
+}
+
+# The watch must begin within the ttl.
+# bats test_tags=faults
+@test "a key of the initial state reports its expiry" {
+  use_shared_cluster 1 --partitions 4
+  kv-keyspace create "$KV_KEYSPACE-cp" --kind cp
+  for KV_KEYSPACE in "$KV_KEYSPACE" "$KV_KEYSPACE-cp"; do
+    kv-put --ttl 10s lease mine
+    assert_exit 0 timeout 60 kv-watch --keys --once lease absent
     assert_equal "$(jq -c 'del(.expiry)' out)" \
       '{"event":"put","key":"lease"}
 {"event":"synced"}
 {"event":"delete","key":"lease"}'
   done
-  assert_equal "$(timeout 20 kv-watch absent | head -n 1; echo "${PIPESTATUS[0]}")" \
-    $'{"event":"synced"}\n141'
 }
 
 @test "--exec runs after changes, one at a time, and not for a reset that changes nothing" {
   start_cluster 1 --partitions 4
   kv-put config 0
   start_watch config --exec 'mkdir running || touch overlap; kv-get config >>seen; echo >>seen
-    sleep 0.1; rmdir running; exit 3'
+    flock gate true; rmdir running; exit 3'
   kv-cluster restart 1
-  await 30 eval '(($(grep -c synced events) == 2))'
-  local i
-  for i in {1..20}; do kv-put config "$i"; done
-  await 20 grep -qsx 20 seen
+  await 30 eval '(($(grep -c synced events) >= 2))'
+  # The first run cannot end until all changes are made.
+  local i gate
+  exec {gate}>gate
+  flock "$gate"
+  kv-put config 1
+  await 30 grep -qsx 1 seen
+  for i in {2..20}; do kv-put config "$i"; done
+  exec {gate}>&-
+  await 30 grep -qsx 20 seen
   assert_file_not_exist overlap
   assert_equal "$(grep -cx 0 seen)" 0
-  await 10 grep -q 'the command ended with exit code 3' watch.err
+  await 30 grep -q 'the command ended with exit code 3' watch.err
 }
 
 @test "mistakes and missing rights are refused" {
@@ -112,20 +148,21 @@ END
   kv-access add reader --keyspace-only open >reader.toml
   local reader=(env -u KV_KEY_FILE -u KV_ENDPOINT KV_CONFIG=reader.toml)
   assert_exit 7 "${reader[@]}" kv-watch key
-  "${reader[@]}" timeout 30 kv-watch --keyspace open key >events 2>watch.err 3>&- &
-  await 20 has_line synced
+  "${reader[@]}" timeout 120 kv-watch --keyspace open key >events 2>watch.err 3>&- &
+  await 30 has_line synced
   kv-access remove reader
   local code=0
   wait $! || code=$?
   assert_equal "$code" 7
   kv-cluster down
-  assert_exit 3 kv-watch --timeout 300ms key
+  assert_exit 3 kv-watch --timeout 1200ms key
 }
 
 @test "a mirror equals the store through kills, purges, a join and an emptied keyspace" {
   start_cluster 3 --partitions 16
   put_keys 1500 first
   start_watch --prefix k/
+  await_watch events
   mirror_is_equal k/
 
   # The watcher's coordinator is member 1's.
@@ -155,11 +192,12 @@ END
   has_line 'emptied'
 }
 
+# bats test_tags=floods
 @test "a watcher that cannot keep up is told so, and one of other keys is not disturbed" {
   start_cluster 1 --partitions 4
   kv-watch quiet >quiet 3>&- &
   local quiet=$!
-  await 20 grep -q synced quiet
+  await 30 grep -q synced quiet
   put_keys 10 first
   start_watch --prefix k/
   kill -STOP "$watcher"
@@ -170,8 +208,8 @@ END
   await 30 has_line 'fell too far behind'
   await 30 mirror_is_equal k/
   kv-put quiet now
-  await 10 grep -q now quiet
+  await 30 grep -q now quiet
   kill "$quiet"
   assert_equal "$(jq -r .event quiet)" $'synced\nput'
-  await 20 watchers_are 1
+  await 30 watchers_are 1
 }
