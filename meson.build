@@ -1,5 +1,5 @@
 project('kv', 'cpp',
-  version: '0.3.0',
+  version: '0.4.0',
   license: 'Apache-2.0',
   meson_version: '>=1.0.0',
   default_options: [
@@ -8,12 +8,14 @@ project('kv', 'cpp',
     'buildtype=debugoptimized',
     'b_ndebug=false',
     'default_library=static',
-    # Most of a build is headers, read once for sixteen files in place of each: a third of the time. To work
-    # on one room, -Dunity=off compiles less after a change.
+    'strip=true',
+    # Most of the compiler's time goes into headers and their templates, so the files of a folder are compiled
+    # as one. With -Dunity=off, a small change recompiles less.
     'unity=on',
-    'unity_size=16',
+    'unity_size=48',
   ])
 
+fs = import('fs')
 compiler = meson.get_compiler('cpp')
 add_project_arguments(
   compiler.get_supported_arguments([
@@ -70,8 +72,9 @@ endforeach
 root = include_directories('.')
 subdir('libkv')
 # For programs of others, which have kv as a subproject (examples/client).
+client_args = ['-DMSGPACK_NO_BOOST']
 kv_client_dep = declare_dependency(link_with: libkv_rooms['client'], include_directories: root,
-  dependencies: [threads, xxhash, sodium])
+  compile_args: client_args, dependencies: [threads, xxhash, sodium])
 if meson.is_subproject()
   subdir_done()
 endif
@@ -80,8 +83,21 @@ programs = []
 ships = not get_option('planted')
 subdir('daemons')
 subdir('bin')
-# All that a cluster runs, without tests and manual pages: for a first look.
-alias_target('programs', programs)
+
+# The installed client. An installed archive also gets the objects of the libraries below it.
+client_library = static_library('kv-client', link_with: libkv_rooms['client'], link_whole: libkv_rooms['client'],
+  install: true, build_by_default: ships)
+foreach folder : ['base', 'model', 'ring', 'codec', 'protocol/messages', 'transport', 'wire', 'zmtp', 'client']
+  headers = run_command('find', 'libkv' / folder, '-maxdepth', '1', '-name', '*.h', check: true).stdout()
+  install_headers(headers.split(), subdir: 'kv/libkv' / folder)
+endforeach
+import('pkgconfig').generate(name: 'kv', description: 'The C++20 client of the kv key-value store',
+  subdirs: 'kv', extra_cflags: client_args, libraries: ['-L${libdir}', '-lkv-client', '-pthread'],
+  requires: ['libsodium', 'libxxhash'])
+meson.add_install_script('scripts/strip-archive', get_option('libdir') / 'libkv-client.a')
+
+# Everything that is installed and has to be compiled.
+alias_target('programs', programs, client_library)
 # has_header() would remember a missing header for good.
 with_tests = get_option('tests')
 if with_tests and not (dependency('gtest', required: false).found() and
@@ -97,8 +113,13 @@ endif
 subdir('scripts')
 subdir('scripts/completions')
 subdir('monitoring')
+subdir('docs')
 subdir('man')
+# The programs look for their settings in /etc/kv. An installation into a user's directory leaves /etc alone.
+if get_option('prefix').startswith('/usr') or get_option('prefix').startswith('/opt')
+  install_emptydir('/etc/kv')
+endif
 if with_tests
   # The tests of commands and clusters run these.
-  alias_target('processes', programs + manual + helpers)
+  alias_target('processes', programs + manual + helpers, client_library)
 endif

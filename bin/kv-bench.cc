@@ -24,7 +24,7 @@ constexpr uint64_t kRecordsMax = 1'000'000'000;
 constexpr uint64_t kSecondsDefault = 10;
 constexpr uint64_t kSecondsMax = 86'400 * 7;
 
-struct Words {
+struct BenchWords {
   std::string workload = "a";
   uint64_t records = 10'000;
   uint64_t value_bytes = 1'000;
@@ -45,11 +45,11 @@ kv::Status within(const char* option, uint64_t value, uint64_t min, uint64_t max
 }
 
 /// Of all threads. A client uses only one.
-uint64_t connections_of(const Words& words) {
+uint64_t connections_of(const BenchWords& words) {
   return std::min(words.threads * words.connections, words.clients);
 }
 
-kv::Status check_descriptors(const Words& words) {
+kv::Status check_descriptors(const BenchWords& words) {
   constexpr uint64_t kOthers = 16;
   const uint64_t needed = connections_of(words) + kOthers, limit = kv::raise_descriptor_limit();
   if (needed <= limit) return {};
@@ -58,7 +58,7 @@ kv::Status check_descriptors(const Words& words) {
                                               std::to_string(limit));
 }
 
-kv::Status check(const Words& words) {
+kv::Status check(const BenchWords& words) {
   KV_TRY(within("--records", words.records, 1, kRecordsMax));
   KV_TRY(within("--value-bytes", words.value_bytes, 0, kv::limits::value_bytes_max_default));
   if (words.workload == "g" && words.group_size == 0)
@@ -72,7 +72,7 @@ kv::Status check(const Words& words) {
   return check_descriptors(words);
 }
 
-kv::BenchOptions options_of(const Words& words, const kv::ClientSettings& settings) {
+kv::BenchOptions options_of(const BenchWords& words, const kv::ClientSettings& settings) {
   kv::BenchOptions options;
   options.workload = *kv::workload_named(words.workload);
   options.keyspace = settings.keyspace;
@@ -118,7 +118,7 @@ void catch_stop_signals() {
 }  // namespace
 
 int main(int argc, char** argv) {
-  Words words;
+  BenchWords words;
   kv::ClientFlags flags;
   kv::Program program{
       .name = "kv-bench",

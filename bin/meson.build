@@ -1,28 +1,43 @@
-# One file a command, kv-NAME.cc. The plumbing ones are linked statically and without spdlog, fmt and libzmq,
-# because a pipeline starts them by the thousand.
-plumbing = ['kv-config', 'kv-del', 'kv-get', 'kv-init', 'kv-put', 'kv-scan']
-# Run by people and scripts now and then; linked alike, so that they too need nothing installed.
-porcelain = ['kv-access', 'kv-bench', 'kv-can-stop', 'kv-explain', 'kv-keyspace', 'kv-member', 'kv-metrics', 'kv-ring',
-  'kv-scale', 'kv-status', 'kv-wait']
-porcelain += ['kv-backup', 'kv-dump', 'kv-lock', 'kv-merge', 'kv-repair-now', 'kv-restore', 'kv-top', 'kv-update', 'kv-watch']
-# A sanitizer's runtime is a shared library.
-plumbing_link_args = get_option('b_sanitize') == 'none' ? ['-static'] : []
-foreach name : plumbing + porcelain
-  programs += executable(name, name + '.cc', dependencies: libkv_plumbing_dep,
-    link_args: plumbing_link_args, install: true, build_by_default: ships)
-endforeach
+# Each command is one file, kv-NAME.cc, with an ordinary main().
+#
+# These are linked statically and without spdlog, fmt and libzmq, because a pipeline starts them by the thousand.
+clients = ['kv-access', 'kv-backup', 'kv-bench', 'kv-can-stop', 'kv-config', 'kv-del', 'kv-dump', 'kv-explain',
+  'kv-get', 'kv-init', 'kv-keyspace', 'kv-lock', 'kv-member', 'kv-merge', 'kv-metrics', 'kv-put', 'kv-repair-now',
+  'kv-restore', 'kv-ring', 'kv-scale', 'kv-scan', 'kv-status', 'kv-top', 'kv-update', 'kv-wait', 'kv-watch']
 # These open a member's files themselves, and so link what its engine does; all but the C library
 # statically (SQLite names dlopen, which a static C library has only in part).
+file_tools = ['kv-fsck', 'kv-log', 'kv-recover', 'kv-sst']
 engine_libraries = [dependency('sqlite3', static: true), dependency('liblz4', static: true),
                     dependency('libzstd', static: true), compiler.find_library('m')]
 if uring.found()
   engine_libraries += dependency('liburing', static: true)
 endif
-file_link_args = get_option('b_sanitize') == 'none' ? ['-static-libstdc++', '-static-libgcc'] : []
-foreach name : ['kv-fsck', 'kv-log', 'kv-recover', 'kv-sst']
-  programs += executable(name, name + '.cc',
-    dependencies: [libkv_plumbing_dep, engine_libraries], link_args: file_link_args, install: true,
-    build_by_default: ships)
+
+# A sanitizer's runtime is a shared library.
+is_static = get_option('b_sanitize') == 'none'
+foreach group : [
+    ['clients', clients, [libkv_plumbing_dep], is_static ? ['-static'] : []],
+    ['file_tools', file_tools, [libkv_plumbing_dep, engine_libraries],
+     is_static ? ['-static-libstdc++', '-static-libgcc'] : []]]
+  # The files of a group include the same headers, so they are compiled as one unit, in which each main() is
+  # renamed. A program's entry.cc calls its own, and the linker discards the code that only the others reach.
+  is_one_unit = get_option('unity') == 'on'
+  if is_one_unit
+    text = ''
+    foreach name : group[1]
+      text += '#define main @0@_main\n#include "bin/@1@.cc"\n#undef main\n'.format(name.underscorify(), name)
+    endforeach
+    mains = static_library('kv_mains_of_' + group[0],
+      configure_file(input: 'mains.cc.in', output: group[0] + '.cc', configuration: {'mains': text}),
+      cpp_args: ['-ffunction-sections', '-fdata-sections'], override_options: cold_options + ['unity=off'],
+      include_directories: root, dependencies: libkv_headers, link_with: libkv, build_by_default: ships)
+  endif
+  foreach name : group[1]
+    programs += executable(name, is_one_unit ? 'entry.cc' : name + '.cc',
+      cpp_args: is_one_unit ? ['-DKV_MAIN=@0@_main'.format(name.underscorify())] : [],
+      link_with: is_one_unit ? mains : [], dependencies: group[2], link_args: group[3] + ['-Wl,--gc-sections'],
+      install: true, build_by_default: ships)
+  endforeach
 endforeach
-programs += executable('kv-import-redis', 'kv-import-redis.cc', dependencies: libkv_dep, install: true,
-  build_by_default: ships)
+programs += executable('kv-import-redis', 'kv-import-redis.cc', dependencies: libkv_dep,
+  override_options: cold_options, install: true, build_by_default: ships)

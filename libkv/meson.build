@@ -7,19 +7,15 @@ foreach library : libkv_libraries
   libkv_headers += library.partial_dependency(compile_args: true, includes: true)
 endforeach
 
-# Files with planted bugs come first in each room, so that few others share a unit with them: a compiler's
-# cache then has the rest from the other build.
-fs = import('fs')
-bug_carriers = []
-foreach path : run_command('grep', '-rl', 'KV_PLANTED(', '.', check: true).stdout().strip().split('\n')
-  bug_carriers += fs.name(path)
-endforeach
+# -O1 takes a quarter less time to compile than -O2.
+cold_options = get_option('optimization') == '2' ? ['optimization=1'] : []
 
-plumbing_is_static = not get_option('planted') and get_option('b_sanitize') == 'none'
-
-# A static library a room, each after those it is linked with: the rooms it may include (README.md, checked by
-# tests/include_test). A test of one room builds no more than that takes. Each room's folder appends to its
-# list: room_sources += files(...).
+# Each folder is a static library, and is listed after the folders that it may include (README.md, checked by
+# tests/include_test). A folder's meson.build appends its files to these lists:
+#
+#   room_sources       the usual case
+#   cold_sources       code that no get, put or scan runs, which is optimised less
+#   separate_sources   files that stay out of the unity build, so that the linker can leave each of them out
 libkv_rooms = {}
 foreach room : [
     ['base', []],
@@ -49,24 +45,23 @@ foreach room : [
     ['gateway/redis', ['gateway']],
     ['gateway/http', ['gateway']]]
   room_sources = []
+  cold_sources = []
+  separate_sources = []
   subdir(room[0])
-  sources = []
-  others = []
-  foreach source : room_sources
-    if fs.name(source) in bug_carriers
-      sources += source
-    else
-      others += source
+  name = 'kv_' + room[0].replace('/', '_')
+  parts = []
+  foreach part : [['', room_sources, []], ['_cold', cold_sources, cold_options],
+                  ['_separate', separate_sources, ['unity=off']]]
+    if part[1].length() > 0
+      parts += static_library(name + part[0] + '_objects', part[1], override_options: part[2],
+        include_directories: root, dependencies: libkv_headers, build_by_default: false)
     endif
   endforeach
   lower_rooms = []
-  foreach name : room[1]
-    lower_rooms += libkv_rooms[name]
+  foreach lower : room[1]
+    lower_rooms += libkv_rooms[lower]
   endforeach
-  libkv_rooms += {room[0]: static_library('kv_' + room[0].replace('/', '_'), sources + others,
-    # Each file alone: the linker takes the ones that a program needs, and not all have spdlog and liburing.
-    override_options: plumbing_is_static and room[0] == 'base' ? ['unity=off'] : [],
-    include_directories: root, dependencies: libkv_headers, link_with: lower_rooms)}
+  libkv_rooms += {room[0]: static_library(name, link_whole: parts, link_with: lower_rooms)}
 endforeach
 # From these one comes to all others. The linker takes what a program uses.
 libkv = [libkv_rooms['coordinator'], libkv_rooms['recover'], libkv_rooms['repair'], libkv_rooms['net'],

@@ -12,7 +12,7 @@ to the other members. Clients need 7003.
 *1. Install* the package on each host. The README of the source tree says how to build it.
 
 ```
-host1# apt install ./kv_0.3.0_amd64.deb
+host1# apt install ./kv_0.4.0_amd64.deb
 ```
 
 *2. Set up* the first member. It makes the cluster's key. Hosts need names of their own (*uname -n*), or one by

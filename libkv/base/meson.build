@@ -2,7 +2,6 @@ room_sources += files(
   'aligned_buffers.cc',
   'assert.cc',
   'base64.cc',
-  'compression.cc',
   'direct_file.cc',
   'hash.cc',
   'histogram.cc',
@@ -18,9 +17,13 @@ room_sources += files(
   'random.cc',
   'result.cc',
   'scratch_file_system.cc',
-  'stderr_log.cc',
-  'thread_executor.cc',
   'utf8.cc',
   'write_through_file.cc',
 )
-room_sources += uring.found() ? files('uring_read_ring.cc') : files('no_read_ring.cc')
+# These need LZ4, zstd, spdlog or liburing, which the commands and the client do not link.
+separate_sources += files(
+  'compression.cc',
+  'stderr_log.cc',
+  'thread_executor.cc',
+)
+separate_sources += uring.found() ? files('uring_read_ring.cc') : files('no_read_ring.cc')

@@ -10,7 +10,7 @@ namespace {
 
 using namespace std::string_view_literals;
 
-constexpr size_t kChunkBytes = 64 << 10;
+constexpr size_t kDecodedChunkBytes = 64 << 10;
 /// Bytes that are searched for a NUL.
 constexpr size_t kLookBytes = 4096;
 
@@ -69,7 +69,7 @@ Match has_mark(BytesView start, BytesView mark) {
 
 Result<bool> TextSource::read_more() {
   const size_t held = raw_.size();
-  raw_.resize(held + kChunkBytes);
+  raw_.resize(held + kDecodedChunkBytes);
   const auto count = source_.read(std::span(raw_).subspan(held));
   raw_.resize(held + count.value_or(0));
   if (!count) return fail(count.error());

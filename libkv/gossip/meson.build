@@ -1,4 +1,4 @@
-room_sources += files(
+cold_sources += files(
   'gossip_service.cc',
   'gossip_store.cc',
   'liveness_log.cc',

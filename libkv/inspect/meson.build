@@ -1,4 +1,4 @@
-room_sources += files(
+cold_sources += files(
   'directory_check.cc',
   'directory_log.cc',
   'directory_metadata.cc',

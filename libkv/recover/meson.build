@@ -1,4 +1,4 @@
-room_sources += files(
+cold_sources += files(
   'member_directories.cc',
   'recover_command.cc',
   'recovery_files.cc',

@@ -1,11 +1,9 @@
-# Benchmarks: built with the tests, run by hand on a quiet machine.
-# A build with planted bugs is no build to measure: there they only have to compile.
-compiled_only = get_option('planted') ? ['optimization=0'] : []
+# Benchmarks. They are run by hand on a quiet machine, and `scripts/test --long` checks that they compile.
 foreach name : ['redis_bench', 'map_bench', 'msgpack_bench', 'put_path', 'repair_path']
-  executable(name, name + '.cc', dependencies: libkv_dep, override_options: compiled_only)
+  executable(name, name + '.cc', dependencies: libkv_dep)
 endforeach
 executable('detector_sim', 'detector_sim.cc', '../unit/gossip/machines/detector_cluster.cc',
-  dependencies: libkv_dep, override_options: compiled_only)
+  dependencies: libkv_dep)
 engine_bench_sources = files(
   'engine_bench.cc',
   'engines/bench_run.cc',
@@ -38,7 +36,7 @@ if get_option('yardsticks')
 endif
 # Each yardstick has a slice() of its own.
 executable('engine_bench', engine_bench_sources, dependencies: engine_bench_deps,
-  cpp_args: engine_bench_args, override_options: ['unity=off'] + compiled_only)
+  cpp_args: engine_bench_args, override_options: ['unity=off'])
 engine_soak = executable('engine_soak', files(
     'engine_soak.cc',
     'engines/dataset.cc',
@@ -48,4 +46,4 @@ engine_soak = executable('engine_soak', files(
   ), dependencies: libkv_dep)
 # For hours by hand; here so that it keeps working.
 test('engine-soak', engine_soak, args: ['--seconds', '20', '--keys', '200000', '--stop-every', '4'],
-  suite: 'crash', timeout: 240)
+  suite: 'disk', timeout: 240)

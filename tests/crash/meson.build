@@ -30,4 +30,4 @@ endforeach
 power_cut = executable('power_cut', files('power_cut.cc'), dependencies: [kv_sim_world_dep, kv_memory_engine_dep, libkv_dep])
 # By its whole path: scripts/test runs it from elsewhere.
 test('power-cut', files('power_cut_test'), args: [power_cut.full_path()], depends: power_cut,
-  suite: 'crash', timeout: 120)
+  suite: 'disk', timeout: 120)

@@ -1,6 +1,5 @@
 # Each target twice: under libFuzzer (-Dfuzzers=true, clang++), and with a driver that feeds it
 # samples, what libFuzzer once found (corpus/) and seeded mutations, as a smoke in every build.
-fs = import('fs')
 corpus_driver = static_library('kv_corpus_driver', 'corpus_driver.cc', include_directories: root,
   dependencies: libkv_headers)
 foreach target : ['block', 'frame', 'log_segment', 'log_survey', 'manifest', 'resp', 'table', 'table_walk']

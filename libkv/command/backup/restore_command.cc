@@ -27,7 +27,7 @@ namespace kv {
 
 namespace {
 
-constexpr uint64_t kMessagesMax = 10;
+constexpr uint64_t kRestoreMessagesMax = 10;
 /// An older member takes the time that is left, and not the instant: by so much two expiry instants
 /// may differ and yet be of one value.
 constexpr Duration kExpirySlack = 1s;
@@ -247,10 +247,10 @@ class Restore {
     const ExitCode code = exit_code_of(error.kind);
     code_ = combine(code_, code);
     ++figures_.refused;
-    if (figures_.refused <= kMessagesMax) {
+    if (figures_.refused <= kRestoreMessagesMax) {
       progress_.clear();
       messages_.say(key.dumped.key.view(), error);
-    } else if (figures_.refused == kMessagesMax + 1) {
+    } else if (figures_.refused == kRestoreMessagesMax + 1) {
       messages_.say("more keys were not restored");
     }
     // A backup is restored whole, or else a second run must fail, too.

@@ -8,13 +8,13 @@ namespace kv {
 
 namespace {
 
-constexpr const char* kTable = "map";
+constexpr const char* kMapTable = "map";
 constexpr const char* kRow = "newest";
 
 }  // namespace
 
 Result<MapPointer> read_stored_map(MetaStore& meta) {
-  const auto row = meta.get(kTable, kRow);
+  const auto row = meta.get(kMapTable, kRow);
   if (!row && row.error().kind == ErrorKind::not_found) return MapPointer();
   if (!row) return fail(row.error());
   KV_ASSIGN(ClusterMap map, decode_map(*row));
@@ -22,7 +22,7 @@ Result<MapPointer> read_stored_map(MetaStore& meta) {
 }
 
 void add_map_row(const ClusterMap& map, MetaTransaction* rows) {
-  rows->put(kTable, kRow, encode_map(map));
+  rows->put(kMapTable, kRow, encode_map(map));
 }
 
 }  // namespace kv

@@ -8,11 +8,12 @@
 namespace kv {
 
 namespace {
-constexpr size_t kPlaces = 8192;  ///< Several times the writes that are on their way to the disk.
+/// Several times the writes that are on their way to the disk.
+constexpr size_t kQueuePlaces = 8192;
 }
 
 DurableQueue::DurableQueue(Engine& engine)
-    : engine_(engine), last_applied_(engine.durable_sequence()), written_(kPlaces) {
+    : engine_(engine), last_applied_(engine.durable_sequence()), written_(kQueuePlaces) {
   engine_.on_durable([this](const Result<Sequence>& durable) { on_engine(durable); });
 }
 
@@ -31,7 +32,7 @@ Result<Sequence> DurableQueue::apply(const WriteBatch& batch, Durability durabil
 }
 
 size_t DurableQueue::place_of(BytesView key) {
-  return hash64(key) % kPlaces;
+  return hash64(key) % kQueuePlaces;
 }
 
 bool DurableQueue::is_durable(BytesView key) const {

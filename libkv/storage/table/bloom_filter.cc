@@ -12,7 +12,7 @@ namespace kv {
 namespace {
 
 constexpr char kBlockedBloom = 1;
-constexpr size_t kHeaderBytes = 8;
+constexpr size_t kFilterHeaderBytes = 8;
 constexpr size_t kLineBytes = 64;
 constexpr uint32_t kProbesMax = 16;
 
@@ -59,9 +59,9 @@ std::string BloomFilterBuilder::finish() {
   const uint32_t probes = probes_for(bits_per_key_);
   std::string filter{kBlockedBloom, static_cast<char>(probes), 0, 0};
   append_word<uint32_t>(filter, lines);
-  filter.resize(kHeaderBytes + lines * kLineBytes, '\0');
+  filter.resize(kFilterHeaderBytes + lines * kLineBytes, '\0');
   for (const uint64_t hash : hashes_) {
-    char* line = filter.data() + kHeaderBytes + line_of(hash, lines) * kLineBytes;
+    char* line = filter.data() + kFilterHeaderBytes + line_of(hash, lines) * kLineBytes;
     each_bit(hash, probes, [line](uint32_t bit) {
       line[bit / 8] = static_cast<char>(line[bit / 8] | (1 << (bit % 8)));
       return true;
@@ -76,12 +76,12 @@ namespace {
 /// A filter's bytes, once they are known to be one; hostile ones have no lines.
 struct ParsedBloom {
   explicit ParsedBloom(BytesView filter) {
-    if (filter.size() < kHeaderBytes || filter[0] != kBlockedBloom) return;
+    if (filter.size() < kFilterHeaderBytes || filter[0] != kBlockedBloom) return;
     const auto count = load_word<uint32_t>(filter.data() + 4);
-    if (filter.size() != kHeaderBytes + count * kLineBytes) return;
+    if (filter.size() != kFilterHeaderBytes + count * kLineBytes) return;
     probes = static_cast<uint32_t>(static_cast<unsigned char>(filter[1]));
     if (probes <= kProbesMax) lines = count;
-    begin = filter.data() + kHeaderBytes;
+    begin = filter.data() + kFilterHeaderBytes;
   }
   const char* line(uint64_t key_hash) const {
     return begin + line_of(key_hash, lines) * kLineBytes;

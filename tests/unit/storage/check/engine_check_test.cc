@@ -12,7 +12,7 @@
 namespace kv {
 namespace {
 
-class Collected final : public EngineCheckVisitor {
+class CollectedChecks final : public EngineCheckVisitor {
  public:
   void finding(const Finding& finding) override {
     const bool is_note = finding.severity == Finding::Severity::note;
@@ -46,9 +46,9 @@ class EngineCheckTest : public ::testing::Test {
     world_.end();
     image_ = world_.disk.snapshot();
   }
-  Collected check() {
+  CollectedChecks check() {
     SimFileSystem files(world_.disk);
-    Collected collected;
+    CollectedChecks collected;
     const auto counts = check_engine(files, *world_.meta, "data/meta", "data", rows_, collected);
     EXPECT_TRUE(counts) << counts.error().what;
     if (counts) counts_ = *counts;
@@ -79,7 +79,7 @@ class EngineCheckTest : public ::testing::Test {
 TEST_F(EngineCheckTest, WhatWasClosedIsSound) {
   ASSERT_TRUE(world_.engine->close());
   stop();
-  const Collected collected = check();
+  const CollectedChecks collected = check();
   EXPECT_EQ(collected.corrupt, Texts());
   EXPECT_EQ(collected.notes, Texts());
   EXPECT_GT(counts_.tables, 1u);
@@ -110,7 +110,7 @@ TEST_F(EngineCheckTest, EveryFlippedBitOfATableIsFound) {
     for (uint64_t offset = 0; offset < size; offset += 37) {
       world_.disk.restore(image_);
       world_.disk.rot(path, offset, static_cast<unsigned>(offset % 8));
-      const Collected collected = check();
+      const CollectedChecks collected = check();
       ASSERT_FALSE(collected.corrupt.empty()) << path << " " << offset;
       ASSERT_EQ(collected.corrupt[0].find(path + ": offset "), 0u) << collected.corrupt[0];
     }
@@ -125,7 +125,7 @@ TEST_F(EngineCheckTest, AMissingFileAndOneTooManyAreTold) {
     ASSERT_TRUE(sim.rename(path, "data/000777.sst"));
     ASSERT_TRUE(sim.open("data/notes", OpenMode::write_new));
   }
-  const Collected collected = check();
+  const CollectedChecks collected = check();
   EXPECT_EQ(collected.corrupt, Texts{path + ": the file is missing, and the manifest names it"});
   EXPECT_EQ(collected.notes,
             (Texts{"data/000777.sst: a table that the manifest does not name; the next start "
@@ -140,7 +140,7 @@ TEST_F(EngineCheckTest, WhereRowsAreDamagedNoTableIsCalledNameless) {
   const Texts unknown{
       "data/meta: manifest: rows are damaged: it is not known which tables are live"};
   rows_ = ManifestRows::damaged;
-  Collected collected = check();
+  CollectedChecks collected = check();
   EXPECT_EQ(collected.corrupt, Texts());
   EXPECT_EQ(collected.notes, unknown);
   // Nor where a row does not parse that the metadata holds to be sound.
@@ -166,7 +166,7 @@ TEST_F(EngineCheckTest, AManifestThatSaysOtherwiseIsTold) {
   wrong.level = 99;
   wrong.sequence_max = kSequenceMax;
   change(wrong);
-  const Collected collected = check();
+  const CollectedChecks collected = check();
   ASSERT_GE(collected.corrupt.size(), 4u);
   EXPECT_NE(collected.corrupt[0].find("bytes " + std::to_string(sound.file_bytes)),
             std::string::npos);
@@ -186,7 +186,7 @@ TEST_F(EngineCheckTest, TablesOfOneLevelMayNotOverlap) {
   std::vector<TableInfo> tables = manifest.open(0)->tables;
   for (TableInfo& info : tables) info.level = 3;
   ASSERT_TRUE(manifest.commit({std::nullopt, tables, {}, {}, {}}));
-  const Collected collected = check();
+  const CollectedChecks collected = check();
   ASSERT_FALSE(collected.corrupt.empty());
   EXPECT_NE(collected.corrupt[0].find("overlap"), std::string::npos) << collected.corrupt[0];
 }
@@ -199,7 +199,7 @@ TEST_F(EngineCheckTest, DropsThatCannotBeAreTold) {
   ASSERT_TRUE(world_.meta->commit(damage));
   ASSERT_TRUE(
       Manifest(*world_.meta).commit({std::nullopt, {}, {}, {{{"a", "b"}, kSequenceMax}}, {}}));
-  const Collected collected = check();
+  const CollectedChecks collected = check();
   ASSERT_EQ(collected.corrupt.size(), 3u);
   EXPECT_NE(collected.corrupt[0].find("the row does not parse"), std::string::npos);
   EXPECT_NE(collected.corrupt[1].find("the key is not a sequence"), std::string::npos);

@@ -72,7 +72,7 @@ TEST(SmallMemtables, TakeSomeWritesAllTheSame) {
 // 64 KiB are what a memtable reserves at a time.
 constexpr uint64_t kBudget = 640 << 10;
 constexpr uint64_t kReserved = 64 << 10;
-constexpr uint64_t kKeys = 20'000;
+constexpr uint64_t kLoadedKeys = 20'000;
 
 class EngineMemoryTest : public ::testing::Test {
  public:
@@ -86,10 +86,12 @@ class EngineMemoryTest : public ::testing::Test {
     EXPECT_TRUE(world_.open());
   }
 
-  static std::string key(uint64_t number) { return "key" + std::to_string(number * 7919 % kKeys); }
+  static std::string key(uint64_t number) {
+    return "key" + std::to_string(number * 7919 % kLoadedKeys);
+  }
   static std::string value(uint64_t number) {
     std::string value = key(number) + ":";
-    Random random(number % kKeys);
+    Random random(number % kLoadedKeys);
     while (value.size() < 200) value.push_back(static_cast<char>('a' + random.below(26)));
     return value;
   }
@@ -102,7 +104,7 @@ class EngineMemoryTest : public ::testing::Test {
     return applied.has_value();
   }
   void fill() {
-    for (uint64_t number = 0; number < kKeys; ++number) {
+    for (uint64_t number = 0; number < kLoadedKeys; ++number) {
       while (!put(number)) world_.run_until_idle();
       if (number % 50 == 0) get(number / 2);
       if (number % 10 == 0) check_parts();
@@ -143,7 +145,7 @@ TEST_F(EngineMemoryTest, StaysWithinTheBudgetWithSixTimesTheData) {
   check_whole();
   const EngineStats filled = stats();
   EXPECT_GT(filled.disk_bytes, 2 * kBudget);
-  for (uint64_t number = 0; number < kKeys; ++number) {
+  for (uint64_t number = 0; number < kLoadedKeys; ++number) {
     get(number);
     if (HasFatalFailure()) return;
     check_parts();
@@ -151,10 +153,10 @@ TEST_F(EngineMemoryTest, StaysWithinTheBudgetWithSixTimesTheData) {
   }
   const EngineStats read = stats();
   // Each has some forty keys.
-  EXPECT_GT(read.sections_read, filled.sections_read + kKeys / 8)
+  EXPECT_GT(read.sections_read, filled.sections_read + kLoadedKeys / 8)
       << "that sections give way is not put to the test";
   EXPECT_GT(read.memory_cache, kBudget / 8) << "the cache has none of the budget";
-  EXPECT_GT(read.disk_reads_of_gets, kKeys / 2);
+  EXPECT_GT(read.disk_reads_of_gets, kLoadedKeys / 2);
   EXPECT_GE(read.disk_reads, read.disk_reads_of_gets);
   EXPECT_GT(read.disk_read_bytes, read.disk_reads * 100);
 }
@@ -164,7 +166,7 @@ TEST_F(EngineMemoryTest, ManyGetsAtOnceGiveBackWhatTheyHold) {
   if (HasFatalFailure()) return;
   const uint64_t read_before = stats().sections_read;
   uint64_t right = 0;
-  for (uint64_t number = 0; number < kKeys;) {
+  for (uint64_t number = 0; number < kLoadedKeys;) {
     for (const uint64_t end = number + 100; number < end; ++number)
       world_.engine->get(key(number), [&right, expected = value(number)](const auto& found) {
         right += found && found->value && found->value->view() == expected;
@@ -174,8 +176,8 @@ TEST_F(EngineMemoryTest, ManyGetsAtOnceGiveBackWhatTheyHold) {
     check_whole();
     if (HasFatalFailure()) return;
   }
-  EXPECT_EQ(right, kKeys);
-  EXPECT_GT(stats().sections_read, read_before + kKeys / 8);
+  EXPECT_EQ(right, kLoadedKeys);
+  EXPECT_GT(stats().sections_read, read_before + kLoadedKeys / 8);
 }
 
 TEST_F(EngineMemoryTest, WritersWaitForMemory) {
@@ -195,7 +197,7 @@ TEST_F(EngineMemoryTest, TheCacheGivesWayToMemtablesAndGrowsAgain) {
   fill();
   if (HasFatalFailure()) return;
   const auto read_all = [this] {
-    for (uint64_t number = 0; number < kKeys; number += 3) get(number);
+    for (uint64_t number = 0; number < kLoadedKeys; number += 3) get(number);
   };
   read_all();
   const EngineStats quiet = stats();
@@ -214,16 +216,16 @@ TEST_F(EngineMemoryTest, TheCacheGivesWayToMemtablesAndGrowsAgain) {
 TEST_F(EngineMemoryTest, TheCacheDoesWithoutWhatIsWithheld) {
   fill();
   if (HasFatalFailure()) return;
-  for (uint64_t number = 0; number < kKeys; number += 3) get(number);
+  for (uint64_t number = 0; number < kLoadedKeys; number += 3) get(number);
   const uint64_t before = stats().memory_cache;
   world_.engine->withhold_memory(kBudget / 4);
   EXPECT_LE(stats().memory_cache, before - kBudget / 8);
   EXPECT_EQ(stats().memory_withheld, kBudget / 4);
   world_.engine->withhold_memory(kBudget);
   EXPECT_EQ(stats().memory_cache, 0u);
-  for (uint64_t number = 0; number < kKeys; number += 30) get(number);
+  for (uint64_t number = 0; number < kLoadedKeys; number += 30) get(number);
   world_.engine->withhold_memory(0);
-  for (uint64_t number = 0; number < kKeys; number += 3) get(number);
+  for (uint64_t number = 0; number < kLoadedKeys; number += 3) get(number);
   EXPECT_GT(stats().memory_cache, before / 2);
 }
 

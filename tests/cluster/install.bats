@@ -1,0 +1,50 @@
+#!/usr/bin/env bats
+# What `meson install` leaves for a user.
+
+load setup
+
+# The example is compiled here, where a test's time limit does not apply.
+setup_file() {
+  export stage=$BATS_FILE_TMPDIR/stage prefix=$BATS_FILE_TMPDIR/stage/usr/local
+  meson install -C "$project/build" --no-rebuild --quiet --destdir "$stage"
+  local flags
+  flags=$(PKG_CONFIG_PATH=$(dirname "$(find "$prefix" -name kv.pc)") \
+    pkg-config --define-variable=prefix="$prefix" --cflags --libs kv)
+  # Every released header must compile with the installed ones alone.
+  {
+    printf '#include "libkv/%s.h"\n' client/client_pool model/record model/report
+    (cd "$project" && printf '#include "%s"\n' libkv/protocol/messages/*.h)
+    cat "$prefix/share/doc/kv/examples/client/main.cc"
+  } >"$BATS_FILE_TMPDIR/example.cc"
+  # shellcheck disable=SC2086 # The flags are several words.
+  g++ -std=c++20 "$BATS_FILE_TMPDIR/example.cc" $flags -o "$BATS_FILE_TMPDIR/example"
+}
+
+@test "the installed programs are stripped, and come with the manual, the docs and /etc/kv" {
+  local file
+  for file in "$prefix"/bin/kv-{get,fsck,node,redis}; do
+    readelf --sections "$file" >sections
+    refute grep -E '\.symtab|\.debug_' sections
+  done
+  readelf --sections "$(find "$prefix" -name libkv-client.a)" >sections
+  refute grep '\.debug_' sections
+  assert_dir_exists "$stage/etc/kv"
+  assert_file_exists "$prefix/share/man/man7/kv.7"
+  for file in $(grep -oh '/usr/share/doc/kv/[a-z/]*\.[a-z]*' "$project"/man/*.scd | sort -u); do
+    assert_file_exists "$prefix${file#/usr}"
+  done
+}
+
+@test "each command holds its own code, and not that of the commands that were compiled with it" {
+  grep -qF 'Print the value of a key' "$prefix/bin/kv-get"
+  refute grep -qF 'Print the value of a key' "$prefix/bin/kv-put"
+}
+
+@test "the installed programs make a cluster, which a program that was built with pkg-config can use" {
+  unset KV_BIN
+  PATH=$prefix/bin:/usr/bin:/bin
+  start_cluster 1
+  assert_equal "$(readlink "/proc/$(kv-cluster pids | awk '$2 == "kv-node" { print $3 }')/exe")" "$prefix/bin/kv-node"
+  assert_equal "$("$BATS_FILE_TMPDIR/example" "$KV_ENDPOINT" greeting hello)" hello
+  assert_equal "$(kv get greeting)" hello
+}
