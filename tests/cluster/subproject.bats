@@ -1,6 +1,8 @@
 #!/usr/bin/env bats
 # libkv in a program of somebody else: examples/client, as its meson.build says.
 
+# bats file_tags=subproject
+
 # The shared setup replaces HOME, but the compiler cache is in the caller's.
 callers_home=$HOME
 load setup
