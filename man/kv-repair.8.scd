@@ -63,6 +63,8 @@ report say how far it is. It trims long contexts the same way; each kv-node coun
 Beside clients it works for a fifth of the time, unless
 records die faster than that purges them.
 
+Tests can shorten the intervals on this page with *timer_speedup* (*kv.toml*(5)).
+
 If no kv-repair runs, reads and writes go on; hints, moves and purges wait where they are. A kv-repair does nothing while it is
 displaced, or once it knows that its member was declared dead.
 

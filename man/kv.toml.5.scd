@@ -60,6 +60,19 @@ daemons only.
 	encrypted, and daemons may listen on other addresses than the loopback. Only its owner may be able
 	to read it. Commands on a member's host use it too. *kv-access*(1) makes it.
 
+*timer_speedup* = a whole number; default *1*; environment *KV_TIMER_SPEEDUP*
+	This setting is meant for tests. It makes background work come sooner, by dividing these times by a number from 1 to 100:
+
+	In kv-node: the time without writes before it flushes and merges, the age at which a deleted record can be purged, the
+	time that the sweep for dead records takes after a restart, and the pauses between the checks that follow damage and between
+	the counts of keyspaces.
+
+	In kv-repair: the intervals of anti-entropy, hint replay, moves and purges. None falls below 100 ms.
+
+	It changes no timeout, no time to live, nothing in the failure detector, and nothing that the safety of data depends on.
+	The daily sweep and the routine check of partitions also keep their pace. Members may have different values.
+	*kv-wait --idle* waits until the work is done.
+
 The labels, weight and endpoints of a member become part of the cluster map by *kv-init*(1).
 After a change of endpoints, run *kv-member endpoint*: a daemon serves nothing while the map's endpoint does not lead to it.
 If half of the voters or more have new endpoints, use *kv-recover*(1).

@@ -35,6 +35,7 @@ class NodeDaemon final : public kv::Daemon {
         kv::divide_node_memory(world.node_memory_bytes, world.value_bytes_max);
     options.memory_bytes = memory.storage_bytes;
     if (world.node_compression == "zstd") options.last_level_compression = kv::Compression::zstd;
+    options.idle_after /= world.timer_speedup;
     options.group_prefix_bytes = kv::kPartitionPrefixBytes;
     options.open_tables_max = std::min(options.open_tables_max, world.descriptors / 4);
     KV_ASSIGN(daemon->engine_,
@@ -44,6 +45,7 @@ class NodeDaemon final : public kv::Daemon {
     settings.replica.waiting_bytes_max = memory.waiting_bytes;
     settings.replica.scan_pages_at_once = memory.scan_pages;
     settings.replica.untaken_bytes_max = memory.untaken_bytes;
+    settings.replica.timer_speedup = world.timer_speedup;
     settings.memory_bytes_max = world.node_memory_bytes;
     settings.resident_bytes = kv::resident_bytes;
     settings.disk_reserve_bytes = kv::limits::disk_reserve_bytes;

@@ -7,7 +7,8 @@ namespace {
 class RepairDaemon final : public kv::Daemon {
  public:
   explicit RepairDaemon(const kv::DaemonWorld& world)
-      : service_(world.environment, world.transport, world.self, {}) {}
+      : service_(world.environment, world.transport, world.self,
+                 kv::repair_settings(world.timer_speedup)) {}
   kv::LoopHandler& handler() override { return service_; }
   kv::Status stop(kv::EventLoop&) override { return {}; }
 

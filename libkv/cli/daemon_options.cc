@@ -12,6 +12,8 @@
 namespace kv {
 namespace {
 
+constexpr uint64_t kTimerSpeedupMax = 100;
+
 Status failed(const std::string& what) {
   return fail(ErrorKind::io, what + ": " + std::strerror(errno));
 }
@@ -92,6 +94,8 @@ Result<MemberSettings> load_member_settings(const DaemonFlags& flags) {
   member.weight = settings.number("weight");
   KV_TRY(check_range(settings, "member", std::numeric_limits<uint16_t>::max()));
   KV_TRY(check_range(settings, "weight", std::numeric_limits<uint32_t>::max()));
+  KV_TRY(check_range(settings, "timer_speedup", kTimerSpeedupMax));
+  member.timer_speedup = static_cast<uint32_t>(settings.number("timer_speedup"));
   KV_ASSIGN(member.value_bytes_max, value_bytes_max(settings));
   KV_ASSIGN(member.node_memory_bytes, node_memory_bytes(settings));
   member.node_compression = settings.text("node.compression");

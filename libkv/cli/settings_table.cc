@@ -20,6 +20,8 @@ constexpr Setting kSettings[] = {
      "The largest value that is taken, up to 64MiB; the same for all members."},
     {"", "key_file", text, "", "KV_KEY_FILE",
      "The file with the cluster's key, which encrypts tcp. Who has it may do everything."},
+    {"", "timer_speedup", number, "1", "KV_TIMER_SPEEDUP",
+     "For tests: divides the intervals between purges, idle flushes and repairs. From 1 to 100."},
     {"gossip", "endpoint", endpoint, "", "", "Where kv-gossip listens."},
     {"gossip", "seeds", endpoints, "", "",
      "Where other members' kv-gossips listen: asked while this one has no map, as after a wipe."},

@@ -18,6 +18,18 @@ constexpr size_t kToAgreeMax = 4096, kAgreeAtOnce = 32;
 constexpr Duration kAgreeTime = 5s;
 }  // namespace
 
+RepairSettings repair_settings(uint32_t timer_speedup) {
+  // An idle kv-repair polls at these intervals, so shorter ones would only cost processor time.
+  constexpr Duration kIntervalMin = 100ms;
+  RepairSettings settings;
+  for (Duration* interval :
+       {&settings.hints.interval, &settings.anti_entropy.interval,
+        &settings.anti_entropy.owed_interval, &settings.moves.interval, &settings.moves.rest,
+        &settings.moves.pause_min, &settings.moves.pause_max, &settings.purges.interval})
+    *interval = std::max<Duration>(*interval / timer_speedup, kIntervalMin);
+  return settings;
+}
+
 RepairService::RepairService(Environment& environment, Transport& transport, const MemberInfo& self,
                              const RepairSettings& settings)
     : environment_(environment),

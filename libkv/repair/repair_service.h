@@ -27,6 +27,10 @@ struct RepairSettings {
   Purger::Settings purges;
 };
 
+/// Returns the default settings, with the intervals between pieces of work divided by
+/// `timer_speedup`. Timeouts stay as they are. REQUIRES: timer_speedup >= 1.
+RepairSettings repair_settings(uint32_t timer_speedup);
+
 class RepairService final : public LoopHandler {
  public:
   RepairService(Environment& environment, Transport& transport, const MemberInfo& self,

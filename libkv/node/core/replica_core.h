@@ -43,6 +43,10 @@ struct ReplicaSettings {
   /// An asker that leaves so much untaken gets no page of a scan.
   size_t untaken_bytes_max = limits::untaken_bytes_max;
   size_t change_ring_keys = limits::change_ring_keys;
+  /// Divides purge_age, and the pauses of the sweep after a restart, of the checks after damage and
+  /// of the census. The daily sweep and the routine checks begin at random places, so it leaves
+  /// them alone: tests would meet them by chance.
+  uint32_t timer_speedup = 1;
 };
 
 struct ReplicaCounters {

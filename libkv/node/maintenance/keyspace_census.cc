@@ -102,7 +102,7 @@ bool KeyspaceCensus::begin_pass() {
   }
   last_keyspace_ = 0;
   ++rounds_;
-  next_round_ = core_.now() + kCensusPause;
+  next_round_ = core_.now() + kCensusPause / core_.settings.timer_speedup;
   return false;
 }
 

@@ -16,8 +16,8 @@ void PartitionChecks::on_time(Instant now) {
   }
   if (now < next_due_ || KV_PLANTED(never_check_leaves) || !check_next()) return;
   if (to_look_through_ > 0) --to_look_through_;
-  next_due_ =
-      now + (to_look_through_ > 0 ? limits::partition_check_pause : core_.settings.check_interval);
+  const Duration pause = limits::partition_check_pause / core_.settings.timer_speedup;
+  next_due_ = now + (to_look_through_ > 0 ? pause : core_.settings.check_interval);
 }
 
 bool PartitionChecks::check_next() {

@@ -57,14 +57,15 @@ double Purges::share_to_sweep(Instant now) const {
   constexpr Duration kFirstAfter = 30s;
   constexpr double kRecordsPerSecond = 1'000;
   if (core_.incarnation.start_number() <= 1 || core_.store.leaves.building() > 0) return 0;
-  return seconds_of(now - core_.began - kFirstAfter) * kRecordsPerSecond /
+  const Duration running = (now - core_.began) * core_.settings.timer_speedup;
+  return seconds_of(running - kFirstAfter) * kRecordsPerSecond /
          static_cast<double>(core_.store.leaves.keys() + 1);
 }
 
 /// A purge leaves records alone that are newer than this: their puts may still be tried again.
 WallTime Purges::old_enough() const {
   return core_.environment.clock.wall() -
-         std::chrono::duration_cast<std::chrono::microseconds>(core_.settings.purge_age);
+         std::chrono::duration_cast<std::chrono::microseconds>(purge_age());
 }
 
 /// A long clock was written since the last walk. One key is worth few walks over its partition.
@@ -155,7 +156,7 @@ void Purges::on(Asker asker, const msg::DeadKeys& request, Instant deadline) {
     // A walk for a few records leads to no further one, or rare deletes would keep it walking.
     rest_at_.erase(partition);
     if (*has_young && core_.partitions.dead.dead(partition, wall) >= core_.settings.purge_dead_min)
-      rest_at_[partition] = core_.now() + core_.settings.purge_age;
+      rest_at_[partition] = core_.now() + purge_age();
     listed_until_[partition] = then;
     sweep_at_[partition] = core_.now() + core_.settings.purge_sweep_interval;
   };

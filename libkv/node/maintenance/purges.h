@@ -41,6 +41,7 @@ class Purges {
   double share_to_sweep(Instant now) const;
   bool is_trim_due(const PartitionKey& partition) const;
   bool is_rest_due(const PartitionKey& partition, uint64_t dead, Instant now) const;
+  Duration purge_age() const { return core_.settings.purge_age / core_.settings.timer_speedup; }
   WallTime old_enough() const;
   void finish_one(const std::shared_ptr<Purging>& purging, Answer answer);
   Answer purge_one(const PartitionKey& partition, const msg::KeyDigest& key,

@@ -22,6 +22,7 @@ class DaemonOptions : public ::testing::Test {
     directory_ = name;
     ::unsetenv("NOTIFY_SOCKET");
     ::unsetenv("KV_LOG_LEVEL");
+    ::unsetenv("KV_TIMER_SPEEDUP");
   }
   void TearDown() override {
     ::unsetenv("NOTIFY_SOCKET");
@@ -82,6 +83,18 @@ TEST_F(DaemonOptions, ANumberTheMapHasNoRoomForIsRefused) {
             directory_ + "/kv.toml:2: weight is 4294967296, and must be from 1 to 4294967295");
   EXPECT_EQ(error_of("member = 1\nweight = 0\n"),
             directory_ + "/kv.toml:2: weight is 0, and must be from 1 to 4294967295");
+}
+
+TEST_F(DaemonOptions, TheTimerSpeedupIsFromOneToAHundred) {
+  const auto with = [this](const std::string& line) {
+    return load(line + "\nmember = 1\ndirectory = \"/d\"\n" + kEndpoints);
+  };
+  EXPECT_EQ(with("")->timer_speedup, 1u);
+  EXPECT_EQ(with("timer_speedup = 100")->timer_speedup, 100u);
+  EXPECT_EQ(with("timer_speedup = 0").error().what,
+            directory_ + "/kv.toml:1: timer_speedup is 0, and must be from 1 to 100");
+  EXPECT_FALSE(with("timer_speedup = 101"));
+  EXPECT_FALSE(with("timer_speedup = 1.5"));
 }
 
 TEST_F(DaemonOptions, TheLargestValueIsSetInBounds) {

@@ -1,4 +1,5 @@
 unit_tests += {'repair': files(
+  'repair_settings_test.cc',
   'machines/anti_entropy_test.cc',
   'machines/damaged_copies_test.cc',
   'machines/hint_replay_test.cc',

@@ -206,6 +206,19 @@ TEST_F(PurgesTest, EachPartitionIsWalkedOverOnceAfterARestart) {
   EXPECT_EQ(status().dead.size(), 3u);
 }
 
+TEST_F(PurgesTest, TheTimerSpeedupShortensTheAgeAndTheSweepAfterARestart) {
+  settings.timer_speedup = 10;
+  open();
+  stop_and_open();
+  remove("k");
+  EXPECT_TRUE(dead_keys("k").keys.empty());
+  pass(1s);
+  EXPECT_EQ(dead_keys("k").keys.size(), 1u);
+  EXPECT_TRUE(status().dead.empty());
+  pass(3s);
+  EXPECT_EQ(status().dead.size(), 3u) << "the partitions that were not listed yet";
+}
+
 TEST_F(PurgesTest, WhatWasReadBeforeAPurgeIsRefusedAfterIt) {
   open();
   replica->set_map(purging(6, 3, 0));
