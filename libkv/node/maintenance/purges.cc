@@ -1,7 +1,6 @@
 #include "libkv/node/maintenance/purges.h"
 
 #include <algorithm>
-#include <atomic>
 #include <memory>
 #include <utility>
 
@@ -79,8 +78,14 @@ bool Purges::is_trim_due(const PartitionKey& partition) const {
          then - listed >= core_.settings.purge_sweep_interval / kWalksPerSweep;
 }
 
-/// The last walk came in the middle of many deletes, and the rest is too small for a purge of its
-/// own.
+/// The tally counts a delete from the next whole second on, and the member that stamped it may be a
+/// little ahead. This includes those that it does not count yet.
+uint64_t Purges::dead_soon(const PartitionKey& partition) const {
+  return core_.partitions.dead.dead_by(partition, core_.environment.clock.wall() + 2s);
+}
+
+/// The last purge has left records that were too young, or that another replica did not have yet,
+/// and they are too few for a purge of their own.
 bool Purges::is_rest_due(const PartitionKey& partition, uint64_t dead, Instant now) const {
   const auto found = rest_at_.find(partition);
   return found != rest_at_.end() && now >= found->second && dead > 0 &&
@@ -108,6 +113,7 @@ void Purges::on(Asker asker, const msg::PurgeStatus& request, Instant) {
       if (!standing.slot) continue;
       const MerkleTree* tree = core_.store.leaves.tree(partition);
       const uint64_t dead = core_.partitions.dead.dead(partition, wall);
+      if (dead_soon(partition) == 0) rest_at_.erase(partition);
       const bool is_much = dead >= core_.settings.purge_dead_min && tree != nullptr &&
                            dead * kDeadOneIn >= tree->keys();
       const bool is_uncounted = id < to_sweep && !listed_until_.contains(partition);
@@ -141,21 +147,15 @@ void Purges::on(Asker asker, const msg::DeadKeys& request, Instant deadline) {
   listing.range = partition_range(Space::own, request.partition);
   listing.keys_max = std::min<size_t>(request.keys_max, limits::purge_keys_max);
   listing.deadline = deadline;
-  const WallTime wall = core_.environment.clock.wall();
-  const auto has_young = std::make_shared<std::atomic<bool>>(false);
-  listing.takes_record = [then, wall, has_young](const Record& record) {
-    if (is_long_dead(record, then)) return true;
-    if (record.is_dead(wall)) *has_young = true;
-    return false;
-  };
+  listing.takes_record = [then](const Record& record) { return is_long_dead(record, then); };
   listing.is_to_agree = [then](const Record& record) { return has_expired_unagreed(record, then); };
   listing.is_to_trim = [then, pairs_max = core_.settings.clock_pairs_max](const Record& record) {
     return has_long_clock(record, pairs_max) && is_unchanged_since(record, then);
   };
-  listing.ended = [this, then, wall, has_young, partition = request.partition] {
+  listing.ended = [this, then, partition = request.partition] {
     // A walk for a few records leads to no further one, or rare deletes would keep it walking.
     rest_at_.erase(partition);
-    if (*has_young && core_.partitions.dead.dead(partition, wall) >= core_.settings.purge_dead_min)
+    if (dead_soon(partition) >= core_.settings.purge_dead_min)
       rest_at_[partition] = core_.now() + purge_age();
     listed_until_[partition] = then;
     sweep_at_[partition] = core_.now() + core_.settings.purge_sweep_interval;

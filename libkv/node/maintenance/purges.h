@@ -40,6 +40,7 @@ class Purges {
   bool is_sweep_due(const PartitionKey& partition, Instant now);
   double share_to_sweep(Instant now) const;
   bool is_trim_due(const PartitionKey& partition) const;
+  uint64_t dead_soon(const PartitionKey& partition) const;
   bool is_rest_due(const PartitionKey& partition, uint64_t dead, Instant now) const;
   Duration purge_age() const { return core_.settings.purge_age / core_.settings.timer_speedup; }
   WallTime old_enough() const;
@@ -50,7 +51,7 @@ class Purges {
   ReplicaCore& core_;
   std::map<PartitionKey, Instant> sweep_at_;
   std::map<PartitionKey, WallTime> listed_until_;  // Older records were in the last whole list.
-  std::map<PartitionKey, Instant> rest_at_;        // When its too young records can be purged.
+  std::map<PartitionKey, Instant> rest_at_;        // When what a purge has left is due.
   bool waits_ = false;                             // For partitions to refill.
   bool drops_wait_ = false;                        // A drop has failed, and is retried.
 };

@@ -59,6 +59,17 @@ uint64_t DeadTally::dead(const PartitionKey& partition, WallTime now) {
   return static_cast<uint64_t>(std::max<int64_t>(tally.dead, 0));
 }
 
+uint64_t DeadTally::dead_by(const PartitionKey& partition, WallTime then) const {
+  const auto found = partitions_.find(partition);
+  if (found == partitions_.end()) return 0;
+  int64_t dead = found->second.dead;
+  for (const auto& [at, count] : found->second.dying) {
+    if (at > then) break;
+    dead += count;
+  }
+  return static_cast<uint64_t>(std::max<int64_t>(dead, 0));
+}
+
 std::map<PlacementId, uint64_t> DeadTally::dead(WallTime now) {
   std::map<PlacementId, uint64_t> all;
   for (const auto& [partition, tally] : partitions_)

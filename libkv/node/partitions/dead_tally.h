@@ -26,6 +26,8 @@ class DeadTally {
   /// A record has taken another's place; either may be empty.
   void changed(const PartitionKey& partition, const Record& before, const Record& after);
   uint64_t dead(const PartitionKey& partition, WallTime now);
+  /// How many will be dead at `then`, which may lie ahead. It changes nothing.
+  uint64_t dead_by(const PartitionKey& partition, WallTime then) const;
   /// Counts by placement; a placement without dead records is missing.
   std::map<PlacementId, uint64_t> dead(WallTime now);
   /// A record with a long clock was written.

@@ -23,6 +23,15 @@ class PurgesTest : public ReplicaTest {
     request.tombstone = true;
     mint(request);
   }
+  /// Deletes `count` further keys in the partition of `key`.
+  void remove_beside(const std::string& key, int count) {
+    while (count > 0) {
+      const std::string other = key + std::to_string(++last_removed);
+      if (partition(other) != partition(key)) continue;
+      remove(other);
+      --count;
+    }
+  }
   void become_durable() {
     run();
     engine->sync_now();
@@ -77,6 +86,8 @@ class PurgesTest : public ReplicaTest {
     run();
   }
   bool holds(const std::string& key) const { return engine->rows().count(own_key(key)) != 0; }
+
+  int last_removed = 0;
 };
 
 TEST_F(PurgesTest, OnlyWhatIsLongDeadIsListed) {
@@ -153,33 +164,48 @@ TEST_F(PurgesTest, MuchThatIsDeadIsTold) {
 TEST_F(PurgesTest, DeletesThatWereTooYoungForAPurgeGetOneMoreWalk) {
   settings.purge_dead_min = 4;
   open();
-  int number = 0;
-  const auto remove_in_one_partition = [&](int count) {
-    while (count > 0) {
-      const std::string key = "k" + std::to_string(++number);
-      if (partition(key) != partition("k")) continue;
-      remove(key);
-      --count;
-    }
-  };
   const auto purge_listed = [&] {
     const std::vector<msg::KeyDigest> keys = dead_keys("k").keys;
     EXPECT_EQ(purge("k", keys), Answer::ok);
     return keys.size();
   };
-  remove_in_one_partition(6);
+  remove_beside("k", 6);
   pass(6s);
-  remove_in_one_partition(2);
+  remove_beside("k", 2);
   EXPECT_EQ(purge_listed(), 6u);
   pass(2s);
   EXPECT_TRUE(status().dead.empty()) << "they are still too young";
   pass(4s);
   EXPECT_EQ(status().dead.size(), 1u);
 
-  remove_in_one_partition(1);
+  remove_beside("k", 1);
   EXPECT_EQ(purge_listed(), 2u);
   pass(6s);
   EXPECT_TRUE(status().dead.empty()) << "a single delete is worth no walk";
+}
+
+TEST_F(PurgesTest, DeletesThatAnotherReplicaLackedGetOneMoreWalk) {
+  settings.purge_dead_min = 4;
+  open();
+  remove_beside("k", 6);
+  pass(7s);
+  std::vector<msg::KeyDigest> agreed = dead_keys("k").keys;
+  agreed.resize(4);
+  EXPECT_EQ(purge("k", agreed), Answer::ok);
+  pass(7s);
+  EXPECT_EQ(status().dead.size(), 1u);
+}
+
+TEST_F(PurgesTest, APurgeThatLeftNothingLeadsToNoFurtherWalk) {
+  settings.purge_dead_min = 4;
+  open();
+  remove_beside("k", 6);
+  pass(7s);
+  EXPECT_EQ(purge("k", dead_keys("k").keys), Answer::ok);
+  EXPECT_TRUE(status().dead.empty());
+  remove("k");
+  pass(7s);
+  EXPECT_TRUE(status().dead.empty());
 }
 
 TEST_F(PurgesTest, ANewMemberCountsTheDeletesThatAreOlderThanItself) {
