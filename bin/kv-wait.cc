@@ -1,4 +1,4 @@
-// kv-wait: returns when the cluster is ready, or settled.
+// kv-wait: returns when the cluster is ready, settled or idle.
 #include <algorithm>
 #include <string>
 
@@ -36,19 +36,23 @@ void say_missing(const kv::Messages& messages, const kv::Waited& waited) {
 int main(int argc, char** argv) {
   bool ready = false;
   bool settled = false;
+  bool idle = false;
   bool json = false;
   kv::ClientFlags flags;
   kv::Program program{
       .name = "kv-wait",
-      .summary = "Wait until the cluster is ready, or settled",
+      .summary = "Wait until the cluster is ready, settled or idle",
       .options =
           {{"--ready", "", "until every member is up and seen so by all, at one epoch", &ready},
            {"--settled", "",
             "until it is ready, nothing is owed, and all copies of every partition are equal",
             &settled},
+           {"--idle", "", "until it is settled, and no flush, compaction or purge runs or is due",
+            &idle},
            {"--json", "", "print one JSON object, also when the time is over", &json}},
       .examples = {{"kv-wait --ready --timeout 30s", "after starting a cluster"},
-                   {"kv-wait --settled && kv-status", "after a member has come back"}},
+                   {"kv-wait --settled && kv-status", "after a member has come back"},
+                   {"kv-wait --idle && du -s /var/lib/kv", "after many deletes"}},
   };
   kv::add_client_options(program, flags, false);
   for (kv::Option& option : program.options)
@@ -57,14 +61,16 @@ int main(int argc, char** argv) {
   if (const auto code = kv::parse_command_line(program, argc, argv)) return kv::to_int(*code);
 
   const kv::Messages messages(program.name);
-  if (ready == settled)
-    return kv::to_int(kv::tell_usage(messages, "exactly one of --ready and --settled is needed"));
+  if (ready + settled + idle != 1)
+    return kv::to_int(
+        kv::tell_usage(messages, "it needs exactly one of --ready and --settled, or --idle alone"));
   if (!flags.timeout) flags.timeout = kTimeoutDefault;
   auto session = kv::Session::open(flags);
   if (!session) return kv::to_int(kv::tell_failure(messages, session.error()));
-  const kv::Waited waited =
-      kv::wait_for_cluster(session->client(), session->clock(),
-                           {.settled = settled, .timeout = session->settings().timeout});
+  kv::WaitGoal goal = ready ? kv::WaitGoal::ready : kv::WaitGoal::settled;
+  if (idle) goal = kv::WaitGoal::idle;
+  const kv::Waited waited = kv::wait_for_cluster(
+      session->client(), session->clock(), {.goal = goal, .timeout = session->settings().timeout});
   if (json) {
     const kv::ExitCode printed = kv::print(messages, json_of(waited));
     if (printed != kv::ExitCode::done) return kv::to_int(printed);

@@ -113,6 +113,7 @@ For the same reason, large tables that a compaction has replaced are removed wit
 pauses if disk space is short, after a storage error, or if more than 1 GiB is waiting for removal.
 
 After five seconds without writes, kv-node flushes the memtable, removes spare log segments, and merges tables where that frees space.
+*kv-wait --idle* waits until that is done.
 
 Gets that miss the memory read through io\_uring. Threads read blocks above 64 KiB and blocks for scans. They read all blocks if
 the kernel forbids io\_uring (_/proc/sys/kernel/io\_uring\_disabled_, or a system call filter) or kv was built without liburing.

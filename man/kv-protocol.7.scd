@@ -433,6 +433,10 @@ coordinator:
 	_store\_failed_ is true also _store\_error_ and _store\_is\_retried_. coordinator has _replicas_ (_member_, _answers_ and
 	_mean\_us_ of the last five to ten seconds).
 
+	Since version 0.4.0, node and repair have _pending\_work_: an array with the names of the background work that runs or is due. It is empty
+	if the daemon is idle. A kv-node's names are _flush_, _compaction_, _tidying_ (what it flushes and merges once writes have stopped),
+	_table\_removal_, _purge_, _drop_ (of moved partitions and dropped keyspaces) and _check_; a kv-repair's is _purge_.
+
 	Two optional arguments add details. Only their presence matters, not their value.
 
 	With _histograms_, coordinator has the latency histograms _get\_us\_counts_, _put\_us\_counts_ and _scan\_us\_counts_, and node has

@@ -2,12 +2,13 @@ kv-wait(1)
 
 # NAME
 
-kv-wait - wait until the cluster is ready, or settled
+kv-wait - wait until the cluster is ready, settled or idle
 
 # SYNOPSIS
 
 *kv-wait* *--ready* [options]++
-*kv-wait* *--settled* [options]
+*kv-wait* *--settled* [options]++
+*kv-wait* *--idle* [options]
 
 # DESCRIPTION
 
@@ -28,6 +29,17 @@ waited for, too, until *kv-member resume*. A client that is no admin (*kv-access
 moment behind: then it counts that all copies have been compared, and made equal, since the wait began, which takes
 some seconds. Damage on a disk that nobody has read yet is not seen: *kv-repair-now --verify* finds it.
 
+*Idle*: settled, and every kv-node and kv-repair reports that it has no background work left. No flush, compaction or purge is
+running or due, obsolete tables and the data of moved partitions and dropped keyspaces are removed, and the checks that follow damage
+have ended. Work that only waits for its timer counts as due, so *--idle* may follow writes or deletes at once. The data files then stay as
+they are until the next write, expiry or daily sweep. A cluster that clients write to does not become idle.
+
+*--idle* waits for work, but causes none. A memtable that is too small to be worth a flush stays in the log, and a few deleted records stay until the
+daily sweep (*kv-node*(8), *kv-consistency*(7)). A kv-node that was restarted is idle only after it has swept its partitions, which takes
+30 seconds, and one more for each thousand records. Tests shorten such times with *timer_speedup* (*kv.toml*(5)).
+
+Members before version 0.4.0 do not report their background work. If there is one, *--idle* names it and exits 2 at once.
+
 A cluster with a known loss does not settle until an admin runs *kv-member accept-loss*. *kv-wait* names the partitions.
 
 If the cause is one that waiting cannot remove, such as too few hosts or an outdated cluster key, *kv-wait* prints it first, in the
@@ -41,6 +53,9 @@ the voters or more have lost their directories.
 
 *--settled*
 	Wait until the cluster is settled.
+
+*--idle*
+	Wait until the cluster is idle.
 
 *--json*
 	Print one JSON object, also when the time is over: _reached_, _seconds_ and _missing_.
@@ -64,7 +79,7 @@ the voters or more have lost their directories.
 	The time was over first; also if no coordinator answered.
 
 *2*
-	Bad usage or settings.
+	Bad usage or settings, or *--idle* has met a member of an older version.
 
 ; include exit-denied
 
@@ -76,6 +91,7 @@ the voters or more have lost their directories.
 ```
 $ kv-wait --ready --timeout 30s && kv-put motd hello
 $ kv-wait --settled --timeout 5m || kv-status
+$ kv-del --prefix old/ --yes && kv-wait --idle --timeout 5m && du -s /var/lib/kv
 ```
 
 # SEE ALSO

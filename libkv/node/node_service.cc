@@ -20,6 +20,19 @@ namespace {
 constexpr msg::RequestId kOwnRequest = uint64_t{1} << 63;
 constexpr Asker kSelf{~uint64_t{0}};
 
+/// The names of the background work that runs or is due, as in kv-protocol(7).
+Report pending_work(const EngineStats& engine, const Replica& replica) {
+  const std::pair<const char*, bool> kinds[] = {
+      {"flush", engine.flush_pending},       {"compaction", engine.compaction_pending},
+      {"tidying", engine.tidying_pending},   {"table_removal", engine.removal_pending},
+      {"purge", replica.is_purge_pending()}, {"drop", replica.is_drop_pending()},
+      {"check", replica.is_check_pending()}};
+  Report names = Report::array();
+  for (const auto& [name, is_pending] : kinds)
+    if (is_pending) names.append(name);
+  return names;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<NodeService>> NodeService::open(Environment& environment,
@@ -425,6 +438,7 @@ Report NodeService::status() const {
   for (const auto& [placement, records] : replica_->dead_records())
     dead.append(Report::object().set("placement", placement).set("records", records));
   report.set("dead", std::move(dead));
+  report.set("pending_work", pending_work(engine, *replica_));
   report.set("trees_ready", counters.trees_ready).set("trees_building", counters.trees_building);
   report.set("trees_unreadable", counters.trees_unreadable);
   report.set("trees_stored", counters.trees_stored);

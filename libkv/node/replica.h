@@ -148,6 +148,10 @@ class Replica {
   const std::set<PartitionKey>& not_mended() const { return mending_.not_mended(); }
   /// About how many records are deleted or have expired, by placement.
   std::map<PlacementId, uint64_t> dead_records();
+  // Background work that runs, or will run without a further request.
+  bool is_purge_pending() const { return purges_.is_pending(); }
+  bool is_drop_pending() const { return moved_.is_pending() || dropped_.is_pending(); }
+  bool is_check_pending() const { return checks_.is_pending(); }
 
   /// Takes no more writes, and leaves the clean flag when the log has everything (but not where
   /// another incarnation is due). Then close the engine. Without it the next start counts as

@@ -274,6 +274,9 @@ Report RepairService::status(Instant now) const {
   Report waits_for = Report::array();
   for (const MemberNumber member : purger_.waits_for()) waits_for.append(member);
   report.set("records_purged", purger_.purged()).set("purges_wait_for", std::move(waits_for));
+  Report pending = Report::array();
+  if (purger_.is_purging()) pending.append("purge");
+  report.set("pending_work", std::move(pending));
   report.set("copies_beyond_repair", report_of_partitions(anti_entropy_.beyond_repair()));
   // The oldest proof of equality over all partitions: absent while one has none yet.
   const auto proven = anti_entropy_.proven_equal();

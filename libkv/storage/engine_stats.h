@@ -28,6 +28,11 @@ struct EngineStats {
   /// Level 0 is full, as no merge of it finds room: only what is deleted makes some.
   bool merges_lack_room = false;
 
+  /// Background work that runs, or will run without a further write.
+  bool flush_pending = false, compaction_pending = false, removal_pending = false;
+  /// The engine has not yet looked, since the last write, for what is worth a flush or a merge.
+  bool tidying_pending = false;
+
   uint64_t gets = 0, memtable_hits = 0, cache_hits = 0, cache_misses = 0;
   uint64_t bloom_checks = 0, bloom_negatives = 0, bloom_false_positives = 0;
   uint64_t tables_opened = 0, sections_read = 0;

@@ -214,6 +214,30 @@ std::vector<std::string> missing_work(const ClusterSurvey& survey, Duration wait
   return missing;
 }
 
+constexpr const char* kDaemonsWithWork[] = {"node", "repair"};
+
+/// A later version may report work that this one has no phrase for.
+std::string pending_work_text(std::string_view name) {
+  static constexpr std::pair<std::string_view, const char*> kPhrases[] = {
+      {"flush", "is flushing a memtable"},
+      {"compaction", "has a compaction running or due"},
+      {"tidying", "has not finished the flushes and compactions that follow its last write"},
+      {"table_removal", "has obsolete tables to remove"},
+      {"purge", "has a purge running or due"},
+      {"drop", "has data of moved partitions or dropped keyspaces to remove"},
+      {"check", "is checking its partitions for damage"}};
+  for (const auto& [known, phrase] : kPhrases)
+    if (name == known) return phrase;
+  return "has background work: " + std::string(name);
+}
+
+void add_pending_work(const MemberSurvey& member, std::vector<std::string>* missing) {
+  for (const char* daemon : kDaemonsWithWork)
+    for (const Report& name : elements_at(*member.status, {daemon, "pending_work"}))
+      missing->push_back(member_text(member.member) + "'s kv-" + daemon + " " +
+                         pending_work_text(name.as_text().value_or("")));
+}
+
 /// Puts the causes that no waiting removes in front of what is missing.
 std::vector<std::string> with_causes(const ClusterSurvey& survey, std::vector<std::string> missing,
                                      bool is_to_settle) {
@@ -236,6 +260,40 @@ std::vector<std::string> missing_for_ready(const ClusterSurvey& survey) {
 
 std::vector<std::string> missing_for_settled(const ClusterSurvey& survey, Duration waited) {
   return with_causes(survey, missing_work(survey, waited), true);
+}
+
+std::vector<std::string> missing_for_idle(const ClusterSurvey& survey) {
+  std::vector<std::string> missing = missing_work(survey, Duration::zero());
+  std::set<uint64_t> awaited;
+  for (const MemberSurvey& member : survey.members) {
+    if (!member.status || is_declared_dead(survey, member.member)) continue;
+    add_pending_work(member, &missing);
+    for (const Report& other : elements_at(*member.status, {"repair", "purges_wait_for"}))
+      awaited.insert(other.as_unsigned().value_or(0));
+  }
+  // The leader keeps this list until it looks again, so it only explains what else is missing.
+  std::vector<std::string> all;
+  if (!missing.empty())
+    for (const uint64_t member : awaited)
+      all.push_back("a purge waits for member " + std::to_string(member));
+  all.insert(all.end(), missing.begin(), missing.end());
+  return with_causes(survey, std::move(all), true);
+}
+
+Status check_reports_pending_work(const ClusterSurvey& survey) {
+  for (const MemberSurvey& member : survey.members) {
+    if (!member.status || is_declared_dead(survey, member.member)) continue;
+    for (const char* daemon : kDaemonsWithWork) {
+      const Report* report = member.status->find(daemon);
+      if (report != nullptr && report->find("error") == nullptr &&
+          report->find("pending_work") == nullptr)
+        return fail(ErrorKind::invalid,
+                    member_text(member.member) + "'s kv-" + daemon +
+                        " runs an older version, which does not report its background work: "
+                        "upgrade it, or use --settled");
+    }
+  }
+  return {};
 }
 
 }  // namespace kv

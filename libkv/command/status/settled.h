@@ -1,4 +1,4 @@
-// What a cluster still lacks of being ready, or settled: the conditions of kv-wait. Pure.
+// What a cluster still lacks of being ready, settled or idle: the conditions of kv-wait. Pure.
 //
 //   ready    every member answers, all four daemons of each run, the voters have judged each
 //            kv-node's start (a strict read does not count on it before), every member sees every
@@ -8,6 +8,8 @@
 //            owed repairs, nothing refilling, every tree built, and all copies are equal: by the
 //            root hashes of each partition, or, while clients write, as all were found equal since
 //            the wait began.
+//   idle     settled, with equal root hashes, and no daemon reports background work that runs or is
+//            due.
 #pragma once
 
 #include <string>
@@ -21,5 +23,9 @@ namespace kv {
 std::vector<std::string> missing_for_ready(const ClusterSurvey& survey);
 /// The same for settled. `waited`: until the survey began. REQUIRES: it was made with roots.
 std::vector<std::string> missing_for_settled(const ClusterSurvey& survey, Duration waited = {});
+/// The same for idle. REQUIRES: the survey was made with roots.
+std::vector<std::string> missing_for_idle(const ClusterSurvey& survey);
+/// Errors: invalid (a member runs a version that does not report its background work).
+Status check_reports_pending_work(const ClusterSurvey& survey);
 
 }  // namespace kv

@@ -1,6 +1,7 @@
 #include "libkv/command/status/wait.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <poll.h>
 
@@ -20,10 +21,13 @@ bool everybody_answered(const Result<ClusterSurvey>& found, bool with_roots) {
          });
 }
 
-/// No time makes this one better: ask_first() says it of endpoints that can never be connected to.
-bool is_hopeless(const Result<ClusterSurvey>& found) {
-  return !found &&
-         (found.error().kind == ErrorKind::invalid || found.error().kind == ErrorKind::denied);
+/// Returns an error that waiting cannot remove: no endpoint can ever be connected to, or a member
+/// cannot report what the goal is about.
+Status check_can_reach(const Result<ClusterSurvey>& found, WaitGoal goal) {
+  if (found) return goal == WaitGoal::idle ? check_reports_pending_work(*found) : Status();
+  const ErrorKind kind = found.error().kind;
+  if (kind == ErrorKind::invalid || kind == ErrorKind::denied) return fail(found.error());
+  return {};
 }
 
 // Of a survey that was cut off: it may be for want of time only.
@@ -38,11 +42,31 @@ std::vector<std::string> not_heard_in(const Result<ClusterSurvey>& found, bool w
   return missing;
 }
 
-std::vector<std::string> missing_in(const Result<ClusterSurvey>& found, bool settled,
+std::vector<std::string> missing_in(const Result<ClusterSurvey>& found, WaitGoal goal,
                                     Duration waited) {
   if (!found) return {found.error().what};
-  return settled ? missing_for_settled(*found, waited) : missing_for_ready(*found);
+  if (goal == WaitGoal::idle) return missing_for_idle(*found);
+  return goal == WaitGoal::settled ? missing_for_settled(*found, waited)
+                                   : missing_for_ready(*found);
 }
+
+/// The daemons answer a survey at different moments, so a purge can pass from a kv-node's report to
+/// a kv-repair's, or back, and be in neither. Every purge changes the map. So the cluster is idle
+/// only if two surveys in a row find it so at the same epoch.
+class IdleConfirmation {
+ public:
+  /// Returns true if `found` confirms the survey before it.
+  bool confirms(const ClusterSurvey& found) {
+    Epoch epoch = 0;
+    for (const MemberSurvey& member : found.members)
+      if (member.status) epoch = std::max(epoch, number_at(*member.status, {"repair", "epoch"}));
+    return std::exchange(idle_at_, epoch) == epoch;
+  }
+  void reset() { idle_at_ = 0; }
+
+ private:
+  Epoch idle_at_ = 0;  ///< 0: the last survey was not idle.
+};
 
 }  // namespace
 
@@ -56,29 +80,35 @@ Waited wait_for_cluster(const MakeSurvey& make_survey, Clock& clock, const WaitO
   const Instant deadline = begin + options.timeout;
   Waited waited;
   bool one_ended = false;
+  IdleConfirmation idle;
   for (;;) {
     SurveyOptions how;
-    how.with_roots = options.settled;
+    how.with_roots = options.goal != WaitGoal::ready;
     how.timeout = std::max<Duration>(deadline - clock.now(), 1ms);
     const Duration before = clock.now() - begin;
     const auto found = make_survey(how);
     waited.took = clock.now() - begin;
-    if (is_hopeless(found)) {
-      waited.missing = {found.error().what};
-      waited.hopeless = found.error();
+    if (const Status reachable = check_can_reach(found, options.goal); !reachable) {
+      waited.missing = {reachable.error().what};
+      waited.hopeless = reachable.error();
       return waited;
     }
     // Its silent members had their time, or none was silent.
     const bool was_cut_off =
-        how.timeout < how.member_timeout && !everybody_answered(found, options.settled);
+        how.timeout < how.member_timeout && !everybody_answered(found, how.with_roots);
     if (!was_cut_off) {
       one_ended = true;
-      waited.missing = missing_in(found, options.settled, before);
+      waited.missing = missing_in(found, options.goal, before);
       waited.nobody_answered = !found;
     } else if (!one_ended && (found || waited.missing.empty())) {
       // One that reached nobody in what was left of the time takes nothing back.
-      waited.missing = not_heard_in(found, options.settled);
+      waited.missing = not_heard_in(found, how.with_roots);
       waited.nobody_answered = !found;
+    }
+    if (was_cut_off || !waited.missing.empty()) {
+      idle.reset();
+    } else if (options.goal == WaitGoal::idle && !idle.confirms(*found)) {
+      waited.missing = {"a second look, to confirm that the cluster is idle"};
     }
     const Duration pause = std::min(options.interval, deadline - clock.now());
     if (waited.missing.empty() || pause <= Duration::zero()) return waited;

@@ -1,5 +1,5 @@
-// Waiting until a cluster is ready, or settled (settled.h): asks all members again and again until
-// nothing is missing or the time is over.
+// Waiting until a cluster is ready, settled or idle (settled.h): asks all members again and again
+// until nothing is missing or the time is over.
 #pragma once
 
 #include <functional>
@@ -13,8 +13,10 @@
 
 namespace kv {
 
+enum class WaitGoal { ready, settled, idle };
+
 struct WaitOptions {
-  bool settled = false;  ///< Else ready.
+  WaitGoal goal = WaitGoal::ready;
   Duration timeout{};
   Duration interval = 100ms;  ///< Between two surveys.
 };
@@ -25,7 +27,7 @@ struct Waited {
   std::vector<std::string> missing;
   bool nobody_answered = false;  ///< `missing` is why: there was no coordinator to ask.
   Duration took{};
-  /// Why no survey can ever be made (invalid, denied): not waited for.
+  /// Why no survey can ever show the goal (invalid, denied). The wait ends at once.
   std::optional<Error> hopeless;
 };
 

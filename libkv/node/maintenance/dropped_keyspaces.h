@@ -24,6 +24,7 @@ class DroppedKeyspaces {
   void look();
   /// Takes up again what failed.
   void on_time(Instant now);
+  bool is_pending() const { return running_ || again_at_ != Instant::max(); }
 
  private:
   using Found = std::map<PartitionKey, std::vector<KeyspaceId>>;

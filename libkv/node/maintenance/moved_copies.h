@@ -20,6 +20,7 @@ class MovedCopies {
   void look();
   /// Takes up again what failed.
   void on_time(Instant now);
+  bool is_pending() const { return due_ || running_; }
 
  private:
   void begin();

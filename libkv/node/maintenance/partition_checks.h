@@ -22,6 +22,11 @@ class PartitionChecks {
   void on_time(Instant now);
   /// Checks the partition whose turn it is. False: there is none, or a walk is running.
   bool check_next();
+  /// Returns true while a check runs, or one is still to come after damage or a request.
+  bool is_pending() const {
+    return core_.damage_met || to_look_through_ > 0 || !asked_.empty() ||
+           core_.store.leaves.walks() > 0;
+  }
 
   /// Has these partitions read from the disk, and not from a cache.
   void ask(const std::vector<PartitionKey>& partitions);

@@ -67,13 +67,18 @@ WallTime Purges::old_enough() const {
          std::chrono::duration_cast<std::chrono::microseconds>(purge_age());
 }
 
+bool Purges::is_much(const PartitionKey& partition, uint64_t dead) const {
+  const MerkleTree* tree = core_.store.leaves.tree(partition);
+  return dead >= core_.settings.purge_dead_min && tree != nullptr &&
+         dead * kDeadOneIn >= tree->keys();
+}
+
 /// A long clock was written since the last walk. One key is worth few walks over its partition.
-bool Purges::is_trim_due(const PartitionKey& partition) const {
+bool Purges::is_trim_due(const PartitionKey& partition, WallTime then) const {
   constexpr int kWalksPerSweep = 24;
   const auto found = listed_until_.find(partition);
   const WallTime listed = found == listed_until_.end() ? WallTime{} : found->second;
   const WallTime written = core_.partitions.dead.long_clock_at(partition);
-  const WallTime then = old_enough();
   return listed < written && written <= then &&
          then - listed >= core_.settings.purge_sweep_interval / kWalksPerSweep;
 }
@@ -90,6 +95,24 @@ bool Purges::is_rest_due(const PartitionKey& partition, uint64_t dead, Instant n
   const auto found = rest_at_.find(partition);
   return found != rest_at_.end() && now >= found->second && dead > 0 &&
          dead < core_.settings.purge_dead_min;
+}
+
+/// Has the conditions of a PurgeStatus, as they will be once the latest writes are old enough.
+bool Purges::is_pending(const PartitionKey& partition) const {
+  if (core_.incarnation.start_number() > 1 && !listed_until_.contains(partition)) return true;
+  const auto sweep = sweep_at_.find(partition);
+  if (sweep != sweep_at_.end() && core_.now() >= sweep->second) return true;
+  const uint64_t dead = dead_soon(partition);
+  return is_much(partition, dead) || is_rest_due(partition, dead, Instant::max()) ||
+         is_trim_due(partition, core_.environment.clock.wall());
+}
+
+bool Purges::is_pending() const {
+  if (!core_.partitions.map) return false;
+  return std::ranges::any_of(core_.partitions.held(), [this](const PartitionKey& partition) {
+    const PartitionRow& row = *core_.partitions.map->row(partition);
+    return standing_of(row, core_.partitions.member).slot && is_pending(partition);
+  });
 }
 
 void Purges::on(Asker asker, const msg::PurgeStatus& request, Instant) {
@@ -111,14 +134,11 @@ void Purges::on(Asker asker, const msg::PurgeStatus& request, Instant) {
       if (is_behind || waits_for_hints) told.behind.push_back(partition);
       if (standing.any() && row.round > row.floor) told.begun.push_back(partition);
       if (!standing.slot) continue;
-      const MerkleTree* tree = core_.store.leaves.tree(partition);
       const uint64_t dead = core_.partitions.dead.dead(partition, wall);
       if (dead_soon(partition) == 0) rest_at_.erase(partition);
-      const bool is_much = dead >= core_.settings.purge_dead_min && tree != nullptr &&
-                           dead * kDeadOneIn >= tree->keys();
       const bool is_uncounted = id < to_sweep && !listed_until_.contains(partition);
-      if (is_much || is_sweep_due(partition, now) || is_trim_due(partition) || is_uncounted ||
-          is_rest_due(partition, dead, now))
+      if (is_much(partition, dead) || is_sweep_due(partition, now) ||
+          is_trim_due(partition, old_enough()) || is_uncounted || is_rest_due(partition, dead, now))
         told.dead.push_back({partition, std::max<uint64_t>(dead, 1)});
     }
   }

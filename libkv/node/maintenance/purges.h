@@ -30,6 +30,9 @@ class Purges {
   void keep_up(const MapPointer& before);
   /// Takes up what has to wait until a partition has refilled.
   void on_time();
+  /// Returns true if a partition is worth a purge, or will be without further deletes or expiries.
+  /// That includes the sweep after a restart, but not a daily sweep that is still to come.
+  bool is_pending() const;
 
  private:
   struct Purging;
@@ -39,7 +42,9 @@ class Purges {
   void catch_up(const std::vector<PartitionKey>& partitions);
   bool is_sweep_due(const PartitionKey& partition, Instant now);
   double share_to_sweep(Instant now) const;
-  bool is_trim_due(const PartitionKey& partition) const;
+  bool is_much(const PartitionKey& partition, uint64_t dead) const;
+  bool is_trim_due(const PartitionKey& partition, WallTime then) const;
+  bool is_pending(const PartitionKey& partition) const;
   uint64_t dead_soon(const PartitionKey& partition) const;
   bool is_rest_due(const PartitionKey& partition, uint64_t dead, Instant now) const;
   Duration purge_age() const { return core_.settings.purge_age / core_.settings.timer_speedup; }

@@ -61,6 +61,8 @@ class Purger {
   void on_done(const msg::Done& done, Instant now, RepairActions* actions);
   Instant next_wake() const { return wake_; }
 
+  /// Returns true from the choice of partitions until their records are dropped.
+  bool is_purging() const { return phase_ != Phase::resting && phase_ != Phase::looking; }
   /// Records that every slot was asked to drop or trim.
   uint64_t purged() const { return purged_; }
   /// Members without which some of what is dead could not be purged.

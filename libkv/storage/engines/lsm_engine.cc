@@ -192,7 +192,7 @@ void LsmEngine::remove_obsolete_files() {
           (void)cache->files().remove(cache->path_of(number));
         }
       },
-      [] {});
+      [this, count = numbers.size()] { tables_to_remove_ -= count; });
 }
 
 Status LsmEngine::close() {
@@ -343,6 +343,7 @@ void LsmEngine::install_compaction(const Compaction& ended) {
   } else {
     for (const TableInfo& info : ended.added()) added.push_back(new_table(info));
     for (const TablePtr& table : removed) table->life()->drop();
+    tables_to_remove_ += removed.size();
   }
   auto next = std::make_shared<ReadView>(*view_);
   next->version = view_->version->changed(added, removed);
@@ -478,6 +479,7 @@ EngineStats LsmEngine::stats() const {
   }
   stats.by_level.resize(stats.levels);
   count_memory(stats);
+  report_pending_work(stats);
   stats.memtable_bytes = view_->active->memory_bytes();
   for (const auto& memtable : view_->waiting) stats.memtable_bytes += memtable->memory_bytes();
   stats.range_drops = view_->version->drops().size();
@@ -496,6 +498,14 @@ EngineStats LsmEngine::stats() const {
   stats.damaged_at_open = report_.corruption.size();
   stats.write_rate = static_cast<uint64_t>(pace_.rate().value_or(0));
   return stats;
+}
+
+void LsmEngine::report_pending_work(EngineStats& stats) const {
+  stats.flush_pending = flush_running_ || !view_->waiting.empty() || drop_frees_tables_;
+  stats.compaction_pending = compactor_.is_running() || compactor_.is_paused() ||
+                             reclaim_ != Reclaim::none || will_reclaim();
+  stats.removal_pending = tables_to_remove_ > 0;
+  stats.tidying_pending = tidy_at_ || tidied_at_ != log_.last_sequence();
 }
 
 /// Who only waits for a flush or a compaction is not refused.

@@ -127,6 +127,7 @@ class LsmEngine final : public Engine {
   enum class Reclaim { none, level0, below };  ///< What is merged next.
   void reclaim_on_tick(Instant now);
   bool is_reclaim_due(Instant now) const;
+  bool will_reclaim() const;
 
   // lsm_tidy.cc
   void tidy_on_tick(Instant now);
@@ -141,6 +142,7 @@ class LsmEngine final : public Engine {
 
   // The counters.
   void count_memory(EngineStats& stats) const;
+  void report_pending_work(EngineStats& stats) const;
   std::string refusing() const;
 
   void start_work();
@@ -159,6 +161,7 @@ class LsmEngine final : public Engine {
   std::shared_ptr<TableCache> cache_;
   std::shared_ptr<ObsoleteTables> obsolete_;
   std::optional<Instant> removal_at_;  // Of the next of those.
+  size_t tables_to_remove_ = 0;        // Replaced tables whose files still exist, in use or not.
   std::shared_ptr<TableDirectory> table_directory_;
   std::shared_ptr<const ReadView> view_;
   const std::shared_ptr<ArenaBlocks> blocks_;

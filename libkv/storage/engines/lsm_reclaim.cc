@@ -27,6 +27,11 @@ bool LsmEngine::is_reclaim_due(Instant now) const {
   return removed_bytes_ >= (now - removed_at_ >= kBurstPause ? enough : 2 * enough);
 }
 
+/// Returns true if a reclaim is due once the present burst of removals has ended.
+bool LsmEngine::will_reclaim() const {
+  return is_reclaim_due(removed_at_ + kBurstPause);
+}
+
 void LsmEngine::reclaim_on_tick(Instant now) {
   if (removed_bytes_ == 0 && reclaim_ == Reclaim::none) return;
   const bool works = flush_running_ || !view_->waiting.empty() || compactor_.is_running();

@@ -147,5 +147,31 @@ TEST(Settled, NewCopiesAreToBeSpreadWhereThereAreMembersForThem) {
   EXPECT_EQ(missing_for_settled(survey), Texts());
 }
 
+TEST(Settled, IdleNamesEachDaemonsPendingWork) {
+  ClusterSurvey survey = sample_survey();
+  EXPECT_EQ(missing_for_idle(survey), Texts());
+  (*survey.members[0].status)["repair"]["pending_work"].append("purge");
+  (*survey.members[1].status)["node"]["pending_work"].append("flush").append("polishing");
+  EXPECT_EQ(missing_for_settled(survey), Texts());
+  EXPECT_EQ(missing_for_idle(survey), Texts({"member 1's kv-repair has a purge running or due",
+                                             "member 2's kv-node is flushing a memtable",
+                                             "member 2's kv-node has background work: polishing"}));
+}
+
+TEST(Settled, IdleNamesFirstTheMemberThatAPurgeWaitsFor) {
+  ClusterSurvey survey = sample_survey();
+  (*survey.members[0].status)["repair"].set("purges_wait_for", Report::array().append(3));
+  EXPECT_EQ(missing_for_idle(survey), Texts()) << "the list is outdated";
+  silence(survey, 3);
+  EXPECT_EQ(missing_for_idle(survey).at(0), "a purge waits for member 3");
+}
+
+TEST(Settled, ADaemonThatDoesNotAnswerIsNotTakenForAnOlderOne) {
+  ClusterSurvey survey = sample_survey();
+  survey.members[1].status->set("node", Report::object().set("error", "unavailable"));
+  EXPECT_TRUE(check_reports_pending_work(survey));
+  EXPECT_EQ(missing_for_idle(survey).at(0), "member 2's kv-node does not answer");
+}
+
 }  // namespace
 }  // namespace kv

@@ -57,6 +57,8 @@ inline Report sample_status() {
   node.set("refilling", 0).set("trees_building", 0);
   Report repair = Report::object().set("epoch", 4).set("partitions_to_prove", 2);
   repair.set("partitions_proven", 2).set("seconds_since_proven_equal", 3.7);
+  node.set("pending_work", Report::array());
+  repair.set("pending_work", Report::array());
   return Report::object()
       .set("epoch", 4)
       .set("gossip_lost", false)

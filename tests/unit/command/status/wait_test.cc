@@ -25,7 +25,7 @@ class WaitTest : public ::testing::Test {
       clock.now_ += in_time ? 10ms : std::min(how.timeout, how.member_timeout);
       return found;
     };
-    return wait_for_cluster(make, clock, {.settled = false, .timeout = timeout, .interval = 1ms});
+    return wait_for_cluster(make, clock, {.goal = goal, .timeout = timeout, .interval = 1ms});
   }
   static ClusterSurvey with_three_silent() {
     ClusterSurvey survey = sample_survey();
@@ -38,6 +38,7 @@ class WaitTest : public ::testing::Test {
     return survey;
   }
   HandClock clock;
+  WaitGoal goal = WaitGoal::ready;
   int surveys = 0;
 };
 
@@ -83,8 +84,7 @@ TEST_F(WaitTest, WhatReachedNobodyInTheLastMomentTakesNothingBack) {
     if (++surveys == 1) return with_three_silent();
     return fail(ErrorKind::unavailable, "no coordinator answered");
   };
-  const Waited waited =
-      wait_for_cluster(make, clock, {.settled = false, .timeout = 15ms, .interval = 1ms});
+  const Waited waited = wait_for_cluster(make, clock, {.timeout = 15ms, .interval = 1ms});
   EXPECT_EQ(surveys, 2);
   EXPECT_EQ(waited.missing,
             Texts({"member 3 had not answered when the time was over: no answer in 2 s"}));
@@ -109,6 +109,51 @@ TEST_F(WaitTest, WhatCanNeverAnswerIsNotWaitedFor) {
     EXPECT_EQ(waited.hopeless->kind, kind);
     EXPECT_EQ(waited.missing, Texts({"no permission"}));
   }
+}
+
+TEST_F(WaitTest, IdleNeedsTwoIdleSurveysInARow) {
+  goal = WaitGoal::idle;
+  const Waited waited = wait(60s, [](int number) -> Result<ClusterSurvey> {
+    ClusterSurvey survey = sample_survey();
+    if (number == 2) (*survey.members[0].status)["repair"]["pending_work"].append("purge");
+    return survey;
+  });
+  EXPECT_EQ(waited.missing, Texts());
+  EXPECT_EQ(surveys, 4);
+}
+
+TEST_F(WaitTest, AChangeOfTheMapBetweenTwoIdleSurveysMayHaveBeenAPurge) {
+  goal = WaitGoal::idle;
+  const Waited waited = wait(60s, [](int number) -> Result<ClusterSurvey> {
+    ClusterSurvey survey = sample_survey();
+    for (MemberSurvey& member : survey.members) {
+      const int epoch = number == 1 ? 4 : 6;
+      member.cluster->set("epoch", epoch);
+      member.status->set("epoch", epoch);
+      for (const char* daemon : {"coordinator", "node", "gossip", "repair"})
+        (*member.status)[daemon].set("epoch", epoch);
+    }
+    return survey;
+  });
+  EXPECT_EQ(waited.missing, Texts());
+  EXPECT_EQ(surveys, 3);
+}
+
+TEST_F(WaitTest, AnOlderMemberEndsTheWaitForIdleAtOnce) {
+  const auto with_older_node = [](int) -> Result<ClusterSurvey> {
+    ClusterSurvey survey = sample_survey();
+    survey.members[1].status->set("node", Report::object().set("epoch", 4));
+    return survey;
+  };
+  goal = WaitGoal::idle;
+  const Waited waited = wait(60s, with_older_node);
+  EXPECT_EQ(surveys, 1);
+  EXPECT_TRUE(waited.hopeless);
+  EXPECT_EQ(waited.missing,
+            Texts({"member 2's kv-node runs an older version, which does not report "
+                   "its background work: upgrade it, or use --settled"}));
+  goal = WaitGoal::settled;
+  EXPECT_EQ(wait(60s, with_older_node).missing, Texts());
 }
 
 }  // namespace

@@ -208,6 +208,30 @@ TEST_F(PurgesTest, APurgeThatLeftNothingLeadsToNoFurtherWalk) {
   EXPECT_TRUE(status().dead.empty());
 }
 
+TEST_F(PurgesTest, APurgeIsPendingFromTheDeletesUntilTheLastOfThemIsDropped) {
+  settings.purge_dead_min = 4;
+  open();
+  remove_beside("k", 3);
+  EXPECT_FALSE(replica->is_purge_pending()) << "so few wait for the daily sweep";
+  remove_beside("k", 3);
+  EXPECT_TRUE(replica->is_purge_pending());
+  pass(6s);
+  remove_beside("k", 1);
+  EXPECT_EQ(purge("k", dead_keys("k").keys), Answer::ok);
+  EXPECT_TRUE(replica->is_purge_pending()) << "one was too young";
+  pass(6s);
+  EXPECT_EQ(purge("k", dead_keys("k").keys), Answer::ok);
+  EXPECT_FALSE(replica->is_purge_pending());
+}
+
+TEST_F(PurgesTest, TheSweepAfterARestartIsPendingBeforeItIsDue) {
+  open();
+  stop_and_open();
+  EXPECT_TRUE(replica->is_purge_pending());
+  for (int i = 0; i < 30; ++i) dead_keys("k" + std::to_string(i));
+  EXPECT_FALSE(replica->is_purge_pending());
+}
+
 TEST_F(PurgesTest, ANewMemberCountsTheDeletesThatAreOlderThanItself) {
   settings.purge_dead_min = 1;
   open();

@@ -112,6 +112,27 @@ TEST_F(EngineTidyTest, LogsGoAndLevelsAreMerged) {
   check();
 }
 
+TEST_F(EngineTidyTest, WorkIsPendingFromAWriteUntilTheReplacedTablesAreRemoved) {
+  const auto is_pending = [this] {
+    const EngineStats stats = engine().stats();
+    return stats.flush_pending || stats.compaction_pending || stats.removal_pending ||
+           stats.tidying_pending;
+  };
+  idle();
+  EXPECT_FALSE(is_pending());
+  write(1);
+  EXPECT_TRUE(is_pending()) << "also before the next tick";
+  write(3'000);
+  auto reader = engine().snapshot();
+  write(3'000);
+  idle();
+  EXPECT_TRUE(engine().stats().removal_pending) << "the reader keeps replaced tables";
+  reader.reset();
+  tick_at(now());
+  idle();
+  EXPECT_FALSE(is_pending());
+}
+
 TEST_F(EngineTidyTest, WhatWasRemovedLeavesTheDisk) {
   write(2'000);
   WriteBatch batch;
