@@ -26,8 +26,8 @@ If the output of *add* or *new-cluster-key* goes to a file, that file gets mode 
 read. On a host with other users, also set *umask 077* first, or they could open the file before its mode is changed.
 
 *remove* revokes a client's key. That also applies to connections that are already open. A coordinator enforces a change as soon as it
-has the new cluster map; *add* and *remove* wait for that. If a coordinator still answers with an older map after *--timeout*, they name it on stderr,
-and exit 0.
+has the new cluster map; *add* and *remove* wait until all running members have it, as *kv-member*(1) describes. If one still lacks it after
+*--timeout*, they name it on stderr, and exit 0.
 
 *list* prints the clients with their public keys. It is the default action.
 

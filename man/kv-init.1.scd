@@ -18,9 +18,10 @@ Makes one cluster of members whose daemons run and belong to no cluster yet. It
 . computes the first map: the partitions and their slots, the voters (up to seven of the
   members, an odd number, spread over data centres, racks and hosts), and the keyspace _default_
   with N = min(3, members) and R = W = a majority of N;
-. has it agreed on by the voters.
+. has it agreed on by the voters;
+. waits until all daemons that run have it, and names on stderr those that lack it after *--timeout*.
 
-From then on the map spreads by itself, and every data directory belongs to this cluster for
+From then on every data directory belongs to this cluster for
 good. Where the labels make a rule of the table impossible, it says which: on stderr if the
 table still comes close, by refusing if there can be none, as with fewer hosts than N.
 

@@ -18,9 +18,10 @@ kv-keyspace - make, change, empty, drop, list and show keyspaces
 A keyspace is a set of keys with settings of its own: how many copies there are, and how
 many replicas a read and a write wait for. The keyspace *default* is there from the start.
 
-*create* makes one and returns when every coordinator that is named by the settings and
-answers knows it, so that a put right behind it finds it. It is a change of the cluster map,
-which needs a majority of the voters. A name has 1 to 64 of A-Z a-z 0-9 \_ . - and does not
+*create*, *alter*, *empty* and *drop* change the cluster map, which needs a majority of the voters. They return when all running
+members have the change, as *kv-member*(1) describes, so a put right after *create* finds the keyspace at any member.
+
+*create* makes a keyspace. A name has 1 to 64 of A-Z a-z 0-9 \_ . - and does not
 begin with . or -.
 
 *alter* changes N, the placement, R, W, *--strict* or the time to live of one, while it is used. The kind and the key groups stay. A value that was

@@ -29,6 +29,11 @@ partitions move, about how many bytes that is and how long it takes, and how man
 after. Only copies that a keyspace uses are counted. It asks whether to go on, and then has the change agreed by the voters. The partitions
 move in the background; reads and writes go on. *kv-ring*(1) shows what moves.
 
+Like every command that changes the cluster map, it returns when all daemons of all running members have the change. It waits for a daemon
+that answers with an older map, and for a silent one until the others have noticed that it is down. After *--timeout* it names
+those daemons on stderr. That does not change the exit status, because the change is made: a member that is down or paused gets it when it
+returns. The daemons of a member whose kv-coordinator is down cannot be asked, and are not waited for.
+
 The safety checks run again on the cluster map that the change replaces. If another change has made the plan unsafe in the
 meantime, nothing is changed (exit 2).
 

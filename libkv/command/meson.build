@@ -46,6 +46,7 @@ cold_sources += files(
   'admin/init_command.cc',
   'admin/keyspaces.cc',
   'admin/map_proposal.cc',
+  'admin/map_wait.cc',
   'admin/member_change.cc',
   'admin/member_command.cc',
   'admin/member_guards.cc',

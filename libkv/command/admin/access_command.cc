@@ -93,12 +93,11 @@ Result<ExitCode> add(Session& session, const AccessOptions& options, const Messa
   client.key = own.public_key;
   KV_ASSIGN(const HeldMap held, held_map(session));
   const std::string text = settings_text(held.map, client, session.client().keys(), own);
-  KV_ASSIGN(const Epoch epoch, change_map(session, held, [&client](const ClusterMap& map) {
-              return with_client(map, client);
-            }));
+  const auto change = [&client](const ClusterMap& map) { return with_client(map, client); };
   // The secret exists nowhere else, so it is printed before a wait that may be interrupted.
-  const ExitCode printed = print_secret(messages, text);
-  wait_until_enforced(session, held.map, epoch, messages);
+  ExitCode printed = ExitCode::done;
+  KV_TRY(
+      change_map(session, held, messages, change, [&] { printed = print_secret(messages, text); }));
   return printed;
 }
 
@@ -124,10 +123,9 @@ Result<ExitCode> run(const AccessOptions& options, const ClientFlags& flags,
   KV_ASSIGN(const HeldMap held, held_map(session));
   if (action == "list")
     return print(messages, options.json ? json_line(report_of(held.map)) : text_of(held.map));
-  KV_ASSIGN(const Epoch epoch, change_map(session, held, [&options](const ClusterMap& map) {
-              return without_client(map, options.words[1]);
-            }));
-  wait_until_enforced(session, held.map, epoch, messages);
+  KV_TRY(change_map(session, held, messages, [&options](const ClusterMap& map) {
+    return without_client(map, options.words[1]);
+  }));
   return ExitCode::done;
 }
 

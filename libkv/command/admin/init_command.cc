@@ -8,6 +8,7 @@
 #include "libkv/base/posix_environment.h"
 #include "libkv/cli/output.h"
 #include "libkv/command/admin/ask_gossip.h"
+#include "libkv/command/admin/map_wait.h"
 #include "libkv/command/answers.h"
 #include "libkv/command/session.h"
 #include "libkv/protocol/first_map.h"
@@ -41,7 +42,7 @@ class Init {
  public:
   explicit Init(const InitOptions& options) : options_(options) {}
 
-  Result<FirstMap> run() {
+  Result<FirstMap> run(const Messages& messages) {
     KV_ASSIGN(const auto members, parse_members(options_.members));
     KV_TRY(check_partitions(options_.partitions));
     // Over ipc the settings are not read, so that a broken file does not matter.
@@ -58,6 +59,7 @@ class Init {
     first.partitions = static_cast<uint32_t>(options_.partitions);
     KV_ASSIGN(FirstMap made, first_map(introduced, first));
     KV_TRY(propose(members, made.map));
+    wait_for_first_map(keys_, clock_, made.map, options_.timeout, messages);
     return made;
   }
 
@@ -114,7 +116,7 @@ std::string shown_as_json(const ClusterMap& map) {
 }  // namespace
 
 ExitCode run_init(const InitOptions& options, const Messages& messages) {
-  const Result<FirstMap> made = Init(options).run();
+  const Result<FirstMap> made = Init(options).run(messages);
   if (!made) {
     messages.say(made.error().what);
     return exit_code_of(made.error().kind);

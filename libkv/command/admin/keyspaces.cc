@@ -10,6 +10,7 @@
 #include "libkv/cli/units.h"
 #include "libkv/command/admin/long_wait.h"
 #include "libkv/command/admin/map_proposal.h"
+#include "libkv/command/admin/map_wait.h"
 #include "libkv/command/admin/repair_command.h"
 #include "libkv/command/answers.h"
 #include "libkv/command/ask_coordinators.h"
@@ -78,10 +79,19 @@ Status check_all_members_run(const Report& cluster) {
   return {};
 }
 
+/// Asks the coordinator that has made the change first, because another may be paused or lag.
+Result<Report> keyspace_after_change(Client& client, Clock& clock, const Endpoint& proposer,
+                                     const std::string& name, Duration timeout) {
+  const Result<msg::Told> told = client.ask(proposer, "keyspaces", Report(), timeout);
+  if (told && told->answer == Answer::ok) return keyspace_of(told->report, name);
+  KV_ASSIGN(const Report all, list_keyspaces(client, clock, timeout));
+  return keyspace_of(all, name);
+}
+
 }  // namespace
 
 Result<Report> create_keyspace(Client& client, Clock& clock, const WantedKeyspace& keyspace,
-                               Duration timeout) {
+                               Duration timeout, const Messages& messages) {
   const Instant deadline = clock.now() + timeout;
   // First somebody who answers: then only the change itself can be lost without a word.
   KV_ASSIGN(const Informed first, ask_first(client, clock, "cluster", Report(), timeout));
@@ -105,25 +115,19 @@ Result<Report> create_keyspace(Client& client, Clock& clock, const WantedKeyspac
     return fail(ErrorKind::unknown, "the keyspace may have been made: " + told.error().what);
   if (told->answer != Answer::ok) return fail(error_of_change(told->answer, told->detail));
   const uint64_t epoch = number_at(told->report, {"epoch"});
-  wait_for_coordinators(client, clock, client.endpoints(), epoch, deadline);
-  KV_ASSIGN(const Report all,
-            list_keyspaces(client, clock, std::max<Duration>(deadline - clock.now(), 100ms)));
-  KV_ASSIGN(Report made, keyspace_of(all, keyspace.name));
+  wait_for_map(client, clock, first.endpoint, epoch, timeout, messages);
+  KV_ASSIGN(Report made,
+            keyspace_after_change(client, clock, first.endpoint, keyspace.name, timeout));
   KV_TRY(check_made(made, keyspace));
   return made;
 }
 
 namespace {
 
-/// Has the change agreed on, and waits until every coordinator that answers has the new map.
-Status change_and_wait(Session& session, const ChangeMap& change) {
-  const Duration timeout = session.settings().timeout;
-  const Instant deadline = session.clock().now() + timeout;
+Result<MapChanged> change_present_map(Session& session, const Messages& messages,
+                                      const ChangeMap& change) {
   KV_ASSIGN(HeldMap held, held_map(session));
-  KV_ASSIGN(const Epoch epoch, change_map(session, std::move(held), change));
-  wait_for_coordinators(session.client(), session.clock(), session.client().endpoints(), epoch,
-                        deadline);
-  return {};
+  return change_map(session, std::move(held), messages, change);
 }
 
 /// Returns the keyspace's placement if the change lowers its N, and otherwise null.
@@ -177,12 +181,13 @@ bool has_same_rows(const Placement& a, const Placement& b) {
 /// Fewer copies make smaller quorums, which meet every write only once the copies are equal
 /// (ring/lower_copies.h). A move that advances after that proof voids it: then this sets
 /// `proof_is_outdated`, and fails without a change.
-Status try_change(Session& session, const std::string& name, const KeyspaceChange& change,
-                  const Messages& messages, bool* proof_is_outdated) {
+Result<MapChanged> try_change(Session& session, const std::string& name,
+                              const KeyspaceChange& change, const Messages& messages,
+                              bool* proof_is_outdated) {
   KV_ASSIGN(const ClusterMap before, map_for_proof(session, name, change, messages));
   const Placement* proven = lowered_placement(before, name, change);
   if (proven != nullptr) KV_TRY(prove_equal(session, name, messages));
-  return change_and_wait(session, [&](const ClusterMap& map) -> Result<ClusterMap> {
+  return change_present_map(session, messages, [&](const ClusterMap& map) -> Result<ClusterMap> {
     const Placement* lowered = lowered_placement(map, name, change);
     *proof_is_outdated =
         lowered != nullptr && (proven == nullptr || !has_same_rows(*proven, *lowered));
@@ -201,13 +206,12 @@ Result<Report> change_keyspace(Session& session, const std::string& name,
   constexpr unsigned kProofsMax = 5;
   for (unsigned proofs = 1;; ++proofs) {
     bool proof_is_outdated = false;
-    const Status changed = try_change(session, name, change, messages, &proof_is_outdated);
-    if (changed) break;
+    const auto changed = try_change(session, name, change, messages, &proof_is_outdated);
+    if (changed)
+      return keyspace_after_change(session.client(), session.clock(), changed->proposer, name,
+                                   session.settings().timeout);
     if (!proof_is_outdated || proofs == kProofsMax) return fail(changed.error());
   }
-  KV_ASSIGN(const Report all,
-            list_keyspaces(session.client(), session.clock(), session.settings().timeout));
-  return keyspace_of(all, name);
 }
 
 namespace {
@@ -221,38 +225,24 @@ Status check_is_the_same(const ClusterMap& map, const std::string& name, Keyspac
 
 }  // namespace
 
-Status drop_keyspace(Session& session, const std::string& name, KeyspaceId id) {
-  return change_and_wait(session, [&](const ClusterMap& map) -> Result<ClusterMap> {
+Status drop_keyspace(Session& session, const std::string& name, KeyspaceId id,
+                     const Messages& messages) {
+  const auto change = [&](const ClusterMap& map) -> Result<ClusterMap> {
     KV_TRY(check_is_the_same(map, name, id));
     return without_keyspace(map, name);
-  });
+  };
+  KV_TRY(change_present_map(session, messages, change));
+  return {};
 }
 
 Result<std::vector<MemberNumber>> empty_keyspace(Session& session, const std::string& name,
-                                                 KeyspaceId id) {
-  const Instant deadline = session.clock().now() + session.settings().timeout;
-  KV_ASSIGN(HeldMap held, held_map(session));
-  KV_ASSIGN(const Epoch epoch,
-            change_map(session, std::move(held), [&](const ClusterMap& map) -> Result<ClusterMap> {
-              KV_TRY(check_is_the_same(map, name, id));
-              return with_emptied_keyspace(map, name);
-            }));
-  while (true) {
-    const Duration left = std::max<Duration>(deadline - session.clock().now(), 100ms);
-    const auto found = survey(session.client(), session.clock(), {.timeout = left});
-    if (!found)
-      return fail(ErrorKind::unknown,
-                  "emptied, but some members may not know it: " + found.error().what);
-    std::vector<MemberNumber> late;
-    bool any_answers_late = false;
-    for (const MemberSurvey& member : found->members) {
-      if (member.cluster && number_at(*member.cluster, {"epoch"}) >= epoch) continue;
-      late.push_back(member.member);
-      any_answers_late = any_answers_late || member.cluster;
-    }
-    if (!any_answers_late || session.clock().now() >= deadline) return late;
-    ::poll(nullptr, 0, static_cast<int>(kPollInterval / 1ms));
-  }
+                                                 KeyspaceId id, const Messages& messages) {
+  const auto change = [&](const ClusterMap& map) -> Result<ClusterMap> {
+    KV_TRY(check_is_the_same(map, name, id));
+    return with_emptied_keyspace(map, name);
+  };
+  KV_ASSIGN(MapChanged changed, change_present_map(session, messages, change));
+  return std::move(changed.unconfirmed);
 }
 
 Result<Report> list_keyspaces(Client& client, Clock& clock, Duration timeout) {

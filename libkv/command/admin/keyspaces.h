@@ -12,25 +12,28 @@
 
 namespace kv {
 
-/// Makes it, and waits, within the timeout, until every coordinator of the client's that answers
-/// knows it, so that a put right behind it finds it. Returns it as list_keyspaces() would.
+/// Makes it, and waits until all running members know it (map_wait.h), so that a put right behind
+/// it finds it. Returns it as list_keyspaces() would.
 /// Errors: invalid (the coordinator's reason), unavailable, and unknown where the change may have
 /// been made.
 Result<Report> create_keyspace(Client& client, Clock& clock, const WantedKeyspace& keyspace,
-                               Duration timeout);
+                               Duration timeout,
+                               const Messages& messages = Messages("kv-keyspace"));
 
 /// Changes its settings, and waits as create_keyspace() does. Errors: the same.
 Result<Report> change_keyspace(Session& session, const std::string& name,
                                const KeyspaceChange& change, const Messages& messages);
-/// Drops it, with all its keys, and waits until no coordinator knows it. Errors: the same.
+/// Drops it, with all its keys, and waits in the same way. Errors: the same.
 /// `id`: of the keyspace that the admin has agreed to. Another one of its name is not dropped.
-Status drop_keyspace(Session& session, const std::string& name, KeyspaceId id);
+Status drop_keyspace(Session& session, const std::string& name, KeyspaceId id,
+                     const Messages& messages = Messages("kv-keyspace"));
 
-/// Removes all its keys, and waits until every member's coordinator knows it. Returns the members
-/// that did not say so in time: keys put through them until they hear of it are removed, too.
+/// Removes all its keys, and waits in the same way. Returns the members whose coordinators
+/// have not confirmed it: keys put through them until they hear of it are removed, too.
 /// Errors: the same.
-Result<std::vector<MemberNumber>> empty_keyspace(Session& session, const std::string& name,
-                                                 KeyspaceId id);
+Result<std::vector<MemberNumber>> empty_keyspace(
+    Session& session, const std::string& name, KeyspaceId id,
+    const Messages& messages = Messages("kv-keyspace"));
 
 /// An array of name, id, kind, n, r, w, strict, lww, created_epoch, ttl_seconds.
 Result<Report> list_keyspaces(Client& client, Clock& clock, Duration timeout);

@@ -5,6 +5,7 @@
 #include <poll.h>
 
 #include "libkv/codec/map_codec.h"
+#include "libkv/command/admin/map_wait.h"
 #include "libkv/command/answers.h"
 #include "libkv/command/ask_coordinators.h"
 #include "libkv/command/report_path.h"
@@ -15,7 +16,6 @@ namespace kv {
 namespace {
 
 constexpr Duration kRetryInterval = 50ms;
-constexpr Duration kSpreadPollInterval = 20ms;
 
 /// A kv-gossip of this version checks all members. An older one would drop the target N unasked.
 Status check_can_pass_on(const HeldMap& held, const ClusterMap& next) {
@@ -41,7 +41,9 @@ Result<HeldMap> held_map(Session& session, bool may_be_old) {
                  number_at(told.report, {"capabilities"})};
 }
 
-Result<Epoch> change_map(Session& session, HeldMap held, const ChangeMap& change) {
+namespace {
+
+Result<MapChanged> propose_change(Session& session, HeldMap held, const ChangeMap& change) {
   const Instant deadline = session.clock().now() + session.settings().timeout;
   for (;;) {
     KV_ASSIGN(const ClusterMap next, change(held.map));
@@ -52,7 +54,7 @@ Result<Epoch> change_map(Session& session, HeldMap held, const ChangeMap& change
         Report::object().set("map", encode_map(next)).set("capabilities", kOwnCapabilities), left);
     if (!told)
       return fail(ErrorKind::unknown, "the change may have been made: " + told.error().what);
-    if (told->answer == Answer::ok) return next.epoch;
+    if (told->answer == Answer::ok) return MapChanged{next.epoch, held.endpoint};
     if (told->answer != Answer::conflict || session.clock().now() >= deadline)
       return fail(error_of_change(told->answer, told->detail));
     ::poll(nullptr, 0, static_cast<int>(kRetryInterval / 1ms));
@@ -60,38 +62,15 @@ Result<Epoch> change_map(Session& session, HeldMap held, const ChangeMap& change
   }
 }
 
-std::vector<Endpoint> wait_for_coordinators(const Client& client, Clock& clock,
-                                            const std::vector<Endpoint>& coordinators, Epoch epoch,
-                                            Instant deadline) {
-  std::vector<Question> questions;
-  questions.reserve(coordinators.size());
-  for (const Endpoint& endpoint : coordinators)
-    questions.push_back({endpoint, "cluster", Report()});
-  std::vector<Endpoint> lagging;
-  for (Instant now = clock.now(); now < deadline; now = clock.now()) {
-    // The last question gets some time too, so that a coordinator that lags is not taken as silent.
-    const auto answers = ask_each(client.keys(), questions, std::max<Duration>(deadline - now, 1s));
-    lagging.clear();
-    for (size_t i = 0; i < answers.size(); ++i)
-      if (answers[i] && number_at(*answers[i], {"epoch"}) < epoch)
-        lagging.push_back(coordinators[i]);
-    if (lagging.empty()) break;
-    ::poll(nullptr, 0, static_cast<int>(kSpreadPollInterval / 1ms));
-  }
-  return lagging;
-}
+}  // namespace
 
-void wait_until_enforced(Session& session, const ClusterMap& map, Epoch epoch,
-                         const Messages& messages) {
-  std::vector<Endpoint> coordinators;
-  for (const MemberInfo& member : map.members)
-    if (!map.is_dead(member.number))
-      coordinators.push_back(member.endpoint(DaemonKind::coordinator));
-  const Instant deadline = session.clock().now() + session.settings().timeout;
-  for (const Endpoint& endpoint :
-       wait_for_coordinators(session.client(), session.clock(), coordinators, epoch, deadline))
-    messages.say("the coordinator at " + endpoint +
-                 " does not enforce the change yet, as it has an older cluster map: see kv-status");
+Result<MapChanged> change_map(Session& session, HeldMap held, const Messages& messages,
+                              const ChangeMap& change, const std::function<void()>& on_agreed) {
+  KV_ASSIGN(MapChanged changed, propose_change(session, std::move(held), change));
+  if (on_agreed) on_agreed();
+  changed.unconfirmed = wait_for_map(session.client(), session.clock(), changed.proposer,
+                                     changed.epoch, session.settings().timeout, messages);
+  return changed;
 }
 
 }  // namespace kv

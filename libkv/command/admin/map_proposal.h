@@ -22,22 +22,19 @@ struct HeldMap {
 /// `may_be_old`: also of a member that was removed, and hears of no changes.
 Result<HeldMap> held_map(Session& session, bool may_be_old = false);
 
-/// Has the voters agree on what `change` makes of the present map. Where another change comes
-/// first, it is made anew over that one. Returns the new map's epoch: a coordinator that is asked
-/// next may still hold an older one. Errors: unavailable (nothing was changed), unknown, and those
-/// of `change`.
+struct MapChanged {
+  Epoch epoch = 0;
+  Endpoint proposer;  ///< The coordinator that had it agreed on.
+  /// Members whose coordinators have not confirmed the new map, whether they run or not.
+  std::vector<MemberNumber> unconfirmed = {};
+};
+
+/// Has the voters agree on what `change` makes of the present map. If another change comes first,
+/// `change` is applied again to that map. Then it calls `on_agreed`, if there is one, and waits
+/// until all running members have the new map (map_wait.h). Errors: unavailable (nothing was
+/// changed), unknown, and those of `change`.
 using ChangeMap = std::function<Result<ClusterMap>(const ClusterMap&)>;
-Result<Epoch> change_map(Session& session, HeldMap held, const ChangeMap& change);
-
-/// Waits until each of `coordinators` has `epoch` or does not answer, or until `deadline`. Returns
-/// those that still answer with an older map.
-std::vector<Endpoint> wait_for_coordinators(const Client& client, Clock& clock,
-                                            const std::vector<Endpoint>& coordinators, Epoch epoch,
-                                            Instant deadline);
-
-/// Follows a change of the clients, which was made over `map` and has `epoch`. A client may use any
-/// coordinator, so this waits for all of them, and warns of those that lag after the timeout.
-void wait_until_enforced(Session& session, const ClusterMap& map, Epoch epoch,
-                         const Messages& messages);
+Result<MapChanged> change_map(Session& session, HeldMap held, const Messages& messages,
+                              const ChangeMap& change, const std::function<void()>& on_agreed = {});
 
 }  // namespace kv

@@ -120,11 +120,11 @@ class MemberCommand {
     if (shown != ExitCode::done || options_.dry_run) return shown;
     KV_ASSIGN(const bool agreed, is_agreed(options_, messages_));
     if (!agreed) return ExitCode::no;
-    KV_ASSIGN(const Epoch epoch, change_map(session_, std::move(held), [&](const ClusterMap& map) {
+    KV_ASSIGN(const MapChanged changed,
+              change_map(session_, std::move(held), messages_, [&](const ClusterMap& map) {
                 return apply_as_agreed(wanted, map, next);
               }));
     if (!dead_plan_.given_up.empty()) {
-      wait_for_epoch(epoch);
       // The map has changed, so this is no failure of the command.
       if (const Status accepted = accept_loss_in(session_, dead_plan_.given_up, messages_);
           !accepted)
@@ -133,7 +133,7 @@ class MemberCommand {
                       accepted.error().what + "): run kv-member accept-loss");
     }
     if (!options_.wait) return ExitCode::done;
-    KV_TRY(check_result(wanted, wait_until_moved(epoch)));
+    KV_TRY(check_result(wanted, wait_until_moved(changed.epoch)));
     return ExitCode::done;
   }
 
@@ -180,12 +180,6 @@ class MemberCommand {
     return fail(ErrorKind::invalid,
                 "nothing was changed, as the cluster has changed since the plan was shown: " +
                     next.error().what);
-  }
-
-  void wait_for_epoch(Epoch epoch) {
-    const Instant deadline = session_.clock().now() + session_.settings().timeout;
-    for (LongWait wait(session_.clock()); session_.clock().now() < deadline; wait.pause())
-      if (const auto held = held_map(session_); held && held->map.epoch >= epoch) return;
   }
 
   /// Asks who answers at the endpoint.

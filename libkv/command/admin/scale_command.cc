@@ -295,15 +295,14 @@ class Scaling {
   }
 
   Status set_state(HeldMap held, MemberNumber member, MemberState state) {
-    KV_ASSIGN(changed_, change_map(session_, std::move(held),
-                                   [&](const ClusterMap& map) -> Result<ClusterMap> {
-                                     KV_ASSIGN(ClusterMap next, with_state(map, member, state));
-                                     // An admin may have taken other members away since the
-                                     // decision.
-                                     if (state != MemberState::active)
-                                       KV_TRY(plan_moves(without_unused_placements(next)));
-                                     return next;
-                                   }));
+    const auto change = [&](const ClusterMap& map) -> Result<ClusterMap> {
+      KV_ASSIGN(ClusterMap next, with_state(map, member, state));
+      // An admin may have taken other members away since the decision.
+      if (state != MemberState::active) KV_TRY(plan_moves(without_unused_placements(next)));
+      return next;
+    };
+    KV_ASSIGN(const MapChanged changed, change_map(session_, std::move(held), messages_, change));
+    changed_ = changed.epoch;
     return {};
   }
 

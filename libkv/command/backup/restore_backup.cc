@@ -58,11 +58,11 @@ Status take_step(Session& session, const KeyspaceStep& step, const ClusterMap& p
     if (!is_empty)
       return fail(ErrorKind::unavailable,
                   "keyspace " + name + " has got keys meanwhile: run this again");
-    KV_TRY(drop_keyspace(session, name, present.keyspace(name)->id));
+    KV_TRY(drop_keyspace(session, name, present.keyspace(name)->id, messages));
   }
   if (step.action == KeyspaceStep::Action::replace || step.action == KeyspaceStep::Action::create)
     KV_TRY(create_keyspace(session.client(), session.clock(), step.wanted,
-                           session.settings().timeout));
+                           session.settings().timeout, messages));
   return {};
 }
 
@@ -80,8 +80,7 @@ Status add_clients(Session& session, const std::vector<ClientAccess>& clients,
     KV_TRY(check(next));
     return next;
   };
-  KV_ASSIGN(const Epoch epoch, change_map(session, held, with_clients));
-  wait_until_enforced(session, held.map, epoch, messages);
+  KV_TRY(change_map(session, held, messages, with_clients));
   return {};
 }
 

@@ -4,6 +4,7 @@ unit_tests += {'command': files(
   'replicas_test.cc',
   'trace_text_test.cc',
   'admin/disk_reading_test.cc',
+  'admin/map_wait_test.cc',
   'admin/member_change_test.cc',
   'admin/move_time_test.cc',
   'admin/scale_policy_test.cc',

@@ -1,0 +1,171 @@
+#include "libkv/command/admin/map_wait.h"
+
+#include <algorithm>
+#include <functional>
+#include <set>
+
+#include <poll.h>
+
+#include "libkv/command/ask_coordinators.h"
+#include "libkv/command/report_path.h"
+
+namespace kv {
+
+namespace {
+
+/// Asks once, gives the answers `patience`, and returns why it must be asked again.
+using AskRound = std::function<std::vector<std::string>(Duration patience)>;
+
+void ask_until_none_lags(Clock& clock, Duration timeout, const Messages& messages,
+                         const AskRound& ask) {
+  constexpr Duration kPauseMax = 100ms;
+  const Instant deadline = clock.now() + timeout;
+  // The patience is short at first, because a paused member costs all of it.
+  Duration patience = 500ms;
+  for (Duration pause = 2ms;; pause = std::min(2 * pause, kPauseMax)) {
+    const Instant asked = clock.now();
+    const std::vector<std::string> reasons = ask(patience);
+    if (reasons.empty()) return;
+    const Instant now = clock.now();
+    if (now >= deadline) {
+      for (const std::string& reason : reasons) messages.say(reason + ": see kv-status");
+      return;
+    }
+    // A link may be slow. A coordinator waits half of the patience for its member's daemons.
+    if (now - asked >= patience / 2)
+      patience = std::max(patience, std::min(2 * patience, deadline - now));
+    ::poll(nullptr, 0, static_cast<int>(pause / 1ms));
+  }
+}
+
+/// `status` is the daemon's own, or null if it was silent.
+std::string reason_to_wait_for_daemon(uint64_t member, const std::string& daemon,
+                                      const Report* status, bool is_up, Epoch epoch) {
+  const std::string name = "member " + std::to_string(member) + "'s " + daemon;
+  if (status == nullptr || status->find("error") != nullptr)
+    return is_up ? name + " has not confirmed the change, as it does not answer" : "";
+  // A displaced kv-node takes no new map.
+  if (number_at(*status, {"epoch"}) >= epoch || status->find("displaced") != nullptr) return "";
+  return name + " does not have the change yet, as it has an older cluster map";
+}
+
+class MapWait {
+ public:
+  MapWait(Client& client, Clock& clock, const Endpoint& proposer, Epoch epoch)
+      : client_(client), clock_(clock), proposer_(proposer), epoch_(epoch) {}
+
+  std::vector<std::string> ask(Duration patience) {
+    update_view(patience);
+    std::vector<const Report*> rows;
+    std::vector<Question> questions;
+    for (const Report& row : elements_at(view_, {"members"})) {
+      if (text_at(row, {"state"}) == "dead" || done_.contains(number_of(row))) continue;
+      rows.push_back(&row);
+      questions.push_back({text_at(row, {"endpoint"}), "status", Report()});
+    }
+    const auto answers = ask_each(client_.keys(), questions, patience);
+    // An older view may lack a new member, or have an old address.
+    const bool view_is_new = number_at(view_, {"epoch"}) >= epoch_;
+    std::vector<std::string> reasons;
+    for (size_t i = 0; i < rows.size(); ++i) {
+      if (answers[i] && number_at(*answers[i], {"epoch"}) >= epoch_)
+        confirmed_.insert(number_of(*rows[i]));
+      if (std::string reason = reason_to_wait(*rows[i], answers[i], epoch_); !reason.empty()) {
+        reasons.push_back(std::move(reason));
+      } else if (view_is_new) {
+        done_.insert(number_of(*rows[i]));
+      }
+    }
+    if (reasons.empty() && !view_is_new)
+      reasons.emplace_back("the change is made, but no coordinator has confirmed that it has it");
+    return reasons;
+  }
+
+  std::vector<MemberNumber> unconfirmed() const {
+    std::vector<MemberNumber> members;
+    for (const Report& row : elements_at(view_, {"members"}))
+      if (text_at(row, {"state"}) != "dead" && !confirmed_.contains(number_of(row)))
+        members.push_back(number_of(row));
+    return members;
+  }
+
+ private:
+  static MemberNumber number_of(const Report& row) {
+    return static_cast<MemberNumber>(number_at(row, {"member"}));
+  }
+
+  /// If no coordinator answers, the last view stays.
+  void update_view(Duration patience) {
+    // The change may have removed the proposer's own member.
+    const Report arguments = Report::object().set("may_be_old", true);
+    Result<msg::Told> told = client_.ask(proposer_, "cluster", arguments, patience);
+    if (told && told->answer == Answer::ok) {
+      view_ = std::move(told->report);
+    } else if (auto other = ask_first(client_, clock_, "cluster", Report(), patience)) {
+      view_ = std::move(other->report);
+    }
+  }
+
+  Client& client_;
+  Clock& clock_;
+  const Endpoint& proposer_;
+  const Epoch epoch_;
+  Report view_;                       ///< The members, and which of their daemons run.
+  std::set<MemberNumber> done_;       ///< These are not asked again.
+  std::set<MemberNumber> confirmed_;  ///< Their coordinators have the map.
+};
+
+}  // namespace
+
+std::string reason_to_wait(const Report& row, const Result<Report>& status, Epoch epoch) {
+  // This client cannot ask at that endpoint, however long it waits.
+  if (!status &&
+      (status.error().kind == ErrorKind::denied || status.error().kind == ErrorKind::invalid))
+    return "";
+  if (status && number_at(*status, {"epoch"}) < epoch)
+    return "the coordinator at " + text_at(row, {"endpoint"}) +
+           " does not enforce the change yet, as it has an older cluster map";
+  for (const std::string place : {"coordinator", "gossip", "node", "repair"}) {
+    const std::string daemon = "kv-" + place;
+    const bool is_up = text_at(row, {"liveness"}) == "alive" && flag_at(row, {"daemons", daemon});
+    std::string reason = reason_to_wait_for_daemon(
+        number_at(row, {"member"}), daemon, status ? status->find(place) : nullptr, is_up, epoch);
+    // The other daemons can be asked only through the coordinator.
+    if (!reason.empty() || !status) return reason;
+  }
+  return "";
+}
+
+std::vector<MemberNumber> wait_for_map(Client& client, Clock& clock, const Endpoint& proposer,
+                                       Epoch epoch, Duration timeout, const Messages& messages) {
+  MapWait wait(client, clock, proposer, epoch);
+  ask_until_none_lags(clock, timeout, messages,
+                      [&wait](Duration patience) { return wait.ask(patience); });
+  return wait.unconfirmed();
+}
+
+void wait_for_first_map(const CurveKeys& keys, Clock& clock, const ClusterMap& map,
+                        Duration timeout, const Messages& messages) {
+  std::vector<Question> questions;
+  for (const MemberInfo& member : map.members)
+    for (int index = 0; index < kDaemonKinds; ++index) {
+      const auto kind = static_cast<DaemonKind>(index);
+      const char* verb = kind == DaemonKind::coordinator ? "coordinator" : "status";
+      questions.push_back({member.endpoint(kind), verb, Report()});
+    }
+  ask_until_none_lags(clock, timeout, messages, [&](Duration patience) {
+    const auto answers = ask_each(keys, questions, patience);
+    std::vector<std::string> reasons;
+    for (size_t i = 0; i < answers.size(); ++i) {
+      const auto kind = static_cast<DaemonKind>(i % kDaemonKinds);
+      // Only the kv-gossips are known to run, as they have just introduced themselves.
+      std::string reason = reason_to_wait_for_daemon(
+          map.members[i / kDaemonKinds].number, to_string(kind),
+          answers[i] ? &*answers[i] : nullptr, kind == DaemonKind::gossip, map.epoch);
+      if (!reason.empty()) reasons.push_back(std::move(reason));
+    }
+    return reasons;
+  });
+}
+
+}  // namespace kv
