@@ -34,6 +34,10 @@ A column has *-* if nothing was measured. A member that does not answer has *-* 
 *--json*
 	Print a JSON array for each look, with an object for each member. ANSWER and SYNC are _answer\_us_ and _sync\_us_.
 
+	P50 and P99 are _get\_us\_p50_, _get\_us\_p99_, _put\_us\_p50_ and _put\_us\_p99_, in microseconds. _gets\_measured_ and _puts\_measured_
+	count the requests of the last interval that they were computed from. If there were none, the latencies are those of the coordinator's latest requests,
+	however long ago; they are null until it has served 16 of that kind.
+
 ; include endpoint
 
 ; include timeout

@@ -47,6 +47,12 @@ std::string latency_text(const Report& row, const char* name) {
   return text;
 }
 
+/// The table has the latencies of the last interval only. `kind`: get or put.
+std::string percentile_text(const Report& row, const std::string& kind, const char* percent) {
+  if (number_at(row, {kind + "s_measured"}, 1) == 0) return "-";
+  return latency_text(row, (kind + "_us_p" + percent).c_str());
+}
+
 void pause_until(Instant next, Clock& clock) {
   const Duration pause = std::max<Duration>(next - clock.now(), 1ms);
   ::poll(nullptr, 0, static_cast<int>(pause / 1ms));
@@ -65,7 +71,8 @@ Report percentile_of(const std::map<uint64_t, uint64_t>& counts, uint64_t percen
 
 }  // namespace
 
-/// `kind`: get or put. An older coordinator has only percentiles of its last requests.
+/// `kind`: get or put. If the interval had no such request, or an older coordinator has no
+/// histogram, the percentiles are those of the coordinator's latest requests.
 void TopTable::add_latencies(const Report& status, const std::string& kind, Report* row) {
   const Report* buckets = find_at(status, {"coordinator", kind + "_us_counts"});
   Histogram recent;
@@ -78,11 +85,14 @@ void TopTable::add_latencies(const Report& status, const std::string& kind, Repo
     for (const auto& [edge, count] : all) recent[edge] = count - std::min(count, before[edge]);
     before = std::move(all);
   }
+  uint64_t measured = 0;
+  for (const auto& [edge, count] : recent) measured += count;
   for (const uint64_t percent : {50, 99}) {
     const std::string name = kind + "_us_p" + std::to_string(percent);
-    const uint64_t old = number_at(status, {"coordinator", name});
-    row->set(name, buckets == nullptr && old != 0 ? Report(old) : percentile_of(recent, percent));
+    const uint64_t latest = number_at(status, {"coordinator", name});
+    row->set(name, measured == 0 && latest != 0 ? Report(latest) : percentile_of(recent, percent));
   }
+  row->set(kind + "s_measured", buckets != nullptr ? Report(measured) : Report());
 }
 
 void TopTable::add_sync_time(const Report& status, Report* row) {
@@ -137,9 +147,9 @@ std::string top_text(const Report& members) {
   for (const Report& row : members.elements()) {
     const Report* disk = row.find("disk_bytes");
     table.add({shown_at(row, {"member"}), rate_text(row, "gets_per_second"),
-               latency_text(row, "get_us_p50"), latency_text(row, "get_us_p99"),
-               rate_text(row, "puts_per_second"), latency_text(row, "put_us_p50"),
-               latency_text(row, "put_us_p99"), rate_text(row, "scans_per_second"),
+               percentile_text(row, "get", "50"), percentile_text(row, "get", "99"),
+               rate_text(row, "puts_per_second"), percentile_text(row, "put", "50"),
+               percentile_text(row, "put", "99"), rate_text(row, "scans_per_second"),
                shown_at(row, {"operations"}), rate_text(row, "stalls_per_second"),
                shown_at(row, {"hints"}), shown_at(row, {"owed"}), shown_at(row, {"refilling"}),
                shown_at(row, {"keys"}),

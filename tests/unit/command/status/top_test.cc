@@ -41,6 +41,18 @@ TEST(Top, LatenciesAreThoseOfTheLastInterval) {
   EXPECT_EQ(p99_with(20, 500), 0u) << "there was no put";
 }
 
+TEST(Top, AnIdleMemberKeepsTheLatenciesOfItsLatestRequestsInJsonOnly) {
+  ClusterSurvey survey = survey_with_gets(20);
+  (*survey.members[0].status)["coordinator"].set(
+      "get_us_counts", Report::array().append(Report::array().append(2500).append(20)));
+  TopTable table;
+  EXPECT_EQ(number_at(table.look(survey, kNow).elements()[0], {"gets_measured"}), 20u);
+  const Report idle = table.look(survey, kNow + 2s);
+  EXPECT_EQ(number_at(idle.elements()[0], {"get_us_p99"}), 2500u);
+  EXPECT_EQ(number_at(idle.elements()[0], {"gets_measured"}, 1), 0u);
+  EXPECT_EQ(top_text(idle).find("2.5ms"), std::string::npos) << top_text(idle);
+}
+
 TEST(Top, ARestartHasNoRate) {
   TopTable table;
   table.look(survey_with_gets(1000), kNow);
