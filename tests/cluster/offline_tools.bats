@@ -4,41 +4,59 @@
 
 load setup
 
-# A table's file is there before the manifest names it, and only then does the table count.
-manifest_names_a_table() {
-  /usr/bin/python3 - "$KV_CLUSTER_DIR/member-1/data/node/meta.sqlite" 2>/dev/null <<'END'
-import sqlite3, sys
-database = sqlite3.connect(f"file:{sys.argv[1]}?mode=ro", uri=True)
-sys.exit(database.execute("SELECT count(*) FROM sstable").fetchone() == (0,))
+# big_pairs FIRST LAST: prints pairs for kv-put -0. Ten of them fit into a log segment.
+big_pairs() {
+  local i value
+  value=$(head -c 400000 /dev/zero | tr '\0' z)
+  for ((i = $1; i <= $2; i++)); do printf 'big-%02d\0%s\0' "$i" "$value"; done
+}
+
+# with_metadata_locked SCRIPT: meanwhile the kv-node can neither complete a flush nor note how much
+# of its log is durable. It would do both after a few seconds.
+with_metadata_locked() {
+  /usr/bin/python3 - "$KV_CLUSTER_DIR/member-1/data/node/meta.sqlite" "$1" <<'END'
+import sqlite3, subprocess, sys
+database = sqlite3.connect(sys.argv[1], isolation_level=None, timeout=60)
+database.execute("PRAGMA journal_mode=PERSIST")
+database.execute("BEGIN IMMEDIATE")
+sys.exit(subprocess.call(["sh", "-ec", sys.argv[2]]))
 END
 }
 
-# One kv-node's directory for all tests of this file: with a table, and a log of several segments.
+# Makes two data directories for all tests of this file. `killed` has one table, named $table, and a log of
+# several segments. `stopped` has a short log, of which the clean stop says that it was durable.
 setup_file() {
-  local i node
-  KV_CLUSTER_DIR=$(mktemp -d /tmp/kv-test.XXXXXX)
+  KV_CLUSTER_DIR=$(new_cluster_directory)
   export KV_CLUSTER_DIR
   cd "$BATS_FILE_TMPDIR" || return 1
   start_cluster 1
-  for ((i = 0; i < 500; i++)); do printf 'key-%03d\tvalue %d\n' "$i" "$i"; done | kv-put --tsv
-  kv-del key-007
-  # A memtable is full at 32 MiB.
-  head -c 1000000 /dev/zero | tr '\0' 'z' >big
-  for ((i = 0; i < 45; i++)); do printf 'big-%02d\0%s\0' "$i" "$(<big)"; done | kv-put -0
-  await 30 manifest_names_a_table
-  # A group each, so that the newest segment has several.
-  for i in one two three; do kv-put "$i" word; done
-  # Every two seconds the kv-node notes how much of its log is durable, so it is killed at once.
-  read -r node _ <"$KV_CLUSTER_DIR/member-1/kv-node.pid"
-  kv-put last word
-  kill -KILL "$node"
-  kv-cluster kill 1
-  cp -r "$KV_CLUSTER_DIR/member-1/data" killed
-  # A clean stop says that what the log has was durable.
-  kv-cluster start 1
   kv-put stopped word
   kv-cluster stop 1
   cp -r "$KV_CLUSTER_DIR/member-1/data" stopped
+  kv-cluster down --purge
+
+  start_cluster 1
+  seq 0 499 | awk '{ printf "key-%03d\tvalue %d\n", $1, $1 }' | kv-put --tsv
+  kv-del key-007
+  # The last of these begins a second segment, which makes the log worth a flush.
+  big_pairs 0 10 | kv-put -0 --timeout 60s
+  kv-wait --idle
+  # Its number depends on how many flushes there were.
+  table=$(find "$KV_CLUSTER_DIR" -name '*.sst' -printf %f)
+  assert_regex "$table" '^[0-9]+\.sst$'
+  export table
+  big_pairs 11 44 >later
+  # Each word is a group of its own, so that the newest segment has several.
+  with_metadata_locked 'kv-put -0 --timeout 60s <later
+    for key in one two three last; do kv-put "$key" word; done
+    kv-cluster kill 1'
+  cp -r "$KV_CLUSTER_DIR/member-1/data" killed
+  # A flush that the lock has held up may have left a table behind.
+  find killed -name '*.sst' ! -name "$table" -delete
+  kv-cluster down --purge
+}
+
+teardown_file() {
   kv-cluster down --purge
   rm -rf "$KV_CLUSTER_DIR"
 }
@@ -77,19 +95,19 @@ offset_of() { grep -abo -m 1 -- "$2" "$1" | head -n 1 | cut -d : -f 1; }
 }
 
 @test "kv-fsck: a flipped bit of a table is named by file and block" {
-  flip node/000001.sst 100
+  flip "node/$table" 100
   assert_exit 6 kv-fsck node
   assert_equal "$(head -n 1 out)" \
-    "node/000001.sst: offset 0: data block: the block's checksum does not match"
+    "node/$table: offset 0: data block: the block's checksum does not match"
   assert_exit 6 kv-fsck --json node
-  jq -e -s '.[0] == {finding: "corrupt", file: "node/000001.sst", offset: 0,
+  jq -e -s --arg file "node/$table" '.[0] == {finding: "corrupt", file: $file, offset: 0,
     what: "data block: the block'"'"'s checksum does not match"} and .[1].corrupt == 1' out
-  cp "$BATS_FILE_TMPDIR/killed/node/000001.sst" node
+  cp "$BATS_FILE_TMPDIR/killed/node/$table" node
   local size
-  size=$(stat -c %s node/000001.sst)
-  flip node/000001.sst $((size - 1))
+  size=$(stat -c %s "node/$table")
+  flip "node/$table" $((size - 1))
   assert_exit 6 kv-fsck node
-  grep -q "^node/000001.sst: offset $((size - 80)): the footer is not that of a table" out
+  grep -q "^node/$table: offset $((size - 80)): the footer is not that of a table" out
 }
 
 @test "kv-fsck: a flipped bit of the log is named by file and record" {
@@ -135,19 +153,19 @@ END
 }
 
 @test "kv-fsck: missing files are found, leftovers are notes" {
-  cp node/000001.sst node/000099.sst
+  cp "node/$table" node/000099.sst
   touch node/notes.txt
   assert_exit 0 kv-fsck node
   grep -q '^note: node/000099.sst: a table that the manifest does not name' out
   grep -q '^note: node/notes.txt: not a file of kv$' out
-  rm node/000001.sst
+  rm "node/$table"
   assert_exit 6 kv-fsck node
-  grep -q '^node/000001.sst: the file is missing, and the manifest names it$' out
+  grep -q "^node/$table: the file is missing, and the manifest names it$" out
   rm node/meta.sqlite
   assert_exit 6 kv-fsck node
   grep -q '^node/meta.sqlite: the file is missing, and data is there$' out
-  cp "$BATS_FILE_TMPDIR/killed/node/"{meta.sqlite,000001.sst} node
-  truncate -s 100 node/000001.sst
+  cp "$BATS_FILE_TMPDIR/killed/node/"{meta.sqlite,"$table"} node
+  truncate -s 100 "node/$table"
   assert_exit 6 kv-fsck node
 }
 
@@ -172,23 +190,23 @@ END
 }
 
 @test "kv-fsck: what could not be looked at is not called sound" {
-  ln -sf 000001.sst node/000001.sst # Not even root can open that.
+  ln -sf "$table" "node/$table" # Not even root can open that.
   assert_exit 8 kv-fsck node
-  assert_message '000001.sst'
+  assert_message "$table"
   grep -q '^node: not verified 1; rows of metadata' out
   assert_exit 8 kv-fsck --json node
   jq -e '.corrupt == 0 and .unverified == 1' out
 }
 
 @test "kv-fsck: a file that opens and cannot be read is a finding" {
-  rm node/000001.sst
-  mkdir node/000001.sst
+  rm "node/$table"
+  mkdir "node/$table"
   assert_exit 6 kv-fsck node
-  grep -q '^node/000001.sst: offset [0-9]*: footer: it cannot be read: ' out
+  grep -q "^node/$table: offset [0-9]*: footer: it cannot be read: " out
 }
 
 @test "kv-fsck: where the metadata is damaged or another's, no file is called a leftover or passed over" {
-  flip node/meta.sqlite "$(offset_of node/meta.sqlite 0000000000000001)"
+  flip node/meta.sqlite "$(offset_of node/meta.sqlite "$(printf %016x $((10#${table%.sst})))")"
   assert_exit 6 kv-fsck node
   grep -q '^note: node/meta.sqlite: manifest: rows are damaged: it is not known which tables are live$' out
   [[ $(<out) != *'the next start removes it'* ]]
@@ -236,7 +254,7 @@ END
   jq -r 'select(.bytes < 1000) | "\(.key_b64 | @base64d) \(.bytes)"' found | sort >pairs
   { for i in {0..499}; do printf 'key-%03d %d\n' "$i" "$((6 + ${#i}))"; done | grep -v key-007
     printf '%s 4\n' one two three last; } | sort | cmp - pairs
-  flip node/000001.sst 100
+  flip "node/$table" 100
   code=0
   "$project/tests/cluster/read_format.py" node >found 2>err || code=$?
   assert_equal "$code" 1
@@ -244,29 +262,29 @@ END
 
 @test "kv-sst: properties, blocks and entries of a table, as text and as JSON" {
   cd node
-  assert_exit 0 kv-sst 000001.sst
-  grep -q $'^000001.sst\tproperty_checksum\txxh3-64$' out
-  grep -q $'^000001.sst\tfilter_probes\t6$' out
-  kv-sst --json 000001.sst >summary
+  assert_exit 0 kv-sst "$table"
+  grep -q "^$table"$'\tproperty_checksum\txxh3-64$' out
+  grep -q "^$table"$'\tfilter_probes\t6$' out
+  kv-sst --json "$table" >summary
   jq -e '.version == 3 and .sections >= 1 and .data_entries == (.property_entries | tonumber)' summary
-  assert_exit 0 kv-sst --blocks --json 000001.sst
+  assert_exit 0 kv-sst --blocks --json "$table"
   # Every byte is in a block or in the footer.
-  jq -e -s --argjson size "$(stat -c %s 000001.sst)" '(map(.bytes + 16) | add) + 80 == $size' out
-  assert_exit 0 kv-sst --entries 000001.sst
-  grep -qE $'^000001.sst\t[0-9]+\t.x01.x00.*key-123\t[0-9]+\tvalue\t[0-9]+$' out
-  assert_exit 0 kv-sst --entries --values --json 000001.sst
+  jq -e -s --argjson size "$(stat -c %s "$table")" '(map(.bytes + 16) | add) + 80 == $size' out
+  assert_exit 0 kv-sst --entries "$table"
+  grep -qE "^$table"$'\t[0-9]+\t.x01.x00.*key-123\t[0-9]+\tvalue\t[0-9]+$' out
+  assert_exit 0 kv-sst --entries --values --json "$table"
   jq -e -s --slurpfile summary summary 'length == $summary[0].data_entries' out
   jq -r 'select(.key | endswith("key-123")) | .value_b64 | @base64d' out | grep -qa 'value 123'
-  assert_exit 0 kv-sst --verify 000001.sst
-  grep -qE '^000001.sst: sound; blocks [0-9]+, entries [0-9]+$' out
+  assert_exit 0 kv-sst --verify "$table"
+  grep -qE "^$table: sound; blocks [0-9]+, entries [0-9]+$" out
 }
 
 @test "kv-sst: which tables a directory has" {
   assert_exit 0 kv-sst node
   assert_equal "$(wc -l <out)" "$(find node -name '*.sst' | wc -l)"
-  grep -qE $'^node/000001.sst\t[0-9]\t[0-9]+\t[0-9]+\t[0-9]+\t[0-9]+\t[0-9]+\t.x0.*\t.x0.*$' out
+  grep -qE "^node/$table"$'\t[0-9]\t[0-9]+\t[0-9]+\t[0-9]+\t[0-9]+\t[0-9]+\t.x0.*\t.x0.*$' out
   assert_exit 0 kv-sst --json node
-  jq -e --argjson size "$(stat -c %s node/000001.sst)" '.bytes == $size and .entries > 500' out
+  jq -e --argjson size "$(stat -c %s "node/$table")" '.bytes == $size and .entries > 500' out
   assert_exit 2 kv-sst --verify node
   assert_message "a directory's tables are only listed"
   assert_exit 2 kv-sst "$BATS_FILE_TMPDIR/killed/gossip"
@@ -284,11 +302,11 @@ END
 
 @test "kv-sst: what is damaged is named, the rest is shown, and no bytes crash it" {
   cd node
-  flip 000001.sst 100
-  assert_exit 6 kv-sst --verify 000001.sst
+  flip "$table" 100
+  assert_exit 6 kv-sst --verify "$table"
   assert_equal "$(head -n 1 out)" \
-    "000001.sst: offset 0: data block: the block's checksum does not match"
-  assert_exit 6 kv-sst --entries 000001.sst
+    "$table: offset 0: data block: the block's checksum does not match"
+  assert_exit 6 kv-sst --entries "$table"
   grep -q 'offset 0: data block' err
   grep -q key- out
   head -c 100000 /dev/urandom >random.sst
@@ -296,10 +314,10 @@ END
   assert_exit 6 kv-sst --verify random.sst empty.sst
   assert_exit 8 kv-sst nowhere.sst
   assert_exit 2 kv-sst
-  assert_exit 2 kv-sst --blocks --verify 000001.sst
-  assert_exit 2 kv-sst --values 000001.sst
+  assert_exit 2 kv-sst --blocks --verify "$table"
+  assert_exit 2 kv-sst --values "$table"
   local code=0
-  kv-sst 000001.sst >/dev/full 2>err || code=$?
+  kv-sst "$table" >/dev/full 2>err || code=$?
   assert_equal "$code" 8
 }
 
