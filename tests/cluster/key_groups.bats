@@ -8,9 +8,11 @@ events() {
   { printf '%s\n' user{10..49}/{100..129} user{10..19} user10. user100 | sed 's/.*/&\tvalue of &/'; } | LC_ALL=C sort
 }
 
-# The number of members that a command's trace names.
-members_asked() {
-  "$@" --trace 2>&1 >/dev/null | grep -oE 'member [0-9]+' | sort -u | wc -l
+# others_asked COMMAND…: prints the members that its trace names, except those in ./replicas.
+others_asked() {
+  "$@" --trace 2>&1 >/dev/null | grep -oE 'member [0-9]+' | cut -d ' ' -f 2 | sort -u >asked
+  [[ -s asked ]] || echo 'the trace names no member'
+  grep -vxFf replicas asked || true
 }
 
 # assert_whole KEYSPACE FILE: all ways to read it agree with the file.
@@ -25,7 +27,7 @@ assert_whole() {
   done
 }
 
-@test "a group lies in one partition, and its scans, counts and deletes ask R members" {
+@test "a group lies in one partition, and its scans, counts and deletes ask only its replicas" {
   start_cluster 6 --partitions 16
   kv-keyspace create events --group-by / | grep -q "'/' *1$"
   kv-keyspace create ledger --kind cp --group-by / --json | jq -e '.group_by == "/" and .group_fields == 1'
@@ -37,9 +39,10 @@ assert_whole() {
     assert_whole "$KV_KEYSPACE" all
     kv-explain user17/100 | grep -q '^group user17/ '
     assert_equal "$(for key in user17/{100,129,none}; do kv-explain --json "$key" | jq .partition; done | uniq | wc -l)" 1
-    assert_equal "$(members_asked kv-scan --prefix user17/)" 2
-    assert_equal "$(members_asked kv-scan --prefix user17/ --count)" 2
-    (($(members_asked kv-scan --prefix user17) > 2))
+    kv-explain --json user17/ | jq '.slots[]' >replicas
+    assert_equal "$(others_asked kv-scan --prefix user17/)" ''
+    assert_equal "$(others_asked kv-scan --prefix user17/ --count)" ''
+    assert_regex "$(others_asked kv-scan --prefix user17)" '^[0-9]'
     assert_equal "$(kv-scan --prefix user17 --count)" 31
     assert_equal "$(kv-scan --keys --prefix user17/ --reverse --limit 2 | xargs)" 'user17/129 user17/128'
     assert_equal "$(kv-scan --keys --from user17/128 --to user18/101 | xargs)" 'user17/128 user17/129 user18 user18/100'
@@ -50,6 +53,7 @@ assert_whole() {
   done
 }
 
+# bats test_tags=faults
 @test "a group is scanned and watched while members of other partitions are away" {
   start_cluster 6 --partitions 16
   kv-keyspace create events --group-by : --group-fields 2 --strict >/dev/null
@@ -67,6 +71,7 @@ assert_whole() {
   assert_equal "$(kv-scan --prefix eu:ann: --count)" 2
 }
 
+# bats test_tags=faults
 @test "groups stay whole through a join, a wiped disk, a removal and a purge" {
   start_cluster 3 --partitions 8
   kv-keyspace create events --group-by / >/dev/null
@@ -87,9 +92,10 @@ assert_whole() {
   kv-wait --settled --timeout 120s
   kv-cluster remove 1
   eval "$(kv-cluster env)"
-  # Of 1,800 tombstones, a few may have been too young for a purge, and then too few for the next.
-  is_purged() { kv-status --json | jq -e "all(.members[].keys; . != null and . < 2 * $(wc -l <rest) + 200)" >/dev/null; }
-  await 120 is_purged
+  # A move can interrupt a purge, and leave a few tombstones to the next sweep. A restart begins one.
+  kv-cluster restart 3 kv-node
+  kv-wait --idle --timeout 120s
+  assert_equal "$(kv-status --json | jq -c '[.members[].keys] | unique')" "[$((2 * $(wc -l <rest)))]"
   kv-cluster kill 3
   for space in events ledger; do assert_whole "$space" rest; done
 }
@@ -106,7 +112,8 @@ node_3_is_missed() {
   assert_exit 3 kv-keyspace create events --group-by /
   assert_message 'member 3 is down'
   kv-cluster start 3 kv-node
-  await 20 kv-keyspace create events --group-by /
+  kv-wait --ready
+  kv-keyspace create events --group-by /
   assert_equal "$(kv-explain --keyspace events --json $'\xff/1' | jq -r .group_b64)" /y8=
 }
 
@@ -133,13 +140,13 @@ node_3_is_missed() {
 }
 
 @test "the segments of a keyspace together have each key once" {
-  start_cluster 3 --partitions 16
-  kv-keyspace create events --group-by / >/dev/null
+  use_shared_cluster 3 --partitions 16
+  local plain=$KV_KEYSPACE
+  kv-keyspace create "$plain-events" --group-by / >/dev/null
   # One group needs several pages.
   { events && seq -f $'wide/%05g\tv' 9000; } >all
   local count number
-  local -x KV_KEYSPACE
-  for KV_KEYSPACE in default events; do
+  for KV_KEYSPACE in "$plain" "$plain-events"; do
     kv-put --tsv <all
     for count in 1 3 16 20; do
       for ((number = 1; number <= count; ++number)); do kv-scan --segment "$number/$count"; done |
@@ -156,16 +163,22 @@ node_3_is_missed() {
   done
   assert_exit 2 kv-scan --unordered --reverse
   assert_exit 2 kv-scan --unordered --keyspace none
+}
+
+@test "a count prints nothing if too few replicas answer" {
+  start_cluster 2 --partitions 2
+  kv-keyspace create events --group-by / >/dev/null
+  export KV_KEYSPACE=events
+  events | kv-put --tsv
   kv-cluster kill 2
-  kv-cluster kill 3
   assert_exit 3 kv-scan --count --strict --timeout 1s
   assert_file_empty out
 }
 
 @test "kv-bench scans groups" {
-  start_cluster 1 --partitions 8
-  kv-keyspace create events --group-by / >/dev/null
-  export KV_KEYSPACE=events
+  use_shared_cluster 3 --partitions 16
+  KV_KEYSPACE+=-events
+  kv-keyspace create "$KV_KEYSPACE" --group-by / >/dev/null
   kv-bench --workload load --records 500 --group-size 50 --value-bytes 10
   assert_equal "$(kv-scan --count --prefix bench:000000000003/)" 50
   kv-bench --workload g --records 500 --group-size 50 --seconds 1 --json | jq -e '.operations > 0 and .errors == {} and .missed == 0'
