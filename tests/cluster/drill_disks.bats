@@ -32,11 +32,6 @@ put_big() {
   kv-wait --settled
 }
 
-await_tables() {
-  local member
-  for member in 1 2 3; do await 60 tables_are_at_rest "$member"; done
-}
-
 # is_in_a_table MEMBER TEXT
 is_in_a_table() {
   grep -qsF -e "$2" "$(data "$1")"/node/*.sst
@@ -67,7 +62,7 @@ END
   fill_keyspaces
   kv-keyspace create big --kind cp
   put_big big 4
-  await_tables
+  kv-wait --idle
   for member in 1 2 3; do kv-cluster stop "$member" kv-repair; done
   for line in 10 20 30; do
     damage_value 2 "$line"
@@ -90,7 +85,7 @@ END
   start_drill 3
   kv-keyspace create big
   put_big big 4
-  await_tables
+  kv-wait --idle
   for member in 1 2 3; do kv-cluster stop "$member" kv-repair; done
   for member in 1 2 3; do damage_value "$member" 300; done
   for member in 1 2 3; do kv-cluster start "$member"; done

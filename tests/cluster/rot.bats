@@ -19,8 +19,33 @@ END
 mended_partitions() {
   grep partition_mended "$KV_CLUSTER_DIR/member-2/kv-node.log" | grep -o 'partition=[0-9]*' | sort -u | wc -l
 }
-all_are_mended() {
-  [[ $(mended_partitions) == 8 ]]
+
+# random_pairs PREFIX MEGABYTES: prints pairs that do not compress.
+random_pairs() {
+  head -c "$2M" /dev/urandom | base64 -w 4000 | awk -v prefix="$1" '{ printf "%s-%06d\t%s\n", prefix, NR, $0 }'
+}
+
+# each_repair start|stop
+each_repair() {
+  local member
+  for member in 1 2 3; do kv-cluster "$1" "$member" kv-repair; done
+}
+
+all_replicas_count() {
+  local code=0
+  kv-get --strict --r all none 2>/dev/null || code=$?
+  [[ $code == 1 ]]
+}
+
+# Damages member 2's tables, and leaves all kv-repairs stopped. Otherwise the sweep after the restart
+# could find the damage before the test does.
+damage_member_2_unnoticed() {
+  each_repair stop
+  kv-cluster stop 2 kv-node
+  flip_in_each_table 2
+  kv-cluster start 2 kv-node
+  await 60 all_replicas_count
+  refute grep -q partition_unreadable "$KV_CLUSTER_DIR/member-2/kv-node.log"
 }
 
 member_2_meets_damage() {
@@ -36,13 +61,14 @@ assert_member_2_has() {
   kv-scan --tsv --r 1 --timeout 60s | cmp - "$1"
 }
 
+# bats test_tags=faults
 @test "what rots on one disk is served by the others and comes again from them, as a wiped copy does" {
   export KV_NODE_MEMORY=64MiB
   start_cluster 3 --partitions 8
   # Several memtables of what does not compress.
-  head -c 40M /dev/urandom | base64 -w 4000 | awk '{ printf "key-%06d\t%s\n", NR, $0 }' >pairs
+  random_pairs key 40 >pairs
   kv-put --tsv --timeout 60s <pairs
-  kv-wait --settled --timeout 60s
+  kv-wait --idle --timeout 120s
   kv-cluster stop 2
   local node=$KV_CLUSTER_DIR/member-2/data/node
   [[ -n $(compgen -G "$node/*.sst") ]]
@@ -54,7 +80,8 @@ assert_member_2_has() {
   cut -f 1 pairs | kv-get --tsv --timeout 60s - | cmp - pairs
   # The coordinator may have asked only the others. One broken block has the whole disk read through.
   await 60 member_2_meets_damage
-  await 150 all_are_mended
+  kv-wait --idle --timeout 150s
+  assert_equal "$(mended_partitions)" 8
   assert_member_2_has pairs
   kv-cluster start 1
   kv-cluster start 3
@@ -70,26 +97,24 @@ all_copies_have() {
 
 @test "a scan that meets a damaged block has it mended" {
   start_cluster 3 --partitions 8
-  head -c 8M /dev/urandom | base64 -w 4000 | awk '{ printf "key-%06d\t%s\n", NR, $0 }' >pairs
+  random_pairs key 4 >pairs
   kv-put --tsv <pairs
-  # Without writes a kv-node flushes its log.
-  await 60 tables_are_at_rest 2
-  kv-wait --settled --timeout 60s
-  kv-cluster stop 2
-  flip_in_each_table 2
-  kv-cluster start 2
+  kv-wait --idle
+  damage_member_2_unnoticed
   assert_exit 6 kv-scan --r 3 --count
+  grep -q partition_unreadable "$KV_CLUSTER_DIR/member-2/kv-node.log"
   # It ended at the first one. The kv-node reads its whole disk through for others.
-  await 120 all_copies_have pairs
+  each_repair start
+  kv-wait --idle --timeout 120s
+  all_copies_have pairs
   grep -q partition_mended "$KV_CLUSTER_DIR/member-2/kv-node.log"
 }
 
 @test "kv-repair-now --verify finds and mends a block that has rotted behind the cache" {
   start_cluster 3 --partitions 8
-  head -c 8M /dev/urandom | base64 -w 4000 | awk '{ printf "key-%06d\t%s\n", NR, $0 }' >pairs
+  random_pairs key 4 >pairs
   kv-put --tsv --w 3 <pairs
-  await 60 tables_are_at_rest 2
-  kv-wait --settled --timeout 60s
+  kv-wait --idle
   assert_exit 0 kv-repair-now --verify --json
   assert_equal "$(jq -c '[.copies, .damaged]' out)" '[24,0]'
   cut -f 1 pairs | kv-get --tsv --r 3 --timeout 60s - | cmp - pairs
@@ -109,21 +134,20 @@ all_copies_have() {
 
 bytes_read_by() { awk '/^read_bytes/ { print $2 }' "/proc/$1/io"; }
 
-# Sets `tables`, and reads them into the page cache. It fails while one is written or compacted away.
-cache_tables() {
-  tables=("$KV_CLUSTER_DIR"/member-2/data/node/*.sst)
-  kv-sst --verify "${tables[@]}" && sync "${tables[@]}" && cat "${tables[@]}" >/dev/null
-}
-
+# bats test_tags=faults
 @test "kv-repair-now --verify reads the disk itself, and damage without another copy is exit 6" {
+  keep_cluster_on_disk
   start_cluster 3 --partitions 8
   kv-keyspace create single --n 1 --r 1 --w 1
-  head -c 24M /dev/urandom | base64 -w 4000 | awk '{ printf "key-%06d\t%s\n", NR, $0 }' |
-    kv-put --tsv --keyspace single --timeout 60s
+  random_pairs key 24 | kv-put --tsv --keyspace single --timeout 60s
   local node before tables
   read -r node _ <"$KV_CLUSTER_DIR/member-2/kv-node.pid"
-  await 60 tables_are_at_rest 2
-  await 60 cache_tables
+  kv-wait --idle --timeout 120s
+  # This brings the tables into the page cache.
+  tables=("$KV_CLUSTER_DIR"/member-2/data/node/*.sst)
+  kv-sst --verify "${tables[@]}"
+  sync "${tables[@]}"
+  cat "${tables[@]}" >/dev/null
   before=$(bytes_read_by "$node")
   assert_exit 0 kv-repair-now --verify --keyspace single
   if [[ $(stat -f -c %T "$KV_CLUSTER_DIR") != tmpfs ]]; then
@@ -134,20 +158,19 @@ cache_tables() {
   grep -q 'cannot be mended, as N is 1' err
 }
 
+# bats test_tags=faults
 @test "a compaction that meets a damaged block has it mended, though no client reads it" {
   export KV_NODE_MEMORY=64MiB
   start_cluster 3 --partitions 2
-  head -c 3M /dev/urandom | base64 -w 4000 | awk '{ printf "key-%06d\t%s\n", NR, $0 }' >pairs
+  random_pairs key 3 >pairs
   kv-put --tsv --w 3 <pairs
-  await 60 tables_are_at_rest 2
-  kv-wait --settled --timeout 60s
-  kv-cluster stop 2
-  flip_in_each_table 2
-  kv-cluster start 2
-  kv-wait --settled --timeout 60s
+  kv-wait --idle
+  damage_member_2_unnoticed
   # These keys lie behind the damaged blocks, so their puts do not read them.
-  head -c 15M /dev/urandom | base64 -w 4000 | awk '{ printf "later-%06d\t%s\n", NR, $0 }' |
-    tee -a pairs | kv-put --tsv --timeout 60s
-  await 60 grep -q partition_mended "$KV_CLUSTER_DIR/member-2/kv-node.log"
-  await 120 all_copies_have pairs
+  random_pairs later 15 | tee -a pairs | kv-put --tsv --timeout 60s
+  await 60 grep -q partition_unreadable "$KV_CLUSTER_DIR/member-2/kv-node.log"
+  each_repair start
+  kv-wait --idle --timeout 120s
+  grep -q partition_mended "$KV_CLUSTER_DIR/member-2/kv-node.log"
+  all_copies_have pairs
 }

@@ -84,16 +84,6 @@ since_reset() {
   tac "$1" | sed '/"event":"reset"/,$d' | tac
 }
 
-# tables_are_at_rest MEMBER: its idle kv-node has flushed its log and emptied level 0, and every table
-# file is in the manifest. Until then, a file that a test damages may be replaced or discarded.
-tables_are_at_rest() {
-  local files
-  files=$(find "$KV_CLUSTER_DIR/member-$1/data/node" -name '*.sst' | wc -l)
-  kv-status --json 2>/dev/null | jq -e --argjson member "$1" --argjson files "$files" \
-    '[.members[] | select(.member == $member).storage.levels[]?.tables]
-     | $files > 0 and add == $files and .[0] == 0' >/dev/null
-}
-
 setup() {
   KV_CLUSTER_DIR=$(new_cluster_directory)
   export KV_CLUSTER_DIR
