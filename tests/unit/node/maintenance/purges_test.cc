@@ -259,8 +259,8 @@ TEST_F(PurgesTest, EachPartitionIsWalkedOverOnceAfterARestart) {
 TEST_F(PurgesTest, TheTimerSpeedupShortensTheAgeAndTheSweepAfterARestart) {
   settings.timer_speedup = 10;
   open();
-  stop_and_open();
   remove("k");
+  stop_and_open();
   EXPECT_TRUE(dead_keys("k").keys.empty());
   pass(1s);
   EXPECT_EQ(dead_keys("k").keys.size(), 1u);
