@@ -6,6 +6,9 @@
 
 load networks
 
+# The bounds on bytes assume that anti-entropy comes no more often than in production.
+export KV_TIMER_SPEEDUP=1
+
 readonly value_bytes=$((1000 * 1024))
 
 # put_values COUNT [OPTION…]: random values, which no compression shrinks, as the files k1, k2, …

@@ -6,6 +6,9 @@
 
 load networks
 
+# The bounds on bytes assume that anti-entropy comes no more often than in production.
+export KV_TIMER_SPEEDUP=1
+
 setup_slow_member() { # COUNT: the last member is behind a link of 2 Mbit/s with 150 ms of delay.
   own_host
   start_cluster "$1" --netns --partitions 4
