@@ -46,4 +46,4 @@ engine_soak = executable('engine_soak', files(
   ), dependencies: libkv_dep)
 # For hours by hand; here so that it keeps working.
 test('engine-soak', engine_soak, args: ['--seconds', '20', '--keys', '200000', '--stop-every', '4'],
-  suite: 'disk', timeout: 240)
+  suite: 'disk', timeout: hang_seconds)

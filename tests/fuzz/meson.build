@@ -8,7 +8,7 @@ foreach target : ['block', 'frame', 'log_segment', 'log_survey', 'manifest', 're
   test('fuzz-smoke-' + target,
     executable(target + '_fuzz_smoke', source, link_whole: corpus_driver, dependencies: libkv_dep),
     args: fs.exists(kept) ? ['--corpus', kept] : [],
-    suite: 'unit', timeout: 120)
+    suite: 'unit', timeout: hang_seconds)
   if get_option('fuzzers')
     executable(target + '_fuzz', source, dependencies: libkv_dep,
       cpp_args: ['-fsanitize=fuzzer'], link_args: ['-fsanitize=fuzzer'])

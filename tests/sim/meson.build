@@ -37,44 +37,31 @@ kv_sim = executable('kv_sim', files(
     'sim_watcher.cc',
     'sim_world.cc',
   ), dependencies: [kv_sim_world_dep, kv_memory_engine_dep, libkv_dep])
-# Two at a time; the first ones twice, to compare their traces.
-test('kv_sim-twice', kv_sim, suite: 'sim', timeout: 600,
-  args: ['--seed', '1', '--seeds', '20', '--seconds', '30', '--twice'])
-test('kv_sim-mixed', kv_sim, suite: 'sim', timeout: 600,
-  args: ['--seed', '100', '--seeds', '40', '--seconds', '40'])
-test('kv_sim-power', kv_sim, suite: 'sim', timeout: 600,
-  args: ['--seed', '1', '--seeds', '30', '--seconds', '20', '--only', 'power_loss,loss,slow_disk'])
-test('kv_sim-disks', kv_sim, suite: 'sim', timeout: 600,
-  args: ['--seed', '1', '--seeds', '30', '--seconds', '20',
-         '--only', 'wipe,roll_back,partition,member_kill'])
-test('kv_sim-deaths', kv_sim, suite: 'sim', timeout: 600,
-  args: ['--world', 'deaths', '--seed', '1', '--seeds', '15', '--seconds', '40'])
-test('kv_sim-steps', kv_sim, suite: 'sim', timeout: 600,
-  args: ['--world', 'steps', '--seed', '10', '--seeds', '6', '--seconds', '30'])
-test('kv_sim-repair', kv_sim, suite: 'sim', timeout: 600,
-  args: ['--world', 'repair', '--seed', '1', '--seeds', '6', '--seconds', '20'])
-test('kv_sim-rounds', kv_sim, suite: 'sim', timeout: 600,
-  args: ['--world', 'rounds', '--seed', '2', '--seeds', '4', '--seconds', '20'])
-test('kv_sim-trials', kv_sim, suite: 'sim', timeout: 600,
-  args: ['--world', 'trials', '--seed', '3', '--seeds', '2', '--seconds', '5'])
-test('kv_sim-leaders', kv_sim, suite: 'sim', timeout: 600,
-  args: ['--world', 'leaders', '--seed', '1', '--seeds', '4', '--seconds', '20', '--overlaps'])
-test('kv_sim-fills', kv_sim, suite: 'sim', timeout: 600,
-  args: ['--world', 'fills', '--seed', '1', '--seeds', '3', '--seconds', '20'])
-test('kv_sim-verdicts', kv_sim, suite: 'sim', timeout: 600,
-  args: ['--world', 'verdicts', '--seed', '2', '--seeds', '3', '--seconds', '20'])
-test('kv_sim-mistakes', kv_sim, suite: 'sim', timeout: 600,
-  args: ['--world', 'mistakes', '--seed', '1', '--seeds', '12', '--seconds', '40'])
-foreach world : ['restores', 'raises', 'clocks', 'slow_links']
-  test('kv_sim-' + world, kv_sim, suite: 'sim', timeout: 600,
-    args: ['--world', world, '--seed', '1', '--seeds', '3', '--seconds', '30'])
-endforeach
-foreach world : ['damage', 'addresses', 'recoveries', 'watches', 'groups', 'group_repair']
-  test('kv_sim-' + world, kv_sim, suite: 'sim', timeout: 600,
-    args: ['--world', world, '--seed', '1', '--seeds', '8', '--seconds', '8'])
+# Each row has a name, the first seed, the number of seeds in the default tier and in the stage `sweeps`, the
+# simulated seconds of each seed, and further arguments.
+runs = [
+  ['mixed', 100, 12, 40, 40, []],
+  ['twice', 1, 5, 20, 30, ['--twice']],
+  ['power', 1, 10, 30, 20, ['--only', 'power_loss,loss,slow_disk']],
+  ['disks', 1, 10, 30, 20, ['--only', 'wipe,roll_back,partition,member_kill']],
+  ['leaders', 1, 4, 4, 20, ['--world', 'leaders', '--overlaps']]]
+foreach row : [
+    ['mistakes', 1, 6, 12, 40], ['deaths', 1, 5, 15, 40], ['steps', 10, 3, 6, 30], ['watches', 1, 3, 8, 8],
+    ['groups', 1, 3, 8, 8], ['recoveries', 1, 8, 8, 8], ['repair', 1, 6, 6, 20], ['rounds', 2, 4, 4, 20],
+    ['trials', 3, 2, 2, 5], ['fills', 1, 3, 3, 20], ['verdicts', 2, 3, 3, 20], ['restores', 1, 3, 3, 30],
+    ['raises', 1, 3, 3, 30], ['clocks', 1, 3, 3, 30], ['slow_links', 1, 3, 3, 30], ['damage', 1, 8, 8, 8],
+    ['addresses', 1, 8, 8, 8], ['group_repair', 1, 8, 8, 8]]
+  runs += [row + [['--world', row[0]]]]
 endforeach
 # The other worlds move partitions by themselves.
 foreach world : ['hints', 'amnesia', 'strict', 'halves', 'retries', 'rot', 'repair']
-  test('kv_sim-moves-' + world, kv_sim, suite: 'sim', timeout: 600,
-    args: ['--world', world, '--moves', '--seed', '1', '--seeds', '2', '--seconds', '20'])
+  runs += [['moves-' + world, 1, 2, 2, 20, ['--world', world, '--moves']]]
+endforeach
+foreach run : runs
+  arguments = run[5] + ['--seed', run[1].to_string(), '--seconds', run[4].to_string(), '--seeds']
+  test('kv_sim-' + run[0], kv_sim, args: arguments + run[2].to_string(), suite: 'sim', timeout: hang_seconds)
+  if run[3] > run[2]
+    test('kv_sim-' + run[0] + '-sweep', kv_sim, args: arguments + run[3].to_string(), suite: 'sweeps',
+      timeout: hang_seconds)
+  endif
 endforeach

@@ -1,8 +1,9 @@
 # One test program a room of libkv, so that a change rebuilds and runs little.
 # Each room's folder appends to its list: unit_tests += {'name': files(...)}.
+# The slowest come first, so that none runs alone at the end.
 unit_tests = {}
-foreach room : ['base', 'model', 'ring', 'codec', 'protocol', 'meta', 'storage', 'wire', 'transport',
-                'service', 'coordinator', 'node', 'gossip', 'repair', 'net', 'zmtp', 'client', 'cli',
+foreach room : ['storage', 'coordinator', 'node', 'gossip', 'base', 'model', 'ring', 'codec', 'protocol', 'meta',
+                'wire', 'transport', 'service', 'repair', 'net', 'zmtp', 'client', 'cli',
                 'command', 'inspect', 'recover', 'gateway', 'sim']
   subdir(room)
 endforeach
@@ -19,5 +20,5 @@ foreach name, sources : unit_tests
       include_directories: root,
       dependencies: [name in without_world ? [] : kv_sim_world_dep,
         name in with_engine ? kv_memory_engine_dep : [], libkv_libraries, gtest, gtest_main, rapidcheck]),
-    protocol: 'gtest', suite: 'unit', timeout: 120)
+    protocol: 'gtest', suite: 'unit', timeout: hang_seconds)
 endforeach

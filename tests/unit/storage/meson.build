@@ -62,5 +62,5 @@ if get_option('yardsticks')
       files('engines/arbitrary_trace.cc', 'engines/engine_replay.cc', 'engines/engine_trace.cc',
         'engines/engine_yardstick_test.cc'),
       dependencies: [kv_sim_world_dep, kv_memory_engine_dep, libkv_dep, gtest, gtest_main, rapidcheck, rocksdb]),
-    protocol: 'gtest', suite: 'unit', timeout: 120)
+    protocol: 'gtest', suite: 'unit', timeout: hang_seconds)
 endif
