@@ -70,7 +70,7 @@ endpoint = ["tcp://10.0.0.1:7003", "tcp://10.0.0.2:7003", "tcp://10.0.0.3:7003"]
 :< Install the package there and copy the key to it. Run *kv-setup --member 4 --address 10.0.0.4 --seed 10.0.0.1* there, then
    *kv-member add 4=tcp://10.0.0.4:7001* on any member.
 |  *A new version*
-:  Install the package on each host. Then run *kv-rolling-restart* on one host after the other.
+:  Install the package on each host. Then run *kv-rolling-restart* on one host after the other, also on those that have only gateways.
 |  *A backup*
 :  Run *systemctl enable --now kv-backup.timer* on one host. See *kv-backup*(1).
 |  *Redis clients*

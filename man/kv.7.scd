@@ -301,6 +301,9 @@ _~/.config/kv/kv.toml_, _/etc/kv/kv.toml_
 _/etc/kv/member-N.toml_
 	Settings of member N's daemons under systemd.
 
+_/usr/share/doc/kv_, _/usr/share/kv_
+	Recipes and other guides; alert rules and a dashboard. After an installation from source, they are below _/usr/local/share_.
+
 Each daemon's page lists its files.
 
 # A FIRST SESSION
