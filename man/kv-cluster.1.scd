@@ -36,8 +36,9 @@ In place of _M_, the word *redis* or *http* names that gateway for *kill*, *stop
 
 *env*
 	Prints the variables that the commands need. Use it as *eval "$(kv-cluster env)"*. They hide the settings of any other
-	cluster from that shell: *KV_CONFIG* names _/dev/null_ (with *--netns*, a client's file), *KV_KEY_FILE* names this cluster's key
-	or is unset, and *KV_KEYSPACE* is unset unless the shell already uses this cluster. Use another shell for the other cluster.
+	cluster from that shell. *KV_KEY_FILE* names this cluster's key, or is unset. *KV_KEYSPACE* is unset if *KV_ENDPOINT* named another cluster.
+	If the user's kv.toml has another cluster's endpoint or key, *KV_CONFIG* names _/dev/null_; with *--netns* it always names a client's file.
+	Use another shell for the other cluster.
 
 *status*, *pids*
 	Show the daemons. *status* exits 0 only if all run. The state _lost_ means that a daemon runs but its socket is gone.
@@ -67,6 +68,10 @@ In place of _M_, the word *redis* or *http* names that gateway for *kill*, *stop
 	gets a directory beside it, _kv-cluster-port-P_.
 
 	With any other command, the option selects the cluster that was made with this port.
+
+*--default*
+	Select the cluster that *up* without *--port* uses. While there is a second cluster beside it, *down --purge* needs one of these two
+	options. If only the second one exists, the commands use it without an option.
 
 *--redis* _PORT_
 	*up*: create the cp keyspace _redis_, and start *kv-redis*(8) on this port of 127.0.0.1 with that keyspace as database 0. It also adds the

@@ -22,7 +22,7 @@ setup() {
 teardown() {
   local shape
   while read -r shape; do
-    KV_CLUSTER_DIR=${shape%/*} kv-cluster down --purge
+    KV_CLUSTER_DIR=${shape%/*} kv-cluster down --purge --default
   done < <(find "$top" -type f -name cluster)
   rm -rf "$top"
 }
@@ -282,8 +282,14 @@ unused_port() {
 
   # It keeps its data when the default cluster is gone.
   touch "$(kv-cluster dir 1 --port "$port")/data/kept"
-  kv-cluster down --purge
+  assert_exit 2 kv-cluster down --purge
+  assert_message "add --default or --port $port"
+  assert_equal "$(kv-cluster pids)" "$pids"
+  kv-cluster down --purge --default
+  unset KV_CLUSTER_DIR
   kv-cluster up 1 --port "$port"
+  assert_equal "$(kv-cluster pids | wc -l)" 4
+  kv-cluster down --purge --default
   assert_file_exist "$(kv-cluster dir 1 --port "$port")/data/kept"
   kv-cluster down --purge --port "$port"
   assert_equal "$(ls "$XDG_STATE_HOME")" ''

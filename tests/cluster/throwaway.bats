@@ -68,3 +68,10 @@ check_throwaway_cluster() {
   assert_equal "$(<out)$(<err)" encrypted
   KV_CLUSTER_DIR=$plain
 }
+
+@test "settings that belong to no other cluster stay in force" {
+  printf '[client]\ntimeout = "47s"\n' >mine.toml
+  export KV_CONFIG=$PWD/mine.toml KV_KEYSPACE=app
+  start_cluster 1 --partitions 4
+  assert_equal "$(kv-config client.timeout client.keyspace | cut -f 2 | sort | xargs)" '47s app'
+}
