@@ -121,10 +121,10 @@ kv::ExitCode remove_keys(kv::Session& session, const Words& words, const kv::Mes
     return kv::ExitCode::no;
   }
   if (drops) {
-    const kv::Status dropped = kv::drop_keyspace(session, *words.name, id);
+    const kv::Status dropped = kv::drop_keyspace(session, *words.name, id, messages);
     return dropped ? kv::ExitCode::done : kv::tell_failure(messages, dropped.error());
   }
-  const auto late = kv::empty_keyspace(session, *words.name, id);
+  const auto late = kv::empty_keyspace(session, *words.name, id, messages);
   if (!late) return kv::tell_failure(messages, late.error());
   if (!late->empty())
     messages.say("no answer from member " + kv::listed(*late) +
@@ -142,7 +142,8 @@ kv::Result<kv::Report> perform(kv::Session& session, Words& words, const kv::Mes
     if (words.placement) {
       KV_ASSIGN(words.keyspace.counts, kv::parse_copies_by_dc(*words.placement));
     }
-    return kv::create_keyspace(session.client(), session.clock(), words.keyspace, timeout);
+    return kv::create_keyspace(session.client(), session.clock(), words.keyspace, timeout,
+                               messages);
   }
   if (words.action == "alter") return alter(session, words, messages);
   KV_ASSIGN(const kv::Report all, kv::list_keyspaces(session.client(), session.clock(), timeout));

@@ -63,7 +63,7 @@ int main(int argc, char** argv) {
   const kv::Messages messages(program.name);
   if (ready + settled + idle != 1)
     return kv::to_int(
-        kv::tell_usage(messages, "it needs exactly one of --ready and --settled, or --idle alone"));
+        kv::tell_usage(messages, "it needs exactly one of --ready, --settled and --idle"));
   if (!flags.timeout) flags.timeout = kTimeoutDefault;
   auto session = kv::Session::open(flags);
   if (!session) return kv::to_int(kv::tell_failure(messages, session.error()));

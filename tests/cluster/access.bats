@@ -90,6 +90,15 @@ put_is_refused() {
   assert_exit 7 as web kv-get before
 }
 
+@test "an admin who removes its own key does not wait for an answer that it may no longer get" {
+  use_shared_cluster 3 --encrypted --partitions 8
+  add_client boss --role admin
+  # A command that waited for its timeout would exceed the test's.
+  assert_exit 0 as boss kv-access remove boss --timeout 1h
+  assert_file_empty err
+  assert_exit 7 as boss kv-get key
+}
+
 @test "add and remove return only when a coordinator that lags has the change" {
   start_cluster 3 --encrypted --partitions 8
   local third

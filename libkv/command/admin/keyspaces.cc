@@ -115,7 +115,7 @@ Result<Report> create_keyspace(Client& client, Clock& clock, const WantedKeyspac
     return fail(ErrorKind::unknown, "the keyspace may have been made: " + told.error().what);
   if (told->answer != Answer::ok) return fail(error_of_change(told->answer, told->detail));
   const uint64_t epoch = number_at(told->report, {"epoch"});
-  wait_for_map(client, clock, first.endpoint, epoch, timeout, messages);
+  wait_for_map(client, clock, first, epoch, timeout, messages);
   KV_ASSIGN(Report made,
             keyspace_after_change(client, clock, first.endpoint, keyspace.name, timeout));
   KV_TRY(check_made(made, keyspace));
@@ -242,7 +242,11 @@ Result<std::vector<MemberNumber>> empty_keyspace(Session& session, const std::st
     return with_emptied_keyspace(map, name);
   };
   KV_ASSIGN(MapChanged changed, change_present_map(session, messages, change));
-  return std::move(changed.unconfirmed);
+  if (!changed.confirmations.any)
+    return fail(
+        ErrorKind::unknown,
+        "emptied, but some members may not know it: no coordinator has confirmed the change");
+  return std::move(changed.confirmations.missing);
 }
 
 Result<Report> list_keyspaces(Client& client, Clock& clock, Duration timeout) {

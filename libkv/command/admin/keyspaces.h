@@ -17,8 +17,7 @@ namespace kv {
 /// Errors: invalid (the coordinator's reason), unavailable, and unknown where the change may have
 /// been made.
 Result<Report> create_keyspace(Client& client, Clock& clock, const WantedKeyspace& keyspace,
-                               Duration timeout,
-                               const Messages& messages = Messages("kv-keyspace"));
+                               Duration timeout, const Messages& messages);
 
 /// Changes its settings, and waits as create_keyspace() does. Errors: the same.
 Result<Report> change_keyspace(Session& session, const std::string& name,
@@ -26,14 +25,13 @@ Result<Report> change_keyspace(Session& session, const std::string& name,
 /// Drops it, with all its keys, and waits in the same way. Errors: the same.
 /// `id`: of the keyspace that the admin has agreed to. Another one of its name is not dropped.
 Status drop_keyspace(Session& session, const std::string& name, KeyspaceId id,
-                     const Messages& messages = Messages("kv-keyspace"));
+                     const Messages& messages);
 
 /// Removes all its keys, and waits in the same way. Returns the members whose coordinators
 /// have not confirmed it: keys put through them until they hear of it are removed, too.
 /// Errors: the same.
-Result<std::vector<MemberNumber>> empty_keyspace(
-    Session& session, const std::string& name, KeyspaceId id,
-    const Messages& messages = Messages("kv-keyspace"));
+Result<std::vector<MemberNumber>> empty_keyspace(Session& session, const std::string& name,
+                                                 KeyspaceId id, const Messages& messages);
 
 /// An array of name, id, kind, n, r, w, strict, lww, created_epoch, ttl_seconds.
 Result<Report> list_keyspaces(Client& client, Clock& clock, Duration timeout);

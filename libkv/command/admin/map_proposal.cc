@@ -66,10 +66,11 @@ Result<MapChanged> propose_change(Session& session, HeldMap held, const ChangeMa
 
 Result<MapChanged> change_map(Session& session, HeldMap held, const Messages& messages,
                               const ChangeMap& change, const std::function<void()>& on_agreed) {
+  const Report view = view_of(held.map);
   KV_ASSIGN(MapChanged changed, propose_change(session, std::move(held), change));
   if (on_agreed) on_agreed();
-  changed.unconfirmed = wait_for_map(session.client(), session.clock(), changed.proposer,
-                                     changed.epoch, session.settings().timeout, messages);
+  changed.confirmations = wait_for_map(session.client(), session.clock(), {changed.proposer, view},
+                                       changed.epoch, session.settings().timeout, messages);
   return changed;
 }
 

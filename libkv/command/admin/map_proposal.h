@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "libkv/cli/message.h"
+#include "libkv/command/admin/map_wait.h"
 #include "libkv/command/session.h"
 #include "libkv/model/capabilities.h"
 #include "libkv/ring/cluster_map.h"
@@ -25,8 +26,8 @@ Result<HeldMap> held_map(Session& session, bool may_be_old = false);
 struct MapChanged {
   Epoch epoch = 0;
   Endpoint proposer;  ///< The coordinator that had it agreed on.
-  /// Members whose coordinators have not confirmed the new map, whether they run or not.
-  std::vector<MemberNumber> unconfirmed = {};
+  Confirmations confirmations = {};
+};
 };
 
 /// Has the voters agree on what `change` makes of the present map. If another change comes first,

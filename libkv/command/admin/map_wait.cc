@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <functional>
 #include <set>
+#include <utility>
 
 #include <poll.h>
 
-#include "libkv/command/ask_coordinators.h"
 #include "libkv/command/report_path.h"
 
 namespace kv {
@@ -51,11 +51,15 @@ std::string reason_to_wait_for_daemon(uint64_t member, const std::string& daemon
 
 class MapWait {
  public:
-  MapWait(Client& client, Clock& clock, const Endpoint& proposer, Epoch epoch)
-      : client_(client), clock_(clock), proposer_(proposer), epoch_(epoch) {}
+  MapWait(Client& client, Clock& clock, const Endpoint& proposer, Epoch epoch, Report view)
+      : client_(client),
+        clock_(clock),
+        proposer_(proposer),
+        epoch_(epoch),
+        view_(std::move(view)) {}
 
   std::vector<std::string> ask(Duration patience) {
-    update_view(patience);
+    const bool is_denied = !update_view(patience);
     std::vector<const Report*> rows;
     std::vector<Question> questions;
     for (const Report& row : elements_at(view_, {"members"})) {
@@ -65,7 +69,7 @@ class MapWait {
     }
     const auto answers = ask_each(client_.keys(), questions, patience);
     // An older view may lack a new member, or have an old address.
-    const bool view_is_new = number_at(view_, {"epoch"}) >= epoch_;
+    const bool view_is_new = is_denied || number_at(view_, {"epoch"}) >= epoch_;
     std::vector<std::string> reasons;
     for (size_t i = 0; i < rows.size(); ++i) {
       if (answers[i] && number_at(*answers[i], {"epoch"}) >= epoch_)
@@ -81,12 +85,12 @@ class MapWait {
     return reasons;
   }
 
-  std::vector<MemberNumber> unconfirmed() const {
-    std::vector<MemberNumber> members;
+  Confirmations confirmations() const {
+    Confirmations result{.any = !confirmed_.empty() || number_at(view_, {"epoch"}) >= epoch_};
     for (const Report& row : elements_at(view_, {"members"}))
       if (text_at(row, {"state"}) != "dead" && !confirmed_.contains(number_of(row)))
-        members.push_back(number_of(row));
-    return members;
+        result.missing.push_back(number_of(row));
+    return result;
   }
 
  private:
@@ -94,16 +98,19 @@ class MapWait {
     return static_cast<MemberNumber>(number_at(row, {"member"}));
   }
 
-  /// If no coordinator answers, the last view stays.
-  void update_view(Duration patience) {
+  /// If no coordinator answers, the last view stays. Returns false if this client may no longer
+  /// ask, because the change has removed it.
+  bool update_view(Duration patience) {
     // The change may have removed the proposer's own member.
     const Report arguments = Report::object().set("may_be_old", true);
     Result<msg::Told> told = client_.ask(proposer_, "cluster", arguments, patience);
     if (told && told->answer == Answer::ok) {
       view_ = std::move(told->report);
-    } else if (auto other = ask_first(client_, clock_, "cluster", Report(), patience)) {
-      view_ = std::move(other->report);
+      return true;
     }
+    Result<Informed> other = ask_first(client_, clock_, "cluster", Report(), patience);
+    if (other) view_ = std::move(other->report);
+    return other || other.error().kind != ErrorKind::denied;
   }
 
   Client& client_;
@@ -136,12 +143,22 @@ std::string reason_to_wait(const Report& row, const Result<Report>& status, Epoc
   return "";
 }
 
-std::vector<MemberNumber> wait_for_map(Client& client, Clock& clock, const Endpoint& proposer,
-                                       Epoch epoch, Duration timeout, const Messages& messages) {
-  MapWait wait(client, clock, proposer, epoch);
+Report view_of(const ClusterMap& map) {
+  Report rows = Report::array();
+  for (const MemberInfo& member : map.members)
+    if (!map.is_dead(member.number))
+      rows.append(Report::object()
+                      .set("member", member.number)
+                      .set("endpoint", member.endpoint(DaemonKind::coordinator)));
+  return Report::object().set("members", std::move(rows));
+}
+
+Confirmations wait_for_map(Client& client, Clock& clock, const Informed& proposer, Epoch epoch,
+                           Duration timeout, const Messages& messages) {
+  MapWait wait(client, clock, proposer.endpoint, epoch, proposer.report);
   ask_until_none_lags(clock, timeout, messages,
                       [&wait](Duration patience) { return wait.ask(patience); });
-  return wait.unconfirmed();
+  return wait.confirmations();
 }
 
 void wait_for_first_map(const CurveKeys& keys, Clock& clock, const ClusterMap& map,

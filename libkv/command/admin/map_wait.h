@@ -11,6 +11,7 @@
 
 #include "libkv/cli/message.h"
 #include "libkv/client/client.h"
+#include "libkv/command/ask_coordinators.h"
 #include "libkv/ring/cluster_map.h"
 
 namespace kv {
@@ -19,10 +20,19 @@ namespace kv {
 /// `cluster`, and `status` its coordinator's answer to `status`. Pure.
 std::string reason_to_wait(const Report& row, const Result<Report>& status, Epoch epoch);
 
-/// `proposer` is the coordinator that had the map of `epoch` agreed on. Returns the members whose
-/// coordinators have not confirmed it, whether they run or not.
-std::vector<MemberNumber> wait_for_map(Client& client, Clock& clock, const Endpoint& proposer,
-                                       Epoch epoch, Duration timeout, const Messages& messages);
+/// Which coordinators have confirmed a new map.
+struct Confirmations {
+  bool any = false;
+  std::vector<MemberNumber> missing = {};  ///< Whether these members run or not.
+};
+
+/// Returns a view like the answer to `cluster`, with only the members' numbers and endpoints.
+Report view_of(const ClusterMap& map);
+
+/// `proposer` is the coordinator that had the map of `epoch` agreed on, with a view from before the
+/// change. That view is used until a coordinator gives a newer one.
+Confirmations wait_for_map(Client& client, Clock& clock, const Informed& proposer, Epoch epoch,
+                           Duration timeout, const Messages& messages);
 
 /// The same for a cluster's first map. The coordinators need not run yet, so this asks each daemon
 /// itself, with the members' `keys`.

@@ -108,7 +108,7 @@ Waited wait_for_cluster(const MakeSurvey& make_survey, Clock& clock, const WaitO
     if (was_cut_off || !waited.missing.empty()) {
       idle.reset();
     } else if (options.goal == WaitGoal::idle && !idle.confirms(*found)) {
-      waited.missing = {"a second look, to confirm that the cluster is idle"};
+      waited.missing = {"the cluster was idle once, and the time ended before a second check"};
     }
     const Duration pause = std::min(options.interval, deadline - clock.now());
     if (waited.missing.empty() || pause <= Duration::zero()) return waited;

@@ -61,13 +61,14 @@ double Purges::share_to_sweep(Instant now) const {
          static_cast<double>(core_.store.leaves.keys() + 1);
 }
 
-/// A purge leaves records alone that are newer than this: their puts may still be tried again.
+/// A purge leaves newer records alone, because the other replicas may not have them yet. Safety
+/// does not depend on this age: purge rounds and the memory of put ids provide it.
 WallTime Purges::old_enough() const {
   return core_.environment.clock.wall() -
          std::chrono::duration_cast<std::chrono::microseconds>(purge_age());
 }
 
-bool Purges::is_much(const PartitionKey& partition, uint64_t dead) const {
+bool Purges::is_worth_purging(const PartitionKey& partition, uint64_t dead) const {
   const MerkleTree* tree = core_.store.leaves.tree(partition);
   return dead >= core_.settings.purge_dead_min && tree != nullptr &&
          dead * kDeadOneIn >= tree->keys();
@@ -97,13 +98,13 @@ bool Purges::is_rest_due(const PartitionKey& partition, uint64_t dead, Instant n
          dead < core_.settings.purge_dead_min;
 }
 
-/// Has the conditions of a PurgeStatus, as they will be once the latest writes are old enough.
+/// Returns true if a PurgeStatus will list the partition once its latest writes are old enough.
 bool Purges::is_pending(const PartitionKey& partition) const {
   if (core_.incarnation.start_number() > 1 && !listed_until_.contains(partition)) return true;
   const auto sweep = sweep_at_.find(partition);
   if (sweep != sweep_at_.end() && core_.now() >= sweep->second) return true;
   const uint64_t dead = dead_soon(partition);
-  return is_much(partition, dead) || is_rest_due(partition, dead, Instant::max()) ||
+  return is_worth_purging(partition, dead) || is_rest_due(partition, dead, Instant::max()) ||
          is_trim_due(partition, core_.environment.clock.wall());
 }
 
@@ -137,7 +138,7 @@ void Purges::on(Asker asker, const msg::PurgeStatus& request, Instant) {
       const uint64_t dead = core_.partitions.dead.dead(partition, wall);
       if (dead_soon(partition) == 0) rest_at_.erase(partition);
       const bool is_uncounted = id < to_sweep && !listed_until_.contains(partition);
-      if (is_much(partition, dead) || is_sweep_due(partition, now) ||
+      if (is_worth_purging(partition, dead) || is_sweep_due(partition, now) ||
           is_trim_due(partition, old_enough()) || is_uncounted || is_rest_due(partition, dead, now))
         told.dead.push_back({partition, std::max<uint64_t>(dead, 1)});
     }

@@ -42,7 +42,7 @@ class Purges {
   void catch_up(const std::vector<PartitionKey>& partitions);
   bool is_sweep_due(const PartitionKey& partition, Instant now);
   double share_to_sweep(Instant now) const;
-  bool is_much(const PartitionKey& partition, uint64_t dead) const;
+  bool is_worth_purging(const PartitionKey& partition, uint64_t dead) const;
   bool is_trim_due(const PartitionKey& partition, WallTime then) const;
   bool is_pending(const PartitionKey& partition) const;
   uint64_t dead_soon(const PartitionKey& partition) const;
