@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # The versions of the linters, which are those of Debian 12. Another version formats and warns differently,
-# so it cannot judge this code.
+# so it would report faults in code that has none.
 
 declare -rA pinned_versions=(
   [clang-format]=14 [clang-tidy]=14 [shellcheck]=0.9 [flake8]=5 [eslint]=6 [tsc]=4

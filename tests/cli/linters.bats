@@ -19,7 +19,7 @@ END
   cat >mocks/meson <<'END'
 #!/bin/sh
 mkdir -p build-tidy
-printf '"../%s"\n' libkv/*.cc >build-tidy/compile_commands.json
+printf '"../%s"\n' libkv/*.cc tests/kit.cc >build-tidy/compile_commands.json
 END
   chmod +x mocks/*
   PATH=$PWD/mocks:$PATH
@@ -57,7 +57,7 @@ make_history() {
 @test "clang-tidy gets every file that changed since the recorded commit, and a user of each changed header" {
   make_history
   assert_exit 0 tests/tidy_test
-  assert_equal "$(<out)" 1..0
+  grep -qx 'ok 1 - no compiled file has changed' out
   echo '// new' >libkv/inner.h
   echo '// new' >libkv/committed.cc
   rm libkv/removed.cc

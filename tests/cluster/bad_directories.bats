@@ -180,7 +180,6 @@ has_connections() {
   [[ $(find "/proc/$pid/fd" -type l | wc -l) -gt 100 ]]
 }
 
-# bats test_tags=floods
 @test "more connections than a kv-node may have descriptors: it still opens its files" {
   export KV_NODE_MEMORY=64MiB
   (ulimit -n 200 && kv-cluster up 1 --partitions 8)

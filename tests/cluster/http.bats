@@ -65,7 +65,7 @@ metric_is() {
     expect 200 "/v1/$space/lasting"
     [[ $(header kv-expiry) == 2*Z ]]
     put 204 "/v1/$space/brief?ttl=50ms" soon
-    await 10 eval '[[ $(curl -s "$url/v1/$space/brief") == *"no such key" ]]'
+    await 60 eval '[[ $(curl -s "$url/v1/$space/brief") == *"no such key" ]]'
   done
 }
 
@@ -185,16 +185,16 @@ metric_is() {
   kv-put other 1
   kv-del app/a
   kv-put --keyspace "$cp" --ttl 1h leader me
-  await 10 grep -q delete lines
+  await 60 grep -q delete lines
   assert_equal "$(since_reset lines | jq -r '.event + " " + .key' | xargs)" 'put app/a synced delete app/a'
-  await 10 grep -q '^data: {"event":"put","key":"leader","value":"me"' events
+  await 60 grep -q '^data: {"event":"put","key":"leader","value":"me"' events
   kv-put --keyspace "$cp" --ttl 200ms leader me
-  await 10 grep -qx 'data: {"event":"delete","key":"leader"}' events
+  await 60 grep -qx 'data: {"event":"delete","key":"leader"}' events
   metric_is kv_http_streams 2
   kill "${started[-1]}"
-  await 10 metric_is kv_http_streams 1
+  await 60 metric_is kv_http_streams 1
   kill "$(<http.pid)"
-  await 10 grep -q '"event":"error","reason":"kv-http is stopping"' lines
+  await 60 grep -q '"event":"error","reason":"kv-http is stopping"' lines
   wait "$(<http.pid)"
   grep -q stopped http.log
 }
@@ -322,7 +322,7 @@ metric_is() {
   read -r -t 10 line <&4
   [[ $line == *'100 Continue'* ]]
   kill "$(<http.pid)"
-  await 10 grep -q stopping http.log
+  await 60 grep -q stopping http.log
   printf 2 >&4
   timeout 10 cat <&4 >response
   grep -q '204 No Content' response

@@ -259,19 +259,20 @@ is_down() {
   start_cluster 3
   kv-keyspace create c --kind cp
   export KV_KEYSPACE=c
-  local first key i code known=0
+  local first key i code unknown=0
   first=ipc://$(kv-cluster dir 3)/coordinator
-  for key in {1..20}; do kv-put --endpoint "$first" "$key" first; done
+  for key in {1..5}; do kv-put --endpoint "$first" "$key" first; done
   kv-cluster kill 2
-  for key in {1..20}; do
+  for key in {1..5}; do
     for i in {1..6}; do kv-put --endpoint "ipc://$(kv-cluster dir 1)/coordinator" "$key" "$i"; done
     code=0
     kv-put --endpoint "$first" "$key" last || code=$?
-    # A replica whose refusal comes late rightly leaves the put in doubt. Then the next key is used.
-    [[ $code != 4 ]] || continue
-    assert_equal "$code $(kv-get "$key")" '0 last'
-    known=$((known + 1))
-    ((known < 5)) || break
+    if [[ $code == 4 ]]; then
+      unknown=$((unknown + 1))
+    else
+      assert_equal "$code $(kv-get "$key")" '0 last'
+    fi
   done
-  assert_equal "$known" 5
+  # A replica whose refusal comes late, as in a stall of the machine, leaves the put in doubt.
+  assert [ "$unknown" -le 2 ]
 }

@@ -136,11 +136,12 @@ expire_lock() {
   use_cp_keyspace
   local node
   node=$(kv-cluster pids | awk '$2 == "kv-node" { print $3 }')
-  # The command pauses the kv-node. If a busy machine loses the lock even earlier, the result is the same.
-  assert_exit 124 kv-lock --ttl 2s job -- \
+  # The command pauses the kv-node. The ttl also limits the request that takes the lock.
+  assert_exit 124 kv-lock --ttl 10s job -- \
     sh -c 'trap "" TERM; echo $$ >command.pid; kill -STOP "$0"; exec sleep 300' "$node" 3>&-
   grep -q 'could not be renewed' err
-  [[ ! -s command.pid ]] || command_is_gone
+  assert_file_not_empty command.pid
+  command_is_gone
 }
 
 @test "descendants in other process groups are waited for and stopped, and daemons are not" {

@@ -204,14 +204,16 @@ member_3_has() {
   # Beside clients a fill is slow. If it gets too far before the kill anyway, another one is started.
   kv-bench --workload get --records 10 --rate 2000 --seconds 200 >/dev/null 2>&1 3>&- &
   local readers=$!
-  while ((arrived >= 80000)); do
+  for _ in 1 2 3; do
     kv-cluster kill 3
     kv-cluster wipe 3
     kv-cluster start 3
     await 60 member_3_has 5000
     kv-cluster kill 3 kv-repair
     arrived=$(keys_of_3)
+    ((arrived >= 80000)) || break
   done
+  ((arrived < 80000)) || fail 'the fill was never stopped halfway'
   kv-cluster kill 3 kv-node
   kill "$readers"
   kv-cluster start 3

@@ -41,7 +41,6 @@ sees_down() {
   done
 }
 
-# bats test_tags=faults
 @test "a way that is lost in one direction, and packets lost by chance: nothing acknowledged is lost" {
   own_host
   start_cluster 4 --netns --partitions 16

@@ -45,16 +45,12 @@ load commands
   assert_equal "$(field placements.0.n out)" 3
 }
 
-# Puts a new key, sets `key`, and explains it. It fails if an idle flush came in between.
-explains_memtable() {
-  key=cart:$((++puts))
-  kv-put "$key" hello --w 3 && kv-explain "$key" >out && [[ $(grep -c memtable out) == 3 ]]
-}
-
 @test "kv-explain: a key that is there, and one that is not" {
-  use_shared_cluster
-  local key puts=0
-  await 30 explains_memtable
+  # On a new cluster, one key is not worth a flush.
+  start_cluster 3 --partitions 4
+  local key=cart:7
+  kv-put "$key" hello --w 3
+  assert_exit 0 kv-explain "$key"
   grep -qx "key $key" out
   assert_equal "$(grep -cE '^[123] +slot-[012] +memtable .* 1 +\[s[123]:1\] +-$' out)" 3
   assert_equal "$(grep -c ' 5 bytes at ' out)" 3
@@ -97,7 +93,7 @@ explains_memtable() {
   assert_exit 0 kv-top --interval 200ms --count 2
   assert_equal "$(grep -c ^MEMBER out)" 2
   # An interval in which the disk stalls has no puts.
-  shows_puts() { kv-top --interval 200ms --count 1 --json >out && jq -e 'map(.put_us_p99 // 0) | max > 0' out; }
+  shows_puts() { kv-top --interval 200ms --count 1 --json >out && jq -e 'any(.[]; .puts_measured > 0 and .put_us_p99 > 0)' out; }
   await 30 shows_puts
   kill "$load"
   wait "$load" || true
@@ -116,7 +112,7 @@ assert len(x.parse(sys.argv[1]).getElementsByTagName("path")) > 3' out
 
 @test "kv-wait: needs one condition" {
   assert_exit 2 kv-wait
-  assert_message 'exactly one of --ready and --settled'
+  assert_message 'exactly one of --ready, --settled and --idle'
   assert_exit 2 kv-wait --ready --settled
 }
 

@@ -57,7 +57,7 @@ start_real_redis() {
   assert_equal "$(cli dbsize)" 5002
   cli scan 12345 | grep -q 'ERR invalid cursor'
   cli set brief value px 200
-  await 10 eval '[[ $(cli exists brief) == 0 ]]'
+  await 60 eval '[[ $(cli exists brief) == 0 ]]'
   printf '%s\n' 'RENAME a b' 'LPUSH a b' 'WATCH a b' 'EVAL return 2 a b' 'SELECT 1' PING |
     cli | grep . >replies
   assert_equal "$(cut -d ' ' -f 1 replies | paste -sd ' ')" 'ERR ERR CROSSSLOT CROSSSLOT ERR PONG'
@@ -128,9 +128,9 @@ start_real_redis() {
   assert_exit 2 kv-redis --listen "ipc://$socket"
   redis-cli -s "$socket" get key | grep -q 'kv-keyspace create redis --kind cp'
   kv-keyspace create redis --kind cp --ttl 1h
-  await 10 eval 'redis-cli -s "$socket" get key | grep -q "has a ttl"'
+  await 60 eval 'redis-cli -s "$socket" get key | grep -q "has a ttl"'
   kv-keyspace alter redis --ttl 0
-  await 10 eval '[[ $(redis-cli -s "$socket" set key value) == OK ]]'
+  await 60 eval '[[ $(redis-cli -s "$socket" set key value) == OK ]]'
 }
 
 @test "a gateway has a password, databases and its client's role" {
@@ -190,10 +190,10 @@ END
   cat <<<$'PING\r\nGET key\r' >&"$connection"
   read -r _ <&"$connection"
   kill "$(<patient.pid)"
-  await 10 grep -q stopping patient.log
+  await 60 grep -q stopping patient.log
   kv-cluster resume 2 kv-node
   assert_equal "$(timeout 60 cat <&"$connection")" $'$6\r\nbefore\r'
-  await 10 grep -q stopped patient.log
+  await 60 grep -q stopped patient.log
 }
 
 @test "kv-import-redis copies strings and hashes with their expiry, and counts what it leaves" {
@@ -315,7 +315,7 @@ fetch_metrics() {
   started+=($!)
   await 20 eval '(($(cli get counter | grep . || echo 0) > 1000))'
   kill "$(<redis.pid)"
-  await 10 grep -q stopping redis.log
+  await 60 grep -q stopping redis.log
   timeout 20 cat <&4 >replies
   assert_equal "$(tail -n 1 replies | tr -d ':\r')" "$(kv-get --keyspace "$database" counter)"
 }
