@@ -162,7 +162,7 @@ One member on a fixed port, for an application under development:
 
 ```
 $ kv-cluster up 1 --port 7003
-$ export KV_ENDPOINT=tcp://127.0.0.1:7003   # or: eval "$(kv-cluster env --port 7003)"
+$ eval "$(kv-cluster env --port 7003)"   # sets KV_ENDPOINT=tcp://127.0.0.1:7003
 $ kv-put greeting hello
 $ kv-cluster down --port 7003
 ```

@@ -32,7 +32,8 @@ move in the background; reads and writes go on. *kv-ring*(1) shows what moves.
 Like every command that changes the cluster map, it returns when all daemons of all running members have the change. It waits for a daemon
 that answers with an older map, and for a silent one until the others have noticed that it is down. After *--timeout* it names
 those daemons on stderr. That does not change the exit status, because the change is made: a member that is down or paused gets it when it
-returns. The daemons of a member whose kv-coordinator is down cannot be asked, and are not waited for.
+returns. The daemons of a member whose kv-coordinator is down cannot be asked, and are not waited for. The command asks each
+coordinator at its endpoint in the map, so it waits for the whole timeout if a firewall keeps it from one.
 
 The safety checks run again on the cluster map that the change replaces. If another change has made the plan unsafe in the
 meantime, nothing is changed (exit 2).

@@ -321,3 +321,16 @@ unused_port() {
     [[ $(type -P kv-get) -ef prefix/bin/kv-get ]]
     kv-cluster status'
 }
+
+@test "two ups with different ports at the same time make two clusters" {
+  local first second starting
+  first=$(unused_port)
+  until second=$(unused_port) && [[ $second != "$first" ]]; do :; done
+  unset KV_CLUSTER_DIR
+  export XDG_STATE_HOME=$top/state
+  kv-cluster up 1 --port "$first" 3>&- &
+  starting=$!
+  kv-cluster up 1 --port "$second"
+  wait "$starting"
+  assert_equal "$({ kv-cluster pids --port "$first" && kv-cluster pids --port "$second"; } | sort -u | wc -l)" 8
+}

@@ -86,3 +86,11 @@ assert_calls() {
   assert_exit 2 kv-rolling-restart --gateways
   assert_calls
 }
+
+@test "nothing is restarted if systemctl cannot list the gateways" {
+  mock systemctl <<<'echo "Failed to connect to bus" >&2; exit 1'
+  assert_exit 1 kv-rolling-restart --gateways
+  grep -q 'cannot list' err
+  assert_exit 2 kv-rolling-restart --with '' 1
+  assert_calls
+}

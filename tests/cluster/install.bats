@@ -36,8 +36,9 @@ setup_file() {
 }
 
 @test "each command holds its own code, and not that of the commands that were compiled with it" {
-  grep -qF 'Print the value of a key' "$prefix/bin/kv-get"
-  refute grep -qF 'Print the value of a key' "$prefix/bin/kv-put"
+  nm --demangle "$project/build/bin/kv-put" >symbols
+  grep -q ' kv::run_put' symbols
+  refute grep kv_get_main symbols
 }
 
 @test "the installed programs make a cluster, which a program that was built with pkg-config can use" {

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
-# A cluster of kv-cluster beside the settings of another cluster. package_steps does the same with
-# /etc/kv/kv.toml.
+# kv-cluster with real daemons: beside the settings of another cluster, and after an interruption. package_steps
+# runs it beside /etc/kv/kv.toml.
 
 load gateways
 
@@ -74,4 +74,17 @@ check_throwaway_cluster() {
   export KV_CONFIG=$PWD/mine.toml KV_KEYSPACE=app
   start_cluster 1 --partitions 4
   assert_equal "$(kv-config client.timeout client.keyspace | cut -f 2 | sort | xargs)" '47s app'
+}
+
+@test "a cluster starts and grows although an up and an add were interrupted" {
+  start_cluster 1 --partitions 4
+  kv-put greeting hello
+  kv-cluster down
+  # These are the states that a signal leaves after kv-init, and before a new member has its settings.
+  rm "$KV_CLUSTER_DIR/initialised"
+  mkdir -p "$KV_CLUSTER_DIR/member-2/data"
+  kv-cluster up 1
+  assert_equal "$(kv-get greeting)" hello
+  kv-cluster add --standby
+  assert_equal "$(kv-member --json | jq -c 'map(.member)')" '[1,2]'
 }
