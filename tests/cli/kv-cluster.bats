@@ -251,6 +251,7 @@ PROGRAM
 
 @test "ten and more members are listed in numeric order" {
   mkdir -p "$KV_CLUSTER_DIR"/member-{1,2,10,2.old}
+  touch "$KV_CLUSTER_DIR"/member-{1,2,10,2.old}/kv.toml
   echo '3 64 1 ipc' >"$KV_CLUSTER_DIR/cluster"
   assert_exit 2 kv-cluster dir 3
   assert_message 'there are: 1 2 10'

@@ -30,9 +30,9 @@ setup_file() {
   refute grep '\.debug_' sections
   assert_dir_exists "$stage/etc/kv"
   assert_file_exists "$prefix/share/man/man7/kv.7"
-  for file in $(grep -oh '/usr/share/doc/kv/[a-z/]*\.[a-z]*' "$project"/man/*.scd | sort -u); do
-    assert_file_exists "$prefix${file#/usr}"
-  done
+  grep -oh '/usr/share/doc/kv/[a-z/]*\.[a-z]*' "$project"/man/*.scd | sort -u >named
+  assert_file_not_empty named
+  while read -r file; do assert_file_exists "$prefix${file#/usr}"; done <named
 }
 
 @test "each command holds its own code, and not that of the commands that were compiled with it" {

@@ -10,7 +10,7 @@ namespace kv {
 namespace {
 /// Several times the writes that are on their way to the disk.
 constexpr size_t kQueuePlaces = 8192;
-}
+}  // namespace
 
 DurableQueue::DurableQueue(Engine& engine)
     : engine_(engine), last_applied_(engine.durable_sequence()), written_(kQueuePlaces) {
