@@ -9,6 +9,8 @@ project('kv', 'cpp',
     'b_ndebug=false',
     'default_library=static',
     'strip=true',
+    # Without dpkg-dev, meson would choose lib64, where Debian's pkg-config does not look.
+    'libdir=lib',
     # Most of the compiler's time goes into headers and their templates, so the files of a folder are compiled
     # as one. With -Dunity=off, a small change recompiles less.
     'unity=on',
