@@ -28,7 +28,6 @@ struct MapChanged {
   Endpoint proposer;  ///< The coordinator that had it agreed on.
   Confirmations confirmations = {};
 };
-};
 
 /// Has the voters agree on what `change` makes of the present map. If another change comes first,
 /// `change` is applied again to that map. Then it calls `on_agreed`, if there is one, and waits
