@@ -12,6 +12,8 @@ quick = get_option('optimization') != '0'
 # The others are built without an engine, or the simulated world.
 with_engine = ['storage', 'storage_threads', 'node']
 without_world = ['cli', 'codec', 'wire', 'gateway']
+# These start threads, and so run under the thread sanitizer, too.
+with_threads = ['storage', 'storage_threads', 'base', 'meta', 'net', 'zmtp', 'client']
 foreach name, sources : unit_tests
   test('unit-' + name, executable('unit_' + name, sources,
       override_options: quick ? ['optimization=0'] : [],
@@ -20,5 +22,5 @@ foreach name, sources : unit_tests
       include_directories: root,
       dependencies: [name in without_world ? [] : kv_sim_world_dep,
         name in with_engine ? kv_memory_engine_dep : [], libkv_libraries, gtest, gtest_main, rapidcheck]),
-    protocol: 'gtest', suite: 'unit', timeout: hang_seconds)
+    protocol: 'gtest', suite: name in with_threads ? ['unit', 'threads'] : ['unit'], timeout: hang_seconds)
 endforeach

@@ -42,8 +42,8 @@ unit_tests += {'storage': files(
   'table/table_index_test.cc',
   'table/table_walk_test.cc',
 )}
-# What of the engine reads beside writes, flushes and compactions: a program of its own, as it alone is
-# built with the thread sanitizer, too.
+# What of the engine reads beside writes, flushes and compactions: a program of its own, so that it can be
+# run alone under the thread sanitizer.
 unit_tests += {'storage_threads': files(
   'engines/engine_reads_test.cc',
   'engines/engine_threads_test.cc',
