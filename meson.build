@@ -96,7 +96,9 @@ endforeach
 import('pkgconfig').generate(name: 'kv', description: 'The C++20 client of the kv key-value store',
   subdirs: 'kv', extra_cflags: client_args, libraries: ['-L${libdir}', '-lkv-client', '-pthread'],
   requires: ['libsodium', 'libxxhash'])
-meson.add_install_script('scripts/strip-archive', get_option('libdir') / 'libkv-client.a')
+prefix = get_option('prefix')
+meson.add_install_script('scripts/finish-install', prefix / get_option('libdir'), prefix / get_option('datadir'),
+  prefix / get_option('mandir'))
 
 # Everything that is installed and has to be compiled.
 alias_target('programs', programs, client_library)
@@ -118,7 +120,7 @@ subdir('monitoring')
 subdir('docs')
 subdir('man')
 # The programs look for their settings in /etc/kv. An installation into a user's directory leaves /etc alone.
-if get_option('prefix').startswith('/usr') or get_option('prefix').startswith('/opt')
+if prefix.startswith('/usr') or prefix.startswith('/opt')
   install_emptydir('/etc/kv')
 endif
 if with_tests

@@ -11,8 +11,8 @@ members die. Any member serves any key. It belongs to the family of Amazon's Dyn
 quorums, hinted handoff, version vectors, Merkle trees.
 
 It consists of four daemons and of commands that are used in shell pipelines. This page is
-the overview and the glossary; *kv-consistency*(7) says what may be relied on, *kv-protocol*(7) how to
-write a client.
+the overview and the glossary; *kv-consistency*(7) says what may be relied on, and *kv-protocol*(7) describes the wire
+protocol. _/usr/share/doc/kv/client.md_ shows how to use the C++ client.
 
 # THE PICTURE
 
@@ -302,7 +302,7 @@ _/etc/kv/member-N.toml_
 	Settings of member N's daemons under systemd.
 
 _/usr/share/doc/kv_, _/usr/share/kv_
-	Recipes and other guides; alert rules and a dashboard. After an installation from source, they are below _/usr/local/share_.
+	Recipes and other guides; alert rules and a dashboard.
 
 Each daemon's page lists its files.
 

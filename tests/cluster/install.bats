@@ -18,6 +18,9 @@ setup_file() {
   } >"$BATS_FILE_TMPDIR/example.cc"
   # shellcheck disable=SC2086 # The flags are several words.
   g++ -std=c++20 "$BATS_FILE_TMPDIR/example.cc" $flags -o "$BATS_FILE_TMPDIR/example"
+  # shellcheck disable=SC2086
+  sed -n '/^```cpp/,/^```$/ { /^```/d; p }' "$project/docs/client.md" |
+    g++ -std=c++20 -x c++ - -x none $flags -o "$BATS_FILE_TMPDIR/visits"
 }
 
 @test "the installed programs are stripped, and come with the manual, the docs and /etc/kv" {
@@ -30,9 +33,15 @@ setup_file() {
   refute grep '\.debug_' sections
   assert_dir_exists "$stage/etc/kv"
   assert_file_exists "$prefix/share/man/man7/kv.7"
-  grep -oh '/usr/share/doc/kv/[a-z/]*\.[a-z]*' "$project"/man/*.scd | sort -u >named
-  assert_file_not_empty named
-  while read -r file; do assert_file_exists "$prefix${file#/usr}"; done <named
+}
+
+@test "the paths and links in the installed docs lead to installed files" {
+  local file
+  cd "$prefix/share" || return
+  grep -rhoE '/usr/(local/)?share/(doc/)?kv/[a-z/-]*\.[a-z]+' doc/kv kv man | sed "s|^|$stage|" >"$HOME/named"
+  grep -hoE '\]\([^)#:]+[)#]' doc/kv/*.md | sed -E 's|^..(.*).$|doc/kv/\1|' >>"$HOME/named"
+  grep -q operations.md "$HOME/named"
+  while read -r file; do assert_exists "$file"; done < <(sort -u "$HOME/named")
 }
 
 @test "each command holds its own code, and not that of the commands that were compiled with it" {
@@ -48,4 +57,6 @@ setup_file() {
   assert_equal "$(readlink "/proc/$(kv-cluster pids | awk '$2 == "kv-node" { print $3 }')/exe")" "$prefix/bin/kv-node"
   assert_equal "$("$BATS_FILE_TMPDIR/example" "$KV_ENDPOINT" greeting hello)" hello
   assert_equal "$(kv get greeting)" hello
+  for _ in 1 2; do "$BATS_FILE_TMPDIR/visits" "$KV_ENDPOINT"; done
+  assert_equal "$(kv get visits)" $'one more\none more'
 }
