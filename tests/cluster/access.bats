@@ -165,7 +165,7 @@ put_is_refused() {
 
 # The addresses are those of a network that ends with the test.
 @test "members serve each other and clients beyond the loopback" {
-  unshare --net true 2>/dev/null || skip 'this user may not make a network of his own'
+  unshare --net true 2>/dev/null || skip 'this user may not make a network namespace'
   command -v ip >/dev/null || skip 'there is no ip command'
   cat >there <<'EOF'
 set -eu

@@ -36,7 +36,7 @@ node_has_map() {
 
 @test "kv-wait --idle goes with no other condition" {
   assert_exit 2 kv-wait --idle --settled
-  assert_message '--idle alone'
+  assert_message 'exactly one of --ready, --settled and --idle'
 }
 
 @test "a daemon refuses a timer_speedup that is out of range" {

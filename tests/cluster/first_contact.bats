@@ -79,5 +79,5 @@ END
     "$program" --help
   done >>pages
   assert_exit 1 grep -a 'scripts/' pages tree/usr/share/doc/kv/operations.md tree/usr/bin/kv-get
-  assert_equal "$(ls tree/usr/share/doc/kv/examples)" member.toml
+  assert_equal "$(ls -m tree/usr/share/doc/kv/examples)" 'client, member.toml'
 }

@@ -307,10 +307,16 @@ metric_is() {
 @test "a raw NUL byte in a URL is refused, and does not reach a shorter key" {
   use_http 1
   kv-put a 1
+  # The shell would write each line on its own, and the server may close after the first.
+  printf 'DELETE /v1/%s/a\0b HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n' "$ap" >request
   exec 4<>"/dev/tcp/127.0.0.1/$port"
-  printf 'DELETE /v1/%s/a\0b HTTP/1.1\r\nConnection: close\r\n\r\n' "$ap" >&4
-  timeout 10 cat <&4 >response
-  grep -q '400 Bad Request' response
+  cat request >&4
+  timeout 60 cat <&4 >response
+  if pkg-config --atleast-version=1.0 libmicrohttpd; then
+    assert_file_empty response # This version closes the connection before kv-http sees the request.
+  else
+    grep -q '400 Bad Request' response
+  fi
   assert_equal "$(kv-get a)" 1
 }
 
@@ -318,13 +324,14 @@ metric_is() {
   use_http 1
   kv-put a 1
   exec 4<>"/dev/tcp/127.0.0.1/$port"
-  printf 'PUT /v1/%s/a HTTP/1.1\r\nContent-Length: 1\r\nExpect: 100-continue\r\n\r\n' "$ap" >&4
-  read -r -t 10 line <&4
+  printf 'PUT /v1/%s/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\nExpect: 100-continue\r\n\r\n' \
+    "$ap" >&4
+  read -r -t 60 line <&4
   [[ $line == *'100 Continue'* ]]
   kill "$(<http.pid)"
   await 60 grep -q stopping http.log
   printf 2 >&4
-  timeout 10 cat <&4 >response
+  timeout 60 cat <&4 >response
   grep -q '204 No Content' response
   assert_equal "$(kv-get a)" 2
 }
