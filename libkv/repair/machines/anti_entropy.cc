@@ -397,6 +397,9 @@ void AntiEntropy::pump(Instant now, RepairActions* actions) {
     if (!view_.is_up(task.one, DaemonKind::node) || !view_.is_up(task.other, DaemonKind::node))
       continue;
     if (other_slots(task.partition).count(task.other) == 0 || is_left_to_peer(task)) continue;
+    // Another first look would postpone the second, and frequent ones would prevent it.
+    const auto doubt = doubts_.find(task);
+    if (doubt != doubts_.end() && now < doubt->second.look_at && !lacks_something(task)) continue;
     begin(task, now, actions);
   }
 }
@@ -428,7 +431,7 @@ void AntiEntropy::begin(const Task& task, Instant now, RepairActions* actions) {
   const auto doubt = doubts_.find(task);
   if (!lacks_something(task)) {
     exchange->shorten_hashes();
-    if (doubt == doubts_.end() || now < doubt->second.look_at) {
+    if (doubt == doubts_.end()) {
       exchange->doubt_a_few();
     } else {
       exchange->mend_only(std::move(doubt->second.leaves));

@@ -121,6 +121,37 @@ class AntiEntropyWorld {
 
 constexpr Instant kNow{std::chrono::seconds(10)};
 
+TEST(AntiEntropy, FrequentComparisonsDoNotPostponeTheSecondLook) {
+  AntiEntropyWorld world;
+  AntiEntropy machine = world.machine(world.slot(0));
+  RepairActions actions;
+  machine.on_view(world.view(), kNow, &actions);
+  // Returns true once the keys of the differing leaf are asked for.
+  const auto compare_at = [&](Instant now) {
+    machine.compare_now(now, &actions);
+    while (!actions.sends.empty()) {
+      for (const RepairActions::Send& send : std::exchange(actions.sends, {})) {
+        const uint64_t hash = send.to == world.slot(1) ? 5 : 6;
+        if (std::holds_alternative<msg::LeafKeys>(send.message)) return true;
+        if (const auto* ask = std::get_if<msg::TreeRoots>(&send.message)) {
+          msg::TreeRootsTold roots;
+          roots.id = ask->id;
+          roots.roots = {{world.partition(), hash, false}};
+          machine.on_roots(roots, now, &actions);
+        } else if (const auto* nodes = std::get_if<msg::TreeLeaves>(&send.message)) {
+          msg::TreeLeavesTold leaves;
+          leaves.id = nodes->id;
+          leaves.leaves = {{3, hash}};
+          machine.on_leaves(leaves, now, &actions);
+        }
+      }
+    }
+    return false;
+  };
+  for (const Duration later : {0ms, 400ms, 800ms}) EXPECT_FALSE(compare_at(kNow + later));
+  EXPECT_TRUE(compare_at(kNow + 1200ms));
+}
+
 /// Its own kv-repair fetches all of it, and from one source: else each record came several times.
 TEST(AntiEntropy, ACopyThatRefillsIsLeftToItsMember) {
   struct Case {
