@@ -199,26 +199,36 @@ void Purges::on(Asker asker, const msg::Purge& request, Instant) {
   purging->request = request;
   purging->answer = answer_to(request, Answer::ok, core_.epoch());
   purging->missing = request.keys.size() + 1;  // One for this loop, so that it ends only once.
-  for (const msg::KeyDigest& key : purging->request.keys) {
-    const std::string engine_key =
-        record_key(Space::own, request.partition, key.keyspace, key.key.view());
-    const bool taken =
-        core_.turns.run(engine_key, [this, purging, &key, engine_key](const Result<Lookup>& found) {
-          // The slots may have changed while the key was parked.
-          Standing now;
-          const PartitionKey& partition = purging->request.partition;
-          Answer answer = core_.partitions.place(purging->request.epoch, partition, &now);
-          if (answer == Answer::ok && !now.holds_own()) answer = Answer::not_replica;
-          if (answer == Answer::ok) answer = purge_one(partition, key, engine_key, found);
-          finish_one(purging, answer);
-        });
-    if (!taken) finish_one(purging, Answer::busy);
-  }
+  for (const msg::KeyDigest& key : purging->request.keys) purge_in_turn(purging, key);
   finish_one(purging, Answer::ok);
 }
 
+/// `key` belongs to the request of `purging`.
+void Purges::purge_in_turn(const std::shared_ptr<Purging>& purging, const msg::KeyDigest& key) {
+  const PartitionKey partition = purging->request.partition;
+  const std::string engine_key = record_key(Space::own, partition, key.keyspace, key.key.view());
+  const bool taken = core_.turns.run(
+      engine_key, [this, purging, partition, &key, engine_key](const Result<Lookup>& found) {
+        // The slots may have changed while the key was parked.
+        Standing now;
+        Answer answer = core_.partitions.place(purging->request.epoch, partition, &now);
+        if (answer == Answer::ok && !now.holds_own()) answer = Answer::not_replica;
+        std::optional<uint64_t> uncovered;
+        if (answer == Answer::ok) answer = purge_one(partition, key, engine_key, found, &uncovered);
+        if (!uncovered) return finish_one(purging, answer);
+        // The leader does not ask again, and the other replicas are dropping the record.
+        core_.promises->when_covered(*uncovered, [this, purging, &key](const Status& covered) {
+          covered ? purge_in_turn(purging, key) : finish_one(purging, Answer::io);
+        });
+      });
+  if (!taken) finish_one(purging, Answer::busy);
+}
+
+/// If the record must stay until the promises' ceiling is above its ballot, this sets `uncovered`
+/// to the ballot's time.
 Answer Purges::purge_one(const PartitionKey& partition, const msg::KeyDigest& key,
-                         const std::string& engine_key, const Result<Lookup>& found) {
+                         const std::string& engine_key, const Result<Lookup>& found,
+                         std::optional<uint64_t>* uncovered) {
   if (!found) return answer_of(found.error());
   if (!found->value) return Answer::ok;
   const auto stored = decode_stored_record(*found->value);
@@ -232,7 +242,10 @@ Answer Purges::purge_one(const PartitionKey& partition, const msg::KeyDigest& ke
   const Ballot& ballot = stored->record.ballot;
   if (!ballot.is_none() && !KV_PLANTED(purge_promises)) {
     core_.promises->bind(partition, key.keyspace, key.key.view(), ballot);
-    if (!core_.promises->covers(ballot.time)) return Answer::busy;
+    if (!core_.promises->covers(ballot.time)) {
+      *uncovered = ballot.time;
+      return Answer::busy;
+    }
   }
   WriteBatch batch;
   StoredRecord left;

@@ -11,6 +11,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 
 #include "libkv/node/core/replica_core.h"
 
@@ -50,8 +51,10 @@ class Purges {
   Duration purge_age() const { return core_.settings.purge_age / core_.settings.timer_speedup; }
   WallTime old_enough() const;
   void finish_one(const std::shared_ptr<Purging>& purging, Answer answer);
+  void purge_in_turn(const std::shared_ptr<Purging>& purging, const msg::KeyDigest& key);
   Answer purge_one(const PartitionKey& partition, const msg::KeyDigest& key,
-                   const std::string& engine_key, const Result<Lookup>& found);
+                   const std::string& engine_key, const Result<Lookup>& found,
+                   std::optional<uint64_t>* uncovered);
 
   ReplicaCore& core_;
   std::map<PartitionKey, Instant> sweep_at_;

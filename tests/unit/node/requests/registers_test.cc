@@ -172,10 +172,9 @@ TEST_F(RegistersTest, APromiseOutlivesItsPurgedRecord) {
   purge.partition = place("k");
   purge.keys = {{kCpKeyspace, bytes("k"), digest_of(record_at(20, true))}};
   replica->on({purge.id}, purge);
-  EXPECT_EQ(answers.last<msg::Done>().answer, Answer::busy) << "a crash would forget the promise";
+  EXPECT_EQ(replica->counters().purged, 0u) << "a crash would forget the promise";
   run();
-  replica->on({purge.id}, purge);
-  run();
+  EXPECT_EQ(replica->counters().purged, 1u) << "the leader sends a purge only once";
   EXPECT_EQ(answers.last<msg::Done>().answer, Answer::ok);
   EXPECT_TRUE(read().record.is_empty());
   EXPECT_EQ(accept(19).answer, Answer::conflict);
