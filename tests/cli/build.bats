@@ -51,3 +51,13 @@ setup() {
   assert_exit 2 "$tree/scripts/package" --profiled
   grep -q 'has not finished' err
 }
+
+@test "install-into leaves the list of an earlier installation as it is" {
+  printf "project('t')\ninstall_data('t.cc')\n" >"$tree/meson.build"
+  meson setup build "$tree"
+  echo earlier >build/meson-logs/install-log.txt
+  chmod a-w build/meson-logs/install-log.txt
+  "$tree/scripts/install-into" build "$PWD/stage"
+  assert_file_exists stage/usr/local/share/t/t.cc
+  assert_equal "$(<build/meson-logs/install-log.txt)" earlier
+}

@@ -6,7 +6,7 @@ load setup
 # The example is compiled here, where a test's time limit does not apply.
 setup_file() {
   export stage=$BATS_FILE_TMPDIR/stage prefix=$BATS_FILE_TMPDIR/stage/usr/local
-  meson install -C "$project/build" --no-rebuild --quiet --destdir "$stage"
+  "$project/scripts/install-into" "$project/build" "$stage"
   local flags
   flags=$(PKG_CONFIG_PATH=$(dirname "$(find "$prefix" -name kv.pc)") \
     pkg-config --define-variable=prefix="$prefix" --cflags --libs kv)
