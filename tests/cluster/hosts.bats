@@ -116,7 +116,14 @@ own_etc() {
   own_etc
   start_cluster 3 --partitions 4
   mkdir fake
-  printf '#!/bin/sh\n[ "$1" != restart ] || echo "$2" >>asked\n[ "$1" = restart ] || [ "$3" = kv-node@2 ]\n' >fake/systemctl
+  cat >fake/systemctl <<'END'
+#!/bin/sh
+case $1 in
+  restart) echo "$2" >>asked ;;
+  list-units) ;;
+  *) [ "$3" = kv-node@2 ] ;;
+esac
+END
   chmod +x fake/systemctl
   sed -i "s|^PATH=\"|&$PWD/fake:|" shims/kv-rolling-restart
   assert_exit 2 kv-rolling-restart
