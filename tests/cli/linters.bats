@@ -80,7 +80,13 @@ make_history() {
   echo clean >libkv/edited.cc
   commit
   assert_exit 0 tests/tidy_test --advance
-  assert_equal "$(<tests/tidy_commit)" "$(git rev-parse HEAD)"
+  assert_equal "$(cut -d ' ' -f 1 tests/tidy_commit)" "$(git rev-parse HEAD)"
+  # Without the commit, the record still vouches for the same files, and for no others.
+  sed -i "s/^[^ ]*/$(printf %040d 1)/" tests/tidy_commit
+  CI=true assert_exit 0 tests/tidy_test
+  echo changed >libkv/edited.cc
+  commit
+  CI=true assert_exit 1 tests/tidy_test
 }
 
 @test "without the recorded commit clang-tidy is skipped, and CI fails" {
