@@ -1,4 +1,4 @@
-// What a cluster still lacks of being ready, settled or idle: the conditions of kv-wait. Pure.
+// The conditions of kv-wait: each function lists why a cluster is not ready, settled or idle. Pure.
 //
 //   ready    every member answers, all four daemons of each run, the voters have judged each
 //            kv-node's start (a strict read does not count on it before), every member sees every
