@@ -504,13 +504,14 @@ To and from a kv-node:
                   context, put putid, attempt u32, tombstone bool, value bytes,
                   ttl duration, hint_for list of u16, owed list of u16 {, until moment,
                   expires_at time, last_resort bool}
-33 MintMade       id, answer, epoch u64, record, round u64, repeated bool {, now moment, stops bool}
+33 MintMade       id, answer, epoch u64, record, round u64, repeated bool
+                  {, now moment, stops bool, provisional bool}
 34 MintDurable    id, answer
 35 Merge          id, epoch u64, time_left duration, keyspace u32, key bytes, record,
                   round u64, hint_for list of u16, owed list of u16
                   {, tentative bool, deletes bool}
 36 Merged         id, answer, epoch u64, older_remain bool, older context, digest hash
-                  {, names_older bool}
+                  {, names_older bool, provisional bool}
 37 Read           id, epoch u64, time_left duration, keyspace u32, key bytes,
                   digest_only bool, durable bool {, record_bytes_max u64}
 38 ReadDone       id, answer, epoch u64, round u64, digest hash, has_record bool,
