@@ -258,7 +258,7 @@ _unknown_ for a write.
 18 ClientGet    id u64, time_left duration, keyspace text, key bytes, r u8, strict bool
                 {, handed_on bool, takes_word bool, traced u64}
 19 GetDone      id u64, answer, detail text, epoch u64, replicas u8, needed u8,
-                record record
+                record record {, fallbacks u8}
 
 20 ClientScan   id u64, time_left duration, keyspace text, from bytes, to bytes,
                 reverse bool, keys_only bool, records_max u32, r u8, strict bool
@@ -780,7 +780,7 @@ and its answer, if member 1 had minted _world_ there:
 94 01                            frame of version 1
    c4 10 00 01 02 03 04 05 06 07 08 09 0a 0b 0c 0d 0e 0f   cluster id
    02                            epoch 2
-   91 98                         one message, array of 8
+   91 99                         one message, array of 9
       13 07 00                   19 GetDone, id 7, ok
       c4 00                      detail: empty
       02 02 02                   epoch 2, 2 replicas answered, R = 2
@@ -797,6 +797,7 @@ and its answer, if member 1 had minted _world_ there:
             cf 00 06 5f 8a e4 43 38 00   timestamp
             c0                   expiry: none
             c4 05 77 6f 72 6c 64   value "world"
+      00                         no fallback has counted
 ```
 
 A client in Python, with pyzmq and msgpack:
