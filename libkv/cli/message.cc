@@ -44,12 +44,6 @@ void append_harmless(std::string& out, std::string_view text) {
   }
 }
 
-void write_message(std::string line, std::string_view what, std::string_view end) {
-  append_harmless(line.append(": "), what);
-  line.append(end);
-  [[maybe_unused]] const auto written = ::write(STDERR_FILENO, line.data(), line.size());
-}
-
 }  // namespace
 
 std::string printable(std::string_view text) {
@@ -67,12 +61,23 @@ std::string printable(std::string_view text) {
   return cut ? out + "..." : out;
 }
 
+void Messages::write(std::string_view what, std::string_view end) const {
+  std::string line = program_ + ": ";
+  append_harmless(line, what);
+  line.append(end);
+  if (transcript_ != nullptr) {
+    transcript_->append(line);
+    return;
+  }
+  [[maybe_unused]] const auto written = ::write(STDERR_FILENO, line.data(), line.size());
+}
+
 void Messages::say(std::string_view what) const {
-  write_message(program_, what, "\n");
+  write(what, "\n");
 }
 
 void Messages::ask(std::string_view what) const {
-  write_message(program_, what, "");
+  write(what, "");
 }
 
 void Messages::say(std::string_view key, std::string_view what) const {

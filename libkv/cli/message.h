@@ -18,6 +18,12 @@ std::string printable(std::string_view text);
 class Messages {
  public:
   explicit Messages(std::string program) : program_(std::move(program)) {}
+  /// Appends the messages, and what the command prints, to `transcript`, which must outlive this.
+  Messages(std::string program, std::string* transcript)
+      : program_(std::move(program)), transcript_(transcript) {}
+
+  /// Null if the messages go to stderr.
+  std::string* transcript() const { return transcript_; }
 
   /// `kv-get: what`. A write error is ignored: there is nowhere left to tell it.
   void say(std::string_view what) const;
@@ -29,7 +35,10 @@ class Messages {
   void say(std::string_view key, const Error& error) const;
 
  private:
+  void write(std::string_view what, std::string_view end) const;
+
   std::string program_;
+  std::string* transcript_ = nullptr;
 };
 
 }  // namespace kv

@@ -384,6 +384,8 @@ class Client::Told {
 
 Result<msg::Told> Client::ask(const Endpoint& endpoint, const std::string& verb, Report arguments,
                               Duration timeout) {
+  if (AdminNetwork* network = admin_network())
+    return std::move(network->ask({{endpoint, verb, std::move(arguments)}}, timeout).front());
   const Instant deadline = clock_.now() + timeout;
   KV_ASSIGN(const auto link,
             ZmtpConnection::connect(endpoint, clock_, deadline, {.curve = options_.keys}));
@@ -398,6 +400,11 @@ Result<msg::Told> Client::ask(const Endpoint& endpoint, const std::string& verb,
     KV_TRY(parser.for_each(receiver));
   }
   return std::move(*receiver.told());
+}
+
+void Client::sleep(Duration time) const {
+  if (AdminNetwork* network = admin_network()) return network->sleep(time);
+  ::poll(nullptr, 0, static_cast<int>(time / 1ms));
 }
 
 }  // namespace kv

@@ -24,6 +24,7 @@
 #include "libkv/base/busy_poll.h"
 #include "libkv/base/environment.h"
 #include "libkv/base/random.h"
+#include "libkv/client/admin_network.h"
 #include "libkv/client/client_request.h"
 #include "libkv/client/coordinator_link.h"
 #include "libkv/client/numbered_table.h"
@@ -46,6 +47,8 @@ struct ClientOptions {
   CurveKeys keys = {};  ///< For tcp; none: only to this host.
   /// Set: coordinators are asked for a trace of each request, and it is called with that.
   std::function<void(const RequestTrace&)> on_trace = {};
+  /// If set, ask() and sleep() use it instead of sockets. It must outlive the client.
+  AdminNetwork* admin_network = nullptr;
 };
 
 class Client {
@@ -80,6 +83,9 @@ class Client {
   /// Asks one coordinator's administration. The error says why there is no answer.
   Result<msg::Told> ask(const Endpoint& endpoint, const std::string& verb, Report arguments,
                         Duration timeout);
+  /// Pauses between two questions. Requests in flight do not advance meanwhile.
+  void sleep(Duration time) const;
+  AdminNetwork* admin_network() const { return options_.admin_network; }
 
   const std::vector<Endpoint>& endpoints() const { return options_.endpoints; }
   const CurveKeys& keys() const { return options_.keys; }

@@ -14,13 +14,16 @@ namespace {
 
 constexpr size_t kThreadsMax = 16;
 
+Result<Report> report_in(Result<msg::Told> told) {
+  if (!told) return fail(told.error());
+  if (told->answer != Answer::ok) return fail(error_of(told->answer, told->detail));
+  return std::move(told->report);
+}
+
 Result<Report> ask_one(const CurveKeys& keys, const Question& question, Duration timeout) {
   SystemClock clock;
   Client client({{question.endpoint}, {}, keys}, clock, system_entropy());
-  KV_ASSIGN(msg::Told told,
-            client.ask(question.endpoint, question.verb, question.arguments, timeout));
-  if (told.answer != Answer::ok) return fail(error_of(told.answer, told.detail));
-  return std::move(told.report);
+  return report_in(client.ask(question.endpoint, question.verb, question.arguments, timeout));
 }
 
 /// Of two endpoints together: what can be hoped for from one is unavailable.
@@ -46,6 +49,15 @@ std::vector<Result<Report>> ask_each(const CurveKeys& keys, const std::vector<Qu
   for (size_t t = 1; t < beside; ++t) threads.emplace_back(work);
   work();
   for (std::thread& thread : threads) thread.join();
+  return answers;
+}
+
+std::vector<Result<Report>> ask_each(const Client& client, const std::vector<Question>& questions,
+                                     Duration timeout) {
+  if (client.admin_network() == nullptr) return ask_each(client.keys(), questions, timeout);
+  std::vector<Result<Report>> answers;
+  for (Result<msg::Told>& told : client.admin_network()->ask(questions, timeout))
+    answers.push_back(report_in(std::move(told)));
   return answers;
 }
 

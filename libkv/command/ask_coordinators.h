@@ -10,14 +10,11 @@
 
 namespace kv {
 
-struct Question {
-  Endpoint endpoint;
-  std::string verb;
-  Report arguments;
-};
-
 /// Asks all, a few at a time, each on a connection of its own; answers in the order of the
-/// questions. `keys`: the client's. An answer other than ok is an error as answers.h has it.
+/// questions. An answer other than ok is an error as answers.h has it.
+std::vector<Result<Report>> ask_each(const Client& client, const std::vector<Question>& questions,
+                                     Duration timeout);
+/// The same for a command that has keys, but no coordinators to make a client of.
 std::vector<Result<Report>> ask_each(const CurveKeys& keys, const std::vector<Question>& questions,
                                      Duration timeout);
 

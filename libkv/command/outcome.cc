@@ -7,6 +7,10 @@
 namespace kv {
 
 ExitCode print(const Messages& messages, BytesView text) {
+  if (std::string* transcript = messages.transcript()) {
+    transcript->append(text);
+    return ExitCode::done;
+  }
   Output output;
   // A failed write is kept, and returned by finish().
   static_cast<void>(output.write(text));

@@ -88,4 +88,14 @@ Result<Session> Session::open(const ClientFlags& flags) {
   return session;
 }
 
+Session Session::over(AdminNetwork& network, ClientSettings settings,
+                      std::unique_ptr<Clock> clock) {
+  Session session;
+  session.settings_ = std::move(settings);
+  session.clock_ = std::move(clock);
+  ClientOptions options{.endpoints = session.settings_.endpoints, .admin_network = &network};
+  session.client_ = std::make_unique<Client>(std::move(options), *session.clock_, system_entropy());
+  return session;
+}
+
 }  // namespace kv

@@ -25,6 +25,8 @@ class Session {
  public:
   /// Errors: invalid (settings), denied, io (the settings' file). Connects to nobody yet.
   static Result<Session> open(const ClientFlags& flags);
+  /// A session whose admin questions go through `network`, which must outlive it.
+  static Session over(AdminNetwork& network, ClientSettings settings, std::unique_ptr<Clock> clock);
 
   Client& client() { return *client_; }
   Clock& clock() { return *clock_; }

@@ -36,9 +36,8 @@ bool runs(const MemberSurvey* member, const char* daemon) {
 Status ask_member(Session& session, const MemberSurvey& member, const char* verb,
                   Report arguments) {
   const std::string name = "member " + std::to_string(member.member);
-  const auto answers =
-      ask_each(session.client().keys(), {{member.endpoint, verb, std::move(arguments)}},
-               session.settings().timeout);
+  const auto answers = ask_each(session.client(), {{member.endpoint, verb, std::move(arguments)}},
+                                session.settings().timeout);
   if (!answers[0]) return fail(answers[0].error().kind, name + ": " + answers[0].error().what);
   for (const auto& [daemon, answer] : answers[0]->members())
     if (answer.find("error") != nullptr)
@@ -72,7 +71,7 @@ Status wait_until_counted(Session& session, const std::set<PartitionKey>& partit
                           const Messages& messages) {
   const Instant deadline =
       session.clock().now() + std::max<Duration>(session.settings().timeout, 60s);
-  for (LongWait wait(session.clock());; wait.pause()) {
+  for (LongWait wait(session.client());; wait.pause()) {
     KV_ASSIGN(const ClusterSurvey found, survey_of(session));
     auto left = std::ranges::count_if(refilling_copies(found, true), [&](const Copy& copy) {
       return partitions.contains({static_cast<PlacementId>(std::get<1>(copy)),

@@ -2,8 +2,6 @@
 
 #include <charconv>
 
-#include "libkv/base/posix_environment.h"
-
 namespace kv {
 
 Result<std::pair<MemberNumber, Endpoint>> parse_member(const std::string& text) {
@@ -18,11 +16,10 @@ Result<std::pair<MemberNumber, Endpoint>> parse_member(const std::string& text) 
   return std::pair(static_cast<MemberNumber>(number), text.substr(equals + 1));
 }
 
-Result<msg::Introduced> introduce(const CurveKeys& keys, MemberNumber number,
-                                  const Endpoint& endpoint, Clock& clock, Instant deadline,
-                                  const ClusterId& of) {
-  const Result<msg::Introduced> asked = ask_gossip<msg::Introduced>(
-      keys, endpoint, msg::Introduce{system_entropy()}, {}, clock, deadline);
+namespace {
+
+Result<msg::Introduced> check_introduced(const Result<msg::Introduced>& asked, MemberNumber number,
+                                         const Endpoint& endpoint, const ClusterId& of) {
   if (!asked && asked.error().kind == ErrorKind::denied)
     return fail(ErrorKind::denied, asked.error().what +
                                        "; a kv-gossip lets in who has the cluster's key: name its "
@@ -47,6 +44,25 @@ Result<msg::Introduced> introduce(const CurveKeys& keys, MemberNumber number,
                  : " (one that was a member once joins with an empty data directory, and one that "
                    "is declared dead under a new number)"));
   return answer;
+}
+
+// The answer comes on a connection of its own, so any request id will do.
+constexpr msg::Introduce kIntroduce{1};
+
+}  // namespace
+
+Result<msg::Introduced> introduce(const CurveKeys& keys, MemberNumber number,
+                                  const Endpoint& endpoint, Clock& clock, Instant deadline,
+                                  const ClusterId& of) {
+  const auto asked = ask_gossip<msg::Introduced>(keys, endpoint, kIntroduce, {}, clock, deadline);
+  return check_introduced(asked, number, endpoint, of);
+}
+
+Result<msg::Introduced> introduce(const Client& client, MemberNumber number,
+                                  const Endpoint& endpoint, Clock& clock, Instant deadline,
+                                  const ClusterId& of) {
+  const auto asked = ask_gossip<msg::Introduced>(client, endpoint, kIntroduce, {}, clock, deadline);
+  return check_introduced(asked, number, endpoint, of);
 }
 
 }  // namespace kv

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <set>
 
-#include <poll.h>
-
 #include "libkv/base/limits.h"
 #include "libkv/cli/setting_text.h"
 #include "libkv/cli/units.h"
@@ -103,7 +101,7 @@ Result<Report> create_keyspace(Client& client, Clock& clock, const WantedKeyspac
   // A member that has just started, or is slow for a moment, gets half of the time.
   Status all_run = keyspace.groups.any() ? check_all_members_run(first.report) : Status();
   while (!all_run && clock.now() < deadline - timeout / 2) {
-    ::poll(nullptr, 0, static_cast<int>(kPollInterval / 1ms));
+    client.sleep(kPollInterval);
     KV_ASSIGN(const Informed again, ask_first(client, clock, "cluster", Report(), timeout / 2));
     all_run = check_all_members_run(again.report);
   }
@@ -157,7 +155,7 @@ Result<ClusterMap> map_for_proof(Session& session, const std::string& name,
                                  const KeyspaceChange& change, const Messages& messages) {
   const Duration timeout = session.settings().timeout;
   const Instant deadline = session.clock().now() + timeout;
-  for (LongWait wait(session.clock());; wait.pause()) {
+  for (LongWait wait(session.client());; wait.pause()) {
     KV_ASSIGN(HeldMap held, held_map(session));
     if (lowered_placement(held.map, name, change) == nullptr) return std::move(held.map);
     KV_TRY(with_changed_keyspace(held.map, name, change));

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include <poll.h>
-
 #include "libkv/codec/map_codec.h"
 #include "libkv/command/admin/map_wait.h"
 #include "libkv/command/answers.h"
@@ -57,7 +55,7 @@ Result<MapChanged> propose_change(Session& session, HeldMap held, const ChangeMa
     if (told->answer == Answer::ok) return MapChanged{next.epoch, held.endpoint};
     if (told->answer != Answer::conflict || session.clock().now() >= deadline)
       return fail(error_of_change(told->answer, told->detail));
-    ::poll(nullptr, 0, static_cast<int>(kRetryInterval / 1ms));
+    session.client().sleep(kRetryInterval);
     KV_ASSIGN(held, held_map(session));
   }
 }

@@ -17,7 +17,7 @@ namespace {
 using AskRound = std::function<std::vector<std::string>(Duration patience)>;
 
 void ask_until_none_lags(Clock& clock, Duration timeout, const Messages& messages,
-                         const AskRound& ask) {
+                         const std::function<void(Duration)>& sleep, const AskRound& ask) {
   constexpr Duration kPauseMax = 100ms;
   const Instant deadline = clock.now() + timeout;
   // The patience is short at first, because a paused member costs all of it.
@@ -34,7 +34,7 @@ void ask_until_none_lags(Clock& clock, Duration timeout, const Messages& message
     // A link may be slow. A coordinator waits half of the patience for its member's daemons.
     if (now - asked >= patience / 2)
       patience = std::max(patience, std::min(2 * patience, deadline - now));
-    ::poll(nullptr, 0, static_cast<int>(pause / 1ms));
+    sleep(pause);
   }
 }
 
@@ -67,7 +67,7 @@ class MapWait {
       rows.push_back(&row);
       questions.push_back({text_at(row, {"endpoint"}), "status", Report()});
     }
-    const auto answers = ask_each(client_.keys(), questions, patience);
+    const auto answers = ask_each(client_, questions, patience);
     // An older view may lack a new member, or have an old address.
     const bool view_is_new = is_denied || number_at(view_, {"epoch"}) >= epoch_;
     std::vector<std::string> reasons;
@@ -156,8 +156,9 @@ Report view_of(const ClusterMap& map) {
 Confirmations wait_for_map(Client& client, Clock& clock, const Informed& proposer, Epoch epoch,
                            Duration timeout, const Messages& messages) {
   MapWait wait(client, clock, proposer.endpoint, epoch, proposer.report);
-  ask_until_none_lags(clock, timeout, messages,
-                      [&wait](Duration patience) { return wait.ask(patience); });
+  ask_until_none_lags(
+      clock, timeout, messages, [&client](Duration time) { client.sleep(time); },
+      [&wait](Duration patience) { return wait.ask(patience); });
   return wait.confirmations();
 }
 
@@ -170,7 +171,8 @@ void wait_for_first_map(const CurveKeys& keys, Clock& clock, const ClusterMap& m
       const char* verb = kind == DaemonKind::coordinator ? "coordinator" : "status";
       questions.push_back({member.endpoint(kind), verb, Report()});
     }
-  ask_until_none_lags(clock, timeout, messages, [&](Duration patience) {
+  const auto sleep = [](Duration time) { ::poll(nullptr, 0, static_cast<int>(time / 1ms)); };
+  ask_until_none_lags(clock, timeout, messages, sleep, [&](Duration patience) {
     const auto answers = ask_each(keys, questions, patience);
     std::vector<std::string> reasons;
     for (size_t i = 0; i < answers.size(); ++i) {

@@ -187,7 +187,7 @@ class MemberCommand {
     // `replace` names who leaves: the newcomer has a number of its own.
     const bool replaces = wanted->action == MemberChange::Action::replace;
     KV_ASSIGN(introduced_,
-              introduce(session_.client().keys(), replaces ? 0 : wanted->member, wanted->endpoint,
+              introduce(session_.client(), replaces ? 0 : wanted->member, wanted->endpoint,
                         session_.clock(), deadline,
                         wanted->action == MemberChange::Action::endpoint ? cluster : ClusterId()));
     wanted->newcomer = introduced_.member;
@@ -252,7 +252,7 @@ class MemberCommand {
     };
     Result<HeldMap> held = look();
     MoveProgress progress(held ? unfilled(held->map, std::nullopt) : 0, session_.clock().now());
-    for (LongWait wait(session_.clock());; wait.pause(), held = look()) {
+    for (LongWait wait(session_.client());; wait.pause(), held = look()) {
       const bool is_new = held && held->map.epoch >= epoch;
       if (is_new && is_at_rest(held->map)) return std::move(held->map);
       // New members are then awaited, which is not this command's business.
@@ -309,7 +309,7 @@ class MemberCommand {
 };
 
 /// `accept-loss` and `vouch`, which change no map.
-Result<ExitCode> run_on_word(const MemberOptions& options, const ClientFlags& flags,
+Result<ExitCode> run_on_word(const MemberOptions& options, const OpenSession& open,
                              const Messages& messages) {
   const std::vector<std::string>& words = options.words;
   const bool vouches = words[0] == "vouch";
@@ -323,19 +323,19 @@ Result<ExitCode> run_on_word(const MemberOptions& options, const ClientFlags& fl
   if (vouches) {
     KV_ASSIGN(member, parse_member_number(words[1]));
   }
-  KV_ASSIGN(Session session, Session::open(flags));
+  KV_ASSIGN(Session session, open());
   return vouches ? vouch(session, member, options, messages)
                  : accept_loss(session, options, messages);
 }
 
-Result<ExitCode> run(MemberOptions options, const ClientFlags& flags, const Messages& messages) {
+Result<ExitCode> run(MemberOptions options, const OpenSession& open, const Messages& messages) {
   if (!options.words.empty() && options.words[0] == "plan") {
     options.dry_run = true;
     options.words.erase(options.words.begin());
   }
   const bool lists = options.words.empty() || options.words == std::vector<std::string>{"list"};
   if (!lists && (options.words[0] == "accept-loss" || options.words[0] == "vouch"))
-    return run_on_word(options, flags, messages);
+    return run_on_word(options, open, messages);
   MemberChange change;
   if (!lists) {
     KV_ASSIGN(change, parse_member_change(options.words));
@@ -348,7 +348,7 @@ Result<ExitCode> run(MemberOptions options, const ClientFlags& flags, const Mess
     return fail(ErrorKind::invalid, "--weight: at most " + std::to_string(kWeightMax));
   if (options.svg && (lists || !options.dry_run || options.json))
     return fail(ErrorKind::invalid, "--svg draws a plan: kv-member plan CHANGE --svg");
-  KV_ASSIGN(Session session, Session::open(flags));
+  KV_ASSIGN(Session session, open());
   MemberCommand command(session, options, messages);
   return lists ? command.list() : command.change(std::move(change));
 }
@@ -357,7 +357,13 @@ Result<ExitCode> run(MemberOptions options, const ClientFlags& flags, const Mess
 
 ExitCode run_member(const MemberOptions& options, const ClientFlags& flags,
                     const Messages& messages) {
-  const Result<ExitCode> code = run(options, flags, messages);
+  return run_member(
+      options, [&flags] { return Session::open(flags); }, messages);
+}
+
+ExitCode run_member(const MemberOptions& options, const OpenSession& open,
+                    const Messages& messages) {
+  const Result<ExitCode> code = run(options, open, messages);
   return code ? *code : tell_failure(messages, code.error());
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -12,6 +13,8 @@
 #include "libkv/cli/message.h"
 
 namespace kv {
+
+class Session;
 
 struct MemberOptions {
   std::vector<std::string> words;  ///< `list`, or a change (member_change.h); `plan` before it.
@@ -25,6 +28,10 @@ struct MemberOptions {
 };
 
 ExitCode run_member(const MemberOptions& options, const ClientFlags& flags,
+                    const Messages& messages);
+/// The same with a session that `open` makes once the options have been checked.
+using OpenSession = std::function<Result<Session>()>;
+ExitCode run_member(const MemberOptions& options, const OpenSession& open,
                     const Messages& messages);
 
 }  // namespace kv

@@ -82,7 +82,7 @@ Status check_is_off(Session& session, const ClusterMap& map, MemberNumber member
   bool has_waited = false;
   for (; is_alive(session, member); has_waited = true) {
     if (session.clock().now() >= deadline) return fail(ErrorKind::invalid, refusal);
-    LongWait(session.clock()).pause();
+    LongWait(session.client()).pause();
   }
   // During the wait, another member may have learnt that it lost its data.
   if (has_waited) KV_TRY(check_refills(session, map, member, given_up));
@@ -95,8 +95,8 @@ Status check_has_moved(Session& session, const ClusterMap& map, const msg::Intro
   const Endpoint& old = mapped->endpoint(DaemonKind::gossip);
   const Instant deadline =
       session.clock().now() + std::min<Duration>(session.settings().timeout / 4, 1s);
-  const auto there = introduce(session.client().keys(), mapped->number, old, session.clock(),
-                               deadline, map.cluster);
+  const auto there =
+      introduce(session.client(), mapped->number, old, session.clock(), deadline, map.cluster);
   if (!there || (there->process == moved.process && there->member == moved.member)) return {};
   return fail(
       ErrorKind::invalid,
@@ -106,7 +106,7 @@ Status check_has_moved(Session& session, const ClusterMap& map, const msg::Intro
 
 Status check_version(Session& session, const ClusterMap& map, const Endpoint& gossip) {
   KV_ASSIGN(const msg::HelloDone answer,
-            ask_gossip<msg::HelloDone>(session.client().keys(), gossip, msg::Hello{1, 0, ""}, {},
+            ask_gossip<msg::HelloDone>(session.client(), gossip, msg::Hello{1, 0, ""}, {},
                                        session.clock(),
                                        session.clock().now() + session.settings().timeout));
   const Capabilities needed = capabilities_in_use(map);

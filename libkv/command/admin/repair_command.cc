@@ -91,7 +91,7 @@ class RepairNow {
     Instant asked = begun;
     size_t before = 0;
     const char* verb = "repair";
-    for (LongWait wait(session_.clock());;) {
+    for (LongWait wait(session_.client());;) {
       const Instant now = session_.clock().now();
       const size_t proven = count_since(proofs, asked - begun);
       if (proven == proofs.size()) return end(proofs, now - started_);
@@ -135,8 +135,8 @@ class RepairNow {
   /// A member that does not answer has nothing to say: the others tell that it is away.
   Result<std::vector<Proof>> ask(const char* verb, Duration timeout_max = Duration::max()) {
     for (Question& question : questions_) question.verb = verb;
-    const auto answers = ask_each(session_.client().keys(), questions_,
-                                  std::min(session_.settings().timeout, timeout_max));
+    const auto answers =
+        ask_each(session_.client(), questions_, std::min(session_.settings().timeout, timeout_max));
     std::vector<Proof> proofs;
     std::string silence;
     ErrorKind kind = ErrorKind::unavailable;

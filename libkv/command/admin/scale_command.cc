@@ -213,8 +213,8 @@ class Scaling {
     for (const MemberInfo& member : map.members)
       questions.push_back({member.endpoint(DaemonKind::coordinator), "status", Report()});
     const Instant now = session_.clock().now();
-    const auto answers = ask_each(session_.client().keys(), questions,
-                                  std::min<Duration>(session_.settings().timeout, 2s));
+    const auto answers =
+        ask_each(session_.client(), questions, std::min<Duration>(session_.settings().timeout, 2s));
     const double seconds = seconds_of(now - std::exchange(looked_at_, now));
     uint64_t begun = 0;
     answering_.clear();

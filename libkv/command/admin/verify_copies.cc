@@ -29,7 +29,7 @@ Result<bool> ask_readers(Session& session, const CopiesToVerify& copies,
     asked.push_back(&reading);
     questions.push_back(question_for(reading, copies));
   }
-  const auto answers = ask_each(session.client().keys(), questions, session.settings().timeout);
+  const auto answers = ask_each(session.client(), questions, session.settings().timeout);
   bool are_over = true;
   for (size_t i = 0; i < asked.size(); ++i) {
     KV_TRY(asked[i]->on_answer(answers[i], session.clock().now()));
@@ -67,7 +67,7 @@ Result<CopyCounts> verify_copies(Session& session, const CopiesToVerify& copies,
   std::vector<DiskReading> readings;
   readings.reserve(copies.members.size());
   for (const auto& [member, endpoint] : copies.members) readings.emplace_back(member);
-  for (LongWait wait(session.clock());; wait.pause()) {
+  for (LongWait wait(session.client());; wait.pause()) {
     KV_ASSIGN(const bool are_over, ask_readers(session, copies, &readings));
     if (are_over) break;
     if (session.clock().now() >= deadline)

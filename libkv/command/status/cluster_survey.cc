@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include <poll.h>
-
 #include "libkv/codec/map_codec.h"
 #include "libkv/command/report_path.h"
 
@@ -23,7 +21,7 @@ std::optional<Report>& place_of(MemberSurvey& member, size_t verb) {
 /// None: denied, or a coordinator of the first release, which does not know the question.
 Result<std::optional<ClusterMap>> map_to_plan_by(Client& client, const Endpoint& endpoint,
                                                  Duration timeout) {
-  const auto told = ask_each(client.keys(), {{endpoint, "map", Report()}}, timeout);
+  const auto told = ask_each(client, {{endpoint, "map", Report()}}, timeout);
   const auto kind = told[0] ? std::nullopt : std::optional(told[0].error().kind);
   if (kind == ErrorKind::denied || kind == ErrorKind::invalid) return std::nullopt;
   if (kind) return fail(told[0].error());
@@ -55,7 +53,7 @@ Result<ClusterSurvey> survey(Client& client, Clock& clock, const SurveyOptions& 
   }
   const Instant asked = clock.now();
   const Duration timeout = std::min(options.timeout, options.member_timeout);
-  const auto answers = ask_each(client.keys(), questions, timeout);
+  const auto answers = ask_each(client, questions, timeout);
   found.took = clock.now() - asked;
   for (size_t i = 0; i < answers.size(); ++i) {
     MemberSurvey& member = found.members[i / verbs];
@@ -82,7 +80,7 @@ Result<ClusterSurvey> survey_once_noticed(Client& client, Clock& clock,
     if (std::none_of(members.begin(), members.end(),
                      [&](const MemberSurvey& member) { return is_elsewhere(*found, member); }))
       return found;
-    ::poll(nullptr, 0, kAskAgainAfter / 1ms);
+    client.sleep(kAskAgainAfter);
   }
 }
 
