@@ -24,6 +24,29 @@ CausalContext without(const CausalContext& context, const Dot& dot) {
 
 }  // namespace
 
+void History::say(std::string what) {
+  const auto covers = [&what](const std::string& prefix) { return what.starts_with(prefix); };
+  if (falsehood_only_ || std::ranges::any_of(excused_prefixes_, covers)) return;
+  excusable_.insert(what);
+  violation(std::move(what));
+}
+
+void History::excuse(const std::string& prefix, size_t since) {
+  excused_prefixes_.insert(prefix);
+  const auto first =
+      violations_.begin() + static_cast<ptrdiff_t>(std::min(since, violations_.size()));
+  const auto is_excused = [&](const std::string& what) {
+    return what.starts_with(prefix) && excusable_.contains(what);
+  };
+  violations_.erase(std::remove_if(first, violations_.end(), is_excused), violations_.end());
+}
+
+/// Returns how many of the put's copies may be lost without a report.
+unsigned History::copies_lost_of(const Put& put) const {
+  if (put.terms.reported_loss == 0) return copies_lost_;
+  return std::min(copies_lost_, std::max(1u, put.terms.reported_loss - 1));
+}
+
 void History::begin_put(const std::string& key, const msg::ClientPut& put, const Terms& terms,
                         Instant now) {
   ++figures_.puts;
@@ -309,7 +332,7 @@ void History::judge(const std::string& key, const Record& visible) {
   const std::set<PutId> accounted = accounted_for(history, visible);
   for (const auto& [id, put] : history.puts) {
     if (!put.acknowledged) continue;
-    if (put.copies > copies_lost_) {
+    if (put.copies > copies_lost_of(put)) {
       ++figures_.checked;
       if (accounted.count(id) == 0)
         say(key + ": lost: the acknowledged put " + shown(id) +
@@ -334,7 +357,7 @@ void History::judge_again(const std::string& key, const KeyHistory& history) {
 void History::judge_ghosts(const std::string& key, const KeyHistory& history,
                            const Record& visible) {
   for (const auto& [id, put] : history.puts) {
-    if (!put.acknowledged || put.copies <= copies_lost_) continue;
+    if (!put.acknowledged || put.copies <= copies_lost_of(put)) continue;
     const CausalContext cover = claimed_cover(put);
     for (const Sibling& sibling : visible.siblings) {
       if (sibling.put == id) continue;
@@ -381,8 +404,8 @@ void History::judge_left(const std::string& key, const KeyHistory& history, cons
 }
 
 bool History::binds_strict(const Put& put, unsigned r, unsigned n) const {
-  return put.acknowledged && put.terms.strict && put.terms.w + r > n && put.copies > copies_lost_ &&
-         !put.mints.empty();
+  return put.acknowledged && put.terms.strict && put.terms.w + r > n &&
+         put.copies > copies_lost_of(put) && !put.mints.empty();
 }
 
 void History::end_strict_get(const std::string& key, const msg::GetDone& done,

@@ -69,11 +69,16 @@ class History {
   /// Only falsehood is a violation from now on: more copies may be lost than anything survives.
   void judge_falsehood_only() { falsehood_only_ = true; }
 
+  /// Only falsehood is a violation for keys with this prefix, from violation number `since` on.
+  void excuse(const std::string& prefix, size_t since);
+
   /// What a put waits for.
   struct Terms {
     unsigned w = 0, n = 0;
     bool strict = false;  ///< Hints do not count.
     bool grows = false;   ///< Until it has, members have several slots.
+    /// kv reports the loss of so many copies, which is a strict keyspace's W. 0: it does not.
+    unsigned reported_loss = 0;
   };
   /// A client begins a put.
   void begin_put(const std::string& key, const msg::ClientPut& put, const Terms& terms,
@@ -199,9 +204,8 @@ class History {
                     const char* what);
   void check_deleted(const std::string& key, const Record& visible, const StrictGet& read);
   bool binds_strict(const Put& put, unsigned r, unsigned n) const;
-  void say(std::string what) {
-    if (!falsehood_only_) violation(std::move(what));
-  }
+  unsigned copies_lost_of(const Put& put) const;
+  void say(std::string what);
 
   std::map<std::string, KeyHistory> keys_;
   std::map<std::pair<SimHost, msg::RequestId>, Asked> asked_;
@@ -214,6 +218,8 @@ class History {
   bool expiry_is_excused_ = false;
   Figures figures_;
   std::vector<std::string> violations_;
+  std::set<std::string> excusable_;  // Those of the violations that are no falsehood.
+  std::set<std::string> excused_prefixes_;
 };
 
 }  // namespace kv

@@ -190,6 +190,8 @@ void print(const Totals& totals) {
 int main(int argc, char** argv) {
   Options options;
   if (!parse(argc, argv, &options)) return usage("wrong arguments");
+  // With it, kv-status would advise the commands of a throwaway cluster.
+  unsetenv("KV_CLUSTER_DIR");
   std::signal(SIGABRT, on_abort);
   std::printf("kv_sim: seed %llu, %llu of them, %g simulated seconds each\n",
               static_cast<unsigned long long>(options.seed),

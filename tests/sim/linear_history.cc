@@ -202,6 +202,25 @@ std::string not_linearizable(const std::vector<LinearOperation>& operations, boo
   return "";
 }
 
+namespace {
+
+/// Returns the history as it stood at `end`.
+std::vector<LinearOperation> operations_until(const std::vector<LinearOperation>& all,
+                                              Instant end) {
+  std::vector<LinearOperation> operations;
+  for (LinearOperation operation : all) {
+    if (operation.begun >= end || (operation.is_get && operation.ended >= end)) continue;
+    if (operation.ended >= end) {
+      operation.ended = Instant::max();
+      operation.result = LinearOperation::Result::unknown;
+    }
+    operations.push_back(operation);
+  }
+  return operations;
+}
+
+}  // namespace
+
 size_t LinearHistory::begin(const std::string& key, const LinearOperation& operation) {
   std::vector<LinearOperation>& operations = keys_[key];
   operations.push_back(operation);
@@ -210,7 +229,10 @@ size_t LinearHistory::begin(const std::string& key, const LinearOperation& opera
 
 std::vector<std::string> LinearHistory::violations() const {
   std::vector<std::string> found;
-  for (const auto& [key, operations] : keys_) {
+  for (const auto& [key, all] : keys_) {
+    std::vector<LinearOperation> operations = all;
+    for (const auto& [prefix, since] : excused_)
+      if (key.starts_with(prefix)) operations = operations_until(operations, since);
     bool judged = true;
     const std::string what = not_linearizable(operations, &judged);
     if (!what.empty()) found.emplace_back(key).append(": not linearizable: ").append(what);

@@ -39,12 +39,15 @@ class LinearHistory {
   /// Where the operation is kept until it ends.
   size_t begin(const std::string& key, const LinearOperation& operation);
   LinearOperation& operation(const std::string& key, size_t place) { return keys_[key][place]; }
+  /// Keys with this prefix are judged only up to `since`.
+  void excuse(const std::string& prefix, Instant since) { excused_.emplace(prefix, since); }
   /// A line for each key whose history is not linearizable, or cannot be judged.
   std::vector<std::string> violations() const;
   uint64_t operations() const;
 
  private:
   std::map<std::string, std::vector<LinearOperation>> keys_;
+  std::map<std::string, Instant> excused_;
 };
 
 }  // namespace kv

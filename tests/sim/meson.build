@@ -17,10 +17,12 @@ kv_sim_world_dep = declare_dependency(link_with: kv_sim_world, include_directori
 
 # The cluster simulator.
 kv_sim = executable('kv_sim', files(
+    'advice_follower.cc',
     'clock_judge.cc',
     'cost_judge.cc',
     'kv_sim.cc',
     'merge_judge.cc',
+    'mishaps.cc',
     'mistakes.cc',
     'nemesis.cc',
     'purge_judge.cc',
@@ -28,6 +30,7 @@ kv_sim = executable('kv_sim', files(
     'repair_trials.cc',
     'ring_judge.cc',
     'round_judge.cc',
+    'sim_admin.cc',
     'sim_client.cc',
     'sim_cluster.cc',
     'sim_daemon.cc',

@@ -12,7 +12,8 @@ namespace {
 
 constexpr size_t kArchivedMax = 6;
 
-/// Copies the files below `directory` as `cp -a` and `sync` would.
+}  // namespace
+
 void copy_directory(const DiskImage& from, const std::string& directory, DiskImage* to) {
   using Kind = DiskOperation::Kind;
   std::set<std::string> directories;
@@ -34,8 +35,6 @@ void copy_directory(const DiskImage& from, const std::string& directory, DiskIma
   for (const std::string& parent : directories)
     to->apply({Kind::sync_directory, parent, {}, 0, 0, {}});
 }
-
-}  // namespace
 
 void Mistakes::later(Duration delay, std::function<void()> task) {
   cluster_.scheduler().after(delay, [alive = nemesis_.alive_, task = std::move(task)] {

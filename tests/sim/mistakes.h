@@ -27,6 +27,9 @@ namespace kv {
 
 class Nemesis;
 
+/// Copies the files below `directory` as `cp -a` and `sync` would.
+void copy_directory(const DiskImage& from, const std::string& directory, DiskImage* to);
+
 class Mistakes {
  public:
   Mistakes(Nemesis& nemesis, SimCluster& cluster) : nemesis_(nemesis), cluster_(cluster) {}

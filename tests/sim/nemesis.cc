@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "libkv/base/planted.h"
+#include "tests/sim/mishaps.h"
 
 namespace kv {
 
@@ -20,12 +21,16 @@ constexpr Duration kCutMax = 10s;
 
 const char* to_string(FaultClass fault) {
   static constexpr std::array<const char*, kFaultClasses> kNames = {
-      "loss",         "duplication", "straggling",    "partition",      "one_way",
-      "stall",        "daemon_kill", "member_kill",   "clean_stop",     "power_loss",
-      "wipe",         "roll_back",   "rot",           "failed_calls",   "slow_disk",
-      "full_disk",    "clock_jump",  "map_change",    "member_change",  "death",
-      "crash_at_map", "late_round",  "old_directory", "wrong_endpoint", "member_copy",
-      "dead_returns", "admin_race",  "raise_copies",  "wrong_clock",    "slow_link"};
+      "loss",         "duplication",  "straggling",     "partition",
+      "one_way",      "stall",        "daemon_kill",    "member_kill",
+      "clean_stop",   "power_loss",   "wipe",           "roll_back",
+      "rot",          "failed_calls", "slow_disk",      "full_disk",
+      "clock_jump",   "map_change",   "member_change",  "death",
+      "crash_at_map", "late_round",   "old_directory",  "wrong_endpoint",
+      "member_copy",  "dead_returns", "admin_race",     "raise_copies",
+      "wrong_clock",  "slow_link",    "keyspace_drop",  "keyspace_empty",
+      "machine_loss", "blackout",     "daemon_failure", "disk_stays_full",
+      "broken_link"};
   return kNames[static_cast<size_t>(fault)];
 }
 
@@ -35,7 +40,10 @@ Nemesis::Nemesis(SimCluster& cluster, uint64_t seed, const SimWorld& world, cons
   enabled_[static_cast<size_t>(FaultClass::member_change)] = cluster.has_outsiders();
   beyond_budget_ = destroys() && random_.chance(kBeyondBudgetShare);
   pause_max_ = between(500ms, 6s);
-  if (!only.empty()) {
+  if (world.has_mishaps) {
+    enable(only);
+    pause_max_ = world.strike_pause_max;
+  } else if (!only.empty()) {
     enable(only);
     network_share_ = 0.3;
     pause_max_ = between(500ms, 2s);
@@ -74,7 +82,12 @@ Duration Nemesis::between(Duration min, Duration max) {
 }
 
 SimMember& Nemesis::any_member() {
-  return *cluster_.members()[random_.below(cluster_.members().size())];
+  const auto& members = cluster_.members();
+  const bool any_is_on = std::ranges::any_of(members, [](const auto& m) { return !m->is_off(); });
+  while (true) {
+    SimMember& member = *members[random_.below(members.size())];
+    if (!member.is_off() || !any_is_on) return member;
+  }
 }
 
 DaemonKind Nemesis::any_daemon() {
@@ -116,7 +129,8 @@ void Nemesis::strike() {
     const auto fault = static_cast<FaultClass>(i);
     const bool standing = fault == FaultClass::loss || fault == FaultClass::duplication ||
                           fault == FaultClass::straggling;
-    if (enabled_[i] && !standing) choices.push_back(fault);
+    if (enabled_[i] && !standing && !(world_.has_mishaps && is_lasting(fault)))
+      choices.push_back(fault);
   }
   if (!choices.empty()) strike(choices[random_.below(choices.size())]);
 }
@@ -315,6 +329,12 @@ void Nemesis::start_later(SimMember& member, Duration after) {
 /// As a supervisor does: again and again. A disk that cannot be opened any more is replaced.
 void Nemesis::start_or_replace(SimMember& member) {
   if (down_[member.number()]) return;
+  if (world_.has_mishaps) {
+    const Duration apart_max = random_.chance(0.5) ? 4s : Duration(50ms);
+    for (const DaemonKind kind : kAllDaemons)
+      start_daemon_later(member, kind, between(0ms, apart_max));
+    return;
+  }
   const Status started = member.start_all();
   if (started) return;
   if (started.error().kind == ErrorKind::corrupt && destroys()) {
@@ -324,6 +344,13 @@ void Nemesis::start_or_replace(SimMember& member) {
   }
   cluster_.scheduler().after(between(100ms, 1s), [this, &member, alive = alive_] {
     if (*alive) start_or_replace(member);
+  });
+}
+
+void Nemesis::start_daemon_later(SimMember& member, DaemonKind kind, Duration after) {
+  cluster_.scheduler().after(after, [this, &member, kind, alive = alive_] {
+    if (!*alive || down_[member.number()] || member.is_off()) return;
+    if (!member.start(kind) && running_) start_daemon_later(member, kind, 1s);
   });
 }
 
@@ -613,11 +640,15 @@ void Nemesis::slow_a_link() {
   cluster_.scheduler().after(between(2s, 12s), [&network, host] { network.throttle(host, 0); });
 }
 
-void Nemesis::stop_and_heal() {
+void Nemesis::stop() {
   running_ = false;
   cluster_.network().set_faults(NetworkFaults{});
-  cluster_.network().heal_all();
   mistakes_.heal();
+}
+
+void Nemesis::stop_and_heal() {
+  stop();
+  cluster_.network().heal_all();
   // What is rotten is replaced by its operator: it fills from the others.
   if (rotten_ != nullptr) {
     rotten_->wipe();

@@ -53,8 +53,16 @@ enum class FaultClass {
   raise_copies,
   wrong_clock,
   slow_link,  ///< A member's connections carry a few kilobytes a second.
+  // Only in the world `mishaps` (mishaps.h).
+  keyspace_drop,
+  keyspace_empty,
+  machine_loss,
+  blackout,
+  daemon_failure,
+  disk_stays_full,
+  broken_link,
 };
-inline constexpr size_t kFaultClasses = 30;
+inline constexpr size_t kFaultClasses = 37;
 const char* to_string(FaultClass fault);
 using FaultCounts = std::array<uint64_t, kFaultClasses>;
 
@@ -69,6 +77,8 @@ class Nemesis {
 
   /// Sets the network's faults and brings about others until stop().
   void start();
+  /// No new faults. Those that pass by themselves do so, and all others stay.
+  void stop();
   /// No new faults; whatever was broken is healed, and every daemon runs again.
   void stop_and_heal();
 
@@ -79,6 +89,7 @@ class Nemesis {
   std::string classes() const;
 
  private:
+  friend class Mishaps;
   friend class Mistakes;
 
   bool has(FaultClass fault) const { return enabled_[static_cast<size_t>(fault)]; }
@@ -116,6 +127,7 @@ class Nemesis {
   void slow_a_link();
   void start_later(SimMember& member, Duration after);
   void start_or_replace(SimMember& member);
+  void start_daemon_later(SimMember& member, DaemonKind kind, Duration after);
   void note_destroyed(SimMember& member);
   void watch_destroyed();
   void accept_lost_quorums(SimMember& member);

@@ -44,7 +44,6 @@ RecoveryTrials::Members RecoveryTrials::members_of(const ClusterMap& map) {
   return members;
 }
 
-/// Runs `state` at each survivor, `plan` once, and `apply` at each.
 Result<RecoveryPlan> RecoveryTrials::recover(const Members& survivors,
                                              const RecoveryWishes& wishes) {
   const auto on_host = [this](SimMember& member) {

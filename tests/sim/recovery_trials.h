@@ -28,10 +28,12 @@ class RecoveryTrials {
   /// REQUIRES: the cluster has settled, and has two outsiders. Returns false after a violation.
   bool replace_voters(const std::function<void()>& use);
 
- private:
   using Members = std::vector<SimMember*>;
-  Members members_of(const ClusterMap& map);
+  /// Runs `state` at each survivor, `plan` once, and `apply` at each. REQUIRES: they are stopped.
   Result<RecoveryPlan> recover(const Members& survivors, const RecoveryWishes& wishes);
+
+ private:
+  Members members_of(const ClusterMap& map);
   bool add_outsiders(const ClusterMap& old, const SimMember& through);
   void run_old_cluster(const Members& lost, Epoch beyond);
   CrashPolicy any_crash() { return crash_policies()[random_.below(crash_policies().size())]; }

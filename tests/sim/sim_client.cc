@@ -21,7 +21,7 @@ SimClient::SimClient(SimCluster& cluster, const SimClientOptions& options)
 }
 
 std::string SimClient::key_name(const SimKeyspace& keyspace, unsigned number) {
-  return keyspace.name + "/" + std::to_string(1000 + number);
+  return keyspace.name + "/" + std::to_string(1000 * keyspace.generation + number);
 }
 
 void SimClient::run() {
@@ -129,7 +129,9 @@ void SimClient::begin_put(const SimKeyspace& keyspace, unsigned number, Instant 
   put.strict = random_.chance(0.1);
   const unsigned w = quorum(keyspace.w, keyspace, &put.w);
   cluster_.history().begin_put(key_, put,
-                               {w, keyspace.n, keyspace.strict || put.strict, keyspace.grows}, now);
+                               {w, keyspace.n, keyspace.strict || put.strict, keyspace.grows,
+                                keyspace.strict ? keyspace.w : 0},
+                               now);
   begin(std::move(put), now);
 }
 

@@ -113,7 +113,7 @@ SimCluster::SimCluster(const SimClusterOptions& options)
 
 SimCluster::~SimCluster() {
   for (auto& member : members_) member->kill_all();
-  for (auto& copy : copies_) copy->kill_all();
+  stop_copies();
 }
 
 void SimCluster::make_members(const SimClusterOptions& options) {
@@ -482,6 +482,34 @@ MapPointer SimCluster::newest_map() const {
     if (newest == nullptr || held->epoch > newest->epoch) newest = held;
   }
   return newest;
+}
+
+void SimCluster::stop_copies() {
+  for (auto& copy : copies_) copy->kill_all();
+}
+
+void SimCluster::excuse(const std::string& keyspace, const Mark& since) {
+  const auto found = std::ranges::find(keyspaces_, keyspace, &SimKeyspace::name);
+  if (found == keyspaces_.end()) return;
+  trace_.info("excused", {{"keyspace", keyspace}});
+  excused_.insert(keyspace);
+  const std::string prefix = keyspace + "/" + std::to_string(found->generation);
+  history_.excuse(prefix, since.violations);
+  linear_history_.excuse(prefix, since.time);
+}
+
+void SimCluster::use_new_keys(const std::string& keyspace) {
+  ++std::ranges::find(keyspaces_, keyspace, &SimKeyspace::name)->generation;
+  excused_.erase(keyspace);
+}
+
+void SimCluster::renew_keyspaces() {
+  const MapPointer map = newest_map();
+  std::erase_if(keyspaces_, [&](const SimKeyspace& keyspace) {
+    return excused_.contains(keyspace.name) && map->keyspace(keyspace.name) == nullptr;
+  });
+  for (const SimKeyspace& keyspace : keyspaces_)
+    if (excused_.contains(keyspace.name)) use_new_keys(keyspace.name);
 }
 
 void SimCluster::change_members(const SimMember& through, uint64_t seed) {

@@ -52,6 +52,7 @@ struct SimKeyspace {
   bool lone = false;   ///< A strict keyspace with one copy.
   bool grows = false;  ///< `n` is what it grows to. Requests leave the quorums to it.
   bool grouped = false;
+  unsigned generation = 1;  ///< The first digit of its keys' numbers.
 };
 
 /// True if the map's moves can end without further members.
@@ -113,6 +114,22 @@ class SimCluster {
   bool can_lose(MemberNumber member) const;
   /// The newest map that a kv-gossip holds; null if none runs.
   MapPointer newest_map() const;
+  /// The newest map that a kv-gossip has ever sent. REQUIRES: the cluster has formed.
+  MapPointer newest_map_sent() const { return maps_.newest(); }
+  void stop_copies();
+
+  /// A moment of the run.
+  struct Mark {
+    Instant time;
+    size_t violations = 0;
+  };
+  Mark mark() const { return {scheduler_.now(), history_.violations().size()}; }
+  /// From `since` on, the keys that clients now use in this keyspace may be lost or stale.
+  void excuse(const std::string& keyspace, const Mark& since);
+  /// Clients go on with keys of this keyspace that were never used, and so are not excused.
+  void use_new_keys(const std::string& keyspace);
+  /// The same for all excused keyspaces. Clients no longer use those that were dropped.
+  void renew_keyspaces();
 
   SimScheduler& scheduler() { return scheduler_; }
   SimNetwork& network() { return network_; }
@@ -166,6 +183,7 @@ class SimCluster {
   std::vector<std::unique_ptr<SimMember>> copies_;
   std::set<MemberNumber> left_out_;
   std::set<MemberNumber> declared_dead_;
+  std::set<std::string> excused_;  // Keyspaces.
   std::vector<SimKeyspace> keyspaces_;
   ClusterMap map_;
   msg::RequestId next_id_ = 1;

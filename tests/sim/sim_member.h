@@ -44,6 +44,19 @@ class SimMember {
   /// All processes end; the disk comes back empty, or as it was.
   void wipe();
   void roll_back(const DiskImage& image);
+  /// All processes end, and the nemesis starts none until the machine is switched on.
+  void switch_off() {
+    kill_all();
+    is_off_ = true;
+  }
+  void switch_on() { is_off_ = is_lost_ = false; }
+  bool is_off() const { return is_off_; }
+  /// The machine is off, and its operator cannot switch it on.
+  void lose_for_good() {
+    switch_off();
+    is_lost_ = true;
+  }
+  bool is_lost() const { return is_lost_; }
   /// Gives the member other endpoints from its next start on.
   void move_endpoints() {
     for (std::string& endpoint : world_.self.endpoints) endpoint += "/moved";
@@ -61,12 +74,14 @@ class SimMember {
   void set_disk_slowness(double factor);
   /// The host's wall clock jumps.
   void shift_wall(Duration by);
+  Duration wall_offset() const { return options_.wall_offset; }
 
  private:
   SimDaemonWorld world_;
   SimMemberOptions options_;
   Random random_;
   double slowness_ = 1;
+  bool is_off_ = false, is_lost_ = false;
   std::array<std::unique_ptr<SimDaemon>, kDaemonKinds> daemons_;
 };
 

@@ -148,7 +148,8 @@ void SimNetwork::carry(SimProcess& from, uint64_t to_process, const Frame& frame
   const auto to = processes_.find(to_process);
   if (to == processes_.end()) return;
   const bool local = from.host_ == to->second->host_;
-  if (!local && cuts_.count({from.host_, to->second->host_}) != 0) {
+  const std::pair way(from.host_, to->second->host_);
+  if (!local && (cuts_.contains(way) || broken_.contains(way))) {
     ++counters_.cut;
     return;
   }

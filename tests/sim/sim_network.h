@@ -103,6 +103,9 @@ class SimNetwork {
     cuts_.clear();
     rates_.clear();
   }
+  /// As cut(), but only mend_links() ends it.
+  void break_link(SimHost from, SimHost to) { broken_.insert({from, to}); }
+  void mend_links() { broken_.clear(); }
   /// Each connection between this host and another carries so many bytes a second; 0 ends that.
   void throttle(SimHost host, uint64_t bytes_per_second) { rates_[host] = bytes_per_second; }
   bool was_throttled() const { return !sent_until_.empty(); }
@@ -144,7 +147,7 @@ class SimNetwork {
   Random random_;
   NetworkFaults faults_;
   bool tells_breaks_ = false;
-  std::set<std::pair<SimHost, SimHost>> cuts_;
+  std::set<std::pair<SimHost, SimHost>> cuts_, broken_;
   std::map<SimHost, uint64_t> rates_;
   /// From one process to another: when the last frame will have left.
   std::map<std::pair<uint64_t, uint64_t>, Instant> sent_until_;

@@ -7,6 +7,8 @@
 
 #include "libkv/base/contains.h"
 #include "libkv/node/formats/key_layout.h"
+#include "tests/sim/advice_follower.h"
+#include "tests/sim/mishaps.h"
 #include "tests/sim/recovery_trials.h"
 #include "tests/sim/repair_trials.h"
 #include "tests/sim/sim_client.h"
@@ -18,6 +20,8 @@ namespace {
 
 /// How long a healed cluster may take to become equal.
 constexpr Duration kSettleLimit = 180s;
+/// The nemesis' faults that pass by themselves have done so after this time.
+constexpr Duration kPassingFaultMax = 13s;
 constexpr SimHost kFirstClientHost = 200'000;
 constexpr SimHost kFirstWatcherHost = 300'000;
 
@@ -26,11 +30,18 @@ const SimWorld& world_for(const SimRunOptions& options) {
   return options.only.empty() ? world_of(options.seed) : *find_world("any");
 }
 
+/// Returns the classes of faults in place of the world's; empty: the world's.
+std::string faults_for(const SimRunOptions& options) {
+  const bool draws = options.only.empty() && world_for(options).has_mishaps;
+  return draws ? draw_mishaps(options.seed) : options.only;
+}
+
 class SimRun {
  public:
   explicit SimRun(const SimRunOptions& options)
       : options_(options),
         world_(world_for(options)),
+        faults_(faults_for(options)),
         random_(options.seed),
         cluster_(cluster_options()),
         began_(cluster_.scheduler().now()) {}
@@ -48,6 +59,7 @@ class SimRun {
   SimRunResult result() const;
 
   bool run_faults();
+  bool run_mishaps();
   bool settle();
   bool try_recovery();
   void make_watchers();
@@ -56,6 +68,7 @@ class SimRun {
 
   const SimRunOptions options_;
   const SimWorld& world_;
+  const std::string faults_;
   Random random_;
   std::string shape_;
   SimCluster cluster_;
@@ -88,6 +101,13 @@ SimClusterOptions SimRun::cluster_options() {
   options.grouped = world_.grouped;
   options.grows = world_.grows;
   options.rises = world_.rises;
+  if (world_.has_mishaps) {
+    options.tells_breaks = random_.chance(0.5);
+    options.rises = faults_.find(to_string(FaultClass::raise_copies)) != std::string::npos;
+    // Only tables can rot.
+    if (faults_.find(to_string(FaultClass::rot)) != std::string::npos)
+      options.memory_engine = false;
+  }
   options.trace = options_.trace;
   options.watched = options_.watched;
   shape_ = std::string(world_.name) + ": " + std::to_string(options.members) + " members, " +
@@ -205,6 +225,41 @@ bool SimRun::run_faults() {
   return true;
 }
 
+/// Returns false if the advice has not led to a settled cluster.
+bool SimRun::run_mishaps() {
+  SimAdmin admin(cluster_, random_.next());
+  Mishaps mishaps(*nemesis_, admin, cluster_);
+  nemesis_->start();
+  mishaps.run(options_.time);
+  nemesis_->stop();
+  // The clients go on while the operator takes the first steps.
+  cluster_.scheduler().after(8s, [this] {
+    for (auto& client : clients_) client->finish();
+  });
+  const Instant calm = cluster_.scheduler().now() + kPassingFaultMax;
+  AdviceFollower follower(admin, cluster_, random_.next());
+  if (!follower.follow_until_settled()) return false;
+  if (cluster_.scheduler().now() < calm) {
+    cluster_.scheduler().run_until(calm);
+    if (!follower.follow_until_settled()) return false;
+  }
+  // The cluster must now serve everything, with whatever kv-status has not asked to mend.
+  const MapPointer map = cluster_.newest_map();
+  std::set<MemberNumber> others;
+  for (const auto& member : cluster_.members()) {
+    if (map->member(member->number()) != nullptr) continue;
+    member->switch_off();
+    others.insert(member->number());
+  }
+  finish_clients();
+  cluster_.leave_out(std::move(others));
+  cluster_.renew_keyspaces();
+  for (auto& client : clients_) client->run();
+  cluster_.run_for(1s);
+  finish_clients();
+  return follower.follow_until_settled();
+}
+
 bool SimRun::settle() {
   std::string why;
   if (cluster_.settle(kSettleLimit, &why)) return true;
@@ -282,14 +337,18 @@ SimRunResult SimRun::run() {
   }
   make_clients();
   if (world_.watched) make_watchers();
-  nemesis_ = std::make_unique<Nemesis>(cluster_, random_.next(), world_, options_.only);
-  if (options_.faults) {
+  nemesis_ = std::make_unique<Nemesis>(cluster_, random_.next(), world_, faults_);
+  if (options_.faults && !world_.has_mishaps) {
     if (nemesis_->destroys()) cluster_.history().set_copies_lost(1);
     if (nemesis_->beyond_budget()) cluster_.history().judge_falsehood_only();
     nemesis_->start();
   }
-  if (!run_faults()) return result();
-  nemesis_->stop_and_heal();
+  if (options_.faults && world_.has_mishaps) {
+    if (!run_mishaps()) return result();
+  } else {
+    if (!run_faults()) return result();
+    nemesis_->stop_and_heal();
+  }
   if (world_.tries_recovery && !try_recovery()) return result();
   finish_clients();
   if (settle() && world_.watched) {

@@ -499,13 +499,29 @@ SimWorld group_repair() {
   return world;
 }
 
-const std::array<SimWorld, 32>& worlds() {
-  static const std::array<SimWorld, 32> all = {
-      any(),        hints(),     amnesia(),  strict(),      retries(),    halves(), moves(),
-      purges(),     registers(), rot(),      deaths(),      repair(),     lone(),   steps(),
-      graves(),     trials(),    verdicts(), rounds(),      leaders(),    fills(),  layers(),
-      mistakes(),   restores(),  raises(),   clocks(),      slow_links(), damage(), addresses(),
-      recoveries(), watches(),   groups(),   group_repair()};
+/// Any two or three faults and admin operations, and then only the advice of kv-status.
+SimWorld mishaps() {
+  SimWorld world{.name = "mishaps"};
+  world.has_mishaps = world.registers = true;
+  world.strike_pause_max = 3s;
+  world.members_max = 6;
+  world.outsiders = 7;
+  world.clocks_apart_share = 0;
+  world.memory_engine = 0.5;
+  world.clients_min = 3;
+  world.keys_min = 8;
+  world.keys_max = 30;
+  world.client_pause_max = 60ms;
+  return world;
+}
+
+const std::array<SimWorld, 33>& worlds() {
+  static const std::array<SimWorld, 33> all = {
+      any(),        hints(),     amnesia(),  strict(),       retries(),    halves(), moves(),
+      purges(),     registers(), rot(),      deaths(),       repair(),     lone(),   steps(),
+      graves(),     trials(),    verdicts(), rounds(),       leaders(),    fills(),  layers(),
+      mistakes(),   restores(),  raises(),   clocks(),       slow_links(), damage(), addresses(),
+      recoveries(), watches(),   groups(),   group_repair(), mishaps()};
   return all;
 }
 

@@ -34,10 +34,11 @@ struct SimWorld {
   bool tries_damage = false;      ///< It ends with random damage on two members (repair_trials.h).
   bool tries_recovery = false;    ///< It ends with new addresses (recovery_trials.h).
   bool tries_new_voters = false;  ///< And then with new voters. The outsiders are kept for that.
-  bool grouped = false;           ///< In each keyspace the first ten keys are a key group.
-  bool watched = false;           ///< Watchers mirror each keyspace (sim_watcher.h).
-  unsigned outsiders = 0;         ///< Members that may join later.
-  double memory_engine = 0.4;     ///< The share of seeds that have it.
+  bool has_mishaps = false;  ///< The seed draws the faults, and an operator ends them (mishaps.h).
+  bool grouped = false;      ///< In each keyspace the first ten keys are a key group.
+  bool watched = false;      ///< Watchers mirror each keyspace (sim_watcher.h).
+  unsigned outsiders = 0;    ///< Members that may join later.
+  double memory_engine = 0.4;  ///< The share of seeds that have it.
   unsigned clients_min = 2, clients_max = 5;
   unsigned keys_min = 4, keys_max = 15;
   const char* keyspace = "";  ///< To which most requests go.

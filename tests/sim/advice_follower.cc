@@ -1,0 +1,264 @@
+#include "tests/sim/advice_follower.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+#include "libkv/command/status/cluster_status.h"
+#include "libkv/command/status/settled.h"
+#include "tests/sim/mistakes.h"
+#include "tests/sim/recovery_trials.h"
+
+namespace kv {
+
+namespace {
+
+constexpr Duration kAdviceLimit = 240s;
+/// The cluster may change between the advice and the command, so a refusal counts only when it
+/// repeats.
+constexpr unsigned kRefusalsMax = 4;
+constexpr Duration kPauseAfterRefusal = 3s;
+constexpr const char* kNobodyAnswers = "no coordinator answered";
+constexpr const char* kNotUnderstood = "the operator does not understand it";
+
+bool mentions(const std::string& text, std::string_view part) {
+  return text.find(part) != std::string::npos;
+}
+
+std::string joined(const std::vector<std::string>& texts) {
+  std::string all;
+  for (const std::string& text : texts) all += (all.empty() ? "" : "; ") + text;
+  return all;
+}
+
+std::vector<std::string> troubles_in(const Report& status) {
+  std::vector<std::string> texts;
+  for (const Report& text : elements_at(status, {"troubles"}))
+    texts.emplace_back(text.as_text().value_or(""));
+  return texts;
+}
+
+}  // namespace
+
+bool AdviceFollower::follow_until_settled() {
+  const Instant begin = cluster_.scheduler().now();
+  std::string advice;
+  std::vector<std::string> missing;
+  unsigned refusals = 0;
+  while (cluster_.scheduler().now() < begin + kAdviceLimit) {
+    const std::string before = std::exchange(advice, read_advice());
+    if (advice.empty()) {
+      Session session = admin_.session();
+      const auto found = survey(session.client(), session.clock(),
+                                {.with_roots = true, .timeout = session.settings().timeout});
+      missing = found ? missing_for_settled(*found) : std::vector{found.error().what};
+      if (missing.empty()) return true;
+    }
+    const Refusal refusal = follow(advice);
+    refusals = refusal.empty() ? 0 : advice == before ? refusals + 1 : 1;
+    if (refusals == kRefusalsMax) {
+      cluster_.history().violation("misadvised: `" + advice + "`: " + refusal);
+      return false;
+    }
+    // Later looks are rarer, which keeps a run cheap that never settles.
+    const Duration pause = 500ms + (cluster_.scheduler().now() - begin) / 20;
+    cluster_.run_for(refusal.empty() ? pause : kPauseAfterRefusal);
+  }
+  cluster_.history().violation("unsettled: the advice is still `" + advice +
+                               "`: " + joined(advice.empty() ? missing : troubles_in(status_)));
+  return false;
+}
+
+std::string AdviceFollower::read_advice() {
+  Session session = admin_.session();
+  const auto found = survey_once_noticed(session.client(), session.clock(),
+                                         {.timeout = session.settings().timeout});
+  status_ = found ? status_of(*found) : Report();
+  std::string advice = found ? text_at(status_, {"verdict", "next"}) : kNobodyAnswers;
+  cluster_.trace().info("advice", {{"next", advice}, {"troubles", joined(troubles_in(status_))}});
+  return advice;
+}
+
+AdviceFollower::Refusal AdviceFollower::follow(const std::string& advice) {
+  if (advice.empty() || advice == "kv-wait --settled") return {};
+  if (advice == kNobodyAnswers) return start_all_machines();
+  if (advice.starts_with("systemctl ")) return control_daemons(advice);
+  if (advice.starts_with("recipe ")) return follow_recipe(advice);
+  if (advice.starts_with("kv-member add")) return add_member();
+  // The advice is for voters that are lost, and the operator gives those up when told to start
+  // them.
+  if (advice.starts_with("kv-member vouch")) return {};
+  if (advice.starts_with("kv-member "))
+    return run_member(advice.substr(0, advice.find(',')).substr(advice.find(' ')));
+  SimMember* member = member_after(advice, "member ");
+  if (member != nullptr && advice.starts_with("df -h")) {
+    member->disk().set_capacity(std::nullopt);
+  } else if (member != nullptr && advice.starts_with("timedatectl")) {
+    set_clocks(*member);
+  } else {
+    return kNotUnderstood;
+  }
+  return {};
+}
+
+AdviceFollower::Refusal AdviceFollower::follow_recipe(const std::string& advice) {
+  if (mentions(advice, "The voters have lost their majority")) return recover();
+  if (mentions(advice, "A member is slow")) {
+    for (const auto& member : cluster_.members()) {
+      member->set_disk_slowness(1);
+      cluster_.network().throttle(member->number(), 0);
+    }
+  } else if (mentions(advice, "A process that must not run")) {
+    cluster_.stop_copies();
+    for (const auto& member : cluster_.members())
+      if (!belongs(*member) && member.get() != spare_) member->switch_off();
+  } else if (mentions(advice, "Data is corrupt")) {
+    for (const std::string& trouble : troubles_in(status_))
+      if (mentions(trouble, "cannot repair by itself"))
+        replace_node_directory(*member_after(trouble, "member "));
+  } else {
+    return kNotUnderstood;
+  }
+  return {};
+}
+
+/// `systemctl start kv-gossip@2 kv-node@2`, or `systemctl stop 'kv-*@2'`.
+AdviceFollower::Refusal AdviceFollower::control_daemons(const std::string& advice) {
+  SimMember* member = member_after(advice, "@");
+  if (member == nullptr) return kNotUnderstood;
+  const std::string verb = words_of(advice)[1];
+  if (verb == "stop") {
+    member->switch_off();
+    return {};
+  }
+  if (member->is_lost()) return give_up(*member);
+  std::vector<DaemonKind> daemons;
+  for (const DaemonKind kind : kAllDaemons)
+    if (mentions(advice, "kv-*") || mentions(advice, std::string(to_string(kind)) + "@"))
+      daemons.push_back(kind);
+  if (verb == "restart")
+    for (const DaemonKind kind : daemons) member->kill(kind);
+  return start(*member, std::move(daemons));
+}
+
+/// Where a daemon does not start, the operator reads its log, and removes the cause.
+AdviceFollower::Refusal AdviceFollower::start(SimMember& member, std::vector<DaemonKind> daemons) {
+  member.switch_on();
+  std::erase_if(daemons, [&member](DaemonKind kind) { return member.runs(kind); });
+  const uint64_t apart_max = random_.chance(0.5) ? 3000 : 10;
+  while (!daemons.empty()) {
+    std::swap(daemons[random_.below(daemons.size())], daemons.back());
+    const DaemonKind kind = daemons.back();
+    daemons.pop_back();
+    const Status started = member.start(kind);
+    if (!started && started.error().kind == ErrorKind::no_space) {
+      member.disk().set_capacity(std::nullopt);
+    } else if (!started && started.error().kind == ErrorKind::corrupt && kind == DaemonKind::node &&
+               cluster_.history().may_lose_copies()) {
+      replace_node_directory(member);
+    } else if (!started) {
+      return started.error().what;
+    }
+    cluster_.run_for(std::chrono::milliseconds(random_.below(apart_max)));
+  }
+  return {};
+}
+
+AdviceFollower::Refusal AdviceFollower::start_all_machines() {
+  for (const auto& member : cluster_.members()) {
+    if (member->is_lost() || !belongs(*member)) continue;
+    if (Refusal refusal = start(*member, {kAllDaemons.begin(), kAllDaemons.end()});
+        !refusal.empty())
+      return refusal;
+  }
+  return {};
+}
+
+/// The recipe "Replace a dead machine", which begins by checking that no other member is down.
+AdviceFollower::Refusal AdviceFollower::give_up(const SimMember& member) {
+  const auto is_down = [this](const auto& other) {
+    return !other->is_lost() && belongs(*other) && !other->runs_all();
+  };
+  if (std::ranges::any_of(cluster_.members(), is_down)) return start_all_machines();
+  const auto& voters = elements_at(status_, {"voters"});
+  const auto lost = std::ranges::count_if(voters, [this](const Report& voter) {
+    return cluster_.members()[voter.as_unsigned().value_or(1) - 1]->is_lost();
+  });
+  if (2 * static_cast<size_t>(lost) >= voters.size() ||
+      mentions(joined(troubles_in(status_)), "voters may vote"))
+    return recover();
+  const std::string arguments = "dead " + std::to_string(member.number());
+  const Refusal refusal = run_member(arguments);
+  return mentions(refusal, "--last-copies") ? run_member(arguments + " --last-copies") : refusal;
+}
+
+AdviceFollower::Refusal AdviceFollower::add_member() {
+  if (spare_ == nullptr || belongs(*spare_)) spare_ = admin_.start_spare();
+  if (spare_ == nullptr) return "no machine is left to add";
+  return run_member("add " + std::to_string(spare_->number()) + "=" +
+                    spare_->info().endpoint(DaemonKind::gossip));
+}
+
+AdviceFollower::Refusal AdviceFollower::recover() {
+  std::vector<SimMember*> survivors;
+  RecoveryWishes wishes;
+  for (const auto& member : cluster_.members()) {
+    if (!belongs(*member)) continue;
+    if (member->is_lost()) {
+      wishes.lost.insert(member->number());
+    } else {
+      survivors.push_back(member.get());
+    }
+  }
+  for (SimMember* member : survivors) member->kill_all();
+  const SimCluster::Mark before = cluster_.mark();
+  const auto plan = RecoveryTrials(cluster_, random_.next()).recover(survivors, wishes);
+  cluster_.trace().info("recovered", {{"losses", plan ? joined(plan->losses) : plan.error().what}});
+  if (plan)
+    for (const std::string& loss : plan->losses) admin_.excuse_announced("loss: " + loss, before);
+  if (!plan && plan.error().kind == ErrorKind::no_space)
+    for (SimMember* member : survivors) member->disk().set_capacity(std::nullopt);
+  for (SimMember* member : survivors)
+    if (Refusal refusal = start(*member, {kAllDaemons.begin(), kAllDaemons.end()});
+        !refusal.empty())
+      return refusal;
+  return plan ? Refusal() : "kv-recover: " + plan.error().what;
+}
+
+/// A command that is unavailable, or whose outcome is unknown, is simply tried again.
+AdviceFollower::Refusal AdviceFollower::run_member(const std::string& arguments) {
+  const CommandResult result = admin_.run_member(arguments);
+  if (result.code != ExitCode::usage) return {};
+  return result.text.substr(result.text.rfind("kv-member: "));
+}
+
+/// Returns the member whose number follows `marker`, or null.
+SimMember* AdviceFollower::member_after(const std::string& text, const std::string& marker) {
+  const size_t at = text.find(marker);
+  if (at == std::string::npos) return nullptr;
+  const size_t number = std::strtoul(text.c_str() + at + marker.size(), nullptr, 10);
+  if (number == 0 || number > cluster_.members().size()) return nullptr;
+  return cluster_.members()[number - 1].get();
+}
+
+/// True if it is a member that is not dead, by the newest map that any kv-gossip has sent.
+bool AdviceFollower::belongs(const SimMember& member) const {
+  const ClusterMap& map = *cluster_.newest_map_sent();
+  return map.member(member.number()) != nullptr && !map.is_dead(member.number());
+}
+
+/// If the clock that kv-status names is right, most of the others are wrong.
+void AdviceFollower::set_clocks(SimMember& named) {
+  const bool is_right = named.wall_offset() == Duration::zero();
+  for (const auto& member : cluster_.members())
+    if (is_right || member.get() == &named) member->shift_wall(-member->wall_offset());
+}
+
+void AdviceFollower::replace_node_directory(SimMember& member) {
+  member.kill_all();
+  DiskImage image;
+  copy_directory(member.disk().snapshot(), "member/gossip", &image);
+  member.roll_back(image);
+}
+
+}  // namespace kv
