@@ -91,7 +91,8 @@ it stops, it *renews* its start with another name, so a copy that was made while
 Until a majority of the voters has confirmed the start, the member counts for no strict or cp request, and no move, purge or
 refill relies on it. This wait has no time limit, but sloppy requests may use the member after three seconds.
 
-If a voter knows a start that the directory lacks, kv-node logs _data\_lost_, and all its replicas are *refilling*. A refilling
+If a voter knows a start that the directory lacks, kv-node logs _data\_lost_, and all its replicas are *refilling*: those of the
+current cluster map, also if the directory holds an older one. A refilling
 replica takes writes, but does not count for strict gets, and mints a sloppy put only if no other replica can. The refill ends
 when *kv-repair*(8) has brought the replica in sync with all others, of which one must be whole.
 

@@ -78,6 +78,7 @@ NodeService::NodeService(Environment& environment, Transport& transport, DataDir
 struct NodeService::Receiver {
   NodeService& service;
   PeerId from;
+  const Frame& frame;
   Instant now;
 
   Asker asker() const { return {static_cast<uint64_t>(from)}; }
@@ -98,7 +99,9 @@ struct NodeService::Receiver {
     service.show_start(now);
     service.give_map_to_gossip(told, now);
   }
-  void on(msg::StartJudged&& judged) { service.start_->on_judged(judged, now); }
+  void on(msg::StartJudged&& judged) {
+    service.start_->on_judged(judged, FrameParser(frame).head().epoch, now);
+  }
   void on(msg::Hello&& hello) {
     service.outbox_.note_capabilities(from, hello.capabilities);
     msg::HelloDone done =
@@ -116,7 +119,7 @@ void NodeService::on_frame(PeerId from, Frame frame, Instant now) {
   engine_.begin_turn();
   const uint64_t foreign = frames_.wrong_cluster;
   const Epoch epoch = dispatch(from, frame, now, watch_.identity(), directory_.cluster(),
-                               environment_.log, &frames_, Receiver{*this, from, now});
+                               environment_.log, &frames_, Receiver{*this, from, frame, now});
   replica_->serve_gathered();
   if (frames_.wrong_cluster != foreign) return on_frame_of_another_cluster(from, frame);
   watch_.want(epoch);

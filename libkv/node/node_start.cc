@@ -1,5 +1,7 @@
 #include "libkv/node/node_start.h"
 
+#include <algorithm>
+
 #include "libkv/base/planted.h"
 #include "libkv/meta/lane_commit.h"
 #include "libkv/node/formats/incarnation_rows.h"
@@ -28,6 +30,7 @@ NodeStart::NodeStart(Environment& environment, MetaStore& meta, Replica& replica
 
 void NodeStart::on_map(const ClusterMap& map) {
   check_.on_map(map);
+  newest_epoch_ = std::max(newest_epoch_, map.epoch);
   // Each renewal is a commit at every voter, which gets ten of them a second at most.
   renewal_interval_ = std::max<Duration>(2s, 100ms * map.members.size());
 }
@@ -50,8 +53,9 @@ std::optional<msg::StartShown> NodeStart::show(Instant now) {
   return check_.show(replica_.incarnation().value(), replica_.incarnation().is_new(), now);
 }
 
-void NodeStart::on_judged(const msg::StartJudged& judged, Instant now) {
+void NodeStart::on_judged(const msg::StartJudged& judged, Epoch epoch, Instant now) {
   if (!check_.awaits(judged)) return;
+  newest_epoch_ = std::max(newest_epoch_, epoch);
   const StartCheck::Verdict verdict = check_.on_judged(judged, now);
   if (verdict == StartCheck::Verdict::behind) {
     log_.warning("data_lost", {{"start", check_.lineage().present().number},
@@ -80,7 +84,7 @@ void NodeStart::reset(std::function<void()> then) {
 }
 
 void NodeStart::end_doubt() {
-  replica_.end_doubt();
+  replica_.end_doubt(newest_epoch_);
   store(check_.lineage(), [this](const Status& stored) {
     if (!stored) log_.error("verdict_not_noted", {{"why", stored.error().what}});
   });

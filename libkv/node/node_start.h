@@ -28,7 +28,8 @@ class NodeStart {
   void on_incarnation_drawn() { check_.show_again(); }
   /// Returns the message for kv-gossip, if one is due.
   std::optional<msg::StartShown> show(Instant now);
-  void on_judged(const msg::StartJudged& judged, Instant now);
+  /// `epoch`: of kv-gossip's map. A voter judges a start only once that map is as new as its own.
+  void on_judged(const msg::StartJudged& judged, Epoch epoch, Instant now);
   /// An admin's word replaces the verdict. A directory that has never counted refills first.
   /// Errors: busy (a verdict "behind" is being stored).
   Status vouch();
@@ -44,7 +45,8 @@ class NodeStart {
   MetaStore& meta_;
   Replica& replica_;
   StartCheck check_;
-  Sequence renewed_at_;  // The durable sequence at the last renewal.
+  Sequence renewed_at_;     // The durable sequence at the last renewal.
+  Epoch newest_epoch_ = 0;  // Of kv-gossip's map, which the replica may not have yet.
   Duration renewal_interval_{};
   Instant next_renewal_{};
   LaneTasks tasks_;  // Last: its completions use what is above.

@@ -144,8 +144,9 @@ void Replica::begin_in_doubt(bool has_counted) {
   doubt_began_ = core_.now();
 }
 
-void Replica::end_doubt() {
+void Replica::end_doubt(Epoch epoch) {
   core_.partitions.in_doubt = false;
+  damage_.note_verdict(epoch);
   if (core_.partitions.map) purges_.keep_up(nullptr);
 }
 

@@ -103,7 +103,9 @@ class Replica {
   /// Until the voters have confirmed this start, the node counts for no strict or cp request, and
   /// for no repair, move or purge. `has_counted`: the directory has counted at an earlier start.
   void begin_in_doubt(bool has_counted);
-  void end_doubt();
+  /// `epoch`: of the newest map that is known to exist. If the directory has lost data, no copy
+  /// counts until the replica has that map.
+  void end_doubt(Epoch epoch = 0);
   bool doubt_is_overdue() const {
     return core_.partitions.in_doubt && core_.partitions.doubt_is_overdue;
   }

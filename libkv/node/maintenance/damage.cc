@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "libkv/base/planted.h"
 #include "libkv/node/formats/key_layout.h"
 
 namespace kv {
@@ -55,18 +56,32 @@ Status Damage::mark(const std::vector<CorruptRange>& ranges, const UnreadableRow
   return {};
 }
 
+void Damage::note_verdict(Epoch epoch) {
+  verdict_epoch_ = epoch;
+  if (core_.partitions.map) settle_pending();
+}
+
+/// A restored directory brings an old map with it. The directory that it replaces may have
+/// acknowledged writes in partitions that only a newer map gives to this member.
+bool Damage::has_current_map() const {
+  return (!core_.partitions.in_doubt && core_.epoch() >= verdict_epoch_) ||
+         KV_PLANTED(refill_by_the_old_map);
+}
+
 void Damage::settle_pending() {
-  const bool all = core_.partitions.refilling.all_is_pending();
-  const bool hints = core_.partitions.refilling.hints_lost_is_pending();
+  Refilling& refilling = core_.partitions.refilling;
+  const bool all = refilling.all_is_pending() && has_current_map();
+  if (refilling.all_is_pending() && !all) refilling.list_for_now(core_.partitions.held());
+  const bool hints = refilling.hints_lost_is_pending();
   if (!all && !hints) return;
   WriteBatch batch;
-  if (all) core_.partitions.refilling.name_all(core_.partitions.held(), &batch);
+  if (all) refilling.name_all(core_.partitions.held(), &batch);
   if (hints) owe_lost_hints(&batch);
   // Should this fail, the rows before it stand, memory has what they mean, and it is tried again.
   const auto applied = core_.store.apply(batch);
   if (applied) {
-    if (all) core_.partitions.refilling.all_was_named();
-    if (hints) core_.partitions.refilling.hints_were_owed();
+    if (all) refilling.all_was_named();
+    if (hints) refilling.hints_were_owed();
   } else if (!std::exchange(settling_failed_, true)) {
     core_.environment.log.error("damage_not_noted", {{"why", applied.error().what}});
   }

@@ -19,14 +19,18 @@ class Damage {
   /// engine's.
   Status mark(const std::vector<CorruptRange>& ranges, const UnreadableRows& rows);
   /// What is pending until there is a map: which partitions are meant by "everything", and to whom
-  /// lost hints are owed.
+  /// lost hints are owed. "Everything" stays pending until the map is known to be current.
   void settle_pending();
+  /// The start was confirmed by voters whose maps are no newer than `epoch`.
+  void note_verdict(Epoch epoch);
 
  private:
+  bool has_current_map() const;
   bool mark_partitions(const KeyRange& range, WriteBatch* batch);
   void owe_lost_hints(WriteBatch* batch);
 
   ReplicaCore& core_;
+  Epoch verdict_epoch_ = 0;
   bool settling_failed_ = false;  // Told once.
 };
 

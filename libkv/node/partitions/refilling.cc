@@ -61,13 +61,18 @@ void Refilling::mark_all(WriteBatch* batch) {
   batch->put(refilling_all_key(), {});
 }
 
-void Refilling::name_all(const std::vector<PartitionKey>& partitions, WriteBatch* batch) {
-  if (!all_) return;
+void Refilling::list_for_now(const std::vector<PartitionKey>& partitions) {
   for (const PartitionKey& partition : partitions) {
     returning_.erase(partition);
     partitions_.insert(partition);
-    batch->put(partition_row_key(Space::refilling, partition), {});
   }
+}
+
+void Refilling::name_all(const std::vector<PartitionKey>& partitions, WriteBatch* batch) {
+  if (!all_) return;
+  list_for_now(partitions);
+  for (const PartitionKey& partition : partitions)
+    batch->put(partition_row_key(Space::refilling, partition), {});
   batch->remove(refilling_all_key());
 }
 

@@ -6,9 +6,9 @@
 // what was lost with the data, and have it agreed on.
 //
 // Durable rows. Damage that is not bound to partitions (a wiped disk, a lost log) is kept as one
-// row "everything", until a map says which partitions that is; hints that were lost likewise, until
-// the map says to whom they are to be owed as repairs. Marks count in memory at once; they end only
-// when their removal was applied.
+// row "everything", until the current map says which partitions that is; hints that were lost
+// likewise, until the map says to whom they are to be owed as repairs. Marks count in memory at
+// once; they end only when their removal was applied.
 //
 // Lives on the loop's thread; load() reads the rows.
 #pragma once
@@ -33,8 +33,10 @@ class Refilling {
   void mark_ranges(const PartitionKey& partition, std::vector<KeyRange> lost, WriteBatch* batch);
   /// Returns the ranges in which the copy may lack records. After a restart that is all of it.
   std::vector<KeyRange> lost_ranges(const PartitionKey& partition) const;
-  /// Everything that the next map makes this member hold.
+  /// Everything that the current map makes this member hold.
   void mark_all(WriteBatch* batch);
+  /// Lists these partitions as refilling, in memory only. REQUIRES: all_is_pending().
+  void list_for_now(const std::vector<PartitionKey>& partitions);
   /// The map is known: turns "everything" into these partitions. Nothing to do unless pending,
   /// which it is until all_was_named().
   void name_all(const std::vector<PartitionKey>& partitions, WriteBatch* batch);

@@ -226,6 +226,25 @@ TEST_F(DoubtTest, AVoterThatAnswersLateCanStillReportTheDirectoryAsBehind) {
   EXPECT_TRUE(refills());
 }
 
+TEST_F(DoubtTest, AVerdictThatOvertakesTheMapCoversThePartitionsOfThatMap) {
+  tick_after(kShowAgainInterval);
+  give(kGossip, msg::StartJudged{shown, false, 0, 4, 4, true, 9});
+  run();
+  tick_after(kShowAgainInterval);
+  FrameBuilder builder;
+  builder.add(msg::StartJudged{shown, true, 4, 4, 4, false});
+  service->on_frame(kGossip, builder.take({ring.map.cluster, 42}), scheduler.now());
+  run();
+  ASSERT_TRUE(service->start().is_judged());
+  const size_t before = service->replica().lacking().size();
+  ring.map.placements.push_back(ring.map.placements[0]);
+  ++ring.map.placements.back().id;
+  tell_map(42);
+  run();
+  ASSERT_GT(before, 0u);
+  EXPECT_EQ(service->replica().lacking().size(), 2 * before);
+}
+
 TEST_F(DoubtTest, WhoDidNotAnswerIsShownTheStartAgain) {
   judge(3);
   EXPECT_FALSE(service->start().is_held_by_all());
