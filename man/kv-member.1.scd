@@ -61,7 +61,8 @@ others, it still serves requests with R = 1 or W = 1 through its own coordinator
 lost: puts that were acknowledged by it alone (W = 1), keyspaces with N = 1, and puts whose other copy another member has
 lost and still refills. The last two must be agreed to by *--last-copies*. A member that is alive is refused, and so is
 one without which no majority of the voters is left. *plan* shows why *dead* would be refused. If W copies of a partition
-would then be dead, the plan warns that the latest puts may be lost.
+would then be dead, the plan warns that the latest puts may be lost. The agreement covers only what the plan shows. Until the
+member's copies are rebuilt, a disk that is lost later can cost a write quorum, and then needs *accept-loss*.
 
 *standby*: the member hands its partitions to the others, and stays, without any. *active*: it takes its
 share. *kv-scale*(1) does both by the load.
@@ -90,7 +91,8 @@ those that move.
 
 Both actions override a safety check. They print what is at risk and ask first. *kv-status*(1) says when one is needed.
 
-*accept-loss* applies to partitions in which every copy has lost data, or a write quorum of a cp or strict keyspace has. Strict and cp
+*accept-loss* applies to partitions in which every copy has lost data, or a write quorum of a cp or strict keyspace has.
+The copy of a dead member counts as lost, and so does one that has not finished its refill. Strict and cp
 requests to them fail until the loss is accepted. The command lists the partitions and keyspaces, merges what their copies
 hold, and waits until the result counts as whole. Keys that all copies lack are given up. It also gives up the keys of damaged
 blocks that no copy can read (*kv-node*(8), *DAMAGED DATA*). Every member that holds such a copy

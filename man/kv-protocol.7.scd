@@ -400,7 +400,7 @@ coordinator:
 
 *ring*
 	The same, and placements: each with its id, n, and a row for each partition (slots,
-	fallbacks, leaving, changed).
+	fallbacks, leaving, changed). A slot has an owner. While it moves it has a successor, and successor\_is\_read in the last stage.
 
 *keyspaces*
 	An array: name, id, kind, n, r, w, strict, lww, created\_epoch; r\_quorum and w\_quorum where they are counted by
@@ -617,6 +617,8 @@ and each verdict "behind"; *OwedPaid* with another one than the present or 0 is 
 unless their loss is _accepted_. _outdated_ copies have missed a purge; *DropCopy* drops them once a whole copy was seen elsewhere.
 _damaged_ copies have blocks that cannot be read; *Mend* drops those ranges. _caught\_up_ copies are in sync with all others, but
 keep refilling because a cp or strict keyspace has lost a write quorum. They count for reads of sloppy keyspaces.
+Answers about trees show a copy as _refilling_ until it takes part in rounds for linearizable keys again. For so long, a successor
+also lists it as _filling_ in *MoveStatusTold*, and the slot stays with its owner.
 
 With _salvage_, *LeafKeys* skips damaged blocks, and the answer sets _gaps_, _silent_ and _in\_doubt_. A gap is a range of engine
 keys (*kv-format*(5)) in which the copy may lack records; _to_ is exclusive. With _is\_damaged_ it is an unreadable range in this

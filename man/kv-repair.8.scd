@@ -40,6 +40,10 @@ kv-repair streams them in key order. They are merged with what clients write mea
 Linearizable keys are left to the comparison that follows. A copy that has lost data is whole again once it is equal to
 all others, so a member that is down holds that up, and so does one whose start the voters have not judged. At least one
 of the other copies must be whole. If none is, or a write quorum of a cp or strict keyspace is lost, the refill lasts until *kv-member accept-loss*. *kv-status*(1) reports each case.
+The copies of dead members count as lost. So does a copy with cp keys that has refilled, until the partition's next change of the map
+has let it take part in rounds again.
+
+A member whose disk is full holds up no fill or refill: the copy takes all that this member has, and gives it the rest once it has room.
 
 A copy that has lost data refills from its own rack or data centre first. *kv-metrics*(1) shows how many records
 kv-repair has copied (_kv\_repair\_records\_moved_), how many of them in streams (_kv\_repair\_records\_streamed_),
@@ -48,8 +52,8 @@ and how many went from one data centre to another
 
 *Damage.* A copy with a damaged block is first *salvaged*: it exchanges all readable records with every other copy, so a member that
 is down delays the repair. Then kv-repair tells its kv-node to drop the damaged range, and the copy refills. That needs another
-copy that is not refilling and can read the range. Damaged copies of one partition take turns, the lowest member first; a copy waits
-up to a minute for its turn, or for others that refill. If all other copies are damaged in the same range, nothing is dropped until
+copy that is not refilling, can read the range, and has had room for those records. Damaged copies of one partition take turns, the lowest member first; a copy waits
+up to a minute for its turn, or for others that refill. If all other copies are damaged in the same range or have lost it, nothing is dropped until
 *kv-member accept-loss*.
 
 *Moves.* Where members have come or gone (*kv-member*(1)), the kv-repair of a partition's next owner

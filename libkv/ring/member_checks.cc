@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "libkv/base/planted.h"
+#include "libkv/ring/lost_slots.h"
 #include "libkv/ring/map_change.h"
 #include "libkv/ring/slot_members.h"
 
@@ -52,15 +53,18 @@ Status check_last_copies(const ClusterMap& map, MemberNumber member,
 }
 
 std::set<PartitionKey> puts_at_risk(const ClusterMap& map, MemberNumber member) {
+  std::set<MemberNumber> left;
+  for (const MemberInfo& other : map.members)
+    if (other.number != member && other.state != MemberState::dead) left.insert(other.number);
   std::set<PartitionKey> partitions;
   for (const Keyspace& keyspace : map.keyspaces) {
     const Placement& placement = *map.placement(keyspace.placement);
     for (PartitionId id = 0; id < placement.table.size() && keyspace.w > 1; ++id) {
       const std::vector<Slot>& slots = placement.table[id].slots;
-      const auto gone = std::ranges::count_if(slots, [&](const Slot& slot) {
-        return reader_of(slot) == member || map.is_dead(reader_of(slot));
-      });
-      if (gone >= keyspace.w && std::ranges::count(slots, member, reader_of) > 0)
+      const bool has_dead = std::ranges::any_of(
+          slots, [&](const Slot& slot) { return map.is_dead(reader_of(slot)); });
+      if (has_dead && lost_slots(slots, left) >= keyspace.w &&
+          std::ranges::count(slots, member, reader_of) > 0)
         partitions.insert({placement.id, id});
     }
   }

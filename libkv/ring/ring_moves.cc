@@ -163,7 +163,7 @@ class Steps final : private NextRing {
       return {slot.owner, 0, SlotStage::stable};
     }
     if (reads_new) {
-      if (!may_cease(row, slot, slot.owner)) return slot;
+      if (!may_cease(row, slot, slot.owner) || needs_owner(key, slot)) return slot;
       count("slots moved");
       return {slot.successor, 0, SlotStage::stable};
     }
@@ -177,6 +177,12 @@ class Steps final : private NextRing {
     const auto word = words_.find(slot.successor);
     if (word == words_.end()) return false;
     return word->second.filling.count(key) == 0 || KV_PLANTED(read_before_level);
+  }
+
+  /// True if the successor has lost data since it was filled, and the owner still has its copy.
+  bool needs_owner(const PartitionKey& key, const Slot& slot) const {
+    return holds_map(slot.successor) && !is_level(key, slot) && !map_.is_dead(slot.owner) &&
+           !KV_PLANTED(hand_over_to_a_lost_copy);
   }
 
   /// Whether a member need not be written any more: it knows that it is not read. In place of a

@@ -8,6 +8,7 @@
 //
 //   read_new    once the successor is level with the owner (a dead one: with all other slots)
 //   stable      once the old owner holds a map by which nobody reads it: until then it is written
+//               (and not while the successor says that it has lost data)
 //
 // A move is undone by the same steps backwards, where its successor leaves or is dead, or where the
 // present members' table gives the slot back to its owner. A row begins one move at a time, so that

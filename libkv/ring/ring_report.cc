@@ -20,6 +20,7 @@ Report report_of_placements(const std::vector<Placement>& placements) {
       for (const Slot& slot : row.slots) {
         Report shown = Report::object().set("owner", slot.owner);
         if (slot.successor != 0) shown.set("successor", slot.successor);
+        if (slot.stage == SlotStage::read_new) shown.set("successor_is_read", true);
         slots.append(std::move(shown));
       }
       rows.append(Report::object()

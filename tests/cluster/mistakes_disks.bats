@@ -56,6 +56,77 @@ start_alone_from_backup() {
   assert_exit 5 kv-put --if-absent ticket bob
 }
 
+@test "an old directory refills the partitions that its member has gained since" {
+  start_cluster 4 --partitions 16
+  kv-keyspace create cp --kind cp
+  export KV_KEYSPACE=cp
+  pairs 60 old | kv-put --tsv
+  kv-wait --settled
+  back_up 3
+  kv-cluster remove 4
+  eval "$(kv-cluster env)"
+  kv-wait --settled
+  kv-cluster stop 1 kv-node
+  pairs 60 new | kv-put --tsv
+  kv-cluster stop 2 kv-node
+  kv-cluster stop 3
+  restore 3
+  # Its kv-gossip has the new map before its kv-node starts with the old one.
+  kv-cluster start 3 kv-gossip
+  kv-cluster start 3 kv-coordinator
+  await 30 reports 3 ".gossip.epoch >= $(kv-ring --json | jq .epoch)"
+  kv-cluster start 3
+  kv-cluster start 1 kv-node
+  await 30 reports 3 '.node.start_judged and .node.epoch == .gossip.epoch'
+  reports 3 '.node.refilling == 16'
+  assert_exit 3 kv-get --timeout 1s k001
+
+  kv-cluster start 2 kv-node
+  kv-wait --settled
+  kv-cluster stop 2 kv-node
+  assert_gets cp 60 new
+}
+
+# Leaves the value `new` of the cp keys with members 2 and 3 alone, and kills member 3.
+lose_one_of_two_holders() {
+  start_cluster 3 --partitions 4
+  kv-keyspace create cp --kind cp
+  kv-keyspace create strict --strict
+  pairs 20 old | kv-put --tsv --keyspace cp
+  kv-wait --settled
+  kv-cluster stop 1 kv-node
+  pairs 20 new | kv-put --tsv --keyspace cp
+  kv-cluster kill 3
+}
+
+@test "a disk that is lost after a member was declared dead is a loss that must be accepted" {
+  lose_one_of_two_holders
+  await 30 kv-member dead 3 --yes
+  kv-cluster stop 2 kv-node
+  lose_node_data 2
+  kv-cluster start 2
+  kv-cluster start 1
+  await 60 has_trouble 'a write quorum has lost data in partitions 0, 1, 2, 3 of keyspace cp, strict'
+  assert_exit 3 kv-get --timeout 1s --keyspace cp k001
+  assert_exit 3 kv-get --timeout 1s --keyspace strict k001
+  kv-member accept-loss --yes
+  assert_gets cp 20 old
+}
+
+# bats test_tags=faults
+@test "a member is declared dead after another has lost its disk only if that loss is accepted" {
+  lose_one_of_two_holders
+  kv-cluster stop 2 kv-node
+  lose_node_data 2
+  kv-cluster start 2
+  kv-cluster start 1
+  await 30 reports 2 '.node.start_judged and .node.refilling == 4'
+  assert_exit 2 kv-member dead 3 --yes
+  assert_message 'which member 2 refills'
+  await 30 kv-member dead 3 --yes --last-copies
+  assert_gets cp 20 old
+}
+
 # bats test_tags=faults
 @test "a restored member that starts first serves only sloppy requests, and refills when the others start" {
   start_alone_from_backup

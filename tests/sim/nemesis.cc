@@ -366,8 +366,8 @@ bool Nemesis::owes_nothing(const SimMember* but) const {
   return true;
 }
 
-/// One lost disk is a lost write quorum where a strict keyspace has W = 1, or where its member has
-/// W slots while N rises. kv reports that until the operator accepts it.
+/// One lost disk is a lost write quorum where a strict keyspace has W = 1, or had it before N began
+/// to rise. kv reports that until the operator accepts it.
 void Nemesis::accept_lost_quorums(SimMember& member) {
   const MapPointer map = cluster_.newest_map();
   if (map == nullptr) return;
@@ -375,9 +375,8 @@ void Nemesis::accept_lost_quorums(SimMember& member) {
   for (const Keyspace& keyspace : map->keyspaces) {
     for (PartitionId id = 0; keyspace.strict && id < map->partitions(); ++id) {
       const PartitionKey partition{keyspace.placement, id};
-      const auto own = static_cast<size_t>(
-          std::ranges::count(map->row(partition)->slots, member.info().number, &Slot::owner));
-      if (keyspace.w == 1 || own >= keyspace.w) partitions.push_back(partition);
+      const bool grows = map->placement(keyspace.placement)->grows;
+      if (keyspace.w <= (grows ? 2 : 1)) partitions.push_back(partition);
     }
   }
   if (partitions.empty()) return;

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "libkv/command/report_path.h"
+#include "libkv/ring/lost_slots.h"
+#include "libkv/ring/slot_members.h"
 
 namespace kv {
 
@@ -31,41 +33,52 @@ std::string where_text(const std::set<PartitionKey>& keys, const std::set<std::s
 }
 
 struct RowCopies {
-  size_t slots = 0, refilling = 0, dead = 0;
-  std::set<MemberNumber> holders;
+  std::vector<Slot> slots;
+  size_t lost = 0;                 ///< As of lost_slots().
+  std::set<MemberNumber> holders;  ///< Those that are not dead, and are not still being filled.
+  std::set<Copy> lacking;          ///< Their copies that have lost data.
 };
 
-RowCopies count_copies(const Report& row, const PartitionKey& key, const std::set<Copy>& refilling,
+RowCopies count_copies(const Report& row, const PartitionKey& key, const std::set<Copy>& lacking,
                        const std::set<uint64_t>& dead) {
   RowCopies copies;
-  for (const Report& slot : elements_at(row, {"slots"})) {
-    const uint64_t owner = number_at(slot, {"owner"});
-    ++copies.slots;
-    if (dead.contains(owner)) {
-      ++copies.dead;
-      continue;
+  std::set<MemberNumber> whole;
+  for (const Report& shown : elements_at(row, {"slots"})) {
+    Slot& slot = copies.slots.emplace_back();
+    slot.owner = static_cast<MemberNumber>(number_at(shown, {"owner"}));
+    if (flag_at(shown, {"successor_is_read"})) {
+      slot.successor = static_cast<MemberNumber>(number_at(shown, {"successor"}));
+      slot.stage = SlotStage::read_new;
     }
-    copies.holders.insert(static_cast<MemberNumber>(owner));
-    copies.refilling += refilling.count({owner, key.placement, key.partition});
+    for (const MemberNumber member : members_of(slot)) {
+      if (dead.contains(member)) continue;
+      copies.holders.insert(member);
+      const Copy copy{member, key.placement, key.partition};
+      if (lacking.contains(copy)) {
+        copies.lacking.insert(copy);
+      } else {
+        whole.insert(member);
+      }
+    }
   }
+  copies.lost = lost_slots(copies.slots, std::move(whole));
   return copies;
 }
 
-/// Returns the cp and strict keyspaces in which the refilling copies form a write quorum. This must
-/// agree with AntiEntropy::has_whole_sources().
+/// Returns the cp and strict keyspaces in which the lost slots form a write quorum. This must agree
+/// with AntiEntropy::has_whole_sources().
 std::set<std::string> keyspaces_with_lost_quorum(const Report& ring, PlacementId placement,
                                                  const RowCopies& copies) {
   std::set<std::string> names;
-  // With a dead member, the admin has agreed already that what is left counts.
-  if (copies.dead > 0 || copies.refilling == 0) return names;
   for (const Report& keyspace : elements_at(ring, {"keyspaces"})) {
     if (number_at(keyspace, {"placement"}) != placement) continue;
     const bool is_cp = text_at(keyspace, {"kind"}) == "cp";
     const Report* strict = keyspace.find("strict");
     const Report* rising = keyspace.find("now");
-    const uint64_t w = is_cp ? copies.slots / 2 + 1 : number_at(rising ? *rising : keyspace, {"w"});
+    const uint64_t w =
+        is_cp ? majority_of(copies.slots) : number_at(rising ? *rising : keyspace, {"w"});
     const bool promises = is_cp || (strict != nullptr && strict->as_boolean().value_or(false));
-    if (promises && copies.refilling >= w) names.insert(text_at(keyspace, {"name"}));
+    if (promises && copies.lost >= w) names.insert(text_at(keyspace, {"name"}));
   }
   return names;
 }
@@ -86,7 +99,7 @@ void add_lost_blocks(const ClusterSurvey& survey, KnownLosses* losses) {
 KnownLosses known_losses(const ClusterSurvey& survey) {
   KnownLosses losses;
   add_lost_blocks(survey, &losses);
-  const std::set<Copy> refilling = refilling_copies(survey, false);
+  const std::set<Copy> refilling = refilling_copies(survey, true);
   if (refilling.empty()) return losses;
   std::set<uint64_t> dead;
   for (const Report& member : elements_at(survey.ring, {"members"}))
@@ -97,12 +110,15 @@ KnownLosses known_losses(const ClusterSurvey& survey) {
     for (const Report& row : elements_at(placement, {"rows"})) {
       const PartitionKey key{id, static_cast<PartitionId>(number_at(row, {"partition"}))};
       const RowCopies copies = count_copies(row, key, refilling, dead);
-      const bool has_none = copies.refilling > 0 && copies.refilling + copies.dead == copies.slots;
+      // What dead members alone have taken with them was shown when they were declared dead.
+      if (copies.lacking.empty()) continue;
+      const bool has_none = copies.lost == copies.slots.size();
       std::set<std::string> harmed = keyspaces_with_lost_quorum(survey.ring, id, copies);
       if (!has_none && harmed.empty()) continue;
       (has_none ? losses.all_copies : losses.quorum).insert(key);
       if (!has_none) losses.quorum_keyspaces.merge(harmed);
       losses.holders.insert(copies.holders.begin(), copies.holders.end());
+      losses.lacking.insert(copies.lacking.begin(), copies.lacking.end());
     }
   }
   return losses;

@@ -13,7 +13,7 @@ namespace kv {
 struct KnownLosses {
   /// Every copy has lost data, or is an old one.
   std::set<PartitionKey> all_copies;
-  /// So many copies have lost data that they form a write quorum of a cp or strict keyspace.
+  /// The copies that have lost data or are dead form a write quorum of a cp or strict keyspace.
   std::set<PartitionKey> quorum;
   /// Blocks are damaged, and no other copy can read those keys.
   std::set<PartitionKey> blocks;
@@ -21,6 +21,8 @@ struct KnownLosses {
   std::set<std::string> quorum_keyspaces;
   /// The members that hold these partitions and are not dead.
   std::set<MemberNumber> holders;
+  /// The copies in `all_copies` and `quorum` that have lost data.
+  std::set<Copy> lacking;
 
   bool empty() const { return all_copies.empty() && quorum.empty() && blocks.empty(); }
 };

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "libkv/base/contains.h"
 #include "libkv/base/planted.h"
 #include "libkv/protocol/messages/answer_to.h"
 
@@ -54,11 +55,12 @@ void OwedAnswers::on(Asker asker, const msg::OwedList& request, Instant) {
   told.accepted = {states.refilling.accepted().begin(), states.refilling.accepted().end()};
   told.outdated = {states.outdated.begin(), states.outdated.end()};
   told.damaged = {states.damaged.begin(), states.damaged.end()};
-  told.refilling = told.incomplete = states.refilling.list();
-  const std::vector<PartitionKey> filling = core_.partitions.filling.list();
+  told.incomplete = states.refilling.list();
+  for (const auto& [partition, changed] : states.refilling.returning())
+    if (changed == 0) told.incomplete.push_back(partition);
+  told.refilling = told.incomplete;
+  const std::vector<PartitionKey> filling = states.filling.list();
   told.refilling.insert(told.refilling.end(), filling.begin(), filling.end());
-  for (const auto& [partition, changed] : core_.partitions.refilling.returning())
-    if (changed == 0) told.refilling.push_back(partition);
   core_.answers.answer(asker, told);
 }
 
@@ -72,6 +74,11 @@ void OwedAnswers::on(Asker asker, const msg::MoveStatus& request, Instant) {
   for (const Placement& placement : core_.partitions.map->placements) {
     for (PartitionId id = 0; id < placement.table.size(); ++id) {
       const PartitionKey partition{placement.id, id};
+      // The owner must keep its copy for as long as its successor's does not count.
+      const bool succeeds = std::ranges::count(placement.table[id].slots, core_.partitions.member,
+                                               &Slot::successor) > 0;
+      if (succeeds && core_.partitions.is_silent(partition) && !contains(told.filling, partition))
+        told.filling.push_back(partition);
       const bool leaves = standing_of(placement.table[id], core_.partitions.member).leaving;
       if (leaves && core_.partitions.hint_tally.may_hold(partition))
         told.hints.push_back(partition);

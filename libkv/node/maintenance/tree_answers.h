@@ -6,6 +6,7 @@
 // for.
 #pragma once
 
+#include "libkv/base/planted.h"
 #include "libkv/node/core/replica_core.h"
 
 namespace kv {
@@ -23,9 +24,12 @@ class TreeAnswers {
 
  private:
   Answer place(Epoch planned, const PartitionKey& partition) const;
-  /// Or may be, which is not known right after a start.
+  /// True until the copy counts for every request again, so also while it waits to take part in
+  /// rounds, and while the start has no verdict. Until then no other copy may rely on it.
   bool is_refilling(const PartitionKey& partition) const {
-    return core_.partitions.in_doubt || core_.partitions.refilling.contains(partition);
+    if (KV_PLANTED(trust_returning_copies))
+      return core_.partitions.in_doubt || core_.partitions.refilling.contains(partition);
+    return core_.partitions.is_silent(partition);
   }
   template <typename Request>
   void refuse(Asker asker, const Request& request, Answer why);

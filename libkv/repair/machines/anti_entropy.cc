@@ -4,6 +4,7 @@
 #include <set>
 
 #include "libkv/base/planted.h"
+#include "libkv/ring/lost_slots.h"
 #include "libkv/ring/map_change.h"
 #include "libkv/ring/raise_copies.h"
 #include "libkv/ring/ring_moves.h"
@@ -421,6 +422,16 @@ void AntiEntropy::look_again_if_due(Instant now) {
   }
 }
 
+/// True if the own copy has lost data, and another one is on a disk that takes no values.
+bool AntiEntropy::refills_beside_full_disk(const PartitionKey& partition) const {
+  const auto is_full = [this](MemberNumber member) {
+    const auto seen = view_.liveness.find(member);
+    return seen != view_.liveness.end() && (seen->second.daemons_up & kNodeIsFull) != 0;
+  };
+  return incomplete_.contains(partition) && refilling_.contains(partition) &&
+         filled_slot(partition) == nullptr && std::ranges::any_of(other_slots(partition), is_full);
+}
+
 void AntiEntropy::begin(const Task& task, Instant now, RepairActions* actions) {
   ++counters_.exchanges;
   if (refilling_.contains(task.partition)) refills_begun_.insert(task.partition);
@@ -440,6 +451,8 @@ void AntiEntropy::begin(const Task& task, Instant now, RepairActions* actions) {
   }
   if (doubt != doubts_.end()) doubts_.erase(doubt);
   tell_of_links(task, *exchange);
+  if (task.one == self_ && refills_beside_full_disk(task.partition))
+    exchange->refill_without_rounds();
   exchange->start(actions);
   running_.push_back({std::move(exchange), task, began});
 }
@@ -531,7 +544,7 @@ void AntiEntropy::reap(Instant now, RepairActions* actions) {
     const bool fills = filled_slot(ended.task.partition) != nullptr;
     if (fills && ended.exchange->peer_refills() && !KV_PLANTED(fill_from_a_part)) continue;
     if (ended.exchange->met_doubt() || ended.exchange->is_partial()) continue;
-    equal_at_[ended.task] = ended.began;
+    (ended.exchange->leaves_peer_behind() ? taken_at_ : equal_at_)[ended.task] = ended.began;
     if (ended.task.one == self_ && !ended.exchange->peer_refills())
       whole_at_[{ended.task.partition, ended.task.other}] = ended.began;
     pay_debts(ended.task.partition, actions);
@@ -545,13 +558,16 @@ void AntiEntropy::note_salvage(const Running& ended, Instant now, RepairActions*
   const auto& [partition, one, other] = ended.task;
   const PartitionExchange& exchange = *ended.exchange;
   if (one != self_ || exchange.met_doubt()) return;
-  damaged_.note_salvage(
-      partition, other,
-      {exchange.peer_is_silent(), exchange.peer_is_damaged(), exchange.gaps_overlap(false)}, now);
+  damaged_.note_salvage(partition, other,
+                        {.refills = exchange.peer_is_silent(),
+                         .is_damaged = exchange.peer_is_damaged(),
+                         .overlaps = exchange.peer_lacks_own_damaged_range(),
+                         .is_behind = exchange.leaves_peer_behind()},
+                        now);
   if (filled_slot(partition) != nullptr || damaged_.contains(partition)) return;
-  salvaged_at_[ended.task] = ended.began;
+  taken_at_[ended.task] = ended.began;
   if (!exchange.peer_refills() &&
-      (!exchange.gaps_overlap(true) || KV_PLANTED(trust_damaged_copies)))
+      (!exchange.peer_is_damaged_in_own_gap() || KV_PLANTED(trust_damaged_copies)))
     whole_at_[{partition, other}] = ended.began;
   tell_if_level(partition, actions);
 }
@@ -585,9 +601,8 @@ void AntiEntropy::on_done(const msg::Done& answer, Instant now) {
 
 /// True if the copy has all that the peer could read at that time.
 bool AntiEntropy::is_level_since(const Task& task, Instant since) const {
-  const auto salvaged = salvaged_at_.find(task);
-  return is_equal_since(task, since) ||
-         (salvaged != salvaged_at_.end() && salvaged->second >= since);
+  const auto taken = taken_at_.find(task);
+  return is_equal_since(task, since) || (taken != taken_at_.end() && taken->second >= since);
 }
 
 bool AntiEntropy::is_equal_since(const Task& task, Instant since) const {
@@ -627,28 +642,22 @@ bool AntiEntropy::needs_whole_source(const PartitionKey& partition) const {
          is_used(*view_.map, *placement) && !KV_PLANTED(hide_losses);
 }
 
-/// One whole source is enough, unless the copies that have lost data form a write quorum of a cp or
-/// strict keyspace: they may have acknowledged writes that no other copy has. With a dead member,
-/// an admin has accepted that.
+/// One whole source is enough, unless the copies that are dead or have lost data form a write
+/// quorum of a cp or strict keyspace: they may have acknowledged writes that no other copy has.
 bool AntiEntropy::has_whole_sources(const PartitionKey& partition, Instant since) const {
   const std::vector<Slot>& slots = view_.map->row(partition)->slots;
-  size_t whole = 0, dead = 0;
-  bool has_source = false;
-  const auto is_whole = [&](MemberNumber member) {
-    return is_whole_since({partition, member}, since);
-  };
-  for (const Slot& slot : slots) {
-    whole += is_whole(slot.owner) ? 1 : 0;
-    dead += view_.map->is_dead(slot.owner) ? 1 : 0;
-    has_source = has_source || is_whole(slot.owner) || is_whole(slot.successor);
-  }
-  const auto has_lost_quorum = [&](const Keyspace& keyspace) {
+  std::set<MemberNumber> whole = other_slots(partition);
+  std::erase_if(whole, [&](MemberNumber member) {
+    return !is_whole_since({partition, member}, since);
+  });
+  if (whole.empty()) return false;
+  if (KV_PLANTED(let_the_dead_excuse_losses) && slots_of(partition).lost > 0) return true;
+  const size_t lost = lost_slots(slots, whole);
+  return std::ranges::none_of(view_.map->keyspaces, [&](const Keyspace& keyspace) {
     if (keyspace.placement != partition.placement) return false;
-    const size_t lost = slots.size() - whole;
     if (keyspace.kind == KeyspaceKind::cp) return lost >= majority_of(slots);
     return keyspace.strict && lost >= keyspace.w;
-  };
-  return has_source && (dead > 0 || std::ranges::none_of(view_.map->keyspaces, has_lost_quorum));
+  });
 }
 
 bool AntiEntropy::is_whole_since(const Pair& copy, Instant since) const {

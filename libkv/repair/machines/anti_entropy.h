@@ -10,7 +10,8 @@
 //
 // One of those slots must have a whole copy. If none has, the refill goes on, and the loss stays
 // visible, until an admin accepts it. A copy that has missed a purge is dropped only once a whole
-// one was seen. Being equal to a node whose start has no verdict counts for nothing.
+// one was seen. Being equal to a node whose start has no verdict counts for nothing. A peer whose
+// disk is full need not become equal: a copy is level with it once it has all that the peer has.
 //
 // Where only the trees tell of a difference, puts may be on their way: only leaves that still
 // differ at a second look, a second later, are mended. Each leaf has then been equal once since the
@@ -147,6 +148,7 @@ class AntiEntropy {
   bool waits_for_nearer(const Task& task, Instant now) const;
   Pace& pace_of(MemberNumber member);
   bool lacks_something(const Task& task) const;
+  bool refills_beside_full_disk(const PartitionKey& partition) const;
   void look_again_if_due(Instant now);
   void begin(const Task& task, Instant now, RepairActions* actions);
   void pump(Instant now, RepairActions* actions);
@@ -191,10 +193,11 @@ class AntiEntropy {
     bool peer_is_whole = false;
   };
   std::map<Task, CatchUp> caught_up_;
-  std::map<Task, Instant> salvaged_at_;  ///< When the salvage began.
-  std::map<Task, Instant> equal_at_;     ///< When the exchange or comparison began.
-  std::map<Pair, Instant> whole_at_;     ///< The same, for peers with a whole copy.
-  uint64_t life_ = 0;  ///< Of the own node; this and the next three as last listed.
+  /// When the last exchange began that took all that the peer could read, and proved no equality.
+  std::map<Task, Instant> taken_at_;
+  std::map<Task, Instant> equal_at_;  ///< When the exchange or comparison began.
+  std::map<Pair, Instant> whole_at_;  ///< The same, for peers with a whole copy.
+  uint64_t life_ = 0;                 ///< Of the own node; this and the next three as last listed.
   std::set<PartitionKey> incomplete_, accepted_, outdated_;
   msg::RequestId owed_id_ = 0;
   Instant owed_at_{};

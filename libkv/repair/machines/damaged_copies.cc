@@ -48,7 +48,7 @@ bool DamagedCopies::may_mend(const PartitionKey& partition, const std::set<Membe
     if (found == copy.salvages.end() || now - found->second.at >= settings_.salvage_holds)
       return false;
     const Peer& peer = found->second.peer;
-    has_source = has_source || (!peer.refills && !peer.overlaps);
+    has_source = has_source || (!peer.refills && !peer.overlaps && !peer.is_behind);
     waits = waits || peer.refills || (peer.is_damaged && member < self_);
   }
   return has_source && (!waits || now - copy.since >= settings_.wait_for_others);

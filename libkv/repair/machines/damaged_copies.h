@@ -4,7 +4,8 @@
 // whole copy refill, so it may happen only after the copy has been *salvaged* with every other one:
 // they have exchanged all that can still be read (partition_exchange.h). Then:
 //
-// - Some other copy must be whole, and readable in this one's damaged ranges.
+// - Some other copy must be whole, be readable in this one's damaged ranges, and have had room for
+//   all of this one's records.
 // - Damaged copies take turns, the lowest member first, so that only one refills at a time.
 // - A copy waits for others that refill, but not for ever: they may be waiting for it.
 //
@@ -31,7 +32,9 @@ class DamagedCopies {
   struct Peer {
     bool refills = false;  ///< Or it has refilled, and takes no part in cp rounds yet.
     bool is_damaged = false;
-    bool overlaps = false;  ///< It is damaged in a range in which this copy is, too.
+    bool overlaps =
+        false;  ///< It is damaged in, or has lost, a range in which this one is damaged.
+    bool is_behind = false;  ///< It had no room for some of this copy's records.
   };
 
   DamagedCopies(MemberNumber self, Settings settings) : self_(self), settings_(settings) {}

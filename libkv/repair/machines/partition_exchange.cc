@@ -16,6 +16,18 @@ namespace {
 /// Older than any timestamp.
 constexpr WallTime kNever = WallTime::min();
 
+/// True if a damaged range among `gaps` overlaps any of `others`.
+bool damage_overlaps(const std::vector<msg::Gap>& gaps, const std::vector<msg::Gap>& others) {
+  // An empty end means that there is none.
+  const auto begins_within = [](const msg::Gap& a, const msg::Gap& b) {
+    return b.to.empty() || a.from < b.to;
+  };
+  for (const msg::Gap& gap : gaps)
+    for (const msg::Gap& other : others)
+      if (gap.is_damaged && begins_within(gap, other) && begins_within(other, gap)) return true;
+  return false;
+}
+
 }  // namespace
 
 PartitionExchange::PartitionExchange(PartitionKey partition, MemberNumber self, MemberNumber peer,
@@ -146,17 +158,13 @@ void PartitionExchange::note_gaps(Side& side, const msg::LeafKeysTold& answer) {
   met_doubt_ = met_doubt_ || answer.in_doubt;
 }
 
-bool PartitionExchange::gaps_overlap(bool or_lost) const {
-  // An empty end means that there is none.
-  const auto begins_within = [](const msg::Gap& a, const msg::Gap& b) {
-    return b.to.empty() || a.from < b.to;
-  };
-  for (const msg::Gap& own : sides_[0].gaps)
-    for (const msg::Gap& peers : sides_[1].gaps)
-      if (peers.is_damaged && (own.is_damaged || or_lost) && begins_within(own, peers) &&
-          begins_within(peers, own))
-        return true;
-  return false;
+bool PartitionExchange::peer_lacks_own_damaged_range() const {
+  if (KV_PLANTED(wait_for_a_lost_source) && !sides_[1].is_damaged) return false;
+  return damage_overlaps(sides_[0].gaps, sides_[1].gaps);
+}
+
+bool PartitionExchange::peer_is_damaged_in_own_gap() const {
+  return damage_overlaps(sides_[1].gaps, sides_[0].gaps);
 }
 
 /// Makes `leaves` what the other side's are compared with. False: it does not parse.
@@ -475,8 +483,8 @@ bool PartitionExchange::ask_other_slots(RepairActions* actions) {
 
 /// The record that a majority holds alike. Where so many copies are lost that no round can be
 /// agreed on, who is left holds all that ever was: then it is the newest of theirs. Where a
-/// majority is lost, that is so only on an admin's word, who has declared a member dead. Null:
-/// nothing may be copied.
+/// majority is lost, that is so only if an admin has declared all of it dead. Null: nothing may be
+/// copied.
 const msg::FetchedRecord* PartitionExchange::agreed_on(
     const std::vector<const msg::FetchedRecord*>& words, size_t lost, bool none_can_agree) const {
   const size_t majority = slots_.majority;
@@ -490,8 +498,31 @@ const msg::FetchedRecord* PartitionExchange::agreed_on(
   }
 
   const bool all_told = words.size() + lost == slots_.slots;
-  const bool holds_all = lost < majority || slots_.lost > 0;
+  const bool holds_all = lost < majority || lost == slots_.lost;
   return none_can_agree && all_told && holds_all ? newest : nullptr;
+}
+
+/// Gives the own copy the newest record of the copies that count. Returns false if that might lack
+/// an agreed change.
+///
+/// The own copy may thereby complete a majority for a record that no round has agreed on. That is
+/// safe: it has promised nothing since the row changed, so a higher ballot has the promise of
+/// another member of that majority, and continues the record.
+bool PartitionExchange::take_newest(size_t index,
+                                    const std::vector<const msg::FetchedRecord*>& words,
+                                    size_t lost, Round round, RepairActions* actions) {
+  const msg::FetchedRecord& mine = sides_[0].fetched->records[index];
+  const bool all_told = !words.empty() && words.size() + lost == slots_.slots;
+  if (!all_told || lost >= slots_.majority || met_doubt_ || !mine.silent ||
+      mine.answer != Answer::ok || sides_[1].fetched->records[index].answer != Answer::ok)
+    return false;
+  const msg::FetchedRecord* newest = words.front();
+  for (const msg::FetchedRecord* word : words)
+    if (newest->record.ballot < word->record.ballot) newest = word;
+  if (mine.record.ballot < newest->record.ballot)
+    send_merge(sides_[0], fetching_[index], newest->record, round, actions);
+  leaves_peer_behind_ = true;
+  return true;
 }
 
 /// Counts the slots that have a whole copy, and yet take part in no round.
@@ -557,6 +588,8 @@ void PartitionExchange::level_register(size_t index, RepairActions* actions) {
   const Ballot& mine = told_by(sides_[0]).record.ballot;
   const Ballot& theirs = told_by(sides_[1]).record.ballot;
   if (is_late || agreed == nullptr || agreed->record.ballot < std::max(mine, theirs)) {
+    if (!is_late && refills_without_rounds_ && take_newest(index, words, lost, round, actions))
+      return;
     // A round is to agree on it, and another exchange finds it.
     if (!is_late) actions->to_agree.push_back(fetching_[index]);
     (is_late ? failed_once_ : lacks_agreement_) = true;
@@ -581,7 +614,7 @@ void PartitionExchange::send_newer(RepairActions* actions) {
     const bool is_newer = mine.answer == Answer::ok && !mine.record.is_empty() &&
                           mine.record.kind != RecordKind::linearizable &&
                           mine.record.newest_timestamp() > theirs;
-    if (!is_newer) {
+    if (!is_newer || leaves_peer_behind_) {
       to_fetch_.push_back(name);
       continue;
     }
@@ -645,13 +678,20 @@ void PartitionExchange::on_merged(const msg::Merged& answer, Instant now, Repair
     stream_->on_merged(answer, now, actions);
     return after_stream_step(now, actions);
   }
-  if (answered(answer.id, now) == nullptr) return;
+  const Side* side = answered(answer.id, now);
+  if (side == nullptr) return;
   KV_ASSERT(merges_waiting_ > 0);
-  if (answer.answer != Answer::ok && !(salvages() && answer.answer == Answer::corrupt))
+  const bool peer_is_full = side == &sides_[1] && answer.answer == Answer::no_space &&
+                            !KV_PLANTED(fail_beside_a_full_disk);
+  if (peer_is_full) {
+    leaves_peer_behind_ = true;
+  } else if (answer.answer != Answer::ok && !(salvages() && answer.answer == Answer::corrupt)) {
     failed_once_ = true;
+  }
   if (const auto sent = sent_.extract(answer.id)) {
     const bool has_more = answer.answer == Answer::ok && answer.digest != sent.mapped().digest;
-    if (has_more) to_fetch_.push_back(std::move(sent.mapped().name));
+    // A refusal does not tell whether the peer has siblings that the own record lacks.
+    if (has_more || peer_is_full) to_fetch_.push_back(std::move(sent.mapped().name));
   }
   if (--merges_waiting_ == 0) end_fetch(now, actions);
 }

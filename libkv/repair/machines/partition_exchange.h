@@ -24,6 +24,8 @@
 // A copy with a damaged block has no tree. Then the exchange is a *salvage*: it compares all keys
 // that both can list, skips those that one side cannot read, and ends as `salvaged`.
 //
+// A peer whose disk is full refuses values. The exchange goes on, and takes all that the peer has.
+//
 // Beside clients it rests between two fetches (pace.h). On a slow link it fetches fewer records at
 // once (page_size.h), and waits for as long as bytes move.
 //
@@ -84,6 +86,13 @@ class PartitionExchange {
   void let_peer_fetch(bool does) { peer_fetches_ = does; }
   /// True if any record was left so. Then `equal` proves nothing.
   bool is_partial() const { return is_partial_; }
+  /// Where no majority holds a linearizable key, the own copy takes the newest record of the other
+  /// slots, and no round is asked for. REQUIRES: the own copy has lost data, and takes part in no
+  /// round until it has been compared after a change of the row.
+  void refill_without_rounds() { refills_without_rounds_ = true; }
+  /// True if the peer was not given some records, because of a full disk. Then `equal` means only
+  /// that the own copy has all that the peer has.
+  bool leaves_peer_behind() const { return leaves_peer_behind_; }
 
   PartitionKey partition() const { return partition_; }
   MemberNumber peer() const { return peer_; }
@@ -106,9 +115,11 @@ class PartitionExchange {
   bool peer_is_damaged() const { return sides_[1].is_damaged; }
   /// After a salvage: the peer takes no part in rounds for linearizable keys.
   bool peer_is_silent() const { return sides_[1].refills || sides_[1].is_silent; }
-  /// After a salvage: true if the peer is damaged in a range in which the own copy is damaged, or,
-  /// with `or_lost`, has lost records.
-  bool gaps_overlap(bool or_lost) const;
+  /// After a salvage: the peer is damaged in, or has lost, a range in which the own copy is
+  /// damaged.
+  bool peer_lacks_own_damaged_range() const;
+  /// After a salvage: the peer is damaged in a range that the own copy has lost or cannot read.
+  bool peer_is_damaged_in_own_gap() const;
   struct Trip {
     MemberNumber member = 0;
     Duration time{};
@@ -174,6 +185,8 @@ class PartitionExchange {
   void level_register(size_t index, RepairActions* actions);
   const msg::FetchedRecord* agreed_on(const std::vector<const msg::FetchedRecord*>& words,
                                       size_t lost, bool none_can_agree) const;
+  bool take_newest(size_t index, const std::vector<const msg::FetchedRecord*>& words, size_t lost,
+                   Round round, RepairActions* actions);
   size_t slots_with_silent_successor(size_t index) const;
   const msg::FetchedRecord* newest_left(size_t index) const;
   msg::RequestId send_merge(Side& to, const msg::KeyName& name, const Record& record, Round round,
@@ -221,6 +234,7 @@ class PartitionExchange {
   bool failed_once_ = false;
   bool lacks_agreement_ = false, only_lacks_agreement_ = false;
   bool peer_fetches_ = false, is_partial_ = false;
+  bool refills_without_rounds_ = false, leaves_peer_behind_ = false;
   bool met_doubt_ = false;
   bool cannot_skip_ = false;
   uint64_t records_moved_ = 0, bytes_moved_ = 0;

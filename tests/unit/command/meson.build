@@ -16,6 +16,7 @@ unit_tests += {'command': files(
   'keys/shown_record_test.cc',
   'status/cluster_status_test.cc',
   'status/explanation_test.cc',
+  'status/known_losses_test.cc',
   'status/obstacles_test.cc',
   'status/ring_svg_test.cc',
   'status/ring_text_test.cc',

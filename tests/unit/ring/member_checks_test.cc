@@ -39,6 +39,14 @@ TEST(MemberChecksTest, TheSecondOfTwoAdminsIsShownThePutsThatBothMembersMayHoldA
   EXPECT_TRUE(check_as_planned(replaced, second, plan_for(replaced, second)));
 }
 
+TEST(MemberChecksTest, ACopyThatIsStillToBeMadeSavesNoPut) {
+  ClusterMap map = map_with(5, {.n = 3, .w = 3});
+  for (PartitionRow& row : map.placements[0].table) row.slots.push_back(row.slots[0]);
+  EXPECT_TRUE(puts_at_risk(map, owner(map, 2)).empty());
+  map.members[owner(map, 1) - 1u].state = MemberState::dead;
+  EXPECT_TRUE(puts_at_risk(map, owner(map, 2)).contains({map.placements[0].id, 0}));
+}
+
 TEST(MemberChecksTest, AMajorityOfTheVotersMustRemain) {
   const ClusterMap map = map_with(3, {.n = 1});
   EXPECT_TRUE(check_voters_remain(map, 2));

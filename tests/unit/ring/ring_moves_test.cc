@@ -176,6 +176,10 @@ TEST(RingMoves, ASlotIsReadAtItsSuccessorOnceThatIsLevel) {
   words.erase(owner);
   EXPECT_EQ(slot_in(take_steps(map, words).next.value_or(map)), slot_in(map));
   words[owner] = {};
+  // The owner keeps its copy while the successor refills.
+  words[4].filling.insert({1, at});
+  EXPECT_EQ(slot_in(take_steps(map, words).next.value_or(map)), slot_in(map));
+  words[4] = {};
   EXPECT_EQ(slot_in(*take_steps(map, words).next), (Slot{4, 0, SlotStage::stable}));
 }
 

@@ -93,6 +93,104 @@ TEST_F(DebtsTest, AWipeBeforeTheFirstMapIsRemembered) {
   EXPECT_EQ(mint("k", "v").answer, Answer::refilling);
 }
 
+/// The directory's own map gives the member no partition. Later maps give it all four.
+class OldMapTest : public DebtsTest {
+ protected:
+  static MapPointer old_map(Epoch epoch = 3) {
+    return map_with_rows(epoch, [](PartitionRow& row) { row.slots[0].owner = 6; });
+  }
+  /// As a kv-node starts: in doubt, and then with the map that its directory has.
+  void start_with(MapPointer map) {
+    open(1, nullptr);
+    replica->begin_in_doubt(true);
+    if (map) replica->set_map(std::move(map));
+  }
+  void hear_behind() {
+    replica->note_behind([](const Status& marked) { EXPECT_TRUE(marked); });
+    run();
+  }
+  void expect_that_all_refill() {
+    run();
+    EXPECT_EQ(list().incomplete.size(), 4u);
+    EXPECT_TRUE(read("k").refilling);
+    crash_and_open();
+    EXPECT_EQ(list().incomplete.size(), 4u);
+    EXPECT_EQ(pay({}, list().refilling), Answer::ok);
+    EXPECT_FALSE(read("k").refilling);
+  }
+};
+
+TEST_F(OldMapTest, PartitionsGainedSinceRefillInAnyOrderOfMapAndVerdict) {
+  enum class MapComes { first, between_verdicts, after_a_crash, last };
+  for (const MapComes when :
+       {MapComes::first, MapComes::between_verdicts, MapComes::after_a_crash, MapComes::last}) {
+    for (const bool is_empty : {false, true}) {
+      SCOPED_TRACE(::testing::Message() << static_cast<int>(when) << " " << is_empty);
+      replica.reset();
+      store = {};
+      const auto give_map_if = [&](MapComes now) {
+        if (when == now) replica->set_map(share(make_map()));
+      };
+      start_with(is_empty ? nullptr : old_map());
+      give_map_if(MapComes::first);
+      hear_behind();
+      replica->set_map(old_map(4));
+      give_map_if(MapComes::between_verdicts);
+      if (when == MapComes::after_a_crash) start_with(old_map(4));
+      give_map_if(MapComes::after_a_crash);
+      replica->end_doubt(5);
+      pass(100ms);
+      give_map_if(MapComes::last);
+      expect_that_all_refill();
+    }
+  }
+}
+
+TEST_F(OldMapTest, ALostLogCoversThePartitionsOfTheCurrentMap) {
+  store.corruption = {{"000007.log", 4096, "checksum", {}}};
+  start_with(old_map());
+  store.corruption.clear();
+  replica->end_doubt(5);
+  replica->set_map(share(make_map()));
+  expect_that_all_refill();
+}
+
+TEST_F(OldMapTest, ALossDoesNotCoverPartitionsThatComeAfterIt) {
+  start_with(old_map());
+  hear_behind();
+  replica->end_doubt(3);
+  replica->set_map(share(make_map()));
+  EXPECT_TRUE(list().incomplete.empty());
+}
+
+TEST_F(DebtsTest, ACopyIsNoWholeSourceUntilItTakesPartInRoundsAgain) {
+  open();
+  hear_that_it_is_behind();
+  const auto is_shown_as_refilling = [this] {
+    run();
+    root("k");
+    return answers.last<msg::TreeRootsTold>().roots.at(0).refilling;
+  };
+  EXPECT_EQ(pay({}, {partition("k")}), Answer::ok);
+  EXPECT_TRUE(is_shown_as_refilling());
+  replica->set_map(map_with_rows(6, [](PartitionRow&) {}));
+  EXPECT_TRUE(is_shown_as_refilling());
+  EXPECT_EQ(std::ranges::count(list().incomplete, partition("k")), 1);
+  EXPECT_EQ(pay({}, {partition("k")}, 6), Answer::ok);
+  EXPECT_FALSE(is_shown_as_refilling());
+}
+
+TEST_F(DebtsTest, ASuccessorThatHasLostDataHoldsUpItsMove) {
+  open(6, map_with_rows(5, [](PartitionRow& row) { row.slots[0] = {1, 6, SlotStage::read_new}; }));
+  const auto unfilled = [this] {
+    replica->on({1}, msg::MoveStatus{1, replica->epoch()});
+    return answers.last<msg::MoveStatusTold>().filling.size();
+  };
+  EXPECT_EQ(unfilled(), 0u);
+  hear_that_it_is_behind();
+  EXPECT_EQ(unfilled(), 4u);
+}
+
 // Else one crash could forget that the voters had told of a loss, and the loss.
 TEST_F(DebtsTest, AVerdictOfLossIsHeardOnceItsMarksAreDurable) {
   open();

@@ -67,6 +67,11 @@ class AntiEntropyWorld {
     map.keyspaces[0].w = w;
     view_.map = std::make_shared<const ClusterMap>(std::move(map));
   }
+  void declare_dead(MemberNumber member) {
+    ClusterMap map = *view_.map;
+    map.members[member - 1u].state = MemberState::dead;
+    view_.map = std::make_shared<const ClusterMap>(std::move(map));
+  }
   void set_dc(MemberNumber member, const std::string& dc) {
     ClusterMap map = *view_.map;
     map.members[member - 1u].labels.dc = dc;
@@ -210,11 +215,14 @@ TEST(AntiEntropy, ARefillEndsOnlyWithAWholeSourceOrAnAcceptedLoss) {
     bool others_refill = false, others_in_doubt = false, loss_is_accepted = false;
     bool one_is_whole = false, has_cp = false;
     uint8_t strict_w = 0;
+    bool third_is_dead = false, n_rises = false;
   };
   const auto ends = [](const Case& how) {
     AntiEntropyWorld world;
     if (how.has_cp) world.add_cp_keyspace();
     if (how.strict_w > 0) world.make_strict(how.strict_w);
+    if (how.third_is_dead) world.declare_dead(world.slot(2));
+    if (how.n_rises) world.add_copy_at_fallback();
     AntiEntropy machine = world.machine(world.slot(0));
     RepairActions actions;
     machine.on_view(world.view(), kNow, &actions);
@@ -248,6 +256,87 @@ TEST(AntiEntropy, ARefillEndsOnlyWithAWholeSourceOrAnAcceptedLoss) {
   EXPECT_TRUE(ends({.others_refill = true, .one_is_whole = true, .strict_w = 3}));
   EXPECT_TRUE(ends({.others_refill = true, .loss_is_accepted = true}));
   EXPECT_FALSE(ends({.others_in_doubt = true, .loss_is_accepted = true}));
+  EXPECT_TRUE(ends({.third_is_dead = true}));
+  EXPECT_FALSE(ends({.has_cp = true, .third_is_dead = true}));
+  EXPECT_FALSE(ends({.strict_w = 2, .third_is_dead = true}));
+  EXPECT_TRUE(ends({.strict_w = 3, .third_is_dead = true}));
+  EXPECT_TRUE(ends({.loss_is_accepted = true, .has_cp = true, .third_is_dead = true}));
+  EXPECT_TRUE(ends({.has_cp = true, .n_rises = true}));
+  EXPECT_FALSE(
+      ends({.others_refill = true, .one_is_whole = true, .has_cp = true, .n_rises = true}));
+}
+
+/// The first slot's kv-repair is given `told`. Its copy has a record that the others lack, and
+/// those in `full` have no room for it. Returns all that was sent.
+RepairActions exchange_beside(const AntiEntropyWorld& world, msg::OwedTold told,
+                              const std::set<MemberNumber>& full) {
+  const MemberNumber self = world.slot(0);
+  const bool is_damaged = !told.damaged.empty();
+  Record record;
+  record.siblings.emplace_back().value = SharedBytes("v");
+  record.siblings[0].dot = {Actor(self, 1), 1};
+  record.context.see(record.siblings[0].dot);
+  AntiEntropy machine = world.machine(self);
+  RepairActions actions;
+  machine.on_view(world.view(), kNow, &actions);
+  size_t next = 0;
+  for (Instant now = kNow; now < kNow + 3s; now += 1s) {
+    machine.on_tick(now, &actions);
+    for (; next < actions.sends.size(); ++next) {
+      const RepairActions::Send send = actions.sends[next];
+      if (const auto* list = std::get_if<msg::OwedList>(&send.message)) {
+        told.id = list->id;
+        machine.on_owed(told, now, &actions);
+      } else if (const auto* nodes = std::get_if<msg::TreeLeaves>(&send.message)) {
+        msg::TreeLeavesTold leaves;
+        leaves.id = nodes->id;
+        leaves.answer = is_damaged && send.to == self ? Answer::corrupt : Answer::ok;
+        leaves.leaves = {{1, send.to}};
+        leaves.streams = true;
+        machine.on_leaves(leaves, now, &actions);
+      } else if (const auto* page = std::get_if<msg::LeafKeys>(&send.message)) {
+        msg::LeafKeysTold keys;
+        keys.id = page->id;
+        if (send.to == self) keys.keys = {{7, SharedBytes("k"), digest_of(record)}};
+        machine.on_keys(keys, now, &actions);
+      } else if (const auto* fetch = std::get_if<msg::Fetch>(&send.message)) {
+        msg::Fetched fetched;
+        fetched.id = fetch->id;
+        fetched.records = {{Answer::ok, send.to == self ? record : Record()}};
+        machine.on_fetched(fetched, now, &actions);
+      } else if (const auto* merge = std::get_if<msg::Merge>(&send.message)) {
+        msg::Merged merged;
+        merged.id = merge->id;
+        merged.answer = full.contains(send.to) ? Answer::no_space : Answer::ok;
+        merged.digest = digest_of(record);
+        machine.on_merged(merged, now, &actions);
+      }
+    }
+  }
+  return actions;
+}
+
+TEST(AntiEntropy, ARefillEndsBesideAFullDiskButPaysItNoDebt) {
+  const AntiEntropyWorld world;
+  msg::OwedTold told;
+  told.refilling = told.incomplete = {world.partition()};
+  told.owed = {{world.partition(), world.slot(1), 77}};
+  const auto sent =
+      AntiEntropyWorld::sent<msg::OwedPaid>(exchange_beside(world, told, {world.slot(1)}));
+  EXPECT_TRUE(
+      std::ranges::any_of(sent, [](const auto& each) { return !each.second.level.empty(); }));
+  EXPECT_TRUE(std::ranges::all_of(sent, [](const auto& each) { return each.second.paid.empty(); }));
+}
+
+TEST(AntiEntropy, ADamagedCopyIsMendedIfAnotherOneHadRoomForItsRecords) {
+  const AntiEntropyWorld world;
+  msg::OwedTold told;
+  told.damaged = {world.partition()};
+  const auto mends = [&](const std::set<MemberNumber>& full) {
+    return !AntiEntropyWorld::sent<msg::Mend>(exchange_beside(world, told, full)).empty();
+  };
+  EXPECT_TRUE(mends({world.slot(1)}));
+  EXPECT_FALSE(mends({world.slot(1), world.slot(2)}));
 }
 
 // Under load copies differ at each moment; nobody is to walk over his data for that.
@@ -586,7 +675,8 @@ TEST(AntiEntropy, NobodyComparesWithACopyThatIsBeingFilled) {
 /// Runs the exchanges that the first slot's kv-repair begins on `told`. `gaps`: of each member's
 /// copy; all that can be read is equal.
 RepairActions salvage_with(const AntiEntropyWorld& world, msg::OwedTold told,
-                           std::map<MemberNumber, std::vector<msg::Gap>> gaps) {
+                           std::map<MemberNumber, std::vector<msg::Gap>> gaps,
+                           std::vector<PartitionKey>* beyond_repair = nullptr) {
   AntiEntropy machine = world.machine(world.slot(0));
   RepairActions actions;
   machine.on_view(world.view(), kNow, &actions);
@@ -614,7 +704,26 @@ RepairActions salvage_with(const AntiEntropyWorld& world, msg::OwedTold told,
       }
     }
   }
+  if (beyond_repair != nullptr) *beyond_repair = machine.beyond_repair();
   return actions;
+}
+
+// The other copies wait for this one, and this one for them. Only an admin can end that.
+TEST(AntiEntropy, DamageIsBeyondRepairIfAllOtherCopiesHaveLostItsRange) {
+  const AntiEntropyWorld world;
+  msg::OwedTold told;
+  told.damaged = {world.partition()};
+  const auto is_beyond_repair = [&](const msg::Gap& third) {
+    std::vector<PartitionKey> beyond;
+    salvage_with(world, told,
+                 {{world.slot(0), {{"c", "e", true}}},
+                  {world.slot(1), {{"a", "z", false}}},
+                  {world.slot(2), {third}}},
+                 &beyond);
+    return !beyond.empty();
+  };
+  EXPECT_TRUE(is_beyond_repair({"a", "z", false}));
+  EXPECT_FALSE(is_beyond_repair({"e", "z", false}));
 }
 
 TEST(AntiEntropy, ADamagedCopyIsMendedIfAnotherOneCanReadItsKeys) {

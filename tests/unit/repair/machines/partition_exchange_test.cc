@@ -62,6 +62,7 @@ class TwoCopies {
   uint32_t clients = 0;  ///< Requests that the peer has of them in a second.
   Round rounds[3] = {0, 0, 0};
   MemberNumber silent = 0;  ///< It has lost something.
+  MemberNumber full = 0;    ///< It has no room for merges.
   std::vector<Round> merged_rounds;
   size_t merges_refused = 0;  ///< So many of the next.
   bool peer_is_old = false;   ///< It lists all keys.
@@ -120,6 +121,8 @@ class TwoCopies {
     if (merges_refused > 0) {
       --merges_refused;
       merged.answer = Answer::busy;
+    } else if (at == full) {
+      merged.answer = Answer::no_space;
     } else {
       Record& held = copy(at)[std::string(ask.key.view())];
       held = merge(held, ask.record);
@@ -196,6 +199,26 @@ TEST(PartitionExchange, FailsWhereAMergeWasRefusedThoughTheOthersAreMade) {
   world.merges_refused = 1;
   EXPECT_EQ(world.run(), PartitionExchange::State::failed);
   EXPECT_EQ(world.copy(2).size(), 4u);
+}
+
+TEST(PartitionExchange, TakesAllThatAPeerWithAFullDiskHas) {
+  for (const MemberNumber full : msg::Members{1, 2}) {
+    TwoCopies world;
+    world.full = full;
+    for (const char* key : {"a", "b", "c"}) {
+      world.copy(1)[key] = record_of(1, 2);
+      world.copy(2)[key] = record_of(2, 1);
+    }
+    world.copy(2)["d"] = record_of(2, 1);
+    if (full == 1) {
+      EXPECT_EQ(world.run(), PartitionExchange::State::failed);
+      continue;
+    }
+    EXPECT_EQ(world.run(), PartitionExchange::State::equal);
+    EXPECT_TRUE(world.exchange().leaves_peer_behind());
+    for (const char* key : {"a", "b", "c"}) EXPECT_EQ(world.copy(1)[key].siblings.size(), 2u);
+    EXPECT_TRUE(world.copy(1).contains("d"));
+  }
 }
 
 // Else what was purged at one of the two could come back to it.
@@ -408,6 +431,30 @@ TEST(PartitionExchange, WhereNoRoundIsPossibleTheNewestLinearizableRecordIsCopie
   moving.copy(3)["a"] = linearizable(5);
   EXPECT_EQ(moving.run(), PartitionExchange::State::equal);
   EXPECT_EQ(moving.copy(1)["a"], linearizable(5));
+}
+
+TEST(PartitionExchange, ARefillNeedsNoRoundThatAFullDiskWouldRefuse) {
+  for (const bool without_rounds : {false, true}) {
+    TwoCopies world;
+    world.silent = 1;
+    world.full = 2;
+    world.copy(2)["a"] = linearizable(4);
+    world.copy(3)["a"] = linearizable(5);
+    if (without_rounds) world.exchange().refill_without_rounds();
+    EXPECT_EQ(world.run() == PartitionExchange::State::equal, without_rounds);
+    EXPECT_EQ(world.copy(1)["a"], without_rounds ? linearizable(5) : Record());
+    EXPECT_EQ(world.copy(2)["a"], linearizable(4));
+  }
+}
+
+TEST(PartitionExchange, ADeadMemberIsNoConsentToTheLossOfAnotherCopy) {
+  for (const bool is_accepted : {false, true}) {
+    TwoCopies world({.owners = {1, 2}, .slots = 3, .lost = 1, .loss_is_accepted = is_accepted});
+    world.silent = 1;
+    world.copy(2)["a"] = linearizable(4);
+    EXPECT_EQ(world.run() == PartitionExchange::State::equal, is_accepted);
+    EXPECT_EQ(world.copy(1).contains("a"), is_accepted);
+  }
 }
 
 TEST(PartitionExchange, RestsBetweenFetchesWhereClientsAreServed) {

@@ -1,0 +1,74 @@
+#include "libkv/command/status/known_losses.h"
+
+#include <gtest/gtest.h>
+
+#include "libkv/command/report_path.h"
+#include "libkv/ring/ring_report.h"
+#include "tests/unit/command/status/survey_sample.h"
+
+namespace kv {
+namespace {
+
+/// One partition of a cp keyspace, and what has happened to its members.
+struct Mishaps {
+  std::vector<Slot> slots = {{1}, {2}, {3}};
+  std::set<MemberNumber> refilling = {}, returning = {}, dead = {};
+};
+
+KnownLosses losses_after(const Mishaps& mishaps) {
+  ClusterSurvey survey{sample_ring(), {}};
+  Placement placement;
+  placement.id = 1;
+  placement.table.emplace_back().slots = mishaps.slots;
+  survey.ring.set("placements", report_of_placements({placement}));
+  survey.ring.set("keyspaces",
+                  Report::array().append(
+                      Report::object().set("name", "c").set("kind", "cp").set("placement", 1)));
+  Report members = Report::array();
+  for (MemberNumber number = 1; number <= 4; ++number) {
+    const char* state = mishaps.dead.contains(number) ? "dead" : "active";
+    members.append(Report::object().set("member", number).set("state", state));
+    MemberSurvey& member = survey.members.emplace_back();
+    member.member = number;
+    member.status = sample_status();
+    const bool returns = mishaps.returning.contains(number);
+    if (!returns && !mishaps.refilling.contains(number)) continue;
+    (*member.status)["node"]["copies_refilling"].append(
+        Report::object().set("placement", 1).set("partition", 0).set("silent", returns));
+  }
+  survey.ring.set("members", std::move(members));
+  return known_losses(survey);
+}
+
+TEST(KnownLosses, ADeadMemberAndALostDiskAreALostQuorum) {
+  EXPECT_TRUE(losses_after({.refilling = {2}}).empty());
+  EXPECT_TRUE(losses_after({.dead = {2, 3}}).empty());
+  const KnownLosses losses = losses_after({.refilling = {2}, .dead = {3}});
+  EXPECT_EQ(losses.quorum.size(), 1u);
+  EXPECT_EQ(losses.holders, (std::set<MemberNumber>{1, 2}));
+}
+
+TEST(KnownLosses, ACopyIsLostUntilItTakesPartInRoundsAgain) {
+  EXPECT_TRUE(losses_after({.returning = {2}}).empty());
+  EXPECT_EQ(losses_after({.refilling = {3}, .returning = {2}}).quorum.size(), 1u);
+}
+
+TEST(KnownLosses, ASuccessorStandsForItsSlotOnceItIsRead) {
+  const auto moving = [](SlotStage stage) { return std::vector<Slot>{{1}, {2}, {3, 4, stage}}; };
+  Mishaps mishaps{.slots = moving(SlotStage::write_both), .refilling = {2}, .dead = {3}};
+  EXPECT_FALSE(losses_after(mishaps).empty());
+  mishaps.slots = moving(SlotStage::read_new);
+  EXPECT_TRUE(losses_after(mishaps).empty());
+  mishaps.refilling.insert(4);
+  EXPECT_EQ(losses_after(mishaps).holders, (std::set<MemberNumber>{1, 2, 4}));
+}
+
+TEST(KnownLosses, ARaiseOfNHidesNoLoss) {
+  const std::vector<Slot> rising = {{1}, {2}, {3}, {1, 4, SlotStage::write_both}};
+  EXPECT_TRUE(losses_after({.slots = rising, .refilling = {1}}).empty());
+  EXPECT_TRUE(losses_after({.slots = rising, .refilling = {2}}).empty());
+  EXPECT_FALSE(losses_after({.slots = rising, .refilling = {2, 3}}).empty());
+}
+
+}  // namespace
+}  // namespace kv
