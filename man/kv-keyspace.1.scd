@@ -53,7 +53,7 @@ that member are removed until it hears of the change.
 
 *drop* removes a keyspace with all its keys. A new keyspace of the same name is empty.
 
-On a terminal both ask first. The data leaves the disks by itself, and cannot be brought back; *kv-dump*(1) makes a copy
+On a terminal both ask first. The data leaves the disks by itself, with its hints, also on members that are down now. It cannot be brought back; *kv-dump*(1) makes a copy
 before. If the keyspace is emptied or recreated while the question is open, nothing is removed.
 
 A change that a member of an older version would misread is refused, and the message names that member (*kv-member*(1),

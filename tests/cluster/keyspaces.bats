@@ -64,6 +64,33 @@ puts_until() {
   assert_exit 1 kv-keyspace empty carts --yes
 }
 
+has_hints() {
+  (($(kv-status --json | jq '[.members[].hints // 0] | add') > 0))
+}
+
+@test "kv-keyspace: empty and drop remove hints, also on a member that is down, and a member can leave" {
+  start_cluster 5 --partitions 8
+  local name
+  for name in emptied dropped; do kv-keyspace create "$name"; done
+  kv-wait --settled
+  kv-cluster kill 3
+  for name in emptied dropped; do
+    seq 50 | sed 's/.*/k&\tv/' | kv-put --tsv --w 3 --keyspace "$name"
+  done
+  await 30 has_hints
+  kv-cluster stop 4 kv-node
+  kv-keyspace empty emptied --yes
+  kv-keyspace drop dropped --yes
+  kv-keyspace create dropped
+  kv-cluster start 3
+  kv-cluster start 4 kv-node
+  kv-wait --settled
+  for name in emptied dropped; do
+    assert_equal "$(kv-scan --r all --count --keyspace "$name")" 0
+  done
+  kv-member remove 5 --yes --wait --timeout 120s
+}
+
 @test "kv-keyspace: what is refused, and how" {
   use_shared_cluster 3 --partitions 8
   kv-keyspace list >before

@@ -71,6 +71,9 @@ Status ReplicaCore::drop_copy(const PartitionKey& partition) {
 void ReplicaCore::on_unreadable_hints(const UnreadableHints& hints) {
   WriteBatch batch;
   for (const auto& [key, error] : hints.rows) {
+    // The hints of a dropped keyspace may have been removed since they were read.
+    const auto parsed = parse_record_key(key);
+    if (parsed && partitions.map && partitions.map->keyspace(parsed->keyspace) == nullptr) continue;
     const PartitionKey partition = partition_of_key(key).value_or(PartitionKey{});
     if (!partitions.hint_tally.note_unreadable(partition, key)) continue;
     environment.log.error("hint_unreadable", {{"placement", partition.placement},

@@ -2,18 +2,61 @@
 
 #include <algorithm>
 #include <iterator>
-#include <memory>
-#include <utility>
 
+#include "libkv/base/planted.h"
 #include "libkv/node/formats/key_layout.h"
+#include "libkv/node/store/range_walk.h"
 
 namespace kv {
 
+namespace {
+
+/// Returns the partition's ranges between the keyspaces that exist, up to the highest dropped id.
+/// They also cover keyspaces that the map's bounded list has forgotten.
+std::vector<KeyRange> dropped_ranges(const ClusterMap& map, const PartitionKey& partition) {
+  const KeyspaceId end = *std::ranges::max_element(map.dropped) + 1;
+  std::set<KeyspaceId> bounds = {end};
+  for (const Keyspace& keyspace : map.keyspaces)
+    if (keyspace.placement == partition.placement && keyspace.id < end) bounds.insert(keyspace.id);
+  std::vector<KeyRange> ranges;
+  KeyspaceId first = 1;
+  for (const KeyspaceId bound : bounds) {
+    if (first < bound)
+      ranges.push_back({keyspace_range(Space::own, partition, first).from,
+                        keyspace_range(Space::own, partition, bound).from});
+    first = bound + 1;
+  }
+  return ranges;
+}
+
+/// A damaged block counts: the range can be dropped without being read.
+Result<bool> may_hold_records(const EngineSnapshot& snapshot, const KeyRange& range) {
+  const auto iterator = snapshot.iterate(range, false);
+  if (iterator->valid()) return true;
+  const Status status = iterator->status();
+  if (!status && status.error().kind != ErrorKind::corrupt) return fail(status.error());
+  return !status;
+}
+
+}  // namespace
+
 void DroppedKeyspaces::look() {
-  const std::vector<KeyspaceId>& dropped = core_.partitions.map->dropped;
-  const bool is_due = std::any_of(dropped.begin(), dropped.end(),
-                                  [this](KeyspaceId id) { return done_.count(id) == 0; });
-  if (is_due) begin();
+  const ClusterMap& map = *core_.partitions.map;
+  if (running_ || core_.store.stopping || map.dropped.empty()) return;
+  if (map.dropped != dropped_) {
+    dropped_ = map.dropped;
+    hints_are_removed_ = KV_PLANTED(keep_hints_of_dropped_keyspaces);
+    cleared_.clear();
+  }
+  if (!hints_are_removed_) return find_hints();
+  // A partition may leave and return before its old replica was removed.
+  std::vector<PartitionKey> held = core_.partitions.held();
+  std::set<PartitionKey> still_cleared;
+  for (const PartitionKey& partition : held)
+    if (cleared_.contains(partition)) still_cleared.insert(partition);
+  cleared_ = std::move(still_cleared);
+  std::erase_if(held, [this](const PartitionKey& each) { return cleared_.contains(each); });
+  if (!held.empty()) find_records(std::move(held));
 }
 
 void DroppedKeyspaces::on_time(Instant now) {
@@ -22,63 +65,97 @@ void DroppedKeyspaces::on_time(Instant now) {
   look();
 }
 
-void DroppedKeyspaces::begin() {
-  if (running_ || core_.store.stopping) return;
+void DroppedKeyspaces::finish(const Status& status) {
+  running_ = false;
+  if (status) return look();  // The map may have changed meanwhile.
+  again_at_ = core_.now() + limits::promotion_retry_interval;
+  core_.environment.log.warning("dropped_keyspace_not_removed", {{"why", status.error().what}});
+}
+
+/// The hints of a dropped keyspace no longer change, so the walk counts exactly what is removed.
+void DroppedKeyspaces::find_hints() {
   running_ = true;
-  std::vector<KeyspaceId> due;
-  std::copy_if(core_.partitions.map->dropped.begin(), core_.partitions.map->dropped.end(),
-               std::back_inserter(due), [this](KeyspaceId id) { return done_.count(id) == 0; });
+  auto found = std::make_shared<Hints>();
+  RangeWalk walk;
+  walk.range = space_range(Space::hint);
+  walk.slice_keys = limits::walk_slice_keys;
+  walk.visit = [found, map = core_.partitions.map](BytesView key, BytesView value) -> Result<bool> {
+    const auto parsed = parse_record_key(key);
+    if (!parsed || map->keyspace(parsed->keyspace) != nullptr) return true;
+    HintTally::Amount& amount = (*found)[{parsed->partition, parsed->keyspace}];
+    ++amount.count;
+    amount.bytes += static_cast<int64_t>(value.size());
+    return true;
+  };
+  walk.damaged = [](const Error&, const auto&) {};  // The listing of hints reports the block.
+  walk.paused = [this, found](bool ended, const Status& walked) {
+    if (core_.store.stopping) return false;
+    if (!ended) return true;
+    const Status removed = remove_hints(*found);
+    hints_are_removed_ = removed && (walked || walked.error().kind == ErrorKind::corrupt);
+    finish(hints_are_removed_ || !removed ? removed : walked);
+    return false;
+  };
+  begin_walk(core_.store.engine, core_.store.tasks, std::move(walk));
+}
+
+Status DroppedKeyspaces::remove_hints(const Hints& found) {
+  int64_t count = 0;
+  for (const auto& [place, amount] : found) {
+    const KeyRange range = keyspace_range(Space::hint, place.first, place.second);
+    KV_TRY(core_.drop({range}));
+    core_.partitions.hint_tally.dropped(place.first, range, amount);
+    count += amount.count;
+  }
+  if (count > 0)
+    core_.environment.log.info("dropped_hints_removed", {{"hints", static_cast<uint64_t>(count)}});
+  return {};
+}
+
+void DroppedKeyspaces::find_records(std::vector<PartitionKey> partitions) {
+  running_ = true;
   const std::shared_ptr<const EngineSnapshot> snapshot = core_.store.engine.snapshot();
-  auto found = std::make_shared<Found>();
-  auto status = std::make_shared<Status>();
+  auto found = std::make_shared<Records>();
+  auto searched = std::make_shared<Status>();
   core_.store.tasks.run(
       Lane::read,
-      [snapshot, held = core_.partitions.held(), due, found, status] {
-        for (const PartitionKey& partition : held) {
-          for (const KeyspaceId id : due) {
-            const auto iterator =
-                snapshot->iterate(keyspace_range(Space::own, partition, id), false);
-            if (iterator->valid()) (*found)[partition].push_back(id);
-            if (!iterator->valid() && !iterator->status()) *status = iterator->status();
+      [snapshot, map = core_.partitions.map, partitions, found, searched] {
+        for (const PartitionKey& partition : partitions) {
+          for (KeyRange& range : dropped_ranges(*map, partition)) {
+            const Result<bool> holds = may_hold_records(*snapshot, range);
+            if (!holds) *searched = fail(holds.error());
+            if (holds.value_or(false)) (*found)[partition].push_back(std::move(range));
           }
         }
       },
       // The snapshot is held here too, so that what it keeps ends on the loop.
-      [this, snapshot, due, found, status] {
-        running_ = false;
+      [this, snapshot, partitions, found, searched] {
         if (core_.store.stopping) return;
-        remove(*found);
-        if (again_at_ == Instant::max() && *status) {
-          done_.insert(due.begin(), due.end());
-          return look();  // Others may have been dropped meanwhile.
-        }
-        again_at_ = core_.now() + limits::unreadable_retry_interval;
+        const Status removed = remove_records(*found);
+        if (removed && *searched) cleared_.insert(partitions.begin(), partitions.end());
+        finish(removed ? *searched : removed);
       });
 }
 
-void DroppedKeyspaces::remove(const Found& found) {
-  if (found.empty()) return;
+Status DroppedKeyspaces::remove_records(const Records& found) {
+  if (found.empty()) return {};
   const std::vector<PartitionKey> held = core_.partitions.held();
   std::vector<PartitionKey> rest;
   std::copy_if(held.begin(), held.end(), std::back_inserter(rest),
                [&found](const PartitionKey& partition) { return found.count(partition) == 0; });
   core_.store.leaves.set_partitions(core_.partitions.map->partition_bits, rest);
-  for (const auto& [partition, keyspaces] : found) {
-    const Status removed = remove_from(partition, keyspaces);
-    if (removed) continue;
-    again_at_ = core_.now() + limits::promotion_retry_interval;
-    core_.environment.log.warning("dropped_keyspace_not_removed", {{"why", removed.error().what}});
-    break;
-  }
+  Status removed;
+  for (const auto& [partition, ranges] : found)
+    if (removed) removed = remove_from(partition, ranges);
   core_.store.leaves.set_partitions(core_.partitions.map->partition_bits, held);
+  KV_TRY(removed);
   core_.environment.log.info("dropped_keyspaces_removed", {{"partitions", found.size()}});
+  return {};
 }
 
 /// The leaves first: without their data they would be believed.
-Status DroppedKeyspaces::remove_from(const PartitionKey& partition,
-                                     const std::vector<KeyspaceId>& keyspaces) {
-  std::vector<KeyRange> ranges = {partition_range(Space::leaf, partition)};
-  for (const KeyspaceId id : keyspaces) ranges.push_back(keyspace_range(Space::own, partition, id));
+Status DroppedKeyspaces::remove_from(const PartitionKey& partition, std::vector<KeyRange> ranges) {
+  ranges.insert(ranges.begin(), partition_range(Space::leaf, partition));
   KV_TRY(core_.drop(ranges));
   core_.partitions.dead.forget(partition);
   return {};

@@ -1,15 +1,17 @@
-// Removes the data of keyspaces that were dropped (kv-keyspace drop).
+// Removes the records and hints of keyspaces that were dropped or emptied (kv-keyspace).
 //
-// The map says which those are. Nothing of them comes any more, as every write names its keyspace,
-// and no later one has the same number. So each member removes its own data when it learns of it,
-// by whole ranges; the trees of the partitions that had any are built anew. Hints end where they
-// are delivered.
+// Nothing writes to such a keyspace any more, and no later one has the same id. So each member
+// removes its own share when it learns of the drop, by whole ranges, and looks again after each
+// start. The trees of the partitions that had records are built anew. The hints can never be
+// delivered, and would hold up owed repairs, purges and the removal of members.
 //
-// Lives on the loop's thread; what there is is looked for on Lane::read.
+// Lives on the loop's thread, and searches on Lane::read.
 #pragma once
 
 #include <map>
+#include <memory>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "libkv/node/core/replica_core.h"
@@ -27,13 +29,19 @@ class DroppedKeyspaces {
   bool is_pending() const { return running_ || again_at_ != Instant::max(); }
 
  private:
-  using Found = std::map<PartitionKey, std::vector<KeyspaceId>>;
-  void begin();
-  void remove(const Found& found);
-  Status remove_from(const PartitionKey& partition, const std::vector<KeyspaceId>& keyspaces);
+  using Records = std::map<PartitionKey, std::vector<KeyRange>>;
+  using Hints = std::map<std::pair<PartitionKey, KeyspaceId>, HintTally::Amount>;
+  void find_hints();
+  Status remove_hints(const Hints& found);
+  void find_records(std::vector<PartitionKey> partitions);
+  Status remove_records(const Records& found);
+  Status remove_from(const PartitionKey& partition, std::vector<KeyRange> ranges);
+  void finish(const Status& status);
 
   ReplicaCore& core_;
-  std::set<KeyspaceId> done_;
+  std::vector<KeyspaceId> dropped_;  // The map's list that the next two refer to.
+  bool hints_are_removed_ = false;
+  std::set<PartitionKey> cleared_;
   bool running_ = false;
   Instant again_at_ = Instant::max();
 };

@@ -14,6 +14,7 @@ namespace kv {
 // Listing.
 
 struct HintAnswers::Listing {
+  MapPointer map;
   MemberNumber owner = 0;
   size_t records_max = 0;
   size_t bytes = 0;
@@ -25,6 +26,8 @@ struct HintAnswers::Listing {
     auto row = decode_hint_row(key, value);
     // One that rots must not keep the others from their owners.
     if (!row) return unreadable.pass_over(key, row.error());
+    // Its keyspace was dropped, so no page could begin after it.
+    if (map && map->keyspace(row->keyspace) == nullptr) return true;
     StoredHint& hint = row->hint;
     if (owner != 0 && !std::binary_search(hint.owners.begin(), hint.owners.end(), owner)) {
       return true;
@@ -65,6 +68,7 @@ void HintAnswers::on(Asker asker, const msg::HintList& request, Instant deadline
     return core_.answers.answer(asker, answer_to(request, answer, core_.epoch()));
   }
   auto listing = std::make_shared<Listing>();
+  listing->map = core_.partitions.map;
   listing->owner = request.owner;
   listing->records_max = limits::repair_keys_per_page;
   if (request.records_max > 0) {

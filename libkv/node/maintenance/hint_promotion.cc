@@ -68,6 +68,10 @@ void HintPromotion::begin_page(const PartitionKey& partition, std::string from) 
 void HintPromotion::take_page(const std::shared_ptr<Page>& page) {
   page->missing = page->found.size() + 1;  // One for this loop, so that it ends only once.
   for (const HintRow& found : page->found) {
+    if (core_.partitions.map->keyspace(found.keyspace) == nullptr) {
+      taken_one(page, Answer::not_found);
+      continue;
+    }
     writes_.take_over(page->partition, found.keyspace, found.name, found.hint,
                       [this, page](Answer answer) {
                         if (answer == Answer::ok) ++core_.counters.hints_promoted;

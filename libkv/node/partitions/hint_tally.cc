@@ -53,6 +53,17 @@ void HintTally::changed(const PartitionKey& partition, size_t before, size_t aft
   if (change != 0) by_partition_[partition] += change;
 }
 
+void HintTally::dropped(const PartitionKey& partition, const KeyRange& range,
+                        const Amount& amount) {
+  count_ -= amount.count;
+  bytes_ -= amount.bytes;
+  by_partition_[partition] -= amount.count;
+  const size_t unreadable = std::erase_if(unreadable_, [&range](const std::string& key) {
+    return key >= range.from && key < range.to;
+  });
+  if (unreadable > 0) unreadable_by_partition_[partition] -= static_cast<int64_t>(unreadable);
+}
+
 bool HintTally::may_hold(const PartitionKey& partition) const {
   if (!counted_) return true;
   const auto found = by_partition_.find(partition);

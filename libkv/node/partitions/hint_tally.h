@@ -30,6 +30,12 @@ class HintTally {
   /// A hint's stored size was `before` bytes and is `after` bytes now; 0: it is not there.
   void changed(const PartitionKey& partition, size_t before, size_t after);
 
+  struct Amount {
+    int64_t count = 0, bytes = 0;
+  };
+  /// All hints in a range of the partition were removed, unreadable ones included.
+  void dropped(const PartitionKey& partition, const KeyRange& range, const Amount& amount);
+
   /// Takes note of a hint that does not decode: it stays where it is, and counted, but nobody can
   /// deliver it. False: that was known, or there are too many to know.
   bool note_unreadable(const PartitionKey& partition, BytesView key);

@@ -272,5 +272,118 @@ TEST_F(HintTest, AnUnreadableOneKeepsNoOtherFromBeingTakenOver) {
   EXPECT_EQ(replica->counters().hints_unreadable, 1u);
 }
 
+class DroppedHintTest : public HintTest {
+ protected:
+  /// Member 4 keeps one hint of a keyspace that stays, and twenty of one that will be dropped.
+  void keep_hints() {
+    open(4);
+    merge("stays", foreign(1, 1, "x"), {2});
+    bytes_that_stay_ = replica->counters().hint_bytes;
+    for (int i = 0; i < 20; ++i) {
+      msg::Merge hint = merge_of("k" + std::to_string(i), foreign(1, 1, "x"), {2});
+      hint.keyspace = kOtherKeyspace;
+      hint.owed = {3};
+      merge(hint);
+    }
+    ASSERT_EQ(replica->counters().hints, 21u);
+  }
+  static MapPointer after_drop(ClusterMap map = make_map(6), KeyspaceId listed = kOtherKeyspace) {
+    std::erase_if(map.keyspaces, [](const Keyspace& each) { return each.id == kOtherKeyspace; });
+    map.dropped = {listed};
+    return share(std::move(map));
+  }
+  void expect_nothing_left() {
+    run();
+    for (const auto& [key, value] : engine->rows()) {
+      const auto parsed = parse_record_key(key);
+      EXPECT_FALSE(parsed && parsed->keyspace == kOtherKeyspace);
+    }
+    EXPECT_EQ(replica->counters().hints, 1u);
+    EXPECT_EQ(replica->counters().hint_bytes, bytes_that_stay_);
+    EXPECT_EQ(replica->counters().hints_unreadable, 0u);
+    EXPECT_EQ(list().hints.size(), 1u);
+    EXPECT_FALSE(replica->is_drop_pending());
+  }
+
+ private:
+  uint64_t bytes_that_stay_ = 0;
+};
+
+TEST_F(DroppedHintTest, TheyAreRemovedAndNoLongerHoldUpOwedRepairs) {
+  keep_hints();
+  replica->set_map(after_drop());
+  expect_nothing_left();
+  EXPECT_EQ(strike("stays", 2, digest_of(foreign(1, 1, "x"))), Answer::ok);
+  replica->on({1}, msg::OwedList{});
+  EXPECT_EQ(answers.last<msg::OwedTold>().owed.size(), 4u);
+}
+
+TEST_F(DroppedHintTest, AMemberThatWasDownRemovesThemWhenItStarts) {
+  keep_hints();
+  crash_and_open(after_drop());
+  expect_nothing_left();
+}
+
+TEST_F(DroppedHintTest, OneThatArrivesAfterTheDropIsRefused) {
+  keep_hints();
+  msg::Merge late = merge_of("late", foreign(1, 1, "x"), {2});
+  late.keyspace = kOtherKeyspace;
+  replica->set_map(after_drop());
+  merge(late);
+  EXPECT_EQ(answers.last<msg::Merged>().answer, Answer::not_found);
+  expect_nothing_left();
+}
+
+TEST_F(DroppedHintTest, AnUnreadableOneIsRemovedToo) {
+  keep_hints();
+  ASSERT_TRUE(engine->close());
+  store.rows[record_key(Space::hint, partition("stays"), kOtherKeyspace, "junk")] = "junk";
+  crash_and_open();
+  list();
+  ASSERT_EQ(replica->counters().hints_unreadable, 1u);
+  replica->set_map(after_drop());
+  expect_nothing_left();
+}
+
+TEST_F(DroppedHintTest, TheyAreNotListedWhileTheirRemovalFailsAndIsRetried) {
+  keep_hints();
+  engine->refuse_with = ErrorKind::no_space;
+  replica->set_map(after_drop());
+  EXPECT_EQ(list().hints.size(), 1u);
+  EXPECT_TRUE(replica->is_drop_pending());
+  engine->refuse_with.reset();
+  pass(limits::promotion_retry_interval);
+  expect_nothing_left();
+}
+
+TEST_F(DroppedHintTest, AFallbackThatBecomesAnOwnerKeepsNoneOfThem) {
+  const MapPointer promoted = map_with_rows(6, [](PartitionRow& row) {
+    row.slots[2].owner = 4;
+    row.fallbacks = {5};
+  });
+  ClusterMap later = *promoted;
+  later.epoch = 7;
+  keep_hints();
+  replica->set_map(promoted);
+  replica->set_map(after_drop(later));
+  expect_nothing_left();
+  EXPECT_EQ(told_leaves(), computed_leaves());
+}
+
+TEST_F(DroppedHintTest, AKeyspaceThatTheMapHasForgottenIsRemovedToo) {
+  const MapPointer promoted = map_with_rows(6, [](PartitionRow& row) {
+    row.slots[2].owner = 4;
+    row.fallbacks = {5};
+  });
+  ClusterMap later = *promoted;
+  later.epoch = 9000;
+  keep_hints();
+  replica->set_map(promoted);
+  run();
+  replica->set_map(after_drop(later, 8000));
+  expect_nothing_left();
+  EXPECT_EQ(engine->rows().count(own_key("stays")), 1u);
+}
+
 }  // namespace
 }  // namespace kv::test
