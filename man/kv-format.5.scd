@@ -49,6 +49,8 @@ A member's _directory_ (*kv.toml*(5)) has one directory for each daemon that kee
 :[ *What it is*
 |  node/reserve
 :  zeros: room for deletes on a full disk
+|  node/N.reserve, node/reserve.new
+:  Zeros: a short segment that the *COMMIT LOG* uses if the disk is full, and one that is being made
 |  node/LOCK, gossip/LOCK
 :  Empty. The daemon holds it by *flock*(2), exclusively, while it runs; who only reads may hold it shared
 |  node/meta.sqlite, gossip/meta.sqlite

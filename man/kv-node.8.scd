@@ -43,7 +43,11 @@ In an incident, run *kv-status*(1) first. It names the member and the problem, a
 # FULL DISK
 
 When less than 16 MiB are free, kv-node refuses new values, and *kv-status*(1) reports that the member takes no writes. Gets and
-deletes still work: the file _reserve_ keeps space for deletes. Nothing is lost, and a kv-node that starts on a full disk serves gets.
+deletes still work: the file _reserve_ keeps space for deletes. Nothing is lost, and a kv-node that starts on a full disk serves gets and deletes.
+
+kv-node releases _reserve_ when the disk is nearly full, and a program that keeps writing may take that space, too. So it also keeps 16
+log segments of 256 KiB, which it never releases. On a disk that stays full, each start uses one of them, and so do about every thousand deletes.
+When all are used, deletes fail until 4 MiB are free. kv-node replaces them as soon as 8 MiB are free.
 
 *What to do:* free space on the file system, delete keys, or drop or empty a keyspace. Writes resume without a restart. Never delete files in the
 member's directory.
@@ -251,7 +255,7 @@ _DIRECTORY/node/NNNNNN.log_, _N.spare_
 _DIRECTORY/node/NNNNNN.sst_
 	SSTables. They never change once written.
 
-_DIRECTORY/node/reserve_
+_DIRECTORY/node/reserve_, _N.reserve_
 	Space for deletes on a full disk.
 
 ; include daemon-files

@@ -41,7 +41,7 @@ a new one comes at the end.
    partitions that are being read after a start, or cannot be read (_trees\_building_,
    _trees\_unreadable_ in *--json*), are not in it.
 |  DISK
-:  What its tables and log take up, without spare segments and the file _reserve_.
+:  What its tables and log take up, without spare or reserved segments and the file _reserve_.
 |  HINTS
 :  Records it holds for members that were away.
 |  OWED

@@ -9,6 +9,8 @@ namespace kv {
 
 namespace {
 
+constexpr uint64_t kReservedSegmentBytes = 256u << 10;
+
 /// True if an earlier run has left the file.
 bool has_file(FileSystem& files, const std::string& path, uint64_t bytes) {
   if (!files.exists(path).value_or(false)) return false;
@@ -26,6 +28,20 @@ Result<bool> make_file(FileSystem& files, const std::string& path, uint64_t byte
 Status give_up_file(FileSystem& files, const std::string& path) {
   KV_ASSIGN(const std::unique_ptr<File> file, files.open(path, OpenMode::write));
   return file->truncate(0);
+}
+
+/// Makes those that are missing. Each gets its name only when it has its space, because the log may
+/// take it at any moment.
+Status make_reserved_segments(FileSystem& files, const std::string& directory, uint64_t bytes) {
+  const std::string unfinished = directory + "/reserve.new";
+  for (uint64_t number = 1; number <= bytes / kReservedSegmentBytes; ++number) {
+    const std::string path = directory + "/" + std::to_string(number) + ".reserve";
+    if (files.exists(path).value_or(true)) continue;
+    KV_ASSIGN(const bool has_space, make_file(files, unfinished, kReservedSegmentBytes));
+    if (!has_space) return {};
+    KV_TRY(files.rename(unfinished, path));
+  }
+  return {};
 }
 
 }  // namespace
@@ -69,6 +85,11 @@ DiskReserve::Look DiskReserve::look(FileSystem& files, const std::string& path,
     const Result<bool> made = make_file(files, path, settings.bytes);
     if (!made) found.status = fail(made.error());
     found.is_whole = made.has_value();
+    measure();
+  }
+  if (found.free >= settings.bytes / 2) {
+    // A failure must not hide that the disk is full. The next look tries again.
+    (void)make_reserved_segments(files, settings.directory, settings.bytes / 4);
     measure();
   }
   return found;

@@ -282,6 +282,34 @@ start_on_small_disk() {
   kv-cluster stop 3
 }
 
+# Another program takes all the space that is free on member 1's disk, also after kv-node has
+# released its reserve.
+disk_is_full_for_good() {
+  local data=$KV_CLUSTER_DIR/member-1/data reserved
+  reserved=$(stat -c %s "$data/node/reserve")
+  cat /dev/zero >>"$data/ballast" 2>/dev/null || true
+  ((reserved == 0))
+}
+
+@test "deletes work after several restarts on a disk that another program keeps full" {
+  local data=$KV_CLUSTER_DIR/member-1/data round
+  mkdir -p "$data"
+  mount -t tmpfs -o size=80m none "$data" 2>/dev/null || skip 'may not mount a tmpfs'
+  start_cluster 1 --partitions 4
+  seq 5 | sed 's/.*/k&\tv/' | kv-put --tsv
+  await 30 test -s "$data/node/reserve"
+  await 30 disk_is_full_for_good
+  for round in 1 2 3 4; do
+    kv-cluster stop 1
+    # A start removes the spare segments, and the other program would take their space.
+    rm -f "$data"/node/*.spare
+    disk_is_full_for_good
+    kv-cluster start 1
+    kv-del "k$round"
+  done
+  assert_equal "$(kv-scan)" k5
+}
+
 # The level that a merge is to empty takes more room than there is, and what was deleted is in memory.
 # bats test_tags=faults
 @test "a disk full of values takes new ones soon after they are deleted" {

@@ -132,6 +132,7 @@ class EngineChecker {
       const auto number = numbered_file(name, ".sst");
       const bool is_known = name == "LOCK" || name == "meta.sqlite" ||
                             name == "meta.sqlite-journal" || name == "reserve" ||
+                            name == "reserve.new" || numbered_file(name, ".reserve") ||
                             numbered_file(name, ".log") || numbered_file(name, ".spare");
       if (!number && !is_known) note(path_of(name), "not a file of kv");
       if (!number || is_named(*number)) continue;

@@ -4,6 +4,7 @@
 
 #include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
+#include "libkv/storage/file_names.h"
 
 namespace kv {
 
@@ -88,29 +89,59 @@ Status LogSegmentPool::give_room(File& file, uint64_t bytes) {
   return file.sync();
 }
 
+/// Returns a reserved segment of at least `bytes`.
+std::optional<LogSegmentPool::Spare> LogSegmentPool::find_reserved(uint64_t bytes) const {
+  const auto names = files_.list(directory_);
+  if (!names || KV_PLANTED(never_use_reserved_segments)) return std::nullopt;
+  for (const std::string& name : *names) {
+    if (!numbered_file(name, ".reserve")) continue;
+    const std::string path = directory_ + "/" + name;
+    const auto file = files_.open(path, OpenMode::read);
+    const uint64_t size = file ? (*file)->size().value_or(0) : 0;
+    if (size > 0 && size >= bytes) return Spare{path, false, size};
+  }
+  return std::nullopt;
+}
+
 Status LogSegmentPool::prepare_spare() {
-  KV_ASSIGN(const std::string path, make_fresh(segment_bytes_));
-  return add({path, false}) ? Status() : files_.remove(path);
+  const Result<std::string> path = make_fresh(segment_bytes_);
+  if (path) return add({*path, false, segment_bytes_}) ? Status() : files_.remove(*path);
+  if (path.error().kind != ErrorKind::no_space || !find_reserved(0)) return fail(path.error());
+  needs_reserve_ = true;
+  return {};
 }
 
 Result<LogSegmentPool::Segment> LogSegmentPool::open_as(const std::string& path, uint64_t bytes) {
   if (renamed_.path != path) KV_TRY(rename_spare(path, bytes));
   if (!KV_PLANTED(skip_directory_sync)) KV_TRY(files_.sync_directory(directory_));
   KV_ASSIGN(auto file, files_.open(path, OpenMode::write_through));
-  return Segment{std::move(file), renamed_.recycled};
+  return Segment{std::move(file), renamed_.recycled, renamed_.bytes};
+}
+
+/// Returns a spare, else a fresh file, else a reserved segment.
+Result<LogSegmentPool::Spare> LogSegmentPool::next_file(uint64_t bytes) {
+  needs_reserve_ = false;
+  if (Spare spare; bytes <= segment_bytes_ && take(&spare)) return spare;
+  const uint64_t fresh_bytes = std::max(bytes, segment_bytes_);
+  const Result<std::string> fresh = make_fresh(fresh_bytes);
+  if (fresh) return Spare{*fresh, false, fresh_bytes};
+  const auto reserved =
+      fresh.error().kind == ErrorKind::no_space ? find_reserved(bytes) : std::nullopt;
+  if (!reserved) return fail(fresh.error());
+  // Its size must be durable before a header names it.
+  KV_ASSIGN(const auto file, files_.open(reserved->path, OpenMode::write));
+  KV_TRY(file->sync());
+  return *reserved;
 }
 
 Status LogSegmentPool::rename_spare(const std::string& path, uint64_t bytes) {
-  Spare spare{{}, false};
-  if (bytes != segment_bytes_ || !take(&spare)) {
-    KV_ASSIGN(spare.path, make_fresh(bytes));
-  }
+  KV_ASSIGN(const Spare spare, next_file(bytes));
   if (const Status renamed = files_.rename(spare.path, path); !renamed) {
     // Of another size it would not do as a spare, and goes at the next open.
-    if (bytes == segment_bytes_) (void)add(spare);
+    if (spare.bytes == segment_bytes_) (void)add(spare);
     return fail(renamed.error());
   }
-  renamed_ = {path, spare.recycled};
+  renamed_ = {path, spare.recycled, spare.bytes};
   return {};
 }
 

@@ -91,10 +91,9 @@ Status LogWriter::write_piece(std::string& piece, Sequence durable, bool sync_no
 /// may be called again.
 Result<LogSegmentPool::Segment> LogWriter::open_segment(uint64_t record_bytes) {
   const uint64_t header_bytes = log_record_bytes(encode_segment_header({}).size());
-  const uint64_t capacity = std::max(pool_->segment_bytes(), header_bytes + record_bytes);
-  KV_ASSIGN(auto segment,
-            pool_->open_as(pool_->directory() + "/" + log_file_name(next_number_), capacity));
-  capacity_ = capacity;
+  KV_ASSIGN(auto segment, pool_->open_as(pool_->directory() + "/" + log_file_name(next_number_),
+                                         header_bytes + record_bytes));
+  capacity_ = segment.bytes;
   return segment;
 }
 

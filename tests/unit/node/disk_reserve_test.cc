@@ -69,5 +69,22 @@ TEST_F(DiskReserveTest, KnowsTheFileOfAnEarlierRun) {
   EXPECT_EQ(file_bytes(), 0u);
 }
 
+// Earlier releases kept only the one file.
+TEST_F(DiskReserveTest, TurnsAPartOfTheReleasedFileIntoLogSegments) {
+  constexpr uint64_t kLarge = 2u << 20;
+  FileSystem& files = environment_.environment().files;
+  ASSERT_TRUE(files.make_directories("/data"));
+  ASSERT_TRUE((*files.open("/data/reserve", OpenMode::write))->reserve(kLarge));
+  reserve_.emplace(environment_.environment(), DiskReserve::Settings{"/data", kLarge});
+  EXPECT_TRUE(is_full_with(0));
+  EXPECT_EQ(file_bytes(), kLarge / 4);
+  EXPECT_TRUE(is_full_with(0));
+  EXPECT_EQ(file_bytes(), kLarge / 4) << "the segments are never released";
+
+  ASSERT_TRUE(files.remove("/data/2.reserve"));
+  EXPECT_TRUE(is_full_with(kLarge / 2));
+  EXPECT_TRUE(*files.exists("/data/2.reserve"));
+}
+
 }  // namespace
 }  // namespace kv

@@ -136,6 +136,27 @@ TEST(EngineFullDiskTest, OpensForReadsAndRecoversByItself) {
   run.recover();
 }
 
+TEST(EngineFullDiskTest, EachStartOnAFullDiskWritesToAReservedSegment) {
+  FullDiskRun run(1u << 20);
+  ASSERT_EQ(run.put_many(60, 1), 0);
+  constexpr int kSegments = 3;
+  for (int i = 1; i <= kSegments; ++i) {
+    FileSystem& files = run.world.environment->environment().files;
+    const auto file = files.open("data/" + std::to_string(i) + ".reserve", OpenMode::write);
+    ASSERT_TRUE((*file)->reserve(4096));
+  }
+  run.world.disk.set_capacity(1);
+  for (int i = 0; i < kSegments; ++i) {
+    run.reopen();
+    run.remove_all();
+    EXPECT_EQ(run.world.engine->durable_sequence(), 60u + 50u * static_cast<unsigned>(i + 1));
+    EXPECT_TRUE(run.world.engine->recovery().corruption.empty());
+  }
+  run.reopen();
+  run.expect_reads_alone();
+  run.recover();
+}
+
 // A start behind a clean stop has something to commit before the log's first write.
 TEST(EngineFullDiskTest, AManifestThatRefusesOnceIsAskedAgain) {
   for (const ErrorKind kind : {ErrorKind::no_space, ErrorKind::busy}) {
