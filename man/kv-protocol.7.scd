@@ -540,6 +540,9 @@ With _last\_resort_, a copy that refills or has no verdict may mint a sloppy put
 _tentative_ merges, which count for no strict quorum and release no hint. _deletes_ marks a plain delete: _older_ then names
 every value that remains. _unjudged_ marks copies that are reported as refilling only because the verdict is overdue.
 
+A kv-node that meets a damaged block during a *ScanPage* answers *corrupt*. If _refilling_ is not empty, it includes the damaged partitions, and the page is valid for
+all others. An older coordinator discards such a page.
+
 The _span_ of *ScanPage* limits the partitions that are read, as in *ClientScan*. An older kv-node reads all of them. If it returns a key of another partition, the coordinator answers the client *invalid*.
 
 _is\_of\_register_ says that the *Read* was a durable read of a linearizable key, at a replica that takes part in rounds. A coordinator answers a

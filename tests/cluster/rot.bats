@@ -110,6 +110,23 @@ all_copies_have() {
   grep -q partition_mended "$KV_CLUSTER_DIR/member-2/kv-node.log"
 }
 
+@test "a scan lists every key although two of three members are damaged" {
+  start_cluster 3 --partitions 8
+  random_pairs key 4 >pairs
+  kv-put --tsv --w 3 <pairs
+  kv-wait --idle
+  each_repair stop
+  local member
+  for member in 1 2; do
+    kv-cluster stop "$member" kv-node
+    flip_in_each_table "$member"
+    kv-cluster start "$member" kv-node
+  done
+  await 60 all_replicas_count
+  kv-scan --tsv --timeout 60s | cmp - pairs
+  await 60 grep -q partition_unreadable "$KV_CLUSTER_DIR/member-1/kv-node.log"
+}
+
 @test "kv-repair-now --verify finds and mends a block that has rotted behind the cache" {
   start_cluster 3 --partitions 8
   random_pairs key 4 >pairs

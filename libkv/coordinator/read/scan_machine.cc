@@ -113,7 +113,8 @@ void ScanMachine::on_answer(msg::ScanPageDone done, const Moment& at, Coordinato
   step.note_answered(member, stream->sent, false);
   plan_.candidates.at(member).up = true;
   const bool is_too_large = done.record_bytes > 0 && stream->record_bytes == 0;
-  if (done.answer == Answer::ok && is_too_large) {
+  const bool has_page = done.answer == Answer::ok || is_usable_despite_damage(done);
+  if (has_page && is_too_large) {
     wait_for_large(member, *stream, done.record_bytes, step);
     return settle(step);
   }
@@ -127,7 +128,7 @@ void ScanMachine::on_answer(msg::ScanPageDone done, const Moment& at, Coordinato
   const Answer answer = done.answer;
   const Epoch epoch = done.epoch;
   const bool has_lost = !done.refilling.empty();
-  if (answer == Answer::ok && take_page(member, *stream, std::move(done))) {
+  if (has_page && take_page(member, *stream, std::move(done))) {
     if (has_lost) ask_spares(step);
     return settle(step);
   }
@@ -137,6 +138,12 @@ void ScanMachine::on_answer(msg::ScanPageDone done, const Moment& at, Coordinato
   if (answer == Answer::corrupt) corrupt_.insert(member);
   lose(member, step);
   settle(step);
+}
+
+/// A scan that asks for all replicas is not served by a damaged one.
+bool ScanMachine::is_usable_despite_damage(const msg::ScanPageDone& done) const {
+  return done.answer == Answer::corrupt && !done.refilling.empty() &&
+         needed_ < plan_.placement->n && !KV_PLANTED(scan_drops_damaged_members);
 }
 
 /// Such a kv-node would read the whole keyspace for each of a client's spans.
@@ -182,6 +189,7 @@ bool ScanMachine::take_page(MemberNumber member, Stream& stream, msg::ScanPageDo
   stream.due.reset();
   stream.record_bytes = 0;
   stream.exhausted = done.exhausted;
+  stream.is_partial = done.answer == Answer::corrupt;
   stream.refilling = {done.refilling.begin(), done.refilling.end()};
   stream.incomplete = stream.refilling;
   for (const PartitionId partition : done.unjudged) stream.incomplete.erase(partition);
@@ -327,9 +335,24 @@ bool ScanMachine::is_covered(const Step& step) {
   }
   if (lacking_ == 0 || KV_PLANTED(scan_without_quorum)) return true;
   if (ask_spares(step)) return false;
+  if (lose_damaged(step)) return !fetch_more(step) && is_covered(step);
   if (is_covered_in_doubt()) return true;
   end_short(step);
   return false;
+}
+
+/// Leaves out the members whose pages lack damaged partitions, so that fallbacks are asked, and no
+/// such partition is read as it is. False if there are none.
+bool ScanMachine::lose_damaged(const Step& step) {
+  std::vector<MemberNumber> damaged;
+  for (const auto& [member, stream] : streams_)
+    if (stream.is_partial) damaged.push_back(member);
+  for (const MemberNumber member : damaged) {
+    last_refusal_ = told_by(member, Answer::corrupt);
+    corrupt_.insert(member);
+    lose(member, step);
+  }
+  return !damaged.empty();
 }
 
 /// The last resort of a sloppy scan or a salvage: copies without a verdict count, and partitions

@@ -13,6 +13,8 @@
 // - A member that fails on the way is left out from there on, if the others still suffice; if not,
 //   the page ends at the frontier. `next` is exact: no key is shown twice or left out between
 //   pages.
+// - A member that meets damaged blocks still answers for its other partitions, and the damaged ones
+//   count as refilling. If that does not suffice, the member is left out like one that failed.
 // - A page is bounded in records, bytes and in keys looked at (deleted keys are looked at, not
 //   shown), so it may be short, or empty, and still have more to come.
 // - A strict scan sees every put that strict quorums acknowledged before it began (R + W > N). It
@@ -66,6 +68,7 @@ class ScanMachine {
   struct Stream : Asking {  ///< For the page that is awaited.
     bool waiting = false;
     bool exhausted = false;
+    bool is_partial = false;           ///< Some of `refilling` are damaged.
     std::vector<msg::KeyRecord> page;  ///< Without what the member does not speak for.
     size_t position = 0;
     std::string cursor;  ///< The next page's start: `from`, or reverse `to`.
@@ -85,6 +88,7 @@ class ScanMachine {
   void send_page(MemberNumber member, Stream& stream, const Step& step);
   uint32_t records_per_page(const Stream& stream) const;
   Stream* stream_of(msg::RequestId id, MemberNumber* member);
+  bool is_usable_despite_damage(const msg::ScanPageDone& done) const;
   bool ignores_span(const msg::ScanPageDone& done) const;
   bool take_page(MemberNumber member, Stream& stream, msg::ScanPageDone done);
   void wait_for_large(MemberNumber member, Stream& stream, uint64_t bytes, const Step& step);
@@ -98,6 +102,7 @@ class ScanMachine {
   bool fetch_more(const Step& step);
   bool is_covered(const Step& step);
   bool ask_spares(const Step& step);
+  bool lose_damaged(const Step& step);
   bool is_covered_in_doubt();
   bool has_more() const;
   std::optional<SharedBytes> next_key() const;

@@ -36,7 +36,7 @@ bool ScanMerge::comes_after(size_t a, size_t b) const {
 
 Status ScanMerge::push(size_t cursor) {
   const EngineIterator& iterator = *cursors_[cursor].iterator;
-  if (!iterator.valid()) return iterator.status();
+  if (!iterator.valid()) return skip_if_damaged(cursor, iterator.status());
   cursors_[cursor].name = name_of(iterator);
   heap_.push_back(cursor);
   std::push_heap(heap_.begin(), heap_.end(),
@@ -63,7 +63,7 @@ Status ScanMerge::take_packed(Cursor& from, msg::KeyRecord* into) {
 
 Status ScanMerge::take_from(size_t cursor, bool outlined, msg::KeyRecord* into) {
   Cursor& from = cursors_[cursor];
-  KV_TRY(from.iterator->read_value());
+  if (const Status read = from.iterator->read_value(); !read) return skip_if_damaged(cursor, read);
   const bool is_first_of_all = into->record.is_empty() && into->packed.empty();
   if (is_first_of_all && from.space == Space::own && !outlined) {
     KV_TRY(take_packed(from, into));
@@ -98,10 +98,11 @@ Status ScanMerge::take_from(size_t cursor, bool outlined, msg::KeyRecord* into) 
   return push(cursor);
 }
 
-std::optional<size_t> ScanMerge::failed() const {
-  for (size_t cursor = 0; cursor < cursors_.size(); ++cursor)
-    if (!cursors_[cursor].iterator->status()) return cursor;
-  return std::nullopt;
+Status ScanMerge::skip_if_damaged(size_t cursor, const Status& read) {
+  if (read || read.error().kind != ErrorKind::corrupt || cursors_[cursor].space != Space::own)
+    return read;
+  damaged_.push_back(cursor);
+  return {};
 }
 
 Result<ScanMerge::Page> ScanMerge::take(const Bounds& bounds) {
@@ -113,7 +114,12 @@ Result<ScanMerge::Page> ScanMerge::take(const Bounds& bounds) {
     // A large one is told by its size as it lies there: to copy it takes longer than askers wait.
     EngineIterator& first = *cursors_[heap_.front()].iterator;
     // It may be packed.
-    if (first.value_bytes() <= bounds.record_bytes_max) KV_TRY(first.read_value());
+    const Status read =
+        first.value_bytes() <= bounds.record_bytes_max ? first.read_value() : Status();
+    if (!read) {
+      KV_TRY(skip_if_damaged(pop(), read));
+      continue;
+    }
     cursors_[heap_.front()].name = name_of(first);
     const uint64_t stored_bytes = first.value_bytes();
     if (bounds.record_bytes_max > 0 && stored_bytes > bounds.record_bytes_max) {

@@ -9,7 +9,6 @@
 #pragma once
 
 #include <memory>
-#include <optional>
 #include <vector>
 
 #include "libkv/base/result.h"
@@ -38,11 +37,12 @@ class ScanMerge {
     uint64_t record_bytes_max = 0;  ///< It ends before a larger one; 0: it does not.
     bool outlined = false;          ///< Outlines replace the values.
   };
-  /// The first records, up to a bound. Errors: corrupt, io, format.
+  /// The first records, up to a bound. An iterator over own data that meets a damaged block ends
+  /// there, and the others go on. Errors: corrupt, io, format.
   Result<Page> take(const Bounds& bounds);
-  /// After an error: the iterator that has failed, by the order of add(); none if it was no
-  /// iterator.
-  std::optional<size_t> failed() const;
+  /// The iterators that have met a damaged block, by the order of add(). The page may lack any of
+  /// their records.
+  const std::vector<size_t>& damaged() const { return damaged_; }
 
  private:
   struct Cursor {
@@ -54,6 +54,8 @@ class ScanMerge {
   /// Whether cursor `a` is to come after cursor `b`: the heap's top is the next.
   bool comes_after(size_t a, size_t b) const;
   Status push(size_t cursor);
+  /// Notes a cursor that has left the heap as damaged, or returns the error that ends the page.
+  Status skip_if_damaged(size_t cursor, const Status& read);
   /// Joins what the cursor holds into `*into`, and moves it on.
   Status take_from(size_t cursor, bool outlined, msg::KeyRecord* into);
   /// Takes a record of own data as it is stored: mostly nothing is joined to it.
@@ -63,6 +65,7 @@ class ScanMerge {
   const bool reverse_;
   std::vector<Cursor> cursors_;
   std::vector<size_t> heap_;
+  std::vector<size_t> damaged_;
   size_t read_bytes_ = 0;
   SharedCopies copies_;
 };

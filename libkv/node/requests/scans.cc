@@ -94,27 +94,25 @@ void Scans::begin(const Asked& asked) {
   if (request.records_max > 0)
     bounds.records_max = std::min<size_t>(limits::scan_page_records_max, request.records_max);
   auto page = std::make_shared<Result<ScanMerge::Page>>();
-  auto unread = std::make_shared<std::optional<PartitionKey>>();
+  auto damaged = std::make_shared<std::vector<PartitionKey>>();
   const std::shared_ptr<const EngineSnapshot> snapshot = core_.store.engine.snapshot();
   core_.store.tasks.run(
       Lane::read,
-      [snapshot, sources = std::move(sources), reverse = request.reverse, page, unread, bounds] {
+      [snapshot, sources = std::move(sources), reverse = request.reverse, page, damaged, bounds] {
         ScanMerge merge(reverse);
         for (const Source& source : sources)
           merge.add(source.space, source.round, source.floor,
                     snapshot->iterate(source.range, reverse, Values::when_asked));
         *page = merge.take(bounds);
-        if (*page) return;
-        const auto failed = merge.failed();
-        if (failed && sources[*failed].space == Space::own)
-          *unread = partition_of_key(sources[*failed].range.from);
+        for (const size_t source : merge.damaged())
+          damaged->push_back(partition_of_key(sources[source].range.from).value_or(PartitionKey{}));
       },
       // The snapshot is held here too, so that what it keeps ends on the loop.
-      [this, asked, snapshot, page, unread, refilling = std::move(refilling)] {
+      [this, asked, snapshot, page, damaged, refilling = std::move(refilling)] {
         --core_.walks;
         --running_;
-        if (*unread) core_.note_unread(**unread, page->error());
-        finish(asked.asker, asked.request, page.get(), refilling, asked.deadline);
+        for (const PartitionKey& partition : *damaged) core_.store.leaves.doubt(partition);
+        finish(asked, page.get(), refilling, *damaged);
         begin_waiting();
       });
 }
@@ -132,12 +130,16 @@ std::vector<PartitionId> Scans::merely_unjudged(KeyspaceId id,
   return refilling;
 }
 
-void Scans::finish(Asker asker, const msg::ScanPage& request, Result<ScanMerge::Page>* page,
-                   const std::vector<PartitionId>& refilling, Instant deadline) {
+/// A page that lacks damaged partitions lists them as refilling, but its answer is `corrupt`. An
+/// older coordinator therefore discards it, and never takes the missing keys for absent.
+void Scans::finish(const Asked& asked, Result<ScanMerge::Page>* page,
+                   const std::vector<PartitionId>& refilling,
+                   const std::vector<PartitionKey>& damaged) {
+  const msg::ScanPage& request = asked.request;
   msg::ScanPageDone done = answer_to(request, Answer::ok, core_.epoch());
   if (!*page) {
     done.answer = answer_of(page->error());
-  } else if (core_.now() >= deadline) {
+  } else if (core_.now() >= asked.deadline) {
     done.answer = Answer::late;
   } else {
     done.records = std::move((*page)->records);
@@ -146,8 +148,13 @@ void Scans::finish(Asker asker, const msg::ScanPage& request, Result<ScanMerge::
     done.refilling = refilling;
     done.unjudged = merely_unjudged(request.keyspace, refilling);
     done.outlined = request.outlined;
+    for (const PartitionKey& partition : damaged) {
+      done.answer = Answer::corrupt;
+      done.refilling.push_back(partition.partition);
+      std::erase(done.unjudged, partition.partition);
+    }
   }
-  core_.answers.answer(asker, done);
+  core_.answers.answer(asked.asker, done);
 }
 
 }  // namespace kv

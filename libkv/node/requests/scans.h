@@ -47,8 +47,8 @@ class Scans {
   void add(const msg::ScanPage& request, Space space, const PartitionKey& partition,
            std::vector<Source>* sources) const;
   std::vector<PartitionId> merely_unjudged(KeyspaceId id, std::vector<PartitionId> refilling) const;
-  void finish(Asker asker, const msg::ScanPage& request, Result<ScanMerge::Page>* page,
-              const std::vector<PartitionId>& refilling, Instant deadline);
+  void finish(const Asked& asked, Result<ScanMerge::Page>* page,
+              const std::vector<PartitionId>& refilling, const std::vector<PartitionKey>& damaged);
 
   ReplicaCore& core_;
   std::deque<Asked> waiting_;

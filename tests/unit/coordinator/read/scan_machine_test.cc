@@ -21,7 +21,8 @@ class ScanWorld {
 
   testing::SmallRing ring;
   std::map<MemberNumber, std::map<std::string, Record>> held;
-  std::map<MemberNumber, int> silent_after;  ///< Pages that it still answers.
+  std::map<MemberNumber, int> silent_after;     ///< Pages that it still answers.
+  std::map<MemberNumber, std::string> damaged;  ///< It cannot read this key's partition.
   std::set<MemberNumber> asked;
   std::map<std::string, uint64_t> large;  ///< Keys, and the bytes that they are said to have.
   std::vector<msg::Underway> underway;
@@ -32,6 +33,11 @@ class ScanWorld {
   void take_down(MemberNumber member) {
     ring.set_up(member, false);
     silent_after[member] = 0;
+  }
+
+  PartitionId partition(const std::string& key) {
+    const MapPointer map = ring.publish().map;
+    return partition_of(map->keyspaces[0], key, map->partition_bits);
   }
 
   void put(MemberNumber member, const std::string& key, uint64_t counter, bool tombstone = false) {
@@ -104,11 +110,16 @@ class ScanWorld {
     std::vector<msg::KeyRecord> found;
     for (const auto& [key, record] : held[member]) {
       if (key < page.from || (!page.to.empty() && key >= page.to)) continue;
+      if (damaged.contains(member) && partition(key) == partition(damaged[member])) continue;
       found.push_back({SharedBytes(key), record, 0});
     }
     if (page.reverse) std::reverse(found.begin(), found.end());
     msg::ScanPageDone done;
     done.id = page.id;
+    if (damaged.contains(member)) {
+      done.answer = Answer::corrupt;
+      done.refilling = {partition(damaged[member])};
+    }
     done.exhausted = found.size() <= 2;
     if (!done.exhausted) found.resize(2);
     for (size_t i = 0; i < found.size() && page.record_bytes_max > 0; ++i) {
@@ -415,6 +426,38 @@ TEST(ScanMachine, ALargeRecordHasItsTimeAndTheClientHearsOfIt) {
   scan.takes_word = false;
   EXPECT_EQ(world.all(scan), expected);
   EXPECT_TRUE(world.underway.empty());
+}
+
+void put_everywhere(ScanWorld* world) {
+  for (MemberNumber member = 1; member <= 3; ++member)
+    for (const char* key : {"a", "b", "c", "d", "e", "f"}) world->put(member, key, 1);
+}
+
+TEST(ScanDamageTest, TwoMembersWithDamageInDifferentPartitionsServeAStrictScan) {
+  ScanWorld world(3, 2, true);
+  put_everywhere(&world);
+  world.damaged[1] = "a";
+  for (const char* key : {"b", "c", "d", "e", "f"})
+    if (world.partition(key) != world.partition("a")) world.damaged[2] = key;
+  ASSERT_EQ(world.damaged.size(), 2u);
+  EXPECT_EQ(world.all({}), "a=a1 b=b1 c=c1 d=d1 e=e1 f=f1 ");
+}
+
+TEST(ScanDamageTest, OneWholeReplicaServesASloppyScanButNoStrictOne) {
+  ScanWorld world(3, 2);
+  put_everywhere(&world);
+  world.damaged = {{1, "a"}, {2, "a"}};
+  EXPECT_EQ(world.all({}), "a=a1 b=b1 c=c1 d=d1 e=e1 f=f1 ");
+  msg::ClientScan strict;
+  strict.strict = true;
+  EXPECT_EQ(world.page(strict).answer, Answer::corrupt);
+}
+
+TEST(ScanDamageTest, APartitionThatIsDamagedEverywhereIsNeverReadAsEmpty) {
+  ScanWorld world(3, 2);
+  put_everywhere(&world);
+  world.damaged = {{1, "a"}, {2, "a"}, {3, "a"}};
+  EXPECT_EQ(world.page({}).answer, Answer::corrupt);
 }
 
 }  // namespace

@@ -369,8 +369,23 @@ TEST_F(ReadTest, AScanOverADamagedBlockIsCorrupt) {
   open();
   for (const char* key : {"a", "b", "c"}) mint(key, "v");
   engine->damaged = {own_key("b")};
-  EXPECT_EQ(scan("", "").answer, Answer::corrupt);
-  EXPECT_TRUE(answers.last<msg::ScanPageDone>().records.empty());
+  const msg::ScanPageDone& page = scan("", "");
+  EXPECT_EQ(page.answer, Answer::corrupt);
+  EXPECT_EQ(page.refilling, std::vector{partition("b").partition});
+}
+
+TEST_F(ReadTest, AScanOverADamagedBlockHasAllKeysOfTheOtherPartitions) {
+  open();
+  std::vector<std::string> others;
+  for (char name = 'a'; name <= 'z'; ++name) {
+    const std::string key(1, name);
+    mint(key, "v");
+    if (partition(key) != partition("m")) others.push_back(key);
+  }
+  engine->damaged = {own_key("m")};
+  std::vector<std::string> found = keys(scan("", ""));
+  std::erase_if(found, [](const std::string& key) { return partition(key) == partition("m"); });
+  EXPECT_EQ(found, others);
 }
 
 TEST_F(ReadTest, AScanOfAnOlderMapIsRefused) {
