@@ -45,8 +45,12 @@ The command finds a number in *KV_LOCK_FENCE* that is higher than that of every 
 skipped. Send it with each request to the resource that the lock protects. If the resource remembers the highest number that it has
 seen and refuses lower ones, a former holder cannot overwrite its successor's work.
 
-The counter is the key _KEY_*:fence* in the same keyspace. It stays after the lock is released, and the keyspace's ttl does not
-apply to it. If you delete it, empty the keyspace, or restore an older value from a backup, numbers are used again.
+The last fence is stored in the key _KEY_*:fence* in the same keyspace. It stays after the lock is released, and the keyspace's ttl does not
+apply to it. The next fence is that number plus one, or the cluster's time in microseconds since 1970, whichever is higher. A resource therefore needs 64 bits for it.
+
+Fences also keep rising if you delete that key, empty the keyspace, or restore a backup, even into a new cluster. In these cases they rely on the
+cluster's time, which must be later than it was at any earlier grant. The *kv-lock* of version 0.3.0 only adds one: it can share a lock with
+later versions, but repeats numbers after a restore.
 
 # OPTIONS
 

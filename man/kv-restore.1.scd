@@ -74,8 +74,8 @@ If the cluster has too few hosts for a keyspace that is created, the restore giv
 R and W are adjusted so that a majority stays a majority, and R + W stays above N if it was. The plan shows the difference.
 Keyspaces that are not in the backup are not changed.
 
-Next, each dump is restored as described above. In a keyspace that is in use, this also sets back counters, the locks of
-*kv-lock*(1) and their fences, and so stops the commands that hold those locks. *--keep-existing* leaves present keys alone.
+Next, each dump is restored as described above. In a keyspace that is in use, this also sets back counters and the locks of
+*kv-lock*(1), and so stops the commands that hold those locks. Their fences keep rising. *--keep-existing* leaves present keys alone.
 
 Last, if all keys were restored, the backup's clients are added. Their files work again if the new cluster has the old cluster's key and
 endpoints. A client is left out if another has its name or key. In the cluster that the backup came from, a client that was removed since stays

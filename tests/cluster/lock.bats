@@ -56,7 +56,7 @@ assert_holder_exits() {
   assert_exit 127 long_lock job -- no-such-command
   assert_exit 126 long_lock job -- /
   assert_exit 1 kv-get job
-  assert_equal "$(long_lock job -- printenv KV_LOCK_FENCE)" 6
+  assert_equal "$(long_lock job -- printenv KV_LOCK_FENCE)" "$(kv-get job:fence)"
   assert_exit 125 kv-lock --keyspace default job -- touch ran
   assert_message 'is not cp'
   assert_exit 125 kv-lock job
@@ -76,6 +76,32 @@ assert_holder_exits() {
   long_lock --wait 60s job -- touch ran
   assert_file_exist ran
   assert_holder_exits 0
+}
+
+take_fence() {
+  long_lock job -- printenv KV_LOCK_FENCE >>fences
+}
+
+@test "fences rise after a restore, also into an emptied or new keyspace" {
+  use_shared_locks
+  # Version 0.3.0 has stored a count.
+  kv-put job:fence 7
+  echo 7 >fences
+  take_fence
+  kv-dump >dump
+  take_fence
+  kv-restore <dump
+  take_fence
+  kv-keyspace empty "$KV_KEYSPACE" --yes
+  take_fence
+  use_cp_keyspace
+  kv-restore --keyspace "$KV_KEYSPACE" <dump
+  take_fence
+  assert_equal "$(wc -l <fences)" 6
+  sort -c -n -u fences
+  # A fence that is ahead of the time goes on counting.
+  kv-put job:fence 9000000000000000000
+  assert_equal "$(long_lock job -- printenv KV_LOCK_FENCE)" 9000000000000000001
 }
 
 @test "commands under one lock do not overlap, and their fences rise" {
@@ -128,7 +154,7 @@ expire_lock() {
   kv-get --meta job | jq -e '(.expiry[:19] + "Z" | fromdate) - now <= 600'
   assert_exit 123 long_lock --nonblock job -- true
   expire_lock
-  assert_equal "$(long_lock --wait 60s job -- printenv KV_LOCK_FENCE)" 2
+  (($(long_lock --wait 60s job -- printenv KV_LOCK_FENCE) > $(<fence)))
 }
 
 @test "a holder that cannot renew stops its command, even one that ignores SIGTERM" {

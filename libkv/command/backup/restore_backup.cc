@@ -41,7 +41,7 @@ Result<std::vector<KeyspaceStep>> plan_keyspaces(Session& session, const Backup&
     }
     if (!keeps_existing && !is_empty && keyspace.kind == KeyspaceKind::cp &&
         present.keyspace(keyspace.name) != nullptr)
-      step.text += "; locks, their fences and counters in it go back to the backup's values";
+      step.text += "; locks and counters in it go back to the backup's values";
     steps.push_back(std::move(step));
   }
   return steps;

@@ -5,6 +5,7 @@
 
 #include <unistd.h>
 
+#include "libkv/base/planted.h"
 #include "libkv/cli/units.h"
 #include "libkv/command/admin/keyspaces.h"
 #include "libkv/command/answers.h"
@@ -60,7 +61,8 @@ Result<std::optional<Lease::Stored>> Lease::read(const std::string& key) {
   if (got.answer != Answer::ok) return fail(error_of_read(got.answer, got.detail));
   const std::optional<Version> version = version_in(got.record.context);
   if (!version) return fail(ErrorKind::invalid, "the keyspace is no longer cp");
-  return Stored{std::string(got.record.siblings.at(0).value.view()), *version};
+  const Sibling& sibling = got.record.siblings.at(0);
+  return Stored{std::string(sibling.value.view()), *version, sibling.timestamp};
 }
 
 /// Without a version, the key must be absent.
@@ -99,15 +101,22 @@ Status Lease::raise_fence() {
     return fail(ErrorKind::invalid, "the key " + printable(key) +
                                         " is the lock's fence, and does not hold a number: use "
                                         "another name for the lock");
+  // The lock was just written, so its timestamp is the cluster's time, whatever this host's is.
+  KV_ASSIGN(const std::optional<Stored> lock, read(key_));
+  if (!lock || lock->value != holder_)
+    return fail(ErrorKind::unavailable, "the lock was lost before its fence could be raised");
+  const auto now =
+      static_cast<uint64_t>(std::max<int64_t>(lock->written.time_since_epoch() / 1us, 0));
+  const uint64_t next = KV_PLANTED(fence_only_counts) ? *last + 1 : std::max(*last + 1, now);
   msg::ClientPut put = put_if(key, stored ? std::optional(stored->version) : std::nullopt);
-  put.value = SharedBytes(std::to_string(*last + 1));
+  put.value = SharedBytes(std::to_string(next));
   if (keyspace_has_ttl_) session_.expire_at(kNeverExpires, &put);
   if (const Result<Version> sent = send(std::move(put)); !sent) {
     // A put of an earlier holder may have arrived late.
     const bool is_conflict = sent.error().kind == ErrorKind::conflict;
     return fail(is_conflict ? ErrorKind::unavailable : sent.error().kind, sent.error().what);
   }
-  fence_ = *last + 1;
+  fence_ = next;
   return {};
 }
 

@@ -29,13 +29,15 @@ class Lease {
   /// No other holder can have the lock before this instant of the session's clock.
   Instant held_until() const { return renewed_at_ + ttl_ - kClockError - ttl_ / 20; }
   Instant renewed_at() const { return renewed_at_; }
-  /// Higher than that of every earlier holder.
+  /// Higher than that of every earlier holder. It is at least the cluster's time in microseconds,
+  /// so it also rises if the stored counter was set back or lost.
   uint64_t fence() const { return fence_; }
 
  private:
   struct Stored {
     std::string value;
     Version version;
+    WallTime written;  ///< By the cluster's time.
   };
 
   Lease(Session& session, std::string key, Duration ttl);
