@@ -151,7 +151,8 @@ _KV\_CLUSTER\_DIR/member-M/_
 	The member's kv.toml, _data/_, a log and a pid file for each daemon, and the sockets.
 
 _KV\_CLUSTER\_DIR/gateway-redis/_, _KV\_CLUSTER\_DIR/gateway-http/_
-	The gateway's log and pid file, and its kv.toml, which each *up* writes anew.
+	The gateway's log and pid file, and its kv.toml, which each *up* writes anew. With *--encrypted*, _client.toml_ keeps the key of the
+	gateway's client, _gateway-redis_ or _gateway-http_, which has the role _admin_.
 
 The default cluster has its sockets in *$XDG_RUNTIME_DIR*. A logout removes them while the daemons keep running; *up* then
 restarts the daemons.

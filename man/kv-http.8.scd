@@ -353,8 +353,12 @@ The systemd unit restarts the daemon after every exit status except 0, 2 and 7.
 
 # ENVIRONMENT
 
-*KV_ENDPOINT*, *KV_TIMEOUT*, *KV_VALUE_BYTES_MAX*, *KV_KEY_FILE*
+*KV_ENDPOINT*, *KV_TIMEOUT*, *KV_VALUE_BYTES_MAX*
 	They override the file; see *kv.toml*(5).
+
+*KV_KEY_FILE*
+	A gateway never uses the cluster's key. It ignores this variable and the setting _key\_file_ if its file has a client's key, and
+	otherwise exits 2. See GATEWAYS in *kv-security*(7).
 
 ; include daemon-environment
 

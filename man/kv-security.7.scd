@@ -36,14 +36,25 @@ recorded the traffic and steals the cluster's key afterwards still cannot read t
 Secrets stand in files that only their owner may read, never in arguments or the environment. A daemon or command refuses a
 file that others can read.
 
-systemd can hand the cluster's key to the daemons, so that only root can read the file. This goes into
-_/etc/systemd/system/kv-.service.d/key.conf_, before *systemctl daemon-reload* and a restart:
+systemd can hand the cluster's key to the daemons, so that only root can read the file. Save this as
+_/etc/kv/key.conf_:
 
 ```
 [Service]
 LoadCredential=cluster.key:/etc/kv/cluster.key
 Environment=KV_KEY_FILE=%d/cluster.key
 ```
+
+Install it as a drop-in of the units that need that key, and then run *systemctl daemon-reload* and restart them:
+
+```
+for unit in node@ gossip@ coordinator@ repair@ backup metrics@ scale; do
+	install -D -m 644 /etc/kv/key.conf "/etc/systemd/system/kv-$unit.service.d/key.conf"
+done
+```
+
+Leave out kv-backup, kv-metrics or kv-scale if you have given it a client's file. They are commands, in which *KV_KEY_FILE* overrides the
+client's key and role, with a warning. Do not put the drop-in into _kv-.service.d_, which applies to all of kv's units: if you have one there, replace it.
 
 A client's key is changed by *kv-access remove* and *add*. The cluster's is changed while it serves. The key file may have
 several lines _secret_: a member listens by the first, and lets in whoever has any of them.
@@ -67,10 +78,14 @@ them.
 
 A gateway, *kv-redis*(8) or *kv-http*(8), holds the key of one client. Whoever can use the gateway can do everything that this client's role allows in the
 keyspaces that the gateway serves; with the role _write_, that includes FLUSHALL. Give each application its own client and its own gateway, and limit
-the client with *--keyspace-only*. Do not give a gateway the cluster's key.
+the client with *--keyspace-only*.
+
+A gateway uses its client's key, or does not start. If its file has a client's key, it ignores *KV_KEY_FILE* and _key\_file_, and refuses
+ipc endpoints of coordinators, on which no role applies. If either names the cluster's key and the file has no client's key, it exits 2. A cluster
+without a key has no clients, and there a gateway needs no key.
 
 The units kv-redis@NAME and kv-http@NAME run as the user _kv_. They hide the data, sockets and backups of members on the same host, and
-_/etc/kv/cluster.key_. They do not hide the files of other gateways in _/etc/kv_.
+_/etc/kv/cluster.key_, also as a credential. They do not hide the files of other gateways in _/etc/kv_.
 
 ## kv-http
 

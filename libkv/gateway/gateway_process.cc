@@ -2,14 +2,17 @@
 
 #include <cerrno>
 #include <csignal>
+#include <cstdlib>
 
 #include <sys/signalfd.h>
 
 #include "libkv/base/descriptor_limit.h"
+#include "libkv/base/planted.h"
 #include "libkv/base/posix_error.h"
 #include "libkv/base/stderr_log.h"
 #include "libkv/cli/message.h"
 #include "libkv/cli/options.h"
+#include "libkv/gateway/gateway_settings.h"
 
 namespace kv {
 
@@ -41,6 +44,9 @@ Status serve_as_gateway(const std::string& name, const std::string& section,
     sources.flags.push_back({"log_level", "--log-level", *flags.daemon.log_level});
   if (flags.listen) sources.flags.push_back({section + ".listen", "--listen", *flags.listen});
   KV_ASSIGN(const Settings settings, load_settings(sources));
+  KV_TRY(check_gateway_key(settings));
+  // In a command, this variable overrides the client's key.
+  if (!KV_PLANTED(gateway_takes_cluster_key)) ::unsetenv("KV_KEY_FILE");
   KV_ASSIGN(Session session, Session::open({.config = flags.daemon.config}));
   if (session.settings().timeout < 10ms)
     return fail(ErrorKind::invalid, "client.timeout must be at least 10ms");

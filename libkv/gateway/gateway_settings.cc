@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "libkv/base/planted.h"
 #include "libkv/base/utf8.h"
 #include "libkv/command/context_file.h"
 #include "libkv/zmtp/key_pair.h"
@@ -33,6 +34,24 @@ bool is_secret(BytesView given, BytesView secret) {
   for (size_t i = 0; i < given.size(); ++i)
     difference = difference | static_cast<unsigned char>(given[i] ^ secret[i % secret.size()]);
   return difference == 0;
+}
+
+Status check_gateway_key(const Settings& settings) {
+  if (KV_PLANTED(gateway_takes_cluster_key)) return {};
+  if (!settings.has("client.secret_key")) {
+    if (!settings.has("key_file")) return {};
+    return fail(ErrorKind::invalid,
+                settings.find("key_file")->origin +
+                    " names the cluster's key, which a gateway must not use: make a client's file "
+                    "with kv-access add NAME --role ROLE, and name it with --config");
+  }
+  for (const std::string& endpoint : settings.endpoints("client.endpoint"))
+    if (endpoint.starts_with("ipc:"))
+      return fail(ErrorKind::invalid,
+                  settings.find("client.endpoint")->origin + " names " + endpoint +
+                      ", where the client's key and role would not apply: use the coordinators' "
+                      "tcp endpoints");
+  return {};
 }
 
 Result<GatewaySettings> gateway_settings(const Settings& settings, const std::string& section,

@@ -22,6 +22,10 @@ struct GatewaySettings {
 Result<GatewaySettings> gateway_settings(const Settings& settings, const std::string& section,
                                          const std::string& secret_setting);
 
+/// Refuses settings with which a gateway would have more rights than a client's role gives it: the
+/// cluster's key without a client's key, or a client's key with an ipc endpoint. Errors: invalid.
+Status check_gateway_key(const Settings& settings);
+
 /// Reads a file that a setting names. Errors: invalid, whatever went wrong, so that a service
 /// manager does not restart the daemon in vain.
 Result<std::string> read_setting_file(const std::string& path, size_t bytes_max);

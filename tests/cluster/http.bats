@@ -235,6 +235,27 @@ metric_is() {
   done
 }
 
+@test "a gateway uses its client's key, or does not start" {
+  start_http_cluster 1 --encrypted
+  # kv-cluster has given its own gateway a client.
+  put 204 /v1/default/a 1
+  (umask 077 && kv-access add reader --role read >reader.toml)
+  port=$(free_port)
+  url=http://127.0.0.1:$port
+  local program
+  for program in kv-http kv-redis; do
+    assert_exit 2 "$program" --config /dev/null --listen "tcp://127.0.0.1:$port"
+    assert_message "KV_KEY_FILE names the cluster's key"
+    KV_ENDPOINT=ipc://$PWD/coordinator assert_exit 2 "$program" --config reader.toml --listen "tcp://127.0.0.1:$port"
+    assert_message "the client's key and role would not apply"
+  done
+  assert [ -s "$KV_KEY_FILE" ]
+  start_gateway http kv-http --config reader.toml --listen "tcp://127.0.0.1:$port"
+  expect 200 /v1/default/a
+  put 403 /v1/default/a 2
+  assert_equal "$(kv-get a)" 1
+}
+
 @test "a token, TLS, and the role of the gateway's client" {
   start_cluster 1 --encrypted --partitions 4
   (umask 077 && echo s3cret >token && kv-access add reader --role read >http.toml)
