@@ -11,6 +11,7 @@
 #include "libkv/ring/lower_copies.h"
 #include "libkv/ring/placement_table.h"
 #include "libkv/ring/raise_copies.h"
+#include "libkv/ring/shortage.h"
 #include "libkv/ring/slot_members.h"
 
 namespace kv {
@@ -101,7 +102,8 @@ uint64_t majority_of_copies(uint64_t n) {
   return n / 2 + 1;
 }
 
-Status check_copies(const KeyspaceChange& change, uint64_t n, const Placement& placement) {
+Status check_copies(const KeyspaceChange& change, uint64_t n, const Placement& placement,
+                    const ClusterMap& map) {
   if (change.n.value_or(n) != n)
     return refusal("the data centres' copies are " + std::to_string(n) +
                    ", not N=" + std::to_string(*change.n));
@@ -109,7 +111,10 @@ Status check_copies(const KeyspaceChange& change, uint64_t n, const Placement& p
     return refusal("N must be between 1 and " + std::to_string(limits::copies_max));
   if (n != placement.final_n() && change.counts.empty() && !after_raise(placement).counts.empty())
     return refusal("its copies are counted by data centre: change them with --placement");
-  if (n < placement.n && (placement.target_n != 0 || placement.grows))
+  // A raise that lacks hosts never ends by itself.
+  if (n < placement.n && (placement.target_n != 0 || placement.grows) &&
+      (shortages(after_raise(placement), map.active_members()).empty() ||
+       KV_PLANTED(raise_cannot_be_given_up)))
     return refusal("N is rising, and is " + std::to_string(placement.n) +
                    " by now: it cannot fall until that has ended");
   return {};
@@ -176,15 +181,27 @@ Status set_target_replicas(const KeyspaceChange& change, const Placement& placem
   return {};
 }
 
+/// Raises the target R and W for `n` slots so that they meet the present quorums. If `is_doubled`,
+/// those may count one member twice, and so consist of one member fewer than they have slots.
+void meet_present_quorums(int n, bool is_doubled, Keyspace* keyspace) {
+  const auto meeting = [n, is_doubled](int quorum) {
+    return static_cast<uint8_t>(std::clamp(n + (is_doubled ? 2 : 1) - quorum, 1, n));
+  };
+  keyspace->target_r = std::max(keyspace->target_r, meeting(keyspace->w));
+  keyspace->target_w = std::max(keyspace->target_w, meeting(keyspace->r));
+}
+
 /// Lowers N, or changes the counts at the present N. R and W follow at once.
 Status change_copies_now(PlacementId id, uint8_t n, const std::vector<DataCentreCount>& counts,
                          ClusterMap* map) {
   Placement& placement = *std::ranges::find(map->placements, id, &Placement::id);
-  const uint8_t before = placement.n;
-  if (n < before) KV_TRY(lower_copies(id, n, counts, map));
+  const uint8_t present = placement.n, before = placement.final_n();
+  const bool is_doubled = placement.grows, rises = is_doubled || placement.target_n != 0;
+  if (n < present) KV_TRY(lower_copies(id, n, counts, map));
   for (Keyspace& keyspace : map->keyspaces) {
-    if (keyspace.placement != id || n == before) continue;
+    if (keyspace.placement != id || n == present) continue;
     follow_copies(before, n, &keyspace);
+    if (rises && keyspace.r + keyspace.w > present) meet_present_quorums(n, is_doubled, &keyspace);
     keyspace.r = std::exchange(keyspace.target_r, 0);
     keyspace.w = std::exchange(keyspace.target_w, 0);
   }
@@ -305,8 +322,8 @@ Result<ClusterMap> with_changed_keyspace(const ClusterMap& map, const std::strin
   const Placement& placement = *map.placement(keyspace->placement);
   const uint64_t before = placement.final_n();
   const uint64_t n = change.copies(before);
-  KV_TRY(check_copies(change, n, placement));
-  if (n <= before && placement.target_n == 0) {
+  KV_TRY(check_copies(change, n, placement, map));
+  if (n < placement.n || (n == before && placement.target_n == 0)) {
     KV_TRY(change_copies_now(placement.id, static_cast<uint8_t>(n), change.counts, &next));
     KV_TRY(set_replicas(change.r, change.w, n, &*keyspace));
   } else {
