@@ -20,6 +20,7 @@ many replicas a read and a write wait for. The keyspace *default* is there from 
 
 *create*, *alter*, *empty* and *drop* change the cluster map, which needs a majority of the voters. They return when all running
 members have the change, as *kv-member*(1) describes, so a put right after *create* finds the keyspace at any member.
+As there, the voters get more time than *--timeout* for a large map.
 
 *create* makes a keyspace. A name has 1 to 64 of A-Z a-z 0-9 \_ . - and does not
 begin with . or -.
@@ -41,7 +42,7 @@ has the present ones in _now_. A lower R or W takes effect after the last step. 
 N can fall only by copies that are on dead members and are not moving to another member. That is the case when too few hosts are left.
 *alter* first makes the remaining copies equal, so all other members must run, and none may be refilling. It gives them *--timeout* to get ready.
 The comparison takes as long as it makes progress, and is repeated if partitions move meanwhile. N, R and W then change
-at once. N cannot fall while it is still rising.
+at once. N cannot fall while it is still rising, unless too few hosts are left for the raise to end. Lowering it then also gives up the raise.
 
 *alter --placement* sets the number of copies in each data centre, and gives up a data centre that it does not name. If the sum
 stays the same, copies move in the background. Otherwise N rises or falls as described above. A keyspace that has a placement

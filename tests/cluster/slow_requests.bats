@@ -78,10 +78,10 @@ setup_slow_member() { # COUNT: the last member is behind a link of 2 Mbit/s with
   kv-cluster stop 2 kv-gossip
   set_link 1e6 150
   before=$(carried_to_member)
-  # The voters go on while bytes move, even if the command's own time is over.
-  kv-keyspace create sessions --endpoint "$(endpoint_of 1 coordinator)" || [[ $? == 4 ]]
+  kv-keyspace create sessions --endpoint "$(endpoint_of 1 coordinator)"
   has_it() { kv-keyspace list --endpoint "$(endpoint_of 3 coordinator)" | grep -q sessions; }
   await 60 has_it
   # The map has 300 KB. It comes once to be accepted, and once when it is decided.
   assert [ $(($(carried_to_member) - before)) -lt 1300000 ]
+  kv-keyspace alter sessions --strict --endpoint "$(endpoint_of 1 coordinator)"
 }

@@ -106,7 +106,8 @@ Result<Report> create_keyspace(Client& client, Clock& clock, const WantedKeyspac
     all_run = check_all_members_run(again.report);
   }
   KV_TRY(all_run);
-  const Duration left = std::max<Duration>(deadline - clock.now(), 1ms);
+  const Duration left = std::max<Duration>(deadline - clock.now(), 1ms) +
+                        allowance_for_map(number_at(first.report, {"partitions"}));
   const Result<msg::Told> told =
       client.ask(first.endpoint, "keyspace-create", arguments_of(keyspace), left);
   if (!told)

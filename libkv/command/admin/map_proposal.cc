@@ -46,7 +46,8 @@ Result<MapChanged> propose_change(Session& session, HeldMap held, const ChangeMa
   for (;;) {
     KV_ASSIGN(const ClusterMap next, change(held.map));
     KV_TRY(check_can_pass_on(held, next));
-    const Duration left = std::max<Duration>(deadline - session.clock().now(), 1ms);
+    const Duration left = std::max<Duration>(deadline - session.clock().now(), 1ms) +
+                          allowance_for_map(next.partitions());
     const Result<msg::Told> told = session.client().ask(
         held.endpoint, "propose",
         Report::object().set("map", encode_map(next)).set("capabilities", kOwnCapabilities), left);

@@ -23,6 +23,12 @@ struct HeldMap {
 /// `may_be_old`: also of a member that was removed, and hears of no changes.
 Result<HeldMap> held_map(Session& session, bool may_be_old = false);
 
+/// Returns the time that the voters get beyond the timeout, because a large map may have to cross
+/// a slow link. A partition's row takes about a fifth of a millisecond at 1 Mbit/s.
+inline Duration allowance_for_map(uint64_t partitions) {
+  return std::chrono::milliseconds(partitions);
+}
+
 struct MapChanged {
   Epoch epoch = 0;
   Endpoint proposer;  ///< The coordinator that had it agreed on.
