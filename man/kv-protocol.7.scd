@@ -431,7 +431,8 @@ coordinator:
 	node has _log\_failed_, _sync\_us\_total_, _sync\_us\_recent_, _copies\_damaged_ and _copies\_not\_mended_, and repair has
 	_copies\_beyond\_repair_; the last three are arrays of maps with placement and partition. gossip has _cluster_, and while
 	_store\_failed_ is true also _store\_error_ and _store\_is\_retried_. coordinator has _replicas_ (_member_, _answers_ and
-	_mean\_us_ of the last five to ten seconds).
+	_mean\_us_ of the last five to ten seconds). Since version 0.4.0 these also have _lasting\_us_: the mean that three quarters of the
+	quarter-seconds with answers have reached, or 0 if those add up to less than three seconds.
 
 	Since version 0.4.0, node and repair have _pending\_work_: an array with the names of the background work that runs or is due. It is empty
 	if the daemon is idle. A kv-node's names are _flush_, _compaction_, _tidying_ (what it flushes and merges once writes have stopped),

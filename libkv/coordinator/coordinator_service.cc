@@ -750,7 +750,8 @@ Report CoordinatorService::status(const Report& arguments) const {
     replicas.append(Report::object()
                         .set("member", member)
                         .set("answers", sum.count)
-                        .set("mean_us", static_cast<uint64_t>(microseconds_of(sum.mean()))));
+                        .set("mean_us", static_cast<uint64_t>(microseconds_of(sum.mean())))
+                        .set("lasting_us", static_cast<uint64_t>(microseconds_of(sum.lasting))));
   }
   report.set("replicas", std::move(replicas));
   Report silent = Report::array();

@@ -1,7 +1,9 @@
-// The number and the total of the durations that were measured in the last five to ten seconds.
-// A pure value.
+// The durations that were measured in the last eight seconds, kept in slices of a quarter of a
+// second. A pure value.
 #pragma once
 
+#include <algorithm>
+#include <array>
 #include <cstdint>
 
 #include "libkv/base/time.h"
@@ -13,31 +15,51 @@ class RecentTimes {
   struct Sum {
     uint64_t count = 0;
     Duration total{};
+    /// Three quarters of the slices with measurements have at least this mean, so short pauses do
+    /// not raise it. Zero if those slices cover less than three seconds.
+    Duration lasting{};
     Duration mean() const { return count == 0 ? Duration() : total / static_cast<int64_t>(count); }
   };
 
   /// Adds `count` measurements that took `total` together.
   void add(Duration total, Instant now, uint64_t count = 1) {
-    if (now - began_ >= kWindow) {
-      previous_ = now - began_ < 2 * kWindow ? present_ : Sum();
-      present_ = {};
-      began_ = now;
-    }
-    present_.count += count;
-    present_.total += total;
+    const int64_t number = number_of(now);
+    Slice& slice = slices_[static_cast<uint64_t>(number) % kSlices];
+    if (slice.number != number) slice = {number};
+    slice.count += count;
+    slice.total += total;
   }
 
   Sum of(Instant now) const {
-    if (now - began_ >= 2 * kWindow) return {};
-    if (now - began_ >= kWindow) return present_;
-    return {previous_.count + present_.count, previous_.total + present_.total};
+    Sum sum;
+    std::array<Duration, kSlices> means{};
+    size_t used = 0;
+    for (const Slice& slice : slices_) {
+      if (slice.count == 0 || number_of(now) - slice.number >= int64_t{kSlices}) continue;
+      sum.count += slice.count;
+      sum.total += slice.total;
+      means[used++] = slice.total / static_cast<int64_t>(slice.count);
+    }
+    if (used < kLastingSlicesMin) return sum;
+    // The unused places hold zero, and sort first.
+    std::sort(means.begin(), means.end());
+    sum.lasting = means[kSlices - used + used / 4];
+    return sum;
   }
 
  private:
-  static constexpr Duration kWindow = 5s;
+  static constexpr Duration kSliceLength = 250ms;
+  static constexpr size_t kSlices = 32;
+  static constexpr size_t kLastingSlicesMin = 12;
 
-  Sum previous_, present_;
-  Instant began_{};
+  struct Slice {
+    int64_t number = 0;
+    uint64_t count = 0;
+    Duration total{};
+  };
+  static int64_t number_of(Instant now) { return now.time_since_epoch() / kSliceLength; }
+
+  std::array<Slice, kSlices> slices_{};
 };
 
 }  // namespace kv

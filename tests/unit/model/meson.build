@@ -3,6 +3,7 @@ unit_tests += {'model': files(
   'key_groups_test.cc',
   'merkle_tree_test.cc',
   'mint_test.cc',
+  'recent_times_test.cc',
   'record_test.cc',
   'register_test.cc',
   'token_test.cc',
