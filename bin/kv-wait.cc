@@ -69,8 +69,10 @@ int main(int argc, char** argv) {
   if (!session) return kv::to_int(kv::tell_failure(messages, session.error()));
   kv::WaitGoal goal = ready ? kv::WaitGoal::ready : kv::WaitGoal::settled;
   if (idle) goal = kv::WaitGoal::idle;
+  const auto say_blocker = [&messages](const std::string& why) { messages.say("blocked: " + why); };
   const kv::Waited waited = kv::wait_for_cluster(
-      session->client(), session->clock(), {.goal = goal, .timeout = session->settings().timeout});
+      session->client(), session->clock(),
+      {.goal = goal, .timeout = session->settings().timeout, .on_blocked = say_blocker});
   if (json) {
     const kv::ExitCode printed = kv::print(messages, json_of(waited));
     if (printed != kv::ExitCode::done) return kv::to_int(printed);

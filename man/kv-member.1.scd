@@ -35,6 +35,8 @@ those daemons on stderr. That does not change the exit status, because the chang
 returns. The daemons of a member whose kv-coordinator is down cannot be asked, and are not waited for. The command asks each
 coordinator at its endpoint in the map, so it waits for the whole timeout if a firewall keeps it from one.
 
+A large map takes time to cross a slow link, so the voters get *--timeout* and one more millisecond for each partition to agree on it.
+
 The safety checks run again on the cluster map that the change replaces. If another change has made the plan unsafe in the
 meantime, nothing is changed (exit 2).
 
@@ -59,7 +61,7 @@ Set the same *weight* in its kv.toml, or *kv-status*(1) reports the difference.
 run again, they serve nothing once they have the new map. Make sure that the machine is off: while it is cut off from all
 others, it still serves requests with R = 1 or W = 1 through its own coordinator. What only this member had is
 lost: puts that were acknowledged by it alone (W = 1), keyspaces with N = 1, and puts whose other copy another member has
-lost and still refills. The last two must be agreed to by *--last-copies*. A member that is alive is refused, and so is
+lost and still refills. The last two must be agreed to by *--last-copies*. A member that is alive is refused, even if only this command reaches it, and so is
 one without which no majority of the voters is left. *plan* shows why *dead* would be refused. If W copies of a partition
 would then be dead, the plan warns that the latest puts may be lost. The agreement covers only what the plan shows. Until the
 member's copies are rebuilt, a disk that is lost later can cost a write quorum, and then needs *accept-loss*.
@@ -146,7 +148,7 @@ and the others go on. *--wait* and *kv-status*(1) name the daemon.
 *--wait*
 	Return when everything has moved. Every ten seconds stderr tells how many copies are filled, how fast, and how
 	much time is left, and which members or kv-repairs that are down it waits for. It also names the causes that waiting cannot
-	remove, as *kv-status*(1) does. If all that remains needs more hosts, it says so and exits 0. If it is interrupted, the moves go on.
+	remove, such as a full disk, as *kv-status*(1) does. It gives no time while the moves are blocked or stall. If all that remains needs more hosts, it says so and exits 0. If it is interrupted, the moves go on.
 
 *--last-copies*
 	*dead*: go on although some keys have, or may have, no other copy. They are lost. The plan names their keyspaces,

@@ -19,6 +19,18 @@ how many partitions they fail, and which command to run next, if there is someth
 members is cut off, it holds for the coordinators that the settings name. The advice follows _next:_. It is a command, or the
 name of a recipe in _/usr/share/doc/kv/operations.md_. Follow it, and run *kv-status* again until there is no more advice.
 
+Where the right step depends on something that only the operator knows, alternatives follow in the form _, or, if CONDITION, COMMAND_.
+A change of members or of N is advised only after it was tried on a copy of the cluster map. The conditions are:
+
+[[ _it runs_
+:[ The member is silent, and may be cut off by the network.
+|  _it is lost_
+:  The member's machine is gone for good.
+|  _no space can be freed_
+:  The member's disk stays full.
+|  _there is no spare host_
+:  No member can be added.
+
 The first line of stdout names the cluster, the epoch of its map, and how many partitions and
 members it has. Then comes a row for each member. The columns keep their names and order;
 a new one comes at the end.
@@ -67,7 +79,7 @@ A line beginning with *trouble:* reports something that needs an admin:
 - No whole copy of a partition is left, a write quorum of a cp or strict keyspace has lost data, or no copy can read the keys of
   a damaged block. The line names the partitions and keyspaces. Restore any missing data directory. If the disks are dead, run
   *kv-member accept-loss*.
-- A keyspace needs more hosts than are left, in all or in one data centre. Add members, or lower its N with *kv-keyspace alter*.
+- A keyspace needs more hosts than are left, in all or in one data centre. Keep a member that leaves, add members, or lower its N with *kv-keyspace alter*.
 - The voters have no majority, because too many are down or have lost their directories. Start them, or use *kv-recover*(1).
 - A member counts for no strict or cp request, because no majority of the voters has judged its start. Start the voters, or
   see *RECOVERY* in *kv-member*(1) if they are lost.
@@ -77,8 +89,10 @@ A line beginning with *trouble:* reports something that needs an admin:
 - A member runs a version before 0.3.0 although a keyspace has key groups. Upgrade it. Its row in *--json* has _too\_old_.
 - A process runs that must not: a member that was declared dead, a second process with a member's number, or a member of
   another cluster, such as one that *kv-recover*(1) left out.
-- A member is slow. In the last five to ten seconds its kv-node has given at least 50 answers, and their mean time was at least 20 ms
-  and ten times that of the fastest member in its data centre. The line also gives the time of its syncs.
+- The network is split. The line names the groups of members that run but do not hear each other. Repair the network.
+- A member is slow. In the last eight seconds its kv-node has given at least 50 answers, spread over at least three seconds. For three quarters of
+  that time they took at least 20 ms on average, and ten times as long as those of the fastest member in its data centre. Short pauses therefore
+  raise no alarm. The line also gives the time of its syncs.
 - A refill waits for a member that is down, moves are paused or wait for a kv-repair, or a member holds up a purge.
 - A clock differs from the others by more than a second. With three or more members it is outvoted; correct it before a second
   clock goes wrong.

@@ -42,8 +42,8 @@ Members before version 0.4.0 do not report their background work. If there is on
 
 A cluster with a known loss does not settle until an admin runs *kv-member accept-loss*. *kv-wait* names the partitions.
 
-If the cause is one that waiting cannot remove, such as too few hosts or an outdated cluster key, *kv-wait* prints it first, in the
-words of *kv-status*(1). A cluster is also not settled while a kv-node's log has failed, a kv-gossip cannot store its votes, or half of
+If the cause is one that waiting cannot remove, such as too few hosts, a full disk or a split network, *kv-wait* prints it first, in the
+words of *kv-status*(1). It also prints such a cause after every ten seconds of waiting, and waits on in case somebody removes it. A cluster is also not settled while a kv-node's log has failed, a kv-gossip cannot store its votes, or half of
 the voters or more have lost their directories.
 
 # OPTIONS

@@ -22,7 +22,6 @@ fill_keyspaces() {
     seq -f 'k%03g' 31 40 | kv-del --keyspace "$keyspace" -
   done 2>>fill.log
   kv-wait --settled
-  # A member whose disk stalled during the puts is called slow for up to ten seconds.
   await 30 assert_exit 0 kv-status --check
 }
 
@@ -82,18 +81,26 @@ recover_members() {
   eval "$(kv-cluster env)"
 }
 
-# The operator knows that a machine is lost. kv-status says which recipe applies then.
+# replace_lost_machine ADVICE: the operator knows that a machine is lost, and takes the alternative.
 replace_lost_machine() {
-  if status_says 'no majority .* if they are lost, use kv-recover'; then
-    recover_members --lost "$(find . -maxdepth 1 -name 'lost-*' | cut -d - -f 2 | paste -sd ,)"
-  else
-    await 30 kv-member dead "$1" --yes --last-copies
-  fi
+  local alternative=${1#*, or, if it is lost, }
+  case $alternative in
+    "$1") ;; # The others have not noticed the loss yet.
+    'recipe "The voters have lost their majority"'*)
+      recover_members --lost "$(find . -maxdepth 1 -name 'lost-*' | cut -d - -f 2 | paste -sd ,)"
+      ;;
+    *) follow "$alternative" ;;
+  esac
 }
 
-# follow ADVICE: a test that expects a recipe or a look at the host defines by_hand().
+# follow ADVICE: runs the first command of the advice. A test that expects a recipe or a look at the
+# host defines by_hand(), and one that needs an alternative sets `condition` to the text after "if".
 follow() {
   local words
+  if [[ -n ${condition-} && $1 == *", or, if $condition, "* ]]; then
+    follow "${1#*", or, if $condition, "}"
+    return
+  fi
   read -ra words <<<"${1%%,*}"
   case $1 in
     'recipe "'*)
@@ -102,7 +109,7 @@ follow() {
       ;;
     'on h'* | 'set '*) by_hand "$1" ;;
     'kv-cluster start '*)
-      if [[ -d lost-${words[2]} ]]; then replace_lost_machine "${words[2]}"; else "${words[@]}"; fi
+      if [[ -d lost-${words[2]} ]]; then replace_lost_machine "$1"; else "${words[@]}"; fi
       ;;
     'kv-cluster '*)
       "${words[@]}"
@@ -111,7 +118,10 @@ follow() {
     'kv-member endpoint '*)
       kv-member endpoint "${words[2]%=*}=$(endpoint "${words[2]%=*}" gossip)" --yes
       ;;
-
+    'kv-keyspace alter '*)
+      read -ra words <<<"$1"
+      "${words[@]}"
+      ;;
     'kv-member '*) "${words[@]}" --yes >>announced 2>&1 ;;
     'kv-wait --settled' | '') kv-wait --settled --timeout 3s || true ;;
     *) fail "advice that the drill cannot follow: $1" ;;
@@ -136,10 +146,6 @@ follow_advice() {
     # Daemons that have just started take a moment to be seen.
     if [[ $advice == 'kv-cluster start '* ]] && kv-cluster status >/dev/null &&
       ! compgen -G 'lost-*' >/dev/null; then
-      advice=
-    fi
-    # A stall of the test machine's disk needs no cure.
-    if [[ $advice == *'A member is slow'* && $1 != *slow* ]]; then
       advice=
     fi
     follow "$advice"

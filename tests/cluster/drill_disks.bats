@@ -172,6 +172,36 @@ END
   assert_nothing_is_lost
 }
 
+@test "drill: a member joins whose disk is too small" {
+  unshare -rm true 2>/dev/null || skip 'needs a mount namespace'
+  start_drill 3
+  mkdir -p "$(data 4)/node"
+  sed '/^seeds/!s#member-1/#member-4/#; s/^member = 1/member = 4/; s/"h1"/"h4"/' "$(settings_of 1)" >"$(settings_of 4)"
+  unshare -rm sh -c 'mount -t tmpfs -o size=48m,mode=700 disk "$0" && kv-cluster start 4' "$(data 4)/node" 3>&-
+  kv-keyspace create big
+  put_big big 50
+  in_background kv-member add "4=$(endpoint 4 gossip)" --yes --wait >plan 2>progress
+  await 100 grep 'the disk of member 4 is full.*kv-member remove 4' progress
+  assert_equal "$(grep 'is full' progress | grep -c 'are left')" 0
+  await_reason 1 'the disk of member 4 is full' kv-wait --settled --timeout 3s
+  by_hand() { kv-wait --settled --timeout 1s || true; }
+  condition='no space can be freed' follow_advice 'kv-member remove 4'
+  status_is '[.members[] | .member] == [1, 2, 3]'
+  assert_nothing_is_lost
+}
+
+@test "drill: a short pause raises no alarm" {
+  start_drill 3
+  pairs 500 value >values
+  kill -STOP "$(pid_of 2 kv-node)"
+  kv-put --tsv --keyspace strict --w all --timeout 60s <values 3>&- &
+  local put=$!
+  sleep 0.7 # The length of the pause is the subject.
+  kill -CONT "$(pid_of 2 kv-node)"
+  wait "$put"
+  assert_no_trouble
+}
+
 # bats test_tags=heavy
 @test "drill: a member is slow" {
   start_drill 3

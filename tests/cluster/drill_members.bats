@@ -206,3 +206,29 @@ move_address() {
   grep "set the cluster map's values in member 4's kv.toml" steps
   assert_nothing_is_lost
 }
+
+@test "drill: a machine is lost while another member leaves" {
+  start_drill 4
+  kv-member pause --yes
+  kv-member remove 4 --yes
+  lose_machines 2
+  assert_named 1 'next: kv-cluster start 2, or, if it is lost, kv-member dead 2$'
+  follow_advice 'kv-member undo 4'
+  status_is '[.members[] | .member] == [1, 3, 4]'
+  assert_nothing_is_lost
+}
+
+@test "drill: a machine is lost while N rises, and there is no spare host" {
+  start_drill 4
+  # Member 4 fills no copies, so the raise stays in the middle of its step.
+  kv-cluster stop 4 kv-repair
+  kv-keyspace alter cp --n 4
+  has_taken_step() { kv-keyspace show cp --json | jq -e '.now.n == 4' >/dev/null; }
+  await 60 has_taken_step
+  lose_machines 4
+  await 30 kv-member dead 4 --yes
+  assert_named 3 'if there is no spare host, kv-keyspace alter default --n 3$'
+  condition='there is no spare host' follow_advice 'kv-keyspace alter'
+  status_is '[.members[] | .member] == [1, 2, 3]'
+  assert_nothing_is_lost
+}

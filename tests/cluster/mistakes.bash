@@ -78,9 +78,8 @@ has_trouble() {
   status_is "any(.troubles[]; test(\"$1\"))"
 }
 
-# On a busy test machine, any member may rightly be called slow.
 assert_no_trouble() {
-  assert_equal "$(kv-status --json | jq -c '.troubles | map(select(test(" is slow: ") | not))')" '[]'
+  assert_equal "$(kv-status --json | jq -c .troubles)" '[]'
 }
 
 # has_logged MEMBER DAEMON EVENT

@@ -14,11 +14,13 @@ with_engine = ['storage', 'storage_threads', 'node']
 without_world = ['cli', 'codec', 'wire', 'gateway']
 # These start threads, and so run under the thread sanitizer, too.
 with_threads = ['storage', 'storage_threads', 'base', 'meta', 'net', 'zmtp', 'client']
+# These need more than their own folder: the commands' tests build reports as a coordinator does.
+linked_with = {'gateway': libkv, 'command': [libkv_rooms['command'], libkv_rooms['coordinator']]}
 foreach name, sources : unit_tests
   test('unit-' + name, executable('unit_' + name, sources,
       override_options: quick ? ['optimization=0'] : [],
       cpp_args: quick ? ['-g0'] : [],
-      link_with: name == 'gateway' ? libkv : libkv_rooms.get(name.split('_')[0], []),
+      link_with: linked_with.get(name, libkv_rooms.get(name.split('_')[0], [])),
       include_directories: root,
       dependencies: [name in without_world ? [] : kv_sim_world_dep,
         name in with_engine ? kv_memory_engine_dep : [], libkv_libraries, gtest, gtest_main, rapidcheck]),

@@ -7,6 +7,7 @@
 #include "libkv/command/outcome.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/known_losses.h"
+#include "libkv/command/status/obstacles.h"
 
 namespace kv {
 
@@ -86,7 +87,7 @@ Status wait_until_counted(Session& session, const std::set<PartitionKey>& partit
       return fail(ErrorKind::unknown, "the loss is accepted, but " + text +
                                           ": kv-wait --settled waits for them; if a kv-node is "
                                           "restarted before then, accept the loss again");
-    if (wait.is_due()) messages.say(text);
+    if (wait.is_due()) messages.say(text + blockers_text(found));
   }
 }
 

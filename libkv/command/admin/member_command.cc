@@ -15,6 +15,7 @@
 #include "libkv/command/status/cluster_status.h"
 #include "libkv/command/status/cluster_survey.h"
 #include "libkv/command/status/obstacles.h"
+#include "libkv/command/status/remedies.h"
 #include "libkv/command/status/ring_svg.h"
 #include "libkv/command/text_table.h"
 #include "libkv/ring/map_change.h"
@@ -284,21 +285,23 @@ class MemberCommand {
   std::string remaining_in(const ClusterMap& map, MoveProgress* progress) {
     const auto found = look();
     const size_t left = unfilled(map, found);
-    std::string text =
-        progress->tell(left, found ? copy_size(*found) : std::nullopt, session_.clock().now());
-    if (left == 0)
-      text += "; " + std::to_string(moves_left(map).leaving) + " stand-ins still hold hints";
-    for (const MemberInfo& member : map.members)
-      if (found && !map.is_dead(member.number) && !is_heard(*found, member.number, "kv-node"))
-        text += "; member " + std::to_string(member.number) +
-                " is down, and what it is to give or to take waits for it: start it, or, if it is "
-                "lost, kv-member dead " +
-                std::to_string(member.number);
+    std::string causes;
     if (found) {
-      for (const std::string& awaited : repairs_awaited(*found)) text += "; " + awaited;
-      for (const Obstacle& obstacle : obstacles(*found)) text += "; " + obstacle.text;
+      for (const MemberInfo& member : map.members)
+        if (!map.is_dead(member.number) && !is_heard(*found, member.number, "kv-node"))
+          causes += "; member " + std::to_string(member.number) +
+                    " is down, and what it is to give or to take waits for it: start it, or, if it "
+                    "is lost, " +
+                    remedy_for_loss(*found, member.number);
+      for (const std::string& awaited : repairs_awaited(*found)) causes += "; " + awaited;
+      causes += blockers_text(*found);
     }
-    return text + (map.moves_paused ? "; moves are paused: kv-member resume" : "");
+    if (map.moves_paused) causes += "; moves are paused: kv-member resume";
+    std::string text = progress->tell(left, found ? copy_size(*found) : std::nullopt,
+                                      session_.clock().now(), !causes.empty());
+    if (const size_t leaving = moves_left(map).leaving; left == 0 && leaving > 0)
+      text += "; " + std::to_string(leaving) + " stand-ins still hold hints";
+    return text + causes;
   }
 
   Session& session_;

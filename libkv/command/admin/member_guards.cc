@@ -61,6 +61,21 @@ bool is_alive(Session& session, MemberNumber member) {
   return false;
 }
 
+/// A member on the other side of a split network is down to the coordinator that was asked.
+Status check_does_not_answer(Session& session, const ClusterMap& map, MemberNumber member) {
+  const MemberInfo* info = map.member(member);
+  if (info == nullptr) return {};
+  const auto answers =
+      ask_each(session.client(), {{info->endpoint(DaemonKind::coordinator), "status", Report()}},
+               std::min<Duration>(session.settings().timeout / 4, 1s));
+  if (!answers[0] || number_at(*answers[0], {"member"}) != member ||
+      text_at(*answers[0], {"gossip", "cluster"}) != map.cluster.to_hex())
+    return {};
+  return fail(ErrorKind::invalid, "member " + std::to_string(member) +
+                                      " runs, although the others do not hear it: repair the "
+                                      "network, or stop the member first");
+}
+
 }  // namespace
 
 Result<std::set<PartitionKey>> partitions_at_stake(Session& session, const ClusterMap& map,
@@ -86,6 +101,7 @@ Status check_is_off(Session& session, const ClusterMap& map, MemberNumber member
   }
   // During the wait, another member may have learnt that it lost its data.
   if (has_waited) KV_TRY(check_refills(session, map, member, given_up));
+  KV_TRY(check_does_not_answer(session, map, member));
   return check_voters_remain(map, member);
 }
 

@@ -1,7 +1,9 @@
 #include "libkv/command/admin/move_time.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "libkv/base/planted.h"
 #include "libkv/cli/units.h"
 #include "libkv/command/report_path.h"
 
@@ -41,12 +43,14 @@ std::string rough_time(Duration duration) {
   return format_duration((duration + 1h - 1ns) / 1h * 1h);
 }
 
-std::string MoveProgress::tell(size_t left, const std::optional<CopySize>& copy, Instant now) {
+std::string MoveProgress::tell(size_t left, const std::optional<CopySize>& copy, Instant now,
+                               bool is_blocked) {
   all_ = std::max(all_, left);
   const size_t filled = all_ - left;
   std::string text =
       std::to_string(filled) + " of " + std::to_string(all_) + " copies of partitions are filled";
-  if (filled == 0) return text;
+  const bool has_advanced = filled > std::exchange(filled_, filled);
+  if (filled == 0 || ((is_blocked || !has_advanced) && !KV_PLANTED(promise_an_end))) return text;
   const Duration took = std::max<Duration>(now - began_, 1ms);
   if (copy)
     text += ", " +

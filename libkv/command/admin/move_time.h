@@ -32,11 +32,15 @@ class MoveProgress {
   MoveProgress(size_t all, Instant began) : began_(began), all_(all) {}
 
   /// `36 of 48 copies of partitions are filled, 12MiB/s, about 20s are left`. `left`: to be filled.
-  std::string tell(size_t left, const std::optional<CopySize>& copy, Instant now);
+  /// The rate and the time are left out if the moves are blocked, or have not advanced since the
+  /// last call.
+  std::string tell(size_t left, const std::optional<CopySize>& copy, Instant now,
+                   bool is_blocked = false);
 
  private:
   const Instant began_;
   size_t all_;
+  size_t filled_ = 0;  ///< At the last call.
 };
 
 }  // namespace kv

@@ -13,6 +13,7 @@
 #include "libkv/command/outcome.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/session.h"
+#include "libkv/command/status/obstacles.h"
 #include "libkv/command/text_table.h"
 
 namespace kv {
@@ -21,6 +22,8 @@ namespace {
 
 /// Nothing more is proven for so long: it is not waited for any more.
 constexpr Duration kPatience = 60s;
+/// After so long without progress, the command looks for the cause.
+constexpr Duration kStall = 5s;
 /// Commands that show proofs beside other things do without members that take longer.
 constexpr Duration kLatestTimeout = 500ms;
 
@@ -101,13 +104,20 @@ class RepairNow {
       const Duration left = deadline_ - now;
       if (left <= Duration::zero() || now - progress >= kPatience)
         return fail(ErrorKind::unavailable, counted(proven, proofs.size()) + ", and no more in " +
-                                                std::to_string((now - progress) / 1s) + " s");
-      if (wait.is_due()) messages_.say(counted(proven, proofs.size()));
+                                                std::to_string((now - progress) / 1s) + " s" +
+                                                what_blocks());
+      if (wait.is_due())
+        messages_.say(counted(proven, proofs.size()) +
+                      (now - progress >= kStall ? what_blocks() : ""));
       wait.pause();
       asked = session_.clock().now();
       // The first comparisons are too close to the begin to count for sure. The second ones do.
       KV_ASSIGN(proofs, ask(std::exchange(verb, "proofs"), left));
     }
+  }
+
+  std::string what_blocks() {
+    return blockers_text(survey(session_.client(), session_.clock(), {.timeout = kLatestTimeout}));
   }
 
   Status find_members() {

@@ -4,6 +4,7 @@
 
 #include "libkv/codec/map_codec.h"
 #include "libkv/command/report_path.h"
+#include "libkv/command/status/network_groups.h"
 
 namespace kv {
 
@@ -78,7 +79,8 @@ Result<ClusterSurvey> survey_once_noticed(Client& client, Clock& clock,
     if (!found || asked - begin >= std::min(kNoticedWithin, options.timeout)) return found;
     const auto& members = found->members;
     if (std::none_of(members.begin(), members.end(),
-                     [&](const MemberSurvey& member) { return is_elsewhere(*found, member); }))
+                     [&](const MemberSurvey& member) { return is_elsewhere(*found, member); }) &&
+        network_groups(*found).size() <= 1)
       return found;
     client.sleep(kAskAgainAfter);
   }

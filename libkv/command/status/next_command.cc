@@ -1,14 +1,20 @@
 #include <algorithm>
 
+#include "libkv/base/contains.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/cluster_status.h"
 #include "libkv/command/status/known_losses.h"
 #include "libkv/command/status/obstacles.h"
+#include "libkv/command/status/remedies.h"
 #include "libkv/command/status/slow_members.h"
 
 namespace kv {
 
 namespace {
+
+MemberNumber number_of(const Report& row) {
+  return static_cast<MemberNumber>(number_at(row, {"member"}));
+}
 
 /// Returns the command that starts the daemons of a member that are down; empty if all run.
 std::string start_command(const Report& row) {
@@ -23,6 +29,50 @@ std::string start_command(const Report& row) {
   return on_its_host(row) + "systemctl start" + units + otherwise;
 }
 
+/// Returns true if the member does not answer, and nobody hears it.
+bool is_away(const Report& row) {
+  return !flag_at(row, {"answers"}) && number_at(row, {"seen", "alive"}) == 0;
+}
+
+/// A host that refuses the connection is within reach. One that is silent may be cut off.
+bool may_be_cut_off(const Report& row) {
+  const std::string why = text_at(row, {"why"});
+  return !why.ends_with("Connection refused") && !why.ends_with("No such file or directory");
+}
+
+/// `away` has the rows of the members that are away. The advice is for the first of them.
+std::string advice_for_absence(const ClusterSurvey& survey,
+                               const std::vector<const Report*>& away) {
+  const Report& first = *away.front();
+  std::string advice = start_command(first);
+  if (may_be_cut_off(first)) advice += ", or, if it runs, " + recipe("The network is split");
+  advice += ", or, if it is lost, ";
+  const auto& voters = elements_at(survey.ring, {"voters"});
+  const auto votes = [&voters](const Report* row) {
+    return contains(voters, Report(number_of(*row)));
+  };
+  const auto absent = static_cast<size_t>(std::ranges::count_if(away, votes));
+  if (2 * (absent + barred_voters(survey).size()) < voters.size())
+    return advice + remedy_for_loss(survey, number_of(first));
+  // No member can be declared dead until the voters have a majority.
+  for (const Report* row : away)
+    if (row != &first && votes(row)) advice += start_command(*row) + ", or, if it is lost, ";
+  return advice + recipe("The voters have lost their majority");
+}
+
+std::string advice_for_full_disk(const ClusterSurvey& survey, const Report& row) {
+  const std::string remedy = remedy_for_full_disk(survey, number_of(row));
+  return on_its_host(row) + "df -h, as the disk of member " + shown_at(row, {"member"}) +
+         " is full; then " + recipe("A disk is full") +
+         (remedy.empty() ? "" : ", or, if no space can be freed, " + remedy);
+}
+
+size_t count_gossips_with(const ClusterSurvey& survey, const char* flag) {
+  return static_cast<size_t>(std::ranges::count_if(survey.members, [flag](const auto& member) {
+    return member.status && flag_at(*member.status, {"gossip", flag});
+  }));
+}
+
 }  // namespace
 
 std::string next_command(const ClusterSurvey& survey, const Report& members) {
@@ -32,16 +82,26 @@ std::string next_command(const ClusterSurvey& survey, const Report& members) {
     return first != found.end() ? &*first : nullptr;
   };
   if (const Obstacle* hiding = first_that(&Obstacle::hides_members)) return hiding->next;
+  const Obstacle* urgent = first_that(&Obstacle::unsettles);
   uint64_t owed = 0;
+  std::vector<const Report*> away, full;
   for (const Report& row : members.elements()) {
     if (text_at(row, {"state"}) == "dead") continue;  // It is off for good.
-    if (const std::string start = start_command(row); !start.empty()) return start;
-    const std::string member = shown_at(row, {"member"});
-    if (flag_at(row, {"disk_is_full"}))
-      return on_its_host(row) + "df -h, as the disk of member " + member +
-             " is full; then recipe \"A disk is full\" in operations.md";
+    if (is_away(row)) {
+      away.push_back(&row);
+    } else if (const std::string start = start_command(row); !start.empty()) {
+      return start;
+    }
+    if (flag_at(row, {"disk_is_full"})) full.push_back(&row);
     owed += number_at(row, {"hints"}) + number_at(row, {"owed"}) + number_at(row, {"refilling"});
   }
+  // To declare a member dead, the voters must be able to store their votes.
+  if (!away.empty())
+    return urgent != nullptr && count_gossips_with(survey, "store_failed") > 0
+               ? urgent->next
+               : advice_for_absence(survey, away);
+  for (const Report* row : full)
+    if (text_at(*row, {"state"}) != "leaving") return advice_for_full_disk(survey, *row);
   const auto row_of = [&members](MemberNumber member) -> const Report& {
     const auto& rows = members.elements();
     return *std::find_if(rows.begin(), rows.end(), [member](const Report& row) {
@@ -54,13 +114,16 @@ std::string next_command(const ClusterSurvey& survey, const Report& members) {
            daemon_command("restart", row_of(member.member), {"kv-gossip"});
   }
   // Without the voters, nothing else can be changed.
-  if (const Obstacle* urgent = first_that(&Obstacle::unsettles)) return urgent->next;
+  if (urgent != nullptr) return urgent->next;
+  const bool voters_run =
+      2 * count_gossips_with(survey, "voter") > elements_at(survey.ring, {"voters"}).size();
   for (const MemberSurvey& member : survey.members)
     if (member.status && flag_at(*member.status, {"node", "verdict_is_overdue"}) &&
         number_at(*member.status, {"epoch"}) != 0 &&
         text_at(row_of(member.member), {"state"}) != "dead")
-      return "kv-member vouch " + std::to_string(member.member) +
-             ", if the voters cannot judge its start";
+      return voters_run ? "kv-wait --settled"
+                        : "kv-member vouch " + std::to_string(member.member) +
+                              ", if the voters cannot judge its start";
   if (!known_losses(survey).empty()) return "kv-member accept-loss";
   if (const auto apart = clocks_apart(survey); !apart.empty())
     return on_its_host(row_of(apart[0].first)) + "timedatectl, as the clock of member " +
@@ -68,7 +131,9 @@ std::string next_command(const ClusterSurvey& survey, const Report& members) {
   // Until then nothing settles.
   if (flag_at(survey.ring, {"moves_paused"})) return "kv-member resume";
   if (!found.empty()) return found.front().next;
-  if (!slow_members(survey).empty()) return "recipe \"A member is slow\" in operations.md";
+  // A member that leaves may need no free space, so its disk must not hide the advice above.
+  if (!full.empty()) return advice_for_full_disk(survey, *full.front());
+  if (!slow_members(survey).empty()) return recipe("A member is slow");
   if (owed > 0) return "kv-wait --settled";
   for (const MemberSurvey& member : survey.members)
     if (member.status && !elements_at(*member.status, {"settings_differ"}).empty())

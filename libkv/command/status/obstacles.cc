@@ -5,8 +5,12 @@
 #include <map>
 #include <set>
 
+#include "libkv/base/planted.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/cluster_status.h"
+#include "libkv/command/status/network_groups.h"
+#include "libkv/command/status/remedies.h"
+#include "libkv/command/status/reported_map.h"
 #include "libkv/ring/shortage.h"
 
 namespace kv {
@@ -14,10 +18,6 @@ namespace kv {
 namespace {
 
 constexpr const char* kStatusPlaces[] = {"gossip", "node", "coordinator", "repair"};
-
-std::string recipe(const char* name) {
-  return std::string("recipe \"") + name + "\" in operations.md";
-}
 
 class ObstacleSearch {
  public:
@@ -28,6 +28,8 @@ class ObstacleSearch {
     find_other_keys();
     find_strangers();
     find_old_versions();
+    // Each of those makes members deaf to each other on a sound network.
+    if (found_.empty()) find_split();
     for (const MemberSurvey& member : survey_.members)
       if (member.status) find_at_member(member.member, *member.status);
     find_lost_voters();
@@ -115,6 +117,18 @@ class ObstacleSearch {
     }
   }
 
+  void find_split() {
+    const auto groups = network_groups(survey_);
+    if (groups.size() < 2 || KV_PLANTED(overlook_split)) return;
+    std::string names;
+    for (const std::vector<MemberNumber>& group : groups)
+      names += (names.empty() ? "" : "; ") +
+               std::string(group.size() == 1 ? "member " : "members ") + listed(group);
+    found_.push_back({"the network is split into groups that run but do not hear each other (" +
+                          names + "): repair the network",
+                      recipe("The network is split"), true});
+  }
+
   void find_at_member(MemberNumber member, const Report& status) {
     const std::string name = "member " + std::to_string(member);
     const Report& row = row_of(member);
@@ -158,17 +172,7 @@ class ObstacleSearch {
   void find_lost_voters() {
     if (addresses_have_changed_) return;
     const auto& voters = elements_at(survey_.ring, {"voters"});
-    std::vector<MemberNumber> barred;
-    for (const Report& voter : voters) {
-      const auto number = static_cast<MemberNumber>(voter.as_unsigned().value_or(0));
-      const Report* status = status_of_member(number);
-      const Report* votes = status != nullptr ? find_at(*status, {"gossip", "voter"}) : nullptr;
-      const bool has_lost_vote = votes != nullptr && !votes->as_boolean().value_or(true) &&
-                                 !flag_at(*status, {"gossip", "store_failed"}) &&
-                                 find_at(*status, {"gossip", "displaced"}) == nullptr &&
-                                 !has_older_map(*status);
-      if (has_lost_vote || is_dead(number)) barred.push_back(number);
-    }
+    const std::vector<MemberNumber> barred = barred_voters(survey_);
     if (barred.empty() || 2 * barred.size() < voters.size()) return;
     found_.push_back({"only " + std::to_string(voters.size() - barred.size()) + " of " +
                           std::to_string(voters.size()) + " voters may vote, as member" +
@@ -179,52 +183,37 @@ class ObstacleSearch {
                       recipe("The voters have lost their majority"), false, true});
   }
 
-  /// It may not have heard yet that it is a voter. Without any map, it has lost its directory.
-  bool has_older_map(const Report& status) const {
-    const uint64_t epoch = number_at(status, {"gossip", "epoch"});
-    return epoch != 0 && epoch != number_at(survey_.ring, {"epoch"});
-  }
-
-  std::vector<MemberInfo> active_members() const {
-    std::vector<MemberInfo> members;
-    for (const Report& row : elements_at(survey_.ring, {"members"})) {
-      if (text_at(row, {"state"}, "active") != "active") continue;
-      MemberInfo& member = members.emplace_back();
-      member.labels = {text_at(row, {"dc"}), "", text_at(row, {"host"})};
-      member.weight = static_cast<uint32_t>(number_at(row, {"weight"}, 1));
-    }
-    return members;
-  }
-
   void find_shortages() {
-    const std::vector<MemberInfo> members = active_members();
-    for (const Report& keyspace : elements_at(survey_.ring, {"keyspaces"})) {
-      Placement placement;
-      placement.n = static_cast<uint8_t>(number_at(keyspace, {"n"}));
-      if (const Report* counts = keyspace.find("copies_by_dc"))
-        for (const auto& [dc, copies] : counts->members())
-          placement.counts.push_back({dc, static_cast<uint8_t>(copies.as_unsigned().value_or(0))});
-      for (const Shortage& shortage : shortages(placement, members))
-        add_shortage(text_at(keyspace, {"name"}), shortage);
-    }
+    std::vector<MemberInfo> members = members_of_report(survey_.ring);
+    std::erase_if(members,
+                  [](const MemberInfo& each) { return each.state != MemberState::active; });
+    for (const Report& keyspace : elements_at(survey_.ring, {"keyspaces"}))
+      for (const Shortage& shortage : shortages(placement_of_report(keyspace), members))
+        add_shortage(keyspace, shortage);
   }
 
-  void add_shortage(const std::string& keyspace, const Shortage& shortage) {
+  void add_shortage(const Report& keyspace, const Shortage& shortage) {
+    const std::string name = text_at(keyspace, {"name"});
     const bool is_by_dc = !shortage.dc.empty();
-    found_.push_back(
-        {"keyspace " + keyspace + " needs " + std::to_string(shortage.hosts) +
-             (shortage.hosts == 1 ? " more host" : " more hosts") +
-             (is_by_dc ? " in " + shortage.dc : "") +
-             ", so its missing copies cannot be made: kv-member add, or give them up with "
-             "kv-keyspace alter " +
-             keyspace + (is_by_dc ? " --placement" : " --n NUMBER"),
-         is_by_dc         ? recipe("A data centre is lost")
-         : is_throwaway() ? "kv-cluster add"
-                          : "kv-member add, as copies have no member to go to"});
+    const std::string cause = "keyspace " + name + " needs " + std::to_string(shortage.hosts) +
+                              (shortage.hosts == 1 ? " more host" : " more hosts") +
+                              (is_by_dc ? " in " + shortage.dc : "") +
+                              ", so its missing copies cannot be made: ";
+    if (!spare_) spare_ = remedy_by_spare_member(survey_);
+    if (!spare_->empty())
+      return found_.push_back({cause + *spare_ + ", or kv-member add", *spare_});
+    Obstacle obstacle{cause + "kv-member add",
+                      is_by_dc ? recipe("A data centre is lost") : remedy_by_new_member()};
+    if (const std::string fewer = remedy_by_fewer_replicas(survey_, name); !fewer.empty()) {
+      obstacle.text += ", or give them up with " + fewer;
+      obstacle.next += ", or, if there is no spare host, " + fewer;
+    }
+    found_.push_back(std::move(obstacle));
   }
 
   const ClusterSurvey& survey_;
   bool addresses_have_changed_ = false;
+  std::optional<std::string> spare_;  ///< The result of remedy_by_spare_member(), once needed.
   std::vector<Obstacle> found_;
 };
 
@@ -252,6 +241,28 @@ std::string daemon_command(const char* verb, const Report& row,
 
 std::vector<Obstacle> obstacles(const ClusterSurvey& survey) {
   return ObstacleSearch(survey).run();
+}
+
+std::vector<std::string> blockers(const ClusterSurvey& survey) {
+  std::vector<std::string> found;
+  for (Obstacle& obstacle : obstacles(survey)) found.push_back(std::move(obstacle.text));
+  for (const MemberSurvey& member : survey.members) {
+    if (!member.status || !flag_at(*member.status, {"node", "disk_is_full"}) ||
+        is_declared_dead(survey, member.member) || KV_PLANTED(wait_overlooks_full_disk))
+      continue;
+    const std::string remedy = remedy_for_full_disk(survey, member.member);
+    found.push_back("the disk of member " + std::to_string(member.member) +
+                    " is full, so it stores no new values: free space there" +
+                    (remedy.empty() ? "" : ", or, if none can be freed, " + remedy));
+  }
+  return found;
+}
+
+std::string blockers_text(const Result<ClusterSurvey>& survey) {
+  std::string text;
+  if (survey)
+    for (const std::string& blocker : blockers(*survey)) text += "; " + blocker;
+  return text;
 }
 
 }  // namespace kv

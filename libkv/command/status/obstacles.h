@@ -12,7 +12,8 @@ namespace kv {
 
 struct Obstacle {
   std::string text;  ///< The cause and the cure.
-  std::string next;  ///< A command, or `recipe "NAME" in operations.md`.
+  /// A command, or `recipe "NAME" in operations.md`. `, or, if CONDITION, ` may add another.
+  std::string next;
   /// It makes running members look stopped, so it comes before the advice to start them.
   bool hides_members = false;
   /// The cluster is not settled while this lasts, even if all copies are equal.
@@ -21,6 +22,12 @@ struct Obstacle {
 
 /// In the order in which they are to be removed.
 std::vector<Obstacle> obstacles(const ClusterSurvey& survey);
+
+/// Returns what a waiting command must report as blocking it: the obstacles' texts, and the full
+/// disks, each with its cure.
+std::vector<std::string> blockers(const ClusterSurvey& survey);
+/// Returns them for the end of a message, each after a semicolon. Empty if the survey has failed.
+std::string blockers_text(const Result<ClusterSurvey>& survey);
 
 /// Returns the command that runs `verb` (start, stop or restart) on some daemons of a member: by
 /// kv-cluster if that has set up this shell, and otherwise by systemctl. `row`: the member's, with

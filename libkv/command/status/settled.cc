@@ -241,13 +241,12 @@ void add_pending_work(const MemberSurvey& member, std::vector<std::string>* miss
 /// Puts the causes that no waiting removes in front of what is missing.
 std::vector<std::string> with_causes(const ClusterSurvey& survey, std::vector<std::string> missing,
                                      bool is_to_settle) {
-  std::vector<std::string> causes;
-  for (Obstacle& obstacle : obstacles(survey))
-    if (!missing.empty() || (is_to_settle && obstacle.unsettles))
-      causes.push_back(std::move(obstacle.text));
-  for (const MemberSurvey& member : survey.members)
-    if (!missing.empty() && member.status && flag_at(*member.status, {"node", "disk_is_full"}))
-      causes.push_back("the disk of " + member_text(member.member) + " is full");
+  if (missing.empty()) {
+    for (Obstacle& obstacle : obstacles(survey))
+      if (is_to_settle && obstacle.unsettles) missing.push_back(std::move(obstacle.text));
+    return missing;
+  }
+  const std::vector<std::string> causes = blockers(survey);
   missing.insert(missing.begin(), causes.begin(), causes.end());
   return missing;
 }

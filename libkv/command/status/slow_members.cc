@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <map>
 
+#include "libkv/base/planted.h"
 #include "libkv/command/report_path.h"
 
 namespace kv {
@@ -11,7 +12,6 @@ namespace {
 
 constexpr uint64_t kSlowMicroseconds = 20'000;
 constexpr uint64_t kSlowFactor = 10;
-/// Fewer answers may all have met one pause.
 constexpr uint64_t kAnswersMin = 50;
 
 struct AnswerTimes {
@@ -34,7 +34,8 @@ std::string milliseconds_text(uint64_t microseconds) {
   return text;
 }
 
-/// Each member's answer times, and those of the fastest of its neighbours with the same weights.
+/// Each member's lasting answer times, and those of the fastest of its neighbours with the same
+/// weights.
 std::map<uint64_t, std::pair<AnswerTimes, AnswerTimes>> compare_answers(
     const ClusterSurvey& survey) {
   std::map<uint64_t, std::string> dc_of;
@@ -53,7 +54,10 @@ std::map<uint64_t, std::pair<AnswerTimes, AnswerTimes>> compare_answers(
     for (const Report& replica : replicas_seen_by(observer)) {
       const uint64_t member = number_at(replica, {"member"});
       const uint64_t answers = number_at(replica, {"answers"});
-      times[member].first.add(answers, number_at(replica, {"mean_us"}));
+      const uint64_t lasting =
+          number_at(replica, {KV_PLANTED(pause_is_slowness) ? "mean_us" : "lasting_us"});
+      if (lasting == 0) continue;
+      times[member].first.add(answers, lasting);
       times[member].second.add(answers, fastest[dc_of[member]]);
     }
   }

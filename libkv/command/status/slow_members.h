@@ -18,7 +18,9 @@ struct SlowMember {
   std::string text;
 };
 /// A member is slow if it takes at least 20 ms, and ten times as long as the fastest other member
-/// of its data centre, as the same coordinators measure it. Distance is thus no slowness.
+/// of its data centre, as the same coordinators measure it. Distance is thus no slowness. Only the
+/// time that it has taken throughout several seconds counts (model/recent_times.h), so a short
+/// pause is none either.
 std::vector<SlowMember> slow_members(const ClusterSurvey& survey);
 
 }  // namespace kv

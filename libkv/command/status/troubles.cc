@@ -6,7 +6,9 @@
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/cluster_status.h"
 #include "libkv/command/status/known_losses.h"
+#include "libkv/command/status/network_groups.h"
 #include "libkv/command/status/obstacles.h"
+#include "libkv/command/status/remedies.h"
 #include "libkv/command/status/slow_members.h"
 
 namespace kv {
@@ -132,8 +134,7 @@ void look_at_refills(const ClusterSurvey& survey, const MemberSurvey& member,
         !is_heard(survey, other, "kv-node"))
       found->push_back("member " + std::to_string(member.member) +
                        " cannot finish its refill while member " + std::to_string(other) +
-                       " is away: start it, or, if it is lost, kv-member dead " +
-                       std::to_string(other));
+                       " is away: start it, or, if it is lost, " + remedy_for_loss(survey, other));
   }
 }
 
@@ -274,16 +275,18 @@ std::vector<std::string> troubles(const ClusterSurvey& survey) {
                          ? " the others', and is outvoted: set it before a second one goes wrong"
                          : " the others': values with a ttl expire at the wrong time"));
   const std::set<Copy> refilling = refilling_copies(survey, false);
+  // A split network explains why a start is not judged and why answers are missing.
+  const bool is_split = network_groups(survey).size() > 1;
   for (const MemberSurvey& member : survey.members) {
     const Report* node = member.status ? find_at(*member.status, {"node"}) : nullptr;
     if (node != nullptr)
       look_at("member " + std::to_string(member.member) + "'s kv-node", *node, &found);
     look_for_map(member, &found);
-    if (!is_declared_dead(survey, member.member)) look_at_verdict(member, &found);
+    if (!is_split && !is_declared_dead(survey, member.member)) look_at_verdict(member, &found);
     look_at_settings(survey, member, &found);
     look_at_purges(survey, member, &found);
     look_at_refills(survey, member, refilling, &found);
-    look_at_ways(survey, member, &found);
+    if (!is_split) look_at_ways(survey, member, &found);
   }
   look_at_voters(survey, &found);
   return found;

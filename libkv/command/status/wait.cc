@@ -5,11 +5,14 @@
 
 #include <poll.h>
 
+#include "libkv/command/status/obstacles.h"
 #include "libkv/command/status/settled.h"
 
 namespace kv {
 
 namespace {
+
+constexpr Duration kReportInterval = 10s;
 
 bool has_answered(const MemberSurvey& member, bool with_roots) {
   return member.cluster && member.status && (member.roots || !with_roots);
@@ -81,6 +84,7 @@ Waited wait_for_cluster(const MakeSurvey& make_survey, Clock& clock, const WaitO
   Waited waited;
   bool one_ended = false;
   IdleConfirmation idle;
+  Duration reported_at{};
   for (;;) {
     SurveyOptions how;
     how.with_roots = options.goal != WaitGoal::ready;
@@ -112,6 +116,10 @@ Waited wait_for_cluster(const MakeSurvey& make_survey, Clock& clock, const WaitO
     }
     const Duration pause = std::min(options.interval, deadline - clock.now());
     if (waited.missing.empty() || pause <= Duration::zero()) return waited;
+    if (found && options.on_blocked && waited.took - reported_at >= kReportInterval) {
+      reported_at = waited.took;
+      for (const std::string& blocker : blockers(*found)) options.on_blocked(blocker);
+    }
     ::poll(nullptr, 0, std::max(1, static_cast<int>(pause / 1ms)));
   }
 }

@@ -19,6 +19,8 @@ struct WaitOptions {
   WaitGoal goal = WaitGoal::ready;
   Duration timeout{};
   Duration interval = 100ms;  ///< Between two surveys.
+  /// Is called every ten seconds with each cause that waiting cannot remove.
+  std::function<void(const std::string&)> on_blocked = {};
 };
 
 struct Waited {

@@ -18,6 +18,7 @@ unit_tests += {'command': files(
   'status/explanation_test.cc',
   'status/known_losses_test.cc',
   'status/obstacles_test.cc',
+  'status/remedies_test.cc',
   'status/ring_svg_test.cc',
   'status/ring_text_test.cc',
   'status/settled_test.cc',

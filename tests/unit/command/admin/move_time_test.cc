@@ -42,5 +42,15 @@ TEST(MoveProgress, TellsTheRateAndWhatIsLeft) {
             "48 of 48 copies of partitions are filled");
 }
 
+TEST(MoveProgress, PromisesNoEndWhileMovesStallOrAreBlocked) {
+  MoveProgress progress(48, Instant(100s));
+  EXPECT_TRUE(progress.tell(36, std::nullopt, Instant(110s)).ends_with("are left"));
+  EXPECT_EQ(progress.tell(36, std::nullopt, Instant(120s)),
+            "12 of 48 copies of partitions are filled");
+  EXPECT_EQ(progress.tell(30, std::nullopt, Instant(130s), true),
+            "18 of 48 copies of partitions are filled");
+  EXPECT_TRUE(progress.tell(24, std::nullopt, Instant(140s)).ends_with("about 40s are left"));
+}
+
 }  // namespace
 }  // namespace kv

@@ -65,13 +65,58 @@ TEST(Obstacles, AFailedSyncNeedsARestart) {
       << health.line;
 }
 
+/// Members 1 and 2 hear each other, and member 3 is cut off from both.
+ClusterSurvey split_survey() {
+  ClusterSurvey survey = sample_survey();
+  for (const size_t member : {1, 2}) {
+    set_liveness(survey, member, 3, "down");
+    set_liveness(survey, 3, member, "suspect");
+  }
+  return survey;
+}
+
+TEST(Obstacles, TheGroupsOfASplitNetworkAreNamed) {
+  ClusterSurvey survey = split_survey();
+  daemon_of(survey, 3, "node").set("verdict_is_overdue", true);
+  const std::string text =
+      "the network is split into groups that run but do not hear each other (members 1 and 2; "
+      "member 3): repair the network";
+  EXPECT_EQ(troubles(survey), std::vector{text});
+  EXPECT_EQ(missing_for_ready(survey)[0], text);
+  // Member 1 hears member 2, which therefore runs, although this command does not reach it.
+  silence(survey, 2);
+  EXPECT_EQ(troubles(survey), std::vector{text});
+  EXPECT_TRUE(verdict_text(status_of(survey))
+                  .ends_with("next: recipe \"The network is split\" in operations.md"));
+}
+
+TEST(Obstacles, AMemberThatWasPausedOrHasAnOldViewIsNoGroup) {
+  ClusterSurvey survey = split_survey();
+  set_liveness(survey, 3, 2, "alive");
+  EXPECT_TRUE(obstacles(survey).empty());
+  survey = split_survey();
+  survey.members[2].status->set("gossip_lost", true);
+  EXPECT_TRUE(obstacles(survey).empty());
+}
+
+TEST(Obstacles, AMemberThatIsSilentMayBeCutOff) {
+  ClusterSurvey survey = split_survey();
+  silence(survey, 3);
+  EXPECT_TRUE(verdict_text(status_of(survey))
+                  .ends_with(", or, if it runs, recipe \"The network is split\" in operations.md, "
+                             "or, if it is lost, kv-member dead 3"));
+}
+
 /// Member 1's coordinator has had this many answers of each member, member 2's in `mean_us`.
-ClusterSurvey survey_with_answers(uint64_t answers, uint64_t mean_us, uint64_t others_us) {
+ClusterSurvey survey_with_answers(uint64_t answers, uint64_t mean_us, uint64_t others_us,
+                                  bool is_lasting = true) {
   ClusterSurvey survey = sample_survey();
   Report replicas = Report::array();
   for (const unsigned member : {1, 2, 3}) {
     Report replica = Report::object().set("member", member).set("answers", answers);
-    replicas.append(std::move(replica.set("mean_us", member == 2 ? mean_us : others_us)));
+    replica.set("mean_us", member == 2 ? mean_us : others_us);
+    replica.set("lasting_us", member == 2 && is_lasting ? mean_us : others_us);
+    replicas.append(std::move(replica));
   }
   daemon_of(survey, 1, "coordinator").set("replicas", std::move(replicas));
   return survey;
@@ -84,6 +129,10 @@ TEST(SlowMembers, TheReplicaIsNamedAndNotItsCoordinator) {
   EXPECT_TRUE(slow_members(survey_with_answers(3, 60'000, 500)).empty()) << "too few answers";
   EXPECT_TRUE(slow_members(survey_with_answers(100, 9'000, 100)).empty()) << "fast enough";
   EXPECT_TRUE(slow_members(survey_with_answers(100, 60'000, 30'000)).empty()) << "all are slow";
+}
+
+TEST(SlowMembers, AShortPauseIsNoSlowness) {
+  EXPECT_TRUE(slow_members(survey_with_answers(100, 60'000, 500, false)).empty());
 }
 
 TEST(SlowMembers, DistanceIsNoSlowness) {

@@ -25,7 +25,9 @@ class WaitTest : public ::testing::Test {
       clock.now_ += in_time ? 10ms : std::min(how.timeout, how.member_timeout);
       return found;
     };
-    return wait_for_cluster(make, clock, {.goal = goal, .timeout = timeout, .interval = 1ms});
+    const auto note = [this](const std::string& why) { blocked_by.push_back(why); };
+    return wait_for_cluster(
+        make, clock, {.goal = goal, .timeout = timeout, .interval = 1ms, .on_blocked = note});
   }
   static ClusterSurvey with_three_silent() {
     ClusterSurvey survey = sample_survey();
@@ -40,6 +42,7 @@ class WaitTest : public ::testing::Test {
   HandClock clock;
   WaitGoal goal = WaitGoal::ready;
   int surveys = 0;
+  Texts blocked_by;
 };
 
 TEST_F(WaitTest, ReturnsOnceNothingIsMissing) {
@@ -53,6 +56,16 @@ TEST_F(WaitTest, ReturnsOnceNothingIsMissing) {
 TEST_F(WaitTest, ASilentMemberThatHadItsTimeIsNamed) {
   const Waited waited = wait(5s, [](int) -> Result<ClusterSurvey> { return with_three_silent(); });
   EXPECT_EQ(waited.missing, Texts({"member 3 does not answer: no answer in 2 s"}));
+}
+
+TEST_F(WaitTest, AFullDiskIsReportedWhileTheWaitLasts) {
+  wait(25s, [](int) -> Result<ClusterSurvey> {
+    ClusterSurvey survey = with_three_silent();
+    (*survey.members[1].status)["node"].set("disk_is_full", true);
+    return survey;
+  });
+  ASSERT_EQ(blocked_by.size(), 2u);
+  EXPECT_TRUE(blocked_by[0].starts_with("the disk of member 2 is full")) << blocked_by[0];
 }
 
 TEST_F(WaitTest, WhatASurveyThatWasCutOffLacksIsNotSaid) {

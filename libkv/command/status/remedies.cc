@@ -1,0 +1,179 @@
+#include "libkv/command/status/remedies.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "libkv/base/contains.h"
+#include "libkv/base/planted.h"
+#include "libkv/command/report_path.h"
+#include "libkv/command/status/obstacles.h"
+#include "libkv/command/status/reported_map.h"
+#include "libkv/ring/map_change.h"
+#include "libkv/ring/member_checks.h"
+#include "libkv/ring/raise_copies.h"
+#include "libkv/ring/shortage.h"
+
+namespace kv {
+
+namespace {
+
+const Report& status_of_member(const ClusterSurvey& survey, MemberNumber member) {
+  static const Report kNone = Report::object();
+  const auto found = std::ranges::find(survey.members, member, &MemberSurvey::member);
+  return found != survey.members.end() && found->status ? *found->status : kNone;
+}
+
+bool has_full_disk(const ClusterSurvey& survey, MemberNumber member) {
+  return flag_at(status_of_member(survey, member), {"node", "disk_is_full"});
+}
+
+bool has_lost_vote(const ClusterSurvey& survey, const Report& status) {
+  const Report* votes = find_at(status, {"gossip", "voter"});
+  // With an older map it may not have heard yet that it is a voter. Without any map, it has lost
+  // its directory.
+  const uint64_t epoch = number_at(status, {"gossip", "epoch"});
+  return votes != nullptr && !votes->as_boolean().value_or(true) &&
+         !flag_at(status, {"gossip", "store_failed"}) &&
+         find_at(status, {"gossip", "displaced"}) == nullptr &&
+         (epoch == 0 || epoch == number_at(survey.ring, {"epoch"}));
+}
+
+/// Returns true if `kv-member dead` needs --last-copies.
+bool may_have_last_copies(const ClusterSurvey& survey, MemberNumber member) {
+  const std::optional<ClusterMap> map = map_of_report(survey.ring);
+  if (!map) return false;
+  for (const auto& [other, placement, partition] : refilling_copies(survey, false)) {
+    const PartitionRow* row =
+        map->row({static_cast<PlacementId>(placement), static_cast<PartitionId>(partition)});
+    if (other != member && !map->is_dead(static_cast<MemberNumber>(other)) && row != nullptr &&
+        std::ranges::count(row->slots, member, &Slot::owner) > 0)
+      return true;
+  }
+  return !last_copies_at(*map, member).empty();
+}
+
+bool succeeds_a_dead_member(const ClusterMap& map, MemberNumber member) {
+  for (const Placement& placement : map.placements)
+    for (const PartitionRow& row : placement.table)
+      for (const Slot& slot : row.slots)
+        if (slot.successor == member && map.is_dead(slot.owner)) return true;
+  return false;
+}
+
+size_t count_missing_hosts(const ClusterMap& map) {
+  size_t hosts = 0;
+  for (const Placement& placement : map.placements) {
+    if (!is_used(map, placement)) continue;
+    Placement wanted;
+    wanted.n = placement.final_n();
+    wanted.counts = placement.target_n != 0 ? placement.target_counts : placement.counts;
+    for (const Shortage& shortage : shortages(wanted, map.active_members()))
+      hosts += shortage.hosts;
+  }
+  return hosts;
+}
+
+std::string find_spare_member(const ClusterSurvey& survey, const ClusterMap& map) {
+  const size_t missing = count_missing_hosts(map);
+  // A member that stands by comes first, because nobody has asked for it to go.
+  for (const MemberState state : {MemberState::standby, MemberState::leaving, MemberState::active})
+    for (const MemberInfo& member : map.members) {
+      const bool is_active = state == MemberState::active;
+      if (member.state != state || (is_active && member.weight > 0) ||
+          has_full_disk(survey, member.number))
+        continue;
+      const Result<ClusterMap> next = is_active
+                                          ? with_weight(map, member.number, 1)
+                                          : with_state(map, member.number, MemberState::active);
+      if (!next || count_missing_hosts(*next) >= missing || !check_no_shorter(map, *next)) continue;
+      const std::string number = std::to_string(member.number);
+      if (is_active) return "kv-member weight " + number + "=1";
+      return (state == MemberState::leaving ? "kv-member undo " : "kv-member active ") + number;
+    }
+  return "";
+}
+
+/// Returns true if the active members of `map` have free space for the data of `member`.
+bool can_take_data_of(const ClusterSurvey& survey, const ClusterMap& map, MemberNumber member) {
+  uint64_t free = 0;
+  for (const MemberInfo& other : map.active_members())
+    free += number_at(status_of_member(survey, other.number), {"node", "disk_free_bytes"});
+  return free >= number_at(status_of_member(survey, member), {"node", "disk_bytes"});
+}
+
+}  // namespace
+
+std::string recipe(const char* name) {
+  return std::string("recipe \"") + name + "\" in operations.md";
+}
+
+std::vector<MemberNumber> barred_voters(const ClusterSurvey& survey) {
+  std::vector<MemberNumber> barred;
+  for (const Report& voter : elements_at(survey.ring, {"voters"})) {
+    const auto number = static_cast<MemberNumber>(voter.as_unsigned().value_or(0));
+    if (is_declared_dead(survey, number) || has_lost_vote(survey, status_of_member(survey, number)))
+      barred.push_back(number);
+  }
+  return barred;
+}
+
+std::string remedy_for_loss(const ClusterSurvey& survey, MemberNumber member) {
+  const std::string dead = "kv-member dead " + std::to_string(member);
+  if (KV_PLANTED(advise_without_trying)) return dead;
+  const auto& voters = elements_at(survey.ring, {"voters"});
+  const size_t lost = barred_voters(survey).size() + (contains(voters, Report(member)) ? 1 : 0);
+  if (2 * lost >= voters.size()) return recipe("The voters have lost their majority");
+  return may_have_last_copies(survey, member) ? dead + " --last-copies" : dead;
+}
+
+std::string remedy_for_full_disk(const ClusterSurvey& survey, MemberNumber member) {
+  const std::optional<ClusterMap> map = map_of_report(survey.ring);
+  const MemberInfo* info = map ? map->member(member) : nullptr;
+  if (info == nullptr || info->state == MemberState::leaving || info->state == MemberState::dead ||
+      succeeds_a_dead_member(*map, member))
+    return "";
+  // The data must not move to another full disk.
+  ClusterMap next = *map;
+  for (MemberInfo& other : next.members)
+    if (other.state != MemberState::dead && has_full_disk(survey, other.number))
+      other.state = MemberState::leaving;
+  if (KV_PLANTED(advise_without_trying) ||
+      (count_missing_hosts(next) == 0 && check_no_shorter(*map, next) &&
+       can_take_data_of(survey, next, member)))
+    return "kv-member remove " + std::to_string(member);
+  const std::string spare = find_spare_member(survey, next);
+  return spare.empty() ? remedy_by_new_member() : spare;
+}
+
+std::string remedy_by_spare_member(const ClusterSurvey& survey) {
+  const std::optional<ClusterMap> map = map_of_report(survey.ring);
+  return map ? find_spare_member(survey, *map) : "";
+}
+
+std::string remedy_by_new_member() {
+  return is_throwaway() ? "kv-cluster add" : "kv-member add";
+}
+
+std::string remedy_by_fewer_replicas(const ClusterSurvey& survey, const std::string& keyspace) {
+  const std::optional<ClusterMap> map = map_of_report(survey.ring);
+  if (!map || map->keyspace(keyspace) == nullptr) return "";
+  Placement wanted = after_raise(*map->placement(map->keyspace(keyspace)->placement));
+  for (const Shortage& shortage : shortages(wanted, map->active_members())) {
+    wanted.n = static_cast<uint8_t>(wanted.n - shortage.hosts);
+    for (DataCentreCount& count : wanted.counts)
+      if (count.dc == shortage.dc)
+        count.copies = static_cast<uint8_t>(count.copies - shortage.hosts);
+  }
+  std::erase_if(wanted.counts, [](const DataCentreCount& count) { return count.copies == 0; });
+  if (!with_changed_keyspace(*map, keyspace, {.n = wanted.n, .counts = wanted.counts}) &&
+      !KV_PLANTED(advise_without_trying))
+    return "";
+  std::string command = "kv-keyspace alter " + keyspace;
+  if (wanted.counts.empty()) return command + " --n " + std::to_string(wanted.n);
+  const char* separator = " --placement ";
+  for (const DataCentreCount& count : wanted.counts)
+    command += std::exchange(separator, ",") + count.dc + "=" + std::to_string(count.copies);
+  return command;
+}
+
+}  // namespace kv

@@ -1,0 +1,39 @@
+// Chooses the command that resolves a lost member, a full disk or a lack of hosts. Each function
+// tries its change on the cluster map first, so that the command is not refused. Pure, except for
+// KV_CLUSTER_DIR.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "libkv/command/status/cluster_survey.h"
+
+namespace kv {
+
+/// Returns `recipe "NAME" in operations.md`.
+std::string recipe(const char* name);
+
+/// Returns the voters that are dead, or run without their stored votes. Starting them cannot
+/// restore a majority.
+std::vector<MemberNumber> barred_voters(const ClusterSurvey& survey);
+
+/// Returns the command that gives up a member whose machine is lost, or the recipe for kv-recover
+/// if the voters have no majority without it.
+std::string remedy_for_loss(const ClusterSurvey& survey, MemberNumber member);
+
+/// Returns the next command that relieves a member on whose full disk no space can be freed. Empty
+/// if it is leaving already, or takes over from a dead member: that move cannot be undone.
+std::string remedy_for_full_disk(const ClusterSurvey& survey, MemberNumber member);
+
+/// Returns the command that lets a present member hold replicas that lack a host: one that is
+/// leaving, stands by or has weight 0. Empty if there is no such member.
+std::string remedy_by_spare_member(const ClusterSurvey& survey);
+
+/// Returns the command that adds a member.
+std::string remedy_by_new_member();
+
+/// Returns the command that lowers the keyspace's N to what the active members can hold. Empty if
+/// that is refused at present, as it is while those replicas move.
+std::string remedy_by_fewer_replicas(const ClusterSurvey& survey, const std::string& keyspace);
+
+}  // namespace kv

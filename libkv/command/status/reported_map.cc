@@ -1,0 +1,105 @@
+#include "libkv/command/status/reported_map.h"
+
+#include <algorithm>
+#include <bit>
+#include <utility>
+
+#include "libkv/command/report_path.h"
+#include "libkv/ring/raise_copies.h"
+
+namespace kv {
+
+namespace {
+
+template <typename Number>
+Number narrow_at(const Report& report, ReportPath path, uint64_t otherwise = 0) {
+  return static_cast<Number>(number_at(report, path, otherwise));
+}
+
+std::vector<MemberNumber> numbers_at(const Report& report, ReportPath path) {
+  std::vector<MemberNumber> numbers;
+  for (const Report& number : elements_at(report, path))
+    numbers.push_back(static_cast<MemberNumber>(number.as_unsigned().value_or(0)));
+  return numbers;
+}
+
+Placement read_table(const Report& report) {
+  Placement placement;
+  placement.id = narrow_at<PlacementId>(report, {"placement"});
+  placement.n = narrow_at<uint8_t>(report, {"n"});
+  for (const Report& reported : elements_at(report, {"rows"})) {
+    PartitionRow& row = placement.table.emplace_back();
+    for (const Report& slot : elements_at(reported, {"slots"})) {
+      const auto owner = narrow_at<MemberNumber>(slot, {"owner"});
+      const auto successor = narrow_at<MemberNumber>(slot, {"successor"});
+      const SlotStage moving =
+          flag_at(slot, {"successor_is_read"}) ? SlotStage::read_new : SlotStage::write_both;
+      row.slots.push_back({owner, successor, successor != 0 ? moving : SlotStage::stable});
+      placement.grows = placement.grows || has_two_slots(row, owner);
+    }
+    row.fallbacks = numbers_at(reported, {"fallbacks"});
+    row.leaving = numbers_at(reported, {"leaving"});
+  }
+  return placement;
+}
+
+/// Also completes the keyspace's placement, whose counts and target only this report has.
+void add_reported_keyspace(const Report& report, ClusterMap* map) {
+  Keyspace& keyspace = map->keyspaces.emplace_back();
+  keyspace.id = narrow_at<KeyspaceId>(report, {"id"});
+  keyspace.name = text_at(report, {"name"});
+  keyspace.placement = narrow_at<PlacementId>(report, {"placement"});
+  keyspace.r = narrow_at<uint8_t>(report, {"r"});
+  keyspace.w = narrow_at<uint8_t>(report, {"w"});
+  const auto placement = std::ranges::find(map->placements, keyspace.placement, &Placement::id);
+  if (placement == map->placements.end()) return;
+  const Placement wanted = placement_of_report(report);
+  placement->counts = wanted.counts;
+  if (report.find("now") == nullptr) return;
+  keyspace.target_r = std::exchange(keyspace.r, narrow_at<uint8_t>(report, {"now", "r"}));
+  keyspace.target_w = std::exchange(keyspace.w, narrow_at<uint8_t>(report, {"now", "w"}));
+  placement->target_n = wanted.n;
+  placement->target_counts = wanted.counts;
+  placement->counts = counts_towards({}, wanted.counts, placement->n);
+}
+
+}  // namespace
+
+std::vector<MemberInfo> members_of_report(const Report& ring) {
+  std::vector<MemberInfo> members;
+  for (const Report& row : elements_at(ring, {"members"})) {
+    MemberInfo& member = members.emplace_back();
+    member.number = narrow_at<MemberNumber>(row, {"member"});
+    member.labels = {text_at(row, {"dc"}), text_at(row, {"rack"}), text_at(row, {"host"})};
+    member.weight = narrow_at<uint32_t>(row, {"weight"}, 1);
+    for (const MemberState state : {MemberState::standby, MemberState::leaving, MemberState::dead})
+      if (text_at(row, {"state"}) == to_string(state)) member.state = state;
+  }
+  return members;
+}
+
+Placement placement_of_report(const Report& keyspace) {
+  Placement placement;
+  placement.n = narrow_at<uint8_t>(keyspace, {"n"});
+  if (const Report* counts = keyspace.find("copies_by_dc"))
+    for (const auto& [dc, copies] : counts->members())
+      placement.counts.push_back({dc, static_cast<uint8_t>(copies.as_unsigned().value_or(0))});
+  return placement;
+}
+
+std::optional<ClusterMap> map_of_report(const Report& ring) {
+  ClusterMap map;
+  map.cluster = ClusterId::from_hex(text_at(ring, {"cluster"})).value_or(ClusterId());
+  map.epoch = number_at(ring, {"epoch"});
+  map.partition_bits = static_cast<uint8_t>(std::countr_zero(number_at(ring, {"partitions"})));
+  map.members = members_of_report(ring);
+  map.voters = numbers_at(ring, {"voters"});
+  for (const Report& placement : elements_at(ring, {"placements"}))
+    map.placements.push_back(read_table(placement));
+  for (const Report& keyspace : elements_at(ring, {"keyspaces"}))
+    add_reported_keyspace(keyspace, &map);
+  if (!check(map)) return std::nullopt;
+  return map;
+}
+
+}  // namespace kv

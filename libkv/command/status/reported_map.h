@@ -1,0 +1,22 @@
+// Rebuilds the cluster map from a coordinator's `ring` report, so that advice can try the change
+// that it recommends. Every client may read that report, while only admins may read the map. Pure.
+#pragma once
+
+#include <optional>
+
+#include "libkv/model/report.h"
+#include "libkv/ring/cluster_map.h"
+
+namespace kv {
+
+/// Returns nothing if the report does not describe a valid map. The result lacks what the report
+/// leaves out, such as endpoints and clients, so it must not be proposed.
+std::optional<ClusterMap> map_of_report(const Report& ring);
+
+/// Returns the members with their labels, weights and states.
+std::vector<MemberInfo> members_of_report(const Report& ring);
+
+/// Returns the N and the counts that a keyspace's report asks for, without a table.
+Placement placement_of_report(const Report& keyspace);
+
+}  // namespace kv
