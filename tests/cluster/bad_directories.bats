@@ -307,7 +307,7 @@ disk_is_full_for_good() {
     kv-cluster start 1
     kv-del "k$round"
   done
-  assert_equal "$(kv-scan)" k5
+  assert_equal "$(kv-scan | cut -f 1)" k5
 }
 
 # The level that a merge is to empty takes more room than there is, and what was deleted is in memory.
