@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "libkv/command/admin/keyspaces.h"
 #include "libkv/command/status/cluster_status.h"
 #include "libkv/command/status/settled.h"
 #include "tests/sim/mistakes.h"
@@ -19,6 +20,7 @@ constexpr Duration kAdviceLimit = 240s;
 constexpr unsigned kRefusalsMax = 4;
 constexpr Duration kPauseAfterRefusal = 3s;
 constexpr const char* kNobodyAnswers = "no coordinator answered";
+const std::string kAlternative = ", or, if ";
 constexpr const char* kNotUnderstood = "the operator does not understand it";
 
 bool mentions(const std::string& text, std::string_view part) {
@@ -43,17 +45,10 @@ std::vector<std::string> troubles_in(const Report& status) {
 bool AdviceFollower::follow_until_settled() {
   const Instant begin = cluster_.scheduler().now();
   std::string advice;
-  std::vector<std::string> missing;
   unsigned refusals = 0;
   while (cluster_.scheduler().now() < begin + kAdviceLimit) {
     const std::string before = std::exchange(advice, read_advice());
-    if (advice.empty()) {
-      Session session = admin_.session();
-      const auto found = survey(session.client(), session.clock(),
-                                {.with_roots = true, .timeout = session.settings().timeout});
-      missing = found ? missing_for_settled(*found) : std::vector{found.error().what};
-      if (missing.empty()) return true;
-    }
+    if (advice.empty() && missing_for_settling().empty()) return true;
     const Refusal refusal = follow(advice);
     refusals = refusal.empty() ? 0 : advice == before ? refusals + 1 : 1;
     if (refusals == kRefusalsMax) {
@@ -65,8 +60,16 @@ bool AdviceFollower::follow_until_settled() {
     cluster_.run_for(refusal.empty() ? pause : kPauseAfterRefusal);
   }
   cluster_.history().violation("unsettled: the advice is still `" + advice +
-                               "`: " + joined(advice.empty() ? missing : troubles_in(status_)));
+                               "`: " + joined(missing_for_settling()));
   return false;
+}
+
+/// Returns what `kv-wait --settled` would wait for.
+std::vector<std::string> AdviceFollower::missing_for_settling() {
+  Session session = admin_.session();
+  const auto found = survey(session.client(), session.clock(),
+                            {.with_roots = true, .timeout = session.settings().timeout});
+  return found ? missing_for_settled(*found) : std::vector{found.error().what};
 }
 
 std::string AdviceFollower::read_advice() {
@@ -79,22 +82,49 @@ std::string AdviceFollower::read_advice() {
   return advice;
 }
 
+/// Advice is a step, and alternatives: `STEP, or, if CONDITION, STEP, or, if …`.
 AdviceFollower::Refusal AdviceFollower::follow(const std::string& advice) {
-  if (advice.empty() || advice == "kv-wait --settled") return {};
-  if (advice == kNobodyAnswers) return start_all_machines();
-  if (advice.starts_with("systemctl ")) return control_daemons(advice);
-  if (advice.starts_with("recipe ")) return follow_recipe(advice);
-  if (advice.starts_with("kv-member add")) return add_member();
-  // The advice is for voters that are lost, and the operator gives those up when told to start
-  // them.
-  if (advice.starts_with("kv-member vouch")) return {};
-  if (advice.starts_with("kv-member "))
-    return run_member(advice.substr(0, advice.find(',')).substr(advice.find(' ')));
-  SimMember* member = member_after(advice, "member ");
-  if (member != nullptr && advice.starts_with("df -h")) {
+  const std::string step = advice.substr(0, advice.find(kAlternative));
+  const std::string condition = condition_against(step);
+  const size_t at = condition.empty() ? std::string::npos : advice.find(kAlternative + condition);
+  if (at == std::string::npos) return take(step);
+  return follow(advice.substr(advice.find(", ", at + kAlternative.size()) + 2));
+}
+
+/// Returns what keeps the operator from this step, in the words of kv-status; empty if nothing
+/// does.
+std::string AdviceFollower::condition_against(const std::string& step) {
+  if (step.starts_with("df -h") && !can_free_space_) return "no space can be freed";
+  if (step.starts_with("kv-member add") && !has_spare_hosts_) return "there is no spare host";
+  const SimMember* member = step.starts_with("systemctl start") ? member_after(step, "@") : nullptr;
+  if (member == nullptr) return "";
+  return member->is_lost() ? "it is lost" : member->runs_all() ? "it runs" : "";
+}
+
+AdviceFollower::Refusal AdviceFollower::take(const std::string& step) {
+  if (step.empty() || step == "kv-wait --settled") return {};
+  if (step == kNobodyAnswers) {
+    if (start_all_machines() == 0) cluster_.network().mend_links();
+    return {};
+  }
+  if (step.starts_with("systemctl ")) return control_daemons(step);
+  if (step.starts_with("recipe ")) return follow_recipe(step);
+  if (step.starts_with("kv-keyspace alter ")) return lower_copies(words_of(step));
+  if (step.starts_with("kv-member add")) return add_member();
+  // That is for voters that are lost, and the operator gives those up when told to start them.
+  if (step.starts_with("kv-member vouch")) return {};
+  if (step.starts_with("kv-member "))
+    return run_member(step.substr(0, step.find(',')).substr(step.find(' ')));
+  SimMember* member = member_after(step, "member ");
+  if (member == nullptr) return kNotUnderstood;
+  if (step.starts_with("df -h")) {
     member->disk().set_capacity(std::nullopt);
-  } else if (member != nullptr && advice.starts_with("timedatectl")) {
+  } else if (step.starts_with("timedatectl")) {
     set_clocks(*member);
+  } else if (step.starts_with("set the cluster map's values")) {
+    if (belongs(*member))
+      member->configure_as(*cluster_.newest_map_sent()->member(member->number()));
+    return control_daemons(step.substr(step.find("systemctl")));
   } else {
     return kNotUnderstood;
   }
@@ -103,7 +133,12 @@ AdviceFollower::Refusal AdviceFollower::follow(const std::string& advice) {
 
 AdviceFollower::Refusal AdviceFollower::follow_recipe(const std::string& advice) {
   if (mentions(advice, "The voters have lost their majority")) return recover();
-  if (mentions(advice, "A member is slow")) {
+  if (mentions(advice, "The network is split") || mentions(advice, "cannot reach each other")) {
+    cluster_.network().mend_links();
+  } else if (mentions(advice, "The time is disputed")) {
+    if (start_all_machines() > 0) return {};
+    for (const auto& member : cluster_.members()) member->shift_wall(-member->wall_offset());
+  } else if (mentions(advice, "A member is slow")) {
     for (const auto& member : cluster_.members()) {
       member->set_disk_slowness(1);
       cluster_.network().throttle(member->number(), 0);
@@ -131,7 +166,8 @@ AdviceFollower::Refusal AdviceFollower::control_daemons(const std::string& advic
     member->switch_off();
     return {};
   }
-  if (member->is_lost()) return give_up(*member);
+  // Once the others have noticed the loss, kv-status offers an alternative.
+  if (member->is_lost()) return {};
   std::vector<DaemonKind> daemons;
   for (const DaemonKind kind : kAllDaemons)
     if (mentions(advice, "kv-*") || mentions(advice, std::string(to_string(kind)) + "@"))
@@ -164,32 +200,27 @@ AdviceFollower::Refusal AdviceFollower::start(SimMember& member, std::vector<Dae
   return {};
 }
 
-AdviceFollower::Refusal AdviceFollower::start_all_machines() {
+/// Returns how many members were down.
+size_t AdviceFollower::start_all_machines() {
+  size_t started = 0;
   for (const auto& member : cluster_.members()) {
-    if (member->is_lost() || !belongs(*member)) continue;
-    if (Refusal refusal = start(*member, {kAllDaemons.begin(), kAllDaemons.end()});
-        !refusal.empty())
-      return refusal;
+    if (member->is_lost() || !belongs(*member) || member->runs_all()) continue;
+    start(*member, {kAllDaemons.begin(), kAllDaemons.end()});
+    ++started;
   }
-  return {};
+  return started;
 }
 
-/// The recipe "Replace a dead machine", which begins by checking that no other member is down.
-AdviceFollower::Refusal AdviceFollower::give_up(const SimMember& member) {
-  const auto is_down = [this](const auto& other) {
-    return !other->is_lost() && belongs(*other) && !other->runs_all();
-  };
-  if (std::ranges::any_of(cluster_.members(), is_down)) return start_all_machines();
-  const auto& voters = elements_at(status_, {"voters"});
-  const auto lost = std::ranges::count_if(voters, [this](const Report& voter) {
-    return cluster_.members()[voter.as_unsigned().value_or(1) - 1]->is_lost();
-  });
-  if (2 * static_cast<size_t>(lost) >= voters.size() ||
-      mentions(joined(troubles_in(status_)), "voters may vote"))
-    return recover();
-  const std::string arguments = "dead " + std::to_string(member.number());
-  const Refusal refusal = run_member(arguments);
-  return mentions(refusal, "--last-copies") ? run_member(arguments + " --last-copies") : refusal;
+/// `kv-keyspace alter NAME --n N`
+AdviceFollower::Refusal AdviceFollower::lower_copies(const std::vector<std::string>& words) {
+  if (words.size() != 5 || words[3] != "--n") return kNotUnderstood;
+  cluster_.let_copies_change();
+  Session session = admin_.session();
+  std::string text;
+  const auto changed = change_keyspace(session, words[2], {.n = std::stoul(words[4])},
+                                       Messages("kv-keyspace", &text));
+  cluster_.trace().info("lowered", {{"how", changed ? "done" : changed.error().what}});
+  return changed || changed.error().kind != ErrorKind::invalid ? Refusal() : changed.error().what;
 }
 
 AdviceFollower::Refusal AdviceFollower::add_member() {

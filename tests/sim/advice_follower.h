@@ -19,7 +19,11 @@ namespace kv {
 class AdviceFollower {
  public:
   AdviceFollower(SimAdmin& admin, SimCluster& cluster, uint64_t seed)
-      : admin_(admin), cluster_(cluster), random_(seed) {}
+      : admin_(admin),
+        cluster_(cluster),
+        random_(seed),
+        can_free_space_(random_.chance(0.6)),
+        has_spare_hosts_(random_.chance(0.7)) {}
 
   /// Returns false after a violation. REQUIRES: no task of the scheduler calls it.
   bool follow_until_settled();
@@ -28,16 +32,19 @@ class AdviceFollower {
   /// These return why the advice could not be followed, or nothing.
   using Refusal = std::string;
   Refusal follow(const std::string& advice);
+  Refusal take(const std::string& step);
   Refusal follow_recipe(const std::string& advice);
   Refusal control_daemons(const std::string& advice);
   Refusal start(SimMember& member, std::vector<DaemonKind> daemons);
-  Refusal start_all_machines();
-  Refusal give_up(const SimMember& member);
+  Refusal lower_copies(const std::vector<std::string>& words);
   Refusal add_member();
   Refusal recover();
   Refusal run_member(const std::string& arguments);
 
   std::string read_advice();
+  std::vector<std::string> missing_for_settling();
+  std::string condition_against(const std::string& step);
+  size_t start_all_machines();
   SimMember* member_after(const std::string& text, const std::string& marker);
   bool belongs(const SimMember& member) const;
   void set_clocks(SimMember& named);
@@ -46,6 +53,8 @@ class AdviceFollower {
   SimAdmin& admin_;
   SimCluster& cluster_;
   Random random_;
+  /// If false, the operator takes an alternative where kv-status offers one.
+  const bool can_free_space_, has_spare_hosts_;
   Report status_;               ///< The last report of kv-status.
   SimMember* spare_ = nullptr;  ///< Is set up, and has not joined yet.
 };

@@ -92,9 +92,17 @@ SimMember* Mishaps::pick_member() {
   return members.empty() ? nullptr : members[random_.below(members.size())];
 }
 
+/// Without any of its first disks, there is no cluster left to mend.
+bool Mishaps::leaves_a_disk(FaultClass fault) const {
+  constexpr std::array kLosing = {FaultClass::wipe, FaultClass::machine_loss, FaultClass::death,
+                                  FaultClass::dead_returns};
+  const size_t more = fault == FaultClass::admin_race ? 2 : contains(kLosing, fault) ? 1 : 0;
+  return more == 0 || lost_disks_.size() + more < cluster_.map().members.size();
+}
+
 void Mishaps::strike(FaultClass fault) {
   SimMember* member = pick_member();
-  if (member == nullptr) return;
+  if (member == nullptr || !leaves_a_disk(fault)) return;
   nemesis_.count(fault);
   cluster_.trace().info("mishap", {{"class", to_string(fault)}, {"member", member->number()}});
   switch (fault) {
@@ -219,7 +227,8 @@ void Mishaps::black_out() {
 }
 
 void Mishaps::fill_disk(SimMember& member) {
-  member.disk().set_capacity(member.disk().image().used_bytes() + random_.below(16u << 10));
+  const uint64_t left = random_.below(random_.chance(0.5) ? 1u << 10 : 128u << 10);
+  member.disk().set_capacity(member.disk().image().used_bytes() + left);
   if (random_.chance(0.5)) return;
   cluster_.run_for(nemesis_.between(0ms, 1s));
   restart(member, 1s);
@@ -233,6 +242,7 @@ void Mishaps::break_links(const SimMember& member) {
   for (const auto& other : cluster_.members())
     if (!contains(here, other->number()) && (shape != 0 || other.get() == second))
       there.push_back(other->number());
+  if (shape != 0 && random_.chance(0.3)) there.push_back(kOperatorHost);
   const bool is_one_way = random_.chance(0.2);
   for (const SimHost a : here)
     for (const SimHost b : there) {

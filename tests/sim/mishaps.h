@@ -48,6 +48,7 @@ class Mishaps {
 
  private:
   void strike(FaultClass fault);
+  bool leaves_a_disk(FaultClass fault) const;
   SimMember* pick_member();
   void note_lost_disk(const SimMember& member);
   void restart(SimMember& member, Duration down_max);

@@ -45,7 +45,7 @@ class CommandProcess final : public LoopHandler {
 
 tl::unexpected<Error> unanswered(const SimNetwork& network, const Endpoint& endpoint) {
   return fail(ErrorKind::unavailable,
-              endpoint + (network.is_listening(endpoint) ? ": timed out" : ": connection refused"));
+              endpoint + (network.is_listening(endpoint) ? ": timed out" : ": Connection refused"));
 }
 
 /// Returns the list of names that follows each occurrence of `marker`, as in `a, b`.

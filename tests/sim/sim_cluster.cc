@@ -131,6 +131,7 @@ void SimCluster::make_members(const SimClusterOptions& options) {
                          small_engine(),
                          options.hasty_purges,
                          options.all_purge};
+    if (options.full_reserve) world.disk_reserve_bytes = 4 * world.engine.log_segment_bytes;
     for (unsigned other = 1; other <= all; ++other)
       if (other != i)
         world.seeds.push_back(

@@ -39,6 +39,7 @@ struct SimClusterOptions {
   bool grouped = false;       ///< As SimWorld says.
   bool hasty_purges = false;  ///< The same.
   bool all_purge = false;     ///< The same.
+  bool full_reserve = false;  ///< The disk reserve is as many log segments as in a real kv-node.
   bool grows = false;         ///< There is a keyspace `narrow`, whose copies become three.
   bool rises = false;  ///< There are keyspaces `rising` and `rising_cp`, whose N starts at 2.
 };
@@ -130,6 +131,10 @@ class SimCluster {
   void use_new_keys(const std::string& keyspace);
   /// The same for all excused keyspaces. Clients no longer use those that were dropped.
   void renew_keyspaces();
+  /// From now on, the N of any keyspace may change.
+  void let_copies_change() {
+    for (SimKeyspace& keyspace : keyspaces_) keyspace.grows = true;
+  }
 
   SimScheduler& scheduler() { return scheduler_; }
   SimNetwork& network() { return network_; }

@@ -66,8 +66,8 @@ Status SimDaemon::open_node(const SimDaemonWorld& world) {
   const auto open_engine = world.memory_engine ? open_memory_engine : open_lsm_engine;
   KV_ASSIGN(engine_, open_engine(environment_, directory_->meta(), path, world.engine));
   NodeSettings settings;
+  settings.disk_reserve_bytes = world.disk_reserve_bytes;
   // Each partition in the time of a run: leaves that differ are a violation (sim_run.cc).
-  settings.disk_reserve_bytes = 8u << 10;
   settings.replica.check_interval = 300ms;
   settings.replica.purge_age = History::kPurgeAge;
   settings.replica.purge_sweep_interval = 10s;

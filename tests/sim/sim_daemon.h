@@ -35,6 +35,7 @@ struct SimDaemonWorld {
   bool hasty_purges = false;   ///< As SimWorld says.
   bool all_purge = false;      ///< The same.
   SimHost host = self.number;  ///< A copy of a member has another one.
+  uint64_t disk_reserve_bytes = 8u << 10;
 };
 
 class SimDaemon {

@@ -57,6 +57,11 @@ class SimMember {
     is_lost_ = true;
   }
   bool is_lost() const { return is_lost_; }
+  /// Writes these labels and this weight into its settings, for its next start.
+  void configure_as(const MemberInfo& mapped) {
+    world_.self.labels = mapped.labels;
+    world_.self.weight = mapped.weight;
+  }
   /// Gives the member other endpoints from its next start on.
   void move_endpoints() {
     for (std::string& endpoint : world_.self.endpoints) endpoint += "/moved";

@@ -103,6 +103,7 @@ SimClusterOptions SimRun::cluster_options() {
   options.rises = world_.rises;
   if (world_.has_mishaps) {
     options.tells_breaks = random_.chance(0.5);
+    options.full_reserve = true;
     options.rises = faults_.find(to_string(FaultClass::raise_copies)) != std::string::npos;
     // Only tables can rot.
     if (faults_.find(to_string(FaultClass::rot)) != std::string::npos)
