@@ -227,6 +227,7 @@ std::string name_of(MemberNumber member) {
 KeyspaceId new_keyspace_id(const ClusterMap& map) {
   KeyspaceId id = std::max<KeyspaceId>(1, static_cast<KeyspaceId>(map.epoch));
   for (const Keyspace& other : map.keyspaces) id = std::max(id, other.id + 1);
+  for (const KeyspaceId gone : map.dropped) id = std::max(id, gone + 1);
   return id;
 }
 

@@ -360,7 +360,8 @@ void Writes::take_over(const PartitionKey& partition, KeyspaceId keyspace, const
 void Writes::run_take_over(const Place& place, const Record& incoming, const Result<Lookup>& found,
                            const std::function<void(Answer)>& then) {
   if (core_.store.stopping) return then(Answer::busy);
-  // The map may have taken the partition away again while the key was parked.
+  // The map may have taken the keyspace or the partition away while the key was parked.
+  if (core_.partitions.map->keyspace(place.keyspace) == nullptr) return then(Answer::not_found);
   const PartitionRow* row = core_.partitions.map->row(place.partition);
   if (row == nullptr || !is_slot(*row, core_.partitions.member)) return then(Answer::not_replica);
   if (core_.partitions.outdated.contains(place.partition)) return then(Answer::busy);
