@@ -173,6 +173,13 @@ Result<ExitCode> accept_loss(Session& session, const MemberOptions& options,
   KV_TRY(check_holders_run(found, losses));
   KV_ASSIGN(const bool agreed, is_agreed(options, messages));
   if (!agreed) return ExitCode::no;
+  KV_ASSIGN(const ClusterSurvey now, survey_of(session));
+  const std::set<Copy> lacking = known_losses(now).lacking;
+  if (!options.yes &&
+      !std::includes(losses.lacking.begin(), losses.lacking.end(), lacking.begin(), lacking.end()))
+    return fail(ErrorKind::unavailable,
+                "more replicas have lost data than were shown, so nothing was accepted: run the "
+                "command again");
   KV_TRY(accept_loss_in(session, partitions_of(losses), messages));
   messages.say("the loss is accepted, and these partitions serve all requests again");
   return ExitCode::done;
