@@ -133,11 +133,8 @@ AdviceFollower::Refusal AdviceFollower::take(const std::string& step) {
 
 AdviceFollower::Refusal AdviceFollower::follow_recipe(const std::string& advice) {
   if (mentions(advice, "The voters have lost their majority")) return recover();
-  if (mentions(advice, "The network is split") || mentions(advice, "cannot reach each other")) {
+  if (mentions(advice, "The network is split")) {
     cluster_.network().mend_links();
-  } else if (mentions(advice, "The time is disputed")) {
-    if (start_all_machines() > 0) return {};
-    for (const auto& member : cluster_.members()) member->shift_wall(-member->wall_offset());
   } else if (mentions(advice, "A member is slow")) {
     for (const auto& member : cluster_.members()) {
       member->set_disk_slowness(1);
