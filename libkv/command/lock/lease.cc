@@ -5,7 +5,6 @@
 
 #include <unistd.h>
 
-#include "libkv/base/planted.h"
 #include "libkv/cli/units.h"
 #include "libkv/command/admin/keyspaces.h"
 #include "libkv/command/answers.h"
@@ -107,7 +106,7 @@ Status Lease::raise_fence() {
     return fail(ErrorKind::unavailable, "the lock was lost before its fence could be raised");
   const auto now =
       static_cast<uint64_t>(std::max<int64_t>(lock->written.time_since_epoch() / 1us, 0));
-  const uint64_t next = KV_PLANTED(fence_only_counts) ? *last + 1 : std::max(*last + 1, now);
+  const uint64_t next = std::max(*last + 1, now);
   msg::ClientPut put = put_if(key, stored ? std::optional(stored->version) : std::nullopt);
   put.value = SharedBytes(std::to_string(next));
   if (keyspace_has_ttl_) session_.expire_at(kNeverExpires, &put);
