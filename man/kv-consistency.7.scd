@@ -27,10 +27,11 @@ before that section is about *ap*.
 	Exit 0 from a put means that W copies are on disk: the log of each was synced
 	(*fdatasync*(2), or written with *O\_DSYNC*) before it was counted.
 
-*Nothing written is silently dropped*
-	A value goes only when a put that covers it takes its place: one made with a context
-	that had seen it, or a plain put minted over it. Two puts that did not know of each
-	other both stay, as *siblings*.
+*No write is dropped silently, except with --lww*
+	A value goes only when it expires, or when a put or delete covers it: one with a context
+	that had seen it, or a plain one that found it. Two puts that did not know of each
+	other both stay, as *siblings*. A keyspace made with *--lww* keeps only the put with the
+	higher timestamp, and drops the other without a warning.
 
 *Told apart*
 	Exit 3, *unavailable*: nothing was stored anywhere. Exit 4, *unknown*: it may have been
@@ -298,8 +299,9 @@ $ kv-scan --keys --prefix job: | while read -r job; do
 
 *After losses.* A copy that lost its data is filled with what a majority holds. It counts again after a change of the
 cluster map, which the members make by themselves. If a majority of the copies is lost at once, the key
-is unavailable until an admin runs *kv-member accept-loss*, or declares one of their members dead. Then the remaining copies
-count, and acknowledged changes may be missing.
+is unavailable until an admin runs *kv-member accept-loss*. Then the remaining copies
+count, and acknowledged changes may be missing. The copy of a dead member counts as lost. If a majority is dead,
+*kv-member dead* has shown that loss, and the remaining copies count.
 
 # TIME
 
@@ -357,14 +359,16 @@ member, empty its directory and start it. Run *kv-wait --settled* before you rep
 seconds and when it stops, so a copy of its directory that was made while it ran is detected, too. Until a majority of them has confirmed that the
 directory continues the last recorded start, the member counts for no strict or cp request. That wait has no time limit, but
 sloppy requests resume after three seconds. If the voters are lost, *kv-member vouch* replaces their verdict, and *kv-recover*(1) replaces the voters. A directory
-that was wiped, restored or mounted late is *behind*: its copies refill from the other members before they count again.
+that was wiped, restored or mounted late is *behind*: its copies refill from the other members before they count again. These are all its copies
+by the current cluster map, also those that the member has gained since the directory was copied.
 
 *Known losses.* A refill needs a whole copy as its source. If every copy of a partition has lost data (with N = 1, the only
 one), the refill does not end. The same holds if a write quorum has: a majority of a cp keyspace's copies, or W copies of a
 strict keyspace. Strict and cp requests to that partition fail, and so does *kv-dump*(1) without *--sloppy*.
 Sloppy requests use what is left, and scans print a warning. *kv-status*(1) names the partitions and keyspaces until an admin
 runs *kv-member accept-loss*. If one copy is still whole, sloppy keyspaces in the same partitions do not have to wait for that: they can be
-read and dumped as usual once the other copies have caught up.
+read and dumped as usual once the other copies have caught up. A copy counts as lost if its member is dead, or until its refill
+has ended. Agreeing to *kv-member dead* does not cover a disk that is lost later.
 
 *Damaged blocks.* A damaged block makes only its own keys unreadable, and only at that member. They are fetched again from
 another copy. If no copy can read them, requests for them fail until *kv-member accept-loss* gives them up.
@@ -404,6 +408,8 @@ place of a snapshot.
   replicas had are gone. Replace one disk at a time, and run *kv-wait --settled* in between.
 - *kv-member accept-loss* and *kv-member vouch* override kv's checks. After them, acknowledged writes may be missing.
   The same holds after *kv-recover*(1), if its plan lists losses.
+- *kv-member accept-loss* holds for its partitions until their replicas count again, usually for seconds. If another of their disks
+  is lost in that time, kv may not ask again.
 
 ## Clones and dead members
 

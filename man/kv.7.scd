@@ -288,7 +288,7 @@ If several things went wrong, the first of these is returned: 7, 8, 2, 6, 4, 3, 
 
 *KV_KEY_FILE*
 	The file with the cluster's key, for tcp. It overrides a client's own key in kv.toml, and so grants full access.
-	Commands warn on stderr when both keys are set.
+	Commands warn on stderr when both keys are set. The gateways never use this key.
 
 *KV_BIN*, *KV_CLUSTER_DIR*
 	Where *kv-cluster*(1) finds the programs, and where it keeps its cluster.
