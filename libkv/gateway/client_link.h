@@ -3,7 +3,6 @@
 #pragma once
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 #include <vector>
 
@@ -37,12 +36,9 @@ class ClientLink final : public ClusterLink {
                             });
   }
   Instant now() override { return session_.clock().now(); }
-  WallTime wall() override {
-    return clock_offset_ ? session_.clock().wall() + *clock_offset_ : WallTime();
-  }
+  WallTime wall() override { return session_.clock().wall() + clock_offset_; }
 
-  /// None: the time is disputed.
-  void set_clock_offset(std::optional<std::chrono::microseconds> offset) { clock_offset_ = offset; }
+  void set_clock_offset(std::chrono::microseconds offset) { clock_offset_ = offset; }
   void hand_on_replies() {
     handing_.swap(arrived_);
     for (auto& [done, reply] : handing_) done(std::move(reply));
@@ -51,7 +47,7 @@ class ClientLink final : public ClusterLink {
 
  private:
   Session& session_;
-  std::optional<std::chrono::microseconds> clock_offset_ = 0us;
+  std::chrono::microseconds clock_offset_{};
   std::vector<std::pair<std::function<void(ClientReply)>, ClientReply>> arrived_, handing_;
 };
 
