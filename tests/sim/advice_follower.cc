@@ -52,7 +52,7 @@ bool AdviceFollower::follow_until_settled() {
     const Refusal refusal = follow(advice);
     refusals = refusal.empty() ? 0 : advice == before ? refusals + 1 : 1;
     if (refusals == kRefusalsMax) {
-      cluster_.history().violation("misadvised: `" + advice + "`: " + refusal);
+      cluster_.history().violation(("misadvised: `" + advice).append("`: ").append(refusal));
       return false;
     }
     // Later looks are rarer, which keeps a run cheap that never settles.
