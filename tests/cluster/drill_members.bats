@@ -227,7 +227,16 @@ move_address() {
   await 60 has_taken_step
   lose_machines 4
   await 30 kv-member dead 4 --yes
-  assert_named 3 'if there is no spare host, kv-keyspace alter default --n 3$'
+  # Three replicas still form every quorum, so the cluster is only degraded.
+  local keyspace key
+  for keyspace in default strict cp; do
+    for key in raised{1..12}; do
+      kv-put --keyspace "$keyspace" "$key" value
+      assert_equal "$(kv-get --keyspace "$keyspace" "$key")" value
+      kv-del --keyspace "$keyspace" "$key"
+    done
+  done
+  assert_named 1 'if there is no spare host, kv-keyspace alter default --n 3$'
   condition='there is no spare host' follow_advice 'kv-keyspace alter'
   status_is '[.members[] | .member] == [1, 2, 3]'
   assert_nothing_is_lost
