@@ -1,4 +1,4 @@
-// What admin commands need of the outside: questions to daemons, and pauses. A client uses sockets
+// Admin commands ask daemons and pause through this interface. A client uses sockets
 // and real time unless it is given one of these. The simulator gives it one, and so runs the
 // commands' own code against a simulated cluster.
 #pragma once

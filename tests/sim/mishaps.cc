@@ -10,7 +10,7 @@ namespace kv {
 
 namespace {
 
-/// So many times as often as a passing fault is a lasting one drawn.
+/// A lasting fault is drawn this many times as often as a passing one.
 constexpr size_t kLastingWeight = 3;
 
 std::string number_of(const SimMember& member) {
@@ -92,7 +92,7 @@ SimMember* Mishaps::pick_member() {
   return members.empty() ? nullptr : members[random_.below(members.size())];
 }
 
-/// Without any of its first disks, there is no cluster left to mend.
+/// Without any of its first disks, there is no cluster left to repair.
 bool Mishaps::leaves_a_disk(FaultClass fault) const {
   constexpr std::array kLosing = {FaultClass::wipe, FaultClass::machine_loss, FaultClass::death,
                                   FaultClass::dead_returns};

@@ -244,7 +244,7 @@ bool SimRun::run_mishaps() {
     cluster_.scheduler().run_until(calm);
     if (!follower.follow_until_settled()) return false;
   }
-  // The cluster must now serve everything, with whatever kv-status has not asked to mend.
+  // The cluster must now serve everything, with whatever kv-status has not asked to repair.
   const MapPointer map = cluster_.newest_map();
   std::set<MemberNumber> others;
   for (const auto& member : cluster_.members()) {

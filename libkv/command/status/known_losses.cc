@@ -110,7 +110,7 @@ KnownLosses known_losses(const ClusterSurvey& survey) {
     for (const Report& row : elements_at(placement, {"rows"})) {
       const PartitionKey key{id, static_cast<PartitionId>(number_at(row, {"partition"}))};
       const RowCopies copies = count_copies(row, key, refilling, dead);
-      // What dead members alone have taken with them was shown when they were declared dead.
+      // A loss that only dead members caused was shown when they were declared dead.
       if (copies.lacking.empty()) continue;
       const bool has_none = copies.lost == copies.slots.size();
       std::set<std::string> harmed = keyspaces_with_lost_quorum(survey.ring, id, copies);

@@ -11,7 +11,7 @@
 // One of those slots must have a whole copy. If none has, the refill goes on, and the loss stays
 // visible, until an admin accepts it. A copy that has missed a purge is dropped only once a whole
 // one was seen. Being equal to a node whose start has no verdict counts for nothing. A peer whose
-// disk is full need not become equal: a copy is level with it once it has all that the peer has.
+// disk is full need not become equal: a copy has caught up once it has all that the peer has.
 //
 // Where only the trees tell of a difference, puts may be on their way: only leaves that still
 // differ at a second look, a second later, are mended. Each leaf has then been equal once since the
