@@ -9,6 +9,7 @@
 #include "libkv/command/session.h"
 #include "libkv/command/status/cluster_status.h"
 #include "libkv/command/status/known_losses.h"
+#include "libkv/command/status/voter_majority.h"
 
 namespace {
 
@@ -37,7 +38,9 @@ int main(int argc, char** argv) {
       .arguments = {{"MEMBER", "its number", &member}},
       .options = {{"--json", "", "print the partitions that would fail, as an array", &json}},
       .examples = {{"kv-can-stop 2 && systemctl stop 'kv-*@2'", "stop it if that hurts nobody"}},
-      .notes = "Exit: 0 they go on; 1 in some partitions they would not; 3 nobody answered.",
+      .notes =
+          "Exit: 0 they go on; 1 in some partitions they would not, or the voters would lose\n"
+          "their majority; 3 nobody answered.",
   };
   kv::add_client_options(program, flags, false);
   if (const auto code = kv::parse_command_line(program, argc, argv)) return kv::to_int(*code);
@@ -62,7 +65,10 @@ int main(int argc, char** argv) {
         printed != kv::ExitCode::done)
       return kv::to_int(printed);
   }
-  if (lost.empty()) return kv::to_int(kv::ExitCode::done);
+  const auto majority = kv::majority_lost_without(*found, *number);
+  if (majority) messages.say(majority->text);
+  if (lost.empty())
+    return kv::to_int(majority && majority->is_avoidable ? kv::ExitCode::no : kv::ExitCode::done);
   messages.say("without member " + member + " reads or writes fail in " +
                std::to_string(lost.size()) + " partitions: " + kv::partitions_text(lost));
   say_who_does_not_count(messages, *status.find("members"), *number);

@@ -18,6 +18,10 @@ The answer is also no if _MEMBER_ may hold the only copy of an acknowledged put.
 partition refills, or belongs to a member whose start the voters have not judged. *kv-wait --settled* waits until that is over.
 Members that were declared dead do not count.
 
+The answer is also no if the voters would have no majority without _MEMBER_, even if it holds no data. Members and keyspaces could
+then not change, and a member that restarts would serve no strict or cp request. A cluster with fewer than three voters can never spare
+one, so there *kv-can-stop* only warns.
+
 A member whose kv-coordinator does not answer counts as stopped, although its kv-node serves: nobody else tells whether its
 copies refill. *kv-can-stop* names it on stderr.
 
@@ -42,7 +46,7 @@ copies refill. *kv-can-stop* names it on stderr.
 	Reads and writes go on.
 
 *1*
-	In some partitions they would not.
+	In some partitions they would not, or the voters would lose their majority.
 
 *2*
 	Bad usage or settings; there is no such member.

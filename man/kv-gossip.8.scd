@@ -18,7 +18,10 @@ Every member runs one. The kv-gossips of a cluster
   only if a majority of the voters (one to seven of the members) agrees. Any voter or other
   member may be asked for one;
 - spread the map: its epoch rides on every heartbeat, and who is behind asks for it;
-- agree on the cluster's time, the median of the members' clocks (*kv-consistency*(7));
+- agree on the cluster's time, the median of the members' clocks (*kv-consistency*(7)). In a cluster of three or more, a member's
+  time is _disputed_ from its start until a second clock agrees with its own, or another member reports the agreed time;
+- check the direct links. Each probes two other members a second, in turn, and repeats an unanswered probe each second. *kv-status*(1)
+  names a member that is alive and has left ten probes in a row unanswered;
 - record what each member's version supports, and refuse a change of the map that a member would misread. If an older program
   proposes a map without the fields that it does not know, they restore those fields.
 

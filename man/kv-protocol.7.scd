@@ -258,7 +258,7 @@ _unknown_ for a write.
 18 ClientGet    id u64, time_left duration, keyspace text, key bytes, r u8, strict bool
                 {, handed_on bool, takes_word bool, traced u64}
 19 GetDone      id u64, answer, detail text, epoch u64, replicas u8, needed u8,
-                record record
+                record record {, fallbacks u8}
 
 20 ClientScan   id u64, time_left duration, keyspace text, from bytes, to bytes,
                 reverse bool, keys_only bool, records_max u32, r u8, strict bool
@@ -395,6 +395,7 @@ coordinator:
 	member, liveness, dc, rack, host, weight, daemons, endpoint, slots, first\_slots) and
 	keyspaces. _endpoint_ is the member's coordinator: this is how a client learns of all
 	of them from one. _wall\_time_ is the host's clock and _cluster\_time_ the cluster's, in microseconds since 1970.
+	_cluster\_time_ is 0 while no second clock confirms this member's. _time\_is\_disputed_ is true if that outlasts the first two seconds.
 	_capabilities_ has the bits that this coordinator and its kv-gossip share.
 	_displaced_ has the reason if this coordinator is displaced.
 
@@ -433,6 +434,8 @@ coordinator:
 	_store\_failed_ is true also _store\_error_ and _store\_is\_retried_. coordinator has _replicas_ (_member_, _answers_ and
 	_mean\_us_ of the last five to ten seconds). Since version 0.4.0 these also have _lasting\_us_: the mean that three quarters of the
 	quarter-seconds with answers have reached, or 0 if those add up to less than three seconds.
+	gossip may have _unreachable_ (members that are alive and do not answer its probes) and,
+	while it has no map, _silent\_seeds_ (the endpoints of its seeds, if none answers).
 
 	Since version 0.4.0, node and repair have _pending\_work_: an array with the names of the background work that runs or is due. It is empty
 	if the daemon is idle. A kv-node's names are _flush_, _compaction_, _tidying_ (what it flushes and merges once writes have stopped),
@@ -505,13 +508,14 @@ To and from a kv-node:
                   context, put putid, attempt u32, tombstone bool, value bytes,
                   ttl duration, hint_for list of u16, owed list of u16 {, until moment,
                   expires_at time, last_resort bool}
-33 MintMade       id, answer, epoch u64, record, round u64, repeated bool {, now moment, stops bool}
+33 MintMade       id, answer, epoch u64, record, round u64, repeated bool
+                  {, now moment, stops bool, provisional bool}
 34 MintDurable    id, answer
 35 Merge          id, epoch u64, time_left duration, keyspace u32, key bytes, record,
                   round u64, hint_for list of u16, owed list of u16
                   {, tentative bool, deletes bool}
 36 Merged         id, answer, epoch u64, older_remain bool, older context, digest hash
-                  {, names_older bool}
+                  {, names_older bool, provisional bool}
 37 Read           id, epoch u64, time_left duration, keyspace u32, key bytes,
                   digest_only bool, durable bool {, record_bytes_max u64}
 38 ReadDone       id, answer, epoch u64, round u64, digest hash, has_record bool,
@@ -785,7 +789,7 @@ and its answer, if member 1 had minted _world_ there:
 94 01                            frame of version 1
    c4 10 00 01 02 03 04 05 06 07 08 09 0a 0b 0c 0d 0e 0f   cluster id
    02                            epoch 2
-   91 98                         one message, array of 8
+   91 99                         one message, array of 9
       13 07 00                   19 GetDone, id 7, ok
       c4 00                      detail: empty
       02 02 02                   epoch 2, 2 replicas answered, R = 2
@@ -802,6 +806,7 @@ and its answer, if member 1 had minted _world_ there:
             cf 00 06 5f 8a e4 43 38 00   timestamp
             c0                   expiry: none
             c4 05 77 6f 72 6c 64   value "world"
+      00                         no fallback has counted
 ```
 
 A client in Python, with pyzmq and msgpack:

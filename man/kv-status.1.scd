@@ -96,12 +96,18 @@ A line beginning with *trouble:* reports something that needs an admin:
 - A refill waits for a member that is down, moves are paused or wait for a kv-repair, or a member holds up a purge.
 - A clock differs from the others by more than a second. With three or more members it is outvoted; correct it before a second
   clock goes wrong.
+- The time is disputed at a member, because no second clock confirms its own (*kv-consistency*(7)). Start or reconnect another member,
+  or correct the wrong clock.
+- A member cannot reach another one directly, although gossip keeps both alive. Hints and repairs between them cannot finish. Check
+  the firewalls and routes in both directions. The line appears after ten unanswered probes, which takes longer in large clusters (*kv-gossip*(8)).
+- A member has no cluster map, and none of its seeds has answered for ten seconds. Check the network and its _gossip.seeds_.
 - A member's kv.toml has settings that differ from the cluster map. The map takes precedence.
   Once nothing more urgent is left, the advice is to "set the cluster map's values in member N's kv.toml", and to restart that member. The warning
   names each setting that differs: an endpoint, a label or the weight.
 
 The verdict does not count members that were declared dead. For strict and cp keyspaces it also leaves out members whose start
-has not been judged.
+has not been judged. While the time is disputed, it counts writes as failing in lww keyspaces and in keyspaces with a ttl, and
+reads in cp keyspaces with a ttl.
 
 # OPTIONS
 

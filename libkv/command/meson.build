@@ -62,6 +62,7 @@ cold_sources += files(
   'status/cluster_survey.cc',
   'status/disagreements.cc',
   'status/explanation.cc',
+  'status/gossip_obstacles.cc',
   'status/known_losses.cc',
   'status/metric_table.cc',
   'status/metrics_page.cc',
@@ -78,5 +79,6 @@ cold_sources += files(
   'status/top_command.cc',
   'status/troubles.cc',
   'status/verdict.cc',
+  'status/voter_majority.cc',
   'status/wait.cc',
 )

@@ -58,13 +58,21 @@ void Session::expire_at(WallTime instant, msg::ClientPut* put) const {
   put->ttl = std::clamp<std::chrono::microseconds>(instant - clock_->wall(), 1us, kLifeMax);
 }
 
-WallTime Session::cluster_time() {
+Result<WallTime> Session::agreed_time() {
   if (!clock_offset_) {
     const auto told = ask_first(*client_, *clock_, "cluster", Report(), settings_.timeout);
+    if (told && number_at(told->report, {"cluster_time"}, 1) == 0)
+      return fail(ErrorKind::unavailable,
+                  "expiry needs the cluster's time, which is disputed: see kv-status");
     const auto time = static_cast<int64_t>(told ? number_at(told->report, {"cluster_time"}) : 0);
     clock_offset_ = time != 0 ? wall_time_of(time) - clock_->wall() : 0us;
   }
   return clock_->wall() + *clock_offset_;
+}
+
+WallTime Session::cluster_time() {
+  const Result<WallTime> agreed = agreed_time();
+  return agreed ? *agreed : clock_->wall();
 }
 
 Result<Session> Session::open(const ClientFlags& flags) {

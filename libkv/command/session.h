@@ -46,7 +46,9 @@ class Session {
   void expire_at(WallTime instant, msg::ClientPut* put) const;
 
   /// Returns the cluster's time, by which values expire. The first call asks a coordinator; if none
-  /// tells it, this host's clock is used.
+  /// answers, this host's clock is used. Errors: unavailable, while the time is disputed.
+  Result<WallTime> agreed_time();
+  /// The same for uses that a wrong time does not harm. In a dispute it returns this host's clock.
   WallTime cluster_time();
 
  private:

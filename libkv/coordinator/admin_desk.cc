@@ -344,7 +344,9 @@ Report AdminDesk::cluster() const {
   report.set("asked_member", self_.number).set("capabilities", watch_.capabilities());
   if (map.moves_paused) report.set("moves_paused", true);
   report.set("wall_time", static_cast<uint64_t>(microseconds_of(clock_.wall())));
-  report.set("cluster_time", static_cast<uint64_t>(microseconds_of(watch_.clock().wall())));
+  report.set("cluster_time", static_cast<uint64_t>(microseconds_of(watch_.clock().expiry_time())));
+  if (watch_.clock().is_disputed() && !watch_.clock().is_pending())
+    report.set("time_is_disputed", true);
   if (watch_.identity().is_displaced())
     report.set("displaced", watch_.identity().why_displaced(clock_.now()));
   report.set("voters", report_of_members(map.voters));

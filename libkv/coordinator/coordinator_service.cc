@@ -37,6 +37,13 @@ size_t bytes_of(const msg::ClientScan& request) {
   return request.from.size() + request.to.size();
 }
 
+/// True if the put sets an expiry, or if its timestamp decides whether it wins.
+bool needs_time(const msg::ClientPut& put, const Keyspace& keyspace) {
+  const bool expires = put.ttl != Duration::zero() || put.expires_at != WallTime() ||
+                       keyspace.ttl != Duration::zero();
+  return keyspace.last_write_wins || (expires && !put.tombstone);
+}
+
 /// What an answer adds to it.
 template <typename Answered>
 size_t bytes_of_answer(const Answered& answered) {
@@ -251,6 +258,8 @@ void CoordinatorService::begin_put(PeerId client, msg::ClientPut&& request, Inst
     return no("a value of " + std::to_string(request.value.size()) +
               " bytes is over the limit of " + std::to_string(settings_.value_bytes_max) +
               " (value_bytes_max)");
+  if (watch_.clock().is_disputed() && needs_time(request, *keyspace))
+    return refuse<msg::PutDone>(client, request.id, Answer::unavailable, kTimeIsDisputed);
   if (request.clock != 0 && request.clock == settings_.clock) {
     // It may have lain in the socket, or been on its way, while its client turned elsewhere.
     const Duration left = request.until - now.time_since_epoch();

@@ -100,7 +100,9 @@ class CoordinatorService final : public LoopHandler {
     Instant extended_at{};  ///< When its clients were last told to wait for a transfer.
   };
 
-  Moment moment(Instant now) const { return {now, wall_}; }
+  Moment moment(Instant now) const {
+    return watch_.clock().is_disputed() ? Moment{now, WallTime(), wall_} : Moment{now, wall_};
+  }
   template <typename Reply>
   void refuse(PeerId client, msg::RequestId id, Answer answer, std::string detail);
   template <typename Request>

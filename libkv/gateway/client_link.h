@@ -3,6 +3,7 @@
 #pragma once
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -36,9 +37,12 @@ class ClientLink final : public ClusterLink {
                             });
   }
   Instant now() override { return session_.clock().now(); }
-  WallTime wall() override { return session_.clock().wall() + clock_offset_; }
+  WallTime wall() override {
+    return clock_offset_ ? session_.clock().wall() + *clock_offset_ : WallTime();
+  }
 
-  void set_clock_offset(std::chrono::microseconds offset) { clock_offset_ = offset; }
+  /// None: the time is disputed.
+  void set_clock_offset(std::optional<std::chrono::microseconds> offset) { clock_offset_ = offset; }
   void hand_on_replies() {
     handing_.swap(arrived_);
     for (auto& [done, reply] : handing_) done(std::move(reply));
@@ -47,7 +51,7 @@ class ClientLink final : public ClusterLink {
 
  private:
   Session& session_;
-  std::chrono::microseconds clock_offset_{};
+  std::optional<std::chrono::microseconds> clock_offset_ = 0us;
   std::vector<std::pair<std::function<void(ClientReply)>, ClientReply>> arrived_, handing_;
 };
 

@@ -15,7 +15,7 @@ class ClusterLink {
   /// once.
   virtual void send(ClientMessage request, std::function<void(ClientReply)> done) = 0;
   virtual Instant now() = 0;
-  /// The cluster's time, by which values expire.
+  /// The cluster's time, by which values expire. Returns 1970 while it is disputed.
   virtual WallTime wall() = 0;
 };
 

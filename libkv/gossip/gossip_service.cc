@@ -58,6 +58,7 @@ GossipService::GossipService(Environment& environment, Transport& transport,
       outbox_(transport),
       peers_(transport),
       identity_(environment, DaemonKind::gossip, self, transport, outbox_, peers_),
+      settings_(settings),
       store_is_new_(contents.start_number == 1),
       detector_(detector_settings(self.number, contents.start_number),
                 Random(environment.entropy()), contents.map, now),
@@ -167,6 +168,7 @@ struct GossipService::Receiver {
     done();
   }
   void on(msg::HelloDone&& answer) {
+    service.links_.on_answer(answer.member);
     service.capabilities_.on_hello_done(answer);
     service.look_at_capabilities(now, actions);
     done();
@@ -260,6 +262,7 @@ void GossipService::on_tick(Instant now) {
   relay_.on_tick(now, actions);
   inquiry_.on_tick(now, actions);
   if (!identity_.is_displaced()) {
+    links_.on_tick(detector_.table(), now, actions);
     starts_.on_tick(now, actions);
     proposer_.finish(voter_.orphan(now), now, actions);
     show_own_start(now, actions);
@@ -701,10 +704,17 @@ Report GossipService::status(Instant now) const {
     report.set("store_error", store_error_).set("store_is_retried", store_error_is_passing_);
   report.set("cluster", directory_.cluster().to_hex());
   report.set("ill_health", detector_.ill_health());
+  report_links(&report);
   report.set("frames", counters_.frames).set("frames_refused", counters_.refused);
   report.set("frames_of_another_cluster", counters_.wrong_cluster);
   report.set("frames_sent", outbox_.frames_sent()).set("frames_dropped", outbox_.frames_dropped());
   return report;
+}
+
+void GossipService::report_links(Report* status) const {
+  for (const MemberNumber member : links_.unreachable()) (*status)["unreachable"].append(member);
+  if (!spread_.seeds_are_silent()) return;
+  for (const Endpoint& seed : settings_.seeds) (*status)["silent_seeds"].append(seed);
 }
 
 Report GossipService::members() const {

@@ -23,6 +23,7 @@
 #include "libkv/gossip/liveness_log.h"
 #include "libkv/gossip/machines/capability_table.h"
 #include "libkv/gossip/machines/failure_detector.h"
+#include "libkv/gossip/machines/link_check.h"
 #include "libkv/gossip/machines/map_register.h"
 #include "libkv/gossip/machines/map_spread.h"
 #include "libkv/gossip/machines/proposal_relay.h"
@@ -108,6 +109,7 @@ class GossipService final : public LoopHandler {
   void tell_news(Instant now);
   void on_ask(PeerId from, const msg::Ask& ask, Instant now);
   Report status(Instant now) const;
+  void report_links(Report* status) const;
   Report members() const;
   Result<Report> map_history();
 
@@ -119,6 +121,7 @@ class GossipService final : public LoopHandler {
   Outbox outbox_;
   Peers peers_;
   Identity identity_;
+  const GossipSettings settings_;
   std::vector<PeerId> seeds_;
   DispatchCounters counters_;
   bool store_failed_ = false;
@@ -135,6 +138,7 @@ class GossipService final : public LoopHandler {
   Instant next_confirming_{};
 
   FailureDetector detector_;
+  LinkCheck links_;
   MapSpread spread_;
   Voter voter_;
   Proposer proposer_;

@@ -4,6 +4,7 @@ cold_sources += files(
   'liveness_log.cc',
   'machines/capability_table.cc',
   'machines/failure_detector.cc',
+  'machines/link_check.cc',
   'machines/map_register.cc',
   'machines/map_spread.cc',
   'machines/member_table.cc',

@@ -50,6 +50,7 @@ Result<std::unique_ptr<NodeService>> NodeService::open(Environment& environment,
   service->start_ =
       std::make_unique<NodeStart>(environment, directory.meta(), *service->replica_, self.number,
                                   std::move(lineage), engine.durable_sequence());
+  service->replica_->note_disputed_time(service->watch_.clock().is_disputed());
   if (held) service->replica_->set_map(held);
   return service;
 }
@@ -95,7 +96,9 @@ struct NodeService::Receiver {
     }
   }
   void on(msg::ViewTold&& told) {
-    if (service.watch_.on_view_told(told, now)) service.take_newest_map();
+    const bool has_changed = service.watch_.on_view_told(told, now);
+    service.replica_->note_disputed_time(service.watch_.clock().is_disputed());
+    if (has_changed) service.take_newest_map();
     service.show_start(now);
     service.give_map_to_gossip(told, now);
   }
@@ -368,7 +371,7 @@ void NodeService::explain(PeerId from, const msg::Ask& ask) {
   }
   replica_->explain(static_cast<KeyspaceId>(*id), SharedBytes::copy_of(*name),
                     [this, from, ask_id = ask.id](const KeyFacts& facts) {
-                      Report report = key_report(facts, watch_.clock().wall());
+                      Report report = key_report(facts, watch_.clock().expiry_time());
                       outbox_.add(from, msg::Told{ask_id, facts.answer, "", std::move(report)});
                     });
 }

@@ -204,7 +204,7 @@ ReplicaCounters Replica::counters() const {
 }
 
 std::map<PlacementId, uint64_t> Replica::dead_records() {
-  return core_.partitions.dead.dead(core_.environment.clock.wall());
+  return core_.partitions.dead.dead(core_.expiry_time());
 }
 
 void Replica::stop(std::function<void(const Status&)> stopped) {

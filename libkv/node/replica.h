@@ -118,6 +118,9 @@ class Replica {
   /// On a full disk values are refused with no_space, and deletes are taken.
   void note_full_disk(bool is_full) { core_.store.disk_is_full = is_full; }
 
+  /// While the time is disputed, nothing is purged, and mints that need the time are refused.
+  void note_disputed_time(bool is_disputed) { core_.time_is_disputed = is_disputed; }
+
   /// The engine has met a broken block: all partitions are read through soon, and then mended.
   void look_for_damage() { core_.damage_met = true; }
 
@@ -225,6 +228,11 @@ constexpr bool kNeedsVerdict =
     std::is_same_v<Request, msg::MoveStatus> || std::is_same_v<Request, msg::PurgeStatus> ||
     std::is_same_v<Request, msg::DeadKeys> || std::is_same_v<Request, msg::OwedPaid>;
 
+/// True for requests whose answers say which records have expired.
+template <typename Request>
+constexpr bool kNeedsTime =
+    std::is_same_v<Request, msg::PurgeStatus> || std::is_same_v<Request, msg::DeadKeys>;
+
 template <typename Request>
 void Replica::serve(Asker asker, const Request& request) {
   if constexpr (kIsOfClients<Request>) core_.clients.note();
@@ -247,7 +255,8 @@ void Replica::serve(Asker asker, const Request& request) {
 
 template <typename Request>
 void Replica::take_up(Asker asker, const Request& request, Instant deadline) {
-  if (kNeedsVerdict<Request> && core_.partitions.in_doubt)
+  if ((kNeedsVerdict<Request> && core_.partitions.in_doubt) ||
+      (kNeedsTime<Request> && core_.time_is_disputed))
     return core_.answers.answer(asker, answer_to(request, Answer::busy, core_.epoch()));
   const auto offer = [&]<typename Part>(Part& part) {
     if constexpr (Serves<Part, Request>) part.on(asker, request, deadline);

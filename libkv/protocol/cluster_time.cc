@@ -28,21 +28,31 @@ bool are_close(Offset a, Offset b) {
   return std::chrono::abs(a - b) <= std::chrono::duration_cast<Offset>(limits::clock_tolerance);
 }
 
+/// A cluster of one or two members cannot outvote a clock, so each member goes by its own.
+bool needs_second_clock(const ClusterMap& map) {
+  const auto is_not_dead = [](const MemberInfo& each) { return each.state != MemberState::dead; };
+  return std::ranges::count_if(map.members, is_not_dead) >= 3;
+}
+
 }  // namespace
 
 void ClockAgreement::on_map(const ClusterMap& map, Instant now) {
   if (members_ == 0 && map.members.size() >= 3)
     pending_until_ = now + limits::cluster_time_wait_max;
   members_ = map.members.size();
+  needs_second_clock_ = needs_second_clock(map);
   if (members_ == 1) agreed_.reset();
 }
 
 void ClockAgreement::on_heartbeats(const msg::Heartbeats& heartbeats, Instant now) {
   // Members of older versions send no clock: there is no point in waiting for theirs.
   if (!is_reading(heartbeats.clock)) {
-    if (!heartbeats.rows.empty()) pending_until_ = std::min(pending_until_, now + 500ms);
+    if (heartbeats.rows.empty()) return;
+    pending_until_ = std::min(pending_until_, now + 500ms);
+    has_heard_older_version_ = true;
     return;
   }
+  has_heard_clock_ = true;
   Peer& peer = peers_[heartbeats.from];
   const Offset offset = offset_of(heartbeats.clock, now);
   if (peer.readings == 0) peer.offsets.fill(offset);
@@ -69,11 +79,20 @@ void ClockAgreement::agree(WallTime own, Instant now) {
 msg::TimeSource ClockAgreement::source(Instant now) const {
   if (members_ < 2 || KV_PLANTED(trust_the_own_clock)) return msg::TimeSource::host;
   if (agreed_) return msg::TimeSource::agreed;
-  return now < pending_until_ ? msg::TimeSource::pending : msg::TimeSource::unknown;
+  if (now < pending_until_) return msg::TimeSource::pending;
+  const bool can_be_confirmed = has_heard_clock_ || !has_heard_older_version_;
+  const bool is_disputed =
+      needs_second_clock_ && can_be_confirmed && !KV_PLANTED(use_a_disputed_clock);
+  return is_disputed ? msg::TimeSource::disputed : msg::TimeSource::unknown;
 }
 
 WallTime ClockAgreement::time(Instant now) const {
   return source(now) == msg::TimeSource::agreed ? time_at(*agreed_, now) : WallTime();
+}
+
+void AgreedTime::on_map(const ClusterMap& map) {
+  needs_second_clock_ =
+      needs_second_clock(map) && (was_told_ || !KV_PLANTED(use_the_clock_until_told));
 }
 
 void AgreedTime::on_view_told(const msg::ViewTold& told, WallTime own, Instant now) {
@@ -83,7 +102,11 @@ void AgreedTime::on_view_told(const msg::ViewTold& told, WallTime own, Instant n
   } else if (!was_told_) {
     pending_until_ = now + limits::cluster_time_wait_max;
   }
-  was_told_ = was_told_ || told.epoch != 0;
+  // A kv-gossip that has lost its map does not know that the cluster has other clocks.
+  if (told.epoch == 0) return;
+  was_told_ = true;
+  may_use_host_clock_ =
+      told.time_source == msg::TimeSource::host || told.time_source == msg::TimeSource::unknown;
   if (told.time_source == msg::TimeSource::host) offset_.reset();
   if (told.time_source != msg::TimeSource::agreed || !is_reading(told.cluster_time)) return;
   // The time was read between the Watch and now. A slow answer only widens these bounds.

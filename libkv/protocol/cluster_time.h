@@ -6,6 +6,9 @@
 // those in view and its own (ClockAgreement). With too few clocks in view it keeps the last agreed
 // offset. It reports the time to its member's daemons with each view (AgreedTime).
 //
+// A member of a cluster of three or more trusts no clock that a second one has not confirmed. Until
+// then its time is *disputed*: nothing expires there, and requests that need the time are refused.
+//
 // Pure: time is handed in. Not thread-safe.
 #pragma once
 
@@ -16,6 +19,11 @@
 #include "libkv/protocol/messages/gossip_messages.h"
 
 namespace kv {
+
+/// The reason that a coordinator gives when it refuses a request that needs the time.
+inline constexpr const char* kTimeIsDisputed =
+    "the request needs the cluster's time, which is disputed, as no second clock confirms this "
+    "member's: start the other members, or correct the clock that kv-status names";
 
 /// kv-gossip's side.
 class ClockAgreement {
@@ -42,6 +50,9 @@ class ClockAgreement {
 
   std::map<MemberNumber, Peer> peers_;
   size_t members_ = 0;
+  bool needs_second_clock_ = false;
+  bool has_heard_clock_ = false;
+  bool has_heard_older_version_ = false;  ///< It sends no clock, so it cannot confirm this one.
   Instant pending_until_{};
   std::optional<std::chrono::microseconds> agreed_;
 };
@@ -49,10 +60,14 @@ class ClockAgreement {
 /// A daemon's side.
 class AgreedTime {
  public:
+  void on_map(const ClusterMap& map);
   void on_view_told(const msg::ViewTold& told, WallTime own, Instant now);
 
   /// Returns the cluster's time; that is `own` while the host's clock is close to it.
   WallTime time(WallTime own, Instant now) const;
+  /// True while time() is only the host's clock, which nothing may expire by. This includes the
+  /// moments before kv-gossip has reported the time.
+  bool is_disputed() const { return needs_second_clock_ && !offset_ && !may_use_host_clock_; }
   /// True while kv-gossip waits for other clocks, and no earlier time is known here.
   bool is_pending(Instant now) const { return now < pending_until_; }
   /// A quick test that needs no clock.
@@ -62,6 +77,8 @@ class AgreedTime {
   std::optional<std::chrono::microseconds> offset_;
   Instant pending_until_{};
   bool was_told_ = false;
+  bool needs_second_clock_ = false;
+  bool may_use_host_clock_ = false;
 };
 
 }  // namespace kv

@@ -16,6 +16,7 @@ MapWatch::MapWatch(Environment& environment, DaemonKind daemon, const MemberInfo
 void MapWatch::take_map() {
   peers_.set_map(*map());
   identity_.on_map(map());
+  clock_.on_map(*map());
   outbox_.set_head({map()->cluster, map()->epoch});
 }
 

@@ -42,6 +42,7 @@ class MapWatch {
   Identity& identity() { return identity_; }
   const Identity& identity() const { return identity_; }
   ClusterClock& clock() { return clock_; }
+  const ClusterClock& clock() const { return clock_; }
   Addressee gossip() const { return gossip_; }
   Addressee node(MemberNumber member) { return peers_.peer(member, DaemonKind::node); }
   /// See Peers::measure().

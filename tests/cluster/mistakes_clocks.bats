@@ -91,3 +91,40 @@ set_clock() {
   done
   assert_gets cp 8 alice --endpoint "$(coordinator 3)"
 }
+
+@test "after a power cut, nothing expires while two members disagree about the time" {
+  local member
+  start_cluster 3 --partitions 8
+  kv-keyspace create cp --kind cp
+  kv-keyspace create lww --lww
+  pairs 8 value | kv-put --tsv --ttl 1h --w all
+  pairs 8 value | kv-put --tsv --ttl 1h --keyspace cp
+  kv-wait --settled
+  kv-dump >dump
+  for member in 1 2 3; do kv-cluster kill "$member"; done
+  with_clock +2h kv-cluster start 1
+  KV_ENDPOINT=$(coordinator 1)
+  export KV_ENDPOINT
+  await 60 has_trouble 'the time is disputed at member 1,'
+  await 30 assert_gets default 8 value --r 1
+  kv-cluster start 2
+  await 60 has_trouble 'the time is disputed at members 1 and 2'
+  await 30 kv-put --keyspace cp lasting value
+  assert_equal "$(kv-get --keyspace cp lasting)" value
+  kv-put --keyspace default lasting value
+  kv-del --keyspace default lasting
+  assert_holds default 8 value
+  assert_holds cp 8 value --prefix k
+  await_reason 3 'time, which is disputed' kv-get --keyspace cp --timeout 1s k001
+  await_reason 3 'time, which is disputed' kv-put --keyspace cp --timeout 1s --if-absent k001 other
+  await_reason 3 'time, which is disputed' kv-put --timeout 1s --ttl 1h brief value
+  await_reason 3 'time, which is disputed' kv-put --keyspace lww --timeout 1s key value
+  assert_exit 3 with_clock +2h kv-restore <dump
+  grep 'time, which is disputed' err
+
+  kv-cluster start 3
+  kv-wait --settled
+  assert_gets cp 8 value
+  kv-put --ttl 1h brief value
+  assert_equal "$(kv-get --endpoint "$(coordinator 3)" brief)" value
+}

@@ -144,6 +144,9 @@ AdviceFollower::Refusal AdviceFollower::follow_recipe(const std::string& advice)
     cluster_.stop_copies();
     for (const auto& member : cluster_.members())
       if (!belongs(*member) && member.get() != spare_) member->switch_off();
+  } else if (mentions(advice, "Members cannot reach each other") ||
+             mentions(advice, "The time is disputed")) {
+    cluster_.network().heal_all();
   } else if (mentions(advice, "Data is corrupt")) {
     for (const std::string& trouble : troubles_in(status_))
       if (mentions(trouble, "cannot repair by itself"))

@@ -144,11 +144,15 @@ class Restore {
   }
 
   void begin(DumpedKey dumped) {
-    const WallTime now = session_.cluster_time();
-    std::erase_if(dumped.siblings, [now](const DumpedSibling& sibling) {
-      return sibling.expiry && *sibling.expiry <= now;
-    });
     const uint64_t number = settled_.begin();
+    const auto expires = [](const DumpedSibling& sibling) { return sibling.expiry.has_value(); };
+    if (std::ranges::any_of(dumped.siblings, expires)) {
+      const Result<WallTime> now = session_.agreed_time();
+      if (!now) return refuse({number, std::move(dumped), 0, std::nullopt}, now.error());
+      std::erase_if(dumped.siblings, [&now](const DumpedSibling& sibling) {
+        return sibling.expiry && *sibling.expiry <= *now;
+      });
+    }
     if (dumped.siblings.empty()) {
       ++figures_.expired;
       return settle(number);

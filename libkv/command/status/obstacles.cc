@@ -8,6 +8,7 @@
 #include "libkv/base/planted.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/cluster_status.h"
+#include "libkv/command/status/gossip_obstacles.h"
 #include "libkv/command/status/network_groups.h"
 #include "libkv/command/status/remedies.h"
 #include "libkv/command/status/reported_map.h"
@@ -33,6 +34,7 @@ class ObstacleSearch {
     for (const MemberSurvey& member : survey_.members)
       if (member.status) find_at_member(member.member, *member.status);
     find_lost_voters();
+    for (Obstacle& obstacle : gossip_obstacles(survey_)) found_.push_back(std::move(obstacle));
     find_shortages();
     return std::move(found_);
   }

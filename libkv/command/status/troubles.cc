@@ -5,6 +5,7 @@
 
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/cluster_status.h"
+#include "libkv/command/status/gossip_obstacles.h"
 #include "libkv/command/status/known_losses.h"
 #include "libkv/command/status/network_groups.h"
 #include "libkv/command/status/obstacles.h"
@@ -271,7 +272,8 @@ std::vector<std::string> troubles(const ClusterSurvey& survey) {
   for (const auto& [member, apart] : clocks_apart(survey))
     found.push_back("member " + std::to_string(member) + "'s clock is " +
                     length_text(std::abs(apart)) + (apart < 0 ? " behind" : " ahead of") +
-                    (is_outvoted(survey)
+                    (std::ranges::any_of(survey.members, has_disputed_time) ? " the others'"
+                     : is_outvoted(survey)
                          ? " the others', and is outvoted: set it before a second one goes wrong"
                          : " the others': values with a ttl expire at the wrong time"));
   const std::set<Copy> refilling = refilling_copies(survey, false);

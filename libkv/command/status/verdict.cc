@@ -5,10 +5,12 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/cluster_status.h"
+#include "libkv/command/status/gossip_obstacles.h"
 #include "libkv/command/status/known_losses.h"
 #include "libkv/model/keyspace.h"
 
@@ -51,6 +53,11 @@ Copies copies_of(const Report& row, const std::map<uint64_t, std::string>& dc_of
 /// Nobody stands in for a linearizable key's slots.
 bool is_strict(const Report& keyspace) {
   return flag_at(keyspace, {"strict"}) || text_at(keyspace, {"kind"}) == "cp";
+}
+
+bool has_default_ttl(const Report& keyspace) {
+  const Report* seconds = keyspace.find("ttl_seconds");
+  return seconds != nullptr && seconds->as_real().value_or(0) > 0;
 }
 
 /// Returns the keyspace's `n`, `r` or `w` at this moment: while N rises, that of the present step.
@@ -123,7 +130,9 @@ bool is_unused(const Report& ring, uint64_t placement) {
   });
 }
 
-Failing failing_with(const ClusterSurvey& survey, const Members& up, const Members& takers) {
+/// `lacks_time`: the coordinator's time is disputed.
+Failing failing_with(const ClusterSurvey& survey, const Members& up, const Members& takers,
+                     bool lacks_time) {
   Failing failing;
   const Report& ring = survey.ring;
   const std::set<Copy> refilling = refilling_copies(survey, false);
@@ -155,17 +164,21 @@ Failing failing_with(const ClusterSurvey& survey, const Members& up, const Membe
         const bool is_cp = text_at(keyspace, {"kind"}) == "cp";
         // Those who stand in, or refill, have only a part. They count for a sloppy quorum, but
         // somebody is to have the whole.
-        const bool takes_parts = !is_strict(keyspace) && keyspace.find("r_quorum") == nullptr;
-        const bool is_read =
+        const bool takes_parts = !is_strict(keyspace);
+        bool is_read =
             is_cp ? suffices(copies(up, silent), keyspace, "r")
                   : (whole.slots > 0 || (takes_parts && all_are_up)) &&
                         suffices(takes_parts ? readable : copies(up, uncounted), keyspace, "r");
         // A strict put is minted at a whole copy, and only judged ones acknowledge it.
-        const bool is_written = is_cp ? suffices(copies(takers, silent), keyspace, "w")
-                                : is_strict(keyspace)
-                                    ? copies(takers, uncounted).slots > 0 &&
-                                          suffices(copies(takers, unjudged), keyspace, "w")
-                                    : suffices(writable, keyspace, "w");
+        bool is_written = is_cp ? suffices(copies(takers, silent), keyspace, "w")
+                          : is_strict(keyspace)
+                              ? copies(takers, uncounted).slots > 0 &&
+                                    suffices(copies(takers, unjudged), keyspace, "w")
+                              : suffices(writable, keyspace, "w");
+        if (lacks_time) {
+          is_read = is_read && !(is_cp && has_default_ttl(keyspace));
+          is_written = is_written && !has_default_ttl(keyspace) && !flag_at(keyspace, {"lww"});
+        }
         if (!is_read || !is_written) failing.keyspaces.insert(text_at(keyspace, {"name"}));
         reads = reads && is_read;
         writes = writes && is_written;
@@ -183,16 +196,18 @@ Failing failing_with(const ClusterSurvey& survey, const Members& up, const Membe
 template <typename MayGo>
 Failing failing_through(const ClusterSurvey& survey, const Members& up, const Members& takers,
                         MayGo may_go) {
-  std::set<Members> sights;
+  // For each coordinator: the members that it reaches, and whether its time is disputed.
+  std::set<std::pair<Members, bool>> sights;
   for (const MemberSurvey& member : survey.members)
-    if (member.cluster && may_go(member)) sights.insert(reached_from(member, up));
-  if (sights.empty()) sights.insert(up);
+    if (member.cluster && may_go(member))
+      sights.emplace(reached_from(member, up), has_disputed_time(member));
+  if (sights.empty()) sights.emplace(up, false);
   std::optional<Failing> best;
-  for (const Members& sight : sights) {
+  for (const auto& [sight, lacks_time] : sights) {
     Members open;
     std::set_intersection(takers.begin(), takers.end(), sight.begin(), sight.end(),
                           std::inserter(open, open.end()));
-    Failing through = failing_with(survey, sight, open);
+    Failing through = failing_with(survey, sight, open, lacks_time);
     if (!best || through.count() < best->count()) best = std::move(through);
   }
   return std::move(*best);

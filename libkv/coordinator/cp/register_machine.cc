@@ -5,6 +5,7 @@
 
 #include "libkv/base/assert.h"
 #include "libkv/base/planted.h"
+#include "libkv/protocol/cluster_time.h"
 
 namespace kv {
 
@@ -94,7 +95,7 @@ bool RegisterMachine::may_lead() const {
 
 void RegisterMachine::bid(const Step& step) {
   lead_.reset();
-  time_ = std::max(time_ + 1, static_cast<uint64_t>(microseconds_of(step.at.wall)));
+  time_ = std::max(time_ + 1, static_cast<uint64_t>(microseconds_of(step.at.best_guess())));
   ballot_ = {KV_PLANTED(bid_without_epoch) ? 1 : row().changed, time_, random_.next(), 0};
   record_ = {};
   has_joined_ = false;
@@ -157,7 +158,13 @@ void RegisterMachine::clear_new_doubts() {
 
 /// `is_sure`: enough slots hold this record, so that it can be told of.
 void RegisterMachine::decide(const Record& held, Round round, bool is_sure, const Step& step) {
-  judged_at_ = step.at.wall;
+  if (step.at.disputed && has_expired(held, step.at.latest())) {
+    // Nobody can tell whether the value still exists.
+    for (const Asked& asked : std::exchange(asked_, {}))
+      fail(asked, Answer::unavailable, kTimeIsDisputed, step);
+    return begin_round(step);
+  }
+  judged_at_ = step.at.best_guess();
   RegisterDraft draft(held, round, judged_at_, &random_);
   bool was_in_doubt = false;
   size_t taken = 0;

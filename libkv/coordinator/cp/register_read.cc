@@ -41,7 +41,7 @@ void RegisterRead::look(const Step& step) {
   const size_t majority = majority_of(plan_->list.slots);
   const msg::RegisterTold* held = answers_.held_by(request_.everywhere ? slots : majority);
   if (KV_PLANTED(read_any_majority) && answers_.agreed() >= majority) held = answers_.newest();
-  const bool expires = held != nullptr && has_expired(held->record, step.at.wall);
+  const bool expires = held != nullptr && has_expired(held->record, step.at.latest());
   if (held != nullptr && (!expires || KV_PLANTED(read_expired))) {
     const RegisterFacts facts{plan_->epoch(), answers_.agreed(), majority};
     step.out.reply = reply_to(request_, Answer::ok, version_of(held->record, held->round),

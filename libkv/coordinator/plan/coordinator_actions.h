@@ -22,7 +22,14 @@ namespace kv {
 /// The present, handed in with every event: machines have no clock.
 struct Moment {
   Instant now{};
-  WallTime wall{};  ///< Decides only what is shown as expired.
+  WallTime wall{};  ///< Decides what is shown as expired. It is 1970 while the time is disputed.
+  /// Set only while the time is disputed (protocol/cluster_time.h): the host's clock.
+  std::optional<WallTime> disputed = {};
+
+  /// Returns the time for ballots and timestamps, whose safety does not depend on it.
+  WallTime best_guess() const { return disputed.value_or(wall); }
+  /// Returns the latest time that it may be: a value that expires by then may have expired.
+  WallTime latest() const { return disputed ? WallTime::max() : wall; }
 };
 
 constexpr unsigned kRequestIdBits = 16;  ///< Of an operation's own requests.

@@ -114,7 +114,7 @@ void PutGroup::send_merges(Entry& put, msg::RequestId base, CoordinatorActions* 
     merge.round = put.round;
     if (copy.hint) merge.hint_for = members_of(plan.list.slots[copy.slot]).to_vector();
     merge.owed = owed_;
-    merge.tentative = counts_hints(*plan.keyspace, terms_.quorum, terms_.strict);
+    merge.tentative = !terms_.strict && !plan.keyspace->strict;
     merge.deletes = is_plain_delete(put.request);
   }
   put.due = put.made_at + patience;

@@ -128,7 +128,7 @@ std::optional<MintSite> PutMachine::choose_site() {
 
 /// Gives the sites that refused as they refill another turn. Returns false if there is none.
 bool PutMachine::begin_last_resort() {
-  if (!hints_count_ || is_last_resort_ || refilling_at_.empty()) return false;
+  if (strict_ || is_last_resort_ || refilling_at_.empty()) return false;
   is_last_resort_ = true;
   for (const MemberNumber member : refilling_at_) refused_by_.erase(member);
   return true;
@@ -316,6 +316,7 @@ void PutMachine::adopt(size_t index, const Step& step) {
   }
   terms.rule = rule_;
   terms.hints_count = hints_count_;
+  terms.strict = strict_;
   terms.deletes = deletes;
   terms.deadline = reply_by_;
   terms.give_up = give_up_;

@@ -72,7 +72,7 @@ void PutSpread::send(size_t index, const Step& step) {
   merge.round = terms_.round;
   if (copy.hint) merge.hint_for = members_of(terms_.plan->list.slots[copy.slot]).to_vector();
   merge.owed = layout_.owed();
-  merge.tentative = terms_.hints_count;
+  merge.tentative = !terms_.strict;
   merge.deletes = terms_.deletes;
   copy.due = step.now() + patience_with(copy.member, step) * copy.sends;
   step.send(copy.member, std::move(merge));

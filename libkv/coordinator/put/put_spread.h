@@ -33,6 +33,7 @@ class PutSpread {
     Round round = 0;
     QuorumRule rule;
     bool hints_count = false;
+    bool strict = false;   ///< A replica whose start is not confirmed must refuse the copy.
     bool deletes = false;  ///< The places are to name every value that remains.
     Instant deadline{};    ///< The client's.
     Instant give_up{};     ///< The operation's: what is sent may be stored until then.

@@ -79,8 +79,8 @@ bool GetGroup::on_answer(msg::ReadDone& done, const Moment& at, CoordinatorActio
   Entry& get = entries_[index];
   const bool is_awaited = reader < readers_.size() && (get.answered >> reader & 1) == 0;
   if (!is_awaited || at.now >= deadline_of(get.request.time_left, terms_.begun.now) ||
-      !agrees(get, reader, done, at.wall) ||
-      (is_linearizable_ && has_expired(get.record, at.wall) && !KV_PLANTED(read_expired)))
+      !agrees(get, reader, done, at.latest()) ||
+      (is_linearizable_ && has_expired(get.record, at.latest()) && !KV_PLANTED(read_expired)))
     return false;
   // Linearizable keys are durable nearly always, and the choice of readers needs these times.
   const auto kind = strict_ && !is_linearizable_ ? MemberNote::Kind::answered_durable

@@ -162,6 +162,7 @@ void GetMachine::send_read(Source& source, bool full, const Step& step) {
 
 bool GetMachine::counts(const Source& source) const {
   if (source.state != State::answered) return false;
+  if (!strict_ && source.slot && source.unjudged) return true;
   return stand_ins_count_ || (source.slot && (!source.refilling || KV_PLANTED(count_refilling)));
 }
 
@@ -452,7 +453,7 @@ bool GetMachine::may_tell_absence() const {
   const auto is_unjudged = [](const Source& source) {
     return source.slot && source.state == State::answered && source.unjudged;
   };
-  return have_all_answered || (stand_ins_count_ && std::ranges::any_of(sources_, is_unjudged) &&
+  return have_all_answered || (!strict_ && std::ranges::any_of(sources_, is_unjudged) &&
                                !may_still_answer({rule_.slots()}));
 }
 

@@ -358,7 +358,9 @@ bool ScanMachine::lose_damaged(const Step& step) {
 /// The last resort of a sloppy scan or a salvage: copies without a verdict count, and partitions
 /// that have no whole copy left are read as they are.
 bool ScanMachine::is_covered_in_doubt() {
-  if (!hints_count_ && !request_.salvage) return false;
+  const bool is_sloppy =
+      !request_.strict && !plan_.keyspace->strict && plan_.keyspace->kind != KeyspaceKind::cp;
+  if (!is_sloppy && !request_.salvage) return false;
   Answering answering;
   for (const auto& [member, stream] : streams_) answering[member] = &stream.incomplete;
   ScanQuorum lenient = quorum();

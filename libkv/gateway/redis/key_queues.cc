@@ -54,6 +54,11 @@ bool begins_by_overwriting(const KeyOperation& operation) {
   return first.command != nullptr && overwrites(*first.command, first.arguments);
 }
 
+/// True if the key has an expiry, and the cluster's time is disputed.
+bool lacks_time(const KeyState& state) {
+  return state.expiry && state.now == WallTime();
+}
+
 }  // namespace
 
 KeyState KeyQueues::empty_state() {
@@ -139,6 +144,10 @@ void KeyQueues::on_get(Queue& queue, size_t arrived, const msg::GetDone& done) {
     state.value = decode_value(sibling.value.view());
     if (sibling.expiry) state.expiry = Expiry{*sibling.expiry};
   }
+  if (lacks_time(state)) {
+    for (; arrived > 0; --arrived) fail_first(queue, disputed_time_error());
+    return go_on(queue);
+  }
   run_batch(queue, queue.waiting.size(), version, state);
   if (state.writes > 0) return put(queue, std::move(state), version);
   // Later operations may know of a write that this get has not seen.
@@ -163,6 +172,10 @@ void KeyQueues::run_batch(Queue& queue, size_t most, const std::optional<Version
 }
 
 void KeyQueues::put(Queue& queue, KeyState state, const std::optional<Version>& version) {
+  if (lacks_time(state)) {
+    fail_batch(queue, disputed_time_error());
+    return go_on(queue);
+  }
   auto request = request_for<msg::ClientPut>(queue);
   request.tombstone = !state.exists();
   if (state.exists()) request.value = SharedBytes(encode_value(state.value));

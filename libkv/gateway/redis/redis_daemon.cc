@@ -20,7 +20,8 @@ struct ClusterFacts {
   std::optional<Error> unknown_because = Error{ErrorKind::unavailable, "not asked yet"};
   /// By keyspace: why it cannot be served, or an empty text.
   std::map<std::string, std::string> objections;
-  std::chrono::microseconds clock_offset{};  ///< The cluster's time less this host's.
+  /// The cluster's time less this host's. None: it has been disputed since the first answer.
+  std::optional<std::chrono::microseconds> clock_offset = 0us;
 };
 
 ClusterFacts ask_cluster(Client& client, Clock& clock, ClusterFacts before) {
@@ -31,7 +32,12 @@ ClusterFacts ask_cluster(Client& client, Clock& clock, ClusterFacts before) {
   ClusterFacts facts{std::nullopt, {}};
   for (const Report& keyspace : elements_at(told->report, {"keyspaces"}))
     facts.objections[text_at(keyspace, {"name"})] = unfit_for_redis(keyspace);
-  facts.clock_offset = clock_offset_of(told->report, asked, clock.wall());
+  const bool is_disputed = number_at(told->report, {"cluster_time"}, 1) == 0;
+  if (!is_disputed) {
+    facts.clock_offset = clock_offset_of(told->report, asked, clock.wall());
+  } else {
+    facts.clock_offset = before.unknown_because ? std::nullopt : before.clock_offset;
+  }
   return facts;
 }
 
@@ -112,6 +118,7 @@ Status serve_redis(GatewayProcess& process) {
                                   server.descriptor());
     facts = refreshed.get();
     link.set_clock_offset(facts->clock_offset);
+    if (!facts->clock_offset) refreshed.hurry();
     link.hand_on_replies();
     server.serve();
     shared.queues.advance();

@@ -206,7 +206,7 @@ class Import {
 
   /// It uses no MULTI, which a Redis refuses when its memory is full.
   Status copy(const std::vector<Found>& keys) {
-    const WallTime asked = session_.cluster_time();
+    KV_ASSIGN(const WallTime asked, session_.agreed_time());
     for (const Found& found : keys) {
       source_.send({"PTTL", found.key});
       source_.send({found.type == "string" ? "GET" : "HGETALL", found.key});

@@ -75,7 +75,13 @@ Reply cluster_error(Answer answer, const std::string& detail) {
   return Reply::error("TRYAGAIN the command was not carried out: " + why);
 }
 
+Reply disputed_time_error() {
+  return cluster_error(Answer::unavailable,
+                       "it needs the cluster's time, which is disputed: see kv-status");
+}
+
 Reply time_reply(WallTime now) {
+  if (now == WallTime()) return disputed_time_error();
   return Reply::array({Reply::bulk(std::to_string(microseconds_of(now) / 1'000'000)),
                        Reply::bulk(std::to_string(microseconds_of(now) % 1'000'000))});
 }

@@ -53,7 +53,8 @@ void append_reply(std::string& out, const Reply& reply, bool resp3);
 /// nothing was stored, and UNKNOWN if a write may have been.
 Reply cluster_error(Answer answer, const std::string& detail);
 
-/// The reply of TIME.
+Reply disputed_time_error();
+/// The reply of TIME. `now` is 1970 while the time is disputed.
 Reply time_reply(WallTime now);
 
 Reply syntax_error();

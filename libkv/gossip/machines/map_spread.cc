@@ -39,6 +39,7 @@ void MapSpread::on_pull(const msg::MapPull& pull, AskerId asker, Instant /*now*/
 void MapSpread::on_push(const msg::MapPush& push, Instant now, GossipActions& actions) {
   heard_at_ = now;
   if (!push.map) return;
+  unanswered_pulls_ = 0;
   if (is_for_us(*push.map)) {
     if (push.map->epoch > epoch()) next_pull_ = now;
     return take(push.map, actions);
@@ -87,6 +88,7 @@ void MapSpread::on_tick(Instant now, GossipActions& actions) {
   pushes_ = 0;
   const bool alone = !held_ || now - heard_at_ >= settings_.quiet_after;
   if (!alone || settings_.seeds == 0 || now < next_seed_) return;
+  if (!KV_PLANTED(hide_silent_seeds)) ++unanswered_pulls_;
   const size_t seed = random_.below(settings_.seeds);
   actions.push_back(SendToSeed{seed, msg::MapPull{epoch()}});
 }

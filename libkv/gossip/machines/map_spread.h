@@ -43,10 +43,14 @@ class MapSpread {
   void on_decided(const MapPointer& map, Instant now, GossipActions& actions);
   void on_tick(Instant now, GossipActions& actions);
   Instant next_wake() const { return next_tick_; }
+  /// True if there is no map, and no seed has answered the pulls of the last ten seconds.
+  bool seeds_are_silent() const { return !held_ && unanswered_pulls_ >= kPullsOfSilentSeeds; }
   /// The store has another id from now on.
   void renew(uint64_t store_id) { settings_.store_id = store_id; }
 
  private:
+  static constexpr size_t kPullsOfSilentSeeds = 40;
+
   bool is_for_us(const ClusterMap& map) const;
   void take(const MapPointer& map, GossipActions& actions);
   void tell_some(GossipActions& actions);
@@ -57,9 +61,10 @@ class MapSpread {
   Instant next_tick_;
   Instant heard_at_;
   Instant next_pull_;
-  Instant next_seed_{};  ///< Not before then is a seed asked again.
-  size_t pulls_ = 0;     ///< Since the last new map.
-  size_t pushes_ = 0;    ///< In the present interval.
+  Instant next_seed_{};          ///< Not before then is a seed asked again.
+  size_t unanswered_pulls_ = 0;  ///< Sent to seeds since the last push.
+  size_t pulls_ = 0;             ///< Since the last new map.
+  size_t pushes_ = 0;            ///< In the present interval.
 };
 
 }  // namespace kv

@@ -72,6 +72,8 @@ struct ReplicaCore {
 
   Epoch epoch() const { return partitions.epoch(); }
   Instant now() { return environment.clock.now(); }
+  /// The time by which values expire: 1970 while the time is disputed.
+  WallTime expiry_time() { return time_is_disputed ? WallTime() : environment.clock.wall(); }
   /// The present, as it is told to coordinators.
   msg::NodeTime time() { return {run, now() - began}; }
   /// A moment that a coordinator named. None: it is of another run.
@@ -134,7 +136,8 @@ struct ReplicaCore {
   ClientLoad clients;
   /// Switch it off when data is lost, so that watchers list their keys again.
   ChangeRing changes{settings.change_ring_keys, limits::change_ring_bytes};
-  bool damage_met = false;  ///< A copy that was thought whole is not.
+  bool time_is_disputed = false;  ///< See protocol/cluster_time.h.
+  bool damage_met = false;        ///< A copy that was thought whole is not.
   size_t walks = 0;  ///< Scans and listings that run or wait, at most limits::range_walks_max.
   PartitionStates partitions;
   ReplicaStore store;

@@ -114,7 +114,7 @@ void KeyspaceCensus::read_slice() {
   walk.range = keyspace_range(Space::own, pass_->partitions.back(), pass_->keyspace);
   if (!pass_->from.empty()) walk.range.from = pass_->from;
   walk.slice_keys = limits::walk_slice_keys;
-  walk.visit = [slice, now = core_.environment.clock.wall()](BytesView key, BytesView value) {
+  walk.visit = [slice, now = core_.expiry_time()](BytesView key, BytesView value) {
     return slice->visit(key, value, now);
   };
   walk.paused = [this, slice](bool ended, const Status& status) {

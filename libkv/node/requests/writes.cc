@@ -14,6 +14,13 @@ namespace kv {
 
 namespace {
 constexpr size_t kKeptValueBytes = 16u << 10;
+
+/// True if this node's clock would set the value's expiry, or decide whether it wins.
+bool needs_time(const msg::Mint& request, RecordKind kind) {
+  return kind == RecordKind::last_write_wins ||
+         (request.ttl > Duration::zero() && request.expires_at == WallTime());
+}
+
 }  // namespace
 
 // Admission. Everything that can be refused without knowing what lies there.
@@ -33,6 +40,7 @@ Answer Writes::admit_content(const msg::Mint& request, const Placed& placed) con
   if (request.attempt == 0 || request.ttl < Duration::zero()) return Answer::invalid;
   if (core_.store.disk_is_full && !request.tombstone) return Answer::no_space;
   if (!core_.incarnation.is_ready()) return Answer::busy;
+  if (core_.time_is_disputed && needs_time(request, placed.kind)) return Answer::busy;
   if (!request.hint_for.empty()) return Answer::ok;
   if (!placed.standing.mints) return Answer::not_replica;
   if (KV_PLANTED(serve_while_refilling)) return Answer::ok;
@@ -76,6 +84,13 @@ Answer Writes::admit(const Request& request, Instant deadline, Place* place) con
   place->keyspace = request.keyspace;
   place->space = request.hint_for.empty() ? Space::own : Space::hint;
   return admit_content(request, placed);
+}
+
+/// A hint is never provisional, since it counts as a fallback's anyway.
+bool Writes::is_provisional(const Place& place) const {
+  const PartitionStates& states = core_.partitions;
+  return place.space == Space::own && !KV_PLANTED(acknowledge_as_whole) &&
+         (states.in_doubt || states.lacks_keys(place.keyspace, place.partition));
 }
 
 template <typename Request>
@@ -235,6 +250,7 @@ void Writes::tell_made(const Step<msg::Mint>& step, StoredRecord stored, bool re
   made.round = step.place.space == Space::hint ? stored.round
                                                : core_.partitions.round_of(step.place.partition);
   made.repeated = repeated;
+  made.provisional = is_provisional(step.place);
   made.now = core_.time();
   core_.answers.answer(step.asker, made);
 }
@@ -305,6 +321,7 @@ bool Writes::join_hint(StoredHint* hint, bool existed, const msg::Merge& request
 
 void Writes::acknowledge(const Step<msg::Merge>& step, const Record& held, const Written& written) {
   Acknowledgement merged{step.asker, step.request.id, false, written.digest, nullptr};
+  merged.provisional = is_provisional(step.place);
   const Record& incoming = step.request.record;
   CausalContext older =
       step.request.deletes ? siblings_to_delete(incoming, held) : older_siblings(incoming, held);
@@ -334,6 +351,7 @@ void Writes::tell(const Acknowledgement& acknowledgement, Answer answer) {
   merged.answer = answer;
   merged.epoch = core_.epoch();
   merged.names_older = true;
+  merged.provisional = acknowledgement.provisional;
   merged.older_remain = acknowledgement.older != nullptr;
   if (merged.older_remain) merged.older = *acknowledgement.older;
   merged.digest = acknowledgement.digest;

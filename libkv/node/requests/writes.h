@@ -72,6 +72,7 @@ class Writes {
     bool is_of_mint = false;
     Hash128 digest;
     std::unique_ptr<CausalContext> older;  ///< Null: no older sibling remains.
+    bool provisional = false;
   };
 
   template <typename Request>
@@ -92,6 +93,7 @@ class Writes {
                     const msg::Members& hint_for) const;
   Answer admit_content(const msg::Mint& request, const Placed& placed) const;
   Answer admit_content(const msg::Merge& request, const Placed& placed) const;
+  bool is_provisional(const Place& place) const;
   Result<Held> decode(const Place& place, const Result<Lookup>& found) const;
 
   void run_mint(const Step<msg::Mint>& step, const Result<Lookup>& found);

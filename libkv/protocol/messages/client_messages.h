@@ -158,7 +158,10 @@ struct GetDone {
   uint8_t replicas = 0;  ///< That answered in time.
   uint8_t needed = 0;    ///< R.
   Record record;         ///< Its context, and its visible siblings only.
-  KV_FIELDS(a, b, c, d, e, f, g)
+  /// How many of `replicas` are fallbacks or copies that are not whole. If any, it may be stale.
+  uint8_t fallbacks = 0;
+  KV_FIELDS(a, b, c, d, e, f, g, h)
+  static constexpr size_t kLaterFields = 1;
 };
 
 /// How far a watcher has read the changes of one kv-node.

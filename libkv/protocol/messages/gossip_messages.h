@@ -141,8 +141,11 @@ struct MemberSeen {
 enum class TimeSource : uint8_t {
   host = 0,     ///< Their host's.
   pending = 1,  ///< kv-gossip has just started, and waits for the other members' clocks.
-  unknown = 2,  ///< It has too few of them: a daemon keeps the offset that it has.
+  unknown = 2,  ///< The cluster has too few clocks: a daemon keeps its offset, or uses its host's.
   agreed = 3,   ///< ViewTold::cluster_time.
+  /// No second clock confirms this member's. A daemon keeps its offset. If it has none, nothing
+  /// expires there, and it refuses requests that need the time.
+  disputed = 4,
 };
 
 struct ViewTold {

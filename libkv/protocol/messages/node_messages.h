@@ -82,8 +82,10 @@ struct MintMade {
   bool repeated = false;  ///< The put had been made before.
   NodeTime now;
   bool stops = false;  ///< The node takes no more writes, and ends soon.
-  KV_FIELDS(a, b, c, d, e, f, g, h)
-  static constexpr size_t kLaterFields = 2;
+  /// The replica refills, or its start is not confirmed. It counts only as a fallback does.
+  bool provisional = false;
+  KV_FIELDS(a, b, c, d, e, f, g, h, i)
+  static constexpr size_t kLaterFields = 3;
 };
 
 /// The mint's log is synced (ok), or its node has ceased to write (io).
@@ -125,8 +127,9 @@ struct Merged {
   Hash128 digest;       ///< Of the record as it is now.
   /// A node of the first release does not set it: its `older` may cover newer siblings, too.
   bool names_older = false;
-  KV_FIELDS(a, b, c, d, e, f, g)
-  static constexpr size_t kLaterFields = 1;
+  bool provisional = false;  ///< As in MintMade.
+  KV_FIELDS(a, b, c, d, e, f, g, h)
+  static constexpr size_t kLaterFields = 2;
 };
 
 /// Before a put is made again: does this member know it? From now on the member refuses its

@@ -16,6 +16,7 @@ unit_tests += {'command': files(
   'keys/shown_record_test.cc',
   'status/cluster_status_test.cc',
   'status/explanation_test.cc',
+  'status/gossip_obstacles_test.cc',
   'status/known_losses_test.cc',
   'status/obstacles_test.cc',
   'status/remedies_test.cc',
@@ -23,5 +24,6 @@ unit_tests += {'command': files(
   'status/ring_text_test.cc',
   'status/settled_test.cc',
   'status/top_test.cc',
+  'status/voter_majority_test.cc',
   'status/wait_test.cc',
 )}

@@ -35,6 +35,7 @@ class CoordinatorServiceTest : public ::testing::Test {
     told.epoch = ring.map.epoch;
     told.map = ring.view.map;
     told.liveness_version = 1;
+    told.time_source = time_source;
     for (const MemberInfo& member : ring.map.members) {
       told.members.push_back({member.number, Liveness::alive, 0x0f});
     }
@@ -103,6 +104,7 @@ class CoordinatorServiceTest : public ::testing::Test {
   std::unique_ptr<CoordinatorService> service;
   MemberNumber self = 1;
   bool nodes_tell_time = true;
+  msg::TimeSource time_source = msg::TimeSource::host;
   size_t hellos = 0, searches = 0;
   std::vector<msg::RequestId> mints, merges, reads, asked;
   std::vector<msg::Told> answers;
@@ -347,6 +349,23 @@ TEST_F(CoordinatorServiceTest, WhatExplainGathersIsToldWhileItsAskerListens) {
   EXPECT_EQ(replicas.find("3")->find("error"), nullptr);
   EXPECT_EQ(replicas.find("4")->find("error")->as_text(), "unavailable");
   EXPECT_EQ(replicas.find("5")->find("error")->as_text(), "unavailable");
+}
+
+TEST_F(CoordinatorServiceTest, InADisputeOnlyPutsThatNeedTheTimeAreRefused) {
+  time_source = msg::TimeSource::disputed;
+  for (const std::string_view kind : {"ttl", "lww", "plain"}) {
+    ring = testing::SmallRing(3, 3, 2, 2);
+    ring.map.keyspaces[0].last_write_wins = kind == "lww";
+    if (kind == "ttl") ring.map.keyspaces[0].ttl = 1h;
+    hellos = 0;
+    puts.clear();
+    start({});
+    put(1, 1);
+    EXPECT_EQ(mints.size(), kind == "plain" ? 1u : 0u) << kind;
+    if (kind == "plain") continue;
+    EXPECT_EQ(puts[1].answer, Answer::unavailable);
+    EXPECT_EQ(puts[1].detail, kTimeIsDisputed);
+  }
 }
 
 }  // namespace

@@ -395,5 +395,31 @@ TEST_F(GossipServiceTest, VotersThatAreWipedInTurnAllVoteAgain) {
   EXPECT_EQ(propose(1, next), Answer::ok);
 }
 
+TEST_F(GossipServiceTest, ReportsABrokenLinkUntilItIsRepaired) {
+  ASSERT_EQ(propose(1, first_map()), Answer::ok);
+  const auto unreachable_from = [this](MemberNumber member) {
+    msg::Ask ask;
+    ask.verb = "status";
+    asker_.ask(member, ask);
+    run(100ms);
+    std::vector<uint64_t> members;
+    if (const Report* list = asker_.told.value().report.find("unreachable"))
+      for (const Report& each : list->elements()) members.push_back(each.as_unsigned().value());
+    return members;
+  };
+  network_.cut(2, 3);
+  run(5s);
+  EXPECT_TRUE(unreachable_from(2).empty());
+  run(15s);
+  EXPECT_EQ(unreachable_from(2), std::vector<uint64_t>{3});
+  EXPECT_TRUE(unreachable_from(1).empty());
+  network_.heal_all();
+  run(2s);
+  EXPECT_TRUE(unreachable_from(2).empty());
+  members_[2]->stop();
+  run(30s);
+  EXPECT_TRUE(unreachable_from(2).empty()) << "a member that is down is no broken link";
+}
+
 }  // namespace
 }  // namespace kv

@@ -4,6 +4,7 @@ unit_tests += {'gossip': files(
   'machines/capability_table_test.cc',
   'machines/detector_cluster.cc',
   'machines/failure_detector_test.cc',
+  'machines/link_check_test.cc',
   'machines/map_register_test.cc',
   'machines/map_spread_test.cc',
   'machines/member_table_test.cc',

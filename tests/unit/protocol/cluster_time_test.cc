@@ -77,7 +77,7 @@ TEST_F(ClusterTimeTest, AnAbsurdReadingIsIgnored) {
 
 TEST_F(ClusterTimeTest, TheWaitForOtherClocksEnds) {
   EXPECT_EQ(agreement_.source(now_), TimeSource::pending);
-  EXPECT_EQ(agreement_.source(now_ + limits::cluster_time_wait_max), TimeSource::unknown);
+  EXPECT_EQ(agreement_.source(now_ + limits::cluster_time_wait_max), TimeSource::disputed);
   daemon_.on_view_told(told(TimeSource::pending), right_, now_);
   EXPECT_TRUE(daemon_.is_pending(now_));
   EXPECT_FALSE(daemon_.is_pending(now_ + limits::cluster_time_wait_max));
@@ -99,6 +99,69 @@ TEST_F(ClusterTimeTest, ADaemonUsesItsOwnClockWhileThatIsClose) {
 TEST_F(ClusterTimeTest, AViewThatWaitedInAQueueDoesNotSetADaemonBack) {
   daemon_.on_view_told(told(TimeSource::agreed, right_ - 30s, 30s), right_, now_);
   EXPECT_EQ(daemon_.time(right_, now_), right_);
+}
+
+TEST_F(ClusterTimeTest, TwoClocksThatDisagreeAreDisputedUntilAThirdIsHeard) {
+  pass(1min);
+  hear(2, right_);
+  agreed_with(right_ + 2h);
+  EXPECT_EQ(agreement_.source(now_), TimeSource::disputed);
+  hear(3, right_);
+  EXPECT_EQ(agreed_with(right_ + 2h), right_);
+}
+
+TEST_F(ClusterTimeTest, CorrectingTheClockEndsADispute) {
+  hear(2, right_);
+  ASSERT_EQ(agreed_with(right_ + 2h), WallTime());
+  EXPECT_EQ(agreed_with(right_), right_);
+}
+
+TEST_F(ClusterTimeTest, TwoMembersThatAreNotDeadHaveNoDispute) {
+  ClusterMap map = make_map(3, 3);
+  map.members[2].state = MemberState::dead;
+  for (const ClusterMap& small : {make_map(2, 1), map}) {
+    agreement_.on_map(small, now_);
+    daemon_.on_map(small);
+    pass(1min);
+    hear(2, right_);
+    agreed_with(right_ + 2h);
+    EXPECT_EQ(agreement_.source(now_), TimeSource::unknown);
+    EXPECT_FALSE(daemon_.is_disputed());
+  }
+}
+
+TEST_F(ClusterTimeTest, AMemberAmongOlderVersionsUsesItsOwnClock) {
+  hear(2, WallTime());
+  pass(1min);
+  EXPECT_EQ(agreement_.source(now_), TimeSource::unknown);
+  daemon_.on_map(make_map(3, 3));
+  daemon_.on_view_told(told(TimeSource::unknown), right_, now_);
+  EXPECT_FALSE(daemon_.is_disputed());
+  hear(3, right_);
+  agreed_with(right_ + 2h);
+  EXPECT_EQ(agreement_.source(now_), TimeSource::disputed);
+}
+
+TEST_F(ClusterTimeTest, ADaemonHasNoTimeUntilItsGossipReportsOne) {
+  daemon_.on_map(make_map(3, 3));
+  EXPECT_TRUE(daemon_.is_disputed());
+  for (const TimeSource source : {TimeSource::pending, TimeSource::disputed}) {
+    daemon_.on_view_told(told(source), right_, now_);
+    EXPECT_TRUE(daemon_.is_disputed());
+  }
+  daemon_.on_view_told(told(TimeSource::agreed, right_), right_, now_);
+  EXPECT_FALSE(daemon_.is_disputed());
+  daemon_.on_view_told(told(TimeSource::disputed), right_, now_);
+  EXPECT_FALSE(daemon_.is_disputed()) << "it keeps its offset when kv-gossip restarts";
+}
+
+TEST_F(ClusterTimeTest, AGossipWithoutAMapDoesNotMakeADaemonTrustItsClock) {
+  daemon_.on_map(make_map(3, 3));
+  daemon_.on_view_told(msg::ViewTold(), right_ + 2h, now_);
+  EXPECT_TRUE(daemon_.is_disputed());
+  daemon_.on_view_told(told(TimeSource::agreed, right_), right_ + 2h, now_);
+  daemon_.on_view_told(msg::ViewTold(), right_ + 2h, now_);
+  EXPECT_EQ(daemon_.time(right_ + 2h, now_), right_);
 }
 
 }  // namespace

@@ -345,5 +345,33 @@ TEST_F(RegisterMachineTest, AGetTakesOneTripWhereAMajorityIsAlike) {
   }
 }
 
+TEST_F(RegisterMachineTest, InADisputeAValueWithATtlIsNeitherExpiredNorShown) {
+  RegisterRequest lock = put(1);
+  lock.change->ttl = 1h;
+  begin(lock);
+  for (const MemberNumber member : msg::Members{1, 2, 1, 2}) answer(member);
+  ASSERT_EQ(answers_[1], Answer::ok);
+  for (const Duration error : {Duration(2h), Duration(1s)}) {
+    at_.disputed = WallTime() + std::chrono::duration_cast<std::chrono::seconds>(error);
+    for (const RegisterRequest& request : {get(2), put(3, ConditionKind::absent)}) {
+      answers_.clear();
+      begin(request);
+      answer(1);
+      answer(2);
+      EXPECT_EQ(answers_[1], Answer::unavailable);
+      EXPECT_TRUE(actions_.to_nodes.empty());
+      EXPECT_TRUE(actions_.finished);
+    }
+  }
+}
+
+TEST_F(RegisterMachineTest, InADisputeAValueWithoutATtlIsWritten) {
+  at_.disputed = WallTime() + 2h;
+  begin(put(1));
+  for (const MemberNumber member : msg::Members{1, 2, 1, 2}) answer(member);
+  ASSERT_EQ(answers_.count(1), 1u);
+  EXPECT_EQ(answers_[1], Answer::ok);
+}
+
 }  // namespace
 }  // namespace kv

@@ -12,7 +12,7 @@ class OneKeyCluster final : public ClusterLink {
     sent.emplace_back(std::move(request), std::move(done));
   }
   Instant now() override { return time; }
-  WallTime wall() override { return WallTime(1000s); }
+  WallTime wall() override { return cluster_time; }
 
   void store(const std::string& text) {
     value = text;
@@ -43,6 +43,7 @@ class OneKeyCluster final : public ClusterLink {
   std::string value = "0";
   Version version{1, 1};
   Instant time{1h};
+  WallTime cluster_time{1000s};
 };
 
 class KeyQueuesTest : public ::testing::Test {
@@ -164,6 +165,16 @@ TEST_F(KeyQueuesTest, ATransactionThatTakesTooLongIsUndoneAsAWhole) {
   finish();
   EXPECT_TRUE(has_failed);
   EXPECT_EQ(cluster_.value, "1");
+}
+
+TEST_F(KeyQueuesTest, InADisputeOnlyCommandsThatSetAnExpiryFail) {
+  cluster_.cluster_time = WallTime();
+  add({"expireat", "k", "500"});
+  step();
+  add({"incr", "k"});
+  finish();
+  EXPECT_EQ(replies_, (Replies{"TRYAGAIN", "1"}));
+  EXPECT_EQ(queues_.counters().puts, 1u);
 }
 
 }  // namespace

@@ -215,5 +215,17 @@ TEST_F(ProposalRelayTest, SilenceIsUnknownAndNoVoterIsUnavailable) {
   EXPECT_EQ(none.answer, Answer::unavailable);
 }
 
+TEST_F(MapSpreadTest, SeedsAreSilentAfterTenSecondsOfUnansweredPulls) {
+  MapSpread newcomer({9, 44, 2}, Random(1), nullptr, Instant());
+  Instant now;
+  newcomer.on_tick(now, actions_);
+  newcomer.on_tick(now += 1h, actions_);
+  EXPECT_FALSE(newcomer.seeds_are_silent()) << "its own pause does not count";
+  for (int i = 0; i < 40; ++i) newcomer.on_tick(now += 250ms, actions_);
+  EXPECT_TRUE(newcomer.seeds_are_silent());
+  newcomer.on_push({second_}, now, actions_);
+  EXPECT_FALSE(newcomer.seeds_are_silent()) << "a seed answers, although the map lacks this member";
+}
+
 }  // namespace
 }  // namespace kv

@@ -261,6 +261,49 @@ TEST_F(ReadTest, InDoubtItAcknowledgesOnlySloppyPuts) {
   EXPECT_EQ(answers.last<msg::Merged>().answer, Answer::ok);
 }
 
+TEST_F(ReadTest, WritesInDoubtOrDuringARefillAreProvisional) {
+  open();
+  const auto expect_provisional = [this](bool expected) {
+    msg::Mint put = mint_of("minted", "v");
+    put.last_resort = true;
+    msg::Merge copy = merge_of("merged", foreign(2, 1, "v"));
+    copy.tentative = true;
+    const msg::MintMade made = mint(put);
+    merge(copy);
+    engine->sync_now();
+    run();
+    ASSERT_EQ(made.answer, Answer::ok);
+    ASSERT_EQ(answers.last<msg::Merged>().id, copy.id);
+    ASSERT_EQ(answers.last<msg::Merged>().answer, Answer::ok);
+    EXPECT_EQ(made.provisional, expected);
+    EXPECT_EQ(answers.last<msg::Merged>().provisional, expected);
+  };
+  expect_provisional(false);
+  replica->begin_in_doubt(true);
+  pass(1h);
+  expect_provisional(true);
+  replica->end_doubt();
+  expect_provisional(false);
+  hear_that_it_is_behind();
+  expect_provisional(true);
+}
+
+TEST_F(ReadTest, InADisputeItSetsNoExpiryAndListsNothingAsDead) {
+  open();
+  msg::Mint brief = mint_of("brief", "v");
+  brief.ttl = 1h;
+  msg::DeadKeys dead_keys;
+  dead_keys.epoch = replica->epoch();
+  dead_keys.partition = partition("brief");
+  replica->note_disputed_time(true);
+  EXPECT_EQ(mint(brief).answer, Answer::busy);
+  EXPECT_EQ(mint("plain", "v").answer, Answer::ok);
+  replica->on({1}, dead_keys);
+  EXPECT_EQ(answers.last<msg::DeadKeys::Told>().answer, Answer::busy);
+  replica->note_disputed_time(false);
+  EXPECT_EQ(mint(brief).answer, Answer::ok);
+}
+
 TEST_F(ReadTest, AnOverdueVerdictLetsSloppyReadsUseADirectoryThatHasCountedBefore) {
   for (const bool has_counted : {true, false}) {
     open();

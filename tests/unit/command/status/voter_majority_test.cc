@@ -1,0 +1,58 @@
+#include "libkv/command/status/voter_majority.h"
+
+#include <gtest/gtest.h>
+
+#include "libkv/command/status/cluster_status.h"
+#include "tests/unit/command/status/survey_sample.h"
+
+namespace kv {
+namespace {
+
+class VoterMajorityTest : public ::testing::Test {
+ protected:
+  VoterMajorityTest() {
+    for (MemberSurvey& member : survey_.members) (*member.status)["gossip"].set("voter", true);
+  }
+  bool is_refused(uint64_t member) const {
+    const auto lost = majority_lost_without(survey_, member);
+    return lost && lost->is_avoidable;
+  }
+
+  ClusterSurvey survey_ = sample_survey();
+};
+
+TEST_F(VoterMajorityTest, TheSecondOfThreeVotersMustNotStop) {
+  EXPECT_FALSE(is_refused(1));
+  silence(survey_, 3);
+  EXPECT_TRUE(is_refused(1)) << "member 3 may have stopped, although nobody has noticed";
+  for (const size_t observer : {1, 2}) set_liveness(survey_, observer, 3, "down");
+  silence(survey_, 2);
+  EXPECT_FALSE(is_refused(3)) << "it is down already";
+}
+
+TEST_F(VoterMajorityTest, AVoterThatHasLostItsVoteDoesNotCount) {
+  (*survey_.members[2].status)["gossip"].set("voter", false);
+  EXPECT_TRUE(is_refused(1));
+  EXPECT_FALSE(is_refused(3));
+}
+
+TEST_F(VoterMajorityTest, ASoleVoterMayStopWithAWarning) {
+  survey_.ring.set("voters", Report::array().append(1));
+  EXPECT_TRUE(majority_lost_without(survey_, 1));
+  EXPECT_FALSE(is_refused(1));
+  EXPECT_FALSE(majority_lost_without(survey_, 2));
+}
+
+TEST_F(VoterMajorityTest, UnconfirmedStartsFailALocalQuorumOnlyIfItIsStrict) {
+  for (MemberSurvey& member : survey_.members) (*member.status)["node"].set("start_judged", false);
+  for (const bool strict : {false, true}) {
+    Report keyspace = Report::object().set("name", "local").set("strict", strict);
+    keyspace.set("r_quorum", "local-quorum").set("w_quorum", "local-quorum");
+    survey_.ring.set("keyspaces", Report::array().append(std::move(keyspace)));
+    EXPECT_EQ(number_at(status_of(survey_), {"verdict", "reads_fail"}), strict ? 2u : 0u);
+    EXPECT_EQ(number_at(status_of(survey_), {"verdict", "writes_fail"}), strict ? 2u : 0u);
+  }
+}
+
+}  // namespace
+}  // namespace kv
