@@ -102,7 +102,8 @@ all_copies_have() {
   kv-wait --idle
   damage_member_2_unnoticed
   assert_exit 6 kv-scan --r 3 --count
-  grep -q partition_unreadable "$KV_CLUSTER_DIR/member-2/kv-node.log"
+  # The scan only makes the kv-node check the partition, which it does in the background.
+  await 60 grep -q partition_unreadable "$KV_CLUSTER_DIR/member-2/kv-node.log"
   # It ended at the first one. The kv-node reads its whole disk through for others.
   each_repair start
   kv-wait --idle --timeout 120s
