@@ -6,286 +6,368 @@ kv-consistency - what a get may and may not return
 
 # DESCRIPTION
 
-A key has N copies, on N members (on N hosts, where members are labelled with hosts). These
-are its *slots*. The next members of the list are its *fallbacks*. A put is done when W copies
-are durable; a get answers when R copies have been looked at. This page says what follows from
-the choice of N, R and W, and shows for each promise that is *not* made the history that
-breaks it.
+This page says what kv promises about reads and writes, and where those promises end.
 
-A keyspace fixes N and gives R and W their defaults. *kv-get*, *kv-put*, *kv-del* and
-*kv-scan* may ask for another R or W, from 1 to N. The keyspace _default_, made by *kv-init*(1),
-has N = min(3, members) and R = W = a majority of N, with sloppy quorums.
+Each key has N *replicas* on N different members. If the members have host labels, the replicas are also on N different
+hosts. The next members in the key's preference list are its *fallbacks*. A coordinator acknowledges a put when W replicas have
+it on disk, and answers a get when it has read R replicas. *kv*(7) defines the other terms.
 
-A keyspace is of one of two kinds, *kv-keyspace create --kind*. *ap*, the default, goes on without a
-majority, and writers that did not know of each other both succeed: there is no compare-and-set and no
-lock. In *cp* each key is linearizable, and a minority is unavailable (*LINEARIZABLE KEYS*). All that comes
-before that section is about *ap*.
+A keyspace sets N and the defaults of R and W. *kv-get*, *kv-put*, *kv-del* and *kv-scan* can ask for another R or W, from 1
+to N. There are two kinds of keyspace, which *kv-keyspace create --kind* selects:
+
+*ap*
+	This kind is the default. It can serve requests without a majority of a key's replicas, and concurrent writers both succeed.
+	It has no compare-and-set and no locks. Its quorums are sloppy or strict.
+
+*cp*
+	Each key is linearizable, and is unavailable without a majority of its replicas. *LINEARIZABLE KEYS* describes this kind.
+	The sections before that one describe ap keyspaces.
+
+*kv-init*(1) creates the ap keyspace _default_ with sloppy quorums. Its N is 3, or the number of members if that is less, and
+its R and W are a majority of N. In this keyspace a get sees every acknowledged put, and a delete removes every acknowledged
+put, as long as a majority of the key's replicas respond within a second. If they do not, fallbacks take their place. Until the
+replicas have caught up, a get may then return an old value, and a delete may miss a value.
+
+A *plain* put or delete is one without a context. An *lww keyspace* is an ap keyspace that was created with *--lww*, in which
+the last write wins.
 
 # WHAT EVERY SET-UP PROMISES
 
-*Durable*
-	Exit 0 from a put means that W copies are on disk: the log of each was synced
-	(*fdatasync*(2), or written with *O\_DSYNC*) before it was counted.
+These promises hold for every N, R and W, for sloppy and strict quorums, and for lww keyspaces. *WHEN DATA IS LOST* says what
+happens when disks fail.
 
-*No write is dropped silently, except with --lww*
-	A value goes only when it expires, or when a put or delete covers it: one with a context
-	that had seen it, or a plain one that found it. Two puts that did not know of each
-	other both stay, as *siblings*. A keyspace made with *--lww* keeps only the put with the
-	higher timestamp, and drops the other without a warning.
+*Durability*
+	Exit 0 from a put means that W replicas or fallbacks have it on disk. Each of them has synced its commit log
+	(with *fdatasync*(2) or *O\_DSYNC*) before it was counted.
 
-*Told apart*
-	Exit 3, *unavailable*: nothing was stored anywhere. Exit 4, *unknown*: it may have been
-	stored, and may show later. A put never says "not done" when it may have been.
+*Only expiry or another write removes a value*
+	The keyspace decides which writes replace a value. Without *--lww*, a write replaces it only if the write's context has
+	seen it, or if the write is plain and finds it. Two puts that did not know of each other both stay (*SIBLINGS*).
+
+	In an lww keyspace, any write with a higher timestamp replaces the value. Of two concurrent puts, both are acknowledged,
+	and one is discarded without a warning.
+
+*A failed write is distinct from an unknown one*
+	Exit 3 (*unavailable*) means that nothing was stored anywhere. Exit 4 (*unknown*) means that the write may have been stored,
+	and may become visible later. kv never reports a write as failed if it may have been stored.
 
 *Safe to try again*
-	A put is one write, however often the client or a coordinator tries it. Before a put is made
-	again, every replica is asked for it. If one has it, that copy is what is stored. A replica or
-	coordinator that stood still refuses, once it goes on, the puts that it was sent before.
-	With *strict* quorums this always holds: if some replicas cannot be asked, the put ends as
-	*unknown*. With *sloppy* quorums the put is then made again. So a value that somebody has read
-	and deleted meanwhile may come back (history 7). No acknowledged put is lost that way.
-	All this holds for a client on its coordinator's host. One elsewhere, as behind a tunnel, shares
-	no clock with it: a try that lay in the socket of a coordinator that stood still may be carried
-	out late, and then replace what was written since.
+	A put remains one write when the client or a coordinator retries it. Before a retry, the coordinator asks every replica
+	for the put. If one has it, the coordinator stores that version and creates no new one. When a paused replica or coordinator
+	resumes, it refuses the earlier attempts that were sent to it. There are two exceptions:
 
-*Whole values*
-	A block whose checksum fails counts as no answer of that replica, never as an old value or "no
-	such key"; where too few others are left, the command says so (exit 6).
+	- If no replica reports the put and some cannot be asked, a strict put ends as *unknown*, but a sloppy put is applied again.
+	  A value that was read and deleted in the meantime may then come back (history 7). Without *--lww*, no acknowledged put is
+	  lost that way. In an lww keyspace, the repeated put has a new timestamp, and may win over a put that was acknowledged in
+	  the meantime.
+	- A client on another host than its coordinator, for example behind a tunnel, shares no clock with it. If that coordinator
+	  is paused, it may later execute an attempt that was waiting in its socket, and so replace a newer write.
+
+*Corruption is detected*
+	A replica that reads a block with a bad checksum counts as not having answered. The damage never appears as an old value or
+	as a missing key. If too few intact replicas are left, the command exits with 6.
 
 *Convergence*
-	Once writes stop and the members can reach one another, all copies of a key become equal:
-	hints are handed back, a get mends the stale copies it meets, and *kv-repair*(8) compares
-	the rest.
+	Once writes stop and the members can reach each other, all replicas of a key become equal. Hinted handoff delivers missed
+	writes, read repair updates the stale replicas that a get has read, and *kv-repair*(8) compares the rest.
 
 # SLOPPY AND STRICT
 
-*Sloppy*, the default: a slot that is down or late is stood in for by a live fallback, which
-keeps the write as a *hint* for it. Hints count towards W and are read by gets that go to the
-same fallback. So a put succeeds as long as W members of the key's list, slots and fallbacks,
-can be reached by its coordinator. What is given up: W copies may be where no later get looks.
+With *sloppy* quorums, which are the default, a fallback can take the place of a replica that is down. The fallback stores the
+write as a *hint*, and hands it to the replica when that returns. Hints can count towards W, and a get that asks the same fallback
+reads them. A put therefore succeeds as long as its coordinator can reach W of the key's replicas and fallbacks. The price is
+that a later get may not ask the members that hold the put (history 2).
 
-*Strict*, for a keyspace made with *kv-keyspace create* _NAME_ *--strict*, or a request made
-with *--strict*: only slots count. A get answers only what R slots hold durably, and mends them
-first where they do not. What cannot be done so is *unavailable* (a put: or *unknown*).
+With *strict* quorums, only the key's own replicas count. A get returns only what R replicas have on disk, and repairs them first
+if they differ. If too few replicas respond, a get is *unavailable*, and a put is *unavailable* or *unknown*. Use *kv-keyspace
+create* _NAME_ *--strict* for a whole keyspace, or *--strict* for one request.
 
-# THE TABLE
+## Slow replicas
 
-For N = 3. *Fresh*: a get that begins after a put was acknowledged sees it, or something newer.
-*Monotonic*: of two gets, one after the other, the second never sees something older. *Down*:
-how many of the three slots may be down for puts / gets to go on.
+A fallback counts towards R or W only as a last resort: the coordinator must have *given up* so many replicas that the others
+cannot form the quorum. With N = 3, W = 2 and one replica down, a put waits for the other two. A fallback still stores a hint for
+the third, but that hint does not count. The coordinator gives a replica up when one of these happens:
+
+- Gossip suspects its member.
+- The connection to it is refused or breaks.
+- It reports that it is stopping or cannot serve.
+- It has been silent for the *patience*.
+
+The patience is one second by default. To change it, set _patience_ in the _[coordinator]_ table of *kv.toml*(5). It is limited to two
+thirds of the time that the client allows for one attempt, so a *--timeout* below the default can shorten it.
+
+The coordinator measures silence for each member, not for each request, and probes all replicas once one is late. Only the first
+requests after a failure therefore have to wait. A coordinator that was paused does not count its own pause as the others' silence.
+A replica that is moving is given up when its owner or its successor is. A replica that is refilling, or whose start the voters have
+not confirmed, counts only when a fallback would, and is reported as a fallback (*WHEN DATA IS LOST*).
+
+Until it is given up, a slow replica only changes which replicas a request asks first. A get whose answer is late asks another of
+the key's replicas without waiting for the patience. Writes still go to the slow replica, and if its late answer names a value that
+the write should replace, that value is replaced. A put is minted at a fallback, is applied a second time (history 7), or ends as
+*unknown* only after the silent replicas have been given up.
+
+## What a sloppy quorum promises
+
+Suppose that a request counts no fallback, and that all hints which counted for earlier writes of its key have been handed off to
+their replicas. The request then finds acknowledged writes just as a strict one does:
+
+- With R + W > N, a get sees every acknowledged put.
+- With 2W > N, a plain delete removes every acknowledged put. A plain put replaces it, unless the older value has a later timestamp
+  (*LIMITS*).
+
+More generally, *a pause of any process or disk that is shorter than the patience changes no result*. It changes no exit code, resets
+no watch, loses no lock and raises no alarm. The exceptions are a timeout or ttl that ends during the pause, and a bounded queue that
+fills up.
+
+kv reports when a fallback has counted. The reply to a put has the field _hints_, and the reply to a get has the field _fallbacks_
+(*kv-protocol*(7)). The metric *kv\_coordinator\_fallback\_answers\_total* counts the puts and gets whose quorum needed a fallback.
+
+# CHOOSING R AND W
+
+The table is for N = 3. Gets are *fresh* if a get that begins after a put was acknowledged sees that put or a newer write. They are
+*monotonic* if a get never returns something older than a get that ended before it. In an lww keyspace, the timestamps decide what is
+newer. The columns *puts* and *gets* say how many of the three replicas may be down while those requests still succeed.
 
 [[ *W*
 :[ *R*
 :[ *quorums*
 :[ *fresh*
 :[ *monotonic*
-:[ *down: puts / gets*
+:[ *puts*
+:[ *gets*
 |  2
 :  2
 :  strict
 :  yes
 :  yes
-:  1 / 1
+:  1
+:  1
 |  3
 :  1
 :  strict
 :  yes
-:  no: history 3
-:  0 / 2
+:  no (history 3)
+:  0
+:  2
 |  1
 :  3
 :  strict
 :  yes
 :  yes
-:  2 / 0
+:  2
+:  0
 |  1
 :  1
 :  strict
-:  no: history 1
+:  no (history 1)
 :  no
-:  2 / 2
+:  2
+:  2
 |  2
 :  2
 :  sloppy
-:  while no slot is missed
-:  no: history 2
-:  3 / 2 with fallbacks
+:  yes, unless a fallback counts
+:  no
+:  3
+:  2
 |  3
 :  1
 :  sloppy
-:  while no slot is missed
+:  yes, unless a fallback counts
 :  no
-:  3 / 2 with fallbacks
+:  3
+:  2
 |  1
 :  3
 :  sloppy
-:  while no slot is missed
+:  yes, unless a fallback counts
 :  no
-:  3 / 2 with fallbacks
+:  3
+:  2
 |  1
 :  1
 :  sloppy
 :  no
 :  no
-:  3 / 2 with fallbacks
+:  3
+:  2
 
-In general, with strict quorums: R + W > N makes gets fresh; 2R > N makes them monotonic. A
-put with W = 1 is on one disk when it is acknowledged. If that disk is lost at once, so is the
-put.
+With strict quorums and any N, gets are fresh if R + W > N, and monotonic if 2R > N. With sloppy quorums, gets are fresh if R + W > N,
+under the conditions in *What a sloppy quorum promises*. A sloppy get answers before it repairs the replicas. So one get may see a put
+that has not been acknowledged, and the next may miss it.
 
-With several data centres, a request or its keyspace can ask for a majority of the copies in the coordinator's data centre
-alone (*--r local-quorum*, *--w local-quorum*). Such gets see all puts that waited for *--w each-quorum*, and all that the same data
-centre made with *--w local-quorum*; only the key's own replicas count for these, never stand-ins. Of the others' puts they
-may miss the newest, for as long as the way between takes.
+A put with W = 1 is on only one disk when it is acknowledged. If that disk is lost at once, the put is lost with it.
 
-A get or scan with *--r each-quorum* waits for a majority of the key's own replicas in every data centre. It sees all puts
-that waited for *--w local-quorum*, in whichever data centre. While one data centre has no majority it is *unavailable*, and
-the message names that data centre.
+The sloppy rows assume that the cluster has more than N members, and that enough of them are up. Three members with N = 3 have no
+fallbacks, so there a sloppy quorum survives the same failures as a strict one.
 
-"With fallbacks" means: if the cluster has members beyond the N slots, and enough of them
-live. Three members with N = 3 have none; there a sloppy quorum survives what a strict one
-does. A sloppy get whose slots are all down has only fallbacks to ask. It finds what was put since; a key
-that they do not have is *unavailable*, and not missing. Nor does a copy that refills tell that a key is missing: the
-other slots are asked, whatever R is. If all of them refill, a sloppy get accepts their answers (*WHEN DATA IS LOST*).
+If all replicas of a key are down, a sloppy get can ask only fallbacks. It finds what was put since the replicas went down. A key that
+the fallbacks do not have is reported as *unavailable*, not as missing. A refilling replica cannot show that a key is missing either, so
+the get asks the other replicas, whatever R is. If all of them are refilling, a sloppy get accepts their answers (*WHEN DATA IS LOST*).
+
+## Several data centres
+
+A request or a keyspace can ask for quorums by data centre. Only the key's own replicas count for these, never fallbacks.
+
+*local-quorum*
+	The request waits for a majority of the replicas in the coordinator's data centre. A get with *--r local-quorum* sees all puts
+	that were made with *--w each-quorum*, and all that the same data centre made with *--w local-quorum*. It may miss the newest puts
+	of other data centres while they are in transit.
+
+*each-quorum*
+	The request waits for a majority of the replicas in every data centre. A get or scan with *--r each-quorum* sees all puts that
+	were made with *--w local-quorum* in any data centre. While one data centre has no majority, the request is *unavailable*, and the
+	message names that data centre.
+
+A data centre that is cut off from the voters still serves local-quorum requests of a sloppy keyspace, even if its members restart.
+Restarted members serve strict and cp requests only after the voters have confirmed their starts (*WHEN DATA IS LOST*).
 
 # HISTORIES
 
-A, B, C are a key's slots, D and E its fallbacks; X and Y are coordinators. Time runs down.
+Each history shows a promise that kv does not make. A, B and C are a key's replicas, D and E are its fallbacks, and X and Y are
+coordinators. Time runs downwards.
 
-*1. R + W <= N: a get misses an acknowledged put.* N = 3, W = 1, R = 1, nobody down.
-
-```
-client 1    put k=new through X     A stores it; X answers: done
-client 2    get k     through Y     reads B, whose copy is still on its way: old
-```
-
-*2. Sloppy quorums: R + W > N does not help across a partition.* W = 2, R = 2. The network is
-cut; X sees D and E only, Y sees A, B and C.
+*1. With R + W <= N, a get can miss an acknowledged put.* Here W = 1 and R = 1, and all members are up.
 
 ```
-client 1    put k=new through X     hints at D and E count: done
+client 1    put k=new through X     A stores it: acknowledged
+client 2    get k     through Y     reads B, which lacks the put so far: old
+```
+
+*2. With sloppy quorums, R + W > N does not help across a network partition.* Here W = 2 and R = 2. X can reach only D and E, and has
+given up the replicas. Y can reach A, B and C.
+
+```
+client 1    put k=new through X     hints at D and E count: acknowledged
 client 2    get k     through Y     reads A and B: old
-            the network is mended; D and E hand their hints to A, B and C
+            the network recovers; D and E hand off their hints
 client 2    get k     through Y     new
 ```
 
-A get through X in the meantime would have seen _new_. With strict quorums the put would
-have been *unavailable*.
+A get through X would have returned _new_ during the partition. With strict quorums, the put would have been *unavailable*.
 
-*3. 2R <= N: reads go backwards.* W = 3, R = 1, strict. A put is on its way.
+*3. With 2R <= N, reads can go backwards.* Here W = 3 and R = 1, with strict quorums.
 
 ```
-client 1    put k=new through X     A has stored it, B and C have not yet
+client 1    put k=new through X     A has stored it, B and C not yet
 client 2    get k     through Y     reads A: new
 client 2    get k     through Y     reads B: old
-client 1                            B and C have stored it: done
+client 1                            B and C have stored it: acknowledged
 ```
 
-With R = 2 the first get would have found A and B to differ, stored _new_ at B too, and only
-then answered.
+With R = 2, the first get would have found that A and B differ, and would have stored _new_ at B before it answered.
 
-*4. No set-up here is a compare-and-set.* Both clients read 1 and both write 0. N = 3,
-R = W = 2, strict.
+*4. An ap keyspace has no compare-and-set.* Here R = W = 2, with strict quorums. Both clients read 1, and both write 0.
 
 ```
 client 1    get stock               1, context c
 client 2    get stock               1, context c
-client 1    put stock=0, context c  done
-client 2    put stock=0, context c  done: neither covered the other
-client 1    get stock               two siblings with the same bytes, shown as one
+client 1    put stock=0, context c  acknowledged
+client 2    put stock=0, context c  acknowledged: neither replaces the other
+client 1    get stock               two equal siblings, shown as one
 ```
 
-Two tickets are sold, one was there. No choice of R and W prevents it. *LINEARIZABLE KEYS* do.
+The clients have sold two tickets, although only one was in stock. No choice of R and W prevents that, but a cp keyspace does
+(*LINEARIZABLE KEYS*).
 
-*5. "Unknown" may become true later.*
+*5. A put that ended as unknown can take effect later.*
 
 ```
-client 1    put k=new through X     A stores it; B and C do not answer: exit 4
+client 1    put k=new through X     A stores it; B and C are silent: exit 4
 client 2    get k, R = 2            reads B and C: old
 client 2    get k, R = 2            reads A and B: new
 ```
 
-It may also come true beside a put or delete that was made since, which reached B and C and not A. One with *--w all*
-covers it.
+The value can also survive a later put or delete that reached B and C but not A. A write with *--w all* replaces it.
 
-*6. A plain put does not know what its writer has read.* It covers what is there when it is
-minted, whether the writer saw it or not:
+*6. A plain put can replace a value that its writer has not read.* It replaces whatever is stored when it is minted.
 
 ```
 client 1    get cart                {milk}
-client 2    put cart={milk,bread}   done
-client 1    put cart={milk,eggs}    done: bread is gone
+client 2    put cart={milk,bread}   acknowledged
+client 1    put cart={milk,eggs}    acknowledged: the bread is gone
 ```
 
-Send the context of the get and both stay, as siblings, until somebody merges them:
+If the put carries the context of the get, both values stay as siblings until a client merges them:
 
 ```
 $ kv-get cart --context-to ctx
 $ kv-put cart --context ctx < new
 ```
 
-*7. A sloppy put that is made again may bring back what was deleted.* N = 3, W = 2, R = 1.
+*7. A sloppy put that is applied again can bring back a deleted value.* Here W = 2 and R = 1. This history needs a replica that fails
+while the put is in progress, and stays silent until it is given up.
 
 ```
-client 1    put k=v through X       A stores v; B and C stand still
+client 1    put k=v through X       A stores v; B and C are paused
 client 2    get k                   reads A: v
-client 2    del k, W = 1            A stores the delete: done. Then A stops
-            B and C go on           X asks who has the put: B and C have not, A is silent
-client 1                            X makes the put again at B; C stores it: done
+client 2    del k, W = 1            A stores the tombstone, and then stops
+            B and C resume          X asks for the put: B and C lack it
+client 1                            X gives A up, and applies the put again
+client 1                            B and C store it: acknowledged
 client 2    get k                   v
 ```
 
-A strict put would have been *unknown* (exit 4) instead, and not made again.
+A strict put would have ended as *unknown* (exit 4), and would not have been applied again.
 
 # SIBLINGS
 
-*kv-get* of a key with siblings prints nothing, says so, and ends with exit 5. *--siblings*
-prints them all as JSON Lines. Siblings with the same bytes are shown as one. A delete beside
-a concurrent put is not shown: the write wins. To resolve, put the merged value back with the
-context of the get that showed them:
+Siblings are values of one key whose writers did not know of each other. An lww keyspace has none.
+
+If a key has siblings, *kv-get* prints no value, reports the conflict, and exits with 5. With *--siblings* it prints them all as JSON
+Lines. Siblings with the same bytes are shown as one. If a put and a delete are concurrent, the put wins, and the tombstone is not shown.
+To resolve siblings, put the merged value with the context of the get that returned them:
 
 ```
 $ kv-get cart --siblings --context-to ctx >all && ./merge <all >new && kv-put cart --context ctx <new
 ```
 
-A put is refused (exit 2) if it would leave more than 100 siblings, or more than 4 MiB of
-them. Merging copies, repair and hand-off are never refused for that.
+A put is refused (exit 2) if it would leave more than 100 siblings, or more than 4 MiB of them. This limit never blocks repair, hinted
+handoff or other merges between replicas.
 
-How it is known who knew of whom: each put gets a *dot*, the replica that minted it and a
-counter, and a record carries a *version vector* of all dots that were seen. A coordinator
-never mints. *kv-explain*(1) shows the dots of a key.
+kv detects concurrent writes with dotted version vectors. One replica *mints* each put: it gives the put a *dot*, which consists of that
+replica's identity and a counter. A coordinator never mints. Each record has a *version vector* of all the dots that it has seen.
+*kv-explain*(1) shows the dots of a key.
 
 # LINEARIZABLE KEYS
 
-In a keyspace made with *--kind cp* a majority of the key's slots agrees on every change. There is one value, and no
-siblings, hints, R or W. Each get, put and delete of a key takes effect at one moment between its beginning and its
-end, and everybody sees the same order. Without a majority the key is *unavailable*, never stale.
+In a keyspace that was created with *--kind cp*, a majority of a key's replicas agrees on every change. A key has one value, and there are
+no siblings, hints, R or W. Each get, put and delete takes effect at one moment between its start and its end, and all clients see the same
+order. Without a majority the key is *unavailable*; it is never stale.
 
-*Conditions.* *kv-put* and *kv-del* take *--if-absent*, *--if-present* and *--if-context* _FILE_, and end with 5 where
-the condition is not met. *kv-update*(1) reads a value, has a filter change it, and stores the result only if nobody
-was quicker.
+*Conditions.* *kv-put* and *kv-del* accept *--if-absent*, *--if-present* and *--if-context* _FILE_, and exit with 5 if the condition is not
+met. *kv-update*(1) reads a value, passes it through a filter, and stores the result only if the key has not changed in the meantime.
 
-*Unknown.* Exit 4 means what it means elsewhere: the change may have been made, and shows later or never. It is never
-made twice.
+*Unknown outcomes.* As in other keyspaces, exit 4 means that the change may have been made. It becomes visible later or never, and it is
+never applied twice.
 
-*Between keys* there is no order, and no transaction, even within a key group. A scan reads a majority key by key. It misses nothing that was
-acknowledged before it began, and may show a change that is still being agreed on.
+*Several keys.* There is no order between keys, and there are no transactions, even within a key group. A scan reads each key from a
+majority. It misses nothing that was acknowledged before it began, and it may show a change that the replicas are still agreeing on.
 
-*A counter.* As many as count at the same time, none whose exit code is 0 is lost:
+*Expiry.* A value with *--ttl* is gone for all clients once one coordinator finds that it has expired by the cluster's time (*TIME*).
+
+*Lost replicas.* A replica that has lost its data is refilled with what a majority holds. It counts again after a change of the cluster map,
+which the members make automatically. If a majority of a key's replicas is lost at once, the key is unavailable until an admin runs
+*kv-member accept-loss*. The remaining replicas then count, and acknowledged changes may be missing. The replica of a dead member counts
+as lost. If a majority is dead, *kv-member dead* has already shown that loss to the admin, and the remaining replicas count.
+
+## Examples
+
+*A counter.* Any number of clients can run this command at once. Every increment that exits with 0 is counted.
 
 ```
 $ kv-update hits --with 'read -r n; echo $((n + 1))'
 ```
 
-*A lock.* *kv-lock*(1) renews its lock while the command runs, and stops the command before the lock can expire. A holder whose
-machine is paused past the ttl can still overlap with the next one, which the lock's fence exposes.
+*A lock.* *kv-lock*(1) renews its lock while the command runs, and stops the command before the lock can expire. If the holder's machine is
+paused for longer than the ttl, the holder can still overlap with the next one. A resource can detect that by the lock's fence.
 
 ```
 $ kv-lock --keyspace locks report -- ./make-report
 ```
 
-*A queue* whose jobs run once each, however many take from it. A job that was taken by somebody who died stays taken
-until the claim expires. The claim outlives the job, too: give each job a name of its own.
+*A queue.* Each job runs once, however many workers there are. If a worker dies, its job stays claimed until the claim expires. The claim
+also outlives a finished job, so give each job a unique name.
 
 ```
 $ kv-scan --keys --prefix job: | while read -r job; do
@@ -294,107 +376,128 @@ $ kv-scan --keys --prefix job: | while read -r job; do
   done
 ```
 
-*Time.* A value with *--ttl* is gone for everybody once one coordinator finds that it has expired by the cluster's time
-(*TIME*).
-
-*After losses.* A copy that lost its data is filled with what a majority holds. It counts again after a change of the
-cluster map, which the members make by themselves. If a majority of the copies is lost at once, the key
-is unavailable until an admin runs *kv-member accept-loss*. Then the remaining copies
-count, and acknowledged changes may be missing. The copy of a dead member counts as lost. If a majority is dead,
-*kv-member dead* has shown that loss, and the remaining copies count.
-
 # TIME
 
-Timestamps and expiry use the *cluster's time*, which is the median of the members' clocks. One wrong clock among three or
-more therefore loses no write, hides no key and frees no lock early. A member that hears too few clocks keeps its last
-agreed offset. A cluster of one member uses its host's clock. *kv-status*(1) reports a clock that differs from the others.
+Timestamps and expiry use the *cluster's time*, which is the median of the members' clocks. One wrong clock among three or more therefore
+loses no write, hides no key and frees no lock early. A member that hears too few clocks keeps its last agreed offset. In a cluster of one or
+two members, a member that has no agreed offset uses its host's clock. *kv-status*(1) reports a clock that differs from the others.
 
-In a keyspace made with *--lww*, the write with the highest timestamp wins. A replica stamps a new write later than the value
-that it holds, even if that value's timestamp lies in the future, so the key stays writable.
+In an lww keyspace, the write with the highest timestamp wins. A replica gives a new write a later timestamp than that of the value which it
+holds. It does so even if that timestamp lies in the future, so the key stays writable.
+
+## Disputed time
+
+After its start, a member of a cluster of three or more trusts no clock until a second one agrees with it. Dead members do not count towards
+the three. The member's time is *disputed* while it hears no other member, or only one whose clock differs from its own, as can happen after a
+power cut. Nothing expires at that member, so a get in an ap keyspace may return a value whose ttl has passed. These requests exit with 3:
+
+- puts with a ttl, including the keyspace's default ttl;
+- puts and deletes in lww keyspaces;
+- requests for a cp key whose value has a ttl, such as a lock.
+
+All other requests are served. The dispute ends when two clocks agree, when the member hears two other clocks and can take the median, or when
+another member reports the agreed time. *kv-status*(1) reports a dispute. To end it, start more members or correct the wrong clock.
 
 # DELETES AND EXPIRY
 
-A delete stores a tombstone, so that copies which missed it learn of it. A plain delete (one without a context) removes every
-value that the replicas report before it is acknowledged, whatever their timestamps are. A plain put replaces what the minting
-replica holds, and those values at other replicas that have older timestamps. A value with *--ttl* becomes a tombstone at an
-instant that the minting replica sets.
+A delete stores a *tombstone*, so that replicas which missed the delete learn of it. A value with *--ttl* becomes a tombstone at an instant that
+the minting replica sets.
 
-With sloppy quorums, a plain delete or put can miss an acknowledged value that is still a hint or at a late replica. That value
-then stays. A replica that stalls for a tenth of a second can cause this, if the cluster has more members than N. If a delete must remove
-every earlier put, make all writes strict, with W above N / 2.
+A plain delete removes every value that the replicas report before it is acknowledged, whatever their timestamps are. A plain put replaces what
+the minting replica holds, and those values at other replicas that have older timestamps.
 
-Tombstones and expired values leave the disk by a *purge*: once every copy has the same, and nothing older can come
-back from a hint, a repair or a member that was away. No clock decides it. It takes about half a minute where an
-eighth of a partition, and at least 16 records, are dead; elsewhere a day. A kv-node that was restarted looks for dead
-records at a thousand records a second. The value of a deleted key needs no purge, and goes at the next compaction. An
-expired value keeps its space until its purge. Files shrink once a fifth of their bytes is purged, or nothing is written.
-A member that is down holds the purges of its partitions up until it is back, or is
-declared dead (*kv-member*(1)); *kv-status*(1) names it once a purge is due. A copy that missed a purge, because its directory was
-rolled back, serves nothing. It is dropped and refilled once another member has a whole copy, and kept if none has.
+With 2W > N, a plain delete removes every acknowledged put, also when replicas are slow. With sloppy quorums there is an exception after replicas
+were given up. A plain delete or put can miss a value if it counts a fallback itself, or if a hint that counted for that value has not been
+handed off yet. The missed value then stays. If a delete must remove every earlier put even during such an outage, make all writes strict.
 
-A key's context gains a pair with each crash or move of a member that mints for it. A purge trims a context of more than
-32 pairs to those that its values need, within a day. It passes over a key that was written in the last five
-seconds, so a key that never rests keeps its pairs. Contexts that clients hold stay valid.
+## Purges
+
+A *purge* removes tombstones and expired values from the disks. It waits until all replicas have the same record, and until no older value can
+come back from a hint, a repair or a member that was away. There is no grace period, so a purge does not depend on how long a member was away.
+
+- If at least an eighth of a partition's records, and at least 16, are deleted or expired, they are purged in about half a minute. Otherwise it
+  takes up to a day. A kv-node that was restarted searches for such records at a thousand records a second.
+- The value of a deleted key needs no purge; the next compaction removes it. An expired value keeps its disk space until it is purged.
+- Files shrink once a fifth of their bytes has been purged, or when writes stop.
+- A member that is down delays the purges of its partitions until it returns or is declared dead (*kv-member*(1)). *kv-status*(1) names it once a
+  purge is due.
+- A replica that missed a purge, because its directory was rolled back, serves nothing. It is dropped and refilled once another member has a whole
+  replica. Until then it is kept.
+
+A key's context gains an entry with each crash or move of a member that mints for it. Within a day, a purge trims a context of more than 32 entries
+to those that its values need. The purge skips a key that was written in the last five seconds, so a key that is written constantly keeps its entries.
+Contexts that clients hold stay valid.
 
 # SCANS
 
-A page of a scan looks at R copies of every key in it, as a get does. A strict scan with
-R + W > N shows every put that was acknowledged before the page was asked for. It mends
-nothing, and it is no snapshot: keys put while it runs may be in it or not.
+A page of a scan reads R replicas of every key in it, as a get does. With R + W > N, a strict scan shows every put that was acknowledged before the
+page was requested. A scan repairs nothing, and it is not a snapshot: it may or may not show keys that are put while it runs.
 
-The same holds for a scan within a key group, and for an unordered scan. Key groups (*kv-keyspace*(1)) change only where keys are stored. A scan
+The same holds for an unordered scan, and for a scan within a key group. Key groups (*kv-keyspace*(1)) change only where keys are stored. A scan
 within one group needs only the replicas of its partition, so it also succeeds while other partitions are unavailable.
 
 # WATCHES
 
-Once writes to a key stop and its replicas agree, the last line that *kv-watch*(1) has printed about it is its state. States in between may
-be skipped, a line may be repeated, and there is no order between keys. In a cp keyspace, a key never goes back to an older state.
+Once writes to a key stop and its replicas agree, the last line that *kv-watch*(1) has printed about the key is its current state. The watch may skip
+intermediate states and repeat a line, and there is no order between keys. In a cp keyspace, it never shows an older state of a key after a newer one.
 
 # WHEN DATA IS LOST
 
-A put that was acknowledged with W = w survives the loss of any w - 1 of the disks that held it. To replace a disk, stop the
-member, empty its directory and start it. Run *kv-wait --settled* before you replace the next one.
+An acknowledged put survives the loss of any W - 1 of the disks that held it. To replace a disk, stop the member, empty its directory and start it.
+Run *kv-wait --settled* before you replace the next one.
 
-*Empty and old directories.* The voters record each start of a kv-node. A kv-node that writes renews its start every few
-seconds and when it stops, so a copy of its directory that was made while it ran is detected, too. Until a majority of them has confirmed that the
-directory continues the last recorded start, the member counts for no strict or cp request. That wait has no time limit, but
-sloppy requests resume after three seconds. If the voters are lost, *kv-member vouch* replaces their verdict, and *kv-recover*(1) replaces the voters. A directory
-that was wiped, restored or mounted late is *behind*: its copies refill from the other members before they count again. These are all its copies
-by the current cluster map, also those that the member has gained since the directory was copied.
+## Empty and old directories
 
-*Known losses.* A refill needs a whole copy as its source. If every copy of a partition has lost data (with N = 1, the only
-one), the refill does not end. The same holds if a write quorum has: a majority of a cp keyspace's copies, or W copies of a
-strict keyspace. Strict and cp requests to that partition fail, and so does *kv-dump*(1) without *--sloppy*.
-Sloppy requests use what is left, and scans print a warning. *kv-status*(1) names the partitions and keyspaces until an admin
-runs *kv-member accept-loss*. If one copy is still whole, sloppy keyspaces in the same partitions do not have to wait for that: they can be
-read and dumped as usual once the other copies have caught up. A copy counts as lost if its member is dead, or until its refill
-has ended. Agreeing to *kv-member dead* does not cover a disk that is lost later.
+The voters record each start of a kv-node, and confirm that its directory continues the last recorded start. A kv-node that writes renews its start
+every few seconds and when it stops, so the voters also detect a copy of the directory that was made while it ran.
 
-*Damaged blocks.* A damaged block makes only its own keys unreadable, and only at that member. They are fetched again from
-another copy. If no copy can read them, requests for them fail until *kv-member accept-loss* gives them up.
+Until a majority of the voters has confirmed its start, a member counts for no strict or cp request. That wait has no time limit, but sloppy requests
+can use the member after three seconds. *kv-can-stop*(1) therefore refuses to stop a member if the voters would lose their majority. With fewer than
+three voters none can be spared, and it only warns. If the voters are lost, *kv-member vouch* replaces their verdict, and *kv-recover*(1) replaces the
+voters.
+
+A directory that was wiped, restored or mounted late is *behind*. Its replicas refill from the other members before they count again. This applies to
+all of the member's replicas in the current cluster map, including those that it has gained since the directory was copied.
+
+## Known losses
+
+A refill needs a whole replica as its source. It does not end if every replica of a partition has lost data, which with N = 1 is the only one. Nor
+does it end if a write quorum has lost data: a majority of the replicas in a cp keyspace, or W replicas in a strict keyspace. A replica counts as lost
+until its refill has ended, and also if its member is dead. Agreeing to *kv-member dead* does not accept the later loss of another disk.
+
+Until an admin runs *kv-member accept-loss*, such a partition behaves as follows:
+
+- Strict and cp requests fail, and so does *kv-dump*(1) without *--sloppy*.
+- Sloppy requests use the data that is left, and scans print a warning.
+- *kv-status*(1) names the partition and its keyspaces.
+
+If one replica is still whole, sloppy keyspaces in the same partition do not have to wait for the admin. They can be read and dumped as usual once
+the other replicas have caught up.
+
+## Damaged blocks
+
+A damaged block makes only its own keys unreadable, and only at that member. The member fetches them again from another replica. If no replica can
+read them, requests for them fail until *kv-member accept-loss* gives them up.
 
 # WHICH PROCESS IS A MEMBER
 
-An answer counts only for the member that gave it. If a member's address leads to another member, that one refuses the
-request, and the intended member counts as unreachable.
+An answer counts only for the member that gave it. If a member's address leads to another member, that one refuses the request, and the intended member
+counts as unreachable.
 
-A daemon is *displaced* if another process answers as its member at the address in the cluster map. It is also displaced until
-that address has led to the daemon itself, if its kv.toml has another address or the host name stands for another machine. A
-displaced daemon serves no data and casts no vote. So a clone of a member that is started elsewhere cannot change the original
-cluster.
+A daemon is *displaced* if another process answers as its member at the address in the cluster map. If the daemon's kv.toml has another address, or
+the host name resolves to another machine, the daemon is also displaced until the map's address has led to the daemon itself. A displaced daemon serves
+no data and casts no vote. So a clone of a member that is started elsewhere cannot change the original cluster.
 
-A member that was declared dead counts towards no quorum at any coordinator that has the new map. Its own daemons stop serving
-when they receive that map.
+A member that was declared dead counts towards no quorum at any coordinator that has the new map. Its own daemons stop serving when they receive that map.
 
 # LIMITS
 
-These are the cases that kv cannot detect or prevent. Each says what can go wrong, and how to avoid it.
+kv cannot detect or prevent the following cases. Each entry says what can go wrong, and how to avoid it.
 
 ## Old directories
 
-kv detects a restored or emptied directory by the voters' record of its starts. If it misses one, the member counts although it
-lacks acknowledged writes, and strict or cp gets may return old values. To be safe, start a member with an empty directory in
-place of a snapshot.
+kv detects a restored or emptied directory by the voters' record of its starts. If it misses one, the member counts although it lacks acknowledged
+writes, and strict or cp gets may return old values. To be safe, start a member with an empty directory instead of a snapshot.
 
 - kv cannot detect a kv-node snapshot, or deleted log files, if only the writes of the last two seconds before a crash are missing.
   In a cluster of more than 20 members, that time is a tenth of a second for each member.
@@ -408,41 +511,43 @@ place of a snapshot.
   replicas had are gone. Replace one disk at a time, and run *kv-wait --settled* in between.
 - *kv-member accept-loss* and *kv-member vouch* override kv's checks. After them, acknowledged writes may be missing.
   The same holds after *kv-recover*(1), if its plan lists losses.
-- *kv-member accept-loss* holds for its partitions until their replicas count again, usually for seconds. If another of their disks
+- *kv-member accept-loss* applies to its partitions until their replicas count again, which usually takes seconds. If another of their disks
   is lost in that time, kv may not ask again.
 
 ## Clones and dead members
 
-- A clone of a member takes itself for the original if the member's address leads to the clone, as it may in another container.
+- A clone of a member acts as the original if the member's address leads to the clone, as it may in another container.
   Do not let a clone reach the other members.
-- A member that was declared dead, and is cut off from all others, does not learn of it. Its own coordinator still serves gets with
+- A member that is cut off from all others does not learn that it was declared dead. Its own coordinator still serves gets with
   R = 1 and puts with W = 1, and those puts are lost. After a restart it serves only sloppy requests. Switch the machine off before
   you declare it dead.
-- Members that *kv-recover --lost* has left out do not learn of it. If they run, they may serve clients as the old cluster, and
-  those writes never reach the recovered one. Keep them off.
+- Members that *kv-recover --lost* has left out do not learn of the recovery. If they run, they may serve clients as the old cluster, and
+  those writes never reach the recovered one. Keep them switched off.
 
 ## Concurrent writes in ap keyspaces
 
-- A delete without a context may remove a concurrent put. Use *kv-del --context* to keep such puts; that does not help in an
-  *--lww* keyspace.
-- A plain put may fail to replace an older value that has a later timestamp. That value stays as a sibling, and wins in an
-  *--lww* keyspace. A put with a context replaces every value that its get has seen.
+- A plain delete may remove a concurrent put. Use *kv-del --context* to keep such puts. That does not help in an lww keyspace.
+- A plain put may fail to replace an older value that has a later timestamp. That value stays as a sibling, or wins in an
+  lww keyspace. A put with a context replaces every value that its get has seen.
 - After you alter R, W or strictness, gets may miss earlier puts until *kv-wait --settled* returns.
 
 ## Clocks
 
-- If the clocks of two members are wrong, values can expire early or late. Correct a clock as soon as *kv-status*(1) reports it.
-- A member that starts with a wrong clock uses that clock until it hears from another member.
+- If the clocks of two members are wrong, values can expire early or late. In a cluster of one or two members, one wrong clock is enough.
+  Correct a clock as soon as *kv-status*(1) reports it.
 - The members' times may differ by about half a second, so a value can expire that much early. *kv-lock*(1) allows for that.
 
-## Versions before 0.3.0
+## Older versions
 
 Upgrade all members and commands to remove these limits.
 
-- An older member uses its own clock. It does not detect a wrong address, or that it is a clone or was declared dead.
-- An older *kv-member* checks a change only before it asks for confirmation, so two admins can make changes that are unsafe together.
-- Members that go back to an older version while a keyspace has key groups cannot read newer cluster maps. If they stopped in the seconds in which that keyspace was created,
-  they start, and serve by their last map, even keyspaces that were dropped since. *kv-status* names them.
+- A coordinator before version 0.4.0 has no patience setting, and counts a fallback as soon as a replica is late. A member before that version
+  uses its own clock after its start, until it hears from another member.
+- A member before version 0.3.0 always uses its own clock, and so does a newer member that hears only such members after its start. The older
+  member does not detect a wrong address, or that it is a clone or was declared dead.
+- A *kv-member* before version 0.3.0 checks a change only before it asks for confirmation, so two admins can make changes that are unsafe together.
+- Members that are downgraded below version 0.3.0 while a keyspace has key groups cannot read newer cluster maps. If they stopped in the seconds in
+  which that keyspace was created, they start and serve by their last map, even keyspaces that were dropped since. *kv-status* names them.
 
 # SEE ALSO
 
