@@ -28,6 +28,9 @@ load mistakes
 
 @test "kv-can-stop keeps a majority of the voters running, although they hold no data" {
   start_cluster 1 --standby 2 --partitions 4
+  # The members that stand by become voters a moment after they have joined.
+  await 30 reports 2 .gossip.voter
+  await 30 reports 3 .gossip.voter
   await 30 kv-can-stop 2
   kv-cluster stop 2
   assert_exit 1 kv-can-stop 3
