@@ -51,6 +51,15 @@ TEST_F(MapChangeTest, NoKeyspaceHasTheNumberOfADroppedOne) {
   }
 }
 
+TEST_F(MapChangeTest, ADroppedNumberThatIsAheadOfTheEpochIsNotUsedAgain) {
+  const auto ahead = static_cast<KeyspaceId>(map_.epoch + 1);
+  map_.dropped = {ahead};
+  for (const char* name : {"a", "b"}) {
+    make(name);
+    EXPECT_GT(map_.keyspace(name)->id, ahead);
+  }
+}
+
 TEST_F(MapChangeTest, AnEmptiedKeyspaceKeepsItsSettingsAndItsClients) {
   map_ = *with_keyspace(map_, {.name = "a", .r = 1, .ttl = 1h});
   map_ = *with_client(map_, {"web", std::string(32, 'k'), ClientRole::write, {"a"}});

@@ -370,6 +370,26 @@ TEST_F(DroppedHintTest, AFallbackThatBecomesAnOwnerKeepsNoneOfThem) {
   EXPECT_EQ(told_leaves(), computed_leaves());
 }
 
+TEST_F(DroppedHintTest, APromotionThatWaitedForTheDiskStoresNoneOfThem) {
+  const MapPointer promoted = map_with_rows(6, [](PartitionRow& row) {
+    row.slots[2].owner = 4;
+    row.fallbacks = {5};
+  });
+  ClusterMap later = *promoted;
+  later.epoch = 7;
+  keep_hints();
+  engine->all_cold = true;
+  replica->set_map(promoted);
+  run();
+  ASSERT_GT(engine->waiting_reads(), 0u);
+  replica->set_map(after_drop(later));
+  run();
+  engine->all_cold = false;
+  while (engine->waiting_reads() > 0) engine->answer_read();
+  expect_nothing_left();
+  EXPECT_EQ(told_leaves(), computed_leaves());
+}
+
 TEST_F(DroppedHintTest, AKeyspaceThatTheMapHasForgottenIsRemovedToo) {
   const MapPointer promoted = map_with_rows(6, [](PartitionRow& row) {
     row.slots[2].owner = 4;
