@@ -61,7 +61,7 @@ Set the same *weight* in its kv.toml, or *kv-status*(1) reports the difference.
 run again, they serve nothing once they have the new map. Make sure that the machine is off: while it is cut off from all
 others, it still serves requests with R = 1 or W = 1 through its own coordinator. What only this member had is
 lost: puts that were acknowledged by it alone (W = 1), keyspaces with N = 1, and puts whose other copy another member has
-lost and still refills. The last two must be agreed to by *--last-copies*. A member that is alive is refused, even if only this command reaches it, and so is
+lost and still refills, or has refilled but does not count for cp keys yet. The last two must be agreed to by *--last-copies*. A member that is alive is refused, even if only this command reaches it, and so is
 one without which no majority of the voters is left. *plan* shows why *dead* would be refused. If W copies of a partition
 would then be dead, the plan warns that the latest puts may be lost. The agreement covers only what the plan shows. Until the
 member's copies are rebuilt, a disk that is lost later can cost a write quorum, and then needs *accept-loss*.
@@ -99,6 +99,9 @@ requests to them fail until the loss is accepted. The command lists the partitio
 hold, and waits until the result counts as whole. Keys that all copies lack are given up. It also gives up the keys of damaged
 blocks that no copy can read (*kv-node*(8), *DAMAGED DATA*). Every member that holds such a copy
 must run and have the voters' verdict on its start, or be declared dead.
+
+The consent covers only the loss that was shown. If another replica of these partitions loses data, or the kv-node of a shown
+replica restarts, before the replicas count again, the command fails, and *kv-status*(1) reports the loss that is left to accept.
 
 *accept-loss* also adopts an old directory. If a member has run without its volume, the volume counts as old when it returns,
 although with N = 1 it has the only data. Stop the member, mount the volume, start the member, and then accept the loss. Writes
@@ -191,11 +194,12 @@ and the others go on. *--wait* and *kv-status*(1) name the daemon.
 
 *3*
 	No coordinator answered, the new member did not, or no majority of the voters: nothing was
-	changed. *accept-loss*, *vouch*: a member that is needed does not answer or is not ready.
+	changed. *accept-loss*, *vouch*: a member that is needed does not answer or is not ready. *accept-loss*: the loss
+	has grown since it was shown.
 
 *4*
-	No answer in time; the change may have been made. *list* tells. *accept-loss*: the copies are still being merged; if a
-	kv-node restarts before that ends, run the command again.
+	No answer in time; the change may have been made. *list* tells. *accept-loss*: the copies are still being merged, or more
+	was lost meanwhile. In that case, or if a kv-node restarts before the merge ends, run the command again.
 
 *5*
 	With *--wait*, of *remove*, *replace* and *standby*: another change has undone this one meanwhile.

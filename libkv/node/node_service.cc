@@ -319,6 +319,18 @@ void NodeService::on_verify(PeerId from, const msg::Ask& ask) {
 }
 
 void NodeService::on_accept_loss(PeerId from, const msg::Ask& ask) {
+  // The admin has seen what this kv-node had in that life. It may have lost more since.
+  const auto is_of_another_life = [this](const Report& copy) {
+    const Report* life = copy.find("life");
+    return life != nullptr && life->as_unsigned() != replica_->life();
+  };
+  if (std::ranges::any_of(ask.arguments.elements(), is_of_another_life)) {
+    return outbox_.add(
+        from, msg::Told{ask.id,
+                        Answer::busy,
+                        "its kv-node has restarted since the loss was shown: run the command again",
+                        {}});
+  }
   accept_loss(ask.arguments);
   outbox_.add(from, msg::Told{ask.id, Answer::ok, "", {}});
 }
@@ -417,7 +429,7 @@ Report NodeService::status() const {
   Report report = Report::object();
   report.set("member", self_.number).set("epoch", replica_->epoch());
   report.set("cluster", directory_.cluster().to_hex());
-  report.set("start", replica_->incarnation().start_number());
+  report.set("start", replica_->incarnation().start_number()).set("life", replica_->life());
   report.set("start_judged", start_->check().is_judged());
   report.set("last_judged_start", start_->check().lineage().judged);
   report.set("verdict_is_overdue", replica_->doubt_is_overdue());

@@ -97,6 +97,8 @@ class Replica {
   /// What to show to the voters at the start; until they have judged a kept incarnation (or the
   /// wait for it is over and a new one is drawn) every mint is answered `busy`.
   const Incarnation& incarnation() const { return core_.incarnation; }
+  /// Changes with each start, and whenever the voters find that the directory is behind.
+  uint64_t life() const { return core_.partitions.life; }
   /// The voters' word. Not known: another one is drawn, and signalled.
   void on_start_judged(bool known);
 

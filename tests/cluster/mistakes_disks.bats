@@ -113,6 +113,35 @@ lose_one_of_two_holders() {
   assert_gets cp 20 old
 }
 
+@test "an accepted loss does not cover a disk that is lost right afterwards" {
+  local member copies
+  start_cluster 3 --partitions 1
+  kv-keyspace create cp --kind cp
+  kv-put --keyspace cp balance 100
+  kv-wait --settled
+  copies=$(kv-ring --json | jq -c '[.placements[] | {placement, partition: 0}]')
+  # The refills must not end before the third disk is lost.
+  for member in 1 2 3; do kv-cluster stop "$member" kv-repair; done
+  for member in 1 2 3; do
+    kv-cluster stop "$member" kv-node
+    lose_node_data "$member"
+    kv-cluster start "$member" kv-node
+    await 30 reports "$member" '.node.start_judged and .node.refilling == 1'
+    [[ $member == 2 ]] || continue
+    "$BATS_TEST_DIRNAME/ask" "$(coordinator 1)" accept-loss "$copies"
+    "$BATS_TEST_DIRNAME/ask" "$(coordinator 2)" accept-loss "$copies"
+  done
+  # A consent that was meant for an earlier start is refused.
+  "$BATS_TEST_DIRNAME/ask" "$(coordinator 3)" accept-loss "$(jq -c '.[].life = 2' <<<"$copies")" >out
+  grep 'has restarted since the loss was shown' out
+  for member in 1 2 3; do kv-cluster start "$member" kv-repair; done
+  assert_exit 1 kv-wait --settled --timeout 8s
+  has_trouble 'no whole copy is left of partition 0'
+  assert_exit 3 kv-get --timeout 1s --keyspace cp balance
+  kv-member accept-loss --yes
+  assert_exit 1 kv-get --keyspace cp balance
+}
+
 # bats test_tags=faults
 @test "a member is declared dead after another has lost its disk only if that loss is accepted" {
   lose_one_of_two_holders

@@ -256,6 +256,27 @@ EOF
   assert_holds two 100 value --strict
 }
 
+# bats test_tags=faults
+@test "kv-member accept-loss accepts nothing if another disk was lost during the question" {
+  local member
+  start_cluster 3 --partitions 2
+  kv-keyspace create cp --kind cp
+  kv-put --keyspace cp balance 100
+  kv-wait --settled
+  lose_data_of() {
+    for member in "$@"; do kv-cluster stop "$member" kv-node; done
+    for member in "$@"; do rm -r "$(data "$member")/node"; done
+    for member in "$@"; do kv-cluster start "$member" kv-node; done
+    for member in "$@"; do await 30 reports "$member" '.node.start_judged and .node.refilling == 2'; done
+  }
+  lose_data_of 1 2
+  run_until_question 'kv-member accept-loss'
+  lose_data_of 3
+  agree_and_expect 3
+  grep 'nothing was accepted' terminal
+  for member in 1 2 3; do refute has_logged "$member" kv-node loss_accepted; done
+}
+
 @test "kv-keyspace drop and empty spare a keyspace that was made anew during the question" {
   use_shared_cluster 1 --partitions 2
   local action carts=$KV_KEYSPACE-carts

@@ -22,6 +22,17 @@ Result<ClusterSurvey> survey_of(Session& session) {
   return found;
 }
 
+/// The coordinator that is asked may get a new map later than the one that proposed it.
+Result<ClusterSurvey> survey_with_epoch(Session& session, Epoch epoch) {
+  const Instant deadline = session.clock().now() + session.settings().timeout;
+  for (LongWait wait(session.client());; wait.pause()) {
+    KV_ASSIGN(ClusterSurvey found, survey_of(session));
+    if (number_at(found.ring, {"epoch"}) >= epoch) return found;
+    if (session.clock().now() >= deadline)
+      return fail(ErrorKind::unavailable, "the coordinator that answers has an older cluster map");
+  }
+}
+
 const MemberSurvey* find_member(const ClusterSurvey& found, MemberNumber member) {
   const auto at = std::ranges::find(found.members, member, &MemberSurvey::member);
   return at == found.members.end() ? nullptr : &*at;
@@ -68,20 +79,37 @@ std::set<PartitionKey> partitions_of(const KnownLosses& losses) {
   return all;
 }
 
+/// Returns the argument of accept-loss for one member: its copies that have lost data.
+Report consents_for(MemberNumber member, const ClusterSurvey& found, const KnownLosses& losses,
+                    const std::set<PartitionKey>& partitions) {
+  const uint64_t life = life_of(found, member);
+  Report list = Report::array();
+  for (const PartitionKey& key : partitions) {
+    if (!losses.lacking.contains({member, key.placement, key.partition})) continue;
+    Report copy = Report::object().set("placement", key.placement).set("partition", key.partition);
+    if (life != 0) copy.set("life", life);
+    list.append(std::move(copy));
+  }
+  return list;
+}
+
 Status wait_until_counted(Session& session, const std::set<PartitionKey>& partitions,
-                          const Messages& messages) {
+                          const ClusterSurvey& accepted, const Messages& messages) {
   const Instant deadline =
       session.clock().now() + std::max<Duration>(session.settings().timeout, 60s);
   for (LongWait wait(session.client());; wait.pause()) {
     KV_ASSIGN(const ClusterSurvey found, survey_of(session));
     auto left = std::ranges::count_if(refilling_copies(found, true), [&](const Copy& copy) {
-      return partitions.contains({static_cast<PlacementId>(std::get<1>(copy)),
-                                  static_cast<PartitionId>(std::get<2>(copy))});
+      return partitions.contains(partition_of(copy));
     });
     left += std::ranges::count_if(known_losses(found).blocks, [&](const PartitionKey& key) {
       return partitions.contains(key);
     });
     if (left == 0) return {};
+    if (has_loss_grown(accepted, found, partitions))
+      return fail(ErrorKind::unknown,
+                  "another replica has lost data, or a kv-node has restarted, since the loss was "
+                  "accepted; kv-status shows the loss that is left to accept");
     const std::string text = std::to_string(left) + " copies are still being made equal";
     if (session.clock().now() >= deadline)
       return fail(ErrorKind::unknown, "the loss is accepted, but " + text +
@@ -134,19 +162,23 @@ Result<bool> is_agreed(const MemberOptions& options, const Messages& messages) {
 }
 
 Status accept_loss_in(Session& session, const std::set<PartitionKey>& agreed,
-                      const Messages& messages) {
-  KV_ASSIGN(const ClusterSurvey found, survey_of(session));
+                      const ClusterSurvey& shown, Epoch epoch, const Messages& messages) {
+  KV_ASSIGN(const ClusterSurvey found, survey_with_epoch(session, epoch));
+  if (has_loss_grown(shown, found, agreed))
+    return fail(ErrorKind::unavailable,
+                "another replica has lost data, or a kv-node has restarted, since the loss was "
+                "shown, so nothing was accepted; kv-status shows the present loss");
   const KnownLosses losses = known_losses(found);
   std::set<PartitionKey> partitions = partitions_of(losses);
   std::erase_if(partitions, [&agreed](const PartitionKey& key) { return !agreed.contains(key); });
   if (partitions.empty()) return {};
   KV_TRY(check_holders_run(found, losses));
-  Report list = Report::array();
-  for (const PartitionKey& key : partitions)
-    list.append(Report::object().set("placement", key.placement).set("partition", key.partition));
-  for (const MemberNumber holder : losses.holders)
-    KV_TRY(ask_member(session, *find_member(found, holder), "accept-loss", list));
-  return wait_until_counted(session, partitions, messages);
+  for (const MemberNumber holder : losses.holders) {
+    Report consents = consents_for(holder, found, losses, partitions);
+    if (consents.elements().empty()) continue;
+    KV_TRY(ask_member(session, *find_member(found, holder), "accept-loss", std::move(consents)));
+  }
+  return wait_until_counted(session, partitions, found, messages);
 }
 
 Result<ExitCode> accept_loss(Session& session, const MemberOptions& options,
@@ -173,14 +205,8 @@ Result<ExitCode> accept_loss(Session& session, const MemberOptions& options,
   KV_TRY(check_holders_run(found, losses));
   KV_ASSIGN(const bool agreed, is_agreed(options, messages));
   if (!agreed) return ExitCode::no;
-  KV_ASSIGN(const ClusterSurvey now, survey_of(session));
-  const std::set<Copy> lacking = known_losses(now).lacking;
-  if (!options.yes &&
-      !std::includes(losses.lacking.begin(), losses.lacking.end(), lacking.begin(), lacking.end()))
-    return fail(ErrorKind::unavailable,
-                "more replicas have lost data than were shown, so nothing was accepted: run the "
-                "command again");
-  KV_TRY(accept_loss_in(session, partitions_of(losses), messages));
+  KV_TRY(accept_loss_in(session, partitions_of(losses), found, number_at(found.ring, {"epoch"}),
+                        messages));
   messages.say("the loss is accepted, and these partitions serve all requests again");
   return ExitCode::done;
 }

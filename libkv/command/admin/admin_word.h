@@ -7,6 +7,7 @@
 #include "libkv/cli/exit_code.h"
 #include "libkv/command/admin/member_command.h"
 #include "libkv/command/session.h"
+#include "libkv/command/status/cluster_survey.h"
 
 namespace kv {
 
@@ -17,11 +18,12 @@ Result<bool> is_agreed(const MemberOptions& options, const Messages& messages);
 /// `kv-member accept-loss`: what is left of the partitions without a whole copy counts from now on.
 Result<ExitCode> accept_loss(Session& session, const MemberOptions& options,
                              const Messages& messages);
-/// Accepts the loss in those of `agreed` that have one, without a question, and waits until their
-/// copies count. Errors: unavailable (a holder does not answer, or the copies do not come to
-/// count).
+/// Accepts the loss in those of `agreed` that have one in the map of `epoch` or a later one,
+/// without a question, and waits until their copies count. `shown`: the survey that the admin's
+/// consent was based on. Errors: unavailable (a holder does not answer, or the loss has grown since
+/// `shown`), unknown (the copies do not come to count).
 Status accept_loss_in(Session& session, const std::set<PartitionKey>& agreed,
-                      const Messages& messages);
+                      const ClusterSurvey& shown, Epoch epoch, const Messages& messages);
 
 /// `kv-member vouch N`: the member counts and votes without the voters' verdict on its start.
 Result<ExitCode> vouch(Session& session, MemberNumber member, const MemberOptions& options,

@@ -97,8 +97,11 @@ class MemberCommand {
     if (!wanted.endpoint.empty()) KV_TRY(meet(&wanted, held.map.cluster, deadline));
     if (wanted.action == MemberChange::Action::undo) KV_TRY(check_leaves(wanted.member, held.map));
     const bool gives_up = wanted.action == MemberChange::Action::dead;
+    ClusterSurvey planned_on;
     if (gives_up && options_.last_copies) {
-      KV_ASSIGN(dead_plan_.given_up, partitions_at_stake(session_, held.map, wanted.member));
+      KV_ASSIGN(planned_on, survey(session_.client(), session_.clock(),
+                                   {.timeout = session_.settings().timeout}));
+      dead_plan_.given_up = partitions_at_stake(planned_on, held.map, wanted.member);
     }
     const Status may_go =
         guard(wanted, held.map, options_.dry_run ? session_.clock().now() : deadline);
@@ -127,8 +130,9 @@ class MemberCommand {
               }));
     if (!dead_plan_.given_up.empty()) {
       // The map has changed, so this is no failure of the command.
-      if (const Status accepted = accept_loss_in(session_, dead_plan_.given_up, messages_);
-          !accepted)
+      const Status accepted =
+          accept_loss_in(session_, dead_plan_.given_up, planned_on, changed.epoch, messages_);
+      if (!accepted)
         messages_.say("member " + std::to_string(wanted.member) +
                       " is declared dead, but some partitions do not count yet (" +
                       accepted.error().what + "): run kv-member accept-loss");

@@ -20,13 +20,11 @@ struct Refills {
 };
 
 /// Lists the partitions that another member refills and of which this one has a copy. What only
-/// these two had is there alone.
-Result<Refills> refills_beside(Session& session, const ClusterMap& map, MemberNumber member,
-                               const std::set<PartitionKey>& given_up) {
-  KV_ASSIGN(const ClusterSurvey found,
-            survey(session.client(), session.clock(), {.timeout = session.settings().timeout}));
+/// these two had is there alone. A copy with cp keys refills until it takes part in rounds again.
+Refills refills_beside(const ClusterSurvey& found, const ClusterMap& map, MemberNumber member,
+                       const std::set<PartitionKey>& given_up) {
   Refills refills;
-  for (const auto& [number, placement, partition] : refilling_copies(found, false)) {
+  for (const auto& [number, placement, partition] : refilling_copies(found, true)) {
     const auto other = static_cast<MemberNumber>(number);
     const PartitionKey key{static_cast<PlacementId>(placement),
                            static_cast<PartitionId>(partition)};
@@ -41,7 +39,9 @@ Result<Refills> refills_beside(Session& session, const ClusterMap& map, MemberNu
 
 Status check_refills(Session& session, const ClusterMap& map, MemberNumber member,
                      const std::set<PartitionKey>& given_up) {
-  KV_ASSIGN(const Refills refills, refills_beside(session, map, member, given_up));
+  KV_ASSIGN(const ClusterSurvey found,
+            survey(session.client(), session.clock(), {.timeout = session.settings().timeout}));
+  const Refills refills = refills_beside(found, map, member, given_up);
   if (refills.partitions.empty()) return {};
   const std::vector<MemberNumber> others(refills.members.begin(), refills.members.end());
   return fail(ErrorKind::invalid,
@@ -78,9 +78,9 @@ Status check_does_not_answer(Session& session, const ClusterMap& map, MemberNumb
 
 }  // namespace
 
-Result<std::set<PartitionKey>> partitions_at_stake(Session& session, const ClusterMap& map,
-                                                   MemberNumber member) {
-  KV_ASSIGN(Refills refills, refills_beside(session, map, member, {}));
+std::set<PartitionKey> partitions_at_stake(const ClusterSurvey& found, const ClusterMap& map,
+                                           MemberNumber member) {
+  Refills refills = refills_beside(found, map, member, {});
   refills.partitions.merge(last_copies_at(map, member));
   return std::move(refills.partitions);
 }

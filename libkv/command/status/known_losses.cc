@@ -87,8 +87,10 @@ void add_lost_blocks(const ClusterSurvey& survey, KnownLosses* losses) {
   for (const MemberSurvey& member : survey.members) {
     if (!member.status) continue;
     for (const Report& copy : elements_at(*member.status, {"repair", "copies_beyond_repair"})) {
-      losses->blocks.insert({static_cast<PlacementId>(number_at(copy, {"placement"})),
-                             static_cast<PartitionId>(number_at(copy, {"partition"}))});
+      const Copy damaged{member.member, number_at(copy, {"placement"}),
+                         number_at(copy, {"partition"})};
+      losses->blocks.insert(partition_of(damaged));
+      losses->lacking.insert(damaged);
       losses->holders.insert(member.member);
     }
   }
@@ -100,7 +102,7 @@ KnownLosses known_losses(const ClusterSurvey& survey) {
   KnownLosses losses;
   add_lost_blocks(survey, &losses);
   const std::set<Copy> refilling = refilling_copies(survey, true);
-  if (refilling.empty()) return losses;
+  if (refilling.empty() && losses.blocks.empty()) return losses;
   std::set<uint64_t> dead;
   for (const Report& member : elements_at(survey.ring, {"members"}))
     if (text_at(member, {"state"}) == "dead") dead.insert(number_at(member, {"member"}));
@@ -110,6 +112,11 @@ KnownLosses known_losses(const ClusterSurvey& survey) {
     for (const Report& row : elements_at(placement, {"rows"})) {
       const PartitionKey key{id, static_cast<PartitionId>(number_at(row, {"partition"}))};
       const RowCopies copies = count_copies(row, key, refilling, dead);
+      if (losses.blocks.contains(key)) {
+        losses.holders.insert(copies.holders.begin(), copies.holders.end());
+        for (const MemberNumber holder : copies.holders)
+          losses.lacking.emplace(holder, key.placement, key.partition);
+      }
       // A loss that only dead members caused was shown when they were declared dead.
       if (copies.lacking.empty()) continue;
       const bool has_none = copies.lost == copies.slots.size();
@@ -122,6 +129,29 @@ KnownLosses known_losses(const ClusterSurvey& survey) {
     }
   }
   return losses;
+}
+
+bool has_loss_grown(const ClusterSurvey& shown, const ClusterSurvey& now,
+                    const std::set<PartitionKey>& partitions) {
+  // Beside a member that is about to be declared dead, a refill is a loss, too.
+  std::set<Copy> known = refilling_copies(shown, true);
+  known.merge(known_losses(shown).lacking);
+  return std::ranges::any_of(known_losses(now).lacking, [&](const Copy& copy) {
+    if (!partitions.contains(partition_of(copy))) return false;
+    const auto member = static_cast<MemberNumber>(std::get<0>(copy));
+    const uint64_t life = life_of(now, member);
+    return !known.contains(copy) || (life != 0 && life != life_of(shown, member));
+  });
+}
+
+uint64_t life_of(const ClusterSurvey& survey, MemberNumber member) {
+  const auto found = std::ranges::find(survey.members, member, &MemberSurvey::member);
+  if (found == survey.members.end() || !found->status) return 0;
+  return number_at(*found->status, {"node", "life"});
+}
+
+PartitionKey partition_of(const Copy& copy) {
+  return {static_cast<PlacementId>(std::get<1>(copy)), static_cast<PartitionId>(std::get<2>(copy))};
 }
 
 std::vector<std::string> describe(const KnownLosses& losses, const ClusterSurvey& survey) {

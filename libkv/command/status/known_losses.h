@@ -21,12 +21,25 @@ struct KnownLosses {
   std::set<std::string> quorum_keyspaces;
   /// The members that hold these partitions and are not dead.
   std::set<MemberNumber> holders;
-  /// The copies in `all_copies` and `quorum` that have lost data.
+  /// The copies that need an admin's consent: in `all_copies` and `quorum` those that have lost
+  /// data, and in `blocks` all.
   std::set<Copy> lacking;
 
   bool empty() const { return all_copies.empty() && quorum.empty() && blocks.empty(); }
 };
 KnownLosses known_losses(const ClusterSurvey& survey);
+
+/// Returns true if, in one of these partitions, `now` has a loss that `shown` did not have: another
+/// copy has lost data, or the kv-node of a copy that had lost some has restarted, perhaps with
+/// less.
+bool has_loss_grown(const ClusterSurvey& shown, const ClusterSurvey& now,
+                    const std::set<PartitionKey>& partitions);
+
+/// Returns the number that changes with each start of the member's kv-node. 0 if it does not
+/// answer, or runs a version before 0.4.0.
+uint64_t life_of(const ClusterSurvey& survey, MemberNumber member);
+
+PartitionKey partition_of(const Copy& copy);
 
 /// One sentence for each kind of loss, with its partitions and keyspaces.
 std::vector<std::string> describe(const KnownLosses& losses, const ClusterSurvey& survey);

@@ -62,8 +62,12 @@ std::string advice_for_absence(const ClusterSurvey& survey,
 
 std::string advice_for_full_disk(const ClusterSurvey& survey, const Report& row) {
   const std::string remedy = remedy_for_full_disk(survey, number_of(row));
-  return on_its_host(row) + "df -h, as the disk of member " + shown_at(row, {"member"}) +
-         " is full; then " + recipe("A disk is full") +
+  const std::string member = shown_at(row, {"member"});
+  const std::string check =
+      flag_at(row, {"disk_is_full"})
+          ? "df -h, as the disk of member " + member + " is full"
+          : "df -h, df -i and quota, as the writes of member " + member + " find no disk space";
+  return on_its_host(row) + check + "; then " + recipe("A disk is full") +
          (remedy.empty() ? "" : ", or, if no space can be freed, " + remedy);
 }
 
@@ -92,7 +96,7 @@ std::string next_command(const ClusterSurvey& survey, const Report& members) {
     } else if (const std::string start = start_command(row); !start.empty()) {
       return start;
     }
-    if (flag_at(row, {"disk_is_full"})) full.push_back(&row);
+    if (has_full_disk(survey, number_of(row))) full.push_back(&row);
     owed += number_at(row, {"hints"}) + number_at(row, {"owed"}) + number_at(row, {"refilling"});
   }
   // To declare a member dead, the voters must be able to store their votes.

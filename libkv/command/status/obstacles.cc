@@ -249,8 +249,8 @@ std::vector<std::string> blockers(const ClusterSurvey& survey) {
   std::vector<std::string> found;
   for (Obstacle& obstacle : obstacles(survey)) found.push_back(std::move(obstacle.text));
   for (const MemberSurvey& member : survey.members) {
-    if (!member.status || !flag_at(*member.status, {"node", "disk_is_full"}) ||
-        is_declared_dead(survey, member.member) || KV_PLANTED(wait_overlooks_full_disk))
+    if (!has_full_disk(survey, member.member) || is_declared_dead(survey, member.member) ||
+        KV_PLANTED(wait_overlooks_full_disk))
       continue;
     const std::string remedy = remedy_for_full_disk(survey, member.member);
     found.push_back("the disk of member " + std::to_string(member.member) +

@@ -23,10 +23,6 @@ const Report& status_of_member(const ClusterSurvey& survey, MemberNumber member)
   return found != survey.members.end() && found->status ? *found->status : kNone;
 }
 
-bool has_full_disk(const ClusterSurvey& survey, MemberNumber member) {
-  return flag_at(status_of_member(survey, member), {"node", "disk_is_full"});
-}
-
 bool has_lost_vote(const ClusterSurvey& survey, const Report& status) {
   const Report* votes = find_at(status, {"gossip", "voter"});
   // With an older map it may not have heard yet that it is a voter. Without any map, it has lost
@@ -42,7 +38,7 @@ bool has_lost_vote(const ClusterSurvey& survey, const Report& status) {
 bool may_have_last_copies(const ClusterSurvey& survey, MemberNumber member) {
   const std::optional<ClusterMap> map = map_of_report(survey.ring);
   if (!map) return false;
-  for (const auto& [other, placement, partition] : refilling_copies(survey, false)) {
+  for (const auto& [other, placement, partition] : refilling_copies(survey, true)) {
     const PartitionRow* row =
         map->row({static_cast<PlacementId>(placement), static_cast<PartitionId>(partition)});
     if (other != member && !map->is_dead(static_cast<MemberNumber>(other)) && row != nullptr &&
@@ -105,6 +101,16 @@ bool can_take_data_of(const ClusterSurvey& survey, const ClusterMap& map, Member
 
 std::string recipe(const char* name) {
   return std::string("recipe \"") + name + "\" in operations.md";
+}
+
+bool has_full_disk(const ClusterSurvey& survey, MemberNumber member) {
+  const Report& status = status_of_member(survey, member);
+  if (flag_at(status, {"node", "disk_is_full"})) return true;
+  // A log that has failed needs a restart, which is an obstacle of its own.
+  if (flag_at(status, {"node", "log_failed"})) return false;
+  const std::string refusing = text_at(status, {"node", "storage", "refusing"});
+  return refusing.find("No space left on device") != std::string::npos ||
+         refusing.find("Disk quota exceeded") != std::string::npos;
 }
 
 std::vector<MemberNumber> barred_voters(const ClusterSurvey& survey) {

@@ -13,6 +13,10 @@ namespace kv {
 /// Returns `recipe "NAME" in operations.md`.
 std::string recipe(const char* name);
 
+/// Returns true if the member's kv-node finds too little free space, or its writes fail for lack of
+/// space although the file system reports some, as under a quota or without free inodes.
+bool has_full_disk(const ClusterSurvey& survey, MemberNumber member);
+
 /// Returns the voters that are dead, or run without their stored votes. Starting them cannot
 /// restore a majority.
 std::vector<MemberNumber> barred_voters(const ClusterSurvey& survey);

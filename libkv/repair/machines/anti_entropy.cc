@@ -147,7 +147,7 @@ void AntiEntropy::ask_owed(Instant now, RepairActions* actions) {
 }
 
 void AntiEntropy::on_owed(const msg::OwedTold& answer, Instant now, RepairActions* actions) {
-  if (answer.id != owed_id_) return;
+  if (answer.id != owed_id_) return on_consents(answer, now, actions);
   owed_id_ = 0;
   if (answer.answer != Answer::ok) return;
   note_losses(answer, now);
@@ -175,6 +175,7 @@ void AntiEntropy::on_owed(const msg::OwedTold& answer, Instant now, RepairAction
   // What a comparison of roots has found equal meanwhile needs no exchange, and is told here.
   for (const msg::OwedRepair& owed : answer.owed) pay_debts(owed.partition, actions);
   for (const PartitionKey& partition : answer.refilling) tell_if_level(partition, actions);
+  ask_for_consents(now, actions);
   damaged_.set(answer.damaged, now);
   look_after_damage(now, actions);
   pump(now, actions);
@@ -193,6 +194,50 @@ void AntiEntropy::note_losses(const msg::OwedTold& answer, Instant now) {
   if (outdated_.empty()) return;
   for (auto& [peer, at] : compare_at_) at = now;
   wake_ = now;
+}
+
+void AntiEntropy::ask_for_consents(Instant now, RepairActions* actions) {
+  std::erase_if(consent_at_,
+                [this](const auto& each) { return !accepted_.contains(each.first.first); });
+  std::erase_if(consent_queries_, [&](const auto& each) {
+    const Instant since = std::max(each.second.asked, transfers_.busy_until(each.first));
+    return now - since > settings_.answer_timeout;
+  });
+  std::map<MemberNumber, std::vector<PartitionKey>> wanted;
+  for (const auto& [partition, since] : refilling_) {
+    if (!accepted_.contains(partition) || !is_level_with_all(partition, since)) continue;
+    for (const MemberNumber peer : sources(partition))
+      if (!is_covered_by_consent({partition, peer}, since)) wanted[peer].push_back(partition);
+  }
+  for (auto& [peer, partitions] : wanted) {
+    if (consent_queries_.contains(peer)) continue;
+    const msg::RequestId id = ids_.next();
+    consent_queries_[peer] = {id, now, std::move(partitions)};
+    actions->sends.push_back({peer, msg::OwedList{id}});
+  }
+}
+
+void AntiEntropy::on_consents(const msg::OwedTold& answer, Instant now, RepairActions* actions) {
+  const auto found = std::ranges::find_if(
+      consent_queries_, [&answer](const auto& each) { return each.second.id == answer.id; });
+  if (found == consent_queries_.end()) return;
+  const MemberNumber peer = found->first;
+  const ConsentQuery query = std::move(found->second);
+  consent_queries_.erase(found);
+  if (answer.answer != Answer::ok) return;
+  const std::set<PartitionKey> accepted(answer.accepted.begin(), answer.accepted.end());
+  std::set<PartitionKey> not_whole(answer.incomplete.begin(), answer.incomplete.end());
+  not_whole.insert(answer.damaged.begin(), answer.damaged.end());
+  for (const PartitionKey& partition : query.partitions) {
+    if (accepted.contains(partition)) {
+      consent_at_[{partition, peer}] = query.asked;
+      tell_if_level(partition, actions);
+    } else if (!not_whole.contains(partition)) {
+      // The peer's refill has ended meanwhile. Another exchange shows that it is whole.
+      enqueue({partition, self_, peer}, true);
+    }
+  }
+  pump(now, actions);
 }
 
 void AntiEntropy::compare_with(MemberNumber peer, const std::vector<PartitionKey>& partitions,
@@ -637,9 +682,8 @@ void AntiEntropy::pay_debts(const PartitionKey& partition, RepairActions* action
 
 bool AntiEntropy::needs_whole_source(const PartitionKey& partition) const {
   const Placement* placement = view_.map ? view_.map->placement(partition.placement) : nullptr;
-  return incomplete_.contains(partition) && !accepted_.contains(partition) &&
-         filled_slot(partition) == nullptr && placement != nullptr &&
-         is_used(*view_.map, *placement) && !KV_PLANTED(hide_losses);
+  return incomplete_.contains(partition) && filled_slot(partition) == nullptr &&
+         placement != nullptr && is_used(*view_.map, *placement) && !KV_PLANTED(hide_losses);
 }
 
 /// One whole source is enough, unless the copies that are dead or have lost data form a write
@@ -665,6 +709,27 @@ bool AntiEntropy::is_whole_since(const Pair& copy, Instant since) const {
   return at != whole_at_.end() && at->second >= since;
 }
 
+bool AntiEntropy::is_covered_by_consent(const Pair& copy, Instant since) const {
+  const auto at = consent_at_.find(copy);
+  return is_whole_since(copy, since) || (at != consent_at_.end() && at->second >= since) ||
+         KV_PLANTED(consent_covers_later_losses);
+}
+
+bool AntiEntropy::is_loss_accepted(const PartitionKey& partition, Instant since) const {
+  return accepted_.contains(partition) &&
+         std::ranges::all_of(sources(partition), [&](MemberNumber peer) {
+           return is_covered_by_consent({partition, peer}, since);
+         });
+}
+
+/// All other slots count, not only those that are up: an acknowledged write may be on any W-1 of
+/// them. A successor's copy only has to be what the owner's is.
+bool AntiEntropy::is_level_with_all(const PartitionKey& partition, Instant since) const {
+  return std::ranges::all_of(sources(partition), [&](MemberNumber peer) {
+    return is_level_since({partition, self_, peer}, since);
+  });
+}
+
 /// True if the refill would end but for cp and strict keyspaces.
 bool AntiEntropy::has_caught_up(const PartitionKey& partition, Instant since) const {
   bool has_source = false;
@@ -682,14 +747,10 @@ void AntiEntropy::tell_if_level(const PartitionKey& partition, RepairActions* ac
   const auto refilling = refilling_.find(partition);
   if (refilling == refilling_.end()) return;
   const Instant since = refilling->second;
-  // Level with every other slot, not only with those that are up: an acknowledged write may
-  // stand on any W-1 of them. A successor's copy only has to be what the owner's is.
-  const auto is_level_with = [&](MemberNumber peer) {
-    return is_level_since({partition, self_, peer}, since);
-  };
-  const bool ends = std::ranges::all_of(sources(partition), is_level_with) &&
-                    (!needs_whole_source(partition) || has_whole_sources(partition, since));
-  if (!ends && !(needs_whole_source(partition) && has_caught_up(partition, since))) return;
+  const bool needs_source = needs_whole_source(partition) && !is_loss_accepted(partition, since);
+  const bool ends =
+      is_level_with_all(partition, since) && (!needs_source || has_whole_sources(partition, since));
+  if (!ends && !(needs_source && has_caught_up(partition, since))) return;
   msg::OwedPaid level;
   level.life = life_;
   level.id = ids_.next();

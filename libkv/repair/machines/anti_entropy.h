@@ -13,6 +13,10 @@
 // one was seen. Being equal to a node whose start has no verdict counts for nothing. A peer whose
 // disk is full need not become equal: a copy has caught up once it has all that the peer has.
 //
+// An admin's consent covers only the loss that was shown. It is stored at each replica that had
+// lost data, and a kv-node forgets it when it loses more. So a refill ends on consent only if every
+// other replica is whole, or still has its own consent after its data was copied.
+//
 // Where only the trees tell of a difference, puts may be on their way: only leaves that still
 // differ at a second look, a second later, are mended. Each leaf has then been equal once since the
 // first.
@@ -124,6 +128,16 @@ class AntiEntropy {
     bool in_doubt = false;  ///< The start of one of the two has no verdict.
     Instant asked{};
   };
+  struct ConsentQuery {  ///< An OwedList to a peer's kv-node, whose answer lists its consents.
+    msg::RequestId id = 0;
+    Instant asked{};
+    std::vector<PartitionKey> partitions;  ///< These were in sync with all sources by then.
+  };
+  void ask_for_consents(Instant now, RepairActions* actions);
+  void on_consents(const msg::OwedTold& answer, Instant now, RepairActions* actions);
+  bool is_covered_by_consent(const Pair& copy, Instant since) const;
+  bool is_loss_accepted(const PartitionKey& partition, Instant since) const;
+  bool is_level_with_all(const PartitionKey& partition, Instant since) const;
   void compare_with(MemberNumber peer, const std::vector<PartitionKey>& partitions, Instant now,
                     RepairActions* actions);
   void finish_comparison(MemberNumber peer, RepairActions* actions);
@@ -197,7 +211,9 @@ class AntiEntropy {
   std::map<Task, Instant> taken_at_;
   std::map<Task, Instant> equal_at_;  ///< When the exchange or comparison began.
   std::map<Pair, Instant> whole_at_;  ///< The same, for peers with a whole copy.
-  uint64_t life_ = 0;                 ///< Of the own node; this and the next three as last listed.
+  std::map<MemberNumber, ConsentQuery> consent_queries_;
+  std::map<Pair, Instant> consent_at_;  ///< When a peer was asked that then had a consent.
+  uint64_t life_ = 0;  ///< Of the own node; this and the next three as last listed.
   std::set<PartitionKey> incomplete_, accepted_, outdated_;
   msg::RequestId owed_id_ = 0;
   Instant owed_at_{};

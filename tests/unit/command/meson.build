@@ -3,6 +3,7 @@ unit_tests += {'command': files(
   'filter_test.cc',
   'replicas_test.cc',
   'trace_text_test.cc',
+  'admin/admin_word_test.cc',
   'admin/disk_reading_test.cc',
   'admin/map_wait_test.cc',
   'admin/member_change_test.cc',

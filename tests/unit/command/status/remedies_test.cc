@@ -262,6 +262,25 @@ TEST(Remedies, AMemberThatAnotherRefillsFromHasLastCopies) {
   const Report copy = Report::object().set("placement", 1).set("partition", 0);
   (*survey.members[0].status)["node"].set("copies_refilling", Report::array().append(copy));
   EXPECT_EQ(remedy_for_loss(survey, 3), "kv-member dead 3 --last-copies");
+  (*survey.members[0].status)["node"].set("copies_refilling",
+                                          Report::array().append(Report(copy).set("silent", true)));
+  EXPECT_EQ(remedy_for_loss(survey, 3), "kv-member dead 3 --last-copies");
+}
+
+TEST(Remedies, WritesThatFindNoSpaceAreTreatedAsAFullDisk) {
+  for (const char* error :
+       {"7.log: write: No space left on device", "7.log: write: Disk quota exceeded"}) {
+    ClusterSurvey survey = Cluster{map_with(4, {.n = 3})}.survey();
+    Report& node = (*survey.members[3].status)["node"];
+    node["storage"].set("refusing", error);
+    EXPECT_EQ(
+        text_at(status_of(survey), {"verdict", "next"}),
+        "df -h, df -i and quota, as the writes of member 4 find no disk space; then recipe "
+        "\"A disk is full\" in operations.md, or, if no space can be freed, kv-member remove 4");
+    EXPECT_EQ(blockers(survey).size(), 1u);
+    node.set("log_failed", true);
+    EXPECT_NE(text_at(status_of(survey), {"verdict", "next"}).find("restart"), std::string::npos);
+  }
 }
 
 TEST(Remedies, ARaiseIntoALostDataCentreIsGivenUp) {

@@ -254,7 +254,7 @@ TEST(AntiEntropy, ARefillEndsOnlyWithAWholeSourceOrAnAcceptedLoss) {
   EXPECT_FALSE(ends({.strict_w = 1}));
   EXPECT_FALSE(ends({.others_refill = true, .one_is_whole = true, .strict_w = 2}));
   EXPECT_TRUE(ends({.others_refill = true, .one_is_whole = true, .strict_w = 3}));
-  EXPECT_TRUE(ends({.others_refill = true, .loss_is_accepted = true}));
+  EXPECT_FALSE(ends({.others_refill = true, .loss_is_accepted = true})) << "theirs is not";
   EXPECT_FALSE(ends({.others_in_doubt = true, .loss_is_accepted = true}));
   EXPECT_TRUE(ends({.third_is_dead = true}));
   EXPECT_FALSE(ends({.has_cp = true, .third_is_dead = true}));
@@ -264,6 +264,58 @@ TEST(AntiEntropy, ARefillEndsOnlyWithAWholeSourceOrAnAcceptedLoss) {
   EXPECT_TRUE(ends({.has_cp = true, .n_rises = true}));
   EXPECT_FALSE(
       ends({.others_refill = true, .one_is_whole = true, .has_cp = true, .n_rises = true}));
+}
+
+/// The first slot's loss is accepted, and both others refill, too.
+class AcceptedLossTest : public ::testing::Test {
+ protected:
+  /// Answers all requests for three seconds. Returns true if the refill has ended.
+  bool ends() {
+    for (const Instant end = now_ + 3s; now_ < end; now_ += 1s) {
+      machine_.on_view(world_.view(), now_, &actions_);
+      while (!actions_.sends.empty())
+        for (const RepairActions::Send& send : std::exchange(actions_.sends, {})) answer(send);
+    }
+    return has_ended_;
+  }
+  void answer(const RepairActions::Send& send) {
+    const bool refills = refilling_.contains(send.to);
+    if (const auto* list = std::get_if<msg::OwedList>(&send.message)) {
+      msg::OwedTold told;
+      told.id = list->id;
+      if (refills) told.refilling = told.incomplete = {world_.partition()};
+      if (consents_.contains(send.to)) told.accepted = told.refilling;
+      machine_.on_owed(told, now_, &actions_);
+    } else if (const auto* nodes = std::get_if<msg::TreeLeaves>(&send.message)) {
+      msg::TreeLeavesTold leaves;
+      leaves.id = nodes->id;
+      leaves.refilling = refills;
+      machine_.on_leaves(leaves, now_, &actions_);
+    } else if (const auto* paid = std::get_if<msg::OwedPaid>(&send.message)) {
+      has_ended_ = has_ended_ || !paid->level.empty();
+    }
+  }
+
+  AntiEntropyWorld world_;
+  AntiEntropy machine_ = world_.machine(world_.slot(0));
+  std::set<MemberNumber> refilling_ = {world_.slot(0), world_.slot(1), world_.slot(2)};
+  std::set<MemberNumber> consents_ = {world_.slot(0), world_.slot(1)};
+  RepairActions actions_;
+  Instant now_ = kNow;
+  bool has_ended_ = false;
+};
+
+TEST_F(AcceptedLossTest, ItDoesNotCoverAReplicaThatWasLostLater) {
+  EXPECT_FALSE(ends());
+  consents_.insert(world_.slot(2));
+  EXPECT_TRUE(ends());
+}
+
+TEST_F(AcceptedLossTest, APeerWhoseRefillHasEndedNeedsNoConsent) {
+  world_.add_cp_keyspace();
+  EXPECT_FALSE(ends());
+  refilling_.erase(world_.slot(2));
+  EXPECT_TRUE(ends());
 }
 
 /// The first slot's kv-repair is given `told`. Its copy has a record that the others lack, and
