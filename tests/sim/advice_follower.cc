@@ -133,7 +133,8 @@ AdviceFollower::Refusal AdviceFollower::take(const std::string& step) {
 
 AdviceFollower::Refusal AdviceFollower::follow_recipe(const std::string& advice) {
   if (mentions(advice, "The voters have lost their majority")) return recover();
-  if (mentions(advice, "The network is split")) {
+  if (mentions(advice, "The network is split") ||
+      mentions(advice, "Members cannot reach each other")) {
     cluster_.network().mend_links();
   } else if (mentions(advice, "A member is slow")) {
     for (const auto& member : cluster_.members()) {
@@ -144,9 +145,9 @@ AdviceFollower::Refusal AdviceFollower::follow_recipe(const std::string& advice)
     cluster_.stop_copies();
     for (const auto& member : cluster_.members())
       if (!belongs(*member) && member.get() != spare_) member->switch_off();
-  } else if (mentions(advice, "Members cannot reach each other") ||
-             mentions(advice, "The time is disputed")) {
-    cluster_.network().heal_all();
+  } else if (mentions(advice, "The time is disputed")) {
+    if (start_all_machines() == 0)
+      for (const auto& member : cluster_.members()) member->shift_wall(-member->wall_offset());
   } else if (mentions(advice, "Data is corrupt")) {
     for (const std::string& trouble : troubles_in(status_))
       if (mentions(trouble, "cannot repair by itself"))
@@ -247,6 +248,8 @@ AdviceFollower::Refusal AdviceFollower::recover() {
   cluster_.trace().info("recovered", {{"losses", plan ? joined(plan->losses) : plan.error().what}});
   if (plan)
     for (const std::string& loss : plan->losses) admin_.excuse_announced("loss: " + loss, before);
+  if (plan && mentions(joined(plan->losses), "all keys in"))
+    cluster_.ring_judge().excuse_abandoned();
   if (!plan && plan.error().kind == ErrorKind::no_space)
     for (SimMember* member : survivors) member->disk().set_capacity(std::nullopt);
   for (SimMember* member : survivors)

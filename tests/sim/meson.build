@@ -53,7 +53,7 @@ foreach row : [
     ['groups', 1, 3, 8, 8], ['recoveries', 1, 8, 8, 8], ['repair', 1, 6, 6, 20], ['rounds', 2, 4, 4, 20],
     ['trials', 3, 2, 2, 5], ['fills', 1, 3, 3, 20], ['verdicts', 2, 3, 3, 20], ['restores', 1, 3, 3, 30],
     ['raises', 1, 3, 3, 30], ['clocks', 1, 3, 3, 30], ['slow_links', 1, 3, 3, 30], ['damage', 1, 8, 8, 8],
-    ['addresses', 1, 8, 8, 8], ['group_repair', 1, 8, 8, 8]]
+    ['addresses', 1, 8, 8, 8], ['group_repair', 1, 8, 8, 8], ['mishaps', 1, 25, 300, 10]]
   runs += [row + [['--world', row[0]]]]
 endforeach
 # The other worlds move partitions by themselves.

@@ -52,7 +52,8 @@ void RingJudge::saw_map(const MapPointer& map) {
       const PartitionKey partition{placement.id, id};
       judge_quorums(partition, placement.table[id]);
       const auto is_dead = [&map](const Slot& slot) { return map->is_dead(reader_of(slot)); };
-      if (std::ranges::all_of(placement.table[id].slots, is_dead)) say(partition, "abandoned");
+      if (!may_abandon_ && std::ranges::all_of(placement.table[id].slots, is_dead))
+        say(partition, "abandoned");
       if (before != nullptr && before->row(partition) != nullptr)
         judge_listed(partition, *before->row(partition), placement.table[id]);
     }

@@ -32,6 +32,8 @@ class RingJudge {
   void saw_serving(MemberNumber member, Epoch epoch);
   /// A coordinator has sent the member a request that it planned with this map.
   void saw_asked(MemberNumber member, Epoch epoch);
+  /// kv-recover has announced that all keys of some partitions are lost.
+  void excuse_abandoned() { may_abandon_ = true; }
 
  private:
   /// A row from one change to the next.
@@ -52,6 +54,7 @@ class RingJudge {
   std::map<PartitionKey, std::vector<Plan>> plans_;
   std::map<MemberNumber, Epoch> serving_;
   std::map<MemberNumber, Epoch> dead_until_;  // The last map that calls it dead.
+  bool may_abandon_ = false;
 };
 
 }  // namespace kv

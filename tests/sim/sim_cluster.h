@@ -129,6 +129,7 @@ class SimCluster {
   void excuse(const std::string& keyspace, const Mark& since);
   /// Clients go on with keys of this keyspace that were never used, and so are not excused.
   void use_new_keys(const std::string& keyspace);
+  RingJudge& ring_judge() { return ring_judge_; }
   /// The same for all excused keyspaces. Clients no longer use those that were dropped.
   void renew_keyspaces();
   /// From now on, the N of any keyspace may change.
