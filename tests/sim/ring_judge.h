@@ -32,7 +32,7 @@ class RingJudge {
   void saw_serving(MemberNumber member, Epoch epoch);
   /// A coordinator has sent the member a request that it planned with this map.
   void saw_asked(MemberNumber member, Epoch epoch);
-  /// kv-recover has announced that all keys of some partitions are lost.
+  /// An admin has given up the last copies of some partitions, by kv-recover or --last-copies.
   void excuse_abandoned() { may_abandon_ = true; }
 
  private:

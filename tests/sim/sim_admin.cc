@@ -101,6 +101,7 @@ CommandResult SimAdmin::run_member(const std::string& arguments) {
     }
   }
   cluster_.trace().info("command", {{"kv-member", arguments}});
+  if (options.last_copies) cluster_.ring_judge().excuse_abandoned();
   const SimCluster::Mark before = cluster_.mark();
   CommandResult result;
   result.code = kv::run_member(
