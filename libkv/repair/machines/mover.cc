@@ -76,7 +76,12 @@ void Mover::decide(Instant now, RepairActions* actions) {
   if (RingStep back = turn_back(); back.next) return propose(std::move(*back.next), now, actions);
   RingStep step = due_steps();
   const bool is_patient = step.waiting > 0 && now < partly_at_;
-  if (is_patient) return;
+  if (is_patient) {
+    // Moves may wait for these copies, and no other refill is left to share their change.
+    std::optional<ClusterMap> renewed = has_refills() ? std::nullopt : with_copies_taken_back();
+    if (renewed) propose(std::move(*renewed), now, actions);
+    return;
+  }
   if (step.waiting > 0) lengthen_pause(now);
   if (step.next) return propose(std::move(*step.next), now, actions);
   if (RingStep begun = begin_more(); begun.next)
@@ -109,13 +114,25 @@ bool Mover::all_told() const {
 
 /// Copies with linearizable keys that had lost something, and are level again.
 void Mover::take_back_copies(RingStep* step) const {
-  std::set<PartitionKey> rows;
-  for (const auto& [member, word] : words_) {
+  for (const auto& [member, word] : words_)
     if (has_repair(member)) step->waiting += word.silent.size();
-    rows.insert(word.returning.begin(), word.returning.end());
-  }
   // If other steps are due, these follow with the next change, and must not delay it.
-  if (!rows.empty() && !step->next) step->next = with_rows_renewed(*view_.map, rows);
+  if (!step->next) step->next = with_copies_taken_back();
+}
+
+/// Returns nothing if no copy waits for a change of its row.
+std::optional<ClusterMap> Mover::with_copies_taken_back() const {
+  std::set<PartitionKey> rows;
+  for (const auto& [member, word] : words_)
+    rows.insert(word.returning.begin(), word.returning.end());
+  if (rows.empty()) return std::nullopt;
+  return with_rows_renewed(*view_.map, rows);
+}
+
+bool Mover::has_refills() const {
+  return std::ranges::any_of(words_, [this](const auto& entry) {
+    return has_repair(entry.first) && !entry.second.silent.empty();
+  });
 }
 
 void Mover::lengthen_pause(Instant now) {

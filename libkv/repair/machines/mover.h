@@ -20,6 +20,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -64,6 +65,8 @@ class Mover {
   RingStep due_steps() const;
   bool has_repair(MemberNumber member) const { return view_.is_up(member, DaemonKind::repair); }
   void take_back_copies(RingStep* step) const;
+  std::optional<ClusterMap> with_copies_taken_back() const;
+  bool has_refills() const;
   void lengthen_pause(Instant now);
   std::set<MemberNumber> ready() const;
   RingStep turn_back();

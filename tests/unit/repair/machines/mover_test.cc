@@ -93,6 +93,20 @@ TEST_F(MoverTest, ACopyThatIsLevelAgainDoesNotDelayMoves) {
   EXPECT_TRUE(proposed_);
 }
 
+TEST_F(MoverTest, MovesThatWaitDoNotDelayACopyThatIsLevelAgain) {
+  show(*with_member(map_, member(4)));
+  ASSERT_TRUE(proposed_);
+  for (PartitionId id = 0; id < map_.partitions(); ++id) filling_[4].push_back({1, id});
+  returning_[2] = {{1, 3}};
+  silent_[2] = {{1, 2}};
+  show(*std::exchange(proposed_, std::nullopt));
+  EXPECT_FALSE(proposed_) << "it shares a change with the copy that still refills";
+  silent_[2].clear();
+  pass(1s);
+  ASSERT_TRUE(proposed_);
+  EXPECT_EQ(proposed_->row({1, 3})->changed, proposed_->epoch);
+}
+
 // Each change of rows makes requests plan anew.
 TEST_F(MoverTest, WaitsForThoseThatStillFillButNotForever) {
   show(*with_member(map_, member(4)));
