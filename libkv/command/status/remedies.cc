@@ -138,6 +138,10 @@ std::string remedy_for_full_disk(const ClusterSurvey& survey, MemberNumber membe
   if (info == nullptr || info->state == MemberState::leaving || info->state == MemberState::dead ||
       succeeds_a_dead_member(*map, member))
     return "";
+  // Each remedy below changes the cluster map.
+  const size_t barred = barred_voters(survey).size();
+  if (barred > 0 && 2 * barred >= elements_at(survey.ring, {"voters"}).size())
+    return recipe("The voters have lost their majority");
   // The data must not move to another full disk.
   ClusterMap next = *map;
   for (MemberInfo& other : next.members)

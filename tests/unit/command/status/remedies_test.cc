@@ -229,6 +229,13 @@ TEST(Remedies, AFullDiskBlocksWaitingCommands) {
                                "free space there, or, if none can be freed, kv-member remove 20"});
 }
 
+TEST(Remedies, NoChangeOfMembersIsAdvisedForAFullDiskWithoutTheVoters) {
+  ClusterSurvey survey = Cluster{.map = map_with(3, {.n = 3}), .full = {2}}.survey();
+  for (const size_t index : {0u, 1u})
+    (*survey.members[index].status)["gossip"].set("voter", false).set("epoch", 0);
+  EXPECT_EQ(remedy_for_full_disk(survey, 2), recipe("The voters have lost their majority"));
+}
+
 TEST(Remedies, DataIsNotSentToDisksThatCannotHoldIt) {
   ::unsetenv("KV_CLUSTER_DIR");
   ClusterSurvey survey = Cluster{.map = map_with(4, {.n = 3}), .full = {4}}.survey();
