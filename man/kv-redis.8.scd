@@ -68,7 +68,7 @@ kv changes one key at a time. A command, a transaction or a script is atomic if 
 MGET, MSET, DEL, EXISTS and a transaction without WATCH may use several keys. Each key is then handled atomically, but another client
 can see some keys changed before the others, and a failure can leave only some of them changed.
 
-If a transaction's commands for one key take over 500 ms, they are undone as a whole, with an error. Its commands for other keys are not undone.
+If a transaction's commands for one key take over 500 ms of processor time, they are undone as a whole, with an error. Its commands for other keys are not undone.
 
 A connection can watch one key, and the transaction that follows may use only that key. SELECT, AUTH, HELLO and the commands on whole
 databases are not allowed between MULTI and EXEC.

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <algorithm>
+#include <ctime>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -37,6 +38,11 @@ class ClientLink final : public ClusterLink {
                             });
   }
   Instant now() override { return session_.clock().now(); }
+  Duration processor_time() override {
+    timespec used{};
+    ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+    return std::chrono::seconds(used.tv_sec) + std::chrono::nanoseconds(used.tv_nsec);
+  }
   WallTime wall() override {
     return clock_offset_ ? session_.clock().wall() + *clock_offset_ : WallTime();
   }

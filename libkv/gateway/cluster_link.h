@@ -15,6 +15,8 @@ class ClusterLink {
   /// once.
   virtual void send(ClientMessage request, std::function<void(ClientReply)> done) = 0;
   virtual Instant now() = 0;
+  /// The processor time that this thread has used. A pause of the process adds nothing to it.
+  virtual Duration processor_time() = 0;
   /// The cluster's time, by which values expire. Returns 1970 while it is disputed.
   virtual WallTime wall() = 0;
 };

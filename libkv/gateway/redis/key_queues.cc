@@ -26,10 +26,13 @@ KeyOutcome run_operation(const KeyOperation& operation, KeyState& state, Cluster
   const uint64_t writes = state.writes;
   const bool has_several = operation.steps.size() > 1;
   std::optional<KeyState> before = has_several ? std::optional(state) : std::nullopt;
-  const Instant end = has_several ? link.now() + kOperationTimeMax : Instant::max();
+  const Instant began = has_several ? link.now() : Instant();
+  const Duration used_before = has_several ? link.processor_time() : Duration();
   size_t bytes = 0;
   for (const KeyStep& step : operation.steps) {
-    if (before && link.now() >= end) {
+    // The clock is cheaper to read than the processor time, and never advances less.
+    if (before && link.now() - began >= kOperationTimeMax &&
+        link.processor_time() - used_before >= kOperationTimeMax) {
       state = std::move(*before);
       return {.failure = Reply::error("ERR the commands for one key have taken over 500 ms, and "
                                       "were undone: send fewer at a time")};

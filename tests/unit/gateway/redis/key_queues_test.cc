@@ -12,6 +12,7 @@ class OneKeyCluster final : public ClusterLink {
     sent.emplace_back(std::move(request), std::move(done));
   }
   Instant now() override { return time; }
+  Duration processor_time() override { return time.time_since_epoch() - paused; }
   WallTime wall() override { return cluster_time; }
 
   void store(const std::string& text) {
@@ -43,6 +44,7 @@ class OneKeyCluster final : public ClusterLink {
   std::string value = "0";
   Version version{1, 1};
   Instant time{1h};
+  Duration paused{};
   WallTime cluster_time{1000s};
 };
 
@@ -165,6 +167,18 @@ TEST_F(KeyQueuesTest, ATransactionThatTakesTooLongIsUndoneAsAWhole) {
   finish();
   EXPECT_TRUE(has_failed);
   EXPECT_EQ(cluster_.value, "1");
+}
+
+TEST_F(KeyQueuesTest, APauseOfTheProcessUndoesNoTransaction) {
+  const KeyStep increment{find_key_command("incr"), {"incr", "k"}};
+  const KeyStep pause{.script = [this](KeyState&) {
+    cluster_.time += 700ms;
+    cluster_.paused += 700ms;
+    return Reply::ok();
+  }};
+  queues_.add("redis", "k", {1, {increment, pause, increment}, {}, [](const KeyOutcome&) {}});
+  finish();
+  EXPECT_EQ(cluster_.value, "2");
 }
 
 TEST_F(KeyQueuesTest, InADisputeOnlyCommandsThatSetAnExpiryFail) {
