@@ -148,7 +148,10 @@ inline constexpr Duration merge_asks_for_room_first = 15s, merge_asks_for_room_m
 // Waits.
 inline constexpr Duration request_timeout_max = 3600s;
 inline constexpr Duration watch_interval = 100ms;
-inline constexpr Duration watch_lost_after = 600ms;
+/// A coordinator gives up on a replica that is silent for so long (coordinator.patience).
+inline constexpr Duration patience_default = 1s, patience_min = 100ms, patience_max = 60s;
+/// A daemon that pauses for less than the default patience is not reported as down.
+inline constexpr Duration watch_lost_after = patience_default + 2 * watch_interval;
 inline constexpr Duration heartbeat_interval = 250ms;
 /// A daemon uses its host's clock while that is this close to the cluster's time.
 inline constexpr Duration clock_tolerance = 250ms;

@@ -92,13 +92,14 @@ void ClientRequest::start(Instant now, ClientActions* actions) {
 
 void ClientRequest::next_try(Instant now, ClientActions* actions) {
   const Duration left = deadline_ - now;
-  if (left <= Duration::zero() || tries_.size() >= settings_.tries_max) return give_up(actions);
+  if (grace_until_ || left <= Duration::zero() || tries_.size() >= settings_.tries_max)
+    return give_up(now, actions);
   constexpr unsigned kLateTriesMax = 3;
-  if (now >= first_deadline_ && ++late_tries_ > kLateTriesMax) return give_up(actions);
+  if (now >= first_deadline_ && ++late_tries_ > kLateTriesMax) return give_up(now, actions);
   // A write that surely has not been stored stays so: another try might end unheard.
   const Duration too_short = std::min(settings_.patience_min, (deadline_ - begun_) / 4);
   if (is_write() && !tries_.empty() && left < too_short && !may_be_stored())
-    return give_up(actions);
+    return give_up(now, actions);
   const auto number = static_cast<uint32_t>(tries_.size());
   const size_t endpoint = next_endpoint_++ % setting_.endpoints.size();
   ClientMessage& message = actions->send.emplace(endpoint, message_).message;
@@ -181,6 +182,9 @@ void ClientRequest::on_reply(ClientReply reply, Instant now, ClientActions* acti
   const bool newest = number + 1 == tries_.size();
   // Even late, a refusal tells that this try stored nothing.
   if (is_refusal(meant)) its_try.may_be_received = false;
+  was_refused_ = was_refused_ || is_refusal(meant);
+  its_try.may_be_answered = false;
+  if (grace_until_ && !newest) return give_up(now, actions);
   if (is_write() ? !newest : (!newest && may_pass(meant))) return wake(actions);
   if (newest && awaited_ && !is_success(answer)) {
     const std::string word = outcome_text(answer, *detail);
@@ -188,6 +192,7 @@ void ClientRequest::on_reply(ClientReply reply, Instant now, ClientActions* acti
     outcomes_[its_try.endpoint].word = word;
   }
   if (!may_pass(meant)) return finish(std::move(reply), actions);
+  if (grace_until_) return give_up(now, actions);
   if (!awaited_) return wake(actions);
   allow_longer_try(now);
   try_again_later(now, actions);
@@ -231,7 +236,7 @@ void ClientRequest::on_connect_failed(size_t endpoint, const Error& why, Instant
   if (over_ || !awaited_ || tries_.back().endpoint != endpoint) return wake(actions);
   tries_.back().may_be_received = false;
   set_outcome(without_endpoint(why.what, setting_.endpoints[endpoint]), hopeless_answer(why.kind));
-  if (const auto answer = hopeless()) return give_up(actions, *answer);
+  if (const auto answer = hopeless()) return give_up(now, actions, *answer);
   // Another endpoint costs nothing to try; all of them anew, a pause.
   if (tries_.size() % setting_.endpoints.size() != 0) return next_try(now, actions);
   try_again_later(now, actions);
@@ -240,6 +245,7 @@ void ClientRequest::on_connect_failed(size_t endpoint, const Error& why, Instant
 void ClientRequest::on_disconnected(size_t endpoint, Instant now, ClientActions* actions) {
   if (over_ || !awaited_ || tries_.back().endpoint != endpoint) return wake(actions);
   set_outcome("connection lost");
+  tries_.back().may_be_answered = false;
   try_again_later(now, actions);
 }
 
@@ -250,15 +256,17 @@ void ClientRequest::try_again_later(Instant now, ClientActions* actions) {
       static_cast<int64_t>(setting_.random->below(static_cast<uint64_t>(pause_.count()) / 2 + 1));
   due_ = now + pause_ / 2 + Duration(jitter);
   pause_ = std::min(pause_ * 2, settings_.pause_max);
-  if (tries_.size() >= settings_.tries_max || *due_ >= deadline_) return give_up(actions);
+  if (grace_until_ || tries_.size() >= settings_.tries_max || *due_ >= deadline_)
+    return give_up(now, actions);
   wake(actions);
 }
 
 void ClientRequest::on_tick(Instant now, ClientActions* actions) {
   if (over_) return;
+  if (grace_until_) return give_up(now, actions);
   if (now >= deadline_) {
     if (awaited_) set_silence("no answer in time");
-    return give_up(actions);
+    return give_up(now, actions);
   }
   if (!due_ || *due_ > now) return wake(actions);
   if (awaited_) set_silence("no answer in " + seconds_text(now - sent_));
@@ -286,7 +294,14 @@ std::string ClientRequest::tried() const {
   return text;
 }
 
-void ClientRequest::give_up(ClientActions* actions, Answer answer) {
+bool ClientRequest::may_yet_be_refused() const {
+  const auto is_in_doubt = [](const Try& t) { return t.may_be_received && !t.may_be_answered; };
+  return was_refused_ && may_be_stored() && std::none_of(tries_.begin(), tries_.end(), is_in_doubt);
+}
+
+void ClientRequest::give_up(Instant now, ClientActions* actions, Answer answer) {
+  if (!grace_until_) grace_until_ = now + limits::patience_default;
+  if (now < *grace_until_ && may_yet_be_refused()) return wake(actions);
   if (may_be_stored()) answer = Answer::unknown;
   const auto say = [&](auto done) {
     done.id = std::visit([](const auto& m) { return m.id; }, message_);
@@ -317,8 +332,8 @@ void ClientRequest::finish(ClientReply&& reply, ClientActions* actions) {
 }
 
 void ClientRequest::wake(ClientActions* actions) const {
-  actions->wake_at =
-      over_ ? std::nullopt : std::optional(std::min(due_.value_or(deadline_), deadline_));
+  const Instant next = grace_until_.value_or(std::min(due_.value_or(deadline_), deadline_));
+  actions->wake_at = over_ ? std::nullopt : std::optional(next);
 }
 
 }  // namespace kv

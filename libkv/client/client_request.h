@@ -13,6 +13,9 @@
 // that failed after such a wait is followed by a longer one. At most three tries begin after the
 // time that was asked for.
 //
+// If a coordinator has refused a write, and only unanswered tries leave it in doubt, their answers
+// are awaited for a second beyond the time. A pause then does not turn unavailable into unknown.
+//
 // A write's tries bear one put id and rising try numbers. Each has a time of its own, and the next
 // begins when that is over, the try was refused, or its connection broke; it says whether an
 // earlier one may have been received, so that the coordinator looks before it makes the put again
@@ -86,6 +89,7 @@ class ClientRequest {
     size_t endpoint = 0;
     bool may_be_received = false;  ///< And may have stored something.
     Instant over{};                ///< Of a write: nothing is begun for it after this.
+    bool may_be_answered = true;
   };
   /// The last thing that was heard of an endpoint.
   struct Outcome {
@@ -105,7 +109,8 @@ class ClientRequest {
   Outcome& last_outcome();
   void set_silence(const std::string& what);
   std::optional<Answer> hopeless() const;
-  void give_up(ClientActions* actions, Answer answer = Answer::unavailable);
+  bool may_yet_be_refused() const;
+  void give_up(Instant now, ClientActions* actions, Answer answer = Answer::unavailable);
   void finish(ClientReply&& reply, ClientActions* actions);
   bool may_be_stored() const;
   std::string tried() const;
@@ -130,6 +135,8 @@ class ClientRequest {
   Instant first_deadline_{};
   Duration slow_patience_{};  ///< The least patience, once a try has waited for a transfer.
   bool over_ = false;
+  bool was_refused_ = false;
+  std::optional<Instant> grace_until_;  ///< Set once no further try will be made.
 };
 
 }  // namespace kv

@@ -251,6 +251,9 @@ void GossipService::on_tick(Instant now) {
   GossipActions actions;
   identity_.on_tick(now);
   clocks_.agree(environment_.clock.wall(), environment_.clock.now());
+  // A tick comes with each heartbeat, so a longer gap is a pause of this process.
+  const Duration pause = now - std::exchange(ticked_at_, now) - limits::heartbeat_interval;
+  if (pause > Duration::zero()) board_.forgive(pause, now);
   board_.on_tick(now);
   detector_.announce(board_.capabilities());
   detector_.on_daemons_up(state_bits(), now, actions);

@@ -150,6 +150,7 @@ class GossipService final : public LoopHandler {
   std::vector<WaitingProposal> waiting_proposals_;
   ClockAgreement clocks_;
   WatchBoard board_;
+  Instant ticked_at_{};
   LivenessLog liveness_log_;
   bool told_given_up_ = false;
   bool settings_differ_ = false;  // From the map's.

@@ -102,6 +102,10 @@ void WatchBoard::on_news(const News& news, GossipActions& actions) {
   }
 }
 
+void WatchBoard::forgive(Duration pause, Instant now) {
+  for (auto& [id, watcher] : watchers_) watcher.seen_at = std::min(watcher.seen_at + pause, now);
+}
+
 void WatchBoard::on_tick(Instant now) {
   std::erase_if(watchers_, [&](const auto& entry) {
     return now - entry.second.seen_at >= settings_.lost_after;

@@ -89,6 +89,8 @@ class WatchBoard {
                 GossipActions& actions);
   /// Tells each watcher what it has not been told. To be called when the view has changed.
   void on_news(const News& news, GossipActions& actions);
+  /// This process did not run for so long, which does not count as the daemons' silence.
+  void forgive(Duration pause, Instant now);
   /// Forgets the daemons that were not heard for lost_after.
   void on_tick(Instant now);
   /// When the next daemon would be forgotten; Instant::max() if there is none.

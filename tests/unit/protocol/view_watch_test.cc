@@ -63,8 +63,8 @@ TEST_F(ViewWatchTest, AnOvertakenAnswerChangesNothingButARestartDoes) {
 
 TEST_F(ViewWatchTest, NoticesThatKvGossipIsGone) {
   watch_.on_view_told(told(nullptr, 1, Liveness::alive), Instant() + 1s);
-  EXPECT_FALSE(watch_.gossip_is_lost(Instant() + 1500ms));
-  EXPECT_TRUE(watch_.gossip_is_lost(Instant() + 1600ms));
+  EXPECT_FALSE(watch_.gossip_is_lost(Instant() + 2100ms));
+  EXPECT_TRUE(watch_.gossip_is_lost(Instant() + 2200ms));
 }
 
 class WatchBoardTest : public ::testing::Test {
@@ -113,11 +113,19 @@ TEST_F(WatchBoardTest, ADaemonThatCeasesToWatchIsNotUp) {
   EXPECT_EQ(board_.daemons_up(), kGossip);
   watch(AskerId{1}, 1, 7);
   EXPECT_EQ(board_.daemons_up(), kGossip | kNode);
-  EXPECT_EQ(board_.next_wake(), Instant() + 600ms);
-  board_.on_tick(Instant() + 599ms);
+  EXPECT_EQ(board_.next_wake(), Instant() + 1200ms);
+  board_.on_tick(Instant() + 1199ms);
   EXPECT_EQ(board_.daemons_up(), kGossip | kNode);
-  board_.on_tick(Instant() + 600ms);
+  board_.on_tick(Instant() + 1200ms);
   EXPECT_EQ(board_.daemons_up(), kGossip);
+}
+
+TEST_F(WatchBoardTest, ItsOwnPauseIsNotADaemonsSilence) {
+  watch(AskerId{1}, 1, 7);
+  board_.forgive(700ms, Instant() + 1400ms);
+  board_.on_tick(Instant() + 1400ms);
+  EXPECT_EQ(board_.daemons_up(), kGossip | kNode);
+  EXPECT_EQ(board_.next_wake(), Instant() + 1900ms);
 }
 
 TEST_F(WatchBoardTest, AnOlderDaemonCountsUntilANewerOneTakesItsPlace) {
