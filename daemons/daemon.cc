@@ -109,7 +109,7 @@ Status serve(const MemberSettings& settings, const DaemonFlags& flags, const Dae
             open(DaemonWorld{
                 environment, loop.transport(), self, settings.directory, settings.gossip_seeds,
                 settings.value_bytes_max, settings.node_memory_bytes, settings.node_compression,
-                settings.timer_speedup, descriptors, give_up,
+                settings.timer_speedup, settings.patience, descriptors, give_up,
                 [&loop](Admission admission) { loop.transport().admit(std::move(admission)); }}));
   KV_TRY(loop.transport().bind(endpoint, listening));
   log.info("listening", {{"daemon", to_string(info.kind)},

@@ -38,6 +38,7 @@ struct DaemonWorld {
   uint64_t node_memory_bytes;
   std::string node_compression;  ///< lz4 or zstd.
   uint32_t timer_speedup;        ///< Divides the intervals of background work.
+  Duration patience;             ///< Of kv-coordinator with a silent replica.
   size_t descriptors;  ///< That the process may have; connections over ipc take at most half.
   /// Ends the daemon with this error as its last word, once the turn is over.
   std::function<void(const Error&)> give_up;

@@ -102,8 +102,8 @@ A replica that is moving is given up when its owner or its successor is. A repli
 not confirmed, counts only when a fallback would, and is reported as a fallback (*WHEN DATA IS LOST*).
 
 Until it is given up, a slow replica only changes which replicas a request asks first. A get whose answer is late asks another of
-the key's replicas without waiting for the patience. Writes still go to the slow replica, and if its late answer names a value that
-the write should replace, that value is replaced. A put is minted at a fallback, is applied a second time (history 7), or ends as
+the key's replicas without waiting for the patience. Writes still go to the slow replica, and if it names a value that the write
+should replace before the write is acknowledged, that value is replaced. A put is minted at a fallback, is applied a second time (history 7), or ends as
 *unknown* only after the silent replicas have been given up.
 
 ## What a sloppy quorum promises
@@ -117,7 +117,7 @@ their replicas. The request then finds acknowledged writes just as a strict one 
 
 More generally, *a pause of any process or disk that is shorter than the patience changes no result*. It changes no exit code, resets
 no watch, loses no lock and raises no alarm. The exceptions are a timeout or ttl that ends during the pause, and a bounded queue that
-fills up.
+fills up. A patience above one second does not extend this to longer pauses of a whole daemon, because gossip reports those.
 
 kv reports when a fallback has counted. The reply to a put has the field _hints_, and the reply to a get has the field _fallbacks_
 (*kv-protocol*(7)). The metric *kv\_coordinator\_fallback\_answers\_total* counts the puts and gets whose quorum needed a fallback.

@@ -14,15 +14,13 @@ Takes the requests of commands and other clients, and carries each out at the re
 key. Any member's coordinator serves any key. It keeps no data and no files: any number may
 die, and clients turn to another.
 
-*Put*: it finds the key's slots in the map; has one of them *mint* the put (the first live one
-in its own data centre, else the first live one, else a fallback); sends what was made to the
-other slots, and to fallbacks in place of slots that are down; and answers when W of them have
-it on disk. Slots that were not reached are named to the replicas, which keep a repair owed to
-them.
+*Put*: it finds the key's slots in the map, and has one of them *mint* the put: the first live one in its own data
+centre, or else any live one. A fallback mints only if every slot has refused or was given up. The coordinator sends the
+minted record to the other slots, and a hint to a fallback for each slot that is down or late. It answers when W slots have the
+record on disk. Slots that were not reached are named to the replicas, which record that they owe them a repair.
 
-*Get*: it asks R slots, the nearest and quickest first, one for the record and the others for a
-digest; asks one more if an answer is late; merges what it got; answers; and sends the merged
-record to those that had an older one (*read repair*).
+*Get*: it asks R slots, the nearest and quickest first, one for the record and the others for a digest. If an answer is late, it
+asks one more slot. It merges the answers, replies, and sends the merged record to the replicas that had an older one (*read repair*).
 
 *Get of a cp key*: it asks a majority of the slots, one for the record and the others for a digest, and answers if they all hold the
 same record durably. If an answer is late, is a refusal or differs, or if the value has expired, the get starts again as a read of
@@ -38,13 +36,17 @@ What each answer means for the caller is told in *kv-consistency*(7). It also an
 administration: what *kv-status*(1), *kv-ring*(1), *kv-explain*(1) and *kv-keyspace*(1) ask goes to
 a coordinator, which asks the daemons of its own member.
 
-It waits for no map: before it has one, clients are answered _no\_map_ and try again. Which
-kv-node to ask first it decides by its kv-gossip's view and by its own experience: after two
-time-outs in a row it leaves a member alone for half a second, doubling up to eight. A slot that
-the view does not say is up is asked last, where live slots and fallbacks do not suffice, and
-has a fifth of a second to answer (a scan's page four times that) before the request is
-_unavailable_. For a put it is asked by a read first, so that nothing is stored if W cannot be
-reached. Once it answers it counts as up for two seconds. So the death of a kv-gossip makes no
+Before it has a cluster map, it answers _no\_map_, and clients try again.
+
+It *gives up* on a kv-node that gossip does not report as up, that has no connection, that says it is stopping, or that has been silent
+for _coordinator.patience_ (*kv.toml*(5)). A request also gives up on a kv-node that refuses it, or that answers only other requests
+for twice the patience. Fallbacks count towards R or W only as far as the remaining slots are too few (*kv-consistency*(7)).
+When one kv-node is late, the coordinator probes all of them, and it keeps probing those that it has given up. After two late answers in a row, it
+asks other members first for half a second, doubling up to eight.
+
+A slot that was given up is still asked if live slots and fallbacks do not suffice. If gossip does not report it as up, it
+has a fifth of a second to answer (a scan's page four times that) before the request is _unavailable_. For a put it is asked by a read first,
+so that nothing is stored if W cannot be reached. Once it answers it counts as up for two seconds, so the death of a kv-gossip makes no
 kv-node unreachable.
 
 It also answers _no\_map_ while it is displaced (*kv-gossip*(8)), or once it knows that its member was declared dead. It

@@ -103,6 +103,12 @@ If half of the voters or more have new endpoints, use *kv-recover*(1).
 	In section _[coordinator]_: where *kv-coordinator*(8) listens: what clients are given as
 	KV\_ENDPOINT.
 
+*coordinator.patience* = a duration such as "5s"; default *1s*; environment *KV_COORDINATOR_PATIENCE*
+	In section _[coordinator]_: how long kv-coordinator waits for a silent replica before a fallback may count in its
+	place (*kv-consistency*(7)). From 100ms to 1m. A request waits for at most two thirds of its try, and a try has a third of
+	the client's timeout, so a longer patience also needs a longer _client.timeout_. Whatever the patience, kv-gossip reports a
+	kv-node as down when it has been silent for 1.2 seconds, and requests do not wait for it then.
+
 *repair.endpoint* = an endpoint such as "ipc:///run/kv/node" or "tcp://127.0.0.1:7001"; required
 	In section _[repair]_: where *kv-repair*(8) listens.
 
@@ -127,7 +133,8 @@ They stand in section _[client]_.
 
 *client.timeout* = a duration such as "5s"; default *5s*; environment *KV_TIMEOUT*
 	How long a command waits for an operation before it gives up. It waits longer while the data is moving over a slow link
-	(*kv-network*(7)). For *kv-redis*(8) and *kv-http*(8) it must be at least 10ms.
+	(*kv-network*(7)). If a write has been refused, the answer to its last try is awaited for up to a second more, so that the
+	outcome is known. For *kv-redis*(8) and *kv-http*(8) it must be at least 10ms.
 
 # SETTINGS OF KV-REDIS
 

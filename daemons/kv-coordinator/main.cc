@@ -14,6 +14,7 @@ constexpr kv::Duration kStopTimeout = std::chrono::seconds(2);
 kv::CoordinatorSettings settings_of(const kv::DaemonWorld& world) {
   kv::CoordinatorSettings settings;
   settings.value_bytes_max = world.value_bytes_max;
+  settings.routing.patience = world.patience;
   settings.clock = kv::host_clock();
   return settings;
 }

@@ -9,6 +9,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "libkv/base/limits.h"
+
 namespace kv {
 namespace {
 
@@ -58,6 +60,13 @@ Status check_range(const Settings& settings, const char* name, uint64_t max) {
                                       std::to_string(max));
 }
 
+Result<Duration> patience_of(const Settings& settings) {
+  const Duration patience = settings.duration("coordinator.patience");
+  if (patience >= limits::patience_min && patience <= limits::patience_max) return patience;
+  return fail(ErrorKind::invalid, settings.find("coordinator.patience")->origin +
+                                      ": coordinator.patience must be from 100ms to 1m");
+}
+
 }  // namespace
 
 LogLevel log_level_of(const std::string& name) {
@@ -96,6 +105,7 @@ Result<MemberSettings> load_member_settings(const DaemonFlags& flags) {
   KV_TRY(check_range(settings, "weight", std::numeric_limits<uint32_t>::max()));
   KV_TRY(check_range(settings, "timer_speedup", kTimerSpeedupMax));
   member.timer_speedup = static_cast<uint32_t>(settings.number("timer_speedup"));
+  KV_ASSIGN(member.patience, patience_of(settings));
   KV_ASSIGN(member.value_bytes_max, value_bytes_max(settings));
   KV_ASSIGN(member.node_memory_bytes, node_memory_bytes(settings));
   member.node_compression = settings.text("node.compression");

@@ -37,6 +37,7 @@ struct MemberSettings {
   uint64_t node_memory_bytes = 0;
   std::string node_compression;  ///< lz4 or zstd.
   uint32_t timer_speedup = 1;
+  Duration patience{};
   LogLevel log_level = LogLevel::info;
   std::string gossip_endpoint;
   std::vector<std::string> gossip_seeds;

@@ -34,6 +34,9 @@ constexpr Setting kSettings[] = {
      "takes longer to read."},
     {"coordinator", "endpoint", endpoint, "", "",
      "Where kv-coordinator listens: what clients are given as KV_ENDPOINT."},
+    {"coordinator", "patience", duration, "1s", "KV_COORDINATOR_PATIENCE",
+     "How long kv-coordinator waits for a silent replica before a fallback may count in its place. "
+     "From 100ms to 1m."},
     {"repair", "endpoint", endpoint, "", "", "Where kv-repair listens."},
     {"client", "endpoint", endpoints, "", "KV_ENDPOINT",
      "The coordinators a command tries, in this order."},

@@ -44,6 +44,14 @@ bool needs_time(const msg::ClientPut& put, const Keyspace& keyspace) {
   return keyspace.last_write_wins || (expires && !put.tombstone);
 }
 
+/// Returns true if the request succeeded, and a fallback was counted for its quorum.
+bool counts_fallback(const ClientReply& reply) {
+  if (const auto* put = std::get_if<msg::PutDone>(&reply))
+    return put->answer == Answer::ok && put->hints > 0;
+  const auto* get = std::get_if<msg::GetDone>(&reply);
+  return get != nullptr && get->fallbacks > 0;
+}
+
 /// What an answer adds to it.
 template <typename Answered>
 size_t bytes_of_answer(const Answered& answered) {
@@ -183,6 +191,12 @@ bool CoordinatorService::knows(BytesView key) const {
 void CoordinatorService::on_frame(PeerId from, Frame frame, Instant) {
   const Instant now = environment_.clock.now();
   wall_ = watch_.clock().wall();
+  routing_.silence().on_event(now);
+  routing_.silence().find_reconnected(
+      [this](MemberNumber member) { return !is_out_of_reach(member); }, now);
+  // An answer to a request that has ended is a sign of life, too.
+  if (const auto node = node_members_.find(from); node != node_members_.end())
+    routing_.silence().heard(node->second);
   const Receiver receiver{*this, from, now};
 
   if (const std::string key = transport_.key_of(from); !key.empty()) {
@@ -351,7 +365,7 @@ void CoordinatorService::begin_keyed(GroupDesk<Group>& desk,
 void CoordinatorService::perform_in_group(uint64_t number, const GroupOrigin& origin, Instant now) {
   CoordinatorActions& actions = group_actions_;
   std::vector<msg::RequestId> not_sent;
-  send(actions.to_nodes, &not_sent);
+  send(actions.to_nodes, now, &not_sent);
   for (const MemberNote& note : actions.notes) routing_.note(note, now);
   if (actions.reply) {
     requests_.note_latency(*actions.reply, now - origin.begun);
@@ -469,7 +483,7 @@ CoordinatorActions CoordinatorService::no_actions() {
   return actions;
 }
 
-void CoordinatorService::send(const std::vector<ToNode>& requests,
+void CoordinatorService::send(const std::vector<ToNode>& requests, Instant now,
                               std::vector<msg::RequestId>* not_sent) {
   for (const ToNode& request : requests) {
     const Addressee to = watch_.node(request.to);
@@ -484,7 +498,12 @@ void CoordinatorService::send(const std::vector<ToNode>& requests,
               peer == PeerId::none ||
               (kWaits ? transport_.is_dead(peer)
                       : transport_.is_away(peer) || watch_.identity().leads_elsewhere(request.to));
-          if (is_lost) not_sent->push_back(message.id);
+          if (is_lost) {
+            not_sent->push_back(message.id);
+            routing_.silence().disconnected(request.to, now);
+          } else {
+            routing_.silence().asked(request.to, now);
+          }
           if (peer != PeerId::none && (kWaits || !is_lost)) outbox_.add(to, message);
         },
         request.message);
@@ -494,7 +513,7 @@ void CoordinatorService::send(const std::vector<ToNode>& requests,
 void CoordinatorService::perform(uint64_t number, Operation& operation, CoordinatorActions& actions,
                                  Instant now) {
   std::vector<msg::RequestId> not_sent;
-  send(actions.to_nodes, &not_sent);
+  send(actions.to_nodes, now, &not_sent);
   if (traces_.any()) traces_.asked(number, actions.to_nodes, now);
   for (const MemberNote& note : actions.notes) routing_.note(note, now);
   actions.to_nodes.clear();
@@ -568,6 +587,7 @@ void CoordinatorService::tell_trace(uint64_t number, PeerId client, const Client
 
 void CoordinatorService::reply(PeerId client, const ClientReply& reply) {
   requests_.note_outcome(reply);
+  if (counts_fallback(reply)) ++counters_.fallback_answers;
   std::visit(
       [&](const auto& done) {
         switch (done.answer) {
@@ -621,13 +641,35 @@ void CoordinatorService::replan(uint64_t number, Instant now) {
 
 /// Before anything is minted at a kv-node its clock must be known; mints tell it from then on.
 void CoordinatorService::ask_clocks(Instant now) {
-  for (const MemberNumber member : routing_.clocks_to_ask(now))
-    outbox_.add(watch_.node(member), msg::Hello{0, 0, "kv-coordinator " KV_VERSION});
+  for (const MemberNumber member : routing_.clocks_to_ask(now)) say_hello(member, now);
   clocks_due_ = now + kClockInterval;
+}
+
+bool CoordinatorService::is_out_of_reach(MemberNumber member) {
+  const PeerId peer = watch_.node(member).peer;
+  return peer == PeerId::none || transport_.is_away(peer) ||
+         watch_.identity().leads_elsewhere(member);
+}
+
+void CoordinatorService::probe(Instant now) {
+  for (const MemberNumber member : routing_.silence().on_tick(now)) {
+    if (is_out_of_reach(member)) routing_.silence().disconnected(member, now);
+    say_hello(member, now);
+  }
+}
+
+void CoordinatorService::say_hello(MemberNumber member, Instant now) {
+  outbox_.add(watch_.node(member), msg::Hello{0, 0, "kv-coordinator " KV_VERSION});
+  routing_.silence().asked(member, now);
 }
 
 void CoordinatorService::on_view(Instant now) {
   routing_.on_view(watch_.view());
+  node_members_.clear();
+  if (watch_.map()) {
+    for (const MemberInfo& member : watch_.map()->members)
+      node_members_[watch_.node(member.number).peer] = member.number;
+  }
   ask_clocks(now);
   admin_.on_view(now);
   WatchDeskActions ended;
@@ -670,11 +712,12 @@ void CoordinatorService::on_transfers(const Transfers& transfers, Instant now) {
 Instant CoordinatorService::next_wake() const {
   return std::min({watch_.next_wake(), wakes_.next(), put_groups_.next_wake(),
                    get_groups_.next_wake(), admin_.next_wake(), clocks_due_, cp_.next_wake(),
-                   watchers_.next_wake()});
+                   watchers_.next_wake(), routing_.silence().next_wake()});
 }
 
 void CoordinatorService::on_tick(Instant now) {
   wall_ = watch_.clock().wall();
+  routing_.silence().on_event(now);
   watch_.on_tick(now);
   admin_.on_tick(now);
   for (const auto& [client, late] : cp_.on_tick(now)) reply(client, late);
@@ -683,6 +726,7 @@ void CoordinatorService::on_tick(Instant now) {
   perform(ended);
   if (now >= clocks_due_) ask_clocks(now);
   if (const Transfers* transfers = watch_.measure_nodes(now)) on_transfers(*transfers, now);
+  probe(now);
   for (const uint64_t number : put_groups_.take_late(now)) hand_over(put_groups_, number);
   for (const uint64_t number : get_groups_.take_late(now)) hand_over(get_groups_, number);
   const auto wake_of = [this](uint64_t number) {
@@ -702,6 +746,7 @@ void CoordinatorService::end_of_turn(Instant) {
   wakes_.drop_ended([this](uint64_t number) { return !operations_.contains(number); });
   put_groups_.end_of_turn();
   get_groups_.end_of_turn();
+  routing_.silence().expect_event_by(next_wake());
 }
 
 bool CoordinatorService::owes_answers() const {
@@ -745,6 +790,7 @@ Report CoordinatorService::status(const Report& arguments) const {
   report.set("replans", counters_.replans).set("not_sent", counters_.not_sent);
   report.set("watchers", watchers_.watchers());
   report.set("grouped", counters_.grouped).set("handed_over", counters_.handed_over);
+  report.set("fallback_answers", counters_.fallback_answers);
   requests_.report_percentiles(&report);
   if (arguments.find("histograms") != nullptr) {
     requests_.report_details(&report);

@@ -57,7 +57,7 @@ struct CoordinatorCounters {
   uint64_t puts = 0, gets = 0, scans = 0;
   uint64_t answers_ok = 0, answers_unavailable = 0, answers_unknown = 0, answers_refused = 0;
   uint64_t busy = 0, late_answers = 0, replans = 0, not_sent = 0;
-  uint64_t grouped = 0, handed_over = 0;
+  uint64_t grouped = 0, handed_over = 0, fallback_answers = 0;
 };
 
 class CoordinatorService final : public LoopHandler {
@@ -101,7 +101,10 @@ class CoordinatorService final : public LoopHandler {
   };
 
   Moment moment(Instant now) const {
-    return watch_.clock().is_disputed() ? Moment{now, WallTime(), wall_} : Moment{now, wall_};
+    Moment at = watch_.clock().is_disputed() ? Moment{now, WallTime(), wall_} : Moment{now, wall_};
+    at.paused = routing_.silence().paused();
+    at.routing = &routing_;
+    return at;
   }
   template <typename Reply>
   void refuse(PeerId client, msg::RequestId id, Answer answer, std::string detail);
@@ -135,12 +138,16 @@ class CoordinatorService final : public LoopHandler {
   void perform(uint64_t number, Operation& operation, CoordinatorActions& actions, Instant now);
   void perform(const WatchDeskActions& actions);
   void tell_not_sent(uint64_t number, const std::vector<msg::RequestId>& ids, Instant now);
-  void send(const std::vector<ToNode>& requests, std::vector<msg::RequestId>* not_sent);
+  void send(const std::vector<ToNode>& requests, Instant now,
+            std::vector<msg::RequestId>* not_sent);
   void reply(PeerId client, const ClientReply& reply);
   void tell_trace(uint64_t number, PeerId client, const ClientReply& reply, Instant now);
 
   void on_view(Instant now);
   void ask_clocks(Instant now);
+  bool is_out_of_reach(MemberNumber member);
+  void probe(Instant now);
+  void say_hello(MemberNumber member, Instant now);
   void on_transfers(const Transfers& transfers, Instant now);
   std::vector<uint64_t> operation_numbers() const;
   void replan(uint64_t number, Instant now);
@@ -153,6 +160,7 @@ class CoordinatorService final : public LoopHandler {
   Outbox outbox_;
   MapWatch watch_;
   Routing routing_;
+  std::unordered_map<PeerId, MemberNumber> node_members_;  ///< Never iterated.
   AdminDesk admin_;
   WakeQueue wakes_;
   std::unordered_map<uint64_t, Operation> operations_;  ///< Never iterated where order shows.

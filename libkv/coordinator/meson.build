@@ -15,6 +15,7 @@ room_sources += files(
   'cp/slot_answers.cc',
   'plan/coordinator_plan.cc',
   'plan/latency_profile.cc',
+  'plan/member_silence.cc',
   'plan/put_layout.cc',
   'plan/quorum.cc',
   'plan/routing.cc',

@@ -101,6 +101,7 @@ void WatchDesk::begin(PeerId client, msg::ClientScan request, const ClusterMap& 
   const Duration longest = std::min(request.time_left / 4, limits::watch_wait_max);
   poll.until = now + std::max(longest, Duration::zero());
   poll.patient_until = now;
+  poll.paused_before = routing_.silence().paused();
   for (const MemberNumber member : holders.members) {
     Source& source = poll.sources[member];
     const auto known = std::ranges::find(watch.cursors, member, &msg::ChangeCursor::member);
@@ -108,8 +109,9 @@ void WatchDesk::begin(PeerId client, msg::ClientScan request, const ClusterMap& 
     // A member that has never answered may be of a version that has no watches.
     const Candidate candidate = routing_.candidate(member, now);
     source.is_awaited = candidate.live && (watch.cursors.empty() || source.cursor.run != 0);
-    if (source.is_awaited)
-      poll.patient_until = std::max(poll.patient_until, now + candidate.patience);
+    const Duration patience =
+        std::max(candidate.patience, watch.cursors.empty() ? routing_.patience() : Duration());
+    if (source.is_awaited) poll.patient_until = std::max(poll.patient_until, now + patience);
   }
   poll.bytes = bytes_of_watch(request);
   bytes_ += poll.bytes;
@@ -156,6 +158,13 @@ void WatchDesk::go_on(uint64_t number, Instant now, WatchDeskActions* actions) {
     return std::ranges::any_of(poll.sources,
                                [flag](const auto& each) { return each.second.*flag; });
   };
+  // The first answers may have been waiting in the socket during a pause of this process.
+  const Duration paused = routing_.silence().paused();
+  const Duration pause = paused - std::exchange(poll.paused_before, paused);
+  if (any_source(&Source::is_awaited)) {
+    poll.until += pause;
+    poll.patient_until += pause;
+  }
   const bool has_news =
       (!poll.keys.empty() || !poll.reply.watch.lost.empty()) && any_source(&Source::has_answered);
   Instant wake = poll.until;
@@ -196,7 +205,7 @@ void WatchDesk::on_map(Epoch epoch, WatchDeskActions* actions) {
 }
 
 void WatchDesk::on_tick(Instant now, WatchDeskActions* actions) {
-  while (next_wake() <= now) finish(wakes_.begin()->second, actions);
+  while (next_wake() <= now) go_on(wakes_.begin()->second, now, actions);
 }
 
 void WatchDesk::abandon_all(WatchDeskActions* actions) {

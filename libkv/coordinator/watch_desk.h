@@ -5,9 +5,10 @@
 //                       ▼                                                ▼
 //           reply, once the live members have all given their first answer
 //
-// The first answers are awaited so that a busy member cannot crowd out the others' news. Cursors
-// belong to the client, so any coordinator can serve its next poll. A silent member's cursor is
-// returned unchanged.
+// The first answers are awaited so that a busy member cannot crowd out the others' news. A watch's
+// first poll waits for the whole patience, as a member that it misses would reset the watch.
+// Cursors belong to the client, so any coordinator can serve its next poll. A silent member's
+// cursor is returned unchanged.
 //
 // Pure; deterministic. Not thread-safe.
 #pragma once
@@ -70,6 +71,7 @@ class WatchDesk {
     Instant patient_until{};  ///< With the members that are awaited.
     Instant until{};
     Instant wake{};
+    Duration paused_before{};  ///< The pauses of this process that these times allow for.
   };
 
   std::optional<std::pair<Answer, std::string>> objection(const msg::ClientScan& request,

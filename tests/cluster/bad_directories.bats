@@ -270,7 +270,7 @@ start_on_small_disk() {
   await 30 puts_find_no_room
   kv-status >status
   grep -q "member 2's kv-node takes deletes only: its disk is full" status
-  assert_unavailable kv-put new value --timeout 5s
+  assert_exit 3 kv-put new value --timeout 5s
   assert_message 'member 3: no space left on the device'
   assert_exit 1 kv-get new --r 1
   kv-del doomed --w 3

@@ -59,10 +59,10 @@ assert_dc2_is_missed() {
   assert_exit 0 kv-put --keyspace near k w
   assert_equal "$(kv-get --keyspace near k)" w
   assert_equal "$(kv-scan --keys --keyspace near)" k
-  assert_unavailable kv-put --keyspace safe k w --timeout 2s
+  assert_exit 3 kv-put --keyspace safe k w --timeout 2s
   # With N = 3 there are members that stand in, and all of them are here.
   put_six() { printf '%s\tx\n' {1..6} | kv-put --tsv --keyspace default --w each-quorum --timeout 2s; }
-  assert_unavailable put_six
+  assert_exit 3 put_six
   grep -q 'stored 0, rejected 6' err
   # The dark data centre comes back, and gets what it has missed.
   for member in 2 4 6; do kv-cluster start "$member"; done

@@ -16,8 +16,6 @@ fill_keyspaces() {
   for keyspace in "${drill_keyspaces[@]}"; do
     pairs 40 value | kv-put --tsv --keyspace "$keyspace"
   done 2>fill.log
-  # A sloppy delete can miss a value that is still a hint (kv-consistency(7)).
-  kv-wait --settled
   for keyspace in "${drill_keyspaces[@]}"; do
     seq -f 'k%03g' 31 40 | kv-del --keyspace "$keyspace" -
   done 2>>fill.log

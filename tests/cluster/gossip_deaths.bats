@@ -65,7 +65,7 @@ is_not_alive() {
   export KV_ENDPOINT=$first
   await_reason 3 'unavailable: 1 of 2 replicas answered \(R=2' kv-get --timeout 1s a
   assert_message 'unavailable'
-  assert_unavailable kv-put a 2
+  assert_exit 3 kv-put a 2
   assert_message "unavailable: 1 of 2 replicas can be reached (W=2"
   # Nothing was stored by it, and what one replica can do it does.
   [[ $(kv-get --r 1 a) == 1 ]]

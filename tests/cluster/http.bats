@@ -25,7 +25,7 @@ header() {
 watch_into() {
   curl -sSN --globoff "${@:3}" "$url$2" >"$1" 2>"$1.err" 3>&- &
   started+=($!)
-  await_watch "$1"
+  await 10 grep -q synced "$1"
 }
 
 metric_is() {
@@ -186,7 +186,7 @@ metric_is() {
   kv-del app/a
   kv-put --keyspace "$cp" --ttl 1h leader me
   await 60 grep -q delete lines
-  assert_equal "$(since_reset lines | jq -r '.event + " " + .key' | xargs)" 'put app/a synced delete app/a'
+  assert_equal "$(jq -r '.event + " " + .key' lines | xargs)" 'put app/a synced delete app/a'
   await 60 grep -q '^data: {"event":"put","key":"leader","value":"me"' events
   kv-put --keyspace "$cp" --ttl 200ms leader me
   await 60 grep -qx 'data: {"event":"delete","key":"leader"}' events
@@ -215,10 +215,7 @@ metric_is() {
   kv-cluster kill 2
   url=$hasty
   await 20 eval 'expect 503 /health 2>/dev/null'
-  # If the coordinator's last refusal comes too late, the outcome is unknown.
-  is_not_504() { put 503 "/v1/default/a?strict" 2 || ! grep -q '^HTTP/1.1 504' ./head; }
-  await 20 is_not_504
-  grep -q '^HTTP/1.1 503' ./head
+  put 503 "/v1/default/a?strict" 2
   assert_equal "$(header retry-after)" 1
   expect 503 /v1/locks/a
   expect 503 '/v1/default/?strict'

@@ -35,7 +35,6 @@ assert_whole() {
   local -x KV_KEYSPACE
   for KV_KEYSPACE in events ledger; do
     kv-put --tsv <all
-    kv-wait --settled
     assert_whole "$KV_KEYSPACE" all
     kv-explain user17/100 | grep -q '^group user17/ '
     assert_equal "$(for key in user17/{100,129,none}; do kv-explain --json "$key" | jq .partition; done | uniq | wc -l)" 1
@@ -47,7 +46,6 @@ assert_whole() {
     assert_equal "$(kv-scan --keys --prefix user17/ --reverse --limit 2 | xargs)" 'user17/129 user17/128'
     assert_equal "$(kv-scan --keys --from user17/128 --to user18/101 | xargs)" 'user17/128 user17/129 user18 user18/100'
     kv-del --prefix user17/ --yes
-    kv-wait --settled
     grep -v ^user17/ all >rest
     assert_whole "$KV_KEYSPACE" rest
   done
@@ -67,7 +65,7 @@ assert_whole() {
   await 20 grep -q synced changes
   kv-put eu:ann:2 b
   wait "$watcher"
-  assert_equal "$(since_reset changes | jq -r '.key // empty' | xargs)" 'eu:ann:1 eu:ann:2'
+  assert_equal "$(jq -r '.key // empty' changes | xargs)" 'eu:ann:1 eu:ann:2'
   assert_equal "$(kv-scan --prefix eu:ann: --count)" 2
 }
 

@@ -111,7 +111,7 @@ has_counted() {
   kv-cluster kill 3
   run kv-get --timeout 1s k
   assert_equal "$status" 3
-  assert_unavailable kv-put --timeout 1s k x
+  assert_exit 3 kv-put --timeout 1s k x
   kv-cluster start 3
   assert_equal "$(kv-get --timeout 60s k)" w
 }
@@ -237,9 +237,9 @@ preference_of() {
   await 60 is_down "${slots[1]}"
   # Sloppy: stand-ins keep it, and hand it back.
   KV_KEYSPACE=default kv-put "${key_of[0]}" new
-  KV_KEYSPACE=strict assert_unavailable kv-put --timeout 2s "${key_of[1]}" new
+  KV_KEYSPACE=strict assert_exit 3 kv-put --timeout 2s "${key_of[1]}" new
   KV_KEYSPACE=strict assert_exit 3 kv-get --timeout 1s "${key_of[1]}"
-  KV_KEYSPACE=agreed assert_unavailable kv-put --timeout 2s "${key_of[2]}" new
+  KV_KEYSPACE=agreed assert_exit 3 kv-put --timeout 2s "${key_of[2]}" new
   KV_KEYSPACE=agreed assert_exit 3 kv-get --timeout 1s "${key_of[2]}"
   kv-cluster start "${slots[0]}"
   kv-cluster start "${slots[1]}"
@@ -259,20 +259,13 @@ is_down() {
   start_cluster 3
   kv-keyspace create c --kind cp
   export KV_KEYSPACE=c
-  local first key i code unknown=0
+  local first key i
   first=ipc://$(kv-cluster dir 3)/coordinator
   for key in {1..5}; do kv-put --endpoint "$first" "$key" first; done
   kv-cluster kill 2
   for key in {1..5}; do
     for i in {1..6}; do kv-put --endpoint "ipc://$(kv-cluster dir 1)/coordinator" "$key" "$i"; done
-    code=0
-    kv-put --endpoint "$first" "$key" last || code=$?
-    if [[ $code == 4 ]]; then
-      unknown=$((unknown + 1))
-    else
-      assert_equal "$code $(kv-get "$key")" '0 last'
-    fi
+    kv-put --endpoint "$first" "$key" last
+    assert_equal "$(kv-get "$key")" last
   done
-  # A replica whose refusal comes late, as in a stall of the machine, leaves the put in doubt.
-  assert [ "$unknown" -le 2 ]
 }

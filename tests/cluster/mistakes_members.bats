@@ -109,9 +109,9 @@ assert_raise_ends_without_loss() {
   epoch=$(kv-status --json | jq .epoch)
   for member in 1 2 3; do in_copy kv-cluster start "$member"; done
   await 30 in_copy has_trouble 'serves nothing: another process answers as member 1'
-  assert_unavailable in_copy kv-del --timeout 1s k001
-  assert_unavailable in_copy kv-del --timeout 1s --prefix k --yes
-  assert_unavailable in_copy kv-put --timeout 1s k002 staging
+  assert_exit 3 in_copy kv-del --timeout 1s k001
+  assert_exit 3 in_copy kv-del --timeout 1s --prefix k --yes
+  assert_exit 3 in_copy kv-put --timeout 1s k002 staging
   await_reason 3 'serves nothing' in_copy kv-get --timeout 1s k003
   assert_exit 3 in_copy kv-keyspace empty default --yes --timeout 1s
   assert_exit 2 in_copy kv-member endpoint "1=ipc://$copy/member-1/gossip" --yes

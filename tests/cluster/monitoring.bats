@@ -76,7 +76,6 @@ fetch_metrics() {
   start_cluster 4 --partitions 4
   kv-keyspace create locks --kind cp
   seq -f $'k%04g\t12345' 3000 | kv-put --tsv
-  kv-wait --settled
   kv-del k0001
   kv-put --ttl 1ms k0002 brief
   kv-put --keyspace locks --if-absent a 1

@@ -32,7 +32,7 @@ sees_down() {
   done
   assert_exit 3 on 3 kv-get --keyspace strict --timeout 1s k
   assert_exit 3 on 3 kv-get --keyspace sold --timeout 1s k
-  assert_unavailable on 3 kv-put --keyspace sold --timeout 2s k minority
+  assert_exit 3 on 3 kv-put --keyspace sold --timeout 2s k minority
   assert_equal "$(on 3 kv-get --r 1 k)" before
   await 60 has_trouble 'the network is split .*[(]members 1 and 2; member 3[)]: repair the network'
   status_is '.verdict.next == "recipe \"The network is split\" in operations.md"'

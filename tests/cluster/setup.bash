@@ -20,10 +20,25 @@ keep_cluster_on_disk() {
   KV_CLUSTER_DIR=$(new_cluster_directory /var/tmp)
 }
 
+# Pauses the cluster's daemons at random from now on. With KV_TEST_PAUSES=1, every test runs under such pauses.
+start_pauses() {
+  [[ -z ${pauser-} ]] || return 0
+  "$BATS_TEST_DIRNAME/../cluster/random_pauses" 3>&- &
+  pauser=$!
+}
+
+stop_pauses() {
+  [[ -n ${pauser-} ]] || return 0
+  kill "$pauser"
+  wait "$pauser" || true
+  pauser=
+}
+
 # start_cluster N [OPTION…]: starts a cluster for this test alone, and sets the shell's environment.
 start_cluster() {
   kv-cluster up "$@"
   eval "$(kv-cluster env)"
+  [[ -z ${KV_TEST_PAUSES-} ]] || start_pauses
 }
 
 # use_shared_cluster [N [OPTION…]]: uses the cluster that this file's tests share, by default one of
@@ -44,6 +59,7 @@ use_shared_cluster() {
   source "$shared_environment"
   kv-keyspace create "test$BATS_TEST_NUMBER" >/dev/null
   export KV_KEYSPACE=test$BATS_TEST_NUMBER
+  [[ -z ${KV_TEST_PAUSES-} ]] || start_pauses
 }
 
 # put_siblings KEY VALUE…: each value beside the others.
@@ -55,35 +71,6 @@ put_siblings() {
   done
 }
 
-# assert_unavailable COMMAND…: as `assert_exit 3`, for a write that a running coordinator refuses. If the
-# last refusal comes too late, the client must say unknown, and then the write is repeated.
-assert_unavailable() {
-  local code
-  for _ in 1 2 3 4; do
-    code=0
-    "$@" >out 2>err || code=$?
-    [[ $code == 4 ]] || break
-  done
-  [[ $code == 3 ]] || fail "exit $code, not 3, from: $*: $(<err)"
-}
-
-# await_watch FILE: a watch of several members has begun. A member whose first answer is late causes a
-# reset, so this waits for the answers of all.
-await_watch() {
-  await 20 grep -q synced "$1"
-  kv-wait --ready --timeout 30s
-  await 20 ends_synced "$1"
-}
-
-ends_synced() {
-  grep . "$1" | tail -n 1 | grep -q synced
-}
-
-# since_reset FILE: prints a watch's lines after its last reset.
-since_reset() {
-  tac "$1" | sed '/"event":"reset"/,$d' | tac
-}
-
 setup() {
   KV_CLUSTER_DIR=$(new_cluster_directory)
   export KV_CLUSTER_DIR
@@ -93,6 +80,7 @@ setup() {
 # Stops the cluster in $KV_CLUSTER_DIR, and removes it. A shared cluster stays unless the test has failed.
 remove_cluster() {
   local member daemon
+  stop_pauses
   if [[ -n ${shared_environment-} ]]; then
     [[ -z ${BATS_TEST_COMPLETED-} ]] || return 0
     rm -f "$shared_environment"

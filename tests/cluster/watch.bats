@@ -46,7 +46,7 @@ watchers_are() {
   kv-put k/old 1
   kv-put other 1
   start_watch --prefix k/
-  await_watch events
+  await 20 grep -q synced events
   kv-put l 1
   kv-put k/new $'two\nlines'
   await 30 has_line k/new
@@ -58,7 +58,7 @@ watchers_are() {
   await 30 has_line siblings
   kv-put --ttl 1h k/last 1
   await 30 has_line k/last
-  diff <(since_reset events | sed -E 's/"20[-0-9T:.]+Z"/TIME/') - <<'END'
+  diff <(sed -E 's/"20[-0-9T:.]+Z"/TIME/' events) - <<'END'
 {"event":"put","key":"k/old","value":"1","expiry":null}
 {"event":"synced"}
 {"event":"put","key":"k/new","value":"two\nlines","expiry":null}
@@ -162,7 +162,7 @@ END
   start_cluster 3 --partitions 16
   put_keys 1500 first
   start_watch --prefix k/
-  await_watch events
+  await 20 grep -q synced events
   mirror_is_equal k/
 
   # The watcher's coordinator is member 1's.

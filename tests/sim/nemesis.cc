@@ -135,6 +135,18 @@ void Nemesis::strike() {
   if (!choices.empty()) strike(choices[random_.below(choices.size())]);
 }
 
+/// Pauses of different processes overlap. A process runs for a while between two of its own.
+void Nemesis::pause_briefly() {
+  SimMember& member = any_member();
+  const DaemonKind daemon = random_.chance(0.5) ? DaemonKind::node : any_daemon();
+  const Duration time = between(10ms, 700ms);
+  const Instant now = cluster_.scheduler().now();
+  Instant& runs_until = runs_until_[{member.number(), daemon}];
+  if (now < runs_until) return;
+  runs_until = now + time + 100ms;
+  member.stall(daemon, time);
+}
+
 void Nemesis::strike(FaultClass fault) {
   switch (fault) {
     case FaultClass::partition:
@@ -142,6 +154,7 @@ void Nemesis::strike(FaultClass fault) {
       return cut(fault == FaultClass::one_way);
     case FaultClass::stall:
       count(fault);
+      if (world_.only_pauses) return pause_briefly();
       return any_member().stall(any_daemon(), between(10ms, 4s));
     case FaultClass::daemon_kill:
       return kill_daemon();

@@ -100,6 +100,7 @@ class Nemesis {
 
   void set_network_faults();
   void strike_later();
+  void pause_briefly();
   void strike();
   void strike(FaultClass fault);
   void cut(bool one_way);
@@ -146,6 +147,7 @@ class Nemesis {
   std::array<bool, kFaultClasses> enabled_{};
   FaultCounts counts_{};
   Duration pause_max_{};
+  std::map<std::pair<MemberNumber, DaemonKind>, Instant> runs_until_;  ///< It is not paused before.
   double network_share_;  // Of frames that each fault of the network may hit.
   bool running_ = false;
   bool beyond_budget_ = false;

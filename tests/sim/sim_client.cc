@@ -8,6 +8,21 @@ namespace {
 constexpr Duration kTimeLeft = 4s;
 constexpr double kFavourShare = 0.6;
 constexpr msg::RequestId kIdsPerRequest = 1000;
+/// Returns how the reply differs from that of a healthy cluster, or an empty string.
+std::string change_in(const ClientReply& reply) {
+  const auto* put = std::get_if<msg::PutDone>(&reply);
+  const auto* get = std::get_if<msg::GetDone>(&reply);
+  if (put != nullptr && put->hints > 0) return "a put counted a fallback";
+  if (get != nullptr && get->fallbacks > 0) return "a get counted a fallback";
+  return std::visit(
+      [](const auto& done) {
+        const bool has_failed =
+            done.answer == Answer::unavailable || done.answer == Answer::unknown;
+        return has_failed ? done.detail : std::string();
+      },
+      reply);
+}
+
 }  // namespace
 
 SimClient::SimClient(SimCluster& cluster, const SimClientOptions& options)
@@ -285,6 +300,10 @@ void SimClient::perform(ClientActions actions, Instant now) {
 void SimClient::over(const ClientReply& reply, Instant now) {
   request_.reset();
   wake_ = Instant::max();
+  if (options_.only_pauses) {
+    if (const std::string change = change_in(reply); !change.empty())
+      cluster_.history().violation("a short pause changed a result: " + change);
+  }
   if (place_) {
     register_over(reply, now);
   } else if (const auto* put = std::get_if<msg::PutDone>(&reply)) {

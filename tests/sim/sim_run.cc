@@ -143,6 +143,7 @@ void SimRun::make_clients() {
     options.big_values = world_.big_values;
     options.expiries = world_.expiries;
     options.keyspace = world_.keyspace;
+    options.only_pauses = world_.only_pauses;
     clients_.push_back(std::make_unique<SimClient>(cluster_, options));
     clients_.back()->run();
   }

@@ -515,13 +515,29 @@ SimWorld mishaps() {
   return world;
 }
 
-const std::array<SimWorld, 33>& worlds() {
-  static const std::array<SimWorld, 33> all = {
+/// Any processes pause, often and briefly. No request may fail, or count a fallback.
+SimWorld pauses() {
+  SimWorld world{.name = "pauses"};
+  world.faults = "stall";
+  world.only_pauses = true;
+  world.strike_pause_max = 300ms;
+  world.members_min = 5;
+  world.clocks_apart_share = 0;
+  world.clients_min = 10;
+  world.clients_max = 20;
+  world.siblings = 0;
+  world.keys_min = 20;
+  world.keys_max = 40;
+  return world;
+}
+
+const std::array<SimWorld, 34>& worlds() {
+  static const std::array<SimWorld, 34> all = {
       any(),        hints(),     amnesia(),  strict(),       retries(),    halves(), moves(),
       purges(),     registers(), rot(),      deaths(),       repair(),     lone(),   steps(),
       graves(),     trials(),    verdicts(), rounds(),       leaders(),    fills(),  layers(),
       mistakes(),   restores(),  raises(),   clocks(),       slow_links(), damage(), addresses(),
-      recoveries(), watches(),   groups(),   group_repair(), mishaps()};
+      recoveries(), watches(),   groups(),   group_repair(), mishaps(),    pauses()};
   return all;
 }
 

@@ -35,6 +35,7 @@ struct SimWorld {
   bool tries_recovery = false;    ///< It ends with new addresses (recovery_trials.h).
   bool tries_new_voters = false;  ///< And then with new voters. The outsiders are kept for that.
   bool has_mishaps = false;  ///< The seed draws the faults, and an operator ends them (mishaps.h).
+  bool only_pauses = false;  ///< Stalls are shorter than the patience, and must change no result.
   bool grouped = false;      ///< In each keyspace the first ten keys are a key group.
   bool watched = false;      ///< Watchers mirror each keyspace (sim_watcher.h).
   unsigned outsiders = 0;    ///< Members that may join later.

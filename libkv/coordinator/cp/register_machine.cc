@@ -79,7 +79,9 @@ void RegisterMachine::begin_round(const Step& step) {
     phase_ = Phase::over;
     return;
   }
+  patience_.reset();
   if (!may_lead()) return bid(step);
+  patience_.emplace(plan_->patience, step.until(asked_.front().request.deadline));
   const RegisterLead lead = *std::exchange(lead_, std::nullopt);
   ballot_ = lead.record.ballot;
   ++ballot_.step;
@@ -114,6 +116,16 @@ void RegisterMachine::ask(msg::RegisterVerb verb, const Step& step) {
   question.ballot = ballot_;
   if (verb == msg::RegisterVerb::accept) question.record = record_;
   due_ = step.now() + answers_.ask(*plan_, std::move(question), step);
+  paused_before_ = step.at.paused;
+}
+
+/// Extends a step whose time is over, if a pause may be the reason. That is as safe as the
+/// extension in on_transfers().
+void RegisterMachine::wait_longer(const Step& step) {
+  if (phase_ == Phase::pausing || !due_ || step.now() < *due_) return;
+  *due_ += step.at.paused - std::exchange(paused_before_, step.at.paused);
+  if (step.now() < *due_ || !patience_ || KV_PLANTED(lead_without_patience)) return;
+  due_ = answers_.patient_until(*plan_, *patience_, record_.value_bytes(), step.at).value_or(*due_);
 }
 
 void RegisterMachine::look(const Step& step) {
@@ -270,6 +282,7 @@ void RegisterMachine::on_answer(msg::RegisterTold told, const Moment& at,
   time_ = std::max(time_, told.time);
   const bool is_behind = told.answer == Answer::stale_epoch || told.answer == Answer::not_replica;
   if (is_behind && told.epoch > plan_->epoch()) step.out.replan = told.epoch;
+  wait_longer(step);
   // Late ones count no more: meanwhile who had answered early may have lost it.
   const bool is_in_time = !due_ || at.now < *due_;
   if (is_in_time && answers_.take(std::move(told), step) && phase_ != Phase::pausing) look(step);
@@ -286,6 +299,7 @@ void RegisterMachine::on_not_sent(msg::RequestId id, const Moment& at,
 void RegisterMachine::on_tick(const Moment& at, CoordinatorActions* actions) {
   const Step step{at, ids_, *actions};
   fail_late(step);
+  wait_longer(step);
   if (asked_.empty()) {
     phase_ = Phase::over;
   } else if (due_ && at.now >= *due_) {

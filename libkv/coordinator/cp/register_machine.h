@@ -7,7 +7,9 @@
 //       └──── after a pause ──── outbid by another, or silence ──┘
 //
 // - Who has led the last round goes on from its record without preparing, until refused. What is
-//   remembered is no answer by itself: it is accepted again first.
+//   remembered is no answer by itself: it is accepted again first. Such an accept waits for late
+//   replicas until they are given up (patience.h). If the lead was old, only their refusals can
+//   show that the change was not made.
 // - What is answered, a condition that was not met too, a majority has accepted first; or holds it
 //   already, if all that is answered was asked before the slots were.
 // - A change whose accept went out and has no majority's answer is in doubt. It is looked for among
@@ -99,6 +101,7 @@ class RegisterMachine {
   void bid(const Step& step);
   void ask(msg::RegisterVerb verb, const Step& step);
   void look(const Step& step);
+  void wait_longer(const Step& step);
   void decide(const Record& held, Round round, bool is_sure, const Step& step);
   void agreed(const Step& step);
   void send_copies(const Step& step) const;
@@ -118,7 +121,9 @@ class RegisterMachine {
   Random random_;
   Phase phase_ = Phase::pausing;
   SlotAnswers answers_;
-  std::optional<Instant> due_;  ///< Patience over, or pause over.
+  std::optional<Instant> due_;        ///< Patience over, or pause over.
+  Duration paused_before_{};          ///< The pauses of this process that `due_` allows for.
+  std::optional<Patience> patience_;  ///< Set in a round that was not prepared.
   Duration pause_{};
   uint64_t time_ = 0;  ///< Of the highest ballot that was heard of.
   Ballot ballot_;

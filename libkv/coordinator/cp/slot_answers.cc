@@ -11,6 +11,7 @@ Duration SlotAnswers::ask(const Plan& plan, msg::RegisterStep question, const St
   slots_.clear();
   parts_.clear();
   asked_ = step.now();
+  wait_.begin_wait(step.at);
   Duration patience{};
   for (const Slot& slot : plan.list.slots) {
     slots_.push_back(members_of(slot));
@@ -59,6 +60,15 @@ bool SlotAnswers::not_sent(msg::RequestId id) {
 void SlotAnswers::give_up(const Step& step) const {
   for (const Part& part : parts_)
     if (part.state == State::waiting) step.note_timed_out(part.member);
+}
+
+std::optional<Instant> SlotAnswers::patient_until(const Plan& plan, const Patience& patience,
+                                                  size_t bytes, const Moment& at) {
+  for (const Part& part : parts_) {
+    if (part.state != State::waiting) continue;
+    if (!patience.is_over(plan.candidate(part.member), bytes, at, &wait_)) return wait_.look_at;
+  }
+  return std::nullopt;
 }
 
 Instant SlotAnswers::busy_until(const Transfers& transfers) const {

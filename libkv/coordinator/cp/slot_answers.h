@@ -10,6 +10,7 @@
 
 #include "libkv/coordinator/plan/coordinator_actions.h"
 #include "libkv/coordinator/plan/coordinator_plan.h"
+#include "libkv/coordinator/plan/patience.h"
 #include "libkv/coordinator/plan/quorum.h"
 
 namespace kv {
@@ -25,6 +26,10 @@ class SlotAnswers {
   bool not_sent(msg::RequestId id);
   /// Notes for Routing who has not answered in time.
   void give_up(const Step& step) const;
+
+  /// Returns when to look again, or nothing if every member that has not answered is given up.
+  std::optional<Instant> patient_until(const Plan& plan, const Patience& patience, size_t bytes,
+                                       const Moment& at);
 
   /// Returns until when the connections are busy over which answers are awaited.
   Instant busy_until(const Transfers& transfers) const;
@@ -64,6 +69,7 @@ class SlotAnswers {
   std::vector<SlotMembers> slots_;
   std::vector<Part> parts_;
   Instant asked_{};
+  Asking wait_;
   std::string last_refusal_;
 };
 

@@ -19,12 +19,17 @@
 
 namespace kv {
 
+class Routing;
+
 /// The present, handed in with every event: machines have no clock.
 struct Moment {
   Instant now{};
   WallTime wall{};  ///< Decides what is shown as expired. It is 1970 while the time is disputed.
   /// Set only while the time is disputed (protocol/cluster_time.h): the host's clock.
   std::optional<WallTime> disputed = {};
+  Duration paused{};  ///< The sum of this process's pauses so far.
+  /// Knows how long members have been silent. If null, a request knows only its own waits.
+  const Routing* routing = nullptr;
 
   /// Returns the time for ballots and timestamps, whose safety does not depend on it.
   WallTime best_guess() const { return disputed.value_or(wall); }
@@ -51,7 +56,7 @@ struct MemberNote {
   enum class Kind {
     answered,          ///< Without a sync, after `latency`.
     answered_durable,  ///< After a sync, after `latency`.
-    timed_out,         ///< Not within its patience.
+    timed_out,         ///< Its answer is late.
     stops,             ///< It says that it ends soon.
   };
   MemberNumber member = 0;

@@ -26,6 +26,16 @@ void Plan::hear(MemberNumber member) {
   found->dc_down = false;
 }
 
+void Plan::give_up(MemberNumber member) {
+  for (Candidate& candidate : candidates)
+    if (candidate.member == member) candidate.up = candidate.live = false;
+}
+
+void Plan::hear_clock(MemberNumber member, const msg::NodeTime& told, Instant now) {
+  for (Candidate& candidate : candidates)
+    if (candidate.member == member && told.run != 0) candidate.clock.hear(told, now);
+}
+
 std::vector<MemberNumber> Plan::leave_out_full() {
   std::vector<MemberNumber> full;
   for (Candidate& candidate : candidates) {
@@ -49,6 +59,7 @@ Plan plan_for(const MapPointer& map, const Keyspace& keyspace, const PreferenceL
   plan.keyspace = map->keyspace(keyspace.id);
   KV_ASSERT(plan.keyspace != nullptr);
   plan.list = list;
+  plan.patience = routing.patience();
   for (const Slot& slot : plan.list.slots) {
     for (MemberNumber member : members_of(slot)) {
       plan.candidates.push_back(routing.candidate(member, now));

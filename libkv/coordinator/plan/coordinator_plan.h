@@ -18,12 +18,17 @@ struct Plan {
   PreferenceList list;
   /// Every slot's owner and successor, then the fallbacks, each once.
   InlineVector<Candidate, 4> candidates;
+  Duration patience = limits::patience_default;  ///< With a silent member (patience.h).
 
   Epoch epoch() const { return list.epoch; }
   /// REQUIRES: the member is a slot's or a fallback.
   const Candidate& candidate(MemberNumber member) const;
   /// A member that was not up has answered. REQUIRES: as above.
   void hear(MemberNumber member);
+  /// The request has given the member up. REQUIRES: as above.
+  void give_up(MemberNumber member);
+  /// Takes the time that the member has told, unless the member is not in the plan.
+  void hear_clock(MemberNumber member, const msg::NodeTime& told, Instant now);
   /// Plans without those that take no values: as if they were down. Returns who they are.
   std::vector<MemberNumber> leave_out_full();
 };

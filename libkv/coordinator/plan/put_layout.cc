@@ -45,9 +45,11 @@ MintSites mint_sites(const Plan& plan, bool hints_count) {
       ++fallbacks;
     }
   };
-  add_slots([](const Candidate& c) { return c.live && c.near && !c.cold; });
-  add_slots([](const Candidate& c) { return c.live && c.near; });
-  add_slots([](const Candidate& c) { return c.live && !c.cold; });
+  const auto is_prompt = [](const Candidate& c) { return c.live && !c.backed_off; };
+  add_slots([&](const Candidate& c) { return is_prompt(c) && c.near && !c.cold; });
+  add_slots([&](const Candidate& c) { return is_prompt(c) && c.near; });
+  add_slots([&](const Candidate& c) { return is_prompt(c) && !c.cold; });
+  add_slots(is_prompt);
   add_slots([](const Candidate& c) { return c.live; });
   if (hints_count) {
     add_fallbacks(true);
@@ -65,7 +67,7 @@ PutLayout::PutLayout(const Plan& plan, const Terms& terms, const MintSite& site)
     slots_[site.slot].hint_at = site.member;
     use(site.member);
   } else {
-    // A member that is doubted but mints holds a copy of its own.
+    // A member that is not live but mints holds a copy of its own.
     auto& direct = slots_[site.slot].direct;
     if (!direct.contains(site.member)) {
       direct.push_back(site.member);
@@ -143,6 +145,18 @@ QuorumRule::Slots PutLayout::reachable() const {
   for (size_t i = 0; i < slots_.size(); ++i)
     reachable |= slots_[i].hint_at != 0 || slots_[i].owed.empty() ? 1u << i : 0;
   return static_cast<QuorumRule::Slots>(reachable);
+}
+
+WriteQuorum PutLayout::quorum() const {
+  WriteQuorum quorum(plan_->list.slots, terms_.rule, terms_.hints_count);
+  for (size_t i = 0; i < slots_.size(); ++i) {
+    for (const MemberNumber member : members_of(plan_->list.slots[i])) {
+      if (slots_[i].direct.contains(member)) continue;
+      quorum.rule_out(member);
+      quorum.give_up(member);
+    }
+  }
+  return quorum;
 }
 
 bool PutLayout::is_free(const Candidate& candidate) const {

@@ -9,7 +9,7 @@
 // - A live member gets its copy itself.
 // - A slot that is down is hinted when hints count (sloppy) and a fallback is left, else owed.
 // - Where a whole data centre is down there are no more hints than W needs.
-// - A member that only this coordinator doubts, and that has no hint, gets its copy all the same.
+// - A member that says that it stops, and that has no hint, gets its copy all the same.
 // Pure.
 #pragma once
 
@@ -31,8 +31,8 @@ struct MintSite {
 };
 
 /// In the order in which they are tried: live slots in the coordinator's data centre, live slots,
-/// with hints the live fallbacks (those of the data centre first), then the slots that only this
-/// coordinator doubts. Never a member that is not up: a put sounds those out before. Nor one whose
+/// slots in a back-off, with hints the live fallbacks (those of the data centre first), then the
+/// slots that stop. Never a member that is not up: a put sounds those out before. Nor one whose
 /// clock is not known: nobody could say until when the mint may be made.
 using MintSites = InlineVector<MintSite, 4>;
 MintSites mint_sites(const Plan& plan, bool hints_count);
@@ -58,6 +58,8 @@ class PutLayout {
   std::vector<MemberNumber> owed() const;
   /// The slots that can come to count.
   QuorumRule::Slots reachable() const;
+  /// Returns the quorum before any answer. Members that get no copy are given up in it.
+  WriteQuorum quorum() const;
   /// One more fallback, for a slot that turned out late; none with strict quorums.
   std::optional<MemberNumber> take_fallback(size_t slot);
   size_t fallbacks_left() const;

@@ -35,10 +35,24 @@ Answer shortfall(size_t slots, size_t corrupt, size_t needed) {
   return slots < needed + corrupt ? Answer::corrupt : Answer::unavailable;
 }
 
-bool WriteQuorum::SlotState::whole() const {
+size_t fallbacks_counted(size_t needed, size_t open, size_t offered) {
+  if (KV_PLANTED(count_fallbacks_at_once)) return offered;
+  return std::min(offered, needed - std::min(needed, open));
+}
+
+bool WriteQuorum::SlotState::is_lost() const {
+  return std::any_of(parts.begin(), parts.end(),
+                     [](const Part& p) { return p.acknowledged ? p.provisional : p.given_up; });
+}
+
+bool WriteQuorum::SlotState::is_stored() const {
   return std::all_of(parts.begin(), parts.end(),
                      [](const Part& p) { return p.acknowledged || p.member == 0; }) ||
          (KV_PLANTED(write_the_owner_alone) && parts[0].acknowledged);
+}
+
+bool WriteQuorum::SlotState::whole() const {
+  return is_stored() && !parts[0].provisional && !parts[1].provisional;
 }
 
 bool WriteQuorum::SlotState::ruled_out() const {
@@ -86,12 +100,20 @@ WriteQuorum::WriteQuorum(std::span<const Slot> slots, const QuorumRule& rule, bo
   }
 }
 
-void WriteQuorum::acknowledge(MemberNumber member) {
+template <typename Change>
+void WriteQuorum::change(MemberNumber member, Change&& change) {
   for (SlotState& slot : slots_) {
     for (Part& part : slot.parts) {
-      if (part.member == member) part.acknowledged = true;
+      if (part.member == member) change(part);
     }
   }
+}
+
+void WriteQuorum::acknowledge(MemberNumber member, bool is_provisional) {
+  change(member, [is_provisional](Part& part) {
+    part.acknowledged = true;
+    part.provisional = is_provisional;
+  });
 }
 
 void WriteQuorum::acknowledge_hint(size_t slot) {
@@ -99,19 +121,15 @@ void WriteQuorum::acknowledge_hint(size_t slot) {
 }
 
 void WriteQuorum::rule_out(MemberNumber member) {
-  for (SlotState& slot : slots_) {
-    for (Part& part : slot.parts) {
-      if (part.member == member) part.ruled_out = true;
-    }
-  }
+  change(member, [](Part& part) { part.ruled_out = true; });
 }
 
 void WriteQuorum::admit(MemberNumber member) {
-  for (SlotState& slot : slots_) {
-    for (Part& part : slot.parts) {
-      if (part.member == member) part.ruled_out = false;
-    }
-  }
+  change(member, [](Part& part) { part.ruled_out = false; });
+}
+
+void WriteQuorum::give_up(MemberNumber member) {
+  change(member, [](Part& part) { part.given_up = true; });
 }
 
 size_t WriteQuorum::slots() const {
@@ -120,9 +138,7 @@ size_t WriteQuorum::slots() const {
 }
 
 size_t WriteQuorum::hints() const {
-  return static_cast<size_t>(std::count_if(slots_.begin(), slots_.end(), [](const SlotState& slot) {
-    return slot.hinted && !slot.whole();
-  }));
+  return static_cast<size_t>(std::popcount(counted())) - slots();
 }
 
 template <typename Judge>
@@ -132,22 +148,42 @@ QuorumRule::Slots WriteQuorum::slots_where(Judge&& judge) const {
   return static_cast<QuorumRule::Slots>(slots);
 }
 
+/// Returns the whole slots, and as many lost ones with a copy as the others cannot make up for.
+QuorumRule::Slots WriteQuorum::counted() const {
+  unsigned counted = slots_where([](const SlotState& slot) { return slot.whole(); });
+  const unsigned offered = slots_where([this](const SlotState& slot) {
+    return !slot.whole() && has_copy(slot) &&
+           (slot.is_lost() || KV_PLANTED(count_fallbacks_at_once));
+  });
+  if (offered == 0) return static_cast<QuorumRule::Slots>(counted);
+  const unsigned open = slots_where([](const SlotState& slot) { return !slot.is_lost(); });
+  const auto count = [](unsigned slots) { return static_cast<size_t>(std::popcount(slots)); };
+  for (const QuorumRule::Part& part : rule_.parts()) {
+    unsigned left = offered & part.slots;
+    for (size_t n = fallbacks_counted(part.needed, count(open & part.slots), count(left)); n > 0;
+         --n) {
+      counted |= 1u << std::countr_zero(left);
+      left &= left - 1;
+    }
+  }
+  return static_cast<QuorumRule::Slots>(counted);
+}
+
 size_t WriteQuorum::acknowledged() const {
-  return rule_.reached(slots_where([this](const SlotState& slot) { return counts(slot); }));
+  return rule_.reached(counted());
 }
 
 bool WriteQuorum::may_be_met(size_t hints_possible) const {
   const auto open =
-      slots_where([this](const SlotState& slot) { return counts(slot) || !slot.ruled_out(); });
+      slots_where([this](const SlotState& slot) { return has_copy(slot) || !slot.ruled_out(); });
   return rule_.is_met(open, hints_count_ ? hints_possible : 0);
 }
 
 bool WriteQuorum::met() const {
-  const auto done = slots_where([this](const SlotState& slot) { return counts(slot); });
   size_t wrongly = KV_PLANTED(ack_at_w_minus_one) && rule_.needed() > 1 ? 1 : 0;
   if (KV_PLANTED(count_slot_and_hint_twice) && hints_count_)
     for (const SlotState& slot : slots_) wrongly += slot.hinted && slot.whole() ? 1 : 0;
-  return rule_.is_met(done, wrongly);
+  return rule_.is_met(counted(), wrongly);
 }
 
 bool WriteQuorum::is_acknowledged(MemberNumber member) const {

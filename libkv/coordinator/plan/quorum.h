@@ -6,8 +6,10 @@
 //                                          has not answered
 //
 // - A slot counts when its owner and, while it moves, its successor have acknowledged.
-// - A hint counts in place of the slot it is for, where hints count (sloppy): a slot and its hint
-//   are counted once, and a fallback holds a hint for one slot.
+// - In a sloppy quorum a hint may count in place of a slot that was given up, and so may the
+//   provisional copy of a replica that refills. They only make up the number that the remaining
+//   slots cannot reach. A slot and its hint are counted once, and a fallback holds a hint for one
+//   slot.
 // - For reads a moving slot is its reader: the owner before read-new, then the successor.
 // R and W are numbers of slots, 1…N. Pure.
 #pragma once
@@ -83,22 +85,27 @@ std::string no_majority_in(const std::string& dc);
 /// have sound data, for then waiting and trying again mends nothing.
 Answer shortfall(size_t slots, size_t corrupt, size_t needed);
 
+/// Returns how many of the `offered` fallbacks count, if `open` slots are not given up.
+size_t fallbacks_counted(size_t needed, size_t open, size_t offered);
+
 class WriteQuorum {
  public:
   WriteQuorum() = default;
   WriteQuorum(std::span<const Slot> slots, const QuorumRule& rule, bool hints_count);
 
   /// Durable at a slot's member; one that belongs to no slot changes nothing.
-  void acknowledge(MemberNumber member);
+  void acknowledge(MemberNumber member, bool is_provisional = false);
   /// Durable as a hint for all members of the slot.
   void acknowledge_hint(size_t slot);
   /// The member will not acknowledge any more.
   void rule_out(MemberNumber member);
   /// It may, after all.
   void admit(MemberNumber member);
+  /// A hint may count in the member's place, unless the member acknowledges.
+  void give_up(MemberNumber member);
 
   size_t slots() const;  ///< Acknowledged by the slot itself.
-  size_t hints() const;  ///< By a hint only.
+  size_t hints() const;  ///< Counted by a hint or a provisional copy.
   size_t acknowledged() const;
   /// Whether it can still be met, if `hints_possible` more hints can be had.
   bool may_be_met(size_t hints_possible) const;
@@ -110,16 +117,25 @@ class WriteQuorum {
   struct Part {
     MemberNumber member = 0;
     bool acknowledged = false;
+    bool provisional = false;
     bool ruled_out = false;
+    bool given_up = false;
   };
   struct SlotState {
     std::array<Part, 2> parts;  ///< Without a successor the second is nobody's.
     bool hinted = false;
 
+    bool is_stored() const;  ///< At all its members, perhaps provisionally.
     bool whole() const;
+    bool is_lost() const;  ///< It was given up, or its copy is provisional.
     bool ruled_out() const;
   };
-  bool counts(const SlotState& slot) const { return slot.whole() || (hints_count_ && slot.hinted); }
+  bool has_copy(const SlotState& slot) const {
+    return slot.is_stored() || (hints_count_ && slot.hinted);
+  }
+  template <typename Change>
+  void change(MemberNumber member, Change&& change);
+  QuorumRule::Slots counted() const;
   template <typename Judge>
   QuorumRule::Slots slots_where(Judge&& judge) const;
   InlineVector<SlotState, 3> slots_;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <tuple>
 
+#include "libkv/base/planted.h"
+
 namespace kv {
 
 namespace {
@@ -14,7 +16,7 @@ constexpr unsigned kNotesToPace = 16;
 }  // namespace
 
 Routing::Routing(MemberNumber own_member, const RoutingSettings& settings)
-    : own_member_(own_member), settings_(settings) {}
+    : own_member_(own_member), settings_(settings), silence_(settings.patience) {}
 
 void Routing::number_labels(const ClusterMap& map) {
   std::map<std::string, uint32_t> dcs;
@@ -40,7 +42,9 @@ void Routing::number_labels(const ClusterMap& map) {
 void Routing::on_view(const View& view) {
   if (!view.map) return;
   for (auto it = opinions_.begin(); it != opinions_.end();) {
-    it = view.map->member(it->first) == nullptr ? opinions_.erase(it) : std::next(it);
+    const bool has_left = view.map->member(it->first) == nullptr;
+    if (has_left) silence_.set_up(it->first, false);
+    it = has_left ? opinions_.erase(it) : std::next(it);
   }
   number_labels(*view.map);
   dcs_up_.clear();
@@ -56,6 +60,7 @@ void Routing::on_view(const View& view) {
     }
     if (up != opinion.up) opinion.heard_until = opinion.unheard_since = Instant();
     opinion.up = up;
+    silence_.set_up(member, up);
     const auto seen = view.liveness.find(member);
     opinion.full = seen != view.liveness.end() && (seen->second.daemons_up & kNodeIsFull) != 0;
     if (up) dcs_up_.insert(opinion.dc);
@@ -81,12 +86,14 @@ void Routing::note(const MemberNote& note, Instant now) {
     opinion.recent.add(opinion.pace.durable_patience, now);
     opinion.all.add(opinion.pace.durable_patience);
     note_timeout(opinion, now);
+    silence_.asked(note.member, now);
     return;
   }
   if (note.kind == MemberNote::Kind::stops) {
     opinion.stops_until = now + settings_.shun_stopping;
     return;
   }
+  silence_.heard(note.member);
   opinion.unheard_since = Instant();
   if (opinion.cold_for > 0) --opinion.cold_for;
   const bool durable = note.kind == MemberNote::Kind::answered_durable;
@@ -104,6 +111,7 @@ void Routing::note(const MemberNote& note, Instant now) {
 
 void Routing::on_transfers(const Transfers& transfers) {
   for (auto& [member, opinion] : opinions_) opinion.link = transfers.of(member);
+  silence_.on_transfers(transfers);
 }
 
 void Routing::hear_clock(MemberNumber member, const msg::NodeTime& told, Instant now) {
@@ -115,6 +123,7 @@ void Routing::hear_clock(MemberNumber member, const msg::NodeTime& told, Instant
   const unsigned share = settings_.answers_until_warm / settings_.clocks_until_warm + 1;
   found->second.cold_for -= std::min(found->second.cold_for, share);
   found->second.unheard_since = Instant();
+  silence_.heard(member);
 }
 
 std::vector<MemberNumber> Routing::silent(Instant now) const {
@@ -161,7 +170,8 @@ Routing::Pace Routing::pace_of(const Opinion& opinion) const {
     return profile.percentile(percent, settings_.latency_unknown);
   };
   const auto patience = [&](const LatencyProfile& profile) {
-    return std::clamp(percentile(profile, 99) * 4, settings_.patience_min, settings_.patience_max);
+    return std::clamp(std::min(percentile(profile, 99) * 4, settings_.patience),
+                      settings_.patience_min, settings_.patience_max);
   };
   Pace pace;
   pace.quick = percentile(opinion.answers, 50);
@@ -172,14 +182,25 @@ Routing::Pace Routing::pace_of(const Opinion& opinion) const {
   return pace;
 }
 
+Duration Routing::silence_of(MemberNumber member, Instant now) const {
+  const auto found = opinions_.find(member);
+  if (found == opinions_.end()) return Duration::max();
+  const Opinion& opinion = found->second;
+  const bool is_up = opinion.up || now < opinion.heard_until;
+  return is_up && now >= opinion.stops_until ? silence_.of(member, now) : Duration::max();
+}
+
 Candidate Routing::candidate(MemberNumber member, Instant now) const {
   Candidate candidate;
   candidate.member = member;
   const auto found = opinions_.find(member);
   if (found == opinions_.end()) return candidate;
   const Opinion& opinion = found->second;
-  candidate.up = opinion.up || now < opinion.heard_until;
-  candidate.live = candidate.up && now >= std::max(opinion.back_off_until, opinion.stops_until);
+  candidate.up =
+      opinion.up ? silence_.of(member, now) < settings_.patience : now < opinion.heard_until;
+  candidate.backed_off = now < opinion.back_off_until;
+  candidate.live = candidate.up && now >= opinion.stops_until &&
+                   !(candidate.backed_off && KV_PLANTED(give_up_in_a_back_off));
   candidate.near = opinion.dc == own_dc_;
   candidate.full = opinion.full;
   candidate.cold = opinion.cold_for > 0;
@@ -208,7 +229,7 @@ Candidate Routing::candidate(MemberNumber member, Instant now) const {
 
 bool is_read_before(const Candidate& a, const Candidate& b) {
   const auto rank = [](const Candidate& c) {
-    return std::make_tuple(!c.up, !c.live, !c.near, c.cold, c.quick);
+    return std::make_tuple(!c.up, !c.live, c.backed_off, !c.near, c.cold, c.quick);
   };
   return rank(a) < rank(b);
 }

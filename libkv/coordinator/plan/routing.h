@@ -2,16 +2,16 @@
 // failed to answer. It decides whom to try first and how long to wait, never what is true; it
 // leaves the process in no message.
 //
-//   up   = by the view, or by an answer of late that came after the view had lost it
-//   live = up, and not in a back-off
+//   up   = by the view, and neither disconnected nor silent for the patience (member_silence.h);
+//          or not by the view, but it has answered recently
+//   live = up, and it has not said that it stops
 //
-// What gossip says is soft: a kv-gossip may be dead while its member's kv-node serves. A member
-// that is not up is therefore not unreachable but the last to be tried, with a patience of its own;
-// who then answers is up for a while. One time-out ends that.
+// A member that is not live is *given up*: fallbacks may count in its place. It is still asked as a
+// last resort, with a short wait, because a kv-gossip may be dead while its kv-node serves. If it
+// answers it is up for a while, or until it is late once.
 //
 // Two time-outs without an answer between them put a member in a back-off, which doubles each time
-// until it answers. While in it, it is a down slot to puts (hints) and a last resort to gets. So is
-// one that says that it stops, for a while: nothing is to be under way to it when it ends.
+// until it answers. A back-off only makes requests ask other members first.
 //
 // Not thread-safe; deterministic; as large as the map's member list.
 #pragma once
@@ -25,6 +25,7 @@
 #include "libkv/base/limits.h"
 #include "libkv/coordinator/plan/coordinator_actions.h"
 #include "libkv/coordinator/plan/latency_profile.h"
+#include "libkv/coordinator/plan/member_silence.h"
 #include "libkv/coordinator/plan/node_clock.h"
 #include "libkv/model/recent_times.h"
 #include "libkv/model/transfers.h"
@@ -33,13 +34,16 @@
 namespace kv {
 
 struct RoutingSettings {
+  /// A member that is silent for so long is given up.
+  Duration patience = limits::patience_default;
   unsigned timeouts_to_back_off = 2;
   Duration back_off_min = 500ms;
   Duration back_off_max = 8s;
   Duration shun_stopping = 300ms;  ///< How long a member that says that it stops is not live.
   /// While too few answers are known.
   Duration latency_unknown = 20ms;
-  /// A hedge waits for the 95th percentile, a patience for four times the 99th, within these.
+  /// A hedge waits for the 95th percentile. An answer is late after four times the 99th. Both times
+  /// stay within these bounds.
   Duration hedge_min = 1ms;
   Duration hedge_max = 200ms;
   Duration patience_min = 100ms;
@@ -64,18 +68,19 @@ inline Duration patience_with_not_up(Duration patience, Duration time_left) {
 /// A kv-node as an operation sees it when it is planned.
 struct Candidate {
   MemberNumber member = 0;
-  bool up = false;       ///< By the view, or heard of late: else it is the last to be tried.
-  bool live = false;     ///< Up, and not in a back-off: to be tried.
-  bool near = false;     ///< In the coordinator's data centre.
-  bool full = false;     ///< By the view, its disk has room for deletes only.
-  bool cold = false;     ///< It has come back, and answered little since: its memory fills.
-  bool dc_down = false;  ///< It is not up, nor by the view any kv-node of its data centre.
-  uint32_t dc = 0;       ///< Equal exactly for members with equal labels; a member without a host
-  uint32_t host = 0;     ///< label counts as a host of its own.
-  Duration quick{};      ///< Median latency.
+  bool up = false;          ///< By the view, or heard of late: else it is the last to be tried.
+  bool live = false;        ///< Up, and not stopping. Otherwise it is given up.
+  bool backed_off = false;  ///< It was late repeatedly, so others are asked first.
+  bool near = false;        ///< In the coordinator's data centre.
+  bool full = false;        ///< By the view, its disk has room for deletes only.
+  bool cold = false;        ///< It has come back, and answered little since: its memory fills.
+  bool dc_down = false;     ///< It is not up, nor by the view any kv-node of its data centre.
+  uint32_t dc = 0;    ///< Equal exactly for members with equal labels; a member without a host
+  uint32_t host = 0;  ///< label counts as a host of its own.
+  Duration quick{};   ///< Median latency.
   Duration hedge_after{};
-  Duration patience{};            ///< For what is answered without a sync.
-  Duration durable_patience{};    ///< For what is answered once it is durable.
+  Duration patience{};            ///< An answer that needs no sync is late after this.
+  Duration durable_patience{};    ///< The same for one that waits for a sync.
   uint64_t bytes_per_second = 0;  ///< Zero unless its link is known to be slow.
   /// How long it takes to notice that a large answer is on its way. Zero within a host.
   Duration notice_time{};
@@ -105,6 +110,13 @@ class Routing {
 
   /// Not up if the member is unknown.
   Candidate candidate(MemberNumber member, Instant now) const;
+
+  Duration patience() const { return settings_.patience; }
+  /// Returns how long the member has been silent, or Duration::max() if it is given up for another
+  /// reason.
+  Duration silence_of(MemberNumber member, Instant now) const;
+  MemberSilence& silence() { return silence_; }
+  const MemberSilence& silence() const { return silence_; }
 
  private:
   /// What the profiles come to: asked for far more often than it changes.
@@ -144,12 +156,13 @@ class Routing {
   MemberNumber own_member_;
   RoutingSettings settings_;
   std::map<MemberNumber, Opinion> opinions_;
+  MemberSilence silence_;
   std::set<uint32_t> dcs_up_;
   uint32_t own_dc_ = 0;
 };
 
-/// Live before doubted before not up, near before far, warm before cold, then by median latency,
-/// then as they stood: the order in which a get asks.
+/// The order in which a get asks: live, backed off, stopping, and not up. Within each, near comes
+/// before far and warm before cold, and then the median latency decides.
 bool is_read_before(const Candidate& a, const Candidate& b);
 void sort_for_reading(std::vector<Candidate>* candidates);
 

@@ -35,7 +35,7 @@ PutGroup::PutGroup(const Settings& settings, GroupTerms terms, std::vector<Entry
     return;
   }
   owed_ = layout.owed();
-  quorum_ = WriteQuorum(plan.list.slots, *rule, hints_count);
+  quorum_ = layout.quorum();
   needed_ = static_cast<uint8_t>(rule->needed());
 }
 
@@ -91,6 +91,7 @@ bool PutGroup::on_answer(msg::MintMade& made, const Moment& at, CoordinatorActio
   put.made_at = at.now;
   put.record = std::move(made.record);
   put.round = made.round;
+  put.provisional = made.provisional ? 1 : 0;
   put.bytes += put.record.value_bytes();
   send_merges(put, made.id, actions);
   return true;
@@ -114,7 +115,7 @@ void PutGroup::send_merges(Entry& put, msg::RequestId base, CoordinatorActions* 
     merge.round = put.round;
     if (copy.hint) merge.hint_for = members_of(plan.list.slots[copy.slot]).to_vector();
     merge.owed = owed_;
-    merge.tentative = !terms_.strict && !plan.keyspace->strict;
+    merge.tentative = !strict_;
     merge.deletes = is_plain_delete(put.request);
   }
   put.due = put.made_at + patience;
@@ -124,7 +125,7 @@ bool PutGroup::on_answer(const msg::MintDurable& durable, const Moment& at,
                          CoordinatorActions* actions) {
   const size_t index = terms_.index_of(durable.id);
   return durable.id == terms_.base_of(index) && durable.answer == Answer::ok &&
-         take_durable(entries_[index], 0, at, actions);
+         take_durable(entries_[index], 0, (entries_[index].provisional & 1) != 0, at, actions);
 }
 
 bool PutGroup::on_answer(const msg::Merged& merged, const Moment& at, CoordinatorActions* actions) {
@@ -132,19 +133,21 @@ bool PutGroup::on_answer(const msg::Merged& merged, const Moment& at, Coordinato
   const size_t copy = merged.id - terms_.base_of(index);
   const bool leaves_older = merged.older_remain && !KV_PLANTED(group_leaves_older);
   return copy > 0 && copy < copies_.size() && merged.answer == Answer::ok && !leaves_older &&
-         take_durable(entries_[index], copy, at, actions);
+         take_durable(entries_[index], copy, merged.provisional, at, actions);
 }
 
-bool PutGroup::take_durable(Entry& put, size_t copy, const Moment& at,
+bool PutGroup::take_durable(Entry& put, size_t copy, bool is_provisional, const Moment& at,
                             CoordinatorActions* actions) {
   const auto bit = static_cast<uint16_t>(1u << copy);
   if (!put.is_made || (put.durable & bit) != 0 || at.now >= put.due) return false;
   put.durable |= bit;
+  if (is_provisional) put.provisional |= bit;
   const Copy& place = copies_[copy];
   actions->notes.push_back(
       {place.member, MemberNote::Kind::answered_durable, at.now - put.made_at, {}});
   if (!put.replied) {
-    place.hint ? put.quorum.acknowledge_hint(place.slot) : put.quorum.acknowledge(place.member);
+    place.hint ? put.quorum.acknowledge_hint(place.slot)
+               : put.quorum.acknowledge(place.member, is_provisional && !strict_);
     if (put.quorum.met()) reply(put, actions);
   }
   if (put.durable + 1u < 1u << copies_.size()) return true;
@@ -177,18 +180,21 @@ HandedOver<PutMachine> PutGroup::hand_over(size_t index) {
       std::make_unique<PutMachine>(settings_, std::move(put.request), std::move(plan), base);
   CoordinatorActions replayed;
   machine->start(terms_.begun, &replayed);
-  const Moment made_at{put.made_at, terms_.begun.wall};
+  Moment made_at = terms_.begun;
+  made_at.now = put.made_at;
   if (put.is_made) {
     msg::MintMade made;
     made.id = base;
     made.record = std::move(put.record);
     made.round = put.round;
+    made.provisional = (put.provisional & 1) != 0;
     machine->on_answer(std::move(made), made_at, &replayed);
   }
   if ((put.durable & 1) != 0) machine->on_answer(msg::MintDurable{base}, made_at, &replayed);
   for (size_t copy = 1; copy < copies_.size(); ++copy) {
     msg::Merged merged;
     merged.id = base + copy;
+    merged.provisional = (put.provisional >> copy & 1) != 0;
     if ((put.durable >> copy & 1) != 0) machine->on_answer(merged, made_at, &replayed);
   }
   KV_ASSERT(!replayed.finished && replayed.reply.has_value() == put.replied);

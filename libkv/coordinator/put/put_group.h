@@ -29,7 +29,8 @@ class PutGroup {
     Instant due{};  ///< Then it is late, and is handed over.
     Instant made_at{};
     size_t bytes = 0;
-    uint16_t durable = 0;  ///< A bit for each copy.
+    uint16_t durable = 0;      ///< A bit for each copy.
+    uint16_t provisional = 0;  ///< The same.
     bool is_open = true;
     bool is_made = false;
     bool replied = false;
@@ -71,7 +72,8 @@ class PutGroup {
   bool lay_out(const PutLayout& layout);
   Instant deadline(const Entry& put) const;
   void send_merges(Entry& put, msg::RequestId base, CoordinatorActions* actions);
-  bool take_durable(Entry& put, size_t copy, const Moment& at, CoordinatorActions* actions);
+  bool take_durable(Entry& put, size_t copy, bool is_provisional, const Moment& at,
+                    CoordinatorActions* actions);
   void reply(Entry& put, CoordinatorActions* actions) const;
 
   const Settings& settings_;
@@ -82,6 +84,7 @@ class PutGroup {
   msg::Members owed_;
   WriteQuorum quorum_;  ///< Before any answer.
   uint8_t needed_ = 0;
+  bool strict_ = terms_.strict || terms_.plan.keyspace->strict;
   std::vector<Entry> entries_;
 };
 

@@ -46,6 +46,7 @@ void PutMachine::start(const Moment& at, CoordinatorActions* actions) {
   give_up_ = deadline_ + settings_.grace;
   begun_ = at.now - request_.begun_ago;
   earlier_over_ = at.now + request_.earlier_left;
+  patience_ = Patience(plan_.patience, request_.time_left);
   try_in_doubt_ = request_.try_number > 0 && request_.in_doubt;
   begin_plan(step);
   settle(step);
@@ -118,12 +119,25 @@ std::optional<size_t> PutMachine::standing() const {
 }
 
 std::optional<MintSite> PutMachine::choose_site() {
-  // Each once, then again those that have not refused.
-  for (size_t tries = 0; tries < sites_.size(); ++tries) {
-    const MintSite site = sites_[next_site_++ % sites_.size()];
-    if (refused_by_.count(site.member) == 0) return site;
+  const bool may_hint = !is_any_slot_left() || KV_PLANTED(mint_at_a_fallback_early);
+  // The sites that have not refused take turns. Those that were given up come last.
+  for (const bool must_be_live : {true, false}) {
+    for (size_t i = next_site_; i < next_site_ + sites_.size(); ++i) {
+      const MintSite site = sites_[i % sites_.size()];
+      if (refused_by_.contains(site.member) || (site.hint && !may_hint)) continue;
+      if (must_be_live && !plan_.candidate(site.member).live) continue;
+      next_site_ = i + 1;
+      return site;
+    }
   }
   return begin_last_resort() ? choose_site() : std::nullopt;
+}
+
+/// Returns true if a slot may still mint: it has not refused, and was not given up.
+bool PutMachine::is_any_slot_left() const {
+  return std::any_of(plan_.list.slots.begin(), plan_.list.slots.end(), [this](const Slot& slot) {
+    return plan_.candidate(reader_of(slot)).live && !refused_by_.contains(reader_of(slot));
+  });
 }
 
 /// Gives the sites that refused as they refill another turn. Returns false if there is none.
@@ -180,6 +194,8 @@ void PutMachine::on_answer(msg::MintMade answer, const Moment& at, CoordinatorAc
   if (attempt == nullptr || attempt->state == AttemptState::made) return settle(step);
   step.note_answered(attempt->site.member, attempt->sent, false, answer.now);
   if (answer.stops) step.note_stops(attempt->site.member);
+  // The site may have restarted with another clock, and can be asked again.
+  if (answer.answer == Answer::late) plan_.hear_clock(attempt->site.member, answer.now, at.now);
   const bool is_sound = is_of_kind(answer.record, plan_.keyspace->record_kind());
   if (answer.answer == Answer::ok && is_sound) {
     made(*attempt, std::move(answer), step);
@@ -198,6 +214,7 @@ void PutMachine::made(MintAttempt& attempt, msg::MintMade answer, const Step& st
   attempt.due.reset();
   attempt.record = std::move(answer.record);
   attempt.round = answer.round;
+  attempt.provisional = answer.provisional;
   const auto index = static_cast<size_t>(&attempt - attempts_.data());
   if (standing() != index) return;  // Overtaken by a later attempt, which covers it.
   search_.reset();
@@ -209,7 +226,8 @@ void PutMachine::refused(MintAttempt& attempt, Answer answer, Epoch epoch, const
   attempt.state = AttemptState::refused;
   attempt.due.reset();
   last_refusal_ = told_by(attempt.site.member, answer);
-  if (attempt.plan_number == next_plan_.number()) {
+  // A site that got the mint too late was only paused.
+  if (attempt.plan_number == next_plan_.number() && answer != Answer::late) {
     refused_by_.insert(attempt.site.member);
     if (answer == Answer::corrupt) corrupt_at_.insert(attempt.site.member);
     if (answer == Answer::refilling) refilling_at_.insert(attempt.site.member);
@@ -247,6 +265,7 @@ void PutMachine::search(const Step& step) {
     if (attempt.state != AttemptState::refused)
       terms.earlier_over = std::max(terms.earlier_over, attempt.until);
   terms.deadline = deadline_;
+  terms.patience = patience_;
   search_ = std::make_unique<PutSearch>(terms);
   search_->start(step);
 }
@@ -275,6 +294,8 @@ void PutMachine::look_at_search(const Step& step) {
       // Made again, it could bring back what somebody has seen and deleted since.
       if (strict_ && !KV_PLANTED(mint_in_doubt)) return;
       has_searched_ = true;
+      for (const MemberNumber member : search_->silent()) plan_.give_up(member);
+      layout_.reset();
   }
   mint_next(step);
 }
@@ -314,8 +335,7 @@ void PutMachine::adopt(size_t index, const Step& step) {
     if (!KV_PLANTED(spread_in_the_last_round))
       terms.round = std::min(terms.round, attempts_[i].round);
   }
-  terms.rule = rule_;
-  terms.hints_count = hints_count_;
+  terms.patience = patience_;
   terms.strict = strict_;
   terms.deletes = deletes;
   terms.deadline = reply_by_;
@@ -326,7 +346,7 @@ void PutMachine::adopt(size_t index, const Step& step) {
   adopted_ = index;
   spread_.emplace(std::move(terms), layout_for(site));
   spread_->start(site_has_it ? std::optional(site) : std::nullopt, step);
-  if (site_has_it && attempt.durable) spread_->mint_durable(Answer::ok, step);
+  if (site_has_it && attempt.durable) spread_->mint_durable(Answer::ok, attempt.provisional, step);
   if (replied_) spread_->after_reply(step);
 }
 
@@ -339,7 +359,7 @@ void PutMachine::on_answer(const msg::MintDurable& durable, const Moment& at,
   const auto index = static_cast<size_t>(attempt - attempts_.data());
   const bool counts = attempt->plan_number == next_plan_.number() && !attempt->widened;
   if (spread_ && adopted_ == index && counts) {
-    spread_->mint_durable(durable.answer, step);
+    spread_->mint_durable(durable.answer, attempt->provisional, step);
   }
   settle(step);
 }
@@ -374,9 +394,19 @@ void PutMachine::on_not_sent(msg::RequestId id, const Moment& at, CoordinatorAct
   settle(step);
 }
 
+/// Members that have fallen silent since the plan was made are not chosen for further copies.
+void PutMachine::give_up_silent(const Moment& at) {
+  for (const Candidate& candidate : plan_.candidates) {
+    if (!candidate.live || !patience_.is_silent(candidate.member, at)) continue;
+    plan_.give_up(candidate.member);
+    layout_.reset();
+  }
+}
+
 void PutMachine::on_tick(const Moment& at, CoordinatorActions* actions) {
   const Step step{at, ids_, *actions};
   if (at.now >= reply_by_) fail_short(step);
+  give_up_silent(at);
   // A new attempt is due later: only those that were there are looked at.
   const size_t count = attempts_.size();
   for (size_t i = 0; i < count; ++i) {
@@ -490,6 +520,7 @@ void PutMachine::cover_older(const Step& step) {
     attempt.record.context.see(attempt.record.newest_timestamp());
   }
   attempt.widened = attempt.has_covered = true;
+  give_up_silent(step.at);
   adopt(*adopted_, step);
 }
 

@@ -19,8 +19,9 @@
 // - A put is one write, however often it is tried. Each mint names the moment until which it may be
 //   made. Before another, unless the earlier ones were refused, a *search* asks every place for the
 //   put (put_search.h). If one has it, nothing is minted. Where some stay silent, a strict put
-//   waits for their word, and ends as *unknown*; a sloppy one is minted again, at one place after
-//   the other until one does not refuse.
+//   waits for their word, and ends as *unknown*; a sloppy one is minted again once they are given
+//   up (patience.h), at one place after the other until one does not refuse.
+// - A fallback mints only if every slot has refused or was given up.
 // - Only the *highest attempt that was sent and not refused* counts: it covers the earlier ones.
 // - A plain put covers what is there: what its minting replica held, and the older siblings that
 //   merges find elsewhere. Those are covered by spreading the same sibling with a wider context.
@@ -100,6 +101,7 @@ class PutMachine {
     AttemptState state = AttemptState::waiting;
     Instant until{};  ///< It is not made later than this.
     bool durable = false;
+    bool provisional = false;
     bool widened = false;  ///< Its context covers what merges have found: all places get it anew.
     bool has_covered = false;  ///< A quorum has named what it holds, and the record covers that.
     Record record;
@@ -125,6 +127,7 @@ class PutMachine {
   void send_mint(const MintSite& site, const Step& step);
   const PutLayout& layout_for(const MintSite& site);
   std::optional<MintSite> choose_site();
+  bool is_any_slot_left() const;
   bool begin_last_resort();
   MintAttempt* attempt_of(msg::RequestId id);
   Attempt last_number() const { return request_.try_number * msg::kAttemptsPerTry + mints_; }
@@ -132,6 +135,7 @@ class PutMachine {
   void made(MintAttempt& attempt, msg::MintMade made, const Step& step);
   void refused(MintAttempt& attempt, Answer answer, Epoch epoch, const Step& step);
   void attempt_is_late(MintAttempt& attempt, const Step& step);
+  void give_up_silent(const Moment& at);
   void search(const Step& step);
   void look_at_search(const Step& step);
   void take_found(const Step& step);
@@ -157,6 +161,7 @@ class PutMachine {
   bool strict_ = false;
   bool hints_count_ = false;  ///< Towards W.
   bool is_last_resort_ = false;
+  Patience patience_;
   Instant deadline_{};  ///< The client's try: nothing is minted or covered after it.
   Instant reply_by_{};  ///< Later than that if a slow link still carries the value.
   Instant give_up_{};

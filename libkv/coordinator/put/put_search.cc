@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "libkv/base/planted.h"
 #include "libkv/coordinator/plan/quorum.h"
 
 namespace kv {
@@ -18,6 +19,10 @@ void PutSearch::start(const Step& step) {
     for (MemberNumber member : terms_.plan->list.fallbacks) places_.emplace_back().member = member;
   }
   ask_silent(step);
+  for (Place& place : places_) {
+    if (!terms_.strict && place.word == Word::none)
+      Patience::look_soon(terms_.plan->candidate(place.member), step.at, &place);
+  }
 }
 
 void PutSearch::ask_silent(const Step& step) {
@@ -47,7 +52,8 @@ void PutSearch::ask_silent(const Step& step) {
   due_ = step.now() + patience * (1 << std::min(rounds_, kPatienceDoublingsMax));
   // Unless the put is strict, a doubt ends the search. That is when the earlier attempts' time is
   // over, but not before healthy members have had time to answer.
-  if (!terms_.strict) due_ = std::min(*due_, std::max(step.now() + patience, terms_.earlier_over));
+  if (!terms_.strict && step.now() < terms_.earlier_over)
+    due_ = std::min(*due_, std::max(step.now() + patience, terms_.earlier_over));
   ++rounds_;
 }
 
@@ -57,6 +63,7 @@ bool PutSearch::on_found(const msg::PutFound& found, const Step& step) {
     if (place.word != Word::none) return true;
     step.note_answered(place.member, place.sent, false);
     place.word = take(found);
+    if (place.word != Word::none) place.end_wait();
     if (count(Word::none) == 0) due_.reset();
     return true;
   }
@@ -100,12 +107,31 @@ bool PutSearch::is_awaiting() const {
                      [](const Place& place) { return place.word == Word::none && !place.is_dead; });
 }
 
+/// Returns true if a sloppy put still waits for a silent member, which may only be paused.
+bool PutSearch::has_patience() const {
+  const auto is_awaited = [](const Place& place) {
+    return place.word == Word::none && !place.is_dead && !place.given_up;
+  };
+  return !terms_.strict && std::ranges::any_of(places_, is_awaited) &&
+         !KV_PLANTED(mint_again_without_patience);
+}
+
 void PutSearch::on_tick(const Step& step) {
+  const bool is_due = due_ && *due_ <= step.now();
+  const bool had_patience = has_patience();
+  for (Place& place : places_) {
+    if (terms_.strict || place.word != Word::none || place.given_up) continue;
+    if (!is_due && !place.needs_look(step)) continue;
+    place.given_up = terms_.patience.is_over(terms_.plan->candidate(place.member),
+                                             terms_.request->value.size(), step.at, &place);
+  }
+  if (due_ && had_patience && !has_patience())
+    due_ = std::min(*due_, std::max(step.now(), terms_.earlier_over));
   if (!due_ || *due_ > step.now()) return;
   for (const Place& place : places_) {
     if (place.word == Word::none) step.note_timed_out(place.member);
   }
-  if (terms_.strict || step.now() < terms_.earlier_over) return ask_silent(step);
+  if (terms_.strict || step.now() < terms_.earlier_over || has_patience()) return ask_silent(step);
   due_.reset();
   ++rounds_;
 }
@@ -115,7 +141,21 @@ PutSearch::Verdict PutSearch::verdict(Instant now) const {
   if (count(Word::no) == places_.size()) return Verdict::nowhere;
   // Every member that has answered refuses the earlier attempts from now on.
   if (!is_awaiting()) return Verdict::in_doubt;
-  return rounds_ > 1 && now >= terms_.earlier_over ? Verdict::in_doubt : Verdict::open;
+  const bool is_over = rounds_ > 1 && now >= terms_.earlier_over && !has_patience();
+  return is_over ? Verdict::in_doubt : Verdict::open;
+}
+
+std::vector<MemberNumber> PutSearch::silent() const {
+  std::vector<MemberNumber> members;
+  for (const Place& place : places_)
+    if (place.word == Word::none) members.push_back(place.member);
+  return members;
+}
+
+std::optional<Instant> PutSearch::wake_at() const {
+  std::optional<Instant> wake = due_;
+  for (const Place& place : places_) wake = earlier(wake, place.look_at);
+  return wake;
 }
 
 std::string PutSearch::doubt() const {

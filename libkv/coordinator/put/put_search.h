@@ -4,8 +4,8 @@
 //     one has it                        ─▶ found: its record is spread, nothing is minted
 //     all say no                        ─▶ nowhere: each refuses the earlier attempts from now on
 //     some cannot tell, are dead, or
-//     stay silent until the earlier
-//     attempts' time is over            ─▶ in doubt
+//     were given up and stay silent until
+//     the earlier attempts' time is over ─▶ in doubt
 //
 // If hints count, a doubt ends the search. Otherwise it asks silent places again, after ever longer
 // times, as only their answers can help. Pure.
@@ -18,6 +18,7 @@
 #include "libkv/coordinator/plan/asking.h"
 #include "libkv/coordinator/plan/coordinator_actions.h"
 #include "libkv/coordinator/plan/coordinator_plan.h"
+#include "libkv/coordinator/plan/patience.h"
 
 namespace kv {
 
@@ -31,6 +32,7 @@ class PutSearch {
     Instant begun{};         ///< The put's first try.
     Instant earlier_over{};  ///< No earlier attempt is made after this.
     Instant deadline{};
+    Patience patience;
   };
   explicit PutSearch(const Terms& terms) : terms_(terms) {}
 
@@ -51,7 +53,9 @@ class PutSearch {
   std::optional<Epoch> newer_epoch() const { return newer_epoch_; }
   /// `member 2 does not say whether it has the put`, of the first such; empty if there is none.
   std::string doubt() const;
-  std::optional<Instant> wake_at() const { return due_; }
+  /// The members that have not answered.
+  std::vector<MemberNumber> silent() const;
+  std::optional<Instant> wake_at() const;
 
  private:
   enum class Word { none, no, cannot_tell, yes };
@@ -59,11 +63,13 @@ class PutSearch {
     MemberNumber member = 0;
     Word word = Word::none;
     bool is_dead = false;
+    bool given_up = false;
   };
   void ask_silent(const Step& step);
   Word take(const msg::PutFound& found);
   size_t count(Word word) const;
   bool is_awaiting() const;
+  bool has_patience() const;
 
   const Terms terms_;
   std::vector<Place> places_;

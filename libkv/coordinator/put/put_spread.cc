@@ -10,9 +10,7 @@
 namespace kv {
 
 PutSpread::PutSpread(Terms terms, PutLayout layout)
-    : terms_(std::move(terms)),
-      layout_(std::move(layout)),
-      quorum_(terms_.plan->list.slots, terms_.rule, terms_.hints_count) {}
+    : terms_(std::move(terms)), layout_(std::move(layout)), quorum_(layout_.quorum()) {}
 
 void PutSpread::start(const std::optional<MintSite>& minted, const Step& step) {
   copies_.reserve(layout_.slots().size() + 1);
@@ -25,14 +23,7 @@ void PutSpread::start(const std::optional<MintSite>& minted, const Step& step) {
       copy.minted = minted && !minted->hint && minted->member == member;
       add(copy, step);
     }
-    for (MemberNumber member : slot.owed) quorum_.rule_out(member);
     if (slot.hint_at == 0) continue;
-    // The slot counts by its hint only, as long as a member of it is down.
-    for (MemberNumber member : members_of(terms_.plan->list.slots[i])) {
-      if (!slot.direct.contains(member)) {
-        quorum_.rule_out(member);
-      }
-    }
     Copy copy;
     copy.member = slot.hint_at;
     copy.slot = i;
@@ -50,6 +41,7 @@ void PutSpread::add(const Copy& copy, const Step& step) {
     return;
   }
   added.sent = step.now();
+  added.begin_wait(step.at);
   added.due = step.now() + patience_with(copy.member, step);
 }
 
@@ -85,19 +77,20 @@ PutSpread::Copy* PutSpread::copy_of(msg::RequestId id) {
   return nullptr;
 }
 
-void PutSpread::became_durable(Copy& copy, const Step& step) {
+void PutSpread::became_durable(Copy& copy, bool is_provisional, const Step& step) {
   if (copy.durable) return;
   copy.durable = true;
   copy.due.reset();
+  copy.end_wait();
   if (copy.hint) {
     quorum_.acknowledge_hint(copy.slot);
   } else {
-    quorum_.acknowledge(copy.member);
+    quorum_.acknowledge(copy.member, is_provisional && !terms_.strict);
   }
   if (replied_) send_owe(step);
 }
 
-void PutSpread::mint_durable(Answer answer, const Step& step) {
+void PutSpread::mint_durable(Answer answer, bool is_provisional, const Step& step) {
   // Who has two slots has two copies here; a refusal may add others.
   const size_t count = copies_.size();
   for (size_t i = 0; i < count; ++i) {
@@ -107,7 +100,7 @@ void PutSpread::mint_durable(Answer answer, const Step& step) {
       continue;
     }
     step.note_answered(copies_[i].member, copies_[i].sent, true);
-    became_durable(copies_[i], step);
+    became_durable(copies_[i], is_provisional, step);
   }
 }
 
@@ -120,7 +113,7 @@ bool PutSpread::on_merged(const msg::Merged& merged, const Step& step) {
     return true;
   }
   if (merged.older_remain && merged.names_older) older_.join(merged.older);
-  became_durable(*copy, step);
+  became_durable(*copy, merged.provisional, step);
   return true;
 }
 
@@ -145,10 +138,13 @@ void PutSpread::refuse(Copy& copy, Answer answer, Epoch epoch, const Step& step)
   copy.refused = true;
   copy.last_refusal = answer;
   copy.not_up = false;
+  copy.end_wait();
+  // After these two refusals the put is sent anew, and the replica will take it.
+  if (!copy.hint && !newer_map && answer != Answer::stale_round) quorum_.give_up(copy.member);
   const auto index = static_cast<size_t>(&copy - copies_.data());
   if (hint_elsewhere(index, step)) {
     if (!copies_[index].hint) quorum_.rule_out(copies_[index].member);
-    copies_[index].given_up = true;
+    copies_[index].closed = true;
     copies_[index].due.reset();
     return;
   }
@@ -159,19 +155,19 @@ void PutSpread::refuse(Copy& copy, Answer answer, Epoch epoch, const Step& step)
     return;
   }
   if (!copy.hint) quorum_.rule_out(copy.member);
-  give_up(index, step);
+  close(index, step);
 }
 
 bool PutSpread::hint_is_under_way(size_t slot) const {
   return std::any_of(copies_.begin(), copies_.end(), [slot](const Copy& copy) {
-    return copy.hint && copy.slot == slot && (copy.durable || !copy.given_up);
+    return copy.hint && copy.slot == slot && (copy.durable || !copy.closed);
   });
 }
 
 // Hints the copy's slot at the next fallback. False if there is none, or none is wanted.
 bool PutSpread::hint_elsewhere(size_t index, const Step& step) {
   const size_t slot = copies_[index].slot;
-  if (copies_[index].hint) copies_[index].given_up = true;
+  if (copies_[index].hint) copies_[index].closed = true;
   if (hint_is_under_way(slot)) return true;
   const auto fallback = layout_.take_fallback(slot);
   if (!fallback) return false;
@@ -183,19 +179,31 @@ bool PutSpread::hint_elsewhere(size_t index, const Step& step) {
   return true;
 }
 
-// The patience with a copy is over, or the pause before it is sent again.
+/// Returns true if the copy's slot is given up, so that its hint may count.
+bool PutSpread::gives_up(Copy& copy, const Step& step) {
+  const Candidate& member = terms_.plan->candidate(copy.member);
+  if (!terms_.patience.is_over(member, terms_.record.value_bytes(), step.at, &copy)) return false;
+  quorum_.give_up(copy.member);
+  return true;
+}
+
+// The answer to a copy is late, or the pause before it is sent again is over.
 void PutSpread::late(size_t index, const Step& step) {
   const bool paused = copies_[index].refused;
   copies_[index].refused = false;
   copies_[index].due.reset();
   if (!paused) {
     step.note_timed_out(copies_[index].member);
-    if (hint_elsewhere(index, step)) return;
-    if (copies_[index].not_up && step.now() >= copies_[index].busy_until) {
+    const bool is_needed =
+        !replied_ && !copies_[index].hint && (terms_.strict || !gives_up(copies_[index], step));
+    if (hint_elsewhere(index, step)) {
+      if (!is_needed) return;
+    } else if (copies_[index].not_up && step.now() >= copies_[index].busy_until) {
       quorum_.rule_out(copies_[index].member);
-      return give_up(index, step);
+      return close(index, step);
+    } else if (!replied_) {
+      try_not_up(step);
     }
-    if (!replied_) try_not_up(step);
   }
   if (!replied_ && step.now() < copies_[index].busy_until) {
     copies_[index].due = copies_[index].busy_until;
@@ -203,11 +211,11 @@ void PutSpread::late(size_t index, const Step& step) {
   }
   // A mint whose "durable" was lost is asked again by a merge, which is idempotent.
   if (!replied_ && copies_[index].sends < terms_.sends_max) {
-    copies_[index].given_up = false;
+    copies_[index].closed = false;
     send(index, step);
     return;
   }
-  give_up(index, step);
+  close(index, step);
 }
 
 bool PutSpread::try_not_up(const Step& step) {
@@ -228,8 +236,8 @@ bool PutSpread::try_not_up(const Step& step) {
   return copies_.size() > count;
 }
 
-void PutSpread::give_up(size_t index, const Step& step) {
-  copies_[index].given_up = true;
+void PutSpread::close(size_t index, const Step& step) {
+  copies_[index].closed = true;
   copies_[index].due.reset();
   if (replied_) send_owe(step);
 }
@@ -239,6 +247,7 @@ void PutSpread::on_tick(const Step& step) {
   const size_t count = copies_.size();
   for (size_t i = 0; i < count; ++i) {
     if (copies_[i].is_late(step)) late(i, step);
+    if (copies_[i].needs_look(step)) gives_up(copies_[i], step);
   }
   if (owe_id_ && owe_due_ <= step.now()) {
     owe_id_.reset();
@@ -262,13 +271,14 @@ void PutSpread::extend(Instant deadline, Instant give_up) {
 
 void PutSpread::after_reply(const Step& step) {
   replied_ = true;
+  for (Copy& copy : copies_) copy.end_wait();
   send_owe(step);
 }
 
 bool PutSpread::can_be_met() const {
   const auto pending =
       static_cast<size_t>(std::count_if(copies_.begin(), copies_.end(), [](const Copy& copy) {
-        return copy.hint && !copy.durable && !copy.given_up;
+        return copy.hint && !copy.durable && (!copy.closed || copy.last_refusal == Answer::ok);
       }));
   return quorum_.may_be_met(pending + layout_.fallbacks_left());
 }
@@ -358,7 +368,7 @@ bool PutSpread::on_done(const msg::Done& done, const Step& step) {
 
 Instant PutSpread::wake_at() const {
   Instant wake = Instant::max();
-  for (const Copy& copy : copies_) wake = earlier(wake, copy.due);
+  for (const Copy& copy : copies_) wake = earlier(wake, earlier(copy.due, copy.look_at));
   if (owe_id_) wake = std::min(wake, owe_due_);
   return wake;
 }

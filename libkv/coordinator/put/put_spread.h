@@ -1,8 +1,11 @@
 // One minted record on its way to the other places it belongs: part of a put (put_machine.h).
 //
 //   a copy:   sent ──answer ok──────────────────────▶ durable
-//              │ patience over: hint elsewhere, or sent again ──▶ (its answer still counts)
-//              └ refused ─────▶ hint elsewhere, or sent again after a pause ──▶ given up
+//              │ late ────────▶ hint elsewhere, and sent again ──▶ (its answer still counts)
+//              └ refused ─────▶ hint elsewhere, or sent again after a pause ──▶ closed
+//
+// A hint is stored as soon as its slot is late, but can count only when the slot has refused or was
+// given up (patience.h, quorum.h).
 //
 // Members that are not up get no copy, but when one is late or refused that has no fallback left:
 // then once, and with a short patience.
@@ -19,6 +22,7 @@
 
 #include "libkv/coordinator/plan/asking.h"
 #include "libkv/coordinator/plan/coordinator_actions.h"
+#include "libkv/coordinator/plan/patience.h"
 #include "libkv/coordinator/plan/put_layout.h"
 #include "libkv/coordinator/plan/quorum.h"
 
@@ -31,8 +35,7 @@ class PutSpread {
     SharedBytes key;
     Record record;
     Round round = 0;
-    QuorumRule rule;
-    bool hints_count = false;
+    Patience patience;
     bool strict = false;   ///< A replica whose start is not confirmed must refuse the copy.
     bool deletes = false;  ///< The places are to name every value that remains.
     Instant deadline{};    ///< The client's.
@@ -44,7 +47,7 @@ class PutSpread {
   /// Sends the copies. `minted`: where the record was made, which gets none and becomes durable by
   /// mint_durable(); empty after a new plan, when every place gets one.
   void start(const std::optional<MintSite>& minted, const Step& step);
-  void mint_durable(Answer answer, const Step& step);
+  void mint_durable(Answer answer, bool is_provisional, const Step& step);
   /// Each returns whether the answer was to one of its requests.
   bool on_merged(const msg::Merged& merged, const Step& step);
   bool on_done(const msg::Done& done, const Step& step);
@@ -80,7 +83,7 @@ class PutSpread {
     bool hint = false;
     bool minted = false;  ///< Durable by the mint itself.
     bool durable = false;
-    bool given_up = false;  ///< Nothing more is sent to it; a late answer counts all the same.
+    bool closed = false;  ///< Nothing more is sent to it; a late answer counts all the same.
     bool refused = false;
     Answer last_refusal = Answer::ok;
     bool not_up = false;  ///< Sent by try_not_up(), and nothing heard.
@@ -94,12 +97,13 @@ class PutSpread {
   void add(const Copy& copy, const Step& step);
   Duration patience_with(MemberNumber member, const Step& step) const;
   Copy* copy_of(msg::RequestId id);
-  void became_durable(Copy& copy, const Step& step);
+  void became_durable(Copy& copy, bool is_provisional, const Step& step);
   void refuse(Copy& copy, Answer answer, Epoch epoch, const Step& step);
   void late(size_t index, const Step& step);
   bool hint_elsewhere(size_t index, const Step& step);
   bool hint_is_under_way(size_t slot) const;
-  void give_up(size_t index, const Step& step);
+  bool gives_up(Copy& copy, const Step& step);
+  void close(size_t index, const Step& step);
   bool member_is_settled(MemberNumber member, size_t slot) const;
   void collect_owed();
   void send_owe(const Step& step);

@@ -34,6 +34,7 @@ void GetMachine::start(const Moment& at, CoordinatorActions* actions) {
   const Step step{at, ids_, *actions};
   deadline_ = deadline_of(request_.time_left, at.now);
   give_up_ = deadline_ + settings_.grace;
+  patience_ = Patience::of_read(plan_.patience, request_.time_left);
   strict_ = request_.strict || plan_.keyspace->strict;
   begin_plan(step);
   settle(step);
@@ -52,39 +53,44 @@ void GetMachine::begin_plan(const Step& step) {
 }
 
 // Live slots, nearest and quickest first; the fallbacks at which a put would leave the hints for
-// those that are not live; slots that only this coordinator doubts; last, those that are not up.
+// those that are not live; slots that stop; last, those that are not up.
 void GetMachine::make_sources() {
   sources_.clear();
   sources_.reserve(plan_.list.slots.size());
   const Readers readers = readers_of(plan_, rule_.slots());
-  const auto add = [this](const Candidate& candidate, std::optional<size_t> slot) {
-    Source& source = sources_.emplace_back();
-    source.candidate = candidate;
-    source.slot = slot;
-  };
   const auto add_slots = [&](bool live) {
     for (const Candidate* reader : readers) {
-      const Candidate& candidate = *reader;
-      if (candidate.live != live) continue;
+      if (reader->live != live) continue;
       for (size_t i = 0; i < plan_.list.slots.size(); ++i) {
-        if (counts_slot(i) && reader_of(plan_.list.slots[i]) == candidate.member) add(candidate, i);
+        if (!counts_slot(i) || reader_of(plan_.list.slots[i]) != reader->member) continue;
+        Source& source = sources_.emplace_back();
+        source.candidate = *reader;
+        source.slot = i;
       }
     }
   };
   add_slots(true);
-  const bool may_be_hinted =
-      std::any_of(plan_.candidates.begin(), plan_.candidates.end(),
-                  [](const Candidate& each) { return !each.live || !each.clock.is_known(); });
-  const auto sites = stand_ins_count_ && may_be_hinted ? mint_sites(plan_, true) : MintSites();
-  if (!sites.empty()) {
-    const size_t n = plan_.list.slots.size();
-    const PutLayout layout(plan_, {QuorumRule(n, n), true}, sites[0]);
-    for (size_t i = 0; i < n; ++i) {
-      const MemberNumber hint_at = layout.slots()[i].hint_at;
-      if (hint_at != 0 && counts_slot(i)) add(plan_.candidate(hint_at), std::nullopt);
-    }
-  }
+  add_fallbacks();
   add_slots(false);
+}
+
+/// Adds the fallbacks for the slots that are given up, unless they are sources already.
+void GetMachine::add_fallbacks() {
+  const auto is_given_up = [](const Candidate& each) { return !each.live; };
+  if (!stand_ins_count_ ||
+      std::none_of(plan_.candidates.begin(), plan_.candidates.end(), is_given_up))
+    return;
+  const MintSites sites = mint_sites(plan_, true);
+  if (sites.empty()) return;
+  const size_t n = plan_.list.slots.size();
+  const PutLayout layout(plan_, {QuorumRule(n, n), true}, sites[0]);
+  for (const SlotLayout& slot : layout.slots()) {
+    const auto is_it = [&slot](const Source& each) {
+      return each.candidate.member == slot.hint_at;
+    };
+    if (slot.hint_at == 0 || std::ranges::any_of(sources_, is_it)) continue;
+    sources_.emplace_back().candidate = plan_.candidate(slot.hint_at);
+  }
 }
 
 bool GetMachine::needs_full() const {
@@ -112,7 +118,7 @@ void GetMachine::ask_enough(const Step& step) {
 // client should not wait for one after the other.
 void GetMachine::ask_next(const Part& part, const Step& step) {
   for (Source& source : sources_) {
-    if (source.state != State::unasked || !source.is_in(part)) continue;
+    if (!may_ask(source, part)) continue;
     send_read(source, needs_full(), step);
     if (source.candidate.up) return;
   }
@@ -120,19 +126,33 @@ void GetMachine::ask_next(const Part& part, const Step& step) {
 
 // Beside one that is late, and may yet answer.
 void GetMachine::hedge(const Part& part, const Step& step) {
-  const auto next = std::find_if(sources_.begin(), sources_.end(), [&part](const Source& source) {
-    return source.state == State::unasked && source.is_in(part);
-  });
+  const auto next = std::find_if(sources_.begin(), sources_.end(),
+                                 [&](const Source& source) { return may_ask(source, part); });
   if (next != sources_.end() && next->candidate.up) ask_next(part, step);
+}
+
+/// A fallback is asked only when its answer can count.
+bool GetMachine::may_ask(const Source& source, const Part& part) const {
+  return source.state == State::unasked && source.is_in(part) &&
+         (source.slot || fallbacks_counted(part.needed, open_slots(part), 1) > 0);
+}
+
+template <typename Judge>
+size_t GetMachine::count_in(const Part& part, Judge&& judge) const {
+  return static_cast<size_t>(std::ranges::count_if(
+      sources_, [&](const Source& source) { return source.is_in(part) && judge(source); }));
 }
 
 // Those that count, and those that may come to count soon.
 bool GetMachine::expects_enough(const Part& part) const {
-  const auto expected = std::count_if(sources_.begin(), sources_.end(), [&](const Source& source) {
-    const bool is_awaited = source.state == State::waiting && !source.timed_out;
-    return source.is_in(part) && (is_awaited || counts(source));
-  });
-  return expected >= part.needed;
+  const auto is_expected = [](const Source& source) {
+    return source.state == State::answered || (source.state == State::waiting && !source.timed_out);
+  };
+  const size_t whole =
+      count_in(part, [&](const Source& each) { return is_expected(each) && is_whole(each); });
+  const size_t others =
+      count_in(part, [&](const Source& each) { return is_expected(each) && may_substitute(each); });
+  return whole + fallbacks_counted(part.needed, open_slots(part), others) >= part.needed;
 }
 
 void GetMachine::send_read(Source& source, bool full, const Step& step) {
@@ -160,16 +180,35 @@ void GetMachine::send_read(Source& source, bool full, const Step& step) {
   step.send(source.candidate.member, std::move(read));
 }
 
-bool GetMachine::counts(const Source& source) const {
-  if (source.state != State::answered) return false;
-  if (!strict_ && source.slot && source.unjudged) return true;
-  return stand_ins_count_ || (source.slot && (!source.refilling || KV_PLANTED(count_refilling)));
+/// Returns true for a slot that has not said that it refills.
+bool GetMachine::is_whole(const Source& source) const {
+  return source.slot && (!source.refilling || KV_PLANTED(count_refilling));
+}
+
+/// Returns true if the source's answer can count in place of a slot that is given up.
+bool GetMachine::may_substitute(const Source& source) const {
+  return !is_whole(source) && (stand_ins_count_ || (!strict_ && source.unjudged));
+}
+
+/// Returns the number of whole slots that have answered or may still answer.
+size_t GetMachine::open_slots(const Part& part) const {
+  return count_in(part, [this](const Source& source) {
+    return is_whole(source) && source.candidate.live && source.state != State::refused;
+  });
+}
+
+size_t GetMachine::substitutes_counted(const Part& part) const {
+  const size_t offered = count_in(part, [this](const Source& source) {
+    return source.state == State::answered && may_substitute(source);
+  });
+  return offered == 0 ? 0 : fallbacks_counted(part.needed, open_slots(part), offered);
 }
 
 size_t GetMachine::counted(const Part& part) const {
-  return static_cast<size_t>(std::count_if(sources_.begin(), sources_.end(), [&](const Source& s) {
-    return s.is_in(part) && counts(s);
-  }));
+  const size_t whole = count_in(part, [this](const Source& source) {
+    return source.state == State::answered && is_whole(source);
+  });
+  return whole + substitutes_counted(part);
 }
 
 // Spare answers of one data centre do not count for another.
@@ -203,8 +242,9 @@ void GetMachine::on_answer(msg::ReadDone done, const Moment& at, CoordinatorActi
     return settle(step);
   }
   source->state = State::answered;
-  source->candidate.up = true;
+  source->candidate.up = source->candidate.live = true;
   source->due.reset();
+  source->end_wait();
   source->refilling = done.refilling;
   source->unjudged = done.unjudged;
   source->digest = done.digest;
@@ -212,8 +252,6 @@ void GetMachine::on_answer(msg::ReadDone done, const Moment& at, CoordinatorActi
   if (done.has_record) source->record = std::move(done.record);
   if (!done.has_record && done.record_bytes > 0) wait_for_large(*source, done.record_bytes, step);
   if (!done.has_record && is_empty_digest(done.digest)) source->record = Record();
-  // One that does not count leaves its place to another.
-  if (!counts(*source) && is_reading()) ask_next(part_of(*source), step);
   settle(step);
 }
 
@@ -230,6 +268,7 @@ void GetMachine::wait_for_large(Source& source, uint64_t bytes, const Step& step
 void GetMachine::refuse(Source& source, Answer answer, Epoch epoch, const Step& step) {
   source.state = State::refused;
   source.due.reset();
+  source.end_wait();
   source.corrupt = answer == Answer::corrupt;
   last_refusal_ = told_by(source.candidate.member, answer);
   const bool newer_map =
@@ -266,7 +305,9 @@ void GetMachine::on_not_sent(msg::RequestId id, const Moment& at, CoordinatorAct
   Source* source = source_of(id);
   if (source != nullptr && source->state == State::waiting) {
     step.note_timed_out(source->candidate.member);
+    give_up(*source);
     refuse(*source, Answer::unavailable, 0, step);
+    add_fallbacks();
   }
   for (Repair& repair : repairs_) {
     if (!repair.has(id)) continue;
@@ -281,7 +322,11 @@ void GetMachine::on_tick(const Moment& at, CoordinatorActions* actions) {
   if (at.now >= deadline_) fail_short(step);
   for (Source& source : sources_) {
     if (source.is_late(step)) source_is_late(source, step);
+    if (source.needs_look(step)) look_at_silence(source, step);
   }
+  for (const Candidate& candidate : plan_.candidates)
+    if (!strict_ && patience_.is_silent(candidate.member, at)) plan_.give_up(candidate.member);
+  add_fallbacks();
   for (size_t i = 0; i < repairs_.size(); ++i) {
     if (repairs_[i].is_late(step)) repair_is_late(repairs_[i], step);
   }
@@ -307,7 +352,7 @@ void GetMachine::on_transfers(const Transfers& transfers, const Moment& at,
   settle(step);
 }
 
-// First the time for a hedge passes, then the patience.
+// First the time for a hedge passes, and then the answer is late.
 void GetMachine::source_is_late(Source& source, const Step& step) {
   const Instant patience_over =
       source.sent + std::max(source.candidate.patience, source.candidate.hedge_after + 1ms) +
@@ -323,12 +368,8 @@ void GetMachine::source_is_late(Source& source, const Step& step) {
   source.timed_out = true;
   step.note_timed_out(source.candidate.member);
   if (!is_reading()) return;
+  look_at_silence(source, step);
   if (!expects_enough(part)) ask_next(part, step);
-  // Nobody is left to ask. By now it may be known who does not answer, and who stands in for them.
-  if (!expects_enough(part) && stand_ins_count_ && source.candidate.up) {
-    wants_stand_ins_ = true;
-    if (!step.out.replan) step.out.replan = plan_.epoch();
-  }
   if (!source.candidate.up || source.sends >= settings_.sends_max) return;
   if (const Instant wait = std::max(source.busy_until, source.repeat_after); step.now() < wait) {
     source.due = wait;
@@ -337,29 +378,27 @@ void GetMachine::source_is_late(Source& source, const Step& step) {
   }
 }
 
-/// Adds the members that the new plan names to those that are asked already.
-void GetMachine::add_stand_ins(Plan plan, const Step& step) {
-  plan_ = std::move(plan);
-  std::vector<Source> asked = std::exchange(sources_, {});
-  make_sources();
-  for (Source& source : std::exchange(sources_, std::move(asked))) {
-    const bool is_new = std::none_of(sources_.begin(), sources_.end(), [&](const Source& each) {
-      return each.candidate.member == source.candidate.member;
-    });
-    if (is_new) sources_.push_back(std::move(source));
-  }
-  if (is_reading()) ask_enough(step);
+void GetMachine::look_at_silence(Source& source, const Step& step) {
+  source.look_at.reset();
+  if (strict_ || replied_) return;
+  if (!patience_.is_over(source.candidate, source.record_bytes, step.at, &source)) return;
+  give_up(source);
+  // One that answers others is only slow, and is awaited if nobody can take its place.
+  if (source.record_bytes == 0 && patience_.is_silent(source.candidate.member, step.at))
+    source.candidate.up = false;
+}
+
+/// Its answer still counts if it comes. The caller then calls add_fallbacks().
+void GetMachine::give_up(Source& source) {
+  source.candidate.live = false;
+  source.timed_out = true;
+  if (!strict_) plan_.give_up(source.candidate.member);
 }
 
 void GetMachine::replan(Plan plan, const Moment& at, CoordinatorActions* actions) {
   KV_ASSERT(plan.list.epoch >= plan_.list.epoch);
   const Step step{at, ids_, *actions};
-  const bool wants_stand_ins = std::exchange(wants_stand_ins_, false);
-  if (replied_) return settle(step);
-  if (!next_plan_.take()) {
-    if (wants_stand_ins && plan.epoch() == plan_.epoch()) add_stand_ins(std::move(plan), step);
-    return settle(step);
-  }
+  if (replied_ || !next_plan_.take()) return settle(step);
   plan_ = std::move(plan);
   begin_plan(step);
   settle(step);
@@ -400,10 +439,10 @@ void GetMachine::look_for_end() {
 }
 
 bool GetMachine::may_still_answer(const Part& part) const {
-  return std::any_of(sources_.begin(), sources_.end(), [&part](const Source& source) {
+  return std::any_of(sources_.begin(), sources_.end(), [&](const Source& source) {
     if (!source.is_in(part)) return false;
     const bool is_lost = source.timed_out && !source.candidate.up;
-    return source.state == State::unasked || (source.state == State::waiting && !is_lost);
+    return may_ask(source, part) || (source.state == State::waiting && !is_lost);
   });
 }
 
@@ -419,6 +458,7 @@ void GetMachine::progress(const Step& step) {
   if (next_plan_.is_awaited()) return;
   if (!merged_) {
     if (counted() < rule_.needed()) {
+      ask_enough(step);
       if (lost_part() != nullptr) fail_short(step);
       return;
     }
@@ -504,6 +544,8 @@ void GetMachine::reply_record(const Step& step) {
   done.id = request_.id;
   done.replicas = static_cast<uint8_t>(counted());
   done.needed = static_cast<uint8_t>(rule_.needed());
+  for (const Part& part : rule_.parts())
+    done.fallbacks = static_cast<uint8_t>(done.fallbacks + substitutes_counted(part));
   show_record(*merged_, plan_, step.at.wall, &done);
   replied_ = true;
   step.out.reply = std::move(done);
@@ -567,7 +609,7 @@ void GetMachine::fail(Answer answer, const std::string& why, const Step& step) {
 
 Instant GetMachine::next_wake() const {
   Instant wake = replied_ ? give_up_ : deadline_;
-  for (const Source& source : sources_) wake = earlier(wake, source.due);
+  for (const Source& source : sources_) wake = earlier(wake, earlier(source.due, source.look_at));
   for (const Repair& repair : repairs_) wake = earlier(wake, repair.due);
   return wake;
 }

@@ -17,9 +17,9 @@
 //              ▼
 //            finished
 //
-// - Where hints count (sloppy), a live fallback is read in place of each slot that is down, and
-//   counts towards R. If all slots were asked and are too few, a new plan says who stands in for
-//   those that have died meanwhile. Strictly, only slots count, and none that is refilling.
+// - In a sloppy quorum, fallbacks and replicas that refill make up the number that the other slots
+//   cannot reach, because too many have refused or were given up (patience.h). Fallbacks are not
+//   read before that. In a strict quorum only slots count, and none that refills.
 // - With each-quorum every data centre is a part of the quorum, and needs its own majority. A late
 //   or refusing slot is replaced only within its part.
 // - "No such key" needs the answer of a slot that does not refill.
@@ -43,6 +43,7 @@
 #include "libkv/coordinator/plan/coordinator_actions.h"
 #include "libkv/coordinator/plan/coordinator_plan.h"
 #include "libkv/coordinator/plan/next_plan.h"
+#include "libkv/coordinator/plan/patience.h"
 #include "libkv/coordinator/plan/quorum.h"
 
 namespace kv {
@@ -82,7 +83,7 @@ class GetMachine {
     State state = State::unasked;
     bool full = false;       ///< The last read asked for the record.
     bool hedged = false;     ///< Another was asked because this one is late.
-    bool timed_out = false;  ///< Its patience is over.
+    bool timed_out = false;  ///< Its answer is late, so it is not expected any more.
     bool refilling = false;
     bool unjudged = false;  ///< It refills only in that its start has no verdict.
     bool corrupt = false;
@@ -102,7 +103,7 @@ class GetMachine {
 
   void begin_plan(const Step& step);
   void make_sources();
-  void add_stand_ins(Plan plan, const Step& step);
+  void add_fallbacks();
   bool counts_slot(size_t slot) const { return (rule_.slots() >> slot & 1) != 0; }
   bool is_reading() const { return !replied_ && !merged_ && !next_plan_.is_awaited(); }
   const Part& part_of(const Source& source) const;
@@ -112,13 +113,21 @@ class GetMachine {
   bool expects_enough(const Part& part) const;
   void send_read(Source& source, bool full, const Step& step);
   bool needs_full() const;
-  bool counts(const Source& source) const;
+  bool may_ask(const Source& source, const Part& part) const;
+  bool is_whole(const Source& source) const;
+  bool may_substitute(const Source& source) const;
+  template <typename Judge>
+  size_t count_in(const Part& part, Judge&& judge) const;
+  size_t open_slots(const Part& part) const;
+  size_t substitutes_counted(const Part& part) const;
   size_t counted(const Part& part) const;
   size_t counted() const;
   Source* source_of(msg::RequestId id);
   void wait_for_large(Source& source, uint64_t bytes, const Step& step);
   void refuse(Source& source, Answer answer, Epoch epoch, const Step& step);
   void source_is_late(Source& source, const Step& step);
+  void look_at_silence(Source& source, const Step& step);
+  void give_up(Source& source);
 
   void settle(const Step& step);
   void progress(const Step& step);
@@ -171,7 +180,7 @@ class GetMachine {
   bool owed_sent_ = false;
 
   NextPlan next_plan_{settings_.replans_max};
-  bool wants_stand_ins_ = false;  ///< Of a plan by the same map.
+  Patience patience_;
   bool replied_ = false;
   bool finished_ = false;
 };

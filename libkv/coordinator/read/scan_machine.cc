@@ -22,6 +22,7 @@ ScanMachine::ScanMachine(const ScanSettings& settings, msg::ClientScan request, 
 void ScanMachine::start(const Moment& at, CoordinatorActions* actions) {
   const Step step{at, ids_, *actions};
   deadline_ = deadline_of(request_.time_left, at.now);
+  patience_ = Patience::of_read(plan_.patience, request_.time_left);
   // Linearizable keys have none.
   const bool is_register = plan_.keyspace->kind == KeyspaceKind::cp;
   hints_count_ = !request_.strict && !plan_.keyspace->strict && !is_register;
@@ -42,6 +43,7 @@ void ScanMachine::begin_plan(const Step& step) {
   streams_.clear();
   gone_.clear();
   corrupt_.clear();
+  set_aside_.clear();
   with_spares_ = request_.everywhere;
   ask_members(step);
 }
@@ -75,6 +77,7 @@ void ScanMachine::send_page(MemberNumber member, Stream& stream, const Step& ste
     if (stream.sends > 0) ++stream.pages;
     stream.sends = 0;
     stream.ids.clear();
+    stream.end_wait();
   }
   msg::ScanPage page;
   page.id = stream.ask(step);
@@ -93,6 +96,7 @@ void ScanMachine::send_page(MemberNumber member, Stream& stream, const Step& ste
   const Duration patience =
       plan_.candidates.at(member).patience * 4 + 3 * patience_for(stream.record_bytes);
   stream.due = step.now() + std::min(patience, step.part_until(deadline_, 3));
+  Patience::look_soon(plan_.candidates.at(member), step.at, &stream);
   step.send(member, std::move(page));
 }
 
@@ -187,6 +191,7 @@ bool ScanMachine::take_page(MemberNumber member, Stream& stream, msg::ScanPageDo
   if (done.records.empty() && !done.exhausted) return false;
   stream.waiting = false;
   stream.due.reset();
+  stream.end_wait();
   stream.record_bytes = 0;
   stream.exhausted = done.exhausted;
   stream.is_partial = done.answer == Answer::corrupt;
@@ -220,17 +225,16 @@ void ScanMachine::on_not_sent(msg::RequestId id, const Moment& at, CoordinatorAc
 
 void ScanMachine::on_tick(const Moment& at, CoordinatorActions* actions) {
   const Step step{at, ids_, *actions};
+  std::erase_if(set_aside_, [&](MemberNumber member) { return patience_.is_silent(member, at); });
   std::set<MemberNumber> lost;
   for (auto& [member, stream] : streams_) {
-    if (!stream.is_late(step)) continue;
-    if (!plan_.candidates.at(member).up) {
+    const bool is_late = stream.is_late(step);
+    if (!is_late && !stream.needs_look(step)) continue;
+    if (is_late) stream.due.reset();
+    if (!plan_.candidates.at(member).up || is_dispensable(member, stream, lost, step)) {
       lost.insert(member);
-    } else if (stream.sends < settings_.sends_max) {
+    } else if (is_late && stream.sends < settings_.sends_max) {
       send_page(member, stream, step);
-    } else if (can_do_without(member, lost)) {
-      lost.insert(member);
-    } else {
-      stream.due.reset();  // A page of large values takes its time.
     }
   }
   for (MemberNumber member : lost) {
@@ -247,6 +251,7 @@ void ScanMachine::on_transfers(const Transfers& transfers, const Moment& at,
   for (auto& [member, stream] : streams_) {
     if (!stream.waiting) continue;
     const Instant busy_until = transfers.busy_until(member);
+    stream.busy_until = busy_until;
     if (stream.due) stream.due = std::max(*stream.due, busy_until);
     end = std::max(end, busy_until);
   }
@@ -254,13 +259,49 @@ void ScanMachine::on_transfers(const Transfers& transfers, const Moment& at,
   settle(step);
 }
 
-/// Whether those would suffice that are not `lost`, if they all answered.
-bool ScanMachine::can_do_without(MemberNumber member, const std::set<MemberNumber>& lost) const {
+/// Returns true if the scan goes on without a member that is late. If it cannot, it waits until its
+/// deadline, because a page of large values takes its time. A member that was set aside is
+/// preferred to one that answers nobody.
+bool ScanMachine::is_dispensable(MemberNumber member, Stream& stream,
+                                 const std::set<MemberNumber>& lost, const Step& step) {
+  if (patience_.is_over(plan_.candidates.at(member), stream.record_bytes, step.at, &stream) ||
+      KV_PLANTED(scan_without_patience))
+    return can_do_without(member, lost, true) ||
+           (!set_aside_.empty() && patience_.is_silent(member, step.at));
+  const bool was_asked_enough = !stream.due && stream.sends >= settings_.sends_max;
+  if (!was_asked_enough || has_recalled_ || !can_do_without(member, lost, false)) return false;
+  set_aside_.insert(member);
+  return true;
+}
+
+/// Returns true if the members that are not `lost` would suffice, if they all answered. Unless the
+/// member is given up, only live slots are considered.
+bool ScanMachine::can_do_without(MemberNumber member, const std::set<MemberNumber>& lost,
+                                 bool is_given_up) const {
   const std::set<PartitionId> none;
   Answering others;
-  for (const auto& [other, candidate] : plan_.candidates)
-    if (other != member && gone_.count(other) == 0 && lost.count(other) == 0) others[other] = &none;
-  return partitions_lacking(plan_, quorum(), others) == 0;
+  for (const auto& [other, candidate] : plan_.candidates) {
+    const bool has_gone = other == member || gone_.contains(other) || lost.contains(other);
+    if (!has_gone && (is_given_up || candidate.live)) others[other] = &none;
+  }
+  ScanQuorum wanted = quorum();
+  wanted.hints_count = hints_count_ && is_given_up;
+  return partitions_lacking(plan_, wanted, others) == 0;
+}
+
+/// Asks the members that were set aside again, if the whole slots that answer are too few without
+/// them. Returns true if it did.
+bool ScanMachine::recall_late(const Step& step) {
+  if (set_aside_.empty()) return false;
+  Answering answering;
+  for (const auto& [member, stream] : streams_) answering[member] = &stream.refilling;
+  ScanQuorum slots_only = quorum();
+  slots_only.hints_count = false;
+  if (partitions_lacking(plan_, slots_only, answering) == 0) return false;
+  for (const MemberNumber member : std::exchange(set_aside_, {})) gone_.erase(member);
+  has_recalled_ = with_spares_ = true;
+  ask_members(step);
+  return true;
 }
 
 // What the member told up to here was merged already: it is asked for a page only when the one
@@ -295,7 +336,7 @@ void ScanMachine::settle(const Step& step) {
   step.out.wake_at = finished_ ? std::nullopt : std::optional(deadline_);
   if (finished_) return;
   for (const auto& [member, stream] : streams_) {
-    step.out.wake_at = earlier(step.out.wake_at, stream.due);
+    step.out.wake_at = earlier(step.out.wake_at, earlier(stream.due, stream.look_at));
   }
 }
 
@@ -328,6 +369,7 @@ bool ScanMachine::fetch_more(const Step& step) {
 
 bool ScanMachine::is_covered(const Step& step) {
   if (!coverage_known_) {
+    if (recall_late(step)) return !fetch_more(step) && is_covered(step);
     Answering answering;
     for (const auto& [member, stream] : streams_) answering[member] = &stream.refilling;
     lacking_ = partitions_lacking(plan_, quorum(), answering);

@@ -13,6 +13,8 @@
 // - A member that fails on the way is left out from there on, if the others still suffice; if not,
 //   the page ends at the frontier. `next` is exact: no key is shown twice or left out between
 //   pages.
+// - A member that is late is set aside if the other slots suffice, and is asked again if they turn
+//   out not to. A fallback takes its place only when it is given up (patience.h).
 // - A member that meets damaged blocks still answers for its other partitions, and the damaged ones
 //   count as refilling. If that does not suffice, the member is left out like one that failed.
 // - A page is bounded in records, bytes and in keys looked at (deleted keys are looked at, not
@@ -34,6 +36,7 @@
 #include "libkv/coordinator/plan/asking.h"
 #include "libkv/coordinator/plan/coordinator_actions.h"
 #include "libkv/coordinator/plan/next_plan.h"
+#include "libkv/coordinator/plan/patience.h"
 #include "libkv/coordinator/read/scan_plan.h"
 
 namespace kv {
@@ -93,7 +96,11 @@ class ScanMachine {
   bool take_page(MemberNumber member, Stream& stream, msg::ScanPageDone done);
   void wait_for_large(MemberNumber member, Stream& stream, uint64_t bytes, const Step& step);
   bool is_sound(const Stream& stream, const std::vector<msg::KeyRecord>& records) const;
-  bool can_do_without(MemberNumber member, const std::set<MemberNumber>& lost) const;
+  bool is_dispensable(MemberNumber member, Stream& stream, const std::set<MemberNumber>& lost,
+                      const Step& step);
+  bool can_do_without(MemberNumber member, const std::set<MemberNumber>& lost,
+                      bool is_given_up) const;
+  bool recall_late(const Step& step);
   void lose(MemberNumber member, const Step& step);
   ScanQuorum quorum() const { return {needed_, asked_, hints_count_, with_spares_, gone_}; }
 
@@ -132,7 +139,10 @@ class ScanMachine {
 
   std::map<MemberNumber, Stream> streams_;
   std::set<MemberNumber> gone_;
-  std::set<MemberNumber> corrupt_;  ///< Of those.
+  std::set<MemberNumber> corrupt_;    ///< Of those.
+  std::set<MemberNumber> set_aside_;  ///< Of those: they were late, and are not given up.
+  bool has_recalled_ = false;         ///< Then nobody is set aside any more.
+  Patience patience_;
   bool coverage_known_ = false;
   size_t lacking_ = 0;
   size_t doubtful_ = 0;  ///< Partitions that were read without a whole copy.

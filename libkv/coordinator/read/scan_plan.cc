@@ -139,6 +139,7 @@ ScanPlan scan_plan_for(const MapPointer& map, const Keyspace& keyspace,
                        const msg::ClientScan& request, const Routing& routing, Instant now) {
   ScanPlan plan;
   plan.map = map;
+  plan.patience = routing.patience();
   plan.keyspace = map->keyspace(keyspace.id);
   KV_ASSERT(plan.keyspace != nullptr);
   plan.placement = map->placement(plan.keyspace->placement);

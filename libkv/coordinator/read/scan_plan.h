@@ -25,6 +25,7 @@ struct ScanPlan {
   PartitionSpan span;  ///< That are read: all, those that the client names, or that of a key group.
   size_t readers = 0;  ///< How many members read a slot of these.
   std::map<MemberNumber, Candidate> candidates;
+  Duration patience = limits::patience_default;  ///< With a silent member (patience.h).
 
   std::span<const PartitionRow> rows() const {
     return std::span(placement->table).subspan(span.size() > 0 ? span.first : 0, span.size());
@@ -47,7 +48,7 @@ struct ScanQuorum {
 
 /// So many live readers as give each partition R, the nearest and quickest; for partitions with a
 /// slot that is down (or gone) all live readers and fallbacks; for partitions that would lack R,
-/// the readers that only this coordinator doubts; for those that would lack it still, the readers
+/// the readers that stop; for those that would lack it still, the readers
 /// that are not up.
 std::set<MemberNumber> members_to_ask(const ScanPlan& plan, const ScanQuorum& quorum);
 

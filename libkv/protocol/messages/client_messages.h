@@ -104,7 +104,7 @@ struct PutDone {
   std::string detail;  ///< For an answer other than ok: a phrase for the user.
   Epoch epoch = 0;
   uint8_t slots = 0;   ///< Slots that hold it durably.
-  uint8_t hints = 0;   ///< Fallbacks that hold it durably as a hint.
+  uint8_t hints = 0;   ///< Fallbacks, and replicas that refill, that were counted towards W.
   uint8_t needed = 0;  ///< W.
   CausalContext context;
   KV_FIELDS(a, b, c, d, e, f, g, h)

@@ -99,6 +99,7 @@ class RandomRing {
     made.round = random.below(3);
     made.now = {7, 2s};
     made.stops = one_in(30);
+    made.provisional = one_in(30);
     return {made, msg::MintDurable{mint.id, one_in(25) ? Answer::io : Answer::ok}};
   }
   std::vector<Message> answers_to(const msg::Merge& merge, MemberNumber) {
@@ -106,6 +107,7 @@ class RandomRing {
     merged.id = merge.id;
     refuse_now_and_then(&merged);
     merged.names_older = true;
+    merged.provisional = one_in(10);
     merged.older_remain = one_in(15);
     if (merged.older_remain) merged.older.see(Dot{Actor(98, 1), 1});
     return {merged};

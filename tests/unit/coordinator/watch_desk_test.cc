@@ -75,6 +75,20 @@ TEST_F(WatchDeskTest, ASilentMemberKeepsItsCursor) {
   EXPECT_EQ(reply().watch.cursors.at(2).position, 1u);
 }
 
+TEST_F(WatchDeskTest, TheFirstPollWaitsForAPausedMember) {
+  request_.watch.cursors.clear();
+  begin();
+  answer(1, {}, true);
+  answer(2, {}, true);
+  pass(999ms);
+  routing_.silence().expect_event_by(now_);
+  routing_.silence().on_event(now_ + 700ms);
+  pass(700ms);
+  EXPECT_TRUE(actions_.replies.empty());
+  answer(3, {}, true);
+  EXPECT_EQ(reply().watch.cursors.size(), 3u);
+}
+
 TEST_F(WatchDeskTest, ACoordinatorThatIsCutOffSaysSo) {
   begin();
   answer(1, {});

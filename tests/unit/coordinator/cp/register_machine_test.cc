@@ -156,6 +156,29 @@ TEST_F(RegisterMachineTest, WhoHasLedGoesOnWithoutPreparing) {
   EXPECT_EQ(verb(), msg::RegisterVerb::prepare);
 }
 
+TEST_F(RegisterMachineTest, AnAcceptWithoutAPrepareWaitsForAPausedReplica) {
+  begin(put(1));
+  for (const MemberNumber member : msg::Members{1, 2, 1, 2}) answer(member);
+  begin(put(2), machine_->take_lead());
+  ASSERT_EQ(verb(), msg::RegisterVerb::accept);
+  answers_.clear();
+  answer(1);
+  wait_until_woken();
+  EXPECT_EQ(actions_.wake_at, Instant() + 1s);
+  at_.now = Instant() + 700ms;
+  answer(2);
+  EXPECT_EQ(answers_, (std::map<uint64_t, Answer>{{1, Answer::ok}}));
+}
+
+TEST_F(RegisterMachineTest, AnswersCountThatWaitedDuringAPauseOfTheCoordinator) {
+  begin(put(1));
+  for (const MemberNumber member : msg::Members{1, 2, 1}) answer(member);
+  at_.now += 700ms;
+  at_.paused += 700ms;
+  answer(2);
+  EXPECT_EQ(answers_, (std::map<uint64_t, Answer>{{1, Answer::ok}}));
+}
+
 TEST_F(RegisterMachineTest, WhatComesMeanwhileGoesTogetherIntoTheNextRound) {
   begin(put(1));
   answer(1);

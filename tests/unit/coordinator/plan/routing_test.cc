@@ -28,17 +28,20 @@ TEST(Routing, TimeOutsBackOffAndAnAnswerEndsIt) {
   Instant now;
   const auto time_out = [&] { routing.note({2, MemberNote::Kind::timed_out, {}}, now); };
   time_out();
-  EXPECT_TRUE(routing.candidate(2, now).live);
+  EXPECT_FALSE(routing.candidate(2, now).backed_off);
   time_out();
-  EXPECT_FALSE(routing.candidate(2, now).live);
-  EXPECT_TRUE(routing.candidate(2, now).up);
+  EXPECT_TRUE(routing.candidate(2, now).backed_off);
+  EXPECT_TRUE(routing.candidate(2, now).live) << "a back-off changes only the order";
+  EXPECT_TRUE(is_read_before(routing.candidate(3, now), routing.candidate(2, now)));
   time_out();  // Of a request that was under way: no further observation.
   now += 500ms;
-  EXPECT_TRUE(routing.candidate(2, now).live);
+  EXPECT_FALSE(routing.candidate(2, now).backed_off);
   time_out();
   now += 500ms;
-  EXPECT_FALSE(routing.candidate(2, now).live);
+  EXPECT_TRUE(routing.candidate(2, now).backed_off);
+  EXPECT_FALSE(routing.candidate(2, now).up) << "it has been silent for the patience";
   routing.note({2, MemberNote::Kind::answered, 1ms}, now);
+  EXPECT_FALSE(routing.candidate(2, now).backed_off);
   EXPECT_TRUE(routing.candidate(2, now).live);
   ring.set_up(2, false);
   routing.on_view(ring.publish());
@@ -71,7 +74,8 @@ TEST(Routing, AfterAnAnswerABackOffIsShortAgain) {
   routing.on_view(ring.publish());
   Instant now;
   const auto back_off = [&] {
-    while (routing.candidate(2, now).live) routing.note({2, MemberNote::Kind::timed_out, {}}, now);
+    while (!routing.candidate(2, now).backed_off)
+      routing.note({2, MemberNote::Kind::timed_out, {}}, now);
   };
   for (int i = 0; i < 3; ++i) {
     back_off();
@@ -80,7 +84,7 @@ TEST(Routing, AfterAnAnswerABackOffIsShortAgain) {
   routing.note({2, MemberNote::Kind::answered, 1ms}, now);
   back_off();
   now += settings.back_off_min;
-  EXPECT_TRUE(routing.candidate(2, now).live);
+  EXPECT_FALSE(routing.candidate(2, now).backed_off);
 }
 
 TEST(Routing, OneThatIsNotUpIsLiveForAWhileOnceItAnswers) {
@@ -216,9 +220,35 @@ TEST(WriteQuorum, CountsASlotAndItsHintOnce) {
   EXPECT_TRUE(quorum.may_be_met(0));
   quorum.rule_out(3);
   quorum.acknowledge_hint(2);
+  EXPECT_FALSE(quorum.met());
+  quorum.give_up(3);
   EXPECT_TRUE(quorum.met());
   EXPECT_EQ(quorum.slots(), 2u);
   EXPECT_EQ(quorum.hints(), 1u);
+}
+
+TEST(WriteQuorum, FallbacksOnlyMakeUpWhatTheRemainingSlotsLack) {
+  const std::vector<Slot> slots{{1, 0, {}}, {2, 0, {}}, {3, 0, {}}};
+  WriteQuorum quorum(slots, QuorumRule(3, 2), true);
+  quorum.give_up(3);
+  quorum.acknowledge_hint(2);
+  quorum.acknowledge(2, true);
+  EXPECT_FALSE(quorum.met()) << "member 1 may still answer";
+  quorum.acknowledge(1);
+  EXPECT_TRUE(quorum.met());
+  EXPECT_EQ(quorum.slots(), 1u);
+  EXPECT_EQ(quorum.hints(), 1u);
+}
+
+TEST(WriteQuorum, AReplicaThatRefillsDoesNotCountWhileTheOthersSuffice) {
+  const std::vector<Slot> slots{{1, 0, {}}, {2, 0, {}}, {3, 0, {}}};
+  WriteQuorum quorum(slots, QuorumRule(3, 2), true);
+  quorum.acknowledge(1);
+  quorum.acknowledge(2, true);
+  EXPECT_FALSE(quorum.met());
+  quorum.acknowledge(3);
+  EXPECT_TRUE(quorum.met());
+  EXPECT_EQ(quorum.hints(), 0u);
 }
 
 // Slots 1 and 2 are here, 3 to 5 in another data centre.

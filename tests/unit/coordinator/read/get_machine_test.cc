@@ -333,44 +333,37 @@ TEST_F(SloppyGetTest, ThatStandInsHaveNothingIsNoAnswerWhileASlotIsSlow) {
 }
 
 // They died a moment ago, and gossip has not noticed.
-TEST_F(SloppyGetTest, WhereSlotsStaySilentStandInsAreReadSoon) {
+TEST_F(SloppyGetTest, FallbacksAreReadWhenSlotsHaveBeenSilentForThePatience) {
   begin({});
   const Instant begun = at_.now;
-  while (!outcome() && at_.now - begun < 1s) {
+  while (!outcome() && at_.now - begun < 2s) {
     for (const MemberNumber member : msg::Members{1, 4, 5})
       if (!outcome() && asked_.count(member) != 0) {
         const msg::Read read = asked_.extract(member).mapped();
         answer(read, record_of(1));
         keep();
       }
-    if (outcome()) break;
-    pass();
-    for (const MemberNote& note : actions_.notes) routing_.note(note, at_.now);
-    if (!actions_.replan) continue;
-    machine_->replan(ring_.plan(routing_, at_.now), at_, &next());
-    keep();
+    if (!outcome()) pass();
   }
-  EXPECT_EQ(outcome(), Answer::ok);
-  EXPECT_LE(at_.now - begun, 500ms);
+  ASSERT_EQ(outcome(), Answer::ok);
+  EXPECT_EQ(std::get<msg::GetDone>(*actions_.reply).fallbacks, 1);
+  EXPECT_GE(at_.now - begun, 1s);
+  EXPECT_LE(at_.now - begun, 1200ms);
 }
 
 // Slow slots are no reason to begin anew.
-TEST_F(SloppyGetTest, LateAnswersCountThoughStandInsWereLookedFor) {
+TEST_F(SloppyGetTest, LateAnswersCountAlthoughTheirSlotsWereGivenUp) {
   begin({});
   const auto slow = std::exchange(asked_, {});
-  bool has_looked = false;
-  while (*actions_.wake_at < at_.now + 10s) {
-    pass();
-    has_looked = has_looked || actions_.replan;
-    if (actions_.replan) machine_->replan(ring_.plan(routing_, at_.now), at_, &next());
-  }
-  EXPECT_TRUE(has_looked);
+  while (*actions_.wake_at < at_.now + 10s) pass();
+  EXPECT_TRUE(asked_.contains(4)) << "a fallback was asked";
   asked_.clear();
   for (const auto& [member, read] : slow) answer(read, record_of(1));
   keep();
   // What told its digest alone is asked for the record, if the other had none.
   if (!outcome() && !asked_.empty()) tell(asked_.begin()->first, record_of(1));
-  EXPECT_EQ(outcome(), Answer::ok);
+  ASSERT_EQ(outcome(), Answer::ok);
+  EXPECT_EQ(std::get<msg::GetDone>(*actions_.reply).fallbacks, 0);
 }
 
 TEST_F(SloppyGetTest, WithoutAnySlotAKeyIsNotMissingButUnavailable) {
