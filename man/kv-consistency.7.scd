@@ -509,10 +509,9 @@ writes, and strict or cp gets may return old values. To be safe, start a member 
 
 - In a sloppy keyspace, kv reports no loss while one replica is whole, even if W others have lost their data. Puts that only those
   replicas had are gone. Replace one disk at a time, and run *kv-wait --settled* in between.
-- *kv-member accept-loss* and *kv-member vouch* override kv's checks. After them, acknowledged writes may be missing.
+- *kv-member accept-loss* and *kv-member vouch* override kv's checks. After them, acknowledged writes may be missing. An accepted loss covers only what
+  the command has shown. A disk that is lost afterwards must be accepted separately.
   The same holds after *kv-recover*(1), if its plan lists losses.
-- *kv-member accept-loss* applies to its partitions until their replicas count again, which usually takes seconds. If another of their disks
-  is lost in that time, kv may not ask again.
 
 ## Clones and dead members
 
