@@ -20,11 +20,6 @@
 
 namespace kv {
 
-/// The reason that a coordinator gives when it refuses a request that needs the time.
-inline constexpr const char* kTimeIsDisputed =
-    "the request needs the cluster's time, which is disputed, as no second clock confirms this "
-    "member's: start the other members, or correct the clock that kv-status names";
-
 /// kv-gossip's side.
 class ClockAgreement {
  public:

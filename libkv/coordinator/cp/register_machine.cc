@@ -5,7 +5,6 @@
 
 #include "libkv/base/assert.h"
 #include "libkv/base/planted.h"
-#include "libkv/protocol/cluster_time.h"
 
 namespace kv {
 

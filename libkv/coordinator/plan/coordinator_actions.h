@@ -37,6 +37,11 @@ struct Moment {
   WallTime latest() const { return disputed ? WallTime::max() : wall; }
 };
 
+/// The reason that a coordinator gives when it refuses a request that needs the time.
+inline constexpr const char* kTimeIsDisputed =
+    "the request needs the cluster's time, which is disputed, as no second clock confirms this "
+    "member's: start the other members, or correct the clock that kv-status names";
+
 constexpr unsigned kRequestIdBits = 16;  ///< Of an operation's own requests.
 
 struct ToNode {
