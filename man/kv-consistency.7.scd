@@ -25,7 +25,8 @@ to N. There are two kinds of keyspace, which *kv-keyspace create --kind* selects
 
 *kv-init*(1) creates the ap keyspace _default_ with sloppy quorums. Its N is 3, or the number of members if that is less, and
 its R and W are a majority of N. In this keyspace a get sees every acknowledged put, and a delete removes every acknowledged
-put, as long as a majority of the key's replicas respond within a second. If they do not, fallbacks take their place. Until the
+put, as long as a majority of the key's replicas respond within a second. If they do not, fallbacks take their place, provided that the cluster has
+more than N members. Until the
 replicas have caught up, a get may then return an old value, and a delete may miss a value.
 
 A *plain* put or delete is one without a context. An *lww keyspace* is an ap keyspace that was created with *--lww*, in which
@@ -80,7 +81,8 @@ that a later get may not ask the members that hold the put (history 2).
 
 With *strict* quorums, only the key's own replicas count. A get returns only what R replicas have on disk, and repairs them first
 if they differ. If too few replicas respond, a get is *unavailable*, and a put is *unavailable* or *unknown*. Use *kv-keyspace
-create* _NAME_ *--strict* for a whole keyspace, or *--strict* for one request.
+create* _NAME_ *--strict* for a whole keyspace, or *--strict* for one request. A strict get can miss a sloppy put whose hints have not
+been handed off, so make the writes strict, too.
 
 ## Slow replicas
 
@@ -88,13 +90,14 @@ A fallback counts towards R or W only as a last resort: the coordinator must hav
 cannot form the quorum. With N = 3, W = 2 and one replica down, a put waits for the other two. A fallback still stores a hint for
 the third, but that hint does not count. The coordinator gives a replica up when one of these happens:
 
-- Gossip suspects its member.
+- Gossip suspects its member, or has not heard from its kv-node for 1.2 seconds.
 - The connection to it is refused or breaks.
 - It reports that it is stopping or cannot serve.
-- It has been silent for the *patience*.
+- It has been silent for the *patience*, or has answered only other requests for twice as long.
 
-The patience is one second by default. To change it, set _patience_ in the _[coordinator]_ table of *kv.toml*(5). It is limited to two
-thirds of the time that the client allows for one attempt, so a *--timeout* below the default can shorten it.
+The patience is one second by default. To change it, set _patience_ in the _[coordinator]_ table of each member's *kv.toml*(5), and
+restart the coordinators. A longer one helps with slow disks and networks. A request waits for at most two ninths of its client's
+timeout: 1.1 seconds by default, and 0.44 seconds with *--timeout 2s*.
 
 The coordinator measures silence for each member, not for each request, and probes all replicas once one is late. Only the first
 requests after a failure therefore have to wait. A coordinator that was paused does not count its own pause as the others' silence.
@@ -102,8 +105,8 @@ A replica that is moving is given up when its owner or its successor is. A repli
 not confirmed, counts only when a fallback would, and is reported as a fallback (*WHEN DATA IS LOST*).
 
 Until it is given up, a slow replica only changes which replicas a request asks first. A get whose answer is late asks another of
-the key's replicas without waiting for the patience. Writes still go to the slow replica, and if it names a value that the write
-should replace before the write is acknowledged, that value is replaced. A put is minted at a fallback, is applied a second time (history 7), or ends as
+the key's replicas without waiting for the patience. Writes still go to the slow replica. If its answer arrives before the
+acknowledgement, the write also replaces the values that it reports. A put is minted at a fallback, is applied a second time (history 7), or ends as
 *unknown* only after the silent replicas have been given up.
 
 ## What a sloppy quorum promises
@@ -120,7 +123,8 @@ no watch, loses no lock and raises no alarm. The exceptions are a timeout or ttl
 fills up. A patience above one second does not extend this to longer pauses of a whole daemon, because gossip reports those.
 
 kv reports when a fallback has counted. The reply to a put has the field _hints_, and the reply to a get has the field _fallbacks_
-(*kv-protocol*(7)). The metric *kv\_coordinator\_fallback\_answers\_total* counts the puts and gets whose quorum needed a fallback.
+(*kv-protocol*(7)). The metric *kv\_coordinator\_fallback\_answers\_total* counts the puts and gets whose quorum needed a fallback:
+see *kv-metrics | grep fallback\_answers*. Scans are not counted, and commands do not show it for a single request.
 
 # CHOOSING R AND W
 
@@ -166,21 +170,21 @@ newer. The columns *puts* and *gets* say how many of the three replicas may be d
 |  2
 :  2
 :  sloppy
-:  yes, unless a fallback counts
+:  yes, unless a fallback counted for the get or the put
 :  no
 :  3
 :  2
 |  3
 :  1
 :  sloppy
-:  yes, unless a fallback counts
+:  yes, unless a fallback counted for the get or the put
 :  no
 :  3
 :  2
 |  1
 :  3
 :  sloppy
-:  yes, unless a fallback counts
+:  yes, unless a fallback counted for the get or the put
 :  no
 :  3
 :  2
@@ -278,7 +282,7 @@ client 2    get k, R = 2            reads B and C: old
 client 2    get k, R = 2            reads A and B: new
 ```
 
-The value can also survive a later put or delete that reached B and C but not A. A write with *--w all* replaces it.
+The value can also survive a later put or delete that reached B and C but not A. A write with *--strict --w all* replaces it.
 
 *6. A plain put can replace a value that its writer has not read.* It replaces whatever is stored when it is minted.
 

@@ -119,8 +119,8 @@ Older clients can still get, put and scan the keys.
 # OPTIONS
 
 *--kind* _KIND_
-	*create*: how it behaves. *ap*, the default, stays writable whenever W replicas or
-	fallbacks can be reached, and keeps siblings. *cp* makes each key linearizable: a majority of its
+	*create*: how it behaves. *ap*, the default, stays writable whenever W replicas (or
+	fallbacks, if it is sloppy) can be reached, and keeps siblings. *cp* makes each key linearizable: a majority of its
 	copies agrees on every change, and without one it is unavailable. It has no R, W or siblings, and takes
 	conditions (*kv-put --if-absent*, *kv-update*(1)).
 	*kv-consistency*(7) compares the two.

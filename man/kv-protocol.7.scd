@@ -289,13 +289,14 @@ In a linearizable keyspace _condition_ says when the change is made: 0 always, 1
 as its one put; _mode_ 1 with it is condition 3. _handed\_on_ and _made\_over_ are for coordinators among themselves.
 
 _ttl_ above zero makes the value expire that long after it is minted; zero means never (or
-the keyspace's own time). _expires\_at_, in microseconds since 1970, stands for it if it is not 0. In the answer _slots_ replicas and _hints_ fallbacks hold it
-durably, _needed_ being W. _context_, with _ok_, may be sent with the writer's next put.
+the keyspace's own time). _expires\_at_, in microseconds since 1970, stands for it if it is not 0. In the answer _slots_ replicas hold it durably, and _needed_ is W.
+_hints_ is the number of fallbacks, and of replicas that refill, that were counted to reach W. _context_, with _ok_, may be sent with the writer's next put.
 
 *ClientGet* answers _ok_ with one visible sibling or more, or _not\_found_ with none. More than
 one sibling means that writers did not know of each other: show them all, and put the result
 back with _mode_ 1 and the record's context. The record's context is there also with
-_not\_found_ after a delete; a put with it covers the delete.
+_not\_found_ after a delete; a put with it covers the delete. _fallbacks_ is the number of fallbacks, and of replicas that refill, that
+were counted to reach R.
 
 A record of more than 2 MiB takes its time. To a client that has set _takes\_word_ the coordinator sends *Underway* as soon
 as it knows of one: the answer comes within _time_ from then on. It also sends *Underway*, twice a second, while the request

@@ -49,7 +49,7 @@ The parentheses at the end of an entry give the term that Dynamo, Cassandra or R
 	(Cassandra: repair. Riak: active anti-entropy.)
 
 *ap, cp*
-	The two kinds of keyspace. An ap keyspace is writable while W replicas or fallbacks are up, and its keys may have siblings. In a cp
+	The two kinds of keyspace. An ap keyspace is writable while W replicas (or fallbacks, if it is sloppy) are up, and its keys may have siblings. In a cp
 	keyspace each key is linearizable. (For cp, Cassandra: lightweight transactions. Riak: strong consistency.)
 
 *cluster map, epoch*
@@ -76,7 +76,7 @@ The parentheses at the end of an entry give the term that Dynamo, Cassandra or R
 	seen. (Dynamo: vector clock. Riak: dotted version vector.)
 
 *fallback*
-	A member that takes writes for a replica that is down. Some messages call it a *stand-in*. (Riak: fallback vnode.)
+	A member that takes writes, and answers gets, for a replica that is down or late. Some messages call it a *stand-in*. (Riak: fallback vnode.)
 
 *fence*
 	A number that rises with each holder of a lock, so that a resource can refuse a former holder. (Elsewhere: fencing token.)
@@ -86,7 +86,7 @@ The parentheses at the end of an entry give the term that Dynamo, Cassandra or R
 	data and is not part of a member.
 
 *hint, hinted handoff*
-	A hint is a write that a fallback keeps for a replica that is down. Hinted handoff delivers it when the replica returns. (Dynamo,
+	A hint is a write that a fallback keeps for a replica that is down or late. Hinted handoff delivers it when the replica returns. (Dynamo,
 	Cassandra, Riak: the same.)
 
 *incarnation*
