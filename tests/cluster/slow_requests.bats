@@ -28,7 +28,7 @@ setup_slow_member() { # COUNT: the last member is behind a link of 2 Mbit/s with
   kv-scan --timeout 2500ms --jsonl | jq -r .value_b64 | base64 -d | cmp - value
 }
 
-@test "a replica behind a slow link takes a large value, which is sent at most twice" {
+@test "a replica behind a slow link takes a large value, which is sent once" {
   setup_slow_member 2
   kv-keyspace create cp --kind cp
   kv-wait --settled
@@ -42,7 +42,7 @@ setup_slow_member() { # COUNT: the last member is behind a link of 2 Mbit/s with
     before=$(carried_to_member)
     # shellcheck disable=SC2086 # Several words.
     kv-put "${near[@]}" --timeout 2500ms $options key --file value
-    assert [ $(($(carried_to_member) - before)) -lt $((3 * 700 * 1024)) ]
+    assert [ $(($(carried_to_member) - before)) -lt $((2 * 700 * 1024)) ]
   done
   kv-get "${near[@]}" --timeout 2500ms --keyspace cp key | cmp - value
 }

@@ -31,6 +31,20 @@ bool drop_values(Record* record) {
   return std::erase_if(record->siblings, [](const Sibling& each) { return !each.tombstone; }) > 0;
 }
 
+/// Orders the slots that answer promptly by their round trip. A mint crosses the link in both
+/// directions, and is refused if it arrives late, after which the value would be sent again.
+void put_nearest_first(const Plan& plan, MintSites* sites) {
+  const auto is_last_choice = [&plan](const MintSite& site) {
+    const Candidate& candidate = plan.candidate(site.member);
+    return site.hint || !candidate.live || candidate.backed_off;
+  };
+  std::stable_sort(sites->begin(), std::find_if(sites->begin(), sites->end(), is_last_choice),
+                   [&plan](const MintSite& a, const MintSite& b) {
+                     return plan.candidate(a.member).notice_time <
+                            plan.candidate(b.member).notice_time;
+                   });
+}
+
 }  // namespace
 
 PutMachine::PutMachine(const PutSettings& settings, msg::ClientPut request, Plan plan,
@@ -59,6 +73,7 @@ void PutMachine::begin_plan(const Step& step) {
   strict_ = request_.strict || plan_.keyspace->strict;
   hints_count_ = counts_hints(*plan_.keyspace, request_.w, request_.strict);
   sites_ = mint_sites(plan_, hints_count_);
+  if (is_large(request_)) put_nearest_first(plan_, &sites_);
   const auto rule = quorum_for(plan_, request_.w, 'W');
   if (!rule) return fail(Answer::invalid, rule.error().what, step);
   rule_ = *rule;

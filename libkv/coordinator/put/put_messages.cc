@@ -8,6 +8,10 @@ bool counts_hints(const Keyspace& keyspace, uint8_t w, bool strict) {
   return !strict && !keyspace.strict && !is_by_dc(quorum_asked(keyspace, w, 'W'));
 }
 
+bool is_large(const msg::ClientPut& put) {
+  return patience_for(put.value.size()) > Duration::zero();
+}
+
 MintTimes mint_times(const Candidate& site, size_t value_bytes, unsigned mints, Instant deadline,
                      Instant now) {
   // Each mint in vain doubles the patience, so that replicas which are behind get no more work. The

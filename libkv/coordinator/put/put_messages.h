@@ -37,4 +37,7 @@ Duration copy_patience(const Candidate& member, const Record& record);
 /// The context that the writer may send with its next put. `record` is what `attempt` has made.
 CausalContext context_to_show(const msg::ClientPut& request, const Record& record, Attempt attempt);
 
+/// Returns true if the value is so large that its transfer adds to a timeout.
+bool is_large(const msg::ClientPut& put);
+
 }  // namespace kv
