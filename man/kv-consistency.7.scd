@@ -99,6 +99,8 @@ The patience is one second by default. To change it, set _patience_ in the _[coo
 restart the coordinators. A longer one helps with slow disks and networks. A request waits for at most two ninths of its client's
 timeout: 1.1 seconds by default, and 0.44 seconds with *--timeout 2s*.
 
+A client repeats a request that is *unavailable* until its timeout is over, however quickly the coordinator refuses it.
+
 The coordinator measures silence for each member, not for each request, and probes all replicas once one is late. Only the first
 requests after a failure therefore have to wait. A coordinator that was paused does not count its own pause as the others' silence.
 A replica that is moving is given up when its owner or its successor is. A replica that is refilling, or whose start the voters have
@@ -120,7 +122,8 @@ their replicas. The request then finds acknowledged writes just as a strict one 
 
 More generally, *a pause of any process or disk that is shorter than the patience changes no result*. It changes no exit code, resets
 no watch, loses no lock and raises no alarm. The exceptions are a timeout or ttl that ends during the pause, and a bounded queue that
-fills up. A patience above one second does not extend this to longer pauses of a whole daemon, because gossip reports those.
+fills up. A patience above one second does not extend this to longer pauses of a whole daemon, because gossip reports those. *LIMITS* has two
+further exceptions.
 
 kv reports when a fallback has counted. The reply to a put has the field _hints_, and the reply to a get has the field _fallbacks_
 (*kv-protocol*(7)). The metric *kv\_coordinator\_fallback\_answers\_total* counts the puts and gets whose quorum needed a fallback:
@@ -544,6 +547,9 @@ writes, and strict or cp gets may return old values. To be safe, start a member 
 
 Upgrade all members and commands to remove these limits.
 
+- A short pause can still show in two ways. Hints are stored for the late replica, so *kv-status --check* says _degraded_ until they have been
+  handed off. And if several coordinators write one cp key, a put that is under way when a replica pauses can end as *unknown*.
+- If the replica that was asked to mint a strict put stays silent, that put ends as *unknown* when its timeout is over. Later puts avoid the replica.
 - A coordinator before version 0.4.0 has no patience setting, and counts a fallback as soon as a replica is late. A member before that version
   uses its own clock after its start, until it hears from another member.
 - A member before version 0.3.0 always uses its own clock, and so does a newer member that hears only such members after its start. The older

@@ -114,7 +114,12 @@ void RegisterMachine::ask(msg::RegisterVerb verb, const Step& step) {
   question.verb = verb;
   question.ballot = ballot_;
   if (verb == msg::RegisterVerb::accept) question.record = record_;
-  due_ = step.now() + answers_.ask(*plan_, std::move(question), step);
+  // A paused replica might take an accept long after the others have refused it, which would leave
+  // the change in doubt. It gets a copy of the agreed record instead.
+  const bool skips_late =
+      verb == msg::RegisterVerb::accept &&
+      std::ranges::none_of(asked_, [](const Asked& asked) { return asked.request.everywhere; });
+  due_ = step.now() + answers_.ask(*plan_, std::move(question), step, skips_late);
   paused_before_ = step.at.paused;
 }
 

@@ -7,7 +7,28 @@
 
 namespace kv {
 
-Duration SlotAnswers::ask(const Plan& plan, msg::RegisterStep question, const Step& step) {
+namespace {
+
+bool is_late(MemberNumber member, const Moment& at) {
+  constexpr Duration kLateAfter = 20ms;
+  return at.routing != nullptr && at.routing->silence_of(member, at.now) >= kLateAfter;
+}
+
+bool is_majority_prompt(const Plan& plan, const Moment& at) {
+  const auto& slots = plan.list.slots;
+  const auto prompt = std::count_if(slots.begin(), slots.end(), [&at](const Slot& slot) {
+    const SlotMembers members = members_of(slot);
+    return std::none_of(members.begin(), members.end(),
+                        [&at](MemberNumber member) { return is_late(member, at); });
+  });
+  return static_cast<size_t>(prompt) > slots.size() / 2;
+}
+
+}  // namespace
+
+Duration SlotAnswers::ask(const Plan& plan, msg::RegisterStep question, const Step& step,
+                          bool skips_late) {
+  skips_late = skips_late && is_majority_prompt(plan, step.at);
   slots_.clear();
   parts_.clear();
   asked_ = step.now();
@@ -17,6 +38,10 @@ Duration SlotAnswers::ask(const Plan& plan, msg::RegisterStep question, const St
     slots_.push_back(members_of(slot));
     for (const MemberNumber member : slots_.back()) {
       if (part_of(member) != nullptr) continue;
+      if (skips_late && is_late(member, step.at)) {
+        parts_.push_back({member, 0, State::no, false, true, {}, true});
+        continue;
+      }
       const Candidate& candidate = plan.candidate(member);
       if (candidate.up)
         patience = std::max({patience, candidate.durable_patience, candidate.notice_time});
@@ -104,7 +129,7 @@ bool SlotAnswers::all_told() const {
 std::vector<MemberNumber> SlotAnswers::silent() const {
   std::vector<MemberNumber> members;
   for (const Part& part : parts_)
-    if (part.told.answer == Answer::refilling) members.push_back(part.member);
+    if (part.told.answer == Answer::refilling || part.is_left_out) members.push_back(part.member);
   return members;
 }
 

@@ -18,8 +18,10 @@ namespace kv {
 class SlotAnswers {
  public:
   /// Sends the question to every member of every slot. Answers to an earlier one count no more.
+  /// With `skips_late`, members that are late already are left out if the others are a majority.
   /// Returns how long to wait.
-  Duration ask(const Plan& plan, msg::RegisterStep question, const Step& step);
+  Duration ask(const Plan& plan, msg::RegisterStep question, const Step& step,
+               bool skips_late = false);
 
   /// False: it is not awaited.
   bool take(msg::RegisterTold told, const Step& step);
@@ -42,7 +44,7 @@ class SlotAnswers {
   const msg::RegisterTold* newest() const;
   /// The record that so many slots hold under one ballot, whatever the others hold; null: none is.
   const msg::RegisterTold* held_by(size_t slots) const;
-  /// Members that take part in no round, as they are being filled.
+  /// Members that took no part, as they are being filled or were left out.
   std::vector<MemberNumber> silent() const;
   size_t bytes() const;  ///< Of the values that were told.
   /// True if somebody has promised a higher ballot to another.
@@ -61,6 +63,7 @@ class SlotAnswers {
     bool is_up = true;
     bool never_got_it = false;
     msg::RegisterTold told;
+    bool is_left_out = false;
   };
   const Part* part_of(MemberNumber member) const;
   template <typename Judge>

@@ -170,6 +170,20 @@ TEST_F(RegisterMachineTest, AnAcceptWithoutAPrepareWaitsForAPausedReplica) {
   EXPECT_EQ(answers_, (std::map<uint64_t, Answer>{{1, Answer::ok}}));
 }
 
+TEST_F(RegisterMachineTest, AReplicaThatIsLateAlreadyLeavesNoRefusedAcceptInDoubt) {
+  begin(put(1));
+  for (const MemberNumber member : msg::Members{1, 2, 1, 2}) answer(member);
+  routing_.silence().asked(3, at_.now);
+  at_.now += 50ms;
+  at_.routing = &routing_;
+  begin(put(2), machine_->take_lead());
+  ASSERT_EQ(actions_.to_nodes.size(), 2U);
+  refuse(1);
+  refuse(2);
+  EXPECT_TRUE(actions_.outbid);
+  EXPECT_FALSE(machine_->take_left().at(0).request.in_doubt);
+}
+
 TEST_F(RegisterMachineTest, AnswersCountThatWaitedDuringAPauseOfTheCoordinator) {
   begin(put(1));
   for (const MemberNumber member : msg::Members{1, 2, 1}) answer(member);
