@@ -38,8 +38,8 @@ them the map and who is alive, at once when either changes.
 
 A member is *suspect* when its heartbeat has not risen for longer than its past suggests. It is
 *down* when two others, in different racks or data centres if there are several, suspect it
-and it has not answered; where two members are left, one is enough. The death of a single
-daemon is told by its own member after 1.2 seconds of silence, without suspicion.
+and it has not answered; where two members are left, one is enough. A member reports one of its
+own daemons as down after 1.2 seconds of silence, and needs no second opinion for that.
 
 The voters also record each start of a kv-node and of a kv-gossip, to detect old directories (*kv-node*(8)). A kv-gossip votes
 on maps only after a majority has confirmed its own start.

@@ -76,7 +76,7 @@ The parentheses at the end of an entry give the term that Dynamo, Cassandra or R
 	seen. (Dynamo: vector clock. Riak: dotted version vector.)
 
 *fallback*
-	A member that takes writes, and answers gets, for a replica that is down or late. Some messages call it a *stand-in*. (Riak: fallback vnode.)
+	A member that takes writes, and answers gets, for a replica that is down or late. (Riak: fallback vnode.)
 
 *fence*
 	A number that rises with each holder of a lock, so that a resource can refuse a former holder. (Elsewhere: fencing token.)

@@ -1,7 +1,7 @@
 // Decides when a request gives up on a replica that is late. Only then may a fallback count in the
 // replica's place, so a shorter pause changes no result.
 //
-// A replica is given up when Routing no longer takes it for live, or when it has been silent for
+// A replica is given up when Routing reports that it is not live, or when it has been silent for
 // the patience. One that answers others but not this request, as with a stalled disk, is given up
 // after twice the patience. Neither time exceeds two thirds of the client's try, because the
 // fallbacks need the rest. Pauses of this process do not count.
