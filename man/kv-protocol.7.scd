@@ -251,7 +251,8 @@ _unknown_ for a write.
                 value bytes, ttl duration, w u8, strict bool
                 {, in_doubt bool, earlier_left duration, begun_ago duration, until duration,
                   clock u64, condition u8, version putid, handed_on bool,
-                  made_over list of putid, expires_at time, traced u64, takes_word bool}
+                  made_over list of putid, expires_at time, traced u64, takes_word bool,
+                  made_in list of ballot}
 17 PutDone      id u64, answer, detail text, epoch u64, slots u8, hints u8,
                 needed u8, context context
 
@@ -286,7 +287,7 @@ value; deleting what is not there is _ok_). _mode_:
 
 In a linearizable keyspace _condition_ says when the change is made: 0 always, 1 if there is no value, 2 if there is one,
 3 if the newest version is _version_. Else the answer is _conflict_. The context of an answer there has the version alone,
-as its one put; _mode_ 1 with it is condition 3. _handed\_on_ and _made\_over_ are for coordinators among themselves.
+as its one put; _mode_ 1 with it is condition 3. _handed\_on_, _made\_over_ and _made\_in_ are for coordinators among themselves.
 
 _ttl_ above zero makes the value expire that long after it is minted; zero means never (or
 the keyspace's own time). _expires\_at_, in microseconds since 1970, stands for it if it is not 0. In the answer _slots_ replicas hold it durably, and _needed_ is W.
@@ -535,8 +536,9 @@ To and from a kv-node:
                   attempt u32, earlier_left duration, begun moment
 43 PutFound       id, answer, epoch u64, known u8, record, round u64
 44 RegisterStep   id, epoch u64, time_left duration, keyspace u32, key bytes, verb u8,
-                  ballot, record
+                  ballot, record {, parent ballot, oldest_in_doubt ballot}
 45 RegisterTold   id, answer, epoch u64, time u64, record, round u64
+                  {, ancestors list of ballot}
 46 PollChanges    id, watcher u64, wait duration, keyspace u32, keys list of bytes,
                   from bytes, to bytes, run u64, position u64
 47 ChangesPolled  id, answer, run u64, position u64, lost bool, overflowed bool,
@@ -557,7 +559,9 @@ get of such a key from *ReadDone* only if a majority sets this field and has the
 
 Linearizable keys are written by *RegisterStep* alone: _verb_ 0 reads, 1 has the kv-node promise to refuse lower
 ballots, 2 has it hold the record. The answer *conflict* means that a higher ballot was promised. _time_ is the highest
-one's.
+one's. In an accept, _parent_ is the ballot of the record from which the new one was made, or [0, round + 1, 0, 0] if there was none. If a prepare has
+_oldest\_in\_doubt_, _ancestors_ lists the ballot of the record, that of its parent, and so on, down to the first that is not above that ballot. The list
+leaves out earlier steps of the same ballot, and ends early if the kv-node does not remember a parent.
 
 *PollChanges* asks a kv-node which of _keys_, or of the range if there are none, have changed since _position_ in its list of recent changes.
 _run_ is a random number that identifies that list, and is 0 if the coordinator has no position yet. With _wait_, the poll is answered only if there is a

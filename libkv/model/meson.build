@@ -7,6 +7,7 @@ room_sources += files(
   'mint.cc',
   'record.cc',
   'register.cc',
+  'register_ancestry.cc',
   'report.cc',
   'short_nodes.cc',
   'token.cc',

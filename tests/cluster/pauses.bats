@@ -55,6 +55,28 @@ replicas_of() {
   assert_equal "$(kv-get --strict --r all key)" value
 }
 
+@test "contended cp puts keep their results under random pauses" {
+  start_cluster 5 --partitions 4
+  kv-keyspace create counters --kind cp
+  kv-wait --settled
+  export KV_KEYSPACE=counters
+  kv-put counter 0
+  start_pauses
+  local member writers=() writer
+  for member in {1..5}; do
+    (
+      KV_ENDPOINT=ipc://$(kv-cluster dir "$member")/coordinator
+      for _ in {1..40}; do
+        seq -f $'plain\t%g' 10 | kv-put --tsv --timeout 60s || exit
+        kv-update counter --timeout 60s --with 'awk "{ print \$1 + 1 }"' || exit
+      done
+    ) 2>"err-$member" 3>&- &
+    writers+=($!)
+  done
+  for writer in "${writers[@]}"; do wait "$writer" || fail "exit $?: $(cat err-*)"; done
+  assert_equal "$(kv-get counter)" 200
+}
+
 @test "a patience out of range is refused" {
   start_cluster 1
   KV_COORDINATOR_PATIENCE=5ms assert_exit 2 kv-coordinator --config "$(kv-cluster dir 1)/kv.toml"

@@ -5,6 +5,7 @@
 
 #include "libkv/base/assert.h"
 #include "libkv/base/planted.h"
+#include "libkv/model/register_ancestry.h"
 
 namespace kv {
 
@@ -15,15 +16,18 @@ constexpr size_t kIdsOfRound = 64;
 
 enum class Fate { done, not_done, unknown };
 
-/// The last versions of the record tell whether a change has been made before.
+/// The record's last versions, or else its ancestors, show whether a change has been made before.
 Fate fate_of(const RegisterRequest& request, const Record& held, Round round,
-             const RegisterDraft& draft) {
+             const RegisterDraft& draft, std::span<const Ballot> ancestors) {
   if (KV_PLANTED(make_again)) return Fate::not_done;
   const PutId& put = request.change->put;
   if (has_had(held, round, put) || draft.has(put)) return Fate::done;
   const bool is_certain =
       !request.in_doubt || (request.made_over && has_had(held, round, *request.made_over));
-  return is_certain ? Fate::not_done : Fate::unknown;
+  if (is_certain) return Fate::not_done;
+  const std::optional<bool> descends = descends_from(ancestors, request.made_in, request.made_over);
+  if (!descends || KV_PLANTED(ignore_ancestry)) return Fate::unknown;
+  return *descends ? Fate::done : Fate::not_done;
 }
 
 }  // namespace
@@ -100,8 +104,17 @@ void RegisterMachine::bid(const Step& step) {
   ballot_ = {KV_PLANTED(bid_without_epoch) ? 1 : row().changed, time_, random_.next(), 0};
   record_ = {};
   has_joined_ = false;
+  oldest_in_doubt_ = {};
+  for (const Asked& asked : asked_)
+    if (lacks_ancestors(asked.request)) oldest_in_doubt_ = std::ranges::min(asked.request.made_in);
   ask(msg::RegisterVerb::prepare, step);
   phase_ = Phase::preparing;
+}
+
+/// Returns true if the request's rounds go further back than the ancestors that were asked for.
+bool RegisterMachine::lacks_ancestors(const RegisterRequest& request) const {
+  return !request.made_in.empty() &&
+         (oldest_in_doubt_ == Ballot() || std::ranges::min(request.made_in) < oldest_in_doubt_);
 }
 
 void RegisterMachine::ask(msg::RegisterVerb verb, const Step& step) {
@@ -113,13 +126,13 @@ void RegisterMachine::ask(msg::RegisterVerb verb, const Step& step) {
   question.key = key_.key;
   question.verb = verb;
   question.ballot = ballot_;
-  if (verb == msg::RegisterVerb::accept) question.record = record_;
-  // A paused replica might take an accept long after the others have refused it, which would leave
-  // the change in doubt. It gets a copy of the agreed record instead.
-  const bool skips_late =
-      verb == msg::RegisterVerb::accept &&
-      std::ranges::none_of(asked_, [](const Asked& asked) { return asked.request.everywhere; });
-  due_ = step.now() + answers_.ask(*plan_, std::move(question), step, skips_late);
+  if (verb == msg::RegisterVerb::accept) {
+    question.record = record_;
+    question.parent = parent_;
+  } else {
+    question.oldest_in_doubt = oldest_in_doubt_;
+  }
+  due_ = step.now() + answers_.ask(*plan_, std::move(question), step);
   paused_before_ = step.at.paused;
 }
 
@@ -169,6 +182,7 @@ void RegisterMachine::clear_new_doubts() {
     if (!asked.is_new_doubt) continue;
     asked.request.in_doubt = false;
     asked.request.made_over.reset();
+    asked.request.made_in.clear();
   }
 }
 
@@ -193,7 +207,11 @@ void RegisterMachine::decide(const Record& held, Round round, bool is_sure, cons
       (asked++)->outcome = Outcome{};
       continue;
     }
-    const Fate fate = fate_of(request, held, round, draft);
+    const Fate fate = fate_of(request, held, round, draft, answers_.ancestors_of(held.ballot));
+    if (fate == Fate::unknown && lacks_ancestors(request)) {
+      ++asked;  // It came after the prepare was sent, and waits for the next one.
+      continue;
+    }
     if (fate == Fate::done) {
       (asked++)->outcome = Outcome{Answer::ok, request.change->put};
       continue;
@@ -213,7 +231,9 @@ void RegisterMachine::decide(const Record& held, Round round, bool is_sure, cons
     const bool is_met = draft.make(*request.change);
     asked->outcome = Outcome{is_met ? Answer::ok : Answer::conflict, draft.version()};
     const bool is_first = !request.in_doubt || KV_PLANTED(made_over_the_last);
-    if (is_first && !(draft.version() == before)) {
+    const bool is_made = !(draft.version() == before);
+    if (is_made && (is_first || !request.made_in.empty())) request.made_in.push_back(ballot_);
+    if (is_made && is_first) {
       request.in_doubt = asked->is_new_doubt = true;
       request.made_over = version_of(held, round);
     }
@@ -224,6 +244,7 @@ void RegisterMachine::decide(const Record& held, Round round, bool is_sure, cons
   for (const Asked& asked : too_large)
     fail(asked, Answer::unavailable, "the disks of most of the key's replicas are full", step);
   round_ = round;
+  parent_ = parent_ballot(held, round);
   record_ = draft.has_changed() ? draft.record() : held;
   if ((is_sure || KV_PLANTED(tell_without_accept)) && !draft.has_changed() && !was_in_doubt)
     return agreed(step);

@@ -14,7 +14,8 @@
 //   already, if all that is answered was asked before the slots were.
 // - A change whose accept went out and has no majority's answer is in doubt. It is looked for among
 //   the last versions before it is made again. If neither it nor what it was first made over is
-//   there, the answer is *unknown*.
+//   there, the record's ancestry decides (register_ancestry.h). If the replicas have forgotten
+//   that, the answer is *unknown*.
 //
 // Pure; deterministic from `seed`. Not thread-safe. After `finished`, no call but take_lead(),
 // take_left() and abandon().
@@ -108,6 +109,7 @@ class RegisterMachine {
   void try_again(const Step& step);
   void clear_new_doubts();
   bool has_room() const;
+  bool lacks_ancestors(const RegisterRequest& request) const;
   void fail(const Asked& asked, Answer answer, const std::string& why, const Step& step);
   void fail_late(const Step& step);
   void settle(const Step& step);
@@ -127,7 +129,9 @@ class RegisterMachine {
   Duration pause_{};
   uint64_t time_ = 0;  ///< Of the highest ballot that was heard of.
   Ballot ballot_;
-  Record record_;  ///< That the present round proposes, or has found.
+  Ballot parent_;           ///< Of the record that the present round has started from.
+  Ballot oldest_in_doubt_;  ///< Down to which the present round has asked for ancestors.
+  Record record_;           ///< That the present round proposes, or has found.
   Round round_ = 0;
   WallTime judged_at_{};  ///< By it values of the present round have expired, or not.
   std::optional<RegisterLead> lead_;

@@ -43,6 +43,7 @@ RegisterRequest::RegisterRequest(msg::ClientPut put, Instant now)
       change(RegisterChange{put.put, put.tombstone, put.value, put.ttl, put.expires_at,
                             put.condition, put.version}),
       in_doubt(put.in_doubt && put.try_number > 0),
+      made_in(std::move(put.made_in)),
       handed_on(put.handed_on),
       traced(put.traced != 0),
       takes_word(put.takes_word) {
@@ -78,6 +79,7 @@ std::variant<msg::ClientPut, msg::ClientGet> message_of(const RegisterRequest& r
   put.in_doubt = request.in_doubt && !KV_PLANTED(hand_on_no_doubt);
   put.try_number = put.in_doubt ? 1 : 0;
   if (request.made_over) put.made_over.push_back(*request.made_over);
+  put.made_in = request.made_in;
   return put;
 }
 

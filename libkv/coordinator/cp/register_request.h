@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "libkv/coordinator/plan/coordinator_actions.h"
 #include "libkv/coordinator/plan/coordinator_plan.h"
@@ -27,6 +28,8 @@ struct RegisterRequest {
   /// answer. Then: the version that it was made over at first, if it is known.
   bool in_doubt = false;
   std::optional<Version> made_over;
+  /// The ballots of all rounds that have made the change. Empty if they are not all known.
+  std::vector<Ballot> made_in;
   bool handed_on = false;  ///< By another coordinator: it is not handed on again.
   bool traced = false;
   bool takes_word = false;  ///< Its client knows the message Underway.

@@ -7,28 +7,7 @@
 
 namespace kv {
 
-namespace {
-
-bool is_late(MemberNumber member, const Moment& at) {
-  constexpr Duration kLateAfter = 20ms;
-  return at.routing != nullptr && at.routing->silence_of(member, at.now) >= kLateAfter;
-}
-
-bool is_majority_prompt(const Plan& plan, const Moment& at) {
-  const auto& slots = plan.list.slots;
-  const auto prompt = std::count_if(slots.begin(), slots.end(), [&at](const Slot& slot) {
-    const SlotMembers members = members_of(slot);
-    return std::none_of(members.begin(), members.end(),
-                        [&at](MemberNumber member) { return is_late(member, at); });
-  });
-  return static_cast<size_t>(prompt) > slots.size() / 2;
-}
-
-}  // namespace
-
-Duration SlotAnswers::ask(const Plan& plan, msg::RegisterStep question, const Step& step,
-                          bool skips_late) {
-  skips_late = skips_late && is_majority_prompt(plan, step.at);
+Duration SlotAnswers::ask(const Plan& plan, msg::RegisterStep question, const Step& step) {
   slots_.clear();
   parts_.clear();
   asked_ = step.now();
@@ -38,10 +17,6 @@ Duration SlotAnswers::ask(const Plan& plan, msg::RegisterStep question, const St
     slots_.push_back(members_of(slot));
     for (const MemberNumber member : slots_.back()) {
       if (part_of(member) != nullptr) continue;
-      if (skips_late && is_late(member, step.at)) {
-        parts_.push_back({member, 0, State::no, false, true, {}, true});
-        continue;
-      }
       const Candidate& candidate = plan.candidate(member);
       if (candidate.up)
         patience = std::max({patience, candidate.durable_patience, candidate.notice_time});
@@ -129,7 +104,7 @@ bool SlotAnswers::all_told() const {
 std::vector<MemberNumber> SlotAnswers::silent() const {
   std::vector<MemberNumber> members;
   for (const Part& part : parts_)
-    if (part.told.answer == Answer::refilling || part.is_left_out) members.push_back(part.member);
+    if (part.told.answer == Answer::refilling) members.push_back(part.member);
   return members;
 }
 
@@ -160,6 +135,15 @@ const msg::RegisterTold* SlotAnswers::newest() const {
     if (part.state == State::yes && (newest == nullptr || order(*newest) < order(part.told)))
       newest = &part.told;
   return newest;
+}
+
+std::span<const Ballot> SlotAnswers::ancestors_of(const Ballot& ballot) const {
+  std::span<const Ballot> longest;
+  for (const Part& part : parts_) {
+    const std::vector<Ballot>& ancestors = part.told.ancestors;
+    if (ancestors.size() > longest.size() && ancestors.front() == ballot) longest = ancestors;
+  }
+  return longest;
 }
 
 const msg::RegisterTold* SlotAnswers::held_by(size_t slots) const {

@@ -5,6 +5,7 @@
 // Pure.
 #pragma once
 
+#include <span>
 #include <string>
 #include <vector>
 
@@ -18,10 +19,8 @@ namespace kv {
 class SlotAnswers {
  public:
   /// Sends the question to every member of every slot. Answers to an earlier one count no more.
-  /// With `skips_late`, members that are late already are left out if the others are a majority.
   /// Returns how long to wait.
-  Duration ask(const Plan& plan, msg::RegisterStep question, const Step& step,
-               bool skips_late = false);
+  Duration ask(const Plan& plan, msg::RegisterStep question, const Step& step);
 
   /// False: it is not awaited.
   bool take(msg::RegisterTold told, const Step& step);
@@ -42,9 +41,11 @@ class SlotAnswers {
   bool all_told() const;
   /// The record of the highest ballot among those told; null: none was.
   const msg::RegisterTold* newest() const;
+  /// Returns the longest list of ancestors that came with the record of this ballot.
+  std::span<const Ballot> ancestors_of(const Ballot& ballot) const;
   /// The record that so many slots hold under one ballot, whatever the others hold; null: none is.
   const msg::RegisterTold* held_by(size_t slots) const;
-  /// Members that took no part, as they are being filled or were left out.
+  /// Members that take part in no round, as they are being filled.
   std::vector<MemberNumber> silent() const;
   size_t bytes() const;  ///< Of the values that were told.
   /// True if somebody has promised a higher ballot to another.
@@ -63,7 +64,6 @@ class SlotAnswers {
     bool is_up = true;
     bool never_got_it = false;
     msg::RegisterTold told;
-    bool is_left_out = false;
   };
   const Part* part_of(MemberNumber member) const;
   template <typename Judge>

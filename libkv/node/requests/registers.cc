@@ -47,6 +47,7 @@ void Registers::refuse(Asker asker, const PartitionKey& partition, const msg::Re
 }
 
 void Registers::on(Asker asker, const msg::RegisterStep& request, Instant deadline) {
+  ancestry_.note(request.ballot, request.parent);
   PartitionKey partition;
   Answer answer = admit(request, deadline, &partition);
   if (answer == Answer::ok && core_.promises->waiting() >= limits::requests_in_flight_max)
@@ -130,6 +131,8 @@ void Registers::tell(const AskedPointer& asked, Record record) {
   told.id = asked->request().id;
   told.epoch = core_.epoch();
   told.time = time_of(asked->partition, asked->request());
+  if (const Ballot& oldest = asked->request().oldest_in_doubt; !oldest.is_none())
+    told.ancestors = ancestry_.ancestors(record.ballot, oldest);
   told.record = std::move(record);
   told.round = core_.partitions.round_of(asked->partition);
   const std::string key = record_key(Space::own, asked->partition, asked->request().keyspace,

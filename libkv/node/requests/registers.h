@@ -11,6 +11,7 @@
 
 #include <memory>
 
+#include "libkv/model/register_ancestry.h"
 #include "libkv/node/core/replica_core.h"
 #include "libkv/node/requests/waiting_requests.h"
 
@@ -46,6 +47,7 @@ class Registers {
 
   ReplicaCore& core_;
   const WaitingRequests waiting_;
+  RegisterAncestry ancestry_;
 };
 
 }  // namespace kv

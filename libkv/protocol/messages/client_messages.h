@@ -93,8 +93,10 @@ struct ClientPut {
   WallTime expires_at{};    ///< In place of `ttl`, which older coordinators go by. 1970: not set.
   uint64_t traced = 0;      ///< Not 0: the client is to be told Traced, too.
   bool takes_word = false;  ///< The client knows the message Underway.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, r, s, t, u, v, x, y, z, aa)
-  static constexpr size_t kLaterFields = 12;
+  /// The ballots of all rounds that have made the change so far. Empty if they are not all known.
+  std::vector<kv::Ballot> made_in;
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, r, s, t, u, v, x, y, z, aa, ab)
+  static constexpr size_t kLaterFields = 13;
 };
 inline constexpr Attempt kAttemptsPerTry = 16;
 

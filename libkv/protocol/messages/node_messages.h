@@ -262,7 +262,12 @@ struct RegisterStep {
   RegisterVerb verb = RegisterVerb::read;
   kv::Ballot ballot;
   Record record;  ///< For accept.
-  KV_FIELDS(a, b, c, d, e, f, g, h)
+  /// For accept: the record that `record` was made from (model/register_ancestry.h).
+  kv::Ballot parent;
+  /// For prepare: asks for the ancestors of the held record, down to this ballot.
+  kv::Ballot oldest_in_doubt;
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j)
+  static constexpr size_t kLaterFields = 2;
 };
 
 struct RegisterTold {
@@ -272,7 +277,10 @@ struct RegisterTold {
   uint64_t time = 0;  ///< Of the highest ballot here. The next one goes above it.
   Record record;      ///< As it is now.
   Round round = 0;
-  KV_FIELDS(a, b, c, d, e, f)
+  std::vector<kv::Ballot>
+      ancestors;  ///< Of `record`, its own ballot first, if they were asked for.
+  KV_FIELDS(a, b, c, d, e, f, g)
+  static constexpr size_t kLaterFields = 1;
 };
 
 /// Which of these keys have changed since a position of the node's ring? Answered by ChangesPolled.

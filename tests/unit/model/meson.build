@@ -5,6 +5,7 @@ unit_tests += {'model': files(
   'mint_test.cc',
   'recent_times_test.cc',
   'record_test.cc',
+  'register_ancestry_test.cc',
   'register_test.cc',
   'token_test.cc',
   'version_vector_test.cc',

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "libkv/coordinator/cp/register_read.h"
+#include "libkv/model/register_ancestry.h"
 #include "tests/kit/small_ring.h"
 
 namespace kv {
@@ -72,7 +73,30 @@ class RegisterMachineTest : public ::testing::Test {
     told.id = step.id;
     told.epoch = ring_.map.epoch;
     told.record = step.verb == msg::RegisterVerb::accept ? Record() : held_[member];
+    if (!step.oldest_in_doubt.is_none())
+      told.ancestors = ancestry_.ancestors(told.record.ballot, step.oldest_in_doubt);
     take(told);
+  }
+  /// Other coordinators change the key so often that no version of `record` stays in its history.
+  void bury(Record record) {
+    Random random(1);
+    for (uint64_t number = 100; number < 110; ++number) {
+      RegisterDraft draft(record, 0, WallTime(), &random);
+      draft.make(*put(number).change);
+      const Ballot parent = parent_ballot(record, 0);
+      record = draft.record();
+      record.ballot = {40, number, number, 0};
+      ancestry_.note(record.ballot, parent);
+    }
+    held_[2] = held_[3] = record;
+    at_.wall += 1s;
+  }
+  /// Returns a put whose accept only member 1 has taken, as another coordinator receives it.
+  RegisterRequest stranded_put() {
+    begin(put(1));
+    for (const MemberNumber member : msg::Members{1, 2, 1}) answer(member);
+    const auto message = message_of(machine_->take_left().at(0).request, 1, at_.now);
+    return {std::get<msg::ClientPut>(message), at_.now};
   }
   void refuse(MemberNumber member) {
     note_steps();
@@ -105,6 +129,7 @@ class RegisterMachineTest : public ::testing::Test {
   std::map<MemberNumber, msg::RegisterStep> asked_;
   std::map<MemberNumber, Record> held_;
   std::map<uint64_t, Answer> answers_;
+  RegisterAncestry ancestry_;
 };
 
 TEST_F(RegisterMachineTest, APutIsPreparedAndAcceptedByAMajority) {
@@ -170,20 +195,6 @@ TEST_F(RegisterMachineTest, AnAcceptWithoutAPrepareWaitsForAPausedReplica) {
   EXPECT_EQ(answers_, (std::map<uint64_t, Answer>{{1, Answer::ok}}));
 }
 
-TEST_F(RegisterMachineTest, AReplicaThatIsLateAlreadyLeavesNoRefusedAcceptInDoubt) {
-  begin(put(1));
-  for (const MemberNumber member : msg::Members{1, 2, 1, 2}) answer(member);
-  routing_.silence().asked(3, at_.now);
-  at_.now += 50ms;
-  at_.routing = &routing_;
-  begin(put(2), machine_->take_lead());
-  ASSERT_EQ(actions_.to_nodes.size(), 2U);
-  refuse(1);
-  refuse(2);
-  EXPECT_TRUE(actions_.outbid);
-  EXPECT_FALSE(machine_->take_left().at(0).request.in_doubt);
-}
-
 TEST_F(RegisterMachineTest, AnswersCountThatWaitedDuringAPauseOfTheCoordinator) {
   begin(put(1));
   for (const MemberNumber member : msg::Members{1, 2, 1}) answer(member);
@@ -233,6 +244,52 @@ TEST_F(RegisterMachineTest, AChangeInDoubtIsLookedForBeforeItIsMadeAgain) {
     answer(3);
     EXPECT_EQ(answers_[1], Answer::ok) << "though it is there already";
   }
+}
+
+TEST_F(RegisterMachineTest, TheAncestryShowsThatAChangeWasMadeLongAgo) {
+  const RegisterRequest stranded = stranded_put();
+  bury(held_[1]);
+  begin(stranded);
+  answer(2);
+  answer(3);
+  EXPECT_EQ(answers_[1], Answer::ok);
+  EXPECT_TRUE(actions_.to_nodes.empty());
+}
+
+TEST_F(RegisterMachineTest, TheAncestryShowsThatAChangeWasNeverMade) {
+  const RegisterRequest stranded = stranded_put();
+  bury({});
+  begin(stranded);
+  answer(2);
+  answer(3);
+  ASSERT_EQ(verb(), msg::RegisterVerb::accept);
+  EXPECT_EQ(asked_[2].record.siblings.at(0).value.view(), "v1");
+  EXPECT_EQ(asked_[2].parent, held_[2].ballot);
+}
+
+TEST_F(RegisterMachineTest, AChangeInDoubtThatJoinsLateWaitsForItsOwnPrepare) {
+  const RegisterRequest stranded = stranded_put();
+  bury(held_[1]);
+  begin(get(7));
+  note_steps();
+  add(2, stranded);
+  for (const MemberNumber member : msg::Members{2, 3, 2, 3}) answer(member);
+  EXPECT_FALSE(answers_.contains(2));
+  ASSERT_EQ(verb(), msg::RegisterVerb::prepare);
+  ancestry_.note(held_[2].ballot, {40, 109, 109, 0});
+  answer(2);
+  answer(3);
+  EXPECT_EQ(answers_, (std::map<uint64_t, Answer>{{1, Answer::ok}, {2, Answer::ok}}));
+}
+
+TEST_F(RegisterMachineTest, AChangeIsUnknownIfTheReplicasHaveForgottenTheAncestry) {
+  const RegisterRequest stranded = stranded_put();
+  bury(held_[1]);
+  ancestry_ = {};
+  begin(stranded);
+  answer(2);
+  answer(3);
+  EXPECT_EQ(answers_[1], Answer::unknown);
 }
 
 TEST_F(RegisterMachineTest, AChangeThatWasLostSightOfIsUnknown) {

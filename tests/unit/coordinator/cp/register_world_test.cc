@@ -10,6 +10,7 @@
 
 #include "libkv/coordinator/cp/register_machine.h"
 #include "libkv/coordinator/cp/register_read.h"
+#include "libkv/model/register_ancestry.h"
 #include "tests/kit/seeds.h"
 #include "tests/kit/small_ring.h"
 #include "tests/sim/linear_history.h"
@@ -59,6 +60,7 @@ class RegisterWorld {
   struct Replica {
     Record now, durable;
     Ballot promised;
+    RegisterAncestry ancestry;
     uint64_t floor = 0;  ///< After a start it refuses what it may have promised to refuse.
     unsigned life = 0;   ///< Syncs of an earlier life never complete.
   };
@@ -93,6 +95,7 @@ class RegisterWorld {
   // ---- Replicas.
   void receive(MemberNumber member, const msg::RegisterStep& step) {
     Replica& replica = replicas_[member];
+    replica.ancestry.note(step.ballot, step.parent);
     msg::RegisterTold told;
     told.id = step.id;
     told.epoch = ring_.map.epoch;
@@ -109,6 +112,8 @@ class RegisterWorld {
       replica.now = step.record;
     } else {
       told.record = replica.now;
+      if (!step.oldest_in_doubt.is_none())
+        told.ancestors = replica.ancestry.ancestors(replica.now.ballot, step.oldest_in_doubt);
     }
     told.time = replica.promised.time;
     schedule(std::chrono::microseconds(random_.below(1'500) + 50),
@@ -128,6 +133,7 @@ class RegisterWorld {
           std::max({replica.floor, replica.promised.time + 1, replica.now.ballot.time + 1});
       replica.now = replica.durable;
       replica.promised = {};
+      replica.ancestry = {};
     }
     if (random_.chance(0.2)) {
       Coordinator& coordinator = coordinators_[random_.below(kCoordinators)];
