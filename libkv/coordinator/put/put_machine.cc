@@ -307,7 +307,7 @@ void PutMachine::look_at_search(const Step& step) {
     case PutSearch::Verdict::in_doubt:
       last_refusal_ = search_->doubt();
       // Made again, it could bring back what somebody has seen and deleted since.
-      if (strict_ && !KV_PLANTED(mint_in_doubt)) return;
+      if (strict_ && !KV_PLANTED(mint_in_doubt)) return fail_short(step);
       has_searched_ = true;
       for (const MemberNumber member : search_->silent()) plan_.give_up(member);
       layout_.reset();

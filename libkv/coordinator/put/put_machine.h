@@ -18,9 +18,9 @@
 // Rules it keeps:
 // - A put is one write, however often it is tried. Each mint names the moment until which it may be
 //   made. Before another, unless the earlier ones were refused, a *search* asks every place for the
-//   put (put_search.h). If one has it, nothing is minted. Where some stay silent, a strict put
-//   waits for their word, and ends as *unknown*; a sloppy one is minted again once they are given
-//   up (patience.h), at one place after the other until one does not refuse.
+//   put (put_search.h). If one has it, nothing is minted. Once the silent ones are given up
+//   (patience.h), a strict put ends as *unknown*. A sloppy one is minted again, at one place after
+//   the other until one does not refuse.
 // - A fallback mints only if every slot has refused or was given up.
 // - Only the *highest attempt that was sent and not refused* counts: it covers the earlier ones.
 // - A plain put covers what is there: what its minting replica held, and the older siblings that

@@ -20,7 +20,7 @@ void PutSearch::start(const Step& step) {
   }
   ask_silent(step);
   for (Place& place : places_) {
-    if (!terms_.strict && place.word == Word::none)
+    if (place.word == Word::none)
       Patience::look_soon(terms_.plan->candidate(place.member), step.at, &place);
   }
 }
@@ -50,10 +50,9 @@ void PutSearch::ask_silent(const Step& step) {
   }
   if (count(Word::none) == 0) return due_.reset();
   due_ = step.now() + patience * (1 << std::min(rounds_, kPatienceDoublingsMax));
-  // Unless the put is strict, a doubt ends the search. That is when the earlier attempts' time is
-  // over, but not before healthy members have had time to answer.
-  if (!terms_.strict && step.now() < terms_.earlier_over)
-    due_ = std::min(*due_, std::max(step.now() + patience, terms_.earlier_over));
+  // A doubt ends the search, but not before healthy members have had time to answer.
+  if (step.now() < earliest_doubt())
+    due_ = std::min(*due_, std::max(step.now() + patience, earliest_doubt()));
   ++rounds_;
 }
 
@@ -107,31 +106,30 @@ bool PutSearch::is_awaiting() const {
                      [](const Place& place) { return place.word == Word::none && !place.is_dead; });
 }
 
-/// Returns true if a sloppy put still waits for a silent member, which may only be paused.
+/// Returns true if the put still waits for a silent member, which may only be paused.
 bool PutSearch::has_patience() const {
   const auto is_awaited = [](const Place& place) {
     return place.word == Word::none && !place.is_dead && !place.given_up;
   };
-  return !terms_.strict && std::ranges::any_of(places_, is_awaited) &&
-         !KV_PLANTED(mint_again_without_patience);
+  return std::ranges::any_of(places_, is_awaited) && !KV_PLANTED(mint_again_without_patience);
 }
 
 void PutSearch::on_tick(const Step& step) {
   const bool is_due = due_ && *due_ <= step.now();
   const bool had_patience = has_patience();
   for (Place& place : places_) {
-    if (terms_.strict || place.word != Word::none || place.given_up) continue;
+    if (place.word != Word::none || place.given_up) continue;
     if (!is_due && !place.needs_look(step)) continue;
     place.given_up = terms_.patience.is_over(terms_.plan->candidate(place.member),
                                              terms_.request->value.size(), step.at, &place);
   }
   if (due_ && had_patience && !has_patience())
-    due_ = std::min(*due_, std::max(step.now(), terms_.earlier_over));
+    due_ = std::min(*due_, std::max(step.now(), earliest_doubt()));
   if (!due_ || *due_ > step.now()) return;
   for (const Place& place : places_) {
     if (place.word == Word::none) step.note_timed_out(place.member);
   }
-  if (terms_.strict || step.now() < terms_.earlier_over || has_patience()) return ask_silent(step);
+  if (step.now() < earliest_doubt() || has_patience()) return ask_silent(step);
   due_.reset();
   ++rounds_;
 }
@@ -141,7 +139,7 @@ PutSearch::Verdict PutSearch::verdict(Instant now) const {
   if (count(Word::no) == places_.size()) return Verdict::nowhere;
   // Every member that has answered refuses the earlier attempts from now on.
   if (!is_awaiting()) return Verdict::in_doubt;
-  const bool is_over = rounds_ > 1 && now >= terms_.earlier_over && !has_patience();
+  const bool is_over = rounds_ > 1 && now >= earliest_doubt() && !has_patience();
   return is_over ? Verdict::in_doubt : Verdict::open;
 }
 

@@ -4,11 +4,10 @@
 //     one has it                        ─▶ found: its record is spread, nothing is minted
 //     all say no                        ─▶ nowhere: each refuses the earlier attempts from now on
 //     some cannot tell, are dead, or
-//     were given up and stay silent until
-//     the earlier attempts' time is over ─▶ in doubt
+//     are silent and given up           ─▶ in doubt
 //
-// If hints count, a doubt ends the search. Otherwise it asks silent places again, after ever longer
-// times, as only their answers can help. Pure.
+// Silent places are asked again, after ever longer times. A sloppy put is minted again when it is
+// in doubt, so its search also waits until the earlier attempts' time is over. Pure.
 #pragma once
 
 #include <optional>
@@ -28,9 +27,9 @@ class PutSearch {
     const Plan* plan = nullptr;               ///< Outlives it.
     const msg::ClientPut* request = nullptr;  ///< The same.
     Attempt attempt = 0;                      ///< The highest that may have been made.
-    bool strict = false;     ///< Then no doubt ends it, and fallbacks have nothing.
-    Instant begun{};         ///< The put's first try.
-    Instant earlier_over{};  ///< No earlier attempt is made after this.
+    bool strict = false;                      ///< Then fallbacks have nothing.
+    Instant begun{};                          ///< The put's first try.
+    Instant earlier_over{};                   ///< No earlier attempt is made after this.
     Instant deadline{};
     Patience patience;
   };
@@ -70,6 +69,7 @@ class PutSearch {
   size_t count(Word word) const;
   bool is_awaiting() const;
   bool has_patience() const;
+  Instant earliest_doubt() const { return terms_.strict ? Instant() : terms_.earlier_over; }
 
   const Terms terms_;
   std::vector<Place> places_;
