@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
+#include <string>
 #include <utility>
 
 #include "libkv/base/planted.h"
@@ -13,13 +15,39 @@ namespace {
 
 using Partitions = std::vector<PartitionKey>;
 
-/// The partitions of which there is own data in a range: one look each.
-Status find_copies(const EngineSnapshot& snapshot, KeyRange range, Partitions* found) {
+/// Returns the first partition of the map that begins in the range.
+std::optional<PartitionKey> first_partition_in(const ClusterMap& map, const KeyRange& range) {
+  std::optional<PartitionKey> first;
+  for (const Placement& placement : map.placements) {
+    for (PartitionId id = 0; id < placement.table.size(); ++id) {
+      const PartitionKey partition{placement.id, id};
+      const std::string begin = partition_range(Space::own, partition).from;
+      if (begin >= range.from && begin < range.to && (!first || partition < *first))
+        first = partition;
+    }
+  }
+  return first;
+}
+
+/// Finds the partitions that have own data in a range, with one seek each. A damaged block may hold
+/// data of the next partition, so that one counts as found. Nothing else would remove the block.
+Status find_copies(const EngineSnapshot& snapshot, const ClusterMap& map, KeyRange range,
+                   Partitions* found) {
   while (range.from < range.to) {
     const auto iterator = snapshot.iterate(range, false);
-    if (!iterator->valid()) return iterator->status();
-    const auto partition = partition_of_key(iterator->key());
-    if (!partition) return fail(ErrorKind::corrupt, "a key of own data does not parse");
+    std::optional<PartitionKey> partition;
+    if (iterator->valid()) {
+      const auto parsed = partition_of_key(iterator->key());
+      if (!parsed) return fail(ErrorKind::corrupt, "a key of own data does not parse");
+      partition = *parsed;
+    } else if (const Status status = iterator->status();
+               status || status.error().kind != ErrorKind::corrupt ||
+               KV_PLANTED(keep_damaged_moved_copies)) {
+      return status;
+    } else {
+      partition = first_partition_in(map, range);
+    }
+    if (!partition) return {};
     found->push_back(*partition);
     range.from = partition_range(Space::own, *partition).to;
   }
@@ -27,17 +55,17 @@ Status find_copies(const EngineSnapshot& snapshot, KeyRange range, Partitions* f
 }
 
 /// Looks between the partitions that are held, and never into them.
-Result<Partitions> copies_beside(const EngineSnapshot& snapshot,
+Result<Partitions> copies_beside(const EngineSnapshot& snapshot, const ClusterMap& map,
                                  const std::set<PartitionKey>& held) {
   Partitions found;
   const KeyRange all = space_range(Space::own);
   std::string from = all.from;
   for (const PartitionKey& partition : held) {
     const KeyRange own = partition_range(Space::own, partition);
-    KV_TRY(find_copies(snapshot, {from, own.from}, &found));
+    KV_TRY(find_copies(snapshot, map, {from, own.from}, &found));
     from = own.to;
   }
-  KV_TRY(find_copies(snapshot, {from, all.to}, &found));
+  KV_TRY(find_copies(snapshot, map, {from, all.to}, &found));
   return found;
 }
 
@@ -56,13 +84,16 @@ void MovedCopies::on_time(Instant now) {
 }
 
 void MovedCopies::begin() {
-  if (running_ || core_.store.stopping) return;
+  if (running_ || core_.store.stopping || !core_.partitions.map) return;
   running_ = true;
   due_ = false;
   const std::shared_ptr<const EngineSnapshot> snapshot = core_.store.engine.snapshot();
   auto found = std::make_shared<Result<Partitions>>();
   core_.store.tasks.run(
-      Lane::read, [snapshot, held = held_, found] { *found = copies_beside(*snapshot, held); },
+      Lane::read,
+      [snapshot, map = core_.partitions.map, held = held_, found] {
+        *found = copies_beside(*snapshot, *map, held);
+      },
       // The snapshot is held here too, so that what it keeps ends on the loop.
       [this, snapshot, found] {
         running_ = false;

@@ -116,6 +116,17 @@ TEST_F(MovesTest, ACopyThatComesBackAtOnceStays) {
   EXPECT_EQ(engine->rows().count(own_key("k")), 1u);
 }
 
+TEST_F(MovesTest, ACopyThatMovedAwayIsDroppedEvenIfItIsDamaged) {
+  open(3);
+  merge("k", foreign(2, 1, "w"));
+  merge("l", foreign(2, 1, "w"));
+  engine->damaged.insert(own_key("k"));
+  replica->set_map(map_with_rows(7, moved));
+  run();
+  EXPECT_EQ(engine->rows().count(own_key("k")), 0U);
+  EXPECT_EQ(engine->rows().count(own_key("l")), 0U);
+}
+
 TEST_F(MovesTest, WhatCannotBeDroppedIsDroppedLater) {
   open(3);
   merge("k", foreign(2, 1, "w"));
