@@ -47,7 +47,7 @@ deletes still work: the file _reserve_ keeps space for deletes. Nothing is lost,
 
 kv-node releases _reserve_ when the disk is nearly full, and a program that keeps writing may take that space, too. So it also keeps 16
 log segments of 256 KiB, which it never releases. On a disk that stays full, each start uses one of them, and so do about every thousand deletes.
-When all are used, deletes fail until 4 MiB are free. kv-node replaces them as soon as 8 MiB are free.
+Meanwhile it refuses writes of more than 128 KiB. When all segments are used, deletes fail until 4 MiB are free. kv-node replaces them as soon as 8 MiB are free.
 
 *What to do:* free space on the file system, delete keys, or drop or empty a keyspace. Writes resume without a restart. Never delete files in the
 member's directory.

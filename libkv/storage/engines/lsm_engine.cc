@@ -110,7 +110,7 @@ Result<Sequence> LsmEngine::apply(const WriteBatch& batch, Durability durability
   if (closed_) return fail(closed_error());
   if (batch.empty()) return log_.last_sequence();
   if (!KV_PLANTED(take_what_is_too_large)) KV_TRY(check_limits(batch));
-  if (const Status ready = log_.ready(); !ready) {
+  if (const Status ready = log_.ready(batch.encoded().size()); !ready) {
     if (ready.error().kind == ErrorKind::busy) begin_stall();
     return fail(ready.error());
   }

@@ -52,12 +52,17 @@ Status CommitLog::prepare() {
   return {};
 }
 
-Status CommitLog::ready() {
+Status CommitLog::ready(uint64_t batch_bytes) {
   if (!writing_) return writing_;
   if (!spare_status_) {
     try_for_room_if_due(environment_.clock.now());
     return spare_status_;
   }
+  // A batch that fits no reserved segment would make all later ones wait, deletes included. Half of
+  // a segment leaves ample space for the headers.
+  if (const uint64_t reserve = pool_->reserve_bytes();
+      reserve != 0 && batch_bytes > reserve / 2 && !KV_PLANTED(overfill_reserved_segments))
+    return fail(ErrorKind::no_space, pool_->directory() + ": no space for a large write");
   if (is_full()) return fail(ErrorKind::busy, "the commit log is behind");
   return {};
 }
@@ -108,13 +113,16 @@ void CommitLog::sync() {
   hand_over_if_due();
 }
 
+bool CommitLog::lacks_room() const {
+  return writing_ && (!spare_status_ || pool_->reserve_bytes() != 0);
+}
+
 Instant CommitLog::next_wake() const {
-  return writing_ && !spare_status_ ? spare_tried_ + limits::disk_full_retry_interval
-                                    : Instant::max();
+  return lacks_room() ? spare_tried_ + limits::disk_full_retry_interval : Instant::max();
 }
 
 void CommitLog::on_tick(Instant now) {
-  if (writing_ && !spare_status_) try_for_room_if_due(now);
+  if (lacks_room()) try_for_room_if_due(now);
 }
 
 void CommitLog::hand_over_if_due() {
@@ -149,6 +157,8 @@ void CommitLog::try_for_room() {
   spare_tried_ = environment_.clock.now();
   if (waiting_)
     hand_over(std::exchange(waiting_, nullptr), waiting_last_);
+  else if (pool_->reserve_bytes() != 0 && !spare_running_)
+    start_spare();
   else if (!pool_->empty())
     spare_status_ = {};
   else

@@ -59,8 +59,8 @@ class CommitLog {
   /// Ok if append() may be called. Else the failure that ended writing; `busy` if it is full;
   /// `no_space` while no next segment can be made ready, so that a full disk refuses writes before
   /// one of them fails; `unavailable` while `before_first_write` says `busy`. Both are tried again
-  /// once a second.
-  Status ready();
+  /// once a second. While only reserved segments are left, a large batch gets `no_space`, too.
+  Status ready(uint64_t batch_bytes = 0);
   /// Returns the sequence of the batch's last operation.
   /// REQUIRES: ready() is ok, and the batch is not empty.
   Sequence append(const WriteBatch& batch, Durability durability);
@@ -130,6 +130,7 @@ class CommitLog {
   void hand_over(std::shared_ptr<LogGroup> group, Sequence last);
   void try_for_room_if_due(Instant now);
   void try_for_room();
+  bool lacks_room() const;
   void group_over(const std::shared_ptr<LogGroup>& group, Sequence last, LogGroupResult result);
   void note_segments(const LogGroupResult& result);
   void remove_files(std::vector<std::string> paths);

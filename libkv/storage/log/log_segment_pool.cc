@@ -28,6 +28,7 @@ bool LogSegmentPool::add(const Spare& spare) {
   const std::lock_guard lock(mutex_);
   if (spares_.size() >= limits::log_spare_segments_max) return false;
   spares_.push_back(spare);
+  reserve_bytes_ = 0;
   return true;
 }
 
@@ -106,9 +107,10 @@ std::optional<LogSegmentPool::Spare> LogSegmentPool::find_reserved(uint64_t byte
 Status LogSegmentPool::prepare_spare() {
   const Result<std::string> path = make_fresh(segment_bytes_);
   if (path) return add({*path, false, segment_bytes_}) ? Status() : files_.remove(*path);
-  if (path.error().kind != ErrorKind::no_space || !find_reserved(0)) return fail(path.error());
-  needs_reserve_ = true;
-  return {};
+  const auto reserved = path.error().kind == ErrorKind::no_space ? find_reserved(0) : std::nullopt;
+  reserve_bytes_ = reserved ? reserved->bytes : 0;
+  needs_reserve_ = reserved.has_value();
+  return reserved ? Status() : fail(path.error());
 }
 
 Result<LogSegmentPool::Segment> LogSegmentPool::open_as(const std::string& path, uint64_t bytes) {

@@ -32,6 +32,8 @@ class LogSegmentPool {
   /// True if the next segment has yet to be prepared.
   bool empty() const { return spares() == 0 && !needs_reserve_; }
   size_t spares() const;
+  /// The size of a reserved segment, if the disk had no space for the last spare. Otherwise 0.
+  uint64_t reserve_bytes() const { return reserve_bytes_; }
   /// Removes all others. Errors: io; they are spares no longer.
   Status keep_spares(size_t count);
   /// Whether fresh files are written through. They are until this says otherwise.
@@ -75,6 +77,7 @@ class LogSegmentPool {
   const uint64_t segment_bytes_;
   std::atomic<bool> prewrites_ = true;
   std::atomic<bool> needs_reserve_ = false;  // No spare fitted, and a reserved segment exists.
+  std::atomic<uint64_t> reserve_bytes_ = 0;
   std::atomic<uint64_t> filled_bytes_ = 0;
   mutable std::mutex mutex_;
   Spare renamed_{};  // The newest segment. Only open_as() uses it.

@@ -157,6 +157,24 @@ TEST(EngineFullDiskTest, EachStartOnAFullDiskWritesToAReservedSegment) {
   run.recover();
 }
 
+TEST(EngineFullDiskTest, ABatchThatFitsNoReservedSegmentDoesNotHoldUpDeletes) {
+  FullDiskRun run(1u << 20);
+  ASSERT_EQ(run.put_many(60, 1), 0);
+  FileSystem& files = run.world.environment->environment().files;
+  ASSERT_TRUE((*files.open("data/1.reserve", OpenMode::write))->reserve(4096));
+  run.world.disk.set_capacity(1);
+  run.reopen();
+  WriteBatch large;
+  large.put("large", std::string(5000, 'v'));
+  const auto refused = run.world.engine->apply(large, Durability::always);
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().kind, ErrorKind::no_space);
+  run.remove_all();
+  EXPECT_EQ(run.world.engine->durable_sequence(), 110U);
+  run.recover();
+  EXPECT_TRUE(run.world.engine->apply(large, Durability::always));
+}
+
 // A start behind a clean stop has something to commit before the log's first write.
 TEST(EngineFullDiskTest, AManifestThatRefusesOnceIsAskedAgain) {
   for (const ErrorKind kind : {ErrorKind::no_space, ErrorKind::busy}) {
