@@ -63,7 +63,7 @@ std::set<PartitionKey> puts_at_risk(const ClusterMap& map, MemberNumber member) 
       const std::vector<Slot>& slots = placement.table[id].slots;
       const bool has_dead = std::ranges::any_of(
           slots, [&](const Slot& slot) { return map.is_dead(reader_of(slot)); });
-      if (has_dead && lost_slots(slots, left) >= keyspace.w &&
+      if (has_dead && is_quorum_lost(map, keyspace, slots, left) &&
           std::ranges::count(slots, member, reader_of) > 0)
         partitions.insert({placement.id, id});
     }

@@ -34,7 +34,7 @@ std::string where_text(const std::set<PartitionKey>& keys, const std::set<std::s
 
 struct RowCopies {
   std::vector<Slot> slots;
-  size_t lost = 0;                 ///< As of lost_slots().
+  std::set<MemberNumber> whole;    ///< As lost_slots() takes them.
   std::set<MemberNumber> holders;  ///< Those that are not dead, and are not still being filled.
   std::set<Copy> lacking;          ///< Their copies that have lost data.
 };
@@ -42,7 +42,6 @@ struct RowCopies {
 RowCopies count_copies(const Report& row, const PartitionKey& key, const std::set<Copy>& lacking,
                        const std::set<uint64_t>& dead) {
   RowCopies copies;
-  std::set<MemberNumber> whole;
   for (const Report& shown : elements_at(row, {"slots"})) {
     Slot& slot = copies.slots.emplace_back();
     slot.owner = static_cast<MemberNumber>(number_at(shown, {"owner"}));
@@ -57,11 +56,10 @@ RowCopies count_copies(const Report& row, const PartitionKey& key, const std::se
       if (lacking.contains(copy)) {
         copies.lacking.insert(copy);
       } else {
-        whole.insert(member);
+        copies.whole.insert(member);
       }
     }
   }
-  copies.lost = lost_slots(copies.slots, std::move(whole));
   return copies;
 }
 
@@ -69,16 +67,21 @@ RowCopies count_copies(const Report& row, const PartitionKey& key, const std::se
 /// with AntiEntropy::has_whole_sources().
 std::set<std::string> keyspaces_with_lost_quorum(const Report& ring, PlacementId placement,
                                                  const RowCopies& copies) {
+  const auto dc_of = [&ring](MemberNumber number) {
+    for (const Report& member : elements_at(ring, {"members"}))
+      if (number_at(member, {"member"}) == number) return text_at(member, {"dc"});
+    return std::string();
+  };
   std::set<std::string> names;
   for (const Report& keyspace : elements_at(ring, {"keyspaces"})) {
     if (number_at(keyspace, {"placement"}) != placement) continue;
     const bool is_cp = text_at(keyspace, {"kind"}) == "cp";
-    const Report* strict = keyspace.find("strict");
     const Report* rising = keyspace.find("now");
-    const uint64_t w =
-        is_cp ? majority_of(copies.slots) : number_at(rising ? *rising : keyspace, {"w"});
-    const bool promises = is_cp || (strict != nullptr && strict->as_boolean().value_or(false));
-    if (promises && copies.lost >= w) names.insert(text_at(keyspace, {"name"}));
+    const WriteQuorum quorum{is_cp, text_at(keyspace, {"w_quorum"}) == to_string(Quorum::local),
+                             number_at(rising ? *rising : keyspace, {"w"})};
+    if ((is_cp || flag_at(keyspace, {"strict"})) &&
+        is_quorum_lost(quorum, copies.slots, copies.whole, dc_of))
+      names.insert(text_at(keyspace, {"name"}));
   }
   return names;
 }
@@ -119,7 +122,7 @@ KnownLosses known_losses(const ClusterSurvey& survey) {
       }
       // A loss that only dead members caused was shown when they were declared dead.
       if (copies.lacking.empty()) continue;
-      const bool has_none = copies.lost == copies.slots.size();
+      const bool has_none = lost_slots(copies.slots, copies.whole) == copies.slots.size();
       std::set<std::string> harmed = keyspaces_with_lost_quorum(survey.ring, id, copies);
       if (!has_none && harmed.empty()) continue;
       (has_none ? losses.all_copies : losses.quorum).insert(key);

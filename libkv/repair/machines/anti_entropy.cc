@@ -696,11 +696,10 @@ bool AntiEntropy::has_whole_sources(const PartitionKey& partition, Instant since
   });
   if (whole.empty()) return false;
   if (KV_PLANTED(let_the_dead_excuse_losses) && slots_of(partition).lost > 0) return true;
-  const size_t lost = lost_slots(slots, whole);
   return std::ranges::none_of(view_.map->keyspaces, [&](const Keyspace& keyspace) {
-    if (keyspace.placement != partition.placement) return false;
-    if (keyspace.kind == KeyspaceKind::cp) return lost >= majority_of(slots);
-    return keyspace.strict && lost >= keyspace.w;
+    return keyspace.placement == partition.placement &&
+           (keyspace.strict || keyspace.kind == KeyspaceKind::cp) &&
+           is_quorum_lost(*view_.map, keyspace, slots, whole);
   });
 }
 

@@ -13,6 +13,7 @@ namespace {
 struct Mishaps {
   std::vector<Slot> slots = {{1}, {2}, {3}};
   std::set<MemberNumber> refilling = {}, returning = {}, dead = {};
+  bool is_local = false;  ///< A strict keyspace with a local write quorum takes its place.
 };
 
 KnownLosses losses_after(const Mishaps& mishaps) {
@@ -24,10 +25,16 @@ KnownLosses losses_after(const Mishaps& mishaps) {
   survey.ring.set("keyspaces",
                   Report::array().append(
                       Report::object().set("name", "c").set("kind", "cp").set("placement", 1)));
+  if (mishaps.is_local) {
+    Report local = Report::object().set("name", "l").set("placement", 1).set("strict", true);
+    local.set("w", 4).set("w_quorum", "local-quorum");
+    survey.ring.set("keyspaces", Report::array().append(std::move(local)));
+  }
   Report members = Report::array();
-  for (MemberNumber number = 1; number <= 4; ++number) {
+  for (MemberNumber number = 1; number <= 6; ++number) {
     const char* state = mishaps.dead.contains(number) ? "dead" : "active";
-    members.append(Report::object().set("member", number).set("state", state));
+    const char* dc = number <= 3 ? "a" : "b";
+    members.append(Report::object().set("member", number).set("state", state).set("dc", dc));
     MemberSurvey& member = survey.members.emplace_back();
     member.member = number;
     member.status = sample_status();
@@ -61,6 +68,21 @@ TEST(KnownLosses, ASuccessorStandsForItsSlotOnceItIsRead) {
   EXPECT_TRUE(losses_after(mishaps).empty());
   mishaps.refilling.insert(4);
   EXPECT_EQ(losses_after(mishaps).holders, (std::set<MemberNumber>{1, 2, 4}));
+}
+
+TEST(KnownLosses, TheMajorityOfOneDataCentreIsALocalQuorum) {
+  const std::vector<Slot> slots = {{1}, {2}, {3}, {4}, {5}, {6}};
+  EXPECT_FALSE(
+      losses_after({.slots = slots, .refilling = {2}, .dead = {1}, .is_local = true}).empty());
+  EXPECT_TRUE(
+      losses_after({.slots = slots, .refilling = {4}, .dead = {1}, .is_local = true}).empty());
+}
+
+TEST(KnownLosses, ARaiseToAnOddNInventsNoLoss) {
+  const std::vector<Slot> rising = {{1}, {2}, {1, 3, SlotStage::write_both}};
+  EXPECT_TRUE(losses_after({.slots = rising, .refilling = {2}}).empty());
+  EXPECT_TRUE(losses_after({.slots = rising, .refilling = {1}}).empty());
+  EXPECT_FALSE(losses_after({.slots = rising, .refilling = {1, 2}}).empty());
 }
 
 TEST(KnownLosses, ARaiseOfNHidesNoLoss) {
