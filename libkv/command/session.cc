@@ -60,11 +60,17 @@ void Session::expire_at(WallTime instant, msg::ClientPut* put) const {
 
 Result<WallTime> Session::agreed_time() {
   if (!clock_offset_) {
-    const auto told = ask_first(*client_, *clock_, "cluster", Report(), settings_.timeout);
-    if (told && number_at(told->report, {"cluster_time"}, 1) == 0)
+    const Instant deadline = clock_->now() + settings_.timeout;
+    auto answer = ask_first(*client_, *clock_, "cluster", Report(), settings_.timeout);
+    while (!answer && answer.error().kind == ErrorKind::unavailable && clock_->now() < deadline) {
+      client_->sleep(100ms);
+      answer = ask_first(*client_, *clock_, "cluster", Report(), settings_.timeout);
+    }
+    KV_ASSIGN(const Informed told, std::move(answer));
+    if (number_at(told.report, {"cluster_time"}, 1) == 0)
       return fail(ErrorKind::unavailable,
                   "expiry needs the cluster's time, which is disputed: see kv-status");
-    const auto time = static_cast<int64_t>(told ? number_at(told->report, {"cluster_time"}) : 0);
+    const auto time = static_cast<int64_t>(number_at(told.report, {"cluster_time"}));
     clock_offset_ = time != 0 ? wall_time_of(time) - clock_->wall() : 0us;
   }
   return clock_->wall() + *clock_offset_;

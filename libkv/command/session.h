@@ -45,10 +45,10 @@ class Session {
   /// The put's value is to expire at this instant.
   void expire_at(WallTime instant, msg::ClientPut* put) const;
 
-  /// Returns the cluster's time, by which values expire. The first call asks a coordinator; if none
-  /// answers, this host's clock is used. Errors: unavailable, while the time is disputed.
+  /// Returns the cluster's time, by which values expire. The first call asks a coordinator.
+  /// Errors: unavailable, if the time is disputed or no coordinator answers within the timeout.
   Result<WallTime> agreed_time();
-  /// The same for uses that a wrong time does not harm. In a dispute it returns this host's clock.
+  /// The same for uses that a wrong time does not harm. On an error it returns this host's clock.
   WallTime cluster_time();
 
  private:

@@ -138,7 +138,7 @@ class Restore {
       }
       begin(std::move(*key));
       KV_TRY(local_);
-      if (lacks_keyspace_) return {};
+      if (lacks_keyspace_ || lacks_time_) return {};
       show_progress();
     }
   }
@@ -148,7 +148,11 @@ class Restore {
     const auto expires = [](const DumpedSibling& sibling) { return sibling.expiry.has_value(); };
     if (std::ranges::any_of(dumped.siblings, expires)) {
       const Result<WallTime> now = session_.agreed_time();
-      if (!now) return refuse({number, std::move(dumped), 0, std::nullopt}, now.error());
+      if (!now) {
+        lacks_time_ = true;
+        refuse({number, std::move(dumped), 0, std::nullopt}, now.error());
+        return messages_.say("stopped at the first key with an expiry: run the command again");
+      }
       std::erase_if(dumped.siblings, [&now](const DumpedSibling& sibling) {
         return sibling.expiry && *sibling.expiry <= *now;
       });
@@ -306,6 +310,7 @@ class Restore {
   bool is_resumed_ = false;
   std::optional<bool> keyspace_has_ttl_;  ///< Asked before the first put.
   bool lacks_keyspace_ = false;           ///< It does not exist: no more of the dump is read.
+  bool lacks_time_ = false;               ///< The cluster's time is unknown: the same.
   Status local_;                          ///< The first failure of the file of --resume.
   SharedBytes last_key_;
   Figures figures_;
