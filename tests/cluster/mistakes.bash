@@ -56,6 +56,8 @@ assert_fails() {
 await_reason() {
   local code=$1 reason=$2 deadline=$((SECONDS + 60))
   shift 2
+  # The command's timeout is short, and may end during a pause.
+  stop_pauses
   while true; do
     assert_exit "$code" "$@" || return 1
     ! grep -qE -- "$reason" err || return 0

@@ -7,6 +7,7 @@
 
 #include <poll.h>
 
+#include "libkv/base/limits.h"
 #include "libkv/command/report_path.h"
 
 namespace kv {
@@ -173,7 +174,8 @@ void wait_for_first_map(const CurveKeys& keys, Clock& clock, const ClusterMap& m
     }
   const auto sleep = [](Duration time) { ::poll(nullptr, 0, static_cast<int>(time / 1ms)); };
   ask_until_none_lags(clock, timeout, messages, sleep, [&](Duration patience) {
-    const auto answers = ask_each(keys, questions, patience);
+    // A daemon that stays silent is taken not to run, so the patience must outlast a short pause.
+    const auto answers = ask_each(keys, questions, std::max(patience, limits::patience_default));
     std::vector<std::string> reasons;
     for (size_t i = 0; i < answers.size(); ++i) {
       const auto kind = static_cast<DaemonKind>(i % kDaemonKinds);
