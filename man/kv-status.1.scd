@@ -126,8 +126,9 @@ reads in cp keyspaces with a ttl.
 *--check*
 	Print one line for monitoring, with the first trouble and the verdict. It begins with _healthy:_ (exit 0), _degraded:_
 	(exit 1) or _failing:_ (exit 3). The cluster is failing if reads or writes fail in any partition, or if no coordinator answers.
-	It is degraded if there is any other trouble or advice, even if that is only to wait for hints. This option cannot be
-	combined with *--json*.
+	It is degraded if there is any other trouble or advice, even if that is only to wait for hints. A short pause of a member also leaves hints
+	and owed repairs, so these count only once a member has had some for 15 seconds, or if a kv-node has started in that time. Use
+	*kv-wait --settled* to be sure that none are left. This option cannot be combined with *--json*.
 
 ; include endpoint
 

@@ -154,6 +154,8 @@ void NodeService::on_tick(Instant now) {
   if (!stop_at_) start_->renew(engine_.durable_sequence(), now, false);
   if (!map_again_at_ || now >= *map_again_at_) take_newest_map();
   replica_->on_tick();
+  backlog_since_ =
+      replica_->has_backlog() ? std::optional(backlog_since_.value_or(now)) : std::nullopt;
   show_start(now);
 }
 
@@ -441,6 +443,9 @@ Report NodeService::status() const {
   report.set("hints_struck", counters.hints_struck).set("purged", counters.purged);
   report.set("clocks_trimmed", counters.clocks_trimmed);
   report.set("hints_unreadable", counters.hints_unreadable);
+  const Instant now = environment_.clock.now();
+  report.set("uptime_seconds", static_cast<uint64_t>((now - started_) / 1s));
+  report.set("backlog_seconds", static_cast<uint64_t>((now - backlog_since_.value_or(now)) / 1s));
   report.set("owed", counters.owed).set("refilling", counters.refilling);
   report.set("filling", counters.filling).set("watchers", counters.watchers);
   Report lacking = Report::array();

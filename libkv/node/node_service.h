@@ -116,6 +116,8 @@ class NodeService final : public LoopHandler, private ReplicaAnswers, private Re
   uint64_t damaged_in_jobs_ = 0;  // As the engine last counted.
   bool disk_is_full_ = false;     ///< As it was told last.
 
+  const Instant started_ = environment_.clock.now();
+  std::optional<Instant> backlog_since_;  ///< Since when it has had hints or owed repairs.
   Instant next_tick_{};
   Instant next_directory_check_{};
   std::optional<Instant> gossip_lacks_map_since_;

@@ -147,6 +147,10 @@ class Replica {
   PartitionChecks& checks() { return checks_; }
   KeyspaceCensus& census() { return census_; }
   ReplicaCounters counters() const;
+  /// Returns true if it has hints to deliver or repairs that it owes.
+  bool has_backlog() const {
+    return core_.partitions.hint_tally.count() + core_.partitions.owed.size() > 0;
+  }
   /// The partitions whose copy has lost something that is not here again yet; true: it is, and the
   /// copy only takes part in no round for linearizable keys yet.
   std::map<PartitionKey, bool> lacking() const;

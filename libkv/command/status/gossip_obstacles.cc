@@ -43,7 +43,7 @@ void add_broken_links(const ClusterSurvey& survey, std::vector<Obstacle>* found)
              (others.size() == 1 ? "member " : "members ") + listed(others) +
              " directly, although gossip arrives by other ways: hints and repairs between them "
              "cannot finish; check the firewalls and routes in both directions",
-         kLinkRecipe});
+         kLinkRecipe, true});
   }
 }
 

@@ -77,6 +77,17 @@ size_t count_gossips_with(const ClusterSurvey& survey, const char* flag) {
   }));
 }
 
+/// Returns true if all hints and owed repairs may be the result of a short pause: they are recent,
+/// and no kv-node has just started. Older kv-nodes report neither time.
+bool is_backlog_routine(const ClusterSurvey& survey) {
+  constexpr uint64_t kRoutineSeconds = 15;
+  return std::ranges::all_of(survey.members, [](const MemberSurvey& member) {
+    return !member.status ||
+           (number_at(*member.status, {"node", "backlog_seconds"}) < kRoutineSeconds &&
+            number_at(*member.status, {"node", "uptime_seconds"}) >= kRoutineSeconds);
+  });
+}
+
 }  // namespace
 
 std::string next_command(const ClusterSurvey& survey, const Report& members) {
@@ -87,7 +98,7 @@ std::string next_command(const ClusterSurvey& survey, const Report& members) {
   };
   if (const Obstacle* hiding = first_that(&Obstacle::hides_members)) return hiding->next;
   const Obstacle* urgent = first_that(&Obstacle::unsettles);
-  uint64_t owed = 0;
+  uint64_t backlog = 0, refilling = 0;
   std::vector<const Report*> away, full;
   for (const Report& row : members.elements()) {
     if (text_at(row, {"state"}) == "dead") continue;  // It is off for good.
@@ -97,7 +108,8 @@ std::string next_command(const ClusterSurvey& survey, const Report& members) {
       return start;
     }
     if (has_full_disk(survey, number_of(row))) full.push_back(&row);
-    owed += number_at(row, {"hints"}) + number_at(row, {"owed"}) + number_at(row, {"refilling"});
+    backlog += number_at(row, {"hints"}) + number_at(row, {"owed"});
+    refilling += number_at(row, {"refilling"});
   }
   // To declare a member dead, the voters must be able to store their votes.
   if (!away.empty())
@@ -138,7 +150,7 @@ std::string next_command(const ClusterSurvey& survey, const Report& members) {
   // A member that leaves may need no free space, so its disk must not hide the advice above.
   if (!full.empty()) return advice_for_full_disk(survey, *full.front());
   if (!slow_members(survey).empty()) return recipe("A member is slow");
-  if (owed > 0) return "kv-wait --settled";
+  if (refilling > 0 || (backlog > 0 && !is_backlog_routine(survey))) return "kv-wait --settled";
   for (const MemberSurvey& member : survey.members)
     if (member.status && !elements_at(*member.status, {"settings_differ"}).empty())
       return "set the cluster map's values in member " + std::to_string(member.member) +

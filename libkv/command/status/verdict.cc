@@ -164,11 +164,14 @@ Failing failing_with(const ClusterSurvey& survey, const Members& up, const Membe
         const bool is_cp = text_at(keyspace, {"kind"}) == "cp";
         // Those who stand in, or refill, have only a part. They count for a sloppy quorum, but
         // somebody is to have the whole.
-        const bool takes_parts = !is_strict(keyspace);
-        bool is_read =
-            is_cp ? suffices(copies(up, silent), keyspace, "r")
-                  : (whole.slots > 0 || (takes_parts && all_are_up)) &&
-                        suffices(takes_parts ? readable : copies(up, uncounted), keyspace, "r");
+        // A quorum by data centre counts no replica that refills.
+        const bool takes_parts = !is_strict(keyspace) && text_at(keyspace, {"r_quorum"}).empty();
+        const Copies counted = is_strict(keyspace) ? copies(up, uncounted)
+                               : takes_parts       ? readable
+                                                   : whole;
+        bool is_read = is_cp ? suffices(copies(up, silent), keyspace, "r")
+                             : (whole.slots > 0 || (takes_parts && all_are_up)) &&
+                                   suffices(counted, keyspace, "r");
         // A strict put is minted at a whole copy, and only judged ones acknowledge it.
         bool is_written = is_cp ? suffices(copies(takers, silent), keyspace, "w")
                           : is_strict(keyspace)

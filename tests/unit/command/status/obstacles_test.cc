@@ -65,6 +65,19 @@ TEST(Obstacles, AFailedSyncNeedsARestart) {
       << health.line;
 }
 
+TEST(Obstacles, HintsAfterAShortPauseRaiseNoAlarm) {
+  ClusterSurvey survey = sample_survey();
+  for (const size_t member : {1, 2, 3}) daemon_of(survey, member, "node").set("uptime_seconds", 60);
+  daemon_of(survey, 1, "node").set("hints", 5).set("backlog_seconds", 14);
+  EXPECT_EQ(health_of(status_of(survey)).code, ExitCode::done);
+  EXPECT_TRUE(begins_a_line(missing_for_settled(survey, 1h), "member 1 has 5 hints"));
+  daemon_of(survey, 1, "node").set("backlog_seconds", 15);
+  EXPECT_EQ(health_of(status_of(survey)).code, ExitCode::no);
+  daemon_of(survey, 1, "node").set("backlog_seconds", 3);
+  daemon_of(survey, 2, "node").set("uptime_seconds", 1);
+  EXPECT_EQ(health_of(status_of(survey)).code, ExitCode::no) << "a restart is no short pause";
+}
+
 /// Members 1 and 2 hear each other, and member 3 is cut off from both.
 ClusterSurvey split_survey() {
   ClusterSurvey survey = sample_survey();

@@ -54,5 +54,14 @@ TEST_F(VoterMajorityTest, UnconfirmedStartsFailALocalQuorumOnlyIfItIsStrict) {
   }
 }
 
+TEST_F(VoterMajorityTest, ALocalQuorumOfAGetCountsNoReplicaThatRefills) {
+  Report keyspace = Report::object().set("name", "local").set("r_quorum", "local-quorum");
+  survey_.ring.set("keyspaces", Report::array().append(std::move(keyspace)));
+  for (const size_t index : {0, 1})
+    (*survey_.members[index].status)["node"]["copies_refilling"].append(
+        Report::object().set("placement", 1).set("partition", 0).set("silent", false));
+  EXPECT_EQ(number_at(status_of(survey_), {"verdict", "reads_fail"}), 1U);
+}
+
 }  // namespace
 }  // namespace kv
