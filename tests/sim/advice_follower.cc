@@ -249,7 +249,7 @@ AdviceFollower::Refusal AdviceFollower::recover() {
   if (plan)
     for (const std::string& loss : plan->losses) admin_.excuse_announced("loss: " + loss, before);
   if (plan && mentions(joined(plan->losses), "all keys in"))
-    cluster_.ring_judge().excuse_abandoned();
+    cluster_.ring_judge().excuse_abandoned(wishes.lost);
   if (!plan && plan.error().kind == ErrorKind::no_space)
     for (SimMember* member : survivors) member->disk().set_capacity(std::nullopt);
   for (SimMember* member : survivors)

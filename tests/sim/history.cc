@@ -47,6 +47,11 @@ unsigned History::copies_lost_of(const Put& put) const {
   return std::min(copies_lost_, std::max(1u, put.terms.reported_loss - 1));
 }
 
+void History::let_copies_change() {
+  for (auto& [key, history] : keys_)
+    for (const PutId& id : history.open) history.puts.at(id).terms.grows = true;
+}
+
 void History::begin_put(const std::string& key, const msg::ClientPut& put, const Terms& terms,
                         Instant now) {
   ++figures_.puts;

@@ -54,6 +54,8 @@ class History {
  public:
   /// How many holders of a partition may lose what they held durably. Now, for good.
   void set_copies_lost(unsigned copies) { copies_lost_ = copies; }
+  /// N and W may change while the open puts are tried.
+  void let_copies_change();
   bool may_lose_copies() const { return copies_lost_ > 0; }
   /// By how much a value may be shown too long: what clocks are apart, and a put's time left.
   static constexpr Duration kExpirySlack = 40s;

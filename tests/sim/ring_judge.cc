@@ -52,11 +52,20 @@ void RingJudge::saw_map(const MapPointer& map) {
       const PartitionKey partition{placement.id, id};
       judge_quorums(partition, placement.table[id]);
       const auto is_dead = [&map](const Slot& slot) { return map->is_dead(reader_of(slot)); };
-      if (!may_abandon_ && std::ranges::all_of(placement.table[id].slots, is_dead))
+      const auto is_excused = [this](const Slot& slot) {
+        return given_up_.contains(reader_of(slot));
+      };
+      const std::vector<Slot>& slots = placement.table[id].slots;
+      if (std::ranges::all_of(slots, is_dead) && !std::ranges::all_of(slots, is_excused))
         say(partition, "abandoned");
       if (before != nullptr && before->row(partition) != nullptr)
         judge_listed(partition, *before->row(partition), placement.table[id]);
     }
+}
+
+void RingJudge::excuse_abandoned(const std::set<MemberNumber>& members) {
+  given_up_.insert(members.begin(), members.end());
+  for (const auto& [member, epoch] : dead_until_) given_up_.insert(member);
 }
 
 bool RingJudge::could_serve(MemberNumber member, const Plan& plan) const {

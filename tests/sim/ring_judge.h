@@ -32,8 +32,9 @@ class RingJudge {
   void saw_serving(MemberNumber member, Epoch epoch);
   /// A coordinator has sent the member a request that it planned with this map.
   void saw_asked(MemberNumber member, Epoch epoch);
-  /// An admin has given up the last copies of some partitions, by kv-recover or --last-copies.
-  void excuse_abandoned() { may_abandon_ = true; }
+  /// An admin gives up these members by kv-recover or --last-copies, and with them the partitions
+  /// that only they and the members that are dead now hold.
+  void excuse_abandoned(const std::set<MemberNumber>& members);
 
  private:
   /// A row from one change to the next.
@@ -54,7 +55,7 @@ class RingJudge {
   std::map<PartitionKey, std::vector<Plan>> plans_;
   std::map<MemberNumber, Epoch> serving_;
   std::map<MemberNumber, Epoch> dead_until_;  // The last map that calls it dead.
-  bool may_abandon_ = false;
+  std::set<MemberNumber> given_up_;
 };
 
 }  // namespace kv

@@ -101,7 +101,9 @@ CommandResult SimAdmin::run_member(const std::string& arguments) {
     }
   }
   cluster_.trace().info("command", {{"kv-member", arguments}});
-  if (options.last_copies) cluster_.ring_judge().excuse_abandoned();
+  if (options.last_copies)
+    cluster_.ring_judge().excuse_abandoned(
+        {static_cast<MemberNumber>(std::stoul(options.words.at(1)))});
   const SimCluster::Mark before = cluster_.mark();
   CommandResult result;
   result.code = kv::run_member(

@@ -135,6 +135,7 @@ class SimCluster {
   /// From now on, the N of any keyspace may change.
   void let_copies_change() {
     for (SimKeyspace& keyspace : keyspaces_) keyspace.grows = true;
+    history_.let_copies_change();
   }
 
   SimScheduler& scheduler() { return scheduler_; }
