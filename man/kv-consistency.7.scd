@@ -111,6 +111,9 @@ the key's replicas without waiting for the patience. Writes still go to the slow
 acknowledgement, the write also replaces the values that it reports. A put is minted at a fallback, is applied a second time (history 7), or ends as
 *unknown* only after the silent replicas have been given up.
 
+If the replica that was asked to mint a strict put is given up, nobody can say whether the put was made. The coordinator answers *unknown* at once, and the
+client asks again until its timeout is over, in case the replica returns. Later puts avoid that replica.
+
 ## What a sloppy quorum promises
 
 Suppose that a request counts no fallback, and that all hints which counted for earlier writes of its key have been handed off to
@@ -122,8 +125,10 @@ their replicas. The request then finds acknowledged writes just as a strict one 
 
 More generally, *a pause of any process or disk that is shorter than the patience changes no result*. It changes no exit code, resets
 no watch, loses no lock and raises no alarm. The exceptions are a timeout or ttl that ends during the pause, and a bounded queue that
-fills up. A patience above one second does not extend this to longer pauses of a whole daemon, because gossip reports those. *LIMITS* has two
-further exceptions.
+fills up. A patience above one second does not extend this to longer pauses of a whole daemon, because gossip reports those.
+
+This also holds for a cp key that several coordinators write. If a round gets no answer, the coordinator asks the replicas whether the key's value
+descends from that round. Each kv-node remembers at least the last 32,768 rounds that began with a prepare, until it restarts.
 
 kv reports when a fallback has counted. The reply to a put has the field _hints_, and the reply to a get has the field _fallbacks_
 (*kv-protocol*(7)). The metric *kv\_coordinator\_fallback\_answers\_total* counts the puts and gets whose quorum needed a fallback:
@@ -469,7 +474,8 @@ all of the member's replicas in the current cluster map, including those that it
 ## Known losses
 
 A refill needs a whole replica as its source. It does not end if every replica of a partition has lost data, which with N = 1 is the only one. Nor
-does it end if a write quorum has lost data: a majority of the replicas in a cp keyspace, or W replicas in a strict keyspace. A replica counts as lost
+does it end if a write quorum has lost data: a majority of the replicas in a cp keyspace, or W replicas in a strict keyspace (with
+_local-quorum_, a majority in any one data centre). A replica counts as lost
 until its refill has ended, and also if its member is dead. Agreeing to *kv-member dead* does not accept the later loss of another disk.
 
 Until an admin runs *kv-member accept-loss*, such a partition behaves as follows:
@@ -547,9 +553,8 @@ writes, and strict or cp gets may return old values. To be safe, start a member 
 
 Upgrade all members and commands to remove these limits.
 
-- A short pause can still show in two ways. Hints are stored for the late replica, so *kv-status --check* says _degraded_ until they have been
-  handed off. And if several coordinators write one cp key, a put that is under way when a replica pauses can end as *unknown*.
-- If the replica that was asked to mint a strict put stays silent, that put ends as *unknown* when its timeout is over. Later puts avoid the replica.
+- With members before version 0.4.0, a short pause can make *kv-status --check* say _degraded_, and can end a put as *unknown* if several
+  coordinators write its cp key.
 - A coordinator before version 0.4.0 has no patience setting, and counts a fallback as soon as a replica is late. A member before that version
   uses its own clock after its start, until it hears from another member.
 - A member before version 0.3.0 always uses its own clock, and so does a newer member that hears only such members after its start. The older
