@@ -137,6 +137,12 @@ void ClientRequest::describe_try(msg::ClientPut* put, Instant now) const {
     put->in_doubt = true;
     put->earlier_left = std::max(put->earlier_left, earlier.over - now);
   }
+  if (rounds_.made_in.empty()) return;
+  // A later try that has not reported its rounds may have made the change in others.
+  for (size_t i = rounds_.last_try + 1; i < tries_.size(); ++i)
+    if (tries_[i].may_be_received) return;
+  put->made_over = rounds_.made_over;
+  put->made_in = rounds_.made_in;
 }
 
 ClientRequest::Outcome& ClientRequest::last_outcome() {
@@ -184,6 +190,9 @@ void ClientRequest::on_reply(ClientReply reply, Instant now, ClientActions* acti
   if (is_refusal(meant)) its_try.may_be_received = false;
   was_refused_ = was_refused_ || is_refusal(meant);
   its_try.may_be_answered = false;
+  if (const auto* done = std::get_if<msg::PutDone>(&reply);
+      done != nullptr && !done->made_in.empty() && number >= rounds_.last_try)
+    rounds_ = {number, done->made_over, done->made_in};
   if (grace_until_ && !newest) return give_up(now, actions);
   if (is_write() ? !newest : (!newest && may_pass(meant))) return wake(actions);
   if (newest && awaited_ && !is_success(answer)) {
@@ -256,6 +265,11 @@ void ClientRequest::try_again_later(Instant now, ClientActions* actions) {
       static_cast<int64_t>(setting_.random->below(static_cast<uint64_t>(pause_.count()) / 2 + 1));
   due_ = now + pause_ / 2 + Duration(jitter);
   pause_ = std::min(pause_ * 2, settings_.pause_max);
+  // The second half of the tries must last for the rest of a long timeout.
+  if (tries_.size() >= settings_.tries_max / 2 && tries_.size() < settings_.tries_max) {
+    const auto tries_left = static_cast<int64_t>(settings_.tries_max - tries_.size());
+    due_ = std::max(*due_, now + (deadline_ - now) / (tries_left + 1));
+  }
   if (grace_until_ || tries_.size() >= settings_.tries_max || *due_ >= deadline_)
     return give_up(now, actions);
   wake(actions);

@@ -91,6 +91,12 @@ class ClientRequest {
     Instant over{};                ///< Of a write: nothing is begun for it after this.
     bool may_be_answered = true;
   };
+  /// The rounds in which the tries up to `last_try` have made a linearizable change.
+  struct Rounds {
+    size_t last_try = 0;
+    std::vector<Version> made_over;
+    std::vector<Ballot> made_in;
+  };
   /// The last thing that was heard of an endpoint.
   struct Outcome {
     std::string what;
@@ -123,6 +129,7 @@ class ClientRequest {
   Instant deadline_{};
 
   InlineVector<Try, 2> tries_;
+  Rounds rounds_;
   std::vector<Outcome> outcomes_;  ///< By endpoint; empty until a try has failed.
   size_t next_endpoint_ = 0;
   bool awaited_ = false;        ///< The newest try is neither answered nor given up.

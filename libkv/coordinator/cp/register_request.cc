@@ -132,7 +132,13 @@ ClientReply refusal_of(const RegisterRequest& request, Answer answer, const std:
     done.needed = static_cast<uint8_t>(facts.needed);
     return ClientReply(std::move(done));
   };
-  return request.change ? fill(msg::PutDone()) : fill(msg::GetDone());
+  if (!request.change) return fill(msg::GetDone());
+  msg::PutDone done;
+  if (request.made_over && !request.made_in.empty()) {
+    done.made_over.push_back(*request.made_over);
+    done.made_in = request.made_in;
+  }
+  return fill(std::move(done));
 }
 
 }  // namespace kv

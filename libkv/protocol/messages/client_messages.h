@@ -109,7 +109,12 @@ struct PutDone {
   uint8_t hints = 0;   ///< Fallbacks, and replicas that refill, that were counted towards W.
   uint8_t needed = 0;  ///< W.
   CausalContext context;
-  KV_FIELDS(a, b, c, d, e, f, g, h)
+  /// For a linearizable key with the answer *unknown*: what the next try passes on in the fields of
+  /// these names, so that its coordinator can find out whether the change was made.
+  std::vector<Version> made_over;
+  std::vector<kv::Ballot> made_in;
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j)
+  static constexpr size_t kLaterFields = 2;
 };
 
 /// Answered by GetDone.

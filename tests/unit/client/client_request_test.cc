@@ -25,6 +25,8 @@ class RequestDriver {
     done.answer = answer;
     request_.on_reply(done, now_, &act());
   }
+  void reply(const msg::PutDone& done) { request_.on_reply(done, now_, &act()); }
+  Duration passed() const { return now_ - Instant(); }
   void underway(msg::RequestId id, Duration time) {
     request_.on_underway({id, time}, now_, &act());
   }
@@ -117,6 +119,35 @@ TEST(ClientRequest, ALaterTryOfAPutTellsOfTheEarlierOnes) {
   EXPECT_GE(past, 100ms);
   EXPECT_TRUE(client.put().in_doubt);
   EXPECT_EQ(client.put().earlier_left, 1s - past);
+}
+
+TEST(ClientRequest, TheRoundsOfAnUnknownChangeGoToTheNextTryUnlessATryIsUnaccountedFor) {
+  RequestDriver client(a_put());
+  msg::PutDone unknown;
+  unknown.id = client.put().id;
+  unknown.answer = Answer::unknown;
+  unknown.made_over = {{7, 7}};
+  unknown.made_in = {{1, 2, 3, 4}};
+  client.reply(unknown);
+  client.tick_to_wake();
+  EXPECT_EQ(client.put().made_over, unknown.made_over);
+  client.reply<msg::PutDone>(client.put().id, Answer::busy);
+  client.tick_to_wake();
+  EXPECT_EQ(client.put().made_in, unknown.made_in);
+  client.tick_to_wake();
+  EXPECT_TRUE(client.put().made_over.empty());
+  EXPECT_TRUE(client.put().made_in.empty());
+}
+
+TEST(ClientRequest, QuickRefusalsAreRetriedForAllOfALongTimeout) {
+  msg::ClientPut put = a_put();
+  put.time_left = 10min;
+  RequestDriver client(put);
+  while (!client.actions_.reply) {
+    client.reply<msg::PutDone>(client.put().id, Answer::unavailable);
+    if (!client.actions_.reply) client.tick_to_wake();
+  }
+  EXPECT_GT(client.passed(), 9min);
 }
 
 TEST(ClientRequest, ARefusedTryOfAPutLeavesNoDoubt) {
