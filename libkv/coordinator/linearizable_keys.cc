@@ -8,8 +8,8 @@ LinearizableKeys::LinearizableKeys(MemberNumber self, const RegisterSettings& se
                                    const Shared& shared)
     : settings_(settings),
       shared_(shared),
-      handover_(self, shared.environment.entropy(), shared.transport, shared.watch, shared.outbox) {
-}
+      handover_(self, shared.environment.entropy(), shared.transport, shared.watch, shared.routing,
+                shared.outbox) {}
 
 LinearizableKeys::Next LinearizableKeys::put(PeerId client, msg::ClientPut&& request,
                                              const Keyspace& keyspace, Instant now) {
@@ -60,7 +60,7 @@ LinearizableKeys::Next LinearizableKeys::join_rounds(PeerId client, RegisterRequ
                                                      const Keyspace& keyspace, Instant now) {
   const std::string name = RegisterDesk::name_of(keyspace.id, request.key.view());
   if (!request.handed_on && handover_.is_contended(name, now)) {
-    if (const auto leader = handover_.leader_of(keyspace, request.key.view())) {
+    if (const auto leader = handover_.leader_of(keyspace, request.key.view(), now)) {
       handover_.hand_on(client, request, *leader, now);
       return Replies();
     }
@@ -97,7 +97,7 @@ bool LinearizableKeys::hand_on(RegisterMachine& machine, Instant now) {
   const RegisterKey& key = machine.request();
   const Keyspace* keyspace = shared_.watch.map()->keyspace(key.id);
   if (keyspace == nullptr || machine.serves_others()) return false;
-  const auto leader = handover_.leader_of(*keyspace, key.key.view());
+  const auto leader = handover_.leader_of(*keyspace, key.key.view(), now);
   if (!leader) return false;
   handover_.begin(RegisterDesk::name_of(keyspace->id, key.key.view()), now);
   for (const RegisterMachine::Asked& asked : machine.take_left()) {

@@ -13,25 +13,25 @@ constexpr Duration kLookAgainAfter = 100ms;
 
 }  // namespace
 
-bool RegisterHandover::is_live(MemberNumber member) const {
+bool RegisterHandover::is_live(MemberNumber member, Instant now) const {
   // One that has just died is still up by the view, but its kv-node has left the connection.
   const View& view = watch_.view();
   return view.is_up(member, DaemonKind::node) && view.is_up(member, DaemonKind::coordinator) &&
-         !transport_.is_away(watch_.node(member).peer);
+         !transport_.is_away(watch_.node(member).peer) && routing_.candidate(member, now).up;
 }
 
 // Giving a change up makes its outcome unknown. A leader that is live may just wait for a disk.
 bool RegisterHandover::may_wait_longer(const Waiting& waiting, Instant now) const {
-  return waiting.is_change && now < waiting.deadline && is_live(waiting.leader) &&
+  return waiting.is_change && now < waiting.deadline && is_live(waiting.leader, now) &&
          !transport_.is_away(watch_.coordinator(waiting.leader).peer);
 }
 
-std::optional<MemberNumber> RegisterHandover::leader_of(const Keyspace& keyspace,
-                                                        BytesView key) const {
+std::optional<MemberNumber> RegisterHandover::leader_of(const Keyspace& keyspace, BytesView key,
+                                                        Instant now) const {
   const View& view = watch_.view();
   for (const Slot& slot : preference_list(*view.map, keyspace, key).slots) {
     if (slot.owner == self_) return std::nullopt;
-    if (is_live(slot.owner)) return slot.owner;
+    if (is_live(slot.owner, now)) return slot.owner;
   }
   return std::nullopt;
 }

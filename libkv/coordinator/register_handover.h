@@ -20,11 +20,16 @@ namespace kv {
 class RegisterHandover {
  public:
   RegisterHandover(MemberNumber self, uint64_t first_id, Transport& transport, MapWatch& watch,
-                   Outbox& outbox)
-      : self_(self), next_id_(first_id), transport_(transport), watch_(watch), outbox_(outbox) {}
+                   const Routing& routing, Outbox& outbox)
+      : self_(self),
+        next_id_(first_id),
+        transport_(transport),
+        watch_(watch),
+        routing_(routing),
+        outbox_(outbox) {}
 
   /// The member whose coordinator is to have the key's rounds. None: this one, or nobody is seen.
-  std::optional<MemberNumber> leader_of(const Keyspace& keyspace, BytesView key) const;
+  std::optional<MemberNumber> leader_of(const Keyspace& keyspace, BytesView key, Instant now) const;
 
   /// From now on, for a moment, the key's requests are handed on.
   void begin(const std::string& name, Instant now);
@@ -49,13 +54,14 @@ class RegisterHandover {
     Instant deadline{};
     Instant until{};  ///< When it is given up, unless the leader is only slow.
   };
-  bool is_live(MemberNumber member) const;
+  bool is_live(MemberNumber member, Instant now) const;
   bool may_wait_longer(const Waiting& waiting, Instant now) const;
 
   const MemberNumber self_;
   msg::RequestId next_id_;
   Transport& transport_;
   MapWatch& watch_;
+  const Routing& routing_;
   Outbox& outbox_;
   std::map<std::string, Instant> contended_;  ///< Until when.
   std::map<msg::RequestId, Waiting> waiting_;

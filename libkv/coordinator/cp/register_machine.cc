@@ -177,6 +177,21 @@ bool RegisterMachine::has_room() const {
   return static_cast<size_t>(with_room) >= majority();
 }
 
+/// Returns true if no majority is left without the members that are down, or have answered nobody
+/// for the patience.
+bool RegisterMachine::is_majority_silent(const Moment& at) const {
+  if (at.routing == nullptr || KV_PLANTED(wait_for_dark_members)) return false;
+  const Duration patience = plan_->patience + patience_for(record_.value_bytes());
+  const auto is_heard = [&](MemberNumber member) {
+    return at.routing->silence_of(member, at.now) < patience;
+  };
+  const auto heard = std::ranges::count_if(plan_->list.slots, [&](const Slot& slot) {
+    const SlotMembers members = members_of(slot);
+    return std::all_of(members.begin(), members.end(), is_heard);
+  });
+  return static_cast<size_t>(heard) < majority();
+}
+
 void RegisterMachine::clear_new_doubts() {
   for (Asked& asked : asked_) {
     if (!asked.is_new_doubt) continue;
@@ -328,12 +343,9 @@ void RegisterMachine::on_tick(const Moment& at, CoordinatorActions* actions) {
   if (asked_.empty()) {
     phase_ = Phase::over;
   } else if (due_ && at.now >= *due_) {
-    if (phase_ == Phase::pausing) {
-      begin_round(step);
-    } else {
-      answers_.give_up(step);
-      try_again(step);
-    }
+    if (phase_ != Phase::pausing) answers_.give_up(step);
+    if (is_majority_silent(at)) return abandon(Answer::unavailable, shortfall(), at, actions);
+    phase_ == Phase::pausing ? begin_round(step) : try_again(step);
   }
   settle(step);
 }
@@ -381,13 +393,17 @@ void RegisterMachine::fail(const Asked& asked, Answer answer, const std::string&
   step.out.arrivals.push_back(asked.request.arrived);
 }
 
-void RegisterMachine::fail_late(const Step& step) {
+std::string RegisterMachine::shortfall() const {
   std::string why =
       to_string(QuorumFacts{answers_.agreed(), majority(), "agreed", 'R', plan_->epoch()});
   if (!answers_.last_refusal().empty()) why += "; " + answers_.last_refusal();
+  return why;
+}
+
+void RegisterMachine::fail_late(const Step& step) {
   std::erase_if(asked_, [&](const Asked& asked) {
     const bool is_late = step.now() >= asked.request.deadline;
-    if (is_late) fail(asked, Answer::unavailable, why, step);
+    if (is_late) fail(asked, Answer::unavailable, shortfall(), step);
     return is_late;
   });
 }

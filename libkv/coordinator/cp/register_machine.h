@@ -109,6 +109,8 @@ class RegisterMachine {
   void try_again(const Step& step);
   void clear_new_doubts();
   bool has_room() const;
+  bool is_majority_silent(const Moment& at) const;
+  std::string shortfall() const;
   bool lacks_ancestors(const RegisterRequest& request) const;
   void fail(const Asked& asked, Answer answer, const std::string& why, const Step& step);
   void fail_late(const Step& step);

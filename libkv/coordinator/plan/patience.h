@@ -12,6 +12,7 @@
 #include <algorithm>
 
 #include "libkv/base/limits.h"
+#include "libkv/base/planted.h"
 #include "libkv/coordinator/plan/asking.h"
 #include "libkv/coordinator/plan/routing.h"
 
@@ -49,6 +50,14 @@ class Patience {
   bool is_silent(MemberNumber member, const Moment& at) const {
     return at.routing != nullptr &&
            at.routing->silence_of(member, at.now) >= std::min(setting_, longest_);
+  }
+  /// Returns true if the member is given up and answers nobody, so that a request which needs it
+  /// should fail. One that answers others is only slow. Otherwise sets `asking->look_at`.
+  bool is_lost(const Candidate& member, size_t bytes, const Moment& at, Asking* asking) const {
+    if (!is_over(member, bytes, at, asking) || at.routing == nullptr) return false;
+    if (is_silent(member.member, at) && !KV_PLANTED(wait_for_dark_members)) return true;
+    asking->look_at = at.now + MemberSilence::kLookInterval;
+    return false;
   }
   /// Has a live member looked at before its answer is late, as it may be given up before that.
   static void look_soon(const Candidate& member, const Moment& at, Asking* asking) {

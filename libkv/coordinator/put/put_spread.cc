@@ -187,6 +187,15 @@ bool PutSpread::gives_up(Copy& copy, const Step& step) {
   return true;
 }
 
+void PutSpread::look_at_silence(Copy& copy, const Step& step) {
+  copy.look_at.reset();
+  if (replied_ || copy.durable || copy.is_lost) return;
+  if (!copy.hint && !terms_.strict) gives_up(copy, step);
+  const Candidate& member = terms_.plan->candidate(copy.member);
+  copy.is_lost = terms_.patience.is_lost(member, terms_.record.value_bytes(), step.at, &copy);
+  if (copy.is_lost && !copy.hint) quorum_.rule_out(copy.member);
+}
+
 // The answer to a copy is late, or the pause before it is sent again is over.
 void PutSpread::late(size_t index, const Step& step) {
   const bool paused = copies_[index].refused;
@@ -196,6 +205,7 @@ void PutSpread::late(size_t index, const Step& step) {
     step.note_timed_out(copies_[index].member);
     const bool is_needed =
         !replied_ && !copies_[index].hint && (terms_.strict || !gives_up(copies_[index], step));
+    if (step.now() >= copies_[index].busy_until) look_at_silence(copies_[index], step);
     if (hint_elsewhere(index, step)) {
       if (!is_needed) return;
     } else if (copies_[index].not_up && step.now() >= copies_[index].busy_until) {
@@ -247,7 +257,7 @@ void PutSpread::on_tick(const Step& step) {
   const size_t count = copies_.size();
   for (size_t i = 0; i < count; ++i) {
     if (copies_[i].is_late(step)) late(i, step);
-    if (copies_[i].needs_look(step)) gives_up(copies_[i], step);
+    if (copies_[i].needs_look(step)) look_at_silence(copies_[i], step);
   }
   if (owe_id_ && owe_due_ <= step.now()) {
     owe_id_.reset();
@@ -278,7 +288,8 @@ void PutSpread::after_reply(const Step& step) {
 bool PutSpread::can_be_met() const {
   const auto pending =
       static_cast<size_t>(std::count_if(copies_.begin(), copies_.end(), [](const Copy& copy) {
-        return copy.hint && !copy.durable && (!copy.closed || copy.last_refusal == Answer::ok);
+        return copy.hint && !copy.durable && !copy.is_lost &&
+               (!copy.closed || copy.last_refusal == Answer::ok);
       }));
   return quorum_.may_be_met(pending + layout_.fallbacks_left());
 }

@@ -86,7 +86,8 @@ class PutSpread {
     bool closed = false;  ///< Nothing more is sent to it; a late answer counts all the same.
     bool refused = false;
     Answer last_refusal = Answer::ok;
-    bool not_up = false;  ///< Sent by try_not_up(), and nothing heard.
+    bool is_lost = false;  ///< Its member answers nobody, so W must be reached without it.
+    bool not_up = false;   ///< Sent by try_not_up(), and nothing heard.
   };
   struct OwedMember {
     MemberNumber member = 0;
@@ -103,6 +104,7 @@ class PutSpread {
   bool hint_elsewhere(size_t index, const Step& step);
   bool hint_is_under_way(size_t slot) const;
   bool gives_up(Copy& copy, const Step& step);
+  void look_at_silence(Copy& copy, const Step& step);
   void close(size_t index, const Step& step);
   bool member_is_settled(MemberNumber member, size_t slot) const;
   void collect_owed();

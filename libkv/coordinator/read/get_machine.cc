@@ -329,6 +329,7 @@ void GetMachine::on_tick(const Moment& at, CoordinatorActions* actions) {
   add_fallbacks();
   for (size_t i = 0; i < repairs_.size(); ++i) {
     if (repairs_[i].is_late(step)) repair_is_late(repairs_[i], step);
+    if (repairs_[i].needs_look(step)) look_at_silence(repairs_[i], step);
   }
   settle(step);
 }
@@ -380,11 +381,11 @@ void GetMachine::source_is_late(Source& source, const Step& step) {
 
 void GetMachine::look_at_silence(Source& source, const Step& step) {
   source.look_at.reset();
-  if (strict_ || replied_) return;
+  if (replied_) return;
   if (!patience_.is_over(source.candidate, source.record_bytes, step.at, &source)) return;
   give_up(source);
   // One that answers others is only slow, and is awaited if nobody can take its place.
-  if (source.record_bytes == 0 && patience_.is_silent(source.candidate.member, step.at))
+  if (source.record_bytes == 0 && patience_.is_lost(source.candidate, 0, step.at, &source))
     source.candidate.up = false;
 }
 
@@ -610,7 +611,7 @@ void GetMachine::fail(Answer answer, const std::string& why, const Step& step) {
 Instant GetMachine::next_wake() const {
   Instant wake = replied_ ? give_up_ : deadline_;
   for (const Source& source : sources_) wake = earlier(wake, earlier(source.due, source.look_at));
-  for (const Repair& repair : repairs_) wake = earlier(wake, repair.due);
+  for (const Repair& repair : repairs_) wake = earlier(wake, earlier(repair.due, repair.look_at));
   return wake;
 }
 
@@ -735,6 +736,14 @@ void GetMachine::repair_is_late(Repair& repair, const Step& step) {
   } else if (!replied_ && repair.sends < settings_.sends_max) {
     send_repair(repair, step);
   }
+  look_at_silence(repair, step);
+}
+
+void GetMachine::look_at_silence(Repair& repair, const Step& step) {
+  repair.look_at.reset();
+  if (replied_ || repair.acknowledged || repair.failed) return;
+  repair.failed =
+      patience_.is_lost(plan_.candidate(repair.member), merged_->value_bytes(), step.at, &repair);
 }
 
 // A merge would be refused there for that key; kv-repair fetches the whole range.

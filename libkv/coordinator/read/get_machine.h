@@ -143,6 +143,7 @@ class GetMachine {
   void repair_stale(const Step& step);
   void repair(MemberNumber member, const Step& step);
   void send_repair(Repair& repair, const Step& step);
+  void look_at_silence(Repair& repair, const Step& step);
   void repair_is_late(Repair& repair, const Step& step);
   void owe_corrupt(const Step& step);
   bool slot_is(State state) const;

@@ -259,15 +259,14 @@ void ScanMachine::on_transfers(const Transfers& transfers, const Moment& at,
   settle(step);
 }
 
-/// Returns true if the scan goes on without a member that is late. If it cannot, it waits until its
-/// deadline, because a page of large values takes its time. A member that was set aside is
-/// preferred to one that answers nobody.
+/// Returns true if the scan stops waiting for a member that is late. One that is needed, and
+/// answers others, is awaited until the deadline, because a page of large values takes its time.
 bool ScanMachine::is_dispensable(MemberNumber member, Stream& stream,
                                  const std::set<MemberNumber>& lost, const Step& step) {
   if (patience_.is_over(plan_.candidates.at(member), stream.record_bytes, step.at, &stream) ||
       KV_PLANTED(scan_without_patience))
     return can_do_without(member, lost, true) ||
-           (!set_aside_.empty() && patience_.is_silent(member, step.at));
+           patience_.is_lost(plan_.candidates.at(member), stream.record_bytes, step.at, &stream);
   const bool was_asked_enough = !stream.due && stream.sends >= settings_.sends_max;
   if (!was_asked_enough || has_recalled_ || !can_do_without(member, lost, false)) return false;
   set_aside_.insert(member);

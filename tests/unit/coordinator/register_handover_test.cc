@@ -23,6 +23,7 @@ class RegisterHandoverTest : public ::testing::Test {
     constexpr uint8_t kAllDaemons = 15;
     watch_.on_view_told({map_->epoch, map_, ++liveness_version_, {{2, liveness, kAllDaemons}}},
                         now_);
+    routing_.on_view(watch_.view());
   }
 
   /// Returns the answers that the client gets within `time`.
@@ -47,7 +48,8 @@ class RegisterHandoverTest : public ::testing::Test {
                   nullptr,
                   transport_,
                   outbox_};
-  RegisterHandover handover_{1, 100, transport_, watch_, outbox_};
+  Routing routing_{1, {}};
+  RegisterHandover handover_{1, 100, transport_, watch_, routing_, outbox_};
   Instant now_{1h};
   uint64_t liveness_version_ = 0;
 };
