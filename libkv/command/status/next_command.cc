@@ -44,9 +44,11 @@ bool may_be_cut_off(const Report& row) {
 std::string advice_for_absence(const ClusterSurvey& survey,
                                const std::vector<const Report*>& away) {
   const Report& first = *away.front();
-  std::string advice = start_command(first);
-  if (may_be_cut_off(first)) advice += ", or, if it runs, " + recipe("The network is split");
-  advice += ", or, if it is lost, ";
+  const auto bring_back = [](const Report& row) {
+    const std::string if_cut_off = ", or, if it runs, " + recipe("The network is split");
+    return start_command(row) + (may_be_cut_off(row) ? if_cut_off : "") + ", or, if it is lost, ";
+  };
+  std::string advice = bring_back(first);
   const auto& voters = elements_at(survey.ring, {"voters"});
   const auto votes = [&voters](const Report* row) {
     return contains(voters, Report(number_of(*row)));
@@ -56,7 +58,7 @@ std::string advice_for_absence(const ClusterSurvey& survey,
     return advice + remedy_for_loss(survey, number_of(first));
   // No member can be declared dead until the voters have a majority.
   for (const Report* row : away)
-    if (row != &first && votes(row)) advice += start_command(*row) + ", or, if it is lost, ";
+    if (row != &first && votes(row)) advice += bring_back(*row);
   return advice + recipe("The voters have lost their majority");
 }
 
@@ -75,6 +77,19 @@ size_t count_gossips_with(const ClusterSurvey& survey, const char* flag) {
   return static_cast<size_t>(std::ranges::count_if(survey.members, [flag](const auto& member) {
     return member.status && flag_at(*member.status, {"gossip", flag});
   }));
+}
+
+/// Returns true if a kv-node has failed to drop damaged blocks, so that accepting their loss would
+/// not help.
+bool cannot_drop_lost_blocks(const ClusterSurvey& survey, const KnownLosses& losses) {
+  for (const MemberSurvey& member : survey.members) {
+    if (!member.status) continue;
+    for (const Report& copy : elements_at(*member.status, {"node", "copies_not_mended"}))
+      if (losses.blocks.contains({static_cast<PlacementId>(number_at(copy, {"placement"})),
+                                  static_cast<PartitionId>(number_at(copy, {"partition"}))}))
+        return true;
+  }
+  return false;
 }
 
 /// Returns true if all hints and owed repairs may be the result of a short pause: they are recent,
@@ -140,7 +155,9 @@ std::string next_command(const ClusterSurvey& survey, const Report& members) {
       return voters_run ? "kv-wait --settled"
                         : "kv-member vouch " + std::to_string(member.member) +
                               ", if the voters cannot judge its start";
-  if (!known_losses(survey).empty()) return "kv-member accept-loss";
+  if (const KnownLosses losses = known_losses(survey); !losses.empty())
+    return cannot_drop_lost_blocks(survey, losses) ? recipe("Data is corrupt")
+                                                   : "kv-member accept-loss";
   if (const auto apart = clocks_apart(survey); !apart.empty())
     return on_its_host(row_of(apart[0].first)) + "timedatectl, as the clock of member " +
            std::to_string(apart[0].first) + " is wrong";

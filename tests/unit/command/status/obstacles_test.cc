@@ -78,6 +78,28 @@ TEST(Obstacles, HintsAfterAShortPauseRaiseNoAlarm) {
   EXPECT_EQ(health_of(status_of(survey)).code, ExitCode::no) << "a restart is no short pause";
 }
 
+TEST(Obstacles, LostBlocksThatCannotBeDroppedNeedAnEmptyDirectory) {
+  ClusterSurvey survey = sample_survey();
+  const Report copies =
+      Report::array().append(Report::object().set("placement", 1).set("partition", 0));
+  daemon_of(survey, 2, "repair").set("copies_beyond_repair", copies);
+  EXPECT_TRUE(verdict_text(status_of(survey)).ends_with("next: kv-member accept-loss"));
+  daemon_of(survey, 2, "node").set("copies_not_mended", copies);
+  EXPECT_TRUE(verdict_text(status_of(survey)).ends_with("\"Data is corrupt\" in operations.md"));
+}
+
+TEST(Obstacles, EachSilentVoterMayBeCutOff) {
+  ClusterSurvey survey = sample_survey();
+  for (const size_t member : {2, 3}) {
+    silence(survey, member);
+    survey.members[member - 1].why = member == 2 ? "Connection refused" : "timed out";
+    set_liveness(survey, 1, member, "down");
+  }
+  const std::string advice = verdict_text(status_of(survey));
+  EXPECT_NE(advice.find("3, or, if it runs, recipe \"The network is split"), std::string::npos)
+      << advice;
+}
+
 /// Members 1 and 2 hear each other, and member 3 is cut off from both.
 ClusterSurvey split_survey() {
   ClusterSurvey survey = sample_survey();
