@@ -153,9 +153,25 @@ struct SimCluster::Witness {
   Instant now = cluster.scheduler_.now();
   MemberNumber sender = static_cast<MemberNumber>(from), receiver = static_cast<MemberNumber>(to);
   MemberNumber addressee = receiver;
+  WaitJudge& waits = cluster.wait_judge_;
 
-  void on(msg::ClientPut&& put) const { cluster.round_judge_.saw_put(from, to, put); }
+  void on(msg::ClientPut&& put) const {
+    cluster.round_judge_.saw_put(from, to, put);
+    waits.saw_request(from, to, put.id, std::string(put.key.view()) + ": a put", now);
+  }
+  void on(msg::ClientGet&& get) const {
+    waits.saw_request(from, to, get.id, std::string(get.key.view()) + ": a get", now);
+  }
+  void on(msg::ClientScan&& scan) const {
+    waits.saw_request(from, to, scan.id, scan.keyspace + ": a scan", now);
+  }
+  void on(msg::GetDone&& done) const { waits.saw_reply(to, done.id, now); }
+  void on(msg::ScanDone&& done) const {
+    if (done.answer != Answer::ok) return waits.saw_failed_scan(to, done.id, now);
+    waits.saw_reply(to, done.id, now);
+  }
   void on(msg::PutDone&& done) const {
+    waits.saw_reply(to, done.id, now);
     cluster.round_judge_.saw_put_done(from, to, done, now);
     if (from >= kFirstCopyHost && from < kOperatorHost && done.answer == Answer::ok)
       history.stale("a copy of a member has acknowledged a delete");
@@ -167,6 +183,7 @@ struct SimCluster::Witness {
   void on(msg::FindPut&& search) const { cluster.round_judge_.saw_search(from, search); }
   void on(msg::Mint&& mint) const {
     history.saw_mint(from, mint);
+    waits.saw_asked(from, to, now);
     cluster.ring_judge_.saw_asked(addressee, mint.epoch);
   }
   void on(msg::MintMade&& made) const {
@@ -187,6 +204,7 @@ struct SimCluster::Witness {
   }
   void on(msg::Read&& read) const {
     history.saw_read(from, read);
+    waits.saw_asked(from, to, now);
     cluster.ring_judge_.saw_asked(addressee, read.epoch);
   }
   void on(msg::ReadDone&& done) const {

@@ -20,6 +20,7 @@
 #include "tests/sim/round_judge.h"
 #include "tests/sim/sim_member.h"
 #include "tests/sim/sim_operator.h"
+#include "tests/sim/wait_judge.h"
 
 namespace kv {
 
@@ -143,6 +144,7 @@ class SimCluster {
   SimTrace& trace() { return trace_; }
   History& history() { return history_; }
   ClockJudge& clock_judge() { return clock_judge_; }
+  WaitJudge& wait_judge() { return wait_judge_; }
   LinearHistory& linear_history() { return linear_history_; }
   std::vector<std::unique_ptr<SimMember>>& members() { return members_; }
   const std::vector<SimKeyspace>& keyspaces() const { return keyspaces_; }
@@ -185,6 +187,7 @@ class SimCluster {
   RoundJudge round_judge_{maps_, history_};
   CostJudge cost_judge_{maps_, history_};
   ClockJudge clock_judge_{history_};
+  WaitJudge wait_judge_{history_};
   SimOperator operator_;
   std::vector<std::unique_ptr<SimMember>> members_;
   std::vector<std::unique_ptr<SimMember>> copies_;

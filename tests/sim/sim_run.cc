@@ -60,6 +60,7 @@ class SimRun {
 
   bool run_faults();
   bool run_mishaps();
+  void run_darkness();
   bool settle();
   bool try_recovery();
   void make_watchers();
@@ -227,6 +228,27 @@ bool SimRun::run_faults() {
   return true;
 }
 
+/// Cuts off up to half of the members from each other, from the others and from all clients.
+void SimRun::run_darkness() {
+  cluster_.run_for(2s);
+  const auto members = static_cast<unsigned>(cluster_.members().size());
+  std::set<SimHost> dark;
+  for (const unsigned count = between(1, members / 2); dark.size() < count;)
+    dark.insert(between(1, members));
+  const auto cut_off = [&](SimHost other) {
+    for (const SimHost host : dark) {
+      cluster_.network().cut(host, other);
+      cluster_.network().cut(other, host);
+    }
+  };
+  for (SimHost member = 1; member <= members; ++member) cut_off(member);
+  for (SimHost client = 0; client < clients_.size(); ++client) cut_off(kFirstClientHost + client);
+  cluster_.wait_judge().begin(std::move(dark));
+  cluster_.run_for(options_.time);
+  cluster_.wait_judge().end(cluster_.scheduler().now());
+  cluster_.network().heal_all();
+}
+
 /// Returns false if the advice has not led to a settled cluster.
 bool SimRun::run_mishaps() {
   SimAdmin admin(cluster_, random_.next());
@@ -340,13 +362,15 @@ SimRunResult SimRun::run() {
   make_clients();
   if (world_.watched) make_watchers();
   nemesis_ = std::make_unique<Nemesis>(cluster_, random_.next(), world_, faults_);
-  if (options_.faults && !world_.has_mishaps) {
+  if (options_.faults && !world_.has_mishaps && !world_.goes_dark) {
     if (nemesis_->destroys()) cluster_.history().set_copies_lost(1);
     if (nemesis_->beyond_budget()) cluster_.history().judge_falsehood_only();
     nemesis_->start();
   }
   if (options_.faults && world_.has_mishaps) {
     if (!run_mishaps()) return result();
+  } else if (options_.faults && world_.goes_dark) {
+    run_darkness();
   } else {
     if (!run_faults()) return result();
     nemesis_->stop_and_heal();

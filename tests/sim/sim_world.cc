@@ -519,7 +519,7 @@ SimWorld mishaps() {
 SimWorld pauses() {
   SimWorld world{.name = "pauses"};
   world.faults = "stall";
-  world.only_pauses = true;
+  world.only_pauses = world.registers = true;
   world.strike_pause_max = 300ms;
   world.members_min = 5;
   world.clocks_apart_share = 0;
@@ -531,13 +531,26 @@ SimWorld pauses() {
   return world;
 }
 
-const std::array<SimWorld, 34>& worlds() {
-  static const std::array<SimWorld, 34> all = {
+/// A host or a data centre goes dark. The others' coordinators may wait for it only at first.
+SimWorld dark() {
+  SimWorld world{.name = "dark"};
+  world.faults = "stall";
+  world.goes_dark = world.registers = true;
+  world.clocks_apart_share = 0;
+  world.clients_min = 10;
+  world.clients_max = 20;
+  world.keys_min = 20;
+  world.keys_max = 40;
+  return world;
+}
+
+const std::array<SimWorld, 35>& worlds() {
+  static const std::array<SimWorld, 35> all = {
       any(),        hints(),     amnesia(),  strict(),       retries(),    halves(), moves(),
       purges(),     registers(), rot(),      deaths(),       repair(),     lone(),   steps(),
       graves(),     trials(),    verdicts(), rounds(),       leaders(),    fills(),  layers(),
       mistakes(),   restores(),  raises(),   clocks(),       slow_links(), damage(), addresses(),
-      recoveries(), watches(),   groups(),   group_repair(), mishaps(),    pauses()};
+      recoveries(), watches(),   groups(),   group_repair(), mishaps(),    pauses(), dark()};
   return all;
 }
 

@@ -36,6 +36,7 @@ struct SimWorld {
   bool tries_new_voters = false;  ///< And then with new voters. The outsiders are kept for that.
   bool has_mishaps = false;  ///< The seed draws the faults, and an operator ends them (mishaps.h).
   bool only_pauses = false;  ///< Stalls are shorter than the patience, and must change no result.
+  bool goes_dark = false;    ///< Some hosts fall silent at once, and no request may wait long.
   bool grouped = false;      ///< In each keyspace the first ten keys are a key group.
   bool watched = false;      ///< Watchers mirror each keyspace (sim_watcher.h).
   unsigned outsiders = 0;    ///< Members that may join later.
