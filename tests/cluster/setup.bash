@@ -27,6 +27,17 @@ start_pauses() {
   pauser=$!
 }
 
+if [[ -n ${KV_TEST_PAUSES-} ]]; then
+  # Otherwise the end of a random pause could resume a daemon that the test has just paused.
+  kv-cluster() {
+    if [[ ${1-} == pause && -n ${pauser-} ]]; then
+      flock "$BATS_TEST_TMPDIR" kv-cluster "$@"
+    else
+      command kv-cluster "$@"
+    fi
+  }
+fi
+
 stop_pauses() {
   [[ -n ${pauser-} ]] || return 0
   kill "$pauser"
