@@ -14,6 +14,16 @@ namespace {
 /// Two questions to owner and successor of every slot, and then some.
 constexpr size_t kIdsOfRound = 64;
 
+/// No record has had this version.
+constexpr Version kNoVersion{0, ~uint64_t{0}};
+
+/// Returns true if the version that a change was first made over may come after that change, which
+/// is now made over `held`. That version may be another change in doubt, and be made again later.
+bool may_follow(const std::optional<Version>& made_over, const Record& held, Round round) {
+  return made_over && made_over->client != 0 && !has_had(held, round, *made_over) &&
+         !KV_PLANTED(keep_a_lost_made_over);
+}
+
 enum class Fate { done, not_done, unknown };
 
 /// The record's last versions, or else its ancestors, show whether a change has been made before.
@@ -251,6 +261,8 @@ void RegisterMachine::decide(const Record& held, Round round, bool is_sure, cons
     if (is_made && is_first) {
       request.in_doubt = asked->is_new_doubt = true;
       request.made_over = version_of(held, round);
+    } else if (is_made && may_follow(request.made_over, held, round)) {
+      request.made_over = kNoVersion;
     }
     ++asked;
   }

@@ -305,6 +305,11 @@ void PutMachine::look_at_search(const Step& step) {
       try_in_doubt_ = false;
       break;
     case PutSearch::Verdict::in_doubt:
+      // Only its site can have made an attempt, so the others need not answer.
+      for (MintAttempt& attempt : attempts_)
+        if (strict_ && attempt.record.is_empty() && search_->has_said_no(attempt.site.member))
+          attempt.state = AttemptState::refused;
+      if (!standing() && !try_in_doubt_) break;
       last_refusal_ = search_->doubt();
       // Made again, it could bring back what somebody has seen and deleted since.
       if (strict_ && !KV_PLANTED(mint_in_doubt)) return fail_short(step);
@@ -440,6 +445,7 @@ void PutMachine::on_transfers(const Transfers& transfers, const Moment& at,
   const Step step{at, ids_, *actions};
   if (replied_) return settle(step);
   Instant end = spread_ ? spread_->on_transfers(transfers) : Instant();
+  if (search_) end = std::max(end, search_->on_transfers(transfers));
   for (MintAttempt& attempt : attempts_) {
     if (spread_ || attempt.state == AttemptState::refused) continue;
     const Instant busy_until = transfers.busy_until(attempt.site.member);

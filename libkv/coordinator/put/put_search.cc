@@ -78,6 +78,21 @@ bool PutSearch::on_not_sent(msg::RequestId id) {
   return false;
 }
 
+Instant PutSearch::on_transfers(const Transfers& transfers) {
+  Instant end{};
+  for (Place& place : places_) {
+    place.busy_until = transfers.busy_until(place.member);
+    if (place.word == Word::none) end = std::max(end, place.busy_until);
+  }
+  return end;
+}
+
+bool PutSearch::has_said_no(MemberNumber member) const {
+  return std::ranges::any_of(places_, [member](const Place& place) {
+    return place.member == member && place.word == Word::no;
+  });
+}
+
 PutSearch::Word PutSearch::take(const msg::PutFound& found) {
   if (found.answer != Answer::ok) {
     if (found.epoch > terms_.plan->epoch()) newer_epoch_ = found.epoch;

@@ -40,6 +40,8 @@ class PutSearch {
   bool on_found(const msg::PutFound& found, const Step& step);
   /// The member that this request is for is dead. It gets it if it comes back. True as above.
   bool on_not_sent(msg::RequestId id);
+  /// Returns until when the connections of the members that have not answered are busy.
+  Instant on_transfers(const Transfers& transfers);
   /// Asks the silent ones again when that is due and may help.
   void on_tick(const Step& step);
 
@@ -52,6 +54,8 @@ class PutSearch {
   std::optional<Epoch> newer_epoch() const { return newer_epoch_; }
   /// `member 2 does not say whether it has the put`, of the first such; empty if there is none.
   std::string doubt() const;
+  /// Returns true if the member has not made the put, and refuses the earlier attempts.
+  bool has_said_no(MemberNumber member) const;
   /// The members that have not answered.
   std::vector<MemberNumber> silent() const;
   std::optional<Instant> wake_at() const;

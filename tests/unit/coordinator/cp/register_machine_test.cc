@@ -282,6 +282,38 @@ TEST_F(RegisterMachineTest, AChangeInDoubtThatJoinsLateWaitsForItsOwnPrepare) {
   EXPECT_EQ(answers_, (std::map<uint64_t, Answer>{{1, Answer::ok}, {2, Answer::ok}}));
 }
 
+// Put 2 is first made over put 1, which has stranded. Put 1 is made again after put 2 is agreed.
+TEST_F(RegisterMachineTest, AChangeIsNotMadeTwiceWhenWhatItWasFirstMadeOverReturns) {
+  stranded_put();
+  at_.wall += 50us;
+  begin(put(2));
+  answer(1);
+  answer(2);
+  RegisterRequest second = machine_->take_left().at(0).request;
+  bury({});
+  begin(second);
+  for (const MemberNumber member : msg::Members{2, 3, 2}) answer(member);
+  second = machine_->take_left().at(0).request;
+  ASSERT_EQ(second.made_in.size(), 2U);
+
+  Record record = held_[2];
+  Random random(1);
+  for (const uint64_t number : {11U, 12U, 13U, 14U, 1U}) {
+    RegisterDraft draft(record, 0, WallTime(), &random);
+    draft.make(*put(number).change);
+    const Ballot parent = record.ballot;
+    record = draft.record();
+    record.ballot = {40, parent.time + 1, number, 0};
+    ancestry_.note(record.ballot, parent);
+  }
+  held_[2] = held_[3] = record;
+  begin(second);
+  answer(2);
+  answer(3);
+  EXPECT_TRUE(actions_.to_nodes.empty());
+  EXPECT_EQ(answers_[1], Answer::ok);
+}
+
 TEST_F(RegisterMachineTest, AChangeIsUnknownIfTheReplicasHaveForgottenTheAncestry) {
   const RegisterRequest stranded = stranded_put();
   bury(held_[1]);
