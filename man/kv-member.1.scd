@@ -103,7 +103,7 @@ must run and have the voters' verdict on its start, or be declared dead.
 The consent covers only the loss that was shown. If another replica of these partitions loses data, or the kv-node of a shown
 replica restarts, before the replicas count again, the command fails, and *kv-status*(1) reports the loss that is left to accept.
 
-*accept-loss* also adopts an old directory. If a member has run without its volume, the volume counts as old when it returns,
+*accept-loss* also adopts an old directory where no whole replica is left. If a member has run without its volume, the volume counts as old when it returns,
 although with N = 1 it has the only data. Stop the member, mount the volume, start the member, and then accept the loss. Writes
 that only the temporary directory had are lost, so keys may have old values or return after a delete.
 

@@ -479,7 +479,8 @@ coordinator:
 	The argument is an array of maps with placement and partition. The refills of these copies at this member's kv-node may
 	end without a whole source, and their damaged blocks are dropped. A new start forgets the request. A map may also have
 	_life_, as in the kv-node's _status_; if that has changed since, the request is refused. kv-repair ends such a refill only if
-	each other replica is whole, or its kv-node lists the partition as _accepted_ in an OwedTold.
+	each other replica is whole, or its kv-node lists the partition as _accepted_ in an OwedTold. A copy that has missed a purge
+	is kept, unless its entry has _whole\_elsewhere_ set to true.
 
 *vouch*
 	This member's kv-node and kv-gossip count without the voters' verdict. The report has the answer of each, as _node_ and

@@ -349,11 +349,16 @@ void NodeService::accept_loss(const Report& arguments) {
     return number != nullptr ? number->as_unsigned().value_or(UINT32_MAX) : UINT32_MAX;
   };
   std::vector<PartitionKey> partitions;
-  for (const Report& copy : arguments.elements())
+  std::set<PartitionKey> whole_elsewhere;
+  for (const Report& copy : arguments.elements()) {
     partitions.push_back({static_cast<PlacementId>(number_of(copy, "placement")),
                           static_cast<PartitionId>(number_of(copy, "partition"))});
+    const Report* is_whole = copy.find("whole_elsewhere");
+    if (is_whole != nullptr && is_whole->as_boolean().value_or(false))
+      whole_elsewhere.insert(partitions.back());
+  }
   environment_.log.warning("loss_accepted", {{"partitions", partitions.size()}});
-  replica_->accept_loss(partitions);
+  replica_->accept_loss(partitions, whole_elsewhere);
 }
 
 Report NodeService::verify(const Report& arguments) {

@@ -159,9 +159,11 @@ void Replica::note_behind(std::function<void(const Status&)> done) {
   core_.store.durable.when_all_durable(std::move(done));
 }
 
-void Replica::accept_loss(const std::vector<PartitionKey>& partitions) {
+void Replica::accept_loss(const std::vector<PartitionKey>& partitions,
+                          const std::set<PartitionKey>& whole_elsewhere) {
   for (const PartitionKey& partition : partitions)
-    core_.partitions.refilling.accept_loss(partition);
+    core_.partitions.refilling.accept_loss(
+        partition, whole_elsewhere.contains(partition) && !KV_PLANTED(adopt_beside_whole_copies));
   mending_.accept_loss(partitions);
   if (core_.partitions.map) purges_.keep_up(nullptr);
 }

@@ -115,7 +115,8 @@ class Replica {
   /// once that is durable, or with the engine's error.
   void note_behind(std::function<void(const Status&)> done);
   /// An admin accepts what these partitions have lost. Copies that have missed a purge are kept.
-  void accept_loss(const std::vector<PartitionKey>& partitions);
+  void accept_loss(const std::vector<PartitionKey>& partitions,
+                   const std::set<PartitionKey>& whole_elsewhere = {});
 
   /// On a full disk values are refused with no_space, and deletes are taken.
   void note_full_disk(bool is_full) { core_.store.disk_is_full = is_full; }

@@ -88,6 +88,8 @@ Report consents_for(MemberNumber member, const ClusterSurvey& found, const Known
     if (!losses.lacking.contains({member, key.placement, key.partition})) continue;
     Report copy = Report::object().set("placement", key.placement).set("partition", key.partition);
     if (life != 0) copy.set("life", life);
+    if (losses.quorum.contains(key) && !losses.blocks.contains(key))
+      copy.set("whole_elsewhere", true);
     list.append(std::move(copy));
   }
   return list;

@@ -76,8 +76,16 @@ class Refilling {
 
   /// Notes that an admin has accepted the loss in this copy: its refill may end without a whole
   /// source. The note is in memory only, and ends with the mark or with a new loss.
-  void accept_loss(const PartitionKey& partition) {
-    if (is_silent(partition)) accepted_.insert(partition);
+  void accept_loss(const PartitionKey& partition, bool is_whole_elsewhere = false) {
+    if (!is_silent(partition)) return;
+    accepted_.insert(partition);
+    whole_elsewhere_.erase(partition);
+    if (is_whole_elsewhere) whole_elsewhere_.insert(partition);
+  }
+  /// Returns true if the copy is to count even if it has missed a purge. Beside a whole copy that
+  /// would only bring deleted keys back.
+  bool is_adopted(const PartitionKey& partition) const {
+    return accepted_.contains(partition) && !whole_elsewhere_.contains(partition);
   }
   const std::set<PartitionKey>& accepted() const { return accepted_; }
 
@@ -106,7 +114,7 @@ class Refilling {
   bool hints_lost_ = false;
   std::set<PartitionKey> partitions_;
   std::map<PartitionKey, Epoch> returning_;
-  std::set<PartitionKey> accepted_, caught_up_;
+  std::set<PartitionKey> accepted_, whole_elsewhere_, caught_up_;
   std::map<PartitionKey, std::vector<KeyRange>> only_lost_;
 };
 

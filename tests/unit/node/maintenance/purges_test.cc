@@ -361,6 +361,13 @@ TEST_F(PurgesTest, AnOutdatedCopyServesAgainOnceItsLossIsAccepted) {
   EXPECT_EQ(values(read("k").record), std::vector<std::string>{"v"});
 }
 
+TEST_F(PurgesTest, AnOutdatedCopyIsNotAdoptedBesideAWholeOne) {
+  start_outdated();
+  replica->accept_loss({partition("k")}, {partition("k")});
+  drop_copy("k");
+  EXPECT_FALSE(holds("k"));
+}
+
 TEST_F(PurgesTest, TheOnlyCopyStaysWhateverItHasMissed) {
   const auto alone = [](Epoch epoch, Round round) {
     return map_with_rows(epoch, [round](PartitionRow& row) {
