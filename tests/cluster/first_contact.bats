@@ -25,6 +25,7 @@ END
   printf 'a\0b' | kv put 'odd key'
   kv get 'odd key' | cmp - <(printf 'a\0b')
   assert_exit 1 kv get missing
+  stop_pauses
   assert_exit 0 kv cluster status
   assert_exit 2 kv gte
   assert_equal "$(<err)" "kv: there is no command 'gte'; kv lists the commands"

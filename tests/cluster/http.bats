@@ -212,6 +212,7 @@ metric_is() {
   kv-cluster kill 3
   await 20 eval 'curl -fsS "$url/health" | grep -q ^degraded'
   put 204 /v1/locks/a 1
+  stop_pauses
   kv-cluster kill 2
   url=$hasty
   await 20 eval 'expect 503 /health 2>/dev/null'

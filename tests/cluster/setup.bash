@@ -28,9 +28,9 @@ start_pauses() {
 }
 
 if [[ -n ${KV_TEST_PAUSES-} ]]; then
-  # Otherwise the end of a random pause could resume a daemon that the test has just paused.
+  # A random pause would show in the status, and its end could resume a daemon that the test has just paused.
   kv-cluster() {
-    if [[ ${1-} == pause && -n ${pauser-} ]]; then
+    if [[ ${1-} =~ ^(pause|status)$ && -n ${pauser-} ]]; then
       flock "$BATS_TEST_TMPDIR" kv-cluster "$@"
     else
       command kv-cluster "$@"

@@ -284,20 +284,25 @@ TEST_F(RegisterMachineTest, AChangeInDoubtThatJoinsLateWaitsForItsOwnPrepare) {
 
 // Put 2 is first made over put 1, which has stranded. Put 1 is made again after put 2 is agreed.
 TEST_F(RegisterMachineTest, AChangeIsNotMadeTwiceWhenWhatItWasFirstMadeOverReturns) {
+  Random random(1);
+  RegisterDraft first({}, 0, WallTime(), &random);
+  first.make(*put(10).change);
+  Record base = first.record();
+  base.ballot = {40, 0, 5, 0};
+  held_[1] = held_[2] = base;
   stranded_put();
   at_.wall += 50us;
   begin(put(2));
   answer(1);
   answer(2);
   RegisterRequest second = machine_->take_left().at(0).request;
-  bury({});
+  bury(base);
   begin(second);
   for (const MemberNumber member : msg::Members{2, 3, 2}) answer(member);
   second = machine_->take_left().at(0).request;
   ASSERT_EQ(second.made_in.size(), 2U);
 
   Record record = held_[2];
-  Random random(1);
   for (const uint64_t number : {11U, 12U, 13U, 14U, 1U}) {
     RegisterDraft draft(record, 0, WallTime(), &random);
     draft.make(*put(number).change);
