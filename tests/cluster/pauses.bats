@@ -66,6 +66,7 @@ replicas_of() {
   for member in {1..5}; do
     (
       KV_ENDPOINT=ipc://$(kv-cluster dir "$member")/coordinator
+      export KV_ENDPOINT
       for _ in {1..40}; do
         seq -f $'plain\t%g' 10 | kv-put --tsv --timeout 60s || exit
         kv-update counter --timeout 60s --with 'awk "{ print \$1 + 1 }"' || exit
