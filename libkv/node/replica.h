@@ -114,7 +114,8 @@ class Replica {
   /// The directory is behind: the doubt begins again, and every partition refills. Calls `done`
   /// once that is durable, or with the engine's error.
   void note_behind(std::function<void(const Status&)> done);
-  /// An admin accepts what these partitions have lost. Copies that have missed a purge are kept.
+  /// An admin accepts what these partitions have lost. Copies that have missed a purge are kept,
+  /// unless they are in `whole_elsewhere`.
   void accept_loss(const std::vector<PartitionKey>& partitions,
                    const std::set<PartitionKey>& whole_elsewhere = {});
 

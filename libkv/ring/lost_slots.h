@@ -31,20 +31,20 @@ inline size_t lost_slots(std::span<const Slot> slots, std::set<MemberNumber> who
 }
 
 /// The slots that acknowledge a write in a keyspace.
-struct WriteQuorum {
+struct WriteRule {
   bool is_cp = false;
   bool is_local = false;  ///< A majority in any one data centre is enough.
   size_t w = 0;           ///< Used if neither is set.
 };
 
-inline WriteQuorum write_quorum_of(const Keyspace& keyspace) {
+inline WriteRule write_rule_of(const Keyspace& keyspace) {
   return {keyspace.kind == KeyspaceKind::cp, keyspace.w_quorum == Quorum::local, keyspace.w};
 }
 
 /// Returns true if the lost slots alone may have acknowledged a write. `dc_of` returns the data
 /// centre of a member.
 template <typename DcOf>
-bool is_quorum_lost(const WriteQuorum& quorum, std::span<const Slot> slots,
+bool is_quorum_lost(const WriteRule& quorum, std::span<const Slot> slots,
                     const std::set<MemberNumber>& whole, DcOf dc_of) {
   if (quorum.is_cp) return lost_slots(slots, whole) >= majority_of(slots);
   if (!quorum.is_local || KV_PLANTED(lose_local_quorums_silently))
@@ -58,7 +58,7 @@ bool is_quorum_lost(const WriteQuorum& quorum, std::span<const Slot> slots,
 
 inline bool is_quorum_lost(const ClusterMap& map, const Keyspace& keyspace,
                            std::span<const Slot> slots, const std::set<MemberNumber>& whole) {
-  return is_quorum_lost(write_quorum_of(keyspace), slots, whole,
+  return is_quorum_lost(write_rule_of(keyspace), slots, whole,
                         [&map](MemberNumber member) { return map.member(member)->labels.dc; });
 }
 

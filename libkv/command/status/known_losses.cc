@@ -77,8 +77,8 @@ std::set<std::string> keyspaces_with_lost_quorum(const Report& ring, PlacementId
     if (number_at(keyspace, {"placement"}) != placement) continue;
     const bool is_cp = text_at(keyspace, {"kind"}) == "cp";
     const Report* rising = keyspace.find("now");
-    const WriteQuorum quorum{is_cp, text_at(keyspace, {"w_quorum"}) == to_string(Quorum::local),
-                             number_at(rising ? *rising : keyspace, {"w"})};
+    const WriteRule quorum{is_cp, text_at(keyspace, {"w_quorum"}) == to_string(Quorum::local),
+                           number_at(rising ? *rising : keyspace, {"w"})};
     if ((is_cp || flag_at(keyspace, {"strict"})) &&
         is_quorum_lost(quorum, copies.slots, copies.whole, dc_of))
       names.insert(text_at(keyspace, {"name"}));
