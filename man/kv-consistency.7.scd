@@ -129,8 +129,7 @@ no watch, loses no lock and raises no alarm. The exceptions are a timeout or ttl
 fills up. A patience above one second does not extend this to longer pauses of a whole daemon, because gossip reports those.
 
 This also holds for a cp key that several coordinators write. If a round gets no answer, the coordinator asks the replicas whether the key's value
-descends from that round, also in the client's next try. Each kv-node remembers at least the last 32,768 rounds that began with a prepare, until it restarts. A cp put can still
-end as *unknown* if it meets several pauses in a row that together outlast its try, which is a third of the timeout.
+descends from that round, also in the client's next try. Each kv-node remembers at least the last 32,768 rounds that began with a prepare, until it restarts.
 
 kv reports when a fallback has counted. The reply to a put has the field _hints_, and the reply to a get has the field _fallbacks_
 (*kv-protocol*(7)). The metric *kv\_coordinator\_fallback\_answers\_total* counts the puts and gets whose quorum needed a fallback:

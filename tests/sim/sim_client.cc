@@ -263,9 +263,7 @@ void SimClient::begin_scan(const SimKeyspace& keyspace, Instant now) {
 }
 
 void SimClient::begin(ClientMessage message, Instant now) {
-  // A try of a cp put must outlast all the pauses that it meets in a row (kv-consistency(7)).
-  const Duration time_left = options_.only_pauses && place_ ? 4 * kTimeLeft : kTimeLeft;
-  std::visit([time_left](auto& m) { m.time_left = time_left; }, message);
+  std::visit([](auto& m) { m.time_left = kTimeLeft; }, message);
   message_ = message;
   ClientRequest::Setting setting;
   setting.endpoints = endpoints_;
