@@ -100,7 +100,7 @@ restart the coordinators. A longer one helps with slow disks and networks. A req
 timeout: 1.1 seconds by default, and 0.44 seconds with *--timeout 2s*.
 
 A request of any keyspace that cannot do without replicas which answer nobody is refused when their patience is over. Later ones ask those
-replicas briefly, and are then refused, too. A client repeats such a request until its timeout is over.
+replicas for at most 250 ms (a scan: one second), and are then refused, too. A client repeats such a request until its timeout is over.
 
 The coordinator measures silence for each member, not for each request, and probes all replicas once one is late. Only the first
 requests after a failure therefore have to wait. A coordinator that was paused does not count its own pause as the others' silence.
@@ -129,7 +129,8 @@ no watch, loses no lock and raises no alarm. The exceptions are a timeout or ttl
 fills up. A patience above one second does not extend this to longer pauses of a whole daemon, because gossip reports those.
 
 This also holds for a cp key that several coordinators write. If a round gets no answer, the coordinator asks the replicas whether the key's value
-descends from that round, also in the client's next try. Each kv-node remembers at least the last 32,768 rounds that began with a prepare, until it restarts.
+descends from that round, also in the client's next try. The client uses the late answers to its earlier tries, so several pauses in a row
+change nothing either. Each kv-node remembers at least the last 32,768 rounds that began with a prepare, until it restarts.
 
 kv reports when a fallback has counted. The reply to a put has the field _hints_, and the reply to a get has the field _fallbacks_
 (*kv-protocol*(7)). The metric *kv\_coordinator\_fallback\_answers\_total* counts the puts and gets whose quorum needed a fallback:

@@ -252,9 +252,10 @@ _unknown_ for a write.
                 {, in_doubt bool, earlier_left duration, begun_ago duration, until duration,
                   clock u64, condition u8, version putid, handed_on bool,
                   made_over list of putid, expires_at time, traced u64, takes_word bool,
-                  made_in list of ballot}
+                  made_in list of ballot, has_all_rounds bool}
 17 PutDone      id u64, answer, detail text, epoch u64, slots u8, hints u8,
-                needed u8, context context {, made_over list of putid, made_in list of ballot}
+                needed u8, context context {, made_over list of putid, made_in list of ballot,
+                from_rounds bool}
 
 18 ClientGet    id u64, time_left duration, keyspace text, key bytes, r u8, strict bool
                 {, handed_on bool, takes_word bool, traced u64}
@@ -287,8 +288,12 @@ value; deleting what is not there is _ok_). _mode_:
 
 In a linearizable keyspace _condition_ says when the change is made: 0 always, 1 if there is no value, 2 if there is one,
 3 if the newest version is _version_. Else the answer is _conflict_. The context of an answer there has the version alone,
-as its one put; _mode_ 1 with it is condition 3. _handed\_on_ is for coordinators among themselves. If the last try that may have been received was
-answered with _made\_over_ and _made\_in_, a client should copy them into its next try. The coordinator can then find out whether the change was made.
+as its one put; _mode_ 1 with it is condition 3. _handed\_on_ is for coordinators among themselves.
+
+An answer with _from\_rounds_ counts even if the client has begun another try since. _ok_ is final. _conflict_ means that neither this try
+nor an earlier one has made the change. _unknown_ lists in _made\_in_ the rounds in which the try may have made it; if there are none, the try stored
+nothing. Once every try has been refused or has listed its rounds, the client should send the next with all those rounds, the latest
+_made\_over_, and _has\_all\_rounds_. The coordinator can then find out whether the change was made.
 
 _ttl_ above zero makes the value expire that long after it is minted; zero means never (or
 the keyspace's own time). _expires\_at_, in microseconds since 1970, stands for it if it is not 0. In the answer _slots_ replicas hold it durably, and _needed_ is W.

@@ -5,6 +5,7 @@
 
 #include "libkv/base/assert.h"
 #include "libkv/base/limits.h"
+#include "libkv/base/planted.h"
 #include "libkv/protocol/messages/answer.h"
 
 namespace kv {
@@ -132,17 +133,27 @@ void ClientRequest::describe_try(msg::ClientPut* put, Instant now) const {
   put->until = due_->time_since_epoch();
   put->clock = setting_.clock;
   put->in_doubt = false;
+  bool has_all_rounds = true;
   for (const Try& earlier : tries_) {
     if (!earlier.may_be_received) continue;
     put->in_doubt = true;
+    has_all_rounds = has_all_rounds && earlier.has_reported_rounds;
     put->earlier_left = std::max(put->earlier_left, earlier.over - now);
   }
-  if (rounds_.made_in.empty()) return;
-  // A later try that has not reported its rounds may have made the change in others.
-  for (size_t i = rounds_.last_try + 1; i < tries_.size(); ++i)
-    if (tries_[i].may_be_received) return;
+  if (!put->in_doubt || !has_all_rounds) return;
   put->made_over = rounds_.made_over;
   put->made_in = rounds_.made_in;
+  put->has_all_rounds = true;
+}
+
+/// REQUIRES: the answer is *unknown*, and comes from the rounds of a linearizable key.
+void ClientRequest::note_rounds(const msg::PutDone& done, Try* its_try) {
+  its_try->has_reported_rounds = true;
+  // Without rounds, the try has only looked for the change of an earlier one.
+  its_try->may_be_received = !done.made_in.empty();
+  if (!done.made_over.empty()) rounds_.made_over = done.made_over;
+  for (const Ballot& ballot : done.made_in)
+    if (std::ranges::count(rounds_.made_in, ballot) == 0) rounds_.made_in.push_back(ballot);
 }
 
 ClientRequest::Outcome& ClientRequest::last_outcome() {
@@ -190,9 +201,14 @@ void ClientRequest::on_reply(ClientReply reply, Instant now, ClientActions* acti
   if (is_refusal(meant)) its_try.may_be_received = false;
   was_refused_ = was_refused_ || is_refusal(meant);
   its_try.may_be_answered = false;
-  if (const auto* done = std::get_if<msg::PutDone>(&reply);
-      done != nullptr && !done->made_in.empty() && number >= rounds_.last_try)
-    rounds_ = {number, done->made_over, done->made_in};
+  if (const auto* done = std::get_if<msg::PutDone>(&reply); done != nullptr && done->from_rounds) {
+    if (answer == Answer::ok && !KV_PLANTED(ignore_late_cp_success))
+      return finish(std::move(reply), actions);
+    if (answer == Answer::unknown && !its_try.has_reported_rounds) note_rounds(*done, &its_try);
+    // A condition is judged only after the change of every earlier try has been ruled out.
+    if (answer == Answer::conflict)
+      for (size_t i = 0; i < number; ++i) tries_[i].may_be_received = false;
+  }
   if (grace_until_ && !newest) return give_up(now, actions);
   if (is_write() ? !newest : (!newest && may_pass(meant))) return wake(actions);
   if (newest && awaited_ && !is_success(answer)) {
@@ -244,6 +260,7 @@ void ClientRequest::on_connect_failed(size_t endpoint, const Error& why, Instant
                                       ClientActions* actions) {
   if (over_ || !awaited_ || tries_.back().endpoint != endpoint) return wake(actions);
   tries_.back().may_be_received = false;
+  expect_no_answers(endpoint);
   set_outcome(without_endpoint(why.what, setting_.endpoints[endpoint]), hopeless_answer(why.kind));
   if (const auto answer = hopeless()) return give_up(now, actions, *answer);
   // Another endpoint costs nothing to try; all of them anew, a pause.
@@ -252,10 +269,15 @@ void ClientRequest::on_connect_failed(size_t endpoint, const Error& why, Instant
 }
 
 void ClientRequest::on_disconnected(size_t endpoint, Instant now, ClientActions* actions) {
+  expect_no_answers(endpoint);
   if (over_ || !awaited_ || tries_.back().endpoint != endpoint) return wake(actions);
   set_outcome("connection lost");
-  tries_.back().may_be_answered = false;
   try_again_later(now, actions);
+}
+
+void ClientRequest::expect_no_answers(size_t endpoint) {
+  for (Try& each : tries_)
+    if (each.endpoint == endpoint) each.may_be_answered = false;
 }
 
 // Pauses double up to a bound; the jitter keeps clients that failed together apart.
@@ -308,14 +330,15 @@ std::string ClientRequest::tried() const {
   return text;
 }
 
-bool ClientRequest::may_yet_be_refused() const {
+/// Returns true if the write is in doubt only because of tries that may still be answered.
+bool ClientRequest::may_yet_be_decided() const {
   const auto is_in_doubt = [](const Try& t) { return t.may_be_received && !t.may_be_answered; };
-  return was_refused_ && may_be_stored() && std::none_of(tries_.begin(), tries_.end(), is_in_doubt);
+  return may_be_stored() && std::none_of(tries_.begin(), tries_.end(), is_in_doubt);
 }
 
 void ClientRequest::give_up(Instant now, ClientActions* actions, Answer answer) {
-  if (!grace_until_) grace_until_ = now + limits::patience_default;
-  if (now < *grace_until_ && may_yet_be_refused()) return wake(actions);
+  if (!grace_until_) grace_until_ = was_refused_ ? now + limits::patience_default : deadline_;
+  if (now < *grace_until_ && may_yet_be_decided()) return wake(actions);
   if (may_be_stored()) answer = Answer::unknown;
   const auto say = [&](auto done) {
     done.id = std::visit([](const auto& m) { return m.id; }, message_);

@@ -13,15 +13,22 @@
 // that failed after such a wait is followed by a longer one. At most three tries begin after the
 // time that was asked for.
 //
-// If a coordinator has refused a write, and only unanswered tries leave it in doubt, their answers
-// are awaited for a second beyond the time. A pause then does not turn unavailable into unknown.
+// If only unanswered tries leave a write in doubt, their answers are awaited until the time is
+// over. If a coordinator has refused it, they are awaited for a second after the last try, so that
+// a pause does not turn unavailable into unknown.
 //
 // A write's tries bear one put id and rising try numbers. Each has a time of its own, and the next
 // begins when that is over, the try was refused, or its connection broke; it says whether an
 // earlier one may have been received, so that the coordinator looks before it makes the put again
 // (put_machine.h). Only the newest try's success counts: an older one's, come late, may be covered
-// by the newer one. Nothing is hedged. Every wait and the number of tries are bounded. Pure;
-// deterministic from `random`'s seed. Not thread-safe. After `reply` was set, no call.
+// by the newer one.
+//
+// A linearizable change is made at most once, so the success of any try counts. A try that ends in
+// doubt reports the rounds in which it made the change. Once all tries have reported, however late,
+// the next one can find out what became of those rounds (register_machine.h).
+//
+// Nothing is hedged. Every wait and the number of tries are bounded. Pure; deterministic from
+// `random`'s seed. Not thread-safe. After `reply` was set, no call.
 #pragma once
 
 #include <optional>
@@ -90,10 +97,10 @@ class ClientRequest {
     bool may_be_received = false;  ///< And may have stored something.
     Instant over{};                ///< Of a write: nothing is begun for it after this.
     bool may_be_answered = true;
+    bool has_reported_rounds = false;
   };
-  /// The rounds in which the tries up to `last_try` have made a linearizable change.
+  /// The rounds in which the tries have reportedly made a linearizable change.
   struct Rounds {
-    size_t last_try = 0;
     std::vector<Version> made_over;
     std::vector<Ballot> made_in;
   };
@@ -108,6 +115,8 @@ class ClientRequest {
   bool is_write() const { return std::holds_alternative<msg::ClientPut>(message_); }
   void next_try(Instant now, ClientActions* actions);
   void describe_try(msg::ClientPut* put, Instant now) const;
+  void note_rounds(const msg::PutDone& done, Try* its_try);
+  void expect_no_answers(size_t endpoint);
   void wait_until(Instant end);
   void allow_longer_try(Instant now);
   void try_again_later(Instant now, ClientActions* actions);
@@ -115,7 +124,7 @@ class ClientRequest {
   Outcome& last_outcome();
   void set_silence(const std::string& what);
   std::optional<Answer> hopeless() const;
-  bool may_yet_be_refused() const;
+  bool may_yet_be_decided() const;
   void give_up(Instant now, ClientActions* actions, Answer answer = Answer::unavailable);
   void finish(ClientReply&& reply, ClientActions* actions);
   bool may_be_stored() const;

@@ -20,9 +20,11 @@ bool RegisterHandover::is_live(MemberNumber member, Instant now) const {
          !transport_.is_away(watch_.node(member).peer) && routing_.candidate(member, now).up;
 }
 
-// Giving a change up makes its outcome unknown. A leader that is live may just wait for a disk.
+// Giving a change up makes its outcome unknown for good, because only the leader knows its rounds.
+// A live leader replies by the deadline, unless it pauses before and after its work.
 bool RegisterHandover::may_wait_longer(const Waiting& waiting, Instant now) const {
-  return waiting.is_change && now < waiting.deadline && is_live(waiting.leader, now) &&
+  return waiting.is_change && now < waiting.deadline + 2 * kPatience &&
+         is_live(waiting.leader, now) &&
          !transport_.is_away(watch_.coordinator(waiting.leader).peer);
 }
 
@@ -49,10 +51,13 @@ bool RegisterHandover::is_contended(const std::string& name, Instant now) const 
 void RegisterHandover::hand_on(PeerId client, const RegisterRequest& request, MemberNumber to,
                                Instant now) {
   const msg::RequestId id = next_id_++;
+  std::optional<msg::PutDone> doubt;
+  if (request.in_doubt)
+    doubt = std::get<msg::PutDone>(refusal_of(request, Answer::unknown, {}, {}));
   waiting_[id] = {client,
                   request.id,
                   request.change.has_value(),
-                  request.in_doubt,
+                  std::move(doubt),
                   to,
                   request.deadline,
                   std::min(request.deadline, now + kPatience)};
@@ -69,7 +74,12 @@ std::optional<RegisterHandover::Told> RegisterHandover::on_reply(ClientReply rep
   auto* put = std::get_if<msg::PutDone>(&reply);
   const bool is_judged = put == nullptr || put->answer == Answer::ok ||
                          put->answer == Answer::conflict || put->answer == Answer::unknown;
-  if (found->second.in_doubt && !is_judged) put->answer = Answer::unknown;
+  if (std::optional<msg::PutDone>& doubt = found->second.doubt; doubt && !is_judged) {
+    doubt->from_rounds = is_refusal(put->answer);  // Otherwise the leader may have added rounds.
+    doubt->detail = std::move(put->detail);
+    doubt->epoch = put->epoch;
+    *put = std::move(*doubt);
+  }
   const PeerId client = found->second.client;
   waiting_.erase(found);
   return Told{client, std::move(reply)};
@@ -82,7 +92,7 @@ std::vector<RegisterHandover::Told> RegisterHandover::on_tick(Instant now) {
   for (auto it = waiting_.begin(); it != waiting_.end();) {
     Waiting& waiting = it->second;
     if (now >= waiting.until && may_wait_longer(waiting, now))
-      waiting.until = std::min(waiting.deadline, now + kLookAgainAfter);
+      waiting.until = now + kLookAgainAfter;
     if (now < waiting.until) {
       wake_ = std::min(wake_, waiting.until);
       ++it;

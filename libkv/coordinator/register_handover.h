@@ -49,7 +49,8 @@ class RegisterHandover {
     PeerId client = PeerId::none;
     msg::RequestId id = 0;  ///< The client's.
     bool is_change = false;
-    bool in_doubt = false;  ///< When it was handed on: a refusal does not say that it is not made.
+    /// Set if the change was in doubt when it was handed on. It replaces a refusal by the leader.
+    std::optional<msg::PutDone> doubt;
     MemberNumber leader = 0;
     Instant deadline{};
     Instant until{};  ///< When it is given up, unless the leader is only slow.

@@ -35,6 +35,7 @@ Fate fate_of(const RegisterRequest& request, const Record& held, Round round,
   const bool is_certain =
       !request.in_doubt || (request.made_over && has_had(held, round, *request.made_over));
   if (is_certain) return Fate::not_done;
+  if (!request.has_all_rounds && !KV_PLANTED(judge_by_some_rounds)) return Fate::unknown;
   const std::optional<bool> descends = descends_from(ancestors, request.made_in, request.made_over);
   if (!descends || KV_PLANTED(ignore_ancestry)) return Fate::unknown;
   return *descends ? Fate::done : Fate::not_done;
@@ -257,7 +258,7 @@ void RegisterMachine::decide(const Record& held, Round round, bool is_sure, cons
     asked->outcome = Outcome{is_met ? Answer::ok : Answer::conflict, draft.version()};
     const bool is_first = !request.in_doubt || KV_PLANTED(made_over_the_last);
     const bool is_made = !(draft.version() == before);
-    if (is_made && (is_first || !request.made_in.empty())) request.made_in.push_back(ballot_);
+    if (is_made) request.made_in.push_back(ballot_);
     if (is_made && is_first) {
       request.in_doubt = asked->is_new_doubt = true;
       request.made_over = version_of(held, round);

@@ -44,6 +44,7 @@ RegisterRequest::RegisterRequest(msg::ClientPut put, Instant now)
                             put.condition, put.version}),
       in_doubt(put.in_doubt && put.try_number > 0),
       made_in(std::move(put.made_in)),
+      has_all_rounds(!in_doubt || put.has_all_rounds),
       handed_on(put.handed_on),
       traced(put.traced != 0),
       takes_word(put.takes_word) {
@@ -80,6 +81,7 @@ std::variant<msg::ClientPut, msg::ClientGet> message_of(const RegisterRequest& r
   put.try_number = put.in_doubt ? 1 : 0;
   if (request.made_over) put.made_over.push_back(*request.made_over);
   put.made_in = request.made_in;
+  put.has_all_rounds = request.has_all_rounds;
   return put;
 }
 
@@ -105,6 +107,7 @@ ClientReply reply_to(const RegisterRequest& request, Answer answer, const Versio
     done.slots = static_cast<uint8_t>(facts.slots);
     done.needed = static_cast<uint8_t>(facts.needed);
     done.context = context_of(version);
+    done.from_rounds = true;
     return done;
   }
   msg::GetDone done;
@@ -134,10 +137,9 @@ ClientReply refusal_of(const RegisterRequest& request, Answer answer, const std:
   };
   if (!request.change) return fill(msg::GetDone());
   msg::PutDone done;
-  if (request.made_over && !request.made_in.empty()) {
-    done.made_over.push_back(*request.made_over);
-    done.made_in = request.made_in;
-  }
+  done.from_rounds = true;
+  done.made_in = request.made_in;
+  if (request.made_over && !request.made_in.empty()) done.made_over.push_back(*request.made_over);
   return fill(std::move(done));
 }
 

@@ -28,9 +28,10 @@ struct RegisterRequest {
   /// answer. Then: the version that it was made over at first, if it is known.
   bool in_doubt = false;
   std::optional<Version> made_over;
-  /// The ballots of all rounds that have made the change. Empty if they are not all known.
+  /// The ballots of the rounds that are known to have made the change.
   std::vector<Ballot> made_in;
-  bool handed_on = false;  ///< By another coordinator: it is not handed on again.
+  bool has_all_rounds = true;  ///< False if an earlier try has not reported its rounds.
+  bool handed_on = false;      ///< By another coordinator: it is not handed on again.
   bool traced = false;
   bool takes_word = false;  ///< Its client knows the message Underway.
 };

@@ -93,10 +93,11 @@ struct ClientPut {
   WallTime expires_at{};    ///< In place of `ttl`, which older coordinators go by. 1970: not set.
   uint64_t traced = 0;      ///< Not 0: the client is to be told Traced, too.
   bool takes_word = false;  ///< The client knows the message Underway.
-  /// The ballots of all rounds that have made the change so far. Empty if they are not all known.
+  /// The ballots of the rounds that are known to have made the change.
   std::vector<kv::Ballot> made_in;
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, r, s, t, u, v, x, y, z, aa, ab)
-  static constexpr size_t kLaterFields = 13;
+  bool has_all_rounds = false;  ///< No other round has made the change, or will.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, r, s, t, u, v, x, y, z, aa, ab, ac)
+  static constexpr size_t kLaterFields = 14;
 };
 inline constexpr Attempt kAttemptsPerTry = 16;
 
@@ -113,8 +114,11 @@ struct PutDone {
   /// these names, so that its coordinator can find out whether the change was made.
   std::vector<Version> made_over;
   std::vector<kv::Ballot> made_in;
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j)
-  static constexpr size_t kLaterFields = 2;
+  /// The answer comes from the rounds of a linearizable key. *ok* is then final, whichever try it
+  /// answers. With *unknown*, this try has made the change in no round but those of `made_in`.
+  bool from_rounds = false;
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k)
+  static constexpr size_t kLaterFields = 3;
 };
 
 /// Answered by GetDone.

@@ -56,6 +56,16 @@ msg::ClientPut a_put() {
   return put;
 }
 
+msg::PutDone from_rounds(msg::RequestId id, Answer answer, std::vector<Ballot> made_in = {}) {
+  msg::PutDone done;
+  done.id = id;
+  done.answer = answer;
+  done.from_rounds = true;
+  if (!made_in.empty()) done.made_over = {{7, 7}};
+  done.made_in = std::move(made_in);
+  return done;
+}
+
 msg::ClientGet a_get() {
   msg::ClientGet get;
   get.time_left = 3s;
@@ -123,11 +133,7 @@ TEST(ClientRequest, ALaterTryOfAPutTellsOfTheEarlierOnes) {
 
 TEST(ClientRequest, TheRoundsOfAnUnknownChangeGoToTheNextTryUnlessATryIsUnaccountedFor) {
   RequestDriver client(a_put());
-  msg::PutDone unknown;
-  unknown.id = client.put().id;
-  unknown.answer = Answer::unknown;
-  unknown.made_over = {{7, 7}};
-  unknown.made_in = {{1, 2, 3, 4}};
+  const msg::PutDone unknown = from_rounds(100, Answer::unknown, {{1, 2, 3, 4}});
   client.reply(unknown);
   client.tick_to_wake();
   EXPECT_EQ(client.put().made_over, unknown.made_over);
@@ -136,7 +142,59 @@ TEST(ClientRequest, TheRoundsOfAnUnknownChangeGoToTheNextTryUnlessATryIsUnaccoun
   EXPECT_EQ(client.put().made_in, unknown.made_in);
   client.tick_to_wake();
   EXPECT_TRUE(client.put().made_over.empty());
-  EXPECT_TRUE(client.put().made_in.empty());
+  EXPECT_FALSE(client.put().has_all_rounds);
+}
+
+TEST(ClientRequest, TheLateSuccessOfALinearizableChangeCounts) {
+  RequestDriver client(a_put());
+  client.tick_to_wake();
+  client.reply(from_rounds(100, Answer::ok));
+  ASSERT_TRUE(client.actions_.reply);
+  EXPECT_EQ(client.put_done().answer, Answer::ok);
+}
+
+TEST(ClientRequest, AnUnansweredTryIsAwaitedUntilTheTimeIsOver) {
+  RequestDriver client(a_put());
+  for (client.tick_to_wake(); client.actions_.send; client.tick_to_wake()) {
+    client.reply(from_rounds(client.put().id, Answer::unknown));
+    ASSERT_FALSE(client.actions_.reply);
+  }
+  EXPECT_EQ(client.passed(), 3s);
+  EXPECT_EQ(client.put_done().answer, Answer::unknown);
+}
+
+TEST(ClientRequest, ATryThatOnlyLookedLeavesNoDoubtAfterALateRefusal) {
+  RequestDriver client(a_put());
+  client.tick_to_wake();
+  client.reply(from_rounds(101, Answer::unknown));
+  client.tick_to_wake();
+  EXPECT_TRUE(client.put().in_doubt);
+  client.reply(from_rounds(102, Answer::unknown));
+  client.reply(from_rounds(100, Answer::unavailable));
+  client.tick_to_wake();
+  EXPECT_FALSE(client.put().in_doubt);
+}
+
+TEST(ClientRequest, TheRoundsOfOverlappingTriesAreJoined) {
+  const Ballot first{1, 2, 3, 0}, second{1, 5, 6, 0};
+  RequestDriver client(a_put());
+  client.tick_to_wake();
+  client.reply(from_rounds(101, Answer::unknown, {second}));
+  client.reply(from_rounds(100, Answer::unknown, {first}));
+  client.tick_to_wake();
+  EXPECT_TRUE(client.put().has_all_rounds);
+  EXPECT_EQ(client.put().made_in, (std::vector{second, first}));
+}
+
+TEST(ClientRequest, AConflictRulesOutEarlierTriesButNoLaterOnes) {
+  RequestDriver client(a_put());
+  client.tick_to_wake();
+  client.reply(from_rounds(100, Answer::conflict));
+  client.tick_to_wake();
+  EXPECT_TRUE(client.put().in_doubt);
+  client.reply(from_rounds(102, Answer::conflict));
+  ASSERT_TRUE(client.actions_.reply);
+  EXPECT_EQ(client.put_done().answer, Answer::conflict);
 }
 
 TEST(ClientRequest, QuickRefusalsAreRetriedForAllOfALongTimeout) {

@@ -62,8 +62,25 @@ TEST_F(RegisterHandoverTest, AChangeWaitsForALeaderWhoseDiskStalls) {
   EXPECT_TRUE(handover_.on_reply(done));
 }
 
-TEST_F(RegisterHandoverTest, AChangeWaitsNoLongerThanItsTime) {
-  EXPECT_EQ(pass(5s), std::vector{Answer::unknown});
+TEST_F(RegisterHandoverTest, AChangeWaitsForTwoPausesBeyondItsTime) {
+  EXPECT_TRUE(pass(5300ms).empty());
+  EXPECT_EQ(pass(200ms), std::vector{Answer::unknown});
+}
+
+TEST_F(RegisterHandoverTest, ARefusalOfAChangeInDoubtKeepsItsRounds) {
+  RegisterRequest request(msg::ClientPut(), now_);
+  request.id = 7;
+  request.in_doubt = true;
+  request.made_in = {{1, 2, 3, 0}};
+  handover_.hand_on(PeerId{9}, request, 2, now_);
+  msg::PutDone busy;
+  busy.id = 101;
+  busy.answer = Answer::busy;
+  const auto done = std::get<msg::PutDone>(handover_.on_reply(busy).value().second);
+  EXPECT_EQ(done.id, 7U);
+  EXPECT_EQ(done.answer, Answer::unknown);
+  EXPECT_TRUE(done.from_rounds);
+  EXPECT_EQ(done.made_in, request.made_in);
 }
 
 TEST_F(RegisterHandoverTest, AChangeIsGivenUpWhenTheLeaderIsSuspected) {

@@ -267,6 +267,19 @@ TEST_F(RegisterMachineTest, TheAncestryShowsThatAChangeWasNeverMade) {
   EXPECT_EQ(asked_[2].parent, held_[2].ballot);
 }
 
+TEST_F(RegisterMachineTest, AChangeIsNotMadeAgainWhileAnotherTryMayHaveMadeIt) {
+  RegisterRequest stranded = stranded_put();
+  stranded.has_all_rounds = false;
+  bury({});
+  begin(stranded);
+  answer(2);
+  answer(3);
+  ASSERT_EQ(actions_.replies.size(), 1U);
+  const auto& done = std::get<msg::PutDone>(actions_.replies[0].second);
+  EXPECT_EQ(done.answer, Answer::unknown);
+  EXPECT_EQ(done.made_in, stranded.made_in);
+}
+
 TEST_F(RegisterMachineTest, AChangeInDoubtThatJoinsLateWaitsForItsOwnPrepare) {
   const RegisterRequest stranded = stranded_put();
   bury(held_[1]);
