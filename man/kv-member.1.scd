@@ -105,7 +105,8 @@ replica restarts, before the replicas count again, the command fails, and *kv-st
 
 *accept-loss* also adopts an old directory where no whole replica is left. If a member has run without its volume, the volume counts as old when it returns,
 although with N = 1 it has the only data. Stop the member, mount the volume, start the member, and then accept the loss. Writes
-that only the temporary directory had are lost, so keys may have old values or return after a delete.
+that only the temporary directory had are lost, so keys may have old values or return after a delete. If the other replicas have damaged blocks,
+those are reported next, and need a second *accept-loss*.
 
 *vouch*: member _N_ counts and votes without the voters' verdict on its start. Use it only if a majority of the voters is lost.
 It also restores the vote of a voter whose kv-gossip directory was lost. If the member's directory is not the one that it

@@ -461,6 +461,7 @@ Report NodeService::status() const {
                        .set("silent", silent));
   report.set("copies_refilling", std::move(lacking));
   report.set("copies_damaged", report_of_partitions(replica_->damaged()));
+  report.set("copies_outdated", report_of_partitions(replica_->outdated()));
   report.set("copies_not_mended", report_of_partitions(replica_->not_mended()));
   Report dead = Report::array();
   for (const auto& [placement, records] : replica_->dead_records())

@@ -161,9 +161,11 @@ void Replica::note_behind(std::function<void(const Status&)> done) {
 
 void Replica::accept_loss(const std::vector<PartitionKey>& partitions,
                           const std::set<PartitionKey>& whole_elsewhere) {
-  for (const PartitionKey& partition : partitions)
-    core_.partitions.refilling.accept_loss(
+  for (const PartitionKey& partition : partitions) {
+    core_.partitions.refilling.accept_loss(partition);
+    core_.partitions.refilling.note_whole_elsewhere(
         partition, whole_elsewhere.contains(partition) && !KV_PLANTED(adopt_beside_whole_copies));
+  }
   mending_.accept_loss(partitions);
   if (core_.partitions.map) purges_.keep_up(nullptr);
 }

@@ -158,6 +158,8 @@ class Replica {
   std::map<PartitionKey, bool> lacking() const;
   bool log_has_failed() const { return core_.store.durable.failed(); }
   const std::set<PartitionKey>& damaged() const { return core_.partitions.damaged; }
+  /// The copies that have missed a purge, and serve nothing until they are dropped or adopted.
+  const std::set<PartitionKey>& outdated() const { return core_.partitions.outdated; }
   const std::set<PartitionKey>& not_mended() const { return mending_.not_mended(); }
   /// About how many records are deleted or have expired, by placement.
   std::map<PlacementId, uint64_t> dead_records();

@@ -100,6 +100,41 @@ END
   assert_nothing_is_lost
 }
 
+@test "drill: two directories are from before a purge, and the third has a damaged block" {
+  keep_cluster_on_disk
+  start_cluster 3 --partitions 1
+  fill_keyspaces
+  kv-keyspace create big
+  put_big big 4
+  kv-wait --idle
+  for member in 2 3; do
+    kv-cluster stop "$member" kv-node
+    cp -a "$(data "$member")/node" "old-$member"
+    kv-cluster start "$member" kv-node
+  done
+  kv-wait --settled
+  seq -f $'brief%g\tvalue' 2000 | kv-put --tsv --keyspace big
+  seq -f 'brief%g' 2000 | kv-del --keyspace big -
+  kv-wait --idle --timeout 120s
+  for member in 1 2 3; do kv-cluster stop "$member" kv-repair; done
+  damage_value 1 300
+  kv-scan --count --keyspace big --r all || true
+  await 60 reports 1 '.node.copies_damaged != []'
+  for member in 2 3; do
+    kv-cluster stop "$member" kv-node
+    rm -r "$(data "$member")/node"
+    mv "old-$member" "$(data "$member")/node"
+  done
+  for member in 1 2 3; do kv-cluster start "$member"; done
+  assert_named 3 'no whole copy is left of partition 0 of keyspace big, cp, default, strict'
+  # The damaged replica first gives the others all that it can read. Its block is a second loss.
+  assert_exit 4 kv-member accept-loss --yes
+  assert_message 'kv-status shows the loss that is left to accept'
+  follow_advice 'kv-member accept-loss'
+  assert_nothing_is_lost
+  kv-scan --tsv --keyspace big --r all | cmp - big
+}
+
 @test "drill: two of five disks are lost, and with them a majority of some cp keys' copies" {
   start_cluster 5 --partitions 8
   fill_keyspaces

@@ -86,6 +86,29 @@ std::set<std::string> keyspaces_with_lost_quorum(const Report& ring, PlacementId
   return names;
 }
 
+/// Returns the copies that the kv-nodes list in this field of their status.
+std::set<Copy> listed_copies(const ClusterSurvey& survey, const char* field) {
+  std::set<Copy> copies;
+  for (const MemberSurvey& member : survey.members) {
+    if (!member.status) continue;
+    for (const Report& copy : elements_at(*member.status, {"node", field}))
+      copies.emplace(member.member, number_at(copy, {"placement"}), number_at(copy, {"partition"}));
+  }
+  return copies;
+}
+
+/// An outdated copy is dropped only beside an undamaged one, and a damaged copy is repaired only
+/// once all others answer. Returns true if the copies wait for each other in this way.
+bool is_deadlocked(const PartitionKey& key, const RowCopies& copies, const std::set<Copy>& outdated,
+                   const std::set<Copy>& damaged) {
+  const auto is_outdated = [&](const Copy& copy) { return outdated.contains(copy); };
+  const auto is_damaged = [&](MemberNumber member) {
+    return damaged.contains({member, key.placement, key.partition});
+  };
+  return std::ranges::any_of(copies.lacking, is_outdated) &&
+         std::ranges::all_of(copies.whole, is_damaged);
+}
+
 void add_lost_blocks(const ClusterSurvey& survey, KnownLosses* losses) {
   for (const MemberSurvey& member : survey.members) {
     if (!member.status) continue;
@@ -106,6 +129,8 @@ KnownLosses known_losses(const ClusterSurvey& survey) {
   add_lost_blocks(survey, &losses);
   const std::set<Copy> refilling = refilling_copies(survey, true);
   if (refilling.empty() && losses.blocks.empty()) return losses;
+  const std::set<Copy> outdated = listed_copies(survey, "copies_outdated");
+  const std::set<Copy> damaged = listed_copies(survey, "copies_damaged");
   std::set<uint64_t> dead;
   for (const Report& member : elements_at(survey.ring, {"members"}))
     if (text_at(member, {"state"}) == "dead") dead.insert(number_at(member, {"member"}));
@@ -122,7 +147,8 @@ KnownLosses known_losses(const ClusterSurvey& survey) {
       }
       // A loss that only dead members caused was shown when they were declared dead.
       if (copies.lacking.empty()) continue;
-      const bool has_none = lost_slots(copies.slots, copies.whole) == copies.slots.size();
+      const bool has_none = lost_slots(copies.slots, copies.whole) == copies.slots.size() ||
+                            is_deadlocked(key, copies, outdated, damaged);
       std::set<std::string> harmed = keyspaces_with_lost_quorum(survey.ring, id, copies);
       if (!has_none && harmed.empty()) continue;
       (has_none ? losses.all_copies : losses.quorum).insert(key);

@@ -11,7 +11,7 @@
 namespace kv {
 
 struct KnownLosses {
-  /// Every copy has lost data, or is an old one.
+  /// Every copy has lost data, or is an old one. Beside an outdated copy, damaged ones count, too.
   std::set<PartitionKey> all_copies;
   /// The copies that have lost data or are dead form a write quorum of a cp or strict keyspace.
   std::set<PartitionKey> quorum;

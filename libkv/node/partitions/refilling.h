@@ -76,9 +76,11 @@ class Refilling {
 
   /// Notes that an admin has accepted the loss in this copy: its refill may end without a whole
   /// source. The note is in memory only, and ends with the mark or with a new loss.
-  void accept_loss(const PartitionKey& partition, bool is_whole_elsewhere = false) {
-    if (!is_silent(partition)) return;
-    accepted_.insert(partition);
+  void accept_loss(const PartitionKey& partition) {
+    if (is_silent(partition)) accepted_.insert(partition);
+  }
+  /// Notes whether another copy was whole when the admin accepted the loss.
+  void note_whole_elsewhere(const PartitionKey& partition, bool is_whole_elsewhere) {
     whole_elsewhere_.erase(partition);
     if (is_whole_elsewhere) whole_elsewhere_.insert(partition);
   }

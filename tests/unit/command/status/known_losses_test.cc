@@ -12,7 +12,7 @@ namespace {
 /// One partition of a cp keyspace, and what has happened to its members.
 struct Mishaps {
   std::vector<Slot> slots = {{1}, {2}, {3}};
-  std::set<MemberNumber> refilling = {}, returning = {}, dead = {};
+  std::set<MemberNumber> refilling = {}, returning = {}, dead = {}, outdated = {}, damaged = {};
   bool is_local = false;  ///< A strict keyspace with a local write quorum takes its place.
 };
 
@@ -38,6 +38,10 @@ KnownLosses losses_after(const Mishaps& mishaps) {
     MemberSurvey& member = survey.members.emplace_back();
     member.member = number;
     member.status = sample_status();
+    const Report copies =
+        Report::array().append(Report::object().set("placement", 1).set("partition", 0));
+    if (mishaps.outdated.contains(number)) (*member.status)["node"].set("copies_outdated", copies);
+    if (mishaps.damaged.contains(number)) (*member.status)["node"].set("copies_damaged", copies);
     const bool returns = mishaps.returning.contains(number);
     if (!returns && !mishaps.refilling.contains(number)) continue;
     (*member.status)["node"]["copies_refilling"].append(
@@ -58,6 +62,13 @@ TEST(KnownLosses, ADeadMemberAndALostDiskAreALostQuorum) {
 TEST(KnownLosses, ACopyIsLostUntilItTakesPartInRoundsAgain) {
   EXPECT_TRUE(losses_after({.returning = {2}}).empty());
   EXPECT_EQ(losses_after({.refilling = {3}, .returning = {2}}).quorum.size(), 1u);
+}
+
+TEST(KnownLosses, NoCopyIsWholeIfAllAreOutdatedOrDamaged) {
+  EXPECT_TRUE(losses_after({.refilling = {3}, .outdated = {3}, .damaged = {1}}).empty());
+  EXPECT_TRUE(losses_after({.refilling = {3}, .damaged = {1, 2}}).empty());
+  EXPECT_EQ(losses_after({.refilling = {2, 3}, .outdated = {3}, .damaged = {1}}).all_copies.size(),
+            1U);
 }
 
 TEST(KnownLosses, ASuccessorStandsForItsSlotOnceItIsRead) {
