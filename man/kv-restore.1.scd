@@ -20,8 +20,8 @@ or another keyspace.
 Each key is read first, and written only if it differs from the dump. So a repeated restore changes nothing
 more, and its last line says how many keys were different.
 
-Values that have expired by the cluster's time are left out; the clock of this host does not decide that. While that time is
-disputed (*kv-consistency*(7)), keys with an expiry fail with exit 3. The others
+Values that have expired by the cluster's time are left out; the clock of this host does not decide that. If that time is
+disputed (*kv-consistency*(7)), or no coordinator reports it, the restore stops with exit 3 at the first key that has an expiry. The other values
 expire at the same instant as before,
 or, where a member of the first release takes the put, later by the time that this takes. Instants that differ by up to a
 second count as the same. The keyspace's own time to live does not shorten them. If it has one, a value without an
