@@ -3,6 +3,10 @@
 
 load commands
 
+is_dc2_down() {
+  kv-member --json | jq -e 'map(select(.liveness != "alive").member) == [2, 4, 6]' >/dev/null
+}
+
 assert_dc2_is_missed() {
   local text='no majority in data centre dc2'
   await_message 3 "$text" kv-get k --timeout 1s
@@ -53,8 +57,8 @@ assert_dc2_is_missed() {
   assert_exit 0 kv-put --w local-quorum k w
   assert_equal "$(kv-get --r local-quorum k)" w
   # Once it is known that they are down, nothing is begun.
-  is_refused() { local code=0; kv-put --w each-quorum k x --timeout 2s 2>err || code=$?; ((code == 3)); }
-  await 60 is_refused
+  await 60 is_dc2_down
+  assert_exit 3 kv-put --w each-quorum k x --timeout 2s
   # So it is with keyspaces that count so by themselves.
   assert_exit 0 kv-put --keyspace near k w
   assert_equal "$(kv-get --keyspace near k)" w

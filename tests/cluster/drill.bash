@@ -20,7 +20,7 @@ fill_keyspaces() {
     seq -f 'k%03g' 31 40 | kv-del --keyspace "$keyspace" -
   done 2>>fill.log
   kv-wait --settled
-  await 30 assert_exit 0 kv-status --check
+  assert_exit 0 kv-status --check
 }
 
 # start_drill MEMBERS [OPTION…]

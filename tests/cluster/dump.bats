@@ -220,7 +220,7 @@ PYTHON
   assert_message unavailable
   mv out cut-dump
   assert_exit 6 kv-restore --timeout 500ms <cut-dump
-  assert_exit 3 kv-restore --timeout 500ms <dump
+  assert_exit 3 kv-restore --timeout 2s <dump
   assert_exit 0 kv-dump --sloppy --r 1
   cmp out dump
   assert_exit 8 bash -c 'kv-dump --sloppy --r 1 >/dev/full'

@@ -207,8 +207,9 @@ metric_is() {
   local hasty=$url
   start_http patient 30s
   local patient=$url
-  tells_what_status_does() { expect 200 /health && [[ $(<body) == "$(kv-status --check)" ]]; }
-  await 20 tells_what_status_does
+  kv-wait --settled
+  expect 200 /health
+  assert_equal "$(<body)" "$(kv-status --check)"
   kv-cluster kill 3
   await 20 eval 'curl -fsS "$url/health" | grep -q ^degraded'
   put 204 /v1/locks/a 1

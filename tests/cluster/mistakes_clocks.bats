@@ -71,6 +71,15 @@ set_clock() {
   await 60 has_trouble "member 3's clock is .* ahead of the others', and is outvoted"
 }
 
+@test "a restore that cannot learn the cluster's time drops no key by the host's clock" {
+  start_cluster 1 --partitions 2
+  kv-put --ttl 1h key value
+  kv-dump >dump
+  kv-cluster stop 1
+  assert_exit 3 with_clock +2h kv-restore --timeout 200ms <dump
+  assert_message 'stopped at the first key with an expiry'
+}
+
 @test "a lock with a ttl is not granted twice when a clock is ahead" {
   local member lock
   start_cluster 3 --partitions 8

@@ -19,6 +19,18 @@ round() {
   assert [ ! -s out ]
 }
 
+# during_pause MEMBER MEMBER COMMAND…: starts the command while the kv-nodes of these members are paused.
+during_pause() {
+  local nodes
+  mapfile -t nodes < <(kv-cluster pids | awk -v a="$1" -v b="$2" '$2 == "kv-node" && ($1 == a || $1 == b) { print $3 }')
+  kill -STOP "${nodes[@]}"
+  "${@:3}" <&0 3>&- &
+  # The pause must outlast the time after which an answer is late, so its length is the subject.
+  sleep 0.3
+  kill -CONT "${nodes[@]}"
+  wait $!
+}
+
 # Prints the three replicas of the key $1.
 replicas_of() {
   kv-explain --json "$1" | jq '.slots[]'
@@ -27,17 +39,15 @@ replicas_of() {
 @test "keys that are deleted while two kv-nodes pause stay deleted" {
   export KV_COORDINATOR_PATIENCE=20s KV_TIMEOUT=90s
   start_cluster 5 --partitions 16
+  stop_pauses
   kv-wait --settled
-  round first 500
-  kv-cluster pause 1 kv-node
-  kv-cluster pause 2 kv-node
-  # The pause must outlast the time after which an answer is late, so its length is the subject.
-  (sleep 0.3 && kv-cluster resume 1 kv-node && kv-cluster resume 2 kv-node) 3>&- &
-  local resumer=$!
-  round second 500
-  wait "$resumer"
+  seq -f $'k%g\tvalue' 500 >pairs
+  cut -f 1 pairs >keys
+  during_pause 1 2 kv-put --tsv <pairs
+  during_pause 3 4 kv-del - <keys
   kv-wait --settled --timeout 60s
   assert_equal "$(kv-scan --keys --r all)" ''
+  assert_equal "$(fallback_answers)" 0
 }
 
 @test "a sloppy put succeeds when all replicas of its key fall silent, and the metric says so" {
@@ -55,6 +65,7 @@ replicas_of() {
   assert_equal "$(kv-get --strict --r all key)" value
 }
 
+# bats test_tags=faults,heavy
 @test "contended cp puts keep their results under random pauses" {
   start_cluster 5 --partitions 4
   kv-keyspace create counters --kind cp

@@ -16,7 +16,7 @@ load mistakes
   for member in 4 2; do
     kv-cluster restart "$member" kv-node
     await 60 reports "$member" '.node.verdict_is_overdue'
-    await 30 kv-put k001 before
+    kv-put k001 before
     assert_gets local 10 before
     assert_holds local 10 before
     kv-put other value

@@ -187,7 +187,8 @@ bool GetMachine::is_whole(const Source& source) const {
 
 /// Returns true if the source's answer can count in place of a slot that is given up.
 bool GetMachine::may_substitute(const Source& source) const {
-  return !is_whole(source) && (stand_ins_count_ || (!strict_ && source.unjudged));
+  const bool is_unconfirmed = source.unjudged && !KV_PLANTED(refuse_unconfirmed_local_quorums);
+  return !is_whole(source) && (stand_ins_count_ || (!strict_ && is_unconfirmed));
 }
 
 /// Returns the number of whole slots that have answered or may still answer.

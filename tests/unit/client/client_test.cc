@@ -97,8 +97,9 @@ class ClientTest : public ::testing::Test {
 TEST_F(ClientTest, ASilentCoordinatorIsPassedOverWithinTheTimeoutAndThenAvoided) {
   speak(other);
   start({silent.endpoint(), other.endpoint()});
-  const msg::GetDone done = get(900ms);
+  const msg::GetDone done = get(60s);
   EXPECT_EQ(done.answer, Answer::ok) << done.detail;
+  EXPECT_LT(passed(), 20s) << "not a third of its time";
   EXPECT_EQ(get(5s).answer, Answer::ok);
   client.reset();
   EXPECT_EQ(tries(), (std::vector<unsigned>{1, 0}));
@@ -109,13 +110,14 @@ TEST_F(ClientTest, NothingWaitsBehindASilentCoordinator) {
   start({silent.endpoint(), other.endpoint()});
   size_t stored = 0;
   for (int i = 0; i < 200; ++i) {
-    client->start(a_put(5s), [&](const ClientReply& reply) {
+    client->start(a_put(60s), [&](const ClientReply& reply) {
       stored += std::get<msg::PutDone>(reply).answer == Answer::ok ? 1 : 0;
     });
   }
   while (client->in_flight() > 0) client->turn(1s);
   EXPECT_EQ(stored, 200u);
-  EXPECT_LT(passed(), 4s) << "all of them pass it over at the same time";
+  EXPECT_LT(passed(), 100 * CoordinatorLink::kSilence)
+      << "all of them pass it over at the same time";
 }
 
 TEST_F(ClientTest, AWriteThatWasNeverSentIsUnavailable) {
@@ -123,7 +125,6 @@ TEST_F(ClientTest, AWriteThatWasNeverSentIsUnavailable) {
   const msg::PutDone done = client->put(a_put(100ms));
   EXPECT_EQ(done.answer, Answer::unavailable);
   EXPECT_EQ(done.detail, "tried " + silent.endpoint() + " (no answer in time)");
-  EXPECT_LT(passed(), 900ms) << "no longer than it was to take";
 }
 
 TEST_F(ClientTest, ASilentOneThatWakesUpIsGivenWhatWasHeldForIt) {

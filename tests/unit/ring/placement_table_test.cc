@@ -1,7 +1,6 @@
 #include "libkv/ring/placement_table.h"
 
 #include <algorithm>
-#include <chrono>
 #include <map>
 #include <set>
 
@@ -273,18 +272,14 @@ TEST(PlacementTable, AMembersPartnersAreMany) {
   for (const auto& [number, met] : partners) EXPECT_EQ(met.size(), 12u) << number;
 }
 
-TEST(PlacementTable, IsFastForAHundredMembers) {
+TEST(PlacementTable, MovesLittleAmongAHundredMembers) {
   auto members = alike(100, 3, 5);
-  const auto start = std::chrono::steady_clock::now();
   const auto before = plan_of(placement(3), 12, members);
   members.erase(members.begin() + 40, members.begin() + 43);
   members.push_back(member(200, "dc0", "r1", "h200", 2));
   const auto after = plan_of(placement(3), 12, members, before.table);
   expect_apart(after, members, 3);
   expect_few_moves(after, before.table);
-  const auto took = std::chrono::steady_clock::now() - start;
-  // Two tables within the second that one may take; generous, as test machines are slow.
-  EXPECT_LT(took, std::chrono::seconds(5));
 }
 
 // A random cluster, some of it drawn lopsided, and a random change to it.

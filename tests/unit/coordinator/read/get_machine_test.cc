@@ -228,6 +228,20 @@ TEST_F(SloppyGetTest, NobodyStandsInWhereADataCentresMajorityIsAskedFor) {
   EXPECT_EQ(outcome(), Answer::unavailable);
 }
 
+TEST_F(SloppyGetTest, ALocalQuorumCountsAReplicaWhoseStartTheVotersCannotConfirm) {
+  ring_.member(3).labels.dc = "dc2";
+  get_.r = static_cast<uint8_t>(Quorum::local);
+  begin({3});
+  tell(1, Record());
+  msg::ReadDone done;
+  done.id = asked_.at(2).id;
+  done.epoch = ring_.map.epoch;
+  done.digest = digest_of(Record());
+  done.has_record = done.refilling = done.unjudged = true;
+  machine_->on_answer(done, at_, &next());
+  EXPECT_EQ(outcome(), Answer::not_found);
+}
+
 /// Slots 1, 2 and 3 are here, slots 4, 5 and 6 in dc2. Member 7 is a fallback in dc2.
 class EachQuorumGetTest : public SloppyGetTest {
  protected:
