@@ -24,7 +24,7 @@ service: with one member of three away, reads and writes go on, and *kv-wait --r
 Members that were declared dead (*kv-member dead*) are ignored.
 
 *Settled*: ready; no partition moves, is still to move or has copies that are still to be spread, no N is still rising, and no member leaves;
-no member holds hints, owes repairs or refills, every Merkle tree is built, and all copies are equal. Paused moves are
+each voter that lost its disk votes again; no member holds hints, owes repairs or refills, every Merkle tree is built, and all copies are equal. Paused moves are
 waited for, too, until *kv-member resume*. A client that is no admin (*kv-access*(1)) sees only moves that have begun. While clients write, some copy is always a
 moment behind: then it counts that all copies have been compared, and made equal, since the wait began, which takes
 some seconds. Damage on a disk that nobody has read yet is not seen: *kv-repair-now --verify* finds it.

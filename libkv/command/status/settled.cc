@@ -9,6 +9,7 @@
 #include "libkv/command/status/cluster_status.h"
 #include "libkv/command/status/known_losses.h"
 #include "libkv/command/status/obstacles.h"
+#include "libkv/command/status/remedies.h"
 #include "libkv/ring/ring_moves.h"
 
 namespace kv {
@@ -185,6 +186,10 @@ std::vector<std::string> missing_members(const ClusterSurvey& survey) {
 
 std::vector<std::string> missing_work(const ClusterSurvey& survey, Duration waited) {
   std::vector<std::string> missing = missing_members(survey);
+  // The loss of another disk at this moment could cost the voters their majority.
+  for (const MemberNumber voter : barred_voters(survey))
+    if (!is_declared_dead(survey, voter))
+      missing.push_back(member_text(voter) + " has lost its vote, and has not got it back yet");
   for (std::string& text : refills_awaited(survey)) missing.push_back(std::move(text));
   for (const std::string& loss : describe(known_losses(survey), survey))
     missing.push_back(loss + ": see kv-member accept-loss");

@@ -53,6 +53,14 @@ TEST(Settled, ReadyNeedsTheVotersWordOnEveryStart) {
   EXPECT_EQ(missing_for_ready(survey), Texts());
 }
 
+TEST(Settled, AVoterWithANewDiskMustHaveItsVoteBack) {
+  ClusterSurvey survey = sample_survey();
+  (*survey.members[1].status)["gossip"].set("voter", false);
+  EXPECT_EQ(missing_for_ready(survey), Texts());
+  EXPECT_EQ(missing_for_settled(survey),
+            Texts({"member 2 has lost its vote, and has not got it back yet"}));
+}
+
 TEST(Settled, ReadyDoesNotLookAtWhatIsOwed) {
   ClusterSurvey survey = sample_survey();
   (*survey.members[0].status)["node"].set("hints", 7);
