@@ -190,7 +190,7 @@ The parentheses at the end of an entry give the term that Dynamo, Cassandra or R
 
 *voter*
 	One of up to seven members that agree, by majority, on each change of the cluster map. (Riak has one claimant in
-	their place.)
+	their place.) A leaving member votes while it has data, if there would otherwise be fewer than three voters.
 
 # COMMANDS
 

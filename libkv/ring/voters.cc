@@ -28,6 +28,21 @@ size_t voters_of(size_t members) {
   return count != 0 && count % 2 == 0 ? count - 1 : count;
 }
 
+/// Returns the leaving members that still own a replica. Those that vote already come first.
+std::vector<MemberInfo> leaving_owners(const ClusterMap& map) {
+  const auto owns = [&map](MemberNumber member) {
+    for (const Placement& placement : map.placements)
+      for (const PartitionRow& row : placement.table)
+        if (std::ranges::count(row.slots, member, &Slot::owner) != 0) return true;
+    return false;
+  };
+  std::vector<MemberInfo> owners;
+  for (const MemberInfo& member : map.members)
+    if (member.state == MemberState::leaving && owns(member.number))
+      owners.insert(contains(map.voters, member.number) ? owners.begin() : owners.end(), member);
+  return owners;
+}
+
 }  // namespace
 
 std::vector<MemberNumber> choose_voters(const std::vector<MemberInfo>& members,
@@ -64,11 +79,23 @@ std::vector<MemberNumber> choose_voters(const std::vector<MemberInfo>& members,
 std::vector<MemberNumber> next_voters(const ClusterMap& map, const std::set<MemberNumber>& ready) {
   std::vector<MemberInfo> candidates;
   size_t staying = 0;
+  const auto may_vote = [&](const MemberInfo& member) {
+    return ready.contains(member.number) || contains(map.voters, member.number);
+  };
   for (const MemberInfo& member : map.members) {
     const bool stays = member.state == MemberState::active || member.state == MemberState::standby;
-    const bool may_vote = ready.count(member.number) != 0 || contains(map.voters, member.number);
     staying += stays ? 1 : 0;
-    if (stays && may_vote) candidates.push_back(member);
+    if (stays && may_vote(member)) candidates.push_back(member);
+  }
+  // Nobody detects the old directory of a sole voter, so three vote while three have data.
+  constexpr size_t kSafeVoters = 3;
+  if (staying < kSafeVoters) {
+    const std::vector<MemberInfo> leaving = leaving_owners(map);
+    if (staying + leaving.size() >= kSafeVoters) {
+      staying = kSafeVoters;
+      for (const MemberInfo& member : leaving)
+        if (candidates.size() < kSafeVoters && may_vote(member)) candidates.push_back(member);
+    }
   }
   const auto is_silent = [&ready](MemberNumber member) { return ready.count(member) == 0; };
   // If the voters become fewer, silent ones give up their places first.

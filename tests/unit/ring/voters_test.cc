@@ -61,6 +61,20 @@ TEST(Voters, FewerVotersKeepALiveMajority) {
   EXPECT_EQ(next_voters(map, {1, 4, 5}), map.voters);
 }
 
+TEST(Voters, ThreeVoteWhileThreeHaveData) {
+  ClusterMap map = map_of(4, {2, 3, 4});
+  map.members[0].state = MemberState::leaving;
+  map.members[3].state = MemberState::dead;
+  std::vector<Slot>& slots = map.placements.emplace_back().table.emplace_back().slots;
+  slots = {{1}, {2}, {3}};
+  EXPECT_EQ(next_voters(map, {2, 3}), map.voters);
+  map.voters = next_voters(map, {1, 2, 3});
+  EXPECT_EQ(map.voters, (Numbers{1, 2, 3}));
+  EXPECT_EQ(next_voters(map, {1, 2, 3}), map.voters);
+  slots = {{2}, {3}};
+  EXPECT_EQ(next_voters(map, {1, 2, 3}), Numbers{2});
+}
+
 TEST(Voters, OneThatIsSilentStays) {
   EXPECT_EQ(next_voters(map_of(3, {1, 2, 3}), {1}), (Numbers{1, 2, 3}));
 }
