@@ -118,6 +118,18 @@ void HintReplay::on_hints(const msg::HintsListed& answer, Instant now, RepairAct
   pump(now, actions);
 }
 
+msg::Merge HintReplay::merge_of(const msg::Hint& hint) {
+  msg::Merge merge;
+  merge.id = ids_.next();
+  merge.epoch = view_.epoch();
+  merge.time_left = settings_.answer_timeout;
+  merge.keyspace = hint.keyspace;
+  merge.key = hint.key;
+  merge.record = hint.record;
+  merge.round = hint.round + (KV_PLANTED(raise_rounds_of_hints) ? 1 : 0);
+  return merge;
+}
+
 void HintReplay::pump(Instant now, RepairActions* actions) {
   for (auto it = to_send_.begin(); it != to_send_.end();) {
     const auto [index, to] = *it;
@@ -129,15 +141,7 @@ void HintReplay::pump(Instant now, RepairActions* actions) {
       ++it;
       continue;
     }
-    const msg::Hint& hint = page_[index].hint;
-    msg::Merge merge;
-    merge.id = ids_.next();
-    merge.epoch = view_.epoch();
-    merge.time_left = settings_.answer_timeout;
-    merge.keyspace = hint.keyspace;
-    merge.key = hint.key;
-    merge.record = hint.record;
-    merge.round = hint.round + (KV_PLANTED(raise_rounds_of_hints) ? 1 : 0);
+    msg::Merge merge = merge_of(page_[index].hint);
     sent_[merge.id] = {index, to, now};
     ++in_flight_[to];
     actions->sends.push_back({to, std::move(merge)});
@@ -170,6 +174,13 @@ void HintReplay::on_merged(const msg::Merged& answer, Instant now, RepairActions
   } else {
     pace_[delivery.to].on_failure();
     ++counters_.refused;
+  }
+  if (answer.answer == Answer::refilling) {
+    // An owner whose start is not confirmed serves sloppy gets, so it needs the value. Its
+    // directory may be the wrong one, so the hint stays, and no answer is awaited.
+    msg::Merge copy = merge_of(page_[delivery.hint].hint);
+    copy.tentative = true;
+    actions->sends.push_back({delivery.to, std::move(copy)});
   }
   pump(now, actions);
 }

@@ -66,6 +66,7 @@ class HintReplay {
 
   void list_page(Instant now, RepairActions* actions);
   void plan(msg::Hint hint);
+  msg::Merge merge_of(const msg::Hint& hint);
   void pump(Instant now, RepairActions* actions);
   void settle(size_t hint, MemberNumber by);
   void finish_page(Instant now, RepairActions* actions);

@@ -99,6 +99,16 @@ TEST_F(HintReplayTest, ARefusalStrikesNothingAndTheHintIsListedAgain) {
   EXPECT_TRUE(take<msg::HintList>());
 }
 
+TEST_F(HintReplayTest, AnOwnerWhoseStartIsNotConfirmedGetsTheValueAndTheHintStays) {
+  answer_list({hint("k", {2})});
+  answer_merge(take<msg::Merge>()->second, Answer::refilling);
+  const auto copy = take<msg::Merge>();
+  ASSERT_TRUE(copy);
+  EXPECT_TRUE(copy->second.tentative);
+  answer_merge(copy->second, Answer::ok);
+  EXPECT_FALSE(take<msg::HintStrikes>());
+}
+
 TEST_F(HintReplayTest, AHintOfAnEarlierPurgeRoundIsStruck) {
   answer_list({hint("k", {2})});
   answer_merge(take<msg::Merge>()->second, Answer::stale_round);
