@@ -58,7 +58,7 @@ later versions, but repeats numbers after a restore.
 	The lock expires this long after its last renewal. The minimum is _2s_. Default: _30s_.
 
 *--wait* _DURATION_
-	Wait at most this long for the lock.
+	Wait at most this long for the lock. A request that is under way then still gets its *--timeout*.
 
 *-n*, *--nonblock*
 	Try only once. If the lock is held, name the holder on stderr and exit 123. This option and *--wait* exclude each other.
@@ -107,7 +107,8 @@ expires by itself.
 - A process that starts a session of its own, as a daemon does, is neither waited for nor stopped.
 - If both *kv-lock* and its guard get SIGKILL, as from *pkill -9 -f*, the command is killed, but its children go on.
 - If you delete a lock's key, a waiter can take the lock before the holder's next renewal notices the loss.
-- The lock depends on the cluster's time and on a majority of its key's replicas. *kv-consistency*(7) lists the failures that
+- The lock depends on the cluster's time and on a majority of the replicas of both its key and its fence, which may be on
+  different members. *kv-consistency*(7) lists the failures that
   break these, under LIMITS.
 
 # ENVIRONMENT

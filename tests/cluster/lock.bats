@@ -126,6 +126,21 @@ expire_lock() {
   kv-update --ttl 1ms job
 }
 
+@test "a lock whose fence is unavailable is not taken" {
+  start_cluster 2 --partitions 8
+  kv-keyspace create locks --kind cp --n 1
+  export KV_KEYSPACE=locks
+  local job
+  replica_of() { kv-explain --json "$1" | jq '.slots[0]'; }
+  for job in job{1..100}; do
+    [[ $(replica_of "$job") != 1 || $(replica_of "$job:fence") != 2 ]] || break
+  done
+  kv-cluster kill 2 kv-node
+  assert_exit 125 long_lock --timeout 5s --nonblock "$job" -- true
+  assert_message "its fence $job:fence: "
+  assert_exit 1 kv-get "$job"
+}
+
 @test "a holder renews its lock" {
   use_shared_locks
   hold

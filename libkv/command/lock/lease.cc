@@ -87,6 +87,7 @@ Status Lease::write_lock(const std::optional<Version>& version) {
   put.value = SharedBytes::copy_of(holder_);
   put.ttl = carried_ttl(ttl_);
   const Instant sent = session_.clock().now();
+  may_hold_ = true;
   KV_ASSIGN(version_, send(std::move(put)));
   renewed_at_ = sent;
   return {};
@@ -122,6 +123,10 @@ Status Lease::raise_fence() {
 Status Lease::acquire() {
   KV_ASSIGN(std::optional<Stored> stored, read(key_));
   while (!stored || stored->value == holder_) {
+    // The fence may have other replicas. Without them, taking the lock would only mislead others.
+    if (const auto fence = read(key_ + kFenceSuffix); !fence)
+      return fail(fence.error().kind,
+                  "its fence " + printable(key_ + kFenceSuffix) + ": " + fence.error().what);
     const Status written = write_lock(stored ? std::optional(stored->version) : std::nullopt);
     if (written) {
       KV_TRY(raise_fence());
@@ -147,6 +152,7 @@ Status Lease::renew() {
 }
 
 Status Lease::release() {
+  if (!may_hold_) return {};
   for (;;) {
     KV_ASSIGN(const std::optional<Stored> stored, read(key_));
     if (!stored || stored->value != holder_) return {};

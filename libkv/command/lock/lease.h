@@ -52,6 +52,7 @@ class Lease {
   std::string key_, holder_;
   Duration ttl_;
   bool keyspace_has_ttl_ = false;
+  bool may_hold_ = false;  ///< A put of the lock was sent.
   Version version_;
   Instant renewed_at_{};  ///< When the last successful put was sent.
   uint64_t fence_ = 0;
