@@ -23,18 +23,24 @@ void ask_until_none_lags(Clock& clock, Duration timeout, const Messages& message
   const Instant deadline = clock.now() + timeout;
   // The patience is short at first, because a paused member costs all of it.
   Duration patience = 500ms;
+  std::vector<std::string> reasons;
+  Instant reasons_hold_until{};
   for (Duration pause = 2ms;; pause = std::min(2 * pause, kPauseMax)) {
     const Instant asked = clock.now();
-    const std::vector<std::string> reasons = ask(patience);
-    if (reasons.empty()) return;
+    std::vector<std::string> found = ask(patience);
+    if (found.empty()) return;
     const Instant now = clock.now();
+    // A coordinator waits half of the patience for its member's daemons.
+    const bool is_slow = now - asked >= patience / 2;
+    // A short pause must not replace the daemons' own answers by "it does not answer".
+    if (!is_slow) reasons_hold_until = now + limits::patience_default;
+    if (!is_slow || asked >= reasons_hold_until) reasons = std::move(found);
     if (now >= deadline) {
       for (const std::string& reason : reasons) messages.say(reason + ": see kv-status");
       return;
     }
-    // A link may be slow. A coordinator waits half of the patience for its member's daemons.
-    if (now - asked >= patience / 2)
-      patience = std::max(patience, std::min(2 * patience, deadline - now));
+    // A link may be slow.
+    if (is_slow) patience = std::max(patience, std::min(2 * patience, deadline - now));
     sleep(pause);
   }
 }
