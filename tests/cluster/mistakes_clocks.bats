@@ -77,7 +77,7 @@ set_clock() {
   kv-dump >dump
   kv-cluster stop 1
   assert_exit 3 with_clock +2h kv-restore --timeout 200ms <dump
-  assert_message 'stopped at the first key with an expiry'
+  grep 'stopped at the first key with an expiry' err
 }
 
 @test "a lock with a ttl is not granted twice when a clock is ahead" {
