@@ -466,6 +466,7 @@ class World {
       if (useful) ++hints;
     }
     if (slots.size() < done.slots) blame("fewer slots hold it than the reply says");
+    if (done.slots + done.hints < done.needed) blame("the reply counts fewer than W places");
     const size_t places = slots.size() + (strict_ ? 0 : hints);
     if (places < 2) blame("acknowledged in fewer than W places");
   }
