@@ -155,6 +155,9 @@ std::string next_command(const ClusterSurvey& survey, const Report& members) {
       return voters_run ? "kv-wait --settled"
                         : "kv-member vouch " + std::to_string(member.member) +
                               ", if the voters cannot judge its start";
+  // Even a member that leaves must finish its refill, and accept-loss would wait for that.
+  for (const Report* row : full)
+    if (number_at(*row, {"refilling"}) > 0) return advice_for_full_disk(survey, *row);
   if (const KnownLosses losses = known_losses(survey); !losses.empty())
     return cannot_drop_lost_blocks(survey, losses) ? recipe("Data is corrupt")
                                                    : "kv-member accept-loss";

@@ -236,6 +236,20 @@ TEST(Remedies, NoChangeOfMembersIsAdvisedForAFullDiskWithoutTheVoters) {
   EXPECT_EQ(remedy_for_full_disk(survey, 2), recipe("The voters have lost their majority"));
 }
 
+TEST(Remedies, ALeavingMemberNeedsSpaceForItsRefillBeforeALossIsAccepted) {
+  Cluster cluster{.map = map_with(2, {.n = 1}), .full = {2}};
+  ASSERT_TRUE(cluster.run("kv-member remove 2"));
+  ClusterSurvey survey = cluster.survey();
+  Report& node = (*survey.members[1].status)["node"];
+  for (PartitionId id = 0; id < cluster.map.partitions(); ++id)
+    node["copies_refilling"].append(
+        Report::object().set("placement", cluster.map.placements[0].id).set("partition", id));
+  node.set("refilling", cluster.map.partitions());
+  EXPECT_TRUE(text_at(status_of(survey), {"verdict", "next"}).starts_with("df -h"));
+  node.set("disk_is_full", false);
+  EXPECT_EQ(text_at(status_of(survey), {"verdict", "next"}), "kv-member accept-loss");
+}
+
 TEST(Remedies, DataIsNotSentToDisksThatCannotHoldIt) {
   ::unsetenv("KV_CLUSTER_DIR");
   ClusterSurvey survey = Cluster{.map = map_with(4, {.n = 3}), .full = {4}}.survey();
