@@ -176,6 +176,7 @@ void Nemesis::strike(FaultClass fault) {
       return fill_a_disk();
     case FaultClass::clock_jump:
       count(fault);
+      cluster_.history().note_clocks_apart();
       return any_member().shift_wall(between(-5s, 5s));
     case FaultClass::map_change:
       return change_map();
