@@ -141,7 +141,7 @@ TEST_F(MapChangeTest, CopiesAreCountedByDataCentre) {
   for (const PartitionRow& row : placement.table)
     EXPECT_TRUE(row.slots[0].owner == 3 || row.slots[1].owner == 3);
   map_ = *with_keyspace(map_, {.name = "b", .n = 2});
-  EXPECT_NE(map_.keyspace("b")->placement, placement.id);
+  EXPECT_NE(map_.keyspace("b")->placement, map_.keyspace("a")->placement);
 }
 
 TEST_F(MapChangeTest, AMemberIsRelabelledAndMoves) {
