@@ -58,7 +58,7 @@ later versions, but repeats numbers after a restore.
 	The lock expires this long after its last renewal. The minimum is _2s_. Default: _30s_.
 
 *--wait* _DURATION_
-	Wait at most this long for the lock. A request that is under way then still gets its *--timeout*.
+	Wait at most this long for the lock.
 
 *-n*, *--nonblock*
 	Try only once. If the lock is held, name the holder on stderr and exit 123. This option and *--wait* exclude each other.
