@@ -242,26 +242,50 @@ class TowardsPlan final : private NextRing {
 
   RingStep turn_back() {
     for (Placement& placement : next_.placements) {
-      if (!std::any_of(placement.table.begin(), placement.table.end(), moves)) continue;
-      const auto plan = compute_table(placement, map_.partition_bits, owners_of(placement),
-                                      placement.table, limits::fallbacks_default);
-      if (!plan) continue;
-      for (PartitionId id = 0; id < placement.table.size(); ++id)
-        turn_back(&placement.table[id], holders_of(plan->table[id].slots));
+      for (const auto& [id, index] : needless_moves(placement)) {
+        PartitionRow* row = &placement.table[id];
+        std::vector<Slot> slots = row->slots;
+        slots[index] = {slots[index].owner, 0, SlotStage::stable};
+        count("moves undone");
+        change(row, std::move(slots), row->fallbacks);
+      }
     }
     return finish(0);
   }
 
  private:
-  /// A successor that is not ready may be read by the map that it holds: its move stays.
-  void turn_back(PartitionRow* row, const Members& wanted) {
-    std::vector<Slot> slots = row->slots;
-    for (Slot& slot : slots) {
-      if (!is_in_vain(slot, wanted) || ready_.count(slot.successor) == 0) continue;
-      slot = {slot.owner, 0, SlotStage::stable};
-      count("moves undone");
+  /// A partition, and the index of a slot in its row.
+  using SlotPlace = std::pair<PartitionId, size_t>;
+
+  /// Returns the moves that neither the present plan wants, nor the plan that follows once they are
+  /// undone. A plan depends on the table that it starts from, so without the second condition a
+  /// move could be begun and undone for ever.
+  std::vector<SlotPlace> needless_moves(const Placement& placement) const {
+    std::vector<SlotPlace> places;
+    for (PartitionId id = 0; id < placement.table.size(); ++id) {
+      const std::vector<Slot>& slots = placement.table[id].slots;
+      // A successor that is not ready may be read by the map that it holds, so its move stays.
+      for (size_t index = 0; index < slots.size(); ++index)
+        if (ready_.contains(slots[index].successor)) places.emplace_back(id, index);
     }
-    if (slots != row->slots) change(row, std::move(slots), row->fallbacks);
+    if (places.empty()) return places;
+    std::vector<PartitionRow> start = placement.table;
+    for (bool is_first = true; !places.empty(); is_first = false) {
+      const auto plan = compute_table(placement, map_.partition_bits, owners_of(placement), start,
+                                      limits::fallbacks_default);
+      if (!plan) return {};
+      const size_t wanted = std::erase_if(places, [&](const SlotPlace& place) {
+        return !is_in_vain(placement.table[place.first].slots[place.second],
+                           holders_of(plan->table[place.first].slots));
+      });
+      if (wanted == 0 && !is_first) break;
+      start = placement.table;
+      for (const auto& [id, index] : places) {
+        Slot& slot = start[id].slots[index];
+        slot = {slot.owner, 0, SlotStage::stable};
+      }
+    }
+    return places;
   }
 
   /// Active members; new ones once they hold the map.

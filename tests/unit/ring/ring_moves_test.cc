@@ -258,7 +258,7 @@ bool has_enough_hosts(const ClusterMap& map) {
 
 /// Labels, weights, and who comes and goes in the midst of moves, are random: each map is sound,
 /// and in the end everybody has what the table of the present members says.
-RC_GTEST_PROP(RingMoves, ComeToRestWhateverChanges, (uint64_t seed)) {
+bool comes_to_rest(uint64_t seed) {
   Random random(seed);
   std::vector<MemberInfo> members;
   const auto labels = [&](MemberNumber number) {
@@ -291,13 +291,21 @@ RC_GTEST_PROP(RingMoves, ComeToRestWhateverChanges, (uint64_t seed)) {
     if (!next) continue;
     const Status sound = check(*next);
     if (!sound && what < 3) continue;  // A host with two racks, say.
-    RC_ASSERT(sound.has_value());
+    if (!sound) return false;
     map = std::move(*next);
   }
-  if (!has_enough_hosts(map)) return;
+  if (!has_enough_hosts(map)) return true;
   run(&map);
-  RC_ASSERT(!map.placements[0].grows);
-  RC_ASSERT(!::testing::Test::HasFailure());
+  return is_at_rest(map) && !map.placements[0].grows;
+}
+
+RC_GTEST_PROP(RingMoves, ComeToRestWhateverChanges, (uint64_t seed)) {
+  RC_ASSERT(comes_to_rest(seed));
+}
+
+/// With this seed, a plan wants a move only as long as the move has not begun.
+TEST(RingMoves, NoMoveIsBegunAndUndoneForEver) {
+  EXPECT_TRUE(comes_to_rest(30980746979123399));
 }
 
 }  // namespace
