@@ -100,7 +100,7 @@ restart the coordinators. A longer one helps with slow disks and networks. A req
 timeout: 1.1 seconds by default, and 0.44 seconds with *--timeout 2s*.
 
 A request of any keyspace that cannot do without replicas which answer nobody is refused when their patience is over. Later ones ask those
-replicas for at most 250 ms (a scan: one second), and are then refused, too. A client repeats such a request until its timeout is over.
+replicas for at most 250 ms, and are then refused, too. A client repeats such a request until its timeout is over.
 
 The coordinator measures silence for each member, not for each request, and probes all replicas once one is late. Only the first
 requests after a failure therefore have to wait. A coordinator that was paused does not count its own pause as the others' silence.

@@ -166,10 +166,7 @@ struct SimCluster::Witness {
     waits.saw_request(from, to, scan.id, scan.keyspace + ": a scan", now);
   }
   void on(msg::GetDone&& done) const { waits.saw_reply(to, done.id, now); }
-  void on(msg::ScanDone&& done) const {
-    if (done.answer != Answer::ok) return waits.saw_failed_scan(to, done.id, now);
-    waits.saw_reply(to, done.id, now);
-  }
+  void on(msg::ScanDone&& done) const { waits.saw_reply(to, done.id, now); }
   void on(msg::PutDone&& done) const {
     waits.saw_reply(to, done.id, now);
     cluster.round_judge_.saw_put_done(from, to, done, now);

@@ -20,20 +20,16 @@ void WaitJudge::saw_reply(SimHost to, msg::RequestId id, Instant now) {
   if (const auto request = open_.extract({to, id})) judge(request.mapped(), now);
 }
 
-void WaitJudge::saw_failed_scan(SimHost to, msg::RequestId id, Instant now) {
-  if (const auto request = open_.extract({to, id})) judge(request.mapped(), now, 4 * kProbesMax);
-}
-
 void WaitJudge::saw_asked(SimHost from, SimHost to, Instant now) {
   if (dark_.contains(to)) first_in_vain_.try_emplace(from, now);
 }
 
-void WaitJudge::judge(const Request& request, Instant now, Duration probes_max) {
+void WaitJudge::judge(const Request& request, Instant now) {
   constexpr Duration kAtFirst = limits::patience_default + kMargin;
   const auto first = first_in_vain_.find(request.coordinator);
   const bool is_known = first != first_in_vain_.end() && request.sent > first->second + kAtFirst;
   const Duration waited = now - request.sent;
-  if (waited <= (is_known ? probes_max : kAtFirst)) return;
+  if (waited <= (is_known ? kProbesMax : kAtFirst)) return;
   history_.stale(request.what + ": kept waiting for " + std::to_string(waited / 1ms) +
                  " ms by member " + std::to_string(request.coordinator) +
                  (is_known ? ", which knew of the dark members" : ""));

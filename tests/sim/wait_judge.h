@@ -28,8 +28,6 @@ class WaitJudge {
   void end(Instant now);
   /// `what` names the request in a violation.
   void saw_request(SimHost from, SimHost to, msg::RequestId id, std::string what, Instant now);
-  /// A scan that fails has given each dark member the longer time of a page.
-  void saw_failed_scan(SimHost to, msg::RequestId id, Instant now);
   void saw_reply(SimHost to, msg::RequestId id, Instant now);
   /// The coordinator on `from` has asked the kv-node on `to` something.
   void saw_asked(SimHost from, SimHost to, Instant now);
@@ -40,7 +38,7 @@ class WaitJudge {
     std::string what;
     Instant sent{};
   };
-  void judge(const Request& request, Instant now, Duration probes_max = kProbesMax);
+  void judge(const Request& request, Instant now);
 
   History& history_;
   std::set<SimHost> dark_;

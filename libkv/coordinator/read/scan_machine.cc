@@ -88,15 +88,17 @@ void ScanMachine::send_page(MemberNumber member, Stream& stream, const Step& ste
   page.to = request_.reverse ? stream.cursor : request_.to;
   page.reverse = request_.reverse;
   if (plan_.span.size() < plan_.map->partitions()) page.span = plan_.span;
-  page.records_max = records_per_page(stream);
+  // A member that is given up has only the time of a get, so it is asked for one record at first.
+  const Candidate& candidate = plan_.candidates.at(member);
+  page.records_max = candidate.up ? records_per_page(stream) : 1;
   page.outlined = request_.keys_only || request_.outlined;
   if (stream.record_bytes == 0) page.record_bytes_max = limits::large_record_bytes;
   stream.waiting = true;
   // A page is much more work than a get.
   const Duration patience =
-      plan_.candidates.at(member).patience * 4 + 3 * patience_for(stream.record_bytes);
+      candidate.patience * (candidate.up ? 4 : 1) + 3 * patience_for(stream.record_bytes);
   stream.due = step.now() + std::min(patience, step.part_until(deadline_, 3));
-  Patience::look_soon(plan_.candidates.at(member), step.at, &stream);
+  Patience::look_soon(candidate, step.at, &stream);
   step.send(member, std::move(page));
 }
 
