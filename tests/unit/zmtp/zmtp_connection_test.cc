@@ -50,6 +50,7 @@ TEST_F(ZmtpConnectionTest, SaysGreetingAndReadyAtOnceAndMessagesOnlyAfterTheRead
   ASSERT_TRUE(connection);
   ASSERT_TRUE((*connection)->send("hello", limit()));
   EXPECT_EQ((*connection)->receive(limit()).error().kind, ErrorKind::unavailable);
+  server.finish();
   EXPECT_EQ(first, zmtp_greeting() + zmtp_ready("DEALER"));
   EXPECT_EQ(second, message("hello"));
 }
@@ -152,6 +153,7 @@ TEST_F(ZmtpConnectionTest, PingIsAnsweredBetweenMessages) {
   ASSERT_TRUE(connection);
   EXPECT_EQ((*connection)->receive(limit())->view(), "after");
   EXPECT_FALSE((*connection)->receive(limit()));
+  server.finish();
   EXPECT_EQ(answer, pong);
 }
 
