@@ -12,89 +12,81 @@ kv-del - delete keys
 
 # DESCRIPTION
 
-Deletes each _KEY_, one after the other. With *-* in place of the keys, or with a format, it deletes all
-keys on stdin. Without a format each line is a key, taken as it is. *kv-scan --keys* writes each of these
-formats. Do not forget its *--keys*: with *-0*, each value would be taken for a key, and that key deleted.
-Without a format, *kv-del* warns of the first line that looks like a pair. Deleting a key that is not there succeeds, too (exit 0).
+*kv-del* deletes each _KEY_ in turn, or all keys with a prefix. Deleting a key that does not exist is not an error.
 
-With *--prefix* it deletes all keys that begin with _P_. On a terminal it first counts them and asks. If _P_ includes a whole key group with its last
-separator (*kv-keyspace*(1)), only one partition is searched. The keys are still deleted separately, so a reader may see a part of the group.
+```
+$ kv-del greeting
+$ kv-del --prefix tmp:
+```
 
-A delete is a put of a tombstone, so that replicas which missed it learn of it. Without a
-context it deletes every value that the replicas report, whatever its timestamp, so it may also remove a put that overlaps
-it. With *--context* it deletes exactly what that get has shown, and what others have put since stays. In an *--lww* keyspace
-it deletes that, too.
+A delete writes a tombstone, from which replicas that missed the delete learn of it later. Without *--context*, it removes
+every value that the replicas report, whatever its timestamp, so it may also remove a concurrent put.
 
-Of a stream, records are sent in batches, many being on their way at once, in bounded memory. A record
-that is bad, refused or unknown costs only itself: it is told on stderr (the first ten of
-them) and goes to the file of *--rejects*. Two records of one key in one stream may be stored in
-either order. At the end a line on stderr says how many were read, deleted and
-rejected, in how many seconds, and how many a second; on a terminal the same is shown meanwhile.
+## Keys from stdin
 
-A stream starts with eight records under way. That number grows to 2,048, or 8 MiB, while answers
-come quickly or members are down. It shrinks when answers slow down. Replicas read each value that is
-replaced or deleted. So if many large values suddenly follow small ones, some records may run out of
-time; a longer *--timeout* helps.
+With *-* or a format option, *kv-del* deletes the keys on stdin. Without a format, each line is one literal key.
+
+*kv-scan --keys* writes each of these formats. *Do not forget --keys*: with *-0*, each value would be read as another key to
+delete. Without a format, *kv-del* warns of the first line that looks like a key with a value.
+
+The keys are sent in parallel batches, and a key that fails does not stop the others. Two records with the same key may be
+applied in either order. *Streams* in *kv-put*(1) describes the error reports, the summary line, and why deleting large
+values may need a longer *--timeout*.
 
 # OPTIONS
 
 *--prefix* _P_
-	Delete all keys that begin with _P_, which must not be empty, in batches and bounded memory. On a
-	terminal their number is shown, and only *y* or *yes* deletes them; after any other answer the
-	exit code is 1. Without a terminal it needs *--yes*. It is no snapshot: a key that is put
-	meanwhile may be deleted or stay. After a failure or interruption, run the command again.
+	Delete all keys that begin with _P_, which must not be empty. *kv-del* first counts the keys and asks for confirmation.
+	Answer *y* or *yes* to delete them.
+
+	The keys are deleted in batches, in bounded memory, and not atomically: a key that is written meanwhile may or may not be
+	deleted. After a failure or interruption, run the command again.
+
+	If _P_ includes a key group's name and its last separator (*kv-keyspace*(1)), only one partition is searched. A reader can
+	still see the group partly deleted.
 
 *--yes*
-	With *--prefix*: do not ask, and do not count.
+	With *--prefix*: delete without counting or asking. This is required if there is no terminal.
 
 *-0*, *--null*
-	Read keys, each ending in NUL, from stdin.
+	Read NUL-terminated keys from stdin.
 
 *--jsonl*
-	Read JSON Lines from stdin, each an object with _key_ or _key\_b64_ (base64), so that any key
-	can be given, one with a NUL, too; and _context_ if any, which counts in place of
-	*--context*. Other members are passed over: what *kv-scan* and *kv-get* wrote can be read.
+	Read JSON Lines from stdin. Each object has _key_ or _key\_b64_ (base64), and may have a _context_, which overrides
+	*--context*. Other fields are ignored, so the output of *kv-scan* and *kv-get* is valid input.
 
 *--tsv*
-	Read keys, a line each, escaped as *kv-scan --keys --tsv* writes them, from stdin.
+	Read one key per line from stdin, escaped as *kv-scan --keys --tsv* writes it.
 
 *--context* _FILE_
-	Delete only what the context in _FILE_ has seen, as *kv-get --context-to* saved it.
-
-*--if-absent*
-	In a linearizable keyspace: only if there is no value, which deletes nothing. Else nothing changes, and the exit code is 5.
+	Delete only the values that were read when *kv-get --context-to* saved _FILE_. Values written since then remain, except in
+	a last-write-wins keyspace. In a linearizable keyspace, this is the same as *--if-context*.
 
 *--if-present*
-	The same, only if there is a value.
+	Delete only if the key exists; otherwise exit 5. All three conditions need a linearizable keyspace.
+
+*--if-absent*
+	Succeed only if the key does not exist. This never deletes a value.
 
 *--if-context* _FILE_
-	The same, only if the key is still as the context in _FILE_ has seen it. *--context* means the same there.
+	Delete only if the key has not changed since the context in _FILE_ was saved.
 
 ; include w
 
-*--strict*
-	Count only the key's own slots, no hints.
+; include strict
 
 *--rejects* _FILE_
-	Of a stream: write each record that was not deleted to _FILE_, as JSON Lines with _record_
-	(its line, or with *-0* its number, from 1) and _reason_. Where the key itself was bad, _raw_ or _raw\_b64_ is what
-	was read; over a limit only its start, and _cut_ is true. Any other stands there as _key_
-	or _key\_b64_, and its context: *kv-del --jsonl* <_FILE_ tries them again.
+	With keys from stdin or *--prefix*: write each key that failed to _FILE_, with its context and the reason. *kv-put*(1)
+	describes the format. *kv-del --jsonl* <_FILE_ retries the keys.
 
-*--resume* _FILE_
-	Of a stream: keep in _FILE_ how many records are settled, from the start of the input,
-	about once a second; and if _FILE_ has a number, pass over so many first. Give the same
-	input again after an interruption. Refused records count as settled; from the first
-	one on that was unavailable or unknown nothing does, so that it is tried again. The
-	last ones may be deleted twice, which is harmless. An input with fewer records than
-	_FILE_ says is refused (exit 2): it is not the same.
+; include resume
 
 ; include keyspace
 
 ; include endpoint
 
 ; include timeout
-	Each key has that time.
+	The limit applies to each key.
 
 ; include config
 
@@ -104,39 +96,36 @@ time; a longer *--timeout* helps.
 
 # TEXT INPUT
 
-Keys on stdin may be text as Windows, Excel and PowerShell save it. Lines may end in CR LF or be
-blank, and a byte-order mark is not part of the first key. UTF-16 with such a mark is converted. Input
-that is not text, such as a compressed file, is refused as a whole (exit 2). *-0* takes every byte as it
-is.
+; include key-input
 
 # EXIT STATUS
 
-If several things went wrong, the gravest decides: 7, 8, 2, 6, 4, 3, 5, 1.
+; include exit-order
+With several keys, the code describes those that failed; the others are deleted.
 
 *0*
-	Deleted, on the disks of W replicas; or not there.
+	The delete is on the disks of W replicas, or the key did not exist.
 
 *1*
-	The question of *--prefix* was not answered with yes: nothing was deleted.
+	You did not confirm *--prefix*, and nothing was deleted.
 
 *2*
-	Usage, a malformed setting, bad input, no such keyspace, over a limit, W above N, a
-	context that is damaged.
+	Invalid usage, setting or input, no such keyspace, a limit exceeded, W above N, or a damaged context.
 
 *3*
-	Unavailable: nothing was stored. Try again.
+	Unavailable: the key was not deleted. It is safe to retry.
 
 *4*
-	Unknown: too few answers in time, and it may have been stored. Read, then decide.
+	Unknown outcome: too few replicas answered in time, and the key may have been deleted. Read it before you retry.
 
 *5*
-	The condition is not met, and the key is as it was. In a stream the others are deleted.
+	The condition was not met, and the key is unchanged.
 
-*6*
-	Too many replicas found the key's data corrupt: the others are too few, and trying
-	again does not help. Nothing was stored.
+; include exit-corrupt
+	The key was not deleted.
 
 ; include exit-denied
+; include exit-read-only
 
 *8*
 	A file could not be read or written.
@@ -147,9 +136,9 @@ If several things went wrong, the gravest decides: 7, 8, 2, 6, 4, 3, 5, 1.
 
 # EXAMPLES
 
+Delete a range of keys, the keys listed in a file, and a key that contains a NUL:
+
 ```
-$ kv-del greeting
-$ kv-del --prefix tmp:
 $ kv-scan --from log:2025 --to log:2026 --keys -0 | kv-del -0
 $ kv-del - <keys.txt
 $ printf '%s\\n' '{"key":"a\\u0000b"}' | kv-del --jsonl

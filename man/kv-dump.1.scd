@@ -6,57 +6,74 @@ kv-dump - write a keyspace to stdout, for kv-restore
 
 # SYNOPSIS
 
-*kv-dump* [options] >_FILE_
+*kv-dump* [options] >_FILE_++
+*kv-dump* *--from* _DIR_ [*--as-of* _TIME_] [*--jsonl*] [options]
 
 # DESCRIPTION
 
-Writes all keys of a keyspace, or those with a prefix, to stdout, in the order of their bytes: with
-their values, all siblings, and the instants at which they expire. Deleted keys are not in it. The stream is
-binary and checksummed; *kv-format*(5) describes it. *kv-restore*(1) reads it, in this cluster or
-another. A dump does not record the keyspace's settings, such as its key groups. To save all keyspaces with their settings, use *kv-backup*(1).
+*kv-dump* writes one keyspace to stdout, from the cluster or from a backup. *kv-restore*(1) loads the dump into the same
+cluster or another one. This replaces the previous dump only if the new one is complete:
 
-Equal contents give equal dumps: nothing of the cluster, the time or the keyspace's name is in them.
+```
+$ kv-dump --keyspace shop >shop.new && mv shop.new shop.dump
+```
 
-A dump is no snapshot. A key that is put or deleted meanwhile may be in it or not; a key that is there all
-the time is in it once. It holds one page of the keyspace in memory at a time.
+A dump holds the keys in byte order, with all their siblings and expiry times. It does not hold deleted keys, or the
+keyspace's settings, such as its key groups. To save all keyspaces with their settings, use *kv-backup*(1).
 
-At the end a line on stderr says how many keys and bytes there were; on a terminal the same is shown
-meanwhile. If a page fails, the dump lacks its end, and *kv-restore* reports it as cut. So check the exit
-code. A dump also fails (exit 3) if its keyspace is emptied or recreated while it runs.
+The format is binary and checksummed (*kv-format*(5)), and *kv-dump* refuses to write it to a terminal. It does not record the
+cluster, the time or the keyspace's name, so equal contents give identical dumps.
 
-## Which copies it reads
+A dump is not a snapshot: it may or may not include writes and deletes that happen while it runs. A key that exists the whole
+time is included exactly once. The keyspace is read page by page, in bounded memory.
 
-It reads every copy that can be reached, and merges them. Unlike *kv-scan*(1) it is *strict* by default: R of
-the members that own a key must answer, and must have all of their data. A sloppy scan also counts a member
-that was wiped and is still being filled, beside one whole copy. If another member is down at the same time, the newest
-keys could be missing from a dump that looks whole. A strict dump then fails as *unavailable* (exit 3), on the day
-of the backup and not on that of the restore.
+A final line on stderr counts the keys and bytes; on a terminal, it also shows progress. Always check the exit code: a failed
+run leaves a truncated dump, which *kv-restore* reports as an error.
 
-A strict dump also fails while a partition has no whole copy (*kv-member accept-loss*), or depends on members whose start the
-voters have not judged. Two options rescue data from a cluster that cannot be repaired:
+## Which replicas are read
 
-- *--r 1* also reads a copy whose start has not been judged, if no other copy answers.
-- *--sloppy* also reads what is left of a partition whose copies have all lost data. It still needs R replicas, so add *--r 1*.
+*kv-dump* merges all replicas that it can reach. Unlike *kv-scan*(1), it is *strict* by default: R of each key's own replicas
+must answer, and must have all their data. A sloppy read needs only one complete replica, and also counts one that was wiped
+and is still refilling. If another member is down at that time, the newest keys could be missing without any sign. A strict
+dump exits 3 instead, so you learn of the problem before you need the dump.
 
-If the dump had to rely on such copies, it warns on stderr that keys may be missing or old, and exits 0. Do not let it replace
-a good backup.
+A strict dump also fails if all replicas of a partition have lost data (see *kv-member accept-loss*), or if it needs restarted
+members whose data the voters have not yet confirmed. Two options rescue data from a cluster that cannot be repaired:
+
+- *--r 1* reads an unconfirmed replica if no other answers.
+- *--sloppy* reads what is left of a partition whose replicas have all lost data. It still needs R replicas, so add *--r 1*.
+
+If *kv-dump* had to use such replicas, it warns that keys may be missing or old, and exits 0. Do not replace a good backup
+with that dump.
 
 # OPTIONS
 
 *--prefix* _P_
-	Only keys that begin with _P_.
+	Dump only keys that begin with _P_.
+
+*--from* _DIR_
+	Read the keyspace from the backup _DIR_, or from the newest backup in _DIR_ (see *CHOOSING A BACKUP* in *kv-backup*(1)).
+	This needs no cluster, and cannot be combined with *--r* or *--sloppy*. The keyspace's files are verified first. An
+	incremental backup also gives a full dump. Values that have expired since the backup are included.
+
+; include as-of
+
+*--jsonl*
+	With *--from*: print JSON Lines as *kv-scan --jsonl* does, without expiry times or a summary line. A key that has siblings
+	is printed with a null value (exit 5); to see its values, restore the dump into a scratch keyspace. If the backup cannot be
+	read, the last line has a null key.
 
 ; include r
 
 *--sloppy*
-	Count stand-ins with their hints, and members that are still being filled, as replicas.
+	Also count fallbacks with their hints, and replicas that are refilling, towards R.
 
 ; include keyspace
 
 ; include endpoint
 
 ; include timeout
-	Each page has that time.
+	The limit applies to each page.
 
 ; include config
 
@@ -67,23 +84,26 @@ a good backup.
 # EXIT STATUS
 
 *0*
-	All was written.
+	All keys were written.
 
 *2*
-	Usage, a malformed setting, no such keyspace, R above N.
+	Invalid usage or setting, no such keyspace, or R above N. With *--from*: no backup matches, it is unclear which is the
+	newest, or the backup lacks the keyspace.
 
 *3*
-	Unavailable: for some partition too few replicas answered in time, or no whole copy is left; or the keyspace was emptied.
-	The dump is cut.
+	Unavailable: too few replicas of a partition answered in time, all of them have lost data, or the keyspace was emptied or
+	recreated during the dump.
 
-*6*
-	Too many replicas found the data corrupt: the others are too few, and trying again
-	does not help. The dump is cut.
+*5*
+	With *--jsonl*: a key has siblings.
+
+; include exit-corrupt
+	With *--from*: the backup is damaged.
 
 ; include exit-denied
 
 *8*
-	stdout could not be written.
+	stdout could not be written, or the backup could not be read.
 
 # ENVIRONMENT
 
@@ -91,30 +111,30 @@ a good backup.
 
 # EXAMPLES
 
-A dump that takes its name only once it is whole:
+Look up keys in yesterday's backup:
 
 ```
-$ kv-dump >backup.new && mv backup.new backup
+$ kv-dump --from /var/backups/kv --as-of yesterday --prefix user:7 --jsonl
 ```
 
-A part, compressed. Without *pipefail* a dump that fails would replace the last one:
+Dump one prefix and compress it. Without *pipefail*, a failed dump would replace the previous one.
 
 ```
 $ set -o pipefail
 $ kv-dump --prefix user: | zstd >users.new && mv users.new users.zst
 ```
 
-To another cluster, or another keyspace of this one:
+Copy a keyspace to another cluster, or to another keyspace:
 
 ```
 $ kv-dump | KV_ENDPOINT=tcp://127.0.0.1:8003 kv-restore
 $ kv-dump | kv-restore --keyspace copy
 ```
 
-Has anything changed since?
+Check whether a keyspace has changed since it was dumped:
 
 ```
-$ kv-dump | cmp - backup
+$ kv-dump --keyspace shop | cmp - shop.dump
 ```
 
 # SEE ALSO

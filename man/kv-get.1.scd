@@ -13,126 +13,117 @@ kv-get - print the value of a key
 
 # DESCRIPTION
 
-With one _KEY_ and no format: prints its value, byte for byte. Nothing is added, but on a
-terminal a newline if the value does not end in one. The key may come on stdin, as a line, if _KEY_ is *-*.
+*kv-get* prints the value of _KEY_, or exits 1 if the key does not exist:
 
-With a format (needed for several keys): prints records, in the order asked for, many requests being
-on their way at once. A key that is not there is told on stderr and left out. With *-* in place
-of the keys they are read from stdin: each ending in NUL with *-0*, JSON Lines with *--jsonl*,
-escaped lines with *--tsv*, and lines as they are otherwise (that is, with *--meta* or *--siblings*
-alone). *kv-scan --keys* writes each of these formats. If the value of a key on stdin cannot be shown,
-the record is printed without a value, as *kv-scan*(1) describes, so that the next command of a pipeline
-notices.
+```
+$ kv-get greeting
+hello
+```
 
-A key whose writers did not know of each other has *siblings*. They are not guessed between:
-the key is told on stderr, and the exit code is 5. *--siblings* shows them.
+The value is printed byte for byte. Only on a terminal is a missing final newline added. If _KEY_ is *-*, the key is read
+from stdin, as one line.
 
-How many replicas are asked, and what follows from it, is told in *kv-consistency*(7).
+Concurrent writes can leave a key with several values, called *siblings*. *kv-get* does not choose between them: it names
+the key on stderr and exits 5. Use *--siblings* to see them. *kv-consistency*(7) explains how many replicas are read, and
+what that guarantees.
+
+## Several keys
+
+To print several keys, choose a format: *-0*, *--tsv* or *--jsonl*. The keys are fetched in parallel and printed in the
+order given. A key that does not exist is reported on stderr and skipped.
+
+With *-*, the keys are read from stdin in the same format, as *kv-scan --keys* writes them. If you give *--meta*,
+*--siblings* or *--to* without a format, each line is one literal key. If the value of a key from stdin cannot be read or
+printed, the output marks it as missing (see *kv-scan*(1)), so that the next command in a pipeline notices.
 
 # OPTIONS
 
 *--siblings*
-	JSON Lines: a line for each sibling, with its _dot_ beside key and value, and the
-	_context_ that covers all of them.
+	Print JSON Lines, one line per sibling. Each has the key, the value, the sibling's _dot_, and the _context_ that covers
+	all siblings.
 
 *--meta*
-	JSON Lines with _timestamp_ (when it was put), _expiry_ (or null) and _size_ beside each
-	value, and the _context_.
+	Print JSON Lines that also have each value's _timestamp_ (when it was written), _expiry_ (or null), _size_ and _context_.
 
 *--context-to* _FILE_
-	Save the causal context of the one _KEY_ in _FILE_: a line of text, to be given to
-	*kv-put --context* unchanged. Also where there is no such key. _FILE_ is emptied first: it
-	stays empty if the get fails, or finds siblings and was not asked to show them, so that
-	no older context is taken for this one's. It is written before stdout is closed, and may
-	be a pipe, such as *>(*_command_*)*.
+	Save the causal context of a single _KEY_ in _FILE_, even if the key does not exist. The context is one line of text;
+	pass it unchanged to *kv-put --context*.
+
+	_FILE_ is emptied first, so that an old context cannot be used by mistake. It stays empty if the read fails, or finds
+	siblings without *--siblings*. It is written before stdout is closed, and may be a pipe, such as *>(*_command_*)*.
 
 *-0*, *--null*
-	Records as _KEY_ NUL _VALUE_ NUL; keys on stdin end in NUL.
+	Print NUL-terminated keys and values. Keys on stdin end in NUL.
 
 *--jsonl*
-	Records as JSON Lines, with the _context_; keys on stdin as JSON Lines.
+	Print JSON Lines, including the _context_. Keys on stdin are JSON Lines.
 
 *--tsv*
-	Records as _KEY_ TAB _VALUE_, escaped; keys on stdin a line each, escaped likewise.
+	Print tab-separated keys and values. Keys on stdin are escaped, one per line.
 
 ; include r
 
-*--strict*
-	Count only what the key's own slots hold durably, no hints.
+; include strict
 
 *--to* _DIR_
-	Write each value into a file below _DIR_. The key is the file's path there, as *kv-put --files* has
-	stored it. Keys may come on stdin, as above. Missing directories are made, and existing files are
-	replaced. A key that would leave _DIR_ is refused (exit 2): one that begins with a slash, has a part
-	_.._, or has a symbolic link on its way.
+	Write each value to the file _DIR_/_KEY_. This is the reverse of *kv-put --files*. Missing directories are created, and
+	existing files are replaced. A key that could lead outside _DIR_ is refused (exit 2): it must not begin with a slash,
+	and no component of it may be _.._ or a symbolic link.
 
 ; include keyspace
 
 ; include endpoint
 
 ; include timeout
-	Each key has that time. A value of more than 2 MiB gets the extra time that it needs.
+	The limit applies to each key, and is extended for a value of more than 2 MiB.
 
 ; include config
 
 *--trace*
-	Print on standard error how long each request took, earlier tries included, and how long the coordinator that
-	answered it; then what that asked each replica for, in microseconds since it took up the request. A put is made by one
-	replica (_mint_) and copied to the others (_merge_, _store a hint_); a linearizable one has two rounds (_prepare_,
-	_accept_). _no answer yet_: the quorum did not need it. A coordinator of an earlier version tells nothing, nor does one
-	that hands a contended linearizable key on to another.
+	Print on stderr how long each request took, including retries, and how long its coordinator took. The lines after that
+	show what the coordinator asked of each replica, in microseconds since it began the request.
+
+	One replica creates the new version for a put (_mint_), which is then copied to the others (_merge_, _store a hint_). A
+	linearizable put has two rounds (_prepare_, _accept_). _no answer yet_ means that the quorum was reached without that
+	replica. A coordinator reports no details if it runs an older version, or if it forwards a contended linearizable key to
+	another coordinator.
 
 ; include help
 
 # FORMATS
 
-*-0*
-	_KEY_ NUL _VALUE_ NUL ... Any bytes but NUL.
-
-*--tsv*
-	_KEY_ TAB _VALUE_ NEWLINE. The bytes tab, newline, carriage return, backslash and NUL are
-	written \\t \\n \\r \\\\ \\0, and a byte-order mark that begins a key \\ufeff. Any bytes.
-
-*--jsonl*
-	An object a line: _key_ and _value_; _key\_b64_ or _value\_b64_, in base64, where the bytes are
-	not UTF-8; _context_. Any bytes.
+; include formats
 
 # TEXT INPUT
 
-Keys on stdin may be text as Windows, Excel and PowerShell save it. Lines may end in CR LF or be
-blank, and a byte-order mark is not part of the first key. UTF-16 with such a mark is converted. Input
-that is not text, such as a compressed file, is refused as a whole (exit 2). *-0* takes every byte as it
-is.
+; include key-input
 
 # EXIT STATUS
 
-If several things went wrong, the gravest decides: 7, 8, 2, 6, 4, 3, 5, 1.
+; include exit-order
 
 *0*
-	All were found.
+	All keys were found.
 
 *1*
-	No such key.
+	A key does not exist.
 
 *2*
-	Usage, a malformed setting, no such keyspace, over a limit, R above N, a value that the
-	format cannot show.
+	Invalid usage or setting, no such keyspace, a limit exceeded, R above N, or a value that the format cannot represent.
 
 *3*
-	Unavailable: too few replicas, or no coordinator, answered in time. The message names
-	the endpoints that were tried and what each of them said.
+	Unavailable: no coordinator, or too few replicas, answered in time. The message lists the endpoints that were tried,
+	with the error from each.
 
 *5*
-	Siblings where one value was asked for.
+	A key has siblings, and *--siblings* was not given.
 
-*6*
-	Too many replicas found the data corrupt: the others are too few, and trying again
-	does not help. One that is corrupt beside enough others does no harm.
+; include exit-corrupt
 
 ; include exit-denied
 
 *8*
-	stdout or a file could not be written, or a file not be read.
+	stdout could not be written, or a file could not be read or written.
 
 # ENVIRONMENT
 
@@ -140,31 +131,27 @@ If several things went wrong, the gravest decides: 7, 8, 2, 6, 4, 3, 5, 1.
 
 # EXAMPLES
 
-The value, to a file:
+Change a value without losing a concurrent write:
 
 ```
-$ kv-get cart:7 >cart
+$ kv-get --context-to ctx cart:7 >old &&
+    jq '. + ["milk"]' <old >new &&
+    kv-put --context ctx cart:7 <new
 ```
 
-Read, change, and put back, so that a change by somebody else in between is not lost:
-
-```
-$ kv-get --context-to ctx cart:7 >old && jq '. + ["milk"]' <old >new && kv-put --context ctx cart:7 <new
-```
-
-The values of many keys:
+Read many keys:
 
 ```
 $ kv-scan --prefix cart: --keys -0 | kv-get -0 - >carts
 ```
 
-A tree that *kv-put --files* stored:
+Extract a directory tree that *kv-put --files* stored:
 
 ```
 $ kv-scan --keys -0 --prefix site/ | kv-get -0 --to back -
 ```
 
-Is it there?
+Test whether a key exists:
 
 ```
 $ if kv-get session:9 >/dev/null; then echo yes; fi

@@ -13,55 +13,53 @@ kv-put - store a value under a key, or a stream of records
 
 # DESCRIPTION
 
-Stores a value under _KEY_: that of *--value* or *--file*, else _VALUE_, else all of stdin.
-A _VALUE_ of exactly *-* means stdin, too. A terminal is not read unless *-* says so. An
-empty value is a value. All bytes are kept.
+*kv-put* stores a value under _KEY_, and exits 0 once W replicas have it on disk:
 
-In a script *--value* is the safe form. If _v_ is empty, *kv-put k $v* has no _VALUE_ and reads stdin. In a loop
-it then stores the rest of the loop's own input (EXAMPLES), and says so if that is a file. A _VALUE_ of *-* means
-that the rest is meant.
+```
+$ kv-put greeting hello
+$ kv-put photo:7 <photo.jpg
+```
 
-Under cron, stdin is empty, so *kv-put --ttl 1h* _KEY_ stores an empty value, and warns of it. To renew a value's time to live and
-keep the value, use *kv-update --ttl*.
+The value comes from _VALUE_, *--value* or *--file*. Without these, or if _VALUE_ is *-*, it is all of stdin. A terminal is
+read only with *-*. The value is stored byte for byte, and may be empty.
 
-In a linearizable keyspace a put can be made only if a condition holds: see *--if-absent*.
+A plain put replaces the key's values. With *--context*, it replaces only the values that an earlier *kv-get* returned, and
+any value written since then remains as a sibling (*kv-consistency*(7)). In a linearizable keyspace, a put can have a
+condition, such as *--if-absent*.
 
-A put without a context replaces what is there. With *--context* it replaces exactly what that
-get has shown; what others have put since stays beside it, as a sibling. See
-*kv-consistency*(7).
+In scripts, use *--value*, which avoids two mistakes:
 
-It ends with 0 once W replicas have the value on disk.
+- If _v_ is empty, *kv-put k $v* has no _VALUE_ and reads stdin. In a *while read* loop, it stores the rest of the loop's
+  input. *kv-put* can warn of this only if that input is a file. Give *-* if you do want the rest.
+- Under cron, stdin is empty, so *kv-put --ttl 1h* _KEY_ stores an empty value, with a warning. To keep a value and renew
+  its time to live, use *kv-update --ttl*.
 
-With a format, stores all records on stdin. Records are sent in batches, many being on their way
-at once, in bounded memory. A record that is bad, refused or unknown costs only itself: it is told
-on stderr by its line, or with *-0* its number (the first ten; the summary counts all), and goes to the file of
-*--rejects*. If the keyspace does not exist, that is told once, and nothing more is read; with *--rejects* all is
-read, and goes there. Records of one key are stored in the order of the input, so the last one wins. At the end a line
-on stderr says how many were read, stored and rejected, in how many seconds, and how many a second;
-on a terminal the same is shown meanwhile.
+## Streams
 
-A stream starts with eight records under way. That number grows to 2,048, or 8 MiB, while answers
-come quickly or members are down. It shrinks when answers slow down. Replicas read each value that is
-replaced or deleted. So if many large values suddenly follow small ones, some records may run out of
-time; a longer *--timeout* helps.
+With *-0*, *--tsv*, *--jsonl* or *--csv*, *kv-put* stores all records on stdin, in parallel batches and in bounded memory.
+Records with the same key are stored in input order, so the last one wins.
+
+A record that fails does not stop the others. The first ten failures are reported on stderr by line number (record number
+with *-0*), and *--rejects* saves all of them. If the keyspace does not exist, *kv-put* reports that once and stops reading;
+with *--rejects*, it copies the whole input to that file.
+
+A final line on stderr shows how many records were read, stored and rejected, the time taken, and the rate. On a terminal,
+the line also shows progress.
+
+A stream starts with eight records in flight. This window grows to 2,048 records or 8 MiB while replies are fast or members
+are down, and shrinks when replies slow down. Replicas must read each value that is replaced or deleted, so records can time
+out when many large values suddenly follow small ones. In that case, raise *--timeout*.
 
 # OPTIONS
 
 *--value* _TEXT_
-	The value is exactly _TEXT_, even if that is empty, is *-*, or looks like an option. Stdin is
-	never read.
+	Store exactly _TEXT_, even if it is empty, is *-*, or looks like an option. Stdin is never read.
 
 *--file* _FILE_
-	The value is the contents of _FILE_.
+	Store the contents of _FILE_.
 
-*-0*, *--null*
-	Read _KEY_ NUL _VALUE_ NUL ... from stdin.
-
-*--jsonl*
-	Read JSON Lines from stdin.
-
-*--tsv*
-	Read _KEY_ TAB _VALUE_, escaped, from stdin.
+*-0*, *--null*, *--tsv*, *--jsonl*
+	Read records from stdin in this format. See *FORMATS*.
 
 *--csv*
 	Read a spreadsheet's rows from stdin. See *CSV*.
@@ -70,82 +68,77 @@ time; a longer *--timeout* helps.
 	With *--csv*: the first row names the columns, and is not stored.
 
 *--separator* _CHAR_
-	With *--csv*: cells are separated by this character, or by _comma_, _semicolon_ or _tab_. By default it is detected.
+	With *--csv*: the separator, as one character or as _comma_, _semicolon_ or _tab_. By default it is detected.
 
 *--key-column* _COLUMN_
-	With *--csv*: this column has the keys. Give its number, from 1, or with *--header* its name. Default: _1_.
+	With *--csv*: take the keys from this column. Give its number, from 1, or with *--header* its name. Default: _1_.
+
+*--key-prefix* _P_
+	With *--csv*: put _P_ in front of each key. A row whose key cell is empty is still rejected.
 
 *--value-column* _COLUMN_
-	With *--csv*: this column has the values, and the remaining columns are ignored.
+	With *--csv*: take the values from this column, and ignore the remaining columns.
 
 *--encoding* _NAME_
 	With *--csv*: the input is _utf-8_ (the default), _windows-1252_ or _iso-8859-1_. It is stored as UTF-8. A byte-order mark
 	overrides this option.
 
+*--ttl* _DURATION_
+	Make each value expire after this time, such as _30m_ or _7d_. The maximum is _36500d_. By default a value gets the
+	keyspace's time to live, if there is one. It never inherits the expiry of the value that it replaces.
+
 *--keep-expiry*
-	With *--jsonl*: let each value expire at its record's _expiry_, a time in UTC such as _"2027-01-31T12:00:00Z"_, as *kv-scan --expiry*
-	prints it. It overrides _ttl_ and *--ttl*. Without this option, _expiry_ is ignored, and the first record that has one and no _ttl_
-	causes a warning.
+	With *--jsonl*: make each value expire at its record's _expiry_, which overrides _ttl_ and *--ttl*. This is a UTC time such
+	as _"2027-01-31T12:00:00Z"_, as *kv-scan --expiry* prints it. Without this option _expiry_ is ignored, with a warning at
+	the first record that has an _expiry_ and no _ttl_.
 
 *--context* _FILE_
-	Replace exactly what the context in _FILE_ has seen, as *kv-get --context-to* saved it.
+	Replace only the values that were read when *kv-get --context-to* saved _FILE_. In a linearizable keyspace, this is the
+	same as *--if-context*.
 
 *--context-to* _FILE_
-	Save the context after this put: with it a next put replaces this one. Of one key only. If
-	_FILE_ cannot be opened nothing is put, and what it had stays if the put fails. It may be a
-	pipe.
+	For a single key: save the new context in _FILE_, so that a later put with *--context* replaces this value. If the put
+	fails, _FILE_ keeps its contents. It may be a pipe.
 
 *--sibling*
-	Keep all that is there, and store this beside it.
+	Keep the existing values, and add this one as a sibling.
 
 *--if-absent*
-	In a linearizable keyspace: only if there is no value. Else nothing changes, and the exit code is 5.
+	Store only if the key does not exist; otherwise exit 5. All three conditions need a linearizable keyspace.
 
 *--if-present*
-	The same, only if there is a value.
+	Store only if the key exists.
 
 *--if-context* _FILE_
-	The same, only if the key is still as the context in _FILE_ has seen it. *--context* means the same there. Of a key
-	that was not there use *--if-absent*: a purge (*kv-consistency*(7)) ends such a context.
-
-*--ttl* _DURATION_
-	Let the value expire after this time, such as _30m_ or _7d_, and at most 36500d. In a stream this
-	holds for each value, but in *--jsonl* not for one that has a _ttl_ of its own. Without it a value has its keyspace's ttl, or none, even if the one that it replaces did. See also *--keep-expiry*.
+	Store only if the key has not changed since the context in _FILE_ was saved. If the key did not exist then, use
+	*--if-absent*, because a purge (*kv-consistency*(7)) invalidates the context of a missing key.
 
 ; include w
 
-*--strict*
-	Count only the key's own slots, no hints.
+; include strict
 
 *--rejects* _FILE_
-	Of a stream: write each record that was not stored to _FILE_, as JSON Lines with _record_
-	(its line, or with *-0* its number, from 1) and _reason_. Where the record itself was bad,
-	_raw_ or _raw\_b64_ is what was read; over a limit only its start, and _cut_ is true. Any
-	other stands there with its key, value, context, ttl and expiry as in *--jsonl*, whatever it was read
-	as: *kv-put --jsonl* <_FILE_ tries them again. What _FILE_ held before is gone, but with
-	*--resume*, which goes on with it. It must not be the input itself.
+	Write each record of a stream that failed to _FILE_, as JSON Lines. Each line has _record_ (the line number, or the
+	record number with *-0*, from 1) and _reason_. A well-formed record keeps its key, value, context, ttl and expiry, so
+	*kv-put --jsonl* <_FILE_ retries it. A malformed record is in _raw_ or _raw\_b64_; if it was too long, only its start is
+	saved, and _cut_ is true.
 
-*--resume* _FILE_
-	Of a stream: keep in _FILE_ how many records are settled, from the start of the input,
-	about once a second; and if _FILE_ has a number, pass over so many first. Give the same
-	input again after an interruption. Refused records count as settled; from the first
-	one on that was unavailable or unknown, or had no keyspace, nothing does, so that it is tried again. The
-	last ones may be stored twice, which is harmless. An input with fewer records than
-	_FILE_ says is refused (exit 2): it is not the same. So is another keyspace, or an input whose skipped records
-	have other keys or values: _FILE_.sum has their hash. If the same job makes other values each time, remove _FILE_.sum alone. Both files stay after the end. Remove _FILE_ before another job.
+	_FILE_ must be a regular file, and must not be the input. It is overwritten, but a resumed run appends to it.
+
+; include resume
 
 *--files*
-	Store files and trees: all arguments are paths. See *FILES*.
+	Treat all arguments as files or directories to store. See *FILES*.
 
 *--prefix* _P_
-	With *--files*: put _P_ in front of the keys.
+	With *--files*: put _P_ in front of each key.
 
 ; include keyspace
 
 ; include endpoint
 
 ; include timeout
-	Each record has that time. A value above 1 MiB gets two more seconds for each further MiB.
+	The limit applies to each record. A value above 1 MiB gets two more seconds for each further MiB.
 
 ; include config
 
@@ -155,102 +148,116 @@ time; a longer *--timeout* helps.
 
 # FILES
 
-*--files* stores a file's contents under its path, as it was given. Only a leading slash, and all up to the last
-part _.._, are left out, since *kv-get --to* writes below a directory. For a directory it stores all files
-below, each under its path. An empty directory is a key that ends in a slash, with an empty value. Names may have any
-bytes. Symbolic links are followed. Modes, owners and times are not kept.
+*--files* stores each file with its path, as given, as the key. *kv-get --to* writes the files back below a directory, so
+the key omits a leading slash and everything up to the last _.._ component.
 
-A file that cannot be read or stored is named on stderr and left out, and the exit code says so. A path may have
-1,024 bytes with its prefix, a file as many as a value. The last line on stderr says how many files were stored.
+Directories are stored recursively. An empty directory becomes a key that ends in a slash, with an empty value. Names may
+contain any bytes. Symbolic links are followed. Modes, owners and times are not stored.
 
-*kv-get --to* writes them back.
+The *LIMITS* apply to each path, including its prefix, and to each file. A file that cannot be read or stored is reported on
+stderr and skipped, and the exit code is not 0. A final line on stderr counts the stored files.
 
 # FORMATS
 
-*-0*
-	_KEY_ NUL _VALUE_ NUL ... Any bytes but NUL.
+; include formats
 
-*--tsv*
-	_KEY_ TAB _VALUE_ NEWLINE. The bytes tab, newline, carriage return, backslash and NUL are
-	written \\t \\n \\r \\\\ \\0, and a byte-order mark that begins a key \\ufeff. Any bytes. A
-	value of *\\N* means that the value is missing, and is refused.
+	The optional fields _context_ and _ttl_ (a string such as _"30m"_) override *--context* and *--ttl*. A null field counts
+	as missing. Other fields are ignored, so the output of *kv-get* and *kv-scan* is valid input.
 
-*--jsonl*
-	An object a line: _key_ or _key\_b64_, _value_ or _value\_b64_ (base64), and if any _context_
-	and _ttl_ (a string such as _"30m"_), which count in place of *--context* and *--ttl*. A member that is null
-	counts as missing. Other members are passed over, so that what *kv-get* and *kv-scan* wrote can be read. Any bytes.
-
-	A _value_ that is an object, array, number or boolean is stored as its JSON text, without white space. A _key_ may be a number.
+	A _value_ that is an object, array, number or boolean is stored as JSON text without white space. A _key_ may be a number.
 	Numbers keep all their digits.
+
+A record whose value is marked as missing (*\\N* in *--tsv*, null in *--jsonl*) is rejected.
 
 # CSV
 
-*--csv* reads RFC 4180 as spreadsheets write it. A cell in double quotes may contain separators and line breaks, and a quote in it is
-written twice. Backslashes are ordinary characters. Lines may end in LF, CR LF or CR. Blank rows and empty columns at the end are ignored. UTF-16
-with a byte-order mark is converted.
+*--csv* reads RFC 4180 as spreadsheets write it. A cell in double quotes may contain separators, line breaks and doubled
+quotes. Backslashes are ordinary characters. Lines may end in LF, CR LF or CR. Blank rows and empty trailing columns are
+ignored. UTF-16 with a byte-order mark is converted. The apostrophe that *kv-scan --csv* puts in front of a formula is removed.
 
-The separator (comma, semicolon or tab) and the number of columns are detected in the first 64 KiB. A first line such as _sep=;_ names the
-separator, as it does for Excel. With *--header*, rows of a single cell above the header are skipped as titles, with a warning.
-The first row that has the key of the row before it causes a warning, too, because that often means a wrong *--key-column*.
+With two columns, one is the key and the other the value. With more, you need *--value-column* or *--header*. With *--header*
+alone, the value is a JSON object that has each column except the key as a string, under the column's name.
 
-With two columns, one is the key and the other the value. With more, *--value-column* chooses the value. Without that option, *--header* is
-required, and the value is a JSON object that has each column except the key's as a string, under the column's name.
+If rows have the same key, the last one wins. This often means that *--key-column* is wrong, so *kv-put* warns of the first
+repeat, and prints a count at the end if there were more. The check covers about the last million keys.
 
-Ambiguous input is refused before anything is stored (exit 2), and the message names the cause. The causes include a separator that
-cannot be determined, a start that is not UTF-8, and columns of the JSON object that have no name or the same name. A single row is
-rejected if it has the wrong number of cells, has a space before an opening quote or text after a closing one, or is not UTF-8.
+## Separators and spaces
 
-*kv-scan --csv* puts an apostrophe in front of a cell that a spreadsheet would run as a formula. *kv-put --csv* removes that apostrophe.
+The separator (comma, semicolon, tab or *|*) and the number of columns are detected from the first 64 KiB. As in Excel, a
+first line such as _sep=;_ names the separator.
+
+If a space follows every separator in that sample, as in _7, Ada, London_, the spaces around cells are dropped, with a
+warning. Quote a cell to keep them. In other files, and in all tab-separated ones, spaces are kept, and the first key that
+begins or ends with one causes a warning. Column names are always trimmed.
+
+## Titles and headers
+
+Without *--header*, every row is a record; *kv-put* only warns if the first looks like a title or a header. With *--header*,
+these rules apply, and each is reported on stderr:
+
+- Rows with a single cell above the header are skipped as titles.
+- A first row such as _Sales, March_ may also be a title, if it has a space after each separator and the next row has none.
+  It is skipped if the next row looks like a header. Otherwise it is used as the header.
+- Rows that repeat the header, as in concatenated files, are skipped.
+- The row after the header may be a second header, such as a row of units, if it has no numbers but has text above a column
+  of numbers or dates. It is rejected if that is true of the key column or of several columns. Otherwise it is stored.
+
+## Errors
+
+Ambiguous input is refused before anything is stored (exit 2). For example, the separator cannot be determined, the start of
+the input is not UTF-8, or a column of the JSON object has a missing or duplicate name.
+
+A single row is rejected if it has the wrong number of cells, is not UTF-8, or has text after a closing quote. Unless spaces
+are being dropped, a space before an opening quote is also an error.
 
 # TEXT INPUT
 
-*--tsv* and *--jsonl* also read text as Windows, Excel and PowerShell save it. Lines may end in CR LF
-or be blank, and a byte-order mark is not part of the first key. UTF-16 with such a mark is
-converted. In *--tsv* a carriage return that ends a value is written \\r, and a backslash \\\\. All other bytes are kept,
-whatever they are encoded in, and *-0* takes every byte as it is. Quotes are kept as well, even those that
-a spreadsheet puts around a cell with quotes or line breaks.
+*--tsv* and *--jsonl* accept text as Windows, Excel and PowerShell save it. Lines may end in CR LF, so a carriage return at
+the end of a value must be escaped. Blank lines and a leading byte-order mark are ignored, and UTF-16 with a byte-order mark
+is converted. With *-0*, every byte is taken literally.
 
-So read a spreadsheet's file with *--csv*, even if it has tabs. *--tsv* warns once of each sign of such a file: a value with doubled quotes,
-a Windows path whose backslashes are read as escapes, and text that is not UTF-8.
+Use *--csv* for a spreadsheet's file, even if it is tab-separated. *--tsv* keeps the quotes around cells, reads backslashes
+as escapes, and converts no other encodings. It warns once for each sign of such a file: doubled quotes, a Windows path, and
+text that is not UTF-8.
 
-Some other input is refused as a whole, before anything is stored (exit 2): one that is
-compressed, an .xlsx, a dump of *kv-dump*(1), UTF-16 without a mark, a JSON array (*jq -c '.[]'* makes lines of it), lines that
-end in CR alone. *--tsv* also refuses input that has commas or semicolons and no tabs.
+These inputs are refused before anything is stored (exit 2): compressed files, .xlsx files, dumps from *kv-dump*(1), UTF-16
+without a byte-order mark, a JSON array (convert it with *jq -c '.[]'*), and lines that end in CR alone. *--tsv* also refuses
+input that has commas or semicolons and no tabs.
 
 # EXIT STATUS
 
-If several things went wrong, the gravest decides: 7, 8, 2, 6, 4, 3, 5, 1.
+; include exit-order
+In a stream, the code describes the records that failed; the others are stored.
 
 *0*
-	Stored: on the disks of W replicas.
+	The value is on the disks of W replicas.
 
 *2*
-	Usage, a malformed setting, bad input, no such keyspace, over a limit, W above N, a
-	context that is damaged.
+	Invalid usage, setting or input, no such keyspace, a limit exceeded, W above N, or a damaged context.
 
 *3*
-	Unavailable: nothing was stored. Try again.
+	Unavailable: the value was not stored. It is safe to retry.
 
 *4*
-	Unknown: too few answers in time, and it may have been stored. Read, then decide.
+	Unknown outcome: too few replicas answered in time, and the value may have been stored. Read the key before you retry.
 
 *5*
-	The condition is not met, and nothing was stored. In a stream the others are stored.
+	The condition was not met, and the value was not stored.
 
-*6*
-	Too many replicas found the key's data corrupt: the others are too few, and trying
-	again does not help. Nothing was stored.
+; include exit-corrupt
+	The value was not stored.
 
 ; include exit-denied
+; include exit-read-only
 
 *8*
-	A file could not be read or written. Those of *--context-to*, *--rejects* and *--resume* are
-	opened first: nothing was stored if that failed.
+	A file could not be read or written. If the file for *--context-to*, *--rejects* or *--resume* cannot be opened, nothing
+	is stored.
 
 # LIMITS
 
-A key has 1 to 1,024 bytes, a value at most 1 MiB, or what _value\_bytes\_max_ says
-(*kv.toml*(5)) to the members and to the commands alike. A put that would leave more than 100 siblings is refused.
+A key has 1 to 1,024 bytes. A value has at most 1 MiB; to change that, set _value\_bytes\_max_ (*kv.toml*(5)) for both the
+members and the commands. A put is refused if it would grow a key beyond 100 siblings, or beyond 4 MiB in several siblings.
 
 # ENVIRONMENT
 
@@ -258,43 +265,43 @@ A key has 1 to 1,024 bytes, a value at most 1 MiB, or what _value\_bytes\_max_ s
 
 # EXAMPLES
 
+Store a value that expires:
+
 ```
-$ echo hello | kv-put greeting
-$ kv-put greeting hello
-$ kv-put --file photo.jpg photo:7
-$ kv-put --ttl 30m session:9 "$token"
+$ kv-put --ttl 30m --value "$token" session:9
 ```
 
-In a loop, which reads its keys from stdin as well; many keys are stored faster as one stream:
+Store a list of keys in a loop or, faster, as one stream:
 
 ```
 $ while read -r k; do kv-put --value "" "seen:$k"; done <keys
 $ sed 's/.*/seen:&\\t/' keys | kv-put --tsv
 ```
 
-Many, keeping what was not stored:
+Load a file, show why any records failed, and retry them:
 
 ```
 $ kv-put --tsv --rejects bad <pairs.tsv || jq -r .reason bad
 $ kv-put --jsonl <bad
 ```
 
-Load a spreadsheet, with one JSON object for each row:
+Load a spreadsheet, with one JSON object per row:
 
 ```
-$ printf 'id,name,city\\n7,Ada,London\\n' | kv-put --csv --header --key-column id
-$ kv-get 7
+$ printf 'id,name,city\\n7,Ada,London\\n' |
+    kv-put --csv --header --key-column id --key-prefix user:
+$ kv-get user:7
 {"name":"Ada","city":"London"}
 ```
 
-Claim a name once, in a linearizable keyspace. For a lock, use *kv-lock*(1).
+Claim a unique name in a linearizable keyspace. For a lock, use *kv-lock*(1).
 
 ```
 $ kv-put --if-absent user:ada "$id"; [ $? = 5 ] && echo "the name is taken"
 ```
 
-Resolve siblings that are JSON arrays, in one step or in three. The put is made only if the others have succeeded. At the
-end of a pipe it would store an empty value if *jq* failed:
+Merge siblings that are JSON arrays, with *kv-merge*(1) or by hand. Use *&&* here: at the end of a pipe, *kv-put* would store
+an empty value if *jq* failed.
 
 ```
 $ kv-merge cart:7 --with 'jq -s "add | unique"'
@@ -303,7 +310,7 @@ $ kv-get --siblings --context-to ctx cart:7 >all &&
     kv-put --context ctx cart:7 <new
 ```
 
-A tree, and back:
+Store a directory tree, and extract it again:
 
 ```
 $ kv-put --files site
@@ -311,7 +318,7 @@ $ kv-scan --keys -0 --prefix site/ | kv-get -0 --to back -
 $ diff -r site back/site
 ```
 
-Copy a keyspace to another cluster (the copies have that keyspace's ttl, or none):
+Copy a keyspace to another cluster, without the expiry times:
 
 ```
 $ kv-scan --jsonl >all && KV_ENDPOINT=tcp://127.0.0.1:8003 kv-put --jsonl <all

@@ -2,123 +2,170 @@ kv-restore(1)
 
 # NAME
 
-kv-restore - restore a backup of kv-backup, or a dump from stdin
+kv-restore - restore keys from a backup or a dump
 
 # SYNOPSIS
 
+*kv-restore* *--from* _DIR_ *--keyspace* _NAME_ [*--prefix* _P_] [*--exact*] [options]++
 *kv-restore* *--from* _DIR_ [options]++
 *kv-restore* [options] <_FILE_
 
 # DESCRIPTION
 
-With *--from*, *kv-restore* restores a backup of *kv-backup*(1): keyspaces, data and clients. See *RESTORING A BACKUP*.
+*kv-restore* restores all or part of a backup made by *kv-backup*(1), or a dump made by *kv-dump*(1). This puts one prefix
+back to its state in yesterday's last backup:
 
-Otherwise it reads a dump of *kv-dump*(1) from stdin, and gives each key in it the values that it had, siblings included. They
-replace what is there. Keys that are not in the dump stay as they are. The dump may come from another cluster,
-or another keyspace.
+```
+$ kv-restore --from /var/backups/kv --as-of yesterday \\
+    --keyspace shop --prefix cart: --exact
+```
 
-Each key is read first, and written only if it differs from the dump. So a repeated restore changes nothing
-more, and its last line says how many keys were different.
+Each saved key gets its saved values, including siblings, in place of its current ones. Other keys are left alone, unless
+*--exact* deletes them. *kv-restore* does not ask for confirmation, so try *--dry-run* first. With *--from*, it verifies the
+files that it needs before it writes, so a damaged backup changes nothing.
 
-Values that have expired by the cluster's time are left out; the clock of this host does not decide that. If that time is
-disputed (*kv-consistency*(7)), or no coordinator reports it, the restore stops with exit 3 at the first key that has an expiry. The other values
-expire at the same instant as before,
-or, where a member of the first release takes the put, later by the time that this takes. Instants that differ by up to a
-second count as the same. The keyspace's own time to live does not shorten them. If it has one, a value without an
-expiry is restored to expire in the year 2100.
+Only keys that differ are written. If a restore is interrupted or incomplete, run the same command again. Keys are sent in
+parallel batches, in bounded memory. A key that fails does not stop the others; the first ten are named on stderr.
 
-A keyspace made with *--lww* keeps one of a key's siblings.
+A restore is not atomic, and can overwrite or delete a concurrent write. If the saved key has siblings, a concurrent write
+becomes another sibling. A last-write-wins keyspace keeps only one of a key's siblings, and a linearizable keyspace refuses
+such a key.
 
-Keys are sent in batches, many at once, in bounded memory. A key that cannot be stored does not stop the others;
-the first ten such keys are named on stderr. If the keyspace does not exist, nothing more is read. A dump does not
-record its keyspace's settings, so create the keyspace with the *--kind*, *--ttl*, *--group-by* and *--group-fields* that it had. A dump can also be
-restored into a keyspace with other key groups, or with none. At the
-end a line on stderr names the keyspace and counts the keys by what became of them; on a terminal it is shown meanwhile:
+Restoring also sets back counters and the locks of *kv-lock*(1), which stops the commands that hold those locks. Their fences
+keep rising.
 
-[[ *Word*
-:[ *Keys*
-|  read
-:  in the dump
-|  skipped
-:  settled by an earlier run (*--resume*)
-|  restored
-:  written
-|  unchanged
-:  already as in the dump
-|  kept
-:  there already, and left as they are (*--keep-existing*)
-|  expired
-:  all their values in the dump have expired; what is there stays
-|  refused
-:  could not be stored
+# RESTORING A PREFIX
 
-The checksum of each part of the dump is verified before a key of it is used. A dump that is damaged or cut ends
-the run with exit code 6 and a message that names the offset and the last key before it; the keys up to there
-are restored.
+With *--prefix* or *--exact*, *kv-restore* changes only keys, and no settings or clients. The keyspace must exist, and you must
+name it with *--keyspace*, even if it is _default_. The backup is compared with the current keys, which are read with a strict
+quorum, as in *kv-dump*(1). The backup's name and the counts are printed on stdout:
 
-Writes of others at the same time are not lost. If a key has siblings in the dump, and somebody writes it during
-the restore, the new value is a sibling, too.
+```
+keyspace shop, prefix cart:: 12 restored, 3 deleted, 985 unchanged
+```
+
+Without *--exact*, this line also counts the keys that *--exact* would delete.
 
 # RESTORING A BACKUP
 
-*--from* needs the role _admin_ (*kv-access*(1)) or the cluster's key. *kv-restore* first verifies the dumps that it will use, so a damaged backup
-changes nothing. It then prints its plan on stdout, and carries it out without asking. Use *--dry-run* to see the plan first.
+Without *--prefix* and *--exact*, *--from* restores keyspaces, data and clients. This needs the role _admin_ (*kv-access*(1))
+or the cluster's key. *kv-restore* prints its plan on stdout, prepares the keyspaces, restores the keys, and finally adds the
+clients.
 
-First, each keyspace of the backup is prepared:
+## Keyspaces
 
-- A keyspace that is missing is created with the backup's settings, including its key groups.
-- An empty keyspace with other settings, such as _default_ in a new cluster, is dropped and created again.
-- A keyspace that has keys keeps them, and keeps its N, placement and key groups; the plan says if they differ from the backup's. Its R, W, strictness and ttl are set to the backup's, except with
-  *--keep-existing*. If its kind (ap, lww or cp) differs from the backup's, the restore is refused, and you must drop the keyspace first.
+- A missing keyspace is created with the backup's settings, including its key groups.
+- An empty keyspace with different settings, such as _default_ in a new cluster, is dropped and created again, unless it is
+  protected.
+- A keyspace that has keys or is protected keeps its N, placement and key groups; the plan says if they differ from the
+  backup's. It gets the backup's R, W, strictness and ttl. If its kind (ap, lww or cp) differs, the restore is refused, and
+  you must drop the keyspace first.
+- A keyspace that is not in the backup is not changed.
 
-If the cluster has too few hosts for a keyspace that is created, the restore gives up the placement by data centre, and then lowers N.
-R and W are adjusted so that a majority stays a majority, and R + W stays above N if it was. The plan shows the difference.
-Keyspaces that are not in the backup are not changed.
+If the cluster has too few hosts for a new keyspace, the restore first gives up the placement by data centre, and then lowers
+N. R and W are adjusted so that a majority stays a majority, and R + W stays above N if it was. The plan shows the difference.
 
-Next, each dump is restored as described above. In a keyspace that is in use, this also sets back counters and the locks of
-*kv-lock*(1), and so stops the commands that hold those locks. Their fences keep rising. *--keep-existing* leaves present keys alone.
+A keyspace that was protected (*kv-keyspace*(1)) becomes protected again; with members older than 0.4.0, you get a warning
+instead. A restore never removes protection. *The read-only flag is not restored.* If a keyspace to restore is read-only now,
+*kv-restore* changes nothing and exits 7.
 
-Last, if all keys were restored, the backup's clients are added. Their files work again if the new cluster has the old cluster's key and
-endpoints. A client is left out if another has its name or key. In the cluster that the backup came from, a client that was removed since stays
-removed. Another cluster gets all clients of the backup, so remove revoked ones again.
+If *kv-backup* could not read a keyspace, *kv-restore* restores the others, names the missing one, and exits 1. Restore it from
+an earlier backup with *--keyspace*. A keyspace that was left out on purpose, or dropped during the backup, is only listed in
+the plan.
 
-If a restore is interrupted or incomplete, run the same command again.
+## Clients
+
+Clients are added only if all saved keys were restored. Their files work again if the new cluster has the old cluster's key and
+endpoints. A client is skipped if another has its name or key.
+
+In the cluster that the backup came from, a client that was removed since stays removed. Any other cluster gets all of the
+backup's clients, so remove revoked ones again.
+
+# RESTORING A DUMP
+
+Without *--from*, *kv-restore* reads a dump from stdin. The dump may come from any cluster or keyspace. If the target keyspace
+does not exist, the restore stops. A dump records no settings, so create the keyspace first, with the original *--kind*,
+*--ttl*, *--group-by* and *--group-fields*. You may also choose different key groups, or none.
+
+Each block's checksum is verified before its keys are used. If the dump is damaged or truncated, the keys before that point
+are restored, and the exit code is 6. The message gives the offset and the last intact key.
+
+# EXPIRY
+
+Values that have expired are not restored. The cluster's time decides this, and not the local clock. If that time is disputed
+(*kv-consistency*(7)) or no coordinator reports it, the restore exits 3 at the first key that has an expiry.
+
+Other values keep their expiry time, whatever the keyspace's time to live. If the keyspace has one, a value without an expiry
+is restored to expire in the year 2100.
+
+A member that runs kv's first release delays the expiry by the time that the put takes. Expiry times up to a second apart
+therefore count as equal, except with *--prefix* or *--exact*.
+
+# SUMMARY LINE
+
+For each keyspace, a line on stderr counts the keys. On a terminal, it also shows progress. With *--prefix* or *--exact*, the
+final line is printed only after a failure, and counts only the keys that differed.
+
+[[ *Count*
+:[ *Keys that were*
+|  read
+:  read from the dump or backup
+|  skipped
+:  done by an earlier run (*--resume*)
+|  restored
+:  written
+|  deleted
+:  deleted by *--exact*
+|  unchanged
+:  already equal to the saved key
+|  kept
+:  left alone by *--keep-existing*
+|  expired
+:  left alone, because all saved values have expired
+|  refused
+:  not restored because of an error
 
 # OPTIONS
 
 *--from* _DIR_
-	Restore the backup _DIR_, or the newest backup in _DIR_. With *--keyspace*, restore only that keyspace of the backup, and no
-	clients. *KV_KEYSPACE* and kv.toml do not limit the restore.
+	Restore the backup _DIR_, or the newest backup in _DIR_ (see *CHOOSING A BACKUP* in *kv-backup*(1)). With *--keyspace*,
+	restore only that keyspace, and no clients. *KV_KEYSPACE* and kv.toml do not limit the restore.
+
+; include as-of
+
+*--prefix* _P_
+	With *--from* and *--keyspace*: restore only keys that begin with _P_, which must not be empty.
+
+*--exact*
+	With *--from* and *--keyspace*: also delete each key that is not in the backup, or whose saved values have all expired.
+	Without *--prefix*, this applies to the whole keyspace.
 
 *--dry-run*
-	With *--from*: verify the backup and print the plan, but change nothing.
+	With *--from*: verify the backup and print the plan, but change nothing. With *--prefix* or *--exact*, print how many keys
+	would be restored and deleted.
 
 *--keep-existing*
-	Leave keys that are there as they are, and restore only those that are missing.
+	Restore only missing keys. A keyspace that has keys also keeps its settings, and does not become protected. This option
+	cannot be combined with *--exact*.
 
-*--resume* _FILE_
-	About once a second, note in _FILE_ how many keys are settled, from the start of the dump. If _FILE_
-	has a number already, skip that many keys first. After an interruption, give the same dump again. No
-	key counts as settled from the first one on that was unavailable or unknown, or had no keyspace, so that it is
-	tried again. A dump with fewer keys than _FILE_ says is refused (exit 2): it is not the same. If _FILE_ was
-	there, *--keep-existing* takes a key that has some of the dump's siblings and nothing else for
-	unfinished, and adds the others. _FILE_.sum has a hash of the keyspace and of the settled keys and values, so
-	another dump or keyspace is refused (exit 2). Both files stay after the end: remove _FILE_ before another restore.
+; include resume
 
-	With *--from*, each keyspace has its own pair of files, _FILE.KEYSPACE.keys_ and _FILE.KEYSPACE.keys.sum_. Every key that
-	was refused is tried again. The files are ignored for a keyspace that is empty, and removed when the restore has succeeded.
+	In a resumed run, *--keep-existing* completes a key that has some of its saved siblings and no other value.
+
+	With *--from*, each keyspace has its own files, _FILE.KEYSPACE.keys_ and _FILE.KEYSPACE.keys.sum_, and every failed key is
+	retried. These files are ignored if the keyspace is empty, and are removed when the restore succeeds. *--resume* cannot be
+	combined with *--prefix* or *--exact*.
 
 ; include w
 
-*--strict*
-	Count only the keys' own slots, no hints.
+; include strict
 
 ; include keyspace
 
 ; include endpoint
 
 ; include timeout
-	Each key has that time.
+	The limit applies to each key.
 
 ; include config
 
@@ -128,30 +175,38 @@ If a restore is interrupted or incomplete, run the same command again.
 
 # EXIT STATUS
 
-If several things went wrong, the gravest decides: 7, 8, 2, 6, 4, 3, 5, 1.
+; include exit-order
 
 *0*
-	All keys are as in the dump, or were kept.
+	The restore is complete.
+
+*1*
+	The backup lacks a keyspace that *kv-backup* could not read. Everything else was restored. *--dry-run* also exits 1 for
+	such a backup.
 
 *2*
-	Usage, a malformed setting, no such keyspace, W above N; input that is not a dump, or is one of a newer
-	version; a value over the cluster's limit; a key with siblings, for a linearizable keyspace. With *--from*: _DIR_ has no backup
-	or has backups of several clusters, or a keyspace that has keys is of another kind.
+	Invalid usage or setting, no such keyspace, W above N, input that is not a dump or has a newer format, a value over the
+	cluster's limit, or siblings for a linearizable keyspace.
+
+	With *--from*: no backup matches, it is unclear which is the newest, _DIR_ has backups of several clusters, or an existing
+	keyspace is of the wrong kind. The code is also 2 if the backup lacks the keyspace named by *--keyspace*, or if a full
+	restore finds that the newest backup has only selected keyspaces and an earlier one has others.
 
 *3*
-	Unavailable: for some key nothing was stored. Try again.
+	Unavailable: some keys were not restored. Run the command again.
 
 *4*
-	Unknown: too few answers in time, and some key may have been stored. Try again.
+	Unknown outcome: too few replicas answered in time, so some keys may not have been restored. Run the command again.
 
 *6*
-	The dump or backup is damaged or cut; or too many replicas found a key's data corrupt.
+	The dump or backup is damaged or truncated, or too many replicas of a key are corrupt.
 
 ; include exit-denied
+; include exit-read-only
 
 *8*
-	stdin or the backup could not be read, or the file of *--resume* could not be written. That file is opened first: if
-	this fails, nothing was stored.
+	stdin or the backup could not be read, or the *--resume* file could not be written. If that file cannot be opened, no key
+	of its keyspace is restored.
 
 # ENVIRONMENT
 
@@ -159,34 +214,34 @@ If several things went wrong, the gravest decides: 7, 8, 2, 6, 4, 3, 5, 1.
 
 # EXAMPLES
 
-Show the plan for the newest backup, and then restore it:
+Show the plan for the newest backup, and then restore all of it:
 
 ```
-$ kv-restore --from /var/lib/kv-backup --dry-run
-$ kv-restore --from /var/lib/kv-backup
+$ kv-restore --from /var/backups/kv --dry-run
+$ kv-restore --from /var/backups/kv
 ```
 
-Restore a dump, twice:
+Restore a compressed dump:
 
 ```
-$ kv-restore <backup
+$ zstd -dc users.zst | kv-restore
 kv-restore: read 10000, restored 10000 in 1.57 s (6387/s) into keyspace default
-$ kv-restore <backup
-kv-restore: read 10000, restored 0, unchanged 10000 in 1.54 s (6499/s) into keyspace default
 ```
 
-Only what is missing, in a way that can be interrupted:
+Restore only the missing keys, and save the position in case of an interruption:
 
 ```
-$ kv-restore --keep-existing --resume at <backup
+$ kv-restore --keyspace shop --keep-existing --resume position <shop.dump
 ```
 
-From a compressed dump, into a keyspace of its own, to look at:
+Load yesterday's data into a separate keyspace to inspect it:
 
 ```
-$ kv-keyspace create yesterday && zstd -dc backup.zst | kv-restore --keyspace yesterday
+$ kv-keyspace create scratch
+$ kv-dump --from /var/backups/kv --as-of yesterday --keyspace shop |
+    kv-restore --keyspace scratch
 ```
 
 # SEE ALSO
 
-*kv*(7), *kv-backup*(1), *kv-dump*(1), *kv-put*(1), *kv-consistency*(7), *kv-format*(5)
+*kv*(7), *kv-backup*(1), *kv-dump*(1), *kv-put*(1), *kv-keyspace*(1), *kv-consistency*(7), *kv-format*(5)

@@ -2,52 +2,61 @@ kv-update(1)
 
 # NAME
 
-kv-update - change a linearizable key by a Unix filter, as one step
+kv-update - change a value atomically, or renew its time to live
 
 # SYNOPSIS
 
+*kv-update* _KEY_ *--add* _N_ [options]++
 *kv-update* _KEY_ *--with* _CMD_ [options]++
 *kv-update* _KEY_ *--ttl* _DURATION_ [options]
 
 # DESCRIPTION
 
-Reads the value of _KEY_, gives it to _CMD_, a command for *sh*(1), and stores the output of _CMD_, byte for byte. It is
-stored only if nobody has changed the key since it was read. Else all is done again, with the new value, until the
-time of *--timeout* is over. So of any number of updates at the same time none is lost.
+*kv-update* changes the value of _KEY_ atomically. It adds a number to the value, or passes it through a shell command:
 
-If there is no such key, _CMD_ reads nothing, and its output is stored as the first value. If that is empty, too, as that
-of *jq* is, nothing is stored, which is told on stderr, and the exit code is 0. An empty
-output for a key that is there is an empty value. _CMD_ may run several times; what it does beside its output happens
-each time. If it fails, nothing is stored. A value's time to live is not kept: without *--ttl* the new
-value has its keyspace's ttl, or none. The time that _CMD_ takes has no limit.
+```
+$ kv-update hits --add 1
+$ kv-update account:7 --with 'jq -c ".balance -= 5"'
+```
 
-Where very many change one key all the time, some may not get their turn within *--timeout*: exit code 5.
+The result is stored only if the key has not changed since it was read. Otherwise *kv-update* retries with the new value, so
+no concurrent update is lost. Under heavy contention, it may not succeed within *--timeout*, and then exits 5.
 
-*--with* needs a keyspace made with *kv-keyspace create --kind cp*. For siblings in other keyspaces there is *kv-merge*(1).
-
-## Renewing a value
-
-With *--ttl* and without *--with*, *kv-update* stores the same value again with a new time to live. The key must exist. This also works
-in an ap keyspace, where a concurrent write becomes a sibling of the renewed value. A key that has siblings is refused. So is an *--lww*
-keyspace, because a renewal could undo another write there.
+*--add* and *--with* need a linearizable keyspace (*kv-keyspace create --kind cp*). To merge siblings in other keyspaces, use
+*kv-merge*(1).
 
 # OPTIONS
 
+*--add* _N_
+	Add _N_ to the value. A missing key counts as 0, but an empty value is an error. Both numbers must be plain decimals such
+	as _12_, _-3_ or _+0.25_, of any length. The sum is exact, and has as many decimal places as the operand that has more:
+	1.50 plus 1 is 2.50.
+
+	Leading spaces and tabs in the value are dropped. Trailing white space, such as a newline, is kept.
+
 *--with* _CMD_
-	The filter. Its stderr is that of kv-update.
+	Run _CMD_ with *sh*(1), with the value on its stdin, and store its output byte for byte. Its stderr is passed through. If
+	it fails, nothing is stored. _CMD_ has no time limit. It runs again on each retry, so its side effects can be repeated.
+
+	If the key does not exist, _CMD_ gets empty input, and its output becomes the first value. If that output is also empty,
+	as it is with *jq*, *kv-update* stores nothing, says so on stderr, and exits 0. For an existing key, empty output is
+	stored as an empty value.
+
+*--if-present*
+	If the key does not exist, exit 1 without creating it or running _CMD_.
 
 *--ttl* _DURATION_
-	Let the new value expire after this time, such as _30m_ or _7d_, and at most 36500d. The time begins anew with
-	each update.
+	Make the value expire this long after the update, such as _30m_ or _7d_. The maximum is _36500d_. See *EXPIRY*.
 
 *--print*
-	Print the value that was stored, byte for byte. If nothing was stored, nothing is printed.
+	Print the stored value, byte for byte. If nothing was stored, nothing is printed.
 
 ; include keyspace
 
 ; include endpoint
 
 ; include timeout
+	This also limits how long *kv-update* retries after conflicts.
 
 ; include config
 
@@ -55,32 +64,44 @@ keyspace, because a renewal could undo another write there.
 
 ; include help
 
+# EXPIRY
+
+Without *--ttl*, *--add* keeps the value's expiry time, but *--with* discards it. A value that is left without an expiry time
+gets the keyspace's time to live, if there is one.
+
+With *--ttl* alone, *kv-update* renews an existing key: it stores the same value with a new time to live. This also works in
+an ap keyspace, where a concurrent write becomes a sibling of the renewed value. A key that has siblings cannot be renewed.
+Nor can a key in a last-write-wins keyspace, because the renewal could undo another write.
+
 # EXIT STATUS
 
 *0*
-	Stored.
+	The value was stored, or _CMD_ printed nothing for a missing key.
 
 *1*
-	The key to renew does not exist.
+	With *--if-present* or a renewal: the key does not exist.
 
 *2*
-	Usage, a malformed setting, no such keyspace, or one of another kind; _CMD_ wrote more than a value may have.
-	Nothing was stored.
+	Invalid usage or setting, no such keyspace, the wrong kind of keyspace, a result that is too large, or *--add* on a value
+	that is not a number. Nothing was stored.
 
 *3*
-	Unavailable: no majority of the copies can be reached. Nothing was stored.
+	Unavailable: too few replicas could be reached. Nothing was stored.
 
 *4*
-	Unknown: the value may have been stored. Read, then decide.
+	Unknown outcome: the value may have been stored. Read the key before you retry, or the update may be applied twice.
 
 *5*
-	Others kept changing the key, or the key to renew has siblings. Nothing was stored.
+	Other clients kept changing the key, or the key to renew has siblings. Nothing was stored.
+
+; include exit-corrupt
 
 ; include exit-denied
+; include exit-read-only
 
 *8*
-	_CMD_ failed; the message has its exit code, or the signal that ended it. Nothing was stored. With *--print*, this code can also mean
-	that the value was stored and stdout could not be written.
+	_CMD_ failed, and nothing was stored. The message gives its exit code or signal. With *--print*, this code can also mean
+	that the value was stored but stdout could not be written.
 
 # ENVIRONMENT
 
@@ -88,17 +109,21 @@ keyspace, because a renewal could undo another write there.
 
 # EXAMPLES
 
-A counter, which begins at 1 and is exact up to 2^63 - 1; and a field of a JSON object:
+Get a number that no other client gets:
 
 ```
-$ kv-update hits --with 'read -r n; echo $((n + 1))'
-$ kv-update account:7 --with 'jq -c ".balance -= 5"'
+$ ticket=$(kv-update tickets --add 1 --print)
 ```
 
-Draw a number that no other client gets, and give a session another hour:
+Subtract from a balance, but only if it exists:
 
 ```
-$ ticket=$(kv-update tickets --print --with 'read -r n; echo $((n + 1))')
+$ kv-update balance:7 --if-present --add -4.95
+```
+
+Make a session expire one hour from now:
+
+```
 $ kv-update --ttl 1h session:7
 ```
 
