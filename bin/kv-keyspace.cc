@@ -21,6 +21,7 @@ struct Words {
   kv::Replicas r, w;
   std::optional<kv::Duration> ttl;
   bool sloppy = false, yes = false;
+  bool read_only = false, read_write = false, protect = false, unprotect = false;
 };
 
 kv::Status usage(const std::string& what) {
@@ -55,6 +56,13 @@ kv::Status check(const Words& words) {
     return usage("--n, --r, --w, --strict and --ttl are for create and alter");
   if (words.sloppy && (action != "alter" || wanted.strict))
     return usage("--sloppy is alter's, and takes --strict back");
+  if (action != "alter" &&
+      (words.read_only || words.read_write || words.protect || words.unprotect))
+    return usage("--read-only, --read-write, --protect and --unprotect work only with alter");
+  if (words.read_only && words.read_write)
+    return usage("--read-only and --read-write exclude each other");
+  if (words.protect && words.unprotect)
+    return usage("--protect and --unprotect exclude each other");
   if (words.yes && !removes) return usage("--yes is for empty and drop");
   if (words.kind && words.kind != "ap" && words.kind != "cp")
     return usage("--kind " + *words.kind + ": not a kind; there are ap and cp");
@@ -72,10 +80,12 @@ kv::Result<kv::Report> alter(kv::Session& session, const Words& words,
     KV_ASSIGN(change.counts, kv::parse_copies_by_dc(*words.placement));
   }
   if (words.keyspace.strict || words.sloppy) change.strict = words.keyspace.strict;
+  if (words.read_only || words.read_write) change.is_read_only = words.read_only;
+  if (words.protect || words.unprotect) change.is_protected = words.protect;
   if (change.is_empty())
     return kv::fail(kv::ErrorKind::invalid,
                     "alter: nothing to change; there are --n, --placement, --r, --w, --strict, "
-                    "--sloppy and --ttl");
+                    "--sloppy, --ttl, --read-only, --read-write, --protect and --unprotect");
   KV_ASSIGN(const kv::HeldMap before, kv::held_map(session));
   KV_ASSIGN(kv::Report changed, kv::change_keyspace(session, *words.name, change, messages));
   const kv::Keyspace* own = before.map.keyspace(*words.name);
@@ -110,6 +120,12 @@ kv::ExitCode remove_keys(kv::Session& session, const Words& words, const kv::Mes
   const auto there = kv::keyspace_of(*all, *words.name);
   if (!there) return kv::tell_failure(messages, there.error());
   const auto id = static_cast<kv::KeyspaceId>(kv::number_at(*there, {"id"}));
+  // The voters would refuse it, too, but only after the question.
+  if (kv::flag_at(*there, {"protected"}))
+    return kv::tell_usage(messages,
+                          "keyspace " + *words.name +
+                              " is protected: to remove its keys, first run kv-keyspace alter " +
+                              *words.name + " --unprotect");
   if (!words.yes && !kv::can_ask())
     return kv::tell_usage(messages,
                           words.action + " asks first, and here is no terminal: --yes agrees");
@@ -193,6 +209,10 @@ int main(int argc, char** argv) {
            {"--group-fields", "N", "create: a group ends with the N-th separator (1)",
             &words.group_fields},
            {"--sloppy", "", "alter: stand-ins count again", &words.sloppy},
+           {"--read-only", "", "alter: refuse all puts and deletes", &words.read_only},
+           {"--read-write", "", "alter: accept them again", &words.read_write},
+           {"--protect", "", "alter: refuse to drop or empty the keyspace", &words.protect},
+           {"--unprotect", "", "alter: allow that again", &words.unprotect},
            {"--yes", "", "empty, drop: do not ask", &words.yes},
            {"--json", "", "print JSON: an array for list, else an object", &json}},
       .examples = {{"kv-keyspace create carts --n 3 --w 1", "writes wait for one replica"},

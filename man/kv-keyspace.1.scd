@@ -58,10 +58,26 @@ On a terminal both ask first. The data leaves the disks by itself, with its hint
 before. If the keyspace is emptied or recreated while the question is open, nothing is removed.
 
 A change that a member of an older version would misread is refused, and the message names that member (*kv-member*(1),
-*MIXED VERSIONS*). Raising N and *--group-by* need version 0.3.0 on all members. *drop*, *empty*, *--kind cp* and quorums by data centre need 0.2.0.
+*MIXED VERSIONS*). *--read-only* and *--protect* need version 0.4.0 on all members. Raising N and *--group-by* need version 0.3.0 on all members. *drop*, *empty*, *--kind cp* and quorums by data centre need 0.2.0.
 
 *list* prints a row for each; *show*, and *create* and *alter* when they are done, a row for one. The columns TTL, LWW, PLACEMENT,
-GROUP-BY (the separator, in quotes) and FIELDS appear only if a keyspace has that setting. If a member that is away keeps deleted and expired records on the disks, *show* says so on stderr.
+GROUP-BY (the separator, in quotes), FIELDS, READ-ONLY and PROTECTED appear only if a keyspace has that setting. If a member that is away keeps deleted and expired records on the disks, *show* says so on stderr.
+
+# READ-ONLY AND PROTECTED KEYSPACES
+
+*alter --read-only* makes the coordinators refuse every put and delete of the keyspace. Commands then exit 7, *kv-http* answers 403, and
+*kv-redis* answers NOPERM. The keyspace cannot be emptied, but it can be dropped. Values still expire, and replicas are still repaired. A
+holder of *kv-lock*(1) cannot renew its lock in such a keyspace. A write that is being retried during the change may exit 4.
+
+The command exits 0 when every member's coordinator refuses writes, and has answered those that it had accepted before. If a member that is not
+declared dead does not confirm that, the command exits 4, because that member may only be cut off. The keyspace is read-only all the
+same; repeat the command when the member answers. After *kv-wait --settled*, a dump or backup then has every acknowledged write.
+
+*alter --protect* makes the cluster refuse *drop* and *empty* for the keyspace, also from the commands of older versions. It does not prevent
+deletes of keys, such as *kv-del --prefix*.
+
+Versions before 0.4.0 ignore both flags, so clear them before you downgrade a member. *--json* shows them as _read\_only_ and _protected_, if
+they are set.
 
 # KEY GROUPS
 
@@ -160,6 +176,12 @@ Older clients can still get, put and scan the keys.
 *--group-fields* _N_
 	*create*, with *--group-by*: a group ends with the _N_-th separator. _N_ is from 1 to 8, and 1 by default.
 
+*--read-only*, *--read-write*
+	*alter*: refuse all writes, or accept them again.
+
+*--protect*, *--unprotect*
+	*alter*: refuse to drop or empty the keyspace, or allow that again.
+
 *--yes*
 	*empty*, *drop*: do not ask.
 
@@ -188,14 +210,14 @@ Older clients can still get, put and scan the keys.
 *2*
 	Bad usage or settings; *create*: a bad name, a name that is taken, N above the number
 	of members, R or W above N, R or W for *cp*; a member's version would misread the change. *alter*: too few copies are on
-	dead members to lower N.
+	dead members to lower N. *empty*, *drop*: the keyspace is protected; *empty*: it is read-only.
 
 *3*
 	No coordinator answered, or no majority of the voters: nothing was changed. Also: N was not lowered, because a member is down or
 	refilling, or because partitions kept moving.
 
 *4*
-	*create*: no answer in time; the keyspace may have been made. *show* tells.
+	*create*: no answer in time; the keyspace may have been made. *show* tells. *alter --read-only*: a coordinator has not confirmed the change.
 
 ; include exit-denied
 

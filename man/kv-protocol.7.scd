@@ -115,9 +115,9 @@ msgpack's unsigned forms; any width that holds it will do.
 - Numbers of messages and of answers are never given a second meaning.
 - _Hello_ tells capabilities, a set of bits. A peer that never said hello is served as one
   without capabilities. Saying it is optional.
-- The capabilities 2, 4, 8 and 16 describe a member's version. 2 (since 0.2.0): moves, purges, cp keyspaces, quorums by data
+- The capabilities 2, 4, 8, 16 and 32 describe a member's version. 2 (since 0.2.0): moves, purges, cp keyspaces, quorums by data
   centre, clients and dropped keyspaces. 4 (0.3.0): N rises in steps. 8 (0.3.0): it judges the starts of kv-gossips. 16, which is
-  bit 4 (0.3.0): key groups, and format 2 of the map. Version
+  bit 4 (0.3.0): key groups, and format 2 of the map. 32 (0.4.0): read-only and protected keyspaces. Version
   0.2.0 announces none, and is recognised by _software_. A map that needs a capability is refused until every member that is
   not dead has reported it.
 - With capability 1 a peer takes *Packed*: a frame of _frame\_bytes_ bytes, compressed by zstd, whose messages
@@ -414,6 +414,7 @@ coordinator:
 *keyspaces*
 	An array: name, id, kind, n, r, w, strict, lww, created\_epoch; r\_quorum and w\_quorum where they are counted by
 	data centre. While N rises, n, r and w are the targets, and _now_ has the present n, r and w. A keyspace with key groups has group\_by and group\_fields.
+	The members read\_only and protected are present only if they are true.
 
 *keyspace-create*
 	Arguments name and, if wanted, n, r, w (integers; 253 and 252 as in the map), strict (boolean), group\_by (str, the
@@ -732,7 +733,8 @@ row        [changed, owners, fallbacks, leaving, moves, purge round, floor]
              the last two: missing if nothing was ever purged there
 keyspace   [id, name, kind, placement, r, w, flags, ttl in nanoseconds, created,
             r quorum, w quorum, target r, target w, separator (bin), fields]
-             kind: 0 AP, 1 CP; flags: 1 strict, 2 last write wins; the quorums: missing, or 0,
+             kind: 0 AP, 1 CP; flags: 1 strict, 2 last write wins, 4 read-only, 8 protected;
+             the quorums: missing, or 0,
              or, in place of r and w, 253 local-quorum and 252 each-quorum; the targets: R and W
              after the last step while N rises, otherwise missing or 0; separator and fields:
              present only with key groups

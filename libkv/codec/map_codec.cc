@@ -24,6 +24,8 @@ constexpr size_t kMoveNumbers = 3;
 constexpr size_t kClusterIdBytes = 16;
 constexpr uint64_t kStrictFlag = 1;
 constexpr uint64_t kLastWriteWinsFlag = 2;
+constexpr uint64_t kReadOnlyFlag = 4;
+constexpr uint64_t kProtectedFlag = 8;
 constexpr uint64_t kMemberMax = UINT16_MAX;
 
 void encode_cluster_id(const ClusterId& id, MsgpackWriter& writer) {
@@ -227,8 +229,9 @@ void encode_keyspace(const Keyspace& keyspace, MsgpackWriter& writer) {
   writer.unsigned_integer(keyspace.placement);
   writer.unsigned_integer(keyspace.r);
   writer.unsigned_integer(keyspace.w);
-  writer.unsigned_integer((keyspace.strict ? kStrictFlag : 0) |
-                          (keyspace.last_write_wins ? kLastWriteWinsFlag : 0));
+  writer.unsigned_integer(
+      (keyspace.strict ? kStrictFlag : 0) | (keyspace.last_write_wins ? kLastWriteWinsFlag : 0) |
+      (keyspace.is_read_only ? kReadOnlyFlag : 0) | (keyspace.is_protected ? kProtectedFlag : 0));
   writer.integer(keyspace.ttl.count());
   writer.unsigned_integer(keyspace.created);
   if (!has_quorums) return;
@@ -255,6 +258,8 @@ Keyspace decode_keyspace(MsgpackReader& reader) {
   const uint64_t flags = reader.unsigned_integer();
   keyspace.strict = (flags & kStrictFlag) != 0;
   keyspace.last_write_wins = (flags & kLastWriteWinsFlag) != 0;
+  keyspace.is_read_only = (flags & kReadOnlyFlag) != 0;
+  keyspace.is_protected = (flags & kProtectedFlag) != 0;
   keyspace.ttl = Duration(reader.integer());
   keyspace.created = reader.unsigned_integer();
   if (extra >= kQuorumFields) {

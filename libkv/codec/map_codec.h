@@ -15,7 +15,7 @@
 //                moves: flat array, index of the slot, successor, stage, … (stable slots are not
 //                listed)
 //   keyspace   [id, name, kind, placement, r, w, flags, ttl in nanoseconds, created]
-//                flags  1: strict, 2: last write wins
+//                flags  1: strict, 2: last write wins, 4: read-only, 8: protected
 //                then the quorums of R and W, the target R and W, and the separator and the fields
 //                of key groups, as far as one is set
 //   client     [name, public key (32 bytes), role, names of keyspaces]

@@ -264,6 +264,8 @@ void CoordinatorService::begin_put(PeerId client, msg::ClientPut&& request, Inst
   const auto no = [&](std::string detail) {
     refuse<msg::PutDone>(client, request.id, Answer::invalid, std::move(detail));
   };
+  if (keyspace->is_read_only)
+    return refuse<msg::PutDone>(client, request.id, Answer::denied, read_only_text(keyspace->name));
   if (request.key.empty()) return no("a key must not be empty");
   if (request.key.size() > limits::key_bytes_max)
     return no("a key of " + std::to_string(request.key.size()) + " bytes is over the limit of " +
@@ -669,6 +671,9 @@ void CoordinatorService::on_view(Instant now) {
   if (watch_.map()) {
     for (const MemberInfo& member : watch_.map()->members)
       node_members_[watch_.node(member.number).peer] = member.number;
+    // status() looks for unfinished writes to read-only keyspaces only among the machines.
+    if (std::ranges::any_of(watch_.map()->keyspaces, &Keyspace::is_read_only))
+      for (const uint64_t number : put_groups_.all()) hand_over(put_groups_, number);
   }
   ask_clocks(now);
   admin_.on_view(now);
@@ -779,6 +784,18 @@ void CoordinatorService::abandon_all() {
   outbox_.flush();
 }
 
+/// True for an unanswered write that was admitted before its keyspace became read-only.
+bool CoordinatorService::writes_to_read_only(const Operation& operation) const {
+  const auto* put = std::get_if<std::unique_ptr<PutMachine>>(&operation.machine);
+  const auto* rounds = std::get_if<std::unique_ptr<RegisterMachine>>(&operation.machine);
+  const Keyspace* keyspace = nullptr;
+  if (put != nullptr && !operation.answered)
+    keyspace = watch_.map()->keyspace((*put)->request().keyspace);
+  if (rounds != nullptr && (*rounds)->has_writes())
+    keyspace = watch_.map()->keyspace((*rounds)->request().id);
+  return keyspace != nullptr && keyspace->is_read_only;
+}
+
 Report CoordinatorService::status(const Report& arguments) const {
   Report report = Report::object();
   report.set("member", self_.number).set("epoch", watch_.view().epoch());
@@ -788,6 +805,9 @@ Report CoordinatorService::status(const Report& arguments) const {
   report.set("unknown", counters_.answers_unknown).set("refused", counters_.answers_refused);
   report.set("busy", counters_.busy).set("late_answers", counters_.late_answers);
   report.set("replans", counters_.replans).set("not_sent", counters_.not_sent);
+  if (std::ranges::any_of(operations_,
+                          [this](const auto& each) { return writes_to_read_only(each.second); }))
+    report.set("finishes_writes", true);
   report.set("watchers", watchers_.watchers());
   report.set("grouped", counters_.grouped).set("handed_over", counters_.handed_over);
   report.set("fallback_answers", counters_.fallback_answers);

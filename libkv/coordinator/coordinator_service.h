@@ -151,6 +151,7 @@ class CoordinatorService final : public LoopHandler {
   void on_transfers(const Transfers& transfers, Instant now);
   std::vector<uint64_t> operation_numbers() const;
   void replan(uint64_t number, Instant now);
+  bool writes_to_read_only(const Operation& operation) const;
   Report status(const Report& arguments) const;
 
   Environment& environment_;

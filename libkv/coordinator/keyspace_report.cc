@@ -53,6 +53,8 @@ Report report_of(const ClusterMap& map, const Keyspace& keyspace) {
   if (keyspace.w_quorum) report.set("w_quorum", to_string(*keyspace.w_quorum));
   report.set("lww", keyspace.last_write_wins).set("created_epoch", keyspace.created);
   report.set("ttl_seconds", seconds_of(keyspace.ttl));
+  if (keyspace.is_read_only) report.set("read_only", true);
+  if (keyspace.is_protected) report.set("protected", true);
   if (keyspace.groups.any())
     report.set("group_by", keyspace.groups.separator).set("group_fields", keyspace.groups.fields);
   if (placement == nullptr) return report;

@@ -333,7 +333,7 @@ void GossipService::set_abstention(bool is_own_proposal) {
 /// that it would propose lacks them.
 bool GossipService::would_misread_map(MemberNumber leader) const {
   return spread_.held() &&
-         capabilities_.lacks(leader, capabilities_in_use(*spread_.held()) & kRaisesInSteps);
+         capabilities_.lacks(leader, capabilities_in_use(*spread_.held()) & kBitsOfSkippedFields);
 }
 
 // A store that was lost has been replaced by one with another id, and this member does not vote
@@ -621,12 +621,16 @@ void GossipService::vet(WaitingProposal proposal, Instant now, GossipActions& ac
   }
   // The proposer reports whether it was decided, or another one.
   if (asked.map->epoch <= held->epoch) return propose(asked, proposal.asker, now, actions);
+  if ((asked.capabilities & kKnowsKeyspaceGuards) == 0)
+    asked.map = std::make_shared<const ClusterMap>(with_skipped_guards(*held, *asked.map));
   if ((asked.capabilities & kRaisesInSteps) == 0 && !KV_PLANTED(take_maps_as_they_come)) {
     Result<ClusterMap> whole = with_skipped_fields(*held, *asked.map);
     if (!whole) return refuse(Answer::invalid, whole.error().what);
     asked.map = std::make_shared<const ClusterMap>(std::move(*whole));
     asked.capabilities = kOwnCapabilities;
   }
+  if (const Status allowed = check_keyspace_guards(*held, *asked.map); !allowed)
+    return refuse(Answer::invalid, allowed.error().what);
   const auto objection = capabilities_.objection(*held, *asked.map);
   if (!objection) {
     asked.time_left = std::max<Duration>(asked.time_left - waited, 1ms);

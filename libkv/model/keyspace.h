@@ -39,8 +39,11 @@ struct Keyspace {
   Epoch created = 0;
   /// While N rises: the R and W that follow the last step (raise_copies.h). Else 0.
   uint8_t target_r = 0, target_w = 0;
-  KeyGroups groups = {};  ///< Fixed at creation.
+  KeyGroups groups = {};      ///< Fixed at creation.
+  bool is_read_only = false;  ///< Coordinators refuse its writes, and it cannot be emptied.
+  bool is_protected = false;  ///< It cannot be dropped or emptied.
 
+  bool has_guard() const { return is_read_only || is_protected; }
   uint8_t final_r() const { return target_r != 0 ? target_r : r; }
   uint8_t final_w() const { return target_w != 0 ? target_w : w; }
 
@@ -54,5 +57,10 @@ struct Keyspace {
 /// As users write it: `local-quorum`.
 const char* to_string(Quorum quorum);
 bool is_keyspace_name(const std::string& name);
+/// Returns the message for a write to a read-only keyspace.
+inline std::string read_only_text(const std::string& name) {
+  return "keyspace " + name + " is read-only: kv-keyspace alter " + name +
+         " --read-write allows writes again";
+}
 
 }  // namespace kv

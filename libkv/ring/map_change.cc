@@ -337,6 +337,8 @@ Result<ClusterMap> with_changed_keyspace(const ClusterMap& map, const std::strin
   if (change.ttl) KV_TRY(check_ttl(*change.ttl));
   keyspace->strict = change.strict.value_or(keyspace->strict);
   keyspace->ttl = change.ttl.value_or(keyspace->ttl);
+  keyspace->is_read_only = change.is_read_only.value_or(keyspace->is_read_only);
+  keyspace->is_protected = change.is_protected.value_or(keyspace->is_protected);
   KV_TRY(check(next));
   return next;
 }

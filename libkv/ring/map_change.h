@@ -53,7 +53,10 @@ struct KeyspaceChange {
   std::optional<Duration> ttl = {};  ///< Of values that are put from now on; zero: none.
   /// Copies in each data centre, and N as their sum. Empty: no change.
   std::vector<DataCentreCount> counts = {};
-  bool is_empty() const { return !n && !r && !w && !strict && !ttl && counts.empty(); }
+  std::optional<bool> is_read_only = {}, is_protected = {};
+  bool is_empty() const {
+    return !n && !r && !w && !strict && !ttl && counts.empty() && !is_read_only && !is_protected;
+  }
   /// Returns the N that it asks for, or `present`.
   uint64_t copies(uint64_t present) const;
 };

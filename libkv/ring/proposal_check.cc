@@ -104,6 +104,32 @@ Result<ClusterMap> with_skipped_fields(const ClusterMap& held, ClusterMap propos
   return proposed;
 }
 
+ClusterMap with_skipped_guards(const ClusterMap& held, ClusterMap proposed) {
+  for (Keyspace& keyspace : proposed.keyspaces) {
+    const Keyspace* before = held.keyspace(keyspace.id);
+    if (before == nullptr) continue;
+    keyspace.is_read_only = before->is_read_only;
+    keyspace.is_protected = before->is_protected;
+  }
+  return proposed;
+}
+
+Status check_keyspace_guards(const ClusterMap& held, const ClusterMap& next) {
+  for (const Keyspace& keyspace : held.keyspaces) {
+    // An emptied keyspace keeps its name, and gets a new id.
+    if (next.keyspace(keyspace.id) != nullptr) continue;
+    const auto refuse = [&name = keyspace.name](const char* state, const char* option) {
+      return fail(ErrorKind::invalid, "keyspace " + name + " is " + state +
+                                          ": to remove its keys, first run kv-keyspace alter " +
+                                          name + " " + option);
+    };
+    if (keyspace.is_protected) return refuse("protected", "--unprotect");
+    if (keyspace.is_read_only && next.keyspace(keyspace.name) != nullptr)
+      return refuse("read-only", "--read-write");
+  }
+  return {};
+}
+
 std::vector<Requirement> requirements_of(const ClusterMap& held, const ClusterMap& next) {
   std::vector<Requirement> found;
   for (const Placement& placement : next.placements) {
@@ -123,6 +149,10 @@ std::vector<Requirement> requirements_of(const ClusterMap& held, const ClusterMa
       found.push_back({kKnowsMapChanges, "a cp keyspace"});
     if (keyspace.groups.any() && before == nullptr)
       found.push_back({kKnowsKeyGroups, "a keyspace with key groups"});
+    if (keyspace.is_read_only && (before == nullptr || !before->is_read_only))
+      found.push_back({kKnowsKeyspaceGuards, "a read-only keyspace"});
+    if (keyspace.is_protected && (before == nullptr || !before->is_protected))
+      found.push_back({kKnowsKeyspaceGuards, "a protected keyspace"});
     if (has_quorum_by_dc(keyspace) && (before == nullptr || !has_quorum_by_dc(*before)))
       found.push_back({kKnowsMapChanges, "a quorum by data centre"});
   }
@@ -140,7 +170,8 @@ Capabilities capabilities_in_use(const ClusterMap& map) {
       map.placements, [](const Placement& placement) { return placement.target_n != 0; });
   // Every new member takes part in moves.
   return kKnowsMapChanges | (rises ? kRaisesInSteps : 0) |
-         (map.has_key_groups() ? kKnowsKeyGroups : 0);
+         (map.has_key_groups() ? kKnowsKeyGroups : 0) |
+         (std::ranges::any_of(map.keyspaces, &Keyspace::has_guard) ? kKnowsKeyspaceGuards : 0);
 }
 
 }  // namespace kv

@@ -1,4 +1,4 @@
-// Protects the cluster map from programs of older versions. A kv-gossip runs both checks on every
+// Protects the cluster map from programs of older versions. A kv-gossip runs these checks on every
 // proposal before it leads it or passes it on. Pure.
 #pragma once
 
@@ -15,6 +15,12 @@ namespace kv {
 /// raised N in one step, the result raises N by one copy at a time.
 /// Errors: invalid (the result is no valid map).
 Result<ClusterMap> with_skipped_fields(const ClusterMap& held, ClusterMap proposed);
+
+/// Returns the proposal of a program before 0.4.0 with the read-only and protected flags of `held`.
+ClusterMap with_skipped_guards(const ClusterMap& held, ClusterMap proposed);
+
+/// Errors: invalid (`next` drops or empties a protected keyspace, or empties a read-only one).
+Status check_keyspace_guards(const ClusterMap& held, const ClusterMap& next);
 
 struct Requirement {
   Capabilities bit = 0;

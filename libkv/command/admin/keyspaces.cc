@@ -206,6 +206,12 @@ Result<Report> change_keyspace(Session& session, const std::string& name,
   for (unsigned proofs = 1;; ++proofs) {
     bool proof_is_outdated = false;
     const auto changed = try_change(session, name, change, messages, &proof_is_outdated);
+    if (changed && change.is_read_only == true && !changed->confirmations.missing.empty())
+      return fail(
+          ErrorKind::unknown,
+          "keyspace " + name + " is read-only now, but the coordinator of member " +
+              listed(changed->confirmations.missing) +
+              " has not confirmed it, and may still accept writes: run this again when it answers");
     if (changed)
       return keyspace_after_change(session.client(), session.clock(), changed->proposer, name,
                                    session.settings().timeout);
@@ -339,8 +345,8 @@ std::string separator_text(const Report& keyspace) {
   return separator.empty() ? "-" : "'" + printable(separator) + "'";
 }
 
-std::string lww_text(const Report& keyspace) {
-  return flag_at(keyspace, {"lww"}) ? "yes" : "-";
+auto flag_cell(const char* name) {
+  return [name](const Report& keyspace) { return flag_at(keyspace, {name}) ? "yes" : "-"; };
 }
 
 }  // namespace
@@ -363,10 +369,12 @@ std::string keyspaces_text(const Report& keyspaces) {
     for (size_t i = 0; i < cells.size(); ++i) rows[i + 1].push_back(std::move(cells[i]));
   };
   add_column("TTL", ttl_text);
-  add_column("LWW", lww_text);
+  add_column("LWW", flag_cell("lww"));
   add_column("PLACEMENT", placement_text);
   add_column("GROUP-BY", separator_text);
   add_column("FIELDS", [](const Report& keyspace) { return shown_at(keyspace, {"group_fields"}); });
+  add_column("READ-ONLY", flag_cell("read_only"));
+  add_column("PROTECTED", flag_cell("protected"));
   TextTable table(std::move(rows[0]));
   for (size_t i = 1; i < rows.size(); ++i) table.add(std::move(rows[i]));
   return table.text();

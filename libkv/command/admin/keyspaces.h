@@ -19,7 +19,8 @@ namespace kv {
 Result<Report> create_keyspace(Client& client, Clock& clock, const WantedKeyspace& keyspace,
                                Duration timeout, const Messages& messages);
 
-/// Changes its settings, and waits as create_keyspace() does. Errors: the same.
+/// Changes its settings, and waits as create_keyspace() does. Errors: the same; unknown, too, if
+/// a coordinator has not confirmed that the keyspace is read-only.
 Result<Report> change_keyspace(Session& session, const std::string& name,
                                const KeyspaceChange& change, const Messages& messages);
 /// Drops it, with all its keys, and waits in the same way. Errors: the same.

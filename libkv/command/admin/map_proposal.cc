@@ -15,10 +15,10 @@ namespace {
 
 constexpr Duration kRetryInterval = 50ms;
 
-/// A kv-gossip of this version checks all members. An older one would drop the target N unasked.
+/// A kv-gossip of this version checks all members. An older one would silently drop fields.
 Status check_can_pass_on(const HeldMap& held, const ClusterMap& next) {
   for (const Requirement& required : requirements_of(held.map, next)) {
-    if (required.bit != kRaisesInSteps || (held.capabilities & required.bit) != 0) continue;
+    if ((required.bit & kBitsOfSkippedFields & ~held.capabilities) == 0) continue;
     const std::string name = held.member != 0 ? "member " + std::to_string(held.member)
                                               : "the member at " + held.endpoint;
     return fail(ErrorKind::invalid, name + " runs an older version, which would misread " +
@@ -48,9 +48,11 @@ Result<MapChanged> propose_change(Session& session, HeldMap held, const ChangeMa
     KV_TRY(check_can_pass_on(held, next));
     const Duration left = std::max<Duration>(deadline - session.clock().now(), 1ms) +
                           allowance_for_map(next.partitions());
+    // The map of an older member lacks the keyspaces' guards, so the voters must restore them.
+    const Capabilities known = kOwnCapabilities & (held.capabilities | ~kKnowsKeyspaceGuards);
     const Result<msg::Told> told = session.client().ask(
         held.endpoint, "propose",
-        Report::object().set("map", encode_map(next)).set("capabilities", kOwnCapabilities), left);
+        Report::object().set("map", encode_map(next)).set("capabilities", known), left);
     if (!told)
       return fail(ErrorKind::unknown, "the change may have been made: " + told.error().what);
     if (told->answer == Answer::ok) return MapChanged{next.epoch, held.endpoint};

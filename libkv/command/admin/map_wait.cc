@@ -56,6 +56,11 @@ std::string reason_to_wait_for_daemon(uint64_t member, const std::string& daemon
   return name + " does not have the change yet, as it has an older cluster map";
 }
 
+/// True if the coordinator still works on writes to a keyspace that has become read-only.
+bool finishes_writes(const Report& status) {
+  return flag_at(status, {"coordinator", "finishes_writes"});
+}
+
 class MapWait {
  public:
   MapWait(Client& client, Clock& clock, const Endpoint& proposer, Epoch epoch, Report view)
@@ -79,7 +84,8 @@ class MapWait {
     const bool view_is_new = is_denied || number_at(view_, {"epoch"}) >= epoch_;
     std::vector<std::string> reasons;
     for (size_t i = 0; i < rows.size(); ++i) {
-      if (answers[i] && number_at(*answers[i], {"epoch"}) >= epoch_)
+      if (answers[i] && number_at(*answers[i], {"epoch"}) >= epoch_ &&
+          !finishes_writes(*answers[i]))
         confirmed_.insert(number_of(*rows[i]));
       if (std::string reason = reason_to_wait(*rows[i], answers[i], epoch_); !reason.empty()) {
         reasons.push_back(std::move(reason));
@@ -139,6 +145,9 @@ std::string reason_to_wait(const Report& row, const Result<Report>& status, Epoc
   if (status && number_at(*status, {"epoch"}) < epoch)
     return "the coordinator at " + text_at(row, {"endpoint"}) +
            " does not enforce the change yet, as it has an older cluster map";
+  if (status && finishes_writes(*status))
+    return "the coordinator at " + text_at(row, {"endpoint"}) +
+           " has not finished its earlier writes to a read-only keyspace";
   for (const std::string place : {"coordinator", "gossip", "node", "repair"}) {
     const std::string daemon = "kv-" + place;
     const bool is_up = text_at(row, {"liveness"}) == "alive" && flag_at(row, {"daemons", daemon});

@@ -183,8 +183,9 @@ class BulkPut {
       const ExitCode code = exit_code_of(error.kind);
       if (lacks_keyspace(done.answer, done.detail)) tell_missing_keyspace(error);
       refuse(sent, std::string(to_string(error.kind)) + ": " + error.what, code);
-      // Unavailable or unknown is worth another try: a run that is taken up again begins here.
-      if (code == ExitCode::unavailable || code == ExitCode::unknown) is_stuck_ = true;
+      // The record itself is not at fault, so --resume must retry it.
+      if (code == ExitCode::unavailable || code == ExitCode::unknown || code == ExitCode::denied)
+        is_stuck_ = true;
     }
     settled();
   }

@@ -69,6 +69,11 @@ void RegisterMachine::add(Asked asked, const Moment& at, CoordinatorActions* act
   settle({at, ids_, *actions});
 }
 
+bool RegisterMachine::has_writes() const {
+  return std::ranges::any_of(asked_,
+                             [](const Asked& each) { return each.request.change.has_value(); });
+}
+
 bool RegisterMachine::serves_others() const {
   return std::any_of(asked_.begin(), asked_.end(),
                      [](const Asked& asked) { return asked.request.handed_on; });

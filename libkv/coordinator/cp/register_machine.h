@@ -89,6 +89,8 @@ class RegisterMachine {
   std::vector<Asked> take_left() { return std::exchange(asked_, {}); }
   /// True if another coordinator has handed any of them on.
   bool serves_others() const;
+  /// True if a request that it has not answered yet is a write.
+  bool has_writes() const;
 
  private:
   enum class Phase { preparing, accepting, pausing, over };

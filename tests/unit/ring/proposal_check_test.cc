@@ -29,6 +29,23 @@ TEST(ProposalCheckTest, AnOlderCommandDoesNotCancelARaise) {
   EXPECT_EQ(*restored, meant);
 }
 
+TEST(ProposalCheckTest, AnOlderCommandNeitherClearsNorBypassesAGuard) {
+  const ClusterMap plain = map_with(3, {});
+  for (const bool protects : {false, true}) {
+    const ClusterMap held = *with_changed_keyspace(
+        plain, "default", {.is_read_only = !protects, .is_protected = protects});
+    EXPECT_EQ(required(plain, held), kKnowsKeyspaceGuards);
+    EXPECT_NE(capabilities_in_use(held) & kKnowsKeyspaceGuards, 0u);
+    ClusterMap seen = held;
+    seen.keyspaces = plain.keyspaces;
+    EXPECT_EQ(with_skipped_guards(held, *with_weight(seen, 2, 7)), *with_weight(held, 2, 7));
+    EXPECT_TRUE(check_keyspace_guards(held, *with_weight(held, 2, 7)));
+    EXPECT_FALSE(check_keyspace_guards(held, *with_emptied_keyspace(seen, "default")));
+    EXPECT_EQ(check_keyspace_guards(held, *without_keyspace(seen, "default")).has_value(),
+              !protects);
+  }
+}
+
 TEST(ProposalCheckTest, ARaiseInOneStepBecomesOneInSeveral) {
   const ClusterMap held = map_with(5, {.n = 3});
   ClusterMap at_once = held;
