@@ -9,18 +9,25 @@ int main(int argc, char** argv) {
       .name = "kv-backup",
       .summary = "Save every keyspace with its settings, and the access list",
       .arguments = {{"DIR", "the directory that gets a new backup", &options.directory}},
-      .options = {{"--keep", "N", "then remove all but the newest N backups of this cluster",
-                   &options.keep},
-                  {"--verify", "", "only read a backup, or the newest in DIR; needs no cluster",
-                   &options.verify},
-                  {"--json", "", "print one JSON object in place of the backup's path",
-                   &options.json}},
-      .examples = {{"kv-backup --keep 7 /var/backups/kv", "every night"},
+      .options =
+          {{"--incremental", "", "write only the changes since the last backup, and link the rest",
+            &options.incremental},
+           {"--keep", "N", "then remove all but the newest N whole backups of this cluster",
+            &options.keep},
+           {"--keyspace", "NAME", "save only this keyspace; may be repeated", &options.keyspaces},
+           {"--exclude", "NAME", "leave this keyspace out; may be repeated", &options.excluded},
+           {"--quiet", "", "print only warnings and errors", &options.quiet},
+           {"--list", "", "only list the backups in DIR; needs no cluster", &options.list},
+           {"--verify", "", "only read a backup, or the newest in DIR; needs no cluster",
+            &options.verify},
+           {"--json", "", "print JSON in place of the backup's path or the list", &options.json}},
+      .examples = {{"kv-backup --incremental --keep 30 /var/backups/kv", "every night"},
                    {"kv-backup --verify /var/backups/kv", "is the newest one whole?"},
                    {"kv-restore --from /var/backups/kv", "onto a new cluster"}},
       .notes =
           "Exit: 0 done, 2 usage, 3 unavailable, 6 the backup is damaged, 7 no admin, 8 a "
-          "local\nfailure. A backup is complete or absent.",
+          "local\nfailure. If a keyspace cannot be read, the others are saved, and the exit code "
+          "is not 0.",
   };
   kv::add_client_options(program, flags, false);
   if (const auto code = kv::parse_command_line(program, argc, argv)) return kv::to_int(*code);

@@ -8,19 +8,28 @@ int main(int argc, char** argv) {
   kv::ClientFlags flags;
   kv::Program program{
       .name = "kv-dump",
-      .summary = "Write a keyspace to stdout, with siblings and expiry instants, for kv-restore",
+      .summary = "Write a keyspace to stdout, with siblings and expiry times, for kv-restore",
       .options =
           {
-              {"--prefix", "P", "only keys that begin with P", &options.prefix},
-              {"--r", "N", "need N replicas of each key instead of the keyspace's R", &options.r},
-              {"--sloppy", "", "count stand-ins and members that are being filled, too",
-               &options.sloppy},
+              {"--prefix", "P", "only keys that begin with P", &options.scan.prefix},
+              {"--from", "DIR", "read this backup, or the newest in DIR; needs no cluster",
+               &options.from},
+              {"--as-of", "TIME", "with --from: the newest backup that began by TIME",
+               &options.as_of},
+              {"--jsonl", "", "with --from: print JSON Lines, as kv-scan does",
+               &options.json_lines},
+              {"--r", "N", "need N replicas of each key instead of the keyspace's R",
+               &options.scan.r},
+              {"--sloppy", "", "also count fallbacks, and replicas that are refilling",
+               &options.scan.sloppy},
           },
       .examples = {{"kv-dump >backup.new && mv backup.new backup",
                     "a whole keyspace; if the dump fails, the last backup stays"},
                    {"kv-dump --prefix user: | kv-restore --keyspace copy", "a part of it, copied"},
+                   {"kv-dump --from /var/backups/kv --as-of yesterday --prefix user:7 --jsonl",
+                    "look into a backup"},
                    {"kv-dump | KV_ENDPOINT=… kv-restore", "to another cluster"}},
-      .notes = "A dump is no snapshot: what is put while it is made may be in it or not.",
+      .notes = "A dump is not a snapshot: it may or may not include writes that happen meanwhile.",
       .stray_hint = "the dump goes to stdout: kv-dump >FILE",
   };
   kv::add_client_options(program, flags);

@@ -7,40 +7,72 @@ kv-backup - save every keyspace with its settings, and the access list
 # SYNOPSIS
 
 *kv-backup* [options] _DIR_++
-*kv-backup* *--verify* [*--json*] _DIR_
+*kv-backup* *--verify* | *--list* [*--json*] _DIR_
 
 # DESCRIPTION
 
 *kv-backup* writes a new backup of the whole cluster into a subdirectory of _DIR_, and prints that subdirectory's path. It creates _DIR_
-if necessary. *kv-restore --from* restores the backup into this cluster or another, which may have a different size.
+if necessary. *kv-restore --from* restores all of it, one keyspace or one prefix, into this cluster or another, which may have a different size.
+*kv-dump --from* reads it without a cluster. For a nightly backup:
+
+```
+$ kv-backup --incremental --keep 30 --quiet /var/backups/kv
+```
 
 A backup holds a dump of each keyspace, with its keys, values, siblings and expiry times. It also holds the cluster map, which has the
 keyspaces' settings, including their key groups, and the clients' public keys and roles. It does not hold the cluster's secret key or the members' settings, so
 keep a copy of _/etc/kv_, too. The files are not encrypted, and only their owner can read them. *kv-format*(5) describes them.
 
-A backup is complete or absent. It is written to _DIR/.kv-backup-partial_, and gets its name only when all of it is on disk. A run that fails
+A backup is written to _DIR/.kv-backup-partial_, and gets its name only when all of it is on disk. A run that fails
 or is killed leaves the earlier backups whole, and the next run removes what is left of it. Only one *kv-backup* at a time can write
 to a directory.
 
-The cluster serves during a backup, so a backup is not a snapshot: a write that happens meanwhile may be in it or not. Each
-keyspace is read as *kv-dump*(1) reads it by default. The backup therefore fails if too many replicas are down or refilling, or if
-a keyspace is emptied or recreated while it runs.
+The cluster serves during a backup, so a backup is not a snapshot: a write that happens meanwhile may be in it or not. For an exact
+backup, make the keyspace read-only first (*kv-keyspace*(1)).
 
-*kv-backup* needs the role _admin_ (*kv-access*(1)) or the cluster's key.
+*kv-backup* needs the role _admin_ (*kv-access*(1)) or the cluster's key. If root runs it in a directory that belongs to another user, that
+user gets the new files, so that a run by hand does not break the nightly runs.
 
-## Several backups in one directory
+## Incremental backups
 
-A backup's name is a serial number and the time in UTC at which it began, such as _000012-20261226T020000Z_. The newest backup is the
-one with the highest number.
+With *--incremental*, *kv-backup* compares each keyspace with its last backup in _DIR_, and writes only the keys that were changed, added or
+deleted. It still reads the whole keyspace, so it saves disk space, but not load on the cluster. Its memory does not grow with the number of keys.
 
-*--verify* and *kv-restore --from* take the path of one backup, or a directory of backups, in which they use the newest. If the
-directory has backups of several clusters, they exit 2, and you must name one backup. So use a new directory for a cluster
-that was created anew, or that has got a new id from *kv-recover*(1).
+The new backup has hard links to the earlier files that it needs. Every backup's directory is therefore whole by itself, and you can copy or
+remove any of them. Copy all of _DIR_ with *rsync -aH* or *cp -a*, which keep the links. One damaged file spoils all backups that share it, so keep
+a copy on another disk.
 
-## Nightly backups
+A keyspace is saved in full if it has no earlier backup, after 60 incremental ones, or when their changes together are larger than both the last full dump
+and 64 KiB. It is also saved in full, with a warning, if the earlier files are damaged or cannot be linked.
+
+An incremental backup has no _NAME.dump_ files; use *kv-dump --from*. Version 0.3.0 refuses such a backup, and one that lacks a keyspace.
+
+## When a keyspace cannot be saved
+
+Each keyspace is read as *kv-dump*(1) reads it by default. That fails if too many replicas are down or refilling, or if the keyspace is emptied or
+recreated meanwhile. *kv-backup* then saves the other keyspaces, records in the backup what it lacks, and exits with the code of the
+failure. If no keyspace could be read, it makes no backup. A keyspace that is dropped meanwhile, or that the options leave out, is recorded as
+lacking, too, but is not a failure.
+
+# CHOOSING A BACKUP
+
+A backup's name is a serial number and the time in UTC at which it began, such as _000012-20261226T020000Z_.
+
+*--verify*, *kv-restore --from* and *kv-dump --from* take the path of one backup, or a directory of backups, in which they use the newest. Of backups that
+were written into one directory, that is the last one, even if a clock was wrong. Backups that were collected from several directories or hosts are
+ordered by their times. When one keyspace is asked for, backups that left it out by *--keyspace* or *--exclude* are skipped.
+
+The commands never fall back to an older backup because the newest is damaged. In these cases they exit 2, and you must name one backup:
+
+- The directory has backups of several clusters. So use a new directory for a cluster that was created anew, or that has got a new id from *kv-recover*(1).
+- The order is uncertain, as when the numbers and times of backups of version 0.3.0 disagree.
+- The newest backup lacks the keyspace that is asked for. The message names the last backup that has it.
+- All keyspaces are to be restored, but the newest backup was made with *--keyspace*, and an earlier one has others.
+
+# NIGHTLY BACKUPS
 
 The unit _kv-backup.timer_ starts _kv-backup.service_ every night between 02:00 and 02:30, and makes up for a run that was missed
-while the host was off. The service runs *kv-backup --keep 7 /var/lib/kv-backup* as the user _kv_. Enable the timer on one member's host:
+while the host was off. The service waits up to ten minutes for all members to be up, and then runs *kv-backup --keep 7 /var/lib/kv-backup* as the user _kv_. Enable the timer on one member's host:
 
 ```
 # systemctl enable --now kv-backup.timer
@@ -51,22 +83,44 @@ _ReadWritePaths_:
 
 ```
 [Service]
-Environment="KV_BACKUP=--keep 30 /srv/backups/kv"
+Environment="KV_BACKUP=--incremental --keep 30 /srv/backups/kv"
 ReadWritePaths=/srv/backups/kv
 ```
 
 # OPTIONS
 
+*--incremental*
+	Write only the changes since the last backup.
+
 *--keep* _N_
-	After the new backup is complete, remove all but the newest _N_ backups of this cluster. _N_ is at least 1. Backups of other clusters
-	stay, as do those whose _MANIFEST_ or _cluster.map_ is damaged. Without this option, no backup is removed.
+	After the new backup is made, verify the newest backups of this cluster, and remove those that are older than the _N_ newest whole ones. _N_ is at least 1.
+	A damaged backup causes a warning, and does not count. The last backup that has a keyspace stays as long as that keyspace
+	exists. Backups of other clusters stay, as do those whose _MANIFEST_ or _cluster.map_ cannot be read. Without this option, no backup is removed.
+
+	If the disk is full, *kv-backup* first removes the backups that the new one would replace, warns of each, and tries once more. It never removes
+	the last whole backup for that. So a run with a lower _N_ frees a full disk.
+
+*--keyspace* _NAME_
+	Save only this keyspace. The option may be repeated. *KV_KEYSPACE* and kv.toml do not limit a backup. Such a backup counts for *--keep* like
+	any other, so give each schedule a directory of its own.
+
+*--exclude* _NAME_
+	Leave this keyspace out. The option may be repeated.
+
+*--quiet*
+	Print only warnings and errors, and the output of *--json*.
+
+*--list*
+	List the backups in _DIR_, oldest first, instead of making one. NEW is the size of the data that a backup has written itself, and LACKS names the keyspaces that
+	it lacks, with the reasons. This needs no cluster, and does not verify the data.
 
 *--verify*
 	Read an existing backup and check all its checksums, instead of making a new one. This needs no cluster.
 
 *--json*
 	Print one JSON object in place of the path. It has _path_, _time_ (when the backup began), _cluster_ (the id), _clients_ (their
-	number) and _keyspaces_, an array of objects with _name_ and _keys_.
+	number) and _keyspaces_, an array of objects with _name_ and _keys_. It also has _lacks_, an array of objects with _name_ and _reason_,
+	_incremental_, and _new\_bytes_. With *--list*, print an array of these objects; that of an unreadable backup has only _path_ and _error_.
 
 ; include endpoint
 
@@ -82,15 +136,18 @@ ReadWritePaths=/srv/backups/kv
 *0*
 	The backup is complete, or *--verify* found it whole.
 
+*1*
+	With *--verify*: the files are sound, but the backup lacks a keyspace that could not be read.
+
 *2*
-	The usage or a setting is wrong, _DIR_ is itself a backup, or another *kv-backup* is writing there. With *--verify*: _DIR_ has no
-	backup, it has backups of several clusters, or a newer version wrote the backup.
+	The usage or a setting is wrong, a keyspace of *--keyspace* does not exist, _DIR_ is itself a backup, or another *kv-backup* is writing there. With *--verify*: _DIR_ has no
+	backup, the newest is uncertain, or a newer version wrote the backup.
 
 *3*
-	Too few replicas answered, or a keyspace was emptied or recreated meanwhile. No backup was made.
+	Too few replicas answered, or a keyspace was emptied or recreated meanwhile. The other keyspaces were saved, if they could be read.
 
 *6*
-	Too many replicas found their data corrupt. With *--verify*: a file of the backup is damaged or missing.
+	Too many replicas found their data corrupt. With *--verify* or *--list*: a file of the backup is damaged or missing.
 
 ; include exit-denied
 
@@ -113,10 +170,10 @@ $ kv-backup --verify /var/backups/kv
 /var/backups/kv/000012-20261226T020000Z
 ```
 
-Copy a new backup to another machine:
+Copy the backups to another machine:
 
 ```
-$ backup=$(kv-backup /var/backups/kv) && rsync -a "$backup" vault:kv/
+$ rsync -aH /var/backups/kv/0* vault:kv/
 ```
 
 # SEE ALSO

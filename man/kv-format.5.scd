@@ -474,27 +474,38 @@ their expiry. Each checksum is the seed of the next, so a missing or misplaced b
 # BACKUPS
 
 *kv-backup*(1) makes one subdirectory for each backup. Its name is a serial number of at least six digits, a hyphen, and the time in UTC at which the
-backup began. The number is one more than the highest in the directory, and decides which backup is the newest.
+backup began. The number is one more than the highest in the directory.
 
 ```
 DIR/000012-20261226T020000Z/MANIFEST
                             cluster.map
-                            NAME.dump      one for each keyspace
+                            NAME.dump      a keyspace that is saved in full; or:
+                            NAME.base      a hard link to an earlier NAME.dump
+                            NAME.I.delta   the changes since then, with I from 1
+DIR/LOCK                                   kv-backup locks it with flock(2)
 DIR/.kv-backup-partial/                    a backup that is being written or removed
 ```
 
-_cluster.map_ is the encoded cluster map (*kv-protocol*(7)), which has the keyspaces' settings and the access list. Each _NAME.dump_ has the
-format in *DUMP*. A backup is written and synced in _.kv-backup-partial_, and then renamed. Readers ignore _.kv-backup-partial_.
+_cluster.map_ is the encoded cluster map (*kv-protocol*(7)), which has the keyspaces' settings and the access list. _NAME.dump_ and _NAME.base_ have the
+format in *DUMP*. So has a delta, but its version is 2, and a key in it with no siblings is deleted. For each key, the last file that has it counts. A backup is written and synced in _.kv-backup-partial_, and then renamed. Readers ignore _.kv-backup-partial_.
 
 _MANIFEST_ is text. Each line ends in a newline, and all numbers are decimal.
 
 ```
-kv-backup 1           the format's version
+kv-backup VERSION     2 if there are deltas or "lacks" lines, otherwise 1
 time TIME             when the backup began, as in 2026-12-26T02:00:00.123456Z
 map HASH              hash(the bytes of cluster.map)
-keyspace NAME KEYS    one line for each keyspace, sorted by name; KEYS counts its dump's keys
+keyspace NAME KEYS    for each saved keyspace, sorted by name; KEYS counts its keys
+series ID rank RANK   ID: that of the newest backup in DIR, or random
+                      RANK: TIME in microseconds, but above all ranks in DIR
+file NAME FILE HASH   for each dump, base and delta of keyspace NAME, in order;
+                      HASH is its last block's checksum, which covers the whole file
+lacks NAME REASON     failed, dropped, excluded or unselected
 check HASH            hash(all bytes before this line)
 ```
+
+The newest backup has the highest rank. Version 0.3.0 reads only format 1. It neither writes nor reads the _series_ and _file_ lines, and the
+rank of its backups is their time.
 
 # RECOVERY FILES
 

@@ -13,6 +13,7 @@ room_sources += files(
   'record_reader.cc',
   'record_writer.cc',
   'text_source.cc',
+  'time_argument.cc',
   'tsv_text.cc',
   'units.cc',
 )

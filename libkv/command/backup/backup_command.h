@@ -3,6 +3,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "libkv/cli/client_options.h"
 #include "libkv/cli/exit_code.h"
@@ -13,7 +14,10 @@ namespace kv {
 struct BackupOptions {
   std::string directory;
   std::optional<uint64_t> keep;
-  bool verify = false, json = false;
+  std::vector<std::string> keyspaces, excluded;
+  bool incremental = false, verify = false, list = false, json = false, quiet = false;
+
+  bool chooses_keyspaces() const { return !keyspaces.empty() || !excluded.empty(); }
 };
 
 ExitCode run_backup(const BackupOptions& options, const ClientFlags& flags,

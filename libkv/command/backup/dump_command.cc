@@ -2,111 +2,110 @@
 
 #include <unistd.h>
 
-#include "libkv/cli/output.h"
-#include "libkv/cli/progress.h"
-#include "libkv/cli/units.h"
-#include "libkv/command/backup/dump_format.h"
-#include "libkv/command/bulk/key_scan.h"
+#include "libkv/command/backup/backup_chain.h"
+#include "libkv/command/backup/backup_directory.h"
+#include "libkv/command/keys/scan_command.h"
 #include "libkv/command/outcome.h"
 
 namespace kv {
 
 namespace {
 
-class Dump {
- public:
-  Dump(Session& session, ByteSink& sink)
-      : session_(session), writer_(sink), began_(session.clock().now()) {}
-
-  Status run(KeyScan& scan) {
-    while (true) {
-      KV_ASSIGN(const auto page, scan.next());
-      if (page.empty()) return writer_.finish();
-      for (const msg::KeyRecord& found : page) KV_TRY(write(found));
-      const Instant now = session_.clock().now();
-      if (progress_.is_due(now)) progress_.show(summary(), now);
-    }
-  }
-
-  uint64_t keys() const { return writer_.counts().keys; }
-
-  std::string summary() const {
-    const DumpCounts& counts = writer_.counts();
-    std::string text = "dumped " + std::to_string(counts.keys) + " keys";
-    if (counts.siblings > counts.keys) text += ", " + std::to_string(counts.siblings) + " values";
-    return text + ", " + std::to_string(bytes_) + " bytes in " +
-           took_text(session_.clock().now() - began_) + " from keyspace " +
-           session_.settings().keyspace;
-  }
-
- private:
-  Status write(const msg::KeyRecord& found) {
-    DumpedKey key{found.key, {}};
-    for (const Sibling& sibling : found.record.siblings)
-      key.siblings.push_back({sibling.value, sibling.expiry});
-    bytes_ += key.bytes();
-    return writer_.write(std::move(key));
-  }
-
-  Session& session_;
-  DumpWriter writer_;
-  Progress progress_;
-  const Instant began_;
-  uint64_t bytes_ = 0;
-};
-
-struct Dumped {
-  uint64_t keys = 0;
-  std::string summary;
-};
-
-Result<Dumped> dump_to(ByteSink& sink, Session& session, const DumpOptions& options,
-                       const Messages& messages) {
-  auto request = session.request<msg::ClientScan>();
-  request.r = options.r.count;
-  request.strict = !options.sloppy;
-  request.everywhere = true;
-  request.salvage = options.sloppy || options.r.count == 1;
-  KeyScan scan(session, {.prefix = options.prefix, .from = {}, .to = {}}, request);
-  Dump dump(session, sink);
-  KV_TRY(dump.run(scan));
-  scan.warn_if_doubtful(messages);
-  return Dumped{dump.keys(), dump.summary()};
+Result<ExitCode> dump_cluster(const DumpOptions& options, const ClientFlags& flags,
+                              const Messages& messages) {
+  KV_ASSIGN(Session session, Session::open(flags));
+  LiveKeys keys(session, options.scan);
+  Output output;
+  KV_TRY(DumpWriter(output).write_all(keys));
+  keys.warn_if_doubtful(messages);
+  KV_TRY(output.finish());
+  messages.say(keys.summary());
+  return ExitCode::done;
 }
 
-Result<std::string> dump(const DumpOptions& options, const ClientFlags& flags,
-                         const Messages& messages) {
-  KV_ASSIGN(Session session, Session::open(flags));
+/// Prints the lines that kv-scan --jsonl would have printed.
+Result<ExitCode> print_as_scan(KeySource& keys, RecordWriter& writer, const Messages& messages) {
+  ScanOptions scan;
+  scan.json_lines = true;
+  uint64_t with_siblings = 0;
+  for (;;) {
+    KV_ASSIGN(const auto key, keys.next());
+    if (!key) break;
+    msg::KeyRecord found{key->key, {}, 0};
+    for (const DumpedSibling& dumped : key->siblings) {
+      Sibling sibling;
+      sibling.value = dumped.value;
+      found.record.siblings.push_back(std::move(sibling));
+    }
+    const Status shown = write_scanned(found, scan, writer);
+    if (!shown && shown.error().kind != ErrorKind::conflict) return fail(shown.error());
+    if (!shown) ++with_siblings;
+  }
+  if (with_siblings == 0) return ExitCode::done;
+  messages.say(std::to_string(with_siblings) +
+               " of the keys have siblings, and are printed without a value: to see those, restore "
+               "the dump into a scratch keyspace");
+  return ExitCode::conflict;
+}
+
+struct OpenedBackup {
+  std::unique_ptr<KeySource> keys;
+  std::string name;  ///< Of the keyspace and the backup.
+};
+
+Result<OpenedBackup> open_verified(const DumpOptions& options, const ClientFlags& flags) {
+  KV_ASSIGN(const Settings settings, load_settings(setting_sources(flags)));
+  const std::string keyspace(settings.text("client.keyspace"));
+  KV_ASSIGN(const Backup backup, find_backup({*options.from, options.as_of, keyspace}));
+  KV_TRY(ChainVerifier().verify(backup, keyspace));
+  KV_ASSIGN(auto keys, open_chain(backup, keyspace, options.scan.prefix.value_or("")));
+  return OpenedBackup{std::move(keys), "keyspace " + keyspace + " of backup " + backup.path};
+}
+
+Result<ExitCode> dump_backup(const DumpOptions& options, const ClientFlags& flags,
+                             const Messages& messages) {
+  KV_ASSIGN(const OpenedBackup backup, open_verified(options, flags));
   Output output;
-  KV_ASSIGN(Dumped dumped, dump_to(output, session, options, messages));
+  DumpWriter writer(output);
+  KV_TRY(writer.write_all(*backup.keys));
   KV_TRY(output.finish());
-  return std::move(dumped.summary);
+  messages.say("dumped " + std::to_string(writer.counts().keys) + " keys from " + backup.name);
+  return ExitCode::done;
+}
+
+Result<ExitCode> print_backup(const DumpOptions& options, const ClientFlags& flags,
+                              const Messages& messages) {
+  const Result<OpenedBackup> backup = open_verified(options, flags);
+  Output output;
+  RecordWriter writer(output, RecordFormat::json_lines);
+  Result<ExitCode> code = backup.and_then(
+      [&](const OpenedBackup& opened) { return print_as_scan(*opened.keys, writer, messages); });
+  if (!code) writer.miss();
+  KV_TRY(writer.finish());
+  KV_TRY(output.finish());
+  return code;
 }
 
 }  // namespace
 
-Result<uint64_t> write_dump(Session& session, const DumpOptions& options, ByteSink& sink,
-                            const Messages& messages) {
-  KV_ASSIGN(const Dumped dumped, dump_to(sink, session, options, messages));
-  messages.say(dumped.summary);
-  return dumped.keys;
-}
-
 ExitCode run_dump(const DumpOptions& options, const ClientFlags& flags, const Messages& messages) {
-  if (::isatty(1) != 0)
-    return tell_failure(messages,
-                        {ErrorKind::invalid, "a dump is not for a terminal: kv-dump >FILE"});
-  const Result<std::string> summary = dump(options, flags, messages);
-  if (!summary) {
-    Error error = summary.error();
-    if (error.what.find(in_words(Answer::refilling)) != std::string::npos)
-      error.what +=
-          "; kv-status says whether that will pass or needs kv-member accept-loss, and --sloppy "
-          "--r 1 dumps what is left";
-    return tell_failure(messages, error);
-  }
-  messages.say(*summary);
-  return ExitCode::done;
+  if (!options.from && options.as_of) return tell_usage(messages, "--as-of needs --from");
+  if (!options.from && options.json_lines)
+    return tell_usage(messages, "--jsonl needs --from: to read the cluster, use kv-scan --jsonl");
+  if (options.from && (options.scan.sloppy || options.scan.r.count != 0))
+    return tell_usage(messages,
+                      "--r and --sloppy cannot be used with --from, which reads no replicas");
+  if (!options.json_lines && ::isatty(STDOUT_FILENO) != 0)
+    return tell_usage(messages, "stdout is a terminal, and a dump is binary: use kv-dump >FILE");
+  const auto run = options.json_lines ? print_backup : options.from ? dump_backup : dump_cluster;
+  const Result<ExitCode> code = run(options, flags, messages);
+  if (code) return *code;
+  Error error = code.error();
+  if (error.what.find(in_words(Answer::refilling)) != std::string::npos)
+    error.what +=
+        "; kv-status says whether that will pass or needs kv-member accept-loss, and --sloppy "
+        "--r 1 dumps what is left";
+  return tell_failure(messages, error);
 }
 
 }  // namespace kv

@@ -14,7 +14,7 @@ namespace kv {
 namespace {
 
 constexpr BytesView kMagic = "kv-dump\n";
-constexpr uint32_t kVersion = 1;
+constexpr uint32_t kVersion = static_cast<uint32_t>(DumpKind::delta);
 constexpr size_t kHeaderBytes = 24;
 /// A block is closed beyond this.
 constexpr size_t kBlockBytesTarget = 256u << 10;
@@ -48,10 +48,16 @@ size_t DumpedKey::bytes() const {
   return bytes;
 }
 
+void DumpedKey::sort_siblings() {
+  std::sort(siblings.begin(), siblings.end(), [](const auto& a, const auto& b) {
+    return std::tie(a.value, a.expiry) < std::tie(b.value, b.expiry);
+  });
+}
+
 Status DumpWriter::begin() {
   has_begun_ = true;
   std::string header(kMagic);
-  append_word(header, kVersion);
+  append_word(header, static_cast<uint32_t>(kind_));
   append_word(header, uint32_t{0});
   chain_ = hash64(header);
   append_word(header, chain_);
@@ -59,11 +65,9 @@ Status DumpWriter::begin() {
 }
 
 Status DumpWriter::write(DumpedKey key) {
-  KV_ASSERT(!key.siblings.empty());
+  KV_ASSERT(!key.siblings.empty() || kind_ == DumpKind::delta);
   if (!has_begun_) KV_TRY(begin());
-  std::sort(key.siblings.begin(), key.siblings.end(), [](const auto& a, const auto& b) {
-    return std::tie(a.value, a.expiry) < std::tie(b.value, b.expiry);
-  });
+  key.sort_siblings();
   if (body_.empty()) body_.push_back(static_cast<char>(BodyKind::keys));
   append_sized(body_, key.key.view());
   append_varint(body_, key.siblings.size());
@@ -100,6 +104,14 @@ Status DumpWriter::finish() {
   return write_block();
 }
 
+Status DumpWriter::write_all(KeySource& source) {
+  for (;;) {
+    KV_ASSIGN(auto key, source.next());
+    if (!key) return finish();
+    KV_TRY(write(std::move(*key)));
+  }
+}
+
 tl::unexpected<Error> DumpReader::damaged(const std::string& what) const {
   return fail(ErrorKind::corrupt, "offset " + std::to_string(block_begin_) + ": " + what);
 }
@@ -133,8 +145,10 @@ Status DumpReader::read_header() {
   const auto version = load_word<uint32_t>(&header[8]);
   if (version > kVersion)
     return fail(ErrorKind::format, "the dump has format " + std::to_string(version) +
-                                       ", a newer version's; this one knows " +
-                                       std::to_string(kVersion));
+                                       ", which a newer version of kv wrote: upgrade this program");
+  if (version > static_cast<uint32_t>(kind_))
+    return fail(ErrorKind::invalid,
+                "the input is only a part of an incremental backup: name the backup with --from");
   return {};
 }
 
@@ -187,7 +201,7 @@ Result<DumpedKey> DumpReader::read_key() {
     sibling.value = block_.slice(body_.take_sized());
     key.siblings.push_back(std::move(sibling));
   }
-  if (!body_.ok() || key.siblings.empty() || key.key.empty())
+  if (!body_.ok() || (key.siblings.empty() && kind_ == DumpKind::full) || key.key.empty())
     return damaged("a key in this block does not parse");
   ++counts_.keys;
   counts_.siblings += siblings;

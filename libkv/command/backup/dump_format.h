@@ -16,6 +16,8 @@
 // noticed at once. Equal contents give equal bytes, whichever cluster they come from: there is no
 // time, name or dot in a dump. On disk: never change.
 //
+// A delta of an incremental backup has the version 2. In it, a key without siblings is deleted.
+//
 // Not thread-safe; neither owns its sink or source.
 #pragma once
 
@@ -41,8 +43,9 @@ struct DumpedSibling {
 
 struct DumpedKey {
   SharedBytes key;
-  std::vector<DumpedSibling> siblings;  ///< One at least; sorted by value, then expiry.
+  std::vector<DumpedSibling> siblings;  ///< Sorted by value, then expiry. None: deleted.
   size_t bytes() const;                 ///< Of the key and its values.
+  void sort_siblings();
   friend bool operator==(const DumpedKey&, const DumpedKey&) = default;
 };
 
@@ -51,14 +54,28 @@ struct DumpCounts {
   friend bool operator==(const DumpCounts&, const DumpCounts&) = default;
 };
 
+/// The version in a file's header. On disk: never change.
+enum class DumpKind : uint32_t { full = 1, delta = 2 };
+
+class KeySource {
+ public:
+  virtual ~KeySource() = default;
+  /// Returns the next key in byte order. After the last one, every call returns nothing.
+  virtual Result<std::optional<DumpedKey>> next() = 0;
+};
+
 class DumpWriter {
  public:
-  explicit DumpWriter(ByteSink& sink) : sink_(sink) {}
+  explicit DumpWriter(ByteSink& sink, DumpKind kind = DumpKind::full) : sink_(sink), kind_(kind) {}
 
-  /// Sorts the siblings. Errors: the sink's. REQUIRES: the key has siblings.
+  /// Sorts the siblings. Errors: the sink's. REQUIRES: the key has siblings, except in a delta.
   Status write(DumpedKey key);
   /// The end, without which a reader takes the dump for cut. The last call.
   Status finish();
+  /// Writes all keys of `source`, and calls finish().
+  Status write_all(KeySource& source);
+  /// After finish(), this depends on every byte of the dump.
+  uint64_t checksum() const { return chain_; }
   const DumpCounts& counts() const { return counts_; }
 
  private:
@@ -66,20 +83,24 @@ class DumpWriter {
   Status write_block();
 
   ByteSink& sink_;
+  const DumpKind kind_;
   std::string body_;
   uint64_t chain_ = 0;
   bool has_begun_ = false;
   DumpCounts counts_;
 };
 
-class DumpReader {
+class DumpReader final : public KeySource {
  public:
-  explicit DumpReader(ByteSource& source) : source_(source) {}
+  explicit DumpReader(ByteSource& source, DumpKind kind = DumpKind::full)
+      : source_(source), kind_(kind) {}
 
   /// The next key, its bytes in a buffer that they keep alive; nothing after the last one of a
   /// whole dump. Errors, after which there is no going on: corrupt (damaged or cut; names the
   /// offset), invalid (no dump), format (a newer version's), io.
-  Result<std::optional<DumpedKey>> next();
+  Result<std::optional<DumpedKey>> next() override;
+  /// After the last key, this equals the writer's checksum().
+  uint64_t checksum() const { return chain_; }
   const DumpCounts& counts() const { return counts_; }  ///< Of what next() has returned.
 
  private:
@@ -91,6 +112,7 @@ class DumpReader {
   tl::unexpected<Error> damaged(const std::string& what) const;
 
   ByteSource& source_;
+  const DumpKind kind_;
   uint64_t offset_ = 0;       ///< Of the bytes taken so far.
   uint64_t block_begin_ = 0;  ///< The offset of the block that is being read.
   uint64_t chain_ = 0;

@@ -5,6 +5,7 @@
 #include "libkv/base/contains.h"
 #include "libkv/command/admin/keyspaces.h"
 #include "libkv/command/admin/map_proposal.h"
+#include "libkv/command/backup/backup_chain.h"
 #include "libkv/command/backup/backup_directory.h"
 #include "libkv/command/backup/restore_plan.h"
 #include "libkv/command/bulk/key_scan.h"
@@ -25,23 +26,27 @@ Result<std::vector<KeyspaceStep>> plan_keyspaces(Session& session, const Backup&
                                                  const ClusterMap& present,
                                                  const std::optional<std::string>& only,
                                                  bool keeps_existing) {
-  if (only && backup.map.keyspace(*only) == nullptr)
-    return fail(ErrorKind::invalid, backup.path + " has no keyspace " + printable(*only));
   std::vector<KeyspaceStep> steps;
   for (const Keyspace& keyspace : backup.map.keyspaces) {
-    if (only && *only != keyspace.name) continue;
-    KV_TRY(verify_dump(backup, keyspace.name));
+    if ((only && *only != keyspace.name) || !backup.saved.contains(keyspace.name)) continue;
+    const Keyspace* there = present.keyspace(keyspace.name);
+    if (there != nullptr && there->is_read_only)
+      return fail(ErrorKind::denied, read_only_text(keyspace.name));
+    KV_TRY(ChainVerifier().verify(backup, keyspace.name));
     session.use_keyspace(keyspace.name);
+    // A protected keyspace cannot be created anew, even if it is empty.
     KV_ASSIGN(const bool is_empty,
-              present.keyspace(keyspace.name) != nullptr ? has_no_keys(session) : false);
+              there != nullptr && !there->is_protected ? has_no_keys(session) : false);
     KV_ASSIGN(KeyspaceStep step, plan_keyspace(backup.map, keyspace.name, present, is_empty));
     if (keeps_existing && step.action == KeyspaceStep::Action::alter) {
       step.action = KeyspaceStep::Action::keep;
       step.text = "keyspace " + keyspace.name + " exists, and keeps its settings";
     }
-    if (!keeps_existing && !is_empty && keyspace.kind == KeyspaceKind::cp &&
-        present.keyspace(keyspace.name) != nullptr)
+    if (!keeps_existing && !is_empty && keyspace.kind == KeyspaceKind::cp && there != nullptr)
       step.text += "; locks and counters in it go back to the backup's values";
+    step.protects = keyspace.is_protected &&
+                    (there == nullptr || is_empty || (!keeps_existing && !there->is_protected));
+    if (step.protects) step.text += "; it becomes protected";
     steps.push_back(std::move(step));
   }
   return steps;
@@ -63,6 +68,12 @@ Status take_step(Session& session, const KeyspaceStep& step, const ClusterMap& p
   if (step.action == KeyspaceStep::Action::replace || step.action == KeyspaceStep::Action::create)
     KV_TRY(create_keyspace(session.client(), session.clock(), step.wanted,
                            session.settings().timeout, messages));
+  if (!step.protects) return {};
+  const Result<Report> changed = change_keyspace(session, name, {.is_protected = true}, messages);
+  if (!changed && changed.error().kind != ErrorKind::invalid) return fail(changed.error());
+  // Members before 0.4.0 refuse the flag, which must not keep the data from them.
+  if (!changed)
+    messages.say("warning: keyspace " + name + " is not protected: " + changed.error().what);
   return {};
 }
 
@@ -84,25 +95,37 @@ Status add_clients(Session& session, const std::vector<ClientAccess>& clients,
   return {};
 }
 
+ExitCode report_failed_keyspaces(const Backup& backup, const Messages& messages) {
+  ExitCode code = ExitCode::done;
+  for (const auto& [name, why] : backup.omitted) {
+    if (why != Omission::failed) continue;
+    messages.say(omission_text(name, why) +
+                 ": restore it with --keyspace from an earlier one (see kv-backup --list)");
+    code = ExitCode::no;
+  }
+  return code;
+}
+
 }  // namespace
 
 Result<ExitCode> restore_backup(Session& session, const RestoreOptions& options,
                                 const std::optional<std::string>& only, const Messages& messages) {
-  KV_ASSIGN(const Backup backup, find_backup(*options.from));
+  KV_ASSIGN(const Backup backup, find_backup({*options.from, options.as_of, only, !only}));
   KV_ASSIGN(const HeldMap held, held_map(session));
   KV_ASSIGN(const auto steps,
             plan_keyspaces(session, backup, held.map, only, options.keep_existing));
   const ClientSteps clients = only ? ClientSteps() : plan_clients(backup.map, held.map);
-  std::string plan = "backup " + backup.path + " of cluster " + backup.map.cluster.to_hex() +
-                     ", begun " + backup.time + ":\n";
+  std::string plan = backup_title(backup) + ":\n";
   for (const KeyspaceStep& step : steps)
-    plan += "  " + step.text + "; it gets " + std::to_string(backup.keys.at(step.wanted.name)) +
-            " keys\n";
+    plan += "  " + step.text + "; it gets " +
+            std::to_string(backup.saved.at(step.wanted.name).keys) + " keys\n";
+  for (const auto& [name, why] : backup.omitted)
+    if (!only) plan += "  " + omission_text(name, why) + "\n";
   for (const std::string& text : clients.texts) plan += "  " + text + "\n";
   Output output;
   KV_TRY(output.write(plan));
   KV_TRY(output.flush());
-  if (options.dry_run) return ExitCode::done;
+  if (options.dry_run) return only ? ExitCode::done : report_failed_keyspaces(backup, messages);
 
   for (const KeyspaceStep& step : steps) {
     session.use_keyspace(step.wanted.name);
@@ -119,11 +142,8 @@ Result<ExitCode> restore_backup(Session& session, const RestoreOptions& options,
       KV_ASSIGN(const bool is_empty, has_no_keys(session));
       if (is_empty) static_cast<void>(std::remove(own.resume->c_str()));
     }
-    KV_TRY(with_dump(backup, name, [&](int descriptor) {
-      DescriptorSource source(descriptor, backup.dump_path(name));
-      code = combine(code, restore_dump(session, source, own, messages));
-      return Status();
-    }));
+    KV_ASSIGN(const auto keys, open_chain(backup, name));
+    code = combine(code, restore_keys(session, *keys, own, messages));
   }
   // Clients come last, so that none takes a keyspace that is half restored for the truth.
   if (code == ExitCode::done) KV_TRY(add_clients(session, clients.added, messages));
@@ -131,8 +151,8 @@ Result<ExitCode> restore_backup(Session& session, const RestoreOptions& options,
     for (const char* suffix : {".keys", ".keys.sum"})
       if (code == ExitCode::done && options.resume)
         static_cast<void>(std::remove((*options.resume + "." + step.wanted.name + suffix).c_str()));
-  if (code != ExitCode::done) messages.say("the restore is incomplete: run it again to go on");
-  return code;
+  if (code != ExitCode::done) messages.say(kRestoreIsIncomplete);
+  return only ? code : combine(code, report_failed_keyspaces(backup, messages));
 }
 
 }  // namespace kv

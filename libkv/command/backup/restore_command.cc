@@ -12,8 +12,8 @@
 #include "libkv/cli/units.h"
 #include "libkv/command/admin/keyspaces.h"
 #include "libkv/command/answers.h"
-#include "libkv/command/backup/dump_format.h"
 #include "libkv/command/backup/restore_backup.h"
+#include "libkv/command/backup/restore_range.h"
 #include "libkv/command/bulk/missing_keyspace.h"
 #include "libkv/command/bulk/resume_file.h"
 #include "libkv/command/bulk/settled_keys.h"
@@ -41,7 +41,8 @@ struct Restored {
 using RestoredPointer = std::shared_ptr<Restored>;
 
 struct Figures {
-  uint64_t read = 0, skipped = 0, restored = 0, unchanged = 0, kept = 0, expired = 0, refused = 0;
+  uint64_t read = 0, skipped = 0, restored = 0, deleted = 0, unchanged = 0, kept = 0, expired = 0,
+           refused = 0;
 };
 
 std::string summary(const Figures& figures, Duration took) {
@@ -51,6 +52,7 @@ std::string summary(const Figures& figures, Duration took) {
   };
   add("skipped", figures.skipped);
   text += ", restored " + std::to_string(figures.restored);
+  add("deleted", figures.deleted);
   add("unchanged", figures.unchanged);
   add("kept", figures.kept);
   add("expired", figures.expired);
@@ -102,6 +104,10 @@ class Restore {
       puts_.work_until_readable(input);
     });
     DumpReader reader(source);
+    return run(reader);
+  }
+
+  ExitCode run(KeySource& reader) {
     Status read = open_resume_file();
     if (read) read = read_all(reader);
     gets_.finish();
@@ -111,6 +117,7 @@ class Restore {
     if (!read) tell_end(read.error());
     if (read && resume_ && figures_.read < resume_->settled()) tell_short_input();
     if (!local_) code_ = combine(code_, tell_failure(messages_, local_.error()));
+    if (options_.is_range() && code_ == ExitCode::done) return code_;
     messages_.say(summary(figures_, session_.clock().now() - began_) + " into keyspace " +
                   printable(session_.settings().keyspace));
     return code_;
@@ -125,7 +132,7 @@ class Restore {
     return {};
   }
 
-  Status read_all(DumpReader& reader) {
+  Status read_all(KeySource& reader) {
     while (true) {
       KV_ASSIGN(std::optional<DumpedKey> key, reader.next());
       if (!key) return {};
@@ -145,18 +152,14 @@ class Restore {
 
   void begin(DumpedKey dumped) {
     const uint64_t number = settled_.begin();
-    const auto expires = [](const DumpedSibling& sibling) { return sibling.expiry.has_value(); };
-    if (std::ranges::any_of(dumped.siblings, expires)) {
-      const Result<WallTime> now = session_.agreed_time();
-      if (!now) {
-        lacks_time_ = true;
-        refuse({number, std::move(dumped), 0, std::nullopt}, now.error());
-        return messages_.say("stopped at the first key with an expiry: run the command again");
-      }
-      std::erase_if(dumped.siblings, [&now](const DumpedSibling& sibling) {
-        return sibling.expiry && *sibling.expiry <= *now;
-      });
+    if (const Status dropped = drop_expired(session_, &dumped); !dropped) {
+      lacks_time_ = true;
+      refuse({number, std::move(dumped), 0, std::nullopt}, dropped.error());
+      return messages_.say("stopped at the first key with an expiry: run the command again");
     }
+    if (dumped.siblings.empty() && options_.exact)
+      return remove(
+          std::make_shared<Restored>(Restored{number, std::move(dumped), 1, std::nullopt}));
     if (dumped.siblings.empty()) {
       ++figures_.expired;
       return settle(number);
@@ -183,7 +186,8 @@ class Restore {
                                              std::to_string(dumped.size()) +
                                              ": merge them first, as kv-merge does"});
     const bool is_part = is_part_of(there, dumped);
-    if (is_part && there.size() == dumped.size()) {
+    // A range has been compared already, with more replicas than this get has asked.
+    if (is_part && there.size() == dumped.size() && !options_.is_range()) {
       ++figures_.unchanged;
       return settle(key->number);
     }
@@ -207,16 +211,27 @@ class Restore {
     return {};
   }
 
+  msg::ClientPut new_put(const Restored& key) {
+    msg::ClientPut put = session_.request<msg::ClientPut>();
+    put.put = session_.client().next_put_id();
+    put.key = key.dumped.key;
+    put.w = options_.w.count;
+    put.strict = options_.strict;
+    return put;
+  }
+
+  void remove(const RestoredPointer& key) {
+    msg::ClientPut put = new_put(*key);
+    put.tombstone = true;
+    puts_.add(key, std::move(put), key->dumped.key.size() + 200);
+  }
+
   void put(const RestoredPointer& key, const CausalContext& there) {
     const std::vector<DumpedSibling>& siblings = key->dumped.siblings;
     key->puts_left = siblings.size();
     for (const DumpedSibling& sibling : siblings) {
-      msg::ClientPut put = session_.request<msg::ClientPut>();
-      put.put = session_.client().next_put_id();
-      put.key = key->dumped.key;
+      msg::ClientPut put = new_put(*key);
       put.value = sibling.value;
-      put.w = options_.w.count;
-      put.strict = options_.strict;
       if (sibling.expiry || keyspace_has_ttl_ == true)
         session_.expire_at(sibling.expiry.value_or(kNeverExpires), &put);
       if (siblings.size() > 1) {
@@ -231,7 +246,7 @@ class Restore {
     if (done.answer != Answer::ok) key.error = error_of_change(done.answer, done.detail);
     if (--key.puts_left > 0) return;
     if (key.error) return refuse(key, *key.error);
-    ++figures_.restored;
+    ++(key.dumped.siblings.empty() ? figures_.deleted : figures_.restored);
     settle(key.number);
   }
 
@@ -262,7 +277,8 @@ class Restore {
       messages_.say("more keys were not restored");
     }
     // A backup is restored whole, or else a second run must fail, too.
-    if (options_.from || code == ExitCode::unavailable || code == ExitCode::unknown)
+    if (options_.from || code == ExitCode::unavailable || code == ExitCode::unknown ||
+        code == ExitCode::denied)
       settled_.fail(key.number);
     else
       settle(key.number);
@@ -279,7 +295,7 @@ class Restore {
   }
 
   void tell_end(Error error) {
-    if (error.kind == ErrorKind::corrupt && figures_.read > 0) {
+    if (error.kind == ErrorKind::corrupt && figures_.read > 0 && !options_.is_range()) {
       error.what += "; the " + std::to_string(figures_.read) + " keys before it, up to " +
                     printable(last_key_.view()) + ", are sound and were taken";
     }
@@ -319,26 +335,58 @@ class Restore {
   const Instant began_;
 };
 
+Status check_restore_options(const RestoreOptions& options, const ClientFlags& flags) {
+  const auto usage = [](const char* what) { return fail(ErrorKind::invalid, what); };
+  if (options.dry_run && !options.from) return usage("--dry-run needs --from");
+  if ((options.as_of || options.is_range()) && !options.from)
+    return usage("--as-of, --prefix and --exact need --from");
+  if (!options.from && ::isatty(STDIN_FILENO) != 0)
+    return usage("stdin is a terminal: give a dump with <FILE, or a backup with --from");
+  if (!options.is_range()) return {};
+  if (!flags.keyspace)
+    return usage("--prefix and --exact need --keyspace, even for the default keyspace");
+  // An unset variable in a script must not set a whole keyspace back.
+  if (options.prefix && options.prefix->empty())
+    return usage("--prefix is empty: to restore the whole keyspace, leave the option out");
+  if (options.exact && options.keep_existing)
+    return usage("--exact and --keep-existing exclude each other");
+  if (options.resume)
+    return usage(
+        "--prefix and --exact need no --resume: a second run skips the keys that are restored");
+  return {};
+}
+
 }  // namespace
 
-ExitCode restore_dump(Session& session, DescriptorSource& source, const RestoreOptions& options,
+Status drop_expired(Session& session, DumpedKey* key) {
+  const auto expires = [](const DumpedSibling& sibling) { return sibling.expiry.has_value(); };
+  if (std::ranges::none_of(key->siblings, expires)) return {};
+  KV_ASSIGN(const WallTime now, session.agreed_time());
+  std::erase_if(key->siblings, [now](const DumpedSibling& sibling) {
+    return sibling.expiry && *sibling.expiry <= now;
+  });
+  return {};
+}
+
+ExitCode restore_keys(Session& session, KeySource& keys, const RestoreOptions& options,
                       const Messages& messages) {
-  return Restore(session, options, messages).run(source);
+  return Restore(session, options, messages).run(keys);
 }
 
 ExitCode run_restore(const RestoreOptions& options, const ClientFlags& flags,
                      const Messages& messages) {
-  if (options.dry_run && !options.from) return tell_usage(messages, "--dry-run needs --from");
-  if (!options.from && ::isatty(STDIN_FILENO) != 0)
-    return tell_usage(messages, "stdin is a terminal: the dump is read from there, as in <FILE");
+  if (const Status fine = check_restore_options(options, flags); !fine)
+    return tell_failure(messages, fine.error());
   Result<Session> session = Session::open(flags);
   if (!session) return tell_failure(messages, session.error());
   if (options.from) {
-    const Result<ExitCode> code = restore_backup(*session, options, flags.keyspace, messages);
+    const Result<ExitCode> code = options.is_range()
+                                      ? restore_range(*session, options, messages)
+                                      : restore_backup(*session, options, flags.keyspace, messages);
     return code ? *code : tell_failure(messages, code.error());
   }
   DescriptorSource source(0, "stdin");
-  return restore_dump(*session, source, options, messages);
+  return Restore(*session, options, messages).run(source);
 }
 
 }  // namespace kv

@@ -16,26 +16,37 @@
 #include <optional>
 #include <string>
 
-#include "libkv/cli/byte_source.h"
 #include "libkv/cli/client_options.h"
 #include "libkv/cli/exit_code.h"
 #include "libkv/cli/message.h"
 #include "libkv/cli/program.h"
+#include "libkv/command/backup/dump_format.h"
 #include "libkv/command/session.h"
 
 namespace kv {
 
 struct RestoreOptions {
   std::optional<std::string> from;  ///< A backup (restore_backup.h), in place of stdin.
+  std::optional<std::string> as_of, prefix;
+  bool exact = false;
   bool dry_run = false;
   bool keep_existing = false;
   std::optional<std::string> resume;
   Replicas w;
   bool strict = false;
+
+  bool is_range() const { return prefix || exact; }  ///< See restore_range.h.
 };
 
-/// Restores one dump into the session's keyspace. Tells its failures and its summary.
-ExitCode restore_dump(Session& session, DescriptorSource& source, const RestoreOptions& options,
+inline constexpr const char* kRestoreIsIncomplete =
+    "the restore is incomplete: run the same command again to continue";
+
+/// Removes the siblings that have expired by the cluster's time. Errors: unavailable.
+Status drop_expired(Session& session, DumpedKey* key);
+
+/// Restores the keys into the session's keyspace, and deletes those without siblings. Reports its
+/// failures and its summary.
+ExitCode restore_keys(Session& session, KeySource& keys, const RestoreOptions& options,
                       const Messages& messages);
 
 ExitCode run_restore(const RestoreOptions& options, const ClientFlags& flags,

@@ -19,7 +19,8 @@ struct KeyspaceStep {
   Action action = Action::keep;
   WantedKeyspace wanted;
   KeyspaceChange change;
-  std::string text;  ///< What happens, and what will differ from the backup.
+  bool protects = false;  ///< The keyspace gets the protection that it had.
+  std::string text;       ///< What happens, and what will differ from the backup.
 };
 
 /// `is_empty`: `present` has the keyspace, without any key.

@@ -7,4 +7,5 @@ unit_tests += {'cli': files(
   'record_format_test.cc',
   'settings_test.cc',
   'text_test.cc',
+  'time_argument_test.cc',
 )}

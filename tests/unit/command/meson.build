@@ -9,6 +9,7 @@ unit_tests += {'command': files(
   'admin/member_change_test.cc',
   'admin/move_time_test.cc',
   'admin/scale_policy_test.cc',
+  'backup/backup_directory_test.cc',
   'backup/dump_format_test.cc',
   'bench/workload_test.cc',
   'bulk/congestion_limit_test.cc',

@@ -134,7 +134,7 @@ TEST(DumpFormat, WhatIsNoDumpIsToldFromADamagedOne) {
 
 TEST(DumpFormat, ANewerVersionIsRefusedAsSuch) {
   std::string dump = dump_of(sample()).substr(0, 16);
-  dump[8] = 2;
+  dump[8] = 3;
   append_word(dump, hash64(dump));
   const Read got = read(dump + "whatever follows");
   ASSERT_TRUE(got.error);

@@ -1,0 +1,64 @@
+// Describes one backup of kv-backup (kv-format(5), BACKUPS).
+//
+//   DIR/000012-20261226T020000Z/MANIFEST      the keyspaces and their files, with checksums
+//                               cluster.map   the keyspaces' settings, and the access list
+//                               NAME.dump     a keyspace that is saved in full
+//                               NAME.base     or an earlier full dump,
+//                               NAME.1.delta  and the changes since then, oldest first
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "libkv/ring/cluster_map.h"
+
+namespace kv {
+
+struct SavedKeyspace {
+  uint64_t keys = 0;
+  /// The checksum of the full dump, and then of each delta. Version 0.3.0 recorded none.
+  std::vector<std::optional<uint64_t>> files;
+};
+
+/// Why a backup lacks a keyspace of its cluster map.
+enum class Omission : uint8_t {
+  failed,      ///< It could not be read.
+  dropped,     ///< It was dropped during the backup.
+  excluded,    ///< By --exclude.
+  unselected,  ///< --keyspace has named others.
+};
+const char* to_string(Omission omission);
+std::string omission_text(const std::string& keyspace, Omission why);
+
+struct Backup {
+  std::string path;
+  WallTime time{};  ///< When it began.
+  /// Orders backups. It equals `time`, unless the directory had a backup with a later rank, which
+  /// means that a clock was wrong. It is then just after that rank.
+  WallTime rank{};
+  /// Equal for backups that were written into one directory. 0 in those of version 0.3.0.
+  uint64_t series = 0;
+  ClusterMap map;
+  std::map<std::string, SavedKeyspace> saved;
+  std::map<std::string, Omission> omitted;
+
+  bool is_incremental() const;
+  /// REQUIRES: `index` is that of one of the saved keyspace's files.
+  std::string file_name(const std::string& keyspace, size_t index) const;
+  std::string file_path(const std::string& keyspace, size_t index) const {
+    return path + "/" + file_name(keyspace, index);
+  }
+};
+
+/// Names the backup, its cluster and its time.
+std::string backup_title(const Backup& backup);
+
+/// REQUIRES: every file has its checksum.
+std::string manifest_text(const Backup& backup, BytesView map_bytes);
+
+/// Reads MANIFEST and cluster.map. Errors: corrupt, format, io.
+Result<Backup> read_backup(const std::string& path);
+
+}  // namespace kv

@@ -1,0 +1,136 @@
+#include "libkv/command/backup/backup_store.h"
+
+#include <filesystem>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "libkv/base/descriptor.h"
+#include "libkv/base/posix_error.h"
+#include "libkv/codec/map_codec.h"
+#include "libkv/command/context_file.h"
+#include "libkv/command/keys/shown_record.h"
+
+namespace kv {
+
+namespace {
+
+Error store_error(const Error& error) {
+  return error.kind == ErrorKind::no_space ? error : local_failure(error);
+}
+
+std::string backup_name(uint64_t number, WallTime began) {
+  std::string name = std::to_string(number);
+  name.insert(0, 6 - std::min<size_t>(6, name.size()), '0');
+  std::string time = time_text(began);
+  time.erase(time.find('.'));
+  std::erase_if(time, [](char c) { return c == '-' || c == ':'; });
+  return name + "-" + time + "Z";
+}
+
+}  // namespace
+
+Result<std::unique_ptr<BackupStore>> BackupStore::open(const std::string& directory) {
+  if (::access((directory + "/MANIFEST").c_str(), F_OK) == 0)
+    return fail(ErrorKind::invalid, directory + " is a backup itself: name the directory above it");
+  std::unique_ptr<BackupStore> store(new BackupStore(directory));
+  KV_TRY(store->files_.make_directories(directory).map_error(store_error));
+  struct stat status {};
+  if (::geteuid() == 0 && ::stat(directory.c_str(), &status) == 0 && status.st_uid != 0)
+    store->owner_ = {status.st_uid, status.st_gid};
+  const std::string lock_file = directory + "/LOCK";
+  auto lock = store->files_.lock_directory(directory);
+  if (!lock && lock.error().kind == ErrorKind::locked)
+    return fail(ErrorKind::locked, directory + ": another kv-backup is writing there");
+  if (!lock && ::stat(lock_file.c_str(), &status) == 0 && status.st_uid != ::geteuid())
+    return fail(ErrorKind::io,
+                lock.error().what + ": it belongs to another user; use chown -R on " + directory);
+  KV_ASSIGN(store->lock_, std::move(lock).map_error(store_error));
+  store->give_to_owner(lock_file);
+  return store;
+}
+
+BackupStore::~BackupStore() {
+  if (lock_) static_cast<void>(remove_partial());
+}
+
+void BackupStore::give_to_owner(int descriptor) const {
+  // Some network file systems refuse this, but they do not store files as root's, either.
+  if (owner_) [[maybe_unused]]
+    const int changed = ::fchown(descriptor, owner_->first, owner_->second);
+}
+
+/// Follows no link, because the owner of the directory could point it at any file.
+void BackupStore::give_to_owner(const std::string& path) const {
+  if (!owner_) return;
+  const Descriptor file(::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+  struct stat status {};
+  if (file.valid() && ::fstat(file.get(), &status) == 0 &&
+      (S_ISDIR(status.st_mode) || status.st_nlink == 1))
+    give_to_owner(file.get());
+}
+
+Status BackupStore::remove_partial() const {
+  // A killed run as root may leave an empty directory that this user cannot list.
+  ::rmdir(partial().c_str());
+  std::error_code error;
+  std::filesystem::remove_all(partial(), error);
+  return error ? fail(ErrorKind::io, partial() + ": remove: " + error.message()) : Status();
+}
+
+Result<Backup> BackupStore::begin(ClusterMap map, WallTime now,
+                                  const std::vector<ListedBackup>& others) {
+  KV_TRY(remove_partial());
+  KV_TRY(files_.make_directories(partial()).map_error(store_error));
+  give_to_owner(partial());
+  Backup backup;
+  backup.path = partial();
+  backup.time = backup.rank = now;
+  backup.map = std::move(map);
+  for (const ListedBackup& other : others) {
+    next_number_ = std::max(next_number_, other.number + 1);
+    backup.rank = std::max(backup.rank, other.rank + 1us);
+    if (backup.series == 0 && other.backup) backup.series = other.backup->series;
+  }
+  if (backup.series == 0) backup.series = system_entropy() | 1;
+  return backup;
+}
+
+Status BackupStore::write_file(const std::string& path,
+                               const std::function<Status(ByteSink&)>& write) const {
+  Descriptor file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  if (!file.valid()) return fail(store_error(posix_error(path, "create", errno)));
+  give_to_owner(file.get());
+  Output output(file.get(), path);
+  KV_TRY(write(output));
+  KV_TRY(output.flush());
+  if (::fsync(file.get()) != 0) return fail(store_error(posix_error(path, "sync", errno)));
+  file.release();
+  return output.finish();
+}
+
+Status BackupStore::commit(Backup* backup) {
+  const std::string map_bytes = encode_map(backup->map);
+  const auto write_text = [this](const char* name, const std::string& text) {
+    return write_file(partial() + name, [&text](ByteSink& sink) { return sink.write(text); });
+  };
+  KV_TRY(write_text("/cluster.map", map_bytes));
+  KV_TRY(write_text("/MANIFEST", manifest_text(*backup, map_bytes)));
+  KV_TRY(files_.sync_directory(partial()).map_error(store_error));
+  backup->path = std::filesystem::path(directory_) / backup_name(next_number_, backup->time);
+  KV_TRY(files_.rename(partial(), backup->path).map_error(store_error));
+  return files_.sync_directory(directory_).map_error(store_error);
+}
+
+Status BackupStore::remove(const std::string& path) {
+  // Files that cannot be removed would block the name under which the next backup is written.
+  if (::access(path.c_str(), R_OK | W_OK | X_OK) != 0)
+    return fail(store_error(posix_error(path, "remove", errno)));
+  KV_TRY(remove_partial());
+  KV_TRY(files_.rename(path, partial()).map_error(store_error));
+  KV_TRY(files_.sync_directory(directory_).map_error(store_error));
+  return remove_partial();
+}
+
+}  // namespace kv

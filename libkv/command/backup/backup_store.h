@@ -1,0 +1,58 @@
+// Adds backups to a directory, and removes them. Blocking file operations. Not thread-safe.
+//
+// A backup is written in DIR/.kv-backup-partial, and is renamed once all of it is durable. One that
+// is removed is first renamed to that name. Readers therefore see all of a backup, or nothing.
+//
+// Files that root creates are given to the owner of the directory, whose own runs would otherwise
+// be unable to lock the directory, or to link and remove those files.
+//
+// Errors of all functions: no_space, io.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <sys/types.h>
+
+#include "libkv/base/posix_environment.h"
+#include "libkv/cli/output.h"
+#include "libkv/command/backup/backup_directory.h"
+
+namespace kv {
+
+class BackupStore {
+ public:
+  /// Creates the directory if necessary, and locks it. More errors: locked, invalid.
+  static Result<std::unique_ptr<BackupStore>> open(const std::string& directory);
+  /// Removes a backup that was not committed.
+  ~BackupStore();
+  BackupStore(const BackupStore&) = delete;
+  BackupStore& operator=(const BackupStore&) = delete;
+
+  /// Returns a new backup without keyspaces. `others` are the backups in the directory.
+  Result<Backup> begin(ClusterMap map, WallTime now, const std::vector<ListedBackup>& others);
+  /// Creates and syncs a file of the new backup.
+  Status write_file(const std::string& path, const std::function<Status(ByteSink&)>& write) const;
+  /// Writes the MANIFEST, and gives the backup its final path.
+  Status commit(Backup* backup);
+
+  /// Removes an existing backup, and a new one that was not committed.
+  Status remove(const std::string& path);
+
+ private:
+  explicit BackupStore(std::string directory) : directory_(std::move(directory)) {}
+  std::string partial() const { return directory_ + "/.kv-backup-partial"; }
+  Status remove_partial() const;
+  void give_to_owner(int descriptor) const;
+  void give_to_owner(const std::string& path) const;
+
+  const std::string directory_;
+  PosixFileSystem files_;
+  std::unique_ptr<DirectoryLock> lock_;
+  std::optional<std::pair<uid_t, gid_t>> owner_;  ///< Set if root writes for another user.
+  uint64_t next_number_ = 1;
+};
+
+}  // namespace kv

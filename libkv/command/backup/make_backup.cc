@@ -1,0 +1,230 @@
+#include "libkv/command/backup/make_backup.h"
+
+#include <algorithm>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "libkv/base/contains.h"
+#include "libkv/base/posix_error.h"
+#include "libkv/command/admin/map_proposal.h"
+#include "libkv/command/backup/backup_retention.h"
+#include "libkv/command/backup/backup_store.h"
+#include "libkv/command/backup/key_comparison.h"
+#include "libkv/command/backup/live_keys.h"
+#include "libkv/command/outcome.h"
+
+namespace kv {
+
+namespace {
+
+/// Bounds the memory and the open files of a reader, and the backups that one damaged file spoils.
+constexpr size_t kDeltasMax = 60;
+
+bool is_long_chain(const std::vector<ChainVerifier::File>& files) {
+  // Below this size, the files' headers would decide.
+  constexpr uint64_t kSmallBytes = 64 << 10;
+  uint64_t delta_bytes = 0;
+  for (size_t i = 1; i < files.size(); ++i) delta_bytes += files[i].bytes;
+  return files.size() > kDeltasMax || delta_bytes > std::max(files[0].bytes, kSmallBytes);
+}
+
+Status write_delta(KeySource& saved, KeySource& live, DumpWriter& writer) {
+  for (KeyComparison comparison(saved, live);;) {
+    KV_ASSIGN(auto key, comparison.next());
+    if (!key) return writer.finish();
+    if (key->live != key->saved) KV_TRY(writer.write(std::move(key->live)));
+  }
+}
+
+class BackupRun {
+ public:
+  BackupRun(Session& session, BackupStore& store, const BackupOptions& options,
+            const Messages& messages)
+      : session_(session), store_(store), options_(options), messages_(messages) {}
+
+  Result<MadeBackup> run(const ClusterMap& map) {
+    Status written = write_backup(map);
+    if (!written && written.error().kind == ErrorKind::no_space && options_.keep) {
+      // A successful run would remove these, too. One whole backup stays in any case.
+      KV_ASSIGN(const size_t removed,
+                remove_surplus(map, std::max<uint64_t>(*options_.keep - 1, 1), true));
+      if (removed > 0) written = write_backup(map);
+    }
+    if (!written) return fail(written.error().kind, "no backup was made: " + written.error().what);
+    ExitCode code = ExitCode::done;
+    for (const auto& [name, error] : failures_)
+      code = combine(code, tell_failure(messages_, {error.kind, lack_text(name, error)}));
+    if (const auto removed = options_.keep ? remove_surplus(map, *options_.keep, false) : 0;
+        !removed)
+      code = combine(code, tell_failure(messages_, removed.error()));
+    return MadeBackup{std::move(backup_), code};
+  }
+
+ private:
+  static std::string lack_text(const std::string& name, const Error& error) {
+    return "the backup lacks keyspace " + name + ": " + error.what +
+           "; if it needs no backup, use --exclude " + name;
+  }
+
+  void inform(const std::string& text) const {
+    if (!options_.quiet) messages_.say(text);
+  }
+
+  Result<size_t> remove_surplus(const ClusterMap& map, uint64_t count, bool disk_is_full) {
+    KV_ASSIGN(const auto all, list_backups(options_.directory));
+    const std::vector<std::string> paths = surplus_backups(all, map, count, verifier_, messages_);
+    for (const std::string& path : paths) {
+      KV_TRY(store_.remove(path));
+      if (disk_is_full) {
+        messages_.say("warning: the disk is full, so " + path +
+                      " was removed before the new backup");
+      } else {
+        inform("removed " + path);
+      }
+    }
+    // New files may reuse the inode numbers.
+    verifier_ = {};
+    return paths.size();
+  }
+
+  Status write_backup(const ClusterMap& map) {
+    failures_.clear();
+    KV_ASSIGN(earlier_, list_backups(options_.directory));
+    KV_ASSIGN(backup_, store_.begin(map, session_.cluster_time(), earlier_));
+    for (const Keyspace& keyspace : map.keyspaces) {
+      const std::string& name = keyspace.name;
+      if (contains(options_.excluded, name)) {
+        omit(name, Omission::excluded);
+      } else if (!options_.keyspaces.empty() && !contains(options_.keyspaces, name)) {
+        omit(name, Omission::unselected);
+      } else if (const Status saved = save(name); !saved) {
+        const ExitCode code = exit_code_of(saved.error().kind);
+        if (code == ExitCode::local || code == ExitCode::denied) return saved;
+        note_failure(name, saved.error());
+      }
+    }
+    KV_TRY(check_for_changed_keyspaces());
+    if (backup_.saved.empty() && !failures_.empty()) {
+      const auto& [name, error] = *failures_.begin();
+      return fail(error.kind, "keyspace " + name + ": " + error.what);
+    }
+    return store_.commit(&backup_);
+  }
+
+  Status check_for_changed_keyspaces() {
+    KV_ASSIGN(const HeldMap after, held_map(session_));
+    for (const Keyspace& keyspace : backup_.map.keyspaces) {
+      const std::string& name = keyspace.name;
+      const Keyspace* now = after.map.keyspace(name);
+      const bool was_wanted = backup_.saved.contains(name) || failures_.contains(name);
+      if (now == nullptr && failures_.erase(name) > 0) {
+        omit(name, Omission::dropped);
+        inform("keyspace " + name + " was dropped meanwhile, and is not in the backup");
+      } else if (now != nullptr && now->id != keyspace.id && was_wanted) {
+        note_failure(name, {ErrorKind::unavailable, "it was emptied or recreated meanwhile"});
+      }
+    }
+    return {};
+  }
+
+  void note_failure(const std::string& name, const Error& error) {
+    omit(name, Omission::failed);
+    failures_[name] = error;
+  }
+
+  void omit(const std::string& name, Omission why) {
+    discard_files(name);
+    backup_.omitted[name] = why;
+  }
+
+  void discard_files(const std::string& name) {
+    for (size_t i = 0; i < backup_.saved[name].files.size(); ++i)
+      ::unlink(backup_.file_path(name, i).c_str());
+    backup_.saved.erase(name);
+  }
+
+  Status save(const std::string& name) {
+    std::unique_ptr<KeySource> last;
+    if (auto linked = options_.incremental ? link_last_chain(name) : nullptr) {
+      last = std::move(*linked);
+    } else {
+      discard_files(name);
+      messages_.say("warning: keyspace " + name + " is saved in full: " + linked.error().what);
+    }
+    SavedKeyspace& saved = backup_.saved[name];
+    if (!last) saved.files.resize(1);
+    session_.use_keyspace(name);
+    LiveKeys live(session_, {.shows_progress = !options_.quiet});
+    const auto write = [&](ByteSink& sink) -> Status {
+      DumpWriter writer(sink, last ? DumpKind::delta : DumpKind::full);
+      KV_TRY(last ? write_delta(*last, live, writer) : writer.write_all(live));
+      saved.keys = live.keys();
+      saved.files.back() = writer.checksum();
+      inform(live.summary() +
+             (last ? "; " + std::to_string(writer.counts().keys) + " changed" : ""));
+      return {};
+    };
+    return store_.write_file(backup_.file_path(name, saved.files.size() - 1), write);
+  }
+
+  /// Links the files of the keyspace's last backup, leaves a place for a delta after them, and
+  /// returns their keys. Returns null if there is no such backup, or if its chain is long enough.
+  Result<std::unique_ptr<KeySource>> link_last_chain(const std::string& name) {
+    const auto found = std::ranges::find_if(earlier_, [&](const ListedBackup& each) {
+      return !each.backup ||
+             (each.backup->map.cluster == backup_.map.cluster && each.backup->saved.contains(name));
+    });
+    if (found == earlier_.end()) return nullptr;
+    if (!found->backup) return fail(found->backup.error());
+    const Backup& last = *found->backup;
+    KV_ASSIGN(const auto files, verifier_.verify(last, name));
+    if (is_long_chain(files)) return nullptr;
+    backup_.saved[name].files.resize(files.size() + 1);
+    for (size_t i = 0; i < files.size(); ++i) {
+      backup_.saved[name].files[i] = files[i].checksum;
+      const std::string from = last.file_path(name, i), to = backup_.file_path(name, i);
+      if (::linkat(AT_FDCWD, from.c_str(), AT_FDCWD, to.c_str(), AT_SYMLINK_FOLLOW) != 0)
+        return fail(posix_error(from, "link", errno));
+    }
+    return open_chain(last, name);
+  }
+
+  Session& session_;
+  BackupStore& store_;
+  const BackupOptions& options_;
+  const Messages& messages_;
+  ChainVerifier verifier_;
+  std::vector<ListedBackup> earlier_;
+  Backup backup_;
+  std::map<std::string, Error> failures_;  ///< By keyspace.
+};
+
+}  // namespace
+
+Result<MadeBackup> make_backup(Session& session, const BackupOptions& options,
+                               const Messages& messages) {
+  KV_ASSIGN(const HeldMap held, held_map(session));
+  // One name that is wrong, or whose keyspace was dropped, must not prevent the others' backup.
+  ExitCode code = ExitCode::done;
+  for (const std::string& name : options.keyspaces)
+    if (held.map.keyspace(name) == nullptr)
+      code = tell_usage(messages, "--keyspace " + printable(name) + ": there is no such keyspace");
+  for (const std::string& name : options.excluded)
+    if (held.map.keyspace(name) == nullptr && !options.quiet)
+      messages.say("--exclude " + printable(name) + ": there is no such keyspace");
+  const auto is_chosen = [&options](const Keyspace& each) {
+    return options.keyspaces.empty() ? !contains(options.excluded, each.name)
+                                     : contains(options.keyspaces, each.name);
+  };
+  if (options.chooses_keyspaces() && std::ranges::none_of(held.map.keyspaces, is_chosen))
+    return fail(ErrorKind::invalid, "no backup was made: the options leave no keyspace to save");
+  ::umask(S_IRWXG | S_IRWXO);
+  KV_ASSIGN(const auto store, BackupStore::open(options.directory));
+  KV_ASSIGN(MadeBackup made, BackupRun(session, *store, options, messages).run(held.map));
+  made.code = combine(made.code, code);
+  return made;
+}
+
+}  // namespace kv

@@ -1,0 +1,120 @@
+#include "libkv/command/backup/restore_range.h"
+
+#include <algorithm>
+
+#include "libkv/command/admin/keyspaces.h"
+#include "libkv/command/backup/backup_chain.h"
+#include "libkv/command/backup/backup_directory.h"
+#include "libkv/command/backup/key_comparison.h"
+#include "libkv/command/backup/live_keys.h"
+#include "libkv/command/keys/put_ttl.h"
+#include "libkv/command/outcome.h"
+#include "libkv/command/report_path.h"
+
+namespace kv {
+
+namespace {
+
+/// A key shares the buffer of its block or page. Scattered keys that wait for their puts would
+/// otherwise keep one such buffer each.
+DumpedKey own_copy(DumpedKey key) {
+  key.key = SharedBytes::copy_of(key.key.view());
+  for (DumpedSibling& sibling : key.siblings)
+    sibling.value = SharedBytes::copy_of(sibling.value.view());
+  return key;
+}
+
+/// Yields the keys that a restore must write. A key without siblings must be deleted.
+class RangeChanges final : public KeySource {
+ public:
+  RangeChanges(Session& session, KeySource& saved, const RestoreOptions& options)
+      : session_(session),
+        options_(options),
+        live_(session, {.prefix = options.prefix, .shows_progress = false}),
+        comparison_(saved, live_) {}
+
+  Result<std::optional<DumpedKey>> next() override {
+    for (;;) {
+      KV_ASSIGN(auto key, comparison_.next());
+      if (!key) return std::nullopt;
+      KV_TRY(drop_expired(session_, &key->saved));
+      uint64_t& count = count_for(*key);
+      ++count;
+      if (&count == &to_restore_ || &count == &to_delete_) return own_copy(std::move(key->saved));
+    }
+  }
+
+  std::string text() const {
+    std::string text =
+        std::to_string(to_restore_) + (options_.dry_run ? " to restore, " : " restored, ") +
+        std::to_string(to_delete_) + (options_.dry_run ? " to delete, " : " deleted, ") +
+        std::to_string(unchanged_) + " unchanged";
+    if (expired_ > 0) text += ", " + std::to_string(expired_) + " expired";
+    if (kept_ > 0) text += ", " + std::to_string(kept_) + " kept";
+    if (kept_ > 0 && !options_.keep_existing) text += " that --exact would delete";
+    return text;
+  }
+
+ private:
+  uint64_t& count_for(const ComparedKey& key) {
+    const auto& saved = key.saved.siblings;
+    const auto& live = key.live.siblings;
+    if (live.empty()) return saved.empty() ? expired_ : to_restore_;
+    if (saved.empty()) return options_.exact ? to_delete_ : kept_;
+    const auto is_same = [](const DumpedSibling& a, const DumpedSibling& b) {
+      return a.value == b.value &&
+             a.expiry.value_or(kNeverExpires) == b.expiry.value_or(kNeverExpires);
+    };
+    if (std::ranges::equal(saved, live, is_same)) return unchanged_;
+    return options_.keep_existing ? kept_ : to_restore_;
+  }
+
+  Session& session_;
+  const RestoreOptions& options_;
+  LiveKeys live_;
+  KeyComparison comparison_;
+  uint64_t to_restore_ = 0, to_delete_ = 0, unchanged_ = 0, expired_ = 0, kept_ = 0;
+};
+
+Status check_range_target(Session& session, const RestoreOptions& options) {
+  const std::string& name = session.settings().keyspace;
+  KV_ASSIGN(const Report all,
+            list_keyspaces(session.client(), session.clock(), session.settings().timeout));
+  const Result<Report> keyspace = keyspace_of(all, name);
+  if (!keyspace)
+    return fail(ErrorKind::invalid,
+                "no keyspace " + printable(name) +
+                    ": create it, or restore all of it without --prefix and --exact");
+  if (flag_at(*keyspace, {"read_only"}) && !options.dry_run)
+    return fail(ErrorKind::denied, read_only_text(name));
+  return {};
+}
+
+}  // namespace
+
+Result<ExitCode> restore_range(Session& session, const RestoreOptions& options,
+                               const Messages& messages) {
+  const std::string& name = session.settings().keyspace;
+  KV_ASSIGN(const Backup backup, find_backup({*options.from, options.as_of, name}));
+  KV_TRY(check_range_target(session, options));
+  KV_TRY(ChainVerifier().verify(backup, name));
+  KV_ASSIGN(const auto saved, open_chain(backup, name, options.prefix.value_or("")));
+  Output output;
+  KV_TRY(output.write(backup_title(backup) + ":\n"));
+  KV_TRY(output.flush());
+  RangeChanges changes(session, *saved, options);
+  for (bool has_more = options.dry_run; has_more;) {
+    KV_ASSIGN(const auto key, changes.next());
+    has_more = key.has_value();
+  }
+  const ExitCode code =
+      options.dry_run ? ExitCode::done : restore_keys(session, changes, options, messages);
+  if (code != ExitCode::done) {
+    messages.say(kRestoreIsIncomplete);
+    return code;
+  }
+  const std::string range = options.prefix ? ", prefix " + printable(*options.prefix) : "";
+  return print(messages, "  keyspace " + name + range + ": " + changes.text() + "\n");
+}
+
+}  // namespace kv
