@@ -23,21 +23,32 @@ twice a second, and get the lock in no particular order.
 
 ## The command
 
-_COMMAND_ runs without a shell, in a process group of its own, with the stdin, stdout and stderr of *kv-lock*. The lock is held until
-the command and all its descendants have ended, including those in the background or in other process groups. "The group" below means
-all of them. *kv-lock* forwards SIGHUP, SIGINT, SIGQUIT and SIGTERM to the group. On a terminal, the command cannot be suspended with Ctrl-Z.
+_COMMAND_ runs without a shell, with the stdin, stdout and stderr of *kv-lock*. The lock is held until the command and its descendants have
+ended, including those in the background or in other process groups. *kv-lock* does not wait for descendants that have started a session of their own.
+
+*kv-lock* forwards SIGHUP, SIGINT, SIGQUIT and SIGTERM to the command and its descendants, except daemons that have detached from it. It forwards
+SIGUSR1, SIGUSR2 and SIGALRM to the command alone.
+
+Without a controlling terminal, as under cron, the command has a process group of its own. On a terminal it is a part of the shell's job, as under *flock*(1):
+
+- It can prompt, also within a pipeline.
+- If it fails after Ctrl-C, *kv-lock* releases the lock and ends by SIGINT, so that a script or loop around it stops, too. If the command
+  catches Ctrl-C and later exits 0, so does *kv-lock*.
+- Ctrl-Z suspends the job. The lock is still renewed, so it stays taken until the job is resumed and ends.
 
 ## When the lock cannot be renewed
 
-*kv-lock* renews the lock after each fifth of the ttl, and retries a renewal that fails. If none succeeds, it stops the command's
-process group before the lock can expire, and exits 124. With the default ttl of 30 seconds, the group gets SIGTERM 23 seconds
+*kv-lock* renews the lock after each fifth of the ttl, and retries a renewal that fails. If none succeeds, it stops the command
+and all its descendants before the lock can expire, and exits 124. With the default ttl of 30 seconds, they get SIGTERM 23 seconds
 after the last successful renewal was sent, and SIGKILL after 28 seconds. A longer ttl lets the command survive a longer outage,
 but the lock of a dead holder then stays taken for longer.
 
-If a renewal finds that the key was deleted or has another holder, the group gets SIGTERM at once, and SIGKILL within a second.
+If a renewal finds that the key was deleted or has another holder, they get SIGTERM at once, and SIGKILL within a second.
+
+This includes descendants in other sessions, such as a job under *su -c* or a daemon. Those get SIGKILL as soon as the others have ended.
 
 A second process, _lock-guard_, sends these signals, so the command is also stopped in time if *kv-lock* alone is paused. If *kv-lock* is
-killed, the group gets SIGTERM at once and SIGKILL within a second, and the lock expires by itself.
+killed, the processes get SIGTERM at once and SIGKILL within a second, and the lock expires by itself.
 
 ## The fence
 
@@ -58,10 +69,21 @@ later versions, but repeats numbers after a restore.
 	The lock expires this long after its last renewal. The minimum is _2s_. Default: _30s_.
 
 *--wait* _DURATION_
-	Wait at most this long for the lock.
+	Wait at most this long for the lock. With less than _3s_, a cluster that does not answer still gets three seconds. Once the lock is found
+	free, the requests that take it get their usual time.
 
 *-n*, *--nonblock*
 	Try only once. If the lock is held, name the holder on stderr and exit 123. This option and *--wait* exclude each other.
+
+*-E*, *--conflict-exit-code* _N_
+	Exit with _N_, from 0 to 255, in place of 123.
+
+*--hold* _DURATION_
+	If the command exits 0, leave the lock taken for at least this time from then on. *kv-lock* itself exits at once. With *--nonblock*, a job then runs
+	once, although several hosts start it at different times. After a failure, the lock is released as usual. *kv-del* _KEY_ ends a hold.
+
+*--quiet*
+	Do not report that another holder has the lock, or that the cluster is being waited for. Failures are still reported.
 
 ; include keyspace
 	It must be a cp keyspace.
@@ -96,7 +118,7 @@ ended it. Like *timeout*(1), it reports its own failures with codes that command
 *127*
 	_COMMAND_ was not found.
 
-If the lock cannot be released after the command, *kv-lock* says so on stderr and still exits with the command's code. The lock then
+If the lock cannot be released or held after the command, *kv-lock* says so on stderr and still exits with the command's code. The lock then
 expires by itself.
 
 # LIMITS
@@ -104,7 +126,8 @@ expires by itself.
 - A holder that is paused past its ttl can overlap with the next one. This happens if a whole machine or container is suspended: the
   lock expires, and the command runs again for a while before it is stopped. The fence exposes this case, because the old holder
   has the lower number.
-- A process that starts a session of its own, as a daemon does, is neither waited for nor stopped.
+- *kv-lock* cannot stop work that another service has started for the command, such as a container, or processes of another user unless it
+  runs as root. It waits for such a process in its own session, and names one in another session on stderr.
 - If both *kv-lock* and its guard get SIGKILL, as from *pkill -9 -f*, the command is killed, but its children go on.
 - If you delete a lock's key, a waiter can take the lock before the holder's next renewal notices the loss.
 - The lock depends on the cluster's time and on a majority of the replicas of both its key and its fence, which may be on
@@ -133,10 +156,10 @@ Skip a job if another host is running it. A host that starts after the job has e
 $ kv-lock --keyspace locks --nonblock report -- make-report --all
 ```
 
-The same in a crontab, which has no *KV_ENDPOINT*, so the settings come from a client's file:
+Run a job once a night, from the same crontab on every host. Cron has no *KV_ENDPOINT*, so the settings come from a client's file:
 
 ```
-0 2 * * * kv-lock --config /etc/report/kv.toml --keyspace locks -n report -- make-report
+0 2 * * * kv-lock --config /etc/report/kv.toml --keyspace locks -n -E 0 --quiet --hold 1h report -- make-report
 ```
 
 Use a shell to pass the fence as an argument:

@@ -62,6 +62,7 @@ cold_sources += files(
   'backup/restore_backup.cc',
   'backup/restore_plan.cc',
   'backup/restore_range.cc',
+  'lock/descendants.cc',
   'lock/guarded_command.cc',
   'lock/lease.cc',
   'lock/lock_command.cc',

@@ -202,6 +202,85 @@ expire_lock() {
   kill -0 "$(<daemon.pid)"
 }
 
+# on_terminal SCENARIO LOCK
+on_terminal() {
+  /usr/bin/python3 "$BATS_TEST_DIRNAME/lock_terminal.py" "$@" 3>&-
+}
+
+@test "on a terminal it behaves like flock: Ctrl-C ends a script, prompts work in pipes, a hangup frees the lock" {
+  use_shared_locks
+  local scenario
+  for scenario in interrupt prompts hangup background_child; do
+    on_terminal "$scenario" 'flock file'
+    on_terminal "$scenario" 'kv-lock --ttl 10m job --'
+  done
+}
+
+@test "a job that is suspended on a terminal keeps its lock, as under flock" {
+  use_shared_locks
+  echo '! flock -n file true' >while_suspended
+  on_terminal job_control 'flock file'
+  # Waits for a renewal.
+  echo 'first=$(kv-get --meta job) || exit 1
+    while [ "$(kv-get --meta job)" = "$first" ]; do sleep 0.1; done; kv-get job' >while_suspended
+  on_terminal job_control 'kv-lock job --'
+}
+
+@test "SIGUSR1 reaches the command, and neither its children nor kv-lock die of it" {
+  use_shared_locks
+  kv-lock --ttl 10m job -- sh -c 'trap "touch stop" USR1
+    (until [ -e stop ]; do sleep 0.05; done; touch finished) & touch begun; wait; exit 0' 3>&- &
+  holder=$!
+  await 30 test -e begun
+  kill -USR1 "$holder"
+  assert_holder_exits 0
+  assert_file_exist finished
+}
+
+has_ended() {
+  ! grep -qs '^State:.[^Z]' "/proc/$1/status"
+}
+
+@test "a job in a session of its own, as under su, is stopped when the lock is lost or the guard is killed" {
+  use_shared_locks
+  local mishap
+  echo 'trap "" TERM; echo $$ >daemon.pid; exec sleep 300' >job
+  for mishap in 'kv-del job' 'kill -KILL "$(<guard.pid)"'; do
+    rm -f daemon.pid
+    kv-lock job -- sh -c 'echo $PPID >guard.pid; setsid -w sh job; true' 3>&- &
+    holder=$!
+    await 30 test -s daemon.pid
+    eval "$mishap"
+    assert_holder_exits 124
+    has_ended "$(<daemon.pid)"
+  done
+}
+
+@test "under cron, --hold makes a job run once, and the other hosts are silent" {
+  use_shared_locks
+  local cron=(--nonblock --quiet --conflict-exit-code 0 --hold 5h job --)
+  assert_exit 9 long_lock "${cron[@]}" sh -c 'exit 9'
+  long_lock "${cron[@]}" touch first
+  assert_file_exist first
+  assert_exit 0 long_lock "${cron[@]}" touch second
+  assert_file_not_exist second
+  assert_file_empty err
+  kv-get --meta job | jq -e '[.expiry, .timestamp | .[:19] + "Z" | fromdate] | .[0] - .[1] >= 5 * 3600'
+  assert_exit 75 long_lock -n -E 75 job -- true
+  assert_message --hold
+  assert_exit 125 long_lock --keyspace missing "${cron[@]}" true
+  assert_message 'no keyspace'
+  assert_exit 125 long_lock -E 256 job -- true
+}
+
+@test "--wait ends a request that an outage keeps open" {
+  start_cluster 1 --partitions 4
+  use_cp_keyspace
+  kv-cluster pause 1 kv-node
+  # Without the limit, the request would outlast the test.
+  assert_exit 125 kv-lock --ttl 1h --timeout 10m --wait 1s job -- true
+}
+
 # lose_lock_while_paused COMMAND…: pauses the holder's processes, runs the command, and takes the lock.
 lose_lock_while_paused() {
   local later processes=("$holder" "$(<guard.pid)" "$(<command.pid)")

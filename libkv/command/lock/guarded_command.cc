@@ -4,13 +4,9 @@
 #include <array>
 #include <cerrno>
 #include <csignal>
-#include <filesystem>
-#include <fstream>
-#include <map>
-#include <set>
-#include <sstream>
 #include <system_error>
 
+#include <fcntl.h>
 #include <poll.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
@@ -18,6 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "libkv/base/descriptor.h"
 #include "libkv/base/posix_error.h"
 
 namespace kv {
@@ -55,37 +52,37 @@ std::optional<Message> receive_message(int socket) {
   }
 }
 
-/// Returns whether the socket and the signalfd can be read.
-std::pair<bool, bool> poll_both(int socket, int signals, Duration limit) {
-  std::array<pollfd, 2> awaited{{{socket, POLLIN, 0}, {signals, POLLIN, 0}}};
+/// Returns which of the descriptors can be read. Negative ones are ignored.
+std::array<bool, 3> poll_descriptors(int first, int second, int third, Duration limit) {
+  std::array<pollfd, 3> awaited{{{first, POLLIN, 0}, {second, POLLIN, 0}, {third, POLLIN, 0}}};
   const Duration bounded = std::clamp<Duration>(limit, 0s, 1h);
   ::poll(awaited.data(), awaited.size(),
          static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(bounded).count()));
-  return {awaited[0].revents != 0, awaited[1].revents != 0};
+  return {awaited[0].revents != 0, awaited[1].revents != 0, awaited[2].revents != 0};
 }
 
-int take_signal(int signals) {
+std::optional<signalfd_siginfo> take_signal(int signals) {
   signalfd_siginfo info{};
-  return ::read(signals, &info, sizeof info) == sizeof info ? static_cast<int>(info.ssi_signo) : 0;
+  if (::read(signals, &info, sizeof info) != sizeof info) return std::nullopt;
+  return info;
+}
+
+sigset_t suspending_signals() {
+  return set_of({SIGTSTP, SIGTTIN, SIGTTOU});
 }
 
 struct Launch {
   const std::vector<std::string>& words;
   const Messages& messages;
-  sigset_t mask;  ///< The one that kv-lock was started with.
-  bool takes_terminal;
+  sigset_t mask{};  ///< The one that kv-lock was started with.
+  pid_t session = ::getsid(0), shared_group = ::getpgrp();  ///< Both are kv-lock's.
 };
 
 [[noreturn]] void become_command(const Launch& launch, pid_t guard, int socket) {
-  ::setpgid(0, 0);
+  if (!Descriptor(::open("/dev/tty", O_RDONLY | O_NONBLOCK)).valid()) ::setpgid(0, 0);
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::getppid() != guard) ::_exit(kCannotRun);
   send_message(socket, ::getpid());
-  if (launch.takes_terminal) {
-    ::tcsetpgrp(STDIN_FILENO, ::getpid());
-    // The shell would not get its terminal back from a command that is suspended.
-    std::signal(SIGTSTP, SIG_IGN);
-  }
   std::signal(SIGPIPE, SIG_DFL);
   ::sigprocmask(SIG_SETMASK, &launch.mask, nullptr);
   std::vector<char*> arguments;
@@ -97,84 +94,83 @@ struct Launch {
   ::_exit(error == ENOENT ? kNotFound : kCannotRun);
 }
 
-/// Returns the process groups of the guard's living descendants within this session. Programs such
-/// as timeout(1) make groups of their own.
-std::set<pid_t> groups_below(pid_t guard) {
-  struct Process {
-    pid_t id = 0, group = 0;
-  };
-  std::multimap<pid_t, Process> by_parent;
-  const pid_t own_session = ::getsid(0);
-  std::error_code error;
-  for (std::filesystem::directory_iterator entry("/proc", error), end; !error && entry != end;
-       entry.increment(error)) {
-    std::string stat;
-    std::getline(std::ifstream(entry->path() / "stat"), stat, '\0');
-    Process process;
-    pid_t parent = 0, session = 0;
-    char state = 0;
-    std::istringstream(stat) >> process.id;
-    std::istringstream(stat.substr(stat.rfind(')') + 1)) >> state >> parent >> process.group >>
-        session;
-    if (process.id > 0 && session == own_session && state != 'Z')
-      by_parent.emplace(parent, process);
-  }
-  std::set<pid_t> groups;
-  for (std::vector<pid_t> parents{guard}; !parents.empty();) {
-    const auto child = by_parent.extract(parents.back());
-    if (!child) parents.pop_back();
-    if (!child) continue;
-    parents.push_back(child.mapped().id);
-    if (child.mapped().group != guard) groups.insert(child.mapped().group);
-  }
-  return groups;
-}
-
-/// A stopped process takes a signal only once it is continued.
-void signal_command(pid_t guard, pid_t first_group, int signal) {
-  std::set<pid_t> groups = groups_below(guard);
-  groups.insert(first_group);
-  for (const pid_t group : groups) {
-    ::kill(-group, signal);
-    ::kill(-group, SIGCONT);
+/// Kills all descendants of this process but `spared`. Returns one that has survived, or 0.
+pid_t kill_descendants(pid_t shared_group, const std::vector<Descendant>& spared = {}) {
+  constexpr int kAttempts = 100, kPauseMilliseconds = 10;
+  for (int attempt = 0;; ++attempt) {
+    std::vector<Descendant> left = descendants_of(::getpid(), 0);
+    std::erase_if(left, [&](const Descendant& each) {
+      return std::ranges::count(spared, each.id, &Descendant::id) > 0;
+    });
+    if (left.empty()) return 0;
+    if (attempt == kAttempts) return left.front().id;
+    signal_processes(left, shared_group, SIGKILL);
+    ::poll(nullptr, 0, kPauseMilliseconds);
   }
 }
 
-/// Returns when all of the command's processes have ended.
-End watch_group(pid_t group, int socket, Deadline deadline, Clock& clock) {
-  const sigset_t children = set_of({SIGCHLD});
-  const int signals = ::signalfd(-1, &children, SFD_CLOEXEC);
-  End end;
-  for (;;) {
-    int status = 0;
-    pid_t ended = 0;
-    while ((ended = ::waitpid(-1, &status, WNOHANG)) > 0)
-      if (ended == group)
-        end.code = WIFSIGNALED(status) ? kBySignal + WTERMSIG(status) : WEXITSTATUS(status);
-    const bool has_children = ended == 0;
-    const bool group_has_ended = ::kill(-group, 0) != 0 && errno == ESRCH;
-    if (group_has_ended && (!has_children || groups_below(::getpid()).empty())) return end;
-    const Instant now = clock.now();
-    if (now >= deadline.term && !std::exchange(end.was_stopped, true))
-      signal_command(::getpid(), group, SIGTERM);
-    if (now >= deadline.kill) signal_command(::getpid(), group, SIGKILL);
-    // A process may leave the session without a signal to anybody.
-    Instant wake = std::min(now + 1s, end.was_stopped ? deadline.kill : deadline.term);
-    if (wake <= now) wake = now + 20ms;
-    const auto [has_message, has_signal] = poll_both(socket, signals, wake - now);
-    if (has_signal) take_signal(signals);
-    if (!has_message) continue;
-    const std::optional<Deadline> next = receive_message<Deadline>(socket);
-    if (next && !end.was_stopped) deadline = *next;
-    if (next) continue;
-    socket = -1;
-    deadline = {now, std::min(deadline.kill, clock.now() + kOrphanGrace)};
+class Guard {
+ public:
+  Guard(const Launch& launch, pid_t command) : launch_(launch), command_(command) {}
+
+  /// Returns when all of the command's processes in the session have ended.
+  End watch(int socket, Deadline deadline, Clock& clock) {
+    const sigset_t children = set_of({SIGCHLD});
+    const int signals = ::signalfd(-1, &children, SFD_CLOEXEC);
+    bool was_stopped = false;
+    while (!have_all_ended()) {
+      const Instant now = clock.now();
+      if (now >= deadline.term && !std::exchange(was_stopped, true)) signal_all(SIGTERM);
+      if (now >= deadline.kill) signal_all(SIGKILL);
+      // A process may leave the session without a signal to anybody.
+      Instant wake = std::min(now + 1s, was_stopped ? deadline.kill : deadline.term);
+      if (wake <= now) wake = now + 20ms;
+      const auto [has_message, has_signal, unused] =
+          poll_descriptors(socket, signals, -1, wake - now);
+      if (has_signal) take_signal(signals);
+      if (!has_message) continue;
+      const std::optional<Deadline> next = receive_message<Deadline>(socket);
+      if (next && !was_stopped) deadline = *next;
+      if (next) continue;
+      socket = -1;
+      deadline = {now, std::min(deadline.kill, clock.now() + kOrphanGrace)};
+    }
+    return {*code_, was_stopped, was_stopped ? kill_descendants(launch_.shared_group) : 0};
   }
-}
+
+ private:
+  void signal_all(int signal) const {
+    std::vector<Descendant> all = descendants_of(::getpid(), launch_.session);
+    // /proc may be missing, or hide the processes of other users.
+    if (!code_) all.push_back({command_, ::getpgid(command_)});
+    if (::kill(-command_, 0) == 0) all.push_back({command_, command_});
+    signal_processes(all, launch_.shared_group, signal);
+  }
+
+  bool have_all_ended() {
+    // A listing of /proc can miss a process whose parent exits meanwhile, so it counts only if no
+    // child has ended since it began.
+    for (bool found_none = false;; found_none = true) {
+      int status = 0;
+      pid_t ended = 0;
+      for (; (ended = ::waitpid(-1, &status, WNOHANG)) > 0; found_none = false)
+        if (ended == command_)
+          code_ = WIFSIGNALED(status) ? kBySignal + WTERMSIG(status) : WEXITSTATUS(status);
+      if (!code_ || ::kill(-command_, 0) == 0 || errno != ESRCH) return false;
+      if (ended < 0 || found_none) return true;
+      if (std::ranges::any_of(descendants_of(::getpid(), launch_.session),
+                              &Descendant::is_in_session))
+        return false;
+    }
+  }
+
+  const Launch& launch_;
+  const pid_t command_;
+  std::optional<int> code_;
+};
 
 [[noreturn]] void become_guard(const Launch& launch, int socket, Deadline deadline, Clock& clock) {
   // Signals for kv-lock, by its name or its process group, must not reach the guard.
-  ::setpgid(0, 0);
   ::prctl(PR_SET_NAME, "lock-guard");
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);
   std::signal(SIGCHLD, SIG_DFL);
@@ -182,9 +178,29 @@ End watch_group(pid_t group, int socket, Deadline deadline, Clock& clock) {
   const pid_t command = ::fork();
   if (command == 0) become_command(launch, guard, socket);
   if (command < 0) ::_exit(1);
-  ::setpgid(command, command);
-  send_message(socket, watch_group(command, socket, deadline, clock));
+  // The kernel would take a parent in another group of the same session for a shell with job
+  // control, and would let Ctrl-Z suspend a job that nobody can resume.
+  ::setsid();
+  send_message(socket, Guard(launch, command).watch(socket, deadline, clock));
   ::_exit(0);
+}
+
+/// Takes the pending signal of job control, and returns when this process is continued.
+void suspend_process(const std::function<void()>& meanwhile) {
+  const pid_t parent = ::getpid(), child = ::fork();
+  if (child == 0) {
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    if (::getppid() == parent) meanwhile();
+    // It must not exit before it is killed, or its id might be another process's by then.
+    while (::getppid() == parent) ::pause();
+    ::_exit(0);
+  }
+  const sigset_t suspending = suspending_signals();
+  ::sigprocmask(SIG_UNBLOCK, &suspending, nullptr);
+  ::sigprocmask(SIG_BLOCK, &suspending, nullptr);
+  if (child < 0) return;
+  ::kill(child, SIGKILL);
+  ::waitpid(child, nullptr, 0);
 }
 
 }  // namespace
@@ -193,14 +209,18 @@ Result<std::unique_ptr<GuardedCommand>> GuardedCommand::start(const std::vector<
                                                               Deadline deadline, Clock& clock,
                                                               const Messages& messages) {
   std::unique_ptr<GuardedCommand> command(new GuardedCommand(clock));
-  command->has_terminal_ = ::tcgetpgrp(STDIN_FILENO) == ::getpgrp() && ::isatty(STDOUT_FILENO) != 0;
-  Launch launch{words, messages, {}, command->has_terminal_};
-  const sigset_t passed = set_of({SIGHUP, SIGINT, SIGQUIT, SIGTERM});
-  const sigset_t blocked = set_of({SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGCHLD, SIGTTOU});
-  ::sigprocmask(SIG_BLOCK, &blocked, &launch.mask);
-  command->signals_ = ::signalfd(-1, &passed, SFD_CLOEXEC);
+  Launch launch{words, messages};
+  if (::waitpid(-1, nullptr, WNOHANG) >= 0) command->inherited_ = descendants_of(::getpid(), 0);
+  ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+  const sigset_t passed = set_of({SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2, SIGALRM});
+  const sigset_t suspending = suspending_signals(), children = set_of({SIGCHLD});
+  ::sigprocmask(SIG_BLOCK, &passed, &launch.mask);
+  ::sigprocmask(SIG_BLOCK, &suspending, nullptr);
+  ::sigprocmask(SIG_BLOCK, &children, nullptr);
+  command->signals_ = ::signalfd(-1, &passed, SFD_CLOEXEC | SFD_NONBLOCK);
+  command->suspensions_ = ::signalfd(-1, &suspending, SFD_CLOEXEC);
   std::array<int, 2> ends{};
-  if (command->signals_ < 0 ||
+  if (command->signals_ < 0 || command->suspensions_ < 0 ||
       ::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0)
     return fail(posix_error(words[0], "start", errno));
   command->socket_ = ends[0];
@@ -210,14 +230,14 @@ Result<std::unique_ptr<GuardedCommand>> GuardedCommand::start(const std::vector<
     become_guard(launch, ends[1], deadline, clock);
   }
   ::close(ends[1]);
-  const std::optional<pid_t> group = receive_message<pid_t>(ends[0]);
-  if (!group) return fail(ErrorKind::io, words[0] + ": no process could be started for it");
-  command->group_ = *group;
+  const std::optional<pid_t> started = receive_message<pid_t>(ends[0]);
+  if (!started) return fail(ErrorKind::io, words[0] + ": no process could be started for it");
+  command->command_ = *started;
   return command;
 }
 
 GuardedCommand::~GuardedCommand() {
-  for (const int descriptor : {socket_, signals_})
+  for (const int descriptor : {socket_, signals_, suspensions_})
     if (descriptor >= 0) ::close(descriptor);
 }
 
@@ -225,21 +245,58 @@ void GuardedCommand::set_deadline(Deadline deadline) const {
   send_message(socket_, deadline);
 }
 
-std::optional<End> GuardedCommand::wait(Instant until) {
+std::optional<End> GuardedCommand::wait(Instant until,
+                                        const std::function<void()>& while_suspended) {
   do {
-    const auto [has_ended, has_signal] = poll_both(socket_, signals_, until - clock_.now());
+    const auto [has_ended, has_signal, is_suspended] =
+        poll_descriptors(socket_, signals_, suspensions_, until - clock_.now());
+    if (has_signal || has_ended) forward_signals();
     if (has_ended) return collect();
-    if (has_signal) signal_command(guard_, group_, take_signal(signals_));
+    if (is_suspended) {
+      suspend_process(while_suspended);
+      break;
+    }
   } while (clock_.now() < until);
   return std::nullopt;
 }
 
+void GuardedCommand::forward_signals() {
+  while (const std::optional<signalfd_siginfo> info = take_signal(signals_)) {
+    const auto signal = static_cast<int>(info->ssi_signo);
+    const bool interrupts = signal == SIGINT || signal == SIGQUIT;
+    const bool was_typed = interrupts && info->ssi_code == SI_KERNEL;
+    if (interrupts) {
+      interrupt_ = signal;
+      interrupt_was_typed_ = was_typed;
+    }
+    std::vector<Descendant> targets = descendants_of(guard_, ::getsid(0));
+    // /proc may be missing, or hide the processes of other users.
+    if (::getsid(command_) == ::getsid(0)) targets.push_back({command_, ::getpgid(command_)});
+    if (!interrupts && signal != SIGHUP && signal != SIGTERM) {
+      // Children that do not expect it would be killed.
+      if (std::ranges::count(targets, command_, &Descendant::id) > 0) ::kill(command_, signal);
+      continue;
+    }
+    // The terminal has signalled this process group itself.
+    std::erase_if(targets, [&](const Descendant& each) {
+      return (each.is_daemon && each.group != command_) || (was_typed && each.group == ::getpgrp());
+    });
+    signal_processes(targets, ::getpgrp(), signal);
+  }
+}
+
 End GuardedCommand::collect() {
-  const std::optional<End> end = receive_message<End>(socket_);
-  if (!end) ::kill(-group_, SIGKILL);
+  std::optional<End> end = receive_message<End>(socket_);
   ::waitpid(guard_, nullptr, 0);
-  if (has_terminal_) ::tcsetpgrp(STDIN_FILENO, ::getpgrp());
-  return end.value_or(End{kBySignal + SIGKILL, true});
+  if (!end) {
+    ::kill(-command_, SIGKILL);
+    return {kBySignal + SIGKILL, true, kill_descendants(::getpgrp(), inherited_)};
+  }
+  // Programs such as ssh catch Ctrl-C, and exit with a code of their own. One that succeeds after
+  // Ctrl-C has used it for something else, as an editor does.
+  if (interrupt_was_typed_ && end->code != 0) end->interrupt = interrupt_;
+  if (interrupt_ == SIGINT && end->code == kBySignal + SIGINT) end->interrupt = SIGINT;
+  return *end;
 }
 
 }  // namespace kv

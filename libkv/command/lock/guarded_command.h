@@ -1,12 +1,17 @@
 // Runs a command that must end by a deadline, whatever becomes of the process that started it.
 //
-//   kv-lock ── deadlines, by a socket ──▶ guard ──▶ the command, in a process group of its own
+//   kv-lock ── deadlines, by a socket ──▶ guard ──▶ the command
 //
 // The guard is a second process, so it also stops the command if kv-lock is killed, paused or
-// blocked. It looks after all descendants but daemons, which have a session of their own. If the
-// guard is killed, kv-lock kills the command. Not thread-safe.
+// blocked. It waits for the descendants in kv-lock's session, and at the deadline stops those in
+// other sessions, too. If the guard is killed, kv-lock kills them.
+//
+// With a controlling terminal, the command stays in kv-lock's process group, as under flock(1), so
+// that the terminal treats it as a part of the same job. Otherwise it gets a group of its own.
+// Not thread-safe.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -16,21 +21,26 @@
 
 #include "libkv/base/environment.h"
 #include "libkv/cli/message.h"
+#include "libkv/command/lock/descendants.h"
 
 namespace kv {
 
 class GuardedCommand {
  public:
-  /// When the process group gets SIGTERM, and when SIGKILL.
+  /// When the processes get SIGTERM, and when SIGKILL.
   struct Deadline {
     Instant term{}, kill{};
   };
   struct End {
     int code = 0;  ///< As a shell reports it: 126 cannot run, 127 not found, 128 + a signal.
     bool was_stopped = false;  ///< By the deadline.
+    pid_t survivor = 0;        ///< A process in another session that could not be stopped.
+    /// The user has interrupted the command with this signal. kv-lock must end by it, too, because
+    /// a shell goes on with its script otherwise.
+    int interrupt = 0;
   };
 
-  /// From now on, SIGHUP, SIGINT, SIGQUIT and SIGTERM for this process are passed to the command.
+  /// From now on, the usual signals for this process are passed to the command.
   /// Errors: io.
   static Result<std::unique_ptr<GuardedCommand>> start(const std::vector<std::string>& words,
                                                        Deadline deadline, Clock& clock,
@@ -41,17 +51,22 @@ class GuardedCommand {
 
   /// Has no effect once the command has been told to stop.
   void set_deadline(Deadline deadline) const;
-  /// Returns nothing if any of the command's processes still runs at `until`.
-  std::optional<End> wait(Instant until);
+  /// Returns nothing if any of the command's processes still runs at `until`, or after this
+  /// process was suspended by job control. A child process runs `while_suspended` during that time,
+  /// and is then killed.
+  std::optional<End> wait(Instant until, const std::function<void()>& while_suspended);
 
  private:
   explicit GuardedCommand(Clock& clock) : clock_(clock) {}
+  void forward_signals();
   End collect();
 
   Clock& clock_;
-  int socket_ = -1, signals_ = -1;
-  pid_t guard_ = 0, group_ = 0;
-  bool has_terminal_ = false;  ///< The command is in the foreground.
+  int socket_ = -1, signals_ = -1, suspensions_ = -1;
+  pid_t guard_ = 0, command_ = 0;
+  int interrupt_ = 0;  ///< The last SIGINT or SIGQUIT.
+  bool interrupt_was_typed_ = false;
+  std::vector<Descendant> inherited_;  ///< Children of the shell that has become kv-lock.
 };
 
 }  // namespace kv

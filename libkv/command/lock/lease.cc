@@ -10,12 +10,20 @@
 #include "libkv/command/answers.h"
 #include "libkv/command/keys/put_ttl.h"
 #include "libkv/command/report_path.h"
+#include "libkv/model/ttl.h"
 
 namespace kv {
 
 namespace {
 
 constexpr const char* kFenceSuffix = ":fence";
+constexpr const char* kLeftSuffix = ", which has finished and used --hold";
+
+Duration time_until(Instant limit, Clock& clock, Duration longest) {
+  // The last attempt of a wait begins at its limit.
+  constexpr Duration kShortest = 100ms;
+  return std::min(longest, std::max(limit - clock.now(), kShortest));
+}
 
 std::string host_name() {
   std::array<char, 256> name{};
@@ -25,16 +33,17 @@ std::string host_name() {
 }  // namespace
 
 Lease::Lease(Session& session, std::string key, Duration ttl)
-    : session_(session),
+    : session_(&session),
       key_(std::move(key)),
       holder_(host_name() + ", process " + std::to_string(::getpid()) + ", id " +
               std::to_string(session.client().next_put_id().client)),
       ttl_(ttl) {}
 
-Result<Lease> Lease::open(Session& session, std::string key, Duration ttl) {
+Result<Lease> Lease::open(Session& session, std::string key, Duration ttl, Instant limit) {
   const std::string& name = session.settings().keyspace;
   KV_ASSIGN(const Report all,
-            list_keyspaces(session.client(), session.clock(), session.settings().timeout));
+            list_keyspaces(session.client(), session.clock(),
+                           time_until(limit, session.clock(), session.settings().timeout)));
   const Result<Report> keyspace = keyspace_of(all, name);
   if (!keyspace || text_at(*keyspace, {"kind"}) != "cp")
     return fail(ErrorKind::invalid,
@@ -48,14 +57,14 @@ Result<Lease> Lease::open(Session& session, std::string key, Duration ttl) {
 
 /// Short enough that a renewal can be tried more than once in time.
 Duration Lease::timeout() const {
-  return std::min(session_.settings().timeout, std::max<Duration>(ttl_ / 5, 1s));
+  return std::min(session_->settings().timeout, std::max<Duration>(ttl_ / 5, 1s));
 }
 
-Result<std::optional<Lease::Stored>> Lease::read(const std::string& key) {
-  auto get = session_.request<msg::ClientGet>();
+Result<std::optional<Lease::Stored>> Lease::read(const std::string& key, Instant limit) {
+  auto get = session_->request<msg::ClientGet>();
   get.key = SharedBytes::copy_of(key);
-  get.time_left = timeout();
-  const msg::GetDone got = session_.client().get(std::move(get));
+  get.time_left = time_until(limit, session_->clock(), timeout());
+  const msg::GetDone got = session_->client().get(std::move(get));
   if (got.answer == Answer::not_found && got.detail.empty()) return std::nullopt;
   if (got.answer != Answer::ok) return fail(error_of_read(got.answer, got.detail));
   const std::optional<Version> version = version_in(got.record.context);
@@ -66,8 +75,8 @@ Result<std::optional<Lease::Stored>> Lease::read(const std::string& key) {
 
 /// Without a version, the key must be absent.
 msg::ClientPut Lease::put_if(const std::string& key, const std::optional<Version>& version) {
-  auto put = session_.request<msg::ClientPut>();
-  put.put = session_.client().next_put_id();
+  auto put = session_->request<msg::ClientPut>();
+  put.put = session_->client().next_put_id();
   put.key = SharedBytes::copy_of(key);
   put.time_left = timeout();
   put.condition = version ? ConditionKind::version : ConditionKind::absent;
@@ -77,16 +86,16 @@ msg::ClientPut Lease::put_if(const std::string& key, const std::optional<Version
 
 Result<Version> Lease::send(msg::ClientPut put) {
   const Version version = put.put;
-  const msg::PutDone done = session_.client().put(std::move(put));
+  const msg::PutDone done = session_->client().put(std::move(put));
   if (done.answer != Answer::ok) return fail(error_of_change(done.answer, done.detail));
   return version_in(done.context).value_or(version);
 }
 
 Status Lease::write_lock(const std::optional<Version>& version) {
   msg::ClientPut put = put_if(key_, version);
-  put.value = SharedBytes::copy_of(holder_);
-  put.ttl = carried_ttl(ttl_);
-  const Instant sent = session_.clock().now();
+  put.value = SharedBytes(left_for_ ? holder_ + kLeftSuffix : holder_);
+  put.ttl = carried_ttl(left_for_.value_or(ttl_));
+  const Instant sent = session_->clock().now();
   may_hold_ = true;
   KV_ASSIGN(version_, send(std::move(put)));
   renewed_at_ = sent;
@@ -110,7 +119,7 @@ Status Lease::raise_fence() {
   const uint64_t next = std::max(*last + 1, now);
   msg::ClientPut put = put_if(key, stored ? std::optional(stored->version) : std::nullopt);
   put.value = SharedBytes(std::to_string(next));
-  if (keyspace_has_ttl_) session_.expire_at(kNeverExpires, &put);
+  if (keyspace_has_ttl_) session_->expire_at(kNeverExpires, &put);
   if (const Result<Version> sent = send(std::move(put)); !sent) {
     // A put of an earlier holder may have arrived late.
     const bool is_conflict = sent.error().kind == ErrorKind::conflict;
@@ -120,11 +129,11 @@ Status Lease::raise_fence() {
   return {};
 }
 
-Status Lease::acquire() {
-  KV_ASSIGN(std::optional<Stored> stored, read(key_));
+Status Lease::acquire(Instant limit) {
+  KV_ASSIGN(std::optional<Stored> stored, read(key_, limit));
   while (!stored || stored->value == holder_) {
     // The fence may have other replicas. Without them, taking the lock would only mislead others.
-    if (const auto fence = read(key_ + kFenceSuffix); !fence)
+    if (const auto fence = read(key_ + kFenceSuffix, limit); !fence)
       return fail(fence.error().kind,
                   "its fence " + printable(key_ + kFenceSuffix) + ": " + fence.error().what);
     const Status written = write_lock(stored ? std::optional(stored->version) : std::nullopt);
@@ -145,10 +154,15 @@ Status Lease::renew() {
     if (written || written.error().kind != ErrorKind::conflict) return written;
     KV_ASSIGN(const std::optional<Stored> stored, read(key_));
     if (!stored) return fail(ErrorKind::conflict, "it has expired, or was deleted");
-    if (stored->value != holder_)
+    if (stored->value != holder_ && stored->value != holder_ + kLeftSuffix)
       return fail(ErrorKind::conflict, "the lock is held by " + printable(stored->value));
     version_ = stored->version;
   }
+}
+
+Status Lease::leave_taken(Duration time) {
+  left_for_ = std::min<Duration>(time + kClockError, kTtlMax);
+  return renew();
 }
 
 Status Lease::release() {

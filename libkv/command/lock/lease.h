@@ -17,14 +17,19 @@ class Lease {
   static constexpr Duration kClockError = 500ms;
 
   /// Errors: invalid (there is no such keyspace, or it is not cp), unavailable, denied.
-  static Result<Lease> open(Session& session, std::string key, Duration ttl);
+  static Result<Lease> open(Session& session, std::string key, Duration ttl, Instant limit);
+  /// A forked process needs connections of its own. The session must outlive all later calls.
+  void use_session(Session& session) { session_ = &session; }
 
   /// Takes the lock and raises its fence. Errors: conflict, which names the holder; unavailable and
-  /// unknown, after which it may be called again; invalid, denied.
-  Status acquire();
+  /// unknown, after which it may be called again; invalid, denied. Requests end by `limit`, until
+  /// the lock is found free.
+  Status acquire(Instant limit);
   /// Errors: conflict (the lock is lost), and others after which it may be called again.
   Status renew();
   Status release();
+  /// In place of release(): leaves the lock taken for at least `time`. Errors: as of renew().
+  Status leave_taken(Duration time);
 
   /// No other holder can have the lock before this instant of the session's clock.
   Instant held_until() const { return renewed_at_ + ttl_ - kClockError - ttl_ / 20; }
@@ -41,16 +46,17 @@ class Lease {
   };
 
   Lease(Session& session, std::string key, Duration ttl);
-  Result<std::optional<Stored>> read(const std::string& key);
+  Result<std::optional<Stored>> read(const std::string& key, Instant limit = Instant::max());
   msg::ClientPut put_if(const std::string& key, const std::optional<Version>& version);
   Result<Version> send(msg::ClientPut put);
   Status write_lock(const std::optional<Version>& version);
   Status raise_fence();
   Duration timeout() const;
 
-  Session& session_;
+  Session* session_;
   std::string key_, holder_;
   Duration ttl_;
+  std::optional<Duration> left_for_;  ///< Set by leave_taken().
   bool keyspace_has_ttl_ = false;
   bool may_hold_ = false;  ///< A put of the lock was sent.
   Version version_;

@@ -1,8 +1,11 @@
 #include "libkv/command/lock/lock_command.h"
 
 #include <algorithm>
+#include <csignal>
 #include <cstdlib>
 #include <thread>
+
+#include <sys/prctl.h>
 
 #include "libkv/cli/exit_code.h"
 #include "libkv/cli/units.h"
@@ -15,6 +18,8 @@ namespace kv {
 namespace {
 
 constexpr Duration kLockTtlMin = 2s;
+/// A short --wait must not turn a short pause of the cluster into a failure.
+constexpr Duration kAttemptTime = 3s;
 
 Status check_lock_options(const LockOptions& options) {
   if (options.key.empty()) return fail(ErrorKind::invalid, "the key is empty");
@@ -23,6 +28,9 @@ Status check_lock_options(const LockOptions& options) {
   if (options.ttl < kLockTtlMin)
     return fail(ErrorKind::invalid, "--ttl is too short to renew the lock in time: use at least " +
                                         format_duration(kLockTtlMin));
+  if (options.conflict_exit_code > UINT8_MAX)
+    return fail(ErrorKind::invalid, "--conflict-exit-code must be from 0 to 255");
+  KV_TRY(check_ttl("--hold", options.hold));
   return check_ttl("--ttl", options.ttl);
 }
 
@@ -31,23 +39,39 @@ bool may_pass(const Error& error) {
   return code == ExitCode::conflict || code == ExitCode::unavailable || code == ExitCode::unknown;
 }
 
+/// Returns only if this process ignores the signal.
+void end_by_signal(int signal) {
+  ::prctl(PR_SET_DUMPABLE, 0);
+  sigset_t set;
+  sigemptyset(&set);
+  sigaddset(&set, signal);
+  ::sigprocmask(SIG_UNBLOCK, &set, nullptr);
+  static_cast<void>(std::raise(signal));
+}
+
 class LockCommand {
  public:
-  LockCommand(Session& session, const LockOptions& options, const Messages& messages)
-      : session_(session), options_(options), messages_(messages) {}
+  LockCommand(Session& session, const LockOptions& options, const ClientFlags& flags,
+              const Messages& messages)
+      : session_(session), options_(options), flags_(flags), messages_(messages) {}
 
   Result<int> run() {
     if (const Status acquired = acquire(); !acquired) {
       // A failed attempt may have taken the lock before it could raise the fence.
-      if (lease_ && acquired.error().kind != ErrorKind::conflict)
-        static_cast<void>(lease_->release());
+      if (lease_) static_cast<void>(lease_->release());
       return fail(acquired.error());
     }
-    Result<int> code = run_command();
-    if (const Status released = lease_->release(); !released)
+    const Result<GuardedCommand::End> end = run_command();
+    if (end && end->was_stopped) report_stop(*end);
+    if (end && !end->was_stopped && end->code == 0 && options_.hold) {
+      leave_taken();
+    } else if (const Status released = lease_->release(); !released) {
       messages_.say(options_.key,
                     "the lock was not released, and expires by itself: " + released.error().what);
-    return code;
+    }
+    if (!end) return fail(end.error());
+    if (end->interrupt != 0) end_by_signal(end->interrupt);
+    return end->was_stopped ? static_cast<int>(LockExit::lost) : end->code;
   }
 
  private:
@@ -58,12 +82,12 @@ class LockCommand {
     return {kill - std::min<Duration>(options_.ttl / 6, 10s), kill};
   }
 
-  Status try_once() {
+  Status try_once(Instant limit) {
     if (!lease_) {
-      KV_ASSIGN(Lease lease, Lease::open(session_, options_.key, options_.ttl));
+      KV_ASSIGN(Lease lease, Lease::open(session_, options_.key, options_.ttl, limit));
       lease_.emplace(std::move(lease));
     }
-    KV_TRY(lease_->acquire());
+    KV_TRY(lease_->acquire(limit));
     if (now() < deadline().term) return {};
     return fail(ErrorKind::unavailable, "the cluster answers too slowly for this --ttl");
   }
@@ -72,9 +96,19 @@ class LockCommand {
     const Instant began = now();
     const Duration patience = options_.nonblock ? 0s : options_.wait.value_or(Duration::max());
     Random random(session_.client().next_put_id().client);
-    bool has_warned = false;
+    const Instant limit = options_.wait && patience < Instant::max() - began
+                              ? began + std::max(patience, kAttemptTime)
+                              : Instant::max();
+    bool has_warned = options_.quiet;
+    Status before;
     for (Duration pause = 10ms;; pause = std::min<Duration>(2 * pause, 500ms)) {
-      Status tried = try_once();
+      const bool is_short = limit - now() < kAttemptTime;
+      Status tried = try_once(limit);
+      // An attempt that the limit has cut short says less than the one before it.
+      if (!tried && !before && is_short && now() >= limit &&
+          tried.error().kind == ErrorKind::unavailable)
+        return before;
+      before = tried;
       const Duration waited = now() - began;
       if (tried || !may_pass(tried.error()) || waited >= patience) return tried;
       if (tried.error().kind != ErrorKind::conflict && !std::exchange(has_warned, true))
@@ -85,41 +119,70 @@ class LockCommand {
     }
   }
 
-  Result<int> run_command() {
+  Result<GuardedCommand::End> run_command() {
     ::setenv("KV_LOCK_FENCE", std::to_string(lease_->fence()).c_str(), 1);
     KV_ASSIGN(const auto command,
               GuardedCommand::start(options_.command, deadline(), session_.clock(), messages_));
-    std::string trouble = "kv-lock was paused, or its guard process was killed";
-    for (Instant renew_at = lease_->renewed_at() + options_.ttl / 5;;) {
-      if (const auto end = command->wait(renew_at)) {
-        if (!end->was_stopped) return end->code;
-        messages_.say(options_.key,
-                      "the command was stopped, as the lock could not be renewed: " + trouble);
-        return static_cast<int>(LockExit::lost);
-      }
-      const Status renewed = lease_->renew();
-      renew_at = renewed ? lease_->renewed_at() + options_.ttl / 5 : now() + 100ms;
-      if (renewed) command->set_deadline(deadline());
-      if (renewed) continue;
-      trouble = renewed.error().what;
-      if (renewed.error().kind != ErrorKind::conflict) continue;
-      // Somebody else may hold it already.
-      command->set_deadline({now(), std::min(deadline().kill, now() + 1s)});
-      renew_at = now() + 1h;
+    const auto while_suspended = [&] {
+      Result<Session> own = Session::open(flags_);
+      if (!own) return;
+      lease_->use_session(*own);
+      // Once the command has been stopped, a renewal would only keep the lock from others.
+      for (Instant next = renew(*command); next < deadline().term; next = renew(*command))
+        std::this_thread::sleep_for(next - now());
+    };
+    for (Instant next = lease_->renewed_at() + options_.ttl / 5;; next = renew(*command))
+      if (const auto end = command->wait(next, while_suspended)) return *end;
+  }
+
+  /// Returns the time for the next renewal.
+  Instant renew(const GuardedCommand& command) {
+    const Status renewed = lease_->renew();
+    if (renewed) {
+      command.set_deadline(deadline());
+      return lease_->renewed_at() + options_.ttl / 5;
     }
+    trouble_ = renewed.error().what;
+    if (renewed.error().kind != ErrorKind::conflict) return now() + 100ms;
+    // Somebody else may hold it already.
+    command.set_deadline({now(), std::min(deadline().kill, now() + 1s)});
+    return Instant::max();
+  }
+
+  void report_stop(const GuardedCommand::End& end) const {
+    const std::string what = end.survivor == 0
+                                 ? "the command was stopped, as"
+                                 : "process " + std::to_string(end.survivor) +
+                                       " of the command could not be stopped, although";
+    messages_.say(options_.key, what + " the lock could not be renewed: " + trouble_);
+  }
+
+  void leave_taken() {
+    const Instant limit = std::min(lease_->held_until(), now() + 30s);
+    Status left = lease_->leave_taken(*options_.hold);
+    while (!left && may_pass(left.error()) && left.error().kind != ErrorKind::conflict &&
+           now() < limit) {
+      std::this_thread::sleep_for(100ms);
+      left = lease_->leave_taken(*options_.hold);
+    }
+    if (!left)
+      messages_.say(options_.key, "--hold has failed, so another host may run the command again: " +
+                                      left.error().what);
   }
 
   Session& session_;
   const LockOptions& options_;
+  const ClientFlags& flags_;
   const Messages& messages_;
   std::optional<Lease> lease_;
+  std::string trouble_ = "kv-lock was paused, or its guard process was killed";
 };
 
 Result<int> lock_and_run(const LockOptions& options, const ClientFlags& flags,
                          const Messages& messages) {
   KV_TRY(check_lock_options(options));
   KV_ASSIGN(Session session, Session::open(flags));
-  return LockCommand(session, options, messages).run();
+  return LockCommand(session, options, flags, messages).run();
 }
 
 }  // namespace
@@ -127,9 +190,11 @@ Result<int> lock_and_run(const LockOptions& options, const ClientFlags& flags,
 int run_lock(const LockOptions& options, const ClientFlags& flags, const Messages& messages) {
   const Result<int> code = lock_and_run(options, flags, messages);
   if (code) return *code;
-  messages.say(options.key, "the command was not run: " + code.error().what);
   const bool is_held = code.error().kind == ErrorKind::conflict;
-  return static_cast<int>(is_held ? LockExit::held : LockExit::failed);
+  if (!is_held || !options.quiet)
+    messages.say(options.key, "the command was not run: " + code.error().what);
+  return is_held ? static_cast<int>(options.conflict_exit_code)
+                 : static_cast<int>(LockExit::failed);
 }
 
 }  // namespace kv

@@ -18,7 +18,9 @@ struct LockOptions {
   std::vector<std::string> command;
   Duration ttl = 30s;
   std::optional<Duration> wait;  ///< None: without end.
-  bool nonblock = false;
+  std::optional<Duration> hold;
+  uint64_t conflict_exit_code = static_cast<uint64_t>(LockExit::held);
+  bool nonblock = false, quiet = false;
 };
 
 int run_lock(const LockOptions& options, const ClientFlags& flags, const Messages& messages);
