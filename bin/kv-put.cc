@@ -32,6 +32,8 @@ int main(int argc, char** argv) {
                &options.csv.separator},
               {"--key-column", "COLUMN", "with --csv: its name or number (1)",
                &options.csv.key_column},
+              {"--key-prefix", "P", "with --csv: put P in front of each key",
+               &options.csv.key_prefix},
               {"--value-column", "COLUMN", "with --csv: its name or number",
                &options.csv.value_column},
               {"--encoding", "NAME", "with --csv: utf-8, windows-1252 or iso-8859-1",

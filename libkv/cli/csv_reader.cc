@@ -7,8 +7,11 @@
 
 #include "libkv/base/json_text.h"
 #include "libkv/base/utf8.h"
+#include "libkv/cli/csv_headers.h"
+#include "libkv/cli/csv_separator.h"
 #include "libkv/cli/csv_text.h"
 #include "libkv/cli/message.h"
+#include "libkv/cli/recent_keys.h"
 #include "libkv/cli/text_source.h"
 #include "libkv/cli/units.h"
 
@@ -59,6 +62,17 @@ Result<char> separator_named(const std::string& name) {
               "--separator " + printable(name) + ": not one character, comma, semicolon or tab");
 }
 
+BytesView column_name(BytesView cell) {
+  if (cell.starts_with(kByteOrderMark)) {
+    // Quotes that follow the mark of a concatenated file were not parsed as quotes.
+    cell.remove_prefix(kByteOrderMark.size());
+    if (cell.size() > 1 && cell.front() == '"' && cell.back() == '"')
+      cell = cell.substr(1, cell.size() - 2);
+  }
+  cell = cell.substr(0, cell.find_last_not_of(' ') + 1);
+  return cell.substr(std::min(cell.find_first_not_of(' '), cell.size()));
+}
+
 class CsvReader final : public RecordReader {
  public:
   CsvReader(ByteSource& source, const ReaderOptions& options)
@@ -66,11 +80,14 @@ class CsvReader final : public RecordReader {
 
   Result<std::optional<ReadRecord>> next() override {
     if (!parser_) KV_TRY(begin());
-    while (rows_.empty() && !has_ended_) {
+    for (skip_repeated_headers(); rows_.empty() && !has_ended_; skip_repeated_headers()) {
       std::string chunk;
       KV_TRY(read_more(&chunk));
       KV_TRY(parse(chunk));
     }
+    if (rows_.empty() && repeated_keys_ > 1)
+      warn(std::to_string(std::exchange(repeated_keys_, 0)) +
+           " rows had the key of an earlier row");
     if (rows_.empty() && !end_) return fail(end_.error());
     if (rows_.empty()) return std::nullopt;
     row_ = std::move(rows_.front());
@@ -83,6 +100,13 @@ class CsvReader final : public RecordReader {
   std::string place_text(uint64_t place) const override { return "line " + std::to_string(place); }
 
  private:
+  void warn(const std::string& what) const {
+    if (options_.warn) options_.warn(what);
+  }
+  void warn(const CsvRow& row, const std::string& what) const {
+    warn(place_text(row.line) + ": " + what);
+  }
+
   Status read_more(std::string* text) {
     const size_t held = text->size();
     text->resize(held + kSampleBytes);
@@ -121,12 +145,57 @@ class CsvReader final : public RecordReader {
       return fail(ErrorKind::invalid, std::string("the input is ") + kNotUtf8);
     KV_ASSIGN(const char separator, take_separator(&sample));
     const RecordLimits& limits = options_.limits;
+    const bool trims = has_padded_cells(sample, separator);
+    if (trims)
+      warn(
+          "a space follows every separator, so the spaces around cells are dropped; quote a cell "
+          "to keep them");
     // Columns that are not stored need room, too.
-    parser_.emplace(separator, limits.key_bytes_max + 2 * limits.value_bytes_max);
+    parser_.emplace(separator, limits.key_bytes_max + 2 * limits.value_bytes_max, trims);
     KV_TRY(parse(sample));
     if (has_ended_) KV_TRY(end_);
     if (options_.csv.header) KV_TRY(take_header());
-    return choose_columns();
+    KV_TRY(choose_columns());
+    check_first_record();
+    return {};
+  }
+
+  void check_first_record() {
+    const std::vector<size_t> labelled = labelled_columns(rows_, 0);
+    if (!options_.csv.header) {
+      if (!labelled.empty() || begins_with_sentence(rows_))
+        warn(rows_.front(),
+             "looks like a title or a header, but is read as a record; see --header");
+    } else if (labelled.size() > 1 || std::ranges::count(labelled, key_column_) > 0) {
+      second_header_line_ = rows_.front().line;
+    } else if (!labelled.empty() && !repeats_header(rows_.front())) {
+      warn(rows_.front(), "looks like a second header, but is read as a record");
+    }
+  }
+
+  bool repeats_header(const CsvRow& row) const {
+    if (names_.empty() || row.width() != names_.size()) return false;
+    return std::equal(names_.begin(), names_.end(), row.cells.begin(),
+                      [](BytesView name, BytesView cell) { return column_name(cell) == name; });
+  }
+
+  /// Files that were concatenated have one header each.
+  void skip_repeated_headers() {
+    for (; !rows_.empty() && repeats_header(rows_.front()); rows_.pop_front())
+      if (!std::exchange(has_skipped_header_, true))
+        warn(rows_.front(), "repeats the header; such rows are skipped");
+  }
+
+  /// A title that has the separator in it looks like a row of several cells.
+  void skip_title_sentence() {
+    if (!begins_with_sentence(rows_)) return;
+    if ((rows_[0].width() < rows_[1].width() && !has_number(rows_[1])) ||
+        !labelled_columns(rows_, 1).empty()) {
+      warn(rows_[0], "skipped as a title; the header is " + place_text(rows_[1].line));
+      rows_.pop_front();
+    } else {
+      warn(rows_[0], "looks like a title, but is read as the header: if it is a title, remove it");
+    }
   }
 
   /// Excel names the separator in a first line such as `sep=;`. Only its line end is left.
@@ -150,19 +219,16 @@ class CsvReader final : public RecordReader {
         return fail(ErrorKind::invalid, place +
                                             ": may be a title, or a row with an empty cell: name "
                                             "both columns in the first line");
-      if (options_.warn)
-        options_.warn(place + ": skipped as a title; the header is " + place_text(header->line));
+      warn(place + ": skipped as a title; the header is " + place_text(header->line));
       rows_.pop_front();
     }
     if (rows_.empty())
       return has_ended_ ? Status() : fail(ErrorKind::invalid, "the header is over 64KiB long");
+    skip_title_sentence();
     names_ = std::move(rows_.front().cells);
     rows_.pop_front();
     while (!names_.empty() && names_.back().empty()) names_.pop_back();
-    for (std::string& name : names_) {
-      name.erase(name.find_last_not_of(' ') + 1);
-      name.erase(0, name.find_first_not_of(' '));
-    }
+    for (std::string& name : names_) name = std::string(column_name(name));
     return {};
   }
 
@@ -220,6 +286,10 @@ class CsvReader final : public RecordReader {
   Status check_row() const {
     const auto refuse = [](std::string why) { return fail(ErrorKind::invalid, std::move(why)); };
     if (row_.is_too_long) return refuse("the row is too long (see KV_VALUE_BYTES_MAX)");
+    if (row_.line == second_header_line_)
+      return refuse(
+          "the row looks like a second header, as the rows below have numbers: remove it, or move "
+          "it down if it is a record");
     if (row_.is_malformed)
       return refuse("text follows a closing quote: a quote within quotes is written twice");
     if (row_.has_late_quote) return refuse("a space stands before an opening quote: remove it");
@@ -239,14 +309,16 @@ class CsvReader final : public RecordReader {
       append_json_string(object_.append(object_.empty() ? "{" : ","), names_[i]);
       append_json_string(object_.append(":"), row_.cells[i]);
     }
-    const KeyValue record{row_.cells[key_column_],
-                          value_column_ ? row_.cells[*value_column_] : object_.append("}")};
+    const std::string& cell = row_.cells[key_column_];
+    // An empty cell must not become a key that is only the prefix.
+    key_ = cell.empty() ? "" : options_.csv.key_prefix.value_or("") + cell;
+    const KeyValue record{key_, value_column_ ? row_.cells[*value_column_] : object_.append("}")};
     KV_TRY(check_limits(record, options_.limits));
-    if (record.key == last_key_ && options_.warn && !std::exchange(has_repeated_, true))
-      options_.warn(place_text(row_.line) +
-                    ": has the key of the row before it, and replaces that; --key-column chooses "
-                    "another column");
-    last_key_ = record.key;
+    if (recent_keys_.add(key_) && ++repeated_keys_ == 1)
+      warn(row_, "has the key of an earlier row, " + printable(key_) +
+                     ", and replaces that row; --key-column chooses another column");
+    if ((cell.front() == ' ' || cell.back() == ' ') && !std::exchange(has_padded_key_, true))
+      warn(row_, "the key '" + printable(cell) + "' begins or ends with a space, which is kept");
     return record;
   }
 
@@ -258,9 +330,10 @@ class CsvReader final : public RecordReader {
   Status end_;  ///< What is wrong with the end of the input.
   std::deque<CsvRow> rows_;
   CsvRow row_;
-  std::string object_;
-  std::string last_key_;
-  bool has_repeated_ = false;
+  std::string key_, object_;
+  RecentKeys recent_keys_;
+  uint64_t repeated_keys_ = 0, second_header_line_ = 0;
+  bool has_skipped_header_ = false, has_padded_key_ = false;
   std::vector<std::string> names_;
   size_t width_ = 2, key_column_ = 0;
   std::optional<size_t> value_column_;  ///< None: a JSON object of all but the key.

@@ -1,8 +1,6 @@
 #include "libkv/cli/csv_text.h"
 
 #include <algorithm>
-#include <array>
-#include <map>
 #include <utility>
 
 #include "libkv/base/utf8.h"
@@ -22,36 +20,6 @@ bool needs_formula_guard(BytesView cell) {
          cell.find_first_not_of("0123456789.", 1) != BytesView::npos;
 }
 
-/// How well a separator fits a sample.
-struct Fit {
-  /// Of the rows with the most frequent number of cells: how many have sound quotes, and how many
-  /// there are.
-  std::pair<size_t, size_t> regular_rows;
-  bool has_bad_quotes = false;
-  bool is_perfect = false;  ///< All rows are regular, and have sound quotes.
-};
-
-Fit fit_of(BytesView sample, bool is_whole, char separator) {
-  Fit fit;
-  size_t rows_in_all = 0;
-  std::map<size_t, std::pair<size_t, size_t>> by_cells;
-  CsvParser parser(separator, sample.size() + 1);
-  const auto count = [&](const CsvRow& row) {
-    rows_in_all += row.raw.empty() ? 0 : 1;
-    fit.has_bad_quotes = fit.has_bad_quotes || row.is_malformed || row.has_stray_quote;
-    if (row.cells.size() < 2 || row.is_malformed) return;
-    by_cells[row.cells.size()].first += row.has_stray_quote ? 0 : 1;
-    ++by_cells[row.cells.size()].second;
-  };
-  while (parser.feed(&sample)) count(parser.row());
-  // One row may be longer than the sample.
-  const bool counts_last = is_whole ? parser.finish().value_or(false) : by_cells.empty();
-  if (counts_last) count(parser.row());
-  for (const auto& [cells, rows] : by_cells) fit.regular_rows = std::max(fit.regular_rows, rows);
-  fit.is_perfect = rows_in_all > 0 && fit.regular_rows.first == rows_in_all;
-  return fit;
-}
-
 }  // namespace
 
 size_t CsvRow::width() const {
@@ -65,22 +33,35 @@ void CsvParser::keep(char c) {
   if (!row_.is_too_long) row_.cells.back() += c;
 }
 
+void CsvParser::end_cell() {
+  if (trims_ && state_ == State::plain)
+    row_.cells.back().erase(row_.cells.back().find_last_not_of(' ') + 1);
+}
+
 /// Returns true at the end of a row.
 bool CsvParser::take(char c) {
+  if (std::exchange(follows_separator_, false) && c != separator_ && c != '\n' && c != '\r')
+    (c == ' ' ? row_.has_padded_cell : row_.has_tight_cell) = true;
   if (state_ == State::quoted) {
     if (c != '"') keep(c);
     if (c == '"') state_ = State::after_quote;
   } else if (c == '\n' || c == '\r') {
+    end_cell();
     state_ = State::before_row;
   } else if (c == separator_) {
+    end_cell();
+    follows_separator_ = true;
     row_.is_too_long = row_.is_too_long || row_.cells.size() == kCellsMax;
     if (!row_.is_too_long) row_.cells.emplace_back();
     state_ = State::before_cell;
-  } else if (c == '"' && state_ != State::plain) {
+  } else if (c == ' ' && trims_ && state_ != State::plain) {
+    if (state_ == State::after_quote) state_ = State::after_padding;
+  } else if (c == '"' && state_ != State::plain && state_ != State::after_padding) {
     if (state_ == State::after_quote) keep(c);
     state_ = State::quoted;
   } else {
-    row_.is_malformed = row_.is_malformed || state_ == State::after_quote;
+    row_.is_malformed =
+        row_.is_malformed || state_ == State::after_quote || state_ == State::after_padding;
     if (c == '"' && !std::exchange(row_.has_stray_quote, true))
       row_.has_late_quote = row_.cells.back().find_first_not_of(' ') == std::string::npos;
     keep(c);
@@ -111,36 +92,15 @@ Result<bool> CsvParser::finish() {
   if (state_ == State::quoted)
     return fail(ErrorKind::invalid, "line " + std::to_string(row_.line) +
                                         ": a quote is never closed; is the input cut short?");
+  end_cell();
   return std::exchange(state_, State::before_row) != State::before_row;
-}
-
-Result<char> detect_separator(BytesView sample, bool is_whole) {
-  std::array fits = {fit_of(sample, is_whole, '\t'), fit_of(sample, is_whole, ','),
-                     fit_of(sample, is_whole, ';')};
-  // With the wrong separator, the lines within a quoted cell look like rows, and may be the most.
-  const bool one_is_perfect = std::ranges::any_of(fits, &Fit::is_perfect);
-  for (Fit& fit : fits)
-    if (one_is_perfect && fit.has_bad_quotes) fit.regular_rows = {};
-  const auto tabs = fits[0].regular_rows, commas = fits[1].regular_rows,
-             semicolons = fits[2].regular_rows;
-  const auto best = std::max({tabs, commas, semicolons});
-  if (best.second == 0)
-    return fail(ErrorKind::invalid,
-                "no row has two cells with a comma, semicolon or tab between them: name the "
-                "separator with --separator, and check the quotes");
-  // Text has commas and semicolons in every row far more often than it has tabs.
-  if (tabs == best) return '\t';
-  // Where semicolons separate, numbers often have commas, so a small lead means nothing.
-  if (commas == best && 3 * semicolons.first >= 2 * commas.first && semicolons.second > 0)
-    return fail(ErrorKind::invalid,
-                "the separator may be a comma or a semicolon: name it with --separator");
-  return commas == best ? ',' : ';';
 }
 
 void append_csv_cell(std::string& out, BytesView cell) {
   // All that detect_separator() or the start of an input could take for something else.
-  const bool is_quoted = cell.find_first_of("\",;\t\r\n") != BytesView::npos ||
-                         cell.starts_with(kByteOrderMark) || cell.starts_with("sep=");
+  const bool is_quoted = cell.find_first_of("\",;|\t\r\n") != BytesView::npos ||
+                         cell.starts_with(' ') || cell.starts_with(kByteOrderMark) ||
+                         cell.starts_with("sep=");
   if (is_quoted) out += '"';
   if (needs_formula_guard(cell)) out += '\'';
   for (const char c : cell) out.append(c == '"' ? 2 : 1, c);

@@ -18,6 +18,8 @@ struct CsvRow {
   bool has_stray_quote = false;  ///< Within a cell that is not quoted. It is kept.
   bool has_late_quote = false;   ///< A quote follows the spaces at a cell's start.
   bool is_malformed = false;     ///< Text follows a closing quote.
+  bool has_padded_cell = false;  ///< A space follows a separator.
+  bool has_tight_cell = false;   ///< Text or a quote follows a separator directly.
 
   /// Returns the number of cells without the empty ones at the end.
   size_t width() const;
@@ -26,8 +28,9 @@ struct CsvRow {
 /// Cuts text into rows. Lines end in LF, CR LF or CR. Memory is bounded by `row_bytes_max`.
 class CsvParser {
  public:
-  CsvParser(char separator, size_t row_bytes_max, uint64_t first_line = 1)
-      : separator_(separator), row_bytes_max_(row_bytes_max), line_(first_line) {}
+  /// `trims`: spaces around a cell and outside its quotes are dropped.
+  CsvParser(char separator, size_t row_bytes_max, bool trims = false)
+      : separator_(separator), row_bytes_max_(row_bytes_max), trims_(trims) {}
 
   /// Consumes `*text` up to the end of a row, and returns true if it has reached one.
   bool feed(BytesView* text);
@@ -38,22 +41,20 @@ class CsvParser {
   CsvRow& row() { return row_; }
 
  private:
-  enum class State : uint8_t { before_row, before_cell, plain, quoted, after_quote };
+  enum class State : uint8_t { before_row, before_cell, plain, quoted, after_quote, after_padding };
   bool take(char c);
   void keep(char c);
+  void end_cell();
 
   const char separator_;
   const size_t row_bytes_max_;
-  uint64_t line_;
+  const bool trims_;
+  uint64_t line_ = 1;
   State state_ = State::before_row;
-  bool follows_return_ = false;
+  bool follows_return_ = false, follows_separator_ = false;
   size_t row_bytes_ = 0;
   CsvRow row_;
 };
-
-/// Returns the separator (comma, semicolon or tab) that gives `sample` the most regular rows.
-/// `is_whole`: the input ends with it. Errors: invalid (none fits, or two fit equally well).
-Result<char> detect_separator(BytesView sample, bool is_whole);
 
 /// Appends a cell, quoted if needed. One that a spreadsheet would run as a formula gets an
 /// apostrophe in front, as OWASP advises ("CSV Injection").

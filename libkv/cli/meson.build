@@ -1,6 +1,8 @@
 room_sources += files(
   'byte_source.cc',
+  'csv_headers.cc',
   'csv_reader.cc',
+  'csv_separator.cc',
   'csv_text.cc',
   'escaped_text.cc',
   'exit_code.cc',

@@ -17,7 +17,10 @@ namespace kv {
 struct CsvOptions {
   bool header = false;
   std::optional<std::string> separator = {}, encoding = {}, key_column = {}, value_column = {};
-  bool any() const { return header || separator || encoding || key_column || value_column; }
+  std::optional<std::string> key_prefix = {};
+  bool any() const {
+    return header || separator || encoding || key_column || value_column || key_prefix;
+  }
 };
 
 struct ReaderOptions {

@@ -190,7 +190,9 @@ Status check_format(const PutOptions& options, int formats) {
   const auto usage = [](const char* what) { return fail(ErrorKind::invalid, what); };
   if (formats > 1) return usage("-0, --jsonl, --tsv and --csv exclude each other");
   if (options.csv.any() && !options.is_csv)
-    return usage("--header, --separator, --key-column, --value-column and --encoding need --csv");
+    return usage(
+        "--header, --separator, --key-column, --key-prefix, --value-column and --encoding need "
+        "--csv");
   if (options.is_csv && options.files) return usage("--files and --csv exclude each other");
   if (options.keep_expiry && !options.json_lines) return usage("--keep-expiry needs --jsonl");
   return check_csv_options(options.csv);

@@ -11,9 +11,14 @@ namespace {
 using Lines = std::vector<std::string>;
 
 /// Returns `KEY=VALUE` for each record, `!LINE` for a bad one, and the error that ends the input.
-Lines read_csv(const std::string& input, const CsvOptions& csv = {}) {
+Lines read_csv(const std::string& input, const CsvOptions& csv = {},
+               std::string* warnings = nullptr) {
+  const auto warn = [warnings](const std::string& what) {
+    if (warnings != nullptr) *warnings += what + "\n";
+  };
   StringSource source(input, 3);
-  const auto reader = make_record_reader(source, {.format = RecordFormat::csv, .csv = csv});
+  const auto reader =
+      make_record_reader(source, {.format = RecordFormat::csv, .csv = csv, .warn = warn});
   Lines lines;
   for (;;) {
     const auto next = reader->next();
@@ -69,7 +74,58 @@ TEST(Csv, AmbiguousInputIsRefusedWithTheCure) {
 TEST(Csv, ABadRowCostsOnlyItself) {
   EXPECT_EQ(read_csv("a,1\nb,\"x\ny\"\nc,1,2\n,1\nd,\"x\"y\ne,5\n"),
             (Lines{"a=1", "b=x\ny", "!4", "!5", "!6", "e=5"}));
-  EXPECT_EQ(read_csv("a, \"x, y\"\n", {.value_column = "2"}), Lines{"!1"});
+  EXPECT_EQ(read_csv("a, \"x, y\"\nb,1,2\n", {.value_column = "2"}), (Lines{"!1", "b=1"}));
+}
+
+testing::AssertionResult csv_warns(const std::string& input, const char* text,
+                                   const CsvOptions& csv = {}) {
+  std::string warnings;
+  read_csv(input, csv, &warnings);
+  return testing::AssertionResult(warnings.find(text) != std::string::npos) << warnings;
+}
+
+TEST(Csv, PunctuationInCellsIsNotTakenForTheSeparator) {
+  EXPECT_TRUE(csv_is_refused("1|Smith, Alice\n2|Jones, Bob\n", "--separator"));
+  EXPECT_TRUE(csv_is_refused("Smith, Alice|1\nJones, Bob|2\n", "--separator"));
+  EXPECT_TRUE(csv_is_refused("1,5;a\n2,5;b\n", "--separator"));
+  EXPECT_EQ(read_csv("id|name\n1|Smith, Al\n2|Jones, Bo\n", {.header = true}),
+            (Lines{"1=Smith, Al", "2=Jones, Bo"}));
+  EXPECT_EQ(read_csv("a|1\nb|2\n"), (Lines{"a=1", "b=2"}));
+  EXPECT_EQ(read_csv("a,x;y\nb,1;2\n"), (Lines{"a=x;y", "b=1;2"}));
+  EXPECT_EQ(read_csv("id,tags\n1,2;3\n2,4;5\n", {.header = true}), (Lines{"1=2;3", "2=4;5"}));
+  EXPECT_EQ(read_csv("a,x|y\nb,y|z\nc,x|y,z\n"), (Lines{"a=x|y", "b=y|z", "!3"}));
+}
+
+TEST(Csv, SpacesAroundCellsAreDroppedOnlyIfEverySeparatorHasOne) {
+  EXPECT_EQ(read_csv("id, name\n1, ann \n2 , \" b, c\" \n", {.header = true, .key_column = "name"}),
+            (Lines{"ann=1", " b, c=2"}));
+  EXPECT_EQ(read_csv("a,1\nb, 2\n"), (Lines{"a=1", "b= 2"}));
+  EXPECT_TRUE(csv_warns("1,a\n2, b\n", "the key ' b'", {.key_column = "2"}));
+}
+
+TEST(Csv, RepeatedKeysAreReportedWhereverTheyAre) {
+  std::string input;
+  for (int i = 0; i < 5000; ++i) input += "k" + std::to_string(i) + ",1\n";
+  EXPECT_FALSE(csv_warns(input, "row"));
+  EXPECT_TRUE(csv_warns(input + "k0,2\n", "line 5001: has the key of an earlier row, k0"));
+  EXPECT_TRUE(csv_warns(input + "k0,2\nk7,2\n", "2 rows had"));
+}
+
+TEST(Csv, TitlesAndFurtherHeadersAreNotStored) {
+  const CsvOptions header{.header = true};
+  const Lines records{"1=ann", "2=bob"};
+  EXPECT_EQ(read_csv("Customers, March 2027\nid,name\n1,ann\n2,bob\n", header), records);
+  EXPECT_EQ(read_csv("id,name\n1,ann\n\xef\xbb\xbfid,name\n2,bob\n", header), records);
+  EXPECT_EQ(read_csv("id, name\n1,ann\n2,bob\n", header), records);
+  EXPECT_EQ(read_csv("id,name\nNummer,Name\n1,ann\n2,bob\n", header),
+            (Lines{"!2", "1=ann", "2=bob"}));
+  EXPECT_TRUE(csv_warns("item,weight\nname,kg\na,1\nb,2\n", "second header", header));
+  EXPECT_TRUE(csv_warns("id,name\n1,ann\n2,bob\n", "--header"));
+}
+
+TEST(Csv, APrefixCountsForTheKeysLimitButDoesNotMakeAKey) {
+  EXPECT_EQ(read_csv("a,1\n,2\n" + std::string(1024, 'k') + ",3\n", {.key_prefix = "u:"}),
+            (Lines{"u:a=1", "!2", "!3"}));
 }
 
 TEST(Csv, FormulasStayText) {
@@ -81,7 +137,7 @@ TEST(Csv, FormulasStayText) {
 
 RC_GTEST_PROP(Csv, ReadsBackWhatItWrites, ()) {
   const auto text =
-      rc::gen::container<std::string>(rc::gen::elementOf(std::string("a1 ,;\t\"'=-\r\n\\")));
+      rc::gen::container<std::string>(rc::gen::elementOf(std::string("a1 ,;|\t\"'=-\r\n\\")));
   const auto pairs = *rc::gen::container<std::vector<std::pair<std::string, std::string>>>(
       rc::gen::pair(rc::gen::nonEmpty(text), text));
   StringSink sink;
