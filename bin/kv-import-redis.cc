@@ -19,6 +19,8 @@ int main(int argc, char** argv) {
                   {"--user", "NAME", "the user that the password belongs to", &options.user},
                   {"--keep-existing", "", "leave keys alone that kv has already",
                    &options.keep_existing},
+                  {"--one-node", "", "of a Redis Cluster, copy only the master that SOURCE names",
+                   &options.one_node},
                   {"--json", "", "print the counts as JSON", &options.json}},
       .examples = {{"kv-import-redis localhost:6379", "database 0, into the keyspace redis"},
                    {"kv-import-redis cache1 --database 2 --keyspace sessions", "another database"}},

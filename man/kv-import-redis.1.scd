@@ -12,7 +12,10 @@ kv-import-redis - copy the strings and hashes of a running Redis, with their exp
 
 Copies one database of a Redis into a keyspace, in the form that *kv-redis*(8) serves. To copy several databases, run it once for each.
 _SOURCE_ is _HOST_[:_PORT_], with 6379 as the default port, or
-the absolute path of a Unix socket. URLs, TLS and the redirections of Redis Cluster are not supported.
+the absolute path of a Unix socket. URLs and TLS are not supported. The command warns if other databases have keys, or if _SOURCE_ is a replica that has lost its master.
+
+If _SOURCE_ is a node of a Redis Cluster, all shards are copied, each from its master at the address that the cluster announces, with the same password. That needs the
+commands CLUSTER SLOTS and CLUSTER NODES. The import exits 3 if a shard cannot be reached, or if slots move meanwhile.
 
 The command changes nothing in Redis, and writes directly to the cluster, so no gateway needs to run. The keyspace must exist, be of the kind cp,
 and have no default time to live. The import fails if the keyspace is emptied or dropped meanwhile.
@@ -60,6 +63,9 @@ Redis may list a key twice during a scan, and the key is then counted twice.
 
 *--keep-existing*
 	Do not overwrite keys that the keyspace already has. They are counted as _there already_, not as left behind.
+
+*--one-node*
+	Of a Redis Cluster, copy only the master that _SOURCE_ names. Run this for each master if the announced addresses cannot be reached, as through a tunnel.
 
 *--json*
 	Print one JSON object with _keyspace_, _copied_, _kept_ and _left\_behind_.

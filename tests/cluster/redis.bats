@@ -319,3 +319,52 @@ fetch_metrics() {
   timeout 20 cat <&4 >replies
   assert_equal "$(tail -n 1 replies | tr -d ':\r')" "$(kv-get --keyspace "$database" counter)"
 }
+
+# start_shard FIRST LAST: starts a node of a Redis Cluster with these slots. Sets `shard` and `bus` to its ports.
+start_shard() {
+  shard=$(free_port) bus=$(free_port)
+  mkdir "$shard"
+  redis-server --bind 127.0.0.1 --port "$shard" --cluster-port "$bus" --cluster-enabled yes --dir "$shard" \
+    --save '' >"shard-$shard.log" 3>&- &
+  started+=($!)
+  await 20 redis-cli -p "$shard" ping
+  redis-cli -p "$shard" cluster addslotsrange "$1" "$2"
+}
+
+shard_is_ready() {
+  [[ $(redis-cli -p "$1" cluster info) == *cluster_state:ok* ]]
+}
+
+@test "kv-import-redis copies all shards of a Redis Cluster, or says that it is incomplete" {
+  use_redis 1
+  start_shard 0 8191
+  local first=$shard import=(kv-import-redis "127.0.0.1:$shard" --config redis.toml)
+  assert_exit 3 "${import[@]}"
+  start_shard 8192 16383
+  redis-cli -p "$first" cluster meet 127.0.0.1 "$shard" "$bus"
+  await 60 shard_is_ready "$first"
+  await 60 shard_is_ready "$shard"
+  seq -f 'SET k%g v' 100 | redis-cli -c -p "$first" >/dev/null
+  "${import[@]}" --one-node
+  assert_equal "$(kv-scan --keyspace "$database" --count)" "$(redis-cli -p "$first" dbsize)"
+  "${import[@]}"
+  assert_equal "$(kv-scan --keyspace "$database" --count)" 100
+
+  redis-cli -p "$first" cluster setslot 0 migrating "$(redis-cli -p "$shard" cluster myid)"
+  assert_exit 3 "${import[@]}"
+  grep -q 'moving a slot' err
+  redis-cli -p "$first" cluster setslot 0 stable
+  redis-cli -p "$shard" shutdown nosave
+  assert_exit 3 "${import[@]}"
+  grep -q incomplete out
+  redis-cli -p "$first" acl setuser default -cluster
+  assert_exit 7 "${import[@]}"
+}
+
+@test "kv-import-redis names the other databases that have keys" {
+  use_redis 1
+  start_real_redis
+  redis-cli -s "$real" -n 3 set a 1
+  assert_exit 0 kv-import-redis "$real" --config redis.toml
+  assert_message 'also has keys in database 3'
+}

@@ -4,6 +4,7 @@ room_sources += files(
   'dispatcher.cc',
   'generic_commands.cc',
   'hash_commands.cc',
+  'import_source.cc',
   'key_commands.cc',
   'key_jobs.cc',
   'key_queues.cc',

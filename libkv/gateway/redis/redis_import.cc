@@ -1,12 +1,8 @@
 #include "libkv/gateway/redis/redis_import.h"
 
-#include <cerrno>
 #include <csignal>
 #include <map>
-#include <memory>
-
-#include <hiredis/hiredis.h>
-#include <poll.h>
+#include <set>
 
 #include "libkv/cli/progress.h"
 #include "libkv/cli/units.h"
@@ -14,109 +10,14 @@
 #include "libkv/command/bulk/missing_keyspace.h"
 #include "libkv/command/bulk/window.h"
 #include "libkv/command/outcome.h"
-#include "libkv/gateway/gateway_settings.h"
 #include "libkv/gateway/redis/fit_keyspace.h"
+#include "libkv/gateway/redis/import_source.h"
 #include "libkv/gateway/redis/key_commands.h"
 #include "libkv/model/ttl.h"
 
 namespace kv::redis {
 
 namespace {
-
-using SourceReply = std::unique_ptr<redisReply, void (*)(void*)>;
-
-BytesView text_of(const redisReply& reply) {
-  return {reply.str, reply.len};
-}
-
-/// A blocking connection to the Redis that is copied.
-class Source {
- public:
-  static Result<Source> open(const ImportOptions& options, Duration timeout);
-
-  void send(const Arguments& arguments) {
-    std::vector<const char*> starts;
-    std::vector<size_t> sizes;
-    for (const std::string& argument : arguments) {
-      starts.push_back(argument.data());
-      sizes.push_back(argument.size());
-    }
-    redisAppendCommandArgv(context_.get(), static_cast<int>(starts.size()), starts.data(),
-                           sizes.data());
-  }
-  /// An error reply is a failure, except WRONGTYPE.
-  Result<SourceReply> receive() {
-    void* got = nullptr;
-    while (redisGetReplyFromReader(context_.get(), &got) != REDIS_OK || got == nullptr)
-      if (context_->err != 0 || !move_bytes())
-        return fail(
-            ErrorKind::unavailable,
-            name_ + ": " + (errno == EAGAIN ? "no answer within --timeout" : context_->errstr));
-    SourceReply reply(static_cast<redisReply*>(got), freeReplyObject);
-    const BytesView why = text_of(*reply);
-    if (reply->type != REDIS_REPLY_ERROR || why.starts_with("WRONGTYPE")) return reply;
-    const bool is_denied =
-        why.starts_with("NOAUTH") || why.starts_with("WRONGPASS") || why.starts_with("NOPERM");
-    return fail(
-        is_denied ? ErrorKind::denied : ErrorKind::invalid,
-        name_ + ": " + printable(why) + (is_denied ? " (see --password-file and --user)" : ""));
-  }
-  Result<SourceReply> call(const Arguments& arguments) {
-    send(arguments);
-    return receive();
-  }
-
-  /// Is called before a long wait for the Redis.
-  std::function<void()> on_stall;
-
- private:
-  bool move_bytes() {
-    constexpr int kStallMilliseconds = 20;
-    errno = 0;
-    for (int is_done = 0; is_done == 0;)
-      if (redisBufferWrite(context_.get(), &is_done) != REDIS_OK) return false;
-    pollfd input{context_->fd, POLLIN, 0};
-    if (on_stall && ::poll(&input, 1, kStallMilliseconds) == 0) on_stall();
-    errno = 0;
-    return redisBufferRead(context_.get()) == REDIS_OK;
-  }
-
-  std::unique_ptr<redisContext, void (*)(redisContext*)> context_{nullptr, redisFree};
-  std::string name_;
-};
-
-Result<Source> Source::open(const ImportOptions& options, Duration timeout) {
-  const timeval time{timeout / 1s, timeout % 1s / 1us};
-  std::string host = options.source;
-  if (host.find("://") != std::string::npos || host.find('@') != std::string::npos)
-    return fail(ErrorKind::invalid,
-                "SOURCE is HOST[:PORT] or a socket's path, and no URL: see "
-                "--database, --user and --password-file");
-  const size_t colon =
-      host.ends_with(']') || host.starts_with('/') ? std::string::npos : host.rfind(':');
-  const uint64_t port =
-      colon == std::string::npos ? 6379 : parse_number(host.substr(colon + 1)).value_or(0);
-  if (port == 0 || port > UINT16_MAX)
-    return fail(ErrorKind::invalid,
-                printable(host) + ": the port must be a number from 1 to 65535");
-  host = host.substr(0, colon);
-  if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
-  Source source;
-  source.name_ = "Redis at " + printable(options.source);
-  source.context_.reset(host.starts_with('/')
-                            ? redisConnectUnixWithTimeout(host.c_str(), time)
-                            : redisConnectWithTimeout(host.c_str(), static_cast<int>(port), time));
-  if (source.context_->err != 0)
-    return fail(ErrorKind::unavailable, source.name_ + ": " + source.context_->errstr);
-  redisSetTimeout(source.context_.get(), time);
-  if (options.password_file) {
-    KV_ASSIGN(const std::string password, read_secret(*options.password_file));
-    KV_TRY(source.call(options.user ? Arguments{"AUTH", *options.user, password}
-                                    : Arguments{"AUTH", password}));
-  }
-  if (options.database != 0) KV_TRY(source.call({"SELECT", std::to_string(options.database)}));
-  return source;
-}
 
 class Import {
  public:
@@ -131,8 +32,6 @@ class Import {
 
   /// `keyspace` is the id that the session's keyspace has now.
   ExitCode run(uint64_t keyspace) {
-    // The puts in flight would time out while the Redis stalls.
-    source_.on_stall = [this] { window_.finish(); };
     Status copied = copy_all();
     window_.finish();
     if (copied) copied = check_still_has(keyspace);
@@ -157,7 +56,39 @@ class Import {
                 "keyspace " + name + " was emptied or dropped meanwhile: run the import again");
   }
 
+  Status connect(const std::string& address) {
+    window_.finish();
+    KV_ASSIGN(source_, Source::open(options_, address, session_.settings().timeout));
+    return {};
+  }
+
   Status copy_all() {
+    KV_ASSIGN(const SlotRanges ranges, options_.one_node ? SlotRanges() : source_.slot_ranges());
+    if (ranges.empty()) return copy_node();
+    std::set<std::string> masters;
+    for (const auto& [slots, address] : ranges) masters.insert(address);
+    messages_.say("the source is a Redis Cluster; shards to copy: " +
+                  std::to_string(masters.size()));
+    for (const std::string& address : masters) {
+      if (const Status connected = connect(address); !connected)
+        return fail(connected.error().kind,
+                    connected.error().what +
+                        "; if the masters have other addresses from here, use --one-node on each");
+      KV_TRY(copy_node());
+      KV_TRY(source_.check_no_slot_moves());
+      KV_ASSIGN(const SlotRanges after, source_.slot_ranges());
+      if (after != ranges)
+        return fail(ErrorKind::unavailable,
+                    "the Redis Cluster has changed its shards meanwhile: run the import again");
+    }
+    return {};
+  }
+
+  Status copy_node() {
+    for (const std::string& warning : source_.warnings(options_.database))
+      messages_.say("warning: " + warning);
+    // The puts in flight would time out while the Redis stalls.
+    source_.on_stall = [this] { window_.finish(); };
     std::string cursor = "0";
     do {
       KV_ASSIGN(const SourceReply page,
@@ -338,7 +269,7 @@ ExitCode run_import(const ImportOptions& options, const ClientFlags& flags,
   if (!session) return tell_failure(messages, session.error());
   const Result<uint64_t> keyspace = choose_keyspace(*session, options, flags);
   if (!keyspace) return tell_failure(messages, keyspace.error());
-  Result<Source> source = Source::open(options, session->settings().timeout);
+  Result<Source> source = Source::open(options, options.source, session->settings().timeout);
   if (!source) return tell_failure(messages, source.error());
   return Import(*session, std::move(*source), options, messages).run(*keyspace);
 }

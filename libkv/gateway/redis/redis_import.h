@@ -18,6 +18,7 @@ struct ImportOptions {
   std::optional<std::string> user, password_file;
   std::string pattern = "*";
   bool keep_existing = false;
+  bool one_node = false;  ///< Of a Redis Cluster, only the named master is copied.
   bool json = false;
 };
 
