@@ -14,16 +14,19 @@ int main(int argc, char** argv) {
                    "the filter, a shell command: it reads the value, nothing if there is none, and "
                    "writes the new one",
                    &options.with},
+                  {"--add", "N", "add N to a decimal number; a missing key counts as 0",
+                   &options.add},
+                  {"--if-present", "", "exit 1 if the key does not exist", &options.if_present},
                   {"--ttl", "DURATION",
-                   "let the new value expire after this time; without --with, only renew the time",
+                   "let the new value expire after this time; by itself, only renew the time",
                    &options.ttl},
                   {"--print", "", "print the value that was stored", &options.print}},
-      .examples = {{"kv-update hits --with 'read -r n; echo $((n + 1))'", "a counter"},
+      .examples = {{"kv-update hits --add 1", "a counter"},
                    {"kv-update --ttl 1h session:7", "another hour for the same value"},
                    {"kv-update queue --with 'tail -n +2'", "the first line of a queue is done"}},
       .notes =
           "CMD may run several times, as it runs again if somebody else was quicker.\n"
-          "Exit: 0 stored, 1 no key to renew, 3 unavailable, 4 unknown, 5 others kept changing "
+          "Exit: 0 stored, 1 no such key, 3 unavailable, 4 unknown, 5 others kept changing "
           "it,\n"
           "8 the filter failed.",
   };

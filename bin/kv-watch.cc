@@ -14,6 +14,12 @@ int main(int argc, char** argv) {
                   {"--once", "", "exit after the next change", &options.once},
                   {"--exec", "COMMAND", "run this shell command after changes, one at a time",
                    &options.command},
+                  {"--initial", "", "with --exec: also run it for the initial state",
+                   &options.initial},
+                  {"--retry", "", "with --exec: repeat a failed run until it succeeds",
+                   &options.retry},
+                  {"--stdin", "", "with --exec: give it the lines of the changes on stdin",
+                   &options.feeds_stdin},
                   {"--r", "N",
                    "wait for N replicas instead of the keyspace's R; or one, quorum, all, "
                    "local-quorum or each-quorum",

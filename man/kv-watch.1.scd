@@ -79,13 +79,23 @@ value at the _expiry_ of its last _put_ line.
 	Exit after the first change that follows the initial state. With *--exec*, run the command once before exiting.
 
 *--exec* _COMMAND_
-	Run _COMMAND_ with *sh*(1) after changes. It does not run for the initial state, and it runs after a reset only if the state may
+	Run _COMMAND_ with *sh*(1) after changes. Without *--initial* it does not run for the initial state, and it runs after a reset only if the state may
 	differ from that before. One run can cover several changes: it starts when all known changes are printed, or about a second after the
 	first of them if changes keep coming.
 
 	Two runs never overlap. The watch pauses during a run, and changes that happen meanwhile cause another. The command's stdin is
-	empty, and it shares stdout and stderr with *kv-watch*. If it fails, *kv-watch* says so on stderr and continues.
+	empty without *--stdin*, and it shares stdout and stderr with *kv-watch*. If it fails, *kv-watch* says so on stderr and continues.
 	A put of the same value counts as a change. A command that is running when *kv-watch* is killed runs to its end.
+
+*--initial*
+	With *--exec*: also run the command once the initial state is printed. That run does not count as the change that *--once* waits for.
+
+*--retry*
+	With *--exec*: repeat a failed command until it succeeds, also with *--once*. The pause doubles from 1 to 30 seconds, and a change shortens it to a second.
+
+*--stdin*
+	With *--exec*: give the command the lines that were printed since its last run, or with *--retry* since its last successful run. They include the initial
+	state only with *--initial*. After a reset, they begin with the _reset_ line and have the whole state. The lines wait in a file in _/tmp_.
 
 ; include r
 
@@ -139,7 +149,7 @@ value at the _expiry_ of its last _put_ line.
 Reload a service when its configuration changes:
 
 ```
-$ kv-watch nginx.conf --exec './fetch-config && systemctl reload nginx' >/dev/null
+$ kv-watch nginx.conf --initial --retry --exec './fetch-config && systemctl reload nginx' >/dev/null
 ```
 
 Wait up to ten minutes for a key to change:

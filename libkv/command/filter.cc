@@ -126,11 +126,11 @@ Result<std::string> run_filter(const Filter& filter, BytesView input) {
   return output;
 }
 
-Status run_shell(const std::string& command, const std::string& name) {
+Status run_shell(const std::string& command, const std::string& name, int input) {
   KV_ASSIGN(Pipe nothing, make_pipe());
   nothing.writer.close();
-  KV_ASSIGN(const pid_t process,
-            start({.command = command, .name = name}, nothing.reader.get(), STDOUT_FILENO));
+  KV_ASSIGN(const pid_t process, start({.command = command, .name = name},
+                                       input >= 0 ? input : nothing.reader.get(), STDOUT_FILENO));
   return wait_for(process, name);
 }
 

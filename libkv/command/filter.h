@@ -23,7 +23,7 @@ struct Filter {
 Result<std::string> run_filter(const Filter& filter, BytesView input);
 
 /// Runs a shell command with this process's stdout and stderr, and waits for it. Its stdin is
-/// empty. Errors: io, with `name` in the message.
-Status run_shell(const std::string& command, const std::string& name);
+/// the descriptor `input`, or empty if that is negative. Errors: io, with `name` in the message.
+Status run_shell(const std::string& command, const std::string& name, int input);
 
 }  // namespace kv

@@ -20,6 +20,7 @@ room_sources += files(
   'bulk/unordered_scan.cc',
   'keys/bulk_put.cc',
   'keys/condition.cc',
+  'keys/decimal_sum.cc',
   'keys/delete_command.cc',
   'keys/file_tree.cc',
   'keys/get_command.cc',
@@ -31,6 +32,7 @@ room_sources += files(
   'keys/shown_record.cc',
   'keys/update_command.cc',
   'keys/watch_command.cc',
+  'keys/watch_exec.cc',
 )
 cold_sources += files(
   'ask_coordinators.cc',

@@ -213,3 +213,27 @@ END
   assert_equal "$(jq -r .event quiet)" $'synced\nput'
   await 30 watchers_are 1
 }
+
+@test "--initial runs the command at the start, --retry repeats it, and --stdin gives it each change once" {
+  use_shared_cluster 3 --partitions 4
+  kv-put k/a 1
+  start_watch --prefix k/ --initial --retry --stdin --exec 'cat >got; test ! -e broken && cat got >>handled'
+  await 30 cmp -s events handled
+  touch broken
+  kv-put k/b 2
+  await 30 grep -q 'runs again' watch.err
+  kv-del k/a
+  await 30 grep -q delete got
+  rm broken
+  await 60 cmp -s events handled
+}
+
+@test "--stdin leaves the initial state out, and --once --retry waits for a successful run" {
+  use_shared_cluster 3 --partitions 4
+  kv-put k/a 1
+  start_watch --prefix k/ --once --retry --stdin --exec 'jq -r .key >>keys; ! mkdir tried'
+  kv-put k/b 2
+  wait "$watcher"
+  assert_equal "$(xargs <keys)" 'k/b k/b'
+  assert_exit 2 kv-watch k --stdin
+}

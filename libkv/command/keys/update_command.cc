@@ -10,6 +10,7 @@
 #include "libkv/cli/message.h"
 #include "libkv/command/answers.h"
 #include "libkv/command/filter.h"
+#include "libkv/command/keys/decimal_sum.h"
 #include "libkv/command/keys/put_ttl.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/session.h"
@@ -28,7 +29,6 @@ constexpr int kPausesLeft = 8;
 Result<msg::ClientPut> renewal(Session& session, const UpdateOptions& options,
                                const msg::GetDone& got) {
   const std::string key = printable(options.key);
-  if (got.answer != Answer::ok) return fail(ErrorKind::not_found, key + ": no such key");
   if (got.record.kind == RecordKind::last_write_wins)
     return fail(ErrorKind::invalid, "keyspace " + session.settings().keyspace +
                                         " is lww, where a renewal could undo another write: put "
@@ -45,12 +45,24 @@ Result<msg::ClientPut> renewal(Session& session, const UpdateOptions& options,
   return put;
 }
 
+/// Keeps the white space at the end of the value, such as the newline that echo has added.
+Result<std::string> with_addition(const UpdateOptions& options, BytesView value) {
+  const size_t end = value.find_last_not_of(" \t\r\n") + 1;
+  const size_t begin = std::min(value.find_first_not_of(" \t"), end);
+  if (auto sum = decimal_sum(value.substr(begin, end - begin), *options.add))
+    return sum->append(value.substr(end));
+  return fail(ErrorKind::invalid,
+              printable(options.key) + ": its value is not a decimal number, so nothing was added");
+}
+
 /// The change of what was read: only if it is still there. None: there was nothing, and is to be
 /// nothing.
 Result<std::optional<msg::ClientPut>> next_put(Session& session, const UpdateOptions& options,
                                                const msg::GetDone& got) {
-  if (!options.with) return renewal(session, options, got);
-  const bool is_there = got.answer == Answer::ok;
+  const bool is_there = got.answer == Answer::ok, renews = !options.with && !options.add;
+  if (!is_there && (renews || options.if_present))
+    return fail(ErrorKind::not_found, printable(options.key) + ": no such key");
+  if (renews) return renewal(session, options, got);
   const std::optional<Version> version = version_in(got.record.context);
   const bool is_register = got.record.kind == RecordKind::linearizable;
   if (!is_register || (is_there && !version))
@@ -60,13 +72,16 @@ Result<std::optional<msg::ClientPut>> next_put(Session& session, const UpdateOpt
                     "has, and kv-merge is for siblings");
   const BytesView value = is_there ? got.record.siblings.at(0).value.view() : BytesView();
   constexpr size_t bytes_max = limits::value_bytes_max_ceiling;
-  KV_ASSIGN(std::string changed, run_filter({*options.with, {}, bytes_max}, value));
+  KV_ASSIGN(std::string changed, options.add ? with_addition(options, is_there ? value : "0")
+                                             : run_filter({*options.with, {}, bytes_max}, value));
   if (!is_there && changed.empty()) return std::nullopt;
   msg::ClientPut put = session.request<msg::ClientPut>();
   put.put = session.client().next_put_id();
   put.key = SharedBytes::copy_of(options.key);
   put.value = SharedBytes(std::move(changed));
   put.ttl = carried_ttl(options.ttl);
+  if (options.add && !options.ttl && is_there && got.record.siblings.at(0).expiry)
+    session.expire_at(*got.record.siblings.at(0).expiry, &put);
   put.condition = is_there ? ConditionKind::version : ConditionKind::absent;
   if (is_there) put.version = *version;
   return put;
@@ -74,9 +89,14 @@ Result<std::optional<msg::ClientPut>> next_put(Session& session, const UpdateOpt
 
 Result<ExitCode> update(const UpdateOptions& options, const ClientFlags& flags,
                         const Messages& messages) {
-  if (options.with ? options.with->empty() : !options.ttl)
+  if (options.with ? options.with->empty() : !options.ttl && !options.add)
     return fail(ErrorKind::invalid,
-                "no filter: --with CMD says what changes the value; --ttl alone renews its time");
+                "no filter: use --with CMD or --add N to change the value, or --ttl to renew it");
+  if (options.with && options.add)
+    return fail(ErrorKind::invalid, "--with and --add exclude each other");
+  if (options.add && !decimal_sum("0", *options.add))
+    return fail(ErrorKind::invalid, "--add " + printable(*options.add) +
+                                        ": not a decimal number such as 1, -5 or 0.25");
   KV_TRY(check_ttl("--ttl", options.ttl));
   KV_ASSIGN(Session session, Session::open(flags));
   const Instant deadline = session.clock().now() + session.settings().timeout;

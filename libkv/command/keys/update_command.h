@@ -17,8 +17,9 @@ namespace kv {
 
 struct UpdateOptions {
   std::string key;
-  std::optional<std::string> with;  ///< The filter, a shell command. None: only `ttl` is renewed.
-  bool print = false;
+  std::optional<std::string> with;  ///< The filter, a shell command.
+  std::optional<std::string> add;   ///< Without this or `with`, only `ttl` is renewed.
+  bool print = false, if_present = false;
   std::optional<Duration> ttl;
 };
 

@@ -12,17 +12,14 @@
 #include "libkv/client/watcher.h"
 #include "libkv/command/answers.h"
 #include "libkv/command/bulk/key_scan.h"
-#include "libkv/command/filter.h"
 #include "libkv/command/keys/shown_record.h"
+#include "libkv/command/keys/watch_exec.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/session.h"
 
 namespace kv {
 
 namespace {
-
-/// While changes keep coming, the command runs this long after the first at the latest.
-constexpr Duration kCommandDelayMax = 1s;
 
 void add_values(const Record& record, bool keys_only, JsonLine& line) {
   if (record.siblings.size() > 1) {
@@ -72,12 +69,8 @@ class WatchLoop {
         if (!actions.failure) watcher_.on_reply(number, std::move(reply), now(), wall, &actions);
       }
       KV_TRY(perform(std::move(actions)));
-      if (command_due_ && (options_.once || watcher_.is_quiet() || now() >= *command_due_)) {
-        command_due_.reset();
-        Status ran = options_.command ? run_shell(*options_.command, "the command") : Status();
-        if (options_.once) return ran;
-        if (!ran) messages_.say(ran.error().what);
-      }
+      KV_ASSIGN(const bool is_over, exec_.run_if_due(watcher_.is_quiet()));
+      if (is_over) return {};
       const Instant wake = std::min(watcher_.next_wake(), now() + 200ms);
       session_.client().turn(replies_.empty() ? wake - std::min(wake, now()) : Duration::zero());
       if (replies_.empty()) end_if_unread();
@@ -102,9 +95,10 @@ class WatchLoop {
       });
     session_.client().flush();
     for (const WatchEvent& event : actions.events) {
-      KV_TRY(output_.write(watch_line(event, options_.keys_only)));
-      if (event.is_change && !command_due_) command_due_ = now() + kCommandDelayMax;
-      if (event.is_change && options_.once) break;
+      const std::string line = watch_line(event, options_.keys_only);
+      KV_TRY(output_.write(line));
+      KV_TRY(exec_.note(event, line));
+      if (event.is_change && options_.once && !options_.retry && !options_.feeds_stdin) break;
     }
     KV_TRY(output_.flush());
     if (actions.trouble)
@@ -122,7 +116,7 @@ class WatchLoop {
   Watcher watcher_;
   Output output_;
   std::vector<std::pair<uint64_t, ClientReply>> replies_;
-  std::optional<Instant> command_due_;
+  WatchExec exec_{options_, session_.clock(), messages_};
 };
 
 }  // namespace
@@ -152,6 +146,8 @@ ExitCode run_watch(const WatchOptions& options, const ClientFlags& flags,
     return tell_usage(messages, "nothing to watch: name keys, or give --prefix ('' for all keys)");
   if (!options.keys.empty() && options.prefix)
     return tell_usage(messages, "keys and --prefix exclude each other");
+  if (!options.command && (options.initial || options.retry || options.feeds_stdin))
+    return tell_usage(messages, "--initial, --retry and --stdin need --exec");
   Result<Session> session = Session::open(flags);
   if (!session) return tell_failure(messages, session.error());
   const Status ended = WatchLoop(options, *session, messages).run();

@@ -19,6 +19,7 @@ struct WatchOptions {
   bool keys_only = false;
   bool once = false;
   std::optional<std::string> command;
+  bool initial = false, retry = false, feeds_stdin = false;  ///< These need a command.
   Replicas r;
   bool strict = false;
 };

@@ -14,6 +14,7 @@ unit_tests += {'command': files(
   'bench/workload_test.cc',
   'bulk/congestion_limit_test.cc',
   'bulk/settled_keys_test.cc',
+  'keys/decimal_sum_test.cc',
   'keys/file_tree_test.cc',
   'keys/shown_record_test.cc',
   'status/cluster_status_test.cc',
