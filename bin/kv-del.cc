@@ -9,32 +9,33 @@ int main(int argc, char** argv) {
   kv::Program program{
       .name = "kv-del",
       .summary = "Delete keys",
-      .arguments = {{"KEY", "a key; - reads keys from stdin, a line each", &options.keys}},
+      .arguments = {{"KEY", "a key; - reads keys from stdin, one per line", &options.keys}},
       .options =
           {
               {"-0,--null", "", "read keys that end in NUL from stdin", &options.null},
               {"--jsonl", "", "read keys from stdin as JSON Lines, each with its context if any",
                &options.json_lines},
-              {"--tsv", "", "read keys from stdin, a line each, escaped", &options.tsv},
+              {"--tsv", "", "read keys from stdin, one per line, escaped", &options.tsv},
               {"--prefix", "P", "delete all keys that begin with P; counts them and asks first",
                &options.prefix},
               {"--yes", "",
                "with --prefix: do not ask for confirmation; required without a terminal",
                &options.yes},
-              {"--context", "FILE", "delete only what this context has seen", &options.context},
+              {"--context", "FILE", "delete only the values read by kv-get --context-to FILE",
+               &options.context},
               {"--w", "N",
-               "wait for N replicas instead of the keyspace's W; or one, quorum, all, local-quorum "
-               "or each-quorum",
+               "wait for N replicas instead of the keyspace's W; N may also be one, quorum, all, "
+               "local-quorum or each-quorum",
                &options.w},
-              {"--strict", "", "count only the key's own slots, no hints", &options.strict},
-              {"--rejects", "FILE", "of a stream: write what was not deleted, and why, to FILE",
+              {"--strict", "", "count only a key's own replicas, not fallbacks", &options.strict},
+              {"--rejects", "FILE", "write a stream's failed keys to FILE, with the reasons",
                &options.rejects},
-              {"--resume", "FILE", "of a stream: keep in FILE how far it came, and go on there",
+              {"--resume", "FILE", "save a stream's position in FILE, and resume from it",
                &options.resume},
           },
       .examples = {{"kv-del greeting", "delete a key"},
-                   {"kv-del --prefix tmp:", "delete by prefix, after a question"},
-                   {"kv-del - <keys.txt", "the keys of a file, a line each"}},
+                   {"kv-del --prefix tmp:", "delete by prefix, after confirmation"},
+                   {"kv-del - <keys.txt", "delete the keys listed in a file, one per line"}},
       .notes =
           "Exit: 0 deleted or not there, 3 unavailable, 4 unknown, 5 the condition is not met.",
   };

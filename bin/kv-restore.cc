@@ -8,7 +8,7 @@ int main(int argc, char** argv) {
   kv::ClientFlags flags;
   kv::Program program{
       .name = "kv-restore",
-      .summary = "Restore a backup of kv-backup, or a dump from stdin",
+      .summary = "Restore keys from a backup or a dump",
       .options =
           {
               {"--from", "DIR",
@@ -24,23 +24,24 @@ int main(int argc, char** argv) {
                &options.exact},
               {"--dry-run", "", "with --from: verify the backup, and only show the plan",
                &options.dry_run},
-              {"--keep-existing", "", "leave keys that are there as they are",
-               &options.keep_existing},
-              {"--resume", "FILE", "keep in FILE how far it came, and go on there",
+              {"--keep-existing", "", "restore only keys that are missing", &options.keep_existing},
+              {"--resume", "FILE", "save the position in FILE, and resume from it",
                &options.resume},
               {"--w", "N", "wait for N replicas instead of the keyspace's W", &options.w},
-              {"--strict", "", "count only the keys' own slots, no hints", &options.strict},
+              {"--strict", "", "count only a key's own replicas, not fallbacks", &options.strict},
           },
       .examples = {{"kv-restore --from /var/backups/kv", "keyspaces, data and clients"},
                    {"kv-restore --from /var/backups/kv --as-of yesterday --keyspace shop --prefix "
                     "cart: --exact",
-                    "undo a mistake"},
-                   {"kv-restore <backup", "over what is there"},
+                    "put one prefix back to yesterday"},
+                   {"kv-restore <backup", "restore a dump over the current values"},
                    {"kv-restore --keep-existing <backup", "only the keys that are missing"},
-                   {"zstd -dc users.zst | kv-restore --resume at", "may be interrupted"}},
+                   {"zstd -dc users.zst | kv-restore --resume at",
+                    "a restore that can be resumed"}},
       .notes =
-          "Exit: 0 all is as the dump has it, 2 no dump, 3 unavailable, 4 unknown, 6 the dump is\n"
-          "damaged or cut, 8 a local failure.",
+          "Exit: 0 restored, 1 the backup lacks a keyspace, 2 bad input, 3 unavailable, 4 "
+          "unknown,\n"
+          "6 damaged or truncated input, 7 denied or read-only, 8 a local failure.",
       .stray_hint = "the dump comes from stdin: kv-restore <FILE; a backup needs --from",
   };
   kv::add_client_options(program, flags);

@@ -8,26 +8,24 @@ int main(int argc, char** argv) {
   kv::ClientFlags flags;
   kv::Program program{
       .name = "kv-update",
-      .summary = "Change a linearizable key by a Unix filter, as one step",
+      .summary = "Change a value atomically, or renew its time to live",
       .arguments = {{"KEY", "the key", &options.key}},
-      .options = {{"--with", "CMD",
-                   "the filter, a shell command: it reads the value, nothing if there is none, and "
-                   "writes the new one",
-                   &options.with},
-                  {"--add", "N", "add N to a decimal number; a missing key counts as 0",
-                   &options.add},
-                  {"--if-present", "", "exit 1 if the key does not exist", &options.if_present},
-                  {"--ttl", "DURATION",
-                   "let the new value expire after this time; by itself, only renew the time",
-                   &options.ttl},
-                  {"--print", "", "print the value that was stored", &options.print}},
+      .options =
+          {{"--with", "CMD",
+            "a shell command that reads the value (empty for a missing key) and prints the new one",
+            &options.with},
+           {"--add", "N", "add N to a decimal number; a missing key counts as 0", &options.add},
+           {"--if-present", "", "exit 1 if the key does not exist", &options.if_present},
+           {"--ttl", "DURATION",
+            "let the new value expire after this time; used alone, it renews the current value",
+            &options.ttl},
+           {"--print", "", "print the value that was stored", &options.print}},
       .examples = {{"kv-update hits --add 1", "a counter"},
-                   {"kv-update --ttl 1h session:7", "another hour for the same value"},
-                   {"kv-update queue --with 'tail -n +2'", "the first line of a queue is done"}},
+                   {"kv-update --ttl 1h session:7", "keep the value, and let it expire in an hour"},
+                   {"kv-update queue --with 'tail -n +2'", "remove the first line of a value"}},
       .notes =
-          "CMD may run several times, as it runs again if somebody else was quicker.\n"
-          "Exit: 0 stored, 1 no such key, 3 unavailable, 4 unknown, 5 others kept changing "
-          "it,\n"
+          "--add and --with need a cp keyspace. CMD runs again if the key changes meanwhile.\n"
+          "Exit: 0 stored, 1 no such key, 3 unavailable, 4 unknown, 5 others kept changing it,\n"
           "8 the filter failed.",
   };
   kv::add_client_options(program, flags);

@@ -18,7 +18,7 @@ namespace {
 
 constexpr const char* kEmptyKey = "the key is empty";
 constexpr const char* kNotWhole =
-    "the input is not whole: what wrote it has failed, or left out records";
+    "the input is incomplete: the command that wrote it failed or skipped records";
 
 std::string over_limit(const char* what, size_t bytes_max) {
   return std::string(what) + " is over the limit of " + format_size(bytes_max);
@@ -153,8 +153,9 @@ class LineReader : public ScanningReader {
 
 /// Old programs on a Mac end lines in CR alone, so that the whole input is one line.
 Status refuse_old_mac_lines() {
-  return fail(ErrorKind::invalid,
-              "the input has carriage returns in place of line ends: tr '\\r' '\\n' mends it");
+  return fail(
+      ErrorKind::invalid,
+      "the input has carriage returns in place of line ends: convert it with tr '\\r' '\\n'");
 }
 
 class KeyLineReader final : public LineReader {
@@ -212,7 +213,10 @@ class TsvReader final : public LineReader {
       return bad("a second tab ends the line: --csv ignores an empty last column", line);
     if (line.substr(0, tab) == kNoTsvValue) return bad(kNotWhole, line);
     if (tab != BytesView::npos && line.substr(tab + 1) == kNoTsvValue)
-      return bad("the key comes without its value, as one with siblings does", line);
+      return bad(
+          "the value is marked as missing: if the key has siblings, export it with --jsonl "
+          "--siblings",
+          line);
     key_.clear();
     value_.clear();
     auto read = unescape_tsv(line.substr(0, tab), key_);
@@ -273,11 +277,12 @@ class JsonLinesReader final : public LineReader {
     const bool ends = second == BytesView::npos;
     if (line[first] == '[' && (ends || line[second] == '{'))
       return fail(ErrorKind::invalid,
-                  "the input is a JSON array, not one object a line: jq -c '.[]' makes them, and "
-                  "jq -c '.[] | {key: .id, value: .}' also names their keys");
+                  "the input is a JSON array, not one object per line: convert it with jq -c "
+                  "'.[]', or with jq -c '.[] | {key: .id, value: .}' to choose the keys");
     if (line[first] == '{' && ends && !is_last)
-      return fail(ErrorKind::invalid,
-                  "the input has objects over several lines, not one a line: jq -c . makes them");
+      return fail(
+          ErrorKind::invalid,
+          "the input has objects over several lines: convert it to one per line with jq -c .");
     return is_last && line.find("}\r{") != BytesView::npos ? refuse_old_mac_lines() : Status();
   }
 

@@ -79,7 +79,7 @@ Status RecordWriter::write_header(std::vector<std::string> columns) {
 Status RecordWriter::append_csv(const KeyValue& record) {
   const auto is_text = [](BytesView cell) { return is_utf8(cell) && !has(cell, '\0'); };
   if (!is_text(record.key) || !is_text(record.value))
-    return fail(ErrorKind::invalid, "is not UTF-8 text, which --csv cannot show: use --jsonl");
+    return fail(ErrorKind::invalid, "is not UTF-8 text, so --csv cannot show it: use --jsonl");
   append_csv_cell(text_, record.key);
   if (!columns_.empty()) {
     KV_ASSIGN(auto members, json_members(record.value));

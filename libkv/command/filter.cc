@@ -34,7 +34,8 @@ struct Pipe {
 
 Result<Pipe> make_pipe() {
   std::array<int, 2> ends{};
-  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return cannot("a pipe to the filter", errno);
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0)
+    return cannot("cannot create a pipe to the command", errno);
   return Pipe{Descriptor(ends[0]), Descriptor(ends[1])};
 }
 

@@ -344,7 +344,7 @@ client_commands=('kv-put k v' 'kv-get k' 'kv-get -0 k j' 'kv-del k' kv-scan kv-s
   assert_exit 2 kv-put --tsv --rejects /dev/null <empty
   assert_equal "$(kv-get k)" v
   assert_exit 8 kv-put --context-to /dev/full k stored
-  assert_message 'the value is stored, its context not'
+  assert_message 'the value is stored, but its context could not be saved'
   assert_equal "$(kv-get k)" stored
 }
 
@@ -355,7 +355,7 @@ client_commands=('kv-put k v' 'kv-get k' 'kv-get -0 k j' 'kv-del k' kv-scan kv-s
   assert_exit 0 kv-put --tsv --resume position <lines
   printf '%s\tv\n' c >lines
   assert_exit 2 kv-put --tsv --resume position <lines
-  assert_message 'position: 2 records are settled, and the input has only 1'
+  assert_message 'position: 2 records are already done, but the input has only 1'
   assert_equal "$(<position)" 2
   printf '%s\tv\n' c d e >lines
   assert_exit 2 kv-put --tsv --resume position <lines

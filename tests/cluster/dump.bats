@@ -204,7 +204,7 @@ PYTHON
     grep -q "offset $part" err
   done
   assert_exit 2 kv-restore <<<'{"key":"a","value":"b"}'
-  grep -q 'no dump' err
+  grep -q 'not a dump' err
   assert_exit 2 kv-restore < <(gzip -c whole)
   grep -q 'gzip -dc' err
 }
@@ -251,7 +251,7 @@ PYTHON
   grep -q 'read 1759, skipped 1759, restored 0 in' err
   kv-dump --prefix many: >part 2>err
   assert_exit 2 kv-restore --keyspace "$KV_KEYSPACE-copy" --resume position <part
-  grep -q 'is it the same dump' err
+  grep -q 'give the same dump' err
   # A file that is left from another job must not make this one skip keys.
   assert_exit 2 kv-restore --resume position <whole
   grep -q 'belongs to another input or keyspace' err

@@ -170,7 +170,7 @@ lose_one_of_two_holders() {
   assert_exit 3 kv-get --timeout 1s --keyspace cp k001
   assert_exit 3 kv-dump --timeout 1s --keyspace strict
   assert_exit 0 kv-dump --keyspace strict --r 1
-  grep 'warning: 4 partitions were read from copies that .* have no verdict' err
+  grep 'warning: 4 partitions were read from replicas that .* are not yet confirmed' err
   grep ' 20 keys' err
 
   # Members 1 and 3 are a majority of the replicas, and both have the old values.
@@ -388,7 +388,7 @@ lose_one_of_two_holders() {
   } <pipe
   wait "$dump" || code=$?
   assert_equal "$code" 3
-  assert_message "keyspace $KV_KEYSPACE was emptied or made anew meanwhile"
+  assert_message "keyspace $KV_KEYSPACE was emptied or recreated during the scan"
 }
 
 # bats test_tags=faults

@@ -113,10 +113,10 @@ traced() {
   # Without a value the first round takes what the loop was to read, and says so.
   while read -r k; do kv-put "rest:$k"; done <keys 2>err
   assert_equal "$(kv-get rest:a)" $'b\nc'
-  assert_message 'rest:a: its value is the rest of stdin'
+  assert_message 'rest:a: stdin was already partly read'
   printf '%s\n' '1 one' '2 two' >pairs
   while read -r k v; do kv-put "$v"; done <pairs 2>err
-  assert_message 'one: its value is the rest of stdin'
+  assert_message 'one: stdin was already partly read'
   { read -r k && kv-put "rest:$k" -; } <keys 2>err
   assert_equal "$(<err)" ''
   # A header that somebody has read is no list.
@@ -263,7 +263,7 @@ PYTHON
   kv-scan --tsv 2>err | sed 's/^old:/new:/' >lines || true
   assert_equal "$(cut -f 1 lines | paste -sd ' ')" 'new:a new:b new:c'
   assert_exit 2 kv-put --tsv <lines
-  grep -q 'line 2: the key comes without its value' err
+  grep -q 'line 2: the value is marked as missing' err
   awk -F '\t' '{ print "new:" $1 "\t" $2 }' lines >projected
   assert_exit 2 kv-put --tsv <projected
   kv-scan --jsonl 2>err | jq -c '{key: ("new:" + .key), value}' >lines || true
@@ -273,7 +273,7 @@ PYTHON
   assert_equal "$(tr '\0' ' ' <out)" 'old:a 1 old:c 3  '
   sed -z 's/^old:/new:/' out >pairs
   assert_exit 2 kv-put -0 <pairs
-  grep -q 'the input is not whole' err
+  grep -q 'the input is incomplete' err
   kv-scan --keys --prefix old: -0 | kv-get -0 - 2>err >pairs || true
   assert_exit 2 kv-put -0 <pairs
   kv-scan --keys --prefix new: -0 | kv-del -0 2>err
@@ -500,7 +500,7 @@ lives() {
 ttl: needs a whole number and a unit, one of ns us ms s m h d (as in 250ms or 1h30m)
 "ttl" must be a string, such as "30m"
 ttl: must be more than 0s
-ttl: at most 36500d; without it a value stays
+ttl: at most 36500d is allowed: shorten it or leave it out
 END
   # What is tried again from the rejects still expires.
   printf '{"key":"again","value":"v","ttl":"30m"}\n' >lines
@@ -518,7 +518,7 @@ END
   assert_exit 1 kv-get - <<<none
   assert_message 'none: no such key'
   assert_exit 2 kv-get - <<<$'a\nb'
-  assert_message 'several keys need -0, --tsv or --jsonl'
+  assert_message 'several keys need an output format'
   assert_equal "$(wc -c <out)" 0
   assert_exit 2 kv-get - </dev/null
   assert_message 'no key on stdin'
@@ -657,7 +657,7 @@ os.execvp(sys.argv[1], sys.argv[1:])' kv-put --tsv --resume position <feed 2>err
   for format in --tsv --jsonl; do
     kv-scan "$format" >pairs
     assert_exit 0 kv-del - <pairs
-    assert_equal "$(grep -c 'line 1: looks like a pair' err) $(wc -l <err)" '1 2'
+    assert_equal "$(grep -c 'line 1: looks like a key with a value' err) $(wc -l <err)" '1 2'
   done
   kv-scan --keys >keys
   assert_exit 0 kv-del - <keys

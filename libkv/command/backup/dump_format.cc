@@ -35,9 +35,9 @@ Error no_dump(BytesView start) {
   for (const auto& [magic, program] :
        {std::pair("\x1f\x8b", "gzip"), std::pair("\x28\xb5\x2f\xfd", "zstd")})
     if (start.starts_with(magic))
-      return {ErrorKind::invalid, std::string("this is compressed by ") + program + ": " + program +
-                                      " -dc gives the dump"};
-  return {ErrorKind::invalid, "this is no dump of kv-dump"};
+      return {ErrorKind::invalid, std::string("the input is compressed by ") + program + ": " +
+                                      program + " -dc gives the dump"};
+  return {ErrorKind::invalid, "the input is not a dump made by kv-dump"};
 }
 
 }  // namespace
@@ -135,7 +135,7 @@ Status DumpReader::read_header() {
   KV_ASSIGN(const std::string header, take(kHeaderBytes));
   const BytesView magic = BytesView(header).substr(0, kMagic.size());
   if (header.size() < kHeaderBytes && magic == kMagic.substr(0, magic.size()))
-    return damaged("the dump is cut within its header, at offset " + std::to_string(offset_));
+    return damaged("the dump is truncated within its header, at offset " + std::to_string(offset_));
   if (header.size() < kHeaderBytes) return fail(no_dump(header));
   // The check is made with the right magic, so that a dump is known by either of the two.
   const uint64_t check = hash64(std::string(kMagic).append(header, kMagic.size(), 8));
@@ -156,9 +156,9 @@ Status DumpReader::read_block() {
   block_begin_ = offset_;
   KV_ASSIGN(const std::string head, take(8));
   const auto cut = [this] {
-    return damaged("the dump is cut within this block, at offset " + std::to_string(offset_));
+    return damaged("the dump is truncated within this block, at offset " + std::to_string(offset_));
   };
-  if (head.empty()) return damaged("the dump is cut here, before its end");
+  if (head.empty()) return damaged("the dump is truncated here");
   if (head.size() < 8) return cut();
   const auto length = load_word<uint32_t>(head.data());
   const bool is_sound = load_word<uint32_t>(&head[4]) == check_of_length(length, chain_);
@@ -173,7 +173,7 @@ Status DumpReader::read_block() {
   body_ = ByteReader(block_.view());
   const auto kind = static_cast<BodyKind>(body_.take_word<char>());
   if (kind == BodyKind::end) return read_end(body_);
-  if (kind != BodyKind::keys || body_.at_end()) return damaged("a block is of no known kind");
+  if (kind != BodyKind::keys || body_.at_end()) return damaged("a block has an unknown type");
   return {};
 }
 
@@ -182,10 +182,10 @@ Status DumpReader::read_end(ByteReader& body) {
   counts.keys = body.take_varint();
   counts.siblings = body.take_varint();
   if (!body.ok() || !body.at_end() || counts != counts_)
-    return damaged("the dump's end does not fit what came before it");
+    return damaged("the counts at the end of the dump do not match its contents");
   block_begin_ = offset_;
   KV_ASSIGN(const std::string more, take(1));
-  if (!more.empty()) return damaged("there is more behind the dump's end");
+  if (!more.empty()) return damaged("extra data follows the end of the dump");
   is_over_ = true;
   return {};
 }

@@ -258,8 +258,8 @@ class Restore {
       const Error error{
           ErrorKind::invalid,
           "no keyspace " + printable(session_.settings().keyspace) +
-              ": create it with the --kind, --ttl and --group-by that it had, which a dump does "
-              "not record; kv-restore --from does that for a backup of kv-backup"};
+              ": create it with the --kind, --ttl and --group-by of the original, because a dump "
+              "does not record them; only kv-restore --from creates keyspaces"};
       code_ = combine(code_, tell_failure(messages_, error));
     }
     ++figures_.refused;
@@ -297,15 +297,15 @@ class Restore {
   void tell_end(Error error) {
     if (error.kind == ErrorKind::corrupt && figures_.read > 0 && !options_.is_range()) {
       error.what += "; the " + std::to_string(figures_.read) + " keys before it, up to " +
-                    printable(last_key_.view()) + ", are sound and were taken";
+                    printable(last_key_.view()) + ", are intact and were processed";
     }
     code_ = combine(code_, tell_failure(messages_, error));
   }
 
   void tell_short_input() {
     messages_.say(*options_.resume + ": " + std::to_string(resume_->settled()) +
-                  " keys are settled, and the dump has only " + std::to_string(figures_.read) +
-                  ": nothing was done; is it the same dump?");
+                  " keys are already done, but the dump has only " + std::to_string(figures_.read) +
+                  ": nothing was changed; give the same dump, or remove this file to start again");
     code_ = combine(code_, ExitCode::usage);
   }
 

@@ -19,8 +19,8 @@ constexpr Duration kBusy = 1s;
 
 std::string doubtful_text(uint64_t partitions) {
   return std::to_string(partitions) + (partitions == 1 ? " partition was" : " partitions were") +
-         " read from copies that have lost data or have no verdict on their start: keys may be "
-         "missing or old (see kv-status)";
+         " read from replicas that have lost data or are not yet confirmed after a restart: keys "
+         "may be missing or old (see kv-status)";
 }
 
 ScanCursor::ScanCursor(const ScanRange& range, msg::ClientScan request,
@@ -48,9 +48,9 @@ msg::ClientScan ScanCursor::request() const {
 Status ScanCursor::take(const msg::ScanDone& page) {
   if (page.answer != Answer::ok) return fail(error_of_read(page.answer, page.detail));
   if (page.keyspace != 0 && keyspace_ != 0 && page.keyspace != keyspace_)
-    return fail(ErrorKind::unavailable,
-                "keyspace " + request_.keyspace +
-                    " was emptied or made anew meanwhile: the result is incomplete");
+    return fail(ErrorKind::unavailable, "keyspace " + request_.keyspace +
+                                            " was emptied or recreated during the scan, so the "
+                                            "result is incomplete: run the command again");
   if (page.keyspace != 0) keyspace_ = page.keyspace;
   doubtful_ = std::max(doubtful_, page.doubtful);
   left_ = page.more ? left_ - std::min<uint64_t>(left_, page.records.size()) : 0;

@@ -69,7 +69,7 @@ Status ResumeFile::note_read(uint64_t hash) {
   return fail(ErrorKind::invalid, path_ +
                                       ": belongs to another input or keyspace, and nothing was "
                                       "done: remove it to start a new job, or remove " +
-                                      path_ + ".sum to skip that many records all the same");
+                                      path_ + ".sum to resume at the saved position anyway");
 }
 
 Status ResumeFile::settle_one(Instant now) {
@@ -97,10 +97,11 @@ Result<std::unique_ptr<RejectsFile>> RejectsFile::open(const std::string& path, 
   struct stat input, rejects;
   const bool exists = ::stat(path.c_str(), &rejects) == 0;
   if (exists && !S_ISREG(rejects.st_mode))
-    return fail(ErrorKind::invalid, path + ": the rejects need a file, which can be read again");
+    return fail(ErrorKind::invalid, path + ": is not a regular file, which --rejects needs");
   const bool is_input = exists && ::fstat(0, &input) == 0 && input.st_dev == rejects.st_dev &&
                         input.st_ino == rejects.st_ino;
-  if (is_input) return fail(ErrorKind::invalid, path + ": the rejects file is the input");
+  if (is_input)
+    return fail(ErrorKind::invalid, path + ": the rejects file is the input: choose another file");
   PosixFileSystem files;
   auto file = files.open(path, OpenMode::write);
   if (!file) return fail(local_failure(file.error()));

@@ -102,10 +102,11 @@ class BulkPut {
   /// An input that ends before the place where to go on is not the one that was interrupted.
   Status check_length() const {
     if (!resume_ || figures_.read >= resume_->settled()) return {};
-    return fail(ErrorKind::invalid, *options_.resume + ": " + std::to_string(resume_->settled()) +
-                                        " records are settled, and the input has only " +
-                                        std::to_string(figures_.read) +
-                                        ": nothing was done; is it the same input?");
+    return fail(
+        ErrorKind::invalid,
+        *options_.resume + ": " + std::to_string(resume_->settled()) +
+            " records are already done, but the input has only " + std::to_string(figures_.read) +
+            ": nothing was changed; give the same input, or remove this file to start again");
   }
 
   /// Errors: invalid: the record's own context or time to live is wrong.
@@ -148,9 +149,9 @@ class BulkPut {
     if (key.find('\t') == BytesView::npos && !key.starts_with("{\"key")) return;
     warns_of_pairs_ = false;
     progress_.clear();
-    messages_.say(
-        reader_.place_text(reader_.place()),
-        "looks like a pair, and is taken whole as a key; kv-scan --keys writes keys alone");
+    messages_.say(reader_.place_text(reader_.place()),
+                  "looks like a key with a value, but the whole line is used as the key: use "
+                  "kv-scan --keys to list only keys");
   }
 
   void send(const KeyValue& record) {

@@ -27,7 +27,7 @@ void add_condition_options(Program& program, ConditionOptions& options) {
   program.options.push_back(
       {"--if-present", "", "linearizable keys: only if there is a value", &options.if_present});
   program.options.push_back({"--if-context", "FILE",
-                             "linearizable keys: only if it is still as this context has seen it",
+                             "linearizable keys: only if the key is unchanged since this context",
                              &options.if_context});
 }
 

@@ -27,31 +27,35 @@ std::optional<RecordFormat> stream_format(const DeleteOptions& options) {
 
 Status check_prefix(const DeleteOptions& options) {
   if (stream_format(options) || !options.keys.empty())
-    return fail(ErrorKind::invalid, "--prefix stands for the keys: none beside it");
+    return fail(
+        ErrorKind::invalid,
+        "--prefix cannot be combined with keys from arguments or stdin: give one or the other");
   if (options.context || options.resume)
-    return fail(ErrorKind::invalid, "--context and --resume are not for --prefix");
+    return fail(ErrorKind::invalid, "--prefix cannot be combined with --context or --resume");
   // An unset variable in a script is not to empty the keyspace.
   if (options.prefix->empty())
-    return fail(ErrorKind::invalid,
-                "--prefix: an empty one is every key's, and kv-keyspace empty removes them all");
+    return fail(ErrorKind::invalid, "--prefix is empty: to delete all keys, use kv-keyspace empty");
   return {};
 }
 
 Status check(const DeleteOptions& options) {
   if (options.context && options.condition.any())
-    return fail(ErrorKind::invalid, "--context is a condition by itself: none beside it");
+    return fail(ErrorKind::invalid,
+                "--context cannot be combined with --if-absent, --if-present or --if-context");
   if (options.prefix) return check_prefix(options);
   if (options.yes) return fail(ErrorKind::invalid, "--yes is for --prefix");
   if (options.null + options.json_lines + options.tsv > 1)
     return fail(ErrorKind::invalid, "-0, --jsonl and --tsv exclude each other");
   const bool is_stream = stream_format(options).has_value();
   if (is_stream && !options.keys.empty() && !reads_stdin(options))
-    return fail(ErrorKind::invalid,
-                "-0, --jsonl and --tsv read the keys from stdin: none on the command line");
+    return fail(
+        ErrorKind::invalid,
+        "-0, --jsonl and --tsv read the keys from stdin: remove the keys from the command line");
   if (!is_stream && options.keys.empty()) return fail(ErrorKind::invalid, "no key");
   if (!is_stream && std::ranges::count(options.keys, "-") > 0)
     return fail(ErrorKind::invalid,
-                "- reads the keys from stdin: none beside it on the command line");
+                "- reads the keys from stdin, and cannot be combined with other keys: give one or "
+                "the other");
   if (!is_stream && (options.rejects || options.resume))
     return fail(ErrorKind::invalid,
                 "--rejects and --resume are for a stream: -, -0, --jsonl, --tsv");

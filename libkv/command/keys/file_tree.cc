@@ -24,13 +24,13 @@ tl::unexpected<Error> refused(const char* why) {
 
 /// The parts of a key between its slashes, without those that say nothing.
 Result<std::vector<std::string>> names_of(BytesView key) {
-  if (key.find('\0') != BytesView::npos) return refused("no file's name has a NUL");
+  if (key.find('\0') != BytesView::npos) return refused("a file name cannot contain a NUL");
   if (key.starts_with('/')) return refused("the key is an absolute path");
   std::vector<std::string> names;
   while (!key.empty()) {
     const BytesView name = key.substr(0, key.find('/'));
     key.remove_prefix(std::min(name.size() + 1, key.size()));
-    if (name == "..") return refused("the key has a part ..");
+    if (name == "..") return refused("the key has .. as a path component");
     if (!name.empty() && name != ".") names.emplace_back(name);
   }
   return names;
@@ -60,7 +60,7 @@ Result<int> FileTree::enter(const std::vector<std::string>& names) {
     struct stat status;
     if (!below.valid() && ::fstatat(above, name, &status, AT_SYMLINK_NOFOLLOW) == 0 &&
         S_ISLNK(status.st_mode))
-      return refused("a symbolic link is on its way");
+      return refused("a directory in its path is a symbolic link");
     if (!below.valid()) return failed();
     open_.push_back({names[i], std::move(below)});
   }
@@ -85,7 +85,7 @@ Status FileTree::write(BytesView key, BytesView value) {
   if (file < 0 && errno == EEXIST) {
     struct stat status;
     if (::fstatat(directory, name.c_str(), &status, AT_SYMLINK_NOFOLLOW) != 0) return failed();
-    if (S_ISLNK(status.st_mode)) return refused("a symbolic link is in its place");
+    if (S_ISLNK(status.st_mode)) return refused("the existing file is a symbolic link");
     if (::unlinkat(directory, name.c_str(), 0) != 0) return failed();
     file = create();
   }

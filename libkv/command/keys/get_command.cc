@@ -15,8 +15,7 @@ namespace kv {
 
 namespace {
 
-constexpr const char* kSeveralKeys =
-    "several keys need -0, --tsv or --jsonl, to tell their values apart";
+constexpr const char* kSeveralKeys = "several keys need an output format: use -0, --tsv or --jsonl";
 
 bool reads_stdin(const GetOptions& options) {
   return options.keys.size() == 1 && options.keys[0] == "-";
@@ -215,11 +214,13 @@ Status check(const GetOptions& options) {
     return fail(ErrorKind::invalid, "-0, --jsonl and --tsv exclude each other");
   if (options.keys.size() > 1 && std::ranges::count(options.keys, "-") > 0)
     return fail(ErrorKind::invalid,
-                "- reads the keys from stdin: none beside it on the command line");
+                "- reads the keys from stdin, and cannot be combined with other keys: give one or "
+                "the other");
   if (options.to && (options.siblings || options.meta || options.context_to))
-    return fail(ErrorKind::invalid, "--to writes values: no --siblings, --meta or --context-to");
+    return fail(ErrorKind::invalid,
+                "--to cannot be combined with --siblings, --meta or --context-to");
   if (options.tsv && (options.siblings || options.meta))
-    return fail(ErrorKind::invalid, "--siblings and --meta print JSON Lines: no --tsv");
+    return fail(ErrorKind::invalid, "--siblings and --meta print JSON Lines: remove --tsv");
   if (options.context_to && (options.keys.size() != 1 || reads_stdin(options)))
     return fail(ErrorKind::invalid, "--context-to takes one key");
   if (options.keys.size() > 1 && !prints_records(options) && !options.to)

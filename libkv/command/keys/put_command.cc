@@ -45,8 +45,8 @@ Result<std::string> read_value(const PutOptions& options, uint64_t limit) {
   if (options.value && *options.value != "-") return *options.value;
   if (!options.value && ::isatty(0) != 0)
     return fail(ErrorKind::invalid,
-                "no value: give it as an argument, by --file, or on stdin (- reads a "
-                "terminal, too)");
+                "no value: give it as an argument, with --file, or on stdin (use - to type it on "
+                "the terminal)");
   DescriptorSource source(0, "stdin");
   auto value = read_all(source, limits::value_bytes_max_ceiling);
   if (!value && value.error().kind == ErrorKind::invalid)
@@ -89,7 +89,8 @@ Status check_one(const PutOptions& options) {
   if (options.value && options.file)
     return fail(ErrorKind::invalid, "the value is given twice: as an argument and by --file");
   if (options.exact_value && (options.value || options.file))
-    return fail(ErrorKind::invalid, "the value is given twice: by --value and otherwise");
+    return fail(ErrorKind::invalid,
+                "the value is given twice: use only one of VALUE, --value and --file");
   return {};
 }
 
@@ -118,13 +119,13 @@ Result<ExitCode> put_one(Session& session, const PutOptions& options, const Mess
   KV_ASSIGN(msg::ClientPut put, compose_put(session, options));
   if (takes_rest && !put.value.view().empty())
     messages.say(*options.key,
-                 "its value is the rest of stdin, whose beginning something else has read: in a "
-                 "loop use --value, or say - if that is meant");
+                 "stdin was already partly read, so the value is the rest of stdin: in a loop use "
+                 "--value, or give - if you want the rest");
   const bool reads_stdin = !options.value && !options.file && !options.exact_value;
   if (options.ttl && reads_stdin && put.value.view().empty())
     messages.say(*options.key,
-                 "warning: stdin is empty, so the value is now empty, too; kv-update --ttl renews "
-                 "a value's time and keeps it");
+                 "warning: stdin is empty, so the value is now empty, too; to keep a value and "
+                 "renew its time to live, use kv-update --ttl");
   std::unique_ptr<ContextFile> context_to;
   if (options.context_to) {
     KV_ASSIGN(context_to, ContextFile::open(*options.context_to));
@@ -139,7 +140,8 @@ Result<ExitCode> put_one(Session& session, const PutOptions& options, const Mess
   }
   if (!context_to) return ExitCode::done;
   if (const Status saved = context_to->save(done.context); !saved)
-    return fail(saved.error().kind, saved.error().what + ": the value is stored, its context not");
+    return fail(saved.error().kind,
+                saved.error().what + ": the value is stored, but its context could not be saved");
   return ExitCode::done;
 }
 
@@ -208,8 +210,10 @@ ExitCode run_put(const PutOptions& options, const ClientFlags& flags, const Mess
     return failed(messages,
                   Error{ErrorKind::invalid, "--sibling and --context contradict each other"});
   if (options.context && options.condition.any())
-    return failed(messages,
-                  Error{ErrorKind::invalid, "--context is a condition by itself: none beside it"});
+    return failed(
+        messages,
+        Error{ErrorKind::invalid,
+              "--context cannot be combined with --if-absent, --if-present or --if-context"});
   const int formats = options.null + options.json_lines + options.tsv + options.is_csv;
   if (const Status fine = check_format(options, formats); !fine)
     return failed(messages, fine.error());

@@ -115,7 +115,7 @@ class PutFiles {
     const Result<std::vector<std::string>> names = names_in(descriptor);
     if (!names) return tell(path, names.error());
     if (is_within_itself)
-      return tell(path, {ErrorKind::io, "a link to a directory that it is in: left out"});
+      return tell(path, {ErrorKind::io, "links to one of its own parent directories: left out"});
     const std::string start = path.ends_with('/') ? path : path + "/";
     if (names->empty()) return send(start, {});
     above_.push_back(id);
@@ -221,7 +221,9 @@ Status check_files(const PutOptions& options) {
       options.null || options.json_lines || options.tsv || options.rejects || options.resume;
   if (is_stream || options.file || options.context || options.context_to || options.sibling ||
       options.exact_value)
-    return usage("--files goes with --prefix, --ttl, --w, --strict and a condition only");
+    return usage(
+        "--files cannot be combined with a format, --value, --file, --context, --context-to, "
+        "--sibling, --rejects or --resume");
   return {};
 }
 

@@ -12,8 +12,8 @@ Status check_ttl(const std::string& name, const std::optional<Duration>& ttl) {
   if (!ttl) return {};
   if (*ttl <= Duration::zero()) return fail(ErrorKind::invalid, name + ": must be more than 0s");
   if (*ttl > kTtlMax)
-    return fail(ErrorKind::invalid,
-                name + ": at most " + format_duration(kTtlMax) + "; without it a value stays");
+    return fail(ErrorKind::invalid, name + ": at most " + format_duration(kTtlMax) +
+                                        " is allowed: shorten it or leave it out");
   return {};
 }
 

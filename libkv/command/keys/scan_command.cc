@@ -71,17 +71,19 @@ Status check(const ScanOptions& options) {
   if (formats > 1) return usage("-0, --jsonl, --tsv and --csv exclude each other");
   if (!options.csv && (options.header || !options.columns.empty()))
     return usage("--header and --column need --csv");
-  if (options.csv && options.meta) return usage("--meta prints tabs or --jsonl, and not --csv");
-  if (options.keys_only && !options.columns.empty()) return usage("--keys prints no --column");
+  if (options.csv && options.meta)
+    return usage("--meta cannot be combined with --csv: use --tsv or --jsonl");
+  if (options.keys_only && !options.columns.empty())
+    return usage("--keys cannot be combined with --column");
   if (options.expiry && (!options.json_lines || options.keys_only || options.meta))
     return usage("--expiry needs --jsonl, without --keys or --meta");
   if (options.reverse && (options.unordered || options.segment))
-    return usage("--reverse asks for an order, and --unordered and --segment have none");
+    return usage("--reverse cannot be combined with --unordered or --segment");
   if (options.siblings && !options.json_lines) return usage("--siblings needs --jsonl");
   if (options.count && (formats > 0 || options.keys_only || options.meta))
-    return usage("--count prints a number: no format, --keys or --meta");
+    return usage("--count cannot be combined with a format, --keys or --meta");
   if (options.meta && (options.null || options.keys_only || options.siblings))
-    return usage("--meta prints columns or --jsonl: no -0, --keys or --siblings");
+    return usage("--meta cannot be combined with -0, --keys or --siblings");
   return {};
 }
 

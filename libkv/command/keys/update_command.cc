@@ -66,10 +66,9 @@ Result<std::optional<msg::ClientPut>> next_put(Session& session, const UpdateOpt
   const std::optional<Version> version = version_in(got.record.context);
   const bool is_register = got.record.kind == RecordKind::linearizable;
   if (!is_register || (is_there && !version))
-    return fail(ErrorKind::invalid,
-                "keyspace " + session.settings().keyspace +
-                    " has no conditional puts: kv-keyspace create NAME --kind cp makes one that "
-                    "has, and kv-merge is for siblings");
+    return fail(ErrorKind::invalid, "keyspace " + session.settings().keyspace +
+                                        " has no conditional puts: use one made with kv-keyspace "
+                                        "create NAME --kind cp, or use kv-merge to merge siblings");
   const BytesView value = is_there ? got.record.siblings.at(0).value.view() : BytesView();
   constexpr size_t bytes_max = limits::value_bytes_max_ceiling;
   KV_ASSIGN(std::string changed, options.add ? with_addition(options, is_there ? value : "0")
