@@ -463,7 +463,8 @@ coordinator:
 	_census\_is\_new_ is true, and _keyspaces_ may be missing.
 
 *coordinator*
-	The coordinator's own counters only. It also takes _histograms_.
+	The coordinator's own counters only. It also takes _histograms_. _finishes\_writes_ is present while it has unanswered writes
+	to a keyspace that has become read-only.
 
 *explain*
 	Arguments keyspace and key (both str): epoch, keyspace, token, partition, slots,

@@ -132,6 +132,33 @@ TEST_F(CoordinatorServiceTest, WhatIsInFlightIsBoundedInBytes) {
   EXPECT_EQ(puts.count(4), 0u);
 }
 
+TEST_F(CoordinatorServiceTest, ItReportsEarlierWritesToAKeyspaceThatHasBecomeReadOnly) {
+  const auto finishes_writes = [this] {
+    give(kClient, msg::Ask{9, 1s, "coordinator", Report()});
+    return answers.back().report.find("finishes_writes") != nullptr;
+  };
+  for (const KeyspaceKind kind : {KeyspaceKind::ap, KeyspaceKind::cp}) {
+    ring = testing::SmallRing(3, 3, 2, 2);
+    ring.map.keyspaces[0].kind = kind;
+    hellos = 0;
+    puts.clear();
+    start({});
+    put(1, 10);
+    EXPECT_FALSE(finishes_writes());
+    ring.map.keyspaces[0].is_read_only = true;
+    msg::ViewTold told;
+    told.epoch = ++ring.map.epoch;
+    told.map = std::make_shared<const ClusterMap>(ring.map);
+    told.liveness_version = 1;
+    give(kNode, told);
+    put(2, 10);
+    EXPECT_EQ(puts[2].answer, Answer::denied);
+    EXPECT_TRUE(finishes_writes());
+    service->abandon_all();
+    EXPECT_FALSE(finishes_writes());
+  }
+}
+
 TEST_F(CoordinatorServiceTest, BeforeItStopsItAnswersWhatItHasTaken) {
   start({});
   put(1, 10);
