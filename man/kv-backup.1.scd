@@ -45,7 +45,7 @@ a copy on another disk.
 A keyspace is saved in full if it has no earlier backup, after 60 incremental ones, or when their changes together are larger than both the last full dump
 and 64 KiB. It is also saved in full, with a warning, if the earlier files are damaged or cannot be linked.
 
-An incremental backup has no _NAME.dump_ files; use *kv-dump --from*. Version 0.3.0 refuses such a backup, and one that lacks a keyspace.
+An incremental backup has no _NAME.dump_ files; use *kv-dump --from*. The commands of version 0.3.0 read only full backups of all keyspaces.
 
 ## When a keyspace cannot be saved
 
@@ -66,7 +66,7 @@ The commands never fall back to an older backup because the newest is damaged. I
 
 - The directory has backups of several clusters. So use a new directory for a cluster that was created anew, or that has got a new id from *kv-recover*(1).
 - The order is uncertain, as when the numbers and times of backups of version 0.3.0 disagree.
-- The newest backup lacks the keyspace that is asked for. The message names the last backup that has it.
+- The newest backup lacks the keyspace that is asked for, because it could not be read or was dropped. The message names the last backup that has it.
 - All keyspaces are to be restored, but the newest backup was made with *--keyspace*, and an earlier one has others.
 
 # NIGHTLY BACKUPS
@@ -93,16 +93,18 @@ ReadWritePaths=/srv/backups/kv
 	Write only the changes since the last backup.
 
 *--keep* _N_
-	After the new backup is made, verify the newest backups of this cluster, and remove those that are older than the _N_ newest whole ones. _N_ is at least 1.
-	A damaged backup causes a warning, and does not count. The last backup that has a keyspace stays as long as that keyspace
-	exists. Backups of other clusters stay, as do those whose _MANIFEST_ or _cluster.map_ cannot be read. Without this option, no backup is removed.
+	After the new backup is made, remove old ones. _N_ is at least 1. Without this option, no backup is removed. These stay:
+
+	- The newest _N_ whole backups. They are verified; a damaged one causes a warning, and does not count.
+	- The newest _N_ backups of each keyspace, however many later runs have failed to read it or have not selected it. Of an excluded keyspace, the last one stays.
+	  The backups of a dropped keyspace are gone after _N_ more runs.
+	- Backups that are being restored or read, those of other clusters, and those whose _MANIFEST_ or _cluster.map_ cannot be read.
 
 	If the disk is full, *kv-backup* first removes the backups that the new one would replace, warns of each, and tries once more. It never removes
-	the last whole backup for that. So a run with a lower _N_ frees a full disk.
+	the last whole backup for that, or one whose data newer backups still link to. Incremental backups need room for at least two full ones and their changes.
 
 *--keyspace* _NAME_
-	Save only this keyspace. The option may be repeated. *KV_KEYSPACE* and kv.toml do not limit a backup. Such a backup counts for *--keep* like
-	any other, so give each schedule a directory of its own.
+	Save only this keyspace. The option may be repeated. *KV_KEYSPACE* and kv.toml do not limit a backup.
 
 *--exclude* _NAME_
 	Leave this keyspace out. The option may be repeated.
@@ -147,7 +149,7 @@ ReadWritePaths=/srv/backups/kv
 	Too few replicas answered, or a keyspace was emptied or recreated meanwhile. The other keyspaces were saved, if they could be read.
 
 *6*
-	Too many replicas found their data corrupt. With *--verify* or *--list*: a file of the backup is damaged or missing.
+	Too many replicas found their data corrupt. With *--verify*: a file of the backup is damaged or missing. With *--list*: a _MANIFEST_ or _cluster.map_ is.
 
 ; include exit-denied
 
@@ -168,6 +170,12 @@ $ kv-backup --keep 7 /var/backups/kv
 /var/backups/kv/000012-20261226T020000Z
 $ kv-backup --verify /var/backups/kv
 /var/backups/kv/000012-20261226T020000Z
+```
+
+Verify every backup, and not only the newest:
+
+```
+$ ls -d /var/backups/kv/0* | xargs -n 1 kv-backup --verify --quiet
 ```
 
 Copy the backups to another machine:

@@ -33,7 +33,7 @@ run leaves a truncated dump, which *kv-restore* reports as an error.
 ## Which replicas are read
 
 *kv-dump* merges all replicas that it can reach. Unlike *kv-scan*(1), it is *strict* by default: R of each key's own replicas
-must answer, and must have all their data. A sloppy read needs only one complete replica, and also counts one that was wiped
+must answer, and must have all their data. In a sloppy read, only one of the R replicas must be complete; another may be one that was wiped
 and is still refilling. If another member is down at that time, the newest keys could be missing without any sign. A strict
 dump exits 3 instead, so you learn of the problem before you need the dump.
 

@@ -29,7 +29,7 @@ parallel batches, in bounded memory. A key that fails does not stop the others; 
 
 A restore is not atomic, and can overwrite or delete a concurrent write. If the saved key has siblings, a concurrent write
 becomes another sibling. A last-write-wins keyspace keeps only one of a key's siblings, and a linearizable keyspace refuses
-such a key.
+such a key. If the keyspace is emptied meanwhile, the restore exits 3.
 
 Restoring also sets back counters and the locks of *kv-lock*(1), which stops the commands that hold those locks. Their fences
 keep rising.
@@ -41,7 +41,7 @@ name it with *--keyspace*, even if it is _default_. The backup is compared with 
 quorum, as in *kv-dump*(1). The backup's name and the counts are printed on stdout:
 
 ```
-keyspace shop, prefix cart:: 12 restored, 3 deleted, 985 unchanged
+keyspace shop, prefix 'cart:': 12 restored, 3 deleted, 985 unchanged
 ```
 
 Without *--exact*, this line also counts the keys that *--exact* would delete.

@@ -135,6 +135,32 @@ has_keys() {
   assert_exit 2 kv-restore --from backups --as-of 2020-01-01
 }
 
+@test "--keep spares a backup that is being read" {
+  use_shared_cluster 1 --partitions 4
+  load_keys 5000
+  back_up
+  # The dump is larger than the pipe, so kv-dump still runs after its first byte.
+  kv-dump --from backups | { head -c 1 >/dev/null && back_up --keep 1 && cat >/dev/null; }
+  assert_equal "$(kinds)" 'full incremental'
+  back_up --keep 1
+  assert_equal "$(kinds)" incremental
+}
+
+@test "a restore fails if its keyspace is emptied meanwhile, and --resume then begins again" {
+  use_shared_cluster 1 --partitions 4
+  load_keys 100
+  kv-dump >dump
+  kv-keyspace empty "$KV_KEYSPACE" --yes
+  assert_exit 3 kv-restore --resume at < <(
+    head -c -1 dump
+    await 30 has_keys 100 >&2
+    kv-keyspace empty "$KV_KEYSPACE" --yes >&2
+    tail -c 1 dump
+  )
+  kv-restore --resume at <dump
+  has_keys 100
+}
+
 @test "a keyspace that is unavailable or dropped does not prevent the backup of the others" {
   start_cluster 3 --partitions 8
   kv-keyspace create cache --n 1
@@ -175,11 +201,11 @@ try() {
   kv-backup --quiet --keyspace "$KV_KEYSPACE" "$@" disk
   echo "$?:" $(for each in disk/0*; do kv-backup --verify "$each" | cut -c 11; done)
 }
-try; try; try; try --keep 7; try --keep 3; try --keep 1
+try; try; try; try --keep 7; try --keep 3; try --keep 1; try --incremental
 cat /dev/zero >disk/filler
 try --keep 1 --incremental
 END
-  printf '%s\n' '0: 1' '0: 1 2' '0: 1 2 3' '8: 1 2 3' '0: 2 3 4' '0: 5' '8: 5' | diff - results
+  printf '%s\n' '0: 1' '0: 1 2' '0: 1 2 3' '8: 1 2 3' '0: 2 3 4' '0: 5' '0: 5 6' '8: 5 6' | diff - results
 }
 
 @test "what root writes into another user's directory belongs to that user" {

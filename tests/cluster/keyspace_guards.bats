@@ -30,7 +30,7 @@ teardown() {
   done
 }
 
-@test "--read-only does not succeed while a write is under way, or a coordinator is silent" {
+@test "--read-only fails while a coordinator is silent, and no write is stored after it has succeeded" {
   start_cluster 3 --partitions 4
   kv-cluster pause 3 kv-coordinator
   assert_exit 4 kv-keyspace alter default --read-only --timeout 8s
@@ -86,10 +86,10 @@ recipe() {
   export KV_CONFIG=old.toml
   kv-keyspace create counters --kind cp
   kv-put gone 1
-  recipe | head -n 2 | bash -e
+  recipe | head -n 3 | bash -e
   kv-del gone
   kv-update --keyspace counters visits --add 7
-  recipe | tail -n +3 | bash -e
+  recipe | tail -n +4 | bash -e
   assert_exit 7 kv-put late 1
   KV_CONFIG=new.toml
   assert_exit 1 kv-get gone

@@ -4,6 +4,8 @@
 #include <filesystem>
 #include <tuple>
 
+#include <fcntl.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include "libkv/base/posix_environment.h"
@@ -95,7 +97,8 @@ Status keep_as_of(const BackupQuery& query, BackupList* all) {
   const WallTime first = std::ranges::min_element(*all, {}, &ListedBackup::time)->time;
   std::erase_if(*all, [&](const ListedBackup& each) { return each.time > *limit; });
   if (!all->empty()) return {};
-  return fail(ErrorKind::invalid, query.path + " has no backup as of " + time_text(*limit) +
+  return fail(ErrorKind::invalid, query.path + " has no backup as of " +
+                                      time_text(std::max(*limit, WallTime())) +
                                       ": the oldest began at " + time_text(first));
 }
 
@@ -132,16 +135,21 @@ Result<Backup> find_backup(const BackupQuery& query) {
   if (all.empty())
     return fail(ErrorKind::invalid, query.path + ": there is no backup of kv-backup");
   if (query.as_of) KV_TRY(keep_as_of(query, &all));
+  KV_TRY(check_newest_is_certain(query.path, all));
   if (query.keyspace && newest_with(all, *query.keyspace) != nullptr)
     std::erase_if(
         all, [&](const ListedBackup& each) { return omits_on_purpose(each, *query.keyspace); });
   KV_TRY(check_newest_is_certain(query.path, all));
-  const Backup& newest = *all.front().backup;
+  Backup& newest = *all.front().backup;
   if (query.keyspace && !newest.saved.contains(*query.keyspace))
     return newest_lacks(all, *query.keyspace);
   for (const auto& [name, why] : newest.omitted)
     if (query.needs_all && why == Omission::unselected && newest_with(all, name) != nullptr)
       return newest_lacks(all, name);
+  newest.read_lock = std::make_shared<Descriptor>(
+      ::open((newest.path + "/MANIFEST").c_str(), O_RDONLY | O_CLOEXEC));
+  // A backup on a file system without locks must be readable, too.
+  ::flock(newest.read_lock->get(), LOCK_SH | LOCK_NB);
   return newest;
 }
 

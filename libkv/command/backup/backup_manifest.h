@@ -8,10 +8,12 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "libkv/base/descriptor.h"
 #include "libkv/ring/cluster_map.h"
 
 namespace kv {
@@ -43,6 +45,8 @@ struct Backup {
   ClusterMap map;
   std::map<std::string, SavedKeyspace> saved;
   std::map<std::string, Omission> omitted;
+  /// A shared lock on the MANIFEST, which keeps --keep from removing a backup that is being read.
+  std::shared_ptr<Descriptor> read_lock;
 
   bool is_incremental() const;
   /// REQUIRES: `index` is that of one of the saved keyspace's files.

@@ -2,13 +2,50 @@
 
 #include <set>
 
+#include <sys/stat.h>
+
+#include "libkv/base/contains.h"
+
 namespace kv {
+
+namespace {
+
+/// A backup that stays, and those of its keyspaces that were found sound.
+struct KeptBackup {
+  const Backup* backup;
+  std::set<std::string> sound;
+};
+
+bool is_replaced(const std::string& keyspace, const std::vector<KeptBackup>& newer,
+                 uint64_t count) {
+  uint64_t copies = 0, since_drop = 0, exclusions = 0;
+  for (const auto& [backup, sound] : newer) {
+    const auto omitted = backup->omitted.find(keyspace);
+    copies += sound.count(keyspace);
+    since_drop += backup->map.keyspace(keyspace) == nullptr ? 1 : 0;
+    exclusions += omitted != backup->omitted.end() && omitted->second == Omission::excluded ? 1 : 0;
+  }
+  return copies + since_drop + (copies > 0 ? exclusions : 0) >= count;
+}
+
+std::set<ino_t> data_files_of(const ListedBackup& listed) {
+  std::set<ino_t> files;
+  if (!listed.backup) return files;
+  for (const auto& [name, saved] : listed.backup->saved) {
+    struct stat status {};
+    for (size_t i = 0; i < saved.files.size(); ++i)
+      if (::stat(listed.backup->file_path(name, i).c_str(), &status) == 0)
+        files.insert(status.st_ino);
+  }
+  return files;
+}
+
+}  // namespace
 
 std::vector<std::string> surplus_backups(const std::vector<ListedBackup>& all,
                                          const ClusterMap& map, uint64_t count,
                                          ChainVerifier& verifier, const Messages& messages) {
-  std::set<std::string> unsaved;
-  for (const Keyspace& keyspace : map.keyspaces) unsaved.insert(keyspace.name);
+  std::vector<KeptBackup> kept;
   std::vector<std::string> surplus;
   uint64_t whole = 0;
   for (const ListedBackup& listed : all) {
@@ -19,23 +56,31 @@ std::vector<std::string> surplus_backups(const std::vector<ListedBackup>& all,
     }
     const Backup& backup = *listed.backup;
     if (backup.map.cluster != map.cluster) continue;
-    const bool is_recent = whole < count;
-    bool is_needed = is_recent, is_whole = true;
+    if (whole >= count && std::ranges::all_of(backup.saved, [&](const auto& each) {
+          return is_replaced(each.first, kept, count);
+        })) {
+      surplus.insert(surplus.begin(), backup.path);
+      continue;
+    }
+    kept.push_back({&backup, {}});
     for (const auto& [name, saved] : backup.saved) {
-      if (!is_recent && !unsaved.contains(name)) continue;
-      // Even a damaged copy stays as long as there is no newer sound one.
-      is_needed = true;
       if (const auto files = verifier.verify(backup, name)) {
-        unsaved.erase(name);
+        kept.back().sound.insert(name);
       } else {
-        is_whole = false;
         messages.say("warning: --keep does not count a damaged backup: " + files.error().what);
       }
     }
-    whole += is_whole ? 1 : 0;
-    if (!is_needed) surplus.insert(surplus.begin(), backup.path);
+    whole += kept.back().sound.size() == backup.saved.size() ? 1 : 0;
   }
   return surplus;
+}
+
+void spare_linked_backups(const std::vector<ListedBackup>& all, std::vector<std::string>* surplus) {
+  std::set<ino_t> staying;
+  for (const ListedBackup& listed : all)
+    if (!contains(*surplus, listed.path)) staying.merge(data_files_of(listed));
+  for (const ListedBackup& listed : all)
+    if (std::ranges::includes(staying, data_files_of(listed))) std::erase(*surplus, listed.path);
 }
 
 }  // namespace kv

@@ -10,12 +10,20 @@
 
 namespace kv {
 
-/// Returns the paths of the backups of `map`'s cluster that are older than its newest `count` whole
-/// ones, oldest first. It spares the last backup with a sound copy of each keyspace of `map`. It
-/// also spares those of other clusters, so that a new, empty cluster cannot displace them. It
-/// warns of the damaged backups that it spares. REQUIRES: `all` is sorted newest first.
+/// Returns the paths of the backups that newer ones have replaced, oldest first. These stay:
+///
+/// - the newest `count` whole backups, and the damaged ones among them, of which it warns;
+/// - the newest `count` sound copies of each keyspace. Backups from after its drop count as copies.
+///   So do those that exclude it, but they never displace its last copy;
+/// - those of other clusters than `map`'s, so that a new, empty cluster cannot displace them.
+///
+/// REQUIRES: `all` is sorted newest first.
 std::vector<std::string> surplus_backups(const std::vector<ListedBackup>& all,
                                          const ClusterMap& map, uint64_t count,
                                          ChainVerifier& verifier, const Messages& messages);
+
+/// Takes the backups out of `surplus` whose removal would free no data, because backups that stay
+/// have links to all of it.
+void spare_linked_backups(const std::vector<ListedBackup>& all, std::vector<std::string>* surplus);
 
 }  // namespace kv

@@ -3,6 +3,7 @@
 #include <filesystem>
 
 #include <fcntl.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -43,7 +44,9 @@ Result<std::unique_ptr<BackupStore>> BackupStore::open(const std::string& direct
   auto lock = store->files_.lock_directory(directory);
   if (!lock && lock.error().kind == ErrorKind::locked)
     return fail(ErrorKind::locked, directory + ": another kv-backup is writing there");
-  if (!lock && ::stat(lock_file.c_str(), &status) == 0 && status.st_uid != ::geteuid())
+  if (!lock && lock.error().kind != ErrorKind::no_space &&
+      (::stat(lock_file.c_str(), &status) == 0 || ::stat(directory.c_str(), &status) == 0) &&
+      status.st_uid != ::geteuid())
     return fail(ErrorKind::io,
                 lock.error().what + ": it belongs to another user; use chown -R on " + directory);
   KV_ASSIGN(store->lock_, std::move(lock).map_error(store_error));
@@ -127,6 +130,9 @@ Status BackupStore::remove(const std::string& path) {
   // Files that cannot be removed would block the name under which the next backup is written.
   if (::access(path.c_str(), R_OK | W_OK | X_OK) != 0)
     return fail(store_error(posix_error(path, "remove", errno)));
+  const Descriptor manifest(::open((path + "/MANIFEST").c_str(), O_RDWR | O_CLOEXEC));
+  if (::flock(manifest.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+    return fail(ErrorKind::locked, path + " is being read, and stays until the next run");
   KV_TRY(remove_partial());
   KV_TRY(files_.rename(path, partial()).map_error(store_error));
   KV_TRY(files_.sync_directory(directory_).map_error(store_error));

@@ -39,6 +39,7 @@ class BackupStore {
   Status commit(Backup* backup);
 
   /// Removes an existing backup, and a new one that was not committed.
+  /// More errors: locked (it is being read).
   Status remove(const std::string& path);
 
  private:

@@ -51,6 +51,7 @@ Result<ExitCode> print_as_scan(KeySource& keys, RecordWriter& writer, const Mess
 struct OpenedBackup {
   std::unique_ptr<KeySource> keys;
   std::string name;  ///< Of the keyspace and the backup.
+  std::shared_ptr<Descriptor> read_lock;
 };
 
 Result<OpenedBackup> open_verified(const DumpOptions& options, const ClientFlags& flags) {
@@ -59,7 +60,8 @@ Result<OpenedBackup> open_verified(const DumpOptions& options, const ClientFlags
   KV_ASSIGN(const Backup backup, find_backup({*options.from, options.as_of, keyspace}));
   KV_TRY(ChainVerifier().verify(backup, keyspace));
   KV_ASSIGN(auto keys, open_chain(backup, keyspace, options.scan.prefix.value_or("")));
-  return OpenedBackup{std::move(keys), "keyspace " + keyspace + " of backup " + backup.path};
+  return OpenedBackup{std::move(keys), "keyspace " + keyspace + " of backup " + backup.path,
+                      backup.read_lock};
 }
 
 Result<ExitCode> dump_backup(const DumpOptions& options, const ClientFlags& flags,
@@ -76,6 +78,7 @@ Result<ExitCode> dump_backup(const DumpOptions& options, const ClientFlags& flag
 Result<ExitCode> print_backup(const DumpOptions& options, const ClientFlags& flags,
                               const Messages& messages) {
   const Result<OpenedBackup> backup = open_verified(options, flags);
+  if (backup) messages.say("reading " + backup->name);
   Output output;
   RecordWriter writer(output, RecordFormat::json_lines);
   Result<ExitCode> code = backup.and_then(

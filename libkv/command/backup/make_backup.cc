@@ -51,6 +51,10 @@ class BackupRun {
       KV_ASSIGN(const size_t removed,
                 remove_surplus(map, std::max<uint64_t>(*options_.keep - 1, 1), true));
       if (removed > 0) written = write_backup(map);
+      if (removed == 0)
+        written.error().what +=
+            "; the backups that --keep retains need all data that is there, so free other space, "
+            "or use another directory";
     }
     if (!written) return fail(written.error().kind, "no backup was made: " + written.error().what);
     ExitCode code = ExitCode::done;
@@ -74,10 +78,14 @@ class BackupRun {
 
   Result<size_t> remove_surplus(const ClusterMap& map, uint64_t count, bool disk_is_full) {
     KV_ASSIGN(const auto all, list_backups(options_.directory));
-    const std::vector<std::string> paths = surplus_backups(all, map, count, verifier_, messages_);
+    std::vector<std::string> paths = surplus_backups(all, map, count, verifier_, messages_);
+    if (disk_is_full) spare_linked_backups(all, &paths);
     for (const std::string& path : paths) {
-      KV_TRY(store_.remove(path));
-      if (disk_is_full) {
+      const Status removed = store_.remove(path);
+      if (!removed && removed.error().kind != ErrorKind::locked) return fail(removed.error());
+      if (!removed) {
+        inform(removed.error().what);
+      } else if (disk_is_full) {
         messages_.say("warning: the disk is full, so " + path +
                       " was removed before the new backup");
       } else {
@@ -99,13 +107,11 @@ class BackupRun {
         omit(name, Omission::excluded);
       } else if (!options_.keyspaces.empty() && !contains(options_.keyspaces, name)) {
         omit(name, Omission::unselected);
-      } else if (const Status saved = save(name); !saved) {
-        const ExitCode code = exit_code_of(saved.error().kind);
-        if (code == ExitCode::local || code == ExitCode::denied) return saved;
-        note_failure(name, saved.error());
+      } else {
+        KV_TRY(save_or_omit(keyspace));
       }
     }
-    KV_TRY(check_for_changed_keyspaces());
+
     if (backup_.saved.empty() && !failures_.empty()) {
       const auto& [name, error] = *failures_.begin();
       return fail(error.kind, "keyspace " + name + ": " + error.what);
@@ -113,18 +119,21 @@ class BackupRun {
     return store_.commit(&backup_);
   }
 
-  Status check_for_changed_keyspaces() {
-    KV_ASSIGN(const HeldMap after, held_map(session_));
-    for (const Keyspace& keyspace : backup_.map.keyspaces) {
-      const std::string& name = keyspace.name;
-      const Keyspace* now = after.map.keyspace(name);
-      const bool was_wanted = backup_.saved.contains(name) || failures_.contains(name);
-      if (now == nullptr && failures_.erase(name) > 0) {
-        omit(name, Omission::dropped);
-        inform("keyspace " + name + " was dropped meanwhile, and is not in the backup");
-      } else if (now != nullptr && now->id != keyspace.id && was_wanted) {
-        note_failure(name, {ErrorKind::unavailable, "it was emptied or recreated meanwhile"});
-      }
+  /// Fails only for what would also prevent the backup of the other keyspaces.
+  Status save_or_omit(const Keyspace& keyspace) {
+    const std::string& name = keyspace.name;
+    Status saved = save(name);
+    const ExitCode code = saved ? ExitCode::done : exit_code_of(saved.error().kind);
+    if (code == ExitCode::local || code == ExitCode::denied) return saved;
+    const Result<HeldMap> after = held_map(session_);
+    const Keyspace* now = after ? after->map.keyspace(name) : &keyspace;
+    if (now != nullptr && now->id != keyspace.id) {
+      note_failure(name, {ErrorKind::unavailable, "it was emptied or recreated meanwhile"});
+    } else if (now == nullptr && !saved) {
+      omit(name, Omission::dropped);
+      inform("keyspace " + name + " was dropped meanwhile, and is not in the backup");
+    } else if (!saved || !after) {
+      note_failure(name, saved ? after.error() : saved.error());
     }
     return {};
   }

@@ -30,8 +30,7 @@ Result<std::vector<KeyspaceStep>> plan_keyspaces(Session& session, const Backup&
   for (const Keyspace& keyspace : backup.map.keyspaces) {
     if ((only && *only != keyspace.name) || !backup.saved.contains(keyspace.name)) continue;
     const Keyspace* there = present.keyspace(keyspace.name);
-    if (there != nullptr && there->is_read_only)
-      return fail(ErrorKind::denied, read_only_text(keyspace.name));
+
     KV_TRY(ChainVerifier().verify(backup, keyspace.name));
     session.use_keyspace(keyspace.name);
     // A protected keyspace cannot be created anew, even if it is empty.
@@ -125,6 +124,12 @@ Result<ExitCode> restore_backup(Session& session, const RestoreOptions& options,
   Output output;
   KV_TRY(output.write(plan));
   KV_TRY(output.flush());
+  for (const KeyspaceStep& step : steps) {
+    const Keyspace* there = held.map.keyspace(step.wanted.name);
+    if (there == nullptr || !there->is_read_only) continue;
+    if (!options.dry_run) return fail(ErrorKind::denied, read_only_text(there->name));
+    messages.say(read_only_text(there->name));
+  }
   if (options.dry_run) return only ? ExitCode::done : report_failed_keyspaces(backup, messages);
 
   for (const KeyspaceStep& step : steps) {

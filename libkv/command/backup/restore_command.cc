@@ -1,6 +1,7 @@
 #include "libkv/command/backup/restore_command.h"
 
 #include <algorithm>
+#include <cstdio>
 #include <memory>
 #include <utility>
 
@@ -109,11 +110,13 @@ class Restore {
 
   ExitCode run(KeySource& reader) {
     Status read = open_resume_file();
+    if (read && options_.is_range()) read = learn_keyspace();
     if (read) read = read_all(reader);
     gets_.finish();
     puts_.finish();
     progress_.clear();
     if (resume_) note(resume_->finish());
+    if (read && !lacks_keyspace_) read = check_keyspace_is_the_same();
     if (!read) tell_end(read.error());
     if (read && resume_ && figures_.read < resume_->settled()) tell_short_input();
     if (!local_) code_ = combine(code_, tell_failure(messages_, local_.error()));
@@ -185,6 +188,7 @@ class Restore {
                     {ErrorKind::invalid, "a linearizable key has one value, and the dump has " +
                                              std::to_string(dumped.size()) +
                                              ": merge them first, as kv-merge does"});
+    if (const Status known = learn_keyspace(); !known) return refuse(*key, known.error());
     const bool is_part = is_part_of(there, dumped);
     // A range has been compared already, with more replicas than this get has asked.
     if (is_part && there.size() == dumped.size() && !options_.is_range()) {
@@ -197,18 +201,35 @@ class Restore {
       ++figures_.kept;
       return settle(key->number);
     }
-    if (const Status known = learn_ttl(); !known) return refuse(*key, known.error());
-    put(key, done.record.context);
+
+    put(key, done.record);
   }
 
-  Status learn_ttl() {
-    if (keyspace_has_ttl_) return {};
+  Result<Report> describe_keyspace() {
     const auto& settings = session_.settings();
     KV_ASSIGN(const Report all,
               list_keyspaces(session_.client(), session_.clock(), settings.timeout));
-    KV_ASSIGN(const Report keyspace, keyspace_of(all, settings.keyspace));
+    return keyspace_of(all, settings.keyspace);
+  }
+
+  Status learn_keyspace() {
+    if (keyspace_has_ttl_) return {};
+    KV_ASSIGN(const Report keyspace, describe_keyspace());
     keyspace_has_ttl_ = has_ttl(keyspace);
+    keyspace_id_ = number_at(keyspace, {"id"});
     return {};
+  }
+
+  Status check_keyspace_is_the_same() {
+    if (!keyspace_id_) return {};
+    const Result<Report> keyspace = describe_keyspace();
+    if (!keyspace && keyspace.error().kind != ErrorKind::not_found) return fail(keyspace.error());
+    if (keyspace && number_at(*keyspace, {"id"}) == keyspace_id_) return {};
+    // The keys that the file counts as done are gone.
+    if (options_.resume) static_cast<void>(std::remove(options_.resume->c_str()));
+    return fail(ErrorKind::unavailable,
+                "keyspace " + session_.settings().keyspace +
+                    " was emptied or dropped meanwhile, so restored keys are missing");
   }
 
   msg::ClientPut new_put(const Restored& key) {
@@ -226,7 +247,7 @@ class Restore {
     puts_.add(key, std::move(put), key->dumped.key.size() + 200);
   }
 
-  void put(const RestoredPointer& key, const CausalContext& there) {
+  void put(const RestoredPointer& key, const Record& there) {
     const std::vector<DumpedSibling>& siblings = key->dumped.siblings;
     key->puts_left = siblings.size();
     for (const DumpedSibling& sibling : siblings) {
@@ -234,15 +255,23 @@ class Restore {
       put.value = sibling.value;
       if (sibling.expiry || keyspace_has_ttl_ == true)
         session_.expire_at(sibling.expiry.value_or(kNeverExpires), &put);
-      if (siblings.size() > 1) {
+      // --keep-existing must not replace a value that was written since the get.
+      if (options_.keep_existing && there.kind == RecordKind::linearizable) {
+        put.condition = ConditionKind::absent;
+      } else if (siblings.size() > 1 ||
+                 (options_.keep_existing && there.kind == RecordKind::causal)) {
         put.mode = PutMode::over_context;
-        put.context = there;
+        put.context = there.context;
       }
       puts_.add(key, std::move(put), key->dumped.key.size() + sibling.value.size() + 200);
     }
   }
 
   void take_put(Restored& key, const msg::PutDone& done) {
+    if (done.answer == Answer::conflict && options_.keep_existing && key.puts_left == 1) {
+      ++figures_.kept;
+      return settle(key.number);
+    }
     if (done.answer != Answer::ok) key.error = error_of_change(done.answer, done.detail);
     if (--key.puts_left > 0) return;
     if (key.error) return refuse(key, *key.error);
@@ -325,9 +354,10 @@ class Restore {
   std::unique_ptr<ResumeFile> resume_;
   bool is_resumed_ = false;
   std::optional<bool> keyspace_has_ttl_;  ///< Asked before the first put.
-  bool lacks_keyspace_ = false;           ///< It does not exist: no more of the dump is read.
-  bool lacks_time_ = false;               ///< The cluster's time is unknown: the same.
-  Status local_;                          ///< The first failure of the file of --resume.
+  std::optional<uint64_t> keyspace_id_;
+  bool lacks_keyspace_ = false;  ///< It does not exist: no more of the dump is read.
+  bool lacks_time_ = false;      ///< The cluster's time is unknown: the same.
+  Status local_;                 ///< The first failure of the file of --resume.
   SharedBytes last_key_;
   Figures figures_;
   ExitCode code_ = ExitCode::done;

@@ -39,7 +39,8 @@ struct RestoreOptions {
 };
 
 inline constexpr const char* kRestoreIsIncomplete =
-    "the restore is incomplete: run the same command again to continue";
+    "the restore is incomplete: if the cluster has failed, see kv-status; then run the same "
+    "command again";
 
 /// Removes the siblings that have expired by the cluster's time. Errors: unavailable.
 Status drop_expired(Session& session, DumpedKey* key);

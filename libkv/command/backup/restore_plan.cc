@@ -98,9 +98,12 @@ Result<KeyspaceStep> plan_keyspace(const ClusterMap& saved_map, const std::strin
   if (present.keyspace(name) != nullptr) there = settings_in(present, name);
   if (there && !is_empty) {
     if (kind_text(*there) != kind_text(saved))
-      return fail(ErrorKind::invalid, "keyspace " + name + " has keys, and is " +
-                                          kind_text(*there) + ", but the backup's is " +
-                                          kind_text(saved) + ": drop it first");
+      return fail(ErrorKind::invalid,
+                  "keyspace " + name +
+                      (present.keyspace(name)->is_protected ? " is protected, and is "
+                                                            : " has keys, and is ") +
+                      kind_text(*there) + ", but the backup's is " + kind_text(saved) +
+                      ": drop it first");
     step.wanted = with_copies(saved, *there->n);
     step.wanted.counts = there->counts;
     step.wanted.groups = there->groups;

@@ -44,6 +44,10 @@ class RangeChanges final : public KeySource {
     }
   }
 
+  bool has_found_keys() const {
+    return to_restore_ + to_delete_ + unchanged_ + expired_ + kept_ > 0;
+  }
+
   std::string text() const {
     std::string text =
         std::to_string(to_restore_) + (options_.dry_run ? " to restore, " : " restored, ") +
@@ -76,7 +80,8 @@ class RangeChanges final : public KeySource {
   uint64_t to_restore_ = 0, to_delete_ = 0, unchanged_ = 0, expired_ = 0, kept_ = 0;
 };
 
-Status check_range_target(Session& session, const RestoreOptions& options) {
+Status check_range_target(Session& session, const RestoreOptions& options,
+                          const Messages& messages) {
   const std::string& name = session.settings().keyspace;
   KV_ASSIGN(const Report all,
             list_keyspaces(session.client(), session.clock(), session.settings().timeout));
@@ -85,8 +90,9 @@ Status check_range_target(Session& session, const RestoreOptions& options) {
     return fail(ErrorKind::invalid,
                 "no keyspace " + printable(name) +
                     ": create it, or restore all of it without --prefix and --exact");
-  if (flag_at(*keyspace, {"read_only"}) && !options.dry_run)
-    return fail(ErrorKind::denied, read_only_text(name));
+  if (!flag_at(*keyspace, {"read_only"})) return {};
+  if (!options.dry_run) return fail(ErrorKind::denied, read_only_text(name));
+  messages.say(read_only_text(name));
   return {};
 }
 
@@ -96,7 +102,7 @@ Result<ExitCode> restore_range(Session& session, const RestoreOptions& options,
                                const Messages& messages) {
   const std::string& name = session.settings().keyspace;
   KV_ASSIGN(const Backup backup, find_backup({*options.from, options.as_of, name}));
-  KV_TRY(check_range_target(session, options));
+  KV_TRY(check_range_target(session, options, messages));
   KV_TRY(ChainVerifier().verify(backup, name));
   KV_ASSIGN(const auto saved, open_chain(backup, name, options.prefix.value_or("")));
   Output output;
@@ -113,7 +119,11 @@ Result<ExitCode> restore_range(Session& session, const RestoreOptions& options,
     messages.say(kRestoreIsIncomplete);
     return code;
   }
-  const std::string range = options.prefix ? ", prefix " + printable(*options.prefix) : "";
+  if (options.prefix && !changes.has_found_keys())
+    messages.say(
+        "warning: neither the backup nor the keyspace has a key with this prefix, which is taken "
+        "literally");
+  const std::string range = options.prefix ? ", prefix '" + printable(*options.prefix) + "'" : "";
   return print(messages, "  keyspace " + name + range + ": " + changes.text() + "\n");
 }
 

@@ -70,7 +70,7 @@ class BackupDirectory : public ::testing::Test {
   }
 
   std::string root_ = ::testing::TempDir() + "kv-backups-XXXXXX", warnings_;
-  const ClusterMap map_ = *with_keyspace(map_with(3, {}), {.name = "cache"});
+  ClusterMap map_ = *with_keyspace(map_with(3, {}), {.name = "cache"});
 };
 
 TEST_F(BackupDirectory, TheLatestIsFoundAlthoughANewHostCountsFromOne) {
@@ -126,6 +126,16 @@ TEST_F(BackupDirectory, TheLastSoundCopyOfAKeyspaceStays) {
   EXPECT_EQ(surplus(1), (Paths{made[0], made[1], made[3]}));
   std::filesystem::resize_file(made[2] + "/cache.dump", 30);
   EXPECT_EQ(surplus(1), (Paths{made[0], made[3]}));
+}
+
+TEST_F(BackupDirectory, FailedRunsDoNotAgeAKeyspacesBackupsEvenIfItIsThenDropped) {
+  const Paths made = {save(1), save(2), save(3, Omission::failed), save(4, Omission::failed)};
+  EXPECT_EQ(surplus(2), Paths{});
+  map_ = *without_keyspace(map_, "cache");
+  save(5);
+  EXPECT_EQ(surplus(2), (Paths{made[0], made[2]}));
+  save(6);
+  EXPECT_EQ(surplus(2), made);
 }
 
 TEST_F(BackupDirectory, ADamagedBackupDoesNotCount) {
