@@ -27,14 +27,16 @@ _COMMAND_ runs without a shell, with the stdin, stdout and stderr of *kv-lock*. 
 ended, including those in the background or in other process groups. *kv-lock* does not wait for descendants that have started a session of their own.
 
 *kv-lock* forwards SIGHUP, SIGINT, SIGQUIT and SIGTERM to the command and its descendants, except daemons that have detached from it. It forwards
-SIGUSR1, SIGUSR2 and SIGALRM to the command alone.
+SIGUSR1, SIGUSR2 and SIGALRM to the command alone. If the command fails after one of the first four, the descendants in other sessions that got it
+are killed before the lock is released.
 
 Without a controlling terminal, as under cron, the command has a process group of its own. On a terminal it is a part of the shell's job, as under *flock*(1):
 
 - It can prompt, also within a pipeline.
 - If it fails after Ctrl-C, *kv-lock* releases the lock and ends by SIGINT, so that a script or loop around it stops, too. If the command
-  catches Ctrl-C and later exits 0, so does *kv-lock*.
-- Ctrl-Z suspends the job. The lock is still renewed, so it stays taken until the job is resumed and ends.
+  catches Ctrl-C and later exits 0, so does *kv-lock*. If only background children are left, a second Ctrl-C sends them SIGTERM.
+- Ctrl-Z suspends the job. The lock is still renewed, so it stays taken until the job is resumed and ends. SIGSTOP, which some editors send to their job,
+  stops the renewals, too.
 
 ## When the lock cannot be renewed
 

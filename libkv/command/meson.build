@@ -65,6 +65,7 @@ cold_sources += files(
   'backup/restore_plan.cc',
   'backup/restore_range.cc',
   'lock/descendants.cc',
+  'lock/group_witness.cc',
   'lock/guarded_command.cc',
   'lock/lease.cc',
   'lock/lock_command.cc',

@@ -210,7 +210,7 @@ on_terminal() {
 @test "on a terminal it behaves like flock: Ctrl-C ends a script, prompts work in pipes, a hangup frees the lock" {
   use_shared_locks
   local scenario
-  for scenario in interrupt prompts hangup background_child; do
+  for scenario in interrupt prompts hangup background_child group_signal; do
     on_terminal "$scenario" 'flock file'
     on_terminal "$scenario" 'kv-lock --ttl 10m job --'
   done
@@ -254,6 +254,24 @@ has_ended() {
     assert_holder_exits 124
     has_ended "$(<daemon.pid)"
   done
+}
+
+@test "a job in a session of its own does not outlast a command that was terminated" {
+  use_shared_locks
+  echo 'trap "" TERM; echo $$ >daemon.pid; exec sleep 300' >job
+  kv-lock --ttl 10m job -- sh -c 'setsid -w sh job; true' 3>&- &
+  holder=$!
+  await 30 test -s daemon.pid
+  kill "$holder"
+  assert_holder_exits 143
+  has_ended "$(<daemon.pid)"
+}
+
+# bats test_tags=faults
+@test "a job survives a suspension that outlasts the ttl" {
+  use_shared_locks
+  echo 'kv-lock --wait 16s job -- true; [ $? = 123 ]' >while_suspended
+  on_terminal job_control 'kv-lock --ttl 15s job --'
 }
 
 @test "under cron, --hold makes a job run once, and the other hosts are silent" {

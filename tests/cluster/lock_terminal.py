@@ -14,6 +14,15 @@ import time
 PROMPT = "ready> "
 # The echo of a typed line must not match what its command prints.
 ASKS = """sh -c 'echo na""me? >&2; read -r name </dev/tty; echo "hello $name"'"""
+COUNTS_SIGNALS = """
+import signal
+awaited = {signal.SIGUSR1, signal.SIGUSR2}
+signal.pthread_sigmask(signal.SIG_BLOCK, awaited)
+print("begun")
+while signal.sigwait(awaited) == signal.SIGUSR1:
+    print("got SIGUSR1")
+print("got SIGUSR2")
+"""
 
 
 class Terminal:
@@ -80,9 +89,21 @@ def hangup(lock):
 
 
 def background_child(lock):
+    with open("child", "w") as script:
+        script.write("while kill -0 $1 2>/dev/null; do sleep .05; done\n"
+                     f"{lock.replace(' ', ' -n -E 77 ', 1)} true; echo code $?\n")
+    Terminal().type(f"{lock} sh -c 'sh child $$ &'\n", "code 77")
+
+
+def group_signal(lock):
+    with open("counts.py", "w") as script:
+        script.write(COUNTS_SIGNALS)
     terminal = Terminal()
-    terminal.type(f"{lock} sh -c '(until [ -e go ]; do sleep .05; done; rm go) & echo be''gun' &\n", "begun")
-    terminal.type(f"touch go; {lock} [ -e go ]; echo code $?\n", "code 1", PROMPT)
+    terminal.type(f"{lock} {sys.executable} counts.py &\n", "begun")
+    terminal.type("kill -USR1 %1\n", "got SIGUSR1")
+    # kv-lock forwards signals in order, so a duplicate would come before this one. flock has died by now.
+    target = "-$!" if lock.startswith("flock") else "$!"
+    assert "got" not in terminal.type(f"kill -USR2 -- {target}\n", "got SIGUSR2")
 
 
 if __name__ == "__main__":

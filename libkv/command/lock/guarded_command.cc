@@ -76,10 +76,11 @@ struct Launch {
   const Messages& messages;
   sigset_t mask{};  ///< The one that kv-lock was started with.
   pid_t session = ::getsid(0), shared_group = ::getpgrp();  ///< Both are kv-lock's.
+  bool has_terminal = Descriptor(::open("/dev/tty", O_RDONLY | O_NONBLOCK)).valid();
 };
 
 [[noreturn]] void become_command(const Launch& launch, pid_t guard, int socket) {
-  if (!Descriptor(::open("/dev/tty", O_RDONLY | O_NONBLOCK)).valid()) ::setpgid(0, 0);
+  if (!launch.has_terminal) ::setpgid(0, 0);
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::getppid() != guard) ::_exit(kCannotRun);
   send_message(socket, ::getpid());
@@ -94,14 +95,13 @@ struct Launch {
   ::_exit(error == ENOENT ? kNotFound : kCannotRun);
 }
 
-/// Kills all descendants of this process but `spared`. Returns one that has survived, or 0.
-pid_t kill_descendants(pid_t shared_group, const std::vector<Descendant>& spared = {}) {
+/// Kills the chosen descendants of this process. Returns one that has survived, or 0.
+pid_t kill_descendants(pid_t shared_group,
+                       const std::function<bool(const Descendant&)>& is_chosen) {
   constexpr int kAttempts = 100, kPauseMilliseconds = 10;
   for (int attempt = 0;; ++attempt) {
     std::vector<Descendant> left = descendants_of(::getpid(), 0);
-    std::erase_if(left, [&](const Descendant& each) {
-      return std::ranges::count(spared, each.id, &Descendant::id) > 0;
-    });
+    std::erase_if(left, std::not_fn(is_chosen));
     if (left.empty()) return 0;
     if (attempt == kAttempts) return left.front().id;
     signal_processes(left, shared_group, SIGKILL);
@@ -135,7 +135,8 @@ class Guard {
       socket = -1;
       deadline = {now, std::min(deadline.kill, clock.now() + kOrphanGrace)};
     }
-    return {*code_, was_stopped, was_stopped ? kill_descendants(launch_.shared_group) : 0};
+    if (!was_stopped) return {*code_};
+    return {*code_, true, kill_descendants(launch_.shared_group, [](const auto&) { return true; })};
   }
 
  private:
@@ -219,6 +220,7 @@ Result<std::unique_ptr<GuardedCommand>> GuardedCommand::start(const std::vector<
   ::sigprocmask(SIG_BLOCK, &children, nullptr);
   command->signals_ = ::signalfd(-1, &passed, SFD_CLOEXEC | SFD_NONBLOCK);
   command->suspensions_ = ::signalfd(-1, &suspending, SFD_CLOEXEC);
+  if (launch.has_terminal) command->witness_.emplace();
   std::array<int, 2> ends{};
   if (command->signals_ < 0 || command->suspensions_ < 0 ||
       ::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0)
@@ -250,7 +252,10 @@ std::optional<End> GuardedCommand::wait(Instant until,
   do {
     const auto [has_ended, has_signal, is_suspended] =
         poll_descriptors(socket_, signals_, suspensions_, until - clock_.now());
-    if (has_signal || has_ended) forward_signals();
+    while (const std::optional<signalfd_siginfo> info = take_signal(signals_)) {
+      const auto signal = static_cast<int>(info->ssi_signo);
+      forward(signal, info->ssi_code == SI_KERNEL && (signal == SIGINT || signal == SIGQUIT));
+    }
     if (has_ended) return collect();
     if (is_suspended) {
       suspend_process(while_suspended);
@@ -260,29 +265,36 @@ std::optional<End> GuardedCommand::wait(Instant until,
   return std::nullopt;
 }
 
-void GuardedCommand::forward_signals() {
-  while (const std::optional<signalfd_siginfo> info = take_signal(signals_)) {
-    const auto signal = static_cast<int>(info->ssi_signo);
-    const bool interrupts = signal == SIGINT || signal == SIGQUIT;
-    const bool was_typed = interrupts && info->ssi_code == SI_KERNEL;
-    if (interrupts) {
-      interrupt_ = signal;
-      interrupt_was_typed_ = was_typed;
-    }
-    std::vector<Descendant> targets = descendants_of(guard_, ::getsid(0));
-    // /proc may be missing, or hide the processes of other users.
-    if (::getsid(command_) == ::getsid(0)) targets.push_back({command_, ::getpgid(command_)});
-    if (!interrupts && signal != SIGHUP && signal != SIGTERM) {
-      // Children that do not expect it would be killed.
-      if (std::ranges::count(targets, command_, &Descendant::id) > 0) ::kill(command_, signal);
-      continue;
-    }
-    // The terminal has signalled this process group itself.
-    std::erase_if(targets, [&](const Descendant& each) {
-      return (each.is_daemon && each.group != command_) || (was_typed && each.group == ::getpgrp());
-    });
-    signal_processes(targets, ::getpgrp(), signal);
+void GuardedCommand::forward(int signal, bool was_typed) {
+  const bool reached_group = (witness_ && witness_->take(signal)) || was_typed;
+  const auto has_got_it = [&](const Descendant& each) {
+    return reached_group && each.group == ::getpgrp();
+  };
+  std::vector<Descendant> targets = descendants_of(guard_, ::getsid(0));
+  // /proc may be missing, or hide the processes of other users.
+  const Descendant command{command_, ::getpgid(command_), ::getsid(command_) == ::getsid(0)};
+  if (command.is_in_session) targets.push_back(command);
+  const bool command_runs = std::ranges::count(targets, command_, &Descendant::id) > 0;
+  if (signal == SIGUSR1 || signal == SIGUSR2 || signal == SIGALRM) {
+    // Children that do not expect it would be killed.
+    if (command_runs && !has_got_it(command)) ::kill(command_, signal);
+    return;
   }
+  std::erase_if(targets,
+                [&](const Descendant& each) { return each.is_daemon && each.group != command_; });
+  // A shell's background jobs ignore Ctrl-C, and would keep the terminal busy.
+  if (was_typed && interrupt_was_typed_ && !command_runs)
+    return signal_processes(targets, ::getpgrp(), SIGTERM);
+  if (signal == SIGINT || signal == SIGQUIT) {
+    interrupt_ = signal;
+    interrupt_was_typed_ = was_typed;
+  }
+  for (const Descendant& each : targets) {
+    if (!each.is_in_session) signalled_groups_.insert(each.group);
+    if (has_got_it(each)) ::kill(each.id, SIGCONT);
+  }
+  std::erase_if(targets, has_got_it);
+  signal_processes(targets, ::getpgrp(), signal);
 }
 
 End GuardedCommand::collect() {
@@ -290,8 +302,16 @@ End GuardedCommand::collect() {
   ::waitpid(guard_, nullptr, 0);
   if (!end) {
     ::kill(-command_, SIGKILL);
-    return {kBySignal + SIGKILL, true, kill_descendants(::getpgrp(), inherited_)};
+    const auto is_own = [this](const Descendant& each) {
+      return std::ranges::count(inherited_, each.id, &Descendant::id) == 0;
+    };
+    return {kBySignal + SIGKILL, true, kill_descendants(::getpgrp(), is_own)};
   }
+  // su gives up on a job that is slow to end, which must not run on under the next holder.
+  if (end->code != 0 && !end->was_stopped && !signalled_groups_.empty())
+    end->survivor = kill_descendants(::getpgrp(), [this](const Descendant& each) {
+      return signalled_groups_.contains(each.group);
+    });
   // Programs such as ssh catch Ctrl-C, and exit with a code of their own. One that succeeds after
   // Ctrl-C has used it for something else, as an editor does.
   if (interrupt_was_typed_ && end->code != 0) end->interrupt = interrupt_;

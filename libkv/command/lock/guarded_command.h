@@ -14,6 +14,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,7 @@
 #include "libkv/base/environment.h"
 #include "libkv/cli/message.h"
 #include "libkv/command/lock/descendants.h"
+#include "libkv/command/lock/group_witness.h"
 
 namespace kv {
 
@@ -58,7 +60,7 @@ class GuardedCommand {
 
  private:
   explicit GuardedCommand(Clock& clock) : clock_(clock) {}
-  void forward_signals();
+  void forward(int signal, bool was_typed);
   End collect();
 
   Clock& clock_;
@@ -66,7 +68,9 @@ class GuardedCommand {
   pid_t guard_ = 0, command_ = 0;
   int interrupt_ = 0;  ///< The last SIGINT or SIGQUIT.
   bool interrupt_was_typed_ = false;
-  std::vector<Descendant> inherited_;  ///< Children of the shell that has become kv-lock.
+  std::optional<GroupWitness> witness_;  ///< Set if the command is in this process group.
+  std::set<pid_t> signalled_groups_;     ///< Those in other sessions that were asked to end.
+  std::vector<Descendant> inherited_;    ///< Children of the shell that has become kv-lock.
 };
 
 }  // namespace kv

@@ -62,7 +62,7 @@ class LockCommand {
       return fail(acquired.error());
     }
     const Result<GuardedCommand::End> end = run_command();
-    if (end && end->was_stopped) report_stop(*end);
+    if (end) report_stop(*end);
     if (end && !end->was_stopped && end->code == 0 && options_.hold) {
       leave_taken();
     } else if (const Status released = lease_->release(); !released) {
@@ -150,11 +150,13 @@ class LockCommand {
   }
 
   void report_stop(const GuardedCommand::End& end) const {
-    const std::string what = end.survivor == 0
-                                 ? "the command was stopped, as"
-                                 : "process " + std::to_string(end.survivor) +
-                                       " of the command could not be stopped, although";
-    messages_.say(options_.key, what + " the lock could not be renewed: " + trouble_);
+    if (end.was_stopped)
+      messages_.say(options_.key,
+                    std::string(end.survivor == 0 ? "the command was stopped, as " : "") +
+                        "the lock could not be renewed: " + trouble_);
+    if (end.survivor != 0)
+      messages_.say(options_.key, "process " + std::to_string(end.survivor) +
+                                      " of the command could not be stopped");
   }
 
   void leave_taken() {
