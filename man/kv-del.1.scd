@@ -63,7 +63,7 @@ values may need a longer *--timeout*.
 	a last-write-wins keyspace. In a linearizable keyspace, this is the same as *--if-context*.
 
 *--if-present*
-	Delete only if the key exists; otherwise exit 5. All three conditions need a linearizable keyspace.
+	Delete only if the key exists; otherwise exit 5. This and the next two options need a linearizable keyspace.
 
 *--if-absent*
 	Succeed only if the key does not exist. This never deletes a value.

@@ -46,8 +46,8 @@ with *--rejects*, it copies the whole input to that file.
 A final line on stderr shows how many records were read, stored and rejected, the time taken, and the rate. On a terminal,
 the line also shows progress.
 
-A stream starts with eight records in flight. This window grows to 2,048 records or 8 MiB while replies are fast or members
-are down, and shrinks when replies slow down. Replicas must read each value that is replaced or deleted, so records can time
+A stream starts with eight records in flight. This window grows to 2,048 records or 8 MiB while replies are fast
+or missing, and shrinks when replies slow down. Replicas must read each value that is replaced or deleted, so records can time
 out when many large values suddenly follow small ones. In that case, raise *--timeout*.
 
 # OPTIONS
@@ -83,6 +83,9 @@ out when many large values suddenly follow small ones. In that case, raise *--ti
 	With *--csv*: the input is _utf-8_ (the default), _windows-1252_ or _iso-8859-1_. It is stored as UTF-8. A byte-order mark
 	overrides this option.
 
+*--verbatim*
+	With *--csv*: keep all spaces, and do not take a row of several cells for a title or a further header.
+
 *--ttl* _DURATION_
 	Make each value expire after this time, such as _30m_ or _7d_. The maximum is _36500d_. By default a value gets the
 	keyspace's time to live, if there is one. It never inherits the expiry of the value that it replaces.
@@ -104,7 +107,7 @@ out when many large values suddenly follow small ones. In that case, raise *--ti
 	Keep the existing values, and add this one as a sibling.
 
 *--if-absent*
-	Store only if the key does not exist; otherwise exit 5. All three conditions need a linearizable keyspace.
+	Store only if the key does not exist; otherwise exit 5. This and the next two options need a linearizable keyspace.
 
 *--if-present*
 	Store only if the key exists.
@@ -175,8 +178,8 @@ A record whose value is marked as missing (*\\N* in *--tsv*, null in *--jsonl*) 
 quotes. Backslashes are ordinary characters. Lines may end in LF, CR LF or CR. Blank rows and empty trailing columns are
 ignored. UTF-16 with a byte-order mark is converted. The apostrophe that *kv-scan --csv* puts in front of a formula is removed.
 
-With two columns, one is the key and the other the value. With more, you need *--value-column* or *--header*. With *--header*
-alone, the value is a JSON object that has each column except the key as a string, under the column's name.
+With two columns, one is the key and the other the value. With more, you need *--value-column* or *--header*. Without
+*--value-column*, the value is then a JSON object that has each column except the key as a string, under the column's name.
 
 If rows have the same key, the last one wins. This often means that *--key-column* is wrong, so *kv-put* warns of the first
 repeat, and prints a count at the end if there were more. The check covers about the last million keys.
@@ -184,10 +187,10 @@ repeat, and prints a count at the end if there were more. The check covers about
 ## Separators and spaces
 
 The separator (comma, semicolon, tab or *|*) and the number of columns are detected from the first 64 KiB. As in Excel, a
-first line such as _sep=;_ names the separator.
+first line such as _sep=;_ names the separator. If a second character fits every row, too, you get a warning or an error.
 
 If a space follows every separator in that sample, as in _7, Ada, London_, the spaces around cells are dropped, with a
-warning. Quote a cell to keep them. In other files, and in all tab-separated ones, spaces are kept, and the first key that
+warning. Quotes or *--verbatim* keep them. In other files, and in all tab-separated ones, spaces are kept, and the first key that
 begins or ends with one causes a warning. Column names are always trimmed.
 
 ## Titles and headers
@@ -196,11 +199,13 @@ Without *--header*, every row is a record; *kv-put* only warns if the first look
 these rules apply, and each is reported on stderr:
 
 - Rows with a single cell above the header are skipped as titles.
-- A first row such as _Sales, March_ may also be a title, if it has a space after each separator and the next row has none.
-  It is skipped if the next row looks like a header. Otherwise it is used as the header.
+- A first row that is spaced like a sentence, such as _Sales, March_, is skipped as a title if the next row is wider. If it is
+  only likely to be a title, the input is refused.
 - Rows that repeat the header, as in concatenated files, are skipped.
-- The row after the header may be a second header, such as a row of units, if it has no numbers but has text above a column
-  of numbers or dates. It is rejected if that is true of the key column or of several columns. Otherwise it is stored.
+- The row after the header is rejected if it looks like a second header. That is a row of dashes, or a row without numbers that names
+  the key column again, or that has words above a numeric key column or above several numeric columns.
+
+These are guesses. In a table without numbers, a title or a second header can go unnoticed. If a guess is wrong, use *--verbatim*.
 
 ## Errors
 

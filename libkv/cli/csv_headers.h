@@ -12,6 +12,9 @@ namespace kv {
 /// the second.
 bool begins_with_sentence(const std::deque<CsvRow>& rows);
 
+/// Returns true if the row underlines the header, or has the key column's name in another case.
+bool echoes_header(const CsvRow& row, const std::vector<std::string>& names, size_t key_column);
+
 /// Returns true if a cell is a number or a date.
 bool has_number(const CsvRow& row);
 

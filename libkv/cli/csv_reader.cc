@@ -143,19 +143,25 @@ class CsvReader final : public RecordReader {
     const BytesView lines = has_ended_ ? sample : sample.substr(0, sample.rfind('\n') + 1);
     if (encoding_ == CsvEncoding::utf8 && !is_utf8(lines))
       return fail(ErrorKind::invalid, std::string("the input is ") + kNotUtf8);
+    const auto is_ascii = [](char c) { return static_cast<uint8_t>(c) < 0x80; };
+    if (encoding_ != CsvEncoding::utf8 && is_utf8(lines) && !std::ranges::all_of(lines, is_ascii))
+      warn("the input looks like UTF-8, whose letters --encoding will garble");
     KV_ASSIGN(const char separator, take_separator(&sample));
     const RecordLimits& limits = options_.limits;
-    const bool trims = has_padded_cells(sample, separator);
+    const bool trims = !options_.csv.verbatim && has_padded_cells(sample, separator);
     if (trims)
       warn(
-          "a space follows every separator, so the spaces around cells are dropped; quote a cell "
-          "to keep them");
+          "a space follows every separator, so the spaces around cells are dropped; --verbatim "
+          "keeps them");
     // Columns that are not stored need room, too.
     parser_.emplace(separator, limits.key_bytes_max + 2 * limits.value_bytes_max, trims);
     KV_TRY(parse(sample));
     if (has_ended_) KV_TRY(end_);
     if (options_.csv.header) KV_TRY(take_header());
     KV_TRY(choose_columns());
+    if (options_.csv.verbatim || rows_.empty()) return {};
+    if (!trims && 2 * std::ranges::count_if(rows_, &CsvRow::has_padded_cell) > std::ssize(rows_))
+      warn("most rows have cells that begin with a space, which is kept");
     check_first_record();
     return {};
   }
@@ -166,15 +172,18 @@ class CsvReader final : public RecordReader {
       if (!labelled.empty() || begins_with_sentence(rows_))
         warn(rows_.front(),
              "looks like a title or a header, but is read as a record; see --header");
-    } else if (labelled.size() > 1 || std::ranges::count(labelled, key_column_) > 0) {
+    } else if (labelled.size() > 1 || std::ranges::count(labelled, key_column_) > 0 ||
+               echoes_header(rows_.front(), names_, key_column_)) {
       second_header_line_ = rows_.front().line;
     } else if (!labelled.empty() && !repeats_header(rows_.front())) {
       warn(rows_.front(), "looks like a second header, but is read as a record");
+    } else if (key_column_ < names_.size() && parse_number(names_[key_column_])) {
+      warn("the key column's name is a number: if the first row is a record, leave --header out");
     }
   }
 
   bool repeats_header(const CsvRow& row) const {
-    if (names_.empty() || row.width() != names_.size()) return false;
+    if (options_.csv.verbatim || names_.empty() || row.width() != names_.size()) return false;
     return std::equal(names_.begin(), names_.end(), row.cells.begin(),
                       [](BytesView name, BytesView cell) { return column_name(cell) == name; });
   }
@@ -187,15 +196,22 @@ class CsvReader final : public RecordReader {
   }
 
   /// A title that has the separator in it looks like a row of several cells.
-  void skip_title_sentence() {
-    if (!begins_with_sentence(rows_)) return;
-    if ((rows_[0].width() < rows_[1].width() && !has_number(rows_[1])) ||
-        !labelled_columns(rows_, 1).empty()) {
-      warn(rows_[0], "skipped as a title; the header is " + place_text(rows_[1].line));
+  Status skip_title_sentence() {
+    if (options_.csv.verbatim || !begins_with_sentence(rows_)) return {};
+    const CsvRow &first = rows_[0], &second = rows_[1];
+    const bool has_digits = first.raw.find_first_of("0123456789") != std::string::npos;
+    if (has_number(second)) return {};
+    if (first.width() < second.width()) {
+      warn(first, "skipped as a title; the header is " + place_text(second.line));
       rows_.pop_front();
+    } else if (has_digits || !labelled_columns(rows_, 1).empty()) {
+      return fail(ErrorKind::invalid,
+                  place_text(first.line) +
+                      ": may be a title: remove it, or use --verbatim if it is the header");
     } else {
-      warn(rows_[0], "looks like a title, but is read as the header: if it is a title, remove it");
+      warn(first, "looks like a title, but is read as the header: if it is a title, remove it");
     }
+    return {};
   }
 
   /// Excel names the separator in a first line such as `sep=;`. Only its line end is left.
@@ -207,7 +223,11 @@ class CsvReader final : public RecordReader {
     if (has_hint) sample->remove_prefix(kHintBytes);
     if (options_.csv.separator) return separator_named(*options_.csv.separator);
     if (has_hint || sample->find_first_not_of(" \r\n") == BytesView::npos) return hinted;
-    return detect_separator(*sample, has_ended_);
+    KV_ASSIGN(const DetectedSeparator found, detect_separator(*sample, has_ended_));
+    if (found.rival != 0)
+      warn(std::string("the separator is taken to be '") + found.separator + "', but '" +
+           found.rival + "' fits, too; see --separator");
+    return found.separator;
   }
 
   Status take_header() {
@@ -224,7 +244,7 @@ class CsvReader final : public RecordReader {
     }
     if (rows_.empty())
       return has_ended_ ? Status() : fail(ErrorKind::invalid, "the header is over 64KiB long");
-    skip_title_sentence();
+    KV_TRY(skip_title_sentence());
     names_ = std::move(rows_.front().cells);
     rows_.pop_front();
     while (!names_.empty() && names_.back().empty()) names_.pop_back();
@@ -288,8 +308,7 @@ class CsvReader final : public RecordReader {
     if (row_.is_too_long) return refuse("the row is too long (see KV_VALUE_BYTES_MAX)");
     if (row_.line == second_header_line_)
       return refuse(
-          "the row looks like a second header, as the rows below have numbers: remove it, or move "
-          "it down if it is a record");
+          "the row looks like a second header: remove it, or use --verbatim if it is a record");
     if (row_.is_malformed)
       return refuse("text follows a closing quote: a quote within quotes is written twice");
     if (row_.has_late_quote) return refuse("a space stands before an opening quote: remove it");

@@ -26,7 +26,7 @@ Fit fit_of(BytesView sample, bool is_whole, char separator) {
   fit.separator = separator;
   size_t rows_in_all = 0;
   std::map<size_t, std::pair<size_t, size_t>> by_cells;
-  CsvParser parser(separator, sample.size() + 1);
+  CsvParser parser(separator, sample.size() + 1, true);
   const auto count = [&](const CsvRow& row) {
     rows_in_all += row.raw.empty() ? 0 : 1;
     fit.has_bad_quotes = fit.has_bad_quotes || row.is_malformed || row.has_stray_quote;
@@ -69,16 +69,18 @@ bool is_clear_separator(BytesView sample, const Fit& fit, char rival) {
     if (rows++ == 0)
       has_plain_header =
           fit.is_perfect && !row.has_padded_cell && row.raw.find(rival) == std::string::npos;
-    const BytesView before = BytesView(key).substr(key.rfind(rival) + 1);
+    const bool follows_digit = !key.empty() && key.back() >= '0' && key.back() <= '9';
     const BytesView after = row.cells[1];
     in_sentence += after.starts_with(' ') ? 1 : 0;
-    in_number += before.find_first_not_of("0123456789.- ") == BytesView::npos &&
-                         after.find_first_of("0123456789") == 0
-                     ? 1
-                     : 0;
+    in_number += follows_digit && after.find_first_of("0123456789") == 0 ? 1 : 0;
   });
+  if (2 * in_sentence >= rows) return false;
+  // Keys such as auth0|7 are common. Spreadsheets and kv-scan end their lines with CR LF, and the
+  // database shells that print bars do not.
+  if (rival == '|')
+    return keys_are_plain || has_plain_header || sample.find("\r\n") != BytesView::npos;
   const int clues = keys_are_plain + has_plain_header + (2 * in_number < rows);
-  return 2 * in_sentence < rows && clues >= 2;
+  return clues >= 2;
 }
 
 /// Chooses between two separators, of which the first is more common in tables.
@@ -98,7 +100,7 @@ Result<Fit> choose_separator(BytesView sample, const Fit& usual, const Fit& riva
 
 }  // namespace
 
-Result<char> detect_separator(BytesView sample, bool is_whole) {
+Result<DetectedSeparator> detect_separator(BytesView sample, bool is_whole) {
   std::array fits = {fit_of(sample, is_whole, '\t'), fit_of(sample, is_whole, ','),
                      fit_of(sample, is_whole, ';'), fit_of(sample, is_whole, '|')};
   // With the wrong separator, the lines within a quoted cell look like rows, and may be the most.
@@ -109,10 +111,13 @@ Result<char> detect_separator(BytesView sample, bool is_whole) {
   // Text has the other characters in every row far more often than it has tabs.
   if (tabs.regular_rows >= std::max(commas.regular_rows, semicolons.regular_rows) &&
       is_close_to(tabs, bars))
-    return '\t';
+    return DetectedSeparator{'\t'};
   KV_ASSIGN(Fit best, choose_separator(sample, commas, semicolons));
   KV_ASSIGN(best, choose_separator(sample, best, bars));
-  if (best.regular_rows.second > 0) return best.separator;
+  for (const Fit& fit : fits)
+    if (fit.is_perfect && fit.separator != best.separator)
+      return DetectedSeparator{best.separator, fit.separator};
+  if (best.regular_rows.second > 0) return DetectedSeparator{best.separator};
   return fail(ErrorKind::invalid,
               "no row has two cells with a comma, semicolon, tab or '|' between them: name the "
               "separator with --separator, and check the quotes");

@@ -18,8 +18,10 @@ struct CsvOptions {
   bool header = false;
   std::optional<std::string> separator = {}, encoding = {}, key_column = {}, value_column = {};
   std::optional<std::string> key_prefix = {};
+  bool verbatim =
+      false;  ///< Spaces stay, and no row of several cells is taken for a title or header.
   bool any() const {
-    return header || separator || encoding || key_column || value_column || key_prefix;
+    return header || separator || encoding || key_column || value_column || key_prefix || verbatim;
   }
 };
 

@@ -90,6 +90,9 @@ TEST(Csv, PunctuationInCellsIsNotTakenForTheSeparator) {
   EXPECT_TRUE(csv_is_refused("1,5;a\n2,5;b\n", "--separator"));
   EXPECT_EQ(read_csv("id|name\n1|Smith, Al\n2|Jones, Bo\n", {.header = true}),
             (Lines{"1=Smith, Al", "2=Jones, Bo"}));
+  EXPECT_TRUE(csv_is_refused("M3x0,5;12\nM4x0,7;13\n", "--separator"));
+  EXPECT_TRUE(csv_warns("Smith,John;42\n", "--separator"));
+  EXPECT_EQ(read_csv("auth0|1,5\r\n"), Lines{"auth0|1=5"});
   EXPECT_EQ(read_csv("a|1\nb|2\n"), (Lines{"a=1", "b=2"}));
   EXPECT_EQ(read_csv("a,x;y\nb,1;2\n"), (Lines{"a=x;y", "b=1;2"}));
   EXPECT_EQ(read_csv("id,tags\n1,2;3\n2,4;5\n", {.header = true}), (Lines{"1=2;3", "2=4;5"}));
@@ -100,6 +103,8 @@ TEST(Csv, SpacesAroundCellsAreDroppedOnlyIfEverySeparatorHasOne) {
   EXPECT_EQ(read_csv("id, name\n1, ann \n2 , \" b, c\" \n", {.header = true, .key_column = "name"}),
             (Lines{"ann=1", " b, c=2"}));
   EXPECT_EQ(read_csv("a,1\nb, 2\n"), (Lines{"a=1", "b= 2"}));
+  EXPECT_EQ(read_csv("a, 1\n", {.verbatim = true}), Lines{"a= 1"});
+  EXPECT_TRUE(csv_warns("id,name\n1, a\n2, b\n", "begin with a space", {.header = true}));
   EXPECT_TRUE(csv_warns("1,a\n2, b\n", "the key ' b'", {.key_column = "2"}));
 }
 
@@ -114,7 +119,17 @@ TEST(Csv, RepeatedKeysAreReportedWhereverTheyAre) {
 TEST(Csv, TitlesAndFurtherHeadersAreNotStored) {
   const CsvOptions header{.header = true};
   const Lines records{"1=ann", "2=bob"};
-  EXPECT_EQ(read_csv("Customers, March 2027\nid,name\n1,ann\n2,bob\n", header), records);
+  EXPECT_TRUE(
+      csv_is_refused("Customers, March\nid,name\n1,ann\n2,bob\n", "may be a title", header));
+  EXPECT_TRUE(csv_is_refused("Sales, 2027\nname,city\nann,Rome\n", "may be a title", header));
+  EXPECT_EQ(read_csv("Sales, March\nid,name,x\n1,ann,\n2,bob,\n",
+                     {.header = true, .value_column = "name"}),
+            records);
+  EXPECT_EQ(read_csv("id,name\nID,Full name\na,b\n", header), (Lines{"!2", "a=b"}));
+  EXPECT_EQ(read_csv("id,name\n--,----\na,b\n", header), (Lines{"!2", "a=b"}));
+  EXPECT_EQ(read_csv("id,name\ndefault,x\n1,ann\n2,bob\n", header)[0], "default=x");
+  EXPECT_EQ(read_csv("id, name\nroot,x\n1,ann\n2,bob\n", {.header = true, .verbatim = true})[0],
+            "root=x");
   EXPECT_EQ(read_csv("id,name\n1,ann\n\xef\xbb\xbfid,name\n2,bob\n", header), records);
   EXPECT_EQ(read_csv("id, name\n1,ann\n2,bob\n", header), records);
   EXPECT_EQ(read_csv("id,name\nNummer,Name\n1,ann\n2,bob\n", header),
