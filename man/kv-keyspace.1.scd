@@ -74,7 +74,7 @@ declared dead does not confirm that, the command exits 4, because that member ma
 same; repeat the command when the member answers. After *kv-wait --settled*, a dump or backup then has every acknowledged write.
 
 *alter --protect* makes the cluster refuse *drop* and *empty* for the keyspace, also from the commands of older versions. It does not prevent
-deletes of keys, such as *kv-del --prefix*.
+deletes of keys, such as *kv-del --prefix*. *kv-redis* refuses FLUSHDB and FLUSHALL once it has seen the flag, which takes about two seconds.
 
 Versions before 0.4.0 ignore both flags, so clear them before you downgrade a member. *--json* shows them as _read\_only_ and _protected_, if
 they are set.

@@ -357,7 +357,7 @@ shard_is_ready() {
   redis-cli -p "$shard" shutdown nosave
   assert_exit 3 "${import[@]}"
   grep -q incomplete out
-  redis-cli -p "$first" acl setuser default -cluster
+  redis-cli -p "$first" acl setuser default -cluster -info resetkeys '~k*'
   assert_exit 7 "${import[@]}"
 }
 
@@ -367,4 +367,13 @@ shard_is_ready() {
   redis-cli -s "$real" -n 3 set a 1
   assert_exit 0 kv-import-redis "$real" --config redis.toml
   assert_message 'also has keys in database 3'
+}
+
+@test "FLUSHDB and FLUSHALL do not empty a protected keyspace" {
+  use_redis 1
+  kv-keyspace alter "$database" --protect
+  await 30 eval '[[ $(cli flushdb) == NOPERM* ]]'
+  cli set a 1
+  [[ $(cli flushall) == NOPERM* ]]
+  assert_equal "$(cli get a)" 1
 }

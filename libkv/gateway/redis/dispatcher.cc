@@ -243,8 +243,12 @@ void Dispatcher::on_walk(const Arguments& arguments, const Respond& respond) {
   const std::string name = lower_case(arguments[0]);
   std::vector<std::string> keyspaces{keyspace()};
   if (name == "flushall") keyspaces = shared_.settings.databases;
-  for (const std::string& each : keyspaces)
+  for (const std::string& each : keyspaces) {
     if (auto error = shared_.check_keyspace(each)) return respond(*error);
+    if (name.starts_with("flush") && shared_.has_guard(each))
+      return respond(Reply::error("NOPERM keyspace " + each +
+                                  " is protected or read-only: see kv-keyspace(1)"));
+  }
   const Walk walk{shared_, keyspaces.back(), id_, weak_from_this(), respond};
   keyspaces.pop_back();
   if (name == "scan") return scan_page(walk, arguments);

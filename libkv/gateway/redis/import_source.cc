@@ -4,6 +4,7 @@
 #include <span>
 #include <sstream>
 
+#include <hiredis/hiredis.h>
 #include <poll.h>
 
 #include "libkv/cli/units.h"
@@ -11,6 +12,10 @@
 #include "libkv/gateway/redis/key_commands.h"
 
 namespace kv::redis {
+
+BytesView text_of(const redisReply& reply) {
+  return {reply.str, reply.len};
+}
 
 Result<Source> Source::open(const ImportOptions& options, const std::string& address,
                             Duration timeout) {
@@ -32,9 +37,10 @@ Result<Source> Source::open(const ImportOptions& options, const std::string& add
   Source source;
   source.host_ = host.starts_with('/') ? "localhost" : host;
   source.name_ = "Redis at " + printable(address);
-  source.context_.reset(host.starts_with('/')
-                            ? redisConnectUnixWithTimeout(host.c_str(), time)
-                            : redisConnectWithTimeout(host.c_str(), static_cast<int>(port), time));
+  source.context_ = {host.starts_with('/')
+                         ? redisConnectUnixWithTimeout(host.c_str(), time)
+                         : redisConnectWithTimeout(host.c_str(), static_cast<int>(port), time),
+                     redisFree};
   if (source.context_->err != 0)
     return fail(ErrorKind::unavailable, source.name_ + ": " + source.context_->errstr);
   redisSetTimeout(source.context_.get(), time);
@@ -91,14 +97,24 @@ bool Source::move_bytes() {
   return redisBufferRead(context_.get()) == REDIS_OK;
 }
 
+/// Any command may be forbidden or renamed, so this tries several. Returns nothing if none tells.
+std::optional<bool> Source::is_cluster_node() {
+  if (const auto hello = call({"HELLO", "2"})) {
+    for (size_t i = 0; i + 1 < (*hello)->elements; i += 2)
+      if (text_of(*(*hello)->element[i]) == "mode")
+        return text_of(*(*hello)->element[i + 1]) == "cluster";
+  }
+  if (const auto info = call({"INFO"}))
+    return text_of(**info).find("cluster_enabled:1") != BytesView::npos;
+  return std::nullopt;
+}
+
 Result<SlotRanges> Source::slot_ranges() {
   constexpr int64_t kSlots = 16384;
   const Result<SourceReply> reply = call({"CLUSTER", "SLOTS"});
   if (!reply && reply.error().kind == ErrorKind::unavailable) return fail(reply.error());
   if (!reply) {
-    // The command may be forbidden or renamed. Only a cluster refuses keys of two slots.
-    const Result<SourceReply> probe = call({"EXISTS", "a", "b"});
-    if (probe || probe.error().what.find("CROSSSLOT") == std::string::npos) return SlotRanges();
+    if (!is_cluster_node().value_or(false)) return SlotRanges();
     return fail(reply.error().kind,
                 "the source is a Redis Cluster, whose shards cannot be listed: allow CLUSTER "
                 "SLOTS, or use --one-node on each master: " +
@@ -129,6 +145,9 @@ Status Source::check_no_slot_moves() {
 
 std::vector<std::string> Source::warnings(uint64_t database) {
   std::vector<std::string> found;
+  if (!is_cluster_node().has_value())
+    found.push_back(name_ +
+                    " refuses HELLO and INFO, so it may be only one shard of a Redis Cluster");
   const Result<SourceReply> info = call({"INFO"});
   std::istringstream lines(info ? std::string(text_of(**info)) : "");
   std::string others;

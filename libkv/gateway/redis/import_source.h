@@ -7,17 +7,16 @@
 #include <string>
 #include <vector>
 
-#include <hiredis/hiredis.h>
-
 #include "libkv/gateway/redis/redis_import.h"
+
+struct redisContext;
+struct redisReply;
 
 namespace kv::redis {
 
 using SourceReply = std::unique_ptr<redisReply, void (*)(void*)>;
 
-inline BytesView text_of(const redisReply& reply) {
-  return {reply.str, reply.len};
-}
+BytesView text_of(const redisReply& reply);
 
 /// The addresses of a Redis Cluster's masters, by the first and the last hash slot of each range.
 using SlotRanges = std::map<std::pair<int64_t, int64_t>, std::string>;
@@ -47,8 +46,9 @@ class Source {
 
  private:
   bool move_bytes();
+  std::optional<bool> is_cluster_node();
 
-  std::unique_ptr<redisContext, void (*)(redisContext*)> context_{nullptr, redisFree};
+  std::unique_ptr<redisContext, void (*)(redisContext*)> context_{nullptr, nullptr};
   std::string name_, host_;
 };
 

@@ -22,6 +22,7 @@ struct ClusterFacts {
   std::map<std::string, std::string> objections;
   /// The cluster's time less this host's. None: it has been disputed since the first answer.
   std::optional<std::chrono::microseconds> clock_offset = 0us;
+  std::vector<std::string> guarded = {};  ///< The keyspaces that are protected or read-only.
 };
 
 ClusterFacts ask_cluster(Client& client, Clock& clock, ClusterFacts before) {
@@ -30,8 +31,11 @@ ClusterFacts ask_cluster(Client& client, Clock& clock, ClusterFacts before) {
   if (!told && before.unknown_because) before.unknown_because = told.error();
   if (!told) return before;
   ClusterFacts facts{std::nullopt, {}};
-  for (const Report& keyspace : elements_at(told->report, {"keyspaces"}))
+  for (const Report& keyspace : elements_at(told->report, {"keyspaces"})) {
     facts.objections[text_at(keyspace, {"name"})] = unfit_for_redis(keyspace);
+    if (flag_at(keyspace, {"protected"}) || flag_at(keyspace, {"read_only"}))
+      facts.guarded.push_back(text_at(keyspace, {"name"}));
+  }
   const bool is_disputed = number_at(told->report, {"cluster_time"}, 1) == 0;
   if (!is_disputed) {
     facts.clock_offset = clock_offset_of(told->report, asked, clock.wall());
@@ -103,6 +107,9 @@ Status serve_redis(GatewayProcess& process) {
     std::optional<Reply> objection = objection_to(*facts, keyspace);
     if (objection) refreshed.hurry();
     return objection;
+  };
+  shared.has_guard = [&](const std::string& keyspace) {
+    return std::ranges::count(facts->guarded, keyspace) > 0;
   };
   RedisServer server(shared, std::move(listeners), process.stop_signals, process.log);
   if (process.settings.has("redis.metrics")) {

@@ -4,6 +4,8 @@
 #include <map>
 #include <set>
 
+#include <hiredis/hiredis.h>
+
 #include "libkv/cli/progress.h"
 #include "libkv/cli/units.h"
 #include "libkv/command/answers.h"

@@ -37,6 +37,8 @@ struct SharedState {
   ClusterLink& link;
   /// Returns an error if the keyspace cannot be served.
   std::function<std::optional<Reply>(const std::string& keyspace)> check_keyspace;
+  /// Returns true if the keyspace is protected or read-only.
+  std::function<bool(const std::string& keyspace)> has_guard = [](const auto&) { return false; };
   /// Of the replies that wait for other keys of their command or transaction.
   const std::shared_ptr<size_t> unfinished_reply_bytes = std::make_shared<size_t>();
   Random random;
