@@ -89,14 +89,15 @@ Result<std::vector<msg::KeyRecord>> UnorderedScan::next() {
     Span span = std::move(spans_.front());
     spans_.pop_front();
     msg::ScanDone page = span.page.wait();
+    const uint32_t known_doubtful = span.cursor.doubtful();
     KV_TRY(take(span.cursor, page));
+    doubtful_ += span.cursor.doubtful() - known_doubtful;
     span.records += page.records.size();
     if (page.records.size() > left_) page.records.resize(left_);
     left_ -= page.records.size();
     if (span.cursor.is_over()) {
       partitions_read_ += span.cursor.request().span.size();
       records_read_ += span.records;
-      doubtful_ += span.cursor.doubtful();
     } else if (left_ > 0) {
       span.page = PendingPage(session_, span.cursor.request());
       spans_.push_back(std::move(span));

@@ -28,7 +28,8 @@ Status WatchExec::keep_line(BytesView line) {
   if (!lines_) {
     lines_.reset(std::tmpfile());
     // The command shares the file's offset.
-    if (!lines_ || ::fcntl(::fileno(lines_.get()), F_SETFL, O_APPEND) != 0)
+    if (!lines_ || ::fcntl(::fileno(lines_.get()), F_SETFL, O_APPEND) != 0 ||
+        ::fcntl(::fileno(lines_.get()), F_SETFD, FD_CLOEXEC) != 0)
       return cannot_keep_lines();
   }
   if (std::fwrite(line.data(), 1, line.size(), lines_.get()) != line.size())
