@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 
+#include "libkv/base/environment.h"
 #include "libkv/command/keys/watch_command.h"
 
 namespace kv {
