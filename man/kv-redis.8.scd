@@ -20,7 +20,7 @@ Each Redis database is a cp keyspace without a default time to live. Every comma
 gateways, and a write is acknowledged only when a majority of the key's replicas has synced it. *kv-get*(1) and *kv-put*(1) see the same
 strings and expiry times; *kv-format*(5), REDIS VALUES, describes how a hash is stored.
 
-_/usr/share/doc/kv/applications.md_ has settings for web frameworks, and a table of the differences from Redis.
+_/usr/share/doc/kv/applications.md_ has settings for web frameworks.
 
 # SETTINGS
 
@@ -59,7 +59,8 @@ are set. A Unix socket has mode 0660, so the daemon's user and group can connect
 
 CLIENT SETINFO, NO-EVICT and NO-TOUCH, FUNCTION FLUSH and LIST, and CONFIG SET of Redis's encoding thresholds are accepted and have no
 effect. Any other command gets an error, and the connection stays open. In particular, there are no lists, sets, sorted sets, streams
-or pub/sub, and no RENAME, COPY or MSETNX.
+or pub/sub, no bit operations, expiry of fields, functions, ACLs or client-side caching, and no RENAME, COPY, MSETNX, MOVE, SORT, RANDOMKEY,
+OBJECT, DUMP or WAIT.
 
 # ATOMICITY AND ORDER
 
@@ -93,12 +94,16 @@ has no effect.
 A script may declare one key or none, and can call the commands for strings, hashes and expiry on that key. If another gateway changes the key at
 the same time, the script runs again on the new value; only the last run takes effect.
 
-The language is Lua 5.4, where Redis has 5.1. Integers are exact in 64 bits. A division with */* gives a float, which concatenation writes
-as _3.0_; *tostring* and *redis.call* write it as _3_. _string.format('%d', 7/2)_ is an error, because the float is not a whole number; use
-_math.floor(7/2)_ or _7//2_. Scripts have the libraries _string_, _table_ and _math_, the older names _unpack_,
-_table.getn_ and _math.pow_, and these functions of _redis_: _call_, _pcall_, _error\_reply_, _status\_reply_, _sha1hex_, and _log_ and
-_replicate\_commands_, which do nothing. They have no _cjson_, _cmsgpack_, _struct_ or _bit_; use Lua's bitwise operators and _string.pack_ for
-the last two.
+The language is Lua 5.4, where Redis has 5.1. Scripts have the libraries _string_, _table_ and _math_, which are adapted to give the results of
+Redis, and these functions of _redis_: _call_, _pcall_, _error\_reply_, _status\_reply_, _sha1hex_, and _log_ and _replicate\_commands_, which do
+nothing. These differences are known:
+
+- Integers are exact in 64 bits, and _n % 0_ is an error.
+- A division with */* gives a float, which the operator _.._ writes as _3.0_. *tostring*, _table.concat_ and *redis.call* write it as _3_.
+- Only _string.format_, _string.sub_, _string.rep_ and _math.random_ take a fraction in place of an integer.
+- A seed gives other random numbers than in Redis, and Lua's own error messages differ.
+- Of the flags in a line _#!lua flags=..._, only _no-writes_ has an effect.
+- There is no _cjson_, _cmsgpack_, _struct_, _bit_, _coroutine_, _loadstring_, _setfenv_ or _redis.setresp_. Lua's operators and _string.pack_ replace _bit_ and _struct_.
 
 A script is stopped after 2 million instructions, at 16 MiB of memory, or after 100 ms of processor time, and its writes are then undone. A
 script that raises an error keeps its earlier writes, as in Redis. Once the scripts of a transaction have taken one second, its remaining
@@ -113,6 +118,10 @@ Besides Redis's usual errors, a client can get these:
 *TRYAGAIN*
 	The command was not carried out and nothing was stored, for example because no majority of the key's replicas answered. It is safe to retry.
 
+*UNAVAILABLE*
+	The same, for a command that others follow in a pipeline. Those may have been carried out, so retry only this one. It has a code of its
+	own because go-redis resends a whole pipeline whose first reply is TRYAGAIN.
+
 *UNKNOWN*
 	The write may or may not have been stored, or only some of several keys were written. The gateway does not repeat it. Read the key before you retry
 	a command such as INCR.
@@ -126,7 +135,13 @@ Besides Redis's usual errors, a client can get these:
 In a transaction on several keys, TRYAGAIN, UNKNOWN and NOPERM appear among the replies of EXEC, each for its own command.
 
 Without a majority, a command fails only after _client.timeout_, which is 5 seconds by default. Give the Redis library a longer socket timeout than that.
-Otherwise it gives up before it learns whether the write was stored.
+Otherwise it gives up before it learns whether the write was stored. go-redis, redis-py, ioredis and Lettuce can also resend commands by themselves
+after a timeout or a lost connection, as they do with Redis. Turn that off where a write must not be repeated.
+
+After a SELECT has failed, commands on keys fail until one succeeds. Some libraries ignore that error, and would otherwise use the wrong database.
+
+After a WATCH has failed, the next EXEC replies EXECABORT if its transaction uses one of those keys, was pipelined with the WATCH, or had watched
+another key before. Any other transaction runs, because libraries reuse such a connection without UNWATCH.
 
 # LIMITS
 
@@ -141,17 +156,18 @@ Otherwise it gives up before it learns whether the write was stored.
 |  a transaction
 :  as many bytes as a request
 |  a reply
-:  32 MiB
+:  32 MiB, and one more value
 |  a script's source
 :  1 MiB
 |  an expiry
 :  a later time is cut to the start of the year 2200
 
-To store larger values, raise _value\_bytes\_max_ on all members and in the gateway's file. Keys are never evicted.
+To store larger values, raise _value\_bytes\_max_ on all members and in the gateway's file. Its maximum is 64 MiB. Keys are never evicted.
 
 kv-redis closes a connection that breaks the protocol, exceeds the limits of a request, or sends HTTP. It also closes one that gives five wrong
 passwords, has not authenticated after ten seconds, stops reading its replies while it keeps sending, or is idle for _redis.idle\_timeout_. If all
-connections together hold more than _redis.memory_, it closes the one that holds the most.
+connections together hold more than _redis.memory_, it closes the one that holds the most. Commands that are under way take at most half of that
+memory, also after their connection has closed. Further commands wait for their turn, and one that is larger runs alone.
 
 Replies that wait for other keys of their command or transaction also count against _redis.memory_. A reply that does not fit is replaced by an error, although
 its command was carried out.
@@ -168,7 +184,7 @@ one second longer than _client.timeout_.
 
 The log goes to stderr in the format of *kv-node*(8). The warning _connection\_dropped_ says why a client was disconnected, at most once a second.
 
-INFO shows the gateway's counters. If _redis.metrics_ is set, kv-redis also serves Prometheus metrics at _/metrics_ on that endpoint, without a
+INFO shows the gateway's counters, but no key counts. If _redis.metrics_ is set, kv-redis also serves Prometheus metrics at _/metrics_ on that endpoint, without a
 password. _/usr/share/doc/kv/metrics.md_ lists them.
 
 # OPTIONS

@@ -166,7 +166,8 @@ They stand in section _[redis]_. *kv-redis*(8) also uses _log\_level_, _value\_b
 
 *redis.memory* = a size such as "64MiB"; default *256MiB*
 	How much all connections together may hold in requests and unread replies; at least 1 MiB. Above that, the connection that holds the
-	most is closed. Replies that wait for other keys of their command or transaction count against this limit, too.
+	most is closed. Replies that wait for other keys of their command or transaction count against this limit, too. kv-redis raises it to four
+	times _value\_bytes\_max_ if it is lower.
 
 *redis.idle_timeout* = a duration such as "5s"; default *1h*
 	A connection that is idle for this long is closed. At least 1s.

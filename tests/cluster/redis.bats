@@ -377,3 +377,36 @@ shard_is_ready() {
   [[ $(cli flushall) == NOPERM* ]]
   assert_equal "$(cli get a)" 1
 }
+
+@test "scripts get the results of Redis's Lua 5.1" {
+  use_redis 1
+  start_real_redis
+  run_script redis/scripts.py "$port" "$real"
+}
+
+@test "a failed SELECT or WATCH stops the commands that rely on it, and no others" {
+  use_redis 1
+  run_script redis/after_errors.py "$port" failed_select
+  run_script redis/after_errors.py "$port" failed_watch
+}
+
+@test "in an outage, no reply makes a library repeat a pipeline, and a flood stays within redis.memory" {
+  start_redis_cluster 1
+  local hasty=$port database=redis
+  assert_equal "$(cli -n 1 set a 1) $(cli -n 1 get a) $(cli exists a)" 'OK 1 0'
+  start_redis small 60s 'memory = "32MiB"'
+  cli set a 1
+  kv-cluster pause 1 kv-node
+  run_script redis/after_errors.py "$port" flood
+  run_script redis/after_errors.py "$hasty" pipeline_in_outage
+  (($(peak_mib small) <= 32 + 32)) || fail "it took $(peak_mib small) MiB"
+  kv-cluster resume 1 kv-node
+  assert_equal "$(cli incr a)" 2
+}
+
+# bats test_tags=floods
+@test "a value that SET has accepted can be read, whatever its size" {
+  export KV_VALUE_BYTES_MAX=64MiB KV_NODE_MEMORY=768MiB KV_TIMEOUT=60s
+  start_redis_cluster 1
+  run_script redis/after_errors.py "$port" large_value
+}

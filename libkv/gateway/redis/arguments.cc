@@ -9,7 +9,7 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "libkv/base/limits.h"
+#include "libkv/gateway/redis/pattern.h"
 
 namespace kv::redis {
 
@@ -20,35 +20,6 @@ constexpr size_t kFloatBytesMax = 5120;
 
 char lower(char c) {
   return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-}
-
-/// `*at` is behind the `[`, and is moved behind the `]`.
-bool class_matches(BytesView pattern, size_t* at, char c) {
-  size_t i = *at;
-  const bool is_negated = i < pattern.size() && pattern[i] == '^';
-  bool found = false;
-  for (i += is_negated ? 1 : 0; i < pattern.size() && pattern[i] != ']'; ++i) {
-    if (pattern[i] == '\\' && i + 1 < pattern.size()) {
-      found = pattern[++i] == c || found;
-    } else if (i + 2 < pattern.size() && pattern[i + 1] == '-') {
-      found = found || (c >= std::min(pattern[i], pattern[i + 2]) &&
-                        c <= std::max(pattern[i], pattern[i + 2]));
-      i += 2;
-    } else {
-      found = found || pattern[i] == c;
-    }
-  }
-  *at = std::min(i + 1, pattern.size());
-  return found != is_negated;
-}
-
-/// Matches the element at `*at`, which is no star, and moves past it.
-bool element_matches(BytesView pattern, size_t* at, char c) {
-  const char element = pattern[(*at)++];
-  if (element == '?') return true;
-  if (element == '[') return class_matches(pattern, at, c);
-  if (element == '\\' && *at < pattern.size()) return pattern[(*at)++] == c;
-  return element == c;
 }
 
 template <typename Number>
@@ -109,26 +80,6 @@ std::string float_text(long double number) {
   return text == "-0" ? "0" : text;
 }
 
-/// After a mismatch only the last star needs to take one more byte.
-bool matches(BytesView pattern, BytesView text) {
-  size_t at = 0, taken = 0, after_star = BytesView::npos, star_end = 0;
-  while (taken < text.size()) {
-    if (at < pattern.size() && pattern[at] == '*') {
-      after_star = ++at;
-      star_end = taken;
-      if (at == pattern.size()) return true;
-    } else if (at < pattern.size() && element_matches(pattern, &at, text[taken])) {
-      ++taken;
-    } else if (after_star != BytesView::npos) {
-      at = after_star;
-      taken = ++star_end;
-    } else {
-      return false;
-    }
-  }
-  return pattern.find_first_not_of('*', at) == BytesView::npos;
-}
-
 std::string literal_prefix(BytesView pattern) {
   std::string prefix;
   for (size_t at = 0; at < pattern.size() && BytesView("*?[").find(pattern[at]) == BytesView::npos;
@@ -154,7 +105,7 @@ std::optional<Reply> parse_scan_options(const Arguments& arguments, size_t first
       if (*count < 1) return syntax_error();
       options->count = *count;
     } else if (is_word(name, "match")) {
-      if (arguments[i].size() > limits::key_bytes_max)
+      if (arguments[i].size() > Pattern::kBytesMax)
         return Reply::error("ERR a pattern has at most 1024 bytes");
       options->pattern = arguments[i];
     } else if (is_of_keys && is_word(name, "type")) {

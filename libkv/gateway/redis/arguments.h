@@ -14,7 +14,7 @@ namespace kv::redis {
 /// The first one is the command's name.
 using Arguments = std::vector<std::string>;
 
-/// The most that one command, script or transaction may reply.
+/// A reply gets no further values once it has this size. So a value of any size can be read.
 inline constexpr size_t kReplyBytesMax = 32u << 20;
 
 size_t bytes_of(const Arguments& arguments);
@@ -28,8 +28,6 @@ std::optional<long double> parse_float(BytesView text);
 /// Without an exponent, and without zeros at the end.
 std::string float_text(long double number);
 
-/// Matches `*`, `?`, `[a-z]`, `[^a]` and `\x`, in a time bounded by the product of the two lengths.
-bool matches(BytesView pattern, BytesView text);
 /// Returns what all texts that match begin with.
 std::string literal_prefix(BytesView pattern);
 

@@ -27,6 +27,12 @@ void drop_taken(std::string& buffer, size_t& taken) {
 
 }  // namespace
 
+void Conversation::receive(BytesView bytes) {
+  if (slots_.empty() && output().empty() && !has_unbegun_input())
+    dispatcher_->note_replies_delivered();
+  input_.append(bytes);
+}
+
 bool Conversation::is_blocked_by_output() const {
   return output().size() >= kUnreadBytesMax;
 }
@@ -44,7 +50,7 @@ bool Conversation::is_over() const {
 }
 
 size_t Conversation::held_bytes() const {
-  return input_.size() + parser_.held_bytes() + (next_ ? bytes_of(*next_) : 0) + slot_bytes_ +
+  return input_.size() + parser_.held_bytes() + (next_ ? bytes_of(*next_) : 0) + reply_bytes_ +
          dispatcher_->held_bytes() + output_.size();
 }
 
@@ -73,17 +79,23 @@ bool Conversation::parse_next() {
 
 bool Conversation::may_begin(Overlap overlap) const {
   if (is_blocked_by_output()) return false;
-  return slots_.empty() ||
-         (overlap != Overlap::never && weight_ < window_ && slot_bytes_ < kInFlightBytes);
+  return slots_.empty() || (overlap != Overlap::never && weight_ < window_ &&
+                            request_bytes_ + reply_bytes_ < kInFlightBytes);
 }
 
 bool Conversation::advance() {
   const Instant end = shared_.link.now() + kTurnTimeMax;
   while (!has_stopped_ && parse_next()) {
     const Overlap overlap = dispatcher_->overlap_of(*next_);
-    if (!may_begin(overlap)) return false;
+    if (!may_begin(overlap)) {
+      shared_.work.withdraw(id_);
+      return false;
+    }
+    const size_t work_bytes = dispatcher_->work_bytes_of(*next_);
+    std::shared_ptr<void> share = work_bytes > 0 ? shared_.work.take(id_, work_bytes) : nullptr;
+    if (work_bytes > 0 && !share) return false;
     Arguments arguments = *std::exchange(next_, std::nullopt);
-    Respond respond = add_slot(bytes_of(arguments), overlap);
+    Respond respond = add_slot(bytes_of(arguments), overlap, std::move(share));
     dispatcher_->execute(std::move(arguments), std::move(respond));
     has_stopped_ = dispatcher_->has_quit();
     if (unparsed() > 0 && shared_.link.now() >= end) return true;
@@ -91,33 +103,40 @@ bool Conversation::advance() {
   return false;
 }
 
-Respond Conversation::add_slot(size_t request_bytes, Overlap overlap) {
+Respond Conversation::add_slot(size_t request_bytes, Overlap overlap, std::shared_ptr<void> share) {
   const size_t weight = overlap == Overlap::freely   ? 1
                         : overlap == Overlap::costly ? kCostlyWeight
                                                      : kWindowMax;
   slots_.push_back({request_bytes, weight});
-  slot_bytes_ += request_bytes;
+  request_bytes_ += request_bytes;
   weight_ += weight;
-  return [weak = weak_from_this(), number = first_slot_ + slots_.size() - 1](const Reply& reply) {
-    if (const auto self = weak.lock()) self->on_reply(number, reply);
+  return [weak = weak_from_this(), number = first_slot_ + slots_.size() - 1,
+          share = std::move(share)](Reply reply) {
+    if (const auto self = weak.lock()) self->on_reply(number, std::move(reply));
   };
 }
 
-void Conversation::on_reply(uint64_t number, const Reply& reply) {
+void Conversation::on_reply(uint64_t number, Reply reply) {
   if (reply.is_error()) {
     ++shared_.counters.errors;
     shared_.counters.unknown += reply.text.starts_with("UNKNOWN") ? 1 : 0;
     shared_.counters.unavailable += reply.text.starts_with("TRYAGAIN") ? 1 : 0;
+    // go-redis resends a whole pipeline whose first reply is TRYAGAIN, also the commands that
+    // succeeded.
+    const bool has_followers = number + 1 < first_slot_ + slots_.size() || has_unbegun_input();
+    if (has_followers && reply.text.starts_with("TRYAGAIN "))
+      reply.text.replace(0, reply.text.find(' '), "UNAVAILABLE");
   }
   window_ =
       std::clamp<size_t>(kInFlightBytes / reply.bytes(), 1, std::min(window_ + 1, kWindowMax));
   Slot& slot = slots_[number - first_slot_];
   slot.is_done = true;
   append_reply(number == first_slot_ ? output_ : slot.reply, reply, dispatcher_->speaks_resp3());
-  slot_bytes_ += slot.reply.size();
+  reply_bytes_ += slot.reply.size();
   for (; !slots_.empty() && slots_.front().is_done; slots_.pop_front(), ++first_slot_) {
     output_ += slots_.front().reply;
-    slot_bytes_ -= slots_.front().request_bytes + slots_.front().reply.size();
+    request_bytes_ -= slots_.front().request_bytes;
+    reply_bytes_ -= slots_.front().reply.size();
     weight_ -= slots_.front().weight;
   }
   wake_();

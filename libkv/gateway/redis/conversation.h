@@ -23,14 +23,18 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
   /// `wake` asks for a call of advance().
   Conversation(SharedState& shared, uint64_t id, std::function<void()> wake)
       : shared_(shared),
+        id_(id),
         wake_(std::move(wake)),
         dispatcher_(std::make_shared<Dispatcher>(shared, id)) {}
 
-  void receive(BytesView bytes) { input_.append(bytes); }
+  void receive(BytesView bytes);
   /// No more comes. Whole commands that have arrived are still carried out.
   void end_input() { input_has_ended_ = true; }
   /// Begins no more commands.
-  void stop() { has_stopped_ = true; }
+  void stop() {
+    has_stopped_ = true;
+    shared_.work.withdraw(id_);
+  }
   /// Begins the commands that it can, for a few milliseconds at most. Returns true if it has more.
   bool advance();
 
@@ -39,7 +43,9 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
 
   bool wants_input() const;
   bool is_blocked_by_output() const;
-  bool has_commands_in_flight() const { return !slots_.empty(); }
+  bool has_commands_in_flight() const {
+    return !slots_.empty() || (next_ && !is_blocked_by_output());
+  }
   /// Nothing more will be done or sent.
   bool is_over() const;
   bool is_authenticated() const { return dispatcher_->is_authenticated(); }
@@ -58,11 +64,13 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
 
   bool parse_next();
   bool may_begin(Overlap overlap) const;
-  Respond add_slot(size_t request_bytes, Overlap overlap);
-  void on_reply(uint64_t number, const Reply& reply);
+  Respond add_slot(size_t request_bytes, Overlap overlap, std::shared_ptr<void> share = {});
+  void on_reply(uint64_t number, Reply reply);
+  bool has_unbegun_input() const { return next_ || unparsed() > 0 || parser_.held_bytes() > 0; }
   size_t unparsed() const { return input_.size() - input_taken_; }
 
   SharedState& shared_;
+  const uint64_t id_;
   const std::function<void()> wake_;
   const std::shared_ptr<Dispatcher> dispatcher_;
   RequestParser parser_;
@@ -70,10 +78,10 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
   size_t input_taken_ = 0, output_taken_ = 0;
   std::optional<Arguments> next_;  // Parsed, and not yet begun.
   std::deque<Slot> slots_;
-  uint64_t first_slot_ = 0;  // The number of slots_.front().
-  size_t slot_bytes_ = 0;
-  size_t weight_ = 0;   // Of the commands in slots_.
-  size_t window_ = 16;  // The weight that may be in flight.
+  uint64_t first_slot_ = 0;                     // The number of slots_.front().
+  size_t request_bytes_ = 0, reply_bytes_ = 0;  // In slots_.
+  size_t weight_ = 0;                           // Of the commands in slots_.
+  size_t window_ = 16;                          // The weight that may be in flight.
   bool input_has_ended_ = false;
   bool has_stopped_ = false;
   std::string protocol_error_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "libkv/base/hash.h"
 #include "libkv/gateway/redis/script_commands.h"
 #include "libkv/gateway/redis/server_info.h"
 
@@ -37,6 +38,18 @@ Reply several_keys_error() {
   return Reply::error(
       "CROSSSLOT with WATCH, a transaction may use only the one watched key, as kv changes no two "
       "atomically");
+}
+
+Reply aborted_error() {
+  return Reply::error("EXECABORT Transaction discarded because of previous errors.");
+}
+
+/// A value is held as an argument, in the key's state, in the put, and in its frame.
+size_t estimate_work(const KeyCommand* command, const Arguments& arguments) {
+  constexpr size_t kCopies = 4, kBytesForKey = 1536;
+  const size_t keys =
+      command == nullptr || command->spread == KeySpread::one ? 1 : arguments.size();
+  return kCopies * bytes_of(arguments) + keys * kBytesForKey;
 }
 
 Reply command_entry(std::string_view name, int arity, const KeyCommand* command) {
@@ -112,6 +125,22 @@ Overlap Dispatcher::overlap_of(const Arguments& arguments) const {
   return runs ? command->overlap : Overlap::freely;
 }
 
+size_t Dispatcher::work_bytes_of(const Arguments& arguments) const {
+  const std::string name = lower_case(arguments[0]);
+  if (transaction_) return name == "exec" ? transaction_->work_bytes : 0;
+  const KeyCommand* command = find_key_command(name);
+  return command != nullptr || name.starts_with("eval") || name == "memory"
+             ? estimate_work(command, arguments)
+             : 0;
+}
+
+std::optional<Reply> Dispatcher::check_database(const std::string& keyspace) const {
+  if (!select_has_failed_) return shared_.check_keyspace(keyspace);
+  return Reply::error(
+      "ERR no database is selected, because SELECT has failed: select another, or add a keyspace "
+      "to redis.databases in kv.toml");
+}
+
 std::optional<Reply> Dispatcher::objection(const std::string& name,
                                            const Arguments& arguments) const {
   const bool needs_no_password =
@@ -137,7 +166,9 @@ void Dispatcher::execute(Arguments arguments, Respond respond) {
   const std::string name = lower_case(arguments[0]);
   if (std::optional<Reply> error = objection(name, arguments)) {
     if (transaction_) transaction_->is_broken = true;
-    watch_has_failed_ = watch_has_failed_ || name == "watch";
+    if (name == "watch") note_failed_watch(arguments);
+    if (name == "select" && !transaction_)
+      select_has_failed_ = arguments.back() != std::to_string(database_);
     return respond(std::move(*error));
   }
   const Command* command = find_key_command(name) != nullptr ? nullptr : find_command(name);
@@ -163,7 +194,7 @@ JobPart Dispatcher::plan(Arguments arguments, const std::shared_ptr<Duration>& s
 }
 
 void Dispatcher::run(KeyJob job, Respond respond) {
-  if (auto error = shared_.check_keyspace(job.keyspace)) return respond(std::move(*error));
+  if (auto error = check_database(job.keyspace)) return respond(std::move(*error));
   run_job(std::move(job), shared_, std::move(respond));
 }
 
@@ -182,6 +213,7 @@ Reply Dispatcher::enqueue(Arguments arguments) {
     return Reply::error("ERR the transaction is too large: split it");
   }
   transaction_->bytes = bytes;
+  transaction_->work_bytes += estimate_work(find_key_command(lower_case(arguments[0])), arguments);
   transaction_->commands.push_back(std::move(arguments));
   return Reply::status("QUEUED");
 }
@@ -193,22 +225,34 @@ Reply Dispatcher::on_discard(const Arguments& arguments) {
 
 Reply Dispatcher::on_unwatch(const Arguments& /*arguments*/) {
   watch_.reset();
-  watch_has_failed_ = false;
+  failed_watch_is_unseen_ = false;
+  unwatched_keys_.clear();
   return Reply::ok();
+}
+
+void Dispatcher::note_failed_watch(const Arguments& arguments) {
+  constexpr size_t kKeysMax = 256;
+  failed_watch_is_unseen_ = true;
+  if (watch_) watch_->is_incomplete = true;
+  for (size_t i = 1; i < arguments.size() && i <= kKeysMax; ++i) {
+    if (unwatched_keys_.size() == kKeysMax) unwatched_keys_.erase(unwatched_keys_.begin());
+    unwatched_keys_.push_back(hash64(arguments[i]));
+  }
 }
 
 void Dispatcher::on_watch(const Arguments& arguments, const Respond& respond) {
   if (transaction_) return respond(Reply::error("ERR WATCH inside MULTI is not allowed"));
   const std::string& key = arguments[1];
   std::optional<Reply> error = check_key(key);
-  if (!error) error = shared_.check_keyspace(keyspace());
+  if (!error) error = check_database(keyspace());
   if (std::count(arguments.begin() + 1, arguments.end(), key) != std::ssize(arguments) - 1 ||
       (watch_ && (watch_->keyspace != keyspace() || watch_->watched.key != key)))
     error = several_keys_error();
-  watch_has_failed_ = watch_has_failed_ || error;
+  if (error) note_failed_watch(arguments);
   if (error || watch_) return respond(error.value_or(Reply::ok()));
   const auto done = [self = shared_from_this(), key, respond](const KeyOutcome& outcome) {
-    self->watch_has_failed_ = self->watch_has_failed_ || outcome.failure;
+    std::erase(self->unwatched_keys_, hash64(key));
+    if (outcome.failure) self->note_failed_watch({"watch", key});
     if (!outcome.failure) self->watch_ = {self->keyspace(), {key, outcome.version}};
     respond(outcome.failure.value_or(Reply::ok()));
   };
@@ -219,8 +263,10 @@ void Dispatcher::on_exec(const Arguments& /*arguments*/, const Respond& respond)
   std::optional<Transaction> transaction = std::exchange(transaction_, std::nullopt);
   if (!transaction) return respond(Reply::error("ERR EXEC without MULTI"));
   const std::optional<Watch> watch = std::exchange(watch_, std::nullopt);
-  if (std::exchange(watch_has_failed_, false) || transaction->is_broken)
-    return respond(Reply::error("EXECABORT Transaction discarded because of previous errors."));
+  const std::vector<uint64_t> unwatched = std::exchange(unwatched_keys_, {});
+  if (std::exchange(failed_watch_is_unseen_, false) || transaction->is_broken ||
+      (watch && watch->is_incomplete))
+    return respond(aborted_error());
   KeyJob job{id_, keyspace(), {}, true};
   const auto script_time = std::make_shared<Duration>();
   size_t reply_bytes = 0;
@@ -228,9 +274,11 @@ void Dispatcher::on_exec(const Arguments& /*arguments*/, const Respond& respond)
     JobPart& part = job.parts.emplace_back(plan(std::move(arguments), script_time));
     reply_bytes += part.reply.bytes();
     if (reply_bytes > kReplyBytesMax) return respond(reply_too_large_error());
-    for (const auto& [key, step] : part.steps)
+    for (const auto& [key, step] : part.steps) {
+      if (std::ranges::count(unwatched, hash64(key)) > 0) return respond(aborted_error());
       if (watch && (watch->keyspace != keyspace() || watch->watched.key != key))
         return respond(several_keys_error());
+    }
   }
   if (watch) {
     job.keyspace = watch->keyspace;
@@ -244,7 +292,7 @@ void Dispatcher::on_walk(const Arguments& arguments, const Respond& respond) {
   std::vector<std::string> keyspaces{keyspace()};
   if (name == "flushall") keyspaces = shared_.settings.databases;
   for (const std::string& each : keyspaces) {
-    if (auto error = shared_.check_keyspace(each)) return respond(*error);
+    if (auto error = check_database(each)) return respond(*error);
     if (name.starts_with("flush") && shared_.has_guard(each))
       return respond(Reply::error("NOPERM keyspace " + each +
                                   " is protected or read-only: see kv-keyspace(1)"));
@@ -320,10 +368,12 @@ Reply Dispatcher::on_hello(const Arguments& arguments) {
 
 Reply Dispatcher::on_select(const Arguments& arguments) {
   const std::optional<int64_t> number = parse_integer(arguments[1]);
+  select_has_failed_ = true;
   if (!number) return not_an_integer_error();
   if (*number < 0 || *number >= std::ssize(shared_.settings.databases))
     return Reply::error("ERR DB index is out of range");
   database_ = static_cast<size_t>(*number);
+  select_has_failed_ = false;
   return Reply::ok();
 }
 
@@ -380,6 +430,7 @@ Reply Dispatcher::on_reset(const Arguments& arguments) {
   is_authenticated_ = shared_.settings.gateway.secret.empty();
   speaks_resp3_ = false;
   database_ = 0;
+  select_has_failed_ = false;
   name_.clear();
   return Reply::status("RESET");
 }

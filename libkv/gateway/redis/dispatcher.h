@@ -28,7 +28,13 @@ class Dispatcher : public std::enable_shared_from_this<Dispatcher> {
       : shared_(shared), id_(id), is_authenticated_(shared.settings.gateway.secret.empty()) {}
 
   Overlap overlap_of(const Arguments& arguments) const;
+  /// Estimates the memory that the command takes until it is answered; 0 if that happens at once.
+  size_t work_bytes_of(const Arguments& arguments) const;
   void execute(Arguments arguments, Respond respond);
+  /// The client has been sent the replies to all earlier commands before it sent the next one.
+  void note_replies_delivered() {
+    failed_watch_is_unseen_ = failed_watch_is_unseen_ && transaction_;
+  }
 
   bool is_authenticated() const { return is_authenticated_; }
   bool speaks_resp3() const { return speaks_resp3_; }
@@ -40,17 +46,20 @@ class Dispatcher : public std::enable_shared_from_this<Dispatcher> {
   struct Command;
   struct Transaction {
     std::vector<Arguments> commands;
-    size_t bytes = 0;
+    size_t bytes = 0, work_bytes = 0;
     bool is_broken = false;  ///< A command was refused, so EXEC must fail.
   };
   struct Watch {
     std::string keyspace;
     WatchedKey watched;
+    bool is_incomplete = false;  ///< A WATCH of another key has failed.
   };
 
   static std::span<const Command> commands();
   static const Command* find_command(const std::string& name);
   std::optional<Reply> objection(const std::string& name, const Arguments& arguments) const;
+  std::optional<Reply> check_database(const std::string& keyspace) const;
+  void note_failed_watch(const Arguments& arguments);
   Reply enqueue(Arguments arguments);
   JobPart plan(Arguments arguments, const std::shared_ptr<Duration>& script_time);
   void run(KeyJob job, Respond respond);
@@ -79,10 +88,14 @@ class Dispatcher : public std::enable_shared_from_this<Dispatcher> {
   bool speaks_resp3_ = false;
   bool has_quit_ = false;
   size_t database_ = 0;
+  bool select_has_failed_ = false;  // Some libraries ignore that error.
   std::string name_;
   std::optional<Transaction> transaction_;
   std::optional<Watch> watch_;
-  bool watch_has_failed_ = false;  // EXEC must not run as if nothing were watched.
+  // A transaction that relies on a failed WATCH must not run. But libraries return the connection
+  // to their pool without UNWATCH, so one that is unrelated must.
+  bool failed_watch_is_unseen_ = false;
+  std::vector<uint64_t> unwatched_keys_;  // The hashes of the keys of failed WATCHes.
 };
 
 }  // namespace kv::redis

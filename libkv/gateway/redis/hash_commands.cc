@@ -3,6 +3,7 @@
 #include <cmath>
 
 #include "libkv/gateway/redis/key_commands.h"
+#include "libkv/gateway/redis/pattern.h"
 
 namespace kv::redis {
 
@@ -29,7 +30,7 @@ Reply get_fields(const Hash& hash, const Arguments& arguments) {
   for (size_t i = 2, bytes = 0; i < arguments.size(); ++i) {
     const std::string* value = hash.find(arguments[i]);
     bytes += all.items.emplace_back(value != nullptr ? Reply::bulk(*value) : Reply()).bytes();
-    if (bytes > kReplyBytesMax) return reply_too_large_error();
+    if (bytes > kReplyBytesMax && i + 1 < arguments.size()) return reply_too_large_error();
   }
   return all;
 }
@@ -133,8 +134,9 @@ Reply scan_fields(KeyState& key, const Arguments& arguments) {
   if (!key.exists()) return page;
   ScanOptions options;
   if (auto error = parse_scan_options(arguments, 3, false, &options)) return *error;
+  const Pattern pattern(options.pattern);
   for (const auto& [field, value] : key.hash()->fields()) {
-    if (!matches(options.pattern, field)) continue;
+    if (!pattern.matches(field)) continue;
     page.items[1].items.push_back(Reply::bulk(field));
     if (!options.without_values) page.items[1].items.push_back(Reply::bulk(value));
   }
@@ -152,7 +154,7 @@ Reply draw_fields(const Hash& hash, int64_t count, bool with_values, Random& ran
     const auto& [field, value] = *fields[count < 0 ? random.below(fields.size()) : i];
     bytes += drawn.items.emplace_back(Reply::bulk(field)).bytes();
     if (with_values) bytes += drawn.items.emplace_back(Reply::bulk(value)).bytes();
-    if (bytes > kReplyBytesMax) return reply_too_large_error();
+    if (bytes > kReplyBytesMax && i + 1 < wanted) return reply_too_large_error();
   }
   return drawn;
 }

@@ -58,7 +58,7 @@ void take_outcome(RunningJob& job, const std::vector<size_t>& places, KeyOutcome
     Reply& reply = job.replies[places[i]];
     reply = outcome.failure ? *outcome.failure : std::move(outcome.replies[i]);
     const size_t bytes = reply.bytes();
-    if (reply.has_data() && job.reply_bytes + bytes > kReplyBytesMax) {
+    if (reply.has_data() && job.reply_bytes > kReplyBytesMax) {
       reply = reply_too_large_error();
     } else if (reply.has_data() && *job.bytes_of_all_jobs + bytes > job.bytes_of_all_jobs_max) {
       reply = Reply::error(

@@ -42,8 +42,8 @@ KeyOutcome run_operation(const KeyOperation& operation, KeyState& state, Cluster
       continue;
     }
     Reply reply = step.script ? step.script(state) : step.command->run(state, step.arguments);
-    bytes += reply.bytes();
     if (bytes > kReplyBytesMax && reply.has_data()) reply = reply_too_large_error();
+    bytes += reply.bytes();
     outcome.replies.push_back(std::move(reply));
   }
   outcome.has_written = state.writes != writes;

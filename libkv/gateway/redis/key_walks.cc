@@ -4,6 +4,7 @@
 
 #include "libkv/command/bulk/key_scan.h"
 #include "libkv/gateway/redis/key_jobs.h"
+#include "libkv/gateway/redis/pattern.h"
 
 namespace kv::redis {
 
@@ -51,8 +52,8 @@ std::string make_cursor(const Walk& walk, const std::string& position) {
   return cursor;
 }
 
-bool is_wanted(const msg::KeyRecord& found, const ScanOptions& options) {
-  if (!matches(options.pattern, found.key.view())) return false;
+bool is_wanted(const msg::KeyRecord& found, const Pattern& pattern, const ScanOptions& options) {
+  if (!pattern.matches(found.key.view())) return false;
   return !options.type ||
          *options.type == type_name(decode_value(found.record.siblings.at(0).value.view()));
 }
@@ -102,20 +103,23 @@ void scan_page(const Walk& walk, const Arguments& arguments) {
   read_page(walk, std::move(request), [walk, options](const msg::ScanDone& page) {
     Reply reply =
         Reply::array({Reply::bulk(page.more ? make_cursor(walk, page.next) : "0"), Reply::array()});
+    const Pattern pattern(options.pattern);
     for (const msg::KeyRecord& found : page.records)
-      if (is_wanted(found, options)) reply.items[1].items.push_back(Reply::bulk(found.key.view()));
+      if (is_wanted(found, pattern, options))
+        reply.items[1].items.push_back(Reply::bulk(found.key.view()));
     walk.respond(std::move(reply));
   });
 }
 
 void list_keys(const Walk& walk, const std::string& pattern) {
-  if (pattern.size() > limits::key_bytes_max)
+  if (pattern.size() > Pattern::kBytesMax)
     return walk.respond(Reply::error("ERR a pattern has at most 1024 bytes"));
+  const Pattern compiled(pattern);
   const auto keys = std::make_shared<Reply>(Reply::array());
   const auto bytes = std::make_shared<size_t>(0);
   read_pages(walk, scan_for(walk, pattern), [=](const msg::ScanDone& page) -> std::optional<Reply> {
     for (const msg::KeyRecord& found : page.records)
-      if (matches(pattern, found.key.view()))
+      if (compiled.matches(found.key.view()))
         *bytes += keys->items.emplace_back(Reply::bulk(found.key.view())).bytes();
     if (*bytes > kReplyBytesMax) return Reply::error("ERR too many keys match: use SCAN");
     return page.more ? std::nullopt : std::optional(std::move(*keys));

@@ -18,6 +18,7 @@
 
 #include "libkv/base/assert.h"
 #include "libkv/gateway/redis/key_commands.h"
+#include "libkv/gateway/redis/lua_prelude.h"
 
 namespace kv::redis {
 
@@ -37,7 +38,8 @@ struct alignas(16) Block {
 struct ScriptRun {
   const ScriptCall* call = nullptr;
   KeyState* key = nullptr;
-  bool only_compiles = false;
+  bool only_compiles = false, is_read_only = false;
+  BytesView prelude;
 
   Block blocks{&blocks, &blocks};
   size_t memory = 0;
@@ -60,6 +62,15 @@ ScriptRun* running = nullptr;
 /// Set only while Lua's own code runs, which may be left at any point.
 volatile std::sig_atomic_t may_escape = 0;
 
+volatile std::sig_atomic_t time_is_over = 0;
+constexpr const char* kTimeBound = "100 ms of processor time";
+
+[[noreturn]] void stop_script(const char* bound) {
+  may_escape = 0;
+  running->exceeded = bound;
+  siglongjmp(running->escape, 1);  // NOLINT(cert-err52-cpp): Lua is C, and has no other way out.
+}
+
 /// Runs C++ code, or the allocator, which the time bound must not interrupt.
 template <typename Work>
 void uninterrupted_by_timer(Work work) {
@@ -69,12 +80,7 @@ void uninterrupted_by_timer(Work work) {
   work();
   std::atomic_signal_fence(std::memory_order_seq_cst);
   may_escape = before;
-}
-
-[[noreturn]] void stop_script(const char* bound) {
-  may_escape = 0;
-  running->exceeded = bound;
-  siglongjmp(running->escape, 1);  // NOLINT(cert-err52-cpp): Lua is C, and has no other way out.
+  if (before != 0 && time_is_over != 0) stop_script(kTimeBound);
 }
 
 /// The timer repeats, in case its first signal comes at a moment when the script cannot be left.
@@ -82,7 +88,8 @@ void set_timer(Duration time) {
   static timer_t timer = [] {
     struct sigaction action {};
     action.sa_handler = [](int) {
-      if (may_escape != 0) stop_script("100 ms of processor time");
+      time_is_over = 1;
+      if (may_escape != 0) stop_script(kTimeBound);
     };
     action.sa_flags = SA_RESTART | SA_NODEFER;
     sigevent event{};
@@ -145,6 +152,9 @@ Reply call_command(ScriptRun& run) {
   const std::string name = lower_case(run.arguments[0]);
   if (name == "ping") return Reply::status("PONG");
   if (name == "echo" && run.arguments.size() == 2) return Reply::bulk(run.arguments[1]);
+  // TRYAGAIN would make libraries repeat what the script has written before.
+  if (name == "time" && run.key->now == WallTime() && run.has_saved)
+    return Reply::error("ERR the cluster's time is disputed: see kv-status");
   if (name == "time") return time_reply(run.key->now);
   const KeyCommand* command = find_key_command(name);
   if (command == nullptr)
@@ -153,7 +163,7 @@ Reply call_command(ScriptRun& run) {
         "for strings, hashes and expiry");
   if (auto error = check_arguments(*command, run.arguments)) return *error;
   if (auto error = check_pairs(*command, run.arguments, *run.key)) return *error;
-  if (command->writes && run.call->is_read_only)
+  if (command->writes && run.is_read_only)
     return Reply::error("ERR Write commands are not allowed from read-only scripts.");
   const std::vector<Arguments> parts = split_by_key(*command, std::move(run.arguments));
   for (const Arguments& part : parts)
@@ -263,11 +273,56 @@ int64_t integer_on_top(lua_State* lua) {
   return std::abs(number) < 0x1p63 ? static_cast<int64_t>(number) : INT64_MIN;
 }
 
+void take_result(lua_State* lua, int depth, Reply* reply);
+
+/// Pops a value, and appends it to the reply's items.
+void take_item(lua_State* lua, int depth, Reply* reply) {
+  uninterrupted_by_timer([reply] { reply->items.emplace_back(); });
+  take_result(lua, depth + 1, &reply->items.back());
+  lua_pop(lua, 1);
+}
+
+/// Pushes a field of the table on top, if it has this type.
+bool push_field(lua_State* lua, const char* name, int type) {
+  lua_pushstring(lua, name);
+  if (lua_rawget(lua, -2) == type) return true;
+  lua_pop(lua, 1);
+  return false;
+}
+
+/// Takes a table such as {double = 1.5}, which names a type of RESP3.
+bool take_typed_table(lua_State* lua, int depth, Reply* reply) {
+  using enum Reply::Kind;
+  bool is_taken = true;
+  if (push_field(lua, "double", LUA_TNUMBER)) {
+    std::array<char, 32> digits{};
+    uninterrupted_by_timer([&] {
+      static_cast<void>(
+          std::snprintf(digits.data(), digits.size(), "%.17g", lua_tonumber(lua, -1)));
+      *reply = {real, 0, digits.data()};
+    });
+  } else if (push_field(lua, "verbatim_string", LUA_TTABLE)) {
+    is_taken = take_field(lua, "string", verbatim, reply);
+  } else if (const bool is_map = push_field(lua, "map", LUA_TTABLE);
+             is_map || push_field(lua, "set", LUA_TTABLE)) {
+    reply->kind = is_map ? map : set;
+    for (lua_pushnil(lua); lua_next(lua, -2) != 0;) {
+      lua_pushvalue(lua, -2);
+      take_item(lua, depth, reply);
+      is_map ? take_item(lua, depth, reply) : lua_pop(lua, 1);
+    }
+  } else {
+    return take_field(lua, "big_number", big_number, reply);
+  }
+  lua_pop(lua, 1);
+  return is_taken;
+}
+
 void take_result(lua_State* lua, int depth, Reply* reply) {
   running->result_bytes += sizeof(Reply);
   if (depth > kReplyDepthMax || running->result_bytes > kReplyBytesMax)
     stop_script("32 levels or 32MiB in its reply");
-  luaL_checkstack(lua, 2, nullptr);
+  luaL_checkstack(lua, 5, nullptr);
   const int type = lua_type(lua, -1);
   if (type == LUA_TSTRING) return take_text(lua, Reply::Kind::bulk, reply);
   if (type == LUA_TNUMBER || (type == LUA_TBOOLEAN && lua_toboolean(lua, -1) != 0)) {
@@ -275,40 +330,32 @@ void take_result(lua_State* lua, int depth, Reply* reply) {
     reply->number = integer_on_top(lua);
   }
   if (type != LUA_TTABLE || take_field(lua, "err", Reply::Kind::error, reply) ||
-      take_field(lua, "ok", Reply::Kind::status, reply))
+      take_field(lua, "ok", Reply::Kind::status, reply) || take_typed_table(lua, depth, reply))
     return;
   reply->kind = Reply::Kind::array;
-  for (lua_Integer i = 1; lua_rawgeti(lua, -1, i) != LUA_TNIL; ++i) {
-    uninterrupted_by_timer([reply] { reply->items.emplace_back(); });
-    take_result(lua, depth + 1, &reply->items.back());
-    lua_pop(lua, 1);
-  }
+  for (lua_Integer i = 1; lua_rawgeti(lua, -1, i) != LUA_TNIL; ++i) take_item(lua, depth, reply);
   lua_pop(lua, 1);
 }
 
 // The script's world.
 
-/// Adds the names of Lua 5.1 that scripts for Redis use, and makes the globals strict, as Redis
-/// does.
-constexpr BytesView kPrelude = R"(
-unpack = table.unpack
-function table.getn(list) return #list end
-function math.pow(base, exponent) return base ^ exponent end
-function redis.log() end
-function redis.replicate_commands() return true end
-redis.LOG_DEBUG, redis.LOG_VERBOSE, redis.LOG_NOTICE, redis.LOG_WARNING = 0, 1, 2, 3
-local tostring54, tointeger, mathtype = tostring, math.tointeger, math.type
-function tostring(value)
-  return tostring54(mathtype(value) == "float" and tointeger(value) or value)
-end
-dofile, loadfile, load, print, warn, collectgarbage, string.dump = nil
-server = redis
-setmetatable(_G, {
-  __index = function(_, name)
-    error("Script attempted to access nonexistent global variable '" .. tostring(name) .. "'", 2)
-  end,
-  __newindex = function() error("Attempt to modify a readonly table", 2) end})
-)";
+/// Compiling the prelude would take longer than most scripts, so it is done once.
+const std::string& compiled_prelude() {
+  static const std::string compiled = [] {
+    std::string bytes;
+    lua_State* lua = luaL_newstate();
+    KV_ASSERT(luaL_loadbufferx(lua, kLuaPrelude.data(), kLuaPrelude.size(), "=prelude", "t") ==
+              LUA_OK);
+    const lua_Writer append = [](lua_State*, const void* part, size_t size, void* to) {
+      static_cast<std::string*>(to)->append(static_cast<const char*>(part), size);
+      return 0;
+    };
+    lua_dump(lua, append, &bytes, 1);
+    lua_close(lua);
+    return bytes;
+  }();
+  return compiled;
+}
 
 void set_list(lua_State* lua, const char* name, const Arguments& list) {
   lua_newtable(lua);
@@ -333,9 +380,11 @@ void make_globals(lua_State* lua) {
   lua_setglobal(lua, "redis");
   set_list(lua, "KEYS", running->call->keys);
   set_list(lua, "ARGV", running->call->values);
-  if (luaL_loadbufferx(lua, kPrelude.data(), kPrelude.size(), "=prelude", "t") != LUA_OK)
+  if (luaL_loadbufferx(lua, running->prelude.data(), running->prelude.size(), "=prelude", "b") !=
+      LUA_OK)
     lua_error(lua);
-  lua_call(lua, 0, 0);
+  lua_pushinteger(lua, static_cast<lua_Integer>(running->key->random->next()));
+  lua_call(lua, 1, 0);
 }
 
 /// Makes the error on top of the stack the result.
@@ -349,7 +398,7 @@ void take_error(lua_State* lua, const char* prefix) {
 }
 
 int run_protected(lua_State* lua) {
-  // A first line such as `#!lua flags=no-writes` is for Redis's replication and memory limit.
+  // A first line such as `#!lua flags=no-writes` is not Lua.
   BytesView source = running->call->source;
   if (source.starts_with("#!")) source.remove_prefix(std::min(source.find('\n'), source.size()));
   if (!running->only_compiles) make_globals(lua);
@@ -381,8 +430,13 @@ Reply run_in_sandbox(const ScriptCall& call, KeyState* key) {
   const auto run = std::make_unique<ScriptRun>();
   run->call = &call;
   run->key = key;
+  run->prelude = compiled_prelude();
+  const BytesView first_line = call.source.substr(0, call.source.find('\n'));
+  run->is_read_only = call.is_read_only || (first_line.starts_with("#!") &&
+                                            first_line.find("no-writes") != BytesView::npos);
   run->only_compiles = key == nullptr;
   running = run.get();
+  time_is_over = 0;
   set_timer(kScriptTimeMax);
   run_within_bounds();
   set_timer(Duration::zero());

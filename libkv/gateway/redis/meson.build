@@ -11,6 +11,7 @@ room_sources += files(
   'key_state.cc',
   'key_walks.cc',
   'lua_sandbox.cc',
+  'pattern.cc',
   'redis_daemon.cc',
   'redis_import.cc',
   'redis_metrics.cc',

@@ -57,6 +57,9 @@ Result<RedisSettings> redis_settings(const GatewayProcess& process) {
                                           " twice: each database needs its own keyspace");
   settings.has_scripts = process.settings.flag("redis.scripts");
   settings.value_bytes_max = process.session.settings().value_bytes_max;
+  // A value that was accepted must also fit when it is read.
+  settings.gateway.memory_bytes_max =
+      std::max<size_t>(settings.gateway.memory_bytes_max, 4 * settings.value_bytes_max);
   settings.timeout = process.session.settings().timeout;
   return settings;
 }

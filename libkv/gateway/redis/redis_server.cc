@@ -73,6 +73,7 @@ void RedisServer::serve() {
     }
   }
   for (const uint64_t id : std::exchange(woken_, {})) advance(id);
+  if (const auto id = shared_.work.next_in_turn()) advance(*id);
   enforce_memory_limit();
   const Instant now = shared_.link.now();
   if (metrics_ && (now >= next_sweep_ || metrics_->has_work())) metrics_->serve();
@@ -181,6 +182,7 @@ void RedisServer::close(uint64_t id) {
   // A child process that looks up a name may hold the descriptor for a moment.
   poll_for(connection.socket.get(), id, connection.events, 0);
   held_bytes_ -= connection.held_bytes;
+  shared_.work.withdraw(id);
   shared_.counters.connections = connections_.size();
 }
 
@@ -195,7 +197,7 @@ void RedisServer::drop(uint64_t id, const std::string& why) {
 }
 
 void RedisServer::enforce_memory_limit() {
-  while (held_bytes_ > shared_.settings.gateway.memory_bytes_max) {
+  while (held_bytes_ + shared_.work.used() > shared_.settings.gateway.memory_bytes_max) {
     const auto largest = std::ranges::max_element(
         connections_, {}, [](const auto& each) { return each.second.held_bytes; });
     drop(largest->first, "all connections together are over redis.memory, and it holds the most");

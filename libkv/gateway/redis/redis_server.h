@@ -27,7 +27,9 @@ class RedisServer {
   /// Reads what has arrived, begins commands, and sends the replies that are ready.
   void serve();
   /// True if serve() is due without new input.
-  bool has_work() const { return !woken_.empty() || (metrics_ && metrics_->has_work()); }
+  bool has_work() const {
+    return !woken_.empty() || shared_.work.next_in_turn() || (metrics_ && metrics_->has_work());
+  }
   /// True once it was told to stop, and has sent all replies or has waited long enough.
   bool has_stopped() const;
 

@@ -22,9 +22,12 @@ void append_line(std::string& out, char type, std::string text) {
 }
 
 void append_items(std::string& out, const Reply& reply, bool resp3) {
-  const bool is_paired = resp3 && reply.kind != Reply::Kind::array;
-  append_length(out, resp3 && reply.kind == Reply::Kind::map ? '%' : '*',
-                reply.items.size() / (is_paired ? 2 : 1));
+  const bool is_paired =
+      resp3 && reply.kind != Reply::Kind::array && reply.kind != Reply::Kind::set;
+  const char type = reply.kind == Reply::Kind::map   ? '%'
+                    : reply.kind == Reply::Kind::set ? '~'
+                                                     : '*';
+  append_length(out, resp3 ? type : '*', reply.items.size() / (is_paired ? 2 : 1));
   for (size_t i = 0; i < reply.items.size(); ++i) {
     if (resp3 && reply.kind == Reply::Kind::pairs && i % 2 == 0) out += "*2\r\n";
     append_reply(out, reply.items[i], resp3);
@@ -51,6 +54,10 @@ void append_reply(std::string& out, const Reply& reply, bool resp3) {
       return append_line(out, reply.kind == status ? '+' : '-', reply.text);
     case integer:
       return append_head(out, ':', reply.number);
+    case real:
+    case big_number:
+      if (resp3) return append_line(out, reply.kind == real ? ',' : '(', reply.text);
+      [[fallthrough]];
     case bulk:
     case verbatim: {
       const BytesView format = resp3 && reply.kind == verbatim ? "txt:" : "";
@@ -59,6 +66,7 @@ void append_reply(std::string& out, const Reply& reply, bool resp3) {
       return;
     }
     case array:
+    case set:
     case map:
     case pairs:
       return append_items(out, reply, resp3);

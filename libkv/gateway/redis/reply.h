@@ -21,7 +21,10 @@ struct Reply {
     integer,
     bulk,
     verbatim,  ///< Text for people; a bulk string in RESP2.
+    real,      ///< These two have `text`, and are bulk strings in RESP2.
+    big_number,
     array,
+    set,
     map,    ///< `items` has keys and values in turn.
     pairs,  ///< The same; RESP3 has it as an array of pairs.
   };

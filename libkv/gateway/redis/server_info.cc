@@ -7,6 +7,7 @@
 #include "libkv/base/contains.h"
 #include "libkv/base/process_memory.h"
 #include "libkv/cli/setting_text.h"
+#include "libkv/gateway/redis/pattern.h"
 
 namespace kv::redis {
 
@@ -67,7 +68,7 @@ Facts parameters(const RedisSettings& settings) {
 
 /// These choose Redis's encodings in memory, which no command's result depends on.
 bool is_about_encoding(const std::string& parameter) {
-  return matches("*-max-*list*", parameter) || parameter == "set-max-intset-entries";
+  return Pattern("*-max-*list*").matches(parameter) || parameter == "set-max-intset-entries";
 }
 
 const char* reason_for_lack(const std::string& name) {
@@ -113,12 +114,17 @@ Reply config_command(const Arguments& arguments, SharedState& shared) {
   }
   if (!is_word(arguments[1], "get")) return unknown_subcommand_error(arguments[0], arguments[1]);
   if (arguments.size() < 3) return arity_error("config|get");
+  constexpr size_t kPatternsMax = 256;
+  std::vector<Pattern> patterns;
+  for (size_t i = 2; i < arguments.size(); ++i) {
+    if (arguments[i].size() > Pattern::kBytesMax || patterns.size() == kPatternsMax)
+      return Reply::error("ERR CONFIG GET takes at most 256 patterns of 1024 bytes");
+    patterns.emplace_back(lower_case(arguments[i]));
+  }
   Reply found = Reply::map();
   for (const auto& [name, value] : parameters(shared.settings)) {
-    const auto is_asked = [&name = name](const std::string& pattern) {
-      return matches(lower_case(pattern), name);
-    };
-    if (std::any_of(arguments.begin() + 2, arguments.end(), is_asked))
+    const auto is_asked = [&name = name](const Pattern& pattern) { return pattern.matches(name); };
+    if (std::ranges::any_of(patterns, is_asked))
       found.items.insert(found.items.end(), {Reply::bulk(name), Reply::bulk(value)});
   }
   return found;

@@ -10,6 +10,7 @@
 #include "libkv/gateway/redis/key_queues.h"
 #include "libkv/gateway/redis/recent_texts.h"
 #include "libkv/gateway/redis/redis_settings.h"
+#include "libkv/gateway/redis/work_budget.h"
 
 namespace kv::redis {
 
@@ -41,6 +42,8 @@ struct SharedState {
   std::function<bool(const std::string& keyspace)> has_guard = [](const auto&) { return false; };
   /// Of the replies that wait for other keys of their command or transaction.
   const std::shared_ptr<size_t> unfinished_reply_bytes = std::make_shared<size_t>();
+  /// The other half of redis.memory is left for the buffers of the connections.
+  WorkBudget work{settings.gateway.memory_bytes_max / 2};
   Random random;
   KeyQueues queues;
   RecentTexts scripts{16u << 20};

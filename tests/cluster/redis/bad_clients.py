@@ -70,6 +70,7 @@ def script_limits():
                    "local s = 'x' while true do s = s .. s end",
                    "return ('a'):rep(5000):find('.-.-.-.-.-b')",
                    "return (''):rep(1e18)",
+                   "local s = ('x'):rep(4e6) while true do redis.sha1hex(s) end",
                    "table.move({}, 1, 1e18, 1)",
                    "local t = {} t[1] = t return t",
                    "local s, t = ('x'):rep(1e6), {} for i = 1, 1000 do t[i] = s end return t"]:

@@ -60,7 +60,8 @@ class Client:
             return None
         if reply[0] != "-":
             progress.write(b"\n")
-        elif not reply[1].startswith((b"UNKNOWN", b"TRYAGAIN")) or (calm and calm == calm_since()):
+        elif (not reply[1].startswith((b"UNKNOWN", b"TRYAGAIN", b"UNAVAILABLE"))
+              or (calm and calm == calm_since())):
             faults.append(f"{command}: {reply[1]}")
         return None if reply[0] == "-" and reply[1].startswith(b"UNKNOWN") else reply
 

@@ -25,7 +25,7 @@ class Connection:
         kind, text = line[:1].decode(), line[1:-2]
         if kind in "$=" and text != b"-1":
             return kind, self.input.read(int(text) + 2)[:-2]
-        if kind in "*%" and text != b"-1":
+        if kind in "*%~" and text != b"-1":
             return kind, [self.receive() for _ in range(int(text) * (2 if kind == "%" else 1))]
         return kind, text
 

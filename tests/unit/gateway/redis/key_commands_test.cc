@@ -6,6 +6,7 @@
 #include <rapidcheck/gtest.h>
 
 #include "libkv/gateway/redis/lua_sandbox.h"
+#include "libkv/gateway/redis/pattern.h"
 
 namespace kv::redis {
 namespace {
@@ -104,9 +105,13 @@ RC_GTEST_PROP(StoredValue, EveryStringComesBackAsThatString,
 }
 
 TEST(Patterns, MatchAsRedisDoes) {
-  EXPECT_TRUE(matches("h?l*o[a-c]\\*", "hellob*"));
-  EXPECT_FALSE(matches("h[^e]llo", "hello"));
-  EXPECT_FALSE(matches("a*a*a*a*a*a*a*a*a*a*a*a*a*a*b", std::string(1000, 'a')));
+  EXPECT_TRUE(Pattern("h?l*o[a-c]\\*").matches("hellob*"));
+  EXPECT_FALSE(Pattern("h[^e]llo").matches("hello"));
+  EXPECT_FALSE(Pattern("a*a*a*a*a*a*a*a*a*a*a*a*a*a*b").matches(std::string(1000, 'a')));
+  const Pattern longest("*" + std::string(1022, '?') + "b");
+  EXPECT_TRUE(longest.matches(std::string(1022, 'a') + "b"));
+  EXPECT_FALSE(longest.matches(std::string(1021, 'a') + "b"));
+  EXPECT_FALSE(longest.matches(std::string(1 << 20, 'a')));
   EXPECT_EQ(literal_prefix("user\\*:1*x"), "user*:1");
 }
 

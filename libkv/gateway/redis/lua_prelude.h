@@ -1,0 +1,141 @@
+// The Lua code that runs before each script. It makes the library of Lua 5.4 behave like that of
+// Redis's Lua 5.1, and makes the globals strict, as Redis does. Its argument seeds math.random.
+#pragma once
+
+#include "libkv/base/bytes.h"
+
+namespace kv::redis {
+
+inline constexpr BytesView kLuaPrelude = R"lua(
+local type, pack, unpack, concat = type, table.pack, table.unpack, table.concat
+local tostring54, tonumber54, pcall54 = tostring, tonumber, pcall
+local find, format, gmatch, gsub = string.find, string.format, string.gmatch, string.gsub
+local rep, sub = string.rep, string.sub
+local mathtype, random, randomseed = math.type, math.random, math.randomseed
+randomseed(...)
+
+-- Lua 5.1 has one type of number, and cuts off the fraction where it needs an integer.
+local function plain(value) return mathtype(value) == "float" and math.tointeger(value) or value end
+local function whole(value)
+  local number = tonumber54(value)
+  if mathtype(number) ~= "float" then return value end
+  return number < 0 and math.ceil(number) or math.floor(number)
+end
+local function with_converted(call, convert)
+  return function(...)
+    local all = pack(...)
+    for i = 1, all.n do all[i] = convert(all[i]) or all[i] end
+    return call(unpack(all, 1, all.n))
+  end
+end
+
+function tostring(value) return tostring54(plain(value)) end
+function tonumber(value, base)
+  if base and base ~= 10 then
+    local digits = tostring(value)
+    return tonumber54(base == 16 and gsub(digits, "^%s*0[xX]", "") or digits, base)
+  end
+  local number = tonumber54(value)
+  if number or type(value) ~= "string" then return number end
+  local sign, word = value:lower():match("^%s*([-+]?)(%a+)%s*$")
+  if word == "inf" or word == "infinity" then return sign == "-" and -math.huge or math.huge end
+  return word == "nan" and math.abs(0 / 0) or nil
+end
+
+local function with_error_text(ok, ...)
+  local thrown = ...
+  if not ok and type(thrown) == "table" and type(thrown.err) == "string" then
+    return false, thrown.err
+  end
+  return ok, ...
+end
+function pcall(...) return with_error_text(pcall54(...)) end
+
+math.max, math.min = with_converted(math.max, tonumber), with_converted(math.min, tonumber)
+math.random, math.randomseed = with_converted(random, whole), with_converted(randomseed, whole)
+math.mod, math.atan2 = math.fmod, math.atan
+function math.pow(base, exponent) return base ^ exponent end
+function math.log10(number) return math.log(number, 10) end
+
+_G.unpack = unpack
+function table.getn(list) return #list end
+function table.maxn(list)
+  local highest = 0
+  for key in pairs(list) do
+    if type(key) == "number" and key > highest then highest = key end
+  end
+  return highest
+end
+function table.concat(list, separator, first, last)
+  local text = concat(list, separator, first, last)
+  if not find(text, ".0", 1, true) then return text end
+  local copy = {}
+  for i = first or 1, last or #list do copy[#copy + 1] = plain(list[i]) end
+  return concat(copy, separator)
+end
+
+function string.sub(text, first, last) return sub(plain(text), whole(first), whole(last)) end
+function string.rep(text, count, separator) return rep(plain(text), whole(count), separator) end
+function string.format(template, ...)
+  local all, i = pack(...), 0
+  for letter in gmatch(template, "%%[-+ #%d.]*(.)") do
+    if letter ~= "%" then i = i + 1 end
+    if letter == "s" then all[i] = plain(all[i]) end
+    if find("cdiouxX", letter, 1, true) then all[i] = whole(all[i]) end
+  end
+  return format(template, unpack(all, 1, all.n))
+end
+
+-- Lua 5.1 also finds an empty match directly after another match.
+local function may_match_nothing(pattern) return sub(pattern, 1, 1) ~= "^" and find("", pattern) end
+local function matches(text, pattern, at)
+  return function()
+    local found = pack(find(text, pattern, at))
+    if not found[1] then return nil end
+    at = (found[2] < found[1] and found[1] or found[2]) + 1
+    if found.n == 2 then found[3] = sub(text, found[1], found[2]) end
+    return found
+  end
+end
+function string.gmatch(text, pattern, at)
+  if not may_match_nothing(pattern) then return gmatch(text, pattern, at) end
+  local next_match = matches(text, pattern, at)
+  return function()
+    local found = next_match()
+    if found then return unpack(found, 3) end
+  end
+end
+string.gfind = string.gmatch
+local function replacement(with, matched, found)
+  if type(with) == "function" then return with(unpack(found, 3)) or matched end
+  if type(with) == "table" then return with[found[3]] or matched end
+  return (gsub(with, "%%(.)", function(sign)
+    if not find(sign, "%d") then return sign end
+    return sign == "0" and matched or found[2 + sign] or error("invalid capture index")
+  end))
+end
+function string.gsub(text, pattern, with, most)
+  if not may_match_nothing(pattern) then return gsub(text, pattern, plain(with), most) end
+  local parts, copied, count = {}, 0, 0
+  for found in matches(text, pattern) do
+    if most and count >= tonumber54(most) then break end
+    parts[#parts + 1] = sub(text, copied + 1, found[1] - 1)
+    parts[#parts + 1] = plain(replacement(plain(with), sub(text, found[1], found[2]), found))
+    copied, count = found[2], count + 1
+  end
+  return concat(parts) .. sub(text, copied + 1), count
+end
+
+function redis.log() end
+function redis.replicate_commands() return true end
+redis.LOG_DEBUG, redis.LOG_VERBOSE, redis.LOG_NOTICE, redis.LOG_WARNING = 0, 1, 2, 3
+dofile, loadfile, load, print, warn, collectgarbage, string.dump = nil
+server = redis
+setmetatable(_G, {
+  __index = function(_, name)
+    error("Script attempted to access nonexistent global variable '" .. tostring(name) .. "'", 2)
+  end,
+  __newindex = function() error("Attempt to modify a readonly table", 2) end})
+)lua";
+
+}  // namespace kv::redis
