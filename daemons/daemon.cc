@@ -148,6 +148,8 @@ bool finish(EventLoop& loop, LoopHandler& handler, Clock& clock, Duration limit,
 
 int run_daemon(int argc, char** argv, const DaemonKindInfo& info,
                const std::function<Result<std::unique_ptr<Daemon>>(const DaemonWorld&)>& open) {
+  // systemd would take an end by SIGHUP for a clean stop, and would not restart the daemon.
+  std::signal(SIGHUP, SIG_IGN);
   DaemonFlags flags;
   Program program{.name = to_string(info.kind), .summary = info.summary};
   program.examples = {{program.name + " --config /etc/kv/kv.toml", "run in the foreground"}};

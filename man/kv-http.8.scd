@@ -70,7 +70,7 @@ is a flag; it may also be set to _true_, _1_, _false_ or _0_. In an ap keyspace,
 
 *200*
 	The body is the value. Its type is always _application/octet-stream_, because kv does not store types. _ETag_ identifies the value. If the
-	value expires, _Kv-Expiry_ has the time in UTC, as in _2027-01-31T12:00:00.000000Z_.
+	value expires, _Kv-Expiry_ has the time in UTC, as in _2027-01-31T12:00:00.000000Z_. In a 304 it may be empty, which means that the value does not expire.
 
 *300*
 	The key has siblings. The body is JSON Lines (_application/x-ndjson_) with one line for each sibling: _key_, _value_, _context_ and _dot_.
@@ -231,7 +231,7 @@ _/console/explain?keyspace=KEYSPACE&key=KEY_. These two routes are meant only fo
 	that passes on its public name therefore needs a gateway with a token, or one on a Unix socket.
 
 *Origin*
-	With or without a token, a request gets 403 if it has an _Origin_ that is neither the gateway's own nor listed in _http.origins_.
+	With or without a token, a request gets 403 if it has an _Origin_ that is neither the gateway's own nor listed in _http.origins_. The console's own files, which hold no data, are exempt.
 
 *CORS*
 	For an origin in _http.origins_, kv-http answers OPTIONS with 204 and allows GET, HEAD, PUT and DELETE. The page may send _Authorization_,
@@ -287,7 +287,7 @@ The body of an error is a line of text that gives the reason.
 |  a value
 :  _value\_bytes\_max_, by default 1 MiB
 |  a request's URL and headers
-:  about 16 KiB, which must arrive within five seconds
+:  16 KiB (cookies: about 9 KiB), which must arrive within five seconds
 |  a request's body
 :  at least 1 KiB a second, with no pause of five seconds
 |  connections
@@ -313,6 +313,9 @@ Scans and watches pause while their client does not read.
 ; include daemon-readiness
 
 It also starts if the cluster does not answer. Requests then fail until it does.
+
+HTTP/1.0, which nginx speaks to its backends by default, has no chunks. kv-http therefore resets the TCP connection of a scan or watch that breaks
+off. A Unix socket cannot be reset, so use _proxy\_http\_version 1.1_ with one. A client may close its sending side after a request, except for a watch.
 
 On SIGTERM or SIGINT it stops accepting connections, closes the idle ones, ends all watches, finishes the other requests that have begun, and exits. It
 waits for them at most one second longer than _client.timeout_, so a long scan may be cut off.

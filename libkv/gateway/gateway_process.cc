@@ -80,6 +80,8 @@ std::shared_ptr<Client> GatewayProcess::make_client() const {
 
 int run_gateway(int argc, char** argv, Program program, const std::string& section,
                 const std::function<Status(GatewayProcess&)>& serve) {
+  // systemd would take an end by SIGHUP for a clean stop, and would not restart the gateway.
+  static_cast<void>(std::signal(SIGHUP, SIG_IGN));
   GatewayFlags flags;
   program.options.push_back({"--listen", "LIST",
                              "where to listen: tcp://HOST:PORT or ipc://PATH, separated by commas",

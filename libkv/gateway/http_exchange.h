@@ -49,6 +49,7 @@ class HttpExchange {
 
   HttpRequest request;
   HttpHeaders common_headers;  ///< They are added to whatever response it gets.
+  bool is_endless = false;     ///< Its stream ends when the client closes its sending side.
 
   // For the handler. These do nothing once the exchange is closed.
   void respond(HttpResponse response) { start(std::move(response), Stream::none); }

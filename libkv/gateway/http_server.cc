@@ -29,9 +29,39 @@ constexpr Duration kLinger = 2s;
 constexpr size_t kLingeringMax = 32;
 /// Of a chunked body that is over the limit, so much more is discarded in order to answer 413.
 constexpr size_t kDiscardedBytesMax = 8u << 20;
-/// Holds a request's head, so it is also the limit of its size. libmicrohttpd clears it for each
-/// request, which is a large part of a get's cost.
-constexpr size_t kConnectionPoolBytes = 16u << 10;
+/// libmicrohttpd reads into one half of this. The other holds its index of the headers, a copy of
+/// the cookies, and the response's head. It is cleared for each request, which is a large part of a
+/// get's cost.
+constexpr size_t kConnectionPoolBytes = 32u << 10;
+
+/// Without that room, libmicrohttpd would close the connection after the request was carried out.
+bool has_room_for_response(MHD_Connection* handle, const HttpRequest& request) {
+  constexpr size_t kEntryBytes = 64, kResponseHeadBytes = 3u << 10,
+                   kHalf = kConnectionPoolBytes / 2;
+  const std::string* cookies = request.header("cookie");
+  size_t bytes = kResponseHeadBytes + (cookies != nullptr ? cookies->size() : 0);
+  for (const MHD_ValueKind kind : {MHD_HEADER_KIND, MHD_COOKIE_KIND, MHD_GET_ARGUMENT_KIND})
+    bytes += kEntryBytes *
+             static_cast<size_t>(MHD_get_connection_values(handle, kind, nullptr, nullptr));
+  const MHD_ConnectionInfo* head =
+      MHD_get_connection_info(handle, MHD_CONNECTION_INFO_REQUEST_HEADER_SIZE);
+  return bytes <= kHalf && (head == nullptr || head->header_size <= kHalf);
+}
+
+/// libmicrohttpd 0.9 accepts white space in a header's name. It also appends a folded line to a
+/// copy of the name, which then lies behind the value. Either would hide the header.
+bool has_malformed_header(MHD_Connection* handle) {
+  bool found = false;
+  const auto check = [](void* result, MHD_ValueKind, const char* name, const char* value) {
+    const auto is_visible = [](char c) { return c > ' ' && c <= '~'; };
+    if (*name == '\0' || !std::ranges::all_of(std::string_view(name), is_visible) ||
+        (*MHD_get_version() == '0' && std::less<>()(value, name)))
+      *static_cast<bool*>(result) = true;
+    return MHD_YES;
+  };
+  MHD_get_connection_values(handle, MHD_HEADER_KIND, check, &found);
+  return found;
+}
 
 std::string lower_case_of(std::string text) {
   for (char& c : text) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
@@ -77,6 +107,8 @@ class MicroServer final : public HttpServer {
     bool is_suspended = false;
     bool is_closing = false;
     bool lingers = false;
+    bool lacks_chunks = false;  ///< It speaks HTTP/1.0, as nginx does by default.
+    bool resets_on_close = false;
   };
 
   // libmicrohttpd's callbacks.
@@ -98,6 +130,8 @@ class MicroServer final : public HttpServer {
   HttpResponse too_large() const;
   void accept_all(const Listener& listener);
   bool make_room();
+  static void reset_on_close(Connection& connection, bool resets);
+  static void reset_if_unfinished(const Connection& connection);
   void suspend(Connection& connection);
   void resume(Connection& connection);
   void count_memory(Connection& connection);
@@ -321,6 +355,7 @@ MHD_Result MicroServer::on_request(void* self, MHD_Connection* /*handle*/, const
 MHD_Result MicroServer::take_head(Connection& connection, const char* method, const char* version) {
   HttpExchange& exchange = *connection.exchange;
   exchange.request.method = method;
+  connection.lacks_chunks = std::string_view(version) == "HTTP/1.0";
   const auto add = [](void* request, MHD_ValueKind, const char* name, const char* value) {
     std::string& all = static_cast<HttpRequest*>(request)->headers[lower_case_of(name)];
     all.append(all.empty() ? "" : ", ").append(value != nullptr ? value : "");
@@ -335,6 +370,23 @@ MHD_Result MicroServer::take_head(Connection& connection, const char* method, co
   const std::string* coding = exchange.request.header("transfer-encoding");
   const Result<uint64_t> length = declared != nullptr ? parse_number(*declared) : 0;
   std::optional<HttpResponse> refusal = options_.admit ? options_.admit(exchange) : std::nullopt;
+  const bool is_malformed = has_malformed_header(connection.handle);
+  if (is_malformed)
+    refusal = text_response(
+        400, "a header is malformed: write it on one line, with no space before the colon");
+  if (!refusal && !has_room_for_response(connection.handle, exchange.request)) {
+    refusal = text_response(431, "the headers or cookies are too large");
+    // There may be no room even for this response.
+    constexpr BytesView kRefusal =
+        "HTTP/1.1 431 Request Header Fields Too Large\r\nConnection: close\r\nContent-Length: "
+        "0\r\n\r\n";
+    if (options_.certificate.empty()) {
+      ::send(connection.socket, kRefusal.data(), kRefusal.size(), MSG_NOSIGNAL);
+      ++counters_.responses[refusal->status];
+      connection.lingers = true;
+      return MHD_NO;
+    }
+  }
   // A proxy in front might see the body end elsewhere, and take its rest for another request.
   const bool is_ambiguous =
       !length ||
@@ -348,7 +400,7 @@ MHD_Result MicroServer::take_head(Connection& connection, const char* method, co
   if (!refusal) return MHD_YES;
   exchange.respond(std::move(*refusal));
   // A response at this point closes the connection. Without a body, the next call sends it.
-  connection.lingers = is_ambiguous || coding != nullptr || *length != 0;
+  connection.lingers = is_malformed || is_ambiguous || coding != nullptr || *length != 0;
   return connection.lingers ? send_response(connection) : MHD_YES;
 }
 
@@ -375,7 +427,8 @@ MHD_Result MicroServer::take_body(Connection& connection, BytesView bytes) {
 
 MHD_Result MicroServer::handle(Connection& connection) {
   HttpExchange& exchange = *connection.exchange;
-  if (std::exchange(connection.phase, Phase::handled) == Phase::body && !exchange.response()) {
+  const bool is_first_call = std::exchange(connection.phase, Phase::handled) == Phase::body;
+  if (is_first_call && !exchange.response()) {
     if (connection.body_bytes > options_.body_bytes_max) {
       exchange.respond(too_large());
     } else {
@@ -384,7 +437,9 @@ MHD_Result MicroServer::handle(Connection& connection) {
   }
   exchange.on_output = [this, &connection] { resume(connection); };
   if (exchange.response()) return send_response(connection);
-  suspend(connection);
+  // If it were suspended now, libmicrohttpd would read once more when it is resumed, and drop the
+  // response of a client that has closed its sending side. It calls again in its next run.
+  if (!is_first_call) suspend(connection);
   return MHD_YES;
 }
 
@@ -409,6 +464,8 @@ MHD_Result MicroServer::send_response(Connection& connection) {
     MHD_set_response_options(out, MHD_RF_HTTP_VERSION_1_0_ONLY, MHD_RO_END);
   for (const HttpHeaders* headers : {&response.headers, &exchange.common_headers})
     for (const auto& [name, value] : *headers) MHD_add_response_header(out, name, value.c_str());
+  if (exchange.stream() != HttpExchange::Stream::none && exchange.request.method != "HEAD")
+    reset_on_close(connection, true);
   if (is_stopping_) MHD_add_response_header(out, "Connection", "close");
   ++counters_.responses[response.status];
   const MHD_Result queued = MHD_queue_response(connection.handle, response.status, out);
@@ -424,6 +481,8 @@ ssize_t MicroServer::on_stream(void* connection, uint64_t /*position*/, char* bu
   own.server->count_memory(own);
   if (count > 0) return static_cast<ssize_t>(count);
   const HttpExchange::Stream stream = own.exchange->stream();
+  if (stream == HttpExchange::Stream::finished) reset_on_close(own, false);
+  if (stream == HttpExchange::Stream::broken) reset_if_unfinished(own);
   if (stream == HttpExchange::Stream::finished) return MHD_CONTENT_READER_END_OF_STREAM;
   if (stream == HttpExchange::Stream::broken) return MHD_CONTENT_READER_END_WITH_ERROR;
   own.server->suspend(own);
@@ -434,11 +493,28 @@ void MicroServer::on_completed(void* self, MHD_Connection* handle, void** /*cont
                                MHD_RequestTerminationCode /*code*/) {
   MicroServer& server = *static_cast<MicroServer*>(self);
   Connection& connection = server.connections_.at(handle);
+  reset_if_unfinished(connection);
   if (connection.exchange) std::exchange(connection.exchange, nullptr)->close();
   connection.phase = Phase::idle;
   connection.deadline = server.clock_.now() + server.options_.limits.idle_timeout;
   server.count_memory(connection);
   if (server.is_stopping_) server.close(connection);
+}
+
+/// Without chunks, only a reset tells the client that a stream is incomplete. The kernel also sends
+/// it if this process is killed.
+void MicroServer::reset_on_close(Connection& connection, bool resets) {
+  if (!connection.lacks_chunks || !connection.is_tcp) return;
+  connection.resets_on_close = resets;
+  const linger option{resets ? 1 : 0, 0};
+  ::setsockopt(connection.socket, SOL_SOCKET, SO_LINGER, &option, sizeof option);
+}
+
+/// Must precede shutdown(), which would end the stream in the ordinary way.
+void MicroServer::reset_if_unfinished(const Connection& connection) {
+  const sockaddr none{AF_UNSPEC, {}};
+  if (connection.resets_on_close)
+    static_cast<void>(::connect(connection.socket, &none, sizeof none));
 }
 
 void MicroServer::suspend(Connection& connection) {
@@ -465,6 +541,7 @@ void MicroServer::close(Connection& connection) {
   if (std::exchange(connection.is_closing, true)) return;
   ++closing_;
   if (connection.exchange) connection.exchange->close();
+  reset_if_unfinished(connection);
   ::shutdown(connection.socket, SHUT_RDWR);
   resume(connection);
 }
@@ -485,7 +562,8 @@ void MicroServer::sweep(Instant now) {
     if (connection.phase <= Phase::body && now >= connection.deadline) {
       // Browsers open connections that they never use.
       connection.exchange ? drop(connection, "its request has stalled") : close(connection);
-    } else if (connection.phase == Phase::responding && connection.is_suspended) {
+    } else if (connection.phase == Phase::responding && connection.is_suspended &&
+               connection.exchange->is_endless) {
       // libmicrohttpd does not watch a suspended connection, and a watch may be quiet for ever.
       pollfd hang_up{connection.socket, POLLRDHUP, 0};
       if (::poll(&hang_up, 1, 0) > 0) close(connection);

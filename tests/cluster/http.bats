@@ -355,3 +355,19 @@ metric_is() {
   grep -q '204 No Content' response
   assert_equal "$(kv-get a)" 2
 }
+
+@test "a request is refused whole, or carried out and answered, and a cut stream of HTTP/1.0 is an error" {
+  use_http 1
+  local scenario
+  for scenario in malformed_headers half_closed cookies removed_expiry behind_proxy; do
+    run_script http/odd_requests.py "$port" "$KV_KEYSPACE" "$scenario" "$(<http.pid)"
+  done
+}
+
+@test "no daemon or gateway ends on SIGHUP" {
+  start_http_cluster 1 --redis "$(free_port)"
+  kv-cluster pids | awk '{ print $3 }' | xargs kill -HUP
+  kv-wait --ready
+  curl -fsS -X PUT --data value "$url/v1/default/key"
+  kv-cluster status
+}

@@ -65,19 +65,22 @@ std::optional<HttpResponse> admit(const HttpSettings& settings, const HttpReques
                          "without http.token_file, the Host must be localhost or a loopback "
                          "address, and not " +
                              printable(*host));
+  // Behind a proxy, the console's own origin differs from the Host. Its scripts are requested with
+  // it.
+  const std::string_view path = path_of(request.target);
   if (const std::string* origin = request.header("origin")) {
     if (contains(settings.origins, *origin)) {
       common_headers->emplace_back("Access-Control-Allow-Origin", *origin);
       common_headers->emplace_back("Access-Control-Expose-Headers",
                                    "ETag, Kv-Context, Kv-Expiry, Kv-Warning, Retry-After");
       if (request.method == "OPTIONS") return preflight_response();
-    } else if (!is_own_origin(*origin, host)) {
+    } else if (!is_own_origin(*origin, host) && console_file(path) == nullptr) {
       return text_response(403, "pages of " + printable(*origin) +
                                     " may not use this gateway; http.origins can allow that");
     }
   }
   // The console's files hold no data, and /health tells only one word without the token.
-  const std::string_view path = path_of(request.target);
+
   if (is_authorized(settings, request) || path == "/health" || console_file(path) != nullptr)
     return std::nullopt;
   HttpResponse refusal = text_response(

@@ -82,6 +82,9 @@ HttpResponse value_response(const HttpRequest& request, const Record& record,
                         {{"Content-Type", "application/octet-stream"}, {"ETag", tag}},
                         sibling.value};
   if (sibling.expiry) response.headers.emplace_back("Kv-Expiry", time_text(*sibling.expiry));
+  // A cache keeps each header that a 304 does not replace. In a cp keyspace, the tag would differ.
+  if (!sibling.expiry && response.status == 304 && record.kind != RecordKind::linearizable)
+    response.headers.emplace_back("Kv-Expiry", " ");
   return response;
 }
 

@@ -41,6 +41,8 @@ class Streams::Stream {
   void begin(const char* type, HttpHeaders headers = {}) {
     if (has_begun()) return;
     headers.insert(headers.end(), {{"Content-Type", type}, {"Cache-Control", "no-store"}});
+    // nginx would otherwise hold the lines back until its buffer is full.
+    headers.emplace_back("X-Accel-Buffering", "no");
     exchange_->begin_stream({200, std::move(headers)});
   }
   /// Once the status has left, only `last_line` and the missing end can tell of the error.
@@ -130,6 +132,7 @@ class Streams::WatchStream final : public Stream {
       : Stream(owner, id, std::move(exchange)),
         watcher_(target_for(route, owner.timeout_), owner.random_.next() | 1),
         keys_only_(route.keys_only) {
+    exchange_->is_endless = true;
     const std::string* accepted = exchange_->request.header("accept");
     sends_events_ = accepted != nullptr && accepted->find(kEventsType) != std::string::npos;
   }
