@@ -87,6 +87,12 @@ bool changes_shares(const ClusterMap& held, const ClusterMap& next) {
   return joins && !leaves;
 }
 
+Status guard_refusal(const std::string& name, const char* state, const char* option) {
+  return fail(ErrorKind::invalid, "keyspace " + name + " is " + state +
+                                      ": to remove its keys, first run kv-keyspace alter " + name +
+                                      " " + option);
+}
+
 }  // namespace
 
 Result<ClusterMap> with_skipped_fields(const ClusterMap& held, ClusterMap proposed) {
@@ -118,14 +124,9 @@ Status check_keyspace_guards(const ClusterMap& held, const ClusterMap& next) {
   for (const Keyspace& keyspace : held.keyspaces) {
     // An emptied keyspace keeps its name, and gets a new id.
     if (next.keyspace(keyspace.id) != nullptr) continue;
-    const auto refuse = [&name = keyspace.name](const char* state, const char* option) {
-      return fail(ErrorKind::invalid, "keyspace " + name + " is " + state +
-                                          ": to remove its keys, first run kv-keyspace alter " +
-                                          name + " " + option);
-    };
-    if (keyspace.is_protected) return refuse("protected", "--unprotect");
+    if (keyspace.is_protected) return guard_refusal(keyspace.name, "protected", "--unprotect");
     if (keyspace.is_read_only && next.keyspace(keyspace.name) != nullptr)
-      return refuse("read-only", "--read-write");
+      return guard_refusal(keyspace.name, "read-only", "--read-write");
   }
   return {};
 }

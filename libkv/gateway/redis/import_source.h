@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "libkv/base/bytes.h"
 #include "libkv/gateway/redis/redis_import.h"
 
 struct redisContext;
