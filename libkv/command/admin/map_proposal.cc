@@ -31,8 +31,11 @@ Status check_can_pass_on(const HeldMap& held, const ClusterMap& next) {
 
 Result<HeldMap> held_map(Session& session, bool may_be_old) {
   const Report arguments = may_be_old ? Report::object().set("may_be_old", true) : Report();
-  KV_ASSIGN(const Informed told, ask_first(session.client(), session.clock(), "map", arguments,
-                                           session.settings().timeout));
+  Result<Informed> answer =
+      ask_first(session.client(), session.clock(), "map", arguments, session.settings().timeout);
+  if (!answer && answer.error().what.ends_with("knows no verb map"))
+    answer.error().what += ", as it runs an older version: upgrade all members first";
+  KV_ASSIGN(const Informed told, std::move(answer));
   KV_ASSIGN(ClusterMap map, decode_map(text_at(told.report, {"map"})));
   return HeldMap{told.endpoint, std::move(map),
                  static_cast<MemberNumber>(number_at(told.report, {"member"})),
