@@ -15,11 +15,13 @@ pcall(function() return 1, 2 end)
 pcall(redis.call, 'hget', KEYS[1], 'field')
 select(2, pcall(error, {code = 7})).code
 tostring(tonumber('inf')), tostring(tonumber('-Infinity')), tonumber('nan') ~= tonumber('nan')
-tonumber('1.5', 10) * 2, tonumber('0xff', 16), tonumber(101, 2), tonumber('word') == nil, tonumber(false) == nil
+tonumber('1.5', 10) * 2, tonumber('0xff', 16), tonumber(101, 2), tonumber('word') == nil
+tonumber(false) == nil
 string.format('%d%% %5d %s %x %.1f', 7 / 2, -7 / 2, 6 / 2, '255', 1)
 table.concat({6 / 2, '1.0', 0.5}, ','), ('abcde'):sub(1, 5 / 2), ('abc'):sub(2), ('a'):rep(5 / 2)
 {double = 3.25}, {double = 3}, {double = math.huge}, {big_number = '123456789012345678901234567890'}
-{map = {name = {1, 2}}}, {set = {member = true}}, {map = {}}, {verbatim_string = {format = 'txt', string = 'x'}}
+{map = {name = {1, 2}}}, {set = {member = true}}, {map = {}}
+{verbatim_string = {format = 'txt', string = 'x'}}
 """.strip().split("\n")
 MATCHES = """
 local all = {}
