@@ -144,3 +144,26 @@ groups:
         annotations:
           summary: kv-status has not found the cluster healthy for an hour.
           runbook_url: file:///usr/share/doc/kv/operations.md#the-cluster-stays-degraded
+
+      - alert: KvGatewayDown
+        expr: max by (job, instance) (up{job=~"kv.*"}) == 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: The gateway or exporter at {{ $labels.instance }} does not answer.
+          runbook_url: file:///usr/share/doc/kv/operations.md#a-gateway-is-down
+
+      # The count stays the same if one replica starts to move as another finishes, so a completed stream
+      # is also progress. Other copied records are not: anti-entropy copies them while a move is stuck, too.
+      - alert: KvMoveStuck
+        expr: |-
+          max by (job) (kv_cluster_moving_replicas) > 0
+          unless on (job) changes(kv_cluster_moving_replicas[10m]) > 0
+          unless on (job) rate(kv_repair_records_streamed[10m]) > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: The move of {{ $value }} replicas has made no progress for an hour.
+          runbook_url: file:///usr/share/doc/kv/operations.md#a-move-is-stuck

@@ -41,6 +41,32 @@ has_data() {
   promtool test rules "$BATS_TEST_DIRNAME/http/alerts_test.yml"
 }
 
+# Grafana shows the last point of a range query, however old it is. A tile without data has the colour
+# of its first threshold.
+@test "no tile of the dashboard stays green without current data" {
+  run jq -c '[.panels[] | select(.type == "stat") |
+    all(.targets[]; .instant and .range == false) and .fieldConfig.defaults.thresholds.steps[0].color != "green"] |
+    unique' "$root/monitoring/kv-dashboard.json"
+  assert_output '[true]'
+}
+
+# bats test_tags=prometheus
+@test "the dashboard's verdict is 'unreachable' once the cluster's metrics are gone" {
+  jq '.panels[] | select(.title == "Verdict")' "$root/monitoring/kv-dashboard.json" >tile
+  assert_equal "$(jq -r '.fieldConfig.defaults.mappings[0].options["3"].text' tile)" unreachable
+  local query
+  query=$(jq '.targets[0].expr | gsub("[$]job"; "kv")' tile)
+  cat >verdict.yml <<END
+tests:
+  - interval: 1m
+    input_series: [{series: 'kv_cluster_health{job="kv"}', values: 0 stale}]
+    promql_expr_test:
+      - {expr: $query, eval_time: 0m, exp_samples: [{labels: '{}', value: 0}]}
+      - {expr: $query, eval_time: 1m, exp_samples: [{labels: '{}', value: 3}]}
+END
+  promtool test rules verdict.yml
+}
+
 # Leaves the metrics of a cluster that has served requests in the file `page`.
 fetch_metrics() {
   use_http 3
@@ -113,7 +139,7 @@ END
   prometheus --config.file=prometheus.yml --web.listen-address="$listen" --storage.tsdb.path=data >prometheus.log 2>&1 3>&- &
   started+=($!)
   jq -r '.panels[].targets[].expr' "$root/monitoring/kv-dashboard.json" |
-    sed 's/\$job/kv/g; s/\$__rate_interval/1m/g' >queries
+    sed 's/\$job/kv/g; s/\$__rate_interval/1m/g; s/ or vector(3)$//' >queries
   (($(wc -l <queries) > 20))
   has_data_under_load() { kv-put a 1 && kv-get a >/dev/null && has_data "$1" 2>/dev/null; }
   while read -r query; do

@@ -203,3 +203,43 @@ tests:
             exp_annotations:
               summary: kv-status has not found the cluster healthy for an hour.
               runbook_url: file:///usr/share/doc/kv/operations.md#the-cluster-stays-degraded
+
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="kv",instance="restarted:7080"}', values: '1x6 0 0 1'}
+      - {series: 'up{job="kv",instance="a:7080"}', values: '1x10'}
+      - {series: 'up{job="kv",instance="b:7080"}', values: '1 0x9'}
+      - {series: 'up{job="kv-redis",instance="b:9708"}', values: '1 0x9'}
+      - {series: 'up{job="node",instance="b:9100"}', values: '0x10'}
+    alert_rule_test:
+      - {alertname: KvGatewayDown, eval_time: 2m}
+      - {alertname: KvUnreachable, eval_time: 8m}
+      - alertname: KvGatewayDown
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {job: kv, severity: warning, instance: "b:7080"}
+            exp_annotations:
+              summary: The gateway or exporter at b:7080 does not answer.
+              runbook_url: file:///usr/share/doc/kv/operations.md#a-gateway-is-down
+          - exp_labels: {job: kv-redis, severity: warning, instance: "b:9708"}
+            exp_annotations:
+              summary: The gateway or exporter at b:9708 does not answer.
+              runbook_url: file:///usr/share/doc/kv/operations.md#a-gateway-is-down
+
+  - interval: 1m
+    input_series:
+      - {series: 'kv_cluster_moving_replicas{job="kv"}', values: '0 6 5x90'}
+      - {series: 'kv_repair_records_streamed{job="kv",member="1"}', values: '0 100x90'}
+      - {series: 'kv_cluster_moving_replicas{job="idle"}', values: '0x90'}
+      - {series: 'kv_cluster_moving_replicas{job="slow"}', values: '5x40 4x50'}
+      - {series: 'kv_cluster_moving_replicas{job="steady"}', values: '1x90'}
+      - {series: 'kv_repair_records_streamed{job="steady",member="1"}', values: '0+100x90'}
+    alert_rule_test:
+      - {alertname: KvMoveStuck, eval_time: 60m}
+      - alertname: KvMoveStuck
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: kv, severity: warning}
+            exp_annotations:
+              summary: The move of 5 replicas has made no progress for an hour.
+              runbook_url: file:///usr/share/doc/kv/operations.md#a-move-is-stuck
