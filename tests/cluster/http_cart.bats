@@ -1,69 +1,74 @@
 #!/usr/bin/env bats
-# The shopping carts of docs/applications.md, run as they are printed there, but for the keyspace.
+# The shopping carts and the siblings of docs/applications.md, run as they are printed there, but for the keyspace.
 
 load gateways
 
-# code_of LANGUAGE: prints that code block of the page's section on the cart.
+section() {
+  sed -n "/^### $1\$/,/^##/p" "$BATS_TEST_DIRNAME/../../docs/applications.md"
+}
+
+# code_of HEADING LANGUAGE: prints that code block of the section.
 code_of() {
-  sed -n '/^### A shopping cart$/,/^##/p' "$BATS_TEST_DIRNAME/../../docs/applications.md" |
-    sed -n '/^```'"$1"'$/,/^```$/{/^```/!p}'
+  section "$1" | sed -n '/^```'"$2"'$/,/^```$/{/^```/!p}'
 }
 
-# assert_cart JSON: the cart has one value, and it is this one.
-assert_cart() {
-  assert_equal "$(curl -sS -o body -w '%{http_code}' "$cart")" 200
-  assert_equal "$(jq -c . body)" "$1"
+# create_carts NAME: creates a keyspace with the page's options.
+create_carts() {
+  local options
+  read -ra options < <(section 'A shopping cart' | sed -n 's/^    kv-keyspace create carts //p')
+  kv-keyspace create "$1" "${options[@]}" --timeout 30s
 }
 
-# Writes each value with the context of one read, as writers do that do not know of each other.
-write_concurrently() {
-  local context value
-  context=$(curl -sS -o /dev/null -w '%header{kv-context}' "$cart")
-  for value in "$@"; do
-    curl -fsS -X PUT -H "Kv-Context: $context" --data-binary "$value" "$cart"
-  done
-  assert_equal "$(curl -sS -o /dev/null -w '%{http_code}' "$cart")" 300
-}
-
-# check_cart LANGUAGE INTERPRETER: each run of the program adds milk to Alice's cart, and prints the cart.
+# check_cart LANGUAGE INTERPRETER: the program adds bread and milk to Alice's cart, removes the bread,
+# and prints the cart.
 check_cart() {
   use_http 3
   export KV_URL=$url
-  cart=$url/v1/$ap/cart:alice
-  code_of "$1" | sed "s|/v1/default/|/v1/$ap/|" >program
+  create_carts "$ap-carts"
+  code_of 'A shopping cart' "$1" | sed "s|/v1/carts/|/v1/$ap-carts/|" >program
+  assert_equal "$("$2" program | jq -c .)" '{"milk":2}'
 
-  assert_equal "$("$2" program | jq -c .)" '["milk"]'
-  assert_cart '["milk"]'
+  # This user's items must stay out of Alice's cart.
+  sed 's|alice|alice/2|; s|milk|crème/1+1|' program >other
+  assert_equal "$("$2" other | jq -c .)" '{"crème/1+1":2}'
 
-  kv-put cart:alice '["bread"]'
-  "$2" program
-  assert_cart '["bread","milk"]'
-
-  # One writer removes the bread, and the union brings it back.
-  write_concurrently '["crème"]' '["bread","tea"]'
-  assert_equal "$("$2" program | jq -c .)" '["bread","crème","milk","tea"]'
-  assert_cart '["bread","crème","milk","tea"]'
+  # Two writers that do not know of each other leave nothing to merge.
+  local tea=$url/v1/$ap-carts/alice/tea context
+  context=$(curl -sS -o /dev/null -w '%header{kv-context}' "$tea")
+  curl -fsS -X PUT -H "Kv-Context: $context" --data-binary 1 "$tea"
+  curl -fsS -X PUT -H "Kv-Context: $context" --data-binary 3 "$tea"
+  grep -vE '^(set|remove)_item.*alice' program >reader
+  assert_equal "$("$2" reader | jq -c .)" '{"milk":2,"tea":3}'
+  assert_equal "$(sed s/alice/ali/ reader | "$2")" '{}'
 }
 
-@test "the cart in curl handles a missing key, one value and siblings" {
+@test "the cart in curl sets, removes and lists one user's items" {
   check_cart bash bash
 }
 
-@test "the cart in Python handles a missing key, one value and siblings" {
+@test "the cart in Python sets, removes and lists one user's items" {
   check_cart python python3
+}
+
+@test "the example of siblings merges them" {
+  use_http 3
+  code_of Siblings bash | sed "s|/v1/default/|/v1/$ap/|" >program
+  assert_equal "$(KV_URL=$url bash program)" '["blue","red"]'
 }
 
 @test "neither cart takes a failed read for an empty cart" {
   start_cluster 3 --partitions 4
+  create_carts carts
   start_http http 1s
   export KV_URL=$url
-  code_of bash >cart.sh
-  code_of python >cart.py
+  code_of 'A shopping cart' bash | grep -vE '^(set|remove)_item.*alice' >cart.sh
+  code_of 'A shopping cart' python | grep -vE '^(set|remove)_item.*alice' >cart.py
   kv-cluster stop 2
   kv-cluster stop 3
   run bash cart.sh
   assert_failure
   assert_output --partial 503
+  refute_line '{}'
   run python3 cart.py
   assert_failure
   assert_output --partial 503
