@@ -11,7 +11,7 @@ kv-setup - make this host a member of a cluster across hosts
 # DESCRIPTION
 
 Writes the settings of a member (*kv.toml*(5)), and starts its daemons by their systemd units. It is run as root, on
-each host once. *kv-install*(7) shows the whole way.
+each host once. The recipe "Install a cluster" in _/usr/share/doc/kv/operations.md_ has all the steps.
 
 On the first member, without *--seed*, it also makes the cluster's key. On all others the key must have been copied
 there before.

@@ -216,7 +216,7 @@ The parentheses at the end of an entry give the term that Dynamo, Cassandra or R
 	*kv-wait*(1) waits until the cluster is ready or settled.
 
 *Several hosts*
-	*kv-install*(7) explains the installation, and *kv-setup*(8) makes a host a member. *kv-access*(1) creates the keys that encrypt tcp and
+	*kv-install*(7) introduces the installation, and *kv-setup*(8) makes a host a member. *kv-access*(1) creates the keys that encrypt tcp and
 	admit clients (*kv-security*(7)). *kv-network*(7) covers host names, slow links and floods.
 
 *Files of a stopped daemon*

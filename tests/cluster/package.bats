@@ -9,7 +9,7 @@ in_a_copy_of_this_host() {
   timeout "${seconds-300}" unshare --mount-proc --pid --net --fork --kill-child "$BATS_TEST_DIRNAME/package_world" "$@"
 }
 
-@test "the package makes a cluster as kv-install(7) says, and purged it leaves nothing" {
+@test "the package makes a cluster as operations.md says, and purged it leaves nothing" {
   in_a_copy_of_this_host "$BATS_TEST_TMPDIR/probe" true 2>/dev/null ||
     skip "no namespaces or overlay file system here"
   package=$("$BATS_TEST_DIRNAME/../../scripts/package" "$BATS_TEST_TMPDIR")
