@@ -6,142 +6,141 @@ kv.toml - settings of a member's daemons and of the commands
 
 # DESCRIPTION
 
-One TOML file serves the four daemons of a member; the same file, or another, serves commands.
-A command or daemon reads one file: that of *--config*, else of *KV_CONFIG*, else the first
-there is of
+The four daemons of a member share one TOML file. Commands can use the same file or another one.
+Each program reads only one file, which is the first of these:
 
-. _$XDG\_CONFIG\_HOME/kv/kv.toml_, if XDG\_CONFIG\_HOME is an absolute path; without it
-  _~/.config/kv/kv.toml_
-. _/etc/kv/kv.toml_
+. The file that *--config* names.
+. The file that *KV_CONFIG* names.
+. _$XDG\_CONFIG\_HOME/kv/kv.toml_, if it exists. If XDG\_CONFIG\_HOME is not set to an absolute path,
+  _~/.config/kv/kv.toml_ is used instead.
+. _/etc/kv/kv.toml_, if it exists.
 
-A setting's value comes from the first of these that has it: a flag, the environment, the
-file, the default. An empty variable counts as none. *kv-config*(1) shows each value and where
-it came from.
+A flag overrides the environment, the environment overrides the file, and the file overrides the default.
+An empty environment variable is ignored. *kv-config*(1) shows each value and its source.
 
-A file that does not parse, names a setting or section that does not exist, or gives a value
-of the wrong type is refused with its name and line, and exit 2. So is a malformed variable
-of the environment.
+If the file has a syntax error, an unknown setting or section, or a value of the wrong type, the program
+reports the file's name and the line, and exits 2. It also exits 2 if an environment variable is malformed.
+
+In this page, a name such as _node.memory_ means the setting _memory_ in the section _[node]_.
+Settings without a dot belong at the top of the file, before the first section.
 
 # SETTINGS OF A MEMBER
 
-They stand at the top of the file, before the first section. Those marked *required* are so for
-daemons only.
+Only daemons need the settings that are marked as required.
 
 *member* = a whole number; required
-	This member's number, from 1 to 65,535; no other member of the cluster has it.
+	The number of this member, from 1 to 65,535. It must be unique in the cluster.
 
 *directory* = text; required
-	Where the member's daemons keep what must survive, each in a directory of its own within:
-	_node_ and _gossip_. kv-coordinator and kv-repair keep nothing. It is made if it is
-	missing. The systemd units may write below _/var/lib/kv/member-N_ only; for another place add
-	*ReadWritePaths=* to them by *systemctl edit*.
+	The directory for the member's persistent data. It is created if it does not exist. kv-node uses the subdirectory
+	_node_, and kv-gossip uses _gossip_; kv-coordinator and kv-repair store nothing. The systemd units can write only
+	below _/var/lib/kv/member-N_. To use another directory, add *ReadWritePaths=* to them with *systemctl edit*.
 
 *labels* = a table of labels such as {dc="dc1", host="h1"}
-	Where the member stands. Three names have a meaning: _dc_ (data centre), _rack_ and _host_.
-	No two copies of a key are put on members with one host; copies are spread over as many
-	data centres, then racks, as there are. A member without a host counts as a host of its
-	own. Names and values consist of letters, digits, *\_*, *-* and *.*
+	The location of the member. kv uses three labels to place replicas: _dc_ (data centre), _rack_ and _host_.
+	It never puts two replicas of a key on the same host, and spreads them over as many data centres as possible,
+	and then over as many racks. A member without the label _host_ counts as a separate host.
+	Names and values may contain letters, digits, underscores, hyphens and dots.
 
 *weight* = a whole number; default *1*
-	The member's share of the data, relative to the others'. At least 1.
+	The member's share of the data, relative to the weights of the other members. The minimum is 1.
 
 *log_level* = one of debug, info, warning, error; default *info*; environment *KV_LOG_LEVEL*
-	The least a daemon logs.
+	The lowest severity that a daemon logs.
 
 *value_bytes_max* = a size such as "64MiB"; default *1MiB*; environment *KV_VALUE_BYTES_MAX*
-	The largest value that a put may bring, up to 64 MiB. kv-coordinator and kv-node refuse a
-	larger one; *kv-put*(1) does so in a stream that it reads, before sending it. Give all
-	members the same, and commands too. What was stored under a larger limit stays. A kv-node has a value
-	up to six times in memory while it is written: where large ones are common, give it a *node.memory* of
-	ten times the largest.
+	The maximum size of a value, which can be raised to 64 MiB. kv-coordinator and kv-node refuse larger values.
+	When *kv-put*(1) reads a stream, it refuses them before it sends them. Use the same limit for all members and
+	commands. Lowering the limit does not remove values that are already stored.
+
+	kv-node holds up to six copies of a value in memory while it writes the value. If large values are common, set
+	_node.memory_ to ten times the size of the largest.
 
 *key_file* = text; environment *KV_KEY_FILE*
-	The file with the cluster's key, the same for all members. With it all that goes over tcp is
-	encrypted, and daemons may listen on other addresses than the loopback. Only its owner may be able
-	to read it. Commands on a member's host use it too. *kv-access*(1) makes it.
+	The file that contains the cluster's key, which *kv-access*(1) creates. All members need the same key, and commands on a
+	member's host use it too. With a key, all TCP traffic of the cluster is encrypted, and daemons may listen on addresses other than
+	the loopback. The file must be readable only by its owner.
 
 *timer_speedup* = a whole number; default *1*; environment *KV_TIMER_SPEEDUP*
-	This setting is meant for tests. It makes background work come sooner, by dividing these times by a number from 1 to 100:
+	This setting is meant for tests. It makes background work run sooner, by dividing the following times by a number from 1 to 100.
 
-	In kv-node: the time without writes before it flushes and merges, the age at which a deleted record can be purged, the
-	time that the sweep for dead records takes after a restart, and the pauses between the checks that follow damage and between
-	the counts of keyspaces.
+	In kv-node, it shortens the idle time before a flush and a compaction, the age at which a deleted record can be purged, and the
+	sweep for dead records after a restart. It also shortens the intervals between the checks that follow damage, and between
+	the counts of each keyspace's keys.
 
-	In kv-repair: the intervals of anti-entropy, hint replay, moves and purges. None falls below 100 ms.
+	In kv-repair, it shortens the intervals of anti-entropy, hint replay, moves and purges, but not below 100 ms.
 
-	It changes no timeout, no time to live, nothing in the failure detector, and nothing that the safety of data depends on.
-	The daily sweep and the routine check of partitions also keep their pace. Members may have different values.
-	*kv-wait --idle* waits until the work is done.
+	It does not affect timeouts, times to live, the failure detector, the daily sweep, the routine check of partitions, or anything
+	that the safety of data depends on. Members may use different values. *kv-wait --idle* waits until the background work is done.
 
-The labels, weight and endpoints of a member become part of the cluster map by *kv-init*(1).
-After a change of endpoints, run *kv-member endpoint*: a daemon serves nothing while the map's endpoint does not lead to it.
+*kv-init*(1) records each member's labels, weight and endpoints in the cluster map. If you change an endpoint, run
+*kv-member endpoint*, because a daemon serves no requests until the endpoint in the map leads to it.
 If half of the voters or more have new endpoints, use *kv-recover*(1).
 
 *gossip.endpoint* = an endpoint such as "ipc:///run/kv/node" or "tcp://127.0.0.1:7001"; required
-	In section _[gossip]_: where *kv-gossip*(8) listens.
+	The endpoint on which *kv-gossip*(8) listens.
 
 *gossip.seeds* = an endpoint or a list of endpoints; optional
-	In section _[gossip]_: where other members' kv-gossips listen. They are asked while this one
-	has no map, as after its disk was wiped, and when nobody has been heard for a while.
+	The gossip endpoints of other members. kv-gossip contacts them while it has no cluster map, for example after its disk
+	was wiped, and when it has not heard from any member for a while.
 
 *node.endpoint* = an endpoint such as "ipc:///run/kv/node" or "tcp://127.0.0.1:7001"; required
-	In section _[node]_: where *kv-node*(8) listens.
+	The endpoint on which *kv-node*(8) listens.
 
 *node.memory* = a size such as "64MiB"; default *384MiB*; environment *KV_NODE_MEMORY*
-	In section _[node]_: what kv-node may have in memory, from 64 MiB on: the whole process, as
-	_RSS_ counts it. Its storage gets what the rest leaves; *kv-node*(8), MEMORY, tells how much
-	that is. It may be changed at any restart.
+	The memory limit of the whole kv-node process, measured as its resident set size (RSS). The minimum is 64 MiB. The storage
+	engine gets the memory that the rest of the process does not need; see MEMORY in *kv-node*(8). You can change the limit at any restart.
 
 *node.compression* = one of lz4, zstd; default *lz4*; environment *KV_NODE_COMPRESSION*
-	In section _[node]_: what kv-node compresses the lowest level of its tables by, which has most of the
-	data. With _zstd_, text and numbers take about a third less on the disk; a get that finds neither the value
-	nor its neighbours in kv-node's own memory takes some microseconds more. What zstd gains little
-	with has lz4 all the same. It may be changed at any restart, and holds for what is written from then on:
-	on the way back to lz4 the data takes up to half as much again.
+	The compression algorithm for the lowest level of kv-node's tables, which holds most of the data. With _zstd_, text and numbers
+	need about a third less disk space, but a get takes a few microseconds longer if neither the value nor its neighbours are in
+	kv-node's cache. kv-node still uses lz4 for data on which zstd saves little.
+
+	You can change the algorithm at any restart. The change applies to tables that are written afterwards. After a change back to lz4,
+	the data can grow by up to 50 %.
 
 *coordinator.endpoint* = an endpoint such as "ipc:///run/kv/node" or "tcp://127.0.0.1:7001"; required
-	In section _[coordinator]_: where *kv-coordinator*(8) listens: what clients are given as
-	KV\_ENDPOINT.
+	The endpoint on which *kv-coordinator*(8) listens. Clients use it as their KV\_ENDPOINT.
 
 *coordinator.patience* = a duration such as "5s"; default *1s*; environment *KV_COORDINATOR_PATIENCE*
-	In section _[coordinator]_: how long kv-coordinator waits for a silent replica before a fallback may count in its
-	place (*kv-consistency*(7)). From 100ms to 1m. A request waits for at most two thirds of its try, and a try has a third of
-	the client's timeout, so a longer patience also needs a longer _client.timeout_. Whatever the patience, kv-gossip reports a
-	kv-node as down when it has been silent for 1.2 seconds, and requests do not wait for it then.
+	How long kv-coordinator waits for a replica to respond before it may count a fallback instead (*kv-consistency*(7)).
+	The range is 100ms to 1m. Each attempt of a request gets a third of the client's timeout, and waits for the replica for at most two
+	thirds of that time. If you raise this setting, raise _client.timeout_ too. Regardless of this setting, kv-gossip reports a
+	kv-node as down after 1.2 seconds without a response, and requests then stop waiting for it.
 
 *repair.endpoint* = an endpoint such as "ipc:///run/kv/node" or "tcp://127.0.0.1:7001"; required
-	In section _[repair]_: where *kv-repair*(8) listens.
+	The endpoint on which *kv-repair*(8) listens.
 
 # SETTINGS OF COMMANDS
 
-They stand in section _[client]_.
+These settings belong in the section _[client]_.
 
 *client.endpoint* = an endpoint or a list of endpoints; environment *KV_ENDPOINT*
-	The coordinators a command tries, in this order. In the file a string or an array of
-	strings; in the environment and in *--endpoint* separated by commas or spaces.
+	The coordinators that a command tries, in order. In the file, write a string or an array of strings. In the environment and in
+	*--endpoint*, separate the endpoints with commas or spaces.
 
 *client.keyspace* = text; default *default*; environment *KV_KEYSPACE*
-	The keyspace a command works in.
+	The keyspace that commands use.
 
 *client.cluster_key* = text
-	The cluster's public key, by which the client knows it over tcp. Several, separated by commas, while the
-	cluster's key is changed: *kv-security*(7).
+	The cluster's public key, with which the client authenticates the cluster over TCP. While you change the cluster's key,
+	list several keys, separated by commas (*kv-security*(7)).
 
 *client.secret_key* = a secret text
-	This client's own key. *kv-access*(1) prints a file with both. Only its owner may be able to read
-	it.
+	The client's secret key. *kv-access*(1) prints a file that contains this setting and _cluster\_key_. A file with a secret key
+	must be readable only by its owner.
 
 *client.timeout* = a duration such as "5s"; default *5s*; environment *KV_TIMEOUT*
-	How long a command waits for an operation before it gives up. It waits longer while the data is moving over a slow link
-	(*kv-network*(7)). If a write has been refused, the answer to its last try is awaited for up to a second more, so that the
-	outcome is known. For *kv-redis*(8) and *kv-http*(8) it must be at least 10ms.
+	How long a command waits for an operation before it gives up. It waits longer while data is being transferred over a slow link
+	(*kv-network*(7)). If a write has been refused, the command waits up to one more second for the response to its last attempt,
+	to learn the outcome. For *kv-redis*(8) and *kv-http*(8), the minimum is 10ms.
 
 # SETTINGS OF KV-REDIS
 
-They stand in section _[redis]_. *kv-redis*(8) also uses _log\_level_, _value\_bytes\_max_, and the endpoints, keys and timeout in _[client]_.
+These settings belong in the section _[redis]_. *kv-redis*(8) also uses _log\_level_, _value\_bytes\_max_, and the endpoints, keys and timeout in _[client]_.
 
 *redis.listen* = an endpoint or a list of endpoints; default *tcp://127.0.0.1:6379*
-	Where kv-redis listens. A Unix socket gets mode 0660. An address beyond the loopback, which may be the wildcard _0.0.0.0_, needs both
+	The endpoints on which kv-redis listens. A Unix socket gets mode 0660. Any address other than the loopback, including the wildcard _0.0.0.0_, needs both
 	_password\_file_ and _plaintext_.
 
 *redis.databases* = a name or a list of names; default *redis*
@@ -149,8 +148,8 @@ They stand in section _[redis]_. *kv-redis*(8) also uses _log\_level_, _value\_b
 	No keyspace may be named twice. *kv-import-redis*(1) uses this list, too.
 
 *redis.password_file* = text
-	A file whose one line is the password that clients must give with AUTH or HELLO. Only its owner may be able to read it. It is read
-	at the start. Without it, clients need no password.
+	A file that contains, on one line, the password that clients must send with AUTH or HELLO. It must be readable only by its owner.
+	kv-redis reads it at startup. If this is not set, clients need no password.
 
 *redis.plaintext* = true or false; default *false*
 	Allows kv-redis to listen beyond the loopback, although the password and the data then cross the network unencrypted.
@@ -159,78 +158,78 @@ They stand in section _[redis]_. *kv-redis*(8) also uses _log\_level_, _value\_b
 	Whether clients may run Lua scripts. Most libraries for locks and rate limits need them.
 
 *redis.metrics* = an endpoint such as "ipc:///run/kv/node" or "tcp://127.0.0.1:7001"
-	Where kv-redis serves Prometheus metrics over HTTP, at _/metrics_ and without a password. Without it, they are not served.
+	The endpoint on which kv-redis serves Prometheus metrics over HTTP, at _/metrics_ and without a password. By default it does not serve them.
 
 *redis.connections_max* = a whole number; default *10000*
-	How many clients may be connected. Further ones get an error. A low limit on open files lowers this number.
+	The maximum number of client connections. Further clients get an error. kv-redis lowers this number if its limit on open files is too low.
 
 *redis.memory* = a size such as "64MiB"; default *256MiB*
-	How much all connections together may hold in requests and unread replies; at least 1 MiB. Above that, the connection that holds the
-	most is closed. Replies that wait for other keys of their command or transaction count against this limit, too. kv-redis raises it to four
-	times _value\_bytes\_max_ if it is lower.
+	The memory limit for the requests and replies of all connections together. The minimum is 1 MiB, and kv-redis raises the limit to four times
+	_value\_bytes\_max_ if it is lower. LIMITS in *kv-redis*(8) explains what counts against the limit, and what happens when it is reached.
 
 *redis.idle_timeout* = a duration such as "5s"; default *1h*
-	A connection that is idle for this long is closed. At least 1s.
+	kv-redis closes a connection that has been idle for this long. The minimum is 1s.
 
 # SETTINGS OF KV-HTTP
 
-They stand in section _[http]_. *kv-http*(8) also uses _log\_level_, _value\_bytes\_max_, and the endpoints, keys and timeout in _[client]_. It reads
+These settings belong in the section _[http]_. *kv-http*(8) also uses _log\_level_, _value\_bytes\_max_, and the endpoints, keys and timeout in _[client]_. It reads
 the files that are named here at its start.
 
 *http.listen* = an endpoint or a list of endpoints; default *tcp://127.0.0.1:7080*
-	Where kv-http listens. A Unix socket gets mode 0660. An address beyond the loopback, which may be the wildcard _0.0.0.0_, needs
+	The endpoints on which kv-http listens. A Unix socket gets mode 0660. Any address other than the loopback, including the wildcard _0.0.0.0_, needs
 	_token\_file_, _certificate\_file_ and _private\_key\_file_.
 
 *http.token_file* = text
-	A file whose one line is the token that clients must send as _Authorization: Bearer TOKEN_. Only its owner may be able to read it.
-	Without it, clients need no token.
+	A file that contains, on one line, the token that clients must send as _Authorization: Bearer TOKEN_. It must be readable only by its owner.
+	If this is not set, clients need no token.
 
 *http.certificate_file* = text
-	A file with the TLS certificate and its chain, in PEM. With it, all endpoints speak only HTTPS. It needs _private\_key\_file_.
+	A PEM file that contains the TLS certificate and its chain. If this is set, all endpoints accept only HTTPS, and _private\_key\_file_ is required.
 
 *http.private_key_file* = text
-	A file with the certificate's unencrypted key, in PEM. Only its owner may be able to read it.
+	A PEM file that contains the certificate's unencrypted private key. It must be readable only by its owner.
 
 *http.origins* = a name or a list of names
 	The origins of the web pages that may use the gateway (CORS), such as _https://shop.example:8443_. Write each in lower case and without
-	a path. Without it, requests from the pages of other origins are refused.
+	a path. By default, kv-http refuses requests from pages of any origin but its own.
 
 *http.connections_max* = a whole number; default *2000*
-	How many clients may be connected. At the limit, a new connection displaces an idle one, or is refused. A low limit on open files lowers
-	this number.
+	The maximum number of client connections. At the limit, kv-http closes an idle connection to accept a new one, or refuses the new one if none
+	is idle. It lowers this number if its limit on open files is too low.
 
 *http.memory* = a size such as "64MiB"; default *256MiB*
-	How much all connections together may hold in requests and unread responses; at least 1 MiB. Above that, the connection that holds the
-	most is closed.
+	The memory limit for the requests and unread responses of all connections together. The minimum is 1 MiB. Above the limit, kv-http
+	closes the connection that uses the most.
 
 *http.idle_timeout* = a duration such as "5s"; default *2m*
-	A connection that is idle for this long is closed. A watch that waits for changes is not idle. At least 1s.
+	kv-http closes a connection that has been idle for this long. A watch that waits for changes is not idle. The minimum is 1s.
 
 # VALUES
 
-An *endpoint* is _ipc:///absolute/path_, of at most 107 bytes, or _tcp://host:port_, with a port
-from 1 to 65535. An IPv6 address stands in brackets. It is both where a daemon listens and how
-the others reach it: a wildcard is refused. Without a _key\_file_ nothing is encrypted, and a daemon
-refuses (exit 2) to listen on any host but the loopback: 127.0.0.0/8, ::1 or localhost. The host may be a
-name; *kv-network*(7) tells how it is looked up.
+An *endpoint* is either _ipc:///absolute/path_, with at most 107 bytes, or _tcp://host:port_, with a port from 1 to 65535.
+Write an IPv6 address in brackets. The host may be a name; *kv-network*(7) explains how names are resolved.
 
-A *duration* is a whole number with one of ns us ms s m h d, in quotes. Several such parts add up, as in "1h30m". A *size* is a whole number
-of bytes, or one with KiB, MiB or GiB, in quotes.
+A member's daemon listens on its endpoint, and other programs connect to the same endpoint, so it cannot be a wildcard address.
+Without a _key\_file_, traffic is not encrypted, and the daemon exits 2 unless the host is the loopback: 127.0.0.0/8, ::1 or localhost.
+
+A *duration* is a quoted whole number with one of the units ns, us, ms, s, m, h and d. You can combine units, as in "1h30m".
+
+A *size* is a whole number of bytes, or a quoted whole number with the unit KiB, MiB or GiB.
 
 # FILES
 
 _/etc/kv/kv.toml_, _~/.config/kv/kv.toml_
-	Where daemons and commands look if they are told no other.
+	The default files of daemons and commands.
 
 _/etc/kv/member-N.toml_
-	What the systemd units kv-node@N, kv-gossip@N, kv-coordinator@N and kv-repair@N read.
+	The settings that the systemd units kv-node@N, kv-gossip@N, kv-coordinator@N and kv-repair@N read.
 
 _/etc/kv/redis-NAME.toml_, _/etc/kv/http-NAME.toml_
-	What the systemd units kv-redis@NAME and kv-http@NAME read.
+	The settings that the systemd units kv-redis@NAME and kv-http@NAME read.
 
 # EXAMPLES
 
-Member 1 of a cluster over tcp, which also tells the commands where to go:
+This file configures member 1 of a cluster that uses TCP, and lists the coordinators for commands:
 
 ```
 member = 1
@@ -255,8 +254,8 @@ endpoint = ["tcp://127.0.0.1:7003", "tcp://127.0.0.1:7013"]
 timeout = "2s"
 ```
 
-Without a _key\_file_ every user of this host may connect to these ports, and nobody is asked for a
-password. An ipc endpoint is open to the daemon's own user alone.
+The example has no _key\_file_, so every user of the host can connect to these ports without authentication.
+Only the daemon's own user can connect to an ipc endpoint.
 
 # SEE ALSO
 
