@@ -10,7 +10,10 @@ namespace kv {
 
 namespace {
 
-constexpr Duration kNoticedWithin = 2s;
+/// The failure detector needs three seconds for a member that it has only just met.
+constexpr Duration kNoticedWithin = 4s;
+/// A split that outlasts this is not just a difference in when the members notice a change.
+constexpr Duration kSplitAfter = 2s;
 constexpr Duration kAskAgainAfter = 100ms;
 
 constexpr const char* kVerbs[] = {"cluster", "status", "roots"};
@@ -80,7 +83,7 @@ Result<ClusterSurvey> survey_once_noticed(Client& client, Clock& clock,
     const auto& members = found->members;
     if (std::none_of(members.begin(), members.end(),
                      [&](const MemberSurvey& member) { return is_elsewhere(*found, member); }) &&
-        network_groups(*found).size() <= 1)
+        (network_groups(*found).size() <= 1 || asked - begin >= kSplitAfter))
       return found;
     client.sleep(kAskAgainAfter);
   }
