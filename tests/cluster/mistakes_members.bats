@@ -156,9 +156,9 @@ eval "$(kv-cluster env)"
 kv-put --strict --w all key value
 kv-cluster stop 1
 mkdir "$copy"
-cp -a "$KV_CLUSTER_DIR"/{member-*,cluster,initialised} "$copy"
+# The files of the members that run come and go.
+(cd "$KV_CLUSTER_DIR" && cp -a --parents member-1 member-[23]/kv.toml cluster initialised "$copy")
 sed -i "/^directory/s#$KV_CLUSTER_DIR/#$copy/#" "$copy/member-1/kv.toml"
-rm "$copy"/member-[23]/*.pid
 in_clone kv-cluster start 1
 for daemon in gossip node; do
   timeout 30 sh -c 'until grep -q "is a clone of member 1" "$0"; do sleep 0.1; done' \
