@@ -199,12 +199,14 @@ class CsvReader final : public RecordReader {
   Status skip_title_sentence() {
     if (options_.csv.verbatim || !begins_with_sentence(rows_)) return {};
     const CsvRow &first = rows_[0], &second = rows_[1];
-    const bool has_digits = first.raw.find_first_of("0123456789") != std::string::npos;
+    const bool has_date = std::ranges::adjacent_find(first.raw, [](char a, char b) {
+                            return a == ' ' && b >= '0' && b <= '9';
+                          }) != first.raw.end();
     if (has_number(second)) return {};
     if (first.width() < second.width()) {
       warn(first, "skipped as a title; the header is " + place_text(second.line));
       rows_.pop_front();
-    } else if (has_digits || !labelled_columns(rows_, 1).empty()) {
+    } else if (has_date || !labelled_columns(rows_, 1).empty()) {
       return fail(ErrorKind::invalid,
                   place_text(first.line) +
                       ": may be a title: remove it, or use --verbatim if it is the header");

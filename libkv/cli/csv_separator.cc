@@ -78,7 +78,8 @@ bool is_clear_separator(BytesView sample, const Fit& fit, char rival) {
   // Keys such as auth0|7 are common. Spreadsheets and kv-scan end their lines with CR LF, and the
   // database shells that print bars do not.
   if (rival == '|')
-    return keys_are_plain || has_plain_header || sample.find("\r\n") != BytesView::npos;
+    return keys_are_plain || has_plain_header ||
+           (2 * in_number < rows && sample.find("\r\n") != BytesView::npos);
   const int clues = keys_are_plain + has_plain_header + (2 * in_number < rows);
   return clues >= 2;
 }

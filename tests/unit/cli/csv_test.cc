@@ -92,7 +92,9 @@ TEST(Csv, PunctuationInCellsIsNotTakenForTheSeparator) {
             (Lines{"1=Smith, Al", "2=Jones, Bo"}));
   EXPECT_TRUE(csv_is_refused("M3x0,5;12\nM4x0,7;13\n", "--separator"));
   EXPECT_TRUE(csv_warns("Smith,John;42\n", "--separator"));
-  EXPECT_EQ(read_csv("auth0|1,5\r\n"), Lines{"auth0|1=5"});
+  EXPECT_EQ(read_csv("auth0|1,a\r\n"), Lines{"auth0|1=a"});
+  EXPECT_TRUE(csv_is_refused("p1|1,50\r\np2|2,75\r\n", "--separator"));
+  EXPECT_EQ(read_csv("id, address1\nann,Main\n", {.header = true}), Lines{"ann=Main"});
   EXPECT_EQ(read_csv("a|1\nb|2\n"), (Lines{"a=1", "b=2"}));
   EXPECT_EQ(read_csv("a,x;y\nb,1;2\n"), (Lines{"a=x;y", "b=1;2"}));
   EXPECT_EQ(read_csv("id,tags\n1,2;3\n2,4;5\n", {.header = true}), (Lines{"1=2;3", "2=4;5"}));
