@@ -105,7 +105,7 @@ nothing. These differences are known:
 - Of the flags in a line _#!lua flags=..._, only _no-writes_ has an effect.
 - There is no _cjson_, _cmsgpack_, _struct_, _bit_, _coroutine_, _loadstring_, _setfenv_ or _redis.setresp_. Lua's operators and _string.pack_ replace _bit_ and _struct_.
 
-A script is stopped after 2 million instructions, at 16 MiB of memory, or after 100 ms of processor time, and its writes are then undone. A
+A script is stopped after 6 million instructions, at 16 MiB of memory, or after 100 ms of processor time, and its writes are then undone. A
 script that raises an error keeps its earlier writes, as in Redis. Once the scripts of a transaction have taken one second, its remaining
 scripts fail.
 
@@ -141,7 +141,7 @@ after a timeout or a lost connection, as they do with Redis. Turn that off where
 After a SELECT has failed, commands on keys fail until one succeeds. Some libraries ignore that error, and would otherwise use the wrong database.
 
 After a WATCH has failed, the next EXEC replies EXECABORT if its transaction uses one of those keys, was pipelined with the WATCH, or had watched
-another key before. Any other transaction runs, because libraries reuse such a connection without UNWATCH.
+another key before. Any other transaction runs, because libraries reuse such a connection without UNWATCH. So an application must not ignore an error of WATCH.
 
 # LIMITS
 
@@ -167,7 +167,7 @@ To store larger values, raise _value\_bytes\_max_ on all members and in the gate
 kv-redis closes a connection that breaks the protocol, exceeds the limits of a request, or sends HTTP. It also closes one that gives five wrong
 passwords, has not authenticated after ten seconds, stops reading its replies while it keeps sending, or is idle for _redis.idle\_timeout_. If all
 connections together hold more than _redis.memory_, it closes the one that holds the most. Commands that are under way take at most half of that
-memory, also after their connection has closed. Further commands wait for their turn, and one that is larger runs alone.
+memory, also after their connection has closed. Further commands wait for their turn, for at most _client.timeout_, and one that is larger runs alone.
 
 Replies that wait for other keys of their command or transaction also count against _redis.memory_. A reply that does not fit is replaced by an error, although
 its command was carried out.

@@ -63,6 +63,20 @@ bool has_malformed_header(MHD_Connection* handle) {
   return found;
 }
 
+/// libmicrohttpd 0.9 takes a line that begins with a colon for the end of the head. It parses in
+/// place, so more than two line ends after the last header show that.
+bool has_nameless_header(MHD_Connection* handle, const char* method, const char* last) {
+  const MHD_ConnectionInfo* head =
+      MHD_get_connection_info(handle, MHD_CONNECTION_INFO_REQUEST_HEADER_SIZE);
+  if (head == nullptr || *MHD_get_version() != '0') return false;
+  const auto note = [](void* result, MHD_ValueKind, const char*, const char* value) {
+    *static_cast<const char**>(result) = value;
+    return MHD_YES;
+  };
+  MHD_get_connection_values(handle, MHD_HEADER_KIND, note, static_cast<void*>(&last));
+  return method + head->header_size - std::string_view(last).end() > 4;
+}
+
 std::string lower_case_of(std::string text) {
   for (char& c : text) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
   return text;
@@ -370,7 +384,8 @@ MHD_Result MicroServer::take_head(Connection& connection, const char* method, co
   const std::string* coding = exchange.request.header("transfer-encoding");
   const Result<uint64_t> length = declared != nullptr ? parse_number(*declared) : 0;
   std::optional<HttpResponse> refusal = options_.admit ? options_.admit(exchange) : std::nullopt;
-  const bool is_malformed = has_malformed_header(connection.handle);
+  const bool is_malformed = has_malformed_header(connection.handle) ||
+                            has_nameless_header(connection.handle, method, version);
   if (is_malformed)
     refusal = text_response(
         400, "a header is malformed: write it on one line, with no space before the colon");

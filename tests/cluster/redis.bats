@@ -394,11 +394,15 @@ shard_is_ready() {
   start_redis_cluster 1
   local hasty=$port database=redis
   assert_equal "$(cli -n 1 set a 1) $(cli -n 1 get a) $(cli exists a)" 'OK 1 0'
+  start_redis tiny 2s 'memory = "4MiB"'
+  local tiny=$port
+  await 30 eval '[[ $(cli set a 1) == OK ]]'
   start_redis small 60s 'memory = "32MiB"'
   cli set a 1
   kv-cluster pause 1 kv-node
   run_script redis/after_errors.py "$port" flood
   run_script redis/after_errors.py "$hasty" pipeline_in_outage
+  run_script redis/after_errors.py "$tiny" wait_for_memory
   (($(peak_mib small) <= 32 + 32)) || fail "it took $(peak_mib small) MiB"
   kv-cluster resume 1 kv-node
   assert_equal "$(cli incr a)" 2

@@ -83,6 +83,12 @@ bool Conversation::may_begin(Overlap overlap) const {
                             request_bytes_ + reply_bytes_ < kInFlightBytes);
 }
 
+bool Conversation::has_waited_too_long() {
+  const Instant now = shared_.link.now();
+  waits_since_ = waits_since_.value_or(now);
+  return now - *waits_since_ >= shared_.settings.timeout;
+}
+
 bool Conversation::advance() {
   const Instant end = shared_.link.now() + kTurnTimeMax;
   while (!has_stopped_ && parse_next()) {
@@ -93,10 +99,19 @@ bool Conversation::advance() {
     }
     const size_t work_bytes = dispatcher_->work_bytes_of(*next_);
     std::shared_ptr<void> share = work_bytes > 0 ? shared_.work.take(id_, work_bytes) : nullptr;
-    if (work_bytes > 0 && !share) return false;
+    const bool lacks_memory = work_bytes > 0 && !share;
+    if (lacks_memory && !has_waited_too_long()) return false;
+    if (share) waits_since_.reset();
     Arguments arguments = *std::exchange(next_, std::nullopt);
     Respond respond = add_slot(bytes_of(arguments), overlap, std::move(share));
-    dispatcher_->execute(std::move(arguments), std::move(respond));
+    if (lacks_memory) {
+      shared_.work.withdraw(id_);
+      dispatcher_->abandon_transaction();
+      respond(cluster_error(Answer::busy, "it has waited too long for a share of redis.memory"));
+    } else {
+      dispatcher_->execute(std::move(arguments), std::move(respond));
+    }
+    if (!has_unbegun_input()) waits_since_.reset();
     has_stopped_ = dispatcher_->has_quit();
     if (unparsed() > 0 && shared_.link.now() >= end) return true;
   }

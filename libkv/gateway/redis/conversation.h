@@ -42,6 +42,8 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
   void take_output(size_t bytes);
 
   bool wants_input() const;
+  /// If so, advance() must be called now and then, so that it can end the wait.
+  bool waits_for_memory() const { return waits_since_.has_value(); }
   bool is_blocked_by_output() const;
   bool has_commands_in_flight() const {
     return !slots_.empty() || (next_ && !is_blocked_by_output());
@@ -63,6 +65,7 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
   };
 
   bool parse_next();
+  bool has_waited_too_long();
   bool may_begin(Overlap overlap) const;
   Respond add_slot(size_t request_bytes, Overlap overlap, std::shared_ptr<void> share = {});
   void on_reply(uint64_t number, Reply reply);
@@ -82,6 +85,7 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
   size_t request_bytes_ = 0, reply_bytes_ = 0;  // In slots_.
   size_t weight_ = 0;                           // Of the commands in slots_.
   size_t window_ = 16;                          // The weight that may be in flight.
+  std::optional<Instant> waits_since_;  // For memory. It also counts for the commands behind next_.
   bool input_has_ended_ = false;
   bool has_stopped_ = false;
   std::string protocol_error_;

@@ -31,6 +31,8 @@ class Dispatcher : public std::enable_shared_from_this<Dispatcher> {
   /// Estimates the memory that the command takes until it is answered; 0 if that happens at once.
   size_t work_bytes_of(const Arguments& arguments) const;
   void execute(Arguments arguments, Respond respond);
+  /// Ends the transaction, if there is one, because its EXEC was refused.
+  void abandon_transaction() { on_discard({}); }
   /// The client has been sent the replies to all earlier commands before it sent the next one.
   void note_replies_delivered() {
     failed_watch_is_unseen_ = failed_watch_is_unseen_ && transaction_;

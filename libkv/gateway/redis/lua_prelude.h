@@ -10,7 +10,7 @@ inline constexpr BytesView kLuaPrelude = R"lua(
 local type, pack, unpack, concat = type, table.pack, table.unpack, table.concat
 local tostring54, tonumber54, pcall54 = tostring, tonumber, pcall
 local find, format, gmatch, gsub = string.find, string.format, string.gmatch, string.gsub
-local rep, sub = string.rep, string.sub
+local sub = string.sub
 local mathtype, random, randomseed = math.type, math.random, math.randomseed
 randomseed(...)
 
@@ -74,8 +74,6 @@ function table.concat(list, separator, first, last)
   return concat(copy, separator)
 end
 
-function string.sub(text, first, last) return sub(plain(text), whole(first), whole(last)) end
-function string.rep(text, count, separator) return rep(plain(text), whole(count), separator) end
 function string.format(template, ...)
   local all, i = pack(...), 0
   for letter in gmatch(template, "%%[-+ #%d.]*(.)") do
@@ -88,40 +86,38 @@ end
 
 -- Lua 5.1 also finds an empty match directly after another match.
 local function may_match_nothing(pattern) return sub(pattern, 1, 1) ~= "^" and find("", pattern) end
-local function matches(text, pattern, at)
-  return function()
-    local found = pack(find(text, pattern, at))
-    if not found[1] then return nil end
-    at = (found[2] < found[1] and found[1] or found[2]) + 1
-    if found.n == 2 then found[3] = sub(text, found[1], found[2]) end
-    return found
-  end
-end
 function string.gmatch(text, pattern, at)
   if not may_match_nothing(pattern) then return gmatch(text, pattern, at) end
-  local next_match = matches(text, pattern, at)
-  return function()
-    local found = next_match()
-    if found then return unpack(found, 3) end
+  local function captures(first, last, ...)
+    if not first then return nil end
+    at = (last < first and first or last) + 1
+    if ... then return ... end
+    return sub(text, first, last)
   end
+  return function() return captures(find(text, pattern, at)) end
 end
 string.gfind = string.gmatch
-local function replacement(with, matched, found)
-  if type(with) == "function" then return with(unpack(found, 3)) or matched end
-  if type(with) == "table" then return with[found[3]] or matched end
-  return (gsub(with, "%%(.)", function(sign)
+local function replacement(with, text, first, last, ...)
+  local matched, captures = sub(text, first, last), {...}
+  captures[1] = captures[1] or matched
+  if type(with) == "function" then return plain(with(unpack(captures)) or matched) end
+  if type(with) == "table" then return plain(with[captures[1]] or matched) end
+  return (gsub(plain(with), "%%(.)", function(sign)
     if not find(sign, "%d") then return sign end
-    return sign == "0" and matched or found[2 + sign] or error("invalid capture index")
+    return sign == "0" and matched or captures[0 + sign] or error("invalid capture index")
   end))
 end
 function string.gsub(text, pattern, with, most)
   if not may_match_nothing(pattern) then return gsub(text, pattern, plain(with), most) end
-  local parts, copied, count = {}, 0, 0
-  for found in matches(text, pattern) do
-    if most and count >= tonumber54(most) then break end
-    parts[#parts + 1] = sub(text, copied + 1, found[1] - 1)
-    parts[#parts + 1] = plain(replacement(plain(with), sub(text, found[1], found[2]), found))
-    copied, count = found[2], count + 1
+  local fixed = type(with) == "string" and not find(with, "%", 1, true) and with
+  local parts, copied, count, at = {}, 0, 0, 1
+  most = tonumber54(most) or math.huge
+  while count < most do
+    local first, last = find(text, pattern, at)
+    if not first then break end
+    parts[2 * count + 1] = sub(text, copied + 1, first - 1)
+    parts[2 * count + 2] = fixed or replacement(with, text, find(text, pattern, first))
+    copied, count, at = last, count + 1, (last < first and first or last) + 1
   end
   return concat(parts) .. sub(text, copied + 1), count
 end

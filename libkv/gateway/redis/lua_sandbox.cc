@@ -24,7 +24,7 @@ namespace kv::redis {
 
 namespace {
 
-constexpr int kInstructionsMax = 2'000'000;
+constexpr int kInstructionsMax = 6'000'000;
 constexpr size_t kScriptMemoryMax = 16u << 20;
 constexpr Duration kScriptTimeMax = 100ms;
 constexpr int kReplyDepthMax = 32;
@@ -366,9 +366,27 @@ void set_list(lua_State* lua, const char* name, const Arguments& list) {
   lua_setglobal(lua, name);
 }
 
+/// Calls the library function in its upvalue with integers in place of floats, as Lua 5.1 would.
+/// The first argument is a text, and keeps its fraction. Loops call it too often for the prelude.
+int call_with_integers(lua_State* lua) {
+  for (int i = 1; i <= lua_gettop(lua); ++i) {
+    if (lua_type(lua, i) != LUA_TNUMBER || lua_isinteger(lua, i) != 0) continue;
+    const double number = lua_tonumber(lua, i);
+    if (!(std::abs(number) < 0x1p63) || (i == 1 && number != std::trunc(number))) continue;
+    lua_pushinteger(lua, static_cast<lua_Integer>(number));
+    lua_replace(lua, i);
+  }
+  return lua_tocfunction(lua, lua_upvalueindex(1))(lua);
+}
+
 void make_globals(lua_State* lua) {
   luaL_requiref(lua, LUA_GNAME, luaopen_base, 1);
   luaL_requiref(lua, LUA_STRLIBNAME, luaopen_string, 1);
+  for (const char* name : {"sub", "rep"}) {
+    lua_getfield(lua, -1, name);
+    lua_pushcclosure(lua, call_with_integers, 1);
+    lua_setfield(lua, -2, name);
+  }
   luaL_requiref(lua, LUA_TABLIBNAME, luaopen_table, 1);
   luaL_requiref(lua, LUA_MATHLIBNAME, luaopen_math, 1);
   static constexpr luaL_Reg kRedis[] = {
@@ -406,7 +424,7 @@ int run_protected(lua_State* lua) {
   const bool is_compiled = status == LUA_OK;
   if (is_compiled && running->only_compiles) return 0;
   lua_sethook(
-      lua, [](lua_State*, lua_Debug*) { stop_script("2,000,000 instructions"); }, LUA_MASKCOUNT,
+      lua, [](lua_State*, lua_Debug*) { stop_script("6,000,000 instructions"); }, LUA_MASKCOUNT,
       kInstructionsMax);
   if (is_compiled) status = lua_pcall(lua, 0, 1, 0);
   if (status == LUA_ERRMEM) return lua_error(lua);

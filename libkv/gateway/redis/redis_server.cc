@@ -210,6 +210,7 @@ void RedisServer::close_idle(Instant now) {
     const auto& [id, connection] = *next++;
     const Conversation& conversation = *connection.conversation;
     const Duration idle = now - connection.active_at;
+    if (conversation.waits_for_memory()) wake(id);
     if (!conversation.is_authenticated() && now - connection.opened_at > kPatience) {
       drop(id, "it has not authenticated");
     } else if (conversation.is_blocked_by_output() && !conversation.wants_input() &&

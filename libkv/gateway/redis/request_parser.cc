@@ -113,7 +113,8 @@ Status RequestParser::on_length_line(BytesView line, const RequestLimits& limits
   if (bytes_left_ + bytes_ > limits.bytes_max)
     return protocol_error("invalid bulk length: a command has at most " +
                           std::to_string(limits.bytes_max) + " bytes");
-  arguments_.emplace_back();
+  // A string that grew by doubling would hold up to twice the memory that is counted for it.
+  arguments_.emplace_back().reserve(std::min<size_t>(bytes_left_, 1u << 20));
   bytes_ += sizeof(std::string);
   state_ = State::bulk;
   return {};

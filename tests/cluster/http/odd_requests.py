@@ -36,6 +36,7 @@ def malformed_headers():
     for header in "If-None-Match : *", "If-None-Match\t: *", "If-None-Match:\r\n *", " If-None-Match: *":
         assert response_of(put("bob", header))[0] == 400, header
     assert response_of(send(f"PUT {KEY}", "Content-Length : 3", body="bob"))[0] == 400
+    assert response_of(put("bob", "Accept: */*", ": x"))[0] == 400
     assert get("X-Empty:")[2] == "ann"
 
 

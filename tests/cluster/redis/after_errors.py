@@ -64,6 +64,14 @@ def flood():
     assert client.call("PING") == ("+", b"PONG")
 
 
+def wait_for_memory():
+    """Each command needs the whole budget, and has it for one timeout."""
+    clients = [Connection(sys.argv[1], 90) for _ in range(4)]
+    for each in clients:
+        each.send(["MGET", *["key"] * 2000])
+    assert any(b"share of redis.memory" in each.receive()[1] for each in clients)
+
+
 def large_value():
     value = b"x" * (33 << 20)
     assert client.call("SET", "key", value) == ("+", b"OK")
