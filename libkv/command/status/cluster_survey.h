@@ -45,7 +45,7 @@ struct SurveyOptions {
 /// Errors: as ask_first(). A member that does not answer is a row.
 Result<ClusterSurvey> survey(Client& client, Clock& clock, const SurveyOptions& options);
 /// As survey(). A member that died a moment ago is still alive to the others, and one that has just
-/// started hears nobody: all are asked again until they have noticed, for two seconds at most.
+/// started hears nobody: all are asked again until they have noticed, for four seconds at most.
 Result<ClusterSurvey> survey_once_noticed(Client& client, Clock& clock,
                                           const SurveyOptions& options);
 
