@@ -10,10 +10,11 @@ import select
 import signal
 import sys
 import time
+from pathlib import Path
 
 PROMPT = "ready> "
 # The echo of a typed line must not match what its command prints.
-ASKS = """sh -c 'echo na""me? >&2; read -r name </dev/tty; echo "hello $name"'"""
+ASKS = """sh -c 'echo $$ >asker; echo na""me? >&2; read -r name </dev/tty; echo "hello $name"'"""
 COUNTS_SIGNALS = """
 import signal
 awaited = {signal.SIGUSR1, signal.SIGUSR2}
@@ -73,6 +74,9 @@ def job_control(lock):
     terminal = Terminal()
     terminal.type(f"{lock} {ASKS}\n", "name?")
     terminal.type("\x1a", "Stopped", PROMPT)
+    # The shell waits only for its own child. Until the command has stopped, it can still take a typed byte.
+    while "(stopped)" not in Path(f"/proc/{int(Path('asker').read_text())}/status").read_text():
+        time.sleep(0.01)
     terminal.type("sh while_suspended; echo code $?\n", "code 0", PROMPT)
     terminal.type("fg\nann\n", "hello ann", PROMPT)
     terminal.type("echo code $?\n", "code 0", PROMPT)

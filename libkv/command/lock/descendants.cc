@@ -46,10 +46,11 @@ std::vector<Descendant> descendants_of(pid_t root, pid_t session) {
 }
 
 void signal_processes(const std::vector<Descendant>& processes, pid_t shared_group, int signal) {
-  std::set<pid_t> targets;
-  for (const Descendant& each : processes)
-    targets.insert(each.group == shared_group || each.group <= 1 ? each.id : -each.group);
-  for (const pid_t target : targets) {
+  // A shell that saw its child die before it got the signal itself would run its next command.
+  std::set<pid_t> signalled;
+  for (const Descendant& each : processes) {
+    const pid_t target = each.group == shared_group || each.group <= 1 ? each.id : -each.group;
+    if (!signalled.insert(target).second) continue;
     ::kill(target, signal);
     ::kill(target, SIGCONT);
   }

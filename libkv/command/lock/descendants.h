@@ -16,11 +16,12 @@ struct Descendant {
 };
 
 /// Returns the living descendants of `root`, which must be a subreaper if orphans are to be found.
+/// Parents come before their children.
 std::vector<Descendant> descendants_of(pid_t root, pid_t session);
 
-/// Signals their whole process groups, so that no child that is being forked escapes. Members of
-/// `shared_group`, which also has other processes, are signalled one by one. Stopped processes are
-/// continued, so that they take the signal.
+/// Signals their whole process groups in this order, so that no child that is being forked escapes.
+/// Members of `shared_group`, which also has other processes, are signalled one by one. Stopped
+/// processes are continued, so that they take the signal.
 void signal_processes(const std::vector<Descendant>& processes, pid_t shared_group, int signal);
 
 }  // namespace kv
