@@ -208,6 +208,21 @@ END
   printf '%s\n' '0: 1' '0: 1 2' '0: 1 2 3' '8: 1 2 3' '0: 2 3 4' '0: 5' '0: 5 6' '8: 5 6' | diff - results
 }
 
+@test "a full disk does not cost a backup whose data stays because another one is being read" {
+  unshare --mount mount -t tmpfs none . 2>/dev/null || skip 'mounts need root'
+  use_shared_cluster 1 --partitions 4
+  load_keys 3000
+  mkdir disk
+  unshare --mount bash >results <<'END'
+mount -t tmpfs -o size=900k none disk
+try() { kv-backup --quiet --keyspace "$KV_KEYSPACE" "$@" disk; }
+try; try --incremental; try
+kv-dump --from disk/000002* | { head -c 1 >/dev/null; try --keep 1; echo $?; cat >/dev/null; }
+ls -d disk/0* | cut -c 11
+END
+  assert_equal "$(xargs <results)" '8 1 2 3'
+}
+
 @test "what root writes into another user's directory belongs to that user" {
   [[ $EUID == 0 ]] || skip 'it needs root'
   use_shared_cluster 1 --partitions 4

@@ -21,6 +21,13 @@ Error store_error(const Error& error) {
   return error.kind == ErrorKind::no_space ? error : local_failure(error);
 }
 
+Result<Descriptor> lock_out_readers(const std::string& path) {
+  Descriptor manifest(::open((path + "/MANIFEST").c_str(), O_RDWR | O_CLOEXEC));
+  if (::flock(manifest.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+    return fail(ErrorKind::locked, path + " is being read, and stays until the next run");
+  return manifest;
+}
+
 std::string backup_name(uint64_t number, WallTime began) {
   std::string name = std::to_string(number);
   name.insert(0, 6 - std::min<size_t>(6, name.size()), '0');
@@ -126,13 +133,15 @@ Status BackupStore::commit(Backup* backup) {
   return files_.sync_directory(directory_).map_error(store_error);
 }
 
+bool BackupStore::is_being_read(const std::string& path) {
+  return !lock_out_readers(path);
+}
+
 Status BackupStore::remove(const std::string& path) {
   // Files that cannot be removed would block the name under which the next backup is written.
   if (::access(path.c_str(), R_OK | W_OK | X_OK) != 0)
     return fail(store_error(posix_error(path, "remove", errno)));
-  const Descriptor manifest(::open((path + "/MANIFEST").c_str(), O_RDWR | O_CLOEXEC));
-  if (::flock(manifest.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
-    return fail(ErrorKind::locked, path + " is being read, and stays until the next run");
+  KV_ASSIGN(const Descriptor lock, lock_out_readers(path));
   KV_TRY(remove_partial());
   KV_TRY(files_.rename(path, partial()).map_error(store_error));
   KV_TRY(files_.sync_directory(directory_).map_error(store_error));

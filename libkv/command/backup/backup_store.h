@@ -41,6 +41,7 @@ class BackupStore {
   /// Removes an existing backup, and a new one that was not committed.
   /// More errors: locked (it is being read).
   Status remove(const std::string& path);
+  static bool is_being_read(const std::string& path);
 
  private:
   explicit BackupStore(std::string directory) : directory_(std::move(directory)) {}

@@ -79,7 +79,10 @@ class BackupRun {
   Result<size_t> remove_surplus(const ClusterMap& map, uint64_t count, bool disk_is_full) {
     KV_ASSIGN(const auto all, list_backups(options_.directory));
     std::vector<std::string> paths = surplus_backups(all, map, count, verifier_, messages_);
-    if (disk_is_full) spare_linked_backups(all, &paths);
+    if (disk_is_full) {
+      std::erase_if(paths, BackupStore::is_being_read);
+      spare_linked_backups(all, &paths);
+    }
     for (const std::string& path : paths) {
       const Status removed = store_.remove(path);
       if (!removed && removed.error().kind != ErrorKind::locked) return fail(removed.error());
