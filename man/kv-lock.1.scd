@@ -27,7 +27,7 @@ _COMMAND_ runs without a shell, with the stdin, stdout and stderr of *kv-lock*. 
 ended, including those in the background or in other process groups. *kv-lock* does not wait for descendants that have started a session of their own.
 
 *kv-lock* forwards SIGHUP, SIGINT, SIGQUIT and SIGTERM to the command and its descendants, except daemons that have detached from it. It forwards
-SIGUSR1, SIGUSR2 and SIGALRM to the command alone. If the command fails after one of the first four, the descendants in other sessions that got it
+SIGUSR1, SIGUSR2 and SIGALRM to the command alone. If the command dies of SIGHUP, or fails after SIGINT, SIGQUIT or SIGTERM, the descendants in other sessions that got the signal
 are killed before the lock is released.
 
 Without a controlling terminal, as under cron, the command has a process group of its own. On a terminal it is a part of the shell's job, as under *flock*(1):

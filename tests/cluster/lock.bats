@@ -274,6 +274,18 @@ has_ended() {
   on_terminal job_control 'kv-lock --ttl 15s job --'
 }
 
+@test "a SIGHUP that the command survives is no reason to kill its daemons when it fails later" {
+  use_shared_locks
+  echo 'trap "" HUP; echo $$ >daemon.pid; exec sleep 300' >job
+  kv-lock --ttl 10m job -- sh -c 'setsid sh job & until [ -s daemon.pid ]; do :; done
+    trap "reloaded=1" HUP; : >begun; until [ "$reloaded" ]; do :; done; exit 9' 3>&- &
+  holder=$!
+  await 30 test -e begun
+  kill -HUP "$holder"
+  assert_holder_exits 9
+  refute has_ended "$(<daemon.pid)"
+}
+
 @test "under cron, --hold makes a job run once, and the other hosts are silent" {
   use_shared_locks
   local cron=(--nonblock --quiet --conflict-exit-code 0 --hold 5h job --)

@@ -289,6 +289,7 @@ void GuardedCommand::forward(int signal, bool was_typed) {
     interrupt_ = signal;
     interrupt_was_typed_ = was_typed;
   }
+  was_asked_to_end_ = was_asked_to_end_ || signal != SIGHUP;
   for (const Descendant& each : targets) {
     if (!each.is_in_session) signalled_groups_.insert(each.group);
     if (has_got_it(each)) ::kill(each.id, SIGCONT);
@@ -308,7 +309,8 @@ End GuardedCommand::collect() {
     return {kBySignal + SIGKILL, true, kill_descendants(::getpgrp(), is_own)};
   }
   // su gives up on a job that is slow to end, which must not run on under the next holder.
-  if (end->code != 0 && !end->was_stopped && !signalled_groups_.empty())
+  const bool was_ended = was_asked_to_end_ ? end->code != 0 : end->code == kBySignal + SIGHUP;
+  if (was_ended && !end->was_stopped && !signalled_groups_.empty())
     end->survivor = kill_descendants(::getpgrp(), [this](const Descendant& each) {
       return signalled_groups_.contains(each.group);
     });

@@ -68,6 +68,7 @@ class GuardedCommand {
   pid_t guard_ = 0, command_ = 0;
   int interrupt_ = 0;  ///< The last SIGINT or SIGQUIT.
   bool interrupt_was_typed_ = false;
+  bool was_asked_to_end_ = false;  ///< SIGHUP does not count, because it may ask for a reload.
   std::optional<GroupWitness> witness_;  ///< Set if the command is in this process group.
   std::set<pid_t> signalled_groups_;     ///< Those in other sessions that were asked to end.
   std::vector<Descendant> inherited_;    ///< Children of the shell that has become kv-lock.
