@@ -102,7 +102,7 @@ nothing. These differences are known:
 - A division with */* gives a float, which the operator _.._ writes as _3.0_. *tostring*, _table.concat_ and *redis.call* write it as _3_.
 - Only _string.format_, _string.sub_, _string.rep_ and _math.random_ take a fraction in place of an integer.
 - A seed gives other random numbers than in Redis, and Lua's own error messages differ.
-- Of the flags in a line _#!lua flags=..._, only _no-writes_ has an effect.
+- The flags in a line _#!lua flags=..._ are ignored, except _no-writes_.
 - There is no _cjson_, _cmsgpack_, _struct_, _bit_, _coroutine_, _loadstring_, _setfenv_ or _redis.setresp_. Lua's operators and _string.pack_ replace _bit_ and _struct_.
 
 A script is stopped after 6 million instructions, at 16 MiB of memory, or after 100 ms of processor time, and its writes are then undone. A

@@ -14,8 +14,8 @@ namespace {
 /// How well a separator fits a sample.
 struct Fit {
   char separator = 0;
-  /// Of the rows with the most frequent number of cells: how many have sound quotes, and how many
-  /// there are.
+  /// A row is regular if it has the most frequent number of cells. The first number counts those
+  /// with sound quotes, and the second counts all.
   std::pair<size_t, size_t> regular_rows;
   bool has_bad_quotes = false;
   bool is_perfect = false;  ///< All rows are regular, and have sound quotes.

@@ -28,7 +28,7 @@ class WorkBudget {
     return {used_.get(), [used = used_, bytes](void*) { *used -= bytes; }};
   }
 
-  /// The connection no longer waits.
+  /// Takes the connection out of the queue.
   void withdraw(uint64_t connection) {
     std::erase_if(waiting_,
                   [connection](const Waiter& each) { return each.connection == connection; });
