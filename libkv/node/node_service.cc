@@ -472,6 +472,7 @@ Report NodeService::status() const {
   report.set("trees_unreadable", counters.trees_unreadable);
   report.set("trees_stored", counters.trees_stored);
   report.set("disk_is_full", disk_is_full_).set("log_failed", replica_->log_has_failed());
+  report.set("version", KV_VERSION);
   if (reserve_.free()) report.set("disk_free_bytes", *reserve_.free());
   report.set("keys", counters.keys).set("disk_bytes", engine.disk_bytes);
   report.set("memtable_bytes", engine.memtable_bytes).set("log_bytes", engine.log_bytes);
