@@ -359,7 +359,8 @@ kv-http closes a connection whose request is too slow. At the limit of connectio
 none, the new one gets 503, or is just closed under TLS. Each watch occupies a connection.
 
 Above _http.memory_, kv-http closes the connection that holds the most. A PUT gets 503 if unfinished writes use three quarters of that amount, and a bulk load
-if requests and responses use half. Each open connection needs up to 32 KiB in addition.
+if requests and responses use half. Each open connection needs up to 32 KiB in addition, so new connections are also
+refused while more than 128 requests, plus 8 for each MiB of _http.memory_, wait for their response.
 Scans and watches pause while their client does not read.
 
 # OPERATION

@@ -150,6 +150,7 @@ class MicroServer final : public HttpServer {
   static HttpResponse too_large(const Connection& connection);
   size_t held_bytes_max() const;
   void accept_all(const Listener& listener);
+  bool has_too_many_requests() const;
   bool make_room();
   static void reset_on_close(Connection& connection, bool resets);
   static void reset_if_unfinished(const Connection& connection);
@@ -273,10 +274,11 @@ void MicroServer::begin_stop() {
 
 void MicroServer::accept_all(const Listener& listener) {
   constexpr int kAcceptedAtOnce = 64;
+  const bool is_overloaded = has_too_many_requests();
   for (int i = 0; i < kAcceptedAtOnce; ++i) {
     Descriptor socket = accept_from(listener);
     if (!socket.valid()) return;
-    if (!make_room()) {
+    if (is_overloaded || !make_room()) {
       constexpr BytesView kRefusal =
           "HTTP/1.1 503 Service Unavailable\r\nRetry-After: 1\r\nConnection: close\r\n"
           "Content-Length: 21\r\n\r\ntoo many connections\n";
@@ -290,6 +292,16 @@ void MicroServer::accept_all(const Listener& listener) {
     ::getpeername(socket.get(), reinterpret_cast<sockaddr*>(&address), &length);
     MHD_add_connection(daemon_, socket.release(), reinterpret_cast<sockaddr*>(&address), length);
   }
+}
+
+/// Each request keeps its connection's pool until it is answered, even if its client has gone.
+bool MicroServer::has_too_many_requests() const {
+  const size_t most = 128 + options_.limits.memory_bytes_max / 4 / kConnectionPoolBytes;
+  const auto has_request = [](const auto& each) {
+    return each.second.phase == Phase::body || each.second.phase == Phase::handled;
+  };
+  return connections_.size() > most &&
+         static_cast<size_t>(std::ranges::count_if(connections_, has_request)) > most;
 }
 
 /// At the limit, a connection that has no request in progress gives way to the new one.
@@ -456,9 +468,12 @@ HttpResponse MicroServer::too_large(const Connection& connection) {
 MHD_Result MicroServer::take_body(Connection& connection, BytesView bytes) {
   std::string& body = connection.exchange->request.body;
   connection.body_bytes += bytes.size();
-  // A bulk load holds its body for long, and must leave room for other requests.
-  if (connection.exchange->request.method == "POST" &&
-      held_bytes_ > options_.limits.memory_bytes_max / 2)
+  // A bulk load holds its body for long, and must leave room for other requests. For those, serve()
+  // makes room, but only after a run, in which every connection may read.
+  constexpr size_t kOvershootBytes = 2u << 20;
+  if (held_bytes_ > (connection.exchange->request.method == "POST"
+                         ? std::min(held_bytes_max(), options_.limits.memory_bytes_max / 2)
+                         : held_bytes_max() + kOvershootBytes))
     connection.exchange->respond(
         busy_response("other requests use too much of http.memory; retry"));
   if (connection.body_bytes <= connection.body_bytes_max && !connection.exchange->response()) {
@@ -590,6 +605,7 @@ void MicroServer::count_memory(Connection& connection) {
 void MicroServer::close(Connection& connection) {
   if (std::exchange(connection.is_closing, true)) return;
   ++closing_;
+  if (connection.phase == Phase::body) std::string().swap(connection.exchange->request.body);
   if (connection.exchange) connection.exchange->close();
   reset_if_unfinished(connection);
   ::shutdown(connection.socket, SHUT_RDWR);
