@@ -6,7 +6,8 @@ namespace kv::http {
 
 namespace {
 
-constexpr size_t kCopiesInFlight = 3;
+/// A stalled connection keeps its copy even after the put has timed out.
+constexpr size_t kCopiesInFlight = 6;
 
 size_t bytes_of_put(const msg::ClientPut& put) {
   constexpr size_t kOverheadBytes = 512;

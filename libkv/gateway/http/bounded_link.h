@@ -33,7 +33,7 @@ class BoundedLink final : public ClusterLink {
     std::function<void(ClientReply)> done;
     Instant deadline;
   };
-  size_t sent_bytes_max() const { return memory_bytes_ / 8; }
+  size_t sent_bytes_max() const { return memory_bytes_ / 16; }
   bool can_start(const msg::ClientPut& put) const;
   void start(msg::ClientPut put, std::function<void(ClientReply)> done);
   void start_waiting();
