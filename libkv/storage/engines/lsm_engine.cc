@@ -23,6 +23,7 @@ CompactionOptions compaction_options(const EngineOptions& options) {
   CompactionOptions result;
   result.level1_bytes = options.memtable_bytes * 4;
   result.group_prefix_bytes = options.group_prefix_bytes;
+  result.ingestion_pause = 12 * options.idle_after;
   // Small tables cost files and, each, a place among those that are open.
   const uint64_t least = options.memtable_bytes < kSmallMemtableBytes ? 1u << 10 : 2u << 20;
   result.file_bytes_max =
@@ -85,7 +86,7 @@ Status LsmEngine::start(Sequence flushed) {
         const Instant now = environment_.clock.now();
         counted_.sync_nanoseconds += static_cast<uint64_t>((now - sync_began_).count());
         counted_.sync_times.add(now - sync_began_);
-        compactor_.pace().end_wait(log_wait_, now);
+        end_wait(log_wait_, now);
         durable_->store(log_.durable_sequence());
         if (log_.durable_sequence() > recovered) release_held_flush();
       });
@@ -121,6 +122,7 @@ Result<Sequence> LsmEngine::apply(const WriteBatch& batch, Durability durability
   WriteBatch::for_each(batch.encoded(), [&](const WriteBatch::Operation& operation) {
     active.add({operation.key, ++sequence, operation.is_put ? EntryKind::value : EntryKind::removal,
                 operation.value});
+    if (!operation.is_put) ingestions_.note_removal(operation.key);
   });
   cache_->balance();
   counted_.bytes_written_user += batch.user_bytes();
@@ -135,6 +137,12 @@ std::unique_ptr<EngineIterator> LsmEngine::iterate(const KeyRange& range, bool r
 
 std::shared_ptr<const EngineSnapshot> LsmEngine::snapshot() {
   return make_snapshot(view_, cache_, log_.last_sequence());
+}
+
+void LsmEngine::end_wait(const CompactionPace::Wait& wait, Instant now) {
+  compactor_.pace().end_wait(wait, now);
+  ++counted_.waits;
+  counted_.wait_nanoseconds += static_cast<uint64_t>((now - wait.began).count());
 }
 
 void LsmEngine::start_work() {
@@ -225,7 +233,7 @@ void LsmEngine::rotate_memtable() {
 }
 
 void LsmEngine::start_flush() {
-  if (flush_running_ || flush_at_) return;
+  if (flush_running_ || flush_at_ || ingestions_.blocks_flushes()) return;
   if (view_->waiting.empty() && drop_frees_tables_) rotate_memtable();
   if (view_->waiting.empty()) return;
   flush_running_ = true;
@@ -339,7 +347,8 @@ void LsmEngine::install_compaction(const Compaction& ended) {
   const std::vector<TablePtr> removed = ended.plan().inputs();
   std::vector<TablePtr> added;
   if (ended.is_move()) {
-    added.push_back(std::make_shared<TableFile>(ended.added().front(), *removed.front()));
+    for (size_t i = 0; i < removed.size(); ++i)
+      added.push_back(std::make_shared<TableFile>(ended.added()[i], *removed[i]));
   } else {
     for (const TableInfo& info : ended.added()) added.push_back(new_table(info));
     for (const TablePtr& table : removed) table->life()->drop();
@@ -378,6 +387,7 @@ Result<Sequence> LsmEngine::drop_range(const KeyRange& range, Durability durabil
   KV_TRY(make_memtable_room());
   const RangeDrop drop{range, log_.append_drop(range, durability)};
   view_->active->add_drop(drop);
+  ingestions_.note_drop(range);
   auto next = std::make_shared<ReadView>(*view_);
   next->drops = RangeDrops::with(view_->drops, drop);
   view_ = std::move(next);

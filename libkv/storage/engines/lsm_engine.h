@@ -8,6 +8,7 @@
 //
 //   lsm_open.cc        opening: the manifest, and what the log brings
 //   lsm_engine.cc      all that has no file of its own: a write's way, flushes, compactions, drops
+//   lsm_ingest.cc      tables that enter without the log
 //   lsm_reads.cc       reads by key
 //   lsm_pace.cc        who may write when
 //   lsm_tidy.cc        what is done while nothing is written
@@ -24,6 +25,7 @@
 #include "libkv/storage/engines/block_reads.h"
 #include "libkv/storage/engines/compactor.h"
 #include "libkv/storage/engines/flush.h"
+#include "libkv/storage/engines/ingestions.h"
 #include "libkv/storage/engines/read_view.h"
 #include "libkv/storage/engines/write_pace.h"
 #include "libkv/storage/levels/manifest.h"
@@ -56,6 +58,9 @@ class LsmEngine final : public Engine {
   Instant next_wake() const override;
   void on_tick(Instant now) override;
   Result<Sequence> drop_range(const KeyRange& range, Durability durability) override;
+  Result<std::shared_ptr<TableIngest>> begin_ingest(const KeyRange& range) override;
+  Status commit_ingest(const std::shared_ptr<TableIngest>& ingest,
+                       std::function<void(const Status&)> done) override;
   Sequence durable_sequence() const override { return log_.durable_sequence(); }
   void on_durable(std::function<void(Result<Sequence>)> listener) override {
     log_.on_durable(std::move(listener));
@@ -145,6 +150,7 @@ class LsmEngine final : public Engine {
   void report_pending_work(EngineStats& stats) const;
   std::string refusing() const;
 
+  void end_wait(const CompactionPace::Wait& wait, Instant now);
   void start_work();
   /// Tells of a job's failure. `is_final`: it ends writing.
   void job_failed(const char* job, const Error& error, bool is_final);
@@ -209,6 +215,7 @@ class LsmEngine final : public Engine {
   EngineStats counted_;
   BlockReads block_reads_;
   Compactor compactor_;
+  Ingestions ingestions_{tasks_, manifest_};
   LaneTasks tasks_;  // Last: nothing runs any more when the rest is destroyed.
 };
 

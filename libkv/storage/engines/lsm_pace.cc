@@ -105,7 +105,8 @@ Status LsmEngine::make_memtable_room() {
 /// why.
 bool LsmEngine::must_wait() const {
   if (closed_ || resting_ || !log_.is_sound() || wall() == nullptr) return false;
-  return log_.is_full() || flush_running_ || compactor_.is_running();
+  return log_.is_full() || flush_running_ || ingestions_.blocks_flushes() ||
+         compactor_.is_running();
 }
 
 Instant LsmEngine::room_at() {
