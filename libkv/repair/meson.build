@@ -7,4 +7,5 @@ room_sources += files(
   'machines/partition_exchange.cc',
   'machines/partition_stream.cc',
   'machines/purger.cc',
+  'machines/table_copy.cc',
 )

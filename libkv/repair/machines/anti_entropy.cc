@@ -498,6 +498,7 @@ void AntiEntropy::begin(const Task& task, Instant now, RepairActions* actions) {
   tell_of_links(task, *exchange);
   if (task.one == self_ && refills_beside_full_disk(task.partition))
     exchange->refill_without_rounds();
+  exchange->copy_tables_at(&copy_pace_);
   exchange->start(actions);
   running_.push_back({std::move(exchange), task, began});
 }

@@ -75,6 +75,12 @@ class AntiEntropy {
   void on_page(msg::StreamPageTold answer, Instant now, RepairActions* actions);
   void on_merged(const msg::Merged& answer, Instant now, RepairActions* actions);
   void on_owed(const msg::OwedTold& answer, Instant now, RepairActions* actions);
+  template <typename Told>
+  void on_copy(Told answer, Instant now, RepairActions* actions) {
+    if (PartitionExchange* exchange = awaiting(answer.id))
+      exchange->on_copy(std::move(answer), now, actions);
+    reap(now, actions);
+  }
   void on_done(const msg::Done& answer, Instant now);
   Instant next_wake() const { return wake_; }
 
@@ -201,6 +207,7 @@ class AntiEntropy {
   std::map<PartitionKey, Instant> refilling_;  ///< Since when it is known to refill.
   std::set<PartitionKey> refills_begun_;       ///< Their nearest source was tried.
   DamagedCopies damaged_;
+  CopyPace copy_pace_;
   /// The last exchanges that made all but linearizable keys equal.
   struct CatchUp {
     Instant began{};
