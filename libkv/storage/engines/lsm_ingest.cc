@@ -42,7 +42,7 @@ Status LsmEngine::commit_ingest(const std::shared_ptr<TableIngest>& ingest,
     if (status) {
       std::vector<TablePtr> added;
       for (const TableInfo& info : tables) {
-        added.push_back(new_table(info));
+        added.push_back(remover_.new_table(info));
         counted_.bytes_written_ingest += info.file_bytes;
       }
       auto next = std::make_shared<ReadView>(*view_);
