@@ -136,7 +136,7 @@ and _context_. Each line succeeds or fails by itself. If several lines have the 
 arrived, and the load then goes on even if the client disconnects.
 
 *?ttl*, *?w*, *?strict*, *?sibling*, _If-Match: \*_ and _If-None-Match: \*_ apply to every line. *?keep-expiry* stores the _expiry_ that a scan with
-*?expiry* has written. The headers _Kv-Stored_ and _Kv-Rejected_ count the lines, and the status is one of these:
+*?expiry* has written; without it, _Kv-Warning_ says that the expiry was dropped. The headers _Kv-Stored_ and _Kv-Rejected_ count the lines, and the status is one of these:
 
 *204*
 	All lines were stored.
@@ -151,8 +151,9 @@ arrived, and the load then goes on even if the client disconnects.
 	Some lines could not be stored, or their outcome is unknown. The others were stored.
 
 If _Kv-Rejected_ is not 0, the body has the rejected lines as *kv-put --rejects* writes them: _record_ is the line's number, and _reason_ begins with
-_unknown_ if it may have been stored. Post that body to try them again. If all writes fail for _client.timeout_, or the gateway stops, the remaining lines
-are rejected without being sent. An error of the whole request, such as a missing keyspace, is reported as for a PUT.
+_unknown_ if it may have been stored. Post that body to try them again, but note that a line then overwrites any later line of its key. A malformed
+line is quoted in _raw_; correct it in the original file. If all writes fail for _client.timeout_, or the gateway stops, the remaining lines
+are rejected without being sent. An error of the whole request, such as a missing keyspace or an empty body, is reported as for a PUT.
 
 # SCANS
 
@@ -215,7 +216,8 @@ _/health_ returns the line of *kv-status --check*. The status is 200 if the clus
 writes fail, or no coordinator answers. If the gateway has a token and the request lacks it, the body is only that one word.
 
 A member that is known to be down does not delay _/health_. If a survey still takes over 0.7 seconds, as it does until a failure has been noticed,
-_/health_ gives the previous survey's result, and its age in seconds in _Age_. It waits only if there has been no survey in the last 70 seconds.
+_/health_ gives the previous survey's result, and its age in seconds in _Age_. It waits only if there has been no survey in the last 70 seconds. If all members
+freeze at once, the status becomes 503 about two seconds after _client.timeout_.
 
 _/metrics_ returns the metrics of the whole cluster, as *kv-metrics*(1) does, and the gateway's own, whose names begin with _kv\_http\__. If no coordinator
 answers, the status is still 200, and _kv\_cluster\_reachable_ is 0. _/usr/share/doc/kv/metrics.md_ lists the metrics.
@@ -358,7 +360,7 @@ If a chunked body is more than 8 MiB over the limit, the connection is closed wi
 kv-http closes a connection whose request is too slow. At the limit of connections, a new one displaces one that has no request in progress. If there is
 none, the new one gets 503, or is just closed under TLS. Each watch occupies a connection.
 
-Above _http.memory_, kv-http closes the connection that holds the most. A PUT gets 503 if unfinished writes use three quarters of that amount, and a bulk load
+Above _http.memory_, kv-http answers the largest unfinished upload with 503, or closes the connection that holds the most. A PUT gets 503 if unfinished writes use three quarters of that amount, and a bulk load
 if requests and responses use half. Each open connection needs up to 32 KiB in addition, so new connections are also
 refused while more than 128 requests, plus 8 for each MiB of _http.memory_, wait for their response.
 Scans and watches pause while their client does not read.
@@ -453,9 +455,9 @@ Counting, and copying a range of keys:
 
 ```
 $ curl -X POST 'localhost:7080/v1/accounts/visits?add=1'
-$ curl -f 'localhost:7080/v1/default/?prefix=greet' >keys.jsonl
+$ curl -f 'localhost:7080/v1/default/?prefix=greet&expiry' >keys.jsonl
 $ curl --fail-with-body --data-binary @keys.jsonl \\
-    localhost:7080/v1/accounts/ >rejects.jsonl
+    'localhost:7080/v1/accounts/?keep-expiry' >rejects.jsonl
 ```
 
 A section for a gateway that other hosts can reach:

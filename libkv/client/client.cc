@@ -247,11 +247,18 @@ void Client::receive() {
 }
 
 void Client::receive_from(size_t endpoint) {
-  while (links_[endpoint].is_open()) {
+  // The caller must get the chance to pass large replies on before more of them are read.
+  constexpr size_t kTurnBytesMax = 4u << 20;
+  for (size_t bytes = 0; links_[endpoint].is_open();) {
+    if (bytes >= kTurnBytesMax) {
+      next_wake_ = clock_.now();
+      return;
+    }
     Result<std::optional<Frame>> frame = links_[endpoint].try_receive();
     if (!frame) return broken(endpoint);
     if (!*frame) return;
     preferred_ = endpoint;
+    bytes += (*frame)->size();
     take(**frame, endpoint);
   }
 }

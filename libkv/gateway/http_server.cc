@@ -145,6 +145,7 @@ class MicroServer final : public HttpServer {
 
   MHD_Result take_head(Connection& connection, const char* method, const char* version);
   MHD_Result take_body(Connection& connection, BytesView bytes);
+  void refuse_body(Connection& connection);
   MHD_Result handle(Connection& connection);
   MHD_Result send_response(Connection& connection);
   static HttpResponse too_large(const Connection& connection);
@@ -256,7 +257,12 @@ void MicroServer::serve() {
     while (held_bytes_ > held_bytes_max()) {
       const auto largest = std::ranges::max_element(connections_, {}, droppable);
       if (droppable(*largest) == 0) break;
-      drop(largest->second, "all connections together are over http.memory, and it holds the most");
+      if (largest->second.phase == Phase::body && !largest->second.exchange->response()) {
+        refuse_body(largest->second);
+      } else {
+        drop(largest->second,
+             "all connections together are over http.memory, and it holds the most");
+      }
     }
   }
 }
@@ -474,8 +480,7 @@ MHD_Result MicroServer::take_body(Connection& connection, BytesView bytes) {
   if (held_bytes_ > (connection.exchange->request.method == "POST"
                          ? std::min(held_bytes_max(), options_.limits.memory_bytes_max / 2)
                          : held_bytes_max() + kOvershootBytes))
-    connection.exchange->respond(
-        busy_response("other requests use too much of http.memory; retry"));
+    refuse_body(connection);
   if (connection.body_bytes <= connection.body_bytes_max && !connection.exchange->response()) {
     // Untouched pages cost nothing, and growing would briefly need the memory twice.
     if (connection.body_bytes > options_.body_bytes_max) body.reserve(connection.body_bytes_max);
@@ -488,6 +493,13 @@ MHD_Result MicroServer::take_body(Connection& connection, BytesView bytes) {
   connection.deadline = std::min(connection.deadline + earned, clock_.now() + kHttpPatience);
   count_memory(connection);
   return connection.body_bytes > connection.body_bytes_max + kDiscardedBytesMax ? MHD_NO : MHD_YES;
+}
+
+/// The rest of the body is discarded, and the response follows it.
+void MicroServer::refuse_body(Connection& connection) {
+  connection.exchange->respond(busy_response("other requests use too much of http.memory; retry"));
+  std::string().swap(connection.exchange->request.body);
+  count_memory(connection);
 }
 
 MHD_Result MicroServer::handle(Connection& connection) {

@@ -84,7 +84,8 @@ records() {
   post 400 "/v1/$cp/" few -H 'If-Match: "tag"'
   post 400 /v1/missing/ few
   grep -q 'kv-keyspace create missing' body
-  post 204 "/v1/$ap/" /dev/null
+  post 400 "/v1/$ap/" /dev/null
+  expect 400 "/v1/$ap/" -F file=@few
   assert_equal "$(kv-scan --count)" 0
 }
 

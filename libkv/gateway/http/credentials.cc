@@ -1,5 +1,6 @@
 #include "libkv/gateway/http/credentials.h"
 
+#include "libkv/command/keys/shown_record.h"
 #include "libkv/gateway/gateway_settings.h"
 
 namespace kv::http {
@@ -14,6 +15,7 @@ Status Credentials::load_certificate(WallTime now) {
   if (certificate_ && now <= certificate_->expiry() && now > loaded->expiry())
     return loaded->check_dates(now);
   certificate_ = std::move(loaded);
+  log_.info("certificate", {{"expires", time_text(certificate_->expiry())}});
   next_warning_ = {};
   warn_if_invalid(now);
   return {};

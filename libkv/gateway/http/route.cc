@@ -77,6 +77,8 @@ class Query {
   }
   Status check_all_taken() const {
     if (values_.empty()) return {};
+    if (values_.contains("add"))
+      return fail(ErrorKind::invalid, "?add needs the method POST and a key");
     return fail(ErrorKind::invalid, "this request has no parameter ?" +
                                         printable(values_.begin()->first) + "; it has " + known_);
   }

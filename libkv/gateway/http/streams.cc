@@ -254,6 +254,13 @@ void Streams::begin(const Route& route, std::shared_ptr<HttpExchange> exchange) 
   if (route.kind == Route::Kind::scan) {
     streams_[id] = std::make_unique<ScanStream>(*this, id, std::move(exchange), route);
   } else if (route.kind == Route::Kind::load) {
+    // curl sends an empty body if it cannot read its file.
+    if (exchange->request.body.empty())
+      return exchange->respond(text_response(400, "the body is empty; send JSON Lines"));
+    if (const std::string* type = exchange->request.header("content-type");
+        type != nullptr && type->starts_with("multipart/"))
+      return exchange->respond(text_response(
+          400, "the body is a form; send the lines alone, as curl --data-binary does"));
     Result<msg::ClientPut> model = put_for(route, exchange->request);
     if (!model) return exchange->respond(error_response(model.error()));
     streams_[id] = std::make_unique<LoadStream>(
