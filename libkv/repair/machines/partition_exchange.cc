@@ -273,6 +273,7 @@ void PartitionExchange::after_stream_step(Instant now, RepairActions* actions) {
 }
 
 void PartitionExchange::descend_again(RepairActions* actions) {
+  if (KV_PLANTED(take_copy_as_proof)) state_ = State::equal;
   differing_ = {0};
   ask_nodes(actions);
 }

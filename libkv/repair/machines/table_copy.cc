@@ -94,7 +94,7 @@ void TableCopy::on(msg::CopyPage page, Instant now, RepairActions* actions) {
 void TableCopy::on(const msg::TreeLeavesTold& told, Instant now, RepairActions* actions) {
   if (told.id != reading_ || !page_ || witnesses_heard_ != witnesses_checked_) return;
   reading_ = 0;
-  if (told.copies_tables) {
+  if (told.copies_tables || KV_PLANTED(ask_old_members_for_pages)) {
     ++witnesses_checked_;
   } else {
     witnesses_.erase(witnesses_.begin() + static_cast<std::ptrdiff_t>(witnesses_checked_));

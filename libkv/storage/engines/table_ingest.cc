@@ -61,7 +61,7 @@ Result<bool> TableIngest::add(BytesView key, BytesView value) {
 Status TableIngest::finish() {
   existing_.reset();
   view_.reset();
-  return KV_PLANTED(ingest_without_directory_sync) ? output_.cut() : output_.finish();
+  return output_.finish();
 }
 
 }  // namespace kv

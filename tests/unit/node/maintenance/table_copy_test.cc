@@ -45,6 +45,7 @@ struct CopyMember {
   typename Request::Told ask(const Request& request) {
     answers.all<typename Request::Told>().clear();
     replica->on({1}, request);
+    while (world.scheduler.run_one()) world.engine->end_turn();
     world.run_until_idle();
     return answers.last<typename Request::Told>();
   }
