@@ -89,7 +89,7 @@ class HttpExchange {
     return count;
   }
   size_t held_bytes() const {
-    return request.body.size() + unsent_.size() + (response_ ? response_->body.size() : 0);
+    return request.body.capacity() + unsent_.size() + (response_ ? response_->body.size() : 0);
   }
   void close() {
     is_closed_ = true;

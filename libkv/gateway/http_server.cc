@@ -121,7 +121,7 @@ class MicroServer final : public HttpServer {
     std::shared_ptr<HttpExchange> exchange;
     uintptr_t target_end = 0;  ///< The address of the first NUL byte after the target's start.
     size_t body_bytes = 0;     ///< That have arrived, kept or not.
-    size_t body_bytes_max = 0;
+    size_t declared_bytes = 0, body_bytes_max = 0;
     size_t held_bytes = 0;
     std::shared_ptr<const TlsCertificate> certificate;
     bool is_suspended = false;
@@ -145,6 +145,7 @@ class MicroServer final : public HttpServer {
 
   MHD_Result take_head(Connection& connection, const char* method, const char* version);
   MHD_Result take_body(Connection& connection, BytesView bytes);
+  void grow_body(Connection& connection);
   void refuse_body(Connection& connection);
   MHD_Result handle(Connection& connection);
   MHD_Result send_response(Connection& connection);
@@ -449,6 +450,7 @@ MHD_Result MicroServer::take_head(Connection& connection, const char* method, co
   if (!refusal && is_target_cut_short(connection.target_end, version))
     refusal = text_response(400, "the URL contains a raw NUL byte; write %00 for it");
   if (!refusal && *length > connection.body_bytes_max) refusal = too_large(connection);
+  connection.declared_bytes = length.value_or(0);
   if (!refusal) return MHD_YES;
   exchange.respond(std::move(*refusal));
   // A response at this point closes the connection. Without a body, the next call sends it.
@@ -474,16 +476,11 @@ HttpResponse MicroServer::too_large(const Connection& connection) {
 MHD_Result MicroServer::take_body(Connection& connection, BytesView bytes) {
   std::string& body = connection.exchange->request.body;
   connection.body_bytes += bytes.size();
-  // A bulk load holds its body for long, and must leave room for other requests. For those, serve()
-  // makes room, but only after a run, in which every connection may read.
-  constexpr size_t kOvershootBytes = 2u << 20;
-  if (held_bytes_ > (connection.exchange->request.method == "POST"
-                         ? std::min(held_bytes_max(), options_.limits.memory_bytes_max / 2)
-                         : held_bytes_max() + kOvershootBytes))
-    refuse_body(connection);
-  if (connection.body_bytes <= connection.body_bytes_max && !connection.exchange->response()) {
-    // Untouched pages cost nothing, and growing would briefly need the memory twice.
-    if (connection.body_bytes > options_.body_bytes_max) body.reserve(connection.body_bytes_max);
+  const auto is_kept = [&connection] {
+    return connection.body_bytes <= connection.body_bytes_max && !connection.exchange->response();
+  };
+  if (is_kept() && connection.body_bytes > body.capacity()) grow_body(connection);
+  if (is_kept()) {
     body.append(bytes);
   } else {
     std::string().swap(body);
@@ -493,6 +490,23 @@ MHD_Result MicroServer::take_body(Connection& connection, BytesView bytes) {
   connection.deadline = std::min(connection.deadline + earned, clock_.now() + kHttpPatience);
   count_memory(connection);
   return connection.body_bytes > connection.body_bytes_max + kDiscardedBytesMax ? MHD_NO : MHD_YES;
+}
+
+/// A body gets all its memory at once, because many that grow step by step fragment the heap.
+void MicroServer::grow_body(Connection& connection) {
+  HttpRequest& request = connection.exchange->request;
+  const size_t bytes = connection.declared_bytes > 0
+                           ? connection.declared_bytes
+                           : std::min(16 * connection.body_bytes, connection.body_bytes_max);
+  // A bulk load holds its body for long, and must leave room for other requests. Those may pass the
+  // limit once, and serve() then makes room at the expense of the largest.
+  constexpr size_t kSmallBytes = 4096;
+  const size_t others = held_bytes_ - connection.held_bytes;
+  const bool fits =
+      request.method == "POST"
+          ? others + bytes <= std::min(held_bytes_max(), options_.limits.memory_bytes_max / 2)
+          : others <= held_bytes_max() || bytes <= kSmallBytes;
+  fits ? request.body.reserve(bytes) : refuse_body(connection);
 }
 
 /// The rest of the body is discarded, and the response follows it.

@@ -177,7 +177,10 @@ Result<msg::ClientPut> put_for(const Route& route, HttpRequest& request) {
   put.keyspace = route.keyspace;
   put.key = SharedBytes::copy_of(route.key.value_or(""));
   put.tombstone = route.kind == Route::Kind::remove;
-  if (route.kind == Route::Kind::put) put.value = SharedBytes(std::exchange(request.body, {}));
+  if (route.kind == Route::Kind::put) {
+    request.body.shrink_to_fit();
+    put.value = SharedBytes(std::exchange(request.body, {}));
+  }
   put.ttl = carried_ttl(route.ttl);
   put.w = route.replicas;
   put.strict = route.strict;
