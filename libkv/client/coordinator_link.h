@@ -45,11 +45,7 @@ class CoordinatorLink {
   bool is_hopeful() const;
   /// What is said of one that was not waited for any longer.
   Error silence() const;
-  /// True if much waits to be written, and the coordinator has stopped reading. Further requests
-  /// would pile
-  /// up without bound, so they are held as if it were connecting.
-  bool is_stalled() const { return is_stalled_; }
-  /// Goes on with connecting. True: it has just become open, or has ceased to be stalled.
+  /// Goes on with connecting. True: it has just become open.
   Result<bool> advance();
 
   /// Of an open one: for the next frame.
@@ -73,8 +69,6 @@ class CoordinatorLink {
  private:
   bool try_next_key();
   Status write();
-  Status flush_socket();
-  bool has_stopped_reading() const;
   tl::unexpected<Error> failed(Error why);
   void close();
 
@@ -91,8 +85,6 @@ class CoordinatorLink {
   Instant pause_end_{};       ///< After a failure to connect.
   Duration pause_{};          ///< The last one; doubles.
   std::optional<Error> why_;  ///< The last such failure, until it is open again.
-  bool is_stalled_ = false;
-  Instant moves_until_{};  ///< Bytes were last known to leave, or to be on their way, until then.
   FrameBuilder gathered_;
   std::deque<Frame> waiting_;  ///< For room in the link's buffer.
 };

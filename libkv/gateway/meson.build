@@ -3,5 +3,4 @@ room_sources += files(
   'gateway_settings.cc',
   'http_server.cc',
   'listeners.cc',
-  'tls_certificate.cc',
 )

@@ -14,7 +14,6 @@
 #include <unistd.h>
 
 #include "libkv/command/admin/map_proposal.h"
-#include "libkv/command/admin/member_change.h"
 #include "libkv/command/ask_coordinators.h"
 #include "libkv/command/filter.h"
 #include "libkv/command/outcome.h"
@@ -259,11 +258,8 @@ class Scaling {
   }
 
   Status grow(HeldMap held, ScaleDecision* decision) {
-    const MemberNumber member = standby_of(held.map);
-    if (const Result<ClusterMap> next = with_state(held.map, member, MemberState::active))
-      if (const std::string few = few_replicas_warning(*next); !few.empty())
-        messages_.say("warning: " + few);
     if (options_.dry_run) return {};
+    const MemberNumber member = standby_of(held.map);
     if (member == 0) {
       stay("no member stands by", has_hook("add"), decision);
       return run_hook("add", "");

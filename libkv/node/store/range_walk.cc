@@ -55,8 +55,7 @@ void continue_walk(LaneTasks& tasks, const std::shared_ptr<RunningWalk>& walk) {
 
 void begin_walk(Engine& engine, LaneTasks& tasks, RangeWalk walk) {
   auto running = std::make_shared<RunningWalk>();
-  if (!walk.snapshot && walk.values != Values::with_keys) walk.snapshot = engine.snapshot();
-  running->iterator = walk.snapshot ? walk.snapshot->iterate(walk.range, walk.reverse, walk.values)
+  running->iterator = walk.snapshot ? walk.snapshot->iterate(walk.range, walk.reverse)
                                     : engine.iterate(walk.range, walk.reverse);
   running->plan = std::move(walk);
   continue_walk(tasks, running);

@@ -1,6 +1,6 @@
 // Asks the gateway for the cluster's status once a second, and shows it.
 import { showCharts } from './charts.js';
-import { ageText, byId, errorText, html, stateLabel, update, valueOf } from './elements.js';
+import { ageText, byId, html, stateLabel, update, valueOf } from './elements.js';
 import { offerKeyspaces, startLookup } from './lookup.js';
 import { showRing } from './ring.js';
 import { problemOf, showKeyspaces, showMembers } from './tables.js';
@@ -75,20 +75,17 @@ function showStaleness() {
 
 async function refresh() {
   const response = await ask('console/status');
-  const needsToken = response.headers.get('WWW-Authenticate') === 'Bearer realm="kv"';
-  byId('sign-in').hidden = !needsToken;
+  byId('sign-in').hidden = response.status !== 401;
   if (response.ok) {
     show(await response.json());
     updatedAt = Date.now();
     failure = '';
-  } else if (needsToken) {
+  } else if (response.status === 401) {
     byId('cluster').hidden = byId('verdict').hidden = true;
     byId('sign-in-problem').textContent = sessionStorage.getItem('token') ? 'That token is wrong.' : '';
-  } else if (response.headers.has('Kv-Health')) {
+  } else {
     showUnreachable((await response.text()).trim());
     failure = UNREACHABLE;
-  } else {
-    failure = `The state of the cluster is not known. ${await errorText(response)}`;
   }
 }
 
