@@ -62,6 +62,7 @@ lua = dependency('lua5.4', 'lua-5.4', 'lua', version: '>=5.4')
 libmd = dependency('libmd')
 hiredis = dependency('hiredis')
 microhttpd = dependency('libmicrohttpd')
+gnutls = dependency('gnutls')
 uring = dependency('liburing', version: '>=2.2', required: get_option('uring'))
 
 foreach header : ['msgpack.hpp', 'tl/expected.hpp', 'CLI/CLI.hpp', 'zmq.hpp',

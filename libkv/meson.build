@@ -1,7 +1,7 @@
 # Compiled against these, linked against none: a static library hands its libraries on to whatever
 # links it, and a plumbing command must not inherit libzmq.
 libkv_libraries = [threads, sqlite, xxhash, lz4, zstd, zmq, sodium, fmt, spdlog, json, uring, lua, libmd,
-  hiredis, microhttpd]
+  hiredis, microhttpd, gnutls]
 libkv_headers = []
 foreach library : libkv_libraries
   libkv_headers += library.partial_dependency(compile_args: true, includes: true)

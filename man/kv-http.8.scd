@@ -15,7 +15,7 @@ watches keys in ap and cp keyspaces. It also serves a health check, metrics for 
 
 It keeps no data, so any number of gateways may serve the same keys. When a coordinator fails, the gateway switches to another.
 
-_/usr/share/doc/kv/applications.md_ has a shopping cart in curl and in Python.
+_/usr/share/doc/kv/applications.md_ has a shopping cart in curl and in Python, and a configuration for nginx.
 
 # SETTINGS
 
@@ -37,6 +37,12 @@ TLS, and asks for no token. _client.timeout_ must be at least 10ms.
 |  DELETE
 :  /v1/_KEYSPACE_/_KEY_
 :  deletes a key
+|  POST
+:  /v1/_KEYSPACE_/_KEY_?add=_N_
+:  adds to a counter
+|  POST
+:  /v1/_KEYSPACE_/
+:  stores many records
 |  GET
 :  /v1/_KEYSPACE_/
 :  scans or watches a range of keys
@@ -114,6 +120,41 @@ A write without any of the following replaces the key's value, as a plain *kv-pu
 
 If a condition does not hold, the status is 412 and nothing changes. An ap keyspace cannot check conditions, and answers 400.
 
+# COUNTERS
+
+In a cp keyspace, a POST with *?add=*_N_ and no body adds a decimal number such as _1_, _-5_ or _0.25_ to the key's value, as *kv-update --add* does.
+The response is 200, with the sum as its body. A missing key counts as 0, or gets 412 with _If-Match: \*_. A value that is not a number gets 400.
+The key keeps its expiry, unless *?ttl* gives a new one.
+
+Each addition is atomic. Those that wait for one key in one gateway are stored together, so a busy counter causes no conflicts between them.
+After a 504 the addition may have been made; kv-http never repeats it.
+
+# BULK LOADS
+
+A POST without a key stores a body of JSON Lines, as *kv-put --jsonl* does. Each line has _key_ and _value_, or their base64 forms, and may have _ttl_
+and _context_. Each line succeeds or fails by itself. If several lines have the same key, the last one wins. Nothing is stored before the whole body has
+arrived, and the load then goes on even if the client disconnects.
+
+*?ttl*, *?w*, *?strict*, *?sibling*, _If-Match: \*_ and _If-None-Match: \*_ apply to every line. *?keep-expiry* stores the _expiry_ that a scan with
+*?expiry* has written; without it, _Kv-Warning_ says that the expiry was dropped. The headers _Kv-Stored_ and _Kv-Rejected_ count the lines, and the status is one of these:
+
+*204*
+	All lines were stored.
+
+*422*
+	Some lines are malformed or were refused. The others were stored.
+
+*503*
+	The cluster or the gateway is unavailable, and nothing was stored.
+
+*504*
+	Some lines could not be stored, or their outcome is unknown. The others were stored.
+
+If _Kv-Rejected_ is not 0, the body has the rejected lines as *kv-put --rejects* writes them: _record_ is the line's number, and _reason_ begins with
+_unknown_ if it may have been stored. Post that body to try them again, but note that a line then overwrites any later line of its key. A malformed
+line is quoted in _raw_; correct it in the original file. If all writes fail for _client.timeout_, or the gateway stops, the remaining lines
+are rejected without being sent. An error of the whole request, such as a missing keyspace or an empty body, is reported as for a PUT.
+
 # SCANS
 
 A GET without a key streams the keyspace in key order, as the lines of *kv-scan --jsonl*. A scan is not a snapshot. A key with siblings gets one
@@ -174,11 +215,14 @@ A new watch begins with the whole state again, so treat every reconnection as a 
 _/health_ returns the line of *kv-status --check*. The status is 200 if the cluster is _healthy_ or _degraded_, and 503 if it is _failing_: some reads or
 writes fail, or no coordinator answers. If the gateway has a token and the request lacks it, the body is only that one word.
 
+A member that is known to be down does not delay _/health_. If a survey still takes over 0.7 seconds, as it does until a failure has been noticed,
+_/health_ gives the previous survey's result, and its age in seconds in _Age_. It waits only if there has been no survey in the last 70 seconds. If all members
+freeze at once, the status becomes 503 about two seconds after _client.timeout_.
+
 _/metrics_ returns the metrics of the whole cluster, as *kv-metrics*(1) does, and the gateway's own, whose names begin with _kv\_http\__. If no coordinator
 answers, the status is still 200, and _kv\_cluster\_reachable_ is 0. _/usr/share/doc/kv/metrics.md_ lists the metrics.
 
-These routes and the console share one survey of the members, which is reused for 0.8 seconds. They need only the role _read_. While a member does not
-answer, a survey can take some seconds.
+These routes and the console share one survey of the members, which is reused for 0.8 seconds. They need only the role _read_.
 
 # THE CONSOLE
 
@@ -193,12 +237,16 @@ The table of members has these figures:
 
 [[ *Column*
 :[ *Meaning*
+|  Version
+:  the version of its kv-node
 |  Replicas
 :  the number of partition replicas that the member holds
 |  Keys
 :  its keys, including deleted ones that are not yet purged
 |  Disk
 :  the size of its tables and commit log
+|  Free
+:  the free space of its file system
 |  Answers in
 :  its kv-node's mean response time, if it was asked in the last seconds
 |  Hints, Owed
@@ -211,7 +259,7 @@ The table of members has these figures:
 A keyspace's keys and size count one replica, before compression. They are estimates in a large keyspace.
 
 "Look up a key" shows the first 4 KiB of a key's value, and its replicas as *kv-explain*(1) does. The replicas are shown only if the gateway's client has
-the role _admin_.
+the role _admin_. "List keys" shows the keys that begin with the text, 100 at a time; click one to look it up.
 
 If the gateway has a token, the page asks for it and keeps it until the tab is closed. The page gets its data from _/console/status_ and
 _/console/explain?keyspace=KEYSPACE&key=KEY_. These two routes are meant only for the console.
@@ -224,7 +272,12 @@ _/console/explain?keyspace=KEYSPACE&key=KEY_. These two routes are meant only fo
 
 *TLS*
 	If _http.certificate\_file_ and _http.private\_key\_file_ are set, all endpoints speak only HTTPS, with TLS 1.2 or newer. kv-http listens beyond the
-	loopback only if it has both TLS and a token. It reads these files at the start, so restart it after you renew the certificate.
+	loopback only if it has both TLS and a token. While the certificate is expired or not yet valid, it logs _certificate\_invalid_ once an hour.
+
+*Reloading*
+	On SIGHUP, which *systemctl reload* sends, kv-http reads the files of the token, the certificate and its key again, but not its settings. New connections
+	get the new certificate. A new token applies to the next request, and ends all watches. If a file is faulty, the key does not match or the new
+	certificate has expired, kv-http logs _reload\_failed_ with the reason, and keeps the previous token or certificate.
 
 *Host*
 	Without a token, a request over TCP gets 403 if its _Host_ is anything but _localhost_, _[::1]_ or an address that begins with 127. A reverse proxy
@@ -234,8 +287,8 @@ _/console/explain?keyspace=KEYSPACE&key=KEY_. These two routes are meant only fo
 	With or without a token, a request gets 403 if it has an _Origin_ that is neither the gateway's own nor listed in _http.origins_. The console's own files, which hold no data, are exempt.
 
 *CORS*
-	For an origin in _http.origins_, kv-http answers OPTIONS with 204 and allows GET, HEAD, PUT and DELETE. The page may send _Authorization_,
-	_Content-Type_, _If-Match_, _If-None-Match_ and _Kv-Context_, and read _ETag_, _Kv-Context_, _Kv-Expiry_, _Kv-Warning_ and _Retry-After_. There is no wildcard.
+	For an origin in _http.origins_, kv-http answers OPTIONS with 204 and allows GET, HEAD, PUT, POST and DELETE. The page may send _Authorization_,
+	_Content-Type_, _If-Match_, _If-None-Match_ and _Kv-Context_, and read _ETag_, _Kv-Context_, _Kv-Expiry_, _Kv-Stored_, _Kv-Rejected_, _Kv-Warning_ and _Retry-After_. There is no wildcard.
 
 Responses have _X-Content-Type-Options: nosniff_ and _Cross-Origin-Resource-Policy: same-origin_. Reads of a key have _Cache-Control: no-cache_, and
 streams and status pages have _no-store_. A Unix socket has mode 0660. See *kv-security*(7), GATEWAYS.
@@ -263,7 +316,7 @@ The body of an error is a line of text that gives the reason.
 	A condition does not hold. Nothing was stored.
 
 *413*
-	The value is too large.
+	The value or the bulk load is too large.
 
 *414*, *431*
 	The URL or the headers are too large. The body of these two is HTML.
@@ -286,6 +339,8 @@ The body of an error is a line of text that gives the reason.
 :  1 to 1,024 bytes
 |  a value
 :  _value\_bytes\_max_, by default 1 MiB
+|  a bulk load
+:  a quarter of _http.memory_, by default 64 MiB
 |  a request's URL and headers
 :  16 KiB (cookies: about 9 KiB), which must arrive within five seconds
 |  a request's body
@@ -305,7 +360,9 @@ If a chunked body is more than 8 MiB over the limit, the connection is closed wi
 kv-http closes a connection whose request is too slow. At the limit of connections, a new one displaces one that has no request in progress. If there is
 none, the new one gets 503, or is just closed under TLS. Each watch occupies a connection.
 
-Above _http.memory_, kv-http closes the connection that holds the most. A PUT gets 503 if the values that are being written would exceed that amount.
+Above _http.memory_, kv-http answers the largest unfinished upload with 503, or closes the connection that holds the most. A PUT gets 503 if unfinished writes use three quarters of that amount, and a bulk load
+if requests and responses use half. Each open connection needs up to 32 KiB in addition, so new connections are also
+refused while more than 128 requests, plus 8 for each MiB of _http.memory_, wait for their response.
 Scans and watches pause while their client does not read.
 
 # OPERATION
@@ -317,7 +374,7 @@ It also starts if the cluster does not answer. Requests then fail until it does.
 HTTP/1.0, which nginx speaks to its backends by default, has no chunks. kv-http therefore resets the TCP connection of a scan or watch that breaks
 off. A Unix socket cannot be reset, so use _proxy\_http\_version 1.1_ with one. A client may close its sending side after a request, except for a watch.
 
-On SIGTERM or SIGINT it stops accepting connections, closes the idle ones, ends all watches, finishes the other requests that have begun, and exits. It
+On SIGTERM or SIGINT it stops accepting connections, closes the idle ones, ends all watches and bulk loads, finishes the other requests that have begun, and exits. It
 waits for them at most one second longer than _client.timeout_, so a long scan may be cut off.
 
 The log goes to stderr in the format of *kv-node*(8). Requests are not logged. The warning _connection\_dropped_ says why a client was disconnected, at most
@@ -392,6 +449,15 @@ Claiming a key in the cp keyspace _accounts_. A second caller gets 412:
 ```
 $ curl -X PUT -H 'If-None-Match: *' --data-binary alice \\
     localhost:7080/v1/accounts/ticket:17
+```
+
+Counting, and copying a range of keys:
+
+```
+$ curl -X POST 'localhost:7080/v1/accounts/visits?add=1'
+$ curl -f 'localhost:7080/v1/default/?prefix=greet&expiry' >keys.jsonl
+$ curl --fail-with-body --data-binary @keys.jsonl \\
+    'localhost:7080/v1/accounts/?keep-expiry' >rejects.jsonl
 ```
 
 A section for a gateway that other hosts can reach:

@@ -596,16 +596,17 @@ A kv-repair also sends, to kv-nodes:
 69 TreeLeaves     id, epoch u64, partition {, level u8, within list of u32,
                   salt u64, leaves list of u32}
 70 TreeLeavesTold id, answer, epoch u64, leaves list of [u32, u64], refilling bool
-                  {, level u8, short_nodes bytes, streams bool, keys u64, in_doubt bool}
+                  {, level u8, short_nodes bytes, streams bool, keys u64, in_doubt bool,
+                  copies_tables bool}
 71 LeafKeys       id, epoch u64, partition, leaves list of u32, after_keyspace u32,
                   after bytes, keys_max u32
                   {, held list of u64, last_keyspace u32, last bytes, salt u64,
-                  all_leaves bool, salvage bool}
+                  all_leaves bool, salvage bool, walk_bytes_max u64}
 72 LeafKeysTold   id, answer, epoch u64, keys list of [keyspace u32, key, digest hash],
                   more bool {, to_agree list of [keyspace u32, key], compared bool,
                   lacked list of u32, unlike list of [keyspace u32, key, newest time],
                   clients u32, gaps list of [from bytes, to bytes, is_damaged bool],
-                  silent bool, in_doubt bool}
+                  silent bool, in_doubt bool, end [keyspace u32, key]}
 73 Fetch          id, epoch u64, keys list of [keyspace u32, key]
 74 Fetched        id, answer, epoch u64, records list of
                   [answer, record, round u64 {, silent bool}] {, clients u32}
@@ -624,6 +625,7 @@ A kv-repair also sends, to kv-nodes:
 81 PurgeStatusTold id, answer, epoch u64, dead list of [partition, records u64],
                   behind list of partition, begun list of partition
 82 DeadKeys       id, epoch u64, partition, keys_max u32
+                  {, after [keyspace u32, key], walk_bytes_max u64}
 83 Purge          id, epoch u64, partition,
                   keys list of [keyspace u32, key, digest hash]
 84 Mend           id, epoch u64, partition
@@ -633,6 +635,16 @@ A kv-repair also sends, to kv-nodes:
                   records list of [keyspace u32, key, record], more bool,
                   end [keyspace u32, key], clients u32
 87 DropCopy       id, epoch u64, partitions list of partition
+88 CopyRead       id, epoch u64, partition, after [keyspace u32, key],
+                  last [keyspace u32, key], records_max u32, bytes_max u32,
+                  hashes_only bool
+89 CopyPage       id, answer, epoch u64, round u64, records bytes, checksum u64,
+                  count u32, hashes list of u64, silent bool,
+                  end [keyspace u32, key], more bool, slowdown u32
+90 CopyWrite      id, epoch u64, partition, round u64, keyspace u32, records bytes,
+                  checksum u64, unagreed list of u64, begins bool, ends bool
+91 CopyWritten    id, answer, epoch u64, resumes_after [keyspace u32, key],
+                  slowdown u32
 ```
 
 _in\_doubt_ means that the kv-node's start has no verdict, so being equal to it proves nothing. _life_ changes with each start
@@ -659,6 +671,14 @@ little-endian. Another salt shows what one has missed.
 A kv-node that sets _streams_ tells the number of _keys_ in its copy, and knows *StreamPage* and _all\_leaves_. A page has
 the records behind _after_ and up to _last_, in key order. Keyspace 0 with an empty key sets no bound. The page leaves out
 linearizable records and those in _held_. With _more_, the next page begins behind _end_.
+
+A kv-node that sets _copies\_tables_ knows *CopyRead* and *CopyWrite*. A *CopyPage* has _count_ records of the keyspace in _end_. _records_ holds each key
+and its encoded record, both preceded by their size as a varint, and _checksum_ is the XXH3-64 of these bytes. In a cp keyspace, _hashes_ has what each record
+adds to its leaf. *CopyWrite* appends the records to a table, except those whose hashes are in the sorted list _unagreed_. Only a replica that fills or
+refills accepts it. _begins_ discards an unfinished table, and the keys must then come after _resumes\_after_. With _ends_, the table is on disk before the answer.
+_slowdown_ is the time that the kv-node's clients wait for its disk, in percent of the usual, or 0 if it has hardly any clients.
+
+Unless _walk\_bytes\_max_ is 0, a listing stops once it has read so many bytes. It then sets _more_, and _end_ is the last key that it has read.
 
 *LeafKeysTold* answers *DeadKeys*, too, and *Done* answers *Purge*, *Mend* and *DropCopy*. _clients_ is the number of clients'
 requests that the kv-node had in the last second: a kv-repair gives way to them. In a purge, a _digest_ with its high

@@ -2,7 +2,7 @@ kv-repair(8)
 
 # NAME
 
-kv-repair - hand hints back, keep a member's copies equal, and lead moves
+kv-repair - keep a member's replicas in sync, and lead moves and purges
 
 # SYNOPSIS
 
@@ -10,19 +10,20 @@ kv-repair - hand hints back, keep a member's copies equal, and lead moves
 
 # DESCRIPTION
 
-Makes equal what is not, for its own member. It keeps no data and no files: what is owed
-stands with the kv-nodes.
+kv-repair keeps the replicas of its member in sync with those of the other members. It has no files: the kv-nodes store what remains to be done.
+If no kv-repair runs, reads and writes go on, but hints, moves and purges wait. A kv-repair does nothing while it is displaced, or once it knows that its
+member has been declared dead. Tests can shorten the intervals on this page with *timer_speedup* (*kv.toml*(5)).
 
-*Hints.* Twice a second it asks its own kv-node for the hints it holds, and sends those whose
-owner is back to that owner's kv-node. A hint is struck only when the owner has it on disk,
-and only if it has not grown meanwhile.
+## Hints
 
-*Anti-entropy.* When a member returns, where a repair is owed or a partition is refilling, and
-every five seconds while nothing else is to be done, it asks its own and another member's
-kv-node for one hash per partition they share. Where those differ, it descends both Merkle trees level by level, and follows only the nodes
-that differ. It lists the keys and digests of the differing leaves, and merges those records both
-ways. Unless a repair is owed, leaves are looked at twice, a second apart, as puts may be on their way.
-A repair that is owed is looked for every second.
+Twice a second, kv-repair asks its kv-node for hints, and delivers those whose owner is up. A hint is removed once the owner has it on disk, unless it
+has changed in the meantime.
+
+## Anti-entropy
+
+Every five seconds, kv-repair compares one hash for each partition with each member that shares it. It also does so when a member returns, and within a
+second if a repair is owed or a replica refills. Where the hashes differ, it descends both Merkle trees, lists the keys of the leaves that differ, and merges
+those records in both directions. Unless a repair is owed, it checks the leaves twice, a second apart, because puts may be in flight.
 
 ```
    root hashes         p0 =   p1 =   p2 !=   p3 =
@@ -32,45 +33,49 @@ A repair that is owed is looked for every second.
    merge               b both ways, c to there
 ```
 
-So copies become equal without anybody reading them; *kv-wait --settled* waits for that, and
-*kv-status*(1) shows what is still to do.
+Replicas therefore converge even if nobody reads them. *kv-wait --settled* waits for that, and *kv-status*(1) shows what is left.
 
-*Filling.* A copy that lacks an eighth of its keys, and at least 256, first gets the records of a full copy. Its member's
-kv-repair streams them in key order. They are merged with what clients write meanwhile. After a crash, records that have arrived are not sent again.
-Linearizable keys are left to the comparison that follows. A copy that has lost data is whole again once it is equal to
-all others, so a member that is down holds that up, and so does one whose start the voters have not judged. At least one
-of the other copies must be whole. If none is, or a write quorum of a cp or strict keyspace is lost, the refill lasts until *kv-member accept-loss*. *kv-status*(1) reports each case.
-The copies of dead members count as lost. So does a copy with cp keys that has refilled, until the partition's next change of the map
-has let it take part in rounds again.
+## Copying a partition
 
-A member whose disk is full holds up no fill or refill: the copy takes all that this member has, and gives it the rest once it has room.
+A replica that is new or has lost its data gets a *table copy* if it lacks half of the keys, and at least 256. Its kv-node writes the records of another replica
+straight into tables, without the commit log or compactions. The copy never hides what clients write meanwhile. After a crash, it resumes after the last
+finished table, which loses a few seconds of work at most. A cp record is copied only if a majority of the replicas holds it.
 
-A copy that has lost data refills from its own rack or data centre first. *kv-metrics*(1) shows how many records
-kv-repair has copied (_kv\_repair\_records\_moved_), how many of them in streams (_kv\_repair\_records\_streamed_),
-and how many went from one data centre to another
-(_kv\_repair\_records\_moved\_between\_dcs_).
+The copy runs at full speed while the clients of the kv-nodes involved wait for the disk at most 1.5 times as long as usual. Otherwise it pauses between
+pages, for up to four fifths of the time. It does not measure delays in the network.
 
-*Damage.* A copy with a damaged block is first *salvaged*: it exchanges all readable records with every other copy, so a member that
-is down delays the repair. Then kv-repair tells its kv-node to drop the damaged range, and the copy refills. That needs another
-copy that is not refilling, can read the range, and has had room for those records. Damaged copies of one partition take turns, the lowest member first; a copy waits
-up to a minute for its turn, or for others that refill. If all other copies are damaged in the same range or have lost it, nothing is dropped until
-*kv-member accept-loss*.
+Any other replica that lacks an eighth of the keys, and at least 256, gets a *stream* of the missing ap records, which are written like puts. The stream is also used
+if either member is older than 0.4.0. Beside clients it runs for a fifth of the time.
 
-*Moves.* Where members have come or gone (*kv-member*(1)), the kv-repair of a partition's next owner
-fetches what that one lacks. The kv-repair of the lowest member that runs asks all kv-nodes how
-far they are, and has the steps that are due agreed by the voters. It raises N in the same way, one copy at a time
-(*kv-keyspace*(1)).
+A comparison of the Merkle trees follows both methods, and merges what still differs. A replica copies from its own rack or data centre first. The metric
+_kv\_repair\_records\_moved_ counts all copied records, _kv\_repair\_records\_streamed_ those of table copies and streams, and
+_kv\_repair\_records\_moved\_between\_dcs_ those that have crossed data centres.
 
-*Purges.* The same kv-repair has what was deleted or has expired dropped everywhere, once all copies agree on it
-(*kv-consistency*(7)). Every ten seconds it asks where much is dead. _records\_purged_ and _purges\_wait\_for_ in its
-report say how far it is. It trims long contexts the same way; each kv-node counts them in _clocks\_trimmed_.
-Beside clients it works for a fifth of the time, unless
-records die faster than that purges them.
+## The end of a refill
 
-Tests can shorten the intervals on this page with *timer_speedup* (*kv.toml*(5)).
+A replica that has lost data is whole again once it is in sync with all others. A member that is down, or whose start the voters have not confirmed, delays that.
+A member with a full disk does not: the replica takes all that this member has, and gives it the rest once it has room.
 
-If no kv-repair runs, reads and writes go on; hints, moves and purges wait where they are. A kv-repair does nothing while it is
-displaced, or once it knows that its member was declared dead.
+At least one other replica must be whole. If none is, or if a cp or strict keyspace has lost a write quorum, the refill lasts until *kv-member accept-loss*.
+*kv-status*(1) reports both cases. The replicas of dead members count as lost. So does a refilled replica with cp keys, until the next change of the cluster map for its partition.
+
+## Damage
+
+A replica with a damaged block is first *salvaged*: it exchanges all readable records with every other replica, so a member that is down delays the repair.
+Its kv-node then drops the damaged range, and the replica refills. That needs another replica that is not refilling, can read the range, and has had room for the
+salvaged records.
+
+The damaged replicas of one partition take turns, beginning with the lowest member. Each waits up to a minute for its turn, or for others that refill. If all other
+replicas have lost the range or are damaged in it, nothing is dropped until *kv-member accept-loss*.
+
+## Moves and purges
+
+When members join or leave (*kv-member*(1)), the next owner of each partition copies it. The kv-repair of the lowest running member asks all kv-nodes for their
+progress, and proposes the next steps to the voters. It raises N in the same way, one replica at a time (*kv-keyspace*(1)).
+
+The same kv-repair purges deleted and expired records once all replicas agree on them (*kv-consistency*(7)), and trims long contexts. It looks for work every ten
+seconds, and goes through a large partition in parts. Beside clients it works for a fifth of the time, unless it falls behind. Its report has _records\_purged_ and
+_purges\_wait\_for_, and that of each kv-node has _clocks\_trimmed_.
 
 # OPTIONS
 
@@ -85,10 +90,10 @@ displaced, or once it knows that its member was declared dead.
 ; include daemon-readiness
 
 *SIGTERM*, *SIGINT*
-	Stop and exit 0. What was begun is begun again at the next start.
+	It stops and exits 0. Unfinished work resumes at the next start.
 
 *SIGKILL*
-	May come at any moment. Nothing is lost: merging twice is the same as merging once.
+	This is safe at any moment, because merging a record twice changes nothing.
 
 ; include daemon-log
 

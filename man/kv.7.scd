@@ -281,7 +281,7 @@ The codes are the same in all programs except *kv-lock*(1), which exits with the
 :  The command was interrupted.
 :  -
 
-The daemons and gateways ignore SIGHUP.
+On SIGHUP, kv-http reloads its token and certificate. The daemons and kv-redis ignore it.
 
 A command that is ended by a signal has the shell's code for that signal. That is 143 after SIGTERM, and 141 if the reader of its output has
 gone, as in *kv-scan | head*.

@@ -181,7 +181,7 @@ the files that are named here at its start.
 
 *http.token_file* = text
 	A file that contains, on one line, the token that clients must send as _Authorization: Bearer TOKEN_. It must be readable only by its owner.
-	If this is not set, clients need no token.
+	If this is not set, clients need no token. kv-http reads this file and the next two again on SIGHUP.
 
 *http.certificate_file* = text
 	A PEM file that contains the TLS certificate and its chain. If this is set, all endpoints accept only HTTPS, and _private\_key\_file_ is required.
@@ -198,8 +198,8 @@ the files that are named here at its start.
 	is idle. It lowers this number if its limit on open files is too low.
 
 *http.memory* = a size such as "64MiB"; default *256MiB*
-	The memory limit for the requests and unread responses of all connections together. The minimum is 1 MiB. Above the limit, kv-http
-	closes the connection that uses the most.
+	The memory limit for the requests and unread responses of all connections together. The minimum is 1 MiB. A bulk load may have a quarter
+	of this size. *kv-http*(8), LIMITS, says what happens at the limit.
 
 *http.idle_timeout* = a duration such as "5s"; default *2m*
 	kv-http closes a connection that has been idle for this long. A watch that waits for changes is not idle. The minimum is 1s.

@@ -37,7 +37,8 @@ class NodeDaemon final : public kv::Daemon {
     if (world.node_compression == "zstd") options.last_level_compression = kv::Compression::zstd;
     options.idle_after /= world.timer_speedup;
     options.group_prefix_bytes = kv::kPartitionPrefixBytes;
-    options.open_tables_max = std::min(options.open_tables_max, world.descriptors / 4);
+    // The engine also closes tables when their indexes exceed its memory budget.
+    options.open_tables_max = world.descriptors / 4;
     KV_ASSIGN(daemon->engine_,
               kv::open_lsm_engine(world.environment, daemon->directory_->meta(), path, options));
     kv::NodeSettings settings;
@@ -45,6 +46,7 @@ class NodeDaemon final : public kv::Daemon {
     settings.replica.waiting_bytes_max = memory.waiting_bytes;
     settings.replica.scan_pages_at_once = memory.scan_pages;
     settings.replica.untaken_bytes_max = memory.untaken_bytes;
+    settings.replica.copied_table_keys = memory.waiting_bytes / 512;
     settings.replica.timer_speedup = world.timer_speedup;
     settings.memory_bytes_max = world.node_memory_bytes;
     settings.resident_bytes = kv::resident_bytes;

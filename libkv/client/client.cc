@@ -94,7 +94,7 @@ void Client::send(uint64_t number, ClientActions::ToCoordinator&& to) {
   if (auto* put = std::get_if<msg::ClientPut>(&to.message);
       put && link.may_be_slow(put->value.size()))
     put->clock = 0;
-  if (link.is_open()) return gather(number, to.endpoint, to.message);
+  if (link.is_open() && !link.is_stalled()) return gather(number, to.endpoint, to.message);
   if (!link.is_hopeful() && is_another_hopeful(to.endpoint))
     return cannot_connect(number, to.endpoint, link.silence());
   hold(requests_.at(number), std::move(to));
@@ -176,6 +176,9 @@ void Client::opened(size_t endpoint) {
 
 void Client::broken(size_t endpoint) {
   prefer_another(endpoint);
+  for (const uint64_t number : held_at(endpoint))
+    if (requests_.find(number) != nullptr)
+      cannot_connect(number, endpoint, {ErrorKind::unavailable, "connection closed"});
   for (const uint64_t number : requests_.numbers()) {
     Request* const request = requests_.find(number);
     if (request == nullptr) continue;
@@ -244,11 +247,18 @@ void Client::receive() {
 }
 
 void Client::receive_from(size_t endpoint) {
-  while (links_[endpoint].is_open()) {
+  // The caller must get the chance to pass large replies on before more of them are read.
+  constexpr size_t kTurnBytesMax = 4u << 20;
+  for (size_t bytes = 0; links_[endpoint].is_open();) {
+    if (bytes >= kTurnBytesMax) {
+      next_wake_ = clock_.now();
+      return;
+    }
     Result<std::optional<Frame>> frame = links_[endpoint].try_receive();
     if (!frame) return broken(endpoint);
     if (!*frame) return;
     preferred_ = endpoint;
+    bytes += (*frame)->size();
     take(**frame, endpoint);
   }
 }

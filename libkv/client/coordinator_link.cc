@@ -1,6 +1,7 @@
 #include "libkv/client/coordinator_link.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "libkv/transport/endpoint.h"
 
@@ -31,7 +32,7 @@ Error CoordinatorLink::silence() const {
 }
 
 bool CoordinatorLink::is_hopeful() const {
-  if (is_open_) return true;
+  if (is_open_) return !is_stalled_;
   const Instant now = clock_.now();
   return link_ ? now < begun_ + kSilence : !why_ || now >= pause_end_;
 }
@@ -39,6 +40,7 @@ bool CoordinatorLink::is_hopeful() const {
 Instant CoordinatorLink::measure(Instant now) {
   const LinkState state = is_open_ ? link_->measure(now) : LinkState();
   is_slow_ = state.bytes_per_second != 0;
+  moves_until_ = std::max(moves_until_, state.busy_until);
   return state.busy_until;
 }
 
@@ -56,7 +58,21 @@ bool CoordinatorLink::is_hung_up() const {
   return ::poll(&end, 1, 0) > 0;
 }
 
+bool CoordinatorLink::has_stopped_reading() const {
+  return (!waiting_.empty() || link_->unsent_bytes() > limits::frame_bytes_target) &&
+         clock_.now() > moves_until_ + kSilence;
+}
+
+Status CoordinatorLink::flush_socket() {
+  const size_t before = link_->unsent_bytes();
+  KV_TRY(link_->flush());
+  if (link_->wants_write() && link_->unsent_bytes() < before)
+    moves_until_ = std::max(moves_until_, clock_.now());
+  return {};
+}
+
 Result<bool> CoordinatorLink::advance() {
+  if (is_open_) return std::exchange(is_stalled_, has_stopped_reading()) && !is_stalled_;
   if (!is_connecting()) return false;
   if (link_->is_looking_up()) looked_up_at_ = clock_.now();
   const Result<bool> done = link_->advance();
@@ -93,7 +109,7 @@ tl::unexpected<Error> CoordinatorLink::failed(Error why) {
 
 void CoordinatorLink::close() {
   link_.reset();
-  is_open_ = false;
+  is_open_ = is_stalled_ = false;
   gathered_ = {};
   waiting_.clear();
   written_ = {};
@@ -122,10 +138,10 @@ Status CoordinatorLink::write() {
       continue;
     }
     const size_t before = link_->unsent_bytes();
-    KV_TRY(link_->flush());
+    KV_TRY(flush_socket());
     if (link_->unsent_bytes() == before) return {};
   }
-  return link_->wants_write() ? link_->flush() : Status{};
+  return link_->wants_write() ? flush_socket() : Status{};
 }
 
 Result<std::optional<Frame>> CoordinatorLink::try_receive() {

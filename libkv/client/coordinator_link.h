@@ -45,7 +45,11 @@ class CoordinatorLink {
   bool is_hopeful() const;
   /// What is said of one that was not waited for any longer.
   Error silence() const;
-  /// Goes on with connecting. True: it has just become open.
+  /// True if much waits to be written, and the coordinator has stopped reading. Further requests
+  /// would pile
+  /// up without bound, so they are held as if it were connecting.
+  bool is_stalled() const { return is_stalled_; }
+  /// Goes on with connecting. True: it has just become open, or has ceased to be stalled.
   Result<bool> advance();
 
   /// Of an open one: for the next frame.
@@ -69,6 +73,8 @@ class CoordinatorLink {
  private:
   bool try_next_key();
   Status write();
+  Status flush_socket();
+  bool has_stopped_reading() const;
   tl::unexpected<Error> failed(Error why);
   void close();
 
@@ -85,6 +91,8 @@ class CoordinatorLink {
   Instant pause_end_{};       ///< After a failure to connect.
   Duration pause_{};          ///< The last one; doubles.
   std::optional<Error> why_;  ///< The last such failure, until it is open again.
+  bool is_stalled_ = false;
+  Instant moves_until_{};  ///< Bytes were last known to leave, or to be on their way, until then.
   FrameBuilder gathered_;
   std::deque<Frame> waiting_;  ///< For room in the link's buffer.
 };

@@ -8,6 +8,7 @@
 #include "libkv/cli/message.h"
 #include "libkv/cli/setting_text.h"
 #include "libkv/command/ask_coordinators.h"
+#include "libkv/command/keys/put_ttl.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/trace_text.h"
 
@@ -53,9 +54,7 @@ Result<CurveKeys> member_keys() {
 
 /// An older member goes by the time that is left.
 void Session::expire_at(WallTime instant, msg::ClientPut* put) const {
-  constexpr auto kLifeMax = std::chrono::hours(24 * 365 * 100);  // That fits a Duration.
-  put->expires_at = instant;
-  put->ttl = std::clamp<std::chrono::microseconds>(instant - clock_->wall(), 1us, kLifeMax);
+  set_expiry(instant, clock_->wall(), put);
 }
 
 Result<WallTime> Session::agreed_time() {

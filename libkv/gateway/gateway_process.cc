@@ -24,12 +24,10 @@ struct GatewayFlags {
 };
 
 /// Threads that start later inherit the mask, so none of them takes these signals.
-Result<Descriptor> take_stop_signals() {
-  static_cast<void>(std::signal(SIGPIPE, SIG_IGN));
+Result<Descriptor> take_signals(std::initializer_list<int> numbers) {
   sigset_t signals;
   sigemptyset(&signals);
-  sigaddset(&signals, SIGTERM);
-  sigaddset(&signals, SIGINT);
+  for (const int number : numbers) sigaddset(&signals, number);
   ::pthread_sigmask(SIG_BLOCK, &signals, nullptr);
   Descriptor descriptor(::signalfd(-1, &signals, SFD_NONBLOCK | SFD_CLOEXEC));
   if (!descriptor.valid()) return fail(posix_error("signals", "signalfd", errno));
@@ -50,7 +48,9 @@ Status serve_as_gateway(const std::string& name, const std::string& section,
   KV_ASSIGN(Session session, Session::open({.config = flags.daemon.config}));
   if (session.settings().timeout < 10ms)
     return fail(ErrorKind::invalid, "client.timeout must be at least 10ms");
-  KV_ASSIGN(const Descriptor signals, take_stop_signals());
+  static_cast<void>(std::signal(SIGPIPE, SIG_IGN));
+  KV_ASSIGN(const Descriptor signals, take_signals({SIGTERM, SIGINT}));
+  KV_ASSIGN(const Descriptor hangup, take_signals({SIGHUP}));
   StderrLog log;
   log.set_level(log_level_of(settings.text("log_level")));
   const auto announce = [&](const std::vector<std::string>& endpoints) -> Status {
@@ -63,7 +63,8 @@ Status serve_as_gateway(const std::string& name, const std::string& section,
   };
   const size_t descriptors = raise_descriptor_limit();
   const size_t kept = std::min<size_t>(descriptors / 2, 256);  // For the cluster's connections.
-  GatewayProcess process{settings, session, log, signals.get(), descriptors - kept, announce};
+  GatewayProcess process{settings,           session, log, signals.get(), hangup.get(),
+                         descriptors - kept, announce};
   KV_TRY(serve(process));
   log.info("stopped");
   return {};

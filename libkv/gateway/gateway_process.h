@@ -21,6 +21,8 @@ struct GatewayProcess {
   Log& log;
   /// Becomes readable at SIGTERM or SIGINT.
   int stop_signals = -1;
+  /// Becomes readable at SIGHUP.
+  int reload_signal = -1;
   /// How many connections the limit on descriptors leaves room for.
   size_t connections_possible = 0;
   /// Logs the endpoints, and tells whoever has started the gateway that it is ready.

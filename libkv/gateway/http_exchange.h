@@ -43,6 +43,13 @@ inline HttpResponse text_response(unsigned status, const std::string& message) {
   return {status, {{"Content-Type", "text/plain; charset=utf-8"}}, SharedBytes(message + "\n")};
 }
 
+/// Returns status 503, which promises that nothing was stored.
+inline HttpResponse busy_response(const std::string& message) {
+  HttpResponse response = text_response(503, message);
+  response.headers.emplace_back("Retry-After", "1");
+  return response;
+}
+
 class HttpExchange {
  public:
   enum class Stream : uint8_t { none, open, finished, broken };
@@ -82,7 +89,7 @@ class HttpExchange {
     return count;
   }
   size_t held_bytes() const {
-    return request.body.size() + unsent_.size() + (response_ ? response_->body.size() : 0);
+    return request.body.capacity() + unsent_.size() + (response_ ? response_->body.size() : 0);
   }
   void close() {
     is_closed_ = true;

@@ -102,6 +102,10 @@ class MicroServer final : public HttpServer {
   void also_wait_for(int descriptor, std::function<void()> ready) override;
   void serve() override;
   bool has_work() const override;
+  void use_certificate(std::shared_ptr<const TlsCertificate> certificate) override {
+    if (certificates_.empty() || certificates_.back() != certificate)
+      certificates_.push_back(std::move(certificate));
+  }
   void begin_stop() override;
   const HttpCounters& counters() const override { return counters_; }
 
@@ -117,7 +121,9 @@ class MicroServer final : public HttpServer {
     std::shared_ptr<HttpExchange> exchange;
     uintptr_t target_end = 0;  ///< The address of the first NUL byte after the target's start.
     size_t body_bytes = 0;     ///< That have arrived, kept or not.
+    size_t declared_bytes = 0, body_bytes_max = 0;
     size_t held_bytes = 0;
+    std::shared_ptr<const TlsCertificate> certificate;
     bool is_suspended = false;
     bool is_closing = false;
     bool lingers = false;
@@ -139,10 +145,14 @@ class MicroServer final : public HttpServer {
 
   MHD_Result take_head(Connection& connection, const char* method, const char* version);
   MHD_Result take_body(Connection& connection, BytesView bytes);
+  void grow_body(Connection& connection);
+  void refuse_body(Connection& connection);
   MHD_Result handle(Connection& connection);
   MHD_Result send_response(Connection& connection);
-  HttpResponse too_large() const;
+  static HttpResponse too_large(const Connection& connection);
+  size_t held_bytes_max() const;
   void accept_all(const Listener& listener);
+  bool has_too_many_requests() const;
   bool make_room();
   static void reset_on_close(Connection& connection, bool resets);
   static void reset_if_unfinished(const Connection& connection);
@@ -162,6 +172,8 @@ class MicroServer final : public HttpServer {
   std::map<int, std::function<void()>> awaited_;
   MHD_Daemon* daemon_ = nullptr;
   std::string last_message_;
+  // The last one is presented. The others stay until the sessions that use them have been freed.
+  std::vector<std::shared_ptr<const TlsCertificate>> certificates_;
   std::unordered_map<MHD_Connection*, Connection> connections_;
   std::map<int, std::pair<Descriptor, Instant>> lingering_;
   size_t closing_ = 0;  // Connections that libmicrohttpd has yet to let go.
@@ -176,10 +188,11 @@ Status MicroServer::open() {
   if (!poller_.valid()) return fail(posix_error("the HTTP server", "epoll_create1", errno));
   const auto pointer = [](const std::string& text) { return const_cast<char*>(text.c_str()); };
   static const std::string kPriorities = "NORMAL:-VERS-TLS1.0:-VERS-TLS1.1";
-  const bool has_tls = !options_.certificate.empty();
+  const bool has_tls = options_.certificate != nullptr;
   std::array<MHD_OptionItem, 4> tls = {
-      {{has_tls ? MHD_OPTION_HTTPS_MEM_CERT : MHD_OPTION_END, 0, pointer(options_.certificate)},
-       {MHD_OPTION_HTTPS_MEM_KEY, 0, pointer(options_.private_key)},
+      {{has_tls ? MHD_OPTION_HTTPS_MEM_CERT : MHD_OPTION_END, 0,
+        has_tls ? pointer(options_.certificate->chain_pem()) : nullptr},
+       {MHD_OPTION_HTTPS_MEM_KEY, 0, has_tls ? pointer(options_.certificate->key_pem()) : nullptr},
        {MHD_OPTION_HTTPS_PRIORITIES, 0, pointer(kPriorities)},
        {MHD_OPTION_END, 0, nullptr}}};
   const unsigned flags = MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME |
@@ -197,10 +210,6 @@ Status MicroServer::open() {
                              MHD_OPTION_CONNECTION_MEMORY_LIMIT, kConnectionPoolBytes,
                              MHD_OPTION_ARRAY, tls.data(), MHD_OPTION_END);
   // clang-format on
-  if (daemon_ == nullptr && has_tls)
-    return fail(ErrorKind::invalid,
-                "http.certificate_file and http.private_key_file must hold a certificate and its "
-                "unencrypted key, both in PEM");
   if (daemon_ == nullptr) return fail(ErrorKind::io, "the HTTP server: " + last_message_);
   also_wait_for(MHD_get_daemon_info(daemon_, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd, [] {});
   for (const Listener& listener : listeners_)
@@ -240,11 +249,22 @@ void MicroServer::serve() {
   for (int run = 0; run == 0 || (run < 3 && has_work()); ++run) {
     has_resumed_ = false;
     MHD_run(daemon_);
-    while (held_bytes_ > options_.limits.memory_bytes_max)
-      drop(std::ranges::max_element(connections_, {},
-                                    [](const auto& each) { return each.second.held_bytes; })
-               ->second,
-           "all connections together are over http.memory, and it holds the most");
+    // A write that is being carried out is never dropped, since its outcome would be lost.
+    const auto droppable = [](const auto& each) {
+      return each.second.phase == Phase::handled && !each.second.exchange->request.reads()
+                 ? 0
+                 : each.second.held_bytes;
+    };
+    while (held_bytes_ > held_bytes_max()) {
+      const auto largest = std::ranges::max_element(connections_, {}, droppable);
+      if (droppable(*largest) == 0) break;
+      if (largest->second.phase == Phase::body && !largest->second.exchange->response()) {
+        refuse_body(largest->second);
+      } else {
+        drop(largest->second,
+             "all connections together are over http.memory, and it holds the most");
+      }
+    }
   }
 }
 
@@ -261,14 +281,15 @@ void MicroServer::begin_stop() {
 
 void MicroServer::accept_all(const Listener& listener) {
   constexpr int kAcceptedAtOnce = 64;
+  const bool is_overloaded = has_too_many_requests();
   for (int i = 0; i < kAcceptedAtOnce; ++i) {
     Descriptor socket = accept_from(listener);
     if (!socket.valid()) return;
-    if (!make_room()) {
+    if (is_overloaded || !make_room()) {
       constexpr BytesView kRefusal =
           "HTTP/1.1 503 Service Unavailable\r\nRetry-After: 1\r\nConnection: close\r\n"
           "Content-Length: 21\r\n\r\ntoo many connections\n";
-      if (options_.certificate.empty())
+      if (!options_.certificate)
         ::send(socket.get(), kRefusal.data(), kRefusal.size(), MSG_NOSIGNAL);
       ++counters_.rejected;
       continue;
@@ -278,6 +299,16 @@ void MicroServer::accept_all(const Listener& listener) {
     ::getpeername(socket.get(), reinterpret_cast<sockaddr*>(&address), &length);
     MHD_add_connection(daemon_, socket.release(), reinterpret_cast<sockaddr*>(&address), length);
   }
+}
+
+/// Each request keeps its connection's pool until it is answered, even if its client has gone.
+bool MicroServer::has_too_many_requests() const {
+  const size_t most = 128 + options_.limits.memory_bytes_max / 4 / kConnectionPoolBytes;
+  const auto has_request = [](const auto& each) {
+    return each.second.phase == Phase::body || each.second.phase == Phase::handled;
+  };
+  return connections_.size() > most &&
+         static_cast<size_t>(std::ranges::count_if(connections_, has_request)) > most;
 }
 
 /// At the limit, a connection that has no request in progress gives way to the new one.
@@ -315,6 +346,11 @@ void MicroServer::on_connection(void* self, MHD_Connection* handle, void** /*con
     socklen_t length = sizeof domain;
     ::getsockopt(connection.socket, SOL_SOCKET, SO_DOMAIN, &domain, &length);
     connection.is_tcp = domain != AF_UNIX;
+    if (!server.certificates_.empty()) {
+      connection.certificate = server.certificates_.back();
+      connection.certificate->present_in(
+          MHD_get_connection_info(handle, MHD_CONNECTION_INFO_GNUTLS_SESSION)->tls_session);
+    }
     connection.deadline = server.clock_.now() + kHttpPatience;
   } else {
     if (connection.lingers && server.lingering_.size() < kLingeringMax)
@@ -369,6 +405,8 @@ MHD_Result MicroServer::on_request(void* self, MHD_Connection* /*handle*/, const
 MHD_Result MicroServer::take_head(Connection& connection, const char* method, const char* version) {
   HttpExchange& exchange = *connection.exchange;
   exchange.request.method = method;
+  connection.body_bytes_max =
+      exchange.request.method == "POST" ? options_.post_bytes_max : options_.body_bytes_max;
   connection.lacks_chunks = std::string_view(version) == "HTTP/1.0";
   const auto add = [](void* request, MHD_ValueKind, const char* name, const char* value) {
     std::string& all = static_cast<HttpRequest*>(request)->headers[lower_case_of(name)];
@@ -395,7 +433,7 @@ MHD_Result MicroServer::take_head(Connection& connection, const char* method, co
     constexpr BytesView kRefusal =
         "HTTP/1.1 431 Request Header Fields Too Large\r\nConnection: close\r\nContent-Length: "
         "0\r\n\r\n";
-    if (options_.certificate.empty()) {
+    if (!options_.certificate) {
       ::send(connection.socket, kRefusal.data(), kRefusal.size(), MSG_NOSIGNAL);
       ++counters_.responses[refusal->status];
       connection.lingers = true;
@@ -411,7 +449,8 @@ MHD_Result MicroServer::take_head(Connection& connection, const char* method, co
         text_response(400, "a body needs either one Content-Length or Transfer-Encoding: chunked");
   if (!refusal && is_target_cut_short(connection.target_end, version))
     refusal = text_response(400, "the URL contains a raw NUL byte; write %00 for it");
-  if (!refusal && *length > options_.body_bytes_max) refusal = too_large();
+  if (!refusal && *length > connection.body_bytes_max) refusal = too_large(connection);
+  connection.declared_bytes = length.value_or(0);
   if (!refusal) return MHD_YES;
   exchange.respond(std::move(*refusal));
   // A response at this point closes the connection. Without a body, the next call sends it.
@@ -419,16 +458,29 @@ MHD_Result MicroServer::take_head(Connection& connection, const char* method, co
   return connection.lingers ? send_response(connection) : MHD_YES;
 }
 
-HttpResponse MicroServer::too_large() const {
+size_t MicroServer::held_bytes_max() const {
+  const size_t all = options_.limits.memory_bytes_max;
+  return all - std::min(options_.handler_bytes ? options_.handler_bytes() : 0, all / 4 * 3);
+}
+
+HttpResponse MicroServer::too_large(const Connection& connection) {
+  if (connection.exchange->request.method == "POST")
+    return text_response(413, "the body is over the limit of " +
+                                  format_size(connection.body_bytes_max) +
+                                  ", a quarter of http.memory; send it in parts");
   return text_response(413, "the value is over the limit of " +
-                                format_size(options_.body_bytes_max) +
+                                format_size(connection.body_bytes_max) +
                                 " (value_bytes_max in the gateway's kv.toml)");
 }
 
 MHD_Result MicroServer::take_body(Connection& connection, BytesView bytes) {
   std::string& body = connection.exchange->request.body;
   connection.body_bytes += bytes.size();
-  if (connection.body_bytes <= options_.body_bytes_max) {
+  const auto is_kept = [&connection] {
+    return connection.body_bytes <= connection.body_bytes_max && !connection.exchange->response();
+  };
+  if (is_kept() && connection.body_bytes > body.capacity()) grow_body(connection);
+  if (is_kept()) {
     body.append(bytes);
   } else {
     std::string().swap(body);
@@ -437,15 +489,39 @@ MHD_Result MicroServer::take_body(Connection& connection, BytesView bytes) {
       Duration(1s) * static_cast<int64_t>(bytes.size()) / kBodyBytesPerSecondMin;
   connection.deadline = std::min(connection.deadline + earned, clock_.now() + kHttpPatience);
   count_memory(connection);
-  return connection.body_bytes > options_.body_bytes_max + kDiscardedBytesMax ? MHD_NO : MHD_YES;
+  return connection.body_bytes > connection.body_bytes_max + kDiscardedBytesMax ? MHD_NO : MHD_YES;
+}
+
+/// A body gets all its memory at once, because many that grow step by step fragment the heap.
+void MicroServer::grow_body(Connection& connection) {
+  HttpRequest& request = connection.exchange->request;
+  const size_t bytes = connection.declared_bytes > 0
+                           ? connection.declared_bytes
+                           : std::min(16 * connection.body_bytes, connection.body_bytes_max);
+  // A bulk load holds its body for long, and must leave room for other requests. Those may pass the
+  // limit once, and serve() then makes room at the expense of the largest.
+  constexpr size_t kSmallBytes = 4096;
+  const size_t others = held_bytes_ - connection.held_bytes;
+  const bool fits =
+      request.method == "POST"
+          ? others + bytes <= std::min(held_bytes_max(), options_.limits.memory_bytes_max / 2)
+          : others <= held_bytes_max() || bytes <= kSmallBytes;
+  fits ? request.body.reserve(bytes) : refuse_body(connection);
+}
+
+/// The rest of the body is discarded, and the response follows it.
+void MicroServer::refuse_body(Connection& connection) {
+  connection.exchange->respond(busy_response("other requests use too much of http.memory; retry"));
+  std::string().swap(connection.exchange->request.body);
+  count_memory(connection);
 }
 
 MHD_Result MicroServer::handle(Connection& connection) {
   HttpExchange& exchange = *connection.exchange;
   const bool is_first_call = std::exchange(connection.phase, Phase::handled) == Phase::body;
   if (is_first_call && !exchange.response()) {
-    if (connection.body_bytes > options_.body_bytes_max) {
-      exchange.respond(too_large());
+    if (connection.body_bytes > connection.body_bytes_max) {
+      exchange.respond(too_large(connection));
     } else {
       options_.handle(connection.exchange);
     }
@@ -555,6 +631,7 @@ void MicroServer::count_memory(Connection& connection) {
 void MicroServer::close(Connection& connection) {
   if (std::exchange(connection.is_closing, true)) return;
   ++closing_;
+  if (connection.phase == Phase::body) std::string().swap(connection.exchange->request.body);
   if (connection.exchange) connection.exchange->close();
   reset_if_unfinished(connection);
   ::shutdown(connection.socket, SHUT_RDWR);
@@ -572,6 +649,9 @@ void MicroServer::drop(Connection& connection, const char* why) {
 
 void MicroServer::sweep(Instant now) {
   next_sweep_ = now + 500ms;
+  std::erase_if(certificates_,
+                [newest = certificates_.empty() ? nullptr : certificates_.back()](
+                    const auto& each) { return each != newest && each.use_count() == 1; });
   for (auto& [handle, connection] : connections_) {
     if (connection.is_closing) continue;
     if (connection.phase <= Phase::body && now >= connection.deadline) {

@@ -16,13 +16,17 @@
 #include "libkv/gateway/gateway_settings.h"
 #include "libkv/gateway/http_exchange.h"
 #include "libkv/gateway/listeners.h"
+#include "libkv/gateway/tls_certificate.h"
 
 namespace kv {
 
 struct HttpServerOptions {
   GatewaySettings limits;
   size_t body_bytes_max = 0;
-  std::string certificate = {}, private_key = {};  ///< In PEM; empty without TLS.
+  size_t post_bytes_max = 0;  ///< Replaces `body_bytes_max` for the method POST.
+  std::shared_ptr<const TlsCertificate> certificate = {};  ///< Null without TLS.
+  /// Returns the memory that the handler holds, which counts towards the limit. May be empty.
+  std::function<size_t()> handler_bytes = {};
   /// Sees each request before its body is read. A response refuses the request. May be empty.
   std::function<std::optional<HttpResponse>(HttpExchange&)> admit = {};
   /// Gets each whole request, and responds now or later.
@@ -37,7 +41,7 @@ struct HttpCounters {
 
 class HttpServer {
  public:
-  /// `clock` and `log` must outlive it. Errors: invalid (the certificate or its key), io.
+  /// `clock` and `log` must outlive it. Errors: io.
   static Result<std::unique_ptr<HttpServer>> start(HttpServerOptions options,
                                                    std::vector<Listener> listeners, Clock& clock,
                                                    Log& log);
@@ -52,6 +56,8 @@ class HttpServer {
   /// True if serve() is due without new input.
   virtual bool has_work() const = 0;
 
+  /// Presents this certificate to new connections. REQUIRES: the server was started with one.
+  virtual void use_certificate(std::shared_ptr<const TlsCertificate> certificate) = 0;
   /// Stops listening. Each connection is closed once its present request is answered.
   virtual void begin_stop() = 0;
   virtual const HttpCounters& counters() const = 0;

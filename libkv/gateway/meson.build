@@ -3,4 +3,5 @@ room_sources += files(
   'gateway_settings.cc',
   'http_server.cc',
   'listeners.cc',
+  'tls_certificate.cc',
 )

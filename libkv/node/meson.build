@@ -17,6 +17,8 @@ room_sources += files(
   'formats/leaf_rows.cc',
   'formats/stored_hint.cc',
   'formats/stored_map.cc',
+  'maintenance/copy_source.cc',
+  'maintenance/copy_target.cc',
   'maintenance/damage.cc',
   'maintenance/dropped_keyspaces.cc',
   'maintenance/hint_answers.cc',

@@ -174,6 +174,7 @@ void NodeService::watch_disk(Instant now) {
       now, stats.syncs - std::exchange(syncs_, stats.syncs));
   if (std::exchange(damaged_in_jobs_, stats.damaged_in_jobs) != stats.damaged_in_jobs)
     replica_->look_for_damage();
+  replica_->note_waits(stats);
   disk_is_full_ = reserve_.is_full() || stats.merges_lack_room;
   engine_.want_room(disk_is_full_);
   watch_.note_full_disk(disk_is_full_);
@@ -233,7 +234,7 @@ void NodeService::end_of_turn(Instant now) {
 // kept, beside the loop. One at a time; then the newest there is.
 void NodeService::take_newest_map() {
   const MapPointer& map = watch_.map();
-  if (map_is_being_kept_ || !map || map->epoch <= replica_->epoch()) return;
+  if (map_is_being_kept_ || !map || map->epoch <= replica_->newest_epoch()) return;
   // A copy of a member must not follow the original's moves and purges.
   if (watch_.identity().is_displaced()) return;
   MetaTransaction rows;
@@ -444,6 +445,8 @@ Report NodeService::status() const {
   report.set("mints", counters.mints).set("merges", counters.merges);
   report.set("reads", counters.reads).set("reads_on_disk", counters.reads_on_disk);
   report.set("refused", counters.refused);
+  report.set("records_ingested", counters.records_ingested)
+      .set("bytes_ingested", engine.bytes_written_ingest);
   report.set("hints", counters.hints).set("hint_bytes", counters.hint_bytes);
   report.set("hints_struck", counters.hints_struck).set("purged", counters.purged);
   report.set("clocks_trimmed", counters.clocks_trimmed);
@@ -472,6 +475,7 @@ Report NodeService::status() const {
   report.set("trees_unreadable", counters.trees_unreadable);
   report.set("trees_stored", counters.trees_stored);
   report.set("disk_is_full", disk_is_full_).set("log_failed", replica_->log_has_failed());
+  report.set("version", KV_VERSION);
   if (reserve_.free()) report.set("disk_free_bytes", *reserve_.free());
   report.set("keys", counters.keys).set("disk_bytes", engine.disk_bytes);
   report.set("memtable_bytes", engine.memtable_bytes).set("log_bytes", engine.log_bytes);

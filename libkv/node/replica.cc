@@ -65,7 +65,9 @@ Replica::Replica(Environment& environment, Engine& engine, MetaStore& meta, Memb
 
 void Replica::set_map(MapPointer map) {
   KV_ASSERT(map != nullptr);
-  if (map->epoch <= core_.epoch()) return;
+  if (map->epoch <= core_.epoch() || map->epoch < newest_epoch_) return;
+  newest_epoch_ = map->epoch;
+  if (copy_target_.pins_map()) return copy_target_.when_map_is_free([this, map] { set_map(map); });
   serve_gathered();
   KV_ASSERT(!core_.partitions.map || core_.partitions.map->partition_bits == map->partition_bits);
   core_.partitions.note_new_standings(*map, core_.now());
@@ -129,6 +131,7 @@ void Replica::on_tick() {
   }
   checks_.on_time(now);
   polls_.on_time(now);
+  copy_target_.on_time(now);
 }
 
 void Replica::on_start_judged(bool known) {

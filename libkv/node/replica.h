@@ -29,6 +29,8 @@
 
 #include "libkv/base/planted.h"
 #include "libkv/node/core/replica_core.h"
+#include "libkv/node/maintenance/copy_source.h"
+#include "libkv/node/maintenance/copy_target.h"
 #include "libkv/node/maintenance/damage.h"
 #include "libkv/node/maintenance/dropped_keyspaces.h"
 #include "libkv/node/maintenance/hint_answers.h"
@@ -71,6 +73,9 @@ class Replica {
   /// REQUIRES: the map is valid, and of the same cluster as those before.
   void set_map(MapPointer map);
   Epoch epoch() const { return core_.epoch(); }
+  /// The epoch of the last set_map(). That map takes effect once no copied table is being
+  /// committed.
+  Epoch newest_epoch() const { return newest_epoch_; }
   /// Bounds waits. Call it every 100 ms or so.
   void on_tick();
   /// When writes that wait for room are due: between two ticks. Then call on_room_time().
@@ -122,6 +127,9 @@ class Replica {
   /// On a full disk values are refused with no_space, and deletes are taken.
   void note_full_disk(bool is_full) { core_.store.disk_is_full = is_full; }
 
+  void note_waits(const EngineStats& stats) {
+    core_.clients.on_waits(stats.waits, Duration(stats.wait_nanoseconds), core_.now());
+  }
   /// While the time is disputed, nothing is purged, and mints that need the time are refused.
   void note_disputed_time(bool is_disputed) { core_.time_is_disputed = is_disputed; }
 
@@ -211,6 +219,9 @@ class Replica {
   Mending mending_;
   PartitionChecks checks_;
   KeyspaceCensus census_{core_};
+  CopySource copy_source_{core_};
+  CopyTarget copy_target_{core_};
+  Epoch newest_epoch_ = 0;
   std::vector<std::pair<Asker, std::variant<msg::Mint, msg::Merge, msg::Read>>> gathered_;
   MapGate gate_;
   const WaitingRequests waiting_;  // For a newer map.
@@ -276,7 +287,7 @@ void Replica::take_up(Asker asker, const Request& request, Instant deadline) {
     (offer(parts), ...);
   };
   offer_all(writes_, reads_, scans_, trees_, streams_, hints_, owed_, purges_, registers_, mending_,
-            polls_);
+            polls_, copy_source_, copy_target_);
 }
 
 template <typename Request>

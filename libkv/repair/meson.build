@@ -5,6 +5,10 @@ room_sources += files(
   'machines/hint_replay.cc',
   'machines/mover.cc',
   'machines/partition_exchange.cc',
+  'machines/partition_peers.cc',
   'machines/partition_stream.cc',
   'machines/purger.cc',
+  'machines/refills.cc',
+  'machines/repair_debts.cc',
+  'machines/table_copy.cc',
 )

@@ -94,6 +94,16 @@ struct RepairService::Receiver {
       service.anti_entropy_.on_page(std::move(page), now, actions);
     });
   }
+  void on(msg::CopyPage&& page) {
+    act([&](RepairActions* actions) {
+      service.anti_entropy_.on_copy(std::move(page), now, actions);
+    });
+  }
+  void on(msg::CopyWritten&& written) {
+    act([&](RepairActions* actions) {
+      service.anti_entropy_.on_copy(std::move(written), now, actions);
+    });
+  }
   void on(msg::OwedTold&& told) {
     act([&](RepairActions* actions) { service.anti_entropy_.on_owed(told, now, actions); });
   }

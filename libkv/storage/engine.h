@@ -34,6 +34,8 @@
 
 namespace kv {
 
+class TableIngest;
+
 class Engine {
  public:
   virtual ~Engine() = default;
@@ -49,6 +51,21 @@ class Engine {
   /// see them. What lay there leaves the disk in the background. Errors: those of apply(). A range
   /// that can hold no key is nothing to do.
   virtual Result<Sequence> drop_range(const KeyRange& range, Durability durability) = 0;
+
+  /// Begins a table of keys in the range (engines/table_ingest.h). Errors: `busy` (a drop of the
+  /// range
+  /// is still being carried out; try again), `invalid` (this engine has no tables), and those of
+  /// apply().
+  virtual Result<std::shared_ptr<TableIngest>> begin_ingest(const KeyRange& /*range*/) {
+    return fail(ErrorKind::invalid, "this engine has no tables");
+  }
+  /// Adds the finished table atomically. Unless it fails at once, it calls `done` later, at the
+  /// moment when the table is durable and becomes visible. Errors: `busy` (try again), `conflict`,
+  /// `no_space`, `io`.
+  virtual Status commit_ingest(const std::shared_ptr<TableIngest>& /*ingest*/,
+                               std::function<void(const Status&)> /*done*/) {
+    return fail(ErrorKind::invalid, "this engine has no tables");
+  }
 
   /// When the next batch should come, so that writers are slowed before they are refused
   /// (write_pace.h). Not in the future: now. Instant::max(): apply() would say `busy` until the

@@ -11,7 +11,8 @@ namespace kv {
 
 /// A walk reads large values with their keys, or only those that it is asked for. A merge of many
 /// walks asks, so that it does not hold a large value of each.
-enum class Values { with_keys, when_asked };
+/// `once` is like `with_keys`, but keeps no block in the cache.
+enum class Values : uint8_t { with_keys, when_asked, once };
 
 /// A key's value as of one instant, in key order over a range. Not thread-safe. Blocks are read by
 /// next() itself: use it off the loop (Lane::read) or where waiting does no harm.

@@ -42,7 +42,9 @@ struct EngineStats {
   uint64_t disk_reads = 0, disk_reads_of_gets = 0, disk_read_bytes = 0;
 
   uint64_t bytes_written_user = 0, bytes_written_log = 0, bytes_written_flush = 0,
-           bytes_written_compaction = 0;
+           bytes_written_compaction = 0, bytes_written_ingest = 0;
+  /// The syncs of the log and the disk reads of gets, which are what requests wait for.
+  uint64_t waits = 0, wait_nanoseconds = 0;
   uint64_t sync_nanoseconds = 0;  ///< The time of all syncs of the log together.
   LatencyCounts sync_times;
   uint64_t syncs = 0, groups = 0, flushes = 0, compactions = 0;

@@ -29,3 +29,30 @@ compare() {
   awk -v n="$1" -v k="$2" -v o="$3" -v w="$4" \
     'BEGIN { printf "  %-15s kv %10.1f   %s %10.1f   ratio %.2f\n", n, k, w, o, k / o }'
 }
+
+# seconds_of COMMAND…
+seconds_of() {
+  local began=$EPOCHREALTIME
+  "$@" >/dev/null || return
+  awk -v a="$began" -v b="$EPOCHREALTIME" 'BEGIN { printf "%.2f\n", b - a }'
+}
+
+# tables [MEMBER]
+# shellcheck disable=SC2120 # Some scripts never name a member.
+tables() { find "$KV_CLUSTER_DIR/${1:+member-$1}" -name '*.sst'; }
+
+# Prints the most memory that any running kv-node has had.
+peak_mib() {
+  kv-cluster pids | awk '$2 == "kv-node" { print "/proc/" $3 "/status" }' |
+    xargs grep -h ^VmHWM | awk '$2 > most { most = $2 } END { print int(most / 1024) }'
+}
+
+# check WHAT FOUND EXPECTED
+check() {
+  [[ $2 == "$3" ]] || { echo "$1: $2 instead of $3" >&2; exit 1; }
+}
+
+# need_disk BYTES
+need_disk() {
+  (($(df --output=avail -B1 "$work" | tail -n 1) >= $1)) || { echo "$work needs $(($1 >> 20)) MiB of free space" >&2; exit 1; }
+}

@@ -1,36 +1,7 @@
 #!/usr/bin/env bats
 # kv-http with curl: every route and status code, and clients that misbehave.
 
-load gateways
-
-# expect STATUS PATH [CURL OPTION…]: leaves the files `head` and `body`.
-expect() {
-  local status=$1 path=$2 got
-  shift 2
-  : >body
-  got=$(curl -sS -m 60 --globoff -D head -o body -w '%{http_code}' "$@" "$url$path")
-  [[ $got == "$status" ]] || fail "$path $*: $got and not $status: $(head -c 500 body)"
-}
-
-# put STATUS PATH VALUE [CURL OPTION…]
-put() {
-  expect "$1" "$2" -X PUT --data-binary "$3" "${@:4}"
-}
-
-header() {
-  tr -d '\r' <./head | sed -n "s/^$1: //Ip"
-}
-
-# watch_into FILE PATH [CURL OPTION…]
-watch_into() {
-  curl -sSN --globoff "${@:3}" "$url$2" >"$1" 2>"$1.err" 3>&- &
-  started+=($!)
-  await 10 grep -q synced "$1"
-}
-
-metric_is() {
-  curl -fsS "$url/metrics" | grep -qx "$1 $2"
-}
+load http
 
 @test "get, put and delete, in ap and cp keyspaces" {
   use_http 3
@@ -370,4 +341,81 @@ metric_is() {
   kv-wait --ready
   curl -fsS -X PUT --data value "$url/v1/default/key"
   kv-cluster status
+}
+
+# make_certificate NAME DAYS
+make_certificate() {
+  openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=localhost -keyout "$1.key" |
+    openssl req -out "$1.csr"
+  openssl x509 -req -in "$1.csr" -signkey "$1.key" -days "$2" -out "$1.crt"
+} 2>/dev/null
+
+# reload_with CERTIFICATE KEY: waits until the gateway has logged the outcome, as the only lines of its log.
+reload_with() {
+  cp "$1.crt" used.crt && cp "$2.key" used.key
+  : >http.log
+  kill -HUP "$(<http.pid)"
+  await 20 grep -q =certificate http.log
+}
+
+@test "SIGHUP reloads the token and the certificate, and a faulty one is named and not used" {
+  umask 077
+  make_certificate expired -1 && make_certificate first 2 && make_certificate second 2
+  cp expired.crt used.crt && cp expired.key used.key && echo one >token
+  use_http 1 "token_file = '$PWD/token'" "certificate_file = '$PWD/used.crt'" "private_key_file = '$PWD/used.key'"
+  url=https://localhost:$port
+  grep -q 'certificate_invalid.*used.crt: the certificate expired at' http.log
+  reload_with first first
+  export CURL_CA_BUNDLE=$PWD/first.crt
+  watch_into lines "/v1/$ap/?watch" -H 'Authorization: Bearer one'
+
+  : >token
+  reload_with second first
+  grep -q 'reload_failed.*token: must hold the secret' http.log
+  grep -q 'reload_failed.*used.key: this key does not match' http.log
+  reload_with expired expired
+  grep -q 'reload_failed.*expired at' http.log
+  put 204 "/v1/$ap/a" 1 -H 'Authorization: Bearer one'
+
+  reload_with second second
+  CURL_CA_BUNDLE=$PWD/second.crt
+  put 204 "/v1/$ap/later" 1 -H 'Authorization: Bearer one'
+  await 20 grep -q later lines
+  echo two >token
+  reload_with second second
+  expect 401 /metrics -H 'Authorization: Bearer one'
+  expect 200 /metrics -H 'Authorization: Bearer two'
+  grep -qx "kv_http_certificate_expiry_timestamp_seconds $(date -d "$(openssl x509 -in second.crt -noout -enddate | cut -d = -f 2)" +%s)" body
+  await 20 grep -q 'the token has changed' lines
+}
+
+@test "/health does not wait for frozen members" {
+  start_cluster 3 --partitions 4
+  # A survey that waited for its share of this timeout would outlast curl.
+  start_http http 10m
+  stop_pauses
+  kv-cluster pause 1
+  expect 200 /health
+  grep -q ^degraded body
+  kv-cluster pause 2
+  kv-cluster pause 3
+  await 20 eval 'expect 200 /health && (($(header age) >= 1))'
+}
+
+# bats test_tags=floods
+@test "twenty clients flood a gateway whose cluster is paused, and it stays within its memory" {
+  start_cluster 3 --partitions 4
+  kv-keyspace create counters --kind cp
+  head -c 1000000 /dev/urandom | kv-put large
+  start_http http 5s 'memory = "32MiB"'
+  local kind member
+  for kind in large_puts small_puts loads malformed_loads additions gets scans; do
+    for member in 1 2 3; do kv-cluster pause "$member"; done
+    run_script http/flood.py "$port" "$kind" 8
+    for member in 1 2 3; do kv-cluster resume "$member"; done
+    await 120 eval 'put 204 /v1/default/after "$kind" 2>/dev/null'
+    await 120 metric_is kv_http_connections 1
+    echo "$kind: $(peak_mib http) MiB"
+  done
+  (($(peak_mib http) <= 32 + 32))
 }

@@ -108,6 +108,24 @@ start_real_redis() {
   (($(peak_mib redis) < 256))
 }
 
+# bats test_tags=floods
+@test "pipelines of large gets are all answered within a small redis.memory" {
+  use_shared_cluster 1 --partitions 4
+  kv-keyspace create "$KV_KEYSPACE-cp" --kind cp
+  local i readers=()
+  for i in {1..40}; do printf 'k%d\t%01000000d\n' "$i" 0; done | kv-put --tsv --keyspace "$KV_KEYSPACE-cp"
+  port=$(free_port)
+  printf '[redis]\nmemory = "32MiB"\ndatabases = "%s"\n' "$KV_KEYSPACE-cp" >small.toml
+  start_gateway redis kv-redis --config small.toml --listen "tcp://127.0.0.1:$port"
+  for i in {1..8}; do
+    seq -f 'GET k%g' 40 | shuf | redis-cli -p "$port" --pipe >"replies$i" &
+    readers+=($!)
+  done
+  wait "${readers[@]}"
+  assert_equal "$(cat replies? | grep -c 'errors: 0, replies: 40')" 8
+  (($(peak_mib redis) <= 32 + 32))
+}
+
 @test "an address beyond the loopback, an open password file and an unfit keyspace are refused" {
   start_cluster 1 --partitions 4
   local socket=$KV_CLUSTER_DIR/redis.sock

@@ -51,7 +51,7 @@ runs = [
   ['leaders', 1, 4, 4, 20, ['--world', 'leaders', '--overlaps']]]
 foreach row : [
     ['mistakes', 1, 6, 12, 40], ['deaths', 1, 5, 15, 40], ['steps', 10, 3, 6, 30], ['pauses', 17, 4, 40, 20],
-    ['watches', 1, 3, 8, 8],
+    ['watches', 1, 3, 8, 8], ['copies', 1, 3, 8, 20],
     ['groups', 1, 3, 8, 8], ['recoveries', 1, 8, 8, 8], ['repair', 1, 6, 6, 20], ['rounds', 2, 4, 4, 20],
     ['trials', 3, 2, 2, 5], ['fills', 1, 3, 3, 20], ['verdicts', 2, 3, 3, 20], ['restores', 1, 3, 3, 30],
     ['raises', 1, 3, 3, 30], ['clocks', 1, 3, 3, 30], ['slow_links', 1, 3, 3, 30], ['damage', 1, 8, 8, 8],

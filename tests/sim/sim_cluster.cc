@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "libkv/base/byte_coding.h"
 #include "libkv/base/contains.h"
 #include "libkv/base/hash.h"
+#include "libkv/codec/record_codec.h"
 #include "libkv/node/formats/key_layout.h"
 #include "libkv/ring/map_change.h"
 #include "libkv/ring/ring_moves.h"
@@ -222,6 +224,14 @@ struct SimCluster::Witness {
       cluster.round_judge_.saw_told(to, hint.record, hint.round);
   }
   void on(msg::StreamPage&& ask) const { cluster.cost_judge_.saw_asked(from, receiver, ask, now); }
+  void on(msg::CopyWrite&& write) const {
+    for (ByteReader reader(write.records.view()); reader.ok() && !reader.at_end();) {
+      reader.take_sized();
+      cluster.purge_judge_.saw_record(
+          sender, decode_record(SharedBytes::copy_of(reader.take_sized())).value(), write.round);
+      history.note_copied();
+    }
+  }
   void on(msg::StreamPageTold&& page) const {
     cluster.cost_judge_.saw_page(to, sender, page, now);
     for (const msg::StreamedRecord& streamed : page.records)

@@ -44,6 +44,10 @@ Status SimDaemon::open(const SimDaemonWorld& world, DaemonKind kind) {
       settings.anti_entropy.exchange.records_per_fetch = 4;
       settings.anti_entropy.exchange.records_beside_clients = 4;
       settings.anti_entropy.exchange.stream_from = 2;
+      settings.anti_entropy.exchange.walk_bytes_max = 2000;
+      settings.purges.walk_bytes_max = 20'000;
+      // Every third member streams, as it would beside a member of an earlier version.
+      settings.anti_entropy.exchange.records_per_copied_page = world.self.number % 3 == 0 ? 0 : 4;
       settings.purges.interval = 1s;
       settings.purges.always_leads = world.all_purge;
       if (world.hasty_purges) {
@@ -73,6 +77,7 @@ Status SimDaemon::open_node(const SimDaemonWorld& world) {
   settings.replica.purge_sweep_interval = 10s;
   settings.replica.purge_dead_min = 1;
   settings.replica.change_ring_keys = 48;
+  settings.replica.copied_table_keys = 6;
   if (world.hasty_purges) settings.replica.clock_pairs_max = kHastyClockPairsMax;
   KV_ASSIGN(node_,
             NodeService::open(environment_, process_, *directory_, *engine_, world.self, settings));

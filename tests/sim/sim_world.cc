@@ -279,6 +279,19 @@ SimWorld fills() {
   return world;
 }
 
+/// Partitions are copied as tables, through crashes of either end, purges, damage and slow links.
+SimWorld copies() {
+  SimWorld world = fills();
+  world.name = "copies";
+  world.faults = "duplication,wipe,member_change,daemon_kill,power_loss,rot,slow_link,slow_disk";
+  world.network_share = 0.01;
+  world.memory_engine = 0;
+  world.registers = true;
+  world.members_max = 4;
+  world.outsiders = 2;
+  return world;
+}
+
 /// Tables are written without faults. Then a copy is damaged while no client runs.
 SimWorld trials() {
   SimWorld world = repair();
@@ -544,13 +557,14 @@ SimWorld dark() {
   return world;
 }
 
-const std::array<SimWorld, 35>& worlds() {
-  static const std::array<SimWorld, 35> all = {
-      any(),        hints(),     amnesia(),  strict(),       retries(),    halves(), moves(),
-      purges(),     registers(), rot(),      deaths(),       repair(),     lone(),   steps(),
-      graves(),     trials(),    verdicts(), rounds(),       leaders(),    fills(),  layers(),
-      mistakes(),   restores(),  raises(),   clocks(),       slow_links(), damage(), addresses(),
-      recoveries(), watches(),   groups(),   group_repair(), mishaps(),    pauses(), dark()};
+const std::array<SimWorld, 36>& worlds() {
+  static const std::array<SimWorld, 36> all = {
+      any(),     hints(),        amnesia(),   strict(),    retries(),    halves(),
+      moves(),   purges(),       registers(), rot(),       deaths(),     repair(),
+      lone(),    steps(),        graves(),    trials(),    verdicts(),   rounds(),
+      leaders(), fills(),        layers(),    mistakes(),  restores(),   raises(),
+      clocks(),  slow_links(),   damage(),    addresses(), recoveries(), watches(),
+      groups(),  group_repair(), mishaps(),   pauses(),    dark(),       copies()};
   return all;
 }
 

@@ -15,7 +15,8 @@ without_world = ['cli', 'codec', 'wire', 'gateway']
 # These start threads, and so run under the thread sanitizer, too.
 with_threads = ['storage', 'storage_threads', 'base', 'meta', 'net', 'zmtp', 'client']
 # These need more than their own folder: the commands' tests build reports as a coordinator does.
-linked_with = {'gateway': libkv, 'command': [libkv_rooms['command'], libkv_rooms['coordinator']]}
+linked_with = {'gateway': libkv, 'node': [libkv_rooms['node'], libkv_rooms['repair']],
+  'command': [libkv_rooms['command'], libkv_rooms['coordinator']]}
 foreach name, sources : unit_tests
   test('unit-' + name, executable('unit_' + name, sources,
       override_options: quick ? ['optimization=0'] : [],

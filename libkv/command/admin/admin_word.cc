@@ -33,6 +33,21 @@ Result<ClusterSurvey> survey_with_epoch(Session& session, Epoch epoch) {
   }
 }
 
+/// kv-status can name a loss a moment before the kv-node that has it gets its verdict.
+Result<ClusterSurvey> survey_after_verdicts(Session& session) {
+  const Instant deadline = session.clock().now() + session.settings().timeout;
+  const auto awaits_verdict = [](const MemberSurvey& member) {
+    return member.status && find_at(*member.status, {"node", "start_judged"}) != nullptr &&
+           !flag_at(*member.status, {"node", "start_judged"}) &&
+           !flag_at(*member.status, {"node", "verdict_is_overdue"});
+  };
+  for (LongWait wait(session.client());; wait.pause()) {
+    KV_ASSIGN(ClusterSurvey found, survey_of(session));
+    if (std::ranges::none_of(found.members, awaits_verdict) || session.clock().now() >= deadline)
+      return found;
+  }
+}
+
 const MemberSurvey* find_member(const ClusterSurvey& found, MemberNumber member) {
   const auto at = std::ranges::find(found.members, member, &MemberSurvey::member);
   return at == found.members.end() ? nullptr : &*at;
@@ -185,7 +200,7 @@ Status accept_loss_in(Session& session, const std::set<PartitionKey>& agreed,
 
 Result<ExitCode> accept_loss(Session& session, const MemberOptions& options,
                              const Messages& messages) {
-  KV_ASSIGN(const ClusterSurvey found, survey_of(session));
+  KV_ASSIGN(const ClusterSurvey found, survey_after_verdicts(session));
   const KnownLosses losses = known_losses(found);
   if (losses.empty()) {
     messages.say("no loss is known to the members that answer: there is nothing to accept");

@@ -243,6 +243,23 @@ Result<ClusterMap> apply(const MemberChange& change, const ClusterMap& map) {
   return refusal("no such action");
 }
 
+std::string few_replicas_warning(const ClusterMap& map) {
+  constexpr size_t kReplicasMin = 7;
+  const Result<MovePlan> plan = plan_moves(without_unused_placements(map));
+  if (!plan) return "";
+  for (const auto& [number, replicas] : plan->slots) {
+    const MemberInfo* member = map.member(number);
+    if (member != nullptr && member->state == MemberState::active && member->weight > 0 &&
+        replicas < std::min<size_t>(kReplicasMin, map.partitions()))
+      return "member " + std::to_string(number) + " would hold fewer than " +
+             std::to_string(kReplicasMin) +
+             " replicas, so the load may be uneven; to grow further, move to a cluster with more "
+             "than " +
+             std::to_string(map.partitions()) + " partitions";
+  }
+  return "";
+}
+
 Result<Report> plan_report(const ClusterMap& present, const ClusterMap& next,
                            const std::optional<CopySize>& copy) {
   KV_ASSIGN(const MovePlan plan, plan_moves(without_unused_placements(next)));
@@ -259,6 +276,12 @@ Result<Report> plan_report(const ClusterMap& present, const ClusterMap& next,
   }
   Report warnings = Report::array();
   for (const std::string& warning : plan.warnings) warnings.append(warning);
+  const auto active = [](const ClusterMap& map) {
+    return std::ranges::count(map.members, MemberState::active, &MemberInfo::state);
+  };
+  if (const std::string few = active(next) > active(present) ? few_replicas_warning(next) : "";
+      !few.empty())
+    warnings.append(few);
   Report report = Report::object();
   report.set("epoch", present.epoch).set("change", next.reason);
   report.set("slots", slots).set("slots_moved", plan.slots_moved);

@@ -69,4 +69,8 @@ Result<Report> plan_report(const ClusterMap& present, const ClusterMap& next,
                            const std::optional<CopySize>& copy);
 std::string plan_text(const Report& plan);
 
+/// Returns a warning if the map's moves leave a member with very few replicas; else an empty
+/// string.
+std::string few_replicas_warning(const ClusterMap& map);
+
 }  // namespace kv

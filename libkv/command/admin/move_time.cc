@@ -11,8 +11,8 @@ namespace kv {
 
 namespace {
 
-constexpr uint64_t kKeysASecond = 30'000;
-constexpr uint64_t kBytesASecond = 50u << 20;
+constexpr uint64_t kKeysASecond = 500'000;
+constexpr uint64_t kBytesASecond = 200u << 20;
 constexpr Duration kChangesOfTheMap = 4s;
 
 }  // namespace
@@ -49,9 +49,12 @@ std::string MoveProgress::tell(size_t left, const std::optional<CopySize>& copy,
   const size_t filled = all_ - left;
   std::string text =
       std::to_string(filled) + " of " + std::to_string(all_) + " copies of partitions are filled";
-  const bool has_advanced = filled > std::exchange(filled_, filled);
-  if (filled == 0 || ((is_blocked || !has_advanced) && !KV_PLANTED(promise_an_end))) return text;
-  const Duration took = std::max<Duration>(now - began_, 1ms);
+  if (filled > std::exchange(filled_, filled)) advanced_at_ = now;
+  if (filled == 0) return text;
+  // A large partition takes longer than the time between two calls.
+  const Duration took = std::max<Duration>(advanced_at_ - began_, 1ms);
+  const bool has_stalled = now - advanced_at_ > 4 * took / filled;
+  if ((is_blocked || has_stalled) && !KV_PLANTED(promise_an_end)) return text;
   if (copy)
     text += ", " +
             size_text(static_cast<uint64_t>(static_cast<double>(filled * copy->bytes) /

@@ -32,8 +32,8 @@ class MoveProgress {
   MoveProgress(size_t all, Instant began) : began_(began), all_(all) {}
 
   /// `36 of 48 copies of partitions are filled, 12MiB/s, about 20s are left`. `left`: to be filled.
-  /// The rate and the time are left out if the moves are blocked, or have not advanced since the
-  /// last call.
+  /// The rate and the time are left out if the moves are blocked, or have not advanced for four
+  /// times as long as a copy usually takes.
   std::string tell(size_t left, const std::optional<CopySize>& copy, Instant now,
                    bool is_blocked = false);
 
@@ -41,6 +41,7 @@ class MoveProgress {
   const Instant began_;
   size_t all_;
   size_t filled_ = 0;  ///< At the last call.
+  Instant advanced_at_ = began_;
 };
 
 }  // namespace kv

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "libkv/command/admin/map_proposal.h"
+#include "libkv/command/admin/member_change.h"
 #include "libkv/command/ask_coordinators.h"
 #include "libkv/command/filter.h"
 #include "libkv/command/outcome.h"
@@ -258,8 +259,11 @@ class Scaling {
   }
 
   Status grow(HeldMap held, ScaleDecision* decision) {
-    if (options_.dry_run) return {};
     const MemberNumber member = standby_of(held.map);
+    if (const Result<ClusterMap> next = with_state(held.map, member, MemberState::active))
+      if (const std::string few = few_replicas_warning(*next); !few.empty())
+        messages_.say("warning: " + few);
+    if (options_.dry_run) return {};
     if (member == 0) {
       stay("no member stands by", has_hook("add"), decision);
       return run_hook("add", "");

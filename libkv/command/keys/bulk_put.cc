@@ -125,19 +125,9 @@ class BulkPut {
       put.mode = PutMode::over_context;
       put.context = *options_.context;
     }
-    if (record.context) {
-      Result<CausalContext> context = context_from_text(*record.context);
-      if (!context) return fail(ErrorKind::invalid, "context: " + context.error().what);
-      put.mode = PutMode::over_context;
-      put.context = std::move(*context);
-    }
-    if (record.ttl) {
-      KV_ASSIGN(put.ttl, parse_ttl(*record.ttl));
-    }
-    if (record.expiry && options_.keeps_expiry) {
-      KV_ASSIGN(const WallTime expiry, parse_expiry(*record.expiry));
-      session_.expire_at(expiry, &put);
-    } else if (record.expiry && !record.ttl && !std::exchange(has_dropped_expiry_, true)) {
+    KV_TRY(apply_record_options(record, options_.keeps_expiry, session_.clock().wall(), &put));
+    if (!options_.keeps_expiry && record.expiry && !record.ttl &&
+        !std::exchange(has_dropped_expiry_, true)) {
       progress_.clear();
       messages_.say(reader_.place_text(sent.place),
                     "warning: the records' expiry is not stored; --keep-expiry stores it");
@@ -266,6 +256,24 @@ class BulkPut {
 };
 
 }  // namespace
+
+Status apply_record_options(const KeyValue& record, bool keeps_expiry, WallTime now,
+                            msg::ClientPut* put) {
+  if (record.context) {
+    Result<CausalContext> context = context_from_text(*record.context);
+    if (!context) return fail(ErrorKind::invalid, "context: " + context.error().what);
+    put->mode = PutMode::over_context;
+    put->context = std::move(*context);
+  }
+  if (record.ttl) {
+    KV_ASSIGN(put->ttl, parse_ttl(*record.ttl));
+  }
+  if (record.expiry && keeps_expiry) {
+    KV_ASSIGN(const WallTime expiry, parse_expiry(*record.expiry));
+    set_expiry(expiry, now, put);
+  }
+  return {};
+}
 
 Result<BulkPutFigures> bulk_put(Session& session, RecordReader& reader, DescriptorSource* source,
                                 const BulkPutOptions& options, const Messages& messages) {

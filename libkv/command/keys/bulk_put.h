@@ -37,6 +37,10 @@ struct BulkPutFigures {
   ExitCode code = ExitCode::done;  ///< Of all outcomes together.
 };
 
+/// Gives the put the record's own context, time to live and expiry. Errors: invalid.
+Status apply_record_options(const KeyValue& record, bool keeps_expiry, WallTime now,
+                            msg::ClientPut* put);
+
 /// Runs until the end of the reader, which reads from `source`; while that has nothing to give,
 /// what is on its way goes on. null: nothing else is waited for. Messages name the records that
 /// were rejected (the first few of them, where there is a rejects file). Errors: of an input that

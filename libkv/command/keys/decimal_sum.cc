@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "libkv/cli/message.h"
+
 namespace kv {
 
 namespace {
@@ -47,6 +49,15 @@ std::optional<std::string> decimal_sum(BytesView a, BytesView b) {
   sum.erase(0, std::min(first, width - scale - 1));
   if (scale > 0) sum.insert(sum.size() - scale, 1, '.');
   return larger->is_negative && first != std::string::npos ? "-" + sum : sum;
+}
+
+Result<std::string> add_to_value(BytesView key, BytesView value, BytesView addend) {
+  const size_t end = value.find_last_not_of(" \t\r\n") + 1;
+  const size_t begin = std::min(value.find_first_not_of(" \t"), end);
+  if (auto sum = decimal_sum(value.substr(begin, end - begin), addend))
+    return sum->append(value.substr(end));
+  return fail(ErrorKind::invalid,
+              printable(key) + ": its value is not a decimal number, so nothing was added");
 }
 
 }  // namespace kv

@@ -45,16 +45,6 @@ Result<msg::ClientPut> renewal(Session& session, const UpdateOptions& options,
   return put;
 }
 
-/// Keeps the white space at the end of the value, such as the newline that echo has added.
-Result<std::string> with_addition(const UpdateOptions& options, BytesView value) {
-  const size_t end = value.find_last_not_of(" \t\r\n") + 1;
-  const size_t begin = std::min(value.find_first_not_of(" \t"), end);
-  if (auto sum = decimal_sum(value.substr(begin, end - begin), *options.add))
-    return sum->append(value.substr(end));
-  return fail(ErrorKind::invalid,
-              printable(options.key) + ": its value is not a decimal number, so nothing was added");
-}
-
 /// The change of what was read: only if it is still there. None: there was nothing, and is to be
 /// nothing.
 Result<std::optional<msg::ClientPut>> next_put(Session& session, const UpdateOptions& options,
@@ -71,8 +61,9 @@ Result<std::optional<msg::ClientPut>> next_put(Session& session, const UpdateOpt
                                         "create NAME --kind cp, or use kv-merge to merge siblings");
   const BytesView value = is_there ? got.record.siblings.at(0).value.view() : BytesView();
   constexpr size_t bytes_max = limits::value_bytes_max_ceiling;
-  KV_ASSIGN(std::string changed, options.add ? with_addition(options, is_there ? value : "0")
-                                             : run_filter({*options.with, {}, bytes_max}, value));
+  KV_ASSIGN(std::string changed,
+            options.add ? add_to_value(options.key, is_there ? value : "0", *options.add)
+                        : run_filter({*options.with, {}, bytes_max}, value));
   if (!is_there && changed.empty()) return std::nullopt;
   msg::ClientPut put = session.request<msg::ClientPut>();
   put.put = session.client().next_put_id();

@@ -33,40 +33,78 @@ Result<std::optional<ClusterMap>> map_to_plan_by(Client& client, const Endpoint&
   return map;
 }
 
-}  // namespace
+/// Returns the views of those of the client's coordinators that answer promptly.
+ClusterSurvey prompt_views(const Client& client, const SurveyOptions& options) {
+  std::vector<Question> questions;
+  for (const Endpoint& endpoint : client.endpoints())
+    questions.push_back({endpoint, "cluster", Report()});
+  auto answers = ask_each(client, questions, options.unheard_timeout);
+  if (std::ranges::none_of(answers, [](const auto& each) { return each.has_value(); }))
+    answers = ask_each(client, questions, std::min(options.timeout, options.member_timeout));
+  ClusterSurvey views;
+  for (size_t i = 0; i < answers.size(); ++i) {
+    if (!answers[i]) continue;
+    MemberSurvey& observer = views.members.emplace_back();
+    observer.endpoint = questions[i].endpoint;
+    observer.cluster = std::move(*answers[i]);
+  }
+  return views;
+}
 
-Result<ClusterSurvey> survey(Client& client, Clock& clock, const SurveyOptions& options) {
-  KV_ASSIGN(Informed first, ask_first(client, clock, "ring", Report(), options.timeout));
-  ClusterSurvey found{std::move(first.report), {}, {}};
+Result<Informed> ask_for_ring(Client& client, Clock& clock, const ClusterSurvey& views,
+                              const SurveyOptions& options) {
+  if (!views.members.empty()) {
+    const Endpoint& endpoint = views.members.front().endpoint;
+    auto answers = ask_each(client, {{endpoint, "ring", Report()}}, options.member_timeout);
+    if (answers[0]) return Informed{endpoint, std::move(*answers[0])};
+  }
+  return ask_first(client, clock, "ring", Report(), options.timeout);
+}
+
+void ask_members(const Client& client, const std::vector<MemberSurvey*>& members,
+                 const SurveyOptions& options, Duration timeout) {
+  if (members.empty()) return;
   const size_t verbs = options.with_roots ? 3 : 2;
   Report details;
   if (options.with_histograms) details.set("histograms", true);
   if (options.with_sizes) details.set("sizes", true);
   std::vector<Question> questions;
-  if (const Report* members = found.ring.find("members")) {
-    for (const Report& row : members->elements()) {
-      MemberSurvey member;
-      member.member = static_cast<MemberNumber>(number_at(row, {"member"}));
-      member.endpoint = text_at(row, {"endpoint"});
-      const std::vector<Endpoint>& named = client.endpoints();
-      member.is_named = std::find(named.begin(), named.end(), member.endpoint) != named.end();
-      for (size_t v = 0; v < verbs; ++v)
-        questions.push_back({member.endpoint, kVerbs[v], v == 1 ? details : Report()});
-      found.members.push_back(std::move(member));
-    }
-  }
-  const Instant asked = clock.now();
-  const Duration timeout = std::min(options.timeout, options.member_timeout);
+  for (const MemberSurvey* member : members)
+    for (size_t v = 0; v < verbs; ++v)
+      questions.push_back({member->endpoint, kVerbs[v], v == 1 ? details : Report()});
   const auto answers = ask_each(client, questions, timeout);
-  found.took = clock.now() - asked;
   for (size_t i = 0; i < answers.size(); ++i) {
-    MemberSurvey& member = found.members[i / verbs];
+    MemberSurvey& member = *members[i / verbs];
     if (answers[i]) {
       place_of(member, i % verbs) = *answers[i];
     } else if (member.why.empty()) {
       member.why = answers[i].error().what;
     }
   }
+}
+
+}  // namespace
+
+Result<ClusterSurvey> survey(Client& client, Clock& clock, const SurveyOptions& options) {
+  const ClusterSurvey views =
+      options.unheard_timeout > Duration::zero() ? prompt_views(client, options) : ClusterSurvey();
+  KV_ASSIGN(Informed first, ask_for_ring(client, clock, views, options));
+  ClusterSurvey found{std::move(first.report), {}, {}};
+  for (const Report& row : elements_at(found.ring, {"members"})) {
+    MemberSurvey& member = found.members.emplace_back();
+    member.member = static_cast<MemberNumber>(number_at(row, {"member"}));
+    member.endpoint = text_at(row, {"endpoint"});
+    member.is_named = std::ranges::count(client.endpoints(), member.endpoint) > 0;
+  }
+  std::vector<MemberSurvey*> heard, unheard;
+  for (MemberSurvey& member : found.members)
+    (views.members.empty() || is_heard(views, member.member, "kv-coordinator") ? heard : unheard)
+        .push_back(&member);
+  const Instant asked = clock.now();
+  const Duration timeout = std::min(options.timeout, options.member_timeout);
+  ask_members(client, heard, options, timeout);
+  ask_members(client, unheard, options, options.unheard_timeout);
+  found.took = clock.now() - asked;
   if (options.with_roots) {
     KV_ASSIGN(found.map, map_to_plan_by(client, first.endpoint, timeout));
   }

@@ -40,6 +40,8 @@ struct SurveyOptions {
   Duration member_timeout = 2s;  ///< For each member's; at most `timeout`.
   bool with_histograms = false;
   bool with_sizes = false;  ///< Of keyspaces. Asking makes the kv-nodes count them for a while.
+  /// If it is not zero, a member that the others do not hear gets only this long to answer.
+  Duration unheard_timeout{};
 };
 
 /// Errors: as ask_first(). A member that does not answer is a row.

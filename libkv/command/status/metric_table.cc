@@ -333,7 +333,9 @@ constexpr Metric kHttpMetrics[] = {
      "Connections refused at http.connections_max."},
     {"kv_http_connections_dropped_total", kCounter, "connections",
      "Connections closed because they stalled, or to stay within a limit."},
-    {"kv_http_streams", kGauge, "streams", "Scans and watches in progress."},
+    {"kv_http_streams", kGauge, "streams", "Scans, watches and bulk loads in progress."},
+    {"kv_http_certificate_expiry_timestamp_seconds", kGauge, "seconds",
+     "When the TLS certificate expires, since 1970. It is absent without TLS."},
     {"kv_http_resident_bytes", kGauge, "bytes", "The resident memory of the process."},
 };
 

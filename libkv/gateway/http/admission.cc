@@ -28,7 +28,7 @@ bool is_own_origin(const std::string& origin, const std::string* host) {
 
 HttpResponse preflight_response() {
   return {204,
-          {{"Access-Control-Allow-Methods", "GET, HEAD, PUT, DELETE"},
+          {{"Access-Control-Allow-Methods", "GET, HEAD, PUT, POST, DELETE"},
            {"Access-Control-Allow-Headers",
             "Authorization, Content-Type, If-Match, If-None-Match, Kv-Context"},
            {"Access-Control-Max-Age", "600"}}};
@@ -71,8 +71,9 @@ std::optional<HttpResponse> admit(const HttpSettings& settings, const HttpReques
   if (const std::string* origin = request.header("origin")) {
     if (contains(settings.origins, *origin)) {
       common_headers->emplace_back("Access-Control-Allow-Origin", *origin);
-      common_headers->emplace_back("Access-Control-Expose-Headers",
-                                   "ETag, Kv-Context, Kv-Expiry, Kv-Warning, Retry-After");
+      common_headers->emplace_back(
+          "Access-Control-Expose-Headers",
+          "ETag, Kv-Context, Kv-Expiry, Kv-Rejected, Kv-Stored, Kv-Warning, Retry-After");
       if (request.method == "OPTIONS") return preflight_response();
     } else if (!is_own_origin(*origin, host) && console_file(path) == nullptr) {
       return text_response(403, "pages of " + printable(*origin) +
@@ -80,7 +81,6 @@ std::optional<HttpResponse> admit(const HttpSettings& settings, const HttpReques
     }
   }
   // The console's files hold no data, and /health tells only one word without the token.
-
   if (is_authorized(settings, request) || path == "/health" || console_file(path) != nullptr)
     return std::nullopt;
   HttpResponse refusal = text_response(

@@ -14,6 +14,11 @@ namespace kv::http {
 namespace {
 
 constexpr Duration kSurveyAgeMax = 800ms;
+/// Probes usually give up after a second, and a survey takes longer until a failure has been
+/// noticed.
+constexpr Duration kHealthPatience = 700ms, kUnheardTimeout = 200ms;
+/// This covers a probe that runs once a minute.
+constexpr Duration kPreviousHealthAgeMax = 70s;
 constexpr size_t kExplainsWaitingMax = 8;
 
 HttpResponse uncached(HttpResponse response) {
@@ -48,9 +53,11 @@ void ClusterPages::attach_to(HttpServer& server) {
 std::shared_ptr<const ClusterPages::Pages> ClusterPages::make_pages(Client& client, Clock& clock,
                                                                     Duration timeout,
                                                                     bool with_details) {
-  const Result<ClusterSurvey> found = survey_once_noticed(
-      client, clock,
-      {.timeout = timeout, .with_histograms = with_details, .with_sizes = with_details});
+  const Result<ClusterSurvey> found = survey_once_noticed(client, clock,
+                                                          {.timeout = timeout,
+                                                           .with_histograms = with_details,
+                                                           .with_sizes = with_details,
+                                                           .unheard_timeout = kUnheardTimeout});
   auto pages = std::make_shared<Pages>();
   pages->taken = clock.now();
   pages->has_details = with_details;
@@ -60,6 +67,8 @@ std::shared_ptr<const ClusterPages::Pages> ClusterPages::make_pages(Client& clie
   if (!found) {
     metrics.add("kv_cluster_reachable", "", false);
     pages->status = error_response(found.error());
+    // The console tells this error from those of a proxy by the header.
+    pages->status.headers.emplace_back("Kv-Health", "failing");
   } else if (with_details) {
     add_cluster_metrics(*found, &metrics);
     pages->status = {200,
@@ -76,7 +85,19 @@ void ClusterPages::serve(const Route& route, std::shared_ptr<HttpExchange> excha
   Waiting waiting{route.kind, is_authorized, std::move(exchange)};
   if (can_answer(waiting)) return answer(waiting);
   waiting_.push_back(std::move(waiting));
+  if (route.kind == Route::Kind::health)
+    next_wake_ = std::min(next_wake_, clock_.now() + kHealthPatience);
   if (surveys_.pending() == 0) begin_survey();
+}
+
+void ClusterPages::advance() {
+  if (next_wake_ == Instant::max() || clock_.now() < next_wake_) return;
+  next_wake_ = Instant::max();
+  if (!pages_ || clock_.now() - pages_->taken > kPreviousHealthAgeMax) return;
+  const auto is_health = [](const Waiting& each) { return each.kind == Route::Kind::health; };
+  for (const Waiting& waiting : waiting_)
+    if (is_health(waiting)) answer(waiting);
+  std::erase_if(waiting_, is_health);
 }
 
 bool ClusterPages::can_answer(const Waiting& waiting) const {
@@ -90,6 +111,7 @@ void ClusterPages::begin_survey() {
   surveys_.start([this, with_details] {
     return [this, pages = make_pages(*survey_client_, clock_, timeout_, with_details)] {
       pages_ = pages;
+      next_wake_ = Instant::max();
       for (Waiting& waiting : std::exchange(waiting_, {})) {
         if (pages->has_details || waiting.kind == Route::Kind::health) {
           answer(waiting);
@@ -108,6 +130,7 @@ void ClusterPages::answer(const Waiting& waiting) const {
     const std::string& line = pages_->health.line;
     response = text_response(pages_->health.code == ExitCode::unavailable ? 503 : 200,
                              waiting.is_authorized ? line : line.substr(0, line.find(':')));
+    response.headers.emplace_back("Age", std::to_string((clock_.now() - pages_->taken) / 1s));
   } else if (waiting.kind == Route::Kind::metrics) {
     MetricsPage own;
     add_own_metrics_(&own);

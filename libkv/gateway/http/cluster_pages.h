@@ -26,6 +26,9 @@ class ClusterPages {
   /// Without `is_authorized`, /health tells only its first word.
   /// REQUIRES: the route is health, metrics, status or explain.
   void serve(const Route& route, std::shared_ptr<HttpExchange> exchange, bool is_authorized);
+  /// Answers the requests for /health that cannot wait any longer from the previous survey.
+  void advance();
+  Instant next_wake() const { return next_wake_; }
 
  private:
   struct Pages;
@@ -47,6 +50,7 @@ class ClusterPages {
   const std::shared_ptr<Client> survey_client_, explain_client_;  // Each is one thread's.
   std::shared_ptr<const Pages> pages_;
   std::vector<Waiting> waiting_;
+  Instant next_wake_ = Instant::max();
   BlockingCalls surveys_, explains_;  // Last: their threads use what is above.
 };
 

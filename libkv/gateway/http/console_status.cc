@@ -15,6 +15,8 @@ Report console_member(const Report& row, const MemberSurvey& member) {
                            "answer_us", "seconds_since_proven_equal"})
     shown.set(name, copy_at(row, {name}));
   if (!member.status) return shown;
+  for (const char* name : {"disk_free_bytes", "version"})
+    shown.set(name, copy_at(*member.status, {"node", name}));
   for (const char* name : {"outcomes", "get_us_counts", "put_us_counts"})
     shown.set(name, copy_at(*member.status, {"coordinator", name}));
   return shown;

@@ -5,13 +5,14 @@
 #include "libkv/base/process_memory.h"
 #include "libkv/command/ask_coordinators.h"
 #include "libkv/gateway/client_link.h"
+#include "libkv/gateway/http/additions.h"
 #include "libkv/gateway/http/admission.h"
 #include "libkv/gateway/http/cluster_pages.h"
 #include "libkv/gateway/http/console_files.h"
+#include "libkv/gateway/http/credentials.h"
 #include "libkv/gateway/http/key_requests.h"
 #include "libkv/gateway/http/streams.h"
 #include "libkv/gateway/refreshed.h"
-#include "libkv/zmtp/key_pair.h"
 
 namespace kv::http {
 
@@ -35,21 +36,6 @@ Result<HttpSettings> http_settings(const GatewayProcess& process) {
   return settings;
 }
 
-Status read_certificate(const Settings& settings, HttpServerOptions* options) {
-  constexpr size_t kPemBytesMax = 1u << 20;
-  if (settings.has("http.certificate_file") != settings.has("http.private_key_file"))
-    return fail(ErrorKind::invalid,
-                "TLS needs both http.certificate_file and http.private_key_file");
-  if (!settings.has("http.certificate_file")) return {};
-  const std::string key_file = settings.text("http.private_key_file");
-  const std::string certificate_file = settings.text("http.certificate_file");
-  KV_ASSIGN(options->certificate, read_setting_file(certificate_file, kPemBytesMax));
-  KV_ASSIGN(options->private_key, read_setting_file(key_file, kPemBytesMax));
-  if (options->certificate.empty())
-    return fail(ErrorKind::invalid, certificate_file + ": is empty");
-  return check_secret_file(key_file);
-}
-
 HttpResponse file_response(const ConsoleFile& file) {
   return {200,
           {{"Content-Type", file.type},
@@ -65,7 +51,11 @@ class HttpDaemon {
       : process_(process),
         settings_(std::move(settings)),
         link_(process.session),
-        streams_(link_, settings_.timeout, system_entropy()),
+        bounded_(link_, settings_.gateway.memory_bytes_max, settings_.timeout),
+        credentials_(process.settings, process.log),
+        additions_(bounded_, settings_.timeout),
+        streams_(bounded_, settings_.timeout, process.session.settings().value_bytes_max,
+                 system_entropy()),
         pages_(process, [this](MetricsPage* page) { add_metrics(page); }) {}
 
   Status start();
@@ -75,29 +65,35 @@ class HttpDaemon {
   void handle(const std::shared_ptr<HttpExchange>& exchange);
   void write_key(Route route, const std::shared_ptr<HttpExchange>& exchange);
   void add_metrics(MetricsPage* page) const;
+  void reload();
   void begin_stop();
 
   GatewayProcess& process_;
-  const HttpSettings settings_;
+  HttpSettings settings_;
   ClientLink link_;
+  BoundedLink bounded_;
+  Credentials credentials_;
+  Additions additions_;
   Streams streams_;
   ClusterPages pages_;
   std::unique_ptr<HttpServer> server_;
-  size_t writing_bytes_ = 0;
   std::optional<Instant> stop_at_;
 };
 
 Status HttpDaemon::start() {
+  KV_TRY(credentials_.load_certificate(process_.session.clock().wall()));
   HttpServerOptions options{
       .limits = settings_.gateway,
       .body_bytes_max = process_.session.settings().value_bytes_max,
+      .post_bytes_max = settings_.gateway.memory_bytes_max / 4,
+      .certificate = credentials_.certificate(),
+      .handler_bytes = [this] { return bounded_.held_bytes(); },
       .admit =
           [this](HttpExchange& each) {
             return admit(settings_, each.request, &each.common_headers);
           },
       .handle = [this](const std::shared_ptr<HttpExchange>& each) { handle(each); }};
-  KV_TRY(read_certificate(process_.settings, &options));
-  const bool may_reach_out = !settings_.gateway.secret.empty() && !options.certificate.empty();
+  const bool may_reach_out = !settings_.gateway.secret.empty() && options.certificate;
   KV_ASSIGN(
       std::vector<Listener> listeners,
       listen_at(settings_.gateway.listen,
@@ -108,6 +104,7 @@ Status HttpDaemon::start() {
                                        process_.session.clock(), process_.log));
   pages_.attach_to(*server_);
   server_->also_wait_for(process_.stop_signals, [this] { begin_stop(); });
+  server_->also_wait_for(process_.reload_signal, [this] { reload(); });
   return process_.announce(settings_.gateway.listen);
 }
 
@@ -123,14 +120,28 @@ void HttpDaemon::run() {
   clock_offset.hurry();
   while (!stop_at_ || (server_->counters().connections > 0 && link_.now() < *stop_at_)) {
     const Instant now = link_.now();
-    const Instant wake = std::clamp(streams_.next_wake(), now, now + 250ms);
+    const Instant wake =
+        std::clamp(std::min({streams_.next_wake(), additions_.next_wake(), pages_.next_wake()}),
+                   now, now + 250ms);
     process_.session.client().turn(server_->has_work() ? Duration::zero() : wake - now,
                                    server_->descriptor());
     if (streams_.size() > 0) link_.set_clock_offset(*clock_offset.get());
     link_.hand_on_replies();
     streams_.advance();
+    additions_.advance();
+    pages_.advance();
+    credentials_.warn_if_invalid(process_.session.clock().wall());
     server_->serve();
   }
+}
+
+void HttpDaemon::reload() {
+  signalfd_siginfo taken{};
+  if (::read(process_.reload_signal, &taken, sizeof taken) < 0) return;
+  const std::string old_token = settings_.gateway.secret;
+  credentials_.reload(process_.session.clock().wall(), &settings_.gateway.secret);
+  if (credentials_.certificate()) server_->use_certificate(credentials_.certificate());
+  if (settings_.gateway.secret != old_token) streams_.on_token_changed();
 }
 
 void HttpDaemon::begin_stop() {
@@ -139,7 +150,7 @@ void HttpDaemon::begin_stop() {
   process_.log.info("stopping", {{"connections", server_->counters().connections}});
   stop_at_ = link_.now() + settings_.timeout + 1s;
   server_->begin_stop();
-  streams_.end_watches();
+  streams_.begin_stop();
 }
 
 void HttpDaemon::handle(const std::shared_ptr<HttpExchange>& exchange) {
@@ -156,6 +167,9 @@ void HttpDaemon::handle(const std::shared_ptr<HttpExchange>& exchange) {
     case Route::Kind::put:
     case Route::Kind::remove:
       return write_key(std::move(*route), exchange);
+    case Route::Kind::add:
+      return additions_.begin(std::move(*route), exchange);
+    case Route::Kind::load:
     case Route::Kind::scan:
     case Route::Kind::watch:
       return streams_.begin(*route, exchange);
@@ -170,16 +184,13 @@ void HttpDaemon::write_key(Route route, const std::shared_ptr<HttpExchange>& exc
   Result<msg::ClientPut> put = put_for(route, exchange->request);
   if (!put) return exchange->respond(error_response(put.error()));
   const SharedBytes value = put->value;
-  // A put that is on its way holds memory whether or not its connection is closed.
-  if (writing_bytes_ > 0 && writing_bytes_ + value.size() > settings_.gateway.memory_bytes_max)
-    return exchange->respond(error_response(
-        {ErrorKind::busy, "the values that are being written are over http.memory; retry"}));
-  writing_bytes_ += value.size();
-  link_.send(std::move(*put),
-             [this, exchange, value, route = std::move(route)](const ClientReply& reply) {
-               writing_bytes_ -= value.size();
-               exchange->respond(response_to_put(route, value, std::get<msg::PutDone>(reply)));
-             });
+  if (!bounded_.has_room_for(value.size()))
+    return exchange->respond(
+        busy_response("the values that are being written are over http.memory; retry"));
+  bounded_.send(std::move(*put),
+                [exchange, value, route = std::move(route)](const ClientReply& reply) {
+                  exchange->respond(response_to_put(route, value, std::get<msg::PutDone>(reply)));
+                });
 }
 
 void HttpDaemon::add_metrics(MetricsPage* page) const {
@@ -191,6 +202,9 @@ void HttpDaemon::add_metrics(MetricsPage* page) const {
   page->add("kv_http_connections_dropped_total", "", counters.dropped);
   page->add("kv_http_streams", "", streams_.size());
   page->add("kv_http_resident_bytes", "", resident_bytes());
+  if (const auto& certificate = credentials_.certificate())
+    page->add("kv_http_certificate_expiry_timestamp_seconds", "",
+              static_cast<uint64_t>(certificate->expiry().time_since_epoch() / 1s));
 }
 
 }  // namespace

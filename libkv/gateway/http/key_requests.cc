@@ -129,11 +129,8 @@ HttpResponse error_response(const Error& error) {
     case ErrorKind::unknown:
       return with(504);
     case ErrorKind::unavailable:
-    case ErrorKind::busy: {
-      HttpResponse response = with(503);
-      response.headers.emplace_back("Retry-After", "1");
-      return response;
-    }
+    case ErrorKind::busy:
+      return busy_response(error.what);
     default:
       return with(500);
   }
@@ -166,21 +163,33 @@ HttpResponse response_to_get(const Route& route, const HttpRequest& request,
   return response;
 }
 
-Result<msg::ClientPut> put_for(const Route& route, HttpRequest& request) {
+Status check_write_headers(const HttpRequest& request) {
   // Ignoring one of these would store something other than what the client means.
   for (const char* name : {"content-range", "content-encoding", "if-unmodified-since"})
     if (const std::string* value = request.header(name); value != nullptr && *value != "identity")
       return fail(ErrorKind::invalid, std::string("a write does not take the header ") + name);
+  return {};
+}
+
+Result<msg::ClientPut> put_for(const Route& route, HttpRequest& request) {
+  KV_TRY(check_write_headers(request));
   msg::ClientPut put;
   put.keyspace = route.keyspace;
   put.key = SharedBytes::copy_of(route.key.value_or(""));
   put.tombstone = route.kind == Route::Kind::remove;
-  if (!put.tombstone) put.value = SharedBytes(std::exchange(request.body, {}));
+  if (route.kind == Route::Kind::put) {
+    request.body.shrink_to_fit();
+    put.value = SharedBytes(std::exchange(request.body, {}));
+  }
   put.ttl = carried_ttl(route.ttl);
   put.w = route.replicas;
   put.strict = route.strict;
   if (route.siblings) put.mode = PutMode::sibling;
   KV_TRY(set_condition(request, &put));
+  if (route.kind == Route::Kind::load &&
+      (put.condition == ConditionKind::version || put.mode == PutMode::over_context))
+    return fail(ErrorKind::invalid,
+                "an entity tag or Kv-Context is for one key; give each line its own \"context\"");
   return put;
 }
 

@@ -18,7 +18,10 @@ msg::ClientGet get_for(const Route& route);
 HttpResponse response_to_get(const Route& route, const HttpRequest& request,
                              const msg::GetDone& done);
 
-/// Moves the body out of the request. Errors: invalid (a header).
+/// Errors: invalid (the request has a header that no write takes).
+Status check_write_headers(const HttpRequest& request);
+/// Moves a PUT's body out of the request. For a bulk load it returns what all puts share. Errors:
+/// invalid (a header).
 Result<msg::ClientPut> put_for(const Route& route, HttpRequest& request);
 /// `value` is what was put.
 HttpResponse response_to_put(const Route& route, const SharedBytes& value,

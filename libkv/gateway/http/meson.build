@@ -8,9 +8,13 @@ foreach name : ['index.html', 'console.css', 'console.js', 'charts.js', 'element
 endforeach
 
 room_sources += files(
+  'additions.cc',
   'admission.cc',
+  'bounded_link.cc',
+  'bulk_load.cc',
   'cluster_pages.cc',
   'console_status.cc',
+  'credentials.cc',
   'http_daemon.cc',
   'key_requests.cc',
   'route.cc',

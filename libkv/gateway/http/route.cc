@@ -6,6 +6,7 @@
 #include "libkv/base/limits.h"
 #include "libkv/cli/message.h"
 #include "libkv/cli/units.h"
+#include "libkv/command/keys/decimal_sum.h"
 #include "libkv/command/keys/put_ttl.h"
 #include "libkv/gateway/http/console_files.h"
 #include "libkv/model/keyspace.h"
@@ -76,6 +77,8 @@ class Query {
   }
   Status check_all_taken() const {
     if (values_.empty()) return {};
+    if (values_.contains("add"))
+      return fail(ErrorKind::invalid, "?add needs the method POST and a key");
     return fail(ErrorKind::invalid, "this request has no parameter ?" +
                                         printable(values_.begin()->first) + "; it has " + known_);
   }
@@ -86,9 +89,18 @@ class Query {
 };
 
 Status read_write_options(Query& query, Route* route) {
-  KV_TRY(query.value("w", parse_replicas, &route->replicas));
-  if (route->kind == Kind::remove) return {};
-  KV_TRY(query.flag("sibling", &route->siblings));
+  if (route->kind == Kind::add) {
+    const std::optional<std::string> addend = query.text("add");
+    if (addend && !decimal_sum("0", *addend))
+      return fail(ErrorKind::invalid,
+                  "?add=" + printable(*addend) + ": not a decimal number such as 1, -5 or 0.25");
+    route->addend = addend.value_or("");
+  } else {
+    KV_TRY(query.value("w", parse_replicas, &route->replicas));
+    if (route->kind == Kind::remove) return {};
+    KV_TRY(query.flag("sibling", &route->siblings));
+  }
+  if (route->kind == Kind::load) KV_TRY(query.flag("keep-expiry", &route->keeps_expiry));
   KV_TRY(query.value("ttl", parse_duration, &route->ttl));
   return check_ttl("?ttl", route->ttl);
 }
@@ -131,6 +143,7 @@ Result<Route> data_route(const HttpRequest& request, std::string_view rest, Quer
   KV_TRY(check_names(route));
   KV_TRY(query.flag("strict", &route.strict));
   route.kind = request.method == "PUT" ? Kind::put : Kind::remove;
+  if (request.method == "POST") route.kind = route.key ? Kind::add : Kind::load;
   KV_TRY(request.reads() ? read_read_options(query, &route) : read_write_options(query, &route));
   KV_TRY(query.check_all_taken());
   return route;
@@ -178,7 +191,8 @@ tl::expected<Route, HttpResponse> route_of(const HttpRequest& request) {
   if (!is_data && !page)
     return tl::unexpected(text_response(404, "no such page; keys are at /v1/KEYSPACE/KEY"));
   if (!request.reads() && !is_data) return not_allowed(request, "GET, HEAD");
-  if (!request.reads() && request.method != "PUT" && request.method != "DELETE")
+  if (!request.reads() && request.method != "PUT" && request.method != "DELETE" &&
+      request.method != "POST")
     return not_allowed(request, "GET, HEAD, PUT, DELETE");
 
   const size_t mark = target.find('?');
@@ -195,8 +209,10 @@ tl::expected<Route, HttpResponse> route_of(const HttpRequest& request) {
     route->file = path;
   }
   if (!route) return tl::unexpected(text_response(400, route.error().what));
-  if (!request.reads() && !route->key)
-    return not_allowed(request, "GET, HEAD", ", or name a key: /v1/KEYSPACE/KEY");
+  if (route->kind == Kind::add && route->addend.empty())
+    return not_allowed(request, "GET, HEAD, PUT, DELETE", ", or POST with ?add=N");
+  if (!request.reads() && !route->key && route->kind != Kind::load)
+    return not_allowed(request, "GET, HEAD, POST", ", or name a key: /v1/KEYSPACE/KEY");
   return std::move(*route);
 }
 

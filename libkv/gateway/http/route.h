@@ -15,6 +15,8 @@ struct Route {
     get,
     put,
     remove,
+    add,
+    load,
     scan,
     watch,
     health,
@@ -27,11 +29,13 @@ struct Route {
   std::string file;  ///< Of the console: its path.
   std::string keyspace;
   std::optional<std::string> key;
+  std::string addend;
   ScanRange range;
   std::optional<uint64_t> limit;
   std::optional<Duration> ttl;
   uint8_t replicas = 0;  ///< R or W; 0: the keyspace's.
   bool strict = false, keys_only = false, reverse = false, expiry = false;
+  bool keeps_expiry = false;
   bool siblings = false;  ///< A read lists all siblings, and a put adds one.
 };
 

@@ -8,6 +8,7 @@
 #include "libkv/command/answers.h"
 #include "libkv/command/keys/scan_command.h"
 #include "libkv/command/keys/watch_command.h"
+#include "libkv/gateway/http/bulk_load.h"
 #include "libkv/gateway/http/key_requests.h"
 
 namespace kv::http {
@@ -55,8 +56,6 @@ class Streams::Stream {
   Streams& owner_;
   const std::shared_ptr<HttpExchange> exchange_;
   std::vector<std::pair<uint64_t, ClientReply>> replies_;
-
- private:
   const uint64_t id_;
 };
 
@@ -138,7 +137,9 @@ class Streams::WatchStream final : public Stream {
   }
 
   bool advance() override {
-    if (owner_.ends_watches_) return end({ErrorKind::unavailable, "kv-http is stopping"});
+    if (id_ <= owner_.last_id_of_old_token_)
+      return end({ErrorKind::denied, "the token has changed"});
+    if (owner_.is_stopping_) return end({ErrorKind::unavailable, "kv-http is stopping"});
     const Instant now = owner_.link_.now();
     WatcherActions actions;
     watcher_.on_tick(now, &actions);
@@ -191,8 +192,60 @@ class Streams::WatchStream final : public Stream {
   std::vector<std::pair<uint64_t, ClientMessage>> held_;  // Until the client reads.
 };
 
-Streams::Streams(ClusterLink& link, Duration timeout, uint64_t seed)
-    : link_(link), timeout_(timeout), random_(seed) {}
+class Streams::LoadStream final : public Stream {
+ public:
+  LoadStream(Streams& owner, uint64_t id, std::shared_ptr<HttpExchange> exchange,
+             BulkLoad::Options options)
+      : Stream(owner, id, std::move(exchange)),
+        load_(exchange_->request.body, std::move(options), owner.link_.now()) {}
+
+  bool advance() override {
+    if (!load_.is_settled()) store_some();
+    if (!load_.is_settled()) return true;
+    if (!load_.lists_rejects()) {
+      exchange_->respond(load_.response());
+      return false;
+    }
+    if (!has_begun()) exchange_->begin_stream(load_.response());
+    return exchange_->unsent_bytes() > 0 || report_some();
+  }
+
+ private:
+  /// Other requests are served after each step of this size.
+  static constexpr size_t kStepLines = 256, kStepBytes = 256u << 10;
+
+  void store_some() {
+    BoundedLink& link = owner_.link_;
+    const Instant now = link.now();
+    for (auto& [number, reply] : std::exchange(replies_, {}))
+      load_.on_reply(number, std::get<msg::PutDone>(reply), now);
+    if (owner_.is_stopping_)
+      load_.give_up({ErrorKind::unavailable, "it was not sent, because kv-http is stopping"});
+    const size_t end = load_.offset() + kStepBytes;
+    for (size_t lines = 0; load_.can_read() && (load_.in_flight() == 0 || !link.is_half_full());
+         ++lines) {
+      if (lines == kStepLines || load_.offset() > end) return owner_.woken_.push_back(id_);
+      if (auto next = load_.read_line(now, link.wall())) send(next->number, std::move(next->put));
+    }
+  }
+
+  bool report_some() {
+    std::string rejects;
+    bool has_more = true;
+    const size_t end = load_.offset() + kStepBytes;
+    for (size_t lines = 0; has_more && lines < kStepLines && load_.offset() <= end; ++lines)
+      has_more = load_.append_next_reject(&rejects);
+    exchange_->write(rejects);
+    if (!has_more) exchange_->finish(true);
+    owner_.woken_.push_back(id_);
+    return has_more;
+  }
+
+  BulkLoad load_;
+};
+
+Streams::Streams(BoundedLink& link, Duration timeout, size_t value_bytes_max, uint64_t seed)
+    : link_(link), timeout_(timeout), value_bytes_max_(value_bytes_max), random_(seed) {}
 
 Streams::~Streams() = default;
 
@@ -200,6 +253,19 @@ void Streams::begin(const Route& route, std::shared_ptr<HttpExchange> exchange) 
   const uint64_t id = ++last_id_;
   if (route.kind == Route::Kind::scan) {
     streams_[id] = std::make_unique<ScanStream>(*this, id, std::move(exchange), route);
+  } else if (route.kind == Route::Kind::load) {
+    // curl sends an empty body if it cannot read its file.
+    if (exchange->request.body.empty())
+      return exchange->respond(text_response(400, "the body is empty; send JSON Lines"));
+    if (const std::string* type = exchange->request.header("content-type");
+        type != nullptr && type->starts_with("multipart/"))
+      return exchange->respond(text_response(
+          400, "the body is a form; send the lines alone, as curl --data-binary does"));
+    Result<msg::ClientPut> model = put_for(route, exchange->request);
+    if (!model) return exchange->respond(error_response(model.error()));
+    streams_[id] = std::make_unique<LoadStream>(
+        *this, id, std::move(exchange),
+        BulkLoad::Options{std::move(*model), route.keeps_expiry, value_bytes_max_, timeout_});
   } else if (ScanCursor(route.range, {}).is_over()) {
     return exchange->respond(text_response(400, "no key can be in this range: nothing to watch"));
   } else {
@@ -217,6 +283,8 @@ void Streams::advance() {
       if (wake > now) next_wake_ = std::min(next_wake_, wake);
     }
   }
+  std::ranges::sort(woken_);
+  woken_.erase(std::unique(woken_.begin(), woken_.end()), woken_.end());
   for (const uint64_t id : std::exchange(woken_, {})) advance(id);
 }
 
@@ -230,8 +298,13 @@ void Streams::advance(uint64_t id) {
   }
 }
 
-void Streams::end_watches() {
-  ends_watches_ = true;
+void Streams::on_token_changed() {
+  last_id_of_old_token_ = last_id_;
+  for (const auto& [id, stream] : streams_) woken_.push_back(id);
+}
+
+void Streams::begin_stop() {
+  is_stopping_ = true;
   for (const auto& [id, stream] : streams_) woken_.push_back(id);
 }
 

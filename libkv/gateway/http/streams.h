@@ -1,4 +1,4 @@
-// Scans and watches, whose responses are streamed. Each asks the cluster for more only when its
+// Scans, watches and bulk loads, whose responses are streamed. Each produces more only when its
 // client has read what there is. Pure, apart from the link. Not thread-safe.
 #pragma once
 
@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "libkv/base/random.h"
-#include "libkv/gateway/cluster_link.h"
+#include "libkv/gateway/http/bounded_link.h"
 #include "libkv/gateway/http/route.h"
 
 namespace kv::http {
@@ -16,34 +16,39 @@ namespace kv::http {
 class Streams {
  public:
   /// `link` must outlive it, and deliver no replies after its end. `seed` must be unpredictable.
-  Streams(ClusterLink& link, Duration timeout, uint64_t seed);
+  Streams(BoundedLink& link, Duration timeout, size_t value_bytes_max, uint64_t seed);
   ~Streams();
   Streams(const Streams&) = delete;
   Streams& operator=(const Streams&) = delete;
 
-  /// REQUIRES: the route is a scan or a watch.
+  /// REQUIRES: the route is a scan, a watch or a bulk load.
   void begin(const Route& route, std::shared_ptr<HttpExchange> exchange);
   /// Goes on with the streams that have news or are due.
   void advance();
   Instant next_wake() const { return woken_.empty() ? next_wake_ : Instant::min(); }
-  /// Ends all watches, now and from now on. Scans go on.
-  void end_watches();
+  /// Ends all watches and bulk loads, now and from now on. Scans go on.
+  void begin_stop();
+  /// Ends the present watches, which would otherwise outlive the token that admitted them.
+  void on_token_changed();
   size_t size() const { return streams_.size(); }
 
  private:
   class Stream;
   class ScanStream;
   class WatchStream;
+  class LoadStream;
   void advance(uint64_t id);
 
-  ClusterLink& link_;
+  BoundedLink& link_;
   const Duration timeout_;
+  const size_t value_bytes_max_;
   Random random_;
   std::unordered_map<uint64_t, std::unique_ptr<Stream>> streams_;
   std::vector<uint64_t> woken_;
   uint64_t last_id_ = 0;
   Instant next_wake_ = Instant::max();
-  bool ends_watches_ = false;
+  uint64_t last_id_of_old_token_ = 0;
+  bool is_stopping_ = false;
 };
 
 }  // namespace kv::http

@@ -11,6 +11,7 @@ constexpr size_t kWindowMax = 512;
 constexpr size_t kCostlyWeight = 32;
 /// The window is such that replies like the latest one would take about this much.
 constexpr size_t kInFlightBytes = 8u << 20;
+constexpr size_t kSmallReplyBytes = 4096;
 constexpr size_t kUnreadBytesMax = 1u << 20;
 constexpr size_t kReadAheadBytes = 64u << 10;
 constexpr size_t kArgumentsMax = 65'536;
@@ -97,7 +98,14 @@ bool Conversation::advance() {
       shared_.work.withdraw(id_);
       return false;
     }
-    const size_t work_bytes = dispatcher_->work_bytes_of(*next_);
+    size_t work_bytes = dispatcher_->work_bytes_of(*next_);
+    if (work_bytes > 0 && !slots_.empty() && expected_reply_bytes_ > kSmallReplyBytes) {
+      // A pipeline goes on only if there is room for its replies. Otherwise the next reply wakes
+      // it.
+      work_bytes += 2 * expected_reply_bytes_;
+      shared_.work.withdraw(id_);
+      if (!shared_.work.can_spare(work_bytes)) return false;
+    }
     std::shared_ptr<void> share = work_bytes > 0 ? shared_.work.take(id_, work_bytes) : nullptr;
     const bool lacks_memory = work_bytes > 0 && !share;
     if (lacks_memory && !has_waited_too_long()) return false;
@@ -144,6 +152,7 @@ void Conversation::on_reply(uint64_t number, Reply reply) {
   }
   window_ =
       std::clamp<size_t>(kInFlightBytes / reply.bytes(), 1, std::min(window_ + 1, kWindowMax));
+  expected_reply_bytes_ = std::max(reply.bytes(), expected_reply_bytes_ / 2);
   Slot& slot = slots_[number - first_slot_];
   slot.is_done = true;
   append_reply(number == first_slot_ ? output_ : slot.reply, reply, dispatcher_->speaks_resp3());

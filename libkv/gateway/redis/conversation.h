@@ -86,6 +86,7 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
   size_t weight_ = 0;                           // Of the commands in slots_.
   size_t window_ = 16;                          // The weight that may be in flight.
   std::optional<Instant> waits_since_;  // For memory. It also counts for the commands behind next_.
+  size_t expected_reply_bytes_ = 256u << 10;  // It follows the latest replies, and falls slowly.
   bool input_has_ended_ = false;
   bool has_stopped_ = false;
   std::string protocol_error_;

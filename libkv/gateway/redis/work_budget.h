@@ -28,6 +28,11 @@ class WorkBudget {
     return {used_.get(), [used = used_, bytes](void*) { *used -= bytes; }};
   }
 
+  /// True if so much can be taken at once, and half of the budget then remains for others.
+  bool can_spare(size_t bytes) const {
+    return waiting_.empty() && *used_ + bytes <= bytes_max_ / 2;
+  }
+
   /// Takes the connection out of the queue.
   void withdraw(uint64_t connection) {
     std::erase_if(waiting_,

@@ -18,12 +18,14 @@ struct Asker {
 };
 
 /// One answer, whichever it is.
-using AnswerView = std::variant<
-    const msg::MintMade*, const msg::MintDurable*, const msg::Merged*, const msg::ReadDone*,
-    const msg::PutFound*, const msg::RegisterTold*, const msg::ScanPageDone*, const msg::Done*,
-    const msg::HintsListed*, const msg::TreeRootsTold*, const msg::TreeLeavesTold*,
-    const msg::LeafKeysTold*, const msg::Fetched*, const msg::OwedTold*, const msg::MoveStatusTold*,
-    const msg::PurgeStatusTold*, const msg::StreamPageTold*, const msg::ChangesPolled*>;
+using AnswerView =
+    std::variant<const msg::MintMade*, const msg::MintDurable*, const msg::Merged*,
+                 const msg::ReadDone*, const msg::PutFound*, const msg::RegisterTold*,
+                 const msg::ScanPageDone*, const msg::Done*, const msg::HintsListed*,
+                 const msg::TreeRootsTold*, const msg::TreeLeavesTold*, const msg::LeafKeysTold*,
+                 const msg::Fetched*, const msg::OwedTold*, const msg::MoveStatusTold*,
+                 const msg::PurgeStatusTold*, const msg::StreamPageTold*, const msg::ChangesPolled*,
+                 const msg::CopyPage*, const msg::CopyWritten*>;
 
 /// Called on the loop, also while a request is being handed in; must not call the replica. A Mint
 /// is answered by MintMade and, if that says ok, by MintDurable; everything else by one answer.

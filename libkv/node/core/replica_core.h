@@ -43,6 +43,9 @@ struct ReplicaSettings {
   /// An asker that leaves so much untaken gets no page of a scan.
   size_t untaken_bytes_max = limits::untaken_bytes_max;
   size_t change_ring_keys = limits::change_ring_keys;
+  /// A table of a copied partition ends at about so many keys. Each needs 24 bytes of memory until
+  /// then.
+  size_t copied_table_keys = 100'000;
   /// Divides purge_age, and the pauses of the sweep after a restart, of the checks after damage and
   /// of the census. The daily sweep and the routine checks begin at random places, so it leaves
   /// them alone: tests would meet them by chance.
@@ -57,6 +60,7 @@ struct ReplicaCounters {
   uint64_t hints_refused = 0, hints_struck = 0, hints_grown = 0, hints_promoted = 0;
   uint64_t purged = 0, clocks_trimmed = 0;
   uint64_t leaves_differing = 0;
+  uint64_t records_ingested = 0;
   // Of this moment.
   uint64_t hints = 0, hints_unreadable = 0, hint_bytes = 0, owed = 0, refilling = 0, filling = 0;
   uint64_t keys = 0, trees_ready = 0, trees_stored = 0, trees_building = 0, tree_walks = 0,

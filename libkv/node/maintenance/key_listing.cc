@@ -20,11 +20,24 @@ struct Listed {
   std::vector<msg::KeyName> to_agree;
   bool more = false;
   std::vector<msg::Gap> gaps = {};
+  uint64_t walked_bytes = 0;
+  msg::KeyName end = {};
 
   Result<bool> visit(BytesView bytes, BytesView value) {
     const auto parsed = parse_record_key(bytes);
     if (!parsed) return fail(ErrorKind::corrupt, "a key of own data does not parse");
-    if (listing.takes_key && !listing.takes_key(*parsed)) return true;
+    if (!listing.takes_key || listing.takes_key(*parsed)) {
+      KV_ASSIGN(const bool has_room, take(&*parsed, value));
+      if (!has_room) return false;
+    }
+    walked_bytes += bytes.size() + value.size();
+    if (listing.walk_bytes_max == 0 || walked_bytes < listing.walk_bytes_max) return true;
+    more = true;
+    end = {parsed->keyspace, SharedBytes::copy_of(parsed->name)};
+    return false;
+  }
+
+  Result<bool> take(const ParsedRecordKey* parsed, BytesView value) {
     KV_ASSIGN(const StoredRecord stored, decode_stored_record(SharedBytes(nullptr, value)));
     if (listing.is_to_agree && listing.is_to_agree(stored.record)) {
       if (to_agree.size() < limits::repair_keys_per_page)
@@ -95,6 +108,7 @@ void list_keys(ReplicaCore& core, KeyListing listing) {
     } else {
       told.keys = std::move(listed->keys);
       told.more = listed->more;
+      told.end = listed->end;
       told.to_agree = std::move(listed->to_agree);
       told.compared = asked.held.has_value();
       if (asked.held) told.lacked = asked.held->not_met();

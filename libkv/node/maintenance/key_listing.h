@@ -16,6 +16,7 @@ struct KeyListing {
   msg::RequestId id = 0;
   KeyRange range;
   size_t keys_max = 0;
+  uint64_t walk_bytes_max = 0;  ///< As in msg::LeafKeys.
   Instant deadline{};
   std::optional<PartitionKey> salvages;  ///< Skip this copy's damaged blocks, and report its gaps.
   // Called beside the loop; an empty one takes everything.

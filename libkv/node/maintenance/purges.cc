@@ -165,7 +165,9 @@ void Purges::on(Asker asker, const msg::DeadKeys& request, Instant deadline) {
   KeyListing listing;
   listing.asker = asker;
   listing.id = request.id;
-  listing.range = partition_range(Space::own, request.partition);
+  listing.range =
+      records_between(request.partition, {request.after.keyspace, request.after.key.view()}, {});
+  listing.walk_bytes_max = request.walk_bytes_max;
   listing.keys_max = std::min<size_t>(request.keys_max, limits::purge_keys_max);
   listing.deadline = deadline;
   listing.takes_record = [then](const Record& record) { return is_long_dead(record, then); };

@@ -68,7 +68,7 @@ void TreeAnswers::on(Asker asker, const msg::TreeLeaves& request, Instant) {
   }
   told.refilling = is_refilling(request.partition);
   told.in_doubt = core_.partitions.in_doubt;
-  told.streams = true;
+  told.streams = told.copies_tables = true;
   told.keys = tree->keys();
   answer_when_durable(asker, request, std::move(told));
 }
@@ -90,6 +90,7 @@ void TreeAnswers::on(Asker asker, const msg::LeafKeys& request, Instant deadline
   listing.keys_max = limits::repair_keys_per_page;
   if (request.keys_max > 0) listing.keys_max = std::min<size_t>(listing.keys_max, request.keys_max);
   listing.deadline = deadline;
+  listing.walk_bytes_max = request.walk_bytes_max;
   if (request.salvage) listing.salvages = request.partition;
   if (!request.all_leaves && !KV_PLANTED(list_equal_leaves)) {
     listing.takes_key = [leaves = request.leaves,

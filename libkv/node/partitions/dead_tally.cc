@@ -35,16 +35,17 @@ void DeadTally::changed(const PartitionKey& partition, const Record& before, con
   const auto was = death_of(before);
   const auto is = death_of(after);
   if (was == is) return;
+  if (was) add(partition, *was, -1);
+  if (is) add(partition, *is, 1);
+}
+
+void DeadTally::add(const PartitionKey& partition, WallTime death, int64_t count) {
   Partition& tally = partitions_[partition];
-  const auto add = [&tally](WallTime at, int64_t count) {
-    if (at <= tally.settled) {
-      tally.dead += count;
-    } else if ((tally.dying[at] += count) == 0) {
-      tally.dying.erase(at);
-    }
-  };
-  if (was) add(*was, -1);
-  if (is) add(*is, 1);
+  if (death <= tally.settled) {
+    tally.dead += count;
+  } else if ((tally.dying[death] += count) == 0) {
+    tally.dying.erase(death);
+  }
 }
 
 uint64_t DeadTally::dead(const PartitionKey& partition, WallTime now) {

@@ -25,6 +25,9 @@ class DeadTally {
 
   /// A record has taken another's place; either may be empty.
   void changed(const PartitionKey& partition, const Record& before, const Record& after);
+  /// Returns when the record counts as dead, if ever. Any thread may call it.
+  std::optional<WallTime> death_of(const Record& record) const;
+  void add(const PartitionKey& partition, WallTime death, int64_t count);
   uint64_t dead(const PartitionKey& partition, WallTime now);
   /// How many will be dead at `then`, which may lie ahead. It changes nothing.
   uint64_t dead_by(const PartitionKey& partition, WallTime then) const;
@@ -48,7 +51,6 @@ class DeadTally {
     WallTime long_clock_at{};
     std::map<WallTime, int64_t> dying;  ///< By when.
   };
-  std::optional<WallTime> death_of(const Record& record) const;
 
   const WallTime began_;
   std::map<PartitionKey, Partition> partitions_;

@@ -89,7 +89,7 @@ void Leaves::prefetch(const PartitionKey& key, Token token) const {
 Leaves::Change Leaves::plan(const PartitionKey& partition, KeyspaceId keyspace, Token token,
                             const std::optional<Hash128>& before,
                             const std::optional<Hash128>& after, WriteBatch* batch) const {
-  Change change{partition, MerkleTree::leaf_of(token, partition_bits_), {}};
+  Change change{partition, MerkleTree::leaf_of(token, partition_bits_), {}, token};
   if (after) change.difference += {leaf_hash(keyspace, token, *after), 1};
   if (before && !KV_PLANTED(leaf_keeps_the_old))
     change.difference -= {leaf_hash(keyspace, token, *before), 1};
@@ -103,10 +103,45 @@ Leaves::Change Leaves::plan(const PartitionKey& partition, KeyspaceId keyspace, 
 }
 
 void Leaves::changed(const Change& change) {
+  if (const auto ingest = ingests_.find(change.partition); ingest != ingests_.end())
+    ingest->second.insert(change.token);
   Partition* const found = find(change.partition);
   if (found == nullptr) return;
   Partition& partition = *found;
   partition.strikes_old_mark = partition.strikes_marks = false;
+  add_to_trees(partition, change);
+}
+
+Status Leaves::begin_ingest(const PartitionKey& partition) {
+  WriteBatch batch;
+  strike_leaf_marks(partition, &batch);
+  if (!KV_PLANTED(keep_leaf_mark_over_ingests)) KV_TRY(hooks_.apply(batch));
+  ingests_[partition] = {};
+  return {};
+}
+
+void Leaves::add_ingested(const Change& change) {
+  if (Partition* const found = find(change.partition)) add_to_trees(*found, change);
+}
+
+void Leaves::end_ingest(const PartitionKey& partition) {
+  Partition* const found = find(partition);
+  if (found != nullptr && !KV_PLANTED(keep_leaf_mark_over_ingests)) {
+    found->is_stored = false;
+    // An idle engine flushes the rows only if its memtable is not empty.
+    strike_marks(partition, found);
+  }
+  ingests_.erase(partition);
+}
+
+void Leaves::rebuild(const PartitionKey& partition) {
+  std::vector<PartitionKey> all;
+  for (const auto& [key, held] : partitions_) all.push_back(key);
+  partitions_.erase(partition);
+  set_partitions(partition_bits_, all);
+}
+
+void Leaves::add_to_trees(Partition& partition, const Change& change) {
   if (!KV_PLANTED(leaf_row_left_behind)) partition.stale.add(change.leaf);
   for (auto* tree : {&partition.tree, &partition.fresh}) {
     if (tree->has_value()) (*tree)->add(change.leaf, change.difference);
@@ -447,7 +482,7 @@ LeafRows::Changed Leaves::Stale::take(const MerkleTree& tree) {
 std::shared_ptr<const FlushRows> Leaves::rows_for_flush(Sequence last) {
   auto rows = std::make_shared<LeafRows>(last);
   for (auto& [key, partition] : partitions_) {
-    if (!partition.tree) continue;
+    if (!partition.tree || ingests_.contains(key)) continue;
     rows->add(key, partition.stale.take(*partition.tree));
     partition.is_stored = true;
     written_.insert(key);
@@ -459,7 +494,8 @@ std::shared_ptr<const FlushRows> Leaves::rows_for_flush(Sequence last) {
 bool Leaves::are_worth_a_flush() const {
   uint64_t keys = 0;
   for (const auto& [key, partition] : partitions_)
-    if (partition.tree && !partition.is_stored) keys += partition.tree->keys();
+    if (partition.tree && !partition.is_stored && !ingests_.contains(key))
+      keys += partition.tree->keys();
   return keys >= limits::leaves_worth_a_flush;
 }
 

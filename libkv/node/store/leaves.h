@@ -23,6 +23,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <unordered_set>
 #include <vector>
 
 #include "libkv/base/lane_tasks.h"
@@ -60,6 +61,7 @@ class Leaves {
     PartitionKey partition;
     uint32_t leaf = 0;
     LeafSum difference;
+    Token token = 0;
   };
   /// Adds to the write's batch what must be atomic with it. Absent: there was no record, or is none
   /// any more.
@@ -70,6 +72,20 @@ class Leaves {
   void prefetch(const PartitionKey& key, Token token) const;
   /// The batch was applied, and nothing else since the change was planned.
   void changed(const Change& change);
+
+  /// Call it when the engine begins to ingest a table of the partition. That changes the data
+  /// without a
+  /// flush, so the stored rows lose their mark until a flush after end_ingest(). Errors: those of
+  /// Engine::apply().
+  Status begin_ingest(const PartitionKey& partition);
+  /// The tokens of the keys that were written since then. They hide the table's records.
+  const std::unordered_set<Token>& written_during_ingest(const PartitionKey& partition) const {
+    return ingests_.at(partition);
+  }
+  void add_ingested(const Change& change);
+  void end_ingest(const PartitionKey& partition);
+  /// Computes the tree from the data again. REQUIRES: its rows have no mark.
+  void rebuild(const PartitionKey& partition);
 
   enum class State { unknown, building, ready, unreadable };
   State state(const PartitionKey& partition) const;
@@ -130,6 +146,7 @@ class Leaves {
   };
   struct UnflushedWalk;
   Partition* find(const PartitionKey& key) const;
+  static void add_to_trees(Partition& partition, const Change& change);
   void begin_reading();
   void begin_next();
   void begin_walk_over_rows(const PartitionKey& key);
@@ -159,6 +176,7 @@ class Leaves {
   std::vector<std::pair<PlacementId, std::vector<Partition*>>> by_number_;
   std::set<PartitionKey> written_;   // Flushes of this life have, or will have, rows of these.
   std::deque<PartitionKey> wanted_;  // To be walked, one after another.
+  std::map<PartitionKey, std::unordered_set<Token>> ingests_;
   bool running_ = false;
   uint64_t walks_ = 0;
   size_t ready_ = 0;

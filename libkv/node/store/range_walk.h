@@ -24,6 +24,7 @@ struct RangeWalk {
   /// What it walks over. Null: what there is when it begins.
   std::shared_ptr<const EngineSnapshot> snapshot;
   bool reverse = false;
+  Values values = Values::with_keys;  ///< Not `when_asked`.
   size_t slice_keys = 1;
   /// Off the loop, for each key in order. False ends the walk. An error ends it with this error.
   /// Must not touch what the loop uses, but for what it shares with `paused` alone.

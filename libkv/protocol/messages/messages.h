@@ -32,7 +32,8 @@ inline constexpr int kMessageNumber = 0;
   X(72, LeafKeysTold) X(73, Fetch) X(74, Fetched) X(75, OwedList) X(76, OwedTold)        \
   X(77, OwedPaid) X(78, MoveStatus) X(79, MoveStatusTold)                                \
   X(80, PurgeStatus) X(81, PurgeStatusTold) X(82, DeadKeys) X(83, Purge) X(84, Mend)     \
-  X(85, StreamPage) X(86, StreamPageTold) X(87, DropCopy)                                                \
+  X(85, StreamPage) X(86, StreamPageTold) X(87, DropCopy) X(88, CopyRead)                \
+  X(89, CopyPage) X(90, CopyWrite) X(91, CopyWritten)                                    \
   X(96, Heartbeats) X(97, MapPull) X(98, MapPush) X(99, Prepare) X(100, Promise)         \
   X(101, Accept) X(102, Accepted) X(103, Propose) X(104, Proposed) X(105, Watch)         \
   X(106, ViewTold) X(107, StartShown) X(108, StartJudged) X(109, StartVote)              \

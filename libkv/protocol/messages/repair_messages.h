@@ -104,12 +104,13 @@ struct TreeLeavesTold {
   std::vector<std::pair<uint32_t, uint64_t>> leaves;  ///< Those not zero, in order.
   bool refilling = false;                             ///< The copy lacks something that it had.
   uint8_t level = 0;  ///< That these are nodes of; 0: they are leaves, whatever was asked for.
-  std::string short_nodes;  ///< With TreeLeaves::salt: in place of `leaves`.
-  bool streams = false;     ///< It knows StreamPage and LeafKeys::all_leaves, and tells `keys`.
-  uint64_t keys = 0;        ///< Of the whole copy.
-  bool in_doubt = false;    ///< As in TreeRootsTold.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j)
-  static constexpr size_t kLaterFields = 6;
+  std::string short_nodes;     ///< With TreeLeaves::salt: in place of `leaves`.
+  bool streams = false;        ///< It knows StreamPage and LeafKeys::all_leaves, and tells `keys`.
+  uint64_t keys = 0;           ///< Of the whole copy.
+  bool in_doubt = false;       ///< As in TreeRootsTold.
+  bool copies_tables = false;  ///< It knows CopyRead and CopyWrite.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k)
+  static constexpr size_t kLaterFields = 7;
 };
 
 /// Keys and digests of some leaves, in key order from `after` (exclusive). Those that the asker
@@ -125,12 +126,13 @@ struct LeafKeys {
   uint32_t keys_max = 0;
   std::vector<uint64_t> held;  ///< The leaf_hash() of each key that the asker holds, up to `last`.
   KeyspaceId last_keyspace = 0;
-  std::string last;         ///< The last key to look at; 0 and empty: to the end.
-  uint64_t salt = 0;        ///< Not 0: `held` has short hashes (short_hash()).
-  bool all_leaves = false;  ///< In place of `leaves`.
-  bool salvage = false;     ///< Skip damaged blocks, and report them in LeafKeysTold::gaps.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n)
-  static constexpr size_t kLaterFields = 6;
+  std::string last;             ///< The last key to look at; 0 and empty: to the end.
+  uint64_t salt = 0;            ///< Not 0: `held` has short hashes (short_hash()).
+  bool all_leaves = false;      ///< In place of `leaves`.
+  bool salvage = false;         ///< Skip damaged blocks, and report them in LeafKeysTold::gaps.
+  uint64_t walk_bytes_max = 0;  ///< The page may end once so much has been read. 0: no bound.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o)
+  static constexpr size_t kLaterFields = 7;
 };
 struct KeyName {
   KeyspaceId keyspace = 0;
@@ -171,8 +173,11 @@ struct LeafKeysTold {
   std::vector<Gap> gaps;  ///< The damaged ranges within this page, and all lost ones.
   bool silent = false;    ///< The copy takes no part in rounds for linearizable keys.
   bool in_doubt = false;  ///< As in TreeRootsTold.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n)
-  static constexpr size_t kLaterFields = 8;
+  /// With `more`: the page reaches up to this key. If it is empty, the page ends at the last listed
+  /// key.
+  KeyName end;
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o)
+  static constexpr size_t kLaterFields = 9;
 };
 
 /// Whole records by key. Answered by Fetched, in the order asked for (absent ones empty).
@@ -230,6 +235,62 @@ struct StreamPageTold {
   KeyName end;           ///< With `more`: the page reaches up to this key.
   uint32_t clients = 0;  ///< Requests of clients that the node had in the last second.
   KV_FIELDS(a, b, c, d, e, f, g, h)
+};
+
+/// Asks for the next records of a partition, all of one keyspace. Answered by CopyPage.
+struct CopyRead {
+  using Told = struct CopyPage;
+  RequestId id = 0;
+  Epoch epoch = 0;
+  PartitionKey partition;
+  KeyName after, last;                      ///< As in StreamPage.
+  uint32_t records_max = 0, bytes_max = 0;  ///< The last record may exceed `bytes_max`.
+  bool hashes_only = false;
+  KV_FIELDS(a, b, c, d, e, f, g, h)
+};
+
+struct CopyPage {
+  RequestId id = 0;
+  Answer answer = Answer::ok;
+  Epoch epoch = 0;
+  Round round = 0;
+  SharedBytes
+      records;  ///< For each: the key and the encoded record, both preceded by a varint size.
+  uint64_t checksum = 0;  ///< hash64() of `records`.
+  uint32_t count = 0;
+  std::vector<uint64_t> hashes;  ///< In a cp keyspace: the leaf_hash() of each record.
+  bool silent = false;           ///< As in FetchedRecord.
+  KeyName end;                   ///< The page reaches up to this key.
+  bool more = false;
+  uint32_t slowdown =
+      0;  ///< The time that clients wait here, in percent of the usual; 0 without clients.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l)
+};
+
+/// Appends a page to the table that a filling or refilling replica is writing. Answered by
+/// CopyWritten.
+struct CopyWrite {
+  using Told = struct CopyWritten;
+  RequestId id = 0;
+  Epoch epoch = 0;
+  PartitionKey partition;
+  Round round = 0;
+  KeyspaceId keyspace = 0;
+  SharedBytes records;
+  uint64_t checksum = 0;
+  std::vector<uint64_t> unagreed;  ///< The sorted hashes of the records that must be left out.
+  bool begins = false;             ///< Discards the unfinished table of an earlier copy.
+  bool ends = false;               ///< The table is committed before the answer.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j)
+};
+
+struct CopyWritten {
+  RequestId id = 0;
+  Answer answer = Answer::ok;
+  Epoch epoch = 0;
+  KeyName resumes_after;  ///< The last key of the tables that earlier copies have added.
+  uint32_t slowdown = 0;  ///< As in CopyPage.
+  KV_FIELDS(a, b, c, d, e)
 };
 
 /// What a node owes: partitions whose copy at a member is to be made equal, and its own partitions
@@ -330,7 +391,10 @@ struct DeadKeys {
   Epoch epoch = 0;
   PartitionKey partition;
   uint32_t keys_max = 0;
-  KV_FIELDS(a, b, c, d)
+  KeyName after = {};           ///< Exclusive; 0 and empty: from the start.
+  uint64_t walk_bytes_max = 0;  ///< As in LeafKeys.
+  KV_FIELDS(a, b, c, d, e, f)
+  static constexpr size_t kLaterFields = 2;
 };
 
 /// Drops or trims these records where they are still the same. `epoch`: of the map that closed the

@@ -15,51 +15,6 @@ namespace kv {
 AntiEntropy::AntiEntropy(MemberNumber self, RepairRequestIds ids, Settings settings, uint64_t seed)
     : self_(self), ids_(ids), settings_(settings), random_(seed), damaged_(self, settings.damage) {}
 
-std::set<MemberNumber> AntiEntropy::other_slots(const PartitionKey& partition) const {
-  std::set<MemberNumber> members;
-  const PartitionRow* row = view_.map ? view_.map->row(partition) : nullptr;
-  if (row == nullptr) return members;
-  for (const Slot& slot : row->slots) {
-    members.insert(slot.owner);
-    if (slot.stage == SlotStage::read_new) members.insert(slot.successor);
-  }
-  members.erase(self_);
-  std::erase_if(members, [this](MemberNumber member) { return view_.map->is_dead(member); });
-  return members;
-}
-
-const Slot* AntiEntropy::filled_slot(const PartitionKey& partition) const {
-  const PartitionRow* row = view_.map ? view_.map->row(partition) : nullptr;
-  if (row == nullptr) return nullptr;
-  const auto slot = std::find_if(row->slots.begin(), row->slots.end(), [this](const Slot& each) {
-    return each.successor == self_ && each.stage == SlotStage::write_both;
-  });
-  return slot == row->slots.end() ? nullptr : &*slot;
-}
-
-std::set<MemberNumber> AntiEntropy::sources(const PartitionKey& partition) const {
-  const Slot* slot = filled_slot(partition);
-  if (slot == nullptr || view_.map->is_dead(slot->owner)) return other_slots(partition);
-  // An additional copy must have every write, or one more slot would lack it (raise_copies.h).
-  const bool is_additional = has_two_slots(*view_.map->row(partition), slot->owner);
-  if (is_additional && !KV_PLANTED(raise_from_one_copy) && !KV_PLANTED(raise_at_once))
-    return other_slots(partition);
-  return {slot->owner};
-}
-
-std::map<MemberNumber, std::vector<PartitionKey>> AntiEntropy::shared() const {
-  std::map<MemberNumber, std::vector<PartitionKey>> by_peer;
-  if (!view_.map) return by_peer;
-  for (const Placement& placement : view_.map->placements) {
-    for (PartitionId p = 0; p < placement.table.size(); ++p) {
-      const PartitionKey partition{placement.id, p};
-      if (!is_slot(partition) || filled_slot(partition) != nullptr) continue;
-      for (const MemberNumber peer : other_slots(partition)) by_peer[peer].push_back(partition);
-    }
-  }
-  return by_peer;
-}
-
 // Proofs of equality by an earlier row may concern other members.
 void AntiEntropy::forget_changed_rows(const View& next) {
   const auto has_changed = [&](const PartitionKey& partition) {
@@ -67,7 +22,7 @@ void AntiEntropy::forget_changed_rows(const View& next) {
     const PartitionRow* after = next.map ? next.map->row(partition) : nullptr;
     return before == nullptr || after == nullptr || before->changed != after->changed;
   };
-  std::erase_if(refilling_, [&](const auto& entry) { return has_changed(entry.first); });
+  refills_.forget_if(has_changed);
   std::erase_if(doubts_, [&](const auto& entry) { return has_changed(entry.first.partition); });
 }
 
@@ -97,7 +52,7 @@ void AntiEntropy::on_tick(Instant now, RepairActions* actions) {
     const Instant since = std::max(each.second.asked, transfers_.busy_until(each.first));
     return now - since > settings_.answer_timeout;
   });
-  for (const auto& [peer, partitions] : shared()) {
+  for (const auto& [peer, partitions] : peers_.shared()) {
     if (!view_.is_up(peer, DaemonKind::node) || comparing_.count(peer) != 0) continue;
     Instant& at = compare_at_[peer];
     if (now < at) {
@@ -123,11 +78,11 @@ void AntiEntropy::on_transfers(const Transfers& transfers) {
   for (const Running& running : running_) tell_of_links(running.task, *running.exchange);
 }
 
-void AntiEntropy::tell_of_links(const Task& task, PartitionExchange& exchange) const {
+void AntiEntropy::tell_of_links(const RepairTask& task, PartitionExchange& exchange) const {
   exchange.on_transfers(transfers_);
   // The peer compares only with copies that count, and a refill must end with both being equal.
-  const bool peer_compares = task.one == self_ && !refilling_.contains(task.partition) &&
-                             filled_slot(task.partition) == nullptr &&
+  const bool peer_compares = task.one == self_ && !refills_.contains(task.partition) &&
+                             peers_.filled_slot(task.partition) == nullptr &&
                              view_.is_up(task.other, DaemonKind::repair);
   exchange.let_peer_fetch(peer_compares && transfers_.of(task.other).bytes_per_second != 0);
 }
@@ -147,35 +102,21 @@ void AntiEntropy::ask_owed(Instant now, RepairActions* actions) {
 }
 
 void AntiEntropy::on_owed(const msg::OwedTold& answer, Instant now, RepairActions* actions) {
-  if (answer.id != owed_id_) return on_consents(answer, now, actions);
+  if (answer.id != owed_id_) {
+    for (const RepairTask& task : refills_.on_consents(answer, actions)) enqueue(task, true);
+    return pump(now, actions);
+  }
   owed_id_ = 0;
   if (answer.answer != Answer::ok) return;
   note_losses(answer, now);
-  std::map<Pair, Debt> debts;
-  for (const msg::OwedRepair& owed : answer.owed) {
-    const Pair pair{owed.partition, owed.member};
-    const auto known = debts_.find(pair);
-    const bool same = known != debts_.end() && known->second.mark == owed.mark;
-    debts[pair] = {owed.mark, same ? known->second.since : now};
-    if (!KV_PLANTED(leave_debts_to_the_schedule)) enqueue_debt(pair, debts[pair].since);
-  }
-  debts_ = std::move(debts);
-  std::map<PartitionKey, Instant> refilling;
-  for (const PartitionKey& partition : answer.refilling) {
-    const auto known = refilling_.find(partition);
-    refilling[partition] = known != refilling_.end() ? known->second : now;
-    if (view_.map && view_.map->moves_paused && filled_slot(partition) != nullptr) continue;
-    for (const MemberNumber peer : sources(partition)) {
-      const Task task{partition, self_, peer};
-      if (!is_level_since(task, refilling[partition])) enqueue(task, true);
-    }
-  }
-  refilling_ = std::move(refilling);
-  std::erase_if(refills_begun_, [this](const auto& each) { return !refilling_.contains(each); });
+  for (const RepairTask& task : debts_.on_listed(answer.owed, now))
+    if (!KV_PLANTED(leave_debts_to_the_schedule)) enqueue(task, true);
+  for (const RepairTask& task : refills_.on_listed(answer, now)) enqueue(task, true);
+  std::erase_if(refills_begun_, [this](const auto& each) { return !refills_.contains(each); });
   // What a comparison of roots has found equal meanwhile needs no exchange, and is told here.
   for (const msg::OwedRepair& owed : answer.owed) pay_debts(owed.partition, actions);
-  for (const PartitionKey& partition : answer.refilling) tell_if_level(partition, actions);
-  ask_for_consents(now, actions);
+  for (const PartitionKey& partition : answer.refilling) refills_.tell_if_level(partition, actions);
+  refills_.ask_for_consents(now, transfers_, settings_.answer_timeout, actions);
   damaged_.set(answer.damaged, now);
   look_after_damage(now, actions);
   pump(now, actions);
@@ -183,61 +124,14 @@ void AntiEntropy::on_owed(const msg::OwedTold& answer, Instant now, RepairAction
 
 void AntiEntropy::note_losses(const msg::OwedTold& answer, Instant now) {
   // The node may have another directory now, of which earlier comparisons say nothing.
-  if (std::exchange(life_, answer.life) != answer.life) {
-    refilling_.clear();
+  if (refills_.life() != answer.life) {
     debts_.clear();
     damaged_.set({}, now);
   }
-  incomplete_ = {answer.incomplete.begin(), answer.incomplete.end()};
-  accepted_ = {answer.accepted.begin(), answer.accepted.end()};
   outdated_ = {answer.outdated.begin(), answer.outdated.end()};
   if (outdated_.empty()) return;
   for (auto& [peer, at] : compare_at_) at = now;
   wake_ = now;
-}
-
-void AntiEntropy::ask_for_consents(Instant now, RepairActions* actions) {
-  std::erase_if(consent_at_,
-                [this](const auto& each) { return !accepted_.contains(each.first.first); });
-  std::erase_if(consent_queries_, [&](const auto& each) {
-    const Instant since = std::max(each.second.asked, transfers_.busy_until(each.first));
-    return now - since > settings_.answer_timeout;
-  });
-  std::map<MemberNumber, std::vector<PartitionKey>> wanted;
-  for (const auto& [partition, since] : refilling_) {
-    if (!accepted_.contains(partition) || !is_level_with_all(partition, since)) continue;
-    for (const MemberNumber peer : sources(partition))
-      if (!is_covered_by_consent({partition, peer}, since)) wanted[peer].push_back(partition);
-  }
-  for (auto& [peer, partitions] : wanted) {
-    if (consent_queries_.contains(peer)) continue;
-    const msg::RequestId id = ids_.next();
-    consent_queries_[peer] = {id, now, std::move(partitions)};
-    actions->sends.push_back({peer, msg::OwedList{id}});
-  }
-}
-
-void AntiEntropy::on_consents(const msg::OwedTold& answer, Instant now, RepairActions* actions) {
-  const auto found = std::ranges::find_if(
-      consent_queries_, [&answer](const auto& each) { return each.second.id == answer.id; });
-  if (found == consent_queries_.end()) return;
-  const MemberNumber peer = found->first;
-  const ConsentQuery query = std::move(found->second);
-  consent_queries_.erase(found);
-  if (answer.answer != Answer::ok) return;
-  const std::set<PartitionKey> accepted(answer.accepted.begin(), answer.accepted.end());
-  std::set<PartitionKey> not_whole(answer.incomplete.begin(), answer.incomplete.end());
-  not_whole.insert(answer.damaged.begin(), answer.damaged.end());
-  for (const PartitionKey& partition : query.partitions) {
-    if (accepted.contains(partition)) {
-      consent_at_[{partition, peer}] = query.asked;
-      tell_if_level(partition, actions);
-    } else if (!not_whole.contains(partition)) {
-      // The peer's refill has ended meanwhile. Another exchange shows that it is whole.
-      enqueue({partition, self_, peer}, true);
-    }
-  }
-  pump(now, actions);
 }
 
 void AntiEntropy::compare_with(MemberNumber peer, const std::vector<PartitionKey>& partitions,
@@ -302,39 +196,21 @@ void AntiEntropy::finish_comparison(MemberNumber peer, RepairActions* actions) {
     }
     if (theirs->second == root) {
       if (comparison.in_doubt) continue;
-      equal_at_[{partition, self_, peer}] = comparison.asked;
+      proofs_.equal_at[{partition, self_, peer}] = comparison.asked;
       if (!comparison.refilling.contains(partition))
-        whole_at_[{partition, peer}] = comparison.asked;
+        proofs_.whole_at[{partition, peer}] = comparison.asked;
       doubts_.erase({partition, self_, peer});
       continue;
     }
     // The node lists a refill a moment after its roots show it. Far sources wait for that list.
-    const Task task{partition, self_, peer};
+    const RepairTask task{partition, self_, peer};
     const bool is_unlisted =
-        comparison.own_refilling.contains(partition) && !refilling_.contains(partition);
-    if (!is_unlisted || !has_nearer_source(task)) enqueue(task, false);
+        comparison.own_refilling.contains(partition) && !refills_.contains(partition);
+    if (!is_unlisted || !peers_.has_nearer_source(task)) enqueue(task, false);
   }
 }
 
-bool AntiEntropy::is_slot(const PartitionKey& partition) const {
-  const PartitionRow* row = view_.map ? view_.map->row(partition) : nullptr;
-  return row != nullptr && std::any_of(row->slots.begin(), row->slots.end(), [&](const Slot& slot) {
-           return slot.owner == self_ || slot.successor == self_;
-         });
-}
-
-/// The comparisons that pay a debt: with the own copy, or, having none, with every other slot's.
-void AntiEntropy::enqueue_debt(const Pair& debt, Instant since) {
-  const auto& [partition, owed_to] = debt;
-  if (filled_slot(partition) != nullptr) return;  // Once it is level it can help.
-  if (is_slot(partition)) return enqueue({partition, self_, owed_to}, true);
-  for (const MemberNumber member : other_slots(partition)) {
-    const Task task{partition, member, owed_to};
-    if (member != owed_to && !is_equal_since(task, since)) enqueue(task, true);
-  }
-}
-
-void AntiEntropy::enqueue(const Task& task, bool urgent) {
+void AntiEntropy::enqueue(const RepairTask& task, bool urgent) {
   for (const Running& running : running_)
     if (running.task == task) return;
   if (!queued_.insert(task).second) return;
@@ -355,62 +231,33 @@ PartitionExchange::Slots AntiEntropy::slots_of(const PartitionKey& partition) co
   }
   slots.fillers = std::max<size_t>(fillers_, 1);
   slots.majority = majority_of(view_.map->row(partition)->slots);
-  slots.loss_is_accepted = accepted_.contains(partition);
+  slots.loss_is_accepted = refills_.has_consent(partition);
   return slots;
 }
 
 /// The peer's copy refills, and its own kv-repair or that of a nearer source sees to it.
-bool AntiEntropy::is_left_to_peer(const Task& task) const {
+bool AntiEntropy::is_left_to_peer(const RepairTask& task) const {
   const bool is_own_whole =
-      refilling_.count(task.partition) == 0 && filled_slot(task.partition) == nullptr;
+      !refills_.contains(task.partition) && peers_.filled_slot(task.partition) == nullptr;
   if (task.one != self_ || !is_own_whole || damaged_.contains(task.partition) ||
       !refill_themselves_.contains({task.partition, task.other}))
     return false;
-  return std::ranges::any_of(other_slots(task.partition), [&](MemberNumber member) {
-    const bool is_nearer =
-        member == task.other || distance(member, task.other) < distance(self_, task.other);
+  return std::ranges::any_of(peers_.other_slots(task.partition), [&](MemberNumber member) {
+    const bool is_nearer = member == task.other ||
+                           peers_.distance(member, task.other) < peers_.distance(self_, task.other);
     return is_nearer && view_.is_up(member, DaemonKind::node) &&
            view_.is_up(member, DaemonKind::repair);
   });
 }
 
-/// 0 within a rack, 1 within a data centre, else 2.
-int AntiEntropy::distance(MemberNumber a, MemberNumber b) const {
-  const MemberInfo *one = view_.map->member(a), *other = view_.map->member(b);
-  if (one == nullptr || other == nullptr || one->labels.dc != other->labels.dc) return 2;
-  return one->labels.rack != other->labels.rack ? 1 : 0;
-}
-
-/// True if the copy refills, and that was first listed a moment ago.
-bool AntiEntropy::has_just_begun(const PartitionKey& partition, Instant now) const {
-  const auto since = refilling_.find(partition);
-  return since != refilling_.end() && now - since->second < settings_.near_source_wait;
-}
-
-/// True if a source that is nearer than the task's peer is up, or only suspected: a kv-gossip that
-/// has just started suspects all members that it has not heard yet.
-bool AntiEntropy::has_nearer_source(const Task& task) const {
-  return std::ranges::any_of(sources(task.partition), [&](MemberNumber source) {
-    const auto seen = view_.liveness.find(source);
-    const bool is_suspected =
-        seen != view_.liveness.end() && seen->second.liveness == Liveness::suspect;
-    return distance(self_, source) < distance(self_, task.other) &&
-           (is_suspected || view_.is_up(source, DaemonKind::node));
-  });
-}
-
-bool AntiEntropy::is_between_dcs(const Task& task) const {
-  const MemberInfo *one = view_.map->member(task.one), *other = view_.map->member(task.other);
-  return one != nullptr && other != nullptr && one->labels.dc != other->labels.dc;
-}
-
 /// True if the copy has not begun to refill, and a source in the own rack or data centre is to
 /// come.
-bool AntiEntropy::waits_for_nearer(const Task& task, Instant now) const {
-  if (!refilling_.contains(task.partition) || refills_begun_.contains(task.partition)) return false;
-  if (has_just_begun(task.partition, now)) return has_nearer_source(task);
-  return std::ranges::any_of(sources(task.partition), [&](MemberNumber source) {
-    return distance(self_, source) < distance(self_, task.other) &&
+bool AntiEntropy::waits_for_nearer(const RepairTask& task, Instant now) const {
+  if (!refills_.contains(task.partition) || refills_begun_.contains(task.partition)) return false;
+  if (refills_.began_after(task.partition, now - settings_.near_source_wait))
+    return peers_.has_nearer_source(task);
+  return std::ranges::any_of(peers_.sources(task.partition), [&](MemberNumber source) {
+    return peers_.distance(self_, source) < peers_.distance(self_, task.other) &&
            view_.is_up(source, DaemonKind::node) &&
            queued_.contains({task.partition, self_, source});
   });
@@ -427,7 +274,7 @@ void AntiEntropy::pump(Instant now, RepairActions* actions) {
   if (running_.size() >= most) return;
   for (size_t tries = queue_.size(); tries > 0 && running_.size() < settings_.exchanges.max;
        --tries) {
-    const Task task = queue_.front();
+    const RepairTask task = queue_.front();
     queue_.pop_front();
     const size_t at_once = std::min(pace_of(task.one).window(), pace_of(task.other).window());
     // A second source has little to add once the first is through.
@@ -442,7 +289,8 @@ void AntiEntropy::pump(Instant now, RepairActions* actions) {
     // A peer that is away is compared again when it returns; a debt is listed again.
     if (!view_.is_up(task.one, DaemonKind::node) || !view_.is_up(task.other, DaemonKind::node))
       continue;
-    if (other_slots(task.partition).count(task.other) == 0 || is_left_to_peer(task)) continue;
+    if (peers_.other_slots(task.partition).count(task.other) == 0 || is_left_to_peer(task))
+      continue;
     // Another first look would postpone the second, and frequent ones would prevent it.
     const auto doubt = doubts_.find(task);
     if (doubt != doubts_.end() && now < doubt->second.look_at && !lacks_something(task)) continue;
@@ -451,10 +299,10 @@ void AntiEntropy::pump(Instant now, RepairActions* actions) {
 }
 
 /// Returns true if more than the trees tells that one of the copies lacks something.
-bool AntiEntropy::lacks_something(const Task& task) const {
+bool AntiEntropy::lacks_something(const RepairTask& task) const {
   const auto& [partition, one, other] = task;
-  return one != self_ || refilling_.count(partition) != 0 || filled_slot(partition) != nullptr ||
-         debts_.count({partition, other}) != 0 || refill_themselves_.count({partition, other}) != 0;
+  return one != self_ || refills_.contains(partition) || peers_.filled_slot(partition) != nullptr ||
+         debts_.contains({partition, other}) || refill_themselves_.count({partition, other}) != 0;
 }
 
 void AntiEntropy::look_again_if_due(Instant now) {
@@ -473,13 +321,14 @@ bool AntiEntropy::refills_beside_full_disk(const PartitionKey& partition) const 
     const auto seen = view_.liveness.find(member);
     return seen != view_.liveness.end() && (seen->second.daemons_up & kNodeIsFull) != 0;
   };
-  return incomplete_.contains(partition) && refilling_.contains(partition) &&
-         filled_slot(partition) == nullptr && std::ranges::any_of(other_slots(partition), is_full);
+  return refills_.has_lost_data(partition) && refills_.contains(partition) &&
+         peers_.filled_slot(partition) == nullptr &&
+         std::ranges::any_of(peers_.other_slots(partition), is_full);
 }
 
-void AntiEntropy::begin(const Task& task, Instant now, RepairActions* actions) {
+void AntiEntropy::begin(const RepairTask& task, Instant now, RepairActions* actions) {
   ++counters_.exchanges;
-  if (refilling_.contains(task.partition)) refills_begun_.insert(task.partition);
+  if (refills_.contains(task.partition)) refills_begun_.insert(task.partition);
   auto exchange =
       std::make_unique<PartitionExchange>(task.partition, task.one, task.other, view_.epoch(),
                                           slots_of(task.partition), &ids_, settings_.exchange, now);
@@ -498,6 +347,7 @@ void AntiEntropy::begin(const Task& task, Instant now, RepairActions* actions) {
   tell_of_links(task, *exchange);
   if (task.one == self_ && refills_beside_full_disk(task.partition))
     exchange->refill_without_rounds();
+  exchange->copy_tables_at(&copy_pace_);
   exchange->start(actions);
   running_.push_back({std::move(exchange), task, began});
 }
@@ -558,16 +408,17 @@ void AntiEntropy::reap(Instant now, RepairActions* actions) {
     running_.erase(running_.begin() + static_cast<std::ptrdiff_t>(i));
     counters_.records_moved += ended.exchange->records_moved();
     counters_.records_streamed += ended.exchange->records_streamed();
-    if (is_between_dcs(ended.task))
+    if (peers_.is_between_dcs(ended.task))
       counters_.records_moved_between_dcs += ended.exchange->records_moved();
     counters_.bytes_moved += ended.exchange->bytes_moved();
     if (ended.exchange->state() == PartitionExchange::State::failed) {
       ++counters_.failed;
-      if (has_just_begun(ended.task.partition, now)) refills_begun_.erase(ended.task.partition);
+      if (refills_.began_after(ended.task.partition, now - settings_.near_source_wait))
+        refills_begun_.erase(ended.task.partition);
       pace_of(ended.task.other).on_failure();
       const PartitionExchange& failed = *ended.exchange;
       if (failed.only_lacks_agreement() && !failed.met_doubt() && !failed.is_partial())
-        caught_up_[ended.task] = {ended.began, !failed.peer_refills()};
+        proofs_.caught_up[ended.task] = {ended.began, !failed.peer_refills()};
       // The kv-node then tries to mend it, and reports that it cannot.
       if (ended.task.one == self_ && ended.exchange->cannot_skip_own_damage()) {
         damaged_.note_salvage(ended.task.partition, ended.task.other,
@@ -586,14 +437,15 @@ void AntiEntropy::reap(Instant now, RepairActions* actions) {
       continue;
     }
     // A peer that refills lacks records, so a copy that is equal to it may lack them, too.
-    const bool fills = filled_slot(ended.task.partition) != nullptr;
+    const bool fills = peers_.filled_slot(ended.task.partition) != nullptr;
     if (fills && ended.exchange->peer_refills() && !KV_PLANTED(fill_from_a_part)) continue;
     if (ended.exchange->met_doubt() || ended.exchange->is_partial()) continue;
-    (ended.exchange->leaves_peer_behind() ? taken_at_ : equal_at_)[ended.task] = ended.began;
+    (ended.exchange->leaves_peer_behind() ? proofs_.taken_at : proofs_.equal_at)[ended.task] =
+        ended.began;
     if (ended.task.one == self_ && !ended.exchange->peer_refills())
-      whole_at_[{ended.task.partition, ended.task.other}] = ended.began;
+      proofs_.whole_at[{ended.task.partition, ended.task.other}] = ended.began;
     pay_debts(ended.task.partition, actions);
-    tell_if_level(ended.task.partition, actions);
+    refills_.tell_if_level(ended.task.partition, actions);
   }
   pump(now, actions);
 }
@@ -609,17 +461,17 @@ void AntiEntropy::note_salvage(const Running& ended, Instant now, RepairActions*
                          .overlaps = exchange.peer_lacks_own_damaged_range(),
                          .is_behind = exchange.leaves_peer_behind()},
                         now);
-  if (filled_slot(partition) != nullptr || damaged_.contains(partition)) return;
-  taken_at_[ended.task] = ended.began;
+  if (peers_.filled_slot(partition) != nullptr || damaged_.contains(partition)) return;
+  proofs_.taken_at[ended.task] = ended.began;
   if (!exchange.peer_refills() &&
       (!exchange.peer_is_damaged_in_own_gap() || KV_PLANTED(trust_damaged_copies)))
-    whole_at_[{partition, other}] = ended.began;
-  tell_if_level(partition, actions);
+    proofs_.whole_at[{partition, other}] = ended.began;
+  refills_.tell_if_level(partition, actions);
 }
 
 void AntiEntropy::look_after_damage(Instant now, RepairActions* actions) {
   for (const PartitionKey& partition : damaged_.list()) {
-    const std::set<MemberNumber> others = sources(partition);
+    const std::set<MemberNumber> others = peers_.sources(partition);
     if (damaged_.may_mend(partition, others, now)) {
       const msg::RequestId id = ids_.next();
       damaged_.note_asked(partition, id, now);
@@ -634,7 +486,7 @@ void AntiEntropy::look_after_damage(Instant now, RepairActions* actions) {
 std::vector<PartitionKey> AntiEntropy::beyond_repair() const {
   std::vector<PartitionKey> partitions = damaged_.list();
   std::erase_if(partitions, [this](const PartitionKey& partition) {
-    return !damaged_.is_beyond_repair(partition, sources(partition));
+    return !damaged_.is_beyond_repair(partition, peers_.sources(partition));
   });
   return partitions;
 }
@@ -644,136 +496,30 @@ void AntiEntropy::on_done(const msg::Done& answer, Instant now) {
   if (answer.answer == Answer::busy) damaged_.note_busy(answer.id, now);
 }
 
-/// True if the copy has all that the peer could read at that time.
-bool AntiEntropy::is_level_since(const Task& task, Instant since) const {
-  const auto taken = taken_at_.find(task);
-  return is_equal_since(task, since) || (taken != taken_at_.end() && taken->second >= since);
-}
-
-bool AntiEntropy::is_equal_since(const Task& task, Instant since) const {
-  const auto equal = equal_at_.find(task);
-  return equal != equal_at_.end() && equal->second >= since;
-}
-
 void AntiEntropy::pay_debts(const PartitionKey& partition, RepairActions* actions) {
-  const bool own = is_slot(partition);
-  msg::OwedPaid paid;
-  for (auto it = debts_.lower_bound({partition, 0});
-       it != debts_.end() && it->first.first == partition;) {
-    const MemberNumber owed_to = it->first.second;
-    const Instant since = it->second.since;
-    bool equal = true;
-    if (own) {
-      equal = is_equal_since({partition, self_, owed_to}, since);
-    } else {
-      for (const MemberNumber member : other_slots(partition))
-        equal = equal && (member == owed_to || is_equal_since({partition, member, owed_to}, since));
-    }
-    if (equal) paid.paid.push_back({partition, owed_to, it->second.mark});
-    it = equal ? debts_.erase(it) : std::next(it);
-  }
-  if (paid.paid.empty()) return;
-  counters_.debts_paid += paid.paid.size();
-  paid.id = ids_.next();
-  paid.epoch = view_.epoch();
-  paid.life = life_;
-  actions->sends.push_back({self_, std::move(paid)});
-}
-
-bool AntiEntropy::needs_whole_source(const PartitionKey& partition) const {
-  const Placement* placement = view_.map ? view_.map->placement(partition.placement) : nullptr;
-  return incomplete_.contains(partition) && filled_slot(partition) == nullptr &&
-         placement != nullptr && is_used(*view_.map, *placement) && !KV_PLANTED(hide_losses);
-}
-
-/// One whole source is enough, unless the copies that are dead or have lost data form a write
-/// quorum of a cp or strict keyspace: they may have acknowledged writes that no other copy has.
-bool AntiEntropy::has_whole_sources(const PartitionKey& partition, Instant since) const {
-  const std::vector<Slot>& slots = view_.map->row(partition)->slots;
-  std::set<MemberNumber> whole = other_slots(partition);
-  std::erase_if(whole, [&](MemberNumber member) {
-    return !is_whole_since({partition, member}, since);
-  });
-  if (whole.empty()) return false;
-  if (KV_PLANTED(let_the_dead_excuse_losses) && slots_of(partition).lost > 0) return true;
-  return std::ranges::none_of(view_.map->keyspaces, [&](const Keyspace& keyspace) {
-    return keyspace.placement == partition.placement &&
-           (keyspace.strict || keyspace.kind == KeyspaceKind::cp) &&
-           is_quorum_lost(*view_.map, keyspace, slots, whole);
-  });
-}
-
-bool AntiEntropy::is_whole_since(const Pair& copy, Instant since) const {
-  const auto at = whole_at_.find(copy);
-  return at != whole_at_.end() && at->second >= since;
-}
-
-bool AntiEntropy::is_covered_by_consent(const Pair& copy, Instant since) const {
-  const auto at = consent_at_.find(copy);
-  return is_whole_since(copy, since) || (at != consent_at_.end() && at->second >= since) ||
-         KV_PLANTED(consent_covers_later_losses);
-}
-
-bool AntiEntropy::is_loss_accepted(const PartitionKey& partition, Instant since) const {
-  return accepted_.contains(partition) &&
-         std::ranges::all_of(sources(partition), [&](MemberNumber peer) {
-           return is_covered_by_consent({partition, peer}, since);
-         });
-}
-
-/// All other slots count, not only those that are up: an acknowledged write may be on any W-1 of
-/// them. A successor's copy only has to be what the owner's is.
-bool AntiEntropy::is_level_with_all(const PartitionKey& partition, Instant since) const {
-  return std::ranges::all_of(sources(partition), [&](MemberNumber peer) {
-    return is_level_since({partition, self_, peer}, since);
-  });
-}
-
-/// True if the refill would end but for cp and strict keyspaces.
-bool AntiEntropy::has_caught_up(const PartitionKey& partition, Instant since) const {
-  bool has_source = false;
-  for (const MemberNumber peer : sources(partition)) {
-    const auto found = caught_up_.find({partition, self_, peer});
-    const bool is_recent = found != caught_up_.end() && found->second.began >= since;
-    if (!is_recent && !is_level_since({partition, self_, peer}, since)) return false;
-    has_source = has_source || is_whole_since({partition, peer}, since) ||
-                 (is_recent && found->second.peer_is_whole);
-  }
-  return has_source;
-}
-
-void AntiEntropy::tell_if_level(const PartitionKey& partition, RepairActions* actions) {
-  const auto refilling = refilling_.find(partition);
-  if (refilling == refilling_.end()) return;
-  const Instant since = refilling->second;
-  const bool needs_source = needs_whole_source(partition) && !is_loss_accepted(partition, since);
-  const bool ends =
-      is_level_with_all(partition, since) && (!needs_source || has_whole_sources(partition, since));
-  if (!ends && !(needs_source && has_caught_up(partition, since))) return;
-  msg::OwedPaid level;
-  level.life = life_;
-  level.id = ids_.next();
-  level.epoch = view_.epoch();
-  (ends ? level.level : level.caught_up).push_back(partition);
-  actions->sends.push_back({self_, std::move(level)});
-  if (ends) refilling_.erase(refilling);
+  std::vector<msg::OwedRepair> paid = debts_.take_paid(partition);
+  if (paid.empty()) return;
+  counters_.debts_paid += paid.size();
+  actions->sends.push_back(
+      {self_, msg::OwedPaid{ids_.next(), view_.epoch(), std::move(paid), {}, refills_.life(), {}}});
 }
 
 size_t AntiEntropy::shared_partitions() const {
   std::set<PartitionKey> all;
-  for (const auto& [peer, partitions] : shared()) all.insert(partitions.begin(), partitions.end());
+  for (const auto& [peer, partitions] : peers_.shared())
+    all.insert(partitions.begin(), partitions.end());
   return all.size();
 }
 
 std::map<PartitionKey, Instant> AntiEntropy::proven_equal() const {
   std::map<PartitionKey, Instant> proven;
-  for (const auto& [peer, partitions] : shared()) {
+  for (const auto& [peer, partitions] : peers_.shared()) {
     for (const PartitionKey& partition : partitions) {
       Instant oldest = Instant::max();
       bool all = true;
-      for (const MemberNumber other : other_slots(partition)) {
-        const auto equal = equal_at_.find({partition, self_, other});
-        if (equal == equal_at_.end()) {
+      for (const MemberNumber other : peers_.other_slots(partition)) {
+        const auto equal = proofs_.equal_at.find({partition, self_, other});
+        if (equal == proofs_.equal_at.end()) {
           all = false;
         } else {
           const bool replaces = KV_PLANTED(prove_with_the_last);

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 
 #include "libkv/base/planted.h"
 #include "libkv/base/time.h"
@@ -56,5 +57,35 @@ inline Duration rest_after(Duration step, uint32_t clients, size_t fillers = 1) 
   if (!serves_clients(clients) || KV_PLANTED(repair_without_rest)) return Duration::zero();
   return std::min<Duration>(step * 4 * fillers, 2s);
 }
+
+/// The pace of a member's table copies. They speed up while the clients of all kv-nodes involved
+/// wait little longer than usual, and slow down otherwise. They always work for a fifth of the
+/// time.
+class CopyPace {
+ public:
+  /// `percent`: as in msg::CopyPage.
+  void on_slowdown(uint32_t percent, Instant now) {
+    worst_ = std::max(worst_, percent);
+    if (now < next_change_) return;
+    next_change_ = now + 200ms;
+    const uint32_t worst = std::exchange(worst_, 0);
+    if (worst > kSlowdownMax && !KV_PLANTED(copy_without_rest)) {
+      rest_quarters_ = std::min(2 * rest_quarters_ + 1, kRestQuartersMax);
+    } else {
+      rest_quarters_ = worst == 0 ? 0 : std::max(rest_quarters_ - 1, 0);
+    }
+  }
+  bool rests() const { return rest_quarters_ > 0; }
+  Duration rest_after(Duration step) const {
+    return std::min<Duration>(step * rest_quarters_ / 4, 2s);
+  }
+
+ private:
+  static constexpr uint32_t kSlowdownMax = 150;
+  static constexpr int kRestQuartersMax = 16;
+  int rest_quarters_ = 0;  // Of a step's duration.
+  uint32_t worst_ = 0;
+  Instant next_change_{};
+};
 
 }  // namespace kv

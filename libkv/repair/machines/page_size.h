@@ -16,6 +16,7 @@ class PageSize {
  public:
   /// Without this call, or with a link of which nothing was measured, all pages are full.
   void set_link(const MemberLink& link) { link_ = link; }
+  bool is_link_slow() const { return link_.bytes_per_second != 0; }
   void on_page(uint64_t records, uint64_t bytes) {
     page_bytes_ = bytes + records * kRecordOverheadBytes;
     record_bytes_ = records > 0 ? page_bytes_ / records : kRecordOverheadBytes;

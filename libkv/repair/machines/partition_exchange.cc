@@ -79,11 +79,13 @@ PartitionExchange::Side* PartitionExchange::answered(msg::RequestId id, Instant 
 }
 
 Instant PartitionExchange::next_wake() const {
+  if (copy_ && !copy_->has_ended()) return copy_->next_wake();
   if (stream_ && stream_->rests_until()) return *stream_->rests_until();
   return rests_until_.value_or(Instant::max());
 }
 
 void PartitionExchange::on_tick(Instant now, RepairActions* actions) {
+  if (copy_ && copy_->on_tick(now, actions)) last_answer_ = now;
   if (stream_ && stream_->rests_until()) {
     stream_->on_tick(now, actions);
     return after_stream_step(now, actions);
@@ -112,10 +114,15 @@ void PartitionExchange::on_transfers(const Transfers& transfers) {
   const MemberLink& slowest = is_own_slower ? own : peers;
   page_size_.set_link(slowest);
   if (stream_) stream_->set_link(slowest);
+  if (!copy_ || copy_->has_ended()) return;
+  copy_->set_link(slowest);
+  for (const Side& side : sides_)
+    busy_until_ = std::max(busy_until_, transfers.busy_until(side.member));
 }
 
 void PartitionExchange::on_leaves(const msg::TreeLeavesTold& answer, Instant now,
                                   RepairActions* actions) {
+  if (copy_ && copy_->awaits(answer.id)) return on_copy(answer, now, actions);
   Side* side = answered(answer.id, now);
   if (side == nullptr) return;
   if (answer.answer == Answer::corrupt) {
@@ -241,6 +248,16 @@ bool PartitionExchange::begin_stream(RepairActions* actions) {
   if (stream_ || level_ != 1 || !own.streams || !peers.streams) return false;
   if (own.keys + std::max(settings_.stream_from, peers.keys / kLackedShare) > peers.keys)
     return false;
+  if (!copy_ && copy_pace_ != nullptr && own.copies_tables && peers.copies_tables &&
+      settings_.records_per_copied_page > 0) {
+    copy_
+        .emplace(TableCopy::Plan{partition_, peer_, sides_[0].member, epoch_, slots_.owners,
+                                 slots_.majority, settings_.records_per_copied_page,
+                                 own.keys > peers.keys / 2},
+                 ids_, copy_pace_, page_size_)
+        .start(actions);
+    return true;
+  }
   stream_.emplace(
       PartitionStream::Course{partition_, peer_, sides_[0].member, epoch_, slots_.fillers}, ids_,
       PartitionStream::Settings{settings_.keys_per_page, settings_.records_beside_clients,
@@ -252,7 +269,11 @@ bool PartitionExchange::begin_stream(RepairActions* actions) {
 
 void PartitionExchange::after_stream_step(Instant now, RepairActions* actions) {
   last_answer_ = now;
-  if (!stream_->has_ended()) return;
+  if (stream_->has_ended()) descend_again(actions);
+}
+
+void PartitionExchange::descend_again(RepairActions* actions) {
+  if (KV_PLANTED(take_copy_as_proof)) state_ = State::equal;
   differing_ = {0};
   ask_nodes(actions);
 }
@@ -291,6 +312,7 @@ msg::LeafKeys PartitionExchange::next_page() const {
   keys.after_keyspace = after_.first;
   keys.after = after_.second;
   keys.keys_max = settings_.keys_per_page;
+  keys.walk_bytes_max = settings_.walk_bytes_max;
   return keys;
 }
 
@@ -304,14 +326,16 @@ void PartitionExchange::ask_peers_keys(RepairActions* actions) {
   const msg::LeafKeysTold& mine = *sides_[0].keys;
   msg::LeafKeys keys = next_page();
   keys.salt = salt_;
+  // The peer is not to stop just short of the own page's end.
+  keys.walk_bytes_max *= 2;
   for (const msg::KeyDigest& key : mine.keys) {
     const uint64_t hash =
         leaf_hash(key.keyspace, token_of(key.keyspace, key.key.view()), key.digest);
     keys.held.push_back(salt_ != 0 ? short_hash(hash, salt_) : hash);
   }
   if (mine.more) {
-    keys.last_keyspace = mine.keys.back().keyspace;
-    keys.last = std::string(mine.keys.back().key.view());
+    keys.last_keyspace = mine.end.keyspace;
+    keys.last = std::string(mine.end.key.view());
   }
   ask(sides_[1], std::move(keys), actions);
 }
@@ -333,10 +357,9 @@ void PartitionExchange::on_keys(msg::LeafKeysTold answer, Instant now, RepairAct
   // They differ from what is here, so that no digest is needed.
   for (const msg::KeyAge& key : answer.unlike)
     answer.keys.push_back({key.keyspace, key.key, Hash128{}});
-  const auto goes_on = [this](const msg::KeyDigest& last) {
-    return Name(last.keyspace, std::string(last.key.view())) > after_;
-  };
-  const bool is_sound = !answer.more || (!answer.keys.empty() && goes_on(answer.keys.back()));
+  if (answer.end.key.empty() && !answer.keys.empty())
+    answer.end = {answer.keys.back().keyspace, answer.keys.back().key};
+  const bool is_sound = !answer.more || Name(answer.end.keyspace, answer.end.key.view()) > after_;
   if (answer.answer != Answer::ok || !is_sound) {
     state_ = State::failed;
     return;
@@ -347,9 +370,7 @@ void PartitionExchange::on_keys(msg::LeafKeysTold answer, Instant now, RepairAct
 }
 
 void PartitionExchange::compare_keys(RepairActions* actions) {
-  const auto name_of = [](const msg::KeyDigest& key) {
-    return std::make_pair(key.keyspace, key.key.view());
-  };
+  const auto name_of = [](const auto& key) { return std::make_pair(key.keyspace, key.key.view()); };
   // Both lists are complete only up to the smaller of the last keys of those that go on.
   const auto& a = sides_[0].keys->keys;
   const auto& b = sides_[1].keys->keys;
@@ -362,7 +383,7 @@ void PartitionExchange::compare_keys(RepairActions* actions) {
   std::pair<KeyspaceId, BytesView> end;
   for (const Side& side : compared()) {
     if (!side.keys->more) continue;
-    const auto last = name_of(side.keys->keys.back());
+    const auto last = name_of(side.keys->end);
     end = more_keys_ ? std::min(end, last) : last;
     more_keys_ = true;
   }

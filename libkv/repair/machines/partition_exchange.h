@@ -7,8 +7,8 @@
 //        ──▶ own records that are newer merged into the peer's copy
 //        ──▶ the others from both ──▶ each merged into the other's copy ──▶ done
 //
-// Where the own copy has far fewer keys, the peer's is first streamed into it (partition_stream.h).
-// The descent then begins anew.
+// Where the own copy has far fewer keys, the peer's is first copied into it as tables
+// (table_copy.h), or else streamed (partition_stream.h). The descent then begins anew.
 //
 // To list keys a kv-node walks over its whole copy, and puts that are on their way make leaves
 // differ for a moment. So an exchange can only look which leaves differ, if they are few, and a
@@ -46,6 +46,7 @@
 #include "libkv/repair/machines/page_size.h"
 #include "libkv/repair/machines/partition_stream.h"
 #include "libkv/repair/machines/repair_actions.h"
+#include "libkv/repair/machines/table_copy.h"
 
 namespace kv {
 
@@ -59,7 +60,10 @@ class PartitionExchange {
     size_t doubted_max = 64;  ///< Leaves that puts on their way may make differ.
     /// The own copy gets a stream if it lacks so many keys, and an eighth of them.
     uint64_t stream_from = 256;
-    uint32_t records_beside_clients = 256;  ///< In a page of a stream.
+    uint32_t records_beside_clients = 256;      ///< In a page of a stream.
+    uint32_t records_per_copied_page = 16'384;  ///< 0: partitions are not copied as tables.
+    /// A listing of keys reads at most so much, so that its time does not grow with the partition.
+    uint64_t walk_bytes_max = 32u << 20;
   };
   /// `owners`: of the slots, those that are up, each as often as it has one; a majority of all
   /// `slots` decides. `lost`: slots whose owner is dead. `fillers`: members that fill copies now,
@@ -81,6 +85,8 @@ class PartitionExchange {
   void shorten_hashes() { salt_ = ids_->next(); }
   /// `leaves`: sorted. Only these are looked at. REQUIRES: shorten_hashes() was called.
   void mend_only(std::vector<uint32_t> leaves);
+  /// Allows a table copy; call it before start(). `pace` must outlive it.
+  void copy_tables_at(CopyPace* pace) { copy_pace_ = pace; }
   void start(RepairActions* actions);
   /// While this is set, own records that are newer are left for the peer's kv-repair to fetch.
   void let_peer_fetch(bool does) { peer_fetches_ = does; }
@@ -99,10 +105,15 @@ class PartitionExchange {
   State state() const { return state_; }
   /// REQUIRES: in_doubt.
   const std::vector<uint32_t>& differing_leaves() const { return differing_; }
-  uint64_t records_streamed() const { return stream_ ? stream_->records_moved() : 0; }
+  uint64_t records_streamed() const {
+    return (stream_ ? stream_->records_moved() : 0) + (copy_ ? copy_->records_moved() : 0);
+  }
   uint64_t records_moved() const { return records_moved_ + records_streamed(); }
   /// Of their keys and values.
-  uint64_t bytes_moved() const { return bytes_moved_ + (stream_ ? stream_->bytes_moved() : 0); }
+  uint64_t bytes_moved() const {
+    return bytes_moved_ + (stream_ ? stream_->bytes_moved() : 0) +
+           (copy_ ? copy_->bytes_moved() : 0);
+  }
   /// The peer's copy lacked something that it once had.
   bool peer_refills() const { return sides_[1].refills; }
   /// True if the start of one of the two has no verdict. Its directory may yet be replaced
@@ -127,13 +138,23 @@ class PartitionExchange {
   /// Returns who answered last, and how long that took.
   const Trip& last_trip() const { return last_trip_; }
   /// Whether the answer with this id is awaited here.
-  bool awaits(msg::RequestId id) const { return stream_awaits(id) || awaited_.count(id) != 0; }
+  bool awaits(msg::RequestId id) const {
+    return (copy_ && copy_->awaits(id)) || stream_awaits(id) || awaited_.count(id) != 0;
+  }
 
   void on_leaves(const msg::TreeLeavesTold& answer, Instant now, RepairActions* actions);
   void on_keys(msg::LeafKeysTold answer, Instant now, RepairActions* actions);
   void on_fetched(msg::Fetched answer, Instant now, RepairActions* actions);
   void on_page(msg::StreamPageTold answer, Instant now, RepairActions* actions);
   void on_merged(const msg::Merged& answer, Instant now, RepairActions* actions);
+  /// Takes an answer for the table copy.
+  template <typename Told>
+  void on_copy(Told answer, Instant now, RepairActions* actions) {
+    if (!copy_ || !copy_->awaits(answer.id)) return;
+    last_answer_ = now;
+    copy_->on(std::move(answer), now, actions);
+    if (copy_->has_ended()) descend_again(actions);
+  }
   void on_tick(Instant now, RepairActions* actions);
   void on_transfers(const Transfers& transfers);
   /// When it goes on after a rest; far away while it does not rest.
@@ -170,6 +191,7 @@ class PartitionExchange {
   void begin_salvage(RepairActions* actions);
   void note_gaps(Side& side, const msg::LeafKeysTold& answer);
   bool begin_stream(RepairActions* actions);
+  void descend_again(RepairActions* actions);
   bool stream_awaits(msg::RequestId id) const { return stream_ && stream_->awaits(id); }
   void after_stream_step(Instant now, RepairActions* actions);
   void take_differing_leaves(RepairActions* actions);
@@ -214,6 +236,8 @@ class PartitionExchange {
   std::vector<uint32_t> differing_{0u};  ///< Nodes of the level above; at last, leaves.
   std::optional<std::vector<uint32_t>> suspected_;  ///< Absent: any leaf that differs is mended.
   std::optional<PartitionStream> stream_;  ///< It stays when it has ended: there is no second.
+  std::optional<TableCopy> copy_;          ///< The same holds for it.
+  CopyPace* copy_pace_ = nullptr;
   Name after_;
   Name page_end_;
   bool more_keys_ = false;

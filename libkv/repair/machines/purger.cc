@@ -146,6 +146,7 @@ void Purger::choose(Instant now, RepairActions* actions) {
   asked_.clear();
   if (!waits_for_.empty()) return rest(now, settings_.interval);
   std::map<PartitionKey, uint64_t> dead;
+  for (const auto& [partition, cursor] : cursors_) dead[partition] = 1;
   for (const auto& [member, word] : words_)
     for (const msg::DeadRecords& told : word.dead)
       dead[told.partition] = std::max(dead[told.partition], told.records);
@@ -185,6 +186,9 @@ void Purger::list_more(Instant now, RepairActions* actions) {
     const auto run = runs_.find(partition);
     if (run == runs_.end()) continue;
     ++walked;
+    msg::KeyName after;
+    if (const auto cursor = cursors_.find(partition); cursor != cursors_.end())
+      after = {cursor->second.first, SharedBytes::copy_of(cursor->second.second)};
     for (const MemberNumber member : holders_of(view_.map->row(partition)->slots)) {
       if (KV_PLANTED(list_without_successors) &&
           std::ranges::count(view_.map->row(partition)->slots, member, &Slot::owner) == 0)
@@ -193,7 +197,8 @@ void Purger::list_more(Instant now, RepairActions* actions) {
       asked_[id] = {member, partition, view_.epoch()};
       ++run->second.lists_missing;
       actions->sends.push_back(
-          {member, msg::DeadKeys{id, view_.epoch(), partition, limits::purge_keys_max}});
+          {member, msg::DeadKeys{id, view_.epoch(), partition, limits::purge_keys_max, after,
+                                 settings_.walk_bytes_max}});
     }
   }
   if (asked_.empty()) begin_step(Phase::raising, now, actions);
@@ -213,6 +218,10 @@ void Purger::on_keys(msg::LeafKeysTold told, Instant now, RepairActions* actions
       runs_.erase(run);
     } else {
       Run& listed = run->second;
+      if (told.end.key.empty() && !told.keys.empty())
+        told.end = {told.keys.back().keyspace, told.keys.back().key};
+      if (const Name end(told.end.keyspace, told.end.key.view()); told.more)
+        listed.end = std::min(listed.end.value_or(end), end);
       const bool is_first = !listed.agreed;  // The others list the same.
       if (is_first)
         std::move(told.to_agree.begin(), told.to_agree.end(),
@@ -220,10 +229,20 @@ void Purger::on_keys(msg::LeafKeysTold told, Instant now, RepairActions* actions
       listed.agreed = listed.agreed && !KV_PLANTED(purge_unagreed)
                           ? common(*listed.agreed, told.keys)
                           : std::move(told.keys);
-      --listed.lists_missing;
+      if (--listed.lists_missing == 0 && listed.agreed->empty()) move_cursor(run->first, listed);
     }
   }
   if (asked_.empty() && !gives_way(now)) list_more(now, actions);
+}
+
+void Purger::move_cursor(const PartitionKey& partition, const Run& run) {
+  // A kv-node of an earlier version always lists from the start, so its list may end before the
+  // cursor.
+  if (run.end && *run.end > cursors_[partition]) {
+    cursors_[partition] = *run.end;
+  } else {
+    cursors_.erase(partition);
+  }
 }
 
 /// True if a rest follows the step that has ended.
@@ -316,6 +335,7 @@ void Purger::judge_drained(Instant now, RepairActions* actions) {
 void Purger::drop(Instant now, RepairActions* actions) {
   phase_ = Phase::dropping;
   for (auto& [partition, run] : runs_) {
+    move_cursor(partition, run);
     const std::vector<msg::KeyDigest>& agreed = *run.agreed;
     for (size_t from = 0; from < agreed.size(); from += settings_.keys_per_page) {
       const size_t to = std::min(agreed.size(), from + settings_.keys_per_page);

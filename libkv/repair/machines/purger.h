@@ -41,12 +41,13 @@ class Purger {
   struct Settings {
     Duration interval = 10s;  ///< Between looks.
     Duration answer_timeout = 30s;
-    Duration retry_interval = 500ms;  ///< While it waits for members, or a map.
-    Duration run_max = 2min;          ///< Then partitions that are not ready are left.
-    size_t partitions_max = 256;      ///< At a time.
-    size_t records_max = 400'000;     ///< The same, about.
-    size_t lists_at_once = 2;         ///< Partitions that are walked over.
-    size_t keys_per_page = 250;       ///< A kv-node serves no client while it drops them.
+    Duration retry_interval = 500ms;       ///< While it waits for members, or a map.
+    Duration run_max = 2min;               ///< Then partitions that are not ready are left.
+    size_t partitions_max = 256;           ///< At a time.
+    size_t records_max = 400'000;          ///< The same, about.
+    size_t lists_at_once = 2;              ///< Partitions that are walked over.
+    size_t keys_per_page = 250;            ///< A kv-node serves no client while it drops them.
+    uint64_t walk_bytes_max = 256u << 20;  ///< Of one partition in one run.
     bool always_leads = false;  ///< For the simulator, which shows that several leaders do no harm.
   };
   Purger(MemberNumber self, RepairRequestIds ids, const Settings& settings)
@@ -70,11 +71,14 @@ class Purger {
 
  private:
   enum class Phase { resting, looking, listing, raising, draining, closing, dropping };
+  using Name = std::pair<KeyspaceId, std::string>;
   struct Run {
     Epoch changed = 0;  ///< Its row, when it was listed.
     Round round = 0;    ///< That this purge raises it to.
     size_t lists_missing = 0;
     std::optional<std::vector<msg::KeyDigest>> agreed;  ///< By all who have listed so far.
+    std::optional<Name> end =
+        {};  ///< Of the shortest list, unless all have reached the partition's end.
   };
   struct Page {
     msg::Purge purge;
@@ -97,6 +101,7 @@ class Purger {
   void go_on(Instant now, RepairActions* actions);
   void judge_drained(Instant now, RepairActions* actions);
   bool is_drained(const PartitionKey& partition, const PartitionRow& row) const;
+  void move_cursor(const PartitionKey& partition, const Run& run);
   void drop(Instant now, RepairActions* actions);
   void drop_more(Instant now, RepairActions* actions);
   void skip_pages_of_the_silent();
@@ -114,6 +119,7 @@ class Purger {
   std::map<MemberNumber, msg::PurgeStatusTold> words_;
   std::map<PartitionKey, Run> runs_;
   std::deque<PartitionKey> to_list_;
+  std::map<PartitionKey, Name> cursors_;  // Where the next run goes on in a large partition.
   msg::RequestId proposal_ = 0;
   std::deque<Page> to_drop_;
   Instant step_began_{};  // The walks or drops that are under way.

@@ -50,10 +50,15 @@ std::optional<CompactionPlan> Compactor::choose(const Version& version) const {
   const auto has_stayed = [this](uint64_t number) { return picker_.has_stayed(number); };
   if (is_level0_masked(version, has_stayed))
     if (auto plan = picker_.pick_level0(version)) return plan;
-  return plan_rewrite(version, [this](uint64_t number) { return picker_.is_readable(number); });
+  if (auto plan =
+          plan_rewrite(version, [this](uint64_t number) { return picker_.is_readable(number); }))
+    return plan;
+  if (environment_.clock.now() - ingested_at_ < options_.ingestion_pause) return std::nullopt;
+  return picker_.pick_towards_last_level(version);
 }
 
 void Compactor::begin(CompactionPlan plan, const VersionPtr& version) {
+  if (is_last_level_locked_ && reaches_last_level(plan)) return;
   plan.asks_for_room = asks_for_room();
   compaction_ = std::make_shared<Compaction>(std::move(plan), version, cache_, directory_,
                                              manifest_, options_, environment_.entropy());

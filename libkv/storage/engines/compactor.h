@@ -49,6 +49,11 @@ class Compactor {
   /// The next step comes now, if it waits for the end of a rest.
   void hurry();
   bool is_resting() const { return step_at_.has_value(); }
+  /// True if the running compaction may add a table to the last level where that has none.
+  bool writes_last_level() const { return is_running() && reaches_last_level(compaction_->plan()); }
+  /// While it is locked, no such compaction begins.
+  void lock_last_level(bool is_locked) { is_last_level_locked_ = is_locked; }
+  void expect_ingestions() { ingested_at_ = environment_.clock.now(); }
   /// Takes no further step. What the one under way has written is removed when its step is over.
   void stop();
 
@@ -83,6 +88,9 @@ class Compactor {
  private:
   std::optional<CompactionPlan> choose(const Version& version) const;
   void begin(CompactionPlan plan, const VersionPtr& version);
+  static bool reaches_last_level(const CompactionPlan& plan) {
+    return plan.level + 1 == kLastLevel;
+  }
   void step();
   void stepped();
   bool rests();
@@ -106,6 +114,8 @@ class Compactor {
   uint64_t bytes_before_step_ = 0;
   std::optional<Instant> step_at_;  // The next step, until when it rests.
   bool stopped_ = false;
+  bool is_last_level_locked_ = false;
+  Instant ingested_at_ = environment_.clock.now();
 
   struct NoRoom {
     Error error;        // As the last one said.

@@ -10,6 +10,7 @@
 #include "libkv/storage/batch_limits.h"
 #include "libkv/storage/engines/failed_iterator.h"
 #include "libkv/storage/engines/view_iterator.h"
+#include "libkv/storage/levels/drop_plans.h"
 #include "libkv/storage/memory/block_pool.h"
 
 namespace kv {
@@ -23,6 +24,7 @@ CompactionOptions compaction_options(const EngineOptions& options) {
   CompactionOptions result;
   result.level1_bytes = options.memtable_bytes * 4;
   result.group_prefix_bytes = options.group_prefix_bytes;
+  result.ingestion_pause = 12 * options.idle_after;
   // Small tables cost files and, each, a place among those that are open.
   const uint64_t least = options.memtable_bytes < kSmallMemtableBytes ? 1u << 10 : 2u << 20;
   result.file_bytes_max =
@@ -57,7 +59,7 @@ LsmEngine::LsmEngine(Environment& environment, Parts parts)
       options_(parts.options),
       manifest_(parts.manifest),
       cache_(std::move(parts.cache)),
-      obsolete_(std::move(parts.obsolete)),
+      remover_(environment.clock, tasks_, cache_, std::move(parts.obsolete)),
       table_directory_(std::move(parts.table_directory)),
       view_(std::move(parts.view)),
       blocks_(std::move(parts.blocks)),
@@ -71,6 +73,15 @@ LsmEngine::LsmEngine(Environment& environment, Parts parts)
                  {.debt = [this] { return pace_.compaction_debt(); },
                   .user_bytes = [this] { return counted_.bytes_written_user; },
                   .over = [this](auto ended) { compaction_over(std::move(ended)); }}),
+      tidier_(environment.clock, options_, view_, log_, compactor_, *blocks_,
+              {.is_flushing = [this] { return flush_running_; },
+               .is_resting = [this] { return resting_.has_value(); },
+               .is_flush_due = [this] { return is_flush_due(); },
+               .flush =
+                   [this] {
+                     if (!view_->active->empty()) rotate_memtable();
+                     start_work();
+                   }}),
       tasks_(environment.executor) {}
 
 Status LsmEngine::start(Sequence flushed) {
@@ -85,7 +96,7 @@ Status LsmEngine::start(Sequence flushed) {
         const Instant now = environment_.clock.now();
         counted_.sync_nanoseconds += static_cast<uint64_t>((now - sync_began_).count());
         counted_.sync_times.add(now - sync_began_);
-        compactor_.pace().end_wait(log_wait_, now);
+        end_wait(log_wait_, now);
         durable_->store(log_.durable_sequence());
         if (log_.durable_sequence() > recovered) release_held_flush();
       });
@@ -100,8 +111,7 @@ Status LsmEngine::start(Sequence flushed) {
     flush_at_ = environment_.clock.now() + limits::flush_after_damage;
   note_version();
   whole_from_ = log_.last_sequence();  // The life before may have left something out.
-  tidied_at_ = log_.last_sequence();
-  tidy_at_ = environment_.clock.now() + options_.idle_after;
+  tidier_.start();
   start_work();
   return {};
 }
@@ -121,6 +131,7 @@ Result<Sequence> LsmEngine::apply(const WriteBatch& batch, Durability durability
   WriteBatch::for_each(batch.encoded(), [&](const WriteBatch::Operation& operation) {
     active.add({operation.key, ++sequence, operation.is_put ? EntryKind::value : EntryKind::removal,
                 operation.value});
+    if (!operation.is_put) ingestions_.note_removal(operation.key);
   });
   cache_->balance();
   counted_.bytes_written_user += batch.user_bytes();
@@ -135,6 +146,12 @@ std::unique_ptr<EngineIterator> LsmEngine::iterate(const KeyRange& range, bool r
 
 std::shared_ptr<const EngineSnapshot> LsmEngine::snapshot() {
   return make_snapshot(view_, cache_, log_.last_sequence());
+}
+
+void LsmEngine::end_wait(const CompactionPace::Wait& wait, Instant now) {
+  compactor_.pace().end_wait(wait, now);
+  ++counted_.waits;
+  counted_.wait_nanoseconds += static_cast<uint64_t>((now - wait.began).count());
 }
 
 void LsmEngine::start_work() {
@@ -161,38 +178,9 @@ void LsmEngine::rest_if_undone(const Error& error) {
   resting_since_ = environment_.clock.now();
 }
 
-TablePtr LsmEngine::new_table(const TableInfo& info) const {
-  return std::make_shared<TableFile>(
-      info, std::make_shared<TableLife>(info.number, obsolete_, info.file_bytes));
-}
-
-/// A file system that discards freed blocks holds up syncs of the log while it does. So large
-/// tables are removed one at a time, with pauses, unless their room is needed (as RocksDB's
-/// DeleteScheduler does).
 void LsmEngine::remove_obsolete_files() {
-  constexpr uint64_t kBytesAtOnce = 1u << 20, kBacklogBytesMax = 1u << 30;
-  constexpr Duration kPausePerMebibyte = 10ms;
-  const uint64_t backlog = obsolete_->bytes();
-  if (backlog == 0) return removal_at_.reset();
-  const Instant now = environment_.clock.now();
-  const bool is_urgent = closed_ || wants_room_ || resting_ || !log_.is_sound() ||
-                         compactor_.lack_of_room() != nullptr || backlog > kBacklogBytesMax;
-  if (!is_urgent && removal_at_ && now < *removal_at_) return;
-  const auto [taken, bytes] = obsolete_->take(is_urgent ? UINT64_MAX : kBytesAtOnce);
-  const std::vector<uint64_t>& numbers = taken;
-  removal_at_.reset();
-  if (obsolete_->bytes() > 0)
-    removal_at_ = now + kPausePerMebibyte * static_cast<int64_t>(bytes >> 20);
-  tasks_.run(
-      Lane::background,
-      [cache = cache_, numbers] {
-        for (const uint64_t number : numbers) {
-          cache->forget(number);
-          // One that stays is removed at the next open: the manifest does not name it.
-          (void)cache->files().remove(cache->path_of(number));
-        }
-      },
-      [this, count = numbers.size()] { tables_to_remove_ -= count; });
+  remover_.remove_due(closed_ || tidier_.wants_room() || resting_ || !log_.is_sound() ||
+                      compactor_.lack_of_room() != nullptr);
 }
 
 Status LsmEngine::close() {
@@ -225,7 +213,7 @@ void LsmEngine::rotate_memtable() {
 }
 
 void LsmEngine::start_flush() {
-  if (flush_running_ || flush_at_) return;
+  if (flush_running_ || flush_at_ || ingestions_.blocks_flushes()) return;
   if (view_->waiting.empty() && drop_frees_tables_) rotate_memtable();
   if (view_->waiting.empty()) return;
   flush_running_ = true;
@@ -267,7 +255,7 @@ void LsmEngine::install_flush(Flush& flush) {
   next->waiting.pop_back();
   std::vector<TablePtr> added;
   for (const TableInfo& info : flush.tables()) {
-    added.push_back(new_table(info));
+    added.push_back(remover_.new_table(info));
     counted_.bytes_written_flush += info.file_bytes;
   }
   next->version = view_->version->changed(added, {});
@@ -306,6 +294,24 @@ void LsmEngine::flush_if_merges_lack_room() {
   rotate_memtable();
 }
 
+/// Returns true if merges can then free much of what is there.
+bool LsmEngine::flush_frees_much() const {
+  const Memtable& active = *view_->active;
+  const Version& version = *view_->version;
+  const auto masks_tables = [&version](const RangeDrop& drop) { return may_mask(version, drop); };
+  return std::ranges::any_of(active.drops(), masks_tables) ||
+         CompactionPicker::are_many(active.removals(), version) ||
+         CompactionPicker::may_free({active_bytes_, active.entries()},
+                                    {version.bytes(), version.entries()}, tidier_.gain_wanted());
+}
+
+/// Returns true if one is worth it while nothing is written.
+bool LsmEngine::is_flush_due() const {
+  if (view_->active->empty()) return false;
+  return log_.segment_count() > 1 || flush_frees_much() ||
+         (flush_hooks_.are_wanted && flush_hooks_.are_wanted());
+}
+
 void LsmEngine::release_held_flush() {
   if (!flush_at_ || closed_) return;
   flush_at_.reset();
@@ -339,11 +345,11 @@ void LsmEngine::install_compaction(const Compaction& ended) {
   const std::vector<TablePtr> removed = ended.plan().inputs();
   std::vector<TablePtr> added;
   if (ended.is_move()) {
-    added.push_back(std::make_shared<TableFile>(ended.added().front(), *removed.front()));
+    for (size_t i = 0; i < removed.size(); ++i)
+      added.push_back(std::make_shared<TableFile>(ended.added()[i], *removed[i]));
   } else {
-    for (const TableInfo& info : ended.added()) added.push_back(new_table(info));
-    for (const TablePtr& table : removed) table->life()->drop();
-    tables_to_remove_ += removed.size();
+    for (const TableInfo& info : ended.added()) added.push_back(remover_.new_table(info));
+    remover_.retire(removed);
   }
   auto next = std::make_shared<ReadView>(*view_);
   next->version = view_->version->changed(added, removed);
@@ -378,6 +384,7 @@ Result<Sequence> LsmEngine::drop_range(const KeyRange& range, Durability durabil
   KV_TRY(make_memtable_room());
   const RangeDrop drop{range, log_.append_drop(range, durability)};
   view_->active->add_drop(drop);
+  ingestions_.note_drop(range);
   auto next = std::make_shared<ReadView>(*view_);
   next->drops = RangeDrops::with(view_->drops, drop);
   view_ = std::move(next);
@@ -502,10 +509,10 @@ EngineStats LsmEngine::stats() const {
 
 void LsmEngine::report_pending_work(EngineStats& stats) const {
   stats.flush_pending = flush_running_ || !view_->waiting.empty() || drop_frees_tables_;
-  stats.compaction_pending = compactor_.is_running() || compactor_.is_paused() ||
-                             reclaim_ != Reclaim::none || will_reclaim();
-  stats.removal_pending = tables_to_remove_ > 0;
-  stats.tidying_pending = tidy_at_ || tidied_at_ != log_.last_sequence();
+  stats.compaction_pending =
+      compactor_.is_running() || compactor_.is_paused() || tidier_.is_reclaim_pending();
+  stats.removal_pending = remover_.is_pending();
+  stats.tidying_pending = tidier_.is_tidying_pending();
 }
 
 /// Who only waits for a flush or a compaction is not refused.

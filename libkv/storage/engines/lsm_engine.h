@@ -8,9 +8,11 @@
 //
 //   lsm_open.cc        opening: the manifest, and what the log brings
 //   lsm_engine.cc      all that has no file of its own: a write's way, flushes, compactions, drops
+//   lsm_ingest.cc      tables that enter without the log
 //   lsm_reads.cc       reads by key
 //   lsm_pace.cc        who may write when
-//   lsm_tidy.cc        what is done while nothing is written
+//
+// Compactor, Tidier, Ingestions and TableRemover own the state of the other background work.
 #pragma once
 
 #include <atomic>
@@ -24,7 +26,10 @@
 #include "libkv/storage/engines/block_reads.h"
 #include "libkv/storage/engines/compactor.h"
 #include "libkv/storage/engines/flush.h"
+#include "libkv/storage/engines/ingestions.h"
 #include "libkv/storage/engines/read_view.h"
+#include "libkv/storage/engines/table_remover.h"
+#include "libkv/storage/engines/tidier.h"
 #include "libkv/storage/engines/write_pace.h"
 #include "libkv/storage/levels/manifest.h"
 #include "libkv/storage/log/commit_log.h"
@@ -56,6 +61,9 @@ class LsmEngine final : public Engine {
   Instant next_wake() const override;
   void on_tick(Instant now) override;
   Result<Sequence> drop_range(const KeyRange& range, Durability durability) override;
+  Result<std::shared_ptr<TableIngest>> begin_ingest(const KeyRange& range) override;
+  Status commit_ingest(const std::shared_ptr<TableIngest>& ingest,
+                       std::function<void(const Status&)> done) override;
   Sequence durable_sequence() const override { return log_.durable_sequence(); }
   void on_durable(std::function<void(Result<Sequence>)> listener) override {
     log_.on_durable(std::move(listener));
@@ -73,8 +81,8 @@ class LsmEngine final : public Engine {
   void withhold_memory(uint64_t bytes) override;
   void trim_memory() override;
   void empty_cache() override;
-  void want_room(bool wants) override;
-  void note_removed(uint64_t bytes) override;
+  void want_room(bool wants) override { tidier_.want_room(wants); }
+  void note_removed(uint64_t bytes) override { tidier_.note_removed(bytes); }
   EngineStats stats() const override;
   const RecoveryReport& recovery() const override { return report_; }
   Status close() override;
@@ -97,6 +105,8 @@ class LsmEngine final : public Engine {
   void flush_if_log_lacks_room();
   void flush_if_merges_lack_room();
   void release_held_flush();
+  bool flush_frees_much() const;
+  bool is_flush_due() const;
 
   // Compactions.
   void compaction_over(std::shared_ptr<Compaction> ended);
@@ -123,19 +133,6 @@ class LsmEngine final : public Engine {
   // Memory that is taken ahead, or given back.
   void ready_block();
 
-  // lsm_reclaim.cc
-  enum class Reclaim { none, level0, below };  ///< What is merged next.
-  void reclaim_on_tick(Instant now);
-  bool is_reclaim_due(Instant now) const;
-  bool will_reclaim() const;
-
-  // lsm_tidy.cc
-  void tidy_on_tick(Instant now);
-  bool tidy_one_thing();
-  bool flush_frees_much() const;
-  bool is_flush_due() const;
-  MergeGain gain_wanted() const;
-
   // Drops of ranges.
   void install_flushed(std::shared_ptr<ReadView> next, const std::vector<RangeDrop>& drops);
   void install_compacted(std::shared_ptr<ReadView> next, const std::vector<Sequence>& obsolete);
@@ -145,6 +142,7 @@ class LsmEngine final : public Engine {
   void report_pending_work(EngineStats& stats) const;
   std::string refusing() const;
 
+  void end_wait(const CompactionPace::Wait& wait, Instant now);
   void start_work();
   /// Tells of a job's failure. `is_final`: it ends writing.
   void job_failed(const char* job, const Error& error, bool is_final);
@@ -152,16 +150,13 @@ class LsmEngine final : public Engine {
   void rest_if_undone(const Error& error);
   void remove_obsolete_files();
   static Error closed_error() { return {ErrorKind::unavailable, "the engine is closed"}; }
-  TablePtr new_table(const TableInfo& info) const;
 
   Environment& environment_;
   const std::string directory_;
   const EngineOptions options_;
   Manifest manifest_;
   std::shared_ptr<TableCache> cache_;
-  std::shared_ptr<ObsoleteTables> obsolete_;
-  std::optional<Instant> removal_at_;  // Of the next of those.
-  size_t tables_to_remove_ = 0;        // Replaced tables whose files still exist, in use or not.
+  TableRemover remover_;
   std::shared_ptr<TableDirectory> table_directory_;
   std::shared_ptr<const ReadView> view_;
   const std::shared_ptr<ArenaBlocks> blocks_;
@@ -200,15 +195,11 @@ class LsmEngine final : public Engine {
   uint64_t excess_bytes_ = 0;  // What the levels below 0 have over their targets.
   std::optional<Instant> stalled_since_;
   std::function<void()> room_listener_;
-  bool wants_room_ = false;         // Values are refused until there is more.
-  Sequence tidied_at_ = 0;          // What had been written when last looked.
-  std::optional<Instant> tidy_at_;  // Absent: all is tidy.
-  Reclaim reclaim_ = Reclaim::none;
-  uint64_t removed_bytes_ = 0;  // Since the last reclaim began.
-  Instant removed_at_{};
   EngineStats counted_;
   BlockReads block_reads_;
   Compactor compactor_;
+  Tidier tidier_;
+  Ingestions ingestions_{tasks_, manifest_};
   LaneTasks tasks_;  // Last: nothing runs any more when the rest is destroyed.
 };
 

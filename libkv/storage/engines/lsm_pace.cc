@@ -53,12 +53,9 @@ Instant LsmEngine::next_wake() const {
   if (closed_) return Instant::max();
   Instant at = std::min(log_.next_wake(), compactor_.next_wake());
   if (resting_) at = std::min(at, resting_since_ + limits::disk_full_retry_interval);
-  if (removal_at_) at = std::min(at, *removal_at_);
+  at = std::min(at, remover_.next_wake());
   if (flush_at_) at = std::min(at, *flush_at_);
-  // The first tick after a write sets the time.
-  if (tidied_at_ != log_.last_sequence() && !wants_room_) return at;
-  if (tidy_at_) at = std::min(at, *tidy_at_);
-  return at;
+  return std::min(at, tidier_.next_wake());
 }
 
 void LsmEngine::on_tick(Instant now) {
@@ -69,8 +66,7 @@ void LsmEngine::on_tick(Instant now) {
   retry_if_due();
   compactor_.on_tick(now);
   if (flush_at_ && now >= *flush_at_) release_held_flush();
-  reclaim_on_tick(now);
-  tidy_on_tick(now);
+  tidier_.on_tick(now);
 }
 
 Status LsmEngine::make_room() {
@@ -105,7 +101,8 @@ Status LsmEngine::make_memtable_room() {
 /// why.
 bool LsmEngine::must_wait() const {
   if (closed_ || resting_ || !log_.is_sound() || wall() == nullptr) return false;
-  return log_.is_full() || flush_running_ || compactor_.is_running();
+  return log_.is_full() || flush_running_ || ingestions_.blocks_flushes() ||
+         compactor_.is_running();
 }
 
 Instant LsmEngine::room_at() {

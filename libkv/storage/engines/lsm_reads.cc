@@ -68,7 +68,7 @@ void LsmEngine::tell_later(std::function<void(Result<Lookup>)> done, Result<Look
 bool LsmEngine::await_piece(const std::shared_ptr<PendingGet>& pending) {
   const LookupStop& stop = pending->stop;
   BlockReads::Then then = [this, pending](const BlockReads::Outcome& read) {
-    compactor_.pace().end_wait(pending->wait, environment_.clock.now());
+    end_wait(pending->wait, environment_.clock.now());
     go_on(pending, read);
   };
   const bool begun =

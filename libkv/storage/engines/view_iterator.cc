@@ -23,7 +23,9 @@ class ViewIterator final : public EngineIterator {
         range_(std::move(range)),
         at_(KV_PLANTED(walk_shows_later_writes) ? kNewest : at),
         reverse_(reverse),
-        mode_(values == Values::when_asked ? ReadMode::large_when_asked : ReadMode::fill_cache),
+        mode_(values == Values::when_asked ? ReadMode::large_when_asked
+              : values == Values::once     ? ReadMode::bypass_cache
+                                           : ReadMode::fill_cache),
         cache_(cache),
         entries_(merge_iterators(sources(cache))) {}
 

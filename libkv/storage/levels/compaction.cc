@@ -15,16 +15,32 @@ size_t output_level(const CompactionPlan& plan) {
   return plan.kind == CompactionKind::merge ? plan.level + 1 : plan.level;
 }
 
+/// Ingested tables do not count, since they cover only a part of the keys.
+bool is_bottom(const Version& version, size_t level) {
+  for (size_t below = level + 1; below < kLastLevel; ++below)
+    if (!version.level(below).empty()) return false;
+  return true;
+}
+
+/// Tables grow with the store, so that their number grows more slowly than its size.
+uint64_t table_bytes_max(const CompactionPlan& plan, const Version& version,
+                         const CompactionOptions& options) {
+  constexpr uint64_t kTablesWanted = 1024, kGrowthMax = 16;
+  if (plan.kind == CompactionKind::gather) return options.staying_file_bytes_max;
+  return std::clamp(version.level_bytes(output_level(plan)) / kTablesWanted, options.file_bytes_max,
+                    kGrowthMax * options.file_bytes_max);
+}
+
 OutputLevel output_of(const CompactionPlan& plan, const Version& version) {
   const size_t level = output_level(plan);
-  return {static_cast<uint32_t>(level), level > 0 && version.is_deepest(level)};
+  return {static_cast<uint32_t>(level), level > 0 && is_bottom(version, level)};
 }
 
 /// What had been written for a level in between is compressed anew for the last one.
 bool is_compressed_anew(const CompactionPlan& plan, const Version& version,
                         const TableDirectory& directory) {
   return directory.last_level_compression != directory.options.compression &&
-         !version.is_deepest(plan.level) && version.is_deepest(output_level(plan));
+         !is_bottom(version, plan.level) && is_bottom(version, output_level(plan));
 }
 
 }  // namespace
@@ -38,15 +54,13 @@ Compaction::Compaction(CompactionPlan plan, std::shared_ptr<const Version> versi
       options_(options),
       manifest_(manifest),
       output_(std::move(directory), output_of(plan_, *version_),
-              plan_.kind == CompactionKind::gather ? options.staying_file_bytes_max
-                                                   : options.file_bytes_max,
-              salt_seed),
+              table_bytes_max(plan_, *version_, options), salt_seed),
       staying_(output_.directory(), OutputLevel{}, options.staying_file_bytes_max, salt_seed),
       masks_(version_->masks()) {}
 
 bool Compaction::is_move() const {
-  return plan_.kind == CompactionKind::merge && plan_.level > 0 && plan_.upper.size() == 1 &&
-         plan_.lower.empty() && !is_compressed_anew(plan_, *version_, *output_.directory());
+  return plan_.kind == CompactionKind::merge && plan_.level > 0 && plan_.lower.empty() &&
+         !is_compressed_anew(plan_, *version_, *output_.directory());
 }
 
 void Compaction::step() {
@@ -102,9 +116,9 @@ void Compaction::start() {
 
 Status Compaction::advance() {
   if (is_move()) {
-    TableInfo moved = plan_.upper.front()->info();
-    ++moved.level;
-    return commit({std::move(moved)});
+    std::vector<TableInfo> moved;
+    for (const TablePtr& table : plan_.upper) ++moved.emplace_back(table->info()).level;
+    return commit(std::move(moved));
   }
   if (plan_.kind == CompactionKind::discard) return commit({});
   if (inputs_ == nullptr) {
@@ -152,7 +166,11 @@ Status Compaction::take(const Entry& entry) {
 Status Compaction::take_down(const Entry& entry) {
   if (plan_.kind == CompactionKind::gather) return output_.add(entry);
   KV_TRY(cut_at_drops(entry.key));
-  if (std::exchange(group_ended_, false) && output_.open_bytes() >= options_.file_bytes_max / 2)
+  // On the last level, a table that spans a missing group would keep that group from being
+  // ingested.
+  if (std::exchange(group_ended_, false) &&
+      (output_level(plan_) == kLastLevel ||
+       output_.open_bytes() >= table_bytes_max(plan_, *version_, options_) / 2))
     KV_TRY(output_.cut());
   return output_.add(entry);
 }

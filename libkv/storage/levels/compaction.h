@@ -42,7 +42,7 @@ class Compaction {
   /// It asked for room, there was too little, and nothing was written.
   bool asked_in_vain() const { return asked_in_vain_; }
   const CompactionPlan& plan() const { return plan_; }
-  /// The table kept its file and only changes its level.
+  /// The tables keep their files, and only change their level.
   bool is_move() const;
   const std::vector<TableInfo>& added() const { return added_; }
   /// The drops of the version whose rows went with it.

@@ -226,6 +226,32 @@ std::optional<CompactionPlan> CompactionPicker::pick_idle(const Version& version
   return pick_freeing(version, wanted);
 }
 
+std::optional<CompactionPlan> CompactionPicker::pick_towards_last_level(
+    const Version& version) const {
+  // Overwritten values then take at most a third of the last level's size. Tables that only touch
+  // it stay.
+  constexpr uint64_t kRatioMax = 3;
+  const std::vector<TablePtr>& last = version.level(kLastLevel);
+  for (size_t level = kLastLevel - 1; level > 0 && !last.empty(); --level) {
+    const std::vector<TablePtr>& tables = version.level(level);
+    size_t from = 0;
+    for (const TablePtr& beneath : last) {
+      const TableInfo& info = beneath->info();
+      const uint64_t above = overlapped_bytes(tables, info, &from);
+      if (above * kRatioMax < info.file_bytes) continue;
+      CompactionPlan sink =
+          plan_of(version, level, version.overlapping(level, info.first_key, info.last_key));
+      const uint64_t below =
+          weight(version.overlapping(kLastLevel, sink.upper.front()->info().first_key,
+                                     sink.upper.back()->info().last_key))
+              .bytes;
+      if (below <= above * kRatioMax && above <= below * options_.level_ratio && is_readable(sink))
+        return sink;
+    }
+  }
+  return std::nullopt;
+}
+
 std::optional<CompactionPlan> CompactionPicker::pick_freeing(const Version& version,
                                                              MergeGain wanted) const {
   for (size_t level = 1; !version.is_deepest(level); ++level) {

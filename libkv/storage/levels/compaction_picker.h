@@ -48,6 +48,10 @@ class CompactionPicker {
   std::optional<CompactionPlan> pick_idle(const Version& version, MergeGain wanted) const;
   /// The same without level 0.
   std::optional<CompactionPlan> pick_freeing(const Version& version, MergeGain wanted) const;
+  /// The sizes of the levels never lead to a merge with ingested tables, so overwritten values
+  /// would stay
+  /// there. This sinks, one level at a time, tables that have about the size of those beneath them.
+  std::optional<CompactionPlan> pick_towards_last_level(const Version& version) const;
   /// Returns true if a merge of the two frees as much as is wanted, were each entry of `upper` a
   /// newer version of one below. Only much shorter ones can: those of deleted records are.
   static bool may_free(const Weight& upper, const Weight& lower, MergeGain wanted);

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "libkv/base/time.h"
 #include "libkv/storage/levels/version.h"
 
 namespace kv {
@@ -23,6 +24,9 @@ struct CompactionOptions {
   uint64_t staying_file_bytes_max = 1u << 30;
   /// Keys that begin with the same bytes, so many, share tables; 0: no key is special.
   size_t group_prefix_bytes = 0;
+  /// For this long after a start or an ingestion, no table sinks to the last level merely to be
+  /// merged with ingested ones. It could take the place of the next ingested table.
+  Duration ingestion_pause = 1min;
 };
 
 enum class CompactionKind {

@@ -158,7 +158,7 @@ void TableCache::keep(const TableFile& table, const SstableReader& reader, size_
 }
 
 bool TableCache::may_pin(uint64_t bytes) const {
-  return pins_->bytes.load() + bytes <= budget_->tables_max() / 2;
+  return pins_->bytes.load() + bytes <= budget_->tables_share() / 2;
 }
 
 bool TableCache::has_too_many() const {
@@ -205,6 +205,11 @@ void TableCache::forget(uint64_t number) {
 }
 
 void TableCache::balance() {
+  if (budget_->tables_used() > budget_->tables_max()) {
+    Gone gone;  // Ends after the lock does.
+    const std::lock_guard lock(mutex_);
+    make_room(gone);
+  }
   if (blocks_.capacity_bytes() == BlockCache::capacity_for(budget_->cache_max())) return;
   const std::lock_guard lock(balance_mutex_);
   blocks_.resize(budget_->cache_max());

@@ -20,6 +20,8 @@
 namespace kv {
 
 inline constexpr size_t kLevels = 7;
+/// Ingested tables enter here, whatever the size of the levels above.
+inline constexpr size_t kLastLevel = kLevels - 1;
 
 /// What is wrong with where the tables are said to be: on a level that there is not, or beside one
 /// that they overlap. A phrase for each.

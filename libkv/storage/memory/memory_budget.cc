@@ -34,6 +34,11 @@ uint64_t log_forming_bytes_max(const EngineOptions& options) {
                               limits::log_forming_bytes_max);
 }
 
+uint64_t MemoryBudget::tables_max() const {
+  const uint64_t others = used(MemoryHolder::memtables) + withheld() + bytes_ / 8;
+  return std::clamp(bytes_ - std::min(bytes_, others), tables_share(), 3 * tables_share());
+}
+
 uint64_t MemoryBudget::cache_max() const {
   const uint64_t others =
       KV_PLANTED(cache_alone_counts) ? 0 : used(MemoryHolder::memtables) + tables_used();

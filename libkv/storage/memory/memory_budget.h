@@ -1,16 +1,17 @@
 // The one memory budget of an engine, from which everything lives that grows with its data:
 //
 //   | memtables, up to 5/8      | filters and indexes  | block cache:   |
-//   | then writers are answered | of tables, 1/4, then | what the       |
-//   | busy                      | sections give way    | others leave   |
+//   | then writers are answered | of tables, 1/4 to 3/4| what the       |
+//   | busy                      | then sections leave  | others leave   |
 //
 // Who holds memory claims it here, and the cache has what is left: it grows into what nobody uses
 // and gives way as the others grow (TableCache::balance()). Memtables and tables are measured by
 // what their bytes take from the system, also while a reader alone still keeps them.
 //
 // Filters and indexes come and go by sections (table_section.h), the longest unused first. They are
-// a fiftieth of the data, so that a quarter of the budget serves a store of twelve times the budget
-// with one read a get; beyond that a get may have to read a section first.
+// a fiftieth of the data, and save more reads than cached blocks do. So they also take what the
+// memtables leave, up to three quarters of the budget. Beyond that, a get may have to read a
+// section first.
 //
 // Where what stands beside the budget takes more than its place, the cache gives way to that, too
 // (withhold()).
@@ -62,7 +63,9 @@ class MemoryBudget {
   uint64_t tables_used() const { return used(MemoryHolder::filters) + used(MemoryHolder::indexes); }
 
   uint64_t memtables_max() const { return bytes_ / 8 * 5; }
-  uint64_t tables_max() const { return bytes_ / 4; }
+  uint64_t tables_share() const { return bytes_ / 4; }
+  /// Their share, and what the memtables leave unused.
+  uint64_t tables_max() const;
   /// The cache does without so much, from its next balance on. Any thread.
   void withhold(uint64_t bytes) { withheld_.store(bytes, std::memory_order_relaxed); }
   uint64_t withheld() const { return withheld_.load(std::memory_order_relaxed); }

@@ -99,6 +99,25 @@ def shows_a_cluster():
     await_text("verdict", "Failing no coordinator answered")
 
 
+def works_behind_a_proxy(version):
+    await_text("members", version)
+    titles = [each.text for each in browser.find_elements(By.CSS_SELECTOR, "#members th")]
+    free = browser.find_elements(By.CSS_SELECTOR, "#members td")[titles.index("Free")]
+    assert free.text.endswith("iB"), free.text
+    browser.find_element(By.ID, "list").click()
+    await_text("listed", "other")
+    browser.find_element(By.ID, "lookup-key").send_keys("user:")
+    browser.find_element(By.ID, "list").click()
+    await_text("listed", "user:100")
+    browser.find_element(By.CSS_SELECTOR, "#listed > button").click()
+    await_text("listed", "user:\ufffd")
+    browser.find_element(By.CSS_SELECTOR, "#listed li button").click()
+    await_text("found", "binary key")
+    run("kv-cluster", "kill", "http")
+    await_text("stale", "A proxy in front of the gateway answers with status 502.")
+    assert "Failing" not in text_of("verdict")
+
+
 def asks_for_the_token(token):
     await_text("sign-in", "This gateway needs its token")
     submit("token", "wrong")

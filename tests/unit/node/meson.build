@@ -15,6 +15,7 @@ unit_tests += {'node': files(
   'maintenance/moves_test.cc',
   'maintenance/purges_test.cc',
   'maintenance/stream_pages_test.cc',
+  'maintenance/table_copy_test.cc',
   'partitions/dead_tally_test.cc',
   'requests/change_polls_test.cc',
   'requests/find_put_test.cc',

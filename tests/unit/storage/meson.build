@@ -16,6 +16,7 @@ unit_tests += {'storage': files(
   'engines/engine_trace.cc',
   'engines/large_values_test.cc',
   'engines/last_level_test.cc',
+  'engines/table_ingest_test.cc',
   'engines/log_replay_test.cc',
   'engines/open_tables_test.cc',
   'engines/write_pace_test.cc',

@@ -1,6 +1,6 @@
 // Asks the gateway for the cluster's status once a second, and shows it.
 import { showCharts } from './charts.js';
-import { ageText, byId, html, stateLabel, update, valueOf } from './elements.js';
+import { ageText, byId, errorText, html, stateLabel, update, valueOf } from './elements.js';
 import { offerKeyspaces, startLookup } from './lookup.js';
 import { showRing } from './ring.js';
 import { problemOf, showKeyspaces, showMembers } from './tables.js';
@@ -75,17 +75,20 @@ function showStaleness() {
 
 async function refresh() {
   const response = await ask('console/status');
-  byId('sign-in').hidden = response.status !== 401;
+  const needsToken = response.headers.get('WWW-Authenticate') === 'Bearer realm="kv"';
+  byId('sign-in').hidden = !needsToken;
   if (response.ok) {
     show(await response.json());
     updatedAt = Date.now();
     failure = '';
-  } else if (response.status === 401) {
+  } else if (needsToken) {
     byId('cluster').hidden = byId('verdict').hidden = true;
     byId('sign-in-problem').textContent = sessionStorage.getItem('token') ? 'That token is wrong.' : '';
-  } else {
+  } else if (response.headers.has('Kv-Health')) {
     showUnreachable((await response.text()).trim());
     failure = UNREACHABLE;
+  } else {
+    failure = `The state of the cluster is not known. ${await errorText(response)}`;
   }
 }
 

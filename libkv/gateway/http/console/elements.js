@@ -82,3 +82,12 @@ export function stateLabel(health, text) {
   const symbols = { healthy: '✓', degraded: '▲', failing: '✕' };
   return html('span', { class: `state ${health}` }, `${symbols[health]} ${text}`);
 }
+
+/**
+ * Describes a response that is an error. Those of kv-http are plain text, and those of proxies are usually not.
+ * @type {(response: Response) => Promise<string>}
+ */
+export async function errorText(response) {
+  const isText = (response.headers.get('Content-Type') || '').startsWith('text/plain');
+  return (isText && (await response.text()).trim()) || `A proxy in front of the gateway answers with status ${response.status}.`;
+}

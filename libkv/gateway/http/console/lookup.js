@@ -1,9 +1,10 @@
-// The box that shows a key's value and its replicas.
-import { byId, html, plural, update, valueOf } from './elements.js';
+// The box that lists keys, and shows a key's value and its replicas.
+import { byId, errorText, html, plural, update, valueOf } from './elements.js';
 
 /** @typedef {(path: string) => Promise<Response>} Ask */
 
 const SHOWN_BYTES_MAX = 4096;
+const KEYS_PER_PAGE = 100;
 
 /** @type {(bytes: Uint8Array) => Node[]} */
 function valueView(bytes) {
@@ -21,49 +22,82 @@ function valueView(bytes) {
   return [html('pre', { class: 'value' }, text), html('p', { class: 'hint' }, note)];
 }
 
-/** @type {(line: string) => Uint8Array} */
-function siblingBytes(line) {
-  const sibling = JSON.parse(line);
-  if (typeof sibling.value === 'string') return new TextEncoder().encode(sibling.value);
-  return Uint8Array.from(atob(sibling.value_b64), (character) => character.charCodeAt(0));
+/** @type {(line: string, field: string) => Uint8Array} */
+function bytesOf(line, field) {
+  const record = JSON.parse(line);
+  if (record.error) throw new Error(record.error);
+  if (typeof record[field] === 'string') return new TextEncoder().encode(record[field]);
+  return Uint8Array.from(atob(record[`${field}_b64`]), (character) => character.charCodeAt(0));
 }
+
+/** @type {(key: Uint8Array) => string} */
+const encoded = (key) => [...key].map((byte) => `%${byte.toString(16).padStart(2, '0')}`).join('');
+
+/** @type {(key: Uint8Array) => Node} */
+const keyView = (key) => html('code', {}, new TextDecoder().decode(key));
 
 /** @type {(response: Response) => Promise<Node[]>} */
 async function valuesView(response) {
   if (response.status === 200) return valueView(new Uint8Array(await response.arrayBuffer()));
-  const text = (await response.text()).trim();
-  if (response.status !== 300) return [html('p', {}, text)];
-  const lines = text.split('\n');
-  return [html('p', {}, `The key has ${lines.length} siblings.`), ...lines.map(siblingBytes).flatMap(valueView)];
+  if (response.status !== 300) return [html('p', {}, await errorText(response))];
+  const values = (await response.text()).trim().split('\n').map((line) => bytesOf(line, 'value'));
+  return [html('p', {}, `The key has ${values.length} siblings.`), ...values.flatMap(valueView)];
 }
 
 /** @type {(response: Response) => Promise<Node>} */
 async function replicasView(response) {
-  const text = (await response.text()).trim();
   if (response.status === 403) return html('p', {}, 'Replicas are shown only if the gateway has the role admin.');
-  return html(response.ok ? 'pre' : 'p', {}, text);
+  return response.ok ? html('pre', {}, (await response.text()).trim()) : html('p', {}, await errorText(response));
 }
 
-/** @type {(ask: Ask, keyspace: string, key: string) => Promise<Node[]>} */
+/** @type {(ask: Ask, keyspace: string, key: Uint8Array) => Promise<Node[]>} */
 async function lookUp(ask, keyspace, key) {
-  const query = `key=${encodeURIComponent(key)}`;
   // The replicas come first, because a get repairs those that differ.
-  const replicas = await replicasView(await ask(`console/explain?keyspace=${keyspace}&${query}`));
-  const values = await valuesView(await ask(`v1/${keyspace}/?${query}`));
-  return [html('h3', {}, 'Value of ', html('code', {}, key)), ...values, html('h3', {}, 'Replicas'), replicas];
+  const replicas = await replicasView(await ask(`console/explain?keyspace=${keyspace}&key=${encoded(key)}`));
+  const values = await valuesView(await ask(`v1/${keyspace}/?key=${encoded(key)}`));
+  return [html('h3', {}, 'Value of ', keyView(key)), ...values, html('h3', {}, 'Replicas'), replicas];
+}
+
+/**
+ * Shows the view in the element once it has arrived, unless a later one has been requested.
+ * @type {(id: string, view: Promise<Node[]>) => Promise<void>}
+ */
+async function showIn(id, view) {
+  const placeholder = html('p', { class: 'hint' }, 'Looking…');
+  byId(id).replaceChildren(placeholder);
+  placeholder.replaceWith(...await view.catch((error) => [html('p', {}, `The lookup failed: ${error.message}`)]));
+}
+
+/** @type {(label: Node | string, onClick: () => unknown) => Node} */
+function button(label, onClick) {
+  const element = html('button', { type: 'button' }, label);
+  element.addEventListener('click', onClick);
+  return element;
+}
+
+/** @type {(ask: Ask, keyspace: string, prefix: Uint8Array, from: Uint8Array) => Promise<Node[]>} */
+async function listKeys(ask, keyspace, prefix, from) {
+  const response = await ask(`v1/${keyspace}/?keys&limit=${KEYS_PER_PAGE + 1}&prefix=${encoded(prefix)}&from=${encoded(from)}`);
+  if (!response.ok) return [html('p', {}, await errorText(response))];
+  const keys = (await response.text()).split('\n').filter(Boolean).map((line) => bytesOf(line, 'key'));
+  const [next] = keys.splice(KEYS_PER_PAGE);
+  const items = keys.map((key) => html('li', {}, button(keyView(key), () => showIn('found', lookUp(ask, keyspace, key)))));
+  const warning = response.headers.get('Kv-Warning');
+  return [
+    keys.length ? html('ul', {}, ...items) : html('p', {}, 'No key has this prefix.'),
+    ...(warning ? [html('p', { class: 'hint' }, `Warning: ${warning}`)] : []),
+    ...(next ? [button('Next page', () => showIn('listed', listKeys(ask, keyspace, prefix, next)))] : []),
+  ];
 }
 
 /** @param {Ask} ask */
 export function startLookup(ask) {
-  let latest = 0;
-  byId('lookup').addEventListener('submit', async (event) => {
+  const typed = () => new TextEncoder().encode(valueOf('lookup-key'));
+  byId('lookup').addEventListener('submit', (event) => {
     event.preventDefault();
-    const number = ++latest;
-    update(byId('found'), [html('p', { class: 'hint' }, 'Looking…')]);
-    const view = await lookUp(ask, valueOf('lookup-keyspace'), valueOf('lookup-key'))
-      .catch((error) => [html('p', {}, `The lookup failed: ${error.message}`)]);
-    if (number === latest) update(byId('found'), view);
+    showIn('found', lookUp(ask, valueOf('lookup-keyspace'), typed()));
   });
+  byId('list').addEventListener('click', () => showIn('listed', listKeys(ask, valueOf('lookup-keyspace'), typed(), typed())));
 }
 
 /** @param {import('./types.js').Status} status */

@@ -12,6 +12,8 @@
  * @property {number} slots
  * @property {?number} keys This and what follows is null if the member has not told it.
  * @property {?number} disk_bytes
+ * @property {?number} [disk_free_bytes]
+ * @property {?string} [version] That of its kv-node. Versions before 0.4.0 do not tell it.
  * @property {?boolean} disk_is_full
  * @property {?number} hints
  * @property {?number} owed

@@ -20,8 +20,8 @@ TEST(MoveTime, ACopyIsWhatMembersHaveOnAverage) {
 TEST(MoveTime, GrowsWithKeysAndBytes) {
   const Duration nothing = time_to_receive(10, {});
   EXPECT_GT(nothing, 1s);
-  EXPECT_EQ(time_to_receive(10, {3000, 0}) - nothing, 1s);
-  EXPECT_EQ(time_to_receive(10, {0, 50u << 20}) - nothing, 10s);
+  EXPECT_EQ(time_to_receive(10, {50'000, 0}) - nothing, 1s);
+  EXPECT_EQ(time_to_receive(10, {0, 200u << 20}) - nothing, 10s);
 }
 
 TEST(MoveTime, IsToldRoughlyAndNeverAsLess) {
@@ -40,6 +40,12 @@ TEST(MoveProgress, TellsTheRateAndWhatIsLeft) {
             "12 of 48 copies of partitions are filled, 2.0MiB/s, about 18s are left");
   EXPECT_EQ(progress.tell(0, std::nullopt, Instant(110s)),
             "48 of 48 copies of partitions are filled");
+}
+
+TEST(MoveProgress, KeepsItsEstimateWhileALargePartitionIsCopied) {
+  MoveProgress progress(10, Instant(0s));
+  for (const auto now : {60s, 70s, 110s})
+    EXPECT_TRUE(progress.tell(8, std::nullopt, Instant(now)).ends_with("about 4m are left"));
 }
 
 TEST(MoveProgress, PromisesNoEndWhileMovesStallOrAreBlocked) {

@@ -131,7 +131,7 @@ class EngineMemoryTest : public ::testing::Test {
   /// While nothing is under way.
   void check_whole() {
     const EngineStats now = stats();
-    ASSERT_LE(tables_of(now), kBudget / 4);
+    ASSERT_LE(tables_of(now), kBudget / 4 * 3);
     ASSERT_LE(now.memory_used(), kBudget);
     ASSERT_EQ(now.memory_bytes, kBudget);
   }
@@ -193,6 +193,11 @@ TEST_F(EngineMemoryTest, WritersWaitForMemory) {
   EXPECT_EQ(stats().stalls, 1u);
 }
 
+/// The memory of blocks, filters and indexes, which all can be read again.
+uint64_t cached(const EngineStats& stats) {
+  return stats.memory_used() - stats.memory_memtables;
+}
+
 TEST_F(EngineMemoryTest, TheCacheGivesWayToMemtablesAndGrowsAgain) {
   fill();
   if (HasFatalFailure()) return;
@@ -201,15 +206,16 @@ TEST_F(EngineMemoryTest, TheCacheGivesWayToMemtablesAndGrowsAgain) {
   };
   read_all();
   const EngineStats quiet = stats();
+  EXPECT_GT(tables_of(quiet), kBudget / 2);
   uint64_t number = 0;
   while (put(number)) ++number;
   const EngineStats writing = stats();
   EXPECT_GT(writing.memory_memtables, quiet.memory_memtables + 2 * kReserved);
-  EXPECT_LT(writing.memory_cache + kReserved, quiet.memory_cache);
+  EXPECT_LT(cached(writing) + kReserved, cached(quiet));
   check_parts();
   world_.run_until_idle();
   read_all();
-  EXPECT_GT(stats().memory_cache, writing.memory_cache + kReserved);
+  EXPECT_GT(cached(stats()), cached(writing) + kReserved);
   check_whole();
 }
 
@@ -217,16 +223,16 @@ TEST_F(EngineMemoryTest, TheCacheDoesWithoutWhatIsWithheld) {
   fill();
   if (HasFatalFailure()) return;
   for (uint64_t number = 0; number < kLoadedKeys; number += 3) get(number);
-  const uint64_t before = stats().memory_cache;
+  const uint64_t before = cached(stats());
   world_.engine->withhold_memory(kBudget / 4);
-  EXPECT_LE(stats().memory_cache, before - kBudget / 8);
+  EXPECT_LE(cached(stats()), before - kBudget / 8);
   EXPECT_EQ(stats().memory_withheld, kBudget / 4);
   world_.engine->withhold_memory(kBudget);
   EXPECT_EQ(stats().memory_cache, 0u);
   for (uint64_t number = 0; number < kLoadedKeys; number += 30) get(number);
   world_.engine->withhold_memory(0);
   for (uint64_t number = 0; number < kLoadedKeys; number += 3) get(number);
-  EXPECT_GT(stats().memory_cache, before / 2);
+  EXPECT_GT(cached(stats()), before / 2);
 }
 
 // What a reader keeps is counted, and does not stop the writers for ever.

@@ -1,0 +1,36 @@
+// The token and the TLS certificate of kv-http, which it reads again on SIGHUP. Not thread-safe.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "libkv/base/log.h"
+#include "libkv/cli/settings.h"
+#include "libkv/gateway/tls_certificate.h"
+
+namespace kv::http {
+
+class Credentials {
+ public:
+  /// Both arguments must outlive it.
+  Credentials(const Settings& settings, Log& log) : settings_(settings), log_(log) {}
+
+  /// Errors: as TlsCertificate::load(). An expired certificate is an error only if it would replace
+  /// one that has not expired.
+  Status load_certificate(WallTime now);
+  /// Reads the certificate and the token again, and logs the outcome. If one of them is faulty, its
+  /// previous value stays in use.
+  void reload(WallTime now, std::string* token);
+  /// Warns once an hour while clients would refuse the certificate because of its dates.
+  void warn_if_invalid(WallTime now);
+  /// Returns null without TLS.
+  const std::shared_ptr<const TlsCertificate>& certificate() const { return certificate_; }
+
+ private:
+  const Settings& settings_;
+  Log& log_;
+  std::shared_ptr<const TlsCertificate> certificate_;
+  WallTime next_warning_{};
+};
+
+}  // namespace kv::http

@@ -1,0 +1,243 @@
+#include "libkv/node/maintenance/copy_target.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "libkv/base/byte_coding.h"
+#include "libkv/base/hash.h"
+#include "libkv/base/planted.h"
+#include "libkv/codec/record_codec.h"
+#include "libkv/model/clock_trim.h"
+#include "libkv/node/formats/key_layout.h"
+#include "libkv/protocol/messages/answer_to.h"
+#include "libkv/storage/engines/table_ingest.h"
+
+namespace kv {
+
+namespace {
+
+constexpr size_t kOpenTablesMax = 8;
+constexpr uint64_t kCopiedTableBytesMax = 32u << 20;
+/// An open table keeps old memtables alive, and a crash loses it.
+constexpr Duration kCopiedTableAgeMax = 3s;
+
+}  // namespace
+
+struct CopyTarget::Table {
+  enum class State : uint8_t { awaits_page, works, awaits_commit };
+  struct Added {
+    Token token;
+    uint64_t leaf_hash;
+    WallTime death;  ///< 1970 if it is not counted as dead.
+  };
+
+  /// Appends the request's records, and finishes the table if it is full. Runs off the loop.
+  Status append(const ClusterMap& map, const ReplicaCore& core);
+
+  std::shared_ptr<TableIngest> ingest;
+  Instant opened{};
+  State state = State::awaits_page;
+  std::optional<Asker> asker;
+  msg::CopyWrite request;  ///< The last one, with the lowest round of all.
+  std::set<KeyspaceId> keyspaces;
+  std::vector<Added> added;
+  bool has_long_clock = false;
+  Status status;
+};
+
+Status CopyTarget::Table::append(const ClusterMap& map, const ReplicaCore& core) {
+  const SharedBytes records = std::exchange(request.records, {});
+  if (!records.empty() && hash64(records.view()) != request.checksum &&
+      !KV_PLANTED(copy_without_checksum))
+    return fail(ErrorKind::corrupt, "a copied page fails its checksum");
+  const Keyspace* keyspace = map.keyspace(request.keyspace);
+  std::string key;
+  MsgpackWriter encoded;
+  for (ByteReader reader(records.view()); !reader.at_end();) {
+    const BytesView name = reader.take_sized();
+    StoredRecord stored;
+    KV_ASSIGN(stored.record, decode_record(SharedBytes(nullptr, reader.take_sized())));
+    if (keyspace == nullptr || name.empty() || name.size() > limits::key_bytes_max ||
+        stored.record.kind != keyspace->record_kind() ||
+        PartitionKey{keyspace->placement, partition_of(*keyspace, name, map.partition_bits)} !=
+            request.partition)
+      return fail(ErrorKind::invalid, "a copied record does not belong to its partition");
+    const Token token = token_of(request.keyspace, name);
+    const uint64_t hash = leaf_hash(request.keyspace, token, digest_of(stored.record));
+    if (std::ranges::binary_search(request.unagreed, hash)) continue;
+    if (KV_PLANTED(copy_birth_marks)) stored.mark = BirthMark{1, 1};
+
+    set_record_key(&key, Space::own, request.partition, request.keyspace, name);
+    encoded.clear();
+    encode_stored_record(stored, encoded);
+    KV_ASSIGN(const bool is_added, ingest->add(key, encoded.written()));
+    if (!is_added) continue;
+    added.push_back(
+        {token, hash, core.partitions.dead.death_of(stored.record).value_or(WallTime())});
+    has_long_clock |= kv::has_long_clock(stored.record, core.settings.clock_pairs_max);
+  }
+  request.ends |= added.size() >= core.settings.copied_table_keys ||
+                  ingest->file_bytes() >= kCopiedTableBytesMax;
+  return request.ends ? ingest->finish() : Status();
+}
+
+Answer CopyTarget::admit(const msg::CopyWrite& request) const {
+  Standing standing;
+  const PartitionStates& states = core_.partitions;
+  const Answer placed = states.place(request.epoch, request.partition, &standing);
+  if (placed != Answer::ok) return placed;
+  if (!standing.slot) return Answer::not_replica;
+  if (!standing.filling && !states.refilling.contains(request.partition))
+    return states.in_doubt && !states.doubt_is_overdue ? Answer::busy : Answer::not_replica;
+  if (core_.store.stopping) return Answer::busy;
+  if (core_.store.disk_is_full) return Answer::no_space;
+  return request.round < states.floor_of(request.partition, false) ? Answer::stale_round
+                                                                   : Answer::ok;
+}
+
+Result<CopyTarget::TablePointer> CopyTarget::open_table(const PartitionKey& partition) {
+  if (const auto found = tables_.find(partition); found != tables_.end()) {
+    if (found->second->state == Table::State::awaits_page) return found->second;
+    return fail(ErrorKind::busy, "the previous page is being written");
+  }
+  if (tables_.size() >= kOpenTablesMax) return fail(ErrorKind::busy, "too many tables are open");
+  auto table = std::make_shared<Table>();
+  KV_ASSIGN(table->ingest, core_.store.engine.begin_ingest(partition_range(Space::own, partition)));
+  KV_TRY(core_.store.leaves.begin_ingest(partition));
+  table->opened = core_.now();
+  table->request.round = ~Round{0};
+  return tables_[partition] = table;
+}
+
+void CopyTarget::on(Asker asker, const msg::CopyWrite& request, Instant /*deadline*/) {
+  const auto refuse = [&](Answer why) {
+    ++core_.counters.refused;
+    core_.answers.answer(asker, answer_to(request, why, core_.epoch()));
+  };
+  if (const Answer admitted = admit(request); admitted != Answer::ok) return refuse(admitted);
+  const auto previous = tables_.find(request.partition);
+  if (request.begins && previous != tables_.end() &&
+      previous->second->state == Table::State::awaits_page)
+    close(request.partition);
+  const Result<TablePointer> opened = open_table(request.partition);
+  if (!opened) return refuse(answer_of(opened.error()));
+
+  const TablePointer& table = *opened;
+  const Round round = std::min(table->request.round, request.round);
+  table->asker = asker;
+  table->request = request;
+  table->request.round = round;
+  if (!request.records.empty()) table->keyspaces.insert(request.keyspace);
+  write_page(table);
+}
+
+void CopyTarget::write_page(const TablePointer& table) {
+  table->state = Table::State::works;
+  table->request.ends |= core_.now() - table->opened >= kCopiedTableAgeMax;
+  core_.store.tasks.run(
+      Lane::background,
+      [table, map = core_.partitions.map, &core = core_] {
+        table->status = table->append(*map, core);
+      },
+      [this, table] {
+        if (!table->status) return give_up(*table, table->status.error());
+        if (!table->request.ends || table->added.empty()) return answer(*table, Answer::ok);
+        // The removal of the leaves' mark must reach the disk before the table does.
+        core_.store.durable.when_all_durable([this, table](const Status& durable) {
+          durable ? commit(table) : give_up(*table, durable.error());
+        });
+      });
+}
+
+void CopyTarget::commit(const TablePointer& table) {
+  table->state = Table::State::awaits_commit;
+  if (map_waiter_) return;
+  // A purge or a move may have ended, or a keyspace been dropped, while the table was written.
+  if (const Answer admitted = admit(table->request);
+      admitted != Answer::ok && !KV_PLANTED(commit_copy_unchecked))
+    return answer(*table, admitted);
+  for (const KeyspaceId id : table->keyspaces)
+    if (core_.partitions.map->keyspace(id) == nullptr) return answer(*table, Answer::not_found);
+
+  const Status begun = core_.store.engine.commit_ingest(
+      table->ingest, [weak = std::weak_ptr(self_), table](const Status& status) {
+        if (const auto self = weak.lock()) (*self)->on_committed(table, status);
+      });
+  if (begun) {
+    table->state = Table::State::works;
+    ++commits_;
+  } else if (begun.error().kind != ErrorKind::busy) {
+    give_up(*table, begun.error());
+  }
+}
+
+void CopyTarget::on_committed(const TablePointer& table, const Status& status) {
+  --commits_;
+  if (status) {
+    // A write that has found its key absent must read it again.
+    if (!KV_PLANTED(keep_reads_over_ingests)) core_.turns.forget_reads();
+    count_records(*table);
+    answer(*table, Answer::ok);
+  } else {
+    give_up(*table, status.error());
+  }
+  if (commits_ == 0 && map_waiter_) std::exchange(map_waiter_, nullptr)();
+}
+
+void CopyTarget::count_records(const Table& table) {
+  const PartitionKey& partition = table.request.partition;
+  Leaves& leaves = core_.store.leaves;
+  core_.counters.records_ingested += table.added.size();
+  if (table.ingest->met_drop()) return leaves.rebuild(partition);
+  const auto& written = leaves.written_during_ingest(partition);
+  const unsigned bits = core_.partitions.map->partition_bits;
+  for (const Table::Added& each : table.added) {
+    if (!written.empty() && written.contains(each.token) && !KV_PLANTED(count_hidden_records))
+      continue;
+    leaves.add_ingested({partition, MerkleTree::leaf_of(each.token, bits), {each.leaf_hash, 1}});
+    if (each.death != WallTime()) core_.partitions.dead.add(partition, each.death, 1);
+  }
+  if (table.has_long_clock)
+    core_.partitions.dead.note_long_clock(partition, core_.environment.clock.wall());
+}
+
+void CopyTarget::give_up(Table& table, const Error& why) {
+  const PartitionKey partition = table.request.partition;
+  core_.environment.log.warning(
+      "copied_table_discarded",
+      {{"placement", partition.placement}, {"partition", partition.partition}, {"why", why.what}});
+  answer(table, why.kind == ErrorKind::conflict ? Answer::conflict : answer_of(why));
+}
+
+void CopyTarget::answer(Table& table, Answer outcome) {
+  // *busy* would make the sender repeat only its last page.
+  msg::CopyWritten told =
+      answer_to(table.request, outcome == Answer::busy ? Answer::conflict : outcome, core_.epoch());
+  if (const auto last = parse_record_key(table.ingest->resumes_after()))
+    told.resumes_after = {last->keyspace, SharedBytes::copy_of(last->name)};
+  told.slowdown = core_.clients.slowdown_beside_copy(core_.now());
+  if (const auto asker = std::exchange(table.asker, std::nullopt))
+    core_.answers.answer(*asker, told);
+  table.state = Table::State::awaits_page;
+  if (outcome != Answer::ok || table.request.ends) close(table.request.partition);
+}
+
+void CopyTarget::close(const PartitionKey& partition) {
+  core_.store.leaves.end_ingest(partition);
+  tables_.erase(partition);
+}
+
+void CopyTarget::on_time(Instant now) {
+  for (const auto& [partition, table] : std::map(tables_)) {
+    if (table->state == Table::State::awaits_commit) {
+      commit(table);
+    } else if (table->state == Table::State::awaits_page &&
+               now - table->opened >= kCopiedTableAgeMax) {
+      write_page(table);
+    }
+  }
+}
+
+}  // namespace kv

@@ -1,0 +1,165 @@
+#include "libkv/repair/machines/refills.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "libkv/base/planted.h"
+#include "libkv/ring/lost_slots.h"
+#include "libkv/ring/map_change.h"
+#include "libkv/ring/raise_copies.h"
+#include "libkv/ring/ring_moves.h"
+#include "libkv/ring/slot_members.h"
+
+namespace kv {
+
+std::vector<RepairTask> Refills::on_listed(const msg::OwedTold& listed, Instant now) {
+  if (std::exchange(life_, listed.life) != listed.life) refilling_.clear();
+  incomplete_ = {listed.incomplete.begin(), listed.incomplete.end()};
+  accepted_ = {listed.accepted.begin(), listed.accepted.end()};
+  const bool moves_are_paused = peers_.view().map && peers_.view().map->moves_paused;
+  const std::map<PartitionKey, Instant> before = std::exchange(refilling_, {});
+  std::vector<RepairTask> tasks;
+  for (const PartitionKey& partition : listed.refilling) {
+    const auto known = before.find(partition);
+    const Instant since = refilling_[partition] = known != before.end() ? known->second : now;
+    if (moves_are_paused && peers_.filled_slot(partition) != nullptr) continue;
+    for (const MemberNumber peer : peers_.sources(partition))
+      if (const RepairTask task{partition, peers_.self(), peer};
+          !proofs_.is_level_since(task, since))
+        tasks.push_back(task);
+  }
+  return tasks;
+}
+
+void Refills::ask_for_consents(Instant now, const Transfers& transfers, Duration timeout,
+                               RepairActions* actions) {
+  std::erase_if(consent_at_,
+                [this](const auto& each) { return !accepted_.contains(each.first.first); });
+  std::erase_if(consent_queries_, [&](const auto& each) {
+    const Instant since = std::max(each.second.asked, transfers.busy_until(each.first));
+    return now - since > timeout;
+  });
+  std::map<MemberNumber, std::vector<PartitionKey>> wanted;
+  for (const auto& [partition, since] : refilling_) {
+    if (!accepted_.contains(partition) || !is_level_with_all(partition, since)) continue;
+    for (const MemberNumber peer : peers_.sources(partition))
+      if (!is_covered_by_consent({partition, peer}, since)) wanted[peer].push_back(partition);
+  }
+  for (auto& [peer, partitions] : wanted) {
+    if (consent_queries_.contains(peer)) continue;
+    const msg::RequestId id = ids_.next();
+    consent_queries_[peer] = {id, now, std::move(partitions)};
+    actions->sends.push_back({peer, msg::OwedList{id}});
+  }
+}
+
+std::vector<RepairTask> Refills::on_consents(const msg::OwedTold& answer, RepairActions* actions) {
+  const auto found = std::ranges::find_if(
+      consent_queries_, [&answer](const auto& each) { return each.second.id == answer.id; });
+  if (found == consent_queries_.end()) return {};
+  const MemberNumber peer = found->first;
+  const ConsentQuery query = std::move(found->second);
+  consent_queries_.erase(found);
+  if (answer.answer != Answer::ok) return {};
+  std::vector<RepairTask> tasks;
+  const std::set<PartitionKey> accepted(answer.accepted.begin(), answer.accepted.end());
+  std::set<PartitionKey> not_whole(answer.incomplete.begin(), answer.incomplete.end());
+  not_whole.insert(answer.damaged.begin(), answer.damaged.end());
+  for (const PartitionKey& partition : query.partitions) {
+    if (accepted.contains(partition)) {
+      consent_at_[{partition, peer}] = query.asked;
+      tell_if_level(partition, actions);
+    } else if (!not_whole.contains(partition)) {
+      // The peer's refill has ended meanwhile. Another exchange shows that it is whole.
+      tasks.push_back({partition, peers_.self(), peer});
+    }
+  }
+  return tasks;
+}
+
+bool Refills::began_after(const PartitionKey& partition, Instant then) const {
+  const auto since = refilling_.find(partition);
+  return since != refilling_.end() && since->second > then;
+}
+
+bool Refills::needs_whole_source(const PartitionKey& partition) const {
+  const Placement* placement =
+      peers_.view().map ? peers_.view().map->placement(partition.placement) : nullptr;
+  return incomplete_.contains(partition) && peers_.filled_slot(partition) == nullptr &&
+         placement != nullptr && is_used(*peers_.view().map, *placement) &&
+         !KV_PLANTED(hide_losses);
+}
+
+/// One whole source is enough, unless the copies that are dead or have lost data form a write
+/// quorum of a cp or strict keyspace: they may have acknowledged writes that no other copy has.
+bool Refills::has_whole_sources(const PartitionKey& partition, Instant since) const {
+  const std::vector<Slot>& slots = peers_.view().map->row(partition)->slots;
+  std::set<MemberNumber> whole = peers_.other_slots(partition);
+  std::erase_if(whole, [&](MemberNumber member) {
+    return !proofs_.is_whole_since({partition, member}, since);
+  });
+  if (whole.empty()) return false;
+  if (KV_PLANTED(let_the_dead_excuse_losses) &&
+      std::ranges::any_of(
+          slots, [this](const Slot& slot) { return peers_.view().map->is_dead(slot.owner); }))
+    return true;
+  return std::ranges::none_of(peers_.view().map->keyspaces, [&](const Keyspace& keyspace) {
+    return keyspace.placement == partition.placement &&
+           (keyspace.strict || keyspace.kind == KeyspaceKind::cp) &&
+           is_quorum_lost(*peers_.view().map, keyspace, slots, whole);
+  });
+}
+
+bool Refills::is_covered_by_consent(const ReplicaName& copy, Instant since) const {
+  const auto at = consent_at_.find(copy);
+  return proofs_.is_whole_since(copy, since) || (at != consent_at_.end() && at->second >= since) ||
+         KV_PLANTED(consent_covers_later_losses);
+}
+
+bool Refills::is_loss_accepted(const PartitionKey& partition, Instant since) const {
+  return accepted_.contains(partition) &&
+         std::ranges::all_of(peers_.sources(partition), [&](MemberNumber peer) {
+           return is_covered_by_consent({partition, peer}, since);
+         });
+}
+
+/// All other slots count, not only those that are up: an acknowledged write may be on any W-1 of
+/// them. A successor's copy only has to be what the owner's is.
+bool Refills::is_level_with_all(const PartitionKey& partition, Instant since) const {
+  return std::ranges::all_of(peers_.sources(partition), [&](MemberNumber peer) {
+    return proofs_.is_level_since({partition, peers_.self(), peer}, since);
+  });
+}
+
+/// True if the refill would end but for cp and strict keyspaces.
+bool Refills::has_caught_up(const PartitionKey& partition, Instant since) const {
+  bool has_source = false;
+  for (const MemberNumber peer : peers_.sources(partition)) {
+    const auto found = proofs_.caught_up.find({partition, peers_.self(), peer});
+    const bool is_recent = found != proofs_.caught_up.end() && found->second.began >= since;
+    if (!is_recent && !proofs_.is_level_since({partition, peers_.self(), peer}, since))
+      return false;
+    has_source = has_source || proofs_.is_whole_since({partition, peer}, since) ||
+                 (is_recent && found->second.peer_is_whole);
+  }
+  return has_source;
+}
+
+void Refills::tell_if_level(const PartitionKey& partition, RepairActions* actions) {
+  const auto refilling = refilling_.find(partition);
+  if (refilling == refilling_.end()) return;
+  const Instant since = refilling->second;
+  const bool needs_source = needs_whole_source(partition) && !is_loss_accepted(partition, since);
+  const bool ends =
+      is_level_with_all(partition, since) && (!needs_source || has_whole_sources(partition, since));
+  if (!ends && !(needs_source && has_caught_up(partition, since))) return;
+  msg::OwedPaid level;
+  level.life = life_;
+  level.id = ids_.next();
+  level.epoch = peers_.view().epoch();
+  (ends ? level.level : level.caught_up).push_back(partition);
+  actions->sends.push_back({peers_.self(), std::move(level)});
+  if (ends) refilling_.erase(refilling);
+}
+
+}  // namespace kv

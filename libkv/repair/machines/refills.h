@@ -1,0 +1,78 @@
+// The replicas of this member that fill or refill. A refill ends once exchanges with all other
+// slots have ended equal since it was listed.
+//
+// One of those slots must have a whole copy. If none has, the refill goes on, and the loss stays
+// visible, until an admin accepts it. A copy that has missed a purge is dropped only once a whole
+// one was seen. Being equal to a node whose start has no verdict counts for nothing. A peer whose
+// disk is full need not become equal: a copy has caught up once it has all that the peer has.
+//
+// An admin's consent covers only the loss that was shown. It is stored at each replica that had
+// lost data, and a kv-node forgets it when it loses more. So a refill ends on consent only if every
+// other replica is whole, or still has its own consent after its data was copied.
+//
+// Pure.
+#pragma once
+
+#include <map>
+#include <set>
+#include <vector>
+
+#include "libkv/model/transfers.h"
+#include "libkv/repair/machines/repair_actions.h"
+#include "libkv/repair/machines/sync_proofs.h"
+
+namespace kv {
+
+class Refills {
+ public:
+  /// All three must outlive it.
+  Refills(const PartitionPeers& peers, const SyncProofs& proofs, RepairRequestIds& ids)
+      : peers_(peers), proofs_(proofs), ids_(ids) {}
+
+  /// Takes the own kv-node's list, and returns the comparisons that are still needed.
+  std::vector<RepairTask> on_listed(const msg::OwedTold& listed, Instant now);
+  void ask_for_consents(Instant now, const Transfers& transfers, Duration timeout,
+                        RepairActions* actions);
+  /// Takes a peer's answer to that, and returns the comparisons that it makes necessary.
+  std::vector<RepairTask> on_consents(const msg::OwedTold& answer, RepairActions* actions);
+  /// Tells the kv-node if the proofs end the partition's refill.
+  void tell_if_level(const PartitionKey& partition, RepairActions* actions);
+  /// These partitions begin again with the next list.
+  template <typename Predicate>
+  void forget_if(const Predicate& matches) {
+    std::erase_if(refilling_, [&](const auto& entry) { return matches(entry.first); });
+  }
+
+  bool contains(const PartitionKey& partition) const { return refilling_.contains(partition); }
+  bool began_after(const PartitionKey& partition, Instant then) const;
+  bool has_lost_data(const PartitionKey& partition) const {
+    return incomplete_.contains(partition);
+  }
+  bool has_consent(const PartitionKey& partition) const { return accepted_.contains(partition); }
+  uint64_t life() const { return life_; }  ///< As in msg::OwedTold.
+
+ private:
+  struct ConsentQuery {  ///< An OwedList to a peer's kv-node, whose answer lists its consents.
+    msg::RequestId id = 0;
+    Instant asked{};
+    std::vector<PartitionKey> partitions;  ///< These were in sync with all sources by then.
+  };
+
+  bool needs_whole_source(const PartitionKey& partition) const;
+  bool has_whole_sources(const PartitionKey& partition, Instant since) const;
+  bool is_covered_by_consent(const ReplicaName& copy, Instant since) const;
+  bool is_loss_accepted(const PartitionKey& partition, Instant since) const;
+  bool is_level_with_all(const PartitionKey& partition, Instant since) const;
+  bool has_caught_up(const PartitionKey& partition, Instant since) const;
+
+  const PartitionPeers& peers_;
+  const SyncProofs& proofs_;
+  RepairRequestIds& ids_;
+  uint64_t life_ = 0;
+  std::map<PartitionKey, Instant> refilling_;  // Since when each has been listed.
+  std::set<PartitionKey> incomplete_, accepted_;
+  std::map<MemberNumber, ConsentQuery> consent_queries_;
+  std::map<ReplicaName, Instant> consent_at_;  // When a peer was asked that then had a consent.
+};
+
+}  // namespace kv

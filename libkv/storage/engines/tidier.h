@@ -1,0 +1,89 @@
+// What the engine does when nothing has been written for a while, so that what lies
+// idle takes little room and is quick to read and to open:
+//
+//     the log    is flushed, if that gives whole segments back, frees much, or if rows wait for a
+//                flush (flush_rows.h); spares are removed
+//     level 0    is merged down, if that does not rewrite much for little
+//     removals   sink to where they can be dropped, where a table has many of them
+//     versions   that are much shorter than those below sink to them, as deleted records are
+//     memory     that waits for the next memtable, or for log records, goes back to the system
+//
+// One step at a time, and none while other work runs. A write ends it, unless the disk is full:
+// then it goes on beside them, and less is worth a merge.
+//
+// Removed values also leave the disk while writes go on. A removal is small, so the
+// sizes of levels say nothing of what it frees. Once removed values take a fifth of the tables:
+//
+//   flush the removals ─▶ merge level 0 ─▶ sink the tables that have many removals
+//
+// That rewrites about four bytes for each one that it frees. Lives on the loop's thread.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "libkv/storage/engine_options.h"
+#include "libkv/storage/engines/compactor.h"
+#include "libkv/storage/engines/read_view.h"
+#include "libkv/storage/log/commit_log.h"
+
+namespace kv {
+
+class Tidier {
+ public:
+  struct EngineHooks {
+    std::function<bool()> is_flushing;
+    std::function<bool()> is_resting;  ///< Its jobs wait for room or for the manifest.
+    std::function<bool()> is_flush_due;
+    std::function<void()> flush;
+  };
+
+  /// All that is passed by reference must outlive it. `view` always points to the newest view.
+  Tidier(Clock& clock, const EngineOptions& options, const std::shared_ptr<const ReadView>& view,
+         CommitLog& log, Compactor& compactor, ArenaBlocks& blocks, EngineHooks engine)
+      : clock_(clock),
+        options_(options),
+        view_(view),
+        log_(log),
+        compactor_(compactor),
+        blocks_(blocks),
+        engine_(std::move(engine)) {}
+
+  void start();
+  void on_tick(Instant now);
+  Instant next_wake() const;
+  // These two are as in Engine.
+  void want_room(bool wants);
+  void note_removed(uint64_t bytes);
+
+  bool wants_room() const { return wants_room_; }
+  MergeGain gain_wanted() const;
+  bool is_reclaim_pending() const { return reclaim_ != Reclaim::none || will_reclaim(); }
+  bool is_tidying_pending() const { return tidy_at_ || tidied_at_ != log_.last_sequence(); }
+
+ private:
+  enum class Reclaim : uint8_t { none, level0, below };  ///< What is merged next.
+  void reclaim_on_tick(Instant now);
+  bool is_reclaim_due(Instant now) const;
+  bool will_reclaim() const;
+  void tidy_on_tick(Instant now);
+  bool tidy_one_thing();
+
+  Clock& clock_;
+  const EngineOptions& options_;
+  const std::shared_ptr<const ReadView>& view_;
+  CommitLog& log_;
+  Compactor& compactor_;
+  ArenaBlocks& blocks_;
+  const EngineHooks engine_;
+  bool wants_room_ = false;         // Values are refused until there is more.
+  Sequence tidied_at_ = 0;          // What had been written when last looked.
+  std::optional<Instant> tidy_at_;  // Absent: all is tidy.
+  Reclaim reclaim_ = Reclaim::none;
+  uint64_t removed_bytes_ = 0;  // Since the last reclaim began.
+  Instant removed_at_{};
+};
+
+}  // namespace kv

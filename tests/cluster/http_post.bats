@@ -1,0 +1,107 @@
+#!/usr/bin/env bats
+# The counters and bulk loads of kv-http.
+
+load http
+
+# post STATUS PATH FILE [CURL OPTION…]
+post() {
+  expect "$1" "$2" --data-binary "@$3" "${@:4}"
+}
+
+records() {
+  seq -f '{"key":"k%06g","value":"v"}' "$1"
+}
+
+@test "?add counts as kv-update does" {
+  use_http 3
+  post 412 "/v1/$cp/n?add=1" /dev/null -H 'If-Match: *'
+  post 200 "/v1/$cp/n?add=5&ttl=1h" /dev/null
+  expect 200 "/v1/$cp/n"
+  local expiry path
+  expiry=$(header kv-expiry)
+  [[ -n $expiry ]]
+  post 200 "/v1/$cp/?key=n&add=-0.25" /dev/null -H 'If-Match: *'
+  assert_equal "$(<body)" 4.75
+  kv-put --keyspace "$cp" text abc
+  for path in "$cp/n?add" "$cp/n?add=1e3" "$cp/n?add=1&sibling" "$cp/?add=1" "$cp/text?add=1" "$ap/n?add=1" 'missing/n?add=1'; do
+    post 400 "/v1/$path" /dev/null
+  done
+  expect 400 "/v1/$cp/n?add=1" --data 7
+  post 400 "/v1/$cp/n?add=1" /dev/null -H 'If-Match: "tag"'
+  post 403 "/v1/$cp/n?add=1" /dev/null -H 'Origin: https://other.example'
+  expect 200 "/v1/$cp/n"
+  assert_equal "$(<body) $(header kv-expiry)" "4.75 $expiry"
+}
+
+@test "concurrent additions through two gateways each get a sum of their own" {
+  use_http 3
+  local first=$url each callers=()
+  start_http second 30s
+  echo 0 | kv-put --keyspace "$cp" n
+  for each in "$first" "$url"; do
+    curl -fs --parallel --parallel-immediate --parallel-max 16 -X POST "$each/v1/$cp/n?add=1#[1-300]" >"sums${#callers[@]}" &
+    callers+=($!)
+  done
+  wait "${callers[@]}"
+  sort -n sums0 sums1 | cmp - <(seq 600)
+}
+
+@test "a bulk load stores and rejects what kv-put does" {
+  use_http 3
+  {
+    records 3000
+    printf '%s\n' 'not json' '' '{"key":"","value":"1"}' '{"key_b64":"/wA=","value_b64":"AP8="}'
+    printf '{"key":"large","value":"%01048577d"}\n' 0
+    echo '{"key":"soon","value":"1","ttl":"never"}'
+    seq -f '{"key":"repeated","value":"%g"}' 50
+  } >lines
+  post 422 "/v1/$ap/" lines
+  assert_equal "$(header kv-stored) $(header kv-rejected)" '3051 4'
+  assert_exit 2 kv-put --keyspace "$cp" --jsonl --rejects rejects <lines
+  sed 's/"invalid: /"/' body | cmp - rejects
+  cmp <(kv-scan --jsonl) <(kv-scan --keyspace "$cp" --jsonl)
+
+  printf '{"key":"%s","value":"new"}\n' repeated unused >lines
+  post 422 "/v1/$cp/?ttl=1h" lines -H 'If-None-Match: *'
+  jq -e '.record == 1 and (.reason | startswith("conflict"))' body
+  mv body again
+  post 204 "/v1/$cp/" again
+  assert_equal "$(kv-get --keyspace "$cp" repeated)" new
+  kv-scan --keyspace "$cp" --prefix unused --jsonl --expiry >expiring
+  post 204 "/v1/$ap/" expiring
+  [[ $(header kv-warning) == *keep-expiry* ]]
+  post 204 "/v1/$ap/?keep-expiry" expiring
+  assert_equal "$(kv-scan --prefix unused --jsonl --expiry | jq .expiry)" "$(jq -e .expiry expiring)"
+}
+
+@test "a bulk load that is refused as a whole stores nothing" {
+  use_http 1 'memory = "1MiB"'
+  records 10000 >many
+  post 413 "/v1/$ap/" many
+  expect 413 "/v1/$ap/" -X POST -T - <many
+  records 10 | tee few | gzip >few.gz
+  post 400 "/v1/$ap/" few.gz
+  post 400 "/v1/$cp/" few -H 'If-Match: "tag"'
+  post 400 /v1/missing/ few
+  grep -q 'kv-keyspace create missing' body
+  post 400 "/v1/$ap/" /dev/null
+  expect 400 "/v1/$ap/" -F file=@few
+  assert_equal "$(kv-scan --count)" 0
+}
+
+@test "a bulk load accounts for every line when the cluster stalls or is down" {
+  start_cluster 1 --partitions 4
+  start_http hasty 500ms
+  records 5000 >lines
+  stop_pauses
+  kv-cluster pause 1 kv-node
+  curl -sS -m 60 --data-binary @lines "$url/v1/default/" >stalled
+  grep -q 'it was not sent' stalled
+  kv-cluster kill 1
+  post 503 /v1/default/ stalled
+  mv body again
+  kv-cluster start 1
+  start_http patient 30s
+  post 204 /v1/default/ again
+  kv-scan --jsonl | cmp - lines
+}
