@@ -132,8 +132,8 @@ After a 504 the addition may have been made; kv-http never repeats it.
 # BULK LOADS
 
 A POST without a key stores a body of JSON Lines, as *kv-put --jsonl* does. Each line has _key_ and _value_, or their base64 forms, and may have _ttl_
-and _context_. Each line succeeds or fails by itself. If several lines have the same key, the last one wins. Nothing is stored before the whole body has
-arrived, and the load then goes on even if the client disconnects.
+and _context_. Each line succeeds or fails by itself. The lines of one key are written in their order. Nothing is stored before the whole body has
+arrived, and a client that disconnects after that must assume that any of the lines were stored.
 
 *?ttl*, *?w*, *?strict*, *?sibling*, _If-Match: \*_ and _If-None-Match: \*_ apply to every line. *?keep-expiry* stores the _expiry_ that a scan with
 *?expiry* has written; without it, _Kv-Warning_ says that the expiry was dropped. The headers _Kv-Stored_ and _Kv-Rejected_ count the lines, and the status is one of these:
@@ -151,7 +151,7 @@ arrived, and the load then goes on even if the client disconnects.
 	Some lines could not be stored, or their outcome is unknown. The others were stored.
 
 If _Kv-Rejected_ is not 0, the body has the rejected lines as *kv-put --rejects* writes them: _record_ is the line's number, and _reason_ begins with
-_unknown_ if it may have been stored. Post that body to try them again, but note that a line then overwrites any later line of its key. A malformed
+_unknown_ if it may have been stored. Post that body to try them again, in parts if it is over the limit. Note that a line then overwrites any later line of its key. A malformed
 line is quoted in _raw_; correct it in the original file. If all writes fail for _client.timeout_, or the gateway stops, the remaining lines
 are rejected without being sent. An error of the whole request, such as a missing keyspace or an empty body, is reported as for a PUT.
 
@@ -216,7 +216,7 @@ _/health_ returns the line of *kv-status --check*. The status is 200 if the clus
 writes fail, or no coordinator answers. If the gateway has a token and the request lacks it, the body is only that one word.
 
 A member that is known to be down does not delay _/health_. If a survey still takes over 0.7 seconds, as it does until a failure has been noticed,
-_/health_ gives the previous survey's result, and its age in seconds in _Age_. It waits only if there has been no survey in the last 70 seconds. If all members
+_/health_ gives the previous survey's result, and its age in seconds in _Age_. A probe may thus see a failure one interval late. It waits only if there has been no survey in the last 70 seconds. If all members
 freeze at once, the status becomes 503 about two seconds after _client.timeout_.
 
 _/metrics_ returns the metrics of the whole cluster, as *kv-metrics*(1) does, and the gateway's own, whose names begin with _kv\_http\__. If no coordinator
@@ -361,8 +361,8 @@ kv-http closes a connection whose request is too slow. At the limit of connectio
 none, the new one gets 503, or is just closed under TLS. Each watch occupies a connection.
 
 Above _http.memory_, kv-http answers the largest unfinished upload with 503, or closes the connection that holds the most. A PUT gets 503 if unfinished writes use three quarters of that amount, and a bulk load
-if requests and responses use half. Each open connection needs up to 32 KiB in addition, so new connections are also
-refused while more than 128 requests, plus 8 for each MiB of _http.memory_, wait for their response.
+if requests and responses use half, or the buffers of other loads an eighth. A write that is under way is never cut off. Each open connection needs up to 32 KiB
+in addition, so a request also gets 503 while more than 128 requests, plus 8 for each MiB of _http.memory_, wait for their response. Some room is reserved for _/health_ and _/metrics_.
 Scans and watches pause while their client does not read.
 
 # OPERATION
@@ -375,7 +375,7 @@ HTTP/1.0, which nginx speaks to its backends by default, has no chunks. kv-http 
 off. A Unix socket cannot be reset, so use _proxy\_http\_version 1.1_ with one. A client may close its sending side after a request, except for a watch.
 
 On SIGTERM or SIGINT it stops accepting connections, closes the idle ones, ends all watches and bulk loads, finishes the other requests that have begun, and exits. It
-waits for them at most one second longer than _client.timeout_, so a long scan may be cut off.
+waits for them at most one second longer than _client.timeout_, so a long scan may be cut off. Additions get a second timeout.
 
 The log goes to stderr in the format of *kv-node*(8). Requests are not logged. The warning _connection\_dropped_ says why a client was disconnected, at most
 once a second.

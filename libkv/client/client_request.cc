@@ -69,6 +69,7 @@ Duration time_for_size(const ClientMessage& message) {
 
 std::string seconds_text(Duration duration) {
   const auto tenths = std::chrono::duration_cast<std::chrono::milliseconds>(duration).count() / 100;
+  if (tenths == 0) return std::to_string(duration / 1ms) + "ms";
   return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10) + "s";
 }
 

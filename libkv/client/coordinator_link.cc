@@ -118,7 +118,9 @@ void CoordinatorLink::close() {
 void CoordinatorLink::write_ahead() {
   if (!is_open_ || !written_) return;
   if (!gathered_.empty()) waiting_.push_back(gathered_.take({}));
+  const bool had_backlog = link_->wants_write();
   written_ = write();
+  if (!had_backlog && link_->wants_write()) moves_until_ = std::max(moves_until_, clock_.now());
 }
 
 Status CoordinatorLink::flush() {

@@ -46,8 +46,7 @@ class CoordinatorLink {
   /// What is said of one that was not waited for any longer.
   Error silence() const;
   /// True if much waits to be written, and the coordinator has stopped reading. Further requests
-  /// would pile
-  /// up without bound, so they are held as if it were connecting.
+  /// would pile up without bound, so they are held as if it were connecting.
   bool is_stalled() const { return is_stalled_; }
   /// Goes on with connecting. True: it has just become open, or has ceased to be stalled.
   Result<bool> advance();

@@ -33,6 +33,8 @@ constexpr size_t kDiscardedBytesMax = 8u << 20;
 /// the cookies, and the response's head. It is cleared for each request, which is a large part of a
 /// get's cost.
 constexpr size_t kConnectionPoolBytes = 32u << 10;
+/// Refusing a body of this size would save little beside the pool.
+constexpr size_t kSmallBodyBytes = 4096;
 
 /// Without that room, libmicrohttpd would close the connection after the request was carried out.
 bool has_room_for_response(MHD_Connection* handle, const HttpRequest& request) {
@@ -152,7 +154,9 @@ class MicroServer final : public HttpServer {
   static HttpResponse too_large(const Connection& connection);
   size_t held_bytes_max() const;
   void accept_all(const Listener& listener);
-  bool has_too_many_requests() const;
+  bool has_too_many_requests(const HttpRequest& request) const;
+  void enter(Connection& connection, Phase phase);
+  void free_memory();
   bool make_room();
   static void reset_on_close(Connection& connection, bool resets);
   static void reset_if_unfinished(const Connection& connection);
@@ -178,6 +182,7 @@ class MicroServer final : public HttpServer {
   std::map<int, std::pair<Descriptor, Instant>> lingering_;
   size_t closing_ = 0;  // Connections that libmicrohttpd has yet to let go.
   size_t held_bytes_ = 0;
+  size_t unanswered_ = 0;
   bool has_resumed_ = false;
   bool is_stopping_ = false;
   Instant next_sweep_{}, next_warning_{};
@@ -249,21 +254,26 @@ void MicroServer::serve() {
   for (int run = 0; run == 0 || (run < 3 && has_work()); ++run) {
     has_resumed_ = false;
     MHD_run(daemon_);
-    // A write that is being carried out is never dropped, since its outcome would be lost.
-    const auto droppable = [](const auto& each) {
-      return each.second.phase == Phase::handled && !each.second.exchange->request.reads()
-                 ? 0
-                 : each.second.held_bytes;
-    };
-    while (held_bytes_ > held_bytes_max()) {
-      const auto largest = std::ranges::max_element(connections_, {}, droppable);
-      if (droppable(*largest) == 0) break;
-      if (largest->second.phase == Phase::body && !largest->second.exchange->response()) {
-        refuse_body(largest->second);
-      } else {
-        drop(largest->second,
-             "all connections together are over http.memory, and it holds the most");
-      }
+    free_memory();
+  }
+}
+
+void MicroServer::free_memory() {
+  const auto droppable_bytes = [](const auto& each) -> size_t {
+    const Connection& connection = each.second;
+    if (connection.held_bytes <= kSmallBodyBytes) return 0;
+    // The outcome of a write must not be lost. A bulk load streams its outcome.
+    const bool is_under_way = connection.phase == Phase::handled ||
+                              connection.exchange->stream() != HttpExchange::Stream::none;
+    return is_under_way && !connection.exchange->request.reads() ? 0 : connection.held_bytes;
+  };
+  while (held_bytes_ > held_bytes_max()) {
+    const auto largest = std::ranges::max_element(connections_, {}, droppable_bytes);
+    if (droppable_bytes(*largest) == 0) return;
+    if (largest->second.phase == Phase::body && !largest->second.exchange->response()) {
+      refuse_body(largest->second);
+    } else {
+      drop(largest->second, "all connections together are over http.memory, and it holds the most");
     }
   }
 }
@@ -281,11 +291,11 @@ void MicroServer::begin_stop() {
 
 void MicroServer::accept_all(const Listener& listener) {
   constexpr int kAcceptedAtOnce = 64;
-  const bool is_overloaded = has_too_many_requests();
+
   for (int i = 0; i < kAcceptedAtOnce; ++i) {
     Descriptor socket = accept_from(listener);
     if (!socket.valid()) return;
-    if (is_overloaded || !make_room()) {
+    if (!make_room()) {
       constexpr BytesView kRefusal =
           "HTTP/1.1 503 Service Unavailable\r\nRetry-After: 1\r\nConnection: close\r\n"
           "Content-Length: 21\r\n\r\ntoo many connections\n";
@@ -302,13 +312,18 @@ void MicroServer::accept_all(const Listener& listener) {
 }
 
 /// Each request keeps its connection's pool until it is answered, even if its client has gone.
-bool MicroServer::has_too_many_requests() const {
+bool MicroServer::has_too_many_requests(const HttpRequest& request) const {
   const size_t most = 128 + options_.limits.memory_bytes_max / 4 / kConnectionPoolBytes;
-  const auto has_request = [](const auto& each) {
-    return each.second.phase == Phase::body || each.second.phase == Phase::handled;
+  constexpr size_t kReservedForProbes = 64;
+  const bool is_probe = request.target == "/health" || request.target == "/metrics";
+  return unanswered_ > most + (is_probe ? kReservedForProbes : 0);
+}
+
+void MicroServer::enter(Connection& connection, Phase phase) {
+  const auto count = [](Phase each) -> size_t {
+    return each == Phase::body || each == Phase::handled ? 1 : 0;
   };
-  return connections_.size() > most &&
-         static_cast<size_t>(std::ranges::count_if(connections_, has_request)) > most;
+  unanswered_ += count(phase) - count(std::exchange(connection.phase, phase));
 }
 
 /// At the limit, a connection that has no request in progress gives way to the new one.
@@ -359,6 +374,7 @@ void MicroServer::on_connection(void* self, MHD_Connection* handle, void** /*con
         server.also_wait_for(copy, [&server, copy] { server.discard_input(copy); });
       }
     if (connection.exchange) connection.exchange->close();
+    server.enter(connection, Phase::idle);
     server.held_bytes_ -= connection.held_bytes;
     server.closing_ -= connection.is_closing ? 1 : 0;
     server.connections_.erase(handle);
@@ -381,7 +397,7 @@ void* MicroServer::on_target(void* self, const char* target, MHD_Connection* han
   MicroServer& server = *static_cast<MicroServer*>(self);
   Connection& connection = server.connections_.at(handle);
   if (connection.phase == Phase::idle) connection.deadline = server.clock_.now() + kHttpPatience;
-  connection.phase = Phase::head;
+  server.enter(connection, Phase::head);
   connection.exchange = std::make_shared<HttpExchange>();
   connection.exchange->request.target = target != nullptr ? target : "";
   connection.target_end =
@@ -415,7 +431,7 @@ MHD_Result MicroServer::take_head(Connection& connection, const char* method, co
     return MHD_YES;
   };
   MHD_get_connection_values(connection.handle, MHD_HEADER_KIND, add, &exchange.request);
-  connection.phase = Phase::body;
+  enter(connection, Phase::body);
   connection.deadline = clock_.now() + kHttpPatience;
 
   const std::string* declared = exchange.request.header("content-length");
@@ -450,6 +466,8 @@ MHD_Result MicroServer::take_head(Connection& connection, const char* method, co
   if (!refusal && is_target_cut_short(connection.target_end, version))
     refusal = text_response(400, "the URL contains a raw NUL byte; write %00 for it");
   if (!refusal && *length > connection.body_bytes_max) refusal = too_large(connection);
+  if (!refusal && has_too_many_requests(exchange.request))
+    refusal = busy_response("more requests are waiting than http.memory allows; retry");
   connection.declared_bytes = length.value_or(0);
   if (!refusal) return MHD_YES;
   exchange.respond(std::move(*refusal));
@@ -500,12 +518,11 @@ void MicroServer::grow_body(Connection& connection) {
                            : std::min(16 * connection.body_bytes, connection.body_bytes_max);
   // A bulk load holds its body for long, and must leave room for other requests. Those may pass the
   // limit once, and serve() then makes room at the expense of the largest.
-  constexpr size_t kSmallBytes = 4096;
   const size_t others = held_bytes_ - connection.held_bytes;
   const bool fits =
       request.method == "POST"
           ? others + bytes <= std::min(held_bytes_max(), options_.limits.memory_bytes_max / 2)
-          : others <= held_bytes_max() || bytes <= kSmallBytes;
+          : others <= held_bytes_max() || bytes <= kSmallBodyBytes;
   fits ? request.body.reserve(bytes) : refuse_body(connection);
 }
 
@@ -518,7 +535,8 @@ void MicroServer::refuse_body(Connection& connection) {
 
 MHD_Result MicroServer::handle(Connection& connection) {
   HttpExchange& exchange = *connection.exchange;
-  const bool is_first_call = std::exchange(connection.phase, Phase::handled) == Phase::body;
+  const bool is_first_call = connection.phase == Phase::body;
+  enter(connection, Phase::handled);
   if (is_first_call && !exchange.response()) {
     if (connection.body_bytes > connection.body_bytes_max) {
       exchange.respond(too_large(connection));
@@ -539,7 +557,7 @@ MHD_Result MicroServer::send_response(Connection& connection) {
   const HttpExchange& exchange = *connection.exchange;
   if (!exchange.response()) return MHD_NO;
   const HttpResponse& response = *exchange.response();
-  connection.phase = Phase::responding;
+  enter(connection, Phase::responding);
   count_memory(connection);
   // The exchange keeps the body until the request is completed.
   MHD_Response* out =
@@ -586,7 +604,7 @@ void MicroServer::on_completed(void* self, MHD_Connection* handle, void** /*cont
   Connection& connection = server.connections_.at(handle);
   reset_if_unfinished(connection);
   if (connection.exchange) std::exchange(connection.exchange, nullptr)->close();
-  connection.phase = Phase::idle;
+  server.enter(connection, Phase::idle);
   connection.deadline = server.clock_.now() + server.options_.limits.idle_timeout;
   server.count_memory(connection);
   if (server.is_stopping_) server.close(connection);

@@ -409,7 +409,7 @@ reload_with() {
   head -c 1000000 /dev/urandom | kv-put large
   start_http http 5s 'memory = "32MiB"'
   local kind member
-  for kind in large_puts small_puts loads malformed_loads additions gets scans; do
+  for kind in large_puts small_puts loads long_lines short_loads malformed_loads additions gets scans; do
     for member in 1 2 3; do kv-cluster pause "$member"; done
     run_script http/flood.py "$port" "$kind" 8
     for member in 1 2 3; do kv-cluster resume "$member"; done

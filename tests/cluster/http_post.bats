@@ -105,3 +105,39 @@ records() {
   post 204 /v1/default/ again
   kv-scan --jsonl | cmp - lines
 }
+
+@test "a gateway that is stopped during a bulk load reports the lines that it has not stored" {
+  start_cluster 1 --partitions 4
+  start_http stopped 60s
+  local gateway=${started[-1]} caller
+  records 5000 >lines
+  stop_pauses
+  kv-cluster pause 1 kv-node
+  post 504 /v1/default/ lines 3>&- &
+  caller=$!
+  await 60 metric_is kv_http_streams 1
+  kill "$gateway"
+  await 20 grep -q stopping stopped.log
+  kv-cluster resume 1
+  wait "$caller"
+  grep -q 'kv-http is stopping' body
+  { kv-scan --jsonl && jq -c '{key, value}' body; } | sort -u | cmp - lines
+}
+
+@test "a client that is slow to read its rejected lines gets them all, while other loads are refused" {
+  use_http 1 'memory = "1MiB"'
+  yes x | head -100000 >malformed
+  records 1 >one
+  exec 7<>"/dev/tcp/127.0.0.1/$port"
+  printf 'POST /v1/%s/ HTTP/1.0\r\nHost: localhost\r\nContent-Length: 200000\r\n\r\n' "$ap" | cat - malformed >&7
+  read -r -u 7 line
+  [[ $line == *422* ]]
+  post 503 "/v1/$ap/" one
+  watch_into events "/v1/$ap/small?watch"
+  head -c 200000 /dev/zero >large
+  put 204 "/v1/$ap/large" @large
+  put 204 "/v1/$ap/small" seen
+  await 20 grep -q seen events
+  assert_equal "$(grep -c '"raw"' <&7)" 100000
+  post 204 "/v1/$ap/" one
+}

@@ -24,6 +24,7 @@ class Additions {
   void begin(Route route, std::shared_ptr<HttpExchange> exchange);
   /// Goes on with the keys whose pause is over.
   void advance();
+  bool is_idle() const { return queues_.empty(); }
   Instant next_wake() const { return paused_.empty() ? Instant::max() : paused_.begin()->first; }
 
  private:

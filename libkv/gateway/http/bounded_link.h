@@ -20,6 +20,7 @@ class BoundedLink final : public ClusterLink {
   Duration processor_time() override { return next_.processor_time(); }
   WallTime wall() override { return next_.wall(); }
 
+  size_t memory_bytes() const { return memory_bytes_; }
   /// Estimates the memory of all puts that wait or are in flight.
   size_t held_bytes() const;
   /// False if a client's put of this size should be refused.

@@ -23,6 +23,18 @@ BulkLoad::BulkLoad(BytesView body, Options options, Instant now)
   rewind();
 }
 
+size_t BulkLoad::working_bytes(BytesView body) {
+  // A line is buffered, parsed, and copied into a put or into the rejected lines.
+  constexpr size_t kReaderBytes = 192u << 10, kCopiesOfLine = 5;
+  size_t longest = 0;
+  for (size_t begin = 0; begin < body.size();) {
+    const size_t end = std::min(body.find('\n', begin), body.size());
+    longest = std::max(longest, end - begin);
+    begin = end + 1;
+  }
+  return kReaderBytes + kCopiesOfLine * longest;
+}
+
 void BulkLoad::rewind() {
   source_.offset = 0;
   reader_ = make_record_reader(source_, {.format = RecordFormat::json_lines,

@@ -34,6 +34,9 @@ class BulkLoad {
   /// `body` must outlive it.
   BulkLoad(BytesView body, Options options, Instant now);
 
+  /// Estimates the memory that a load needs beside its body and its puts in flight.
+  static size_t working_bytes(BytesView body);
+
   // The first pass.
   /// False if a reply must arrive first, or all lines have been read.
   bool can_read() const;

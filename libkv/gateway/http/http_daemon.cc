@@ -67,6 +67,7 @@ class HttpDaemon {
   void add_metrics(MetricsPage* page) const;
   void reload();
   void begin_stop();
+  bool may_exit();
 
   GatewayProcess& process_;
   HttpSettings settings_;
@@ -87,7 +88,7 @@ Status HttpDaemon::start() {
       .body_bytes_max = process_.session.settings().value_bytes_max,
       .post_bytes_max = settings_.gateway.memory_bytes_max / 4,
       .certificate = credentials_.certificate(),
-      .handler_bytes = [this] { return bounded_.held_bytes(); },
+      .handler_bytes = [this] { return bounded_.held_bytes() + streams_.held_bytes(); },
       .admit =
           [this](HttpExchange& each) {
             return admit(settings_, each.request, &each.common_headers);
@@ -118,7 +119,7 @@ void HttpDaemon::run() {
   };
   Refreshed<microseconds> clock_offset({}, ask_time, 10s, 1s);
   clock_offset.hurry();
-  while (!stop_at_ || (server_->counters().connections > 0 && link_.now() < *stop_at_)) {
+  while (!may_exit()) {
     const Instant now = link_.now();
     const Instant wake =
         std::clamp(std::min({streams_.next_wake(), additions_.next_wake(), pages_.next_wake()}),
@@ -133,6 +134,13 @@ void HttpDaemon::run() {
     credentials_.warn_if_invalid(process_.session.clock().wall());
     server_->serve();
   }
+}
+
+bool HttpDaemon::may_exit() {
+  if (!stop_at_) return false;
+  // An addition has one timeout for its get, and one for its put.
+  const Instant end = additions_.is_idle() ? *stop_at_ : *stop_at_ + settings_.timeout;
+  return server_->counters().connections == 0 || link_.now() >= end;
 }
 
 void HttpDaemon::reload() {

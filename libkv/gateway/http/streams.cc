@@ -195,9 +195,13 @@ class Streams::WatchStream final : public Stream {
 class Streams::LoadStream final : public Stream {
  public:
   LoadStream(Streams& owner, uint64_t id, std::shared_ptr<HttpExchange> exchange,
-             BulkLoad::Options options)
+             BulkLoad::Options options, size_t working_bytes)
       : Stream(owner, id, std::move(exchange)),
-        load_(exchange_->request.body, std::move(options), owner.link_.now()) {}
+        load_(exchange_->request.body, std::move(options), owner.link_.now()),
+        working_bytes_(working_bytes) {
+    owner_.load_bytes_ += working_bytes_;
+  }
+  ~LoadStream() override { owner_.load_bytes_ -= working_bytes_; }
 
   bool advance() override {
     if (!load_.is_settled()) store_some();
@@ -242,6 +246,7 @@ class Streams::LoadStream final : public Stream {
   }
 
   BulkLoad load_;
+  const size_t working_bytes_;
 };
 
 Streams::Streams(BoundedLink& link, Duration timeout, size_t value_bytes_max, uint64_t seed)
@@ -263,9 +268,14 @@ void Streams::begin(const Route& route, std::shared_ptr<HttpExchange> exchange) 
           400, "the body is a form; send the lines alone, as curl --data-binary does"));
     Result<msg::ClientPut> model = put_for(route, exchange->request);
     if (!model) return exchange->respond(error_response(model.error()));
+    const size_t bytes = BulkLoad::working_bytes(exchange->request.body);
+    if (load_bytes_ > link_.memory_bytes() / 8)
+      return exchange->respond(
+          busy_response("other bulk loads use too much of http.memory; retry"));
     streams_[id] = std::make_unique<LoadStream>(
         *this, id, std::move(exchange),
-        BulkLoad::Options{std::move(*model), route.keeps_expiry, value_bytes_max_, timeout_});
+        BulkLoad::Options{std::move(*model), route.keeps_expiry, value_bytes_max_, timeout_},
+        bytes);
   } else if (ScanCursor(route.range, {}).is_over()) {
     return exchange->respond(text_response(400, "no key can be in this range: nothing to watch"));
   } else {

@@ -31,6 +31,8 @@ class Streams {
   /// Ends the present watches, which would otherwise outlive the token that admitted them.
   void on_token_changed();
   size_t size() const { return streams_.size(); }
+  /// Estimates the memory of the bulk loads, without their bodies.
+  size_t held_bytes() const { return load_bytes_; }
 
  private:
   class Stream;
@@ -43,6 +45,7 @@ class Streams {
   const Duration timeout_;
   const size_t value_bytes_max_;
   Random random_;
+  size_t load_bytes_ = 0;
   std::unordered_map<uint64_t, std::unique_ptr<Stream>> streams_;
   std::vector<uint64_t> woken_;
   uint64_t last_id_ = 0;

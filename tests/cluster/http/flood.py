@@ -14,6 +14,8 @@ REQUESTS = {
     "large_puts": ("PUT /v1/default/k{}", bytes(1000000)),
     "small_puts": ("PUT /v1/default/k{}", bytes(4000)),
     "loads": ("POST /v1/default/", RECORDS),
+    "long_lines": ("POST /v1/default/", b'{"key":"k","value":"%s"}\n' % (b"v" * 1000000)),
+    "short_loads": ("POST /v1/default/", RECORDS[:33000]),
     "malformed_loads": ("POST /v1/default/", b"x\n" * 100000),
     "additions": ("POST /v1/counters/k{}?add=1", b""),
     "gets": ("GET /v1/default/large", b""),

@@ -1,6 +1,7 @@
 // The client between coordinators that answer, that say nothing, and that are not there.
 #include "libkv/client/client.h"
 
+#include <future>
 #include <map>
 
 #include <gtest/gtest.h>
@@ -125,6 +126,26 @@ TEST_F(ClientTest, AWriteThatWasNeverSentIsUnavailable) {
   const msg::PutDone done = client->put(a_put(100ms));
   EXPECT_EQ(done.answer, Answer::unavailable);
   EXPECT_EQ(done.detail, "tried " + silent.endpoint() + " (no answer in time)");
+}
+
+TEST_F(ClientTest, WritesDoNotPileUpForACoordinatorThatHasStoppedReading) {
+  std::promise<void> over;
+  silent.serve([end = over.get_future().share()](int peer) {
+    ScriptedServer::write_all(peer, server_handshake());
+    end.wait();
+  });
+  start({silent.endpoint()});
+  const auto put_until = [this](Answer wanted) {
+    for (int i = 0; i < 100; ++i) {
+      msg::ClientPut put = a_put(100ms);
+      put.value = SharedBytes(std::string(1u << 20, 'v'));
+      if (client->put(put).answer == wanted) return true;
+    }
+    return false;
+  };
+  EXPECT_TRUE(put_until(Answer::unknown));
+  EXPECT_TRUE(put_until(Answer::unavailable)) << "all writes were queued";
+  over.set_value();
 }
 
 TEST_F(ClientTest, ASilentOneThatWakesUpIsGivenWhatWasHeldForIt) {
