@@ -215,7 +215,8 @@ An entry of a table is *masked*, as if it were not there, if its key is in the r
 manifest or of the log, and its sequence is below that of the drop.
 
 Of all entries of a key, in tables and in the log, the one with the highest sequence counts that is not masked;
-a removal says that there is no such key. At level 0 tables may overlap; at every other level no two tables
+a removal says that there is no such key. The tables of a copied partition enter level 6 with sequence 0, beneath everything else.
+At level 0 tables may overlap; at every other level no two tables
 have a key in common.
 
 # COMMIT LOG

@@ -134,14 +134,14 @@ space for four such values, but at most by half.
 |  memtables
 :  Up to five eighths, in pieces of an eighth (at most 64 MiB each). Beyond that, writers wait.
 |  filters and indexes
-:  Up to a quarter. Half of that space pins them in memory; the other half is a cache, where a miss costs one read of about 16 KiB.
+:  A quarter, and up to three quarters while the memtables leave that unused. An eighth of the budget pins them in memory; the rest is a cache, where a miss costs one read of about 16 KiB.
 |  block cache
 :  Whatever the other two leave.
 
 With values of 100 bytes, filters and indexes take about a fiftieth of the data's size, and less with larger values. So a get
-needs one disk read up to a store of 12 times the budget, 1.3 reads at 17 times, and 1.8 reads at 33 times; in still larger
-stores it may need three. Above 500 tables, a get may have to open a table first, which takes two more reads. A table has 2 MiB with the
-least *node.memory*, 9 MiB with the default, and 16 MiB from 640 MiB on.
+needs one disk read up to a store of 12 times the budget under heavy writes, and of about 30 times otherwise. In larger
+stores it may need up to three. A table has 2 MiB with the least *node.memory*, 9 MiB with the default, and 16 MiB from 640 MiB on. On a level with over
+1,024 tables, new ones are up to 16 times as large. Tables stay open as long as this memory and the limit of open files allow.
 
 [[ *Outside the budget*
 :[ *Size*
@@ -167,7 +167,7 @@ The limit can be exceeded in three cases:
 
 # OPEN FILES
 
-kv-node raises its limit of open files to the hard limit; the systemd units allow 65,536. Each use has a cap: a quarter of the limit (at most 500) for
+kv-node raises its limit of open files to the hard limit; the systemd units allow 65,536. Each use has a cap: a quarter of the limit for
 tables, half for ipc connections, and a third (at most 16,384) for TCP connections. At the ipc limit it closes the
 connection that has been idle longest. *kv-network*(7), *FLOODS*, has the rules for TCP.
 

@@ -25,11 +25,12 @@ void Compactor::start(const VersionPtr& version) {
   if (is_running() || is_paused() || settled_.lock() == version) return;
   if (auto plan = choose(*version)) return begin(std::move(*plan), version);
   settled_ = version;
+  awaits_end_of_ingestions_ = expects_ingestions() && !version->level(kLastLevel).empty();
 }
 
 bool Compactor::start_idle(const VersionPtr& version, MergeGain wanted) {
   auto plan = picker_.pick_idle(*version, wanted);
-  if (!plan) return false;
+  if (!plan || (wanted == MergeGain::much && must_wait(*plan))) return false;
   begin(std::move(*plan), version);
   return true;
 }
@@ -39,7 +40,8 @@ void Compactor::start_level0(const VersionPtr& version) {
 }
 
 bool Compactor::start_freeing(const VersionPtr& version) {
-  if (auto plan = picker_.pick_freeing(*version, MergeGain::much)) begin(std::move(*plan), version);
+  if (auto plan = picker_.pick_freeing(*version, MergeGain::much); plan && !must_wait(*plan))
+    begin(std::move(*plan), version);
   return is_running();
 }
 
@@ -53,7 +55,7 @@ std::optional<CompactionPlan> Compactor::choose(const Version& version) const {
   if (auto plan =
           plan_rewrite(version, [this](uint64_t number) { return picker_.is_readable(number); }))
     return plan;
-  if (environment_.clock.now() - ingested_at_ < options_.ingestion_pause) return std::nullopt;
+  if (expects_ingestions()) return std::nullopt;
   return picker_.pick_towards_last_level(version);
 }
 
@@ -109,6 +111,11 @@ void Compactor::stop() {
 }
 
 bool Compactor::end_pause(Instant now) {
+  if (awaits_end_of_ingestions_ && now >= ingestions_end_) {
+    awaits_end_of_ingestions_ = false;
+    settled_.reset();
+    if (!is_paused()) return true;
+  }
   if (!is_paused() || now < *paused_until_) return false;
   paused_until_.reset();
   return true;
@@ -121,7 +128,8 @@ void Compactor::stop_asking() {
 }
 
 Instant Compactor::next_wake() const {
-  return std::min(paused_until_.value_or(Instant::max()), step_at_.value_or(Instant::max()));
+  return std::min({paused_until_.value_or(Instant::max()), step_at_.value_or(Instant::max()),
+                   awaits_end_of_ingestions_ ? ingestions_end_ : Instant::max()});
 }
 
 void Compactor::on_tick(Instant now) {

@@ -53,7 +53,9 @@ class Compactor {
   bool writes_last_level() const { return is_running() && reaches_last_level(compaction_->plan()); }
   /// While it is locked, no such compaction begins.
   void lock_last_level(bool is_locked) { is_last_level_locked_ = is_locked; }
-  void expect_ingestions() { ingested_at_ = environment_.clock.now(); }
+  void expect_ingestions() {
+    ingestions_end_ = environment_.clock.now() + options_.ingestion_pause;
+  }
   /// Takes no further step. What the one under way has written is removed when its step is over.
   void stop();
 
@@ -91,6 +93,10 @@ class Compactor {
   static bool reaches_last_level(const CompactionPlan& plan) {
     return plan.level + 1 == kLastLevel;
   }
+  bool expects_ingestions() const { return environment_.clock.now() < ingestions_end_; }
+  bool must_wait(const CompactionPlan& plan) const {
+    return reaches_last_level(plan) && expects_ingestions();
+  }
   void step();
   void stepped();
   bool rests();
@@ -115,7 +121,8 @@ class Compactor {
   std::optional<Instant> step_at_;  // The next step, until when it rests.
   bool stopped_ = false;
   bool is_last_level_locked_ = false;
-  Instant ingested_at_ = environment_.clock.now();
+  Instant ingestions_end_ = environment_.clock.now() + options_.ingestion_pause;
+  bool awaits_end_of_ingestions_ = false;
 
   struct NoRoom {
     Error error;        // As the last one said.

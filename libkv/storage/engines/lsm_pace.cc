@@ -40,7 +40,7 @@ bool LsmEngine::may_rotate() const {
 }
 
 void LsmEngine::retry_if_due() {
-  if (!resting_ && !compactor_.is_paused()) return;
+  if (!resting_ && compactor_.next_wake() == Instant::max()) return;
   const Instant now = environment_.clock.now();
   const bool rested = resting_ && now - resting_since_ >= limits::disk_full_retry_interval;
   const bool compacts = compactor_.end_pause(now);

@@ -15,11 +15,10 @@ size_t output_level(const CompactionPlan& plan) {
   return plan.kind == CompactionKind::merge ? plan.level + 1 : plan.level;
 }
 
-/// Ingested tables do not count, since they cover only a part of the keys.
+/// Ingested tables do not count, nor those that have sunk towards them across an empty level.
 bool is_bottom(const Version& version, size_t level) {
-  for (size_t below = level + 1; below < kLastLevel; ++below)
-    if (!version.level(below).empty()) return false;
-  return true;
+  if (version.level(kLastLevel).empty()) return version.is_deepest(level);
+  return level + 1 >= kLastLevel || version.level(level + 1).empty();
 }
 
 /// Tables grow with the store, so that their number grows more slowly than its size.
@@ -60,7 +59,29 @@ Compaction::Compaction(CompactionPlan plan, std::shared_ptr<const Version> versi
 
 bool Compaction::is_move() const {
   return plan_.kind == CompactionKind::merge && plan_.level > 0 && plan_.lower.empty() &&
-         !is_compressed_anew(plan_, *version_, *output_.directory());
+         !is_compressed_anew(plan_, *version_, *output_.directory()) && !moves_too_wide_a_table();
+}
+
+// Ingested tables can make the last level any number of times as large as the one above it. A table
+// that enters that one is cut, so that its next merge is bounded (LevelDB's limit on the overlap
+// with grandparents).
+bool Compaction::moves_too_wide_a_table() const {
+  if (output_level(plan_) + 1 != kLastLevel) return false;
+  return std::ranges::any_of(plan_.upper, [this](const TablePtr& table) {
+    return version_->overlapping(kLastLevel, table->info().first_key, table->info().last_key)
+               .size() > options_.level_ratio;
+  });
+}
+
+Status Compaction::cut_above_last_level(BytesView key) {
+  if (output_level(plan_) + 1 != kLastLevel) return {};
+  const std::vector<TablePtr>& last = version_->level(kLastLevel);
+  while (last_level_passed_ < last.size() &&
+         BytesView(last[last_level_passed_]->info().last_key) < key)
+    ++last_level_passed_;
+  if (last_level_passed_ - last_level_passed_at_cut_ < options_.level_ratio) return {};
+  last_level_passed_at_cut_ = last_level_passed_;
+  return output_.cut();
 }
 
 void Compaction::step() {
@@ -166,6 +187,7 @@ Status Compaction::take(const Entry& entry) {
 Status Compaction::take_down(const Entry& entry) {
   if (plan_.kind == CompactionKind::gather) return output_.add(entry);
   KV_TRY(cut_at_drops(entry.key));
+  KV_TRY(cut_above_last_level(entry.key));
   // On the last level, a table that spans a missing group would keep that group from being
   // ingested.
   if (std::exchange(group_ended_, false) &&

@@ -69,6 +69,8 @@ class Compaction {
   bool hides_nothing(BytesView key, bool stays) const;
   bool is_masked(const Entry& entry) const;
   Status cut_at_drops(BytesView key);
+  Status cut_above_last_level(BytesView key);
+  bool moves_too_wide_a_table() const;
   Status commit(std::vector<TableInfo> added);
   bool find_unreadable();
 
@@ -78,7 +80,8 @@ class Compaction {
   const CompactionOptions options_;
   Manifest manifest_;
   TableOutput output_;
-  TableOutput staying_;     // On level 0.
+  TableOutput staying_;                                          // On level 0.
+  size_t last_level_passed_ = 0, last_level_passed_at_cut_ = 0;  // In tables.
   size_t next_around_ = 0;  // Of the plan's: the first that does not lie before the last key.
   const RangeDrops::Ptr masks_;
   size_t place_ = 0;  // Of the last key among them.

@@ -208,11 +208,14 @@ bool CompactionPicker::may_free(const Weight& upper, const Weight& lower, MergeG
 /// Returns true if the table may free as much, though it has to sink by several levels first.
 bool CompactionPicker::may_free_below(const Version& version, size_t level, const TableInfo& info,
                                       MergeGain wanted) {
-  if (info.removals * kRemovalsOneIn >= info.entries)
-    return version.holds_below(level, info.first_key, info.last_key);
   for (size_t below = level + 1; below < kLevels; ++below) {
     const auto lower = version.overlapping(below, info.first_key, info.last_key);
-    if (!lower.empty()) return may_free({info.file_bytes, info.entries}, weight(lower), wanted);
+    if (lower.empty()) continue;
+    if (info.removals * kRemovalsOneIn < info.entries)
+      return may_free({info.file_bytes, info.entries}, weight(lower), wanted);
+    // A few removals are no reason to rewrite all ingested tables.
+    return below < kLastLevel ||
+           info.removals * kRemovalsOneIn * static_cast<uint64_t>(wanted) >= weight(lower).entries;
   }
   return false;
 }
@@ -249,12 +252,13 @@ std::optional<CompactionPlan> CompactionPicker::pick_towards_last_level(
         return sink;
     }
   }
-  return std::nullopt;
+  return pick_freeing(version, MergeGain::much, kLastLevel - 1);
 }
 
 std::optional<CompactionPlan> CompactionPicker::pick_freeing(const Version& version,
-                                                             MergeGain wanted) const {
-  for (size_t level = 1; !version.is_deepest(level); ++level) {
+                                                             MergeGain wanted,
+                                                             size_t first_level) const {
+  for (size_t level = first_level; !version.is_deepest(level); ++level) {
     for (const TablePtr& table : version.level(level)) {
       if (!may_free_below(version, level, table->info(), wanted)) continue;
       CompactionPlan one = plan_of(version, level, {table});

@@ -47,10 +47,11 @@ class CompactionPicker {
   /// Ends: what it merges it does not find again.
   std::optional<CompactionPlan> pick_idle(const Version& version, MergeGain wanted) const;
   /// The same without level 0.
-  std::optional<CompactionPlan> pick_freeing(const Version& version, MergeGain wanted) const;
+  std::optional<CompactionPlan> pick_freeing(const Version& version, MergeGain wanted,
+                                             size_t first_level = 1) const;
   /// The sizes of the levels never lead to a merge with ingested tables, so overwritten values
-  /// would stay
-  /// there. This sinks, one level at a time, tables that have about the size of those beneath them.
+  /// would stay there. This sinks, one level at a time, tables that have about the size of those
+  /// beneath them.
   std::optional<CompactionPlan> pick_towards_last_level(const Version& version) const;
   /// Returns true if a merge of the two frees as much as is wanted, were each entry of `upper` a
   /// newer version of one below. Only much shorter ones can: those of deleted records are.

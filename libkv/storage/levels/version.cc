@@ -114,12 +114,6 @@ bool Version::may_be_below(size_t level, BytesView key) const {
   return false;
 }
 
-bool Version::holds_below(size_t level, BytesView first, BytesView last) const {
-  for (size_t below = level + 1; below < kLevels; ++below)
-    if (!overlapping(below, first, last).empty()) return true;
-  return false;
-}
-
 std::shared_ptr<const Version> Version::changed(const Tables& added, Tables removed) const {
   std::array<std::shared_ptr<Level>, kLevels> levels;
   const auto level_of = [&](const TablePtr& table) -> Level& {

@@ -59,8 +59,6 @@ class Version {
   bool is_deepest(size_t level) const;
   /// Whether a level below `level` may hold `key`.
   bool may_be_below(size_t level, BytesView key) const;
-  /// Whether a level below `level` has a table with keys in [first, last].
-  bool holds_below(size_t level, BytesView first, BytesView last) const;
   /// A version without `removed` and with `added`. Levels that have none of them are not looked at.
   std::shared_ptr<const Version> changed(const Tables& added, Tables removed) const;
   std::shared_ptr<const Version> with_drops(std::vector<RangeDrop> drops) const;

@@ -112,13 +112,31 @@ TEST_F(TableIngestTest, OverwrittenValuesLeaveTheDisk) {
   for (int from = 0; from < 4000; from += 200)
     ASSERT_TRUE(commit(world, written(world, numbered(from, from + 200))));
   const uint64_t ingested = world.engine->stats().bytes_written_ingest;
-  world.serve(2min);
   write(numbered(0, 4000, 2));
-  world.serve(1min);
+  world.serve(3min);
   EXPECT_EQ(contents(world), numbered(0, 4000, 2));
   // Its own tables are tiny here, and have more overhead. So count what lies above the last level.
   const EngineStats stats = world.engine->stats();
   EXPECT_LT(stats.disk_bytes - stats.log_bytes - stats.by_level.back().bytes, ingested / 3);
+}
+
+TEST_F(TableIngestTest, RemovalsRewriteIngestedTablesOnlyIfThatFreesMuch) {
+  for (int from = 0; from < 4000; from += 100)
+    ASSERT_TRUE(commit(world, written(world, numbered(from, from + 100))));
+  const auto last_level_bytes = [this] { return world.engine->stats().by_level.back().bytes; };
+  const auto remove_one_in = [this](int step) {
+    for (int i = 0; i < 4000; i += step) write({{"k" + std::to_string(10000 + i), ""}});
+    ASSERT_TRUE(world.engine->close());
+    ASSERT_TRUE(world.open());
+    world.serve(5min);
+  };
+  const uint64_t ingested = last_level_bytes();
+  remove_one_in(100);
+  EXPECT_EQ(last_level_bytes(), ingested);
+  EXPECT_EQ(contents(world).size(), 3960u);
+  remove_one_in(1);
+  EXPECT_LT(last_level_bytes(), ingested / 10);
+  EXPECT_EQ(contents(world), Pairs());
 }
 
 TEST_F(TableIngestTest, APowerCutLeavesEachTableWhollyInOrOut) {
