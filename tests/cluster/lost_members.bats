@@ -193,29 +193,37 @@ member_3_has() {
   (($(keys_of_3) >= $1))
 }
 
+# fills_a_little PID: lets the paused kv-repair run for a moment, since a whole fill takes less than a second.
+fills_a_little() {
+  kill -CONT "$1"
+  sleep 0.005
+  kill -STOP "$1"
+  member_3_has 5000
+}
+
 # bats test_tags=faults
 @test "a fill goes on after a crash, and what has arrived is not sent again" {
   local arrived=100000 streamed member
-  start_cluster 3 --partitions 4
+  start_cluster 3 --partitions 32
   seq -f $'key-%g\tvalue' 100000 | LC_ALL=C sort >pairs
   kv-put --tsv --w all --timeout 60s <pairs
   # Only the kv-repair of member 3 fills, so the fill stops when it is killed.
   for member in 1 2; do kv-cluster stop "$member" kv-repair; done
-  # Beside clients a fill is slow. If it gets too far before the kill anyway, another one is started.
-  kv-bench --workload get --records 10 --rate 2000 --seconds 200 >/dev/null 2>&1 3>&- &
-  local readers=$!
+  # If it gets too far before the kill, another one is started.
   for _ in 1 2 3; do
     kv-cluster kill 3
     kv-cluster wipe 3
+    for member in 1 2; do kv-cluster pause "$member" kv-node; done
     kv-cluster start 3
-    await 60 member_3_has 5000
+    kv-cluster pause 3 kv-repair
+    for member in 1 2; do kv-cluster resume "$member" kv-node; done
+    await 120 fills_a_little "$(kv-cluster pids | awk '$1 == 3 && $2 == "kv-repair" { print $3 }')"
     kv-cluster kill 3 kv-repair
     arrived=$(keys_of_3)
     ((arrived >= 80000)) || break
   done
   ((arrived < 80000)) || fail 'the fill was never stopped halfway'
   kv-cluster kill 3 kv-node
-  kill "$readers"
   kv-cluster start 3
   await 120 member_3_has 100000
   for member in 1 2; do kv-cluster start "$member" kv-repair; done

@@ -221,7 +221,9 @@ void CopyTarget::answer(Table& table, Answer outcome) {
   if (const auto asker = std::exchange(table.asker, std::nullopt))
     core_.answers.answer(*asker, told);
   table.state = Table::State::awaits_page;
-  if (outcome != Answer::ok || table.request.ends) close(table.request.partition);
+  // The sender may only have asked where to resume.
+  const bool is_unused = table.request.begins && table.added.empty();
+  if (outcome != Answer::ok || table.request.ends || is_unused) close(table.request.partition);
 }
 
 void CopyTarget::close(const PartitionKey& partition) {

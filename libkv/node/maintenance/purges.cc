@@ -175,12 +175,16 @@ void Purges::on(Asker asker, const msg::DeadKeys& request, Instant deadline) {
   listing.is_to_trim = [then, pairs_max = core_.settings.clock_pairs_max](const Record& record) {
     return has_long_clock(record, pairs_max) && is_unchanged_since(record, then);
   };
-  listing.ended = [this, then, partition = request.partition] {
+  if (request.after.key.empty()) first_part_until_[request.partition] = then;
+  listing.ended = [this, partition = request.partition] {
+    // A walk in parts covers only what was old enough for its first part.
+    const auto first_part = first_part_until_.find(partition);
+    if (first_part == first_part_until_.end()) return;
     // A walk for a few records leads to no further one, or rare deletes would keep it walking.
     rest_at_.erase(partition);
     if (dead_soon(partition) >= core_.settings.purge_dead_min)
       rest_at_[partition] = core_.now() + purge_age();
-    listed_until_[partition] = then;
+    listed_until_[partition] = first_part->second;
     sweep_at_[partition] = core_.now() + core_.settings.purge_sweep_interval;
   };
   list_keys(core_, std::move(listing));

@@ -59,9 +59,10 @@ class Purges {
   ReplicaCore& core_;
   std::map<PartitionKey, Instant> sweep_at_;
   std::map<PartitionKey, WallTime> listed_until_;  // Older records were in the last whole list.
-  std::map<PartitionKey, Instant> rest_at_;        // When what a purge has left is due.
-  bool waits_ = false;                             // For partitions to refill.
-  bool drops_wait_ = false;                        // A drop has failed, and is retried.
+  std::map<PartitionKey, WallTime> first_part_until_;
+  std::map<PartitionKey, Instant> rest_at_;  // When what a purge has left is due.
+  bool waits_ = false;                       // For partitions to refill.
+  bool drops_wait_ = false;                  // A drop has failed, and is retried.
 };
 
 }  // namespace kv

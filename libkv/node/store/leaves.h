@@ -74,9 +74,8 @@ class Leaves {
   void changed(const Change& change);
 
   /// Call it when the engine begins to ingest a table of the partition. That changes the data
-  /// without a
-  /// flush, so the stored rows lose their mark until a flush after end_ingest(). Errors: those of
-  /// Engine::apply().
+  /// without a flush, so the stored rows lose their mark until a flush after end_ingest(). Errors:
+  /// those of Engine::apply().
   Status begin_ingest(const PartitionKey& partition);
   /// The tokens of the keys that were written since then. They hide the table's records.
   const std::unordered_set<Token>& written_during_ingest(const PartitionKey& partition) const {

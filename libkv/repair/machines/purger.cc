@@ -145,6 +145,8 @@ void Purger::choose(Instant now, RepairActions* actions) {
   for (const auto& [id, question] : asked_) waits_for_.insert(question.member);
   asked_.clear();
   if (!waits_for_.empty()) return rest(now, settings_.interval);
+  std::erase_if(cursors_,
+                [this](const auto& each) { return view_.map->row(each.first) == nullptr; });
   std::map<PartitionKey, uint64_t> dead;
   for (const auto& [partition, cursor] : cursors_) dead[partition] = 1;
   for (const auto& [member, word] : words_)

@@ -77,8 +77,8 @@ class Purger {
     Round round = 0;    ///< That this purge raises it to.
     size_t lists_missing = 0;
     std::optional<std::vector<msg::KeyDigest>> agreed;  ///< By all who have listed so far.
-    std::optional<Name> end =
-        {};  ///< Of the shortest list, unless all have reached the partition's end.
+    /// Where the shortest list ends, unless all have reached the partition's end.
+    std::optional<Name> end = {};
   };
   struct Page {
     msg::Purge purge;

@@ -67,15 +67,27 @@ bool TableCopy::on_tick(Instant now, RepairActions* actions) {
   }
   if (now >= read_at_) {
     read_at_ = Instant::max();
-    read_began_ = now;
-    actions->sends.push_back({plan_.source, read_request()});
+    if (page_) {
+      advance(now, actions);
+    } else {
+      read_began_ = now;
+      actions->sends.push_back({plan_.source, read_request()});
+    }
   }
+  return true;
+}
+
+bool TableCopy::retries_read(Answer answer, Instant now) {
+  read_retries_ = answer == Answer::busy ? read_retries_ + 1 : 0;
+  if (read_retries_ == 0 || read_retries_ > kBusyRetriesMax) return false;
+  read_at_ = now + kBusyPause;
   return true;
 }
 
 void TableCopy::on(msg::CopyPage page, Instant now, RepairActions* actions) {
   if (page.id != reading_) return;
   reading_ = 0;
+  if (retries_read(page.answer, now)) return;
   std::ranges::sort(page.hashes);
   const MemberNumber sender = page_ ? witnesses_[witnesses_heard_++] : plan_.source;
   pace_->on_slowdown(page.slowdown, now);
@@ -94,6 +106,7 @@ void TableCopy::on(msg::CopyPage page, Instant now, RepairActions* actions) {
 void TableCopy::on(const msg::TreeLeavesTold& told, Instant now, RepairActions* actions) {
   if (told.id != reading_ || !page_ || witnesses_heard_ != witnesses_checked_) return;
   reading_ = 0;
+  if (retries_read(told.answer, now)) return;
   if (told.copies_tables || KV_PLANTED(ask_old_members_for_pages)) {
     ++witnesses_checked_;
   } else {

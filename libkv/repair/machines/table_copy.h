@@ -9,7 +9,7 @@
 // owners send the hashes of their records in the page's range.
 //
 // The copy proves nothing, since an exchange (partition_exchange.h) follows it. So it simply ends
-// at a refusal. Pure.
+// at any refusal but *busy*. Pure.
 #pragma once
 
 #include <map>
@@ -54,6 +54,7 @@ class TableCopy {
 
  private:
   msg::CopyRead read_request();
+  bool retries_read(Answer answer, Instant now);
   void send_write(RepairActions* actions);
   void count_votes(MemberNumber member, const msg::CopyPage& told);
   void advance(Instant now, RepairActions* actions);
@@ -75,7 +76,7 @@ class TableCopy {
 
   std::optional<msg::CopyWrite> write_;  // It has not succeeded yet.
   Instant retry_at_ = Instant::max();
-  size_t retries_ = 0;
+  size_t retries_ = 0, read_retries_ = 0;
   bool has_ended_ = false;
   uint64_t records_moved_ = 0, bytes_moved_ = 0;
 };

@@ -120,7 +120,7 @@ class TableCopyTest : public ::testing::Test {
     TableCopy machine({kCopied, 1, 4, 5, {1, 2, 3}, 2, 10}, &ids, &pace, {});
     RepairActions actions;
     machine.start(&actions);
-    int writes = 0;
+    int writes = 0, reads = 0;
     for (size_t i = 0; i < actions.sends.size() && !machine.has_ended(); ++i) {
       RepairMessage message = actions.sends[i].message;
       CopyMember& to = members[actions.sends[i].to - 1];
@@ -129,7 +129,10 @@ class TableCopyTest : public ::testing::Test {
         machine.on(to.ask(*write), {}, &actions);
       } else if (const auto* read = std::get_if<msg::CopyRead>(&message)) {
         EXPECT_NE(to.number, old_member);
-        machine.on(to.ask(*read), {}, &actions);
+        msg::CopyPage page = to.ask(*read);
+        if (are_sources_busy && ++reads % 2 == 1) page.answer = Answer::busy;
+        machine.on(page, {}, &actions);
+        if (page.answer == Answer::busy) machine.on_tick(Instant() + 1s, &actions);
       } else {
         msg::TreeLeavesTold told = to.ask(std::get<msg::TreeLeaves>(message));
         told.copies_tables = to.number != old_member;
@@ -142,7 +145,17 @@ class TableCopyTest : public ::testing::Test {
 
   std::deque<CopyMember> members;
   MemberNumber old_member = 0;
+  bool are_sources_busy = false;
 };
+
+TEST_F(TableCopyTest, AsksABusySourceOrWitnessAgain) {
+  for (const std::string& name : names(35, kCpKeyspace))
+    for (const size_t member : {0u, 1u})
+      ASSERT_EQ(members[member].ask(merge_by(1, name, kCpKeyspace)).answer, Answer::ok);
+  are_sources_busy = true;
+  copy();
+  EXPECT_EQ(target().records().size(), 35u);
+}
 
 TEST_F(TableCopyTest, CopiesAllRecordsWithoutBirthMarksAndPastTheLog) {
   fill_source(95);
