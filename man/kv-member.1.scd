@@ -24,80 +24,85 @@ kv-member - add, remove and replace members while the cluster serves
 
 # DESCRIPTION
 
-Changes who belongs to a cluster. Each change first shows its plan: how many copies of
-partitions move, about how many bytes that is and how long it takes, and how many copies each member has before and
-after. Only copies that a keyspace uses are counted. It asks whether to go on, and then has the change agreed by the voters. The partitions
-move in the background; reads and writes go on. *kv-ring*(1) shows what moves.
-
-Like every command that changes the cluster map, it returns when all daemons of all running members have the change. It waits for a daemon
-that answers with an older map, and for a silent one until the others have noticed that it is down. After *--timeout* it names
-those daemons on stderr. That does not change the exit status, because the change is made: a member that is down or paused gets it when it
-returns. The daemons of a member whose kv-coordinator is down cannot be asked, and are not waited for. The command asks each
-coordinator at its endpoint in the map, so it waits for the whole timeout if a firewall keeps it from one.
-
-A large map takes time to cross a slow link, so the voters get *--timeout* and one more millisecond for each partition to agree on it.
+kv-member changes the members of a cluster. It first prints a plan: how many replicas move, an estimate of their size and of the time, and how many replicas
+each member has before and after. The plan calls replicas _copies_, and counts only those that a keyspace uses. After you confirm, the voters agree on the change.
+The replicas then move in the background while reads and writes continue. *kv-ring*(1) shows the moves.
 
 The safety checks run again on the cluster map that the change replaces. If another change has made the plan unsafe in the
-meantime, nothing is changed (exit 2).
+meantime, nothing is changed (exit 2). A large map takes time to cross a slow link, so the voters get *--timeout* plus a millisecond for each partition.
 
-*list* prints a row for each member. It is what the command does without a word.
+Like every command that changes the cluster map, kv-member returns when all daemons of all running members have the change. It waits for a daemon
+that answers with an older map, and for a silent one until the others have noticed that it is down. After *--timeout* it names
+those daemons on stderr. The exit status is still 0, because a member that is down or paused gets the change when it
+returns. The daemons of a member whose kv-coordinator is down cannot be asked, and are not waited for. The command asks each
+coordinator at its endpoint in the map, so it waits for the whole timeout if a firewall blocks one.
 
-*add*: a member joins. Its four daemons run, with a *kv.toml*(5) and a number of its own, and it
-belongs to no cluster yet. _ENDPOINT_ is that of its kv-gossip. It takes its share of every
-other member's partitions.
-It may use the addresses of a dead member, but not the number of one that is still listed. It is accepted even if a keyspace still
-lacks hosts afterwards: the new member takes over what it can, and dead members keep the remaining slots until more members join.
+# ACTIONS
 
-*remove*: the member hands its partitions to the others. When it has handed on everything, it is
-gone from the list, and its daemons can be stopped. It is refused if fewer hosts would stay than a
-key has copies.
+*list*
+	Prints a row for each member. This is the default.
 
-*replace*: member _N_ leaves, and the one at _ENDPOINT_ joins. _N_ must still run.
+*add* _N_=_ENDPOINT_
+	Adds a member, which takes its share of replicas from the others. Its four daemons must be running with their own *kv.toml*(5), and must not belong to a
+	cluster. _ENDPOINT_ is that of its kv-gossip. It may use the addresses of a dead member, but not the number of one that is still listed.
 
-*weight*: the member gets _W_ times as many partitions as one of weight 1. With 0 it gets none.
-Set the same *weight* in its kv.toml, or *kv-status*(1) reports the difference.
+	If a keyspace still lacks hosts afterwards, the new member takes over what it can, and dead members keep the remaining slots until more members join.
+	The plan warns if a member would hold fewer than 7 replicas, because the load is then uneven.
 
-*dead*: the member is off for good. It counts towards no quorum, and its copies are rebuilt from the others. If its daemons
-run again, they serve nothing once they have the new map. Make sure that the machine is off: while it is cut off from all
-others, it still serves requests with R = 1 or W = 1 through its own coordinator. What only this member had is
-lost: puts that were acknowledged by it alone (W = 1), keyspaces with N = 1, and puts whose other copy another member has
-lost and still refills, or has refilled but does not count for cp keys yet. The last two must be agreed to by *--last-copies*. A member that is alive is refused, even if only this command reaches it, and so is
-one without which no majority of the voters is left. *plan* shows why *dead* would be refused. If W copies of a partition
-would then be dead, the plan warns that the latest puts may be lost. The agreement covers only what the plan shows. Until the
-member's copies are rebuilt, a disk that is lost later can cost a write quorum, and then needs *accept-loss*.
+*remove* _N_
+	Moves the member's replicas to the others. The member then disappears from the list, and its daemons can be stopped. This is refused if a
+	keyspace would have fewer hosts than replicas.
 
-*standby*: the member hands its partitions to the others, and stays, without any. *active*: it takes its
-share. *kv-scale*(1) does both by the load.
+*replace* _N_=_ENDPOINT_
+	Removes member _N_, which must still be running, and adds the one at _ENDPOINT_.
 
-*undo*: a member that leaves stays after all, and keeps what it has not handed on yet. To undo an *add*, remove the
-member.
+*weight* _N_=_W_
+	Gives the member _W_ times as many replicas as a member of weight 1, or none if _W_ is 0. Set the same *weight* in its kv.toml, or *kv-status*(1) reports the difference.
 
-*label*: the member stands in another data centre or rack, or on another host. Copies move if they must, so that they
-are apart. Change the labels in its *kv.toml*(5), too. A host that has a copy of the same keys is refused: make the
-member a *standby* before, and *active* after it. Several members get the same labels in one step. Those of one host must
-go to another data centre together, as a host's name counts within its data centre.
+*dead* _N_
+	Declares that the member will never return. It no longer counts towards any quorum, and its replicas are rebuilt from the others. If its daemons
+	run again, they serve nothing once they have the new map. Make sure that the machine is off: while it is merely cut off,
+	it still serves requests with R = 1 or W = 1 through its own coordinator.
 
-*endpoint*: the member has other addresses. Change its *kv.toml*(5) first, and start its daemons again. _ENDPOINT_ is
-where its kv-gossip answers now; that tells the other three. Until the change is made, the member's daemons are
-displaced and serve no data (*kv-gossip*(8)). The change is refused while another process answers as member _N_ at the old
-endpoint, or if a new endpoint belongs to another member that is not dead. A majority of the voters must still be at their
-addresses; if more have moved, use *kv-recover*(1).
+	Data that only this member had is lost. That includes puts with W = 1, keyspaces with N = 1, and puts whose other replica is still
+	refilling, or has refilled but does not count for cp keys yet. The last two cases need *--last-copies*, which covers only the loss that the plan shows. If W replicas of a partition
+	would be dead, the plan warns that the latest puts may be lost. Until the replicas are rebuilt, the loss of another disk can cost a write quorum, and then needs *accept-loss*.
 
-With encryption *add*, *replace* and *endpoint* need the cluster's key, as a member's kv-gossip lets nobody else in: run
+	The change is refused if the member is alive, even if only this command can reach it, or if no majority of the voters would be left. *plan* shows the reason.
+
+*standby* _N_, *active* _N_
+	A standby gives its replicas to the others, but stays a member. *active* gives it its share again. *kv-scale*(1) does both according to the load.
+
+*undo* _N_
+	Cancels the removal of a member, which keeps the replicas that have not moved yet. To undo an *add*, use *remove*.
+
+*label* _N_… [*dc*=_NAME_] [*rack*=_NAME_] [*host*=_NAME_]
+	Changes the location of members, and moves replicas where that is needed to keep them apart. Change the labels in each *kv.toml*(5), too. A member cannot
+	move to a host that has replicas of the same keys; make it a *standby* first, and *active* afterwards. A host's name is local to its data
+	centre, so all members of a host must change their data centre in one command.
+
+*endpoint* _N_=_ENDPOINT_
+	Changes the member's addresses. First change its *kv.toml*(5) and restart its daemons. _ENDPOINT_ is the new endpoint of its kv-gossip, which reports the other three.
+	Until the change is made, the daemons are displaced and serve no data (*kv-gossip*(8)).
+
+	The change is refused while another process answers as member _N_ at the old endpoint, or if a new endpoint belongs to another member that is not dead.
+	A majority of the voters must still be at their addresses; otherwise use *kv-recover*(1).
+
+*pause*, *resume*
+	While moves are paused, none begins, and no data is copied for those that have begun. Writes still go to both members of each move.
+
+In an encrypted cluster, *add*, *replace* and *endpoint* need the cluster's key, because kv-gossip admits no other. Run
 them on a member's host, or name the key's file in *KV_KEY_FILE*.
-
-*pause*: no partition begins to move, and none that moves is filled, until *resume*. Writes still go to both members of
-those that move.
 
 # RECOVERY
 
 Both actions override a safety check. They print what is at risk and ask first. *kv-status*(1) says when one is needed.
 
-*accept-loss* applies to partitions in which every copy has lost data, or a write quorum of a cp or strict keyspace has.
-The copy of a dead member counts as lost, and so does one that has not finished its refill. Strict and cp
-requests to them fail until the loss is accepted. The command lists the partitions and keyspaces, merges what their copies
-hold, and waits until the result counts as whole. Keys that all copies lack are given up. It also gives up the keys of damaged
-blocks that no copy can read (*kv-node*(8), *DAMAGED DATA*). Every member that holds such a copy
+*accept-loss* applies to partitions in which every replica has lost data, or a write quorum of a cp or strict keyspace has.
+The replica of a dead member counts as lost, and so does one that has not finished its refill. Strict and cp
+requests to them fail until the loss is accepted. The command lists the partitions and keyspaces, merges what their replicas
+hold, and waits until the result counts as whole. Keys that all replicas lack are given up. It also gives up the keys of damaged
+blocks that no replica can read (*kv-node*(8), *DAMAGED DATA*). Every member that holds such a replica
 must run and have the voters' verdict on its start, or be declared dead.
 
 The consent covers only the loss that was shown. If another replica of these partitions loses data, or the kv-node of a shown
@@ -128,50 +133,48 @@ the map: upgrade it again, or the raise may not end.
 # HOW A PARTITION MOVES
 
 ```
-   2          2 holds the copy
-   2>4        writes go to both; 4 fetches what it lacks
-   2>4        4 has everything: it is read in place of 2
-   4          2 drops its copy
+   2          2 has the replica
+   2>4        writes go to both, and 4 copies the data
+   2>4        4 is in sync, and is read in place of 2
+   4          2 drops its replica
 ```
 
-All steps that are due become one change of the cluster map. All kv-repairs can lead them; the
-first that runs does. So a move goes on whoever dies, and waits only while the member that
-hands on, or the one that takes over, is away.
+The new owner's kv-repair copies the data straight into tables, and slows down if clients are delayed (*kv-repair*(8)).
+_/usr/share/doc/kv/sizing.md_ estimates how long that takes.
 
-A member's own kv-repair fills its new copies and delivers its hints. While that daemon is down, those partitions wait
-and the others go on. *--wait* and *kv-status*(1) name the daemon.
+The kv-repair of the lowest running member combines all steps that are due into one change of the cluster map, so moves survive its failure. A move
+waits only while its old or its new owner is down, or a kv-repair that must fill the replica or deliver hints for it. *--wait* and *kv-status*(1) name that daemon.
 
 # OPTIONS
 
 *--yes*
-	Do not ask. Needed where there is no terminal.
+	Do not ask for confirmation. This is required if there is no terminal.
 
 *--dry-run*
 	Show the plan and change nothing, as *plan* does.
 
 *--wait*
-	Return when everything has moved. Every ten seconds stderr tells how many copies are filled, how fast, and how
-	much time is left, and which members or kv-repairs that are down it waits for. It also names the causes that waiting cannot
-	remove, such as a full disk, as *kv-status*(1) does. It gives no time while the moves are blocked or stall. If all that remains needs more hosts, it says so and exits 0. If it is interrupted, the moves go on.
+	Return when all replicas have moved. Every ten seconds, report the progress, the rate and the remaining time on stderr, along with the members or kv-repairs
+	that are down. Causes that waiting cannot remove, such as a full disk, are named as by *kv-status*(1). No time is given while the moves are blocked or
+	stalled. If the remaining moves need more hosts, the command says so and exits 0. Interrupting it does not stop the moves.
 
 *--last-copies*
-	*dead*: go on although some keys have, or may have, no other copy. They are lost. The plan names their keyspaces,
+	With *dead*, proceed although some keys may have no other replica. They are lost. The plan names their keyspaces,
 	and the command accepts the loss in those partitions, as *accept-loss* does.
 
 *--weight* _W_
-	With *add* and *replace*: the newcomer has this weight, in place of that in its kv.toml.
+	With *add* and *replace*, override the weight in the new member's kv.toml.
 
 *--standby*
-	*add*, *replace*: the new member gets no partitions before it is made active.
+	With *add* and *replace*, give the new member no replicas until it is made active.
 
 *--json*
-	Print JSON: an array for *list*, else the plan: _epoch_, _change_, _slots_, _slots\_moved_,
-	_bytes\_moved_ and _seconds_ (null if not known), _warnings_, _members_ (each with _member_, _slots_,
+	Print JSON. *list* prints an array. A plan has _epoch_, _change_, _slots_, _slots\_moved_,
+	_bytes\_moved_ and _seconds_ (null if unknown), _warnings_, and _members_ (each with _member_, _slots_ and
 	_slots\_after_). *accept-loss* prints _partitions_ (each with _placement_ and _partition_), and *vouch* prints _member_.
 
 *--svg*
-	*plan*: draw the ring in place of the table, as *kv-ring*(1) does: who owns what, and who is to take
-	it over.
+	With *plan*, draw the ring with each partition's present and next owners, as *kv-ring*(1) does.
 
 ; include endpoint
 
@@ -184,26 +187,25 @@ and the others go on. *--wait* and *kv-status*(1) name the daemon.
 # EXIT STATUS
 
 *0*
-	Agreed; with *--wait*, everything has moved that can move.
+	The change was made. With *--wait*, all replicas that can move have moved.
 
 *1*
-	The question was not answered with yes: nothing was changed.
+	The change was not confirmed, and was not made.
 
 *2*
-	Bad usage or settings; there is no such member, or there is one already; the new one belongs
-	to a cluster; too few members would stay; a safety or version check has refused the change.
+	The usage or a setting is wrong, the member is unknown or exists already, the new member belongs
+	to a cluster, too few members would remain, or a safety or version check has refused the change.
 
 *3*
-	No coordinator answered, the new member did not, or no majority of the voters: nothing was
-	changed. *accept-loss*, *vouch*: a member that is needed does not answer or is not ready. *accept-loss*: the loss
-	has grown since it was shown.
+	Nothing was changed, because the coordinators, the new member or a majority of the voters could not be reached. For *accept-loss* and *vouch*, a member that is needed
+	does not answer or is not ready, or the loss has grown since it was shown.
 
 *4*
-	No answer in time; the change may have been made. *list* tells. *accept-loss*: the copies are still being merged, or more
+	No answer came in time, and *list* shows whether the change was made. For *accept-loss*, the replicas are still being merged, or more
 	was lost meanwhile. In that case, or if a kv-node restarts before the merge ends, run the command again.
 
 *5*
-	With *--wait*, of *remove*, *replace* and *standby*: another change has undone this one meanwhile.
+	While *remove*, *replace* or *standby* waited, another change undid it.
 
 ; include exit-denied
 
@@ -216,7 +218,7 @@ A fourth member joins:
 
 ```
 $ kv-member add 4=ipc:///run/kv/4/gossip --yes --wait
-member 4 joins: 48 of 192 copies of partitions move, about 1.2GiB in 3m
+member 4 joins: 48 of 192 copies of partitions move, about 1.2GiB in 13s
 MEMBER  COPIES  AFTER
 1       64      48
 2       64      48

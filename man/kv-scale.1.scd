@@ -33,7 +33,7 @@ A member is passed over if the others cannot hold all copies without it, or only
 
 It prints a line for each look: seconds, requests a second, active members, members that stand by, the highest
 p99 of a coordinator in ms, how full the fullest disk is in percent, *stay*, *grow* or *shrink*, and why. A line with *shrink* names
-the member and its rate, except with *--replay*.
+the member and its rate, except with *--replay*. Before it adds a member, it warns on stderr if one would then hold fewer than 7 replicas.
 
 Run it on one host, by the unit _kv-scale.service_, or with *--once* by a timer. Two of them would only get
 in each other's way.
