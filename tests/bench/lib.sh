@@ -34,7 +34,7 @@ compare() {
 seconds_of() {
   local began=$EPOCHREALTIME
   "$@" >/dev/null || return
-  awk -v a="$began" -v b="$EPOCHREALTIME" 'BEGIN { printf "%.2f\n", b - a }'
+  awk -v a="$began" -v b="$EPOCHREALTIME" 'BEGIN { printf "%.3f\n", b - a }'
 }
 
 # tables [MEMBER]
