@@ -74,10 +74,13 @@ void OwedAnswers::on(Asker asker, const msg::MoveStatus& request, Instant) {
   for (const Placement& placement : core_.partitions.map->placements) {
     for (PartitionId id = 0; id < placement.table.size(); ++id) {
       const PartitionKey partition{placement.id, id};
-      // The owner must keep its copy for as long as its successor's does not count.
+      // The owner must keep its copy for as long as its successor's does not count, or may be
+      // damaged.
       const bool succeeds = std::ranges::count(placement.table[id].slots, core_.partitions.member,
                                                &Slot::successor) > 0;
-      if (succeeds && core_.partitions.is_silent(partition) && !contains(told.filling, partition))
+      if (succeeds &&
+          (core_.partitions.is_silent(partition) || core_.store.leaves.may_be_damaged(partition)) &&
+          !contains(told.filling, partition))
         told.filling.push_back(partition);
       const bool leaves = standing_of(placement.table[id], core_.partitions.member).leaving;
       if (leaves && core_.partitions.hint_tally.may_hold(partition))

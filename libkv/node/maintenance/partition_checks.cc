@@ -83,7 +83,8 @@ PartitionChecks::Progress PartitionChecks::progress(
     progress.left += asked_.count(partition);
     if (!damaged_.contains(partition)) continue;
     ++progress.damaged;
-    if (core_.partitions.map->row(partition)->slots.size() == 1) ++progress.alone;
+    const std::vector<Slot>& slots = core_.partitions.map->row(partition)->slots;
+    if (slots.size() == 1 && slots.front().successor != core_.partitions.member) ++progress.alone;
   }
   return progress;
 }

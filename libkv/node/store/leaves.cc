@@ -177,6 +177,13 @@ void Leaves::doubt(const PartitionKey& partition) {
   check_doubted();
 }
 
+bool Leaves::may_be_damaged(const PartitionKey& key) const {
+  const auto found = partitions_.find(key);
+  if (found == partitions_.end()) return false;
+  const Partition& partition = found->second;
+  return partition.state == State::unreadable || partition.in_doubt || partition.walked;
+}
+
 void Leaves::check_doubted() {
   for (auto& [key, partition] : partitions_) {
     if (!partition.in_doubt) continue;

@@ -46,6 +46,16 @@ TEST_F(MovesTest, ASuccessorFillsUntilItIsLevel) {
   EXPECT_EQ(status().filling.size(), 4u);
 }
 
+TEST_F(MovesTest, ADamagedSuccessorStillNeedsTheOwner) {
+  open(6, map_with_rows(5, moving(SlotStage::read_new)));
+  merge("k", foreign(2, 1, "w"));
+  ASSERT_TRUE(status().filling.empty());
+  engine->damaged = {own_key("k")};
+  read("k");
+  run();
+  EXPECT_EQ(status().filling, std::vector<PartitionKey>{partition("k")});
+}
+
 TEST_F(MovesTest, ARestartHasThemComparedAgain) {
   open(6, map_with_rows(5, moving(SlotStage::write_both)));
   tell_level(status().filling[0]);
