@@ -33,6 +33,7 @@ ingested() {
   kv-wait --settled --timeout 120s
   assert_equal "$(kv-status --json | jq -c '[.members[].keys]')" '[20000,20000,20000]'
   kv-cluster stop 3
+  kv-fsck "$KV_CLUSTER_DIR/member-3/data/node"
   for keyspace in default linear; do kv-scan --keyspace "$keyspace" --tsv --timeout 60s | cmp - pairs; done
 }
 

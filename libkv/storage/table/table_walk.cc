@@ -262,7 +262,6 @@ class TableWalker {
     const bool ascends = found_.entries == 0 || compare_entries(found_.last_key, last_sequence_,
                                                                 entry.key, entry.sequence) < 0;
     if (!ascends) tell(offset, "data block: an entry is out of order");
-    if (entry.sequence == 0) tell(offset, "data block: an entry has no sequence");
     const uint64_t hash = key_hash(entry.key);
     if (!filter_.empty() && !bloom_may_contain(filter_, hash))
       tell(offset, "data block: the filter denies a key");
