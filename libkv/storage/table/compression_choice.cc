@@ -6,7 +6,7 @@ namespace kv {
 
 namespace {
 
-constexpr uint32_t kBlocksPerTrial = 32;
+constexpr uint32_t kBlocksPerTrial = 32, kFailedTrialsMax = 8;
 constexpr size_t kTrialBytesMax = 64 << 10;
 
 size_t bytes_left(BytesView block, Compression by) {
@@ -23,6 +23,8 @@ Compression CompressionChoice::of(BytesView block) {
     const size_t by_lz4 = bytes_left(part, Compression::lz4);
     const bool pays = bytes_left(part, Compression::zstd) <= by_lz4 - by_lz4 / 5;
     chosen_ = pays ? Compression::zstd : Compression::lz4;
+    failed_trials_ = pays || by_lz4 < part.size() ? 0 : failed_trials_ + 1;
+    if (failed_trials_ >= kFailedTrialsMax) chosen_ = Compression::none;
     until_trial_ = kBlocksPerTrial;
   }
   --until_trial_;

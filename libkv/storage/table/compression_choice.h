@@ -13,6 +13,7 @@ namespace kv {
 
 /// Which compression the next block of a table gets. Where zstd is allowed, every 32nd block is
 /// tried with both, and those after it have what it says: zstd if it leaves a fifth less than lz4.
+/// After eight trials in a row have saved nothing, blocks are stored as they are until one does.
 class CompressionChoice {
  public:
   explicit CompressionChoice(Compression densest) : densest_(densest) {}
@@ -22,6 +23,7 @@ class CompressionChoice {
   const Compression densest_;
   Compression chosen_ = Compression::lz4;
   uint32_t until_trial_ = 0;  // Blocks.
+  uint32_t failed_trials_ = 0;
 };
 
 }  // namespace kv

@@ -67,6 +67,9 @@ TEST(CompressionChoiceTest, TakesZstdOnlyWhereItLeavesMuchLess) {
   EXPECT_EQ(after_many(half + half), Compression::lz4);
   EXPECT_EQ(after_many(text(1 << 20)), Compression::zstd);
   EXPECT_EQ(after_many(noise(4096)), Compression::lz4);
+  (void)after_many(noise(4096));
+  EXPECT_EQ(after_many(noise(4096)), Compression::none);
+  EXPECT_EQ(after_many(text(4096)), Compression::zstd);
 }
 
 TEST(CompressionChoiceTest, TakesNothingDenserThanIsAllowed) {
