@@ -80,9 +80,12 @@ fetch_metrics() {
   fetch_metrics
   kv-metrics --describe | sed -n 's/^| `\([a-z_0-9]*\)`.*/\1/p' | sort >listed
   assert_equal "$(grep -vxFf listed "$BATS_TEST_DIRNAME/http/released_metrics.txt")" ''
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=localhost -keyout tls.key -out tls.crt
+  start_http tls 30s "certificate_file = '$PWD/tls.crt'" "private_key_file = '$PWD/tls.key'"
+  curl -fsS --cacert tls.crt "https://localhost:$port/health"
   # These two lists are empty in a small cluster, except while a member is slow.
   lacks_only_empty_lists() {
-    curl -fsS "$url/metrics" | awk '$2 == "TYPE" { print $3 }' >present
+    curl -fsS --cacert tls.crt "https://localhost:$port/metrics" | awk '$2 == "TYPE" { print $3 }' >present
     grep -vxFf present listed | grep -v '^kv_redis\|_levels_' | xargs >missing.log
     [[ $(<missing.log) == 'kv_coordinator_silent kv_repair_purges_wait_for' ]]
   }

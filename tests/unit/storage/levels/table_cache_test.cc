@@ -36,6 +36,7 @@ class TableCacheTest : public ::testing::Test {
     budget_ = std::make_shared<MemoryBudget>(budget, budget);
     cache_ = std::make_unique<TableCache>(files_, "data", budget_,
                                           TableCache::Options{.open_tables_max = open_tables_max});
+    budget_->withhold(budget / 8 * 5);  // As much as full memtables take.
   }
   SectionPtr find(int i) { return cache_->find(*file_, key(i), kNewest); }
   /// How many reads it takes.
@@ -79,6 +80,14 @@ TEST_F(TableCacheTest, ASectionIsReadOnce) {
   EXPECT_EQ(open(kKeys - 1), 1u);
   EXPECT_NE(find(kKeys - 1), find(0));
   EXPECT_EQ(cache_->counters().sections_read, 2u);
+}
+
+TEST_F(TableCacheTest, SectionsTakeTheMemoryThatOthersLeave) {
+  make_cache(kForFew, 10);
+  budget_->withhold(0);
+  for (int i = 0; i < kKeys; i += 100) open(i);
+  EXPECT_GT(budget_->tables_used(), budget_->tables_share());
+  EXPECT_LE(budget_->tables_used(), budget_->tables_max());
 }
 
 // A quarter of the budget is for what is there of tables; half of that stays.
