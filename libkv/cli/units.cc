@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <cstdio>
+#include <ctime>
 #include <limits>
 #include <span>
 #include <utility>
@@ -98,6 +99,18 @@ Result<Duration> parse_duration(std::string_view text) {
     text.remove_prefix(end);
   } while (!text.empty());
   return Duration(static_cast<Duration::rep>(nanoseconds));
+}
+
+std::string time_text(WallTime time) {
+  const int64_t microseconds = microseconds_of(time);
+  const std::time_t seconds = static_cast<std::time_t>(microseconds / 1'000'000);
+  std::tm parts{};
+  ::gmtime_r(&seconds, &parts);
+  char date[32];
+  std::strftime(date, sizeof date, "%Y-%m-%dT%H:%M:%S", &parts);
+  char whole[48];
+  std::snprintf(whole, sizeof whole, "%s.%06dZ", date, static_cast<int>(microseconds % 1'000'000));
+  return whole;
 }
 
 std::string format_duration(Duration duration) {

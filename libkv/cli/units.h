@@ -18,6 +18,8 @@ Result<Duration> parse_duration(std::string_view text);
 /// The shortest spelling that parse_duration() reads back as the same duration.
 /// REQUIRES: duration >= 0.
 std::string format_duration(Duration duration);
+/// `2026-11-21T01:02:03.123456Z`
+std::string time_text(WallTime time);
 
 /// How long a command took, as its last line says it: `1.57 s`
 std::string took_text(Duration took);

@@ -8,7 +8,6 @@
 #include "libkv/cli/message.h"
 #include "libkv/cli/setting_text.h"
 #include "libkv/command/ask_coordinators.h"
-#include "libkv/command/keys/put_ttl.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/trace_text.h"
 
@@ -109,6 +108,12 @@ Session Session::over(AdminNetwork& network, ClientSettings settings,
   ClientOptions options{.endpoints = session.settings_.endpoints, .admin_network = &network};
   session.client_ = std::make_unique<Client>(std::move(options), *session.clock_, system_entropy());
   return session;
+}
+
+void set_expiry(WallTime instant, WallTime now, msg::ClientPut* put) {
+  constexpr auto kLifeMax = std::chrono::hours(24 * 365 * 100);  // That fits a Duration.
+  put->expires_at = instant;
+  put->ttl = std::clamp<std::chrono::microseconds>(instant - now, 1us, kLifeMax);
 }
 
 }  // namespace kv

@@ -59,4 +59,7 @@ class Session {
   std::optional<std::chrono::microseconds> clock_offset_;  ///< The cluster's time less this host's.
 };
 
+/// Makes the put's value expire at `instant`.
+void set_expiry(WallTime instant, WallTime now, msg::ClientPut* put);
+
 }  // namespace kv

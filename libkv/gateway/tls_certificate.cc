@@ -3,7 +3,7 @@
 #include <gnutls/gnutls.h>
 #include <gnutls/x509.h>
 
-#include "libkv/command/keys/shown_record.h"
+#include "libkv/cli/units.h"
 #include "libkv/gateway/gateway_settings.h"
 #include "libkv/zmtp/key_pair.h"
 

@@ -52,7 +52,7 @@ class Engine {
   /// that can hold no key is nothing to do.
   virtual Result<Sequence> drop_range(const KeyRange& range, Durability durability) = 0;
 
-  /// Begins a table of keys in the range (engines/table_ingest.h). Errors: `busy` (a drop of the
+  /// Begins a table of keys in the range (table_ingest.h). Errors: `busy` (a drop of the
   /// range is still being carried out; try again), `invalid` (this engine has no tables), and those
   /// of apply().
   virtual Result<std::shared_ptr<TableIngest>> begin_ingest(const KeyRange& /*range*/) {

@@ -1,6 +1,5 @@
 #include "libkv/command/keys/put_ttl.h"
 
-#include <algorithm>
 #include <chrono>
 #include <ctime>
 
@@ -20,12 +19,6 @@ Status check_ttl(const std::string& name, const std::optional<Duration>& ttl) {
 
 Duration carried_ttl(const std::optional<Duration>& ttl) {
   return std::chrono::ceil<std::chrono::microseconds>(ttl.value_or(Duration::zero()));
-}
-
-void set_expiry(WallTime instant, WallTime now, msg::ClientPut* put) {
-  constexpr auto kLifeMax = std::chrono::hours(24 * 365 * 100);  // That fits a Duration.
-  put->expires_at = instant;
-  put->ttl = std::clamp<std::chrono::microseconds>(instant - now, 1us, kLifeMax);
 }
 
 Result<WallTime> parse_expiry(std::string_view text) {

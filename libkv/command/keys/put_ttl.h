@@ -7,7 +7,6 @@
 
 #include "libkv/base/result.h"
 #include "libkv/base/time.h"
-#include "libkv/protocol/messages/client_messages.h"
 
 namespace kv {
 
@@ -21,9 +20,6 @@ Duration carried_ttl(const std::optional<Duration>& ttl);
 /// A put without an expiry gets its keyspace's time to live. This one stands for none: the year
 /// 2100.
 inline constexpr WallTime kNeverExpires{4'102'444'800s};
-
-/// Makes the put's value expire at `instant`.
-void set_expiry(WallTime instant, WallTime now, msg::ClientPut* put);
 
 /// Reads an instant as time_text() writes it; the fraction may be missing. Errors: invalid.
 Result<WallTime> parse_expiry(std::string_view text);

@@ -31,18 +31,6 @@ std::string more_members(const Sibling& sibling, const ShowOptions& options) {
 
 }  // namespace
 
-std::string time_text(WallTime time) {
-  const int64_t microseconds = microseconds_of(time);
-  const std::time_t seconds = static_cast<std::time_t>(microseconds / 1'000'000);
-  std::tm parts{};
-  ::gmtime_r(&seconds, &parts);
-  char date[32];
-  std::strftime(date, sizeof date, "%Y-%m-%dT%H:%M:%S", &parts);
-  char whole[48];
-  std::snprintf(whole, sizeof whole, "%s.%06dZ", date, static_cast<int>(microseconds % 1'000'000));
-  return whole;
-}
-
 Status show(BytesView key, const Record& record, const ShowOptions& options, RecordWriter& writer) {
   if (record.siblings.size() > 1 && !options.siblings)
     return fail(ErrorKind::conflict, std::to_string(record.siblings.size()) +

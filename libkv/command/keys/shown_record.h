@@ -6,6 +6,7 @@
 
 #include "libkv/cli/record.h"
 #include "libkv/cli/record_writer.h"
+#include "libkv/cli/units.h"
 #include "libkv/model/record.h"
 
 namespace kv {
@@ -31,8 +32,5 @@ Status show_meta(BytesView key, const Record& outlined, RecordWriter& writer);
 
 /// Returns when the last sibling expires; none if one never does.
 std::optional<WallTime> last_expiry(const Record& record);
-
-/// `2026-11-21T01:02:03.123456Z`
-std::string time_text(WallTime time);
 
 }  // namespace kv

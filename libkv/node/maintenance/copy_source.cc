@@ -31,7 +31,7 @@ struct CopySource::Page {
     }
     told.more = parsed->keyspace != told.end.keyspace || told.count == request.records_max ||
                 bytes >= request.bytes_max;
-    if (told.more) return false;
+    if (told.more || keyspace == nullptr) return false;
 
     if (keyspace->kind == KeyspaceKind::cp) {
       KV_ASSIGN(const StoredRecord stored, decode_stored_record(SharedBytes(nullptr, value)));

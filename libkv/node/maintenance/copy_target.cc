@@ -12,7 +12,7 @@
 #include "libkv/model/clock_trim.h"
 #include "libkv/node/formats/key_layout.h"
 #include "libkv/protocol/messages/answer_to.h"
-#include "libkv/storage/engines/table_ingest.h"
+#include "libkv/storage/table_ingest.h"
 
 namespace kv {
 

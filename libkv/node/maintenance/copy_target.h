@@ -4,7 +4,7 @@
 //   page ─▶ append (Lane::background) ─▶ the table is full ─▶ sync it ─▶ commit ─▶ update the
 //   leaves
 //
-// The tables lie beneath all other records (storage/engines/table_ingest.h), so they hide no
+// The tables lie beneath all other records (storage/table_ingest.h), so they hide no
 // client's write. The exchange that follows the copy merges the keys that both had. Only a replica
 // that fills or refills takes tables; it counts for no quorum, so watchers need not hear of them.
 //

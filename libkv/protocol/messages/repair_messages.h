@@ -254,16 +254,16 @@ struct CopyPage {
   Answer answer = Answer::ok;
   Epoch epoch = 0;
   Round round = 0;
-  SharedBytes
-      records;  ///< For each: the key and the encoded record, both preceded by a varint size.
+  /// Holds each key and its encoded record, both preceded by a varint size.
+  SharedBytes records;
   uint64_t checksum = 0;  ///< hash64() of `records`.
   uint32_t count = 0;
   std::vector<uint64_t> hashes;  ///< In a cp keyspace: the leaf_hash() of each record.
   bool silent = false;           ///< As in FetchedRecord.
   KeyName end;                   ///< The page reaches up to this key.
   bool more = false;
-  uint32_t slowdown =
-      0;  ///< The time that clients wait here, in percent of the usual; 0 without clients.
+  /// The time that clients wait here, in percent of the usual; 0 without clients.
+  uint32_t slowdown = 0;
   KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l)
 };
 

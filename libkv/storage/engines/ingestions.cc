@@ -7,7 +7,7 @@
 
 namespace kv {
 
-void Ingestions::add(const std::shared_ptr<TableIngest>& ingest) {
+void Ingestions::add(const std::shared_ptr<LsmTableIngest>& ingest) {
   std::erase_if(open_, [](const auto& each) { return each.expired(); });
   open_.push_back(ingest);
 }
@@ -30,7 +30,7 @@ bool Ingestions::blocks_flushes() const {
          !KV_PLANTED(flush_during_ingest);
 }
 
-Status Ingestions::commit(const std::shared_ptr<TableIngest>& ingest, const Version& version,
+Status Ingestions::commit(const std::shared_ptr<LsmTableIngest>& ingest, const Version& version,
                           Committed done) {
   if ((ingest->met_drop_ || ingest->met_removal_) && !KV_PLANTED(ingest_after_removal))
     return fail(ErrorKind::conflict,

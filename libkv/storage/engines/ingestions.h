@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "libkv/base/lane_tasks.h"
-#include "libkv/storage/engines/table_ingest.h"
+#include "libkv/storage/engines/lsm_table_ingest.h"
 #include "libkv/storage/levels/manifest.h"
 #include "libkv/storage/levels/version.h"
 
@@ -26,21 +26,22 @@ class Ingestions {
   /// Both must outlive it.
   Ingestions(LaneTasks& tasks, const Manifest& manifest) : tasks_(tasks), manifest_(manifest) {}
 
-  void add(const std::shared_ptr<TableIngest>& ingest);
+  void add(const std::shared_ptr<LsmTableIngest>& ingest);
   void note_removal(BytesView key);
   void note_drop(const KeyRange& range);
 
   /// Calls `done` later, unless it fails at once. Errors: conflict (the range has changed).
   /// REQUIRES: until then, no compaction writes to the last level.
-  Status commit(const std::shared_ptr<TableIngest>& ingest, const Version& version, Committed done);
+  Status commit(const std::shared_ptr<LsmTableIngest>& ingest, const Version& version,
+                Committed done);
   bool is_committing() const { return !committing_.empty(); }
   bool blocks_flushes() const;
 
  private:
   LaneTasks& tasks_;
   const Manifest& manifest_;
-  std::vector<std::weak_ptr<TableIngest>> open_;
-  std::vector<std::shared_ptr<TableIngest>> committing_;
+  std::vector<std::weak_ptr<LsmTableIngest>> open_;
+  std::vector<std::shared_ptr<LsmTableIngest>> committing_;
 };
 
 }  // namespace kv

@@ -24,8 +24,8 @@ Result<std::shared_ptr<TableIngest>> LsmEngine::begin_ingest(const KeyRange& ran
       std::ranges::any_of(view_->waiting, has_drop))
     return fail(ErrorKind::busy, "a dropped range is still being removed");
   compactor_.expect_ingestions();
-  auto ingest =
-      std::make_shared<TableIngest>(range, view_, cache_, table_directory_, environment_.entropy());
+  auto ingest = std::make_shared<LsmTableIngest>(range, view_, cache_, table_directory_,
+                                                 environment_.entropy());
   ingestions_.add(ingest);
   return ingest;
 }
@@ -55,7 +55,8 @@ Status LsmEngine::commit_ingest(const std::shared_ptr<TableIngest>& ingest,
     start_work();
     room_made();
   };
-  KV_TRY(ingestions_.commit(ingest, *view_->version, install));
+  KV_TRY(ingestions_.commit(std::static_pointer_cast<LsmTableIngest>(ingest), *view_->version,
+                            install));
   compactor_.lock_last_level(true);
   return {};
 }

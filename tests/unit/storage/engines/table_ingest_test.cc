@@ -1,4 +1,4 @@
-#include "libkv/storage/engines/table_ingest.h"
+#include "libkv/storage/table_ingest.h"
 
 #include <map>
 #include <string>

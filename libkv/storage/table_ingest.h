@@ -10,47 +10,31 @@
 // has been committed.
 #pragma once
 
-#include <memory>
+#include <cstdint>
 #include <string>
 
-#include "libkv/storage/key_range.h"
-#include "libkv/storage/table/table_output.h"
+#include "libkv/base/bytes.h"
+#include "libkv/base/result.h"
 
 namespace kv {
 
-class TableCache;
-struct ReadView;
-
 class TableIngest {
  public:
-  TableIngest(KeyRange range, std::shared_ptr<const ReadView> view,
-              std::shared_ptr<TableCache> cache, std::shared_ptr<TableDirectory> directory,
-              uint64_t salt_seed);
+  virtual ~TableIngest() = default;
 
   /// The greatest key that the last level may have in the range, or empty. Only keys after it can
   /// be added, so an interrupted series of ingestions resumes there.
-  const std::string& resumes_after() const { return resumes_after_; }
+  virtual const std::string& resumes_after() const = 0;
 
   /// Returns false if the key was skipped. Errors: invalid (the key is out of order or outside the
   /// range), corrupt, io, no_space; then give up.
-  Result<bool> add(BytesView key, BytesView value);
-  uint64_t file_bytes() const { return output_.written_bytes() + output_.open_bytes(); }
+  virtual Result<bool> add(BytesView key, BytesView value) = 0;
+  virtual uint64_t file_bytes() const = 0;
   /// Syncs the table. Errors: io, no_space.
-  Status finish();
+  virtual Status finish() = 0;
 
   /// True if a part of the range has been dropped since it began. REQUIRES: the loop's thread.
-  bool met_drop() const { return met_drop_; }
-
- private:
-  friend class Ingestions;
-
-  const KeyRange range_;
-  const std::shared_ptr<TableCache> cache_;
-  std::shared_ptr<const ReadView> view_;
-  std::unique_ptr<EntryIterator> existing_;
-  TableOutput output_;
-  std::string resumes_after_, last_key_;
-  bool met_drop_ = false, met_removal_ = false;
+  virtual bool met_drop() const = 0;
 };
 
 }  // namespace kv

@@ -1,4 +1,4 @@
-#include "libkv/storage/engines/table_ingest.h"
+#include "libkv/storage/engines/lsm_table_ingest.h"
 
 #include <utility>
 #include <vector>
@@ -28,9 +28,9 @@ std::unique_ptr<EntryIterator> entries_above_last_level(const ReadView& view, Ta
 
 }  // namespace
 
-TableIngest::TableIngest(KeyRange range, std::shared_ptr<const ReadView> view,
-                         std::shared_ptr<TableCache> cache,
-                         std::shared_ptr<TableDirectory> directory, uint64_t salt_seed)
+LsmTableIngest::LsmTableIngest(KeyRange range, std::shared_ptr<const ReadView> view,
+                               std::shared_ptr<TableCache> cache,
+                               std::shared_ptr<TableDirectory> directory, uint64_t salt_seed)
     : range_(std::move(range)),
       cache_(std::move(cache)),
       view_(std::move(view)),
@@ -41,7 +41,7 @@ TableIngest::TableIngest(KeyRange range, std::shared_ptr<const ReadView> view,
   });
 }
 
-Result<bool> TableIngest::add(BytesView key, BytesView value) {
+Result<bool> LsmTableIngest::add(BytesView key, BytesView value) {
   if (compare_keys(key, last_key_) <= 0 || !overlaps(range_, key, key))
     return fail(ErrorKind::invalid, "an ingested key is out of order or outside its range");
   last_key_.assign(key);
@@ -58,7 +58,7 @@ Result<bool> TableIngest::add(BytesView key, BytesView value) {
   return true;
 }
 
-Status TableIngest::finish() {
+Status LsmTableIngest::finish() {
   existing_.reset();
   view_.reset();
   return output_.finish();
