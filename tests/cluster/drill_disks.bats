@@ -247,7 +247,7 @@ signal.signal(signal.SIGTERM, lambda *_: sys.exit())
 while True:
     try:
         os.kill(int(sys.argv[1]), signal.SIGSTOP)
-        time.sleep(0.25)
+        time.sleep(0.2)  # Each 250 ms slice of the measurements must have slow answers.
     finally:
         os.kill(int(sys.argv[1]), signal.SIGCONT)
     time.sleep(0.02)

@@ -46,7 +46,9 @@ std::map<uint64_t, std::pair<AnswerTimes, AnswerTimes>> compare_answers(
     // The fastest member is slow in no comparison, so it may be compared with itself.
     std::map<std::string, uint64_t> fastest;
     for (const Report& replica : replicas_seen_by(observer)) {
-      const uint64_t mean = number_at(replica, {"mean_us"});
+      // A short pause of the others must not hide a slow member.
+      const uint64_t lasting = number_at(replica, {"lasting_us"});
+      const uint64_t mean = lasting != 0 ? lasting : number_at(replica, {"mean_us"});
       uint64_t& best =
           fastest.try_emplace(dc_of[number_at(replica, {"member"})], mean).first->second;
       best = std::min(best, mean);

@@ -170,6 +170,16 @@ TEST(SlowMembers, AShortPauseIsNoSlowness) {
   EXPECT_TRUE(slow_members(survey_with_answers(100, 60'000, 500, false)).empty());
 }
 
+TEST(SlowMembers, AShortPauseOfAllMembersHidesNoSlowOne) {
+  ClusterSurvey survey = survey_with_answers(100, 60'000, 500);
+  Report& coordinator = daemon_of(survey, 1, "coordinator");
+  Report paused = Report::array();
+  for (Report replica : coordinator.find("replicas")->elements())
+    paused.append(replica.set("mean_us", 70'000));
+  coordinator.set("replicas", std::move(paused));
+  EXPECT_EQ(slow_members(survey).size(), 1u);
+}
+
 TEST(SlowMembers, DistanceIsNoSlowness) {
   ClusterSurvey survey = survey_with_answers(100, 60'000, 500);
   std::vector<Report> rows = survey.ring.find("members")->elements();
