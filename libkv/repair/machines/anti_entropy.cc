@@ -267,6 +267,13 @@ Pace& AntiEntropy::pace_of(MemberNumber member) {
   return paces_.try_emplace(member, settings_.exchanges).first->second;
 }
 
+void AntiEntropy::pace_copies(const PartitionExchange& exchange) {
+  if (exchange.is_link_slow()) return;
+  for (const MemberNumber member : {self_, exchange.peer()})
+    copy_pace_.rests() ? pace_of(member).on_answer_beside_clients()
+                       : pace_of(member).on_copy_at_full_speed();
+}
+
 void AntiEntropy::pump(Instant now, RepairActions* actions) {
   // This is asked after each answer, and the queue may be long.
   size_t most = settings_.exchanges.first;

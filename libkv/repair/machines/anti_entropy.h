@@ -69,8 +69,10 @@ class AntiEntropy {
   void on_owed(const msg::OwedTold& answer, Instant now, RepairActions* actions);
   template <typename Told>
   void on_copy(Told answer, Instant now, RepairActions* actions) {
-    if (PartitionExchange* exchange = awaiting(answer.id))
+    if (PartitionExchange* exchange = awaiting(answer.id)) {
       exchange->on_copy(std::move(answer), now, actions);
+      pace_copies(*exchange);
+    }
     reap(now, actions);
   }
   void on_done(const msg::Done& answer, Instant now);
@@ -126,6 +128,7 @@ class AntiEntropy {
   void tell_of_links(const RepairTask& task, PartitionExchange& exchange) const;
   bool waits_for_nearer(const RepairTask& task, Instant now) const;
   Pace& pace_of(MemberNumber member);
+  void pace_copies(const PartitionExchange& exchange);
   bool lacks_something(const RepairTask& task) const;
   bool refills_beside_full_disk(const PartitionKey& partition) const;
   void look_again_if_due(Instant now);

@@ -33,6 +33,8 @@ class Pace {
   }
   /// Work that rests beside clients is not to make up for it by a wider window.
   void on_answer_beside_clients() { window_ = bounds_.first; }
+  /// A table copy mostly waits for one of its three daemons, so several keep them busier.
+  void on_copy_at_full_speed() { window_ = std::min(2 * bounds_.first, bounds_.max); }
   void on_failure() { shrink(); }
 
  private:

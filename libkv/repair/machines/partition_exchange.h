@@ -124,6 +124,7 @@ class PartitionExchange {
   /// True if it failed, but made all keys equal except linearizable ones that await a round.
   bool only_lacks_agreement() const { return only_lacks_agreement_; }
   bool peer_is_damaged() const { return sides_[1].is_damaged; }
+  bool is_link_slow() const { return page_size_.is_link_slow(); }
   /// After a salvage: the peer takes no part in rounds for linearizable keys.
   bool peer_is_silent() const { return sides_[1].refills || sides_[1].is_silent; }
   /// After a salvage: the peer is damaged in, or has lost, a range in which the own copy is
