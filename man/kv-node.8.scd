@@ -155,7 +155,7 @@ stores it may need up to three. A table has 2 MiB with the least *node.memory*, 
 :  the rest
 
 kv-node checks its resident size ten times a second. If less than three sixteenths of *node.memory* (at most 32 MiB) are left, it
-returns free memory to the system and shrinks the block cache. *kv-status --json* shows the parts under _storage_, _memory_.
+returns free memory to the system and shrinks the block cache, which takes no new blocks once a quarter of that margin is used. *kv-status --json* shows the parts under _storage_, _memory_.
 
 The limit can be exceeded in three cases:
 

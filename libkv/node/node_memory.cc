@@ -46,14 +46,19 @@ NodeMemory divide_node_memory(uint64_t bytes, uint64_t value_bytes_max) {
 MemoryWatch::Relief MemoryWatch::on_resident(uint64_t bytes, Instant now) {
   resident_ = bytes;
   const uint64_t wanted = bytes_max_ - std::min(bytes_max_ / 16 * kMarginShare, kMarginMax);
+  const uint64_t urgent = wanted + (bytes_max_ - wanted) / 4;
+  const uint64_t growth_max = urgent - std::min(urgent, bytes);
   if (bytes <= wanted) {
     withheld_ -= std::min(withheld_, (wanted - bytes) / kComesBackShare);
-    return {withheld_, false};
+    return {withheld_, false, growth_max};
   }
   withheld_ = std::min(withheld_ + (bytes - wanted) / kGivesWayShare, bytes_max_);
   const bool trim = now >= trimmed_at_ + kTrimInterval;
   if (trim) trimmed_at_ = now;
-  return {withheld_, trim};
+  // A slab is freed only with its last block, so in an emergency many more blocks must go.
+  constexpr uint64_t kUrgentFactor = 16;
+  const uint64_t for_now = (bytes - std::min(bytes, urgent)) * kUrgentFactor;
+  return {std::min(withheld_ + for_now, bytes_max_), trim, growth_max};
 }
 
 }  // namespace kv

@@ -35,8 +35,9 @@ class MemoryWatch {
   explicit MemoryWatch(uint64_t bytes_max) : bytes_max_(bytes_max) {}
 
   struct Relief {
-    uint64_t withheld = 0;  ///< What the storage's cache shall do without from now on.
-    bool trim = false;      ///< Engine::trim_memory() is due.
+    uint64_t withheld = 0;    ///< What the storage's cache shall do without from now on.
+    bool trim = false;        ///< Engine::trim_memory() is due.
+    uint64_t growth_max = 0;  ///< For Engine::limit_cache_growth().
   };
   /// Takes what is resident now; to be called ten times a second or so. Both what is withheld and
   /// what is given back again follow by a part each time, as neither shows at once.

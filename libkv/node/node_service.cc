@@ -163,6 +163,7 @@ void NodeService::watch_memory(Instant now) {
   if (!settings_.resident_bytes) return;
   const MemoryWatch::Relief relief = memory_.on_resident(settings_.resident_bytes(), now);
   engine_.withhold_memory(relief.withheld);
+  engine_.limit_cache_growth(relief.growth_max);
   if (relief.trim) engine_.trim_memory();
 }
 

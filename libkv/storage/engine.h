@@ -109,6 +109,9 @@ class Engine {
 
   /// From now on so much of the memory budget is not to be had: the block cache does without it.
   virtual void withhold_memory(uint64_t /*bytes*/) {}
+  /// Until the next call, the block cache admits blocks only while that takes less than `bytes`
+  /// more from the system.
+  virtual void limit_cache_growth(uint64_t /*bytes*/) {}
   /// Gives the system, in the background, what is kept of memory that nobody uses: by the engine,
   /// and by the process's allocator.
   virtual void trim_memory() {}

@@ -79,6 +79,7 @@ class LsmEngine final : public Engine {
   std::shared_ptr<const EngineSnapshot> snapshot() override;
   void on_flush(FlushHooks hooks) override { flush_hooks_ = std::move(hooks); }
   void withhold_memory(uint64_t bytes) override;
+  void limit_cache_growth(uint64_t bytes) override { cache_->limit_block_growth(bytes); }
   void trim_memory() override;
   void empty_cache() override;
   void want_room(bool wants) override { tidier_.want_room(wants); }

@@ -69,6 +69,7 @@ class TableCache {
   /// Gives the block cache what the others leave of the budget. To be called when they have grown:
   /// open() does it for the tables.
   void balance();
+  void limit_block_growth(uint64_t bytes) { blocks_.limit_growth(bytes); }
   /// Empties the block cache, and drops the tables from the page cache. Blocking.
   void drop_blocks();
 

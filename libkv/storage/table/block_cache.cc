@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "libkv/base/planted.h"
+#include "libkv/storage/memory/block_pool.h"
 
 namespace kv {
 
@@ -39,13 +40,18 @@ std::shared_ptr<const Block> BlockCache::find(Key key) {
   return found != nullptr ? found : lent_.find(key);
 }
 
+void BlockCache::limit_growth(uint64_t bytes) {
+  pool_bytes_max_ = BlockPool::instance().reserved_bytes() + bytes;
+}
+
 void BlockCache::prefetch(Key key) {
   const uint64_t hash = hash_of(key);
   shards_[(hash >> 59) % kShards].prefetch(hash);
 }
 
 void BlockCache::insert(Key key, std::shared_ptr<const Block> block, Source source) {
-  if (block->memory_bytes() + kBytesBeside > shard_capacity_.load()) {
+  if (block->memory_bytes() + kBytesBeside > shard_capacity_.load() ||
+      BlockPool::instance().reserved_bytes() >= pool_bytes_max_.load()) {
     if (block->memory_bytes() >= kLentBytesMin) lent_.insert(key, block);
     return;
   }

@@ -47,6 +47,10 @@ class BlockCache {
   /// What capacity_bytes() says after resize(bytes): the same for all shards.
   static uint64_t capacity_for(uint64_t bytes) { return bytes / kShards * kShards; }
 
+  /// Admits no block once the BlockPool has grown by `bytes`. Even a full cache makes it grow, if
+  /// the evicted blocks have other sizes than the new ones.
+  void limit_growth(uint64_t bytes);
+
   std::shared_ptr<const Block> find(Key key);
   /// Prefetches what find() will look at.
   void prefetch(Key key);
@@ -101,6 +105,7 @@ class BlockCache {
   static constexpr size_t kShards = 16;
 
   std::atomic<uint64_t> shard_capacity_;
+  std::atomic<uint64_t> pool_bytes_max_{UINT64_MAX};
   std::array<Shard, kShards> shards_;
   LentBlocks lent_;
 };

@@ -87,6 +87,13 @@ TEST_F(MemoryWatchTest, WhatTheAllocatorKeepsIsGivenBackNowAndThen) {
   EXPECT_LE(trims, 20);
 }
 
+TEST_F(MemoryWatchTest, NearTheLimitTheCacheIsEmptiedAndMayNotGrow) {
+  EXPECT_EQ(look().growth_max, 7 * kMiB);
+  process_.beside = 46 * kMiB;
+  EXPECT_EQ(look().growth_max, 0u);
+  EXPECT_EQ(process_.resident(), process_.beside);
+}
+
 TEST_F(MemoryWatchTest, NoMoreIsWithheldThanThereIs) {
   process_ = {.beside = 1024 * kMiB, .cache = 0};
   for (int i = 0; i < 100; ++i) look();

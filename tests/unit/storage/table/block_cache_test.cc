@@ -33,6 +33,16 @@ TEST(BlockCacheTest, ABlockThatIsTooLargeIsLentWhileItIsRead) {
   EXPECT_EQ(cache.find({1, 5}), nullptr);
 }
 
+TEST(BlockCacheTest, AdmitsNothingWhileItMayNotGrow) {
+  BlockCache cache(16 << 16);
+  const auto block = std::make_shared<const Block>(std::string(4000, 'b'));
+  for (const uint64_t bytes : {0u, 1u << 20}) {
+    cache.limit_growth(bytes);
+    cache.insert({1, 0}, block, BlockCache::Source::disk);
+    EXPECT_EQ(cache.find({1, 0}) != nullptr, bytes > 0);
+  }
+}
+
 TEST(BlockCacheTest, GivesWayAndGrowsAgain) {
   BlockCache cache(16 << 16);
   const auto block = std::make_shared<const Block>(std::string(4000, 'b'));
