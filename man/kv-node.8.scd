@@ -138,9 +138,9 @@ space for four such values, but at most by half.
 |  block cache
 :  Whatever the other two leave.
 
-With values of 100 bytes, filters and indexes take about a fiftieth of the data's size, and less with larger values. So a get
-needs one disk read up to a store of 12 times the budget under heavy writes, and of about 30 times otherwise. In larger
-stores it may need up to three. A table has 2 MiB with the least *node.memory*, 9 MiB with the default, and 16 MiB from 640 MiB on. On a level with over
+Filters take 1.25 bytes for each key, and indexes about 48 bytes for each block. A block has 4 KiB before compression. Once the uncompressed data is
+over 21 times the budget, new blocks grow to at most 16 KiB, to keep the indexes small. A get needs one disk read while filters and indexes fit into their part,
+and up to three otherwise. A table has 2 MiB with the least *node.memory*, 9 MiB with the default, and 16 MiB from 640 MiB on. On a level with over
 1,024 tables, new ones are up to 16 times as large. Tables stay open as long as this memory and the limit of open files allow.
 
 [[ *Outside the budget*

@@ -129,6 +129,7 @@ class LsmEngine final : public Engine {
   void pace(uint64_t bytes);
   void note_debt();
   void note_version();
+  void choose_block_size();
   void note_flushed();
 
   // Memory that is taken ahead, or given back.

@@ -48,6 +48,7 @@ Status LsmEngine::commit_ingest(const std::shared_ptr<TableIngest>& ingest,
       auto next = std::make_shared<ReadView>(*view_);
       next->version = view_->version->changed(added, {});
       view_ = std::move(next);
+      choose_block_size();
     }
     // The caller accounts for the table before any write or flush can see it.
     done(status);

@@ -157,7 +157,20 @@ void LsmEngine::note_debt() {
   if (pace_.compaction_debt() >= 1) compactor_.hurry();
 }
 
+/// An index that does not fit into memory costs a get more than a larger block does. So the blocks
+/// of new tables grow until all indexes take about an eighth of the budget.
+void LsmEngine::choose_block_size() {
+  constexpr uint64_t kIndexEntryBytes = 48, kIndexShare = 8, kPageBytes = 4096;
+  uint64_t raw_bytes = 0;
+  for (size_t level = 0; level < kLevels; ++level)
+    for (const TablePtr& table : view_->version->level(level)) raw_bytes += table->info().raw_bytes;
+  const uint64_t wanted = raw_bytes / (options_.memory_bytes / kIndexShare / kIndexEntryBytes + 1);
+  table_directory_->block_bytes_min =
+      static_cast<uint32_t>(std::min<uint64_t>(wanted / kPageBytes * kPageBytes, kLargeValueBytes));
+}
+
 void LsmEngine::note_version() {
+  choose_block_size();
   excess_bytes_ = compactor_.excess_bytes(*view_->version);
   note_debt();
 }

@@ -36,6 +36,7 @@ Status TableOutput::begin_table() {
   KV_ASSIGN(auto file, directory_->files.open(path, OpenMode::write_new));
   paths_.push_back(path);
   TableOptions options = directory_->options;
+  options.block_bytes = std::max(options.block_bytes, directory_->block_bytes_min.load());
   if (level_.is_last) options.compression = directory_->last_level_compression;
   writer_.emplace(std::move(file), options, std::move(info));
   return {};

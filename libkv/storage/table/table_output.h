@@ -33,6 +33,8 @@ struct TableDirectory {
   Compression last_level_compression;
   /// Any thread takes one: close() runs what the background has not begun.
   std::atomic<uint64_t> next_number;
+  /// The engine raises this as its data grows.
+  std::atomic<uint32_t> block_bytes_min{0};
 };
 
 /// Where tables will stand.

@@ -69,6 +69,28 @@ TEST(SmallMemtables, TakeSomeWritesAllTheSame) {
   }
 }
 
+TEST(LargeStores, WriteLargerBlocksSoThatTheirIndexesFit) {
+  const auto index_bytes = [](uint64_t budget_while_writing) {
+    StorageWorld world(6);
+    world.options = EngineOptions();
+    world.options.memory_bytes = budget_while_writing;
+    world.options.memtable_bytes = world.options.log_segment_bytes = 1 << 20;
+    EXPECT_TRUE(world.open());
+    for (int i = 10'000; i < 50'000; ++i) {
+      WriteBatch batch;
+      batch.put(std::to_string(i), std::string(500, 'v'));
+      EXPECT_TRUE(world.engine->apply(batch, Durability::none));
+      if (i % 100 == 0) world.run_until_idle();
+    }
+    EXPECT_TRUE(world.engine->close());
+    world.options.memory_bytes = 64 << 20;
+    EXPECT_TRUE(world.open());
+    for (int i = 10'000; i < 50'000; i += 7) EXPECT_TRUE(world.get(std::to_string(i))->value);
+    return world.engine->stats().memory_indexes;
+  };
+  EXPECT_LT(index_bytes(128 << 10), index_bytes(64 << 20) / 2);
+}
+
 // 64 KiB are what a memtable reserves at a time.
 constexpr uint64_t kBudget = 640 << 10;
 constexpr uint64_t kReserved = 64 << 10;
