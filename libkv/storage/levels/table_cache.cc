@@ -102,10 +102,16 @@ SectionPtr TableCache::find_section(const TableFile& table, const SstableReader&
                                     size_t section) {
   if (SectionPtr found = reader.pinned(section)) return found;
   const std::lock_guard lock(mutex_);
-  const auto found = section_by_name_.find({table.info().number, section});
-  if (found == section_by_name_.end()) return reader.pinned(section);
-  sections_.splice(sections_.begin(), sections_, found->second);
-  return found->second->section;
+  const auto found = listed_section({table.info().number, section});
+  if (found == sections_.end()) return reader.pinned(section);
+  sections_.splice(sections_.begin(), sections_, found);
+  return found->section;
+}
+
+std::list<TableCache::KeptSection>::iterator TableCache::listed_section(const SectionName& name) {
+  const auto table = sections_by_table_.find(name.table);
+  const bool is_known = table != sections_by_table_.end() && name.section < table->second.size();
+  return is_known ? table->second[name.section] : sections_.end();
 }
 
 Result<SectionPtr> TableCache::open_section(const TableFile& table, const SstableReader& reader,
@@ -141,7 +147,7 @@ void TableCache::keep(const TableFile& table, const SstableReader& reader, size_
   const SectionName name{table.info().number, number};
   Gone gone;  // Ends after the lock does.
   const std::lock_guard lock(mutex_);
-  if (reader.pinned(number) != nullptr || section_by_name_.count(name) != 0) return;
+  if (reader.pinned(number) != nullptr || listed_section(name) != sections_.end()) return;
   const bool is_pinned = table.pinned() == &reader;
   const auto listed = table_by_number_.find(name.table);
   if (!is_pinned && (listed == table_by_number_.end() || listed->second->reader.get() != &reader))
@@ -151,7 +157,9 @@ void TableCache::keep(const TableFile& table, const SstableReader& reader, size_
     pins_->bytes.fetch_add(section->memory_bytes(), std::memory_order_relaxed);
   } else {
     sections_.push_front({name, section});
-    section_by_name_[name] = sections_.begin();
+    auto& places = sections_by_table_[name.table];
+    if (number >= places.size()) places.resize(number + 1, sections_.end());
+    places[number] = sections_.begin();
     listed_bytes_ += section->memory_bytes();
   }
   make_room(gone);
@@ -186,14 +194,14 @@ void TableCache::remove_table(std::list<OpenTable>::iterator table, Gone& gone) 
 
 void TableCache::remove_section(std::list<KeptSection>::iterator section, Gone& gone) {
   listed_bytes_ -= section->section->memory_bytes();
-  section_by_name_.erase(section->name);
+  sections_by_table_[section->name.table][section->name.section] = sections_.end();
   gone.sections.splice(gone.sections.begin(), sections_, section);
 }
 
 void TableCache::remove_sections_of(uint64_t number, Gone& gone) {
-  for (auto next = section_by_name_.lower_bound({number, 0});
-       next != section_by_name_.end() && next->first.table == number;)
-    remove_section((next++)->second, gone);
+  for (const auto section : sections_by_table_[number])
+    if (section != sections_.end()) remove_section(section, gone);
+  sections_by_table_.erase(number);
 }
 
 void TableCache::forget(uint64_t number) {

@@ -11,14 +11,13 @@
 #pragma once
 
 #include <atomic>
-#include <compare>
 #include <list>
-#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
 #include <unordered_map>
+#include <vector>
 
 #include "libkv/storage/file_names.h"
 #include "libkv/storage/levels/version.h"
@@ -89,7 +88,6 @@ class TableCache {
   struct SectionName {
     uint64_t table;
     size_t section;
-    auto operator<=>(const SectionName&) const = default;
   };
   struct KeptSection {
     SectionName name;
@@ -122,6 +120,7 @@ class TableCache {
   void make_room(Gone& gone);
   void remove_table(std::list<OpenTable>::iterator table, Gone& gone);
   void remove_section(std::list<KeptSection>::iterator section, Gone& gone);
+  std::list<KeptSection>::iterator listed_section(const SectionName& name);
   void remove_sections_of(uint64_t number, Gone& gone);
 
   FileSystem& files_;
@@ -139,7 +138,8 @@ class TableCache {
   std::list<KeptSection> sections_;
   uint64_t listed_bytes_ = 0;  // Of both.
   std::unordered_map<uint64_t, std::list<OpenTable>::iterator> table_by_number_;
-  std::map<SectionName, std::list<KeptSection>::iterator> section_by_name_;
+  // By the numbers of table and section; the end of `sections_` stands for one that is not listed.
+  std::unordered_map<uint64_t, std::vector<std::list<KeptSection>::iterator>> sections_by_table_;
 };
 
 }  // namespace kv

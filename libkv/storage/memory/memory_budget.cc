@@ -35,7 +35,8 @@ uint64_t log_forming_bytes_max(const EngineOptions& options) {
 }
 
 uint64_t MemoryBudget::tables_max() const {
-  const uint64_t others = used(MemoryHolder::memtables) + withheld() + bytes_ / 8;
+  // Withheld memory comes out of the block cache's eighth first.
+  const uint64_t others = used(MemoryHolder::memtables) + std::max(withheld(), bytes_ / 8);
   return std::clamp(bytes_ - std::min(bytes_, others), tables_share(), 3 * tables_share());
 }
 

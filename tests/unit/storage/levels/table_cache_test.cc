@@ -36,7 +36,7 @@ class TableCacheTest : public ::testing::Test {
     budget_ = std::make_shared<MemoryBudget>(budget, budget);
     cache_ = std::make_unique<TableCache>(files_, "data", budget_,
                                           TableCache::Options{.open_tables_max = open_tables_max});
-    budget_->withhold(budget / 8 * 5);  // As much as full memtables take.
+    budget_->withhold(budget / 4 * 3);  // Tables then have only their own share.
   }
   SectionPtr find(int i) { return cache_->find(*file_, key(i), kNewest); }
   /// How many reads it takes.
