@@ -47,7 +47,7 @@ coordinator at its endpoint in the map, so it waits for the whole timeout if a f
 	cluster. _ENDPOINT_ is that of its kv-gossip. It may use the addresses of a dead member, but not the number of one that is still listed.
 
 	If a keyspace still lacks hosts afterwards, the new member takes over what it can, and dead members keep the remaining slots until more members join.
-	The plan warns if a member would hold fewer than 7 replicas, because the load is then uneven.
+	The plans of *add* and *active* warn if a member would hold replicas of fewer than 7 partitions, because the load is then uneven.
 
 *remove* _N_
 	Moves the member's replicas to the others. The member then disappears from the list, and its daemons can be stopped. This is refused if a
@@ -143,7 +143,8 @@ The new owner's kv-repair copies the data straight into tables, and slows down i
 _/usr/share/doc/kv/sizing.md_ estimates how long that takes.
 
 The kv-repair of the lowest running member combines all steps that are due into one change of the cluster map, so moves survive its failure. A move
-waits only while its old or its new owner is down, or a kv-repair that must fill the replica or deliver hints for it. *--wait* and *kv-status*(1) name that daemon.
+waits while its old or its new owner is down, or a kv-repair that must fill the replica or deliver hints for it. *--wait* and *kv-status*(1) name that daemon.
+It also waits while the new owner checks or repairs its data after it has found damage.
 
 # OPTIONS
 

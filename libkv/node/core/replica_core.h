@@ -140,8 +140,9 @@ struct ReplicaCore {
   ClientLoad clients;
   /// Switch it off when data is lost, so that watchers list their keys again.
   ChangeRing changes{settings.change_ring_keys, limits::change_ring_bytes};
-  bool time_is_disputed = false;  ///< See protocol/cluster_time.h.
-  bool damage_met = false;        ///< A copy that was thought whole is not.
+  bool time_is_disputed = false;   ///< See protocol/cluster_time.h.
+  bool damage_met = false;         ///< A copy that was thought whole is not.
+  size_t checks_after_damage = 0;  ///< So many partitions remain to be checked because of that.
   size_t walks = 0;  ///< Scans and listings that run or wait, at most limits::range_walks_max.
   PartitionStates partitions;
   ReplicaStore store;

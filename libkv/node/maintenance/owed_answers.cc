@@ -67,6 +67,7 @@ void OwedAnswers::on(Asker asker, const msg::OwedList& request, Instant) {
 void OwedAnswers::on(Asker asker, const msg::MoveStatus& request, Instant) {
   msg::MoveStatusTold told = answer_to(request, Answer::ok, core_.epoch());
   told.filling = core_.partitions.filling.list();
+  const bool looks_for_damage = core_.damage_met || core_.checks_after_damage > 0;
   for (const PartitionKey& partition : core_.partitions.refilling.list())
     if (has_registers(partition)) told.silent.push_back(partition);
   for (const auto& [partition, changed] : core_.partitions.refilling.returning())
@@ -79,7 +80,8 @@ void OwedAnswers::on(Asker asker, const msg::MoveStatus& request, Instant) {
       const bool succeeds = std::ranges::count(placement.table[id].slots, core_.partitions.member,
                                                &Slot::successor) > 0;
       if (succeeds &&
-          (core_.partitions.is_silent(partition) || core_.store.leaves.may_be_damaged(partition)) &&
+          (looks_for_damage || core_.partitions.is_silent(partition) ||
+           core_.store.leaves.may_be_damaged(partition)) &&
           !contains(told.filling, partition))
         told.filling.push_back(partition);
       const bool leaves = standing_of(placement.table[id], core_.partitions.member).leaving;

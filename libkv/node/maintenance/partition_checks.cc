@@ -10,14 +10,14 @@ namespace kv {
 void PartitionChecks::on_time(Instant now) {
   check_asked();
   if (next_due_ == Instant{}) next_due_ = now + core_.settings.check_interval;
-  if (to_look_through_ == 0 && std::exchange(core_.damage_met, false)) {
-    to_look_through_ = core_.partitions.held().size();
+  if (core_.checks_after_damage == 0 && std::exchange(core_.damage_met, false)) {
+    core_.checks_after_damage = core_.partitions.held().size();
     next_due_ = now;
   }
   if (now < next_due_ || KV_PLANTED(never_check_leaves) || !check_next()) return;
-  if (to_look_through_ > 0) --to_look_through_;
+  if (core_.checks_after_damage > 0) --core_.checks_after_damage;
   const Duration pause = limits::partition_check_pause / core_.settings.timer_speedup;
-  next_due_ = now + (to_look_through_ > 0 ? pause : core_.settings.check_interval);
+  next_due_ = now + (core_.checks_after_damage > 0 ? pause : core_.settings.check_interval);
 }
 
 bool PartitionChecks::check_next() {

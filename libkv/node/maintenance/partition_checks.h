@@ -24,7 +24,7 @@ class PartitionChecks {
   bool check_next();
   /// Returns true while a check runs, or one is still to come after damage or a request.
   bool is_pending() const {
-    return core_.damage_met || to_look_through_ > 0 || !asked_.empty() ||
+    return core_.damage_met || core_.checks_after_damage > 0 || !asked_.empty() ||
            core_.store.leaves.walks() > 0;
   }
 
@@ -44,10 +44,9 @@ class PartitionChecks {
   void note(const PartitionKey& partition, const Result<std::vector<uint32_t>>& differing);
 
   ReplicaCore& core_;
-  PartitionKey next_;           // Whose turn it is.
-  Instant next_due_{};          // The first is due an interval after a start.
-  size_t to_look_through_ = 0;  // After damage.
-  size_t emptying_ = 0;         // Tasks that empty the caches.
+  PartitionKey next_;    // Whose turn it is.
+  Instant next_due_{};   // The first is due an interval after a start.
+  size_t emptying_ = 0;  // Tasks that empty the caches.
   std::set<PartitionKey> asked_, damaged_;
 };
 

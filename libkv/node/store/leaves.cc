@@ -181,7 +181,7 @@ bool Leaves::may_be_damaged(const PartitionKey& key) const {
   const auto found = partitions_.find(key);
   if (found == partitions_.end()) return false;
   const Partition& partition = found->second;
-  return partition.state == State::unreadable || partition.in_doubt || partition.walked;
+  return partition.state != State::ready || partition.in_doubt || partition.checked != nullptr;
 }
 
 void Leaves::check_doubted() {

@@ -101,7 +101,7 @@ class Leaves {
   /// Walks those that could not be read through once more: what failed may have been mended, or
   /// compacted away. Call it now and then.
   void retry_unreadable();
-  /// True if the partition is unreadable, or a check of its data is due or under way.
+  /// True if the partition has no tree, or a check of its data is due or under way.
   bool may_be_damaged(const PartitionKey& key) const;
   /// Goes on with partitions in doubt. Call it every 100 ms or so.
   void check_doubted();

@@ -53,7 +53,14 @@ TEST_F(MovesTest, ADamagedSuccessorStillNeedsTheOwner) {
   engine->damaged = {own_key("k")};
   read("k");
   run();
-  EXPECT_EQ(status().filling, std::vector<PartitionKey>{partition("k")});
+  EXPECT_EQ(std::ranges::count(status().filling, partition("k")), 1);
+}
+
+TEST_F(MovesTest, DamageInAnUnknownPlaceHoldsAllMoves) {
+  open(6, map_with_rows(5, moving(SlotStage::read_new)));
+  ASSERT_TRUE(status().filling.empty());
+  replica->look_for_damage();
+  EXPECT_EQ(status().filling.size(), 4u);
 }
 
 TEST_F(MovesTest, ARestartHasThemComparedAgain) {
