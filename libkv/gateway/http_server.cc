@@ -315,7 +315,8 @@ void MicroServer::accept_all(const Listener& listener) {
 bool MicroServer::has_too_many_requests(const HttpRequest& request) const {
   const size_t most = 128 + options_.limits.memory_bytes_max / 4 / kConnectionPoolBytes;
   constexpr size_t kReservedForProbes = 64;
-  const bool is_probe = request.target == "/health" || request.target == "/metrics";
+  const bool is_probe =
+      request.target.starts_with("/health") || request.target.starts_with("/metrics");
   return unanswered_ > most + (is_probe ? kReservedForProbes : 0);
 }
 

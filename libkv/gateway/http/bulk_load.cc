@@ -23,7 +23,7 @@ BulkLoad::BulkLoad(BytesView body, Options options, Instant now)
   rewind();
 }
 
-size_t BulkLoad::working_bytes(BytesView body) {
+size_t BulkLoad::working_bytes(BytesView body, size_t value_bytes_max) {
   // A line is buffered, parsed, and copied into a put or into the rejected lines.
   constexpr size_t kReaderBytes = 192u << 10, kCopiesOfLine = 5;
   size_t longest = 0;
@@ -32,7 +32,8 @@ size_t BulkLoad::working_bytes(BytesView body) {
     longest = std::max(longest, end - begin);
     begin = end + 1;
   }
-  return kReaderBytes + kCopiesOfLine * longest;
+  // The reader skips a line that is far too long.
+  return kReaderBytes + kCopiesOfLine * std::min(longest, 2 * value_bytes_max);
 }
 
 void BulkLoad::rewind() {

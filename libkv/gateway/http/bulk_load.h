@@ -35,7 +35,7 @@ class BulkLoad {
   BulkLoad(BytesView body, Options options, Instant now);
 
   /// Estimates the memory that a load needs beside its body and its puts in flight.
-  static size_t working_bytes(BytesView body);
+  static size_t working_bytes(BytesView body, size_t value_bytes_max);
 
   // The first pass.
   /// False if a reply must arrive first, or all lines have been read.

@@ -268,7 +268,7 @@ void Streams::begin(const Route& route, std::shared_ptr<HttpExchange> exchange) 
           400, "the body is a form; send the lines alone, as curl --data-binary does"));
     Result<msg::ClientPut> model = put_for(route, exchange->request);
     if (!model) return exchange->respond(error_response(model.error()));
-    const size_t bytes = BulkLoad::working_bytes(exchange->request.body);
+    const size_t bytes = BulkLoad::working_bytes(exchange->request.body, value_bytes_max_);
     if (load_bytes_ > link_.memory_bytes() / 8)
       return exchange->respond(
           busy_response("other bulk loads use too much of http.memory; retry"));
