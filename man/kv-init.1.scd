@@ -39,6 +39,7 @@ Prints the cluster's id, the counts, the voters and the keyspaces.
 	Into how many equal partitions the keys are divided: a power of two up to 16,384; _256_
 	if it is not given. It cannot be changed later. More partitions spread more evenly over
 	many members, but slow down ordered scans that are not within one key group (*kv-keyspace*(1)).
+	The default suits up to 100 members; see _/usr/share/doc/kv/sizing.md_.
 
 *--timeout* _DURATION_
 	Give up after this time; _10s_ if it is not given.
