@@ -253,7 +253,8 @@ while True:
     time.sleep(0.02)
 END
   helpers+=($!)
-  kv-bench --keyspace load --workload put --records 100 --clients 2 --rate 200 --seconds 200 >bench 2>&1 3>&- &
+  # With few clients, all would soon wait, and most puts would be sent between the pauses.
+  kv-bench --keyspace load --workload put --records 1000 --clients 100 --rate 200 --seconds 200 >bench 2>&1 3>&- &
   helpers+=($!)
   assert_named 1 'member 2 is slow'
   assert_equal "$(kv-top --count 1 --json | jq -s '[.. | objects | select(.answer_us?)] | max_by(.answer_us).member')" 2

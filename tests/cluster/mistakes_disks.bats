@@ -448,7 +448,8 @@ lose_one_of_two_holders() {
 
 # bats test_tags=faults
 @test "log files that are deleted after a crash count as lost data" {
-  start_cluster 3 --partitions 4
+  # An early flush of the idle kv-node would leave nothing in the log to lose.
+  KV_TIMER_SPEEDUP=1 start_cluster 3 --partitions 4
   kv-wait --settled
   starts() { "$BATS_TEST_DIRNAME/ask" "$(coordinator 2)" status | jq .node.last_judged_start; }
   renewed_twice() { kv-put --w all k001 value && (($(starts) >= before + 2)); }
