@@ -60,7 +60,7 @@ coordinator at its endpoint in the map, so it waits for the whole timeout if a f
 	Gives the member _W_ times as many replicas as a member of weight 1, or none if _W_ is 0. Set the same *weight* in its kv.toml, or *kv-status*(1) reports the difference.
 
 *dead* _N_
-	Declares that the member will never return. It no longer counts towards any quorum, and its replicas are rebuilt from the others. If its daemons
+	Declares that the member will never return. A dead member counts towards no quorum, and its replicas are rebuilt from the others. If its daemons
 	run again, they serve nothing once they have the new map. Make sure that the machine is off: while it is merely cut off,
 	it still serves requests with R = 1 or W = 1 through its own coordinator.
 

@@ -140,7 +140,7 @@ space for four such values, but at most by half.
 
 Filters take 1.25 bytes for each key, and indexes about 48 bytes for each block. A block has 4 KiB before compression. Once the uncompressed data is
 over 21 times the budget, new blocks grow to at most 16 KiB, to keep the indexes small. A get needs one disk read while filters and indexes fit into their part,
-and up to three otherwise. A table has 2 MiB with the least *node.memory*, 9 MiB with the default, and 16 MiB from 640 MiB on. On a level with over
+and up to three otherwise. A table has 2 MiB with the least *node.memory*, 9 MiB with the default, and 16 MiB from 640 MiB on. Once a level has over
 1,024 tables, new ones are up to 16 times as large. Tables stay open as long as this memory and the limit of open files allow.
 
 [[ *Outside the budget*
