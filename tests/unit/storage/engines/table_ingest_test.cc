@@ -139,6 +139,25 @@ TEST_F(TableIngestTest, RemovalsRewriteIngestedTablesOnlyIfThatFreesMuch) {
   EXPECT_EQ(contents(world), Pairs());
 }
 
+TEST_F(TableIngestTest, AWideTableReachesTheIngestedOnesInSeveralMerges) {
+  WriteBatch removals;
+  for (int i = 0; i < 40; ++i) {
+    ASSERT_TRUE(commit(world, written(world, numbered(i, i + 1))));
+    removals.remove("k" + std::to_string(10000 + i));
+  }
+  ASSERT_TRUE(world.engine->apply(removals, Durability::always));
+  world.run_until_idle();
+  ASSERT_TRUE(world.engine->close());
+  ASSERT_TRUE(world.open());
+  uint64_t tables = 40;
+  for (int step = 0; step < 300'000 && tables > 0; ++step) {
+    world.serve(1ms);
+    const uint64_t before = std::exchange(tables, world.engine->stats().sstables);
+    ASSERT_LT(before, tables + 25);
+  }
+  EXPECT_EQ(tables, 0u);
+}
+
 TEST_F(TableIngestTest, APowerCutLeavesEachTableWhollyInOrOut) {
   StorageWorld recorded(2, EngineType::lsm, MetaType::sqlite);
   ASSERT_TRUE(recorded.open());
