@@ -35,6 +35,10 @@ expired for a deleted one.
 Of a linearizable key its *version* stands there in place of a dot, and the *ballot* of the round that made it:
 epoch, time and step. Copies with one ballot are one record.
 
+If a transaction has locked the key, NOTE says *intent*. A further line has the attempt's id, when the transaction began, its primary key, and
+the planned change. The primary's intent lists the other keys instead, and is the only one that turns from *pending* to *committed*. With
+*--json*, the replica's record has _intent_.
+
 Slots may differ for a moment after a write, and for longer after a member was down; reads
 merge what they find, so a difference here is not a wrong read. A key that nobody has is
 explained all the same.

@@ -421,7 +421,8 @@ The space is a u8. The partition of a user's key: *kv-protocol*(7), THE CLUSTER 
 
 A cluster map has format 1, or format 2 while a keyspace has key groups. That applies to the maps in the metadata, in backups and in the files of
 *kv-recover*(1). Versions before 0.3.0 refuse format 2, because they would look for the keys in the wrong partitions. The map returns to format 1
-when the last such keyspace is dropped.
+when the last such keyspace is dropped. The map has format 3 while a keyspace has transactions. A record has format 2 while it has an intent. Versions
+before 0.4.0 refuse both.
 
 *MERKLE LEAF*: the keys of a partition fall into leaves by the bits of their token that follow the
 partition's, so many that partition and leaf together have 20. The sum, modulo 2^64, is that of _hash_ over

@@ -2,53 +2,44 @@ kv-protocol(7)
 
 # NAME
 
-kv-protocol - what clients and daemons of kv say to one another
+kv-protocol - the wire protocol of kv's clients and daemons
 
 # DESCRIPTION
 
-Everything a client in another language needs, with a ZeroMQ library and a msgpack library
-at hand. A client talks to coordinators only, with the messages of *CLIENT MESSAGES* and
-*ADMINISTRATION*. The messages between daemons stand here too, for whoever reads a trace.
+This page has everything that you need to write a client with a ZeroMQ library and a msgpack library. A client talks only to coordinators, with
+the messages in *CLIENT MESSAGES* and *ADMINISTRATION*. The messages between daemons are listed to help with reading traces.
 
-The same bytes are described, for readers of C++, in libkv/protocol (the files named messages),
-libkv/wire and libkv/codec.
+The C++ definitions are in libkv/protocol/messages, libkv/wire and libkv/codec.
 
 # TRANSPORT
 
-A daemon is a ROUTER socket at its endpoint, _ipc:///path_ or _tcp://host:port_. Whoever asks it
-connects a DEALER socket. ZMTP 3.0 or later, mechanism NULL; over tcp CURVE, if the cluster has a key.
+A daemon has a ROUTER socket at its endpoint, _ipc:///path_ or _tcp://host:port_. A client connects a DEALER socket to it, with ZMTP 3.0 or later. The
+mechanism is NULL, or CURVE over tcp if the cluster has a key.
 
-- A frame is *one* message part. A REQ socket, which puts an empty part before it, is answered
-  in the same way; but it can wait for one answer only. A message of more parts is dropped.
-- Any number of requests may be on their way at once. Answers come in any order and are told
-  apart by their ids. Several answers may share a frame, as several requests may.
-- Frames may be lost (a connection breaks, a queue is full). Nobody says so: the asker keeps
-  its own deadline.
-- A frame above 80 MiB closes the connection. So does a handshake that takes longer than ten
-  seconds or, with keys, sends more than 16 KiB; of more than 16,384 clients, the one unheard for longest is forgotten (over ipc, closed).
+- A frame is *one* message part, and a message with more parts is dropped. A REQ socket, which puts an empty part before it, is answered in the same way, but it can
+  wait for only one response at a time.
+- Any number of requests can be in flight. Responses arrive in any order, and are matched by their ids. A frame can hold several requests or responses.
+- Frames are lost without notice if a connection breaks or a queue is full, so the client needs its own deadline.
+- A frame over 80 MiB closes the connection. So does a handshake that takes more than ten seconds or, with CURVE, sends more than 16 KiB.
+- A daemon keeps 16,384 clients. Beyond that, it forgets the one that has been silent for longest, and closes its connection if that is ipc.
 - Over tcp a daemon does not slow a sender down. If 64 MiB of frames wait at a coordinator, it closes the connection that has most of
   them (*kv-network*(7)). Keep far fewer requests than that unanswered.
 - libzmq connects to IPv6 addresses only if ZMQ\_IPV6 is set.
 - Daemons send no ZMTP heartbeats; those of version 0.2.0 do. Use TCP keepalive to detect a dead host.
-- Let libzmq choose the routing id: over tcp, of two clients that set the same one the second gets no answers.
-- An ipc socket is open to its owner alone (mode 0600): whoever can connect may read and write
-  everything.
-- tcp is encrypted by CURVE (rfc.zeromq.org/spec/26) if the cluster has a key, as it must beyond the
-  loopback. Set ZMQ\_CURVE\_SERVERKEY to the cluster's public key, and the client's own pair; *kv-access*(1)
-  makes both, in hexadecimal. The client's public key is derived from its _secret\_key_, as by *zmq\_curve\_public*(3).
-  An unknown client is not let in. A request that its role does not allow is
-  answered _denied_.
+- Let libzmq choose the routing id. If two tcp clients set the same one, the second gets no responses.
+- Only its owner can open an ipc socket (mode 0600). A client that connects to it has all permissions.
+- A cluster that listens beyond the loopback must have a key, and then encrypts tcp with CURVE (rfc.zeromq.org/spec/26). Set ZMQ\_CURVE\_SERVERKEY to the
+  cluster's public key, and set the client's own key pair. *kv-access*(1) prints both keys in hexadecimal. Derive the client's public key from its _secret\_key_ with
+  *zmq\_curve\_public*(3). An unknown client cannot connect, and a request that the client's role forbids is answered _denied_.
 
-A client that does not want libzmq can speak ZMTP itself (rfc.zeromq.org/spec/37). Then:
-send the 64-byte greeting and a READY command naming the socket type DEALER, and send the
-first message only after the peer's READY has come, or libzmq closes the connection. Answer
-PING with PONG.
+A client can also implement ZMTP itself (rfc.zeromq.org/spec/37). Send the 64-byte greeting and a READY command with the socket type DEALER. Wait for
+the peer's READY before you send the first message, or libzmq closes the connection. Answer PING with PONG.
 
 Java and .NET cannot open these ipc endpoints with their ZeroMQ libraries. Use tcp there.
 
 # FRAMES
 
-All is msgpack. A frame is an array of four:
+Everything is encoded with msgpack. A frame is an array of four elements:
 
 ```
 [version, cluster, epoch, messages]
@@ -61,13 +52,12 @@ messages   array of at most 65,536 messages
 message    [number, field, field, ...]
 ```
 
-A client sends nil and 0 for _cluster_ and _epoch_. One that was given a cluster id before may
-send it: a daemon of another cluster then drops the frame.
+A client sends nil and 0 for _cluster_ and _epoch_. If it knows the cluster id, it may send that, so that
+a daemon of another cluster drops the frame.
 
 A request with a field that is missing, of the wrong type or out of range is answered _invalid_ if its _id_ can be read (a _Hello_ gets no answer). The
-other messages of its frame are carried out. Bytes that are no msgpack, and a message without a number, end the frame: the
-messages before them have been carried out, and nothing is answered for the rest. A message of a number that the
-receiver does not know is passed over without an answer.
+other messages of its frame are carried out. Invalid msgpack, and a message without a number, end the frame: the
+messages before them have been carried out, and nothing is answered for the rest. A message with an unknown number is skipped without a response.
 
 # TYPES
 
@@ -79,8 +69,10 @@ receiver does not know is passed over without an answer.
 :  boolean
 |  duration
 :  integer, microseconds
+|  time
+:  integer, microseconds since 1970
 |  bytes, text
-:  bin; str is taken too. Answers always have bin
+:  bin; str is also accepted. Responses always use bin
 |  hash
 :  bin of 16 bytes, big-endian
 |  putid
@@ -102,74 +94,85 @@ receiver does not know is passed over without an answer.
 |  answer
 :  u8: *ANSWERS*
 
-A struct stands as an array of its fields. Send an integer that is not negative in one of
-msgpack's unsigned forms; any width that holds it will do.
+A struct is an array of its fields. Encode a non-negative integer in one of msgpack's unsigned forms, of any sufficient width.
 
 # VERSIONING
 
-- The version of a frame rises only with a change that an older receiver could not pass over.
-  A frame of another version is dropped.
-- Fields are added at the end of messages and structs only. An array that is longer than the
-  receiver knows is read as far as it is known. A message may end before the fields that stand
-  in braces below. A shorter one is refused.
-- Numbers of messages and of answers are never given a second meaning.
-- _Hello_ tells capabilities, a set of bits. A peer that never said hello is served as one
-  without capabilities. Saying it is optional.
-- The capabilities 2, 4, 8, 16 and 32 describe a member's version. 2 (since 0.2.0): moves, purges, cp keyspaces, quorums by data
-  centre, clients and dropped keyspaces. 4 (0.3.0): N rises in steps. 8 (0.3.0): it judges the starts of kv-gossips. 16, which is
-  bit 4 (0.3.0): key groups, and format 2 of the map. 32 (0.4.0): read-only and protected keyspaces. Version
-  0.2.0 announces none, and is recognised by _software_. A map that needs a capability is refused until every member that is
-  not dead has reported it.
-- With capability 1 a peer takes *Packed*: a frame of _frame\_bytes_ bytes, compressed by zstd, whose messages
-  stand for this one. Members on different hosts pack what their copies lack. A frame in a packed one may not be packed again.
+- The frame's version changes only if an older receiver could not skip the change. A frame of another version is dropped.
+- New fields are added only at the end of a message or struct, and a receiver skips those that it does not know. The fields in braces below are optional. A
+  message that lacks any other field is refused.
+- The numbers of messages and answers are never reused.
+- The optional *Hello* announces capabilities as a set of bits. A peer that has sent none has no capabilities.
+
+[[ *Capability*
+:[ *Since*
+:[ *Meaning*
+|  1
+:  0.2.0
+:  The peer accepts *Packed*.
+|  2
+:  0.2.0
+:  Moves, purges, cp keyspaces, quorums by data centre, clients and dropped keyspaces.
+|  4
+:  0.3.0
+:  N is raised in steps.
+|  8
+:  0.3.0
+:  As a voter, it checks the starts of kv-gossips.
+|  16
+:  0.3.0
+:  Key groups, and format 2 of the map.
+|  32
+:  0.4.0
+:  Read-only and protected keyspaces.
+|  64
+:  0.4.0
+:  Transactions, and format 3 of the map.
+
+Version 0.2.0 does not announce capability 2, and is recognised by _software_. A map that needs a capability is refused until every member that is not dead has reported it.
+
+*Packed* holds a frame of _frame\_bytes_ bytes, compressed with zstd, whose messages take its place. It must not contain another *Packed*. Members on
+different hosts use it for repair.
 
 # RULES FOR A CLIENT
 
 *Ids*
-	_id_ is the client's. It comes back in the answer. Make it different for all requests of
-	one connection.
+	The client chooses _id_, and the response repeats it. Use a different one for each request of a connection.
 
 *Time left*
-	_time\_left_ says how long the client will wait from now. It must be above zero; more
-	than an hour is taken for an hour. The coordinator passes on what is left, and answers
-	when fifteen sixteenths of it are over if nothing better was known until then. Wait a
-	little longer than _time\_left_ and then treat the request as unanswered.
+	_time\_left_ says how long the client will wait. It must be positive, and is limited to an hour. The coordinator responds at the latest when
+	fifteen sixteenths of it have passed. Wait a little longer than _time\_left_ before you treat a request as unanswered.
 
 *Quorums*
-	_r_ and _w_ are numbers of replicas, 1 to N. 0 means the keyspace's own, 255 all N. Any
-	other above N is answered _invalid_. _strict_ asks for strict quorums in a sloppy keyspace; it does not
-	make a strict one sloppy.
+	_r_ and _w_ are numbers of replicas, from 1 to N. 0 means the keyspace's setting, 255 all replicas, 254 a majority, 253 a majority in the
+	coordinator's data centre, and 252 a majority in each data centre. Any other number is answered _invalid_, as are the last three by version 0.1.0.
+	_strict_ asks for a strict quorum in a sloppy keyspace. It cannot make a strict keyspace sloppy.
 
 *Put ids*
-	A put has a _putid_: 64 random bits drawn once by the client process, and a number that
-	it raises with each put (a put that is tried again keeps it). It is what makes a retry
-	safe.
+	A _putid_ makes retries safe. It consists of 64 random bits that the client process draws once, and a number that it increments for each put. A
+	retry keeps the id.
 
-*Trying again*
-	On _unavailable_, _busy_, _unknown_, _stale\_epoch_, _refilling_, _not\_replica_, _late_,
-	_wrong\_cluster_, _no\_map_, _stale\_round_, _io_, _no\_space_, or no answer in time,
-	a client may ask again, here or at another coordinator. All other answers are final.
+*Retries*
+	A client may retry, at any coordinator, after _unavailable_, _busy_, _unknown_, _stale\_epoch_, _refilling_, _not\_replica_, _late_,
+	_wrong\_cluster_, _no\_map_, _stale\_round_, _io_, _no\_space_ or a timeout. All other answers are final. A transaction has a stricter rule (*Transactions*).
 
-*Trying a put again*
-	Give each try a _time\_left_ of its own, such as a third of what the client has, and begin
-	the next when that is over, or the try was refused or its connection broke. Send the same
-	putid and fields, a new id, and _try\_number_ one higher. From then on only the newest
-	try's _ok_ counts. Three fields let the coordinator find out whether the put was made
-	already: _in\_doubt_ is false only if every earlier try was refused or could not be sent;
-	_earlier\_left_ is what is left of the earlier tries' time; _begun\_ago_ is how long ago
-	the first one was begun. _until_ is the end of the try's time by the client's monotonic
-	clock (CLOCK\_MONOTONIC, in microseconds), and _clock_ says which one that is: the first 12
-	hex digits of _/proc/sys/kernel/random/boot\_id_ as a number times 65536, XOR the inode of
-	_/proc/self/ns/time_. A coordinator with the same clock refuses tries that waited in its
-	socket for too long. With _clock_ 0 or another, _time\_left_ counts from when it reads them.
+*Retrying a put*
+	Give each try its own _time\_left_, such as a third of the client's remaining time. Begin the next try when that time is over, the try is refused, or its
+	connection breaks. Send the same putid and fields with a new id, and increment _try\_number_. From then on, only the newest try's _ok_ counts.
 
-*What may be said*
-	A put was *not* stored if every try was answered with anything but _ok_, _unknown_ and
-	_io_ (or could not be sent). If a try went unanswered, or was answered _unknown_ or
-	_io_, it may have been stored.
+	Three fields let the coordinator find out whether the put was already made. _in\_doubt_ is false only if every earlier try was refused or could not be sent.
+	_earlier\_left_ is the remaining time of the earlier tries. _begun\_ago_ is the time since the first try began.
+
+	_until_ is the end of the try's time on the client's CLOCK\_MONOTONIC, in microseconds. _clock_ identifies that clock: take the first 12
+	hexadecimal digits of _/proc/sys/kernel/random/boot\_id_ as a number, multiply it by 65536, and XOR it with the inode of
+	_/proc/self/ns/time_. A coordinator with the same clock refuses a try that has waited too long in its
+	socket. If _clock_ is 0 or differs, _time\_left_ counts from when the coordinator reads the request.
+
+*The outcome of a write*
+	A write may have been stored if any try went unanswered, or was answered _unknown_ or _io_. Otherwise it was stored only if a try was answered _ok_.
 
 *Epochs*
-	Answers name the epoch of the map they were planned with. A client may ignore it.
+	A response has the epoch of the cluster map that the coordinator used. A client may ignore it.
 
 # ANSWERS
 
@@ -178,31 +181,31 @@ msgpack's unsigned forms; any width that holds it will do.
 :[ *Meaning to a client*
 |  0
 :  ok
-:  Done.
+:  The request succeeded.
 |  1
 :  not\_found
-:  Nothing visible under the key; or no such keyspace, then _detail_ says so.
+:  The key does not exist. If _detail_ is not empty, the keyspace does not exist.
 |  2
 :  invalid
-:  Bad input or over a limit. Final.
+:  The request is malformed or over a limit.
 |  3
 :  unavailable
-:  Not done; nothing was stored.
+:  The request failed, and nothing was stored.
 |  4
 :  unknown
-:  A write without enough answers in time: it may have been stored.
+:  Too few replicas confirmed the write in time. It may have been stored.
 |  5
 :  conflict
 :  A condition was not met.
 |  6
 :  corrupt
-:  The key's bytes fail their checksum. Never told as "absent".
+:  The key's bytes fail their checksum. Such a key is never reported as absent.
 |  7
 :  denied
-:  Not allowed.
+:  The client's role forbids the request, or the keyspace is read-only.
 |  8
 :  io
-:  A node has stopped to write until its restart.
+:  A kv-node's disk has failed, and it refuses writes until it restarts.
 |  9
 :  no\_space
 :  A disk is full.
@@ -211,31 +214,31 @@ msgpack's unsigned forms; any width that holds it will do.
 :  A queue is full, or a node has only just started.
 |  11
 :  stale\_epoch
-:  Planned with a map that is too old.
+:  The request was planned with an outdated map.
 |  12
 :  refilling
 :  A replica has lost data and is not in sync yet, or its start has no verdict.
 |  13
 :  not\_replica
-:  By its map the node does not hold the key; or it is displaced or declared dead.
+:  The kv-node does not hold the key according to its map, or it is displaced or declared dead.
 |  14
 :  too\_many\_siblings
 :  The put would leave more than 100 siblings, or 4 MiB of them. Final.
 |  15
 :  late
-:  The time was over before it was begun; nothing was done.
+:  The request timed out before it began, and had no effect.
 |  16
 :  wrong\_cluster
-:  It belongs to another cluster.
+:  The receiver belongs to another cluster.
 |  17
 :  no\_map
-:  There is no map yet: before *kv-init*(1), or just started. Or the coordinator is displaced or declared dead.
+:  The daemon has just started, or *kv-init*(1) has not run, or the coordinator is displaced or declared dead.
 |  18
 :  stale\_round
-:  Read before a purge that has happened there.
+:  The record was read before a purge that the receiver has completed.
 
-Codes from 11 on, but 14, are what daemons tell each other; a coordinator deals with them and
-a client seldom sees one. Treat a code that is not listed as _unavailable_ for a read and as
+Except for 14, the codes from 11 on are used between daemons, and a client seldom sees them.
+Treat a code that is not listed as _unavailable_ for a read and as
 _unknown_ for a write.
 
 # CLIENT MESSAGES
@@ -255,7 +258,7 @@ _unknown_ for a write.
                   made_in list of ballot, has_all_rounds bool}
 17 PutDone      id u64, answer, detail text, epoch u64, slots u8, hints u8,
                 needed u8, context context {, made_over list of putid, made_in list of ballot,
-                from_rounds bool}
+                from_rounds bool, records list of [key bytes, record record, round u64]}
 
 18 ClientGet    id u64, time_left duration, keyspace text, key bytes, r u8, strict bool
                 {, handed_on bool, takes_word bool, traced u64}
@@ -276,57 +279,77 @@ _unknown_ for a write.
              steps list of [member u16, what text, asked duration, answered duration, answer]
 ```
 
-_detail_ is a phrase for a person, empty with _ok_. _process_ is a random number that the daemon drew at its start.
+_detail_ is a message for the user, and is empty with _ok_. _process_ is a random number that the daemon drew at its start.
 
-*ClientPut* stores _value_, or deletes the key if _tombstone_ is true (then send an empty
-value; deleting what is not there is _ok_). _mode_:
+## Puts and gets
 
-	0	over what is there: covers all siblings the minting replica holds, and older ones
-		that other replicas hold; a delete covers all that they report. The context is empty.
-	1	over the context: covers exactly what _context_ covers, as an earlier answer gave it.
-	2	sibling: covers nothing.
+*ClientPut* stores _value_. If _tombstone_ is true, it deletes the key, and the value must be empty. Deleting a missing key is _ok_. _mode_ says which
+siblings the put replaces:
 
-In a linearizable keyspace _condition_ says when the change is made: 0 always, 1 if there is no value, 2 if there is one,
-3 if the newest version is _version_. Else the answer is _conflict_. The context of an answer there has the version alone,
-as its one put; _mode_ 1 with it is condition 3. _handed\_on_ is for coordinators among themselves.
+	0	All that the minting replica holds, and older ones at other replicas. A delete replaces
+		all that the replicas report. The context is empty.
+	1	Exactly those that _context_ covers, which comes from an earlier response.
+	2	None.
+
+In a linearizable keyspace, _condition_ says when the change is made: 0 always, 1 if the key is absent, 2 if it is present, and
+3 if its version is _version_. Otherwise the answer is _conflict_. There, the context of a response has the version as its only put, and
+_mode_ 1 with that context equals condition 3. Only coordinators set _handed\_on_.
 
 An answer with _from\_rounds_ counts even if the client has begun another try since. _ok_ is final. _conflict_ means that neither this try
 nor an earlier one has made the change. _unknown_ lists in _made\_in_ the rounds in which the try may have made it; if there are none, the try stored
 nothing. Once every try has been refused or has listed its rounds, the client should send the next with all those rounds, the latest
 _made\_over_, and _has\_all\_rounds_. The coordinator can then find out whether the change was made.
 
-_ttl_ above zero makes the value expire that long after it is minted; zero means never (or
-the keyspace's own time). _expires\_at_, in microseconds since 1970, stands for it if it is not 0. In the answer _slots_ replicas hold it durably, and _needed_ is W.
-_hints_ is the number of fallbacks, and of replicas that refill, that were counted to reach W. _context_, with _ok_, may be sent with the writer's next put.
+A positive _ttl_ makes the value expire that long after it is minted. With zero, the keyspace's time to live applies, if it has one. A nonzero _expires\_at_, in
+microseconds since 1970, overrides _ttl_. In the response, _slots_ is the number of replicas that hold the value durably, and _needed_ is W.
+_hints_ is the number of fallbacks and refilling replicas that were counted to reach W. After _ok_, the writer can send _context_ with its next put.
 
-*ClientGet* answers _ok_ with one visible sibling or more, or _not\_found_ with none. More than
-one sibling means that writers did not know of each other: show them all, and put the result
-back with _mode_ 1 and the record's context. The record's context is there also with
-_not\_found_ after a delete; a put with it covers the delete. _fallbacks_ is the number of fallbacks, and of replicas that refill, that
-were counted to reach R.
+*ClientGet* is answered _ok_ with one or more siblings, or _not\_found_ with none. Several siblings come from concurrent writes. Merge them, and put the result
+with _mode_ 1 and the record's context. A deleted key also has a context, and a put with it replaces the delete. _fallbacks_ is the number of fallbacks and refilling
+replicas that were counted to reach R.
 
-A record of more than 2 MiB takes its time. To a client that has set _takes\_word_ the coordinator sends *Underway* as soon
-as it knows of one: the answer comes within _time_ from then on. It also sends *Underway*, twice a second, while the request
-waits for a transfer over a slow link. Except in a linearizable keyspace, a put is still made only within its _time\_left_; if that was too short, give the next
-try more.
+If the client has set _takes\_word_, the coordinator can send *Underway*, which asks the client to wait for _time_ from then on. It does so when it finds a record
+over 2 MiB, and twice a second while the request waits for a slow link. Except in a linearizable keyspace, a put is still made only within its _time\_left_. If that was
+too short, give the next try more.
 
-To a client whose _traced_ is not 0 the coordinator sends *Traced* before the answer: what it asked members for, when it did,
-and when they answered (0: they have not), since it took up the request.
+If _traced_ is not 0, the coordinator sends *Traced* before the response. It lists the requests to members, with the times at which each was sent and answered.
+The times count from the arrival of the client's request, and _answered_ is 0 if there was no answer.
 
-_w_ and _r_ are numbers of replicas, or: 0 what the keyspace says, 255 all, 254 a majority, 253 a majority of those in the
-coordinator's data centre, 252 a majority in each data centre. The last three are not known to a coordinator of the
-first release, which answers _invalid_.
+## Transactions
 
-*ClientScan* answers one page in key order (bytes compared as unsigned). _from_ is inclusive,
-_to_ exclusive, empty meaning no bound. While _more_ is true ask again, with _from_ set to
-_next_, or if _reverse_ is true with _to_ set to _next_. _records\_max_ 0 means 1,000, and 4,000
-is the most; a page also ends at about 1 MiB, or after 10,000 keys looked at. So it may be
-short, or empty, with _more_ true. With _keys\_only_ the records have no siblings. Ignore
-_round_.
+```
+24 ClientTxn    id u64, time_left duration, keyspace text, put putid,
+                keys list of txn_key, takes_word bool, until duration, clock u64
 
-A page is read from as many replicas as R says; with _everywhere_ from all that are up. If no better copy answers,
-a sloppy scan or one with _salvage_ counts copies whose start has no verdict. Unless _strict_ is set, it also reads partitions
-whose copies have all lost data. _doubtful_ is the number of partitions that were read in either way.
+txn_key  [key bytes, action u8, value bytes, ttl duration, expires_at time,
+          condition u8, version putid, expected bytes]
+```
+
+*ClientTxn* checks all conditions and performs all actions at one moment. _action_ is 0 to read the key, 1 only to check it, 2 to put _value_, and 3 to
+delete it. _condition_ is as in *ClientPut*, or 4 if the value must equal _expected_. _put_ must be new, and becomes the version of each changed key. Its
+first half must not be 0. Send unused fields as 0, as empty bytes, or as [0, 0]. This message moves 5 from _ann_ to a new key:
+
+```
+[24, 1, 5000000, "bank", [4711, 1],
+ [["ann", 2, "95", 0, 0, 4, [0, 0], "100"], ["bob", 2, "5", 0, 0, 1, [0, 0], ""]],
+ false, 0, 0]
+```
+
+*PutDone* answers it. After _ok_, _records_ has the keys in the request's order. Each has its version as the context, and a sibling if it was read and exists.
+After _conflict_, _records_ has only the key whose condition failed. A coordinator before 0.4.0 does not respond.
+
+*Never resend a transaction that may have been stored*, because it could be applied twice. So give each try all the remaining time. A transaction without changes can
+be retried like a get.
+
+## Scans
+
+*ClientScan* asks for one page of keys, ordered as unsigned bytes. _from_ is inclusive and _to_ is exclusive; an empty one sets no bound. While _more_ is true, ask
+again with _from_ set to _next_, or with _to_ set to _next_ if _reverse_ is true. _records\_max_ is at most 4,000, and 0 means 1,000. A page also ends at about 1 MiB, or after
+10,000 keys including deleted ones. It can therefore be short or empty although _more_ is true. With _keys\_only_, the records have no siblings. Ignore _round_.
+
+A page is read from R replicas, or with _everywhere_ from all that are up. If no better replica answers,
+a sloppy scan or one with _salvage_ counts replicas whose start has no verdict. Unless _strict_ is set, it also reads partitions
+whose replicas have all lost data. _doubtful_ is the number of partitions that were read in either way. It is also positive if a salvage could not settle an intent.
 
 _keyspace_ is the keyspace's id. If it changes between two pages, the keyspace was emptied or recreated, and the scan is
 incomplete.
@@ -338,8 +361,8 @@ if the range lies within a key group, and otherwise all. A coordinator before 0.
 To read a keyspace without order, first ask with the empty span [1, 1], which reads nothing and returns these two fields. Then divide the answer's
 _span_ into smaller ones, and page through each. Check _partitions_ in every answer, because an older coordinator would repeat the keys of other spans.
 
-With _outlined_ a sibling has, in place of its value, the value's size (u64) and hash (two u64, the high half first),
-little-endian. The answer says so by _outlined_, too: without it the values are there.
+With _outlined_, each value is replaced by its size (u64) and its hash (two u64, the high half first), all little-endian. If the response does not set _outlined_,
+it has the values themselves.
 
 ## Watches
 
@@ -381,9 +404,19 @@ record     [1, kind, context, siblings {, ballot}]
              expiry     the same, or nil
 ```
 
-A client need not look into a context: it keeps the decoded array of an answer and sends it
-back unchanged. An empty one is _[[], [], 0]_. The highest 16 bits of an actor are the
-member's number, the others random bits drawn by it; (actor, counter) is the sibling's *dot*.
+A client can treat a context as opaque: it keeps the decoded array of a response, and sends it back unchanged. The empty context is _[[], [], 0]_. The highest 16
+bits of an actor are a member's number, and the others are random. The pair (actor, counter) is the sibling's *dot*.
+
+Between daemons and on disk, a record that a transaction has locked has format 2. Clients never receive one.
+
+```
+record     [2, kind, context, siblings, ballot, intent]
+  intent   [client u64, number u64, primary bytes, others list of bytes,
+            committed bool, change, began time, patience duration]
+             client, number     the id of the attempt
+             others, committed  set only at the primary
+             change             a sibling; nil at the primary and at a key that is only read
+```
 
 Commands keep a context in a file as text: *kv1:* followed by base64url (RFC 4648, section 5,
 without padding) of the context's bytes and the low 32 bits of their XXH3-64, little-endian.
@@ -395,42 +428,43 @@ without padding) of the context's bytes and the low 32 bits of their XXH3-64, li
  5 Told         id u64, answer, detail text, report report
 ```
 
-Any daemon may be asked; a client asks coordinators. _arguments_ is nil, or a map. Verbs of a
-coordinator:
+Every daemon answers *Ask*, but a client asks only coordinators. _arguments_ is nil or a map. A coordinator has these verbs:
 
 *cluster*
-	A map: cluster, epoch, partitions, reason, asked\_member, voters, members (each:
+	Returns a map with cluster, epoch, partitions, reason, asked\_member, voters, members (each:
 	member, liveness, dc, rack, host, weight, daemons, endpoint, slots, first\_slots) and
-	keyspaces. _endpoint_ is the member's coordinator: this is how a client learns of all
-	of them from one. _wall\_time_ is the host's clock and _cluster\_time_ the cluster's, in microseconds since 1970.
+	keyspaces. _endpoint_ is the member's coordinator, so a client can discover all
+	coordinators from one. _wall\_time_ is the host's clock and _cluster\_time_ the cluster's, in microseconds since 1970.
 	_cluster\_time_ is 0 while no second clock confirms this member's. _time\_is\_disputed_ is true if that outlasts the first two seconds.
 	_capabilities_ has the bits that this coordinator and its kv-gossip share.
 	_displaced_ has the reason if this coordinator is displaced.
 
 *ring*
-	The same, and placements: each with its id, n, and a row for each partition (slots,
+	Returns the same, and also placements, each with its id, n, and a row for each partition (slots,
 	fallbacks, leaving, changed). A slot has an owner. While it moves it has a successor, and successor\_is\_read in the last stage.
 
 *keyspaces*
-	An array: name, id, kind, n, r, w, strict, lww, created\_epoch; r\_quorum and w\_quorum where they are counted by
+	Returns an array of maps with name, id, kind, n, r, w, strict, lww, created\_epoch; r\_quorum and w\_quorum where they are counted by
 	data centre. While N rises, n, r and w are the targets, and _now_ has the present n, r and w. A keyspace with key groups has group\_by and group\_fields.
-	The members read\_only and protected are present only if they are true.
+	The members read\_only, protected, transactions and transactions\_ending are present only if they are true.
 
 *keyspace-create*
-	Arguments name and, if wanted, n, r, w (integers; 253 and 252 as in the map), strict (boolean), group\_by (str, the
+	Creates a keyspace. It takes name, and optionally kind (str), transactions (boolean), n, r, w (integers; 253 and 252 as in the map), strict (boolean), group\_by (str, the
 	separator of key groups) and group\_fields (integer). Answers with
 	_epoch_ once a majority of the voters has agreed; _unknown_ if they did not answer in
 	time. An older coordinator ignores group\_by and creates a keyspace without groups, so first check that *cluster* reports capability 16.
+	The same holds for transactions and capability 64.
 
 *map*
-	The encoded cluster _map_, this _member_, and the _capabilities_ that its coordinator and kv-gossip share.
+	Returns the encoded cluster _map_, this _member_, and the _capabilities_ that its coordinator and kv-gossip share. If the map has format 3, it is in
+	_whole\_map_, and _map_ lacks the flags of transactions, so that older commands can read it.
 
 *propose*
 	Proposes the argument _map_ as the next cluster map. _capabilities_ are those of the program that made it: fields that
 	such a program would skip are restored.
 
 *status*
-	This member's four daemons: member, epoch, gossip\_lost, and a map of counters for
+	Reports on this member's four daemons: member, epoch, gossip\_lost, and a map of counters for
 	each of coordinator, node, gossip, repair. A daemon that did not answer has _error_ and
 	_detail_ in place of counters. node and gossip have _start\_judged_, and node has _verdict\_is\_overdue_.
 	Any daemon may have _displaced_ (the reason), _misrouted_ (its own frames that reached another member: _meant_,
@@ -450,12 +484,14 @@ coordinator:
 	if the daemon is idle. A kv-node's names are _flush_, _compaction_, _tidying_ (what it flushes and merges once writes have stopped),
 	_table\_removal_, _purge_, _drop_ (of moved partitions and dropped keyspaces) and _check_; a kv-repair's is _purge_.
 
+	node also has the number of its _intents_, and _oldest\_intents_ (maps with _keyspace_ and _age\_us_). They are incomplete while _searches\_intents_ is true.
+
 	Two optional arguments add details. Only their presence matters, not their value.
 
-	With _histograms_, coordinator has the latency histograms _get\_us\_counts_, _put\_us\_counts_ and _scan\_us\_counts_, and node has
+	With _histograms_, coordinator has the latency histograms _get\_us\_counts_, _put\_us\_counts_, _transaction\_us\_counts_ and _scan\_us\_counts_, and node has
 	_sync\_us\_counts_. Each is an array of pairs: a bucket's upper edge in microseconds, and its count since the start. Empty buckets are left
 	out, and the name with _total_ in place of _counts_ has the sum of the times. coordinator also has _peers_ (maps with _member_,
-	_answer\_us\_counts_ and _answer\_us\_total_), and _outcomes_, which gives for each of put, get and scan the counts _ok_, _conflict_,
+	_answer\_us\_counts_ and _answer\_us\_total_), and _outcomes_, which gives for each of put, get, scan and transaction the counts _ok_, _conflict_,
 	_rejected_, _unknown_ and _failed_.
 
 	With _sizes_, node has _keyspaces_: maps with the keyspace's _id_, the number of _partitions_ that were read, and the live _keys_ and their
@@ -463,34 +499,34 @@ coordinator:
 	_census\_is\_new_ is true, and _keyspaces_ may be missing.
 
 *coordinator*
-	The coordinator's own counters only. It also takes _histograms_. _finishes\_writes_ is present while it has unanswered writes
-	to a keyspace that has become read-only.
+	Returns only the coordinator's counters. It also takes _histograms_. _finishes\_writes_ is present while it has unanswered writes
+	to a keyspace that has become read-only, or transactions in one that no longer allows them.
 
 *explain*
-	Arguments keyspace and key (both str): epoch, keyspace, token, partition, slots,
+	Takes keyspace and key (both str), and returns epoch, keyspace, token, partition, slots,
 	fallbacks, and replicas, a map from member number to what that kv-node has of the key. With key groups it also has group and group\_token.
 
 *roots*
-	The root hash of every partition at this member's kv-node.
+	Returns the root hash of every partition at this member's kv-node.
 
 *verify*
-	With the argument begin, this member's kv-node reads its copies from the disk. The arguments placement and partition
-	choose some. Answers with the numbers of _copies_, of those _left_ and of the _damaged_, of the damaged that are _alone_, and with the number of the
-	kv-node's _start_. A new start has forgotten the request.
+	With the argument begin, this member's kv-node reads its replicas from the disk. The arguments placement and partition
+	select a part of them. Answers with the numbers of _copies_, of those _left_ and of the _damaged_, of the damaged that are _alone_, and with the number of the
+	kv-node's _start_. A restart cancels the request.
 
 *proofs*
-	When this member's copy of each partition was last found equal to all others, and which
-	members with a copy are away. *repair*: the same, and all copies are compared now.
+	Returns when each of this member's replicas was last found equal to all others, and which
+	of their members are down. *repair* returns the same, and starts a comparison of all replicas.
 
 *accept-loss*
-	The argument is an array of maps with placement and partition. The refills of these copies at this member's kv-node may
-	end without a whole source, and their damaged blocks are dropped. A new start forgets the request. A map may also have
+	The argument is an array of maps with placement and partition. The refills of these replicas at this member's kv-node may
+	end without a whole source, and their damaged blocks are dropped. A restart cancels the request. A map may also have
 	_life_, as in the kv-node's _status_; if that has changed since, the request is refused. kv-repair ends such a refill only if
-	each other replica is whole, or its kv-node lists the partition as _accepted_ in an OwedTold. A copy that has missed a purge
+	each other replica is whole, or its kv-node lists the partition as _accepted_ in an OwedTold. A replica that has missed a purge
 	is kept, unless its entry has _whole\_elsewhere_ set to true.
 
 *vouch*
-	This member's kv-node and kv-gossip count without the voters' verdict. The report has the answer of each, as _node_ and
+	Makes this member's kv-node and kv-gossip count without the voters' verdict. The report has the answer of each, as _node_ and
 	_gossip_.
 
 A kv-node knows _status_, _explain_, _roots_, _verify_, _accept-loss_ and _vouch_; a kv-gossip _status_, _members_, _vouch_ and
@@ -499,7 +535,7 @@ appear in any of these maps.
 
 # MESSAGES BETWEEN DAEMONS
 
-_epoch_ is that of the map the asker planned with; in an answer, the one the answerer holds. A
+In a request and in a response, _epoch_ is that of the sender's map. A
 kv-node that is asked with an epoch older than the last change of the partition answers
 _stale\_epoch_; one that meets a newer epoch waits for that map first. Frames here carry the
 cluster id.
@@ -513,7 +549,18 @@ An *Envelope* is the first message of a frame between daemons. It names the send
 another member handles nothing in that frame, and answers *Misaddressed* with its own number in _member_. Frames without an
 envelope, as clients and versions before 0.3.0 send them, are accepted.
 
-To and from a kv-node:
+A coordinator hands the requests for a contended linearizable key to the coordinator of the key's first live replica. It hands on a step of a
+transaction with this message, which *PutDone* answers. A coordinator ignores it from a client that has its own key.
+
+```
+25 TxnStep        id, keyspace u32, verb u8, intent, expected bytes, returns_value bool,
+                  put [the fields of ClientPut]
+```
+
+_verb_ is 1 to read the value, 2 to read the intent, 3 to lock, 4 to commit, 5 to drop a pending intent, 6 to apply one, and 7 to clear a committed one. The
+answer _conflict_ means that the condition failed, or that the attempt's intent is not there. For a lock, _busy_ means that the attempt must be given up.
+
+These messages go to and from a kv-node:
 
 ```
  3 Done           id, answer, epoch u64, detail text
@@ -545,7 +592,7 @@ To and from a kv-node:
                   attempt u32, earlier_left duration, begun moment
 43 PutFound       id, answer, epoch u64, known u8, record, round u64
 44 RegisterStep   id, epoch u64, time_left duration, keyspace u32, key bytes, verb u8,
-                  ballot, record {, parent ballot, oldest_in_doubt ballot}
+                  ballot, record {, parent ballot, oldest_in_doubt ballot, settles bool}
 45 RegisterTold   id, answer, epoch u64, time u64, record, round u64
                   {, ancestors list of ballot}
 46 PollChanges    id, watcher u64, wait duration, keyspace u32, keys list of bytes,
@@ -554,9 +601,9 @@ To and from a kv-node:
                   keys list of bytes
 ```
 
-With _last\_resort_, a copy that refills or has no verdict may mint a sloppy put. A kv-node without a verdict takes only
+With _last\_resort_, a replica that refills or has no verdict may mint a sloppy put. A kv-node without a verdict takes only
 _tentative_ merges, which count for no strict quorum and release no hint. _deletes_ marks a plain delete: _older_ then names
-every value that remains. _unjudged_ marks copies that are reported as refilling only because the verdict is overdue.
+every value that remains. _unjudged_ marks replicas that are reported as refilling only because the verdict is overdue.
 
 A kv-node that meets a damaged block during a *ScanPage* answers *corrupt*. If _refilling_ is not empty, it includes the damaged partitions, and the page is valid for
 all others. An older coordinator discards such a page.
@@ -566,9 +613,9 @@ The _span_ of *ScanPage* limits the partitions that are read, as in *ClientScan*
 _is\_of\_register_ says that the *Read* was a durable read of a linearizable key, at a replica that takes part in rounds. A coordinator answers a
 get of such a key from *ReadDone* only if a majority sets this field and has the same digest. Otherwise it starts again with *RegisterStep*.
 
-Linearizable keys are written by *RegisterStep* alone: _verb_ 0 reads, 1 has the kv-node promise to refuse lower
-ballots, 2 has it hold the record. The answer *conflict* means that a higher ballot was promised. _time_ is the highest
-one's. In an accept, _parent_ is the ballot of the record from which the new one was made, or [0, round + 1, 0, 0] if there was none. If a prepare has
+Only *RegisterStep* changes a linearizable key. _verb_ 0 is a read. 1 is a prepare, with which the kv-node promises to refuse lower
+ballots. 2 is an accept, which stores the record; with _settles_, it does so even on a full disk. The answer *conflict* means that a higher ballot was promised, and _time_ is
+the time of the highest one. In an accept, _parent_ is the ballot of the record from which the new one was made, or [0, round + 1, 0, 0] if there was none. If a prepare has
 _oldest\_in\_doubt_, _ancestors_ lists the ballot of the record, that of its parent, and so on, down to the first that is not above that ballot. The list
 leaves out earlier steps of the same ballot, and ends early if the kv-node does not remember a parent.
 
@@ -582,7 +629,7 @@ process, and _at_ duration, the time since that process began. _run_ 0 means no 
 *Mint* after _until_. *FindPut* asks a kv-node whether it has had a put: _known_ is 0 if it cannot tell, 1 for
 no, 2 for yes. From then on the kv-node refuses the put's attempts up to _attempt_.
 
-A kv-repair also sends, to kv-nodes:
+A kv-repair also exchanges these messages with kv-nodes:
 
 ```
 64 HintList       id, epoch u64, owner u16, after_keyspace u32, after bytes, records_max u32
@@ -624,6 +671,7 @@ A kv-repair also sends, to kv-nodes:
 80 PurgeStatus    id, epoch u64
 81 PurgeStatusTold id, answer, epoch u64, dead list of [partition, records u64],
                   behind list of partition, begun list of partition
+                  {, old_intents list of [keyspace u32, key]}
 82 DeadKeys       id, epoch u64, partition, keys_max u32
                   {, after [keyspace u32, key], walk_bytes_max u64}
 83 Purge          id, epoch u64, partition,
@@ -648,29 +696,27 @@ A kv-repair also sends, to kv-nodes:
 ```
 
 _in\_doubt_ means that the kv-node's start has no verdict, so being equal to it proves nothing. _life_ changes with each start
-and each verdict "behind"; *OwedPaid* with another one than the present or 0 is refused. _incomplete_ copies need a whole source,
-unless their loss is _accepted_. _outdated_ copies have missed a purge; *DropCopy* drops them once a whole copy was seen elsewhere.
-_damaged_ copies have blocks that cannot be read; *Mend* drops those ranges. _caught\_up_ copies are in sync with all others, but
+and each verdict "behind"; *OwedPaid* with another one than the present or 0 is refused. _incomplete_ replicas need a whole source,
+unless their loss is _accepted_. _outdated_ replicas have missed a purge; *DropCopy* drops them once a whole replica was seen elsewhere.
+_damaged_ replicas have blocks that cannot be read; *Mend* drops those ranges. _caught\_up_ replicas are in sync with all others, but
 keep refilling because a cp or strict keyspace has lost a write quorum. They count for reads of sloppy keyspaces.
-Answers about trees show a copy as _refilling_ until it takes part in rounds for linearizable keys again. For so long, a successor
+Answers about trees show a replica as _refilling_ until it takes part in rounds for linearizable keys again. For so long, a successor
 also lists it as _filling_ in *MoveStatusTold*, and the slot stays with its owner.
 
 With _salvage_, *LeafKeys* skips damaged blocks, and the answer sets _gaps_, _silent_ and _in\_doubt_. A gap is a range of engine
-keys (*kv-format*(5)) in which the copy may lack records; _to_ is exclusive. With _is\_damaged_ it is an unreadable range in this
-page, and otherwise a range that was lost and is refilling. _silent_ means that the copy takes no part in rounds for linearizable keys.
+keys (*kv-format*(5)) in which the replica may lack records; _to_ is exclusive. With _is\_damaged_ it is an unreadable range in this
+page, and otherwise a range that was lost and is refilling. _silent_ means that the replica takes no part in rounds for linearizable keys.
 
-_held_ has what each key that the asker holds adds to its leaf (see *kv-format*(5)), up to the key _last_. A kv-node that
-has _compared_ them tells only the keys that are not among them, in _unlike_, and _lacked_ has the places in _held_ of those
-that it does not have.
+_held_ has the leaf hash (*kv-format*(5)) of each key that the sender holds, up to the key _last_. A kv-node that sets _compared_ lists only its other keys,
+in _unlike_. _lacked_ then has the positions in _held_ of the hashes that it does not have.
 
-Where _salt_ is not 0, hashes are short: the low four bytes of _hash_ over two u64, the whole one and the salt, or 1 if
-they are 0. (The hash 0, of no key, stays 0.) _held_ then has such, and in place of _leaves_ stands _short_nodes_: for each
-node of _within_ a u16, whose lowest bit is its first child's, and the short hash of each child that is not 0, as u32; all
-little-endian. Another salt shows what one has missed.
+If _salt_ is not 0, hashes are shortened. The short hash is the low four bytes of the hash of two u64, the full hash and the salt, or 1 if those bytes are 0. The hash 0,
+which means no key, stays 0. _held_ then has short hashes, and _short\_nodes_ replaces _leaves_. For each node in _within_, it has a u16 with a bit for each child that
+is not 0, the first child lowest, followed by the short hashes of those children as u32. All are little-endian. A later comparison with another salt finds any difference that a collision has hidden.
 
-A kv-node that sets _streams_ tells the number of _keys_ in its copy, and knows *StreamPage* and _all\_leaves_. A page has
-the records behind _after_ and up to _last_, in key order. Keyspace 0 with an empty key sets no bound. The page leaves out
-linearizable records and those in _held_. With _more_, the next page begins behind _end_.
+A kv-node that sets _streams_ reports the number of _keys_ in its replica, and supports *StreamPage* and _all\_leaves_. A page has
+the records after _after_ and up to _last_, in key order. Keyspace 0 with an empty key sets no bound. The page leaves out
+linearizable records and those in _held_. With _more_, the next page begins after _end_.
 
 A kv-node that sets _copies\_tables_ knows *CopyRead* and *CopyWrite*. A *CopyPage* has _count_ records of the keyspace in _end_. _records_ holds each key
 and its encoded record, both preceded by their size as a varint, and _checksum_ is the XXH3-64 of these bytes. In a cp keyspace, _hashes_ has what each record
@@ -681,10 +727,10 @@ _slowdown_ is the time that the kv-node's clients wait for its disk, in percent 
 Unless _walk\_bytes\_max_ is 0, a listing stops once it has read so many bytes. It then sets _more_, and _end_ is the last key that it has read.
 
 *LeafKeysTold* answers *DeadKeys*, too, and *Done* answers *Purge*, *Mend* and *DropCopy*. _clients_ is the number of clients'
-requests that the kv-node had in the last second: a kv-repair gives way to them. In a purge, a _digest_ with its high
-word inverted names a record that lives: its context loses the pairs that no sibling needs.
+requests that the kv-node had in the last second, for which a kv-repair slows down. It settles _old\_intents_ with gets of all replicas. In a purge, a _digest_ with its high
+word inverted names a live record, whose context loses the pairs that no sibling needs.
 
-To and from a kv-gossip. A _member_ struct is the map's, with its texts as bin; a _ballot_ is
+These messages go to and from a kv-gossip. A _member_ is as in the map, but its texts are bin. Here a _ballot_ is
 an array of counter u64 and member u16:
 
 ```
@@ -737,9 +783,9 @@ of a kv-gossip, and *StartVoted* answers it. *StartRecords* passes a voter's sta
 ```
 map        [format, cluster id (bin 16), epoch, partition bits, members, voters, placements,
             keyspaces, reason, clients, dropped, moves paused]
-             format: 2 while a keyspace has key groups, otherwise 1
-             clients, then the ids of keyspaces that were dropped, then whether moves are paused:
-             missing as far as nothing more is to be said
+             format: 3 while a keyspace may have intents, else 2 while one has key groups, otherwise 1
+             dropped: the ids of the keyspaces that were dropped
+             the last three: left out from the end if they are empty or false
 member     [number, dc, rack, host, endpoints, weight, state, store id]
              endpoints: array of four, by daemon number; state: 0 active, 1 standby, 2 leaving,
              3 dead
@@ -754,7 +800,8 @@ row        [changed, owners, fallbacks, leaving, moves, purge round, floor]
              the last two: missing if nothing was ever purged there
 keyspace   [id, name, kind, placement, r, w, flags, ttl in nanoseconds, created,
             r quorum, w quorum, target r, target w, separator (bin), fields]
-             kind: 0 AP, 1 CP; flags: 1 strict, 2 last write wins, 4 read-only, 8 protected;
+             kind: 0 AP, 1 CP; flags: 1 strict, 2 last write wins, 4 read-only, 8 protected,
+             16 may have intents, 32 transactions are ending;
              the quorums: missing, or 0,
              or, in place of r and w, 253 local-quorum and 252 each-quorum; the targets: R and W
              after the last step while N rises, otherwise missing or 0; separator and fields:
@@ -781,6 +828,8 @@ found from the left, and do not overlap. No client needs this.
 :  1 MiB (1,048,576 bytes) unless set otherwise (*kv.toml*(5)); may be empty
 |  siblings of a key
 :  100, and 4 MiB together; refuses client puts only
+|  transaction
+:  128 keys; 4 MiB of keys and values in the request, and 4 MiB of values in the response
 |  entries of a context
 :  100,000
 |  keyspace name
@@ -802,7 +851,7 @@ found from the left, and do not overlap. No client needs this.
 
 # EXAMPLES
 
-A get of _hello_ in keyspace _default_, id 7, 5 seconds left, R as the keyspace has it:
+This is a get of _hello_ in the keyspace _default_, with id 7, five seconds of time, and the keyspace's R:
 
 ```
 94                               frame: array of 4
@@ -820,7 +869,7 @@ A get of _hello_ in keyspace _default_, id 7, 5 seconds left, R as the keyspace 
          c2                      strict: false
 ```
 
-and its answer, if member 1 had minted _world_ there:
+This is the response if member 1 has minted the value _world_:
 
 ```
 94 01                            frame of version 1
@@ -902,7 +951,7 @@ values, context = kv.get(b"cart:7")
 kv.put(b"cart:7", values[0] + b" bread", context)
 ```
 
-It asks one coordinator and does not try again; *RULES FOR A CLIENT* says how to.
+This client uses one coordinator, and does not retry. *RULES FOR A CLIENT* describes retries.
 
 # SEE ALSO
 

@@ -27,7 +27,8 @@ Members that were declared dead (*kv-member dead*) are ignored.
 each voter that lost its disk votes again; no member holds hints, owes repairs or refills, every Merkle tree is built, and all copies are equal. Paused moves are
 waited for, too, until *kv-member resume*. A client that is no admin (*kv-access*(1)) sees only moves that have begun. While clients write, some copy is always a
 moment behind: then it counts that all copies have been compared, and made equal, since the wait began, which takes
-some seconds. Damage on a disk that nobody has read yet is not seen: *kv-repair-now --verify* finds it.
+some seconds. No transaction from before the wait has left an intent; a restarted kv-node first reads its keyspaces with transactions to find those.
+Damage on a disk that nobody has read yet is not seen: *kv-repair-now --verify* finds it.
 
 *Idle*: settled, and every kv-node and kv-repair reports that it has no background work left. No flush, compaction or purge is
 running or due, obsolete tables and the data of moved partitions and dropped keyspaces are removed, and the checks that follow damage

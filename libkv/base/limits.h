@@ -19,6 +19,13 @@ inline constexpr size_t keyspace_name_bytes_max = 64;
 /// How far above the minting replica's clock a last-write-wins timestamp may come out.
 inline constexpr Duration timestamp_ahead_max = 60s;
 
+// Transactions.
+inline constexpr size_t transaction_keys_max = 128;
+/// Of the keys and values in a request, and of the values in its reply.
+inline constexpr size_t transaction_bytes_max = 4u << 20;
+/// kv-repair settles an intent that is this old.
+inline constexpr Duration abandoned_intent_age = 2s;
+
 // The cluster.
 inline constexpr size_t members_max = 4096;
 inline constexpr size_t voters_max = 7;

@@ -8,6 +8,7 @@
 
 #include "libkv/base/assert.h"
 #include "libkv/base/host_clock.h"
+#include "libkv/protocol/messages/transaction_request.h"
 
 namespace kv {
 
@@ -38,7 +39,11 @@ void Client::start(ClientMessage message, std::function<void(ClientReply)> done)
   const uint64_t number = requests_.next_number();
   std::string traced_key;
   if (options_.on_trace) {
-    std::visit([](auto& m) { m.traced = 1; }, message);
+    std::visit(
+        [](auto& m) {
+          if constexpr (requires { m.traced; }) m.traced = 1;
+        },
+        message);
     if (const auto* put = std::get_if<msg::ClientPut>(&message)) traced_key = put->key.view();
     if (const auto* get = std::get_if<msg::ClientGet>(&message)) traced_key = get->key.view();
   }
@@ -94,6 +99,9 @@ void Client::send(uint64_t number, ClientActions::ToCoordinator&& to) {
   if (auto* put = std::get_if<msg::ClientPut>(&to.message);
       put && link.may_be_slow(put->value.size()))
     put->clock = 0;
+  if (auto* txn = std::get_if<msg::ClientTxn>(&to.message);
+      txn && link.may_be_slow(transaction_bytes(*txn)))
+    txn->clock = 0;
   if (link.is_open() && !link.is_stalled()) return gather(number, to.endpoint, to.message);
   if (!link.is_hopeful() && is_another_hopeful(to.endpoint))
     return cannot_connect(number, to.endpoint, link.silence());
@@ -374,6 +382,11 @@ Reply Client::run(Asked request) {
 msg::PutDone Client::put(msg::ClientPut request) {
   return run<msg::PutDone>(std::move(request));
 }
+msg::PutDone Client::transact(msg::ClientTxn request) {
+  request.put = next_put_id();
+  return run<msg::PutDone>(std::move(request));
+}
+
 msg::GetDone Client::get(msg::ClientGet request) {
   return run<msg::GetDone>(std::move(request));
 }

@@ -61,7 +61,7 @@ class Client {
   PutId next_put_id() { return {client_id_, ++last_put_}; }
 
   /// Begins a request; `done` is called from a later turn(). The message's time_left is how long it
-  /// may take; a put needs its put id.
+  /// may take; a put or transaction needs its put id.
   void start(ClientMessage message, std::function<void(ClientReply)> done);
   size_t in_flight() const { return requests_.size(); }
   Instant now() const { return clock_.now(); }
@@ -79,6 +79,9 @@ class Client {
   // One request, waited for.
   msg::PutDone put(msg::ClientPut request);
   msg::GetDone get(msg::ClientGet request);
+  /// Runs a transaction, or reads several keys as of one moment. It draws the put id itself. After
+  /// *unknown*, either all changes are made or none; read the keys to find out which.
+  msg::PutDone transact(msg::ClientTxn request);
 
   /// Asks one coordinator's administration. The error says why there is no answer.
   Result<msg::Told> ask(const Endpoint& endpoint, const std::string& verb, Report arguments,

@@ -7,6 +7,7 @@
 #include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
 #include "libkv/protocol/messages/answer.h"
+#include "libkv/protocol/messages/transaction_request.h"
 
 namespace kv {
 
@@ -62,9 +63,10 @@ std::string without_endpoint(const std::string& what, const std::string& endpoin
 /// with its size.
 Duration time_for_size(const ClientMessage& message) {
   constexpr size_t kUsual = limits::value_bytes_max_default;
-  const auto* put = std::get_if<msg::ClientPut>(&message);
-  if (put == nullptr || put->value.size() <= kUsual) return {};
-  return 6 * patience_for(put->value.size() - kUsual);
+  size_t bytes = 0;
+  if (const auto* put = std::get_if<msg::ClientPut>(&message)) bytes = put->value.size();
+  if (const auto* txn = std::get_if<msg::ClientTxn>(&message)) bytes = transaction_bytes(*txn);
+  return bytes <= kUsual ? Duration() : 6 * patience_for(bytes - kUsual);
 }
 
 std::string seconds_text(Duration duration) {
@@ -84,6 +86,11 @@ ClientRequest::ClientRequest(const ClientRequestSettings& settings, Setting sett
   pause_ = settings_.pause_min;
 }
 
+bool ClientRequest::is_write() const {
+  const auto* txn = std::get_if<msg::ClientTxn>(&message_);
+  return txn != nullptr ? writes(*txn) : std::holds_alternative<msg::ClientPut>(message_);
+}
+
 void ClientRequest::start(Instant now, ClientActions* actions) {
   const Duration left = std::visit([](const auto& m) { return m.time_left; }, message_);
   begun_ = now;
@@ -95,6 +102,8 @@ void ClientRequest::start(Instant now, ClientActions* actions) {
 void ClientRequest::next_try(Instant now, ClientActions* actions) {
   const Duration left = deadline_ - now;
   if (grace_until_ || left <= Duration::zero() || tries_.size() >= settings_.tries_max)
+    return give_up(now, actions);
+  if (is_transaction() && may_be_stored() && !KV_PLANTED(txn_resend_in_doubt))
     return give_up(now, actions);
   constexpr unsigned kLateTriesMax = 3;
   if (now >= first_deadline_ && ++late_tries_ > kLateTriesMax) return give_up(now, actions);
@@ -116,6 +125,11 @@ void ClientRequest::next_try(Instant now, ClientActions* actions) {
   Duration patience = std::max({left / 3, settings_.patience_min, slow_patience_});
   // A large value takes its time at each step of its way.
   if (put != nullptr) patience = std::max(patience, 4 * patience_for(put->value.size()));
+  if (auto* txn = std::get_if<msg::ClientTxn>(&message); txn != nullptr && is_write()) {
+    if (!KV_PLANTED(txn_resend_in_doubt)) patience = left;
+    txn->until = deadline_.time_since_epoch();
+    txn->clock = setting_.clock;
+  }
   patience_ = std::min(left, patience);
   due_ = now + patience_;
   has_waited_ = false;
@@ -188,7 +202,9 @@ std::optional<Answer> ClientRequest::hopeless() const {
 void ClientRequest::on_reply(ClientReply reply, Instant now, ClientActions* actions) {
   if (over_) return;
   // A peer that answers a put as if it were a get has answered nothing.
-  if (reply.index() != message_.index()) return wake(actions);
+  if (is_transaction() ? !std::holds_alternative<msg::PutDone>(reply)
+                       : reply.index() != message_.index())
+    return wake(actions);
   const auto [id, answer, detail] =
       std::visit([](const auto& m) { return std::make_tuple(m.id, m.answer, &m.detail); }, reply);
   const msg::RequestId number = id - setting_.base;
@@ -347,7 +363,7 @@ void ClientRequest::give_up(Instant now, ClientActions* actions, Answer answer) 
     done.detail = tried();
     finish(std::move(done), actions);
   };
-  if (is_write()) return say(msg::PutDone());
+  if (is_write() || is_transaction()) return say(msg::PutDone());
   if (std::holds_alternative<msg::ClientGet>(message_)) return say(msg::GetDone());
   say(msg::ScanDone());
 }

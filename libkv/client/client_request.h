@@ -27,6 +27,9 @@
 // doubt reports the rounds in which it made the change. Once all tries have reported, however late,
 // the next one can find out what became of those rounds (register_machine.h).
 //
+// A transaction that writes is sent again only after a refusal, so each of its tries has all the
+// time that is left.
+//
 // Nothing is hedged. Every wait and the number of tries are bounded. Pure; deterministic from
 // `random`'s seed. Not thread-safe. After `reply` was set, no call.
 #pragma once
@@ -44,7 +47,7 @@
 
 namespace kv {
 
-using ClientMessage = std::variant<msg::ClientPut, msg::ClientGet, msg::ClientScan>;
+using ClientMessage = std::variant<msg::ClientPut, msg::ClientGet, msg::ClientScan, msg::ClientTxn>;
 
 struct ClientRequestSettings {
   unsigned tries_max = 64;
@@ -112,7 +115,8 @@ class ClientRequest {
     std::optional<Answer> hopeless;  ///< There can be no connection: what to answer then.
   };
 
-  bool is_write() const { return std::holds_alternative<msg::ClientPut>(message_); }
+  bool is_transaction() const { return std::holds_alternative<msg::ClientTxn>(message_); }
+  bool is_write() const;
   void next_try(Instant now, ClientActions* actions);
   void describe_try(msg::ClientPut* put, Instant now) const;
   void note_rounds(const msg::PutDone& done, Try* its_try);

@@ -8,7 +8,7 @@ namespace kv {
 
 namespace {
 
-constexpr uint64_t kMapFormat = 1, kMapFormatWithGroups = 2;
+constexpr uint64_t kMapFormat = 1, kMapFormatWithGroups = 2, kMapFormatWithIntents = 3;
 constexpr size_t kMapFields = 9;  ///< In the first release.
 constexpr size_t kClientFields = 4;
 constexpr size_t kMemberFields = 8;
@@ -26,6 +26,8 @@ constexpr uint64_t kStrictFlag = 1;
 constexpr uint64_t kLastWriteWinsFlag = 2;
 constexpr uint64_t kReadOnlyFlag = 4;
 constexpr uint64_t kProtectedFlag = 8;
+constexpr uint64_t kIntentsFlag = 16;
+constexpr uint64_t kTransactionsEndFlag = 32;
 constexpr uint64_t kMemberMax = UINT16_MAX;
 
 void encode_cluster_id(const ClusterId& id, MsgpackWriter& writer) {
@@ -231,7 +233,9 @@ void encode_keyspace(const Keyspace& keyspace, MsgpackWriter& writer) {
   writer.unsigned_integer(keyspace.w);
   writer.unsigned_integer(
       (keyspace.strict ? kStrictFlag : 0) | (keyspace.last_write_wins ? kLastWriteWinsFlag : 0) |
-      (keyspace.is_read_only ? kReadOnlyFlag : 0) | (keyspace.is_protected ? kProtectedFlag : 0));
+      (keyspace.is_read_only ? kReadOnlyFlag : 0) | (keyspace.is_protected ? kProtectedFlag : 0) |
+      (keyspace.may_have_intents() ? kIntentsFlag : 0) |
+      (keyspace.transactions == TransactionMode::ending ? kTransactionsEndFlag : 0));
   writer.integer(keyspace.ttl.count());
   writer.unsigned_integer(keyspace.created);
   if (!has_quorums) return;
@@ -260,6 +264,9 @@ Keyspace decode_keyspace(MsgpackReader& reader) {
   keyspace.last_write_wins = (flags & kLastWriteWinsFlag) != 0;
   keyspace.is_read_only = (flags & kReadOnlyFlag) != 0;
   keyspace.is_protected = (flags & kProtectedFlag) != 0;
+  if ((flags & kIntentsFlag) != 0)
+    keyspace.transactions =
+        (flags & kTransactionsEndFlag) != 0 ? TransactionMode::ending : TransactionMode::on;
   keyspace.ttl = Duration(reader.integer());
   keyspace.created = reader.unsigned_integer();
   if (extra >= kQuorumFields) {
@@ -331,7 +338,9 @@ std::string encode_map(const ClusterMap& map) {
   const bool has_clients = !map.clients.empty() || has_dropped;
   writer.array(kMapFields + (has_clients ? 1 : 0) + (has_dropped ? 1 : 0) +
                (map.moves_paused ? 1 : 0));
-  writer.unsigned_integer(map.has_key_groups() ? kMapFormatWithGroups : kMapFormat);
+  writer.unsigned_integer(map.may_have_intents() ? kMapFormatWithIntents
+                          : map.has_key_groups() ? kMapFormatWithGroups
+                                                 : kMapFormat);
   encode_cluster_id(map.cluster, writer);
   writer.unsigned_integer(map.epoch);
   writer.unsigned_integer(map.partition_bits);
@@ -352,7 +361,7 @@ Result<ClusterMap> decode_map(BytesView bytes) {
   MsgpackReader reader(bytes);
   ClusterMap map;
   size_t extra = reader.fields(kMapFields);
-  reader.format(kMapFormatWithGroups);
+  reader.format(kMapFormatWithIntents);
   map.cluster = decode_cluster_id(reader);
   map.epoch = reader.unsigned_integer();
   map.partition_bits = static_cast<uint8_t>(reader.unsigned_integer(limits::partition_bits_max));

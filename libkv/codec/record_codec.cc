@@ -2,13 +2,15 @@
 
 #include <utility>
 
+#include "libkv/base/limits.h"
 #include "libkv/codec/context_codec.h"
 
 namespace kv {
 
 namespace {
 
-constexpr uint64_t kRecordFormat = 1;
+constexpr uint64_t kRecordFormat = 1, kRecordFormatWithIntent = 2;
+constexpr size_t kIntentFields = 8;
 constexpr size_t kRecordFields = 4;
 constexpr size_t kBallotFields = 4;
 constexpr size_t kStoredFields = 5;
@@ -71,21 +73,58 @@ Ballot decode_ballot(MsgpackReader& reader) {
   return ballot;
 }
 
+void encode_intent(const SharedIntent& intent, MsgpackWriter& writer) {
+  if (!intent) return writer.nil();
+  writer.array(kIntentFields);
+  writer.unsigned_integer(intent->attempt.client);
+  writer.unsigned_integer(intent->attempt.number);
+  writer.bytes(intent->primary);
+  writer.array(intent->others.size());
+  for (const std::string& key : intent->others) writer.bytes(key);
+  writer.boolean(intent->is_committed);
+  intent->change ? encode_sibling(*intent->change, writer) : writer.nil();
+  writer.integer(microseconds_of(intent->began));
+  writer.unsigned_integer(static_cast<uint64_t>(microseconds_of(intent->patience)));
+}
+
+SharedIntent decode_intent(MsgpackReader& reader, const SharedBytes& owner) {
+  if (reader.try_nil()) return {};
+  Intent intent;
+  const size_t extra = reader.fields(kIntentFields);
+  intent.attempt.client = reader.unsigned_integer();
+  intent.attempt.number = reader.unsigned_integer();
+  intent.primary = reader.bytes();
+  const size_t others = reader.array();
+  if (others >= limits::transaction_keys_max) reader.refuse();
+  for (size_t i = 0; i < others && reader.ok(); ++i) intent.others.emplace_back(reader.bytes());
+  intent.is_committed = reader.boolean();
+  if (!reader.try_nil()) {
+    Sibling& change = intent.change.emplace();
+    decode_sibling(reader, owner, change);
+    change.value = SharedBytes::copy_of(change.value.view());
+  }
+  intent.began = wall_time_of(reader.integer());
+  intent.patience = std::chrono::microseconds(reader.unsigned_integer(UINT32_MAX));
+  reader.skip(extra);
+  return SharedIntent(std::move(intent));
+}
+
 void encode_record(const Record& record, MsgpackWriter& writer) {
   const bool has_ballot = record.kind == RecordKind::linearizable;
-  writer.array(kRecordFields + (has_ballot ? 1 : 0));
-  writer.unsigned_integer(kRecordFormat);
+  writer.array(kRecordFields + (has_ballot ? 1 : 0) + (record.intent ? 1 : 0));
+  writer.unsigned_integer(record.intent ? kRecordFormatWithIntent : kRecordFormat);
   writer.unsigned_integer(static_cast<uint64_t>(record.kind));
   encode_context(record.context, writer);
   writer.array(record.siblings.size());
   for (const Sibling& sibling : record.siblings) encode_sibling(sibling, writer);
   if (has_ballot) encode_ballot(record.ballot, writer);
+  if (record.intent) encode_intent(record.intent, writer);
 }
 
 Record decode_record(MsgpackReader& reader, const SharedBytes& owner) {
   Record record;
   size_t extra = reader.fields(kRecordFields);
-  reader.format(kRecordFormat);
+  const uint64_t format = reader.format(kRecordFormatWithIntent);
   record.kind = static_cast<RecordKind>(
       reader.unsigned_integer(static_cast<uint64_t>(RecordKind::linearizable)));
   record.context = decode_context(reader);
@@ -98,6 +137,13 @@ Record decode_record(MsgpackReader& reader, const SharedBytes& owner) {
   if (record.kind == RecordKind::linearizable && extra > 0) {
     record.ballot = decode_ballot(reader);
     --extra;
+  }
+  if (format == kRecordFormatWithIntent) {
+    if (record.kind == RecordKind::linearizable && extra > 0) {
+      record.intent = decode_intent(reader, owner);
+      --extra;
+    }
+    if (!record.intent) reader.refuse();
   }
   reader.skip(extra);
   if (!reader.ok()) record = {};
@@ -143,11 +189,19 @@ Result<BytesView> record_of_stored(BytesView bytes) {
   reader.format(kRecordFormat);
   const size_t begin = reader.offset();
   const size_t extra = reader.fields(kRecordFields);
-  reader.format(kRecordFormat);
+  reader.format(kRecordFormatWithIntent);
   reader.skip(kRecordFields - 1 + extra);
   const size_t end = reader.offset();
   KV_TRY(reader.status("stored record"));
   return bytes.substr(begin, end - begin);
+}
+
+bool has_intent(BytesView stored) {
+  MsgpackReader reader(stored);
+  reader.fields(kStoredFields);
+  reader.format(kRecordFormat);
+  reader.fields(kRecordFields);
+  return reader.format(kRecordFormatWithIntent) == kRecordFormatWithIntent;
 }
 
 Result<StoredRecord> decode_stored_record(const SharedBytes& bytes) {

@@ -13,6 +13,11 @@
 //               timestamp  microseconds since 1970
 //               expiry     the same, or nil
 //               value      bytes
+//   a record with an intent has the format 2, which versions before 0.4.0 refuse:
+//             [2, kind, context, siblings, ballot, intent]
+//     intent    [client, number, primary, others, committed, change, began, patience]
+//               change     a sibling, or nil
+//               began      microseconds since 1970; patience is in microseconds, too
 //   stored    [1, record, birth, incarnation, round]        in the engine only
 //               birth      nil without a birth mark
 #pragma once
@@ -31,6 +36,10 @@ namespace kv {
 void encode_ballot(const Ballot& ballot, MsgpackWriter& writer);
 Ballot decode_ballot(MsgpackReader& reader);
 
+/// No intent is nil. A decoded intent has its own copy of the value.
+void encode_intent(const SharedIntent& intent, MsgpackWriter& writer);
+SharedIntent decode_intent(MsgpackReader& reader, const SharedBytes& owner);
+
 void encode_record(const Record& record, MsgpackWriter& writer);
 /// REQUIRES: the reader reads from `owner`'s bytes. An error sticks to the reader; then the record
 /// is empty.
@@ -46,5 +55,7 @@ void encode_stored_record(const StoredRecord& stored, MsgpackWriter& writer);
 Result<StoredRecord> decode_stored_record(const SharedBytes& bytes);
 /// The encoded record in it. Errors: corrupt, format.
 Result<BytesView> record_of_stored(BytesView bytes);
+/// Looks only at the first bytes of a stored record.
+bool has_intent(BytesView stored);
 
 }  // namespace kv

@@ -6,7 +6,9 @@
 #include <thread>
 
 #include "libkv/base/posix_environment.h"
+#include "libkv/codec/map_codec.h"
 #include "libkv/command/answers.h"
+#include "libkv/command/report_path.h"
 
 namespace kv {
 
@@ -59,6 +61,10 @@ std::vector<Result<Report>> ask_each(const Client& client, const std::vector<Que
   for (Result<msg::Told>& told : client.admin_network()->ask(questions, timeout))
     answers.push_back(report_in(std::move(told)));
   return answers;
+}
+
+Result<ClusterMap> map_in(const Report& answer) {
+  return decode_map(text_at(answer, {answer.find("whole_map") != nullptr ? "whole_map" : "map"}));
 }
 
 Result<Informed> ask_first(Client& client, Clock& clock, const std::string& verb,

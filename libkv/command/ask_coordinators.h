@@ -18,6 +18,9 @@ std::vector<Result<Report>> ask_each(const Client& client, const std::vector<Que
 std::vector<Result<Report>> ask_each(const CurveKeys& keys, const std::vector<Question>& questions,
                                      Duration timeout);
 
+/// Decodes the answer to the verb `map`. Errors: corrupt, format.
+Result<ClusterMap> map_in(const Report& answer);
+
 struct Informed {
   Endpoint endpoint;  ///< Who answered.
   Report report;

@@ -28,7 +28,10 @@ size_t bytes_of(const msg::ClientGet& request) {
   return request.key.size();
 }
 size_t bytes_of(const RegisterRequest& request) {
-  return request.key.size() + (request.change ? request.change->value.size() : 0);
+  return request.bytes();
+}
+size_t bytes_of(const msg::ClientTxn& request) {
+  return transaction_bytes(request);
 }
 size_t bytes_of(const RegisterKey& key) {
   return key.key.size();
@@ -50,6 +53,12 @@ bool counts_fallback(const ClientReply& reply) {
     return put->answer == Answer::ok && put->hints > 0;
   const auto* get = std::get_if<msg::GetDone>(&reply);
   return get != nullptr && get->fallbacks > 0;
+}
+
+/// The steps of a transaction do not count as requests in the metrics.
+bool answers_step(const ClientReply& reply) {
+  const auto* done = std::get_if<msg::PutDone>(&reply);
+  return done != nullptr && !done->records.empty();
 }
 
 /// What an answer adds to it.
@@ -79,8 +88,10 @@ CoordinatorService::CoordinatorService(Environment& environment, Transport& tran
       routing_(self.number, settings.routing),
       admin_(environment, transport, self, watch_, outbox_,
              [this](const Report& arguments) { return status(arguments); }),
-      cp_(self.number, settings_.registers,
-          {environment, transport, watch_, outbox_, routing_, traces_, next_operation_}),
+      transactions_(run_, settings.routing.patience, settings.value_bytes_max),
+      cp_(self.number, run_, settings_.registers,
+          {environment, transport, watch_, outbox_, routing_, traces_, transactions_,
+           next_operation_}),
       // A number of an earlier run of this coordinator must not meet one of this run.
       next_operation_(1 + (environment.entropy() & 0xffff'ffff) * 256) {}
 
@@ -93,6 +104,10 @@ struct CoordinatorService::Receiver {
   void on(msg::ClientPut&& request) const { service.begin_put(from, std::move(request), now); }
   void on(msg::ClientGet&& request) const { service.begin_get(from, std::move(request), now); }
   void on(msg::ClientScan&& request) const { service.begin_scan(from, std::move(request), now); }
+  void on(msg::ClientTxn&& request) const {
+    service.begin_transaction(from, std::move(request), now);
+  }
+  void on(msg::TxnStep&& step) const { service.begin_step(from, std::move(step), now); }
   void on(msg::MintMade&& answer) const { service.route(std::move(answer), now); }
   void on(msg::MintDurable&& answer) const { service.route(answer, now); }
   void on(msg::Merged&& answer) const { service.route(std::move(answer), now); }
@@ -145,6 +160,7 @@ struct CoordinatorService::ClientReceiver {
   }
 
   void on(msg::ClientPut&& request) { take<msg::PutDone>(std::move(request)); }
+  void on(msg::ClientTxn&& request) { take<msg::PutDone>(std::move(request)); }
   void on(msg::ClientGet&& request) { take<msg::GetDone>(std::move(request)); }
   void on(msg::ClientScan&& request) { take<msg::ScanDone>(std::move(request)); }
   void on(msg::Hello&& hello) const { receiver.on(std::move(hello)); }
@@ -226,8 +242,8 @@ void CoordinatorService::refuse(PeerId client, msg::RequestId id, Answer answer,
 template <typename Request>
 bool CoordinatorService::admit(const Request& request, PeerId client, const Keyspace** keyspace) {
   using Refusal = std::conditional_t<
-      std::is_same_v<Request, msg::ClientPut>, msg::PutDone,
-      std::conditional_t<std::is_same_v<Request, msg::ClientGet>, msg::GetDone, msg::ScanDone>>;
+      std::is_same_v<Request, msg::ClientScan>, msg::ScanDone,
+      std::conditional_t<std::is_same_v<Request, msg::ClientGet>, msg::GetDone, msg::PutDone>>;
   const auto no = [&](Answer answer, std::string detail) {
     refuse<Refusal>(client, request.id, answer, std::move(detail));
     return false;
@@ -257,6 +273,18 @@ bool CoordinatorService::admit(const Request& request, PeerId client, const Keys
   return true;
 }
 
+/// Refuses a write that has lain in the socket, or been on its way, until its client gave up.
+template <typename Write>
+bool CoordinatorService::is_in_time(PeerId client, Write* request, Instant now) {
+  if (request->clock == 0 || request->clock != settings_.clock || KV_PLANTED(begin_late_puts))
+    return true;
+  const Duration left = request->until - now.time_since_epoch();
+  request->time_left = std::min(request->time_left, left);
+  if (left <= Duration::zero())
+    refuse<msg::PutDone>(client, request->id, Answer::late, "its time was over");
+  return left > Duration::zero();
+}
+
 void CoordinatorService::begin_put(PeerId client, msg::ClientPut&& request, Instant now) {
   ++counters_.puts;
   const Keyspace* keyspace = nullptr;
@@ -276,13 +304,7 @@ void CoordinatorService::begin_put(PeerId client, msg::ClientPut&& request, Inst
               " (value_bytes_max)");
   if (watch_.clock().is_disputed() && needs_time(request, *keyspace))
     return refuse<msg::PutDone>(client, request.id, Answer::unavailable, kTimeIsDisputed);
-  if (request.clock != 0 && request.clock == settings_.clock) {
-    // It may have lain in the socket, or been on its way, while its client turned elsewhere.
-    const Duration left = request.until - now.time_since_epoch();
-    if (left <= Duration::zero() && !KV_PLANTED(begin_late_puts))
-      return refuse<msg::PutDone>(client, request.id, Answer::late, "its time was over");
-    if (!KV_PLANTED(begin_late_puts)) request.time_left = std::min(request.time_left, left);
-  }
+  if (!is_in_time(client, &request, now)) return;
   if (keyspace->kind == KeyspaceKind::cp)
     return take(cp_.put(client, std::move(request), *keyspace, now), now);
   if (request.condition != ConditionKind::none)
@@ -332,6 +354,36 @@ bool CoordinatorService::begin_in_group(GroupDesk<Group>& desk, PeerId client,
 
 void CoordinatorService::take(LinearizableKeys::Next next, Instant now) {
   std::visit(CpStep{*this, now}, next);
+}
+
+void CoordinatorService::begin_transaction(PeerId client, msg::ClientTxn&& request, Instant now) {
+  const Keyspace* keyspace = nullptr;
+  if (admit(request, client, &keyspace) && is_in_time(client, &request, now))
+    take(cp_.transaction(client, std::move(request), *keyspace, settings_.value_bytes_max,
+                         moment(now)),
+         now);
+}
+
+void CoordinatorService::begin_step(PeerId coordinator, msg::TxnStep&& step, Instant now) {
+  const Keyspace* keyspace = nullptr;
+  if (admit(step.put, coordinator, &keyspace))
+    take(cp_.step(coordinator, std::move(step), now), now);
+}
+
+void CoordinatorService::serve_transactions() {
+  while (transactions_.has_output()) {
+    const Instant now = environment_.clock.now();
+    Transactions::Output output = transactions_.take_output();
+    for (const auto& [client, underway] : output.underways) outbox_.add(client, underway);
+    for (auto& [client, done, arrived, is_of_transaction] : output.replies) {
+      std::visit([this](auto& each) { each.epoch = watch_.view().epoch(); }, done);
+      if (is_of_transaction)
+        requests_.note_transaction(std::get<msg::PutDone>(done).answer, now - arrived);
+      is_of_transaction ? send_reply(client, done) : reply(client, done);
+    }
+    for (auto& [client, request] : output.requests)
+      take(cp_.run(client, std::move(request), now), now);
+  }
 }
 
 void CoordinatorService::begin_scan(PeerId client, msg::ClientScan request, Instant now) {
@@ -404,11 +456,12 @@ void CoordinatorService::leave_group(uint64_t number) {
 }
 
 size_t CoordinatorService::operations() const {
-  return operations_.size() + put_groups_.requests() + get_groups_.requests();
+  return operations_.size() + put_groups_.requests() + get_groups_.requests() +
+         transactions_.open();
 }
 
 size_t CoordinatorService::operations_bytes() const {
-  return operations_bytes_ + put_groups_.bytes() + get_groups_.bytes();
+  return operations_bytes_ + put_groups_.bytes() + get_groups_.bytes() + transactions_.bytes();
 }
 
 template <typename M>
@@ -445,7 +498,9 @@ void CoordinatorService::end(uint64_t number, Operation& operation, bool needs_r
   if (auto* rounds = std::get_if<std::unique_ptr<RegisterMachine>>(&machine))
     return take(cp_.on_rounds_ended(**rounds, moment(now)), now);
   if (!needs_round) return;
-  take(cp_.on_read_undecided(client, *std::get<std::unique_ptr<RegisterRead>>(machine), now), now);
+  take(
+      cp_.on_read_undecided(client, *std::get<std::unique_ptr<RegisterRead>>(machine), moment(now)),
+      now);
 }
 
 void CoordinatorService::set_bytes(Operation& operation, size_t bytes) {
@@ -525,24 +580,41 @@ void CoordinatorService::perform(uint64_t number, Operation& operation, Coordina
   if (actions.underway) outbox_.add(operation.client, *actions.underway);
   if (!actions.underways.empty() && now - operation.extended_at >= kUnderwayInterval) {
     operation.extended_at = now;
-    for (const auto& [client, underway] : actions.underways)
-      outbox_.add(client != 0 ? static_cast<PeerId>(client) : operation.client, underway);
+    for (const auto& [client, underway] : actions.underways) {
+      const PeerId to = client != 0 ? static_cast<PeerId>(client) : operation.client;
+      if (to == kStepClient) {
+        transactions_.on_underway(underway, moment(now));
+      } else {
+        outbox_.add(to, underway);
+      }
+    }
   }
   if (actions.reply) {
     operation.answered = true;
-    requests_.note_latency(*actions.reply, now - operation.begun);
+    if (!answers_step(*actions.reply))
+      requests_.note_latency(*actions.reply, now - operation.begun);
     tell_trace(number, operation.client, *actions.reply, now);
-    reply(operation.client, *actions.reply);
+    auto* page = std::get_if<msg::ScanDone>(&*actions.reply);
+    if (page != nullptr && PageSettler::is_needed(*page)) {
+      transactions_.settle_page(
+          operation.client, std::get<std::unique_ptr<ScanMachine>>(operation.machine)->request(),
+          std::move(*page), moment(now));
+    } else {
+      reply(operation.client, *actions.reply);
+    }
   }
   for (const auto& [client, done] : actions.replies) {
     tell_trace(number, static_cast<PeerId>(client), done, now);
     reply(static_cast<PeerId>(client), done);
   }
   for (size_t i = 0; i < actions.arrivals.size(); ++i)
-    requests_.note_latency(actions.replies[i].second, now - actions.arrivals[i]);
+    if (!answers_step(actions.replies[i].second))
+      requests_.note_latency(actions.replies[i].second, now - actions.arrivals[i]);
   cp_.on_answered(actions.replies.size());
+  const auto* rounds = std::get_if<std::unique_ptr<RegisterMachine>>(&operation.machine);
+  if (rounds != nullptr) cp_.take_blocked(**rounds, moment(now));
   if (actions.finished) return end(number, operation, actions.needs_round, now);
-  if (const auto* rounds = std::get_if<std::unique_ptr<RegisterMachine>>(&operation.machine)) {
+  if (rounds != nullptr) {
     if (actions.outbid && cp_.hand_on(**rounds, now)) return end(number, operation, false, now);
     // Rounds may go on for long: what they hold is counted anew.
     set_bytes(operation, (*rounds)->bytes());
@@ -588,7 +660,14 @@ void CoordinatorService::tell_trace(uint64_t number, PeerId client, const Client
 }
 
 void CoordinatorService::reply(PeerId client, const ClientReply& reply) {
+  if (client == kStepClient)
+    return transactions_.on_reply(std::get<msg::PutDone>(reply), moment(environment_.clock.now()));
+  if (answers_step(reply)) return outbox_.add(client, std::get<msg::PutDone>(reply));
   requests_.note_outcome(reply);
+  send_reply(client, reply);
+}
+
+void CoordinatorService::send_reply(PeerId client, const ClientReply& reply) {
   if (counts_fallback(reply)) ++counters_.fallback_answers;
   std::visit(
       [&](const auto& done) {
@@ -717,7 +796,8 @@ void CoordinatorService::on_transfers(const Transfers& transfers, Instant now) {
 Instant CoordinatorService::next_wake() const {
   return std::min({watch_.next_wake(), wakes_.next(), put_groups_.next_wake(),
                    get_groups_.next_wake(), admin_.next_wake(), clocks_due_, cp_.next_wake(),
-                   watchers_.next_wake(), routing_.silence().next_wake()});
+                   transactions_.next_wake(), watchers_.next_wake(),
+                   routing_.silence().next_wake()});
 }
 
 void CoordinatorService::on_tick(Instant now) {
@@ -726,6 +806,7 @@ void CoordinatorService::on_tick(Instant now) {
   watch_.on_tick(now);
   admin_.on_tick(now);
   for (const auto& [client, late] : cp_.on_tick(now)) reply(client, late);
+  transactions_.on_tick(moment(now));
   WatchDeskActions ended;
   watchers_.on_tick(now, &ended);
   perform(ended);
@@ -747,6 +828,7 @@ void CoordinatorService::on_tick(Instant now) {
 }
 
 void CoordinatorService::end_of_turn(Instant) {
+  serve_transactions();
   outbox_.flush();
   wakes_.drop_ended([this](uint64_t number) { return !operations_.contains(number); });
   put_groups_.end_of_turn();
@@ -755,7 +837,7 @@ void CoordinatorService::end_of_turn(Instant) {
 }
 
 bool CoordinatorService::owes_answers() const {
-  if (cp_.open() > 0) return true;
+  if (cp_.open() > 0 || transactions_.open() > 0) return true;
   if (put_groups_.unanswered() > 0 || get_groups_.unanswered() > 0) return true;
   return std::any_of(operations_.begin(), operations_.end(), [](const auto& entry) {
     return entry.second.client != PeerId::none && !entry.second.answered;
@@ -778,6 +860,8 @@ void CoordinatorService::abandon_all() {
         operation->machine);
     perform(number, *operation, actions, now);
   }
+  transactions_.abandon_all("the coordinator is stopping", moment(now));
+  serve_transactions();
   WatchDeskActions ended;
   watchers_.abandon_all(&ended);
   perform(ended);
@@ -806,11 +890,13 @@ Report CoordinatorService::status(const Report& arguments) const {
   report.set("busy", counters_.busy).set("late_answers", counters_.late_answers);
   report.set("replans", counters_.replans).set("not_sent", counters_.not_sent);
   if (std::ranges::any_of(operations_,
-                          [this](const auto& each) { return writes_to_read_only(each.second); }))
+                          [this](const auto& each) { return writes_to_read_only(each.second); }) ||
+      (watch_.map() && transactions_.finishes_refused_work(*watch_.map())))
     report.set("finishes_writes", true);
   report.set("watchers", watchers_.watchers());
   report.set("grouped", counters_.grouped).set("handed_over", counters_.handed_over);
   report.set("fallback_answers", counters_.fallback_answers);
+  transactions_.report(&report);
   requests_.report_percentiles(&report);
   if (arguments.find("histograms") != nullptr) {
     requests_.report_details(&report);

@@ -1,8 +1,8 @@
 // kv-coordinator: takes clients' requests, and talks to kv-nodes for them. Keeps no data: any
 // member's serves any key. Plain gets and puts run in groups (group_desk.h). Each other request has
 // a machine of its own, and so has one that meets trouble in its group. linearizable_keys.h decides
-// about requests in cp keyspaces, role_check.h about permissions, watch_desk.h serves watchers, and
-// admin_desk.h has the admin verbs.
+// about requests in cp keyspaces, role_check.h about permissions, transactions.h runs transactions,
+// watch_desk.h serves watchers, and admin_desk.h has the admin verbs.
 //
 //   client ── ClientPut/Get/Scan ──▶ operation = machine + who asked ──▶ Mint, Merge, Read, …
 //          ◀── PutDone/GetDone/… ──        ▲            │
@@ -125,6 +125,11 @@ class CoordinatorService final : public LoopHandler {
   size_t operations_bytes() const;
   void begin_put(PeerId client, msg::ClientPut&& request, Instant now);
   void begin_get(PeerId client, msg::ClientGet&& request, Instant now);
+  void begin_transaction(PeerId client, msg::ClientTxn&& request, Instant now);
+  void begin_step(PeerId coordinator, msg::TxnStep&& step, Instant now);
+  template <typename Write>
+  bool is_in_time(PeerId client, Write* request, Instant now);
+  void serve_transactions();
   void take(LinearizableKeys::Next next, Instant now);
   void begin_scan(PeerId client, msg::ClientScan request, Instant now);
   template <typename M>
@@ -141,6 +146,7 @@ class CoordinatorService final : public LoopHandler {
   void send(const std::vector<ToNode>& requests, Instant now,
             std::vector<msg::RequestId>* not_sent);
   void reply(PeerId client, const ClientReply& reply);
+  void send_reply(PeerId client, const ClientReply& reply);
   void tell_trace(uint64_t number, PeerId client, const ClientReply& reply, Instant now);
 
   void on_view(Instant now);
@@ -167,6 +173,8 @@ class CoordinatorService final : public LoopHandler {
   std::unordered_map<uint64_t, Operation> operations_;  ///< Never iterated where order shows.
   size_t operations_bytes_ = 0;
   RequestTraces traces_;
+  const uint64_t run_ = environment_.entropy();  ///< Ids that other coordinators see start here.
+  Transactions transactions_;
   LinearizableKeys cp_;
   CoordinatorActions spare_;  ///< Keeps the room of its lists for the next event.
   std::set<uint64_t> replanning_;

@@ -31,6 +31,7 @@ WantedKeyspace wanted_keyspace(const Report& arguments) {
   if (const Report* separator = arguments.find("group_by"))
     wanted.groups.separator = separator->as_text().value_or("");
   wanted.groups.fields = number(arguments, "group_fields").value_or(1);
+  wanted.has_transactions = flag(arguments, "transactions");
   wanted.strict = flag(arguments, "strict");
   wanted.last_write_wins = flag(arguments, "lww");
   wanted.ttl =
@@ -55,6 +56,8 @@ Report report_of(const ClusterMap& map, const Keyspace& keyspace) {
   report.set("ttl_seconds", seconds_of(keyspace.ttl));
   if (keyspace.is_read_only) report.set("read_only", true);
   if (keyspace.is_protected) report.set("protected", true);
+  if (keyspace.transactions == TransactionMode::on) report.set("transactions", true);
+  if (keyspace.transactions == TransactionMode::ending) report.set("transactions_ending", true);
   if (keyspace.groups.any())
     report.set("group_by", keyspace.groups.separator).set("group_fields", keyspace.groups.fields);
   if (placement == nullptr) return report;

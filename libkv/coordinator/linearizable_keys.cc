@@ -2,14 +2,15 @@
 
 #include <utility>
 
+#include "libkv/protocol/messages/transaction_request.h"
+
 namespace kv {
 
-LinearizableKeys::LinearizableKeys(MemberNumber self, const RegisterSettings& settings,
-                                   const Shared& shared)
+LinearizableKeys::LinearizableKeys(MemberNumber self, uint64_t first_id,
+                                   const RegisterSettings& settings, const Shared& shared)
     : settings_(settings),
       shared_(shared),
-      handover_(self, shared.environment.entropy(), shared.transport, shared.watch, shared.routing,
-                shared.outbox) {}
+      handover_(self, first_id, shared.transport, shared.watch, shared.routing, shared.outbox) {}
 
 LinearizableKeys::Next LinearizableKeys::put(PeerId client, msg::ClientPut&& request,
                                              const Keyspace& keyspace, Instant now) {
@@ -17,6 +18,8 @@ LinearizableKeys::Next LinearizableKeys::put(PeerId client, msg::ClientPut&& req
     return Refuse<msg::PutDone>{client, request.id, Answer::invalid, detail};
   };
   if (request.mode == PutMode::sibling) return invalid("a linearizable key has no siblings");
+  if (request.condition == ConditionKind::value)
+    return invalid("only a transaction can compare a value");
   if (request.mode == PutMode::over_context) {
     // A value that the writer has not seen cannot remain as a sibling, so the context is a
     // condition.
@@ -40,20 +43,99 @@ LinearizableKeys::Next LinearizableKeys::get(PeerId client, msg::ClientGet&& req
     return Refuse<msg::GetDone>{client, request.id, Answer::invalid,
                                 "R cannot be set in a cp keyspace: reads always need a majority"};
   }
+  return begin_read(client, RegisterRequest(std::move(request), now), keyspace, now);
+}
+
+LinearizableKeys::Next LinearizableKeys::transaction(PeerId client, msg::ClientTxn&& request,
+                                                     const Keyspace& keyspace,
+                                                     size_t value_bytes_max, const Moment& at) {
+  const auto no = [&](Answer answer, std::string detail) {
+    return Refuse<msg::PutDone>{client, request.id, answer, std::move(detail)};
+  };
+  if (keyspace.transactions != TransactionMode::on)
+    return no(Answer::invalid,
+              "keyspace " + keyspace.name + " has no transactions: " +
+                  (keyspace.kind == KeyspaceKind::cp
+                       ? "kv-keyspace alter " + keyspace.name + " --transactions allows them"
+                       : "use one made with kv-keyspace create NAME --kind cp --transactions"));
+  if (const Status valid = check_transaction(request, value_bytes_max); !valid)
+    return no(Answer::invalid, valid.error().what);
+  if (writes(request) && keyspace.is_read_only)
+    return no(Answer::denied, read_only_text(keyspace.name));
+  if (writes(request) && request.put.client == 0)
+    return no(Answer::invalid, "a transaction that writes needs a put id");
+  const auto expires = [&](const msg::TxnKey& key) {
+    return key.action == msg::TxnAction::put &&
+           (key.ttl != Duration::zero() || key.expires_at != WallTime() ||
+            keyspace.ttl != Duration::zero());
+  };
+  if (at.disputed && std::ranges::any_of(request.keys, expires))
+    return no(Answer::unavailable, kTimeIsDisputed);
+  shared_.transactions.begin(client, std::move(request), keyspace, at);
+  return Replies();
+}
+
+LinearizableKeys::Next LinearizableKeys::step(PeerId coordinator, msg::TxnStep&& step,
+                                              Instant now) {
+  RegisterRequest request(std::move(step), now);
+  if (!request.is_step() || !request.handed_on ||
+      (!request.only_reads() && !request.change->intent))
+    return Refuse<msg::PutDone>{coordinator, request.id, Answer::invalid,
+                                "not a step of a transaction"};
+  shared_.transactions.resume_behind(request);
+  return run(coordinator, std::move(request), now);
+}
+
+LinearizableKeys::Next LinearizableKeys::run(PeerId client, RegisterRequest request, Instant now) {
+  const Keyspace* keyspace = shared_.watch.map()->keyspace(request.keyspace_id);
+  if (keyspace == nullptr || keyspace->kind != KeyspaceKind::cp)
+    return refuse_outdated(client, request);
+  if (request.verb() == ChangeVerb::lock && !keyspace->may_have_intents())
+    return Replies{
+        {client, refusal_of(request, Answer::unavailable, "the keyspace has no transactions", {})}};
+  request.keyspace = keyspace->name;
+  // In a round, a read gets its turn between two locks. On its own it could meet one after the
+  // other.
+  const bool reads_alone = request.only_reads() && registers_.running(RegisterDesk::name_of(
+                                                       keyspace->id, request.key.view())) == 0;
+  return reads_alone ? begin_read(client, std::move(request), *keyspace, now)
+                     : join_rounds(client, std::move(request), *keyspace, now);
+}
+
+LinearizableKeys::Next LinearizableKeys::refuse_outdated(PeerId client,
+                                                         const RegisterRequest& request) const {
+  return Replies{
+      {client, refusal_of(request, request.in_doubt ? Answer::unknown : Answer::unavailable,
+                          "the keyspace was emptied or dropped meanwhile",
+                          {shared_.watch.view().epoch()})}};
+}
+
+LinearizableKeys::Next LinearizableKeys::begin_read(PeerId client, RegisterRequest request,
+                                                    const Keyspace& keyspace, Instant now) {
+  request.keyspace_id = keyspace.id;
   const uint64_t number = shared_.next_operation++;
   Plan plan = plan_for(shared_.watch.map(), keyspace, request.key.view(), shared_.routing, now);
-  return Start<RegisterRead>{
-      number, client,
-      std::make_unique<RegisterRead>(RegisterRequest(std::move(request), now), std::move(plan),
-                                     number << kRequestIdBits)};
+  return Start<RegisterRead>{number, client,
+                             std::make_unique<RegisterRead>(std::move(request), std::move(plan),
+                                                            number << kRequestIdBits)};
 }
 
 LinearizableKeys::Next LinearizableKeys::on_read_undecided(PeerId client, const RegisterRead& read,
-                                                           Instant now) {
-  const RegisterRequest& get = read.request();
-  const Keyspace* keyspace = shared_.watch.map()->keyspace(get.keyspace);
-  if (keyspace != nullptr) return join_rounds(client, get, *keyspace, now);
-  return Refuse<msg::GetDone>{client, get.id, Answer::not_found, "no keyspace " + get.keyspace};
+                                                           const Moment& at) {
+  const Keyspace* keyspace = shared_.watch.map()->keyspace(read.request().keyspace_id);
+  if (keyspace == nullptr) return refuse_outdated(client, read.request());
+  if (!read.blocker()) return join_rounds(client, read.request(), *keyspace, at.now);
+  shared_.transactions.wait({client, read.request()}, read.blocker(), at);
+  return Replies();
+}
+
+void LinearizableKeys::take_blocked(RegisterMachine& machine, const Moment& at) {
+  for (RegisterMachine::Asked& asked : machine.take_blocked()) {
+    --in_rounds_;
+    asked.request.keyspace_id = machine.request().id;
+    shared_.transactions.wait({static_cast<PeerId>(asked.client), std::move(asked.request)},
+                              asked.outcome->blocker, at);
+  }
 }
 
 LinearizableKeys::Next LinearizableKeys::join_rounds(PeerId client, RegisterRequest request,

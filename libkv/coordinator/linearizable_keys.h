@@ -8,6 +8,8 @@
 //                                                              ▼
 //                                          another coordinator (register_handover.h)
 //
+// A request that meets an intent waits in transactions.h, and then starts over here.
+//
 // A key has at most one RegisterMachine at a coordinator, which serves every request that arrives
 // while it runs. CoordinatorService owns and drives the machines: each call here returns the step
 // that it must take next.
@@ -28,6 +30,7 @@
 #include "libkv/coordinator/register_desk.h"
 #include "libkv/coordinator/register_handover.h"
 #include "libkv/coordinator/request_traces.h"
+#include "libkv/coordinator/transactions.h"
 
 namespace kv {
 
@@ -68,17 +71,30 @@ class LinearizableKeys {
     Outbox& outbox;
     Routing& routing;
     RequestTraces& traces;
+    Transactions& transactions;
     uint64_t& next_operation;
   };
 
-  LinearizableKeys(MemberNumber self, const RegisterSettings& settings, const Shared& shared);
+  /// `first_id` is for the requests that are handed on, and must be random.
+  LinearizableKeys(MemberNumber self, uint64_t first_id, const RegisterSettings& settings,
+                   const Shared& shared);
 
   /// REQUIRES: the request was admitted, and `keyspace` is its cp keyspace in the current map.
   Next put(PeerId client, msg::ClientPut&& request, const Keyspace& keyspace, Instant now);
   Next get(PeerId client, msg::ClientGet&& request, const Keyspace& keyspace, Instant now);
 
+  /// `at` tells whether the time is disputed.
+  Next transaction(PeerId client, msg::ClientTxn&& request, const Keyspace& keyspace,
+                   size_t value_bytes_max, const Moment& at);
+  /// Runs a step that another coordinator has handed on. REQUIRES: there is a map.
+  Next step(PeerId coordinator, msg::TxnStep&& step, Instant now);
+  /// Runs a request from Transactions::take_output().
+  Next run(PeerId client, RegisterRequest request, Instant now);
+
   /// Continues a get that one round trip did not decide.
-  Next on_read_undecided(PeerId client, const RegisterRead& read, Instant now);
+  Next on_read_undecided(PeerId client, const RegisterRead& read, const Moment& at);
+  /// Lets the machine's requests that have met an intent wait for it.
+  void take_blocked(RegisterMachine& machine, const Moment& at);
   /// Continues the requests that a machine left unanswered when it ended.
   Next on_rounds_ended(RegisterMachine& machine, Moment at);
   /// Sends an outbid machine's requests to another coordinator. Returns true if it did: then the
@@ -97,6 +113,8 @@ class LinearizableKeys {
   size_t open() const { return in_rounds_ + handover_.open(); }
 
  private:
+  Next begin_read(PeerId client, RegisterRequest request, const Keyspace& keyspace, Instant now);
+  Next refuse_outdated(PeerId client, const RegisterRequest& request) const;
   Next join_rounds(PeerId client, RegisterRequest request, const Keyspace& keyspace, Instant now);
   Next begin_rounds(std::vector<RegisterMachine::Asked> asked, const Keyspace& keyspace,
                     Instant now);

@@ -10,7 +10,8 @@ constexpr size_t kVersionBytes = 32;
 
 size_t bytes_of(const std::string& name, const RegisterLead& lead) {
   return kLeadOverhead + 2 * name.size() + lead.record.value_bytes() +
-         kVersionBytes * lead.record.context.puts().size();
+         kVersionBytes * lead.record.context.puts().size() +
+         (lead.record.intent ? lead.record.intent->key_bytes() : 0);
 }
 }  // namespace
 

@@ -69,11 +69,14 @@ void RegisterHandover::hand_on(PeerId client, const RegisterRequest& request, Me
 std::optional<RegisterHandover::Told> RegisterHandover::on_reply(ClientReply reply) {
   const auto id = std::visit([](const auto& done) { return done.id; }, reply);
   const auto found = waiting_.find(id);
-  if (found == waiting_.end()) return std::nullopt;
+  if (found == waiting_.end() ||
+      found->second.is_change != std::holds_alternative<msg::PutDone>(reply))
+    return std::nullopt;
   std::visit([&](auto& done) { done.id = found->second.id; }, reply);
   auto* put = std::get_if<msg::PutDone>(&reply);
   const bool is_judged = put == nullptr || put->answer == Answer::ok ||
-                         put->answer == Answer::conflict || put->answer == Answer::unknown;
+                         put->answer == Answer::conflict || put->answer == Answer::unknown ||
+                         (put->answer == Answer::busy && put->from_rounds);
   if (std::optional<msg::PutDone>& doubt = found->second.doubt; doubt && !is_judged) {
     doubt->from_rounds = is_refusal(put->answer);  // Otherwise the leader may have added rounds.
     doubt->detail = std::move(put->detail);

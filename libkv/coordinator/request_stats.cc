@@ -8,7 +8,7 @@ namespace kv {
 
 namespace {
 
-constexpr const char* kRequestKindNames[] = {"put", "get", "scan"};
+constexpr const char* kRequestKindNames[] = {"put", "get", "scan", "transaction"};
 constexpr const char* kOutcomeNames[] = {"ok", "conflict", "rejected", "unknown", "failed"};
 
 }  // namespace
@@ -41,6 +41,11 @@ void RequestStats::note_outcome(const ClientReply& reply) {
 void RequestStats::note_latency(const ClientReply& reply, Duration latency) {
   kinds_[reply.index()].latencies.add(latency);
   kinds_[reply.index()].recent.add(latency);
+}
+
+void RequestStats::note_transaction(Answer answer, Duration latency) {
+  ++kinds_.back().outcomes[outcome_of(answer, true)];
+  kinds_.back().latencies.add(latency);
 }
 
 void RequestStats::report_percentiles(Report* report) const {

@@ -16,6 +16,8 @@ class RequestStats {
  public:
   void note_outcome(const ClientReply& reply);
   void note_latency(const ClientReply& reply, Duration latency);
+  /// Notes both for a transaction, whose reply is that of a put.
+  void note_transaction(Answer answer, Duration latency);
 
   /// Sets the percentiles of the most recent gets and puts.
   void report_percentiles(Report* report) const;
@@ -31,7 +33,8 @@ class RequestStats {
   };
   static Outcome outcome_of(Answer answer, bool has_detail);
 
-  std::array<Kind, std::variant_size_v<ClientReply>> kinds_;  // In the variant's order.
+  std::array<Kind, std::variant_size_v<ClientReply> + 1>
+      kinds_;  // In the variant's order, then transactions.
 };
 
 }  // namespace kv

@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "libkv/protocol/messages/admin_messages.h"
-#include "libkv/protocol/messages/client_messages.h"
+#include "libkv/protocol/messages/transaction_request.h"
 #include "libkv/ring/cluster_map.h"
 
 namespace kv {
@@ -29,6 +29,10 @@ class RoleCheck {
   }
   std::optional<std::string> objection(const msg::ClientScan& scan) const {
     return check(ClientRole::read, scan.keyspace, "read");
+  }
+  std::optional<std::string> objection(const msg::ClientTxn& txn) const {
+    return writes(txn) ? check(ClientRole::write, txn.keyspace, "write")
+                       : check(ClientRole::read, txn.keyspace, "read");
   }
   std::optional<std::string> objection(const msg::Ask& ask) const;
 

@@ -22,12 +22,16 @@ inline constexpr Capabilities kJudgesStores = 1u << 3;
 inline constexpr Capabilities kKnowsKeyGroups = 1u << 4;
 /// Since 0.4.0: read-only and protected keyspaces.
 inline constexpr Capabilities kKnowsKeyspaceGuards = 1u << 5;
+/// Since 0.4.0: transactions, and with them the map's format 3.
+inline constexpr Capabilities kKnowsTransactions = 1u << 6;
 
 /// A program without one of these bits reads a map that uses it, but drops fields of that map.
-inline constexpr Capabilities kBitsOfSkippedFields = kRaisesInSteps | kKnowsKeyspaceGuards;
+inline constexpr Capabilities kBitsOfSkippedFields =
+    kRaisesInSteps | kKnowsKeyspaceGuards | kKnowsTransactions;
 
-inline constexpr Capabilities kOwnCapabilities =
-    kKnowsMapChanges | kRaisesInSteps | kJudgesStores | kKnowsKeyGroups | kKnowsKeyspaceGuards;
+inline constexpr Capabilities kOwnCapabilities = kKnowsMapChanges | kRaisesInSteps | kJudgesStores |
+                                                 kKnowsKeyGroups | kKnowsKeyspaceGuards |
+                                                 kKnowsTransactions;
 
 /// Returns the bits of a daemon from its answer to Hello. Version 0.2.0 announces none, and is
 /// recognised by its `software` string.

@@ -24,6 +24,9 @@ enum class Quorum : uint8_t {
   all = 0xff,
 };
 
+/// While they are `ending`, new transactions are refused, but records may still have intents.
+enum class TransactionMode : uint8_t { off, on, ending };
+
 struct Keyspace {
   KeyspaceId id = 0;
   std::string name;  ///< 1…64 of [A-Za-z0-9_.-], not starting with '-' or '.'.
@@ -42,7 +45,9 @@ struct Keyspace {
   KeyGroups groups = {};      ///< Fixed at creation.
   bool is_read_only = false;  ///< Coordinators refuse its writes, and it cannot be emptied.
   bool is_protected = false;  ///< It cannot be dropped or emptied.
+  TransactionMode transactions = TransactionMode::off;
 
+  bool may_have_intents() const { return transactions != TransactionMode::off; }
   bool has_guard() const { return is_read_only || is_protected; }
   uint8_t final_r() const { return target_r != 0 ? target_r : r; }
   uint8_t final_w() const { return target_w != 0 ? target_w : w; }

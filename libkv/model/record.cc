@@ -107,6 +107,13 @@ class DigestInput {
     number(ballot.step);
   }
 
+  void intent(const Intent& intent) {
+    number(intent.attempt.client);
+    number(intent.attempt.number);
+    number(intent.is_committed ? 1 : 0);
+    if (intent.change) sibling(*intent.change);
+  }
+
   Hash128 hash() const {
     return hash128(
         {reinterpret_cast<const char*>(words_.data()), words_.size() * sizeof(uint64_t)});
@@ -123,13 +130,19 @@ bool is_older(const Sibling& a, const Sibling& b) {
          std::tie(b.timestamp, b.dot, b.put, b.attempt, b.tombstone, b.value, b.expiry);
 }
 
+size_t Intent::key_bytes() const {
+  size_t bytes = primary.size();
+  for (const std::string& key : others) bytes += key.size();
+  return bytes;
+}
+
 bool Record::is_dead(WallTime now) const {
   return std::all_of(siblings.begin(), siblings.end(),
                      [now](const Sibling& sibling) { return sibling.is_dead(now); });
 }
 
 uint64_t Record::value_bytes() const {
-  uint64_t bytes = 0;
+  uint64_t bytes = intent && intent->change ? intent->change->value.size() : 0;
   for (const Sibling& sibling : siblings) bytes += sibling.value.size();
   return bytes;
 }
@@ -162,6 +175,7 @@ Hash128 digest_of(const Record& record) {
   input.number(record.siblings.size());
   for (const Sibling& sibling : record.siblings) input.sibling(sibling);
   if (record.kind == RecordKind::linearizable) input.ballot(record.ballot);
+  if (record.intent) input.intent(*record.intent);
   return input.hash();
 }
 

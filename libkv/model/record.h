@@ -11,7 +11,9 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "libkv/base/bytes.h"
@@ -43,11 +45,50 @@ struct Sibling {
 /// all replicas settle on the same sibling.
 bool is_older(const Sibling& a, const Sibling& b);
 
+/// A transaction's lock on a linearizable key (coordinator/cp/transaction_driver.h). It lies beside
+/// the value, and is not a version of the key.
+struct Intent {
+  PutId attempt;
+  std::string primary;
+  std::vector<std::string> others;  ///< Listed only at the primary.
+  bool is_committed = false;        ///< Set only at the primary, whose value is then the new one.
+  std::optional<Sibling> change;    ///< Absent at the primary, and at a key that is only read.
+  // These two decide who waits for whom, and for how long. Safety depends on neither.
+  WallTime began{};
+  Duration patience{};
+
+  size_t key_bytes() const;
+  friend bool operator==(const Intent&, const Intent&) = default;
+};
+
+/// An immutable Intent, or none. It keeps the records without an intent small.
+class SharedIntent {
+ public:
+  SharedIntent() = default;
+  explicit SharedIntent(Intent intent)
+      : intent_(std::make_shared<const Intent>(std::move(intent))) {}
+
+  explicit operator bool() const { return intent_ != nullptr; }
+  const Intent& operator*() const { return *intent_; }
+  const Intent* operator->() const { return intent_.get(); }
+  bool is_of(const PutId& attempt) const { return intent_ && intent_->attempt == attempt; }
+  /// Returns true if the value beside it may be outdated.
+  bool is_pending() const { return intent_ && !intent_->is_committed; }
+
+  friend bool operator==(const SharedIntent& a, const SharedIntent& b) {
+    return a.intent_ == b.intent_ || (a && b && *a == *b);
+  }
+
+ private:
+  std::shared_ptr<const Intent> intent_;
+};
+
 struct Record {
   RecordKind kind = RecordKind::causal;
   CausalContext context;
   std::vector<Sibling> siblings;  ///< Sorted by dot.
   Ballot ballot{};                ///< Of linearizable ones only (model/register.h).
+  SharedIntent intent = {};
 
   /// Whether nothing in it is to be shown at `now`.
   bool is_dead(WallTime now) const;

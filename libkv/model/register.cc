@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "libkv/base/assert.h"
 #include "libkv/base/planted.h"
 
 namespace kv {
@@ -50,12 +51,36 @@ bool has_expired(const Record& record, WallTime now) {
   return !record.siblings.empty() && !record.siblings[0].tombstone && record.is_dead(now);
 }
 
+bool is_met(const RegisterChange& change, const Sibling* value, const Version& version) {
+  switch (change.condition) {
+    case ConditionKind::none:
+      return true;
+    case ConditionKind::absent:
+      return value == nullptr;
+    case ConditionKind::present:
+      return value != nullptr;
+    case ConditionKind::version:
+      return version == change.version;
+    case ConditionKind::value:
+      return value != nullptr && value->value == change.expected;
+  }
+  return false;
+}
+
 RegisterDraft::RegisterDraft(const Record& held, Round round, WallTime now, Random* random)
-    : now_(now), versions_(versions_of(held, round)) {
+    : now_(now), random_(random), versions_(versions_of(held, round)), intent_(held.intent) {
   if (!held.siblings.empty()) sibling_ = held.siblings[0];
-  if (!has_expired(held, now)) return;
+  expire();
+}
+
+const Sibling* RegisterDraft::live_value() const {
+  return sibling_ && !sibling_->is_dead(now_) ? &*sibling_ : nullptr;
+}
+
+void RegisterDraft::expire() {
+  if (intent_.is_pending() || !sibling_ || sibling_->tombstone || !sibling_->is_dead(now_)) return;
   Sibling tombstone;
-  tombstone.put = {random->next() | 1, ~uint64_t{0}};  // No client counts so far.
+  tombstone.put = {random_->next() | 1, ~uint64_t{0}};  // No client counts so far.
   tombstone.tombstone = true;
   replace(std::move(tombstone));
 }
@@ -79,16 +104,9 @@ void RegisterDraft::replace(Sibling sibling) {
   sibling_ = std::move(sibling);
 }
 
-bool RegisterDraft::make(const RegisterChange& change) {
-  const bool is_absent = !sibling_ || sibling_->is_dead(now_);
-  const bool is_met = change.condition == ConditionKind::none ||
-                      (changed_ && KV_PLANTED(judge_the_first_alone)) ||
-                      (change.condition == ConditionKind::absent && is_absent) ||
-                      (change.condition == ConditionKind::present && !is_absent) ||
-                      (change.condition == ConditionKind::version && version() == change.version);
-  if (!is_met) return false;
-  if (change.tombstone && is_absent) return true;
+Sibling RegisterDraft::sibling_for(const RegisterChange& change) const {
   Sibling sibling;
+  sibling.dot = {Actor(), 1};
   sibling.put = change.put;
   sibling.tombstone = change.tombstone;
   if (!change.tombstone) sibling.value = change.value;
@@ -96,7 +114,49 @@ bool RegisterDraft::make(const RegisterChange& change) {
     sibling.expiry = change.expires_at;
   else if (!change.tombstone && change.ttl > Duration::zero())
     sibling.expiry = now_ + std::chrono::ceil<std::chrono::microseconds>(change.ttl);
-  replace(std::move(sibling));
+  return sibling;
+}
+
+bool RegisterDraft::make(const RegisterChange& change) {
+  if (!is_met(change, live_value(), version()) && !(changed_ && KV_PLANTED(judge_the_first_alone)))
+    return false;
+  if (!change.tombstone || live_value() != nullptr) replace(sibling_for(change));
+  return true;
+}
+
+void RegisterDraft::set_intent(SharedIntent intent) {
+  intent_ = std::move(intent);
+  has_changed_intent_ = true;
+}
+
+bool RegisterDraft::lock(const RegisterChange& change, BytesView key) {
+  KV_ASSERT(!intent_);
+  expire();
+  if (!is_met(change, live_value(), version())) return false;
+  Intent intent = *change.intent;
+  if (change.put != PutId() && key != intent.primary) {
+    intent.change = sibling_for(change);
+    intent.change->value = SharedBytes::copy_of(intent.change->value.view());
+  }
+  if (intent.change || key == intent.primary || !KV_PLANTED(txn_reads_without_locks))
+    set_intent(SharedIntent(std::move(intent)));
+  return true;
+}
+
+bool RegisterDraft::resolve(const RegisterChange& step) {
+  if (!intent_.is_of(step.intent->attempt) ||
+      intent_->is_committed != (step.verb == ChangeVerb::clear))
+    return false;
+  SharedIntent left;
+  if (step.verb == ChangeVerb::apply && intent_->change) replace(*intent_->change);
+  if (step.verb == ChangeVerb::commit) {
+    replace(sibling_for(step));
+    Intent committed = *intent_;
+    committed.is_committed = true;
+    if (!committed.others.empty()) left = SharedIntent(std::move(committed));
+  }
+  set_intent(std::move(left));
+  expire();
   return true;
 }
 
@@ -112,6 +172,7 @@ Record RegisterDraft::record() const {
   for (const auto& each : versions_)
     if (sibling_) record.context.see(each.put, each.attempt);
   if (sibling_) record.siblings.push_back(*sibling_);
+  record.intent = intent_;
   return record;
 }
 

@@ -24,7 +24,19 @@ namespace kv {
 using Version = PutId;
 
 /// A change is made only if this holds. On the wire: never change.
-enum class ConditionKind : uint8_t { none = 0, absent = 1, present = 2, version = 3 };
+enum class ConditionKind : uint8_t { none = 0, absent = 1, present = 2, version = 3, value = 4 };
+
+/// What a RegisterChange does. All but `put` are steps of a transaction. On the wire: never change.
+enum class ChangeVerb : uint8_t {
+  put = 0,
+  read = 1,    ///< Reads the key as a get does, and checks the condition.
+  look = 2,    ///< Returns the intent.
+  lock = 3,    ///< Stores an intent, if the condition holds.
+  commit = 4,  ///< At the primary: makes the change, if the intent is still pending.
+  drop = 5,    ///< Removes a pending intent. At the primary, this aborts the attempt.
+  apply = 6,   ///< At another key: makes the intent's change, and removes the intent.
+  clear = 7,   ///< At the primary: removes a committed intent.
+};
 
 struct RegisterChange {
   PutId put;
@@ -33,7 +45,15 @@ struct RegisterChange {
   Duration ttl{};         ///< Zero: it does not expire.
   WallTime expires_at{};  ///< In place of `ttl`. 1970: not set.
   ConditionKind condition = ConditionKind::none;
-  Version version;  ///< For ConditionKind::version.
+  Version version;            ///< For ConditionKind::version.
+  SharedBytes expected = {};  ///< For ConditionKind::value, which a put cannot have.
+  ChangeVerb verb = ChangeVerb::put;
+  /// The intent that a lock stores. It gets the change above, unless `put` is unset or this is the
+  /// primary. The other steps use only its attempt.
+  SharedIntent intent = {};
+  bool returns_value = false;
+
+  bool only_reads() const { return verb == ChangeVerb::read || verb == ChangeVerb::look; }
 };
 
 /// The newest version. `round`: the purge round that was told with the record.
@@ -45,6 +65,9 @@ CausalContext context_of(const Version& version);
 /// The version that a client's context names. Empty: it is of no linearizable key.
 std::optional<Version> version_in(const CausalContext& context);
 
+/// Returns true if the change's condition holds. `value` is null if the key does not exist.
+bool is_met(const RegisterChange& change, const Sibling* value, const Version& version);
+
 /// True if the value's time is over.
 bool has_expired(const Record& record, WallTime now);
 
@@ -52,12 +75,19 @@ bool has_expired(const Record& record, WallTime now);
 class RegisterDraft {
  public:
   /// A value that has expired becomes a tombstone first: nobody is told "absent" before that is
-  /// agreed on, as clocks differ.
+  /// agreed on, as clocks differ. A value under a pending intent does not expire.
   RegisterDraft(const Record& held, Round round, WallTime now, Random* random);
 
   /// False: its condition is not met. A delete of nothing is done, and changes nothing.
   bool make(const RegisterChange& change);
-  bool has_changed() const { return changed_; }
+  /// Returns false if the condition is not met. REQUIRES: there is no intent.
+  bool lock(const RegisterChange& change, BytesView key);
+  /// Performs a commit, drop, apply or clear. Returns false, and changes nothing, if the attempt's
+  /// intent is not there in the state that the step needs.
+  bool resolve(const RegisterChange& step);
+
+  const SharedIntent& intent() const { return intent_; }
+  bool has_changed() const { return changed_ || has_changed_intent_; }
   /// True if the put has made one of the versions.
   bool has(const PutId& put) const;
   const Version& version() const { return versions_.back().put; }
@@ -65,12 +95,19 @@ class RegisterDraft {
   Record record() const;
 
  private:
+  const Sibling* live_value() const;
+  Sibling sibling_for(const RegisterChange& change) const;
+  void expire();
+  void set_intent(SharedIntent intent);
   void replace(Sibling sibling);
 
   const WallTime now_;
+  Random* const random_;
   std::vector<CausalContext::PutEntry> versions_;  ///< The oldest first.
   std::optional<Sibling> sibling_;
-  bool changed_ = false;
+  SharedIntent intent_;
+  bool changed_ = false;  ///< It has a new version.
+  bool has_changed_intent_ = false;
 };
 
 }  // namespace kv

@@ -7,6 +7,11 @@
 namespace kv {
 
 void outline_values(Record* record) {
+  if (record->intent) {
+    Intent outline = *record->intent;
+    outline.change.reset();
+    record->intent = SharedIntent(std::move(outline));
+  }
   for (Sibling& sibling : record->siblings) {
     if (sibling.tombstone) continue;
     const Hash128 hash = hash128(sibling.value.view());

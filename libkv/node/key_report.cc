@@ -49,12 +49,26 @@ std::string to_text(const Ballot& ballot) {
          std::to_string(ballot.step);
 }
 
+Report report_of(const Intent& intent) {
+  Report others = Report::array();
+  for (const std::string& key : intent.others) others.append(key);
+  Report report = Report::object();
+  report.set("attempt", to_text(intent.attempt)).set("primary", intent.primary);
+  report.set("others", std::move(others)).set("committed", intent.is_committed);
+  report.set("began", microseconds_of(intent.began));
+  if (!intent.change) return report;
+  return report.set("change", Report::object()
+                                  .set("tombstone", intent.change->tombstone)
+                                  .set("value_bytes", intent.change->value.size()));
+}
+
 Report report_of(const Record& record, WallTime now) {
   Report siblings = Report::array();
   for (const Sibling& sibling : record.siblings) siblings.append(report_of(sibling, now));
   Report report = Report::object();
   if (record.kind == RecordKind::linearizable)
     report.set("version", to_text(version_of(record, 0))).set("ballot", to_text(record.ballot));
+  if (record.intent) report.set("intent", report_of(*record.intent));
   return report.set("context", to_string(record.context))
       .set("digest", digest_of(record).low)
       .set("siblings", std::move(siblings));

@@ -471,6 +471,7 @@ Report NodeService::status() const {
   for (const auto& [placement, records] : replica_->dead_records())
     dead.append(Report::object().set("placement", placement).set("records", records));
   report.set("dead", std::move(dead));
+  replica_->intents().report(&report);
   report.set("pending_work", pending_work(engine, *replica_));
   report.set("trees_ready", counters.trees_ready).set("trees_building", counters.trees_building);
   report.set("trees_unreadable", counters.trees_unreadable);

@@ -81,6 +81,7 @@ void Replica::set_map(MapPointer map) {
   moved_.look();
   dropped_.look();
   promotion_.look();
+  if (!before) intents_.begin();
   gate_.reached(core_.epoch());
 }
 
@@ -131,6 +132,7 @@ void Replica::on_tick() {
   }
   checks_.on_time(now);
   polls_.on_time(now);
+  intents_.on_time(now);
   copy_target_.on_time(now);
 }
 

@@ -35,6 +35,7 @@
 #include "libkv/node/maintenance/dropped_keyspaces.h"
 #include "libkv/node/maintenance/hint_answers.h"
 #include "libkv/node/maintenance/hint_promotion.h"
+#include "libkv/node/maintenance/intent_search.h"
 #include "libkv/node/maintenance/keyspace_census.h"
 #include "libkv/node/maintenance/mending.h"
 #include "libkv/node/maintenance/moved_copies.h"
@@ -155,6 +156,7 @@ class Replica {
   }
   std::vector<PartitionKey> held() const { return core_.partitions.held(); }
   PartitionChecks& checks() { return checks_; }
+  const IntentSearch& intents() const { return intents_; }
   KeyspaceCensus& census() { return census_; }
   ReplicaCounters counters() const;
   /// Returns true if it has hints to deliver or repairs that it owes.
@@ -219,6 +221,7 @@ class Replica {
   Mending mending_;
   PartitionChecks checks_;
   KeyspaceCensus census_{core_};
+  IntentSearch intents_{core_};
   CopySource copy_source_{core_};
   CopyTarget copy_target_{core_};
   Epoch newest_epoch_ = 0;

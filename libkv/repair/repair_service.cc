@@ -33,7 +33,6 @@ RepairSettings repair_settings(uint32_t timer_speedup) {
 RepairService::RepairService(Environment& environment, Transport& transport, const MemberInfo& self,
                              const RepairSettings& settings)
     : environment_(environment),
-      transport_(transport),
       self_(self),
       outbox_(transport),
       watch_(environment, DaemonKind::repair, self, nullptr, transport, outbox_),
@@ -233,17 +232,25 @@ void RepairService::agree_more(Instant now) {
     const auto keyspace = std::find_if(keyspaces.begin(), keyspaces.end(),
                                        [&key](const Keyspace& k) { return k.id == key.keyspace; });
     if (keyspace == keyspaces.end()) continue;
-    if (coordinator_ == PeerId::none)
-      coordinator_ = transport_.connect(self_.endpoint(DaemonKind::coordinator));
+
     msg::ClientGet get;
     get.id = ++last_get_;
     get.time_left = kAgreeTime;
     get.keyspace = keyspace->name;
     get.key = key.key;
     get.r = static_cast<uint8_t>(msg::Quorum::all);
-    outbox_.add({coordinator_, self_.number}, get);
+    outbox_.add(watch_.coordinator(live_coordinator()), get);
     agreeing_[get.id] = now + kAgreeTime;
   }
+}
+
+/// Prefers this member's. If that has died, its transactions are the ones that need settling.
+MemberNumber RepairService::live_coordinator() const {
+  const View& view = watch_.view();
+  if (view.is_up(self_.number, DaemonKind::coordinator)) return self_.number;
+  for (const MemberInfo& member : view.map->members)
+    if (view.is_up(member.number, DaemonKind::coordinator)) return member.number;
+  return self_.number;
 }
 
 /// How long ago each shared partition was last found equal, and who is away that has one, too.

@@ -47,12 +47,12 @@ class RepairService final : public LoopHandler {
   void perform(RepairActions actions);
   bool is_beyond_host(MemberNumber member) const;
   void agree_more(Instant now);
+  MemberNumber live_coordinator() const;
   void on_view(Instant now);
   Report status(Instant now) const;
   Report proofs(Instant now) const;
 
   Environment& environment_;
-  Transport& transport_;
   const MemberInfo self_;
   Outbox outbox_;
   MapWatch watch_;
@@ -60,7 +60,6 @@ class RepairService final : public LoopHandler {
   AntiEntropy anti_entropy_;
   Mover mover_;
   Purger purger_;
-  PeerId coordinator_ = PeerId::none;  ///< The own member's, once a key is to be agreed on.
   std::deque<msg::KeyName> to_agree_;
   std::map<msg::RequestId, Instant> agreeing_;  ///< Until when each get may take.
   msg::RequestId last_get_ = 0;

@@ -143,6 +143,9 @@ struct ClusterMap {
   const ClientAccess* client(const std::string& key) const;  ///< Null if there is none.
   const Keyspace* keyspace(const std::string& name) const;   ///< Null if there is none.
   const Keyspace* keyspace(KeyspaceId id) const;             ///< Null if there is none.
+  bool may_have_intents() const {
+    return std::ranges::any_of(keyspaces, &Keyspace::may_have_intents);
+  }
   bool has_key_groups() const {
     return std::ranges::any_of(keyspaces, [](const Keyspace& each) { return each.groups.any(); });
   }

@@ -277,12 +277,15 @@ Status add_keyspace(const WantedKeyspace& wanted, ClusterMap* map,
     return refusal(
         "a linearizable keyspace has no R, W, strict or last-write-wins: a majority "
         "always agrees");
+  if (wanted.has_transactions && wanted.kind != KeyspaceKind::cp)
+    return refusal("transactions need a linearizable keyspace: add --kind cp");
   KV_TRY(check_ttl(wanted.ttl));
   KV_TRY(wanted.groups.check());
   if (!is_utf8(wanted.groups.separator))
     return refusal("the separator of key groups must be UTF-8");
   Keyspace keyspace;
   keyspace.groups = wanted.groups;
+  if (wanted.has_transactions) keyspace.transactions = TransactionMode::on;
   KV_TRY(set_replicas(wanted.r.value_or(majority_of_copies(n)),
                       wanted.w.value_or(majority_of_copies(n)), n, &keyspace));
   keyspace.id = new_keyspace_id(*map);
@@ -339,6 +342,12 @@ Result<ClusterMap> with_changed_keyspace(const ClusterMap& map, const std::strin
   keyspace->ttl = change.ttl.value_or(keyspace->ttl);
   keyspace->is_read_only = change.is_read_only.value_or(keyspace->is_read_only);
   keyspace->is_protected = change.is_protected.value_or(keyspace->is_protected);
+  if (change.transactions == TransactionMode::on && keyspace->kind != KeyspaceKind::cp)
+    return refusal("keyspace " + name + " is ap, and transactions need one made with --kind cp");
+  if (change.transactions == TransactionMode::off && keyspace->transactions == TransactionMode::on)
+    return refusal("transactions in keyspace " + name + " were allowed again meanwhile");
+  if (change.transactions == TransactionMode::on || keyspace->may_have_intents())
+    keyspace->transactions = change.transactions.value_or(keyspace->transactions);
   KV_TRY(check(next));
   return next;
 }

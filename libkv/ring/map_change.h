@@ -32,6 +32,7 @@ struct WantedKeyspace {
   /// Copies in each data centre. N is their sum, if it is left out.
   std::vector<DataCentreCount> counts = {};
   KeyGroups groups = {};
+  bool has_transactions = false;
 };
 
 /// Adds it to a map that is being made. Keyspaces of one N and the same counts share a table.
@@ -54,8 +55,11 @@ struct KeyspaceChange {
   /// Copies in each data centre, and N as their sum. Empty: no change.
   std::vector<DataCentreCount> counts = {};
   std::optional<bool> is_read_only = {}, is_protected = {};
+  /// change_keyspace() reaches `off` through `ending`, and waits for the last intent in between.
+  std::optional<TransactionMode> transactions = {};
   bool is_empty() const {
-    return !n && !r && !w && !strict && !ttl && counts.empty() && !is_read_only && !is_protected;
+    return !n && !r && !w && !strict && !ttl && counts.empty() && !is_read_only && !is_protected &&
+           !transactions;
   }
   /// Returns the N that it asks for, or `present`.
   uint64_t copies(uint64_t present) const;

@@ -112,6 +112,9 @@ Result<ClusterMap> with_skipped_fields(const ClusterMap& held, ClusterMap propos
 
 ClusterMap with_skipped_guards(const ClusterMap& held, ClusterMap proposed) {
   for (Keyspace& keyspace : proposed.keyspaces) {
+    // An emptied keyspace has a new id.
+    if (const Keyspace* named = held.keyspace(keyspace.name))
+      keyspace.transactions = named->transactions;
     const Keyspace* before = held.keyspace(keyspace.id);
     if (before == nullptr) continue;
     keyspace.is_read_only = before->is_read_only;
@@ -150,6 +153,8 @@ std::vector<Requirement> requirements_of(const ClusterMap& held, const ClusterMa
       found.push_back({kKnowsMapChanges, "a cp keyspace"});
     if (keyspace.groups.any() && before == nullptr)
       found.push_back({kKnowsKeyGroups, "a keyspace with key groups"});
+    if (keyspace.may_have_intents() && (before == nullptr || !before->may_have_intents()))
+      found.push_back({kKnowsTransactions, "a keyspace with transactions"});
     if (keyspace.is_read_only && (before == nullptr || !before->is_read_only))
       found.push_back({kKnowsKeyspaceGuards, "a read-only keyspace"});
     if (keyspace.is_protected && (before == nullptr || !before->is_protected))
@@ -172,6 +177,7 @@ Capabilities capabilities_in_use(const ClusterMap& map) {
   // Every new member takes part in moves.
   return kKnowsMapChanges | (rises ? kRaisesInSteps : 0) |
          (map.has_key_groups() ? kKnowsKeyGroups : 0) |
+         (map.may_have_intents() ? kKnowsTransactions : 0) |
          (std::ranges::any_of(map.keyspaces, &Keyspace::has_guard) ? kKnowsKeyspaceGuards : 0);
 }
 

@@ -16,7 +16,8 @@ namespace kv {
 /// Errors: invalid (the result is no valid map).
 Result<ClusterMap> with_skipped_fields(const ClusterMap& held, ClusterMap proposed);
 
-/// Returns the proposal of a program before 0.4.0 with the read-only and protected flags of `held`.
+/// Returns the proposal of a program before 0.4.0 with the keyspaces' flags of `held`: read-only,
+/// protected and transactions.
 ClusterMap with_skipped_guards(const ClusterMap& held, ClusterMap proposed);
 
 /// Errors: invalid (`next` drops or empties a protected keyspace, or empties a read-only one).

@@ -16,6 +16,8 @@ struct AnswerType<Request> : std::type_identity<typename Request::Told> {};
 template <>
 struct AnswerType<msg::ClientPut> : std::type_identity<msg::PutDone> {};
 template <>
+struct AnswerType<msg::ClientTxn> : std::type_identity<msg::PutDone> {};
+template <>
 struct AnswerType<msg::ClientGet> : std::type_identity<msg::GetDone> {};
 template <>
 struct AnswerType<msg::ClientScan> : std::type_identity<msg::ScanDone> {};

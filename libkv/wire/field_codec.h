@@ -77,6 +77,7 @@ class FieldWriter {
   }
   void write(const CausalContext& value) { encode_context(value, writer_); }
   void write(const Record& value) { encode_record(value, writer_); }
+  void write(const SharedIntent& value) { encode_intent(value, writer_); }
   void write(const Ballot& value) { encode_ballot(value, writer_); }
   void write(const msg::KeyRecord& value) {
     if (value.packed.empty()) return write_struct(value);
@@ -157,6 +158,7 @@ class FieldReader {
   void read(PartitionKey& value);
   void read(CausalContext& value) { value = decode_context(reader_); }
   void read(Record& value) { value = decode_record(reader_, owner_); }
+  void read(SharedIntent& value) { value = decode_intent(reader_, owner_); }
   void read(Ballot& value) { value = decode_ballot(reader_); }
   void read(Report& value) { value = decode_report(reader_); }
   void read(MapPointer& value);
@@ -196,7 +198,13 @@ class FieldReader {
     return static_cast<uint64_t>(msg::RegisterVerb::accept);
   }
   static constexpr uint64_t enum_max(ConditionKind) {
-    return static_cast<uint64_t>(ConditionKind::version);
+    return static_cast<uint64_t>(ConditionKind::value);
+  }
+  static constexpr uint64_t enum_max(ChangeVerb) {
+    return static_cast<uint64_t>(ChangeVerb::clear);
+  }
+  static constexpr uint64_t enum_max(msg::TxnAction) {
+    return static_cast<uint64_t>(msg::TxnAction::remove);
   }
   static constexpr uint64_t enum_max(msg::TimeSource) { return 0xff; }
   static constexpr uint64_t enum_max(DaemonKind) { return kDaemonKinds - 1; }

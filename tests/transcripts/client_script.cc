@@ -1,7 +1,7 @@
 // The scripts of a client's request:
 //
 //   endpoints NAME…                        who there is to ask, in the order of preference
-//   put | get | scan [left=MS]
+//   put | get | scan | transaction | snapshot [left=MS]
 //   reply ANSWER [try=N] [detail=WORD]     of the newest try, or of an earlier one (from 0)
 //   unreachable NAME [why=WORD]            no connection could be made; why=denied and why=invalid:
 //                                          none ever can
@@ -37,6 +37,12 @@ class ClientScript final : public Script {
   void obey(const Words& words, ClientActions* actions) {
     const std::string& what = words[0];
     if (what == "put") return start(msg::ClientPut(), words, actions);
+    if (what == "transaction" || what == "snapshot") {
+      msg::ClientTxn txn;
+      txn.keys.push_back(
+          {.action = what == "snapshot" ? msg::TxnAction::read : msg::TxnAction::put});
+      return start(txn, words, actions);
+    }
     if (what == "get") return start(msg::ClientGet(), words, actions);
     if (what == "scan") return start(msg::ClientScan(), words, actions);
     if (!request_) {
@@ -70,7 +76,7 @@ class ClientScript final : public Script {
   void start(M message, const Words& words, ClientActions* actions) {
     message.id = kAsked;
     message.time_left = std::chrono::milliseconds(words.number("left", 1500));
-    is_put_ = std::is_same_v<M, msg::ClientPut>;
+    is_put_ = std::is_same_v<M, msg::ClientPut> || std::is_same_v<M, msg::ClientTxn>;
     is_get_ = std::is_same_v<M, msg::ClientGet>;
     newest_ = 0;
     random_ = Random(1);

@@ -16,5 +16,6 @@ class Script {
 std::unique_ptr<Script> make_put_get_script();
 std::unique_ptr<Script> make_scan_script();
 std::unique_ptr<Script> make_client_script();
+std::unique_ptr<Script> make_transaction_script();
 
 }  // namespace kv::transcript

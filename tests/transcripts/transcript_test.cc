@@ -1,7 +1,7 @@
 // Runs the transcripts beside this file: scripts of what one machine is told, with what it must
 // answer (in the manner of etcd/raft's datadriven tests). Each block is commands, a line `----`,
 // and the expected actions up to an empty line; `#` begins a comment. The commands of each kind
-// stand in put_get_script.cc, scan_script.cc and client_script.cc; a file's name begins with its
+// stand in the files named *_script.cc; a file's name begins with its
 // kind.
 //
 // KV_TRANSCRIPTS_REWRITE=FOLDER writes there what the files would be with what was really answered.
@@ -28,6 +28,7 @@ struct Replay {
 std::unique_ptr<Script> script_for(const std::string& file) {
   if (file.rfind("scan", 0) == 0) return make_scan_script();
   if (file.rfind("client", 0) == 0) return make_client_script();
+  if (file.starts_with("transaction")) return make_transaction_script();
   return make_put_get_script();
 }
 

@@ -36,7 +36,7 @@ Result<HeldMap> held_map(Session& session, bool may_be_old) {
   if (!answer && answer.error().what.ends_with("knows no verb map"))
     answer.error().what += ", as it runs an older version: upgrade all members first";
   KV_ASSIGN(const Informed told, std::move(answer));
-  KV_ASSIGN(ClusterMap map, decode_map(text_at(told.report, {"map"})));
+  KV_ASSIGN(ClusterMap map, map_in(told.report));
   return HeldMap{told.endpoint, std::move(map),
                  static_cast<MemberNumber>(number_at(told.report, {"member"})),
                  number_at(told.report, {"capabilities"})};

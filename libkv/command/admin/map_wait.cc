@@ -147,7 +147,7 @@ std::string reason_to_wait(const Report& row, const Result<Report>& status, Epoc
            " does not enforce the change yet, as it has an older cluster map";
   if (status && finishes_writes(*status))
     return "the coordinator at " + text_at(row, {"endpoint"}) +
-           " has not finished its earlier writes to a read-only keyspace";
+           " has not finished its earlier writes to a read-only keyspace, or its last transactions";
   for (const std::string place : {"coordinator", "gossip", "node", "repair"}) {
     const std::string daemon = "kv-" + place;
     const bool is_up = text_at(row, {"liveness"}) == "alive" && flag_at(row, {"daemons", daemon});

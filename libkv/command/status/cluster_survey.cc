@@ -29,7 +29,7 @@ Result<std::optional<ClusterMap>> map_to_plan_by(Client& client, const Endpoint&
   const auto kind = told[0] ? std::nullopt : std::optional(told[0].error().kind);
   if (kind == ErrorKind::denied || kind == ErrorKind::invalid) return std::nullopt;
   if (kind) return fail(told[0].error());
-  KV_ASSIGN(ClusterMap map, decode_map(text_at(*told[0], {"map"})));
+  KV_ASSIGN(ClusterMap map, map_in(*told[0]));
   return map;
 }
 

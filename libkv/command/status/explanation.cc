@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <ctime>
 #include <map>
 #include <vector>
 
 #include "libkv/cli/message.h"
+#include "libkv/cli/units.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/text_table.h"
 
@@ -45,15 +45,8 @@ std::string hexadecimal(uint64_t value) {
   return text;
 }
 
-std::string time_text(uint64_t microseconds) {
-  const auto seconds = static_cast<std::time_t>(microseconds / 1'000'000);
-  std::tm parts{};
-  char text[64];
-  if (gmtime_r(&seconds, &parts) == nullptr) return "-";
-  const size_t length = std::strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%S", &parts);
-  std::snprintf(text + length, sizeof(text) - length, ".%06uZ",
-                static_cast<unsigned>(microseconds % 1'000'000));
-  return text;
+std::string time_at(const Report& report, std::string_view name) {
+  return time_text(wall_time_of(static_cast<int64_t>(number_at(report, {name}))));
 }
 
 // A table's cell has none.
@@ -75,6 +68,8 @@ std::vector<std::string> row_of(const std::string& member, const std::string& ro
   std::string note = flag_at(replica, {"differs"}) ? "DIFFERS" : "";
   if (flag_at(replica, {"refilling"})) note += note.empty() ? "refilling" : ",refilling";
   if (replica.find("hint") != nullptr) note += note.empty() ? "hint" : ",hint";
+  if (find_at(replica, {"record", "intent"}) != nullptr)
+    note += note.empty() ? "intent" : ",intent";
   const bool has = replica.find("record") != nullptr;
   return {member,
           role,
@@ -88,8 +83,23 @@ std::vector<std::string> row_of(const std::string& member, const std::string& ro
 
 std::string expiry_text(const Report& sibling) {
   if (sibling.find("expiry") == nullptr) return "";
-  const std::string at = time_text(number_at(sibling, {"expiry"}));
+  const std::string at = time_at(sibling, "expiry");
   return flag_at(sibling, {"expired"}) ? ", expired at " + at : ", expires at " + at;
+}
+
+std::string intent_text(const Report& intent) {
+  std::string text = " intent " + shown_at(intent, {"attempt"}) +
+                     (flag_at(intent, {"committed"}) ? " committed" : " pending") + ", began at " +
+                     time_at(intent, "began") + ", primary " +
+                     printable(text_at(intent, {"primary"}));
+  const std::vector<Report>& others = elements_at(intent, {"others"});
+  if (!others.empty()) text += ", other keys";
+  for (const Report& key : others) text += " " + printable(key.as_text().value_or(""));
+  if (const Report* change = intent.find("change"))
+    text += flag_at(*change, {"tombstone"})
+                ? ", deletes the key"
+                : ", puts " + shown_at(*change, {"value_bytes"}) + " bytes";
+  return text;
 }
 
 void append_siblings(const std::string& intro, const Report& record, std::string* out) {
@@ -100,8 +110,9 @@ void append_siblings(const std::string& intro, const Report& record, std::string
                                  : " dot " + shown_at(sibling, {"dot"}));
     *out += flag_at(sibling, {"tombstone"}) ? " deleted"
                                             : " " + shown_at(sibling, {"value_bytes"}) + " bytes";
-    *out += " at " + time_text(number_at(sibling, {"timestamp"})) + expiry_text(sibling) + "\n";
+    *out += " at " + time_at(sibling, "timestamp") + expiry_text(sibling) + "\n";
   }
+  if (const Report* intent = record.find("intent")) *out += intro + intent_text(*intent) + "\n";
 }
 
 std::string numbers(const std::vector<Report>& members) {

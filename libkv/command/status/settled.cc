@@ -73,6 +73,23 @@ void owed_by_member(const MemberSurvey& member, std::vector<std::string>* missin
   }
 }
 
+/// The intents of running transactions come and go, so only those count that are older than the
+/// wait, or seem to be abandoned.
+void intents_of_member(const MemberSurvey& member, Duration waited,
+                       std::vector<std::string>* missing) {
+  if (!member.status) return;
+  const auto age_min =
+      static_cast<uint64_t>(microseconds_of(std::min(waited, limits::abandoned_intent_age)));
+  const auto is_old = [age_min](const Report& oldest) {
+    return number_at(oldest, {"age_us"}) >= age_min;
+  };
+  if (flag_at(*member.status, {"node", "searches_intents"}))
+    missing->push_back(member_text(member.member) +
+                       " is searching for the intents of unfinished transactions");
+  if (std::ranges::any_of(elements_at(*member.status, {"node", "oldest_intents"}), is_old))
+    missing->push_back(member_text(member.member) + " has intents of unfinished transactions");
+}
+
 using RootKey = std::pair<uint64_t, uint64_t>;  // placement, partition
 using RootsOfMember = std::map<RootKey, uint64_t>;
 
@@ -200,6 +217,7 @@ std::vector<std::string> missing_work(const ClusterSurvey& survey, Duration wait
   std::map<MemberNumber, RootsOfMember> roots;
   for (const MemberSurvey& member : survey.members) {
     owed_by_member(member, &missing);
+    intents_of_member(member, std::max(waited - survey.took, Duration::zero()), &missing);
     roots[member.member] = roots_of(member);
   }
   RootCounts counts;

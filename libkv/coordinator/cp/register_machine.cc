@@ -1,6 +1,7 @@
 #include "libkv/coordinator/cp/register_machine.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "libkv/base/assert.h"
@@ -30,6 +31,13 @@ enum class Fate { done, not_done, unknown };
 Fate fate_of(const RegisterRequest& request, const Record& held, Round round,
              const RegisterDraft& draft, std::span<const Ballot> ancestors) {
   if (KV_PLANTED(make_again)) return Fate::not_done;
+  if (request.verb() == ChangeVerb::commit) {
+    if (draft.intent().is_of(request.change->intent->attempt))
+      return draft.intent()->is_committed ? Fate::done : Fate::not_done;
+    if (!request.in_doubt) return Fate::not_done;
+  } else if (request.is_step()) {
+    return Fate::not_done;
+  }
   const PutId& put = request.change->put;
   if (has_had(held, round, put) || draft.has(put)) return Fate::done;
   const bool is_certain =
@@ -39,6 +47,36 @@ Fate fate_of(const RegisterRequest& request, const Record& held, Round round,
   const std::optional<bool> descends = descends_from(ancestors, request.made_in, request.made_over);
   if (!descends || KV_PLANTED(ignore_ancestry)) return Fate::unknown;
   return *descends ? Fate::done : Fate::not_done;
+}
+
+/// Returns true if a lock may wait for this intent. A transaction that holds other locks waits only
+/// for younger ones, so there is no deadlock ("wait-die":
+/// Rosenkrantz, Stearns and Lewis, 1978).
+bool may_wait_for(const Intent& held, const RegisterRequest& lock) {
+  const Intent& own = *lock.change->intent;
+  return lock.key.view() == own.primary || held.is_committed ||
+         std::tie(own.began, own.attempt.client) <= std::tie(held.began, held.attempt.client);
+}
+
+/// The answer *busy* makes the transaction give up its attempt.
+RegisterMachine::Outcome try_lock(RegisterMachine::Asked& asked, RegisterDraft* draft) {
+  RegisterRequest& request = asked.request;
+  const auto outcome = [draft](Answer answer) {
+    return RegisterMachine::Outcome{answer, draft->version(), draft->record()};
+  };
+  const SharedIntent& held = draft->intent();
+  if (held.is_of(request.change->intent->attempt)) return outcome(Answer::ok);
+  // Somebody may have seen the lock and aborted it, which leaves no trace.
+  if (request.in_doubt && !KV_PLANTED(txn_remake_locks_in_doubt)) return outcome(Answer::busy);
+  if (held) return {Answer::busy, {}, {}, may_wait_for(*held, request) ? held : SharedIntent()};
+  if (!draft->lock(*request.change, request.key.view())) return outcome(Answer::conflict);
+  request.in_doubt = asked.is_new_doubt = true;
+  return outcome(Answer::ok);
+}
+
+bool may_have_expired(const Record& record, WallTime latest) {
+  const bool has_change = record.intent && record.intent->change;
+  return has_expired(record, latest) || (has_change && record.intent->change->expiry);
 }
 
 }  // namespace
@@ -70,8 +108,9 @@ void RegisterMachine::add(Asked asked, const Moment& at, CoordinatorActions* act
 }
 
 bool RegisterMachine::has_writes() const {
-  return std::ranges::any_of(asked_,
-                             [](const Asked& each) { return each.request.change.has_value(); });
+  return std::ranges::any_of(asked_, [](const Asked& each) {
+    return each.request.verb() == ChangeVerb::put || each.request.verb() == ChangeVerb::commit;
+  });
 }
 
 bool RegisterMachine::serves_others() const {
@@ -81,9 +120,7 @@ bool RegisterMachine::serves_others() const {
 
 size_t RegisterMachine::bytes() const {
   size_t bytes = key_.key.size() + record_.value_bytes() + answers_.bytes();
-  for (const Asked& asked : asked_)
-    bytes +=
-        asked.request.key.size() + (asked.request.change ? asked.request.change->value.size() : 0);
+  for (const Asked& asked : asked_) bytes += asked.request.bytes();
   return bytes;
 }
 
@@ -145,6 +182,7 @@ void RegisterMachine::ask(msg::RegisterVerb verb, const Step& step) {
   if (verb == msg::RegisterVerb::accept) {
     question.record = record_;
     question.parent = parent_;
+    question.settles = settles_;
   } else {
     question.oldest_in_doubt = oldest_in_doubt_;
   }
@@ -219,7 +257,7 @@ void RegisterMachine::clear_new_doubts() {
 
 /// `is_sure`: enough slots hold this record, so that it can be told of.
 void RegisterMachine::decide(const Record& held, Round round, bool is_sure, const Step& step) {
-  if (step.at.disputed && has_expired(held, step.at.latest())) {
+  if (step.at.disputed && may_have_expired(held, step.at.latest())) {
     // Nobody can tell whether the value still exists.
     for (const Asked& asked : std::exchange(asked_, {}))
       fail(asked, Answer::unavailable, kTimeIsDisputed, step);
@@ -227,14 +265,15 @@ void RegisterMachine::decide(const Record& held, Round round, bool is_sure, cons
   }
   judged_at_ = step.at.best_guess();
   RegisterDraft draft(held, round, judged_at_, &random_);
-  bool was_in_doubt = false;
+  bool was_in_doubt = false, adds_value = false, has_steps = false;
   size_t taken = 0;
   std::vector<Asked> unknown, too_large;
   const bool has_room = this->has_room();
   for (auto asked = asked_.begin(); asked != asked_.end() && taken < settings_.changes_max;) {
     RegisterRequest& request = asked->request;
     ++taken;
-    if (!request.change) {
+    has_steps |= request.is_step();
+    if (request.only_reads()) {
       (asked++)->outcome = Outcome{};
       continue;
     }
@@ -258,24 +297,22 @@ void RegisterMachine::decide(const Record& held, Round round, bool is_sure, cons
       continue;
     }
     was_in_doubt = was_in_doubt || request.in_doubt;
-    const Version before = draft.version();
-    const bool is_met = draft.make(*request.change);
-    asked->outcome = Outcome{is_met ? Answer::ok : Answer::conflict, draft.version()};
-    const bool is_first = !request.in_doubt || KV_PLANTED(made_over_the_last);
-    const bool is_made = !(draft.version() == before);
-    if (is_made) request.made_in.push_back(ballot_);
-    if (is_made && is_first) {
-      request.in_doubt = asked->is_new_doubt = true;
-      request.made_over = version_of(held, round);
-    } else if (is_made && may_follow(request.made_over, held, round)) {
-      request.made_over = kNoVersion;
-    }
+    asked->outcome = make(*asked, held, round, &draft);
+    adds_value |= asked->outcome->answer == Answer::ok && !request.change->value.empty();
     ++asked;
   }
   for (const Asked& asked : unknown)
     fail(asked, Answer::unknown, "whether an earlier try has made the change cannot be told", step);
   for (const Asked& asked : too_large)
     fail(asked, Answer::unavailable, "the disks of most of the key's replicas are full", step);
+  // A read takes effect at the end of the round, or just before a lock that this round has made.
+  if (held.intent && draft.intent().is_of(held.intent->attempt)) {
+    for (Asked& asked : asked_)
+      if (asked.outcome && asked.request.only_reads() &&
+          asked.request.is_blocked_by(draft.intent()))
+        asked.outcome->blocker = draft.intent();
+  }
+  settles_ = (has_steps || held.intent) && !adds_value;
   round_ = round;
   parent_ = parent_ballot(held, round);
   record_ = draft.has_changed() ? draft.record() : held;
@@ -285,6 +322,31 @@ void RegisterMachine::decide(const Record& held, Round round, bool is_sure, cons
   record_.ballot = ballot_;
   ask(msg::RegisterVerb::accept, step);
   phase_ = Phase::accepting;
+}
+
+/// Makes a change that has not been made before, if it can be made.
+RegisterMachine::Outcome RegisterMachine::make(Asked& asked, const Record& held, Round round,
+                                               RegisterDraft* draft) {
+  RegisterRequest& request = asked.request;
+  if (request.verb() == ChangeVerb::lock) return try_lock(asked, draft);
+  if (request.is_blocked_by(draft->intent())) return {Answer::busy, {}, {}, draft->intent()};
+  const Version before = draft->version();
+  const bool is_met =
+      request.is_step() ? draft->resolve(*request.change) : draft->make(*request.change);
+  const Answer answer = is_met ? Answer::ok : Answer::conflict;
+  // These steps can be repeated safely, so they are never in doubt.
+  if (request.is_step() && request.verb() != ChangeVerb::commit)
+    return {answer, draft->version(), draft->record()};
+  const bool is_first = !request.in_doubt || KV_PLANTED(made_over_the_last);
+  const bool is_made = request.is_step() ? is_met : draft->version() != before;
+  if (is_made) request.made_in.push_back(ballot_);
+  if (is_made && is_first) {
+    request.in_doubt = asked.is_new_doubt = true;
+    request.made_over = version_of(held, round);
+  } else if (is_made && may_follow(request.made_over, held, round)) {
+    request.made_over = kNoVersion;
+  }
+  return {answer, draft->version()};
 }
 
 void RegisterMachine::agreed(const Step& step) {
@@ -299,9 +361,14 @@ void RegisterMachine::agreed(const Step& step) {
       later.push_back(std::move(asked));
       continue;
     }
+    if (asked.outcome->blocker) {
+      blocked_.push_back(std::move(asked));
+      continue;
+    }
+    const Record& record = asked.outcome->found ? *asked.outcome->found : record_;
     const Version version = asked.outcome->version.value_or(version_of(record_, round_));
     step.out.replies.emplace_back(asked.client, reply_to(asked.request, asked.outcome->answer,
-                                                         version, record_, judged_at_, facts));
+                                                         version, record, judged_at_, facts));
     step.out.arrivals.push_back(asked.request.arrived);
   }
   asked_ = std::move(later);

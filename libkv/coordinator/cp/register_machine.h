@@ -18,7 +18,7 @@
 //   that, the answer is *unknown*.
 //
 // Pure; deterministic from `seed`. Not thread-safe. After `finished`, no call but take_lead(),
-// take_left() and abandon().
+// take_left(), take_blocked() and abandon().
 #pragma once
 
 #include <memory>
@@ -57,7 +57,9 @@ class RegisterMachine {
   /// How a request is answered once its round is agreed.
   struct Outcome {
     Answer answer = Answer::ok;
-    std::optional<Version> version;  ///< None: of the record that is agreed.
+    std::optional<Version> version;    ///< None: of the record that is agreed.
+    std::optional<Record> found = {};  ///< The record right after a step of a transaction.
+    SharedIntent blocker = {};         ///< If set, the request gets no answer: see take_blocked().
   };
   struct Asked {
     uint64_t client = 0;  ///< Named with the reply.
@@ -87,6 +89,9 @@ class RegisterMachine {
   std::optional<RegisterLead> take_lead() { return std::move(lead_); }
   /// Requests that another is to serve: those that are left once it is finished, or all.
   std::vector<Asked> take_left() { return std::exchange(asked_, {}); }
+  /// Returns the requests that must wait for the intent in their outcome, which a majority holds.
+  /// Call it after each event.
+  std::vector<Asked> take_blocked() { return std::exchange(blocked_, {}); }
   /// True if another coordinator has handed any of them on.
   bool serves_others() const;
   /// True if a request that it has not answered yet is a write.
@@ -106,6 +111,7 @@ class RegisterMachine {
   void look(const Step& step);
   void wait_longer(const Step& step);
   void decide(const Record& held, Round round, bool is_sure, const Step& step);
+  Outcome make(Asked& asked, const Record& held, Round round, RegisterDraft* draft);
   void agreed(const Step& step);
   void send_copies(const Step& step) const;
   void try_again(const Step& step);
@@ -121,7 +127,9 @@ class RegisterMachine {
   const RegisterSettings settings_;
   const RegisterKey key_;
   std::vector<Asked> asked_;  ///< In the order in which they came.
-  bool has_joined_ = false;   ///< One of them, since the slots were asked what they hold.
+  std::vector<Asked> blocked_;
+  bool settles_ = false;     ///< As in msg::RegisterStep.
+  bool has_joined_ = false;  ///< One of them, since the slots were asked what they hold.
   std::unique_ptr<const Plan> plan_;
   RequestIds ids_;
   Random random_;

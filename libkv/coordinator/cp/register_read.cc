@@ -41,8 +41,16 @@ void RegisterRead::look(const Step& step) {
   const size_t majority = majority_of(plan_->list.slots);
   const msg::RegisterTold* held = answers_.held_by(request_.everywhere ? slots : majority);
   if (KV_PLANTED(read_any_majority) && answers_.agreed() >= majority) held = answers_.newest();
-  const bool expires = held != nullptr && has_expired(held->record, step.at.latest());
-  if (held != nullptr && (!expires || KV_PLANTED(read_expired))) {
+  const bool looks = request_.verb() == ChangeVerb::look;
+  if (looks && KV_PLANTED(txn_trust_the_newest_primary) && answers_.agreed() >= majority)
+    held = answers_.newest();
+  const bool expires = held != nullptr && !looks && has_expired(held->record, step.at.latest());
+  const bool ignores_intent =
+      expires && held->record.intent && KV_PLANTED(txn_expire_beneath_intents);
+  if (held != nullptr && request_.is_blocked_by(held->record.intent) && !ignores_intent) {
+    blocker_ = held->record.intent;
+    go_on_as_round(step);
+  } else if (held != nullptr && (!expires || ignores_intent || KV_PLANTED(read_expired))) {
     const RegisterFacts facts{plan_->epoch(), answers_.agreed(), majority};
     step.out.reply = reply_to(request_, Answer::ok, version_of(held->record, held->round),
                               held->record, step.at.wall, facts);

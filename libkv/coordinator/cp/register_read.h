@@ -2,7 +2,7 @@
 // record, whatever the others hold. Else, and where a value has expired, it goes on as a round
 // (register_machine.h).
 //
-// Pure. Not thread-safe. After `finished`, no call but request().
+// Pure. Not thread-safe. After `finished`, no call but request() and blocker().
 #pragma once
 
 #include <memory>
@@ -27,6 +27,8 @@ class RegisterRead {
   void abandon(Answer answer, const std::string& why, const Moment& at,
                CoordinatorActions* actions);
   const RegisterRequest& request() const { return request_; }
+  /// The intent that has kept it from answering, if any.
+  const SharedIntent& blocker() const { return blocker_; }
 
  private:
   void look(const Step& step);
@@ -37,6 +39,7 @@ class RegisterRead {
   const std::unique_ptr<const Plan> plan_;
   RequestIds ids_;
   SlotAnswers answers_;
+  SharedIntent blocker_;
   Instant due_{};  ///< Patience over.
 };
 

@@ -7,8 +7,6 @@
 
 namespace kv {
 
-namespace {
-
 /// A client turns to another coordinator after a third of its time (client_request.h): by then it
 /// is to have heard why there is no answer.
 Duration time_for_get(Duration time_left) {
@@ -20,8 +18,6 @@ Duration time_for_get(Duration time_left) {
 Duration time_for_put(Duration time_left) {
   return time_left - std::min(std::max<Duration>(time_left / 10, 20ms), time_left / 2);
 }
-
-}  // namespace
 
 RegisterRequest::RegisterRequest(msg::ClientGet get, Instant now)
     : id(get.id),
@@ -53,8 +49,27 @@ RegisterRequest::RegisterRequest(msg::ClientPut put, Instant now)
   if (!put.made_over.empty()) made_over = put.made_over[0];
 }
 
-std::variant<msg::ClientPut, msg::ClientGet> message_of(const RegisterRequest& request,
-                                                        msg::RequestId id, Instant now) {
+RegisterRequest::RegisterRequest(msg::TxnStep step, Instant now)
+    : RegisterRequest(std::move(step.put), now) {
+  id = step.id;
+  keyspace_id = step.keyspace;
+  change->verb = step.verb;
+  change->intent = std::move(step.intent);
+  change->expected = std::move(step.expected);
+  change->returns_value = step.returns_value;
+}
+
+// The value of a committed primary is up to date, so only a lock needs its intent gone. kv-repair's
+// gets, which go everywhere, settle it.
+bool RegisterRequest::is_blocked_by(const SharedIntent& intent) const {
+  if (verb() == ChangeVerb::lock || everywhere) return static_cast<bool>(intent);
+  if (verb() == ChangeVerb::read)
+    return intent.is_pending() && !KV_PLANTED(txn_read_beneath_intents);
+  return verb() == ChangeVerb::put && intent.is_pending();
+}
+
+std::variant<msg::ClientPut, msg::ClientGet, msg::TxnStep> message_of(
+    const RegisterRequest& request, msg::RequestId id, Instant now) {
   const auto fill = [&](auto message) {
     message.id = id;
     message.time_left = std::max(Duration::zero(), request.deadline - now);
@@ -82,23 +97,31 @@ std::variant<msg::ClientPut, msg::ClientGet> message_of(const RegisterRequest& r
   if (request.made_over) put.made_over.push_back(*request.made_over);
   put.made_in = request.made_in;
   put.has_all_rounds = request.has_all_rounds;
-  return put;
+  if (!request.is_step()) return put;
+  return msg::TxnStep{id,
+                      request.keyspace_id,
+                      change.verb,
+                      change.intent,
+                      change.expected,
+                      change.returns_value,
+                      std::move(put)};
 }
-
-namespace {
 
 const char* unmet_text(ConditionKind condition) {
   if (condition == ConditionKind::absent) return "the condition is not met: the key exists";
   if (condition == ConditionKind::present)
     return "the condition is not met: the key does not exist";
+  if (condition == ConditionKind::value)
+    return "the condition is not met: the key is missing, or has another value";
   return "the condition is not met: the key has changed since its context was read";
 }
-
-}  // namespace
 
 ClientReply reply_to(const RegisterRequest& request, Answer answer, const Version& version,
                      const Record& record, WallTime now, const RegisterFacts& facts) {
   if (request.change) {
+    if (request.verb() == ChangeVerb::read &&
+        !is_met(*request.change, record.is_dead(now) ? nullptr : record.siblings.data(), version))
+      answer = Answer::conflict;
     msg::PutDone done;
     done.id = request.id;
     done.answer = answer;
@@ -108,6 +131,16 @@ ClientReply reply_to(const RegisterRequest& request, Answer answer, const Versio
     done.needed = static_cast<uint8_t>(facts.needed);
     done.context = context_of(version);
     done.from_rounds = true;
+    if (!request.is_step()) return done;
+    Record& found = done.records.emplace_back().record;
+    found.kind = RecordKind::linearizable;
+    found.context = done.context;
+    // A locked value does not expire.
+    if (request.change->returns_value &&
+        !record.is_dead(request.verb() == ChangeVerb::lock ? WallTime() : now))
+      found.siblings = record.siblings;
+    if (request.verb() == ChangeVerb::look || request.verb() == ChangeVerb::drop)
+      found.intent = record.intent;
     return done;
   }
   msg::GetDone done;
@@ -138,6 +171,7 @@ ClientReply refusal_of(const RegisterRequest& request, Answer answer, const std:
   if (!request.change) return fill(msg::GetDone());
   msg::PutDone done;
   done.from_rounds = true;
+  if (request.is_step()) done.records.emplace_back();
   done.made_in = request.made_in;
   if (request.made_over && !request.made_in.empty()) done.made_over.push_back(*request.made_over);
   return fill(std::move(done));

@@ -12,15 +12,25 @@
 
 namespace kv {
 
-/// A get, a put or a delete.
+/// A get, a put, a delete, or a step of a transaction.
 struct RegisterRequest {
+  RegisterRequest() = default;
   RegisterRequest(msg::ClientGet get, Instant now);
   RegisterRequest(msg::ClientPut put, Instant now);
+  RegisterRequest(msg::TxnStep step, Instant now);
+
+  ChangeVerb verb() const { return change ? change->verb : ChangeVerb::read; }
+  bool is_step() const { return change && change->verb != ChangeVerb::put; }
+  bool only_reads() const { return !change || change->only_reads(); }
+  /// Returns true if the request cannot be served until this intent is settled.
+  bool is_blocked_by(const SharedIntent& intent) const;
+  size_t bytes() const { return key.size() + (change ? change->value.size() : 0); }
 
   msg::RequestId id = 0;
   Instant arrived{};
   Instant deadline{};
   std::string keyspace;
+  KeyspaceId keyspace_id = 0;  ///< If set, it must not run in a later keyspace of that name.
   SharedBytes key;
   std::optional<RegisterChange> change;  ///< None: a get.
   bool everywhere = false;  ///< A get that has all slots that can be reached hold the record.
@@ -37,8 +47,15 @@ struct RegisterRequest {
 };
 
 /// For the coordinator that all hand theirs to (coordinator/register_handover.h).
-std::variant<msg::ClientPut, msg::ClientGet> message_of(const RegisterRequest& request,
-                                                        msg::RequestId id, Instant now);
+std::variant<msg::ClientPut, msg::ClientGet, msg::TxnStep> message_of(
+    const RegisterRequest& request, msg::RequestId id, Instant now);
+
+/// Return how much of a client's time the coordinator may use for a read, and for a write.
+Duration time_for_get(Duration time_left);
+Duration time_for_put(Duration time_left);
+
+/// Returns the detail of the answer *conflict*.
+const char* unmet_text(ConditionKind condition);
 
 /// Replies tell this beside the answer.
 struct RegisterFacts {
@@ -47,7 +64,7 @@ struct RegisterFacts {
   size_t needed = 0;
 };
 
-/// `record`: what is held, for a get.
+/// `record`: what is held, for a get or a step.
 ClientReply reply_to(const RegisterRequest& request, Answer answer, const Version& version,
                      const Record& record, WallTime now, const RegisterFacts& facts);
 ClientReply refusal_of(const RegisterRequest& request, Answer answer, const std::string& why,

@@ -64,7 +64,8 @@ bool GetGroup::agrees(const Entry& get, size_t reader, const msg::ReadDone& done
                       WallTime now) const {
   // Only a round may tell that a value has expired.
   const bool has_ended = has_expired(done.record, now) && !KV_PLANTED(read_expired);
-  if (is_linearizable_ && (!done.is_of_register || has_ended)) return false;
+  if (is_linearizable_ && (!done.is_of_register || has_ended || done.record.intent.is_pending()))
+    return false;
   const bool is_whole = done.answer == Answer::ok && done.record_bytes == 0 &&
                         (!done.refilling || KV_PLANTED(group_counts_refilling)) &&
                         done.has_record == (reader == 0) &&

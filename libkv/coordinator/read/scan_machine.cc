@@ -441,6 +441,11 @@ void ScanMachine::take_key(const SharedBytes& key, const Step& step) {
   frontier_ = std::string(key.view());
   ++looked_at_;
   const auto visible = visible_siblings(merged, step.at.wall);
+  if (merged.intent && !KV_PLANTED(txn_scan_beneath_intents)) {
+    if (visible.empty()) merged.siblings.clear();
+    bytes_ += key.size() + merged.value_bytes();
+    return records_.push_back({key, std::move(merged), 0});
+  }
   if (visible.empty()) return;
   bytes_ += key.size();
   records_.push_back({key, {}, 0});

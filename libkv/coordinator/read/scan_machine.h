@@ -19,6 +19,8 @@
 //   count as refilling. If that does not suffice, the member is left out like one that failed.
 // - A page is bounded in records, bytes and in keys looked at (deleted keys are looked at, not
 //   shown), so it may be short, or empty, and still have more to come.
+// - A record with an intent stays in the page as it is. Such a page must go through a PageSettler
+//   (coordinator/cp/page_settler.h) before a client sees it.
 // - A strict scan sees every put that strict quorums acknowledged before it began (R + W > N). It
 //   repairs nothing, so two scans may differ on a put that was not acknowledged.
 //

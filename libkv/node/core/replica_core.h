@@ -3,11 +3,13 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 
 #include "libkv/base/environment.h"
 #include "libkv/base/limits.h"
+#include "libkv/base/planted.h"
 #include "libkv/base/random.h"
 #include "libkv/node/core/client_load.h"
 #include "libkv/node/core/incarnation.h"
@@ -91,13 +93,23 @@ struct ReplicaCore {
   void note_dropped(KeyspaceId keyspace, BytesView key, const Record& before, const Record& after);
 
   /// Tells watchers of a write. A round that only accepts a linearizable value again is no change;
-  /// otherwise a watcher's own gets would wake it.
+  /// otherwise a watcher's own gets would wake it. A new intent counts, because it may be committed
+  /// without another write here.
   void note_written(KeyspaceId keyspace, BytesView key, const Record& before, const Record& after) {
     if (changes.run() == 0) return;
-    if (after.kind != RecordKind::linearizable || version_of(before, 0) != version_of(after, 0))
+    const bool is_locked = after.intent && after.intent->change &&
+                           !before.intent.is_of(after.intent->attempt) &&
+                           !KV_PLANTED(txn_intent_wakes_nobody);
+    if (after.kind != RecordKind::linearizable || is_locked ||
+        version_of(before, 0) != version_of(after, 0))
       changes.add(keyspace, key);
   }
 
+  /// Keeps `intents` up to date with a write of own data.
+  void note_intent(const std::string& engine_key, const Record& before, const Record& after) {
+    if (after.intent && !before.intent.is_of(after.intent->attempt)) intents[engine_key] = now();
+    if (before.intent && !after.intent) intents.erase(engine_key);
+  }
   /// Drops ranges of own data and leaves, one after the other. Errors: the engine's.
   Status drop(const std::vector<KeyRange>& ranges);
   /// Drops the own data of a partition, its leaves first: without their data they would be
@@ -138,6 +150,8 @@ struct ReplicaCore {
   std::unique_ptr<Promises> promises;  ///< Set when the replica opens.
   ReplicaCounters counters;
   ClientLoad clients;
+  /// The engine keys of own records that may have an intent, and since when (intent_search.h).
+  std::map<std::string, Instant> intents;
   /// Switch it off when data is lost, so that watchers list their keys again.
   ChangeRing changes{settings.change_ring_keys, limits::change_ring_bytes};
   bool time_is_disputed = false;   ///< See protocol/cluster_time.h.

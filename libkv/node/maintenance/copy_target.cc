@@ -43,6 +43,7 @@ struct CopyTarget::Table {
   msg::CopyWrite request;  ///< The last one, with the lowest round of all.
   std::set<KeyspaceId> keyspaces;
   std::vector<Added> added;
+  std::vector<std::string> keys_with_intents;
   bool has_long_clock = false;
   Status status;
 };
@@ -74,6 +75,7 @@ Status CopyTarget::Table::append(const ClusterMap& map, const ReplicaCore& core)
     encode_stored_record(stored, encoded);
     KV_ASSIGN(const bool is_added, ingest->add(key, encoded.written()));
     if (!is_added) continue;
+    if (stored.record.intent) keys_with_intents.push_back(key);
     added.push_back(
         {token, hash, core.partitions.dead.death_of(stored.record).value_or(WallTime())});
     has_long_clock |= kv::has_long_clock(stored.record, core.settings.clock_pairs_max);
@@ -190,6 +192,8 @@ void CopyTarget::count_records(const Table& table) {
   const PartitionKey& partition = table.request.partition;
   Leaves& leaves = core_.store.leaves;
   core_.counters.records_ingested += table.added.size();
+  for (const std::string& key : table.keys_with_intents)
+    core_.intents.try_emplace(key, core_.now());
   if (table.ingest->met_drop()) return leaves.rebuild(partition);
   const auto& written = leaves.written_during_ingest(partition);
   const unsigned bits = core_.partitions.map->partition_bits;

@@ -8,6 +8,7 @@
 #include "libkv/codec/record_codec.h"
 #include "libkv/model/clock_trim.h"
 #include "libkv/model/register.h"
+#include "libkv/node/maintenance/intent_search.h"
 #include "libkv/node/maintenance/key_listing.h"
 #include "libkv/protocol/messages/answer_to.h"
 #include "libkv/ring/map_change.h"
@@ -30,6 +31,7 @@ bool is_unchanged_since(const Record& record, WallTime then) {
 /// The record was dead at `then`, and has not changed since. A linearizable value that has expired
 /// is replaced by a tombstone first, in a round.
 bool is_long_dead(const Record& record, WallTime then) {
+  if (record.intent && !KV_PLANTED(txn_purge_intents)) return false;
   if (KV_PLANTED(list_the_half_dead) && std::ranges::any_of(record.siblings, &Sibling::tombstone))
     return is_unchanged_since(record, then);
   return !has_expired_unagreed(record, then) && record.is_dead(then) &&
@@ -143,6 +145,7 @@ void Purges::on(Asker asker, const msg::PurgeStatus& request, Instant) {
         told.dead.push_back({partition, std::max<uint64_t>(dead, 1)});
     }
   }
+  told.old_intents = keys_with_old_intents(core_);
   // Once a purge is closed, the rounds of all copies must be on the disks.
   core_.store.durable.when_all_durable(
       [this, asker, told = std::move(told)](const Status& durable) {

@@ -21,7 +21,12 @@ WallTime death_of(const Sibling& sibling) {
 
 /// None: it lives, or it is not counted.
 std::optional<WallTime> DeadTally::death_of(const Record& record) const {
-  if (record.siblings.empty()) return std::nullopt;
+  if (record.siblings.empty()) {
+    // A round on a missing key, such as a transaction's lock, leaves a record with only a ballot.
+    const WallTime made = wall_time_of(static_cast<int64_t>(record.ballot.time));
+    if (record.ballot.is_none() || made < began_) return std::nullopt;
+    return std::chrono::ceil<std::chrono::seconds>(made);
+  }
   WallTime last{};
   for (const Sibling& sibling : record.siblings) {
     if (!sibling.tombstone && !sibling.expiry) return std::nullopt;

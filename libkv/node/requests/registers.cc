@@ -22,7 +22,11 @@ Answer Registers::admit(const msg::RegisterStep& request, Instant deadline,
   if (!placed.standing.holds_own()) return Answer::not_replica;
   if (core_.partitions.is_silent(placed.partition) && !KV_PLANTED(speak_with_losses))
     return Answer::refilling;
-  if (core_.store.disk_is_full && request.record.value_bytes() > 0) return Answer::no_space;
+  // The coordinator may not know of an intent that only this replica has.
+  if (core_.store.disk_is_full && request.record.value_bytes() > 0 && !request.settles &&
+      !core_.intents.contains(
+          record_key(Space::own, placed.partition, request.keyspace, request.key.view())))
+    return Answer::no_space;
   if (core_.store.durable.failed()) return Answer::io;
   if (core_.store.durable.waiting() >= limits::requests_in_flight_max) return Answer::busy;
   *partition = placed.partition;
@@ -110,9 +114,10 @@ void Registers::accept(const AskedPointer& asked, const Record& held) {
   if (!is_sound) return refuse(*asked, Answer::invalid);
   StoredRecord stored;
   stored.record = request.record;
+  const std::string key =
+      record_key(Space::own, asked->partition, request.keyspace, request.key.view());
   WriteBatch batch;
-  batch.put(record_key(Space::own, asked->partition, request.keyspace, request.key.view()),
-            encode_stored_record(stored));
+  batch.put(key, encode_stored_record(stored));
   const std::optional<Hash128> before =
       held.is_empty() ? std::nullopt : std::optional(digest_of(held));
   const Leaves::Change leaf = core_.store.leaves.plan(
@@ -121,6 +126,7 @@ void Registers::accept(const AskedPointer& asked, const Record& held) {
   const auto applied = core_.store.apply(batch);
   if (!applied) return refuse(*asked, answer_of(applied.error()));
   core_.partitions.dead.changed(asked->partition, held, stored.record);
+  core_.note_intent(key, held, stored.record);
   core_.store.leaves.changed(leaf);
   core_.note_written(request.keyspace, request.key.view(), held, stored.record);
   tell(asked, {});

@@ -424,6 +424,7 @@ Result<Writes::Written> Writes::write(const Place& place, const Held& before,
   KV_ASSIGN(const Sequence sequence, core_.store.apply(batch));
   note_dropped(place, before, after);
   core_.partitions.dead.changed(place.partition, before.hint.stored.record, after.stored.record);
+  core_.note_intent(place.engine_key, before.hint.stored.record, after.stored.record);
   if (has_long_clock(after.stored.record, core_.settings.clock_pairs_max))
     core_.partitions.dead.note_long_clock(place.partition, core_.environment.clock.wall());
   core_.store.leaves.changed(leaf);

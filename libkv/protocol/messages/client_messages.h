@@ -117,8 +117,54 @@ struct PutDone {
   /// The answer comes from the rounds of a linearizable key. *ok* is then final, whichever try it
   /// answers. With *unknown*, this try has made the change in no round but those of `made_in`.
   bool from_rounds = false;
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k)
-  static constexpr size_t kLaterFields = 3;
+  /// For a ClientTxn that is *ok*: its keys in order, each with its version as the context, and
+  /// with its value if that was asked for and exists. For *conflict*: the key whose condition
+  /// failed.
+  std::vector<KeyRecord> records = {};
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l)
+  static constexpr size_t kLaterFields = 4;
+};
+
+/// What a transaction does with a key. On the wire: never change.
+enum class TxnAction : uint8_t { read = 0, check = 1, put = 2, remove = 3 };
+
+struct TxnKey {
+  SharedBytes key = {};
+  TxnAction action = TxnAction::read;  ///< Only `read` returns the value.
+  SharedBytes value = {};
+  Duration ttl{};         ///< Zero: the keyspace's.
+  WallTime expires_at{};  ///< In place of `ttl`. 1970: not set.
+  ConditionKind condition = ConditionKind::none;
+  Version version{};          ///< For ConditionKind::version.
+  SharedBytes expected = {};  ///< For ConditionKind::value.
+  KV_FIELDS(a, b, c, d, e, f, g, h)
+};
+
+/// Checks all conditions, and reads and changes all keys, at one moment. Answered by PutDone. It
+/// must not be sent again while its outcome is unknown, or it may take effect twice.
+struct ClientTxn {
+  RequestId id = 0;
+  Duration time_left{};
+  std::string keyspace;
+  PutId put;  ///< Becomes the version of every key that is changed.
+  std::vector<TxnKey> keys;
+  bool takes_word = false;  ///< The client knows the message Underway.
+  Duration until{};         ///< As in ClientPut.
+  uint64_t clock = 0;       ///< As in ClientPut.
+  KV_FIELDS(a, b, c, d, e, f, g, h)
+};
+
+/// A step of a transaction that one coordinator hands to another, because its key is contended.
+/// Answered by PutDone. The fields are those of RegisterChange.
+struct TxnStep {
+  RequestId id = 0;
+  KeyspaceId keyspace = 0;
+  ChangeVerb verb = ChangeVerb::read;
+  SharedIntent intent;
+  SharedBytes expected;
+  bool returns_value = false;
+  ClientPut put;
+  KV_FIELDS(a, b, c, d, e, f, g)
 };
 
 /// Answered by GetDone.

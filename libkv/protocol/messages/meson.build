@@ -1,3 +1,4 @@
 room_sources += files(
   'answer.cc',
+  'transaction_request.cc',
 )

@@ -266,8 +266,10 @@ struct RegisterStep {
   kv::Ballot parent;
   /// For prepare: asks for the ancestors of the held record, down to this ballot.
   kv::Ballot oldest_in_doubt;
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j)
-  static constexpr size_t kLaterFields = 2;
+  /// For accept: it is about an intent, and adds no value. A full disk does not refuse it.
+  bool settles = false;
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k)
+  static constexpr size_t kLaterFields = 3;
 };
 
 struct RegisterTold {

@@ -380,7 +380,9 @@ struct PurgeStatusTold {
   /// A purge has begun there, by the node's map. A kv-gossip of the first release leaves the rounds
   /// out of the maps that it passes on.
   std::vector<PartitionKey> begun;
-  KV_FIELDS(a, b, c, d, e, f)
+  std::vector<KeyName> old_intents = {};  ///< Keys that a get should settle.
+  KV_FIELDS(a, b, c, d, e, f, g)
+  static constexpr size_t kLaterFields = 1;
 };
 
 /// The keys of a partition whose records are dead, and their digests; with trim_digest() those that

@@ -122,6 +122,8 @@ void Purger::on_status(const msg::PurgeStatusTold& told, Instant now, RepairActi
   const auto asked = asked_.find(told.id);
   if (asked == asked_.end()) return;
   if (told.answer == Answer::ok) words_[asked->second.member] = told;
+  actions->to_agree.insert(actions->to_agree.end(), told.old_intents.begin(),
+                           told.old_intents.end());
   asked_.erase(asked);
   if (!asked_.empty()) return;
   if (phase_ == Phase::looking) return choose(now, actions);

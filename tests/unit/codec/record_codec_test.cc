@@ -138,10 +138,26 @@ TEST(RecordCodec, FieldsOfANewerVersionArePassedOver) {
 
 TEST(RecordCodec, AGreaterFormatNumberIsNamed) {
   std::string bytes = encode_record(sample_record());
-  bytes[1] = 2;
+  bytes[1] = 3;
   const auto decoded = decode_record(SharedBytes(bytes));
   ASSERT_FALSE(decoded.has_value());
   EXPECT_EQ(decoded.error().kind, ErrorKind::format);
+}
+
+TEST(RecordCodec, OnlyARecordWithAnIntentHasFormatTwo) {
+  Record record = sample_record();
+  record.kind = RecordKind::linearizable;
+  std::string bytes = encode_record(record);
+  EXPECT_EQ(std::exchange(bytes[1], 2), 1);
+  EXPECT_FALSE(decode_record(SharedBytes(bytes)).has_value());
+
+  record.intent =
+      SharedIntent({{1, 2}, "a", {"b", "c"}, true, record.siblings[0], WallTime(5s), 1s});
+  bytes = encode_record(record);
+  EXPECT_EQ(bytes[1], 2);
+  EXPECT_EQ(decode_record(SharedBytes(bytes)).value(), record);
+  for (size_t size = 0; size < bytes.size(); ++size)
+    EXPECT_FALSE(decode_record(SharedBytes(bytes.substr(0, size))).has_value());
 }
 
 TEST(RecordCodec, UnsortedSiblingsAreRefused) {

@@ -132,6 +132,103 @@ class RegisterMachineTest : public ::testing::Test {
   RegisterAncestry ancestry_;
 };
 
+class IntentRoundsTest : public RegisterMachineTest {
+ protected:
+  /// Returns a step of the transaction with this number. Higher numbers are younger.
+  static RegisterRequest step(ChangeVerb verb, uint64_t number, const std::string& primary = "a") {
+    Intent intent;
+    intent.attempt = {number, 1};
+    intent.primary = primary;
+    if (primary == "k") intent.others = {"z"};
+    RegisterRequest request = put(number);
+    request.change->verb = verb;
+    request.change->intent = SharedIntent(intent);
+    return request;
+  }
+  void finish() {
+    for (int i = 0; i < 4 && !actions_.finished; ++i) answer(i % 2 == 0 ? 2 : 3);
+    ASSERT_TRUE(actions_.finished);
+  }
+  /// Runs a request with members 2 and 3. Returns nothing if it must wait for an intent.
+  std::optional<Answer> run(RegisterRequest request) {
+    at_.wall += 1s;
+    answers_.clear();
+    begin(std::move(request));
+    finish();
+    return machine_->take_blocked().empty() ? std::optional(answers_.at(1)) : std::nullopt;
+  }
+  /// Returns true if members 1 and 2 can answer the request in one round trip.
+  bool is_read_at_once(RegisterRequest request) {
+    RegisterRead read(std::move(request), ring_.plan(routing_, at_.now), 1u << 16);
+    read.start(at_, &next());
+    note_steps();
+    for (const MemberNumber member : msg::Members{1, 2}) {
+      msg::RegisterTold told;
+      told.id = asked_[member].id;
+      told.record = held_[member];
+      read.on_answer(told, at_, &next());
+    }
+    return actions_.reply.has_value();
+  }
+};
+
+TEST_F(IntentRoundsTest, ALockIsNoVersionAndMakesOthersWait) {
+  run(put(1));
+  EXPECT_EQ(run(step(ChangeVerb::lock, 5)), Answer::ok);
+  EXPECT_EQ(version_of(held_[2], 0), (Version{9, 1}));
+  EXPECT_EQ(run(get(2)), std::nullopt);
+  EXPECT_EQ(run(put(2)), std::nullopt);
+  EXPECT_EQ(run(step(ChangeVerb::lock, 4)), std::nullopt) << "an older transaction waits";
+  EXPECT_EQ(run(step(ChangeVerb::lock, 6)), Answer::busy) << "a younger one gives up";
+  EXPECT_EQ(run(step(ChangeVerb::lock, 6, "k")), std::nullopt) << "unless it holds nothing";
+  EXPECT_EQ(run(step(ChangeVerb::apply, 6)), Answer::conflict);
+  EXPECT_EQ(run(step(ChangeVerb::apply, 5)), Answer::ok);
+  EXPECT_EQ(held_[2].siblings.at(0).value.view(), "v5");
+  EXPECT_FALSE(held_[2].intent);
+}
+
+TEST_F(IntentRoundsTest, ACommittedPrimaryServesGetsAndPutsAndCannotBeAborted) {
+  run(step(ChangeVerb::lock, 5, "k"));
+  EXPECT_EQ(run(step(ChangeVerb::clear, 5)), Answer::conflict);
+  EXPECT_EQ(run(step(ChangeVerb::commit, 5)), Answer::ok);
+  EXPECT_EQ(run(step(ChangeVerb::drop, 5)), Answer::conflict);
+  EXPECT_EQ(run(get(1)), Answer::ok);
+  EXPECT_EQ(run(put(2)), Answer::ok);
+  EXPECT_EQ(run(step(ChangeVerb::commit, 5)), Answer::ok);
+  EXPECT_EQ(held_[2].siblings.at(0).value.view(), "v2") << "a repeated commit changes nothing";
+  EXPECT_EQ(run(step(ChangeVerb::lock, 6)), std::nullopt);
+}
+
+TEST_F(IntentRoundsTest, ALockInDoubtIsNeverMadeAgain) {
+  begin(step(ChangeVerb::lock, 5, "k"));
+  for (const MemberNumber member : msg::Members{1, 2, 1}) answer(member);
+  const auto message = message_of(machine_->take_left().at(0).request, 1, at_.now);
+  EXPECT_EQ(run({std::get<msg::TxnStep>(message), at_.now}), Answer::busy);
+  EXPECT_FALSE(held_[2].intent);
+}
+
+TEST_F(IntentRoundsTest, ACommitThatOneReplicaHoldsIsNotTrusted) {
+  run(step(ChangeVerb::lock, 5, "k"));
+  held_[1] = held_[2];
+  EXPECT_TRUE(is_read_at_once(step(ChangeVerb::look, 5)));
+  begin(step(ChangeVerb::commit, 5), machine_->take_lead());
+  answer(1);
+  EXPECT_FALSE(is_read_at_once(step(ChangeVerb::look, 5)));
+}
+
+TEST_F(IntentRoundsTest, AValueExpiresOnlyWhenItsIntentIsGone) {
+  RegisterRequest brief = put(1);
+  brief.change->ttl = 1500ms;
+  run(brief);
+  run(step(ChangeVerb::lock, 5));
+  EXPECT_EQ(run(get(2)), std::nullopt);
+  EXPECT_FALSE(held_[2].siblings.at(0).tombstone);
+  held_[1] = held_[2];
+  EXPECT_FALSE(is_read_at_once(get(2)));
+  run(step(ChangeVerb::drop, 5));
+  EXPECT_TRUE(held_[2].siblings.at(0).tombstone);
+}
+
 TEST_F(RegisterMachineTest, APutIsPreparedAndAcceptedByAMajority) {
   begin(put(1));
   EXPECT_EQ(verb(), msg::RegisterVerb::prepare);

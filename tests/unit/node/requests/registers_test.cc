@@ -50,6 +50,95 @@ class RegistersTest : public ReplicaTest {
   }
 };
 
+class IntentsTest : public RegistersTest {
+ protected:
+  void SetUp() override { open(1, map_with_transactions()); }
+  static MapPointer map_with_transactions() {
+    ClusterMap map = make_map();
+    map.keyspaces.back().transactions = TransactionMode::on;
+    return share(map);
+  }
+  /// Returns an accept of the tombstone of time 20, with an intent.
+  msg::RegisterStep lock(uint64_t time) {
+    Intent intent;
+    intent.attempt = {3, 1};
+    intent.primary = "a";
+    intent.change = foreign(2, 1, "new").siblings[0];
+    msg::RegisterStep step = step_of(msg::RegisterVerb::accept, time);
+    step.record = record_at(20, true);
+    step.record.ballot = step.ballot;
+    step.record.intent = SharedIntent(intent);
+    return step;
+  }
+  template <typename Request>
+  typename Request::Told answer_of(const Request& request) {
+    replica->on({1}, request);
+    run();
+    engine->sync_now();
+    run();
+    return answers.last<typename Request::Told>();
+  }
+  size_t old_intents() {
+    return answer_of(msg::PurgeStatus{1, replica->epoch()}).old_intents.size();
+  }
+};
+
+TEST_F(IntentsTest, AnOldIntentIsReportedUntilItIsGone) {
+  ask(lock(21));
+  EXPECT_EQ(read().record, lock(21).record);
+  EXPECT_EQ(old_intents(), 0u);
+  pass(3s);
+  EXPECT_EQ(old_intents(), 1u);
+  accept(22);
+  EXPECT_EQ(old_intents(), 0u);
+}
+
+TEST_F(IntentsTest, AnIntentIsFoundAfterACrash) {
+  ask(lock(21));
+  crash_and_open(map_with_transactions());
+  pass(3s);
+  EXPECT_EQ(old_intents(), 1u);
+}
+
+TEST_F(IntentsTest, ATombstoneUnderAnIntentIsNotPurged) {
+  const msg::DeadKeys list{1, replica->epoch(), place("k"), 10};
+  accept(20, true);
+  EXPECT_EQ(answer_of(list).keys.size(), 1u);
+  ask(lock(21));
+  EXPECT_EQ(answer_of(list).keys.size(), 0u);
+}
+
+TEST_F(IntentsTest, WhatALockLeavesOfAMissingKeyCountsAsDead) {
+  msg::RegisterStep step = lock(21);
+  step.record.siblings.clear();
+  step.record.intent = {};
+  ask(step);
+  EXPECT_EQ(replica->dead_records()[kPlacement], 1u);
+}
+
+TEST_F(IntentsTest, ANewIntentWakesWatchersOnce) {
+  accept(20, true);
+  msg::ChangesPolled last;
+  const auto changes = [&] {
+    last = answer_of(msg::PollChanges{1, 1, {}, kCpKeyspace, {}, "", "", last.run, last.position});
+    return last.keys.size();
+  };
+  changes();
+  ask(lock(21));
+  EXPECT_EQ(changes(), 1u);
+  ask(lock(22));
+  EXPECT_EQ(changes(), 0u);
+}
+
+TEST_F(IntentsTest, AFullDiskRefusesANewValueButNotSettling) {
+  replica->note_full_disk(true);
+  msg::RegisterStep step = lock(21);
+  EXPECT_EQ(ask(step).answer, Answer::no_space);
+  step.settles = true;
+  EXPECT_EQ(ask(step).answer, Answer::ok);
+  EXPECT_EQ(ask(lock(22)).answer, Answer::ok) << "it replaces an intent";
+}
+
 TEST_F(RegistersTest, WhatIsBelowAPromiseIsRefused) {
   open();
   EXPECT_EQ(prepare(20).answer, Answer::ok);

@@ -1,0 +1,93 @@
+#include "libkv/coordinator/cp/intent_settler.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "libkv/base/planted.h"
+
+namespace kv {
+
+namespace {
+
+constexpr Duration kSettleStepTime = 5s;
+constexpr Duration kPrimaryPollMax = 50ms;
+constexpr Duration kSettleRetryPause = 50ms;
+constexpr unsigned kSettleFailuresMax = 4;
+
+}  // namespace
+
+IntentSettler::IntentSettler(SharedIntent intent, Driver driver)
+    : intent_(std::move(intent)),
+      driver_(driver),
+      others_(intent_->others.begin(), intent_->others.end()) {}
+
+void IntentSettler::add_key(BytesView key) {
+  if (key != intent_->primary) others_.emplace(key);
+}
+
+void IntentSettler::start(const Moment& at, StepActions* actions) {
+  patient_until_ = at.now + intent_->patience;
+  if (driver_ != Driver::ended) {
+    // A live driver usually ends within a moment, and a second settler would outbid its rounds.
+    actions->wake_at = driver_ == Driver::here ? patient_until_ : at.now + poll_interval_;
+  } else if (intent_->is_committed && others_.empty()) {
+    actions->finished = true;  // The commit has removed the only intent.
+  } else {
+    enter(intent_->is_committed ? Phase::applying : Phase::aborting, at, actions);
+  }
+}
+
+void IntentSettler::on_tick(const Moment& at, StepActions* actions) {
+  enter(phase_, at, actions);
+}
+
+void IntentSettler::enter(Phase phase, const Moment& at, StepActions* actions) {
+  constexpr ChangeVerb kVerbs[] = {ChangeVerb::look, ChangeVerb::drop, ChangeVerb::drop,
+                                   ChangeVerb::apply, ChangeVerb::clear};
+  phase_ = phase;
+  const RegisterChange step = step_of(kVerbs[static_cast<size_t>(phase)], attempt());
+  const Instant deadline = at.now + kSettleStepTime;
+  if (phase == Phase::dropping || phase == Phase::applying) {
+    for (const std::string& key : others_) actions->add(key, step, deadline);
+  } else {
+    actions->add(intent_->primary, step, deadline);
+  }
+  if (phase == Phase::applying && KV_PLANTED(txn_clear_the_primary_early))
+    actions->add(intent_->primary, step_of(ChangeVerb::clear, attempt()), deadline);
+  actions->finished = actions->steps.empty();
+}
+
+void IntentSettler::on_answers(StepAnswers answers, const Moment& at, StepActions* actions) {
+  if (phase_ != Phase::looking)
+    removed_ +=
+        static_cast<unsigned>(std::ranges::count(answers, Answer::ok, &msg::PutDone::answer));
+  if (const auto failed = std::ranges::find_if_not(answers, is_decided); failed != answers.end()) {
+    if (++failures_ == kSettleFailuresMax) return abandon(failed->answer, failed->detail, actions);
+    actions->wake_at = at.now + kSettleRetryPause * failures_;
+  } else if (phase_ == Phase::looking || phase_ == Phase::aborting) {
+    on_primary(found_by(answers[0]).intent, at, actions);
+  } else if (phase_ == Phase::applying) {
+    enter(Phase::clearing, at, actions);
+  } else {
+    actions->finished = true;
+  }
+}
+
+void IntentSettler::on_primary(const SharedIntent& found, const Moment& at, StepActions* actions) {
+  if (!found.is_of(attempt())) return enter(Phase::dropping, at, actions);
+  others_.insert(found->others.begin(), found->others.end());
+  if (found->is_committed) return enter(Phase::applying, at, actions);
+  if (at.now >= patient_until_) {
+    const bool skips_abort = intent_->others.empty() && KV_PLANTED(txn_drop_without_abort);
+    return enter(skips_abort ? Phase::dropping : Phase::aborting, at, actions);
+  }
+  poll_interval_ = std::min(2 * poll_interval_, kPrimaryPollMax);
+  actions->wake_at = std::min(at.now + poll_interval_, patient_until_);
+}
+
+void IntentSettler::abandon(Answer /*answer*/, const std::string& why, StepActions* actions) {
+  failure_ = why;
+  actions->finished = true;
+}
+
+}  // namespace kv

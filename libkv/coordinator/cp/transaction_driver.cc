@@ -1,0 +1,287 @@
+#include "libkv/coordinator/cp/transaction_driver.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "libkv/base/planted.h"
+#include "libkv/coordinator/plan/coordinator_plan.h"
+#include "libkv/protocol/messages/transaction_request.h"
+
+namespace kv {
+
+namespace {
+
+constexpr unsigned kPassesWithoutLocks = 3;
+constexpr unsigned kCommitsInDoubtMax = 12;
+constexpr Duration kAttemptPauseMax = 100ms;
+/// The driver's time ends a little after that of its steps, so that it can pass on their reasons.
+constexpr Duration kStepMargin = 5ms;
+
+}  // namespace
+
+TransactionDriver::TransactionDriver(msg::ClientTxn request, uint64_t seed, Duration patience)
+    : request_(std::move(request)),
+      writes_(writes(request_)),
+      random_(seed),
+      found_(request_.keys.size()) {
+  const auto primary = std::ranges::min_element(request_.keys, {}, [](const msg::TxnKey& each) {
+    return std::pair(!writes(each), each.key.view());
+  });
+  primary_ = static_cast<size_t>(primary - request_.keys.begin());
+  intent_.attempt = {seed, 0};
+  intent_.primary = key(primary_);
+  intent_.patience = patience + patience_for(transaction_bytes(request_));
+}
+
+void TransactionDriver::start(const Moment& at, StepActions* actions) {
+  const Duration time =
+      writes_ ? time_for_put(request_.time_left) : time_for_get(request_.time_left);
+  commit_deadline_ = deadline_of(time, at.now);
+  // A commit that begins at the last moment would end as unknown.
+  lock_deadline_ = commit_deadline_ - (commit_deadline_ - at.now) / 8;
+  intent_.began = at.best_guess();
+  // Values with the same ttl expire together, however late each is applied.
+  for (msg::TxnKey& each : request_.keys)
+    if (each.expires_at == WallTime() && each.ttl > Duration::zero())
+      each.expires_at = at.wall + std::chrono::ceil<std::chrono::microseconds>(each.ttl);
+  actions->wake_at = commit_deadline_ + kStepMargin;
+  writes_ ? begin_attempt(actions) : read_all(actions);
+}
+
+void TransactionDriver::extend(Instant end) {
+  if (end <= commit_deadline_) return;
+  lock_deadline_ += end - commit_deadline_;
+  commit_deadline_ = end;
+}
+
+RegisterChange TransactionDriver::change_at(size_t index, ChangeVerb verb) const {
+  const msg::TxnKey& asked = request_.keys[index];
+  RegisterChange change;
+  change.verb = verb;
+  if (writes(asked)) change.put = request_.put;
+  change.tombstone = asked.action == msg::TxnAction::remove;
+  if (asked.action == msg::TxnAction::put) change.value = asked.value;
+  change.expires_at = asked.expires_at;
+  if (verb == ChangeVerb::commit) return change;
+  change.condition = asked.condition;
+  change.version = asked.version;
+  change.expected = asked.expected;
+  change.returns_value = asked.action == msg::TxnAction::read;
+  return change;
+}
+
+void TransactionDriver::on_answers(StepAnswers answers, const Moment& at, StepActions* actions) {
+  actions->wake_at = commit_deadline_ + kStepMargin;
+  switch (phase_) {
+    case Phase::reading:
+      return on_reads(answers, actions);
+    case Phase::locking_primary:
+    case Phase::locking_others:
+      return on_locks(answers, at, actions);
+    case Phase::committing:
+      return on_commit(answers[0], at, actions);
+    case Phase::verifying:
+      if (!is_decided(answers[0])) return abandon(Answer::unavailable, answers[0].detail, actions);
+      if (found_by(answers[0]).intent.is_of(intent_.attempt) || KV_PLANTED(txn_trust_aborted_reads))
+        return succeed(actions);
+      return on_aborted(at, actions);
+    case Phase::yielding:
+    case Phase::pausing:
+      return pause(at, actions);
+  }
+}
+
+void TransactionDriver::on_tick(const Moment& at, StepActions* actions) {
+  actions->wake_at = commit_deadline_ + kStepMargin;
+  if (at.now >= commit_deadline_) return abandon(Answer::unavailable, obstacle_, actions);
+  if (phase_ != Phase::pausing) return;
+  if (commits_in_doubt_ > 0) return commit(actions);
+  at.now < lock_deadline_ ? begin_attempt(actions)
+                          : abandon(Answer::unavailable, obstacle_, actions);
+}
+
+// Reading without locks.
+
+void TransactionDriver::read_all(StepActions* actions) {
+  phase_ = Phase::reading;
+  for (size_t i = 0; i < found_.size(); ++i)
+    actions->add(key(i), change_at(i, ChangeVerb::read), commit_deadline_);
+}
+
+void TransactionDriver::on_reads(const StepAnswers& answers, StepActions* actions) {
+  bool is_same = passes_++ > 0;
+  for (size_t i = 0; i < answers.size(); ++i) {
+    if (answers[i].answer == Answer::conflict) return refuse(i, actions);
+    is_same = is_same && found_by(answers[i]).context == found_[i].context;
+    found_[i] = found_by(answers[i]);
+  }
+  if (refuses_size(actions)) return;
+  if (const auto failed = std::ranges::find_if_not(answers, is_decided); failed != answers.end())
+    return abandon(Answer::unavailable, failed->detail, actions);
+  if (is_same || answers.size() == 1 || KV_PLANTED(txn_read_once)) return succeed(actions);
+  passes_ < kPassesWithoutLocks ? read_all(actions) : begin_attempt(actions);
+}
+
+// Locking.
+
+std::vector<size_t> TransactionDriver::other_keys() const {
+  std::vector<size_t> indices;
+  for (size_t i = 0; i < request_.keys.size(); ++i)
+    if (i != primary_) indices.push_back(i);
+  return indices;
+}
+
+void TransactionDriver::begin_attempt(StepActions* actions) {
+  if (intent_.attempt.number == 0 || !KV_PLANTED(txn_send_locks_again)) ++intent_.attempt.number;
+  std::vector<size_t> others = other_keys();
+  Intent at_primary = intent_;
+  for (const size_t i : others) at_primary.others.emplace_back(key(i));
+  held_ = SharedIntent(std::move(at_primary));
+  if (!others.empty() && !KV_PLANTED(txn_lock_all_at_once)) {
+    phase_ = Phase::locking_primary;
+    return lock({primary_}, actions);
+  }
+  phase_ = Phase::locking_others;
+  others.push_back(primary_);
+  lock(std::move(others), actions);
+}
+
+void TransactionDriver::lock(std::vector<size_t> indices, StepActions* actions) {
+  locking_ = std::move(indices);
+  const SharedIntent at_others(intent_);
+  for (const size_t i : locking_) {
+    const bool skips_intent =
+        i != primary_ && writes(request_.keys[i]) && KV_PLANTED(txn_write_without_intents);
+    RegisterChange change = change_at(i, skips_intent ? ChangeVerb::put : ChangeVerb::lock);
+    change.intent = i == primary_ ? held_ : at_others;
+    actions->add(key(i), std::move(change), lock_deadline_);
+  }
+}
+
+void TransactionDriver::on_locks(const StepAnswers& answers, const Moment& at,
+                                 StepActions* actions) {
+  std::optional<size_t> failed;
+  for (size_t i = 0; i < answers.size(); ++i) {
+    if (answers[i].answer == Answer::conflict) {
+      if (locking_ == std::vector{primary_}) held_ = {};
+      return refuse(locking_[i], actions);
+    }
+    if (answers[i].answer != Answer::ok) failed = i;
+    found_[locking_[i]] = found_by(answers[i]);
+  }
+  if (refuses_size(actions)) return;
+  if (failed) {
+    const msg::PutDone& answer = answers[*failed];
+    if (answer.answer != Answer::busy) return abandon(Answer::unavailable, answer.detail, actions);
+    ++conflicts_;
+    obstacle_ = "other transactions kept its keys locked";
+    actions->release = std::exchange(held_, {});
+    // This read returns when the intent that was in the way is settled.
+    phase_ = Phase::yielding;
+    actions->add(key(locking_[*failed]), step_of(ChangeVerb::read), lock_deadline_);
+    return;
+  }
+  if (at.now >= lock_deadline_) return abandon(Answer::unavailable, obstacle_, actions);
+  if (phase_ == Phase::locking_primary) {
+    phase_ = Phase::locking_others;
+    return lock(other_keys(), actions);
+  }
+  if (writes_) return commit(actions);
+  phase_ = Phase::verifying;
+  actions->add(key(primary_), step_of(ChangeVerb::look), commit_deadline_);
+}
+
+void TransactionDriver::pause(const Moment& at, StepActions* actions) {
+  phase_ = Phase::pausing;
+  const auto jitter = static_cast<int64_t>(random_.below(static_cast<uint64_t>(pause_.count())));
+  actions->wake_at = std::min(at.now + pause_ / 2 + Duration(jitter), commit_deadline_);
+  pause_ = std::min(2 * pause_, kAttemptPauseMax);
+}
+
+// Committing.
+
+void TransactionDriver::commit(StepActions* actions) {
+  phase_ = Phase::committing;
+  RegisterChange change = change_at(primary_, ChangeVerb::commit);
+  change.intent = SharedIntent(intent_);
+  RegisterRequest& step = actions->add(key(primary_), std::move(change), commit_deadline_);
+  if (commits_in_doubt_ == 0) return;
+  // The lock has pinned the version that an earlier commit would have replaced.
+  step.in_doubt = true;
+  step.has_all_rounds = false;
+  step.made_over = version_in(found_[primary_].context);
+}
+
+void TransactionDriver::on_commit(const msg::PutDone& answer, const Moment& at,
+                                  StepActions* actions) {
+  phase_ = Phase::pausing;
+  if (answer.answer == Answer::ok) {
+    Intent committed = *held_;
+    committed.is_committed = true;
+    held_ = SharedIntent(std::move(committed));
+    return succeed(actions);
+  }
+  if (answer.answer == Answer::conflict) return on_aborted(at, actions);
+  obstacle_ = answer.detail;
+  const bool is_in_doubt = commits_in_doubt_ > 0 || !is_refusal(answer.answer);
+  if (is_in_doubt && ++commits_in_doubt_ < kCommitsInDoubtMax) return pause(at, actions);
+  abandon(Answer::unavailable, obstacle_, actions);
+}
+
+void TransactionDriver::on_aborted(const Moment& at, StepActions* actions) {
+  ++conflicts_;
+  commits_in_doubt_ = 0;
+  obstacle_ = "it held its locks for so long that other requests aborted it";
+  intent_.patience = std::min(2 * intent_.patience, limits::patience_max);
+  actions->release = std::exchange(held_, {});
+  pause(at, actions);
+}
+
+// Replying.
+
+/// Ends the transaction, and returns true, if its reply would be too large.
+bool TransactionDriver::refuses_size(StepActions* actions) {
+  size_t bytes = 0;
+  for (const Record& record : found_) bytes += record.value_bytes();
+  if (bytes <= limits::transaction_bytes_max) return false;
+  abandon(Answer::invalid,
+          "the values to be read are over the limit of " +
+              std::to_string(limits::transaction_bytes_max) +
+              " bytes for a transaction: read fewer keys",
+          actions);
+  return true;
+}
+
+void TransactionDriver::succeed(StepActions* actions) {
+  msg::PutDone reply;
+  for (size_t i = 0; i < found_.size(); ++i) {
+    if (writes(request_.keys[i])) found_[i].context = context_of(request_.put);
+    reply.records.push_back({request_.keys[i].key, std::move(found_[i])});
+  }
+  finish(std::move(reply), actions);
+}
+
+void TransactionDriver::refuse(size_t index, StepActions* actions) {
+  msg::PutDone reply;
+  reply.answer = Answer::conflict;
+  reply.detail = unmet_text(request_.keys[index].condition);
+  reply.records.push_back({request_.keys[index].key, {}});
+  finish(std::move(reply), actions);
+}
+
+void TransactionDriver::abandon(Answer answer, const std::string& why, StepActions* actions) {
+  msg::PutDone reply;
+  reply.answer = phase_ == Phase::committing || commits_in_doubt_ > 0 ? Answer::unknown : answer;
+  reply.detail = why;
+  finish(std::move(reply), actions);
+}
+
+void TransactionDriver::finish(msg::PutDone reply, StepActions* actions) {
+  reply.id = request_.id;
+  actions->reply = std::move(reply);
+  actions->release = std::exchange(held_, {});
+  actions->wake_at.reset();
+  actions->finished = true;
+}
+
+}  // namespace kv

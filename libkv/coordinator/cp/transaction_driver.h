@@ -1,0 +1,93 @@
+// Drives one transaction over keys of a cp keyspace. It needs no leader, log or clock: each step is
+// a round of one key's register, and the outcome is decided at the *primary*, the smallest key that
+// is written. The idea is that of Percolator (Peng and Dabek, 2010), without timestamps.
+//
+//   lock the primary ─▶ lock the others ─▶ commit at the primary ─▶ reply ─▶ intent_settler.h
+//          ▲                   │ a lock failed        │ aborted
+//          └── a new attempt ◀─┴──────────────────────┘
+//
+// - The primary is locked first. So whoever finds an intent whose primary has none knows that the
+//   attempt is over.
+// - Keys that are only read or compared are locked, too.
+// - A lock is sent once. If it has no answer, the attempt is given up, and the next has a new id.
+// - The commit succeeds only if the primary's intent is still pending. Anybody who has waited for
+//   the intent's patience may abort it. The next attempt then asks for twice the patience.
+//
+// A transaction that changes nothing takes no locks at first: it reads all keys until two passes
+// find the same versions. If writers keep that from happening, it locks the keys, and then checks
+// that the primary is still locked.
+//
+// Pure; deterministic from `seed`. Not thread-safe. After `finished`, no call.
+#pragma once
+
+#include "libkv/base/random.h"
+#include "libkv/coordinator/cp/key_steps.h"
+
+namespace kv {
+
+class TransactionDriver {
+ public:
+  /// The ids of its attempts are {seed, 1}, {seed, 2} and so on, so `seed` must never repeat.
+  /// REQUIRES: check_transaction() accepts the request.
+  TransactionDriver(msg::ClientTxn request, uint64_t seed, Duration patience);
+
+  void start(const Moment& at, StepActions* actions);
+  void on_answers(StepAnswers answers, const Moment& at, StepActions* actions);
+  void on_tick(const Moment& at, StepActions* actions);
+  /// A step waits for a slow link until `end`, and the client has been told to wait.
+  void extend(Instant end);
+  /// Replies with `answer`, or with *unknown* if the transaction may have committed.
+  void abandon(Answer answer, const std::string& why, StepActions* actions);
+
+  const msg::ClientTxn& request() const { return request_; }
+  /// Returns true if it is running this attempt, and will release it.
+  bool runs(const PutId& attempt) const { return held_.is_of(attempt); }
+  /// Returns how many attempts were given up because of other requests.
+  unsigned conflicts() const { return conflicts_; }
+
+ private:
+  enum class Phase : uint8_t {
+    reading,
+    locking_primary,
+    locking_others,
+    committing,
+    verifying,
+    yielding,
+    pausing
+  };
+
+  BytesView key(size_t index) const { return request_.keys[index].key.view(); }
+  RegisterChange change_at(size_t index, ChangeVerb verb) const;
+
+  void read_all(StepActions* actions);
+  void on_reads(const StepAnswers& answers, StepActions* actions);
+  void begin_attempt(StepActions* actions);
+  void lock(std::vector<size_t> indices, StepActions* actions);
+  std::vector<size_t> other_keys() const;
+  void on_locks(const StepAnswers& answers, const Moment& at, StepActions* actions);
+  void commit(StepActions* actions);
+  void on_commit(const msg::PutDone& answer, const Moment& at, StepActions* actions);
+  void on_aborted(const Moment& at, StepActions* actions);
+  void pause(const Moment& at, StepActions* actions);
+
+  bool refuses_size(StepActions* actions);
+  void succeed(StepActions* actions);
+  void refuse(size_t index, StepActions* actions);
+  void finish(msg::PutDone reply, StepActions* actions);
+
+  msg::ClientTxn request_;
+  const bool writes_;
+  Random random_;
+  size_t primary_ = 0;  ///< Its index in the request.
+  Intent intent_;       ///< Of the latest attempt, as the other keys get it.
+  SharedIntent held_;   ///< The primary's intent, while the attempt may hold locks.
+  Phase phase_ = Phase::pausing;
+  std::vector<size_t> locking_;  ///< The indices of the keys in the present batch of locks.
+  std::vector<Record> found_;    ///< By index: what the last read or lock has found.
+  Instant lock_deadline_{}, commit_deadline_{};
+  Duration pause_ = 500us;
+  unsigned passes_ = 0, conflicts_ = 0, commits_in_doubt_ = 0;
+  std::string obstacle_ = "the replicas did not answer in time";
+};
+
+}  // namespace kv
