@@ -119,10 +119,11 @@ class History {
   struct Figures {
     uint64_t puts = 0, acknowledged = 0, unknown = 0, unavailable = 0, checked = 0;
     uint64_t gets_checked = 0, scans_checked = 0;
-    uint64_t made_again = 0;  ///< Sloppy puts.
-    uint64_t purged = 0;      ///< Records, at each slot.
-    uint64_t copied = 0;      ///< Records that were sent in table copies.
-    uint64_t overlaps = 0;    ///< Drops in a partition that another leader has listed meanwhile.
+    uint64_t made_again = 0;    ///< Sloppy puts.
+    uint64_t purged = 0;        ///< Records, at each slot.
+    uint64_t transactions = 0;  ///< Of several keys, that have succeeded.
+    uint64_t copied = 0;        ///< Records that were sent in table copies.
+    uint64_t overlaps = 0;      ///< Drops in a partition that another leader has listed meanwhile.
   };
   const Figures& figures() const { return figures_; }
   const std::vector<std::string>& violations() const { return violations_; }
@@ -130,6 +131,7 @@ class History {
   void violation(std::string what) { violations_.push_back(std::move(what)); }
   /// A violation unless only falsehood is.
   void stale(std::string what) { say(std::move(what)); }
+  void note_transaction() { ++figures_.transactions; }
   void note_copied() { ++figures_.copied; }
   void note_overlap() { ++figures_.overlaps; }
   void checked_scan() { ++figures_.scans_checked; }

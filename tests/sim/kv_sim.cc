@@ -116,6 +116,7 @@ void add(const kv::SimRunResult& result, Totals* totals) {
   totals->seconds += kv::seconds_of(result.simulated);
   totals->figures.puts += result.figures.puts;
   totals->figures.made_again += result.figures.made_again;
+  totals->figures.transactions += result.figures.transactions;
   totals->figures.copied += result.figures.copied;
   totals->figures.purged += result.figures.purged;
   totals->figures.overlaps += result.figures.overlaps;
@@ -170,13 +171,14 @@ void run_one(uint64_t seed, const Options& options, Totals* totals) {
 void print(const Totals& totals) {
   std::printf(
       "seeds=%llu hours=%.2f puts=%llu made_again=%llu purged=%llu copied=%llu "
-      "acknowledged_checked=%llu "
+      "transactions=%llu acknowledged_checked=%llu "
       "strict_gets_checked=%llu scans_checked=%llu unknown=%llu unavailable=%llu",
       static_cast<unsigned long long>(totals.seeds), totals.seconds / 3600,
       static_cast<unsigned long long>(totals.figures.puts),
       static_cast<unsigned long long>(totals.figures.made_again),
       static_cast<unsigned long long>(totals.figures.purged),
       static_cast<unsigned long long>(totals.figures.copied),
+      static_cast<unsigned long long>(totals.figures.transactions),
       static_cast<unsigned long long>(totals.figures.checked),
       static_cast<unsigned long long>(totals.figures.gets_checked),
       static_cast<unsigned long long>(totals.figures.scans_checked),

@@ -1,6 +1,7 @@
 #include "tests/sim/linear_history.h"
 
 #include <algorithm>
+#include <array>
 #include <set>
 #include <utility>
 
@@ -10,23 +11,27 @@ namespace {
 
 constexpr size_t kOrdersMax = 100'000;
 
-using Held = std::optional<Version>;  // Nothing: the key is absent.
+using Held = std::array<std::optional<Version>, kSerialKeysMax>;  // Nothing: the key is absent.
 
 /// Returns true if the operation can have had its result here, and sets `*held` to what follows.
-bool happens(const LinearOperation& operation, Held* held) {
-  if (operation.is_get) return operation.seen == *held;
-  const bool is_met =
-      operation.condition == ConditionKind::none ||
-      (operation.condition == ConditionKind::absent && !*held) ||
-      (operation.condition == ConditionKind::present && *held) ||
-      (operation.condition == ConditionKind::version && *held == operation.expected);
+bool happens(const SerialOperation& operation, Held* held) {
+  const bool is_met = std::ranges::all_of(operation.accesses, [held](const KeyAccess& access) {
+    const std::optional<Version>& version = held->at(access.key);
+    if (access.condition == ConditionKind::none) return true;
+    if (access.condition == ConditionKind::absent) return !version;
+    return access.condition == ConditionKind::present ? version.has_value()
+                                                      : version == access.expected;
+  });
   if (operation.result == LinearOperation::Result::refused) return !is_met;
   if (!is_met) return false;
-  *held = operation.is_delete ? Held() : Held(operation.put);
+  for (const KeyAccess& access : operation.accesses) {
+    if (access.reads && access.seen != held->at(access.key)) return false;
+    if (access.writes) held->at(access.key) = access.written;
+  }
   return true;
 }
 
-bool is_unknown(const LinearOperation& operation) {
+bool is_unknown(const SerialOperation& operation) {
   return operation.result == LinearOperation::Result::unknown;
 }
 
@@ -35,31 +40,31 @@ constexpr Version kUnseen = {~uint64_t{0}, ~uint64_t{0}};
 
 /// The same question with less that can be in doubt: an unknown put that a get has shown has
 /// happened by the end of that get.
-std::vector<LinearOperation> simplified(std::vector<LinearOperation> operations) {
+std::vector<SerialOperation> simplified(std::vector<SerialOperation> operations) {
   std::map<Version, Instant> shown_by;
   std::set<Version> named;
-  for (const LinearOperation& operation : operations) {
-    if (operation.condition == ConditionKind::version) named.insert(operation.expected);
-    if (operation.result != LinearOperation::Result::done || !operation.seen) continue;
-    named.insert(*operation.seen);
-    const auto place = shown_by.emplace(*operation.seen, operation.ended).first;
-    place->second = std::min(place->second, operation.ended);
-  }
-  for (LinearOperation& operation : operations) {
-    if (operation.is_get) continue;
-    const auto shown = shown_by.find(operation.put);
-    if (is_unknown(operation) && shown != shown_by.end()) {
-      operation.result = LinearOperation::Result::done;
-      operation.ended = shown->second;
+  for (SerialOperation& operation : operations) {
+    for (KeyAccess& access : operation.accesses) {
+      named.insert(access.expected);
+      access.reads = access.reads && operation.result == LinearOperation::Result::done;
+      if (!access.reads || !access.seen) continue;
+      named.insert(*access.seen);
+      const auto place = shown_by.emplace(*access.seen, operation.ended).first;
+      place->second = std::min(place->second, operation.ended);
     }
-    if (!named.contains(operation.put)) operation.put = kUnseen;
+  }
+  for (SerialOperation& operation : operations) {
+    for (KeyAccess& access : operation.accesses) {
+      if (!access.written) continue;
+      const auto shown = shown_by.find(*access.written);
+      if (is_unknown(operation) && shown != shown_by.end()) {
+        operation.result = LinearOperation::Result::done;
+        operation.ended = shown->second;
+      }
+      if (!named.contains(*access.written)) access.written = kUnseen;
+    }
   }
   return operations;
-}
-
-bool are_alike(const LinearOperation& one, const LinearOperation& other) {
-  return one.is_delete == other.is_delete && one.put == other.put &&
-         one.condition == other.condition && one.expected == other.expected;
 }
 
 using Places = std::vector<size_t>;  // Of operations; sorted.
@@ -107,14 +112,15 @@ class Orders {
 
 class Search {
  public:
-  explicit Search(const std::vector<LinearOperation>& operations)
+  explicit Search(const std::vector<SerialOperation>& operations)
       : operations_(simplified(operations)) {}
 
   /// Between its beginning and its end.
   void begin(size_t which) {
     if (is_unknown(operations_[which])) {
       const auto twin = std::find_if(open_.rbegin(), open_.rend(), [&](size_t other) {
-        return is_unknown(operations_[other]) && are_alike(operations_[other], operations_[which]);
+        return is_unknown(operations_[other]) &&
+               operations_[other].accesses == operations_[which].accesses;
       });
       if (twin != open_.rend()) twins_[which] = *twin;
     }
@@ -141,49 +147,76 @@ class Search {
     return true;
   }
   bool fits() const { return !orders_.empty(); }
-  const std::vector<LinearOperation>& operations() const { return operations_; }
+  const std::vector<SerialOperation>& operations() const { return operations_; }
 
  private:
-  void go_on(Order order, size_t with) {
-    const LinearOperation& operation = operations_[with];
+  void go_on(const Order& before, size_t with) {
+    const SerialOperation& operation = operations_[with];
+    Held held = before.held;
+    if (!happens(operation, &held)) return;
+    Order order{held, before.happened, before.unknown};
     Places& places = is_unknown(operation) ? order.unknown : order.happened;
     if (has(places, with)) return;
     // Of those that are alike, the first comes first.
     const auto twin = twins_.find(with);
     if (twin != twins_.end() && !has(order.unknown, twin->second)) return;
-    if (!happens(operation, &order.held)) return;
+
     places.insert(std::lower_bound(places.begin(), places.end(), with), with);
     orders_.push_back(std::move(order));
   }
 
-  const std::vector<LinearOperation> operations_;
+  const std::vector<SerialOperation> operations_;
   std::vector<size_t> open_;
   std::map<size_t, size_t> twins_;  ///< Of an unknown operation: the last one before it like it.
   std::vector<Order> orders_ = {Order{}};
 };
 
-std::string shown(const LinearOperation& operation) {
-  const auto name = [](const Held& version) {
+std::string shown(const SerialOperation& operation) {
+  const auto name = [](const std::optional<Version>& version) {
     return version ? std::to_string(version->client % 1000) + "/" + std::to_string(version->number)
                    : "nothing";
   };
-  if (operation.is_get) return "a get that shows " + name(operation.seen);
-  const bool refused = operation.result == LinearOperation::Result::refused;
-  return std::string(operation.is_delete ? "the delete " : "the put ") + name(operation.put) +
-         (refused ? ", whose condition was not met" : "");
+  std::string text;
+  for (const KeyAccess& access : operation.accesses) {
+    if (!text.empty()) text += " with ";
+    text += access.written  ? "the put " + name(access.written)
+            : access.writes ? "a delete"
+            : access.reads  ? "a get that shows " + name(access.seen)
+                            : "a check";
+    if (operation.accesses.size() > 1 || access.key != 0)
+      text += " of key " + std::to_string(access.key);
+  }
+  return text + (operation.result == LinearOperation::Result::refused
+                     ? ", whose condition was not met"
+                     : "");
 }
 
 }  // namespace
 
 std::string not_linearizable(const std::vector<LinearOperation>& operations, bool* judged) {
+  std::vector<SerialOperation> serial;
+  for (const LinearOperation& each : operations) {
+    if (each.is_get && each.result != LinearOperation::Result::done) continue;
+    KeyAccess access{.condition = each.condition,
+                     .expected = each.expected,
+                     .reads = each.is_get,
+                     .seen = each.seen,
+                     .writes = !each.is_get};
+    if (!each.is_get && !each.is_delete) access.written = each.put;
+    serial.push_back({each.begun, each.ended, {access}, each.result});
+  }
+  return not_serializable(serial, judged);
+}
+
+std::string not_serializable(const std::vector<SerialOperation>& operations, bool* judged) {
   Search search(operations);
   // (when, is an end, which): beginnings first, so that what touches counts as overlapping.
   std::vector<std::tuple<Instant, bool, size_t>> events;
   for (size_t i = 0; i < operations.size(); ++i) {
-    const LinearOperation& operation = search.operations()[i];
+    const SerialOperation& operation = search.operations()[i];
     const bool says_nothing =
         operation.result == LinearOperation::Result::nothing ||
-        (operation.is_get && operation.result != LinearOperation::Result::done);
+        (is_unknown(operation) && std::ranges::none_of(operation.accesses, &KeyAccess::writes));
     if (says_nothing) continue;
     events.emplace_back(operation.begun, false, i);
     if (!is_unknown(operation)) events.emplace_back(operation.ended, true, i);

@@ -30,6 +30,32 @@ struct LinearOperation {
   Result result = Result::unknown;
 };
 
+/// The most keys that the transactions of one history can have.
+inline constexpr size_t kSerialKeysMax = 5;
+
+/// What a transaction does with one key.
+struct KeyAccess {
+  size_t key = 0;
+  ConditionKind condition = ConditionKind::none;  ///< A value stands for the version that wrote it.
+  Version expected = {};
+  bool reads = false;
+  std::optional<Version> seen = {};
+  bool writes = false;
+  std::optional<Version> written = {};  ///< Nothing for a delete.
+  friend bool operator==(const KeyAccess&, const KeyAccess&) = default;
+};
+
+/// An operation on several keys at one moment. It is refused if any condition fails.
+struct SerialOperation {
+  Instant begun{};
+  Instant ended = Instant::max();
+  std::vector<KeyAccess> accesses = {};
+  LinearOperation::Result result = LinearOperation::Result::unknown;
+};
+
+/// As not_linearizable(), for strict serializability.
+std::string not_serializable(const std::vector<SerialOperation>& operations, bool* judged);
+
 /// A phrase that says what fits no order; empty: all is well, unless `*judged` is false: then there
 /// were too many orders to look at.
 std::string not_linearizable(const std::vector<LinearOperation>& operations, bool* judged);

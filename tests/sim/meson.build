@@ -39,6 +39,8 @@ kv_sim = executable('kv_sim', files(
     'sim_run.cc',
     'sim_watcher.cc',
     'sim_world.cc',
+    'transaction_faults.cc',
+    'transaction_workload.cc',
     'wait_judge.cc',
   ), dependencies: [kv_sim_world_dep, kv_memory_engine_dep, libkv_dep])
 # Each row has a name, the first seed, the number of seeds in the default tier and in the stage `sweeps`, the
@@ -56,7 +58,8 @@ foreach row : [
     ['trials', 3, 2, 2, 5], ['fills', 1, 3, 3, 20], ['verdicts', 2, 3, 3, 20], ['restores', 1, 3, 3, 30],
     ['raises', 1, 3, 3, 30], ['clocks', 1, 3, 3, 30], ['slow_links', 1, 3, 3, 30], ['damage', 1, 8, 8, 8],
     ['addresses', 1, 8, 8, 8], ['group_repair', 1, 8, 8, 8], ['mishaps', 1, 25, 300, 10],
-    ['dark', 1, 8, 60, 8]]
+    ['dark', 1, 8, 60, 8], ['transactions', 1, 10, 200, 10], ['intents', 1, 10, 200, 10],
+    ['watched_intents', 1, 3, 30, 8]]
   runs += [row + [['--world', row[0]]]]
 endforeach
 # The other worlds move partitions by themselves.

@@ -87,6 +87,8 @@ void SimClient::on(msg::Underway&& underway) {
 }
 
 void SimClient::begin_something(Instant now) {
+  if (options_.transactions != nullptr)
+    return begin(options_.transactions->begin_any(now, &place_.emplace()), now);
   const auto& keyspaces = cluster_.keyspaces();
   size_t chosen = random_.below(keyspaces.size());
   const auto is_favoured = [this](const SimKeyspace& k) { return k.name == options_.keyspace; };
@@ -189,6 +191,8 @@ void SimClient::begin_register(const SimKeyspace& keyspace, unsigned number, Ins
 }
 
 void SimClient::get_register(const SimKeyspace& keyspace, Instant now) {
+  if (options_.transactions != nullptr)
+    return begin(options_.transactions->begin_get(key_, now, &place_.emplace()), now);
   msg::ClientGet get;
   get.keyspace = keyspace.name;
   get.key = SharedBytes::copy_of(key_);
@@ -263,7 +267,11 @@ void SimClient::begin_scan(const SimKeyspace& keyspace, Instant now) {
 }
 
 void SimClient::begin(ClientMessage message, Instant now) {
-  std::visit([](auto& m) { m.time_left = kTimeLeft; }, message);
+  std::visit(
+      [](auto& m) {
+        if (m.time_left == Duration::zero()) m.time_left = kTimeLeft;
+      },
+      message);
   message_ = message;
   ClientRequest::Setting setting;
   setting.endpoints = endpoints_;
@@ -304,7 +312,9 @@ void SimClient::over(const ClientReply& reply, Instant now) {
     if (const std::string change = change_in(reply); !change.empty())
       cluster_.history().violation("a short pause changed a result: " + change);
   }
-  if (place_) {
+  if (place_ && options_.transactions != nullptr) {
+    options_.transactions->end(*std::exchange(place_, std::nullopt), reply, now);
+  } else if (place_) {
     register_over(reply, now);
   } else if (const auto* put = std::get_if<msg::PutDone>(&reply)) {
     put_over(*put, now);

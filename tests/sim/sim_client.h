@@ -16,6 +16,7 @@
 
 #include "libkv/client/client_request.h"
 #include "tests/sim/sim_cluster.h"
+#include "tests/sim/transaction_workload.h"
 
 namespace kv {
 
@@ -30,10 +31,11 @@ struct SimClientOptions {
   double contexts = 0.5;
   double scans = 0.05;  ///< Of the reads.
   double overrides = 0.15;
-  double big_values = 0.1;    ///< Of the writes.
-  double expiries = 0.05;     ///< Of the values of keys that may be deleted.
-  bool only_pauses = false;   ///< Then no request may fail, or count a fallback.
-  std::string keyspace = {};  ///< To which most requests go.
+  double big_values = 0.1;                      ///< Of the writes.
+  double expiries = 0.05;                       ///< Of the values of keys that may be deleted.
+  bool only_pauses = false;                     ///< Then no request may fail, or count a fallback.
+  std::string keyspace = {};                    ///< To which most requests go.
+  TransactionWorkload* transactions = nullptr;  ///< If set, it makes all requests.
 };
 
 class SimClient final : public LoopHandler {

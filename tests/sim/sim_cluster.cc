@@ -7,6 +7,7 @@
 #include "libkv/base/contains.h"
 #include "libkv/base/hash.h"
 #include "libkv/codec/record_codec.h"
+#include "libkv/command/report_path.h"
 #include "libkv/node/formats/key_layout.h"
 #include "libkv/ring/map_change.h"
 #include "libkv/ring/ring_moves.h"
@@ -133,6 +134,8 @@ void SimCluster::make_members(const SimClusterOptions& options) {
                          small_engine(),
                          options.hasty_purges,
                          options.all_purge};
+    // With little patience, many attempts are aborted.
+    if (options.transactions && options.seed % 4 != 0) world.patience = 200ms;
     if (options.full_reserve) world.disk_reserve_bytes = 4 * world.engine.log_segment_bytes;
     for (unsigned other = 1; other <= all; ++other)
       if (other != i)
@@ -178,6 +181,8 @@ struct SimCluster::Witness {
   void on(msg::RegisterStep&& step) const {
     cluster.ring_judge_.saw_asked(addressee, step.epoch);
     cluster.clock_judge_.saw_record(from, step.record, now);
+    if (cluster.accept_observer_ && step.verb == msg::RegisterVerb::accept)
+      cluster.accept_observer_(from, step);
   }
   void on(msg::FindPut&& search) const { cluster.round_judge_.saw_search(from, search); }
   void on(msg::Mint&& mint) const {
@@ -335,6 +340,9 @@ struct KeyWitness {
       dot.see(s.dot);
       siblings += to_string(dot) + put_text(s.put, s.attempt) + (s.tombstone ? "x " : " ");
     }
+    if (record.intent)
+      siblings += (record.intent->is_committed ? "committed " : "locked ") +
+                  put_text(record.intent->attempt, 0);
     return siblings + "}";
   }
   static std::string text(const Ballot& ballot) {
@@ -377,7 +385,8 @@ struct KeyWitness {
   void on(msg::Read&& m) { ask("Read", m, ""); }
   void on(msg::RegisterStep&& m) {
     static constexpr const char* kVerbs[] = {"read ", "prepare ", "accept "};
-    ask("RegisterStep", m, kVerbs[static_cast<size_t>(m.verb)] + text(m.ballot));
+    ask("RegisterStep", m,
+        kVerbs[static_cast<size_t>(m.verb)] + text(m.ballot) + " " + text(m.record));
   }
   void on(msg::RegisterTold&& m) { answer("RegisterTold", m, text(m.record.ballot)); }
   void on(msg::ClientGet&& m) { ask("ClientGet", m, ""); }
@@ -421,6 +430,7 @@ FirstMapOptions SimCluster::first_map_options() {
     WantedKeyspace registers;
     registers.name = "cp";
     registers.kind = KeyspaceKind::cp;
+    registers.has_transactions = options_.transactions;
     options.keyspaces.push_back(registers);
   }
   if (options_.lone) options.keyspaces.push_back({.name = "lone", .n = 1, .strict = true});
@@ -695,6 +705,12 @@ std::string SimCluster::unsettled() {
       return name + "its start has no verdict";
     const ReplicaCounters counters = member->replica()->counters();
     if (counters.hints != 0) return name + std::to_string(counters.hints) + " hints";
+    if (options_.transactions) {
+      Report status = Report::object();
+      member->replica()->intents().report(&status);
+      if (number_at(status, {"intents"}) != 0 || flag_at(status, {"searches_intents"}))
+        return name + "intents";
+    }
     if (counters.owed != 0) return name + std::to_string(counters.owed) + " owed repairs";
     if (counters.refilling != 0)
       return name + std::to_string(counters.refilling) + " partitions refilling";

@@ -36,6 +36,7 @@ struct SimClusterOptions {
   bool trace = false;         ///< Print what happens.
   std::string watched;        ///< And every message about this key.
   bool registers = false;     ///< There is a linearizable keyspace, too.
+  bool transactions = false;  ///< It allows transactions.
   bool lone = false;          ///< A strict keyspace with one copy.
   bool grouped = false;       ///< As SimWorld says.
   bool hasty_purges = false;  ///< The same.
@@ -119,6 +120,10 @@ class SimCluster {
   /// The newest map that a kv-gossip has ever sent. REQUIRES: the cluster has formed.
   MapPointer newest_map_sent() const { return maps_.newest(); }
   void stop_copies();
+  /// `observer` sees each accept of a linearizable key as it is sent, before any fault.
+  void observe_accepts(std::function<void(SimHost from, const msg::RegisterStep&)> observer) {
+    accept_observer_ = std::move(observer);
+  }
 
   /// A moment of the run.
   struct Mark {
@@ -197,6 +202,7 @@ class SimCluster {
   std::vector<SimKeyspace> keyspaces_;
   ClusterMap map_;
   msg::RequestId next_id_ = 1;
+  std::function<void(SimHost, const msg::RegisterStep&)> accept_observer_;
   std::set<std::pair<SimHost, msg::RequestId>> watched_ids_;
 };
 

@@ -34,6 +34,7 @@ Status SimDaemon::open(const SimDaemonWorld& world, DaemonKind kind) {
     case DaemonKind::coordinator: {
       CoordinatorSettings settings;
       settings.clock = kSimClock;
+      settings.routing.patience = world.patience;
       other_ = std::make_unique<CoordinatorService>(environment_, process_, world.self, settings);
       return {};
     }

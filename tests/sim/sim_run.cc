@@ -6,6 +6,7 @@
 #include <sqlite3.h>
 
 #include "libkv/base/contains.h"
+#include "libkv/codec/record_codec.h"
 #include "libkv/node/formats/key_layout.h"
 #include "tests/sim/advice_follower.h"
 #include "tests/sim/mishaps.h"
@@ -13,6 +14,7 @@
 #include "tests/sim/repair_trials.h"
 #include "tests/sim/sim_client.h"
 #include "tests/sim/sim_watcher.h"
+#include "tests/sim/transaction_faults.h"
 
 namespace kv {
 
@@ -52,6 +54,8 @@ class SimRun {
   SimClusterOptions cluster_options();
   unsigned between(unsigned min, unsigned max);
   void make_clients();
+  void begin_transactions();
+  void check_intents();
   void finish_clients();
   void read_everything();
   void check_leaves();
@@ -74,6 +78,8 @@ class SimRun {
   std::string shape_;
   SimCluster cluster_;
   const Instant began_;
+  std::unique_ptr<TransactionWorkload> transactions_;
+  TransactionFaults step_faults_{cluster_, options_.seed};
   std::vector<std::unique_ptr<SimClient>> clients_;
   std::vector<std::unique_ptr<SimWatcher>> watchers_;
   std::unique_ptr<Nemesis> nemesis_;
@@ -96,6 +102,7 @@ SimClusterOptions SimRun::cluster_options() {
   if (options_.moves) options.outsiders = 2;
   options.tells_breaks = is_any && Random(options_.seed ^ 78).chance(0.5);
   options.registers = world_.registers;
+  options.transactions = world_.transactions;
   options.hasty_purges = world_.hasty_purges;
   options.all_purge = world_.all_purge;
   options.lone = world_.lone;
@@ -127,6 +134,7 @@ unsigned SimRun::between(unsigned min, unsigned max) {
 void SimRun::make_clients() {
   const auto count = between(world_.clients_min, world_.clients_max);
   if (clients_.empty()) keys_ = between(world_.keys_min, world_.keys_max);
+  if (world_.transactions) begin_transactions();
   Duration pause_max = random_.chance(0.3) ? 10ms : 60ms;
   if (world_.client_pause_max != Duration::zero()) pause_max = world_.client_pause_max;
   for (unsigned i = 0; i < count; ++i) {
@@ -145,8 +153,30 @@ void SimRun::make_clients() {
     options.expiries = world_.expiries;
     options.keyspace = world_.keyspace;
     options.only_pauses = world_.only_pauses;
+    options.transactions = transactions_.get();
     clients_.push_back(std::make_unique<SimClient>(cluster_, options));
     clients_.back()->run();
+  }
+}
+
+void SimRun::begin_transactions() {
+  transactions_ = std::make_unique<TransactionWorkload>(cluster_.history(), keys_, world_.expiries,
+                                                        random_.next());
+  step_faults_.set_share(options_.faults ? world_.step_faults : 0);
+  cluster_.observe_accepts([this](SimHost from, const msg::RegisterStep& accept) {
+    transactions_->saw_proposed(accept.record);
+    step_faults_.saw_accept(from, accept);
+  });
+}
+
+/// A settled cluster has no intent on any disk.
+void SimRun::check_intents() {
+  for (auto& member : cluster_.members()) {
+    SimDaemon* node = member->daemon(DaemonKind::node);
+    if (node == nullptr) continue;
+    for (auto row = node->engine()->iterate(space_range(Space::own)); row->valid(); row->next())
+      if (has_intent(row->value()))
+        return cluster_.history().violation(member_name(member->number()) + ": an intent is left");
   }
 }
 
@@ -310,6 +340,7 @@ bool SimRun::try_recovery() {
 /// Each keyspace gets a watcher of all its keys, and one of three single keys.
 void SimRun::make_watchers() {
   for (const SimKeyspace& keyspace : cluster_.keyspaces()) {
+    if (world_.transactions && !keyspace.linearizable) continue;
     WatchTarget target;
     target.keyspace = keyspace.name;
     for (int i = 0; i < 2; ++i) {
@@ -373,6 +404,7 @@ SimRunResult SimRun::run() {
     run_darkness();
   } else {
     if (!run_faults()) return result();
+    step_faults_.set_share(0);
     nemesis_->stop_and_heal();
   }
   if (world_.tries_recovery && !try_recovery()) return result();
@@ -381,7 +413,9 @@ SimRunResult SimRun::run() {
     check_mirrors();
     try_watches();
   }
+  if (transactions_) check_intents();
   read_everything();
+  if (transactions_) transactions_->check();
   for (const std::string& what : cluster_.linear_history().violations())
     cluster_.history().violation(what);
   check_leaves();

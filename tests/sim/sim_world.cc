@@ -557,14 +557,54 @@ SimWorld dark() {
   return world;
 }
 
-const std::array<SimWorld, 36>& worlds() {
-  static const std::array<SimWorld, 36> all = {
-      any(),     hints(),        amnesia(),   strict(),    retries(),    halves(),
-      moves(),   purges(),       registers(), rot(),       deaths(),     repair(),
-      lone(),    steps(),        graves(),    trials(),    verdicts(),   rounds(),
-      leaders(), fills(),        layers(),    mistakes(),  restores(),   raises(),
-      clocks(),  slow_links(),   damage(),    addresses(), recoveries(), watches(),
-      groups(),  group_repair(), mishaps(),   pauses(),    dark(),       copies()};
+/// Transactions on a few keys, through kills, cuts, moves, lost disks, purges and wrong clocks.
+SimWorld transactions() {
+  SimWorld world = registers();
+  world.name = "transactions";
+  world.faults =
+      "loss,straggling,partition,one_way,stall,daemon_kill,power_loss,wipe,member_change,wrong_"
+      "clock";
+  world.network_share = 0.01;
+  world.transactions = world.hasty_purges = true;
+  world.step_faults = 0.003;
+  world.clocks_apart_share = 0;
+  world.memory_engine = 0.8;
+  world.keys_max = 5;
+  world.expiries = 0.2;
+  return world;
+}
+
+/// Coordinators stall, die and are cut off at the steps of their transactions.
+SimWorld intents() {
+  SimWorld world = transactions();
+  world.name = "intents";
+  world.faults = "straggling";
+  world.step_faults = 0.02;
+  world.outsiders = 0;
+  world.memory_engine = 1;
+  world.clients_min = 6;
+  world.client_pause_max = 30ms;
+  return world;
+}
+
+/// Watchers mirror the keys of transactions.
+SimWorld watched_intents() {
+  SimWorld world = transactions();
+  world.name = "watched_intents";
+  world.watched = true;
+  world.expiries = 0;
+  return world;
+}
+
+const std::array<SimWorld, 39>& worlds() {
+  static const std::array<SimWorld, 39> all = {
+      any(),          hints(),        amnesia(),        strict(),    retries(),    halves(),
+      moves(),        purges(),       registers(),      rot(),       deaths(),     repair(),
+      lone(),         steps(),        graves(),         trials(),    verdicts(),   rounds(),
+      leaders(),      fills(),        layers(),         mistakes(),  restores(),   raises(),
+      clocks(),       slow_links(),   damage(),         addresses(), recoveries(), watches(),
+      groups(),       group_repair(), mishaps(),        pauses(),    dark(),       copies(),
+      transactions(), intents(),      watched_intents()};
   return all;
 }
 

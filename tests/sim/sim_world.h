@@ -23,9 +23,11 @@ struct SimWorld {
                                       ///< and a third is out of reach.
   double power_in_write = 0.5;  ///< Of power losses, those in the midst of what is being written.
   unsigned members_min = 3, members_max = 7;
-  bool registers = false;           ///< There is a linearizable keyspace, `cp`.
-  bool grows = false;               ///< There is a keyspace whose copies become more.
-  bool rises = false;               ///< There are keyspaces for the fault `raise_copies`.
+  bool registers = false;     ///< There is a linearizable keyspace, `cp`.
+  bool transactions = false;  ///< Clients use only `cp`, as transaction_workload.h describes.
+  double step_faults = 0;  ///< Of the steps of transactions, those that transaction_faults.h hits.
+  bool grows = false;      ///< There is a keyspace whose copies become more.
+  bool rises = false;      ///< There are keyspaces for the fault `raise_copies`.
   double clocks_apart_share = 0.5;  ///< Of seeds, those in which all clocks differ and drift.
   bool lone = false;                ///< There is a strict keyspace with one copy, `lone`.
   bool hasty_purges = false;      ///< One follows another, and they trim every clock that they can.

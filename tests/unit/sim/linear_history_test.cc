@@ -42,6 +42,31 @@ std::string judge(const std::vector<LinearOperation>& operations) {
   return judged ? found : "too many orders";
 }
 
+TEST(LinearHistory, HalfOfATransactionAndWriteSkewFitNoOrder) {
+  const auto writes = [](size_t key, uint64_t number) {
+    return KeyAccess{.key = key, .writes = true, .written = Version{1, number}};
+  };
+  const auto reads = [](size_t key, std::optional<Version> seen) {
+    return KeyAccess{.key = key, .reads = true, .seen = seen};
+  };
+  const auto fits = [](const std::vector<KeyAccess>& first, Result result,
+                       const std::vector<KeyAccess>& second) {
+    bool judged = false;
+    return not_serializable({{at(0), at(9), first, result}, {at(0), at(9), second, Result::done}},
+                            &judged)
+               .empty() &&
+           judged;
+  };
+  const Version one{1, 1};
+  for (const Result result : {Result::done, Result::unknown}) {
+    EXPECT_TRUE(fits({writes(0, 1), writes(1, 1)}, result, {reads(0, one), reads(1, one)}));
+    EXPECT_TRUE(fits({writes(0, 1), writes(1, 1)}, result, {reads(0, {}), reads(1, {})}));
+    EXPECT_FALSE(fits({writes(0, 1), writes(1, 1)}, result, {reads(0, one), reads(1, {})}));
+  }
+  EXPECT_TRUE(fits({writes(0, 1), reads(1, {})}, Result::done, {reads(0, one), writes(1, 2)}));
+  EXPECT_FALSE(fits({writes(0, 1), reads(1, {})}, Result::done, {reads(0, {}), writes(1, 2)}));
+}
+
 TEST(LinearHistory, WhatFitsAnOrderDoes) {
   EXPECT_EQ(judge({get({}, 0, 1), put(1, 2, 5), get({}, 3, 4), get(1, 4, 6), get(1, 7, 8)}), "");
   EXPECT_EQ(judge({put(1, 0, 5), put(2, 0, 5), get(2, 6, 7)}), "");

@@ -1,0 +1,183 @@
+#include "tests/sim/transaction_workload.h"
+
+#include <algorithm>
+
+namespace kv {
+
+namespace {
+
+using SerialResult = LinearOperation::Result;
+
+constexpr uint64_t kWorkloadClient = 7;
+
+std::string workload_key(size_t key) {
+  return "cp/100" + std::to_string(key);
+}
+
+size_t index_of_key(BytesView name) {
+  return static_cast<size_t>(name.back() - '0');
+}
+
+SharedBytes workload_value(size_t key, const Version& version) {
+  return SharedBytes(workload_key(key) + "=" + std::to_string(version.number));
+}
+
+template <typename Request>
+Request workload_request(Duration time) {
+  Request request;
+  request.keyspace = "cp";
+  request.time_left = time;
+  return request;
+}
+
+}  // namespace
+
+ClientMessage TransactionWorkload::begin_get(const std::string& key, Instant now, size_t* number) {
+  *number = operations_.size();
+  operations_.push_back({.begun = now, .accesses = {{.key = index_of_key(key), .reads = true}}});
+  auto get = workload_request<msg::ClientGet>(2s);
+  get.key = SharedBytes::copy_of(key);
+  return get;
+}
+
+/// Adds an access to the newest operation.
+msg::TxnKey TransactionWorkload::draw_access(size_t key, bool writes, ConditionKind condition_max,
+                                             Instant now) {
+  KeyAccess access{.key = key, .reads = !writes && random_.chance(0.9), .writes = writes};
+  msg::TxnKey asked{.key = SharedBytes(workload_key(key)),
+                    .action = access.reads ? msg::TxnAction::read : msg::TxnAction::check};
+  if (random_.chance(0.2) && last_seen_[key] != Version()) {
+    asked.condition = access.condition =
+        static_cast<ConditionKind>(1 + random_.below(static_cast<uint64_t>(condition_max)));
+    asked.version = access.expected = last_seen_[key];
+    if (asked.condition == ConditionKind::value)
+      asked.expected = workload_value(key, last_seen_[key]);
+  }
+  if (writes) asked.action = random_.chance(0.2) ? msg::TxnAction::remove : msg::TxnAction::put;
+  if (asked.action == msg::TxnAction::put) {
+    const Version version{kWorkloadClient, operations_.size() - 1};
+    access.written = version;
+    asked.value = workload_value(key, version);
+    if (random_.chance(expiries_)) {
+      asked.ttl = 1ms * static_cast<int>(1 + random_.below(300));
+      possible_expiries_.push_back({.begun = now,
+                                    .accesses = {{.key = key,
+                                                  .condition = ConditionKind::version,
+                                                  .expected = version,
+                                                  .writes = true}}});
+    }
+  }
+  operations_.back().accesses.push_back(access);
+  return asked;
+}
+
+ClientMessage TransactionWorkload::begin_any(Instant now, size_t* number) {
+  // The last key rests now and then, so that it can be purged.
+  const bool rests = last_seen_.size() > 2 && now.time_since_epoch() / 3s % 2 == 0;
+  const size_t keys = last_seen_.size() - (rests ? 1 : 0), first = random_.below(keys);
+  const double kind = random_.unit();
+  if (kind < 0.2) return begin_get(workload_key(first), now, number);
+  *number = operations_.size();
+  operations_.push_back({.begun = now});
+  const Duration time = random_.chance(0.7) ? 1s : 3s;
+  if (kind < 0.27) return workload_request<msg::ClientScan>(time);
+  if (kind < 0.4) {
+    const msg::TxnKey asked = draw_access(first, true, ConditionKind::version, now);
+    auto put = workload_request<msg::ClientPut>(time);
+    put.put = {kWorkloadClient, *number};
+    put.key = asked.key;
+    put.tombstone = asked.action == msg::TxnAction::remove;
+    put.value = asked.value;
+    put.ttl = asked.ttl;
+    put.condition = asked.condition;
+    put.version = asked.version;
+    return put;
+  }
+  auto txn = workload_request<msg::ClientTxn>(time);
+  txn.put = {kWorkloadClient, *number};
+  for (size_t i = 0; i < keys; ++i) {
+    if (i > 0 && random_.chance(0.3)) continue;
+    const bool writes = kind >= 0.6 && (i == 0 || random_.chance(0.6));
+    txn.keys.push_back(draw_access((first + i) % keys, writes, ConditionKind::value, now));
+  }
+  return txn;
+}
+
+void TransactionWorkload::note_read(const Record& record, KeyAccess* access) {
+  if (record.intent)
+    history_.violation(workload_key(access->key) + ": a client has received an intent");
+  if (record.siblings.empty()) return;
+  const Sibling& value = record.siblings[0];
+  access->seen = last_seen_[access->key] = value.put;
+  if (value.value != workload_value(access->key, value.put))
+    history_.violation(workload_key(access->key) + ": a version has another one's value");
+}
+
+void TransactionWorkload::end(size_t number, const ClientReply& reply, Instant now) {
+  SerialOperation& operation = operations_[number];
+  operation.ended = now;
+  if (const auto* page = std::get_if<msg::ScanDone>(&reply))
+    return check_scan(operation.begun, *page);
+  if (const auto* got = std::get_if<msg::GetDone>(&reply)) {
+    if (got->answer == Answer::ok || got->answer == Answer::not_found)
+      operation.result = SerialResult::done;
+    return note_read(got->record, operation.accesses.data());
+  }
+  const auto& done = std::get<msg::PutDone>(reply);
+  if (done.answer == Answer::ok) {
+    operation.result = SerialResult::done;
+    for (size_t i = 0; i < done.records.size(); ++i)
+      note_read(done.records[i].record, &operation.accesses.at(i));
+    if (done.records.size() > 1) history_.note_transaction();
+  } else if (done.answer == Answer::conflict) {
+    operation.result = SerialResult::refused;
+    // The condition of the key that it names must be one that failed.
+    for (const msg::KeyRecord& named : done.records)
+      std::erase_if(operation.accesses, [&](const KeyAccess& each) {
+        return each.key != index_of_key(named.key.view());
+      });
+  } else if (done.answer == Answer::unavailable) {
+    operation.result = SerialResult::nothing;
+  } else if (done.answer != Answer::unknown) {
+    history_.violation("a valid request was refused: " + done.detail);
+  }
+}
+
+void TransactionWorkload::check_scan(Instant begun, const msg::ScanDone& page) {
+  if (page.answer == Answer::ok) history_.checked_scan();
+  for (const msg::KeyRecord& row : page.records) {
+    KeyAccess shown{.key = index_of_key(row.key.view())};
+    note_read(row.record, &shown);
+    const SerialOperation& writer = operations_.at(row.record.siblings.at(0).put.number);
+    const auto replaces_it = [&](const SerialOperation& later) {
+      return later.result == SerialResult::done && writer.ended < later.begun &&
+             later.ended < begun && std::ranges::any_of(later.accesses, [&](const KeyAccess& each) {
+               return each.writes && each.key == shown.key;
+             });
+    };
+    if (writer.result == SerialResult::done && std::ranges::any_of(operations_, replaces_it))
+      history_.violation(workload_key(shown.key) +
+                         ": a scan shows a value that was replaced before it began");
+  }
+}
+
+void TransactionWorkload::saw_proposed(const Record& record) {
+  for (const auto& version : record.context.puts()) proposed_.insert(version.put);
+}
+
+void TransactionWorkload::check() {
+  std::vector<SerialOperation> all = possible_expiries_;
+  for (size_t i = 0; i < operations_.size(); ++i)
+    if (operations_[i].result != SerialResult::unknown || proposed_.contains({kWorkloadClient, i}))
+      all.push_back(operations_[i]);
+  bool judged = true;
+  if (const std::string what = not_serializable(all, &judged); !what.empty())
+    history_.violation("not serializable: " + what);
+  if (!judged) history_.violation("the transactions have too many orders to look at");
+  // The run ends with a get of each key.
+  for (size_t i = operations_.size() - last_seen_.size(); i < operations_.size(); ++i)
+    if (operations_[i].result != SerialResult::done)
+      history_.violation("a key cannot be read in the end");
+}
+
+}  // namespace kv
