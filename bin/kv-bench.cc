@@ -59,7 +59,8 @@ kv::Status check_descriptors(const BenchWords& words) {
 }
 
 kv::Status check(const BenchWords& words) {
-  KV_TRY(within("--records", words.records, 1, kRecordsMax));
+  KV_TRY(within("--records", words.records,
+                words.workload == "pair" || words.workload == "transfer" ? 2 : 1, kRecordsMax));
   KV_TRY(within("--value-bytes", words.value_bytes, 0, kv::limits::value_bytes_max_default));
   if (words.workload == "g" && words.group_size == 0)
     return kv::fail(kv::ErrorKind::invalid, "workload g needs the --group-size of the load");

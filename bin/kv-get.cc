@@ -32,6 +32,10 @@ int main(int argc, char** argv) {
                "local-quorum or each-quorum",
                &options.r},
               {"--strict", "", "count only a key's own replicas, not fallbacks", &options.strict},
+              {"--snapshot", "",
+               "read all keys as of one moment, in a keyspace with transactions; the default "
+               "format is --tsv",
+               &options.snapshot},
               {"--to", "DIR", "write each value to the file DIR/KEY", &options.to},
           },
       .examples = {{"kv-get greeting", "print the value, byte for byte"},

@@ -20,7 +20,7 @@ struct Words {
   kv::WantedKeyspace keyspace;
   kv::Replicas r, w;
   std::optional<kv::Duration> ttl;
-  bool sloppy = false, yes = false;
+  bool sloppy = false, no_transactions = false, yes = false;
   bool read_only = false, read_write = false, protect = false, unprotect = false;
 };
 
@@ -63,6 +63,10 @@ kv::Status check(const Words& words) {
     return usage("--read-only and --read-write exclude each other");
   if (words.protect && words.unprotect)
     return usage("--protect and --unprotect exclude each other");
+  if (wanted.has_transactions && action != "create" && action != "alter")
+    return usage("--transactions works only with create and alter");
+  if (words.no_transactions && (action != "alter" || wanted.has_transactions))
+    return usage("--no-transactions works only with alter, and without --transactions");
   if (words.yes && !removes) return usage("--yes is for empty and drop");
   if (words.kind && words.kind != "ap" && words.kind != "cp")
     return usage("--kind " + *words.kind + ": not a kind; there are ap and cp");
@@ -82,10 +86,13 @@ kv::Result<kv::Report> alter(kv::Session& session, const Words& words,
   if (words.keyspace.strict || words.sloppy) change.strict = words.keyspace.strict;
   if (words.read_only || words.read_write) change.is_read_only = words.read_only;
   if (words.protect || words.unprotect) change.is_protected = words.protect;
+  if (words.keyspace.has_transactions) change.transactions = kv::TransactionMode::on;
+  if (words.no_transactions) change.transactions = kv::TransactionMode::off;
   if (change.is_empty())
     return kv::fail(kv::ErrorKind::invalid,
                     "alter: nothing to change; there are --n, --placement, --r, --w, --strict, "
-                    "--sloppy, --ttl, --read-only, --read-write, --protect and --unprotect");
+                    "--sloppy, --ttl, --transactions, --no-transactions, --read-only, "
+                    "--read-write, --protect and --unprotect");
   KV_ASSIGN(const kv::HeldMap before, kv::held_map(session));
   KV_ASSIGN(kv::Report changed, kv::change_keyspace(session, *words.name, change, messages));
   const kv::Keyspace* own = before.map.keyspace(*words.name);
@@ -177,7 +184,7 @@ int main(int argc, char** argv) {
   kv::ClientFlags flags;
   kv::Program program{
       .name = "kv-keyspace",
-      .summary = "Make, change, empty, drop, list and show keyspaces",
+      .summary = "Create, change, empty, drop, list and show keyspaces",
       .arguments = {{"ACTION", "create, alter, empty, drop, list or show", &words.action},
                     {"NAME", "of the keyspace, for all but list", &words.name}},
       .options =
@@ -196,7 +203,7 @@ int main(int argc, char** argv) {
             "default), all, local-quorum or each-quorum",
             &words.r},
            {"--w", "W", "create, alter: the same for a write", &words.w},
-           {"--strict", "", "create, alter: only owners count, never stand-ins",
+           {"--strict", "", "create, alter: count only a key's own replicas, not fallbacks",
             &words.keyspace.strict},
            {"--lww", "", "create: the last write wins; no siblings, and concurrent writes are lost",
             &words.keyspace.last_write_wins},
@@ -208,7 +215,12 @@ int main(int argc, char** argv) {
             &words.group_by},
            {"--group-fields", "N", "create: a group ends with the N-th separator (1)",
             &words.group_fields},
-           {"--sloppy", "", "alter: stand-ins count again", &words.sloppy},
+           {"--transactions", "",
+            "create, alter: allow kv-txn and kv-get --snapshot in a cp keyspace",
+            &words.keyspace.has_transactions},
+           {"--no-transactions", "", "alter: refuse them again, and wait for the last ones to end",
+            &words.no_transactions},
+           {"--sloppy", "", "alter: count fallbacks again", &words.sloppy},
            {"--read-only", "", "alter: refuse all puts and deletes", &words.read_only},
            {"--read-write", "", "alter: accept them again", &words.read_write},
            {"--protect", "", "alter: refuse to drop or empty the keyspace", &words.protect},

@@ -3,7 +3,7 @@
 # These are linked statically and without spdlog, fmt and libzmq, because a pipeline starts them by the thousand.
 clients = ['kv-access', 'kv-backup', 'kv-bench', 'kv-can-stop', 'kv-config', 'kv-del', 'kv-dump', 'kv-explain',
   'kv-get', 'kv-init', 'kv-keyspace', 'kv-lock', 'kv-member', 'kv-merge', 'kv-metrics', 'kv-put', 'kv-repair-now',
-  'kv-restore', 'kv-ring', 'kv-scale', 'kv-scan', 'kv-status', 'kv-top', 'kv-update', 'kv-wait', 'kv-watch']
+  'kv-restore', 'kv-ring', 'kv-scale', 'kv-scan', 'kv-status', 'kv-top', 'kv-txn', 'kv-update', 'kv-wait', 'kv-watch']
 # These open a member's files themselves, and so link what its engine does; all but the C library
 # statically (SQLite names dlopen, which a static C library has only in part).
 file_tools = ['kv-fsck', 'kv-log', 'kv-recover', 'kv-sst']

@@ -20,7 +20,7 @@ $ kv-backup --incremental --keep 30 --quiet /var/backups/kv
 ```
 
 A backup holds a dump of each keyspace, with its keys, values, siblings and expiry times. It also holds the cluster map, which has the
-keyspaces' settings, including their key groups, and the clients' public keys and roles. It does not hold the cluster's secret key or the members' settings, so
+keyspaces' settings, including their key groups and *--transactions*, and the clients' public keys and roles. It does not hold the cluster's secret key or the members' settings, so
 keep a copy of _/etc/kv_, too. The files are not encrypted, and only their owner can read them. *kv-format*(5) describes them.
 
 A backup is written to _DIR/.kv-backup-partial_, and gets its name only when all of it is on disk. A run that fails

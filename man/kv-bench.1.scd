@@ -46,6 +46,10 @@ These are the workloads; *a* to *f* are those of YCSB:
 :  Updates, every record as often as another.
 |  *get*
 :  Reads, every record as often as another.
+|  *pair*
+:  Transactions that update two random records. The keyspace needs *--transactions*.
+|  *transfer*
+:  A snapshot of two random records, and then a transaction that swaps their values. It is repeated after a conflict.
 |  *change*
 :  Read-modify-writes, every record as often as another; with *--records 1* all of one key. In a linearizable
    keyspace one that lost a race begins anew, and its latency counts from its first try.

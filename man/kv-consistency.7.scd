@@ -355,7 +355,7 @@ met. *kv-update*(1) reads a value, passes it through a filter, and stores the re
 *Unknown outcomes.* As in other keyspaces, exit 4 means that the change may have been made. It becomes visible later or never, and it is
 never applied twice.
 
-*Several keys.* There is no order between keys, and there are no transactions, even within a key group. A scan reads each key from a
+*Several keys.* Only a transaction changes or reads several keys in one step (*TRANSACTIONS*). A scan reads each key from a
 majority. It misses nothing that was acknowledged before it began, and it may show a change that the replicas are still agreeing on.
 
 *Expiry.* A value with *--ttl* is gone for all clients once one coordinator finds that it has expired by the cluster's time (*TIME*).
@@ -389,6 +389,32 @@ $ kv-scan --keys --prefix job: | while read -r job; do
       ./run "$job" </dev/null && kv-del "$job"
   done
 ```
+
+# TRANSACTIONS
+
+In a cp keyspace with *--transactions*, *kv-txn*(1) changes several keys together, and *kv-get --snapshot* reads several together. These requests,
+and the keyspace's gets, puts and deletes, are *strictly serializable*: each takes effect at one moment between its start and its reply. That
+covers the keys that a transaction only reads or compares. It holds through crashes, pauses, network cuts and moves, and does not depend on clocks.
+
+A transaction needs a majority of the replicas of each of its keys. After exit 4, all of its changes take effect, possibly later, or none does. kv never
+repeats it. An application can repeat it safely if it has a condition that fails the second time.
+
+*Locks.* A transaction locks its keys with _intents_ for a few round trips, and other requests for those keys wait. If its coordinator dies or
+pauses, they wait for _coordinator.patience_ (one second, plus a third of a second for each MiB of the transaction), and then abort or complete it.
+A transaction that was aborted in this way is retried by its coordinator with twice the patience. *kv-repair*(8) settles the intents that no request
+meets. A lock is not a change: it leaves the key's context as it is. A locked value does not expire until the lock is gone.
+
+The guarantee has these limits:
+
+- A transaction has the keys of one keyspace, and must name them all. It cannot lock a range.
+- A scan, dump or backup is not a snapshot, and can have some changes of a concurrent transaction without the others. It has every
+  transaction that was acknowledged before it began, and never an intent. For a consistent backup, make the keyspace read-only first.
+- A watch reports each key separately.
+- An intent can be settled only while the transaction's _primary_ key, the smallest that it writes, is available. If that key loses its majority during the
+  transaction, the other keys are unavailable, too. If another key loses it after the commit, the primary serves gets and puts, but no further transaction.
+  *kv-dump --r 1* then ignores the intents, with a warning, and may have a part of the transaction.
+- While the time is disputed, an intent cannot be settled if the old or new value has an expiry time.
+- Losing a majority of a key's replicas (*kv-member accept-loss*) can leave a part of a transaction.
 
 # TIME
 

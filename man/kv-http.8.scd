@@ -43,6 +43,9 @@ TLS, and asks for no token. _client.timeout_ must be at least 10ms.
 |  POST
 :  /v1/_KEYSPACE_/
 :  stores many records
+|  POST
+:  /v1/_KEYSPACE_/?txn
+:  reads and changes several keys in one step
 |  GET
 :  /v1/_KEYSPACE_/
 :  scans or watches a range of keys
@@ -154,6 +157,19 @@ If _Kv-Rejected_ is not 0, the body has the rejected lines as *kv-put --rejects*
 _unknown_ if it may have been stored. Post that body to try them again, in parts if it is over the limit. Note that a line then overwrites any later line of its key. A malformed
 line is quoted in _raw_; correct it in the original file. If all writes fail for _client.timeout_, or the gateway stops, the remaining lines
 are rejected without being sent. An error of the whole request, such as a missing keyspace or an empty body, is reported as for a PUT.
+
+# TRANSACTIONS
+
+In a keyspace with *--transactions*, a POST with *?txn* runs its body as one transaction. The body has the lines of *kv-txn --jsonl*, and up to 6 MiB.
+*?ttl* applies to the values that have none of their own. Conditions belong in the lines, so _If-Match_, _If-None-Match_ and _Kv-Context_ are refused.
+
+The status is 204, or 200 if keys were read; the body then has a line for each of those. After 412, the body names the key whose condition failed. After
+504, either all changes are stored or none, so do not let a proxy repeat the request. After any other error, nothing is stored. A bulk load, which lacks *?txn*, rejects each line that has _if\_absent_,
+_if\_present_ or _if\_value_.
+
+```
+$ curl --data-binary @changes.jsonl 'localhost:7080/v1/bank/?txn'
+```
 
 # SCANS
 

@@ -2,7 +2,7 @@ kv-keyspace(1)
 
 # NAME
 
-kv-keyspace - make, change, empty, drop, list and show keyspaces
+kv-keyspace - create, change, empty, drop, list and show keyspaces
 
 # SYNOPSIS
 
@@ -15,53 +15,78 @@ kv-keyspace - make, change, empty, drop, list and show keyspaces
 
 # DESCRIPTION
 
-A keyspace is a set of keys with settings of its own: how many copies there are, and how
-many replicas a read and a write wait for. The keyspace *default* is there from the start.
+A keyspace is a set of keys with its own settings: its kind, its number of replicas (N), and the number of replicas that a read (R) and a write (W)
+wait for. Every cluster starts with the keyspace *default*.
 
-*create*, *alter*, *empty* and *drop* change the cluster map, which needs a majority of the voters. They return when all running
-members have the change, as *kv-member*(1) describes, so a put right after *create* finds the keyspace at any member.
-As there, the voters get more time than *--timeout* for a large map.
+*create*
+	Creates a keyspace. Its name has 1 to 64 of the characters A-Z a-z 0-9 \_ . - and must not begin with . or -.
 
-*create* makes a keyspace. A name has 1 to 64 of A-Z a-z 0-9 \_ . - and does not
-begin with . or -.
+*alter*
+	Changes the settings of a keyspace while it is in use. The kind and the key groups cannot be changed. A new time to live applies only to
+	later puts. After a change of R, W or strictness, gets may miss earlier puts until the replicas are in sync (*kv-wait --settled*).
 
-*alter* changes N, the placement, R, W, *--strict* or the time to live of one, while it is used. The kind and the key groups stay. A value that was
-put before keeps its time. After a change of R, W or strictness, gets may miss earlier puts until the copies are equal
-(*kv-wait --settled*).
+*empty*
+	Removes all keys at once, and keeps the settings and the clients' permissions. It may also remove a concurrent put. If a member does not
+	respond, *empty* names it: keys that are put through that member are lost until it learns of the change.
 
-Keyspaces that were made with the same N and placement share their partitions, so a change of either applies to all of them, and *alter*
-names them. An R or W that was a majority stays one, and if R + W was above N, it stays above N.
+*drop*
+	Removes the keyspace with all its keys. A new keyspace of the same name is empty.
 
-To raise N, the cluster adds one copy at a time in the background, and resumes after a crash. Each step waits until all members that hold
-the partitions run, and until no partition moves. *kv-ring*(1) shows the progress: 1,1>2,1 is a partition whose second copy is on
-its way to member 2. Until it arrives, one member counts twice: fewer members than W may hold a write, and the partition may be
-unavailable while that member is down. R and W may be higher
-than their final values during the steps, so that reads still see acknowledged writes. *show* prints the final values; *--json*
-has the present ones in _now_. A lower R or W takes effect after the last step. To cancel the remaining steps, run *alter --n* with the N in _now_.
+*list*, *show*
+	Print a row for each keyspace, or for one. *create* and *alter* also print the row. The columns TTL, LWW, PLACEMENT, GROUP-BY (the separator, in
+	quotes), FIELDS, READ-ONLY, PROTECTED and TRANSACTIONS appear only if a keyspace has that setting. *show* warns on stderr if deleted and expired
+	records cannot be purged because a member is down.
 
-N can fall only by copies that are on dead members and are not moving to another member. That is the case when too few hosts are left.
-*alter* first makes the remaining copies equal, so all other members must run, and none may be refilling. It gives them *--timeout* to get ready.
-The comparison takes as long as it makes progress, and is repeated if partitions move meanwhile. N, R and W then change
-at once. N cannot fall while it is still rising, unless too few hosts are left for the raise to end. Lowering it then also gives up the raise.
+On a terminal, *empty* and *drop* ask for confirmation. If somebody else empties or recreates the keyspace before you answer, nothing is removed. Each
+member deletes the data and its hints in the background; a member that is down does so when it returns. This cannot be undone, so use *kv-dump*(1)
+first if you may need the data.
 
-*alter --placement* sets the number of copies in each data centre, and gives up a data centre that it does not name. If the sum
-stays the same, copies move in the background. Otherwise N rises or falls as described above. A keyspace that has a placement
-cannot change its N with *--n* alone.
+The first four actions change the cluster map, which needs a majority of the voters. They return when all running members have the change, so a put right after
+*create* finds the keyspace at any member. For a large map, the voters get more time than *--timeout* (*kv-member*(1)).
 
-*empty* removes all keys of a keyspace at once, however many they are; its settings and its clients' rights stay. A
-put that is on its way meanwhile may be removed, too. If a member does not answer, *empty* names it: keys put through
-that member are removed until it hears of the change.
+A change is refused if a member's version would misread it, and the message names that member (*kv-member*(1), *MIXED VERSIONS*).
 
-*drop* removes a keyspace with all its keys. A new keyspace of the same name is empty.
+[[ *Change*
+:[ *Version that all members need*
+|  *drop*, *empty*, *--kind cp*, quorums by data centre
+:  0.2.0
+|  raising N, *--group-by*
+:  0.3.0
+|  *--read-only*, *--protect*, *--transactions*
+:  0.4.0
 
-On a terminal both ask first. The data leaves the disks by itself, with its hints, also on members that are down now. It cannot be brought back; *kv-dump*(1) makes a copy
-before. If the keyspace is emptied or recreated while the question is open, nothing is removed.
+# CHANGING THE REPLICAS
 
-A change that a member of an older version would misread is refused, and the message names that member (*kv-member*(1),
-*MIXED VERSIONS*). *--read-only* and *--protect* need version 0.4.0 on all members. Raising N and *--group-by* need version 0.3.0 on all members. *drop*, *empty*, *--kind cp* and quorums by data centre need 0.2.0.
+Keyspaces with the same N and placement share their partitions. A change of either setting therefore applies to all of them, and *alter*
+names them. An R or W that was a majority remains a majority. If R + W was greater than N, it remains greater.
 
-*list* prints a row for each; *show*, and *create* and *alter* when they are done, a row for one. The columns TTL, LWW, PLACEMENT,
-GROUP-BY (the separator, in quotes), FIELDS, READ-ONLY and PROTECTED appear only if a keyspace has that setting. If a member that is away keeps deleted and expired records on the disks, *show* says so on stderr.
+*Raising N.* The cluster adds one replica at a time in the background, and resumes after a crash. Each step waits until all members that hold
+the partitions are running and no partition is moving. *kv-ring*(1) shows the progress: 1,1>2,1 is a partition whose second replica is being copied
+to member 2. Until that ends, member 1 counts twice. Fewer than W members may then hold a write, and the partition may be
+unavailable while that member is down.
+
+During the steps, R and W may be higher than their final values, so that reads still see acknowledged writes. *show* prints the final values, and *--json*
+has the current ones in _now_. A lower R or W takes effect after the last step. To cancel the remaining steps, run *alter --n* with the N in _now_.
+
+*Lowering N.* You can only give up replicas that are on dead members and are not moving to another member, which happens when too few hosts are left.
+*alter* first brings the remaining replicas in sync, so all other members must be running, and none may be refilling. It waits up to *--timeout* for that.
+The comparison continues for as long as it makes progress, and is repeated if partitions move meanwhile. N, R and W then change
+in one step. N cannot be lowered during a raise, unless too few hosts are left to finish the raise. Lowering N then cancels it.
+
+*Placement.* *alter --placement* sets the number of replicas in each data centre. A data centre that it does not name gets none. If the sum
+stays the same, replicas move in the background. Otherwise N is raised or lowered as described above. In a keyspace that has a placement,
+*--n* alone cannot change N.
+
+# TRANSACTIONS
+
+*--transactions* allows *kv-txn*(1) and *kv-get --snapshot* in a cp keyspace. Gets and puts cost the same as before, and the commands and clients of older
+versions can still use the keyspace. After each start, a kv-node reads its part of the keyspace once in the background, to find the locks of unfinished
+transactions. *kv-wait --settled* waits for that.
+
+All members must be up when the first keyspace gets the flag. From then on, daemons before 0.4.0 refuse the cluster map.
+
+*alter --no-transactions* first refuses new transactions, which *show* prints as _ending_. It then waits until no member has a lock left, and clears
+the flag. If a member is down, it exits 3; run it again when the member is back. *You cannot downgrade a member until no keyspace has the flag.*
 
 # READ-ONLY AND PROTECTED KEYSPACES
 
@@ -99,7 +124,7 @@ options                          key            group
 A prefix selects one group only if it includes the group's last separator: use *--prefix cart:7/*, not *--prefix cart:7*. Other ranges
 return correct results, too, but search every partition (*kv-scan*(1)). *kv-explain*(1) shows a key's group.
 
-The keys of a group remain separate records. There is no transaction among them, and a scan of a group is not a snapshot.
+The keys of a group remain separate records. A scan of a group is not a snapshot.
 
 ## Choosing groups
 
@@ -135,40 +160,41 @@ Older clients can still get, put and scan the keys.
 # OPTIONS
 
 *--kind* _KIND_
-	*create*: how it behaves. *ap*, the default, stays writable whenever W replicas (or
-	fallbacks, if it is sloppy) can be reached, and keeps siblings. *cp* makes each key linearizable: a majority of its
-	copies agrees on every change, and without one it is unavailable. It has no R, W or siblings, and takes
-	conditions (*kv-put --if-absent*, *kv-update*(1)).
+	*create*: *ap* (the default) or *cp*. An ap keyspace accepts a write whenever W replicas can be reached, or fallbacks if it is sloppy, and keeps
+	concurrent writes as siblings. In a cp keyspace each key is linearizable: a majority of its replicas agrees on every change, and the key is
+	unavailable without one. It has no R, W or siblings, and supports conditions (*kv-put --if-absent*, *kv-update*(1)).
 	*kv-consistency*(7) compares the two.
 
 *--n* _N_
-	*create*: copies of each key, from 1 to 7; 3 if left out, or the number of members if that is less.
-	*alter*: more copies, or fewer by giving up those of dead members.
+	*create*, *alter*: the number of replicas of each key, from 1 to 7. The default is 3, or the number of members if that is less.
 
 *--placement* _DC_=_N_,...
-	*create*, *alter*: so many copies in each data centre; N is their sum. Without it the copies are in as many data
-	centres as there are.
+	*create*, *alter*: the number of replicas in each data centre. N is their sum. By default, the replicas are spread over as many data
+	centres as possible.
 
 *--r* _R_
-	*create*, *alter*: replicas a read waits for: a number, *one*, *quorum* (a majority of N; the default), *all*,
-	*local-quorum* (a majority of the copies in the coordinator's data centre), or *each-quorum* (a majority in each data
-	centre). *kv-consistency*(7) says what each promises.
+	*create*, *alter*: the number of replicas that a read waits for. It can also be *one*, *quorum* (a majority of N; the default), *all*,
+	*local-quorum* (a majority in the coordinator's data centre), or *each-quorum* (a majority in each data
+	centre). *kv-consistency*(7) says what each guarantees.
 
 *--w* _W_
 	*create*, *alter*: the same for a write.
 
 *--strict*
-	*create*, *alter*: only the owners of a key count towards R and W, never fallbacks.
+	*create*, *alter*: count only a key's own replicas towards R and W, and never fallbacks.
 
 *--sloppy*
-	*alter*: fallbacks count again.
+	*alter*: count fallbacks again.
 
 *--lww*
-	*create*: the last write wins, by timestamps in the cluster's time. There are no siblings. Of two
-	writers that did not know of each other one is lost, although both were told that it is done.
+	*create*: keep only the write with the latest timestamp, in the cluster's time. There are no siblings, so one of two
+	concurrent writes is lost, although both were acknowledged.
 
 *--ttl* _DURATION_
-	*create*, *alter*: values expire after this time, unless a put gives another one. _0s_: they do not.
+	*create*, *alter*: make values expire after this time, unless a put gives another one. With _0s_, they do not expire.
+
+*--transactions*, *--no-transactions*
+	*create*, *alter*: allow transactions in a cp keyspace. *alter*: refuse them again. See *TRANSACTIONS*.
 
 *--group-by* _SEPARATOR_
 	*create*: keys that are equal up to and including _SEPARATOR_ share a partition. The separator has 1 to 8 bytes of UTF-8. See *KEY GROUPS*.
@@ -183,13 +209,15 @@ Older clients can still get, put and scan the keys.
 	*alter*: refuse to drop or empty the keyspace, or allow that again.
 
 *--yes*
-	*empty*, *drop*: do not ask.
+	*empty*, *drop*: do not ask for confirmation.
 
 *--json*
-	Print JSON: an array for *list*, an object for *create* and *show*. With *show* it has _dead\_records_, about how
-	many deleted and expired records wait to be purged from the partitions of this N, and _purges\_wait\_for_, the members
-	for which a purge that is due waits. Few dead records wait for up to a day (*kv-consistency*(7)). A kv-node counts only records that were written since it started.
-	While N rises, _now_ has the present _n_, _r_ and _w_. A keyspace with key groups has _group\_by_ and _group\_fields_.
+	Print an array for *list*, and an object for *create*, *alter* and *show*. While N is being raised, _now_ has the current _n_, _r_ and _w_.
+	_group\_by_, _group\_fields_, _transactions_ and _transactions\_ending_ are present only where they apply.
+
+	*show* adds two members. _dead\_records_ estimates how many deleted and expired records wait to be purged from the keyspaces that share these partitions. A
+	kv-node counts only those written since its start, and a small number can wait for up to a day (*kv-consistency*(7)). _purges\_wait\_for_ lists the
+	members that hold up a purge.
 
 ; include endpoint
 
@@ -202,22 +230,22 @@ Older clients can still get, put and scan the keys.
 # EXIT STATUS
 
 *0*
-	Done.
+	The action succeeded.
 
 *1*
-	*show*, *empty*, *drop*: there is no such keyspace; or the question of the last two was not answered with yes.
+	*show*, *empty*, *drop*: the keyspace does not exist, or you did not confirm.
 
 *2*
-	Bad usage or settings; *create*: a bad name, a name that is taken, N above the number
-	of members, R or W above N, R or W for *cp*; a member's version would misread the change. *alter*: too few copies are on
-	dead members to lower N. *empty*, *drop*: the keyspace is protected; *empty*: it is read-only.
+	Invalid usage or settings, or a member's version would misread the change. *create*: the name is invalid or taken, N exceeds the number
+	of members, R or W exceeds N, or an option does not fit the kind. *alter*: too few replicas are on
+	dead members to lower N. *empty*, *drop*: the keyspace is protected. *empty*: it is read-only.
 
 *3*
-	No coordinator answered, or no majority of the voters: nothing was changed. Also: N was not lowered, because a member is down or
-	refilling, or because partitions kept moving.
+	No coordinator or no majority of the voters responded, and nothing was changed. This code also means that the change needs a member that is down or
+	refilling, or that N was not lowered because partitions kept moving.
 
 *4*
-	*create*: no answer in time; the keyspace may have been made. *show* tells. *alter --read-only*: a coordinator has not confirmed the change.
+	There was no response in time, and the change may have been made; check with *show*. *alter --read-only*: a coordinator has not confirmed the change.
 
 ; include exit-denied
 
@@ -228,7 +256,7 @@ Older clients can still get, put and scan the keys.
 
 ```
 $ kv-keyspace create carts --n 3 --w 1
-$ kv-keyspace create accounts --kind cp
+$ kv-keyspace create accounts --kind cp --transactions
 $ kv-keyspace create bills --placement dc1=2,dc2=1
 $ kv-keyspace create events --group-by /
 $ kv-keyspace alter carts --w 2
@@ -240,4 +268,4 @@ $ kv-keyspace show carts --json | jq .w
 
 # SEE ALSO
 
-*kv*(7), *kv-consistency*(7), *kv-ring*(1), *kv-scan*(1)
+*kv*(7), *kv-consistency*(7), *kv-ring*(1), *kv-scan*(1), *kv-txn*(1)

@@ -64,7 +64,7 @@ OBJECT, DUMP or WAIT.
 
 # ATOMICITY AND ORDER
 
-kv changes one key at a time. A command, a transaction or a script is atomic if it uses only one key.
+kv-redis changes one key at a time. A command, a transaction or a script is atomic if it uses only one key.
 
 MGET, MSET, DEL, EXISTS and a transaction without WATCH may use several keys. Each key is then handled atomically, but another client
 can see some keys changed before the others, and a failure can leave only some of them changed.

@@ -54,7 +54,8 @@ clients.
 
 ## Keyspaces
 
-- A missing keyspace is created with the backup's settings, including its key groups.
+- A missing keyspace is created with the backup's settings, including its key groups and *--transactions*. A keyspace that has keys
+  can gain that flag, but does not lose it.
 - An empty keyspace with different settings, such as _default_ in a new cluster, is dropped and created again, unless it is
   protected.
 - A keyspace that has keys or is protected keeps its N, placement and key groups; the plan says if they differ from the

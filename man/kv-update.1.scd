@@ -129,4 +129,4 @@ $ kv-update --ttl 1h session:7
 
 # SEE ALSO
 
-*kv*(7), *kv-put*(1), *kv-lock*(1), *kv-keyspace*(1), *kv-consistency*(7)
+*kv*(7), *kv-put*(1), *kv-txn*(1), *kv-lock*(1), *kv-keyspace*(1), *kv-consistency*(7)

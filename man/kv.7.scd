@@ -93,6 +93,10 @@ The parentheses at the end of an entry give the term that Dynamo, Cassandra or R
 	A random number that identifies an unbroken history of a kv-node's data. The kv-node draws a new one when it may have lost writes, so
 	that it uses no dot twice. (Riak: vnode id and actor epoch.)
 
+*intent*
+	A transaction's lock on a key, which is stored beside the value and has the planned change. The intent at the transaction's _primary_ key
+	decides the outcome. (CockroachDB: write intent. Percolator: lock.)
+
 *key group*
 	The keys that are equal up to a separator, in a keyspace that was created with *--group-by*. They share a partition, so a scan
 	of them reads only that one. (Cassandra: a partition, named by its partition key.)
@@ -199,7 +203,7 @@ The parentheses at the end of an entry give the term that Dynamo, Cassandra or R
 *Keys and values*
 	*kv-get*(1), *kv-put*(1), *kv-del*(1) and *kv-scan*(1) read and write keys. Their output is stable to the byte, so scripts can rely on it.
 	*kv-watch*(1) follows the changes of keys, *kv-lock*(1) runs a command under a lock, *kv-update*(1) changes a linearizable
-	key in one step, and *kv-merge*(1) merges siblings.
+	key in one step, *kv-txn*(1) changes several together, and *kv-merge*(1) merges siblings.
 
 *Backups*
 	*kv-backup*(1) saves the whole cluster, *kv-dump*(1) saves one keyspace, and *kv-restore*(1) restores either.

@@ -44,6 +44,7 @@ man_pages = files(
   'kv-sst.1.scd',
   'kv-status.1.scd',
   'kv-top.1.scd',
+  'kv-txn.1.scd',
   'kv-update.1.scd',
   'kv-wait.1.scd',
   'kv-watch.1.scd',

@@ -44,6 +44,7 @@ class Events final : public nlohmann::json_sax<nlohmann::json> {
   Members members;
   std::string reason;
   bool is_malformed = false;
+  bool has_condition = false;
   bool has_json_text = false;    ///< The key or the value is no string.
   bool has_huge_number = false;  ///< The parser has stopped at one that no double holds.
 
@@ -69,6 +70,8 @@ class Events final : public nlohmann::json_sax<nlohmann::json> {
     if (depth_ != 1) return true;
     target_ = members.find(name);
     name_ = name;
+    has_condition |= target_ == nullptr && (name == "if_absent" || name == "if_present" ||
+                                            name == "if_value" || name == "if_value_b64");
     return target_ == nullptr || !target_->has_value() || stop('"' + name + "\" stands twice");
   }
 
@@ -187,8 +190,8 @@ std::string unquoted(const std::string& json) {
 
 /// Numbers keep their digits, which a parser would round. REQUIRES: `object` is a valid JSON
 /// object.
-std::map<std::string, std::string> members_of_valid(BytesView object) {
-  std::map<std::string, std::string> members;
+JsonMemberList members_of_valid(BytesView object) {
+  JsonMemberList members;
   std::string name, text;
   size_t depth = 1;
   for (size_t at = object.find('{') + 1; depth > 0;) {
@@ -199,7 +202,9 @@ std::map<std::string, std::string> members_of_valid(BytesView object) {
     if (depth == 1 && c == ':') {
       name = std::exchange(text, "");
     } else if (depth == 0 || (depth == 1 && c == ',')) {
-      if (!text.empty() && text != "null") members[unquoted(name)] = unquoted(text);
+      if (!text.empty())
+        members.emplace_back(unquoted(name),
+                             text == "null" ? std::nullopt : std::optional(unquoted(text)));
       text.clear();
     } else if (std::strchr(" \t\r\n", c) == nullptr) {
       text += object.substr(at, end - at);
@@ -209,9 +214,20 @@ std::map<std::string, std::string> members_of_valid(BytesView object) {
   return members;
 }
 
+std::map<std::string, std::string> without_nulls(JsonMemberList list) {
+  std::map<std::string, std::string> members;
+  for (auto& [name, value] : list)
+    if (value) members[name] = std::move(*value);
+  return members;
+}
+
 }  // namespace
 
 Result<std::map<std::string, std::string>> json_members(BytesView object) {
+  return json_member_list(object).map(without_nulls);
+}
+
+Result<JsonMemberList> json_member_list(BytesView object) {
   const std::string text = without_numbers(object);
   const size_t first = text.find_first_not_of(" \t\r\n");
   if (first == std::string::npos || text[first] != '{' || text.find('\0') != std::string::npos ||
@@ -235,7 +251,7 @@ Result<JsonRecord> parse_json_record(BytesView line, bool value_required) {
   }
   std::optional<std::string> expiry;
   if (events.has_json_text || has_huge_number || line.find("\"expiry\"") != BytesView::npos) {
-    auto members = members_of_valid(line);
+    auto members = without_nulls(members_of_valid(line));
     if (members.contains("key")) events.members.key = std::move(members["key"]);
     if (members.contains("value")) events.members.value = std::move(members["value"]);
     if (members.contains("expiry") && value_required) expiry = std::move(members["expiry"]);
@@ -249,7 +265,8 @@ Result<JsonRecord> parse_json_record(BytesView line, bool value_required) {
                     .value = {},
                     .context = std::move(events.members.context),
                     .ttl = std::move(events.members.ttl),
-                    .expiry = std::move(expiry)};
+                    .expiry = std::move(expiry),
+                    .has_condition = events.has_condition};
   if (value) record.value = std::move(*value);
   return record;
 }

@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "libkv/base/bytes.h"
 #include "libkv/base/result.h"
@@ -15,6 +16,7 @@ struct JsonRecord {
   std::string key;
   std::string value;
   std::optional<std::string> context, ttl, expiry;
+  bool has_condition = false;  ///< It has a member that only a transaction checks.
 };
 
 /// Parses an object with "key" or "key_b64", "value" or "value_b64" (not both, not twice), and
@@ -27,5 +29,9 @@ Result<JsonRecord> parse_json_record(BytesView line, bool value_required);
 /// Returns the members of a JSON object: strings as their text, and others as compact JSON. Those
 /// that are null are left out. Errors: invalid.
 Result<std::map<std::string, std::string>> json_members(BytesView object);
+
+/// The same in their order, including those that are null or repeated.
+using JsonMemberList = std::vector<std::pair<std::string, std::optional<std::string>>>;
+Result<JsonMemberList> json_member_list(BytesView object);
 
 }  // namespace kv

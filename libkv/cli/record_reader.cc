@@ -290,6 +290,11 @@ class JsonLinesReader final : public LineReader {
     auto parsed = parse_json_record(line, !options_.keys_only);
     if (!parsed) return bad(parsed.error().what, line);
     parsed_ = std::move(*parsed);
+    if (parsed_.has_condition && options_.refuses_conditions)
+      return bad("only a transaction (?txn) checks if_absent, if_present and if_value", line);
+    if (parsed_.has_condition && options_.warn && !std::exchange(has_warned_, true))
+      options_.warn(place_text(place_) +
+                    ": if_absent, if_present and if_value are ignored; kv-txn checks them");
     KeyValue record{.key = parsed_.key, .value = parsed_.value};
     if (parsed_.context) record.context = *parsed_.context;
     if (parsed_.ttl) record.ttl = *parsed_.ttl;
@@ -299,6 +304,7 @@ class JsonLinesReader final : public LineReader {
 
  private:
   JsonRecord parsed_;
+  bool has_warned_ = false;
 };
 
 std::string start_of_reject(uint64_t place, const std::string& reason) {

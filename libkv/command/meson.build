@@ -1,9 +1,5 @@
 room_sources += files(
   'answers.cc',
-  'context_file.cc',
-  'filter.cc',
-  'outcome.cc',
-  'session.cc',
   'backup/backup_chain.cc',
   'backup/dump_command.cc',
   'backup/dump_format.cc',
@@ -18,6 +14,8 @@ room_sources += files(
   'bulk/missing_keyspace.cc',
   'bulk/resume_file.cc',
   'bulk/unordered_scan.cc',
+  'context_file.cc',
+  'filter.cc',
   'keys/bulk_put.cc',
   'keys/condition.cc',
   'keys/decimal_sum.cc',
@@ -30,9 +28,13 @@ room_sources += files(
   'keys/put_ttl.cc',
   'keys/scan_command.cc',
   'keys/shown_record.cc',
+  'keys/transaction_text.cc',
+  'keys/txn_command.cc',
   'keys/update_command.cc',
   'keys/watch_command.cc',
   'keys/watch_exec.cc',
+  'outcome.cc',
+  'session.cc',
 )
 cold_sources += files(
   'ask_coordinators.cc',

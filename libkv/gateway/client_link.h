@@ -32,6 +32,8 @@ class ClientLink final : public ClusterLink {
     if (time == Duration::zero()) time = session_.settings().timeout;
     if (auto* put = std::get_if<msg::ClientPut>(&request))
       put->put = session_.client().next_put_id();
+    if (auto* txn = std::get_if<msg::ClientTxn>(&request))
+      txn->put = session_.client().next_put_id();
     session_.client().start(std::move(request),
                             [this, done = std::move(done)](ClientReply reply) mutable {
                               arrived_.emplace_back(std::move(done), std::move(reply));

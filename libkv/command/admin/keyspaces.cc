@@ -29,6 +29,7 @@ Report arguments_of(const WantedKeyspace& keyspace) {
   if (keyspace.r) arguments.set("r", *keyspace.r);
   if (keyspace.w) arguments.set("w", *keyspace.w);
   if (keyspace.kind == KeyspaceKind::cp) arguments.set("kind", "cp");
+  if (keyspace.has_transactions) arguments.set("transactions", true);
   if (keyspace.strict) arguments.set("strict", true);
   if (!keyspace.counts.empty()) {
     Report counts = Report::object();
@@ -61,20 +62,48 @@ Status check_made(const Report& made, const WantedKeyspace& wanted) {
                                       "asked runs an older version");
 }
 
-/// An older version refuses to start on a stored map with key groups. A member that missed that map
-/// could be downgraded, and would then serve by an outdated one.
-Status check_all_members_run(const Report& cluster) {
-  const auto has_groups = [](const Report& each) { return each.find("group_by") != nullptr; };
-  if (std::ranges::any_of(elements_at(cluster, {"keyspaces"}), has_groups)) return {};
+/// Something that gives the cluster map a new format.
+struct MapFeature {
+  Capabilities bit;
+  const char* name;
+  const char* field;  ///< In the report of a keyspace that has it.
+};
+constexpr MapFeature kKeyGroupsFeature{kKnowsKeyGroups, "key groups", "group_by"};
+constexpr MapFeature kTransactionsFeature{kKnowsTransactions, "transactions", "transactions"};
+
+/// An older version refuses to start on a stored map with key groups or transactions. A member that
+/// missed that map could be downgraded, and would then serve by an outdated one.
+Status check_all_members_run(const Report& cluster, const MapFeature& feature) {
+  const auto has_it = [&](const Report& each) { return each.find(feature.field) != nullptr; };
+  if (std::ranges::any_of(elements_at(cluster, {"keyspaces"}), has_it)) return {};
   for (const Report& member : elements_at(cluster, {"members"})) {
     const bool runs =
         text_at(member, {"liveness"}) == "alive" && flag_at(member, {"daemons", "kv-node"});
     if (!runs && text_at(member, {"state"}) != "dead")
-      return fail(ErrorKind::unavailable,
-                  "the first keyspace with key groups needs all members, and member " +
-                      shown_at(member, {"member"}) + " is down: start it, or declare it dead");
+      return fail(ErrorKind::unavailable, std::string("the first keyspace with ") + feature.name +
+                                              " needs all members, and member " +
+                                              shown_at(member, {"member"}) +
+                                              " is down: start it, or declare it dead");
   }
   return {};
+}
+
+Status check_can_use(const MapFeature& feature, Client& client, Clock& clock, const Informed& first,
+                     Duration timeout) {
+  // An older member would make the keyspace without it.
+  if ((number_at(first.report, {"capabilities"}) & feature.bit) == 0)
+    return fail(ErrorKind::invalid, "the member at " + first.endpoint +
+                                        " runs an older version, which has no " + feature.name +
+                                        ": upgrade all members first");
+  // A member that has just started, or is slow for a moment, gets half of the time.
+  const Instant deadline = clock.now() + timeout / 2;
+  Status all_run = check_all_members_run(first.report, feature);
+  while (!all_run && clock.now() < deadline) {
+    client.sleep(kPollInterval);
+    KV_ASSIGN(const Informed again, ask_first(client, clock, "cluster", Report(), timeout / 2));
+    all_run = check_all_members_run(again.report, feature);
+  }
+  return all_run;
 }
 
 /// Asks the coordinator that has made the change first, because another may be paused or lag.
@@ -93,19 +122,10 @@ Result<Report> create_keyspace(Client& client, Clock& clock, const WantedKeyspac
   const Instant deadline = clock.now() + timeout;
   // First somebody who answers: then only the change itself can be lost without a word.
   KV_ASSIGN(const Informed first, ask_first(client, clock, "cluster", Report(), timeout));
-  // An older member would make the keyspace without groups, which cannot be changed afterwards.
-  if (keyspace.groups.any() && (number_at(first.report, {"capabilities"}) & kKnowsKeyGroups) == 0)
-    return fail(ErrorKind::invalid, "the member at " + first.endpoint +
-                                        " runs an older version, which has no key groups: upgrade "
-                                        "all members first");
-  // A member that has just started, or is slow for a moment, gets half of the time.
-  Status all_run = keyspace.groups.any() ? check_all_members_run(first.report) : Status();
-  while (!all_run && clock.now() < deadline - timeout / 2) {
-    client.sleep(kPollInterval);
-    KV_ASSIGN(const Informed again, ask_first(client, clock, "cluster", Report(), timeout / 2));
-    all_run = check_all_members_run(again.report);
-  }
-  KV_TRY(all_run);
+  if (keyspace.groups.any())
+    KV_TRY(check_can_use(kKeyGroupsFeature, client, clock, first, timeout));
+  if (keyspace.has_transactions)
+    KV_TRY(check_can_use(kTransactionsFeature, client, clock, first, timeout));
   const Duration left = std::max<Duration>(deadline - clock.now(), 1ms) +
                         allowance_for_map(number_at(first.report, {"partitions"}));
   const Result<msg::Told> told =
@@ -173,6 +193,62 @@ Result<ClusterMap> map_for_proof(Session& session, const std::string& name,
   }
 }
 
+/// Returns why the keyspace may still have an intent, or an empty string.
+/// Errors: unavailable (a member does not answer).
+Result<std::string> reason_for_intents(const ClusterSurvey& found, KeyspaceId keyspace,
+                                       Epoch since) {
+  std::string reason;
+  for (const MemberSurvey& member : found.members) {
+    if (is_declared_dead(found, member.member)) continue;
+    const std::string who = "member " + std::to_string(member.member);
+    if (!member.status || find_at(*member.status, {"node", "intents"}) == nullptr)
+      return fail(ErrorKind::unavailable,
+                  "new transactions are refused now, but " + who +
+                      " does not answer, and may have intents: run this again when it is back");
+    const Report& status = *member.status;
+    if (number_at(status, {"epoch"}) < since || flag_at(status, {"coordinator", "finishes_writes"}))
+      reason = who + " may still run a transaction";
+    if (flag_at(status, {"node", "searches_intents"}) ||
+        number_at(status, {"node", "epoch"}) < since)
+      reason = who + " is searching for intents";
+    for (const Report& oldest : elements_at(status, {"node", "oldest_intents"}))
+      if (number_at(oldest, {"keyspace"}) == keyspace) reason = who + " has intents to settle";
+  }
+  return reason;
+}
+
+/// Refuses new transactions, and waits until no intent is left, which an older version could not
+/// read.
+Status end_transactions(Session& session, const std::string& name, KeyspaceChange change,
+                        const Messages& messages) {
+  change.transactions = TransactionMode::ending;
+  KV_ASSIGN(const HeldMap held, held_map(session));
+  KV_TRY(with_changed_keyspace(held.map, name, change));
+  const Keyspace& keyspace = *held.map.keyspace(name);
+  if (!keyspace.may_have_intents()) return {};
+  KV_ASSIGN(const MapChanged ending,
+            change_map(session, held, messages, [&](const ClusterMap& map) {
+              return with_changed_keyspace(map, name, {.transactions = TransactionMode::ending});
+            }));
+  // Within one survey, a kv-node can answer before the last transaction has locked its key.
+  unsigned clean_surveys = 0;
+  for (LongWait wait(session.client());; wait.pause()) {
+    KV_ASSIGN(const ClusterSurvey found,
+              survey(session.client(), session.clock(), {.timeout = session.settings().timeout}));
+    // If somebody has changed the flag meanwhile, the change that follows reports it.
+    const auto is_ending = [&](const Report& each) {
+      return text_at(each, {"name"}) == name && flag_at(each, {"transactions_ending"});
+    };
+    if (number_at(found.ring, {"epoch"}) >= ending.epoch &&
+        std::ranges::none_of(elements_at(found.ring, {"keyspaces"}), is_ending))
+      return {};
+    KV_ASSIGN(const std::string reason, reason_for_intents(found, keyspace.id, ending.epoch));
+    clean_surveys = reason.empty() ? clean_surveys + 1 : 0;
+    if (clean_surveys == 2) return {};
+    if (!reason.empty() && wait.is_due()) messages.say("waiting: " + reason);
+  }
+}
+
 bool has_same_rows(const Placement& a, const Placement& b) {
   return std::ranges::equal(a.table, b.table, {}, &PartitionRow::changed, &PartitionRow::changed);
 }
@@ -202,6 +278,14 @@ Result<MapChanged> try_change(Session& session, const std::string& name,
 
 Result<Report> change_keyspace(Session& session, const std::string& name,
                                const KeyspaceChange& change, const Messages& messages) {
+  if (change.transactions == TransactionMode::off)
+    KV_TRY(end_transactions(session, name, change, messages));
+  if (change.transactions == TransactionMode::on) {
+    const Duration timeout = session.settings().timeout;
+    KV_ASSIGN(const Informed first,
+              ask_first(session.client(), session.clock(), "cluster", Report(), timeout));
+    KV_TRY(check_can_use(kTransactionsFeature, session.client(), session.clock(), first, timeout));
+  }
   constexpr unsigned kProofsMax = 5;
   for (unsigned proofs = 1;; ++proofs) {
     bool proof_is_outdated = false;
@@ -375,6 +459,10 @@ std::string keyspaces_text(const Report& keyspaces) {
   add_column("FIELDS", [](const Report& keyspace) { return shown_at(keyspace, {"group_fields"}); });
   add_column("READ-ONLY", flag_cell("read_only"));
   add_column("PROTECTED", flag_cell("protected"));
+  add_column("TRANSACTIONS", [](const Report& keyspace) {
+    return flag_at(keyspace, {"transactions_ending"}) ? "ending"
+                                                      : flag_cell("transactions")(keyspace);
+  });
   TextTable table(std::move(rows[0]));
   for (size_t i = 1; i < rows.size(); ++i) table.add(std::move(rows[i]));
   return table.text();

@@ -78,7 +78,8 @@ class Bencher {
 
   // The second halves of read-modify-writes: not from within a reply's call.
   void write_back() {
-    for (const size_t who : std::exchange(lost_races_, {})) get(who);
+    for (const size_t who : std::exchange(lost_races_, {})) begin_step(who);
+    for (auto& [who, keys] : std::exchange(swaps_, {})) transact(who, std::move(keys));
     for (auto& [who, context] : std::exchange(modified_, {}))
       put(who, PutMode::over_context, std::move(context));
   }
@@ -122,6 +123,7 @@ class Bencher {
 
   void begin_step(size_t who) {
     const BenchStep& step = begun_[who].step;
+    if (options_.workload.uses_pairs) return begin_pair(who);
     switch (step.verb) {
       case BenchVerb::read:
       case BenchVerb::read_modify_write:
@@ -162,6 +164,44 @@ class Bencher {
       const auto& done = std::get<msg::PutDone>(reply);
       finish(who, done.answer, done.detail);
     });
+  }
+
+  void begin_pair(size_t who) {
+    const BenchStep& step = begun_[who].step;
+    std::vector<msg::TxnKey> keys;
+    for (const uint64_t record : {step.record, step.second_record}) {
+      keys.push_back({.key = SharedBytes(bench_key(record, options_.group_size))});
+      if (step.verb != BenchVerb::update) continue;
+      keys.back().action = msg::TxnAction::put;
+      keys.back().value = SharedBytes(bench_value(options_.value_bytes, chooser_.random()));
+    }
+    transact(who, std::move(keys));
+  }
+
+  void transact(size_t who, std::vector<msg::TxnKey> keys) {
+    const bool reads = keys[0].action == msg::TxnAction::read;
+    auto txn = request<msg::ClientTxn>(options_.keyspace);
+    txn.put = client_of(who).next_put_id();
+    txn.keys = std::move(keys);
+    client_of(who).start(std::move(txn), [this, who, reads](ClientReply reply) {
+      const auto& done = std::get<msg::PutDone>(reply);
+      reads&& done.answer == Answer::ok ? plan_swap(who, done.records)
+                                        : finish(who, done.answer, done.detail);
+    });
+  }
+
+  void plan_swap(size_t who, const std::vector<msg::KeyRecord>& pair) {
+    std::vector<msg::TxnKey> keys;
+    for (const auto& row : pair) {
+      if (row.record.siblings.empty()) return finish(who, Answer::not_found, "");
+      keys.push_back({.key = row.key,
+                      .action = msg::TxnAction::put,
+                      .value = row.record.siblings[0].value,
+                      .condition = ConditionKind::version,
+                      .version = row.record.siblings[0].put});
+    }
+    std::swap(keys.at(0).value, keys.at(1).value);
+    swaps_.emplace_back(who, std::move(keys));
   }
 
   void scan(size_t who) {
@@ -212,8 +252,9 @@ class Bencher {
   StepChooser chooser_;
   std::vector<Begun> begun_;  // By logical client.
   std::deque<size_t> idle_;   // They take turns, so that a low rate uses every connection, too.
-  std::vector<std::pair<size_t, CausalContext>> modified_;  // Read, to be written back.
-  std::vector<size_t> lost_races_;                          // They begin anew.
+  std::vector<std::pair<size_t, CausalContext>> modified_;          // Read, to be written back.
+  std::vector<std::pair<size_t, std::vector<msg::TxnKey>>> swaps_;  // The same for pairs.
+  std::vector<size_t> lost_races_;                                  // They begin anew.
   bool over_ = false;
   Instant last_done_{};
   BenchFigures figures_;

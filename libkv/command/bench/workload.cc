@@ -15,12 +15,19 @@ constexpr uint32_t kScanRecordsMax = 100;
 const std::vector<Workload>& all_workloads() {
   using Choice = Workload::Choice;
   static const std::vector<Workload> all = {
-      {"load", 0, 0, 1, 0, Choice::in_order},   {"a", 0.5, 0.5, 0, 0, Choice::zipfian},
-      {"b", 0.95, 0.05, 0, 0, Choice::zipfian}, {"c", 1, 0, 0, 0, Choice::zipfian},
-      {"d", 0.95, 0, 0.05, 0, Choice::latest},  {"e", 0, 0, 0.05, 0.95, Choice::zipfian},
-      {"f", 0.5, 0, 0, 0, Choice::zipfian},     {"g", 0, 0, 0, 1, Choice::uniform, true},
-      {"put", 0, 1, 0, 0, Choice::uniform},     {"get", 1, 0, 0, 0, Choice::uniform},
+      {"load", 0, 0, 1, 0, Choice::in_order},
+      {"a", 0.5, 0.5, 0, 0, Choice::zipfian},
+      {"b", 0.95, 0.05, 0, 0, Choice::zipfian},
+      {"c", 1, 0, 0, 0, Choice::zipfian},
+      {"d", 0.95, 0, 0.05, 0, Choice::latest},
+      {"e", 0, 0, 0.05, 0.95, Choice::zipfian},
+      {"f", 0.5, 0, 0, 0, Choice::zipfian},
+      {"g", 0, 0, 0, 1, Choice::uniform, true},
+      {"put", 0, 1, 0, 0, Choice::uniform},
+      {"get", 1, 0, 0, 0, Choice::uniform},
       {"change", 0, 0, 0, 0, Choice::uniform},
+      {"pair", 0, 1, 0, 0, Choice::uniform, false, true},
+      {"transfer", 0, 0, 0, 0, Choice::uniform, false, true},
   };
   return all;
 }
@@ -102,6 +109,8 @@ std::optional<BenchStep> StepChooser::next() {
   step.record = step.verb == BenchVerb::insert ? *inserts_.begin() : choose_record();
   if (step.verb == BenchVerb::scan)
     step.scan_records = static_cast<uint32_t>(1 + random_.below(kScanRecordsMax));
+  if (workload_.uses_pairs && records_ > 1)
+    step.second_record = (step.record + 1 + random_.below(records_ - 1)) % records_;
   return step;
 }
 

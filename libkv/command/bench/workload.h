@@ -12,6 +12,8 @@
 //   put   updates                            uniform
 //   get   reads                              uniform
 //   change  read-modify-writes               uniform
+//   pair    updates of two records in one transaction
+//   transfer  a snapshot of two records, and a transaction that swaps them
 //
 // Pure; only what is inserted is shared by the threads of a run.
 #pragma once
@@ -37,6 +39,7 @@ struct BenchStep {
   BenchVerb verb = BenchVerb::read;
   uint64_t record = 0;
   uint32_t scan_records = 0;
+  uint64_t second_record = 0;
 };
 
 struct Workload {
@@ -45,6 +48,7 @@ struct Workload {
   double reads = 0, updates = 0, inserts = 0, scans = 0;  ///< What is left: read-modify-writes.
   Choice choice = Choice::uniform;
   bool scans_groups = false;
+  bool uses_pairs = false;  ///< Each operation is a transaction of two records.
 };
 
 /// All names, in the order of the picture.

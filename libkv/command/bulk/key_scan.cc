@@ -19,8 +19,8 @@ constexpr Duration kBusy = 1s;
 
 std::string doubtful_text(uint64_t partitions) {
   return std::to_string(partitions) + (partitions == 1 ? " partition was" : " partitions were") +
-         " read from replicas that have lost data or are not yet confirmed after a restart: keys "
-         "may be missing or old (see kv-status)";
+         " read from replicas that have lost data or are not yet confirmed after a restart, or "
+         "with transactions that cannot be settled: keys may be missing or old (see kv-status)";
 }
 
 ScanCursor::ScanCursor(const ScanRange& range, msg::ClientScan request,

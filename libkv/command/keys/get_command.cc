@@ -9,6 +9,7 @@
 #include "libkv/command/context_file.h"
 #include "libkv/command/keys/file_tree.h"
 #include "libkv/command/keys/shown_record.h"
+#include "libkv/command/keys/txn_command.h"
 #include "libkv/command/session.h"
 
 namespace kv {
@@ -26,7 +27,7 @@ bool prints_json(const GetOptions& options) {
 }
 
 bool prints_records(const GetOptions& options) {
-  return prints_json(options) || options.null || options.tsv;
+  return prints_json(options) || options.null || options.tsv || options.snapshot;
 }
 
 class Get {
@@ -124,9 +125,9 @@ class Get {
 
   void many() {
     const bool json = prints_json(options_);
-    const RecordFormat format = json           ? RecordFormat::json_lines
-                                : options_.tsv ? RecordFormat::tsv
-                                               : RecordFormat::nul;
+    const RecordFormat format = json            ? RecordFormat::json_lines
+                                : options_.null ? RecordFormat::nul
+                                                : RecordFormat::tsv;
     RecordWriter writer(output_, format);
     const ShowOptions show_options{options_.siblings, options_.meta, json};
     // Keys on stdin make this a part of a pipeline: what comes behind must learn what is missing.
@@ -137,22 +138,23 @@ class Get {
     const auto put_out = [&](const std::string& key, const Record& record) {
       return tree_ != nullptr ? tree_->write(key, record) : show(key, record, show_options, writer);
     };
-    Window<std::string> window(
-        session_.client(), kGetBounds, [&](const std::string& key, const ClientReply& reply) {
-          const auto& done = std::get<msg::GetDone>(reply);
-          expected_bytes_.saw(done.record.value_bytes());
-          if (!is_answered(key, done)) {
-            const bool is_missing = done.answer == Answer::not_found && done.detail.empty();
-            if (!is_missing) leave_out(key);
-            return;
-          }
-          const Status shown = put_out(key, done.record);
-          if (!shown) {
-            leave_out(key);
-            return note(key, shown.error());
-          }
-          seen_ = done.record.context;
-        });
+    const auto take = [&](const std::string& key, const ClientReply& reply) {
+      const auto& done = std::get<msg::GetDone>(reply);
+      expected_bytes_.saw(done.record.value_bytes());
+      if (!is_answered(key, done)) {
+        const bool is_missing = done.answer == Answer::not_found && done.detail.empty();
+        if (!is_missing) leave_out(key);
+        return;
+      }
+      const Status shown = put_out(key, done.record);
+      if (!shown) {
+        leave_out(key);
+        return note(key, shown.error());
+      }
+      seen_ = done.record.context;
+    };
+    Window<std::string> window(session_.client(), kGetBounds, take);
+    std::vector<std::string> together;
     const auto wait_for = [&](int input) {
       window.work_until_readable(input);
       // Whoever gives keys one by one wants to see their values.
@@ -161,7 +163,11 @@ class Get {
       }
     };
     const auto ask = [&](BytesView key) {
-      window.add(std::string(key), request_for(key), key.size() + expected_bytes_.value());
+      if (!options_.snapshot) {
+        window.add(std::string(key), request_for(key), key.size() + expected_bytes_.value());
+      } else if (together.size() <= limits::transaction_keys_max) {
+        together.emplace_back(key);
+      }
     };
     if (reads_stdin(options_)) {
       read_keys(ask, wait_for, writer);
@@ -169,8 +175,30 @@ class Get {
       for (const std::string& key : options_.keys) ask(key);
     }
     window.finish();
+    if (!together.empty()) {
+      const Status read = read_together(together, take);
+      if (!read) {
+        writer.miss();
+        note("", read.error());
+      }
+    }
     if (tree_ != nullptr) return;
     if (const Status ended = writer.finish(); !ended) note("", ended.error());
+  }
+
+  template <typename Take>
+  Status read_together(const std::vector<std::string>& keys, const Take& take) {
+    if (keys.size() > limits::transaction_keys_max)
+      return fail(ErrorKind::invalid, "the snapshot is over the limit of " +
+                                          std::to_string(limits::transaction_keys_max) + " keys");
+    KV_ASSIGN(std::vector<msg::KeyRecord> snapshot, read_snapshot(session_, keys));
+    for (msg::KeyRecord& row : snapshot) {
+      msg::GetDone done;
+      done.answer = row.record.siblings.empty() ? Answer::not_found : Answer::ok;
+      done.record = std::move(row.record);
+      take(std::string(row.key.view()), std::move(done));
+    }
+    return {};
   }
 
   template <typename Ask, typename WaitFor>
@@ -219,6 +247,8 @@ Status check(const GetOptions& options) {
   if (options.to && (options.siblings || options.meta || options.context_to))
     return fail(ErrorKind::invalid,
                 "--to cannot be combined with --siblings, --meta or --context-to");
+  if (options.snapshot && options.r.count != 0)
+    return fail(ErrorKind::invalid, "--snapshot always reads a majority: remove --r");
   if (options.tsv && (options.siblings || options.meta))
     return fail(ErrorKind::invalid, "--siblings and --meta print JSON Lines: remove --tsv");
   if (options.context_to && (options.keys.size() != 1 || reads_stdin(options)))

@@ -20,6 +20,7 @@ struct GetOptions {
   bool null = false, json_lines = false, tsv = false;
   Replicas r;
   bool strict = false;
+  bool snapshot = false;
   std::optional<std::string> to;  ///< A directory to write the values into: file_tree.h.
 };
 

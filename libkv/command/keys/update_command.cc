@@ -4,12 +4,11 @@
 #include <optional>
 #include <utility>
 
-#include <poll.h>
-
 #include "libkv/base/random.h"
 #include "libkv/cli/message.h"
 #include "libkv/command/answers.h"
 #include "libkv/command/filter.h"
+#include "libkv/command/keys/conflict_pause.h"
 #include "libkv/command/keys/decimal_sum.h"
 #include "libkv/command/keys/put_ttl.h"
 #include "libkv/command/outcome.h"
@@ -19,11 +18,6 @@
 namespace kv {
 
 namespace {
-
-/// Before another try: many who change one key at the same time would meet again and again. The
-/// pause grows with what a try takes, and doubles, up to such a part of the time that is left.
-constexpr Duration kPauseMin = 2ms;
-constexpr int kPausesLeft = 8;
 
 /// Stores the same value again. In an ap keyspace, a write at the same time becomes its sibling.
 Result<msg::ClientPut> renewal(Session& session, const UpdateOptions& options,
@@ -89,10 +83,7 @@ Result<ExitCode> update(const UpdateOptions& options, const ClientFlags& flags,
                                         ": not a decimal number such as 1, -5 or 0.25");
   KV_TRY(check_ttl("--ttl", options.ttl));
   KV_ASSIGN(Session session, Session::open(flags));
-  const Instant deadline = session.clock().now() + session.settings().timeout;
-  Random random(session.client().next_put_id().client);
-  for (Duration pause = kPauseMin;;) {
-    const Instant begun = session.clock().now();
+  for (ConflictPause pause(session);;) {
     msg::ClientGet get = session.request<msg::ClientGet>();
     get.key = SharedBytes::copy_of(options.key);
     const msg::GetDone got = session.client().get(std::move(get));
@@ -109,12 +100,9 @@ Result<ExitCode> update(const UpdateOptions& options, const ClientFlags& flags,
     if (done.answer == Answer::ok)
       return options.print ? print(messages, value.view()) : ExitCode::done;
     if (done.answer != Answer::conflict) return fail(error_of_change(done.answer, done.detail));
-    const Instant now = session.clock().now();
-    if (now >= deadline)
+    if (!pause.wait())
       return fail(ErrorKind::conflict,
                   printable(options.key) + ": others kept changing it; nothing was stored");
-    pause = std::min(2 * std::max(pause, now - begun), (deadline - now) / kPausesLeft);
-    ::poll(nullptr, 0, static_cast<int>(random.below(static_cast<uint64_t>(pause / 1ms) + 1)));
   }
 }
 

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "libkv/protocol/messages/transaction_request.h"
+
 namespace kv::http {
 
 namespace {
@@ -9,9 +11,13 @@ namespace {
 /// A stalled connection keeps its copy even after the put has timed out.
 constexpr size_t kCopiesInFlight = 6;
 
-size_t bytes_of_put(const msg::ClientPut& put) {
+/// Returns 0 for a get or scan.
+size_t bytes_of_put(const ClientMessage& request) {
   constexpr size_t kOverheadBytes = 512;
-  return put.key.size() + put.value.size() + kOverheadBytes;
+  if (const auto* txn = std::get_if<msg::ClientTxn>(&request))
+    return transaction_bytes(*txn) + txn->keys.size() * kOverheadBytes;
+  const auto* put = std::get_if<msg::ClientPut>(&request);
+  return put == nullptr ? 0 : put->key.size() + put->value.size() + kOverheadBytes;
 }
 
 }  // namespace
@@ -25,19 +31,18 @@ bool BoundedLink::has_room_for(size_t value_bytes) const {
   return waiting_.empty() || held_bytes() + value_bytes <= memory_bytes_ / 4 * 3;
 }
 
-bool BoundedLink::can_start(const msg::ClientPut& put) const {
+bool BoundedLink::can_start(const ClientMessage& put) const {
   return sent_bytes_ == 0 || sent_bytes_ + bytes_of_put(put) <= sent_bytes_max();
 }
 
 void BoundedLink::send(ClientMessage request, std::function<void(ClientReply)> done) {
-  auto* put = std::get_if<msg::ClientPut>(&request);
-  if (put == nullptr) return next_.send(std::move(request), std::move(done));
-  if (waiting_.empty() && can_start(*put)) return start(std::move(*put), std::move(done));
-  waiting_bytes_ += bytes_of_put(*put);
-  waiting_.push_back({std::move(*put), std::move(done), now() + timeout_});
+  if (bytes_of_put(request) == 0) return next_.send(std::move(request), std::move(done));
+  if (waiting_.empty() && can_start(request)) return start(std::move(request), std::move(done));
+  waiting_bytes_ += bytes_of_put(request);
+  waiting_.push_back({std::move(request), std::move(done), now() + timeout_});
 }
 
-void BoundedLink::start(msg::ClientPut put, std::function<void(ClientReply)> done) {
+void BoundedLink::start(ClientMessage put, std::function<void(ClientReply)> done) {
   const size_t bytes = bytes_of_put(put);
   sent_bytes_ += bytes;
   next_.send(std::move(put), [this, bytes, done = std::move(done)](ClientReply reply) {
@@ -53,9 +58,10 @@ void BoundedLink::start_waiting() {
     Waiting first = std::move(waiting_.front());
     waiting_.pop_front();
     waiting_bytes_ -= bytes_of_put(first.put);
-    first.put.time_left = first.deadline - now();
+    const Duration left = first.deadline - now();
+    std::visit([left](auto& each) { each.time_left = left; }, first.put);
     // With too little time the outcome would be unknown, which is worse than a refusal.
-    if (first.put.time_left >= timeout_ / 4) {
+    if (left >= timeout_ / 4) {
       start(std::move(first.put), std::move(first.done));
     } else {
       msg::PutDone refusal;

@@ -1,6 +1,7 @@
 // A ClusterLink that bounds the memory of puts. The client copies a put's value for each
 // coordinator that it tries, so only a part of the memory may be in flight. Further puts wait here
-// in order, and are answered with *busy* if their time runs out. Not thread-safe.
+// in order, and are answered with *busy* if their time runs out. A transaction counts as a put. Not
+// thread-safe.
 #pragma once
 
 #include <deque>
@@ -30,13 +31,13 @@ class BoundedLink final : public ClusterLink {
 
  private:
   struct Waiting {
-    msg::ClientPut put;
+    ClientMessage put;
     std::function<void(ClientReply)> done;
     Instant deadline;
   };
   size_t sent_bytes_max() const { return memory_bytes_ / 16; }
-  bool can_start(const msg::ClientPut& put) const;
-  void start(msg::ClientPut put, std::function<void(ClientReply)> done);
+  bool can_start(const ClientMessage& put) const;
+  void start(ClientMessage put, std::function<void(ClientReply)> done);
   void start_waiting();
 
   ClusterLink& next_;

@@ -39,7 +39,8 @@ size_t BulkLoad::working_bytes(BytesView body, size_t value_bytes_max) {
 void BulkLoad::rewind() {
   source_.offset = 0;
   reader_ = make_record_reader(source_, {.format = RecordFormat::json_lines,
-                                         .limits = {.value_bytes_max = options_.value_bytes_max}});
+                                         .limits = {.value_bytes_max = options_.value_bytes_max},
+                                         .refuses_conditions = true});
 }
 
 Result<msg::ClientPut> BulkLoad::put_of(const KeyValue& record, WallTime wall) const {

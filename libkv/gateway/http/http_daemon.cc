@@ -12,6 +12,7 @@
 #include "libkv/gateway/http/credentials.h"
 #include "libkv/gateway/http/key_requests.h"
 #include "libkv/gateway/http/streams.h"
+#include "libkv/gateway/http/transaction_requests.h"
 #include "libkv/gateway/refreshed.h"
 
 namespace kv::http {
@@ -177,6 +178,8 @@ void HttpDaemon::handle(const std::shared_ptr<HttpExchange>& exchange) {
       return write_key(std::move(*route), exchange);
     case Route::Kind::add:
       return additions_.begin(std::move(*route), exchange);
+    case Route::Kind::transaction:
+      return begin_transaction(*route, exchange, bounded_);
     case Route::Kind::load:
     case Route::Kind::scan:
     case Route::Kind::watch:

@@ -19,6 +19,7 @@ room_sources += files(
   'key_requests.cc',
   'route.cc',
   'streams.cc',
+  'transaction_requests.cc',
 )
 room_sources += configure_file(input: 'console_files.cc.in', output: 'console_files.cc',
   configuration: {'files': console_rows})

@@ -77,6 +77,8 @@ class Query {
   }
   Status check_all_taken() const {
     if (values_.empty()) return {};
+    if (values_.contains("txn"))
+      return fail(ErrorKind::invalid, "?txn needs the method POST, and no key in the URL");
     if (values_.contains("add"))
       return fail(ErrorKind::invalid, "?add needs the method POST and a key");
     return fail(ErrorKind::invalid, "this request has no parameter ?" +
@@ -95,7 +97,7 @@ Status read_write_options(Query& query, Route* route) {
       return fail(ErrorKind::invalid,
                   "?add=" + printable(*addend) + ": not a decimal number such as 1, -5 or 0.25");
     route->addend = addend.value_or("");
-  } else {
+  } else if (route->kind != Kind::transaction) {
     KV_TRY(query.value("w", parse_replicas, &route->replicas));
     if (route->kind == Kind::remove) return {};
     KV_TRY(query.flag("sibling", &route->siblings));
@@ -144,6 +146,9 @@ Result<Route> data_route(const HttpRequest& request, std::string_view rest, Quer
   KV_TRY(query.flag("strict", &route.strict));
   route.kind = request.method == "PUT" ? Kind::put : Kind::remove;
   if (request.method == "POST") route.kind = route.key ? Kind::add : Kind::load;
+  bool is_transaction = false;
+  if (route.kind == Kind::load) KV_TRY(query.flag("txn", &is_transaction));
+  if (is_transaction) route.kind = Kind::transaction;
   KV_TRY(request.reads() ? read_read_options(query, &route) : read_write_options(query, &route));
   KV_TRY(query.check_all_taken());
   return route;
@@ -211,7 +216,7 @@ tl::expected<Route, HttpResponse> route_of(const HttpRequest& request) {
   if (!route) return tl::unexpected(text_response(400, route.error().what));
   if (route->kind == Kind::add && route->addend.empty())
     return not_allowed(request, "GET, HEAD, PUT, DELETE", ", or POST with ?add=N");
-  if (!request.reads() && !route->key && route->kind != Kind::load)
+  if (!request.reads() && !route->key && request.method != "POST")
     return not_allowed(request, "GET, HEAD, POST", ", or name a key: /v1/KEYSPACE/KEY");
   return std::move(*route);
 }

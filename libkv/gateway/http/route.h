@@ -17,6 +17,7 @@ struct Route {
     remove,
     add,
     load,
+    transaction,
     scan,
     watch,
     health,

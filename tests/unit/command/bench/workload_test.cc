@@ -78,7 +78,7 @@ TEST(Workload, SharesAreThoseOfTheLetter) {
   EXPECT_EQ(verbs_of("get")[BenchVerb::read], kDraws);
   for (const std::string& name : workload_names()) {
     if (name == "load") continue;
-    const bool changes = name == "f" || name == "change";
+    const bool changes = name == "f" || name == "change" || name == "transfer";
     EXPECT_EQ(verbs_of(name.c_str()).count(BenchVerb::read_modify_write), changes ? 1u : 0u);
   }
 }

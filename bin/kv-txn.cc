@@ -1,0 +1,35 @@
+// kv-txn: changes several keys together, or none of them.
+#include "libkv/cli/program.h"
+#include "libkv/command/keys/txn_command.h"
+
+int main(int argc, char** argv) {
+  kv::TxnOptions options;
+  kv::ClientFlags flags;
+  kv::Program program{
+      .name = "kv-txn",
+      .summary = "Change several keys together, or none of them",
+      .arguments = {{"KEY", "a key that the filter reads or changes", &options.keys, 0}},
+      .options =
+          {{"--with", "CMD",
+            "a shell command that reads a JSON object of the keys' values, and prints it changed; "
+            "null is a missing key",
+            &options.with},
+           {"--jsonl", "",
+            "read JSON Lines from stdin, each with a key, and optionally a condition and a change",
+            &options.json_lines},
+           {"--ttl", "DURATION", "let the new values expire after this time", &options.ttl},
+           {"--print", "", "print the filter's output once it is stored", &options.print}},
+      .examples = {{R"(kv-txn ann bob --with 'jq ".ann |= tonumber - 5 | .bob |= tonumber + 5"')",
+                    "a transfer"},
+                   {R"(kv-txn a b --with 'jq "{a: .b, b: .a}"')", "swap two values"},
+                   {"kv-txn --jsonl <changes",
+                    R"(lines such as {"key":"a","if_absent":true,"value":"1"})"}},
+      .notes =
+          "It needs a keyspace made with --kind cp --transactions. CMD runs again if a key changes "
+          "meanwhile.\n"
+          "Exit: 0 stored, 3 unavailable, 4 unknown, 5 a condition failed, 8 the filter failed.",
+  };
+  kv::add_client_options(program, flags);
+  if (const auto code = kv::parse_command_line(program, argc, argv)) return kv::to_int(*code);
+  return kv::to_int(kv::run_txn(options, flags, kv::Messages(program.name)));
+}

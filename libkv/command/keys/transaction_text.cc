@@ -1,0 +1,236 @@
+#include "libkv/command/keys/transaction_text.h"
+
+#include <map>
+#include <optional>
+
+#include "libkv/base/base64.h"
+#include "libkv/base/json_text.h"
+#include "libkv/base/utf8.h"
+#include "libkv/cli/json_line.h"
+#include "libkv/cli/json_record.h"
+#include "libkv/cli/message.h"
+#include "libkv/cli/text_source.h"
+#include "libkv/codec/context_codec.h"
+#include "libkv/command/answers.h"
+#include "libkv/command/keys/put_ttl.h"
+
+namespace kv {
+
+namespace {
+
+/// The members of an object. Each is taken once, so that those that are left can be refused.
+class ObjectMembers {
+ public:
+  static Result<ObjectMembers> parse(BytesView object, const std::string& advice) {
+    Result<JsonMemberList> list = json_member_list(object);
+    if (!list)
+      return fail(ErrorKind::invalid, is_utf8(object) ? "not one JSON object: " + advice
+                                                      : "not UTF-8 (iconv converts it)");
+    ObjectMembers members;
+    for (auto& [name, value] : *list)
+      if (!members.left_.emplace(name, std::move(value)).second)
+        return refusal(name, "is given twice");
+    return members;
+  }
+
+  static tl::unexpected<Error> refusal(const std::string& name, const std::string& why) {
+    return fail(ErrorKind::invalid, '"' + printable(name) + "\" " + why);
+  }
+
+  bool has(const std::string& name) const { return left_.contains(name); }
+  /// Returns nothing if it is missing or null.
+  std::optional<std::string> take(const std::string& name) {
+    auto found = left_.extract(name);
+    return found ? std::move(found.mapped()) : std::nullopt;
+  }
+
+  /// Takes `name` or `name_b64`. A null is refused, since it would silently drop a condition or
+  /// change.
+  Result<std::optional<SharedBytes>> take_bytes(const std::string& name, const char* advice) {
+    const std::string encoded_name = name + "_b64";
+    if (!has(name) && !has(encoded_name)) return std::nullopt;
+    std::optional<std::string> text = take(name);
+    const std::optional<std::string> encoded = take(encoded_name);
+    if (text && encoded) return refusal(name, "and \"" + encoded_name + "\" exclude each other");
+    if (text) return SharedBytes(std::move(*text));
+    if (!encoded) return refusal(name, std::string("is null") + advice);
+    Result<std::string> bytes = decode_base64(*encoded);
+    if (!bytes) return refusal(encoded_name, "is malformed: " + bytes.error().what);
+    return SharedBytes(std::move(*bytes));
+  }
+
+  /// False is refused, since it could mean "no condition" or "the opposite condition".
+  Result<bool> take_flag(const std::string& name) {
+    if (!has(name)) return false;
+    if (take(name) != "true") return refusal(name, "must be true, or left out");
+    return true;
+  }
+
+  Status check_all_taken(const std::string& why) const {
+    return left_.empty() ? Status() : refusal(left_.begin()->first, why);
+  }
+
+ private:
+  std::map<std::string, std::optional<std::string>> left_;
+};
+
+Status take_line_condition(ObjectMembers& members, msg::TxnKey* key) {
+  KV_ASSIGN(const bool absent, members.take_flag("if_absent"));
+  KV_ASSIGN(const bool present, members.take_flag("if_present"));
+  KV_ASSIGN(const auto value,
+            members.take_bytes("if_value", ": use \"if_absent\":true for a missing key"));
+  const bool has_context = members.has("context");
+  if (absent + present + value.has_value() + has_context > 1)
+    return fail(ErrorKind::invalid,
+                "if_absent, if_present, if_value and context exclude each other");
+  if (absent) key->condition = ConditionKind::absent;
+  if (present) key->condition = ConditionKind::present;
+  if (value) {
+    key->condition = ConditionKind::value;
+    key->expected = *value;
+  }
+  if (!has_context) return {};
+  KV_ASSIGN(const CausalContext context, context_from_text(members.take("context").value_or("")));
+  const std::optional<Version> version = version_in(context);
+  if (!version) return fail(ErrorKind::invalid, "the context is not of a linearizable key");
+  key->condition = ConditionKind::version;
+  key->version = *version;
+  return {};
+}
+
+Status take_line_change(ObjectMembers& members, msg::TxnKey* key) {
+  KV_ASSIGN(const auto value,
+            members.take_bytes("value", ": use \"delete\":true to delete the key"));
+  KV_ASSIGN(const bool deletes, members.take_flag("delete"));
+  const std::optional<std::string> ttl = members.take("ttl"), expiry = members.take("expiry");
+  if (value && deletes) return fail(ErrorKind::invalid, "value and delete exclude each other");
+  if (!value && (ttl || expiry)) return fail(ErrorKind::invalid, "a ttl or expiry needs a value");
+  if (deletes) key->action = msg::TxnAction::remove;
+  if (!value) return {};
+  key->action = msg::TxnAction::put;
+  key->value = *value;
+  if (ttl) {
+    KV_ASSIGN(key->ttl, parse_ttl(*ttl));
+  } else if (expiry) {
+    KV_ASSIGN(key->expires_at, parse_expiry(*expiry));
+  }
+  return {};
+}
+
+Result<msg::TxnKey> parse_transaction_line(BytesView line, Duration ttl) {
+  KV_ASSIGN(ObjectMembers members,
+            ObjectMembers::parse(
+                line, "give each object a line of its own, as jq -c and curl --data-binary do"));
+  KV_ASSIGN(const auto name, members.take_bytes("key", ""));
+  if (!name) return ObjectMembers::refusal("key", "is missing");
+  msg::TxnKey key{.key = *name, .ttl = ttl};
+  KV_TRY(take_line_condition(members, &key));
+  if (key.condition != ConditionKind::none) key.action = msg::TxnAction::check;
+  KV_TRY(take_line_change(members, &key));
+  // kv-get --meta prints these.
+  for (const char* ignored : {"timestamp", "size"}) members.take(ignored);
+  KV_TRY(
+      members.check_all_taken("is unknown: use key, value, ttl, expiry, delete, if_absent, "
+                              "if_present, if_value or context"));
+  return key;
+}
+
+}  // namespace
+
+Result<std::vector<msg::TxnKey>> read_transaction_lines(ByteSource& source, Duration ttl) {
+  constexpr BytesView kMark = "\xef\xbb\xbf";
+  TextSource decoded(source);
+  KV_ASSIGN(const std::string text, read_all(decoded, kTransactionTextMax));
+  std::vector<msg::TxnKey> keys;
+  size_t number = 0;
+  for (BytesView rest = text; !rest.empty();) {
+    BytesView line = rest.substr(0, rest.find('\n'));
+    rest.remove_prefix(std::min(line.size() + 1, rest.size()));
+    const std::string place = "line " + std::to_string(++number) + ": ";
+    if (line.starts_with(kMark)) line.remove_prefix(kMark.size());
+    if (line.find_first_not_of(" \t\r") == BytesView::npos) continue;
+    if (keys.size() == limits::transaction_keys_max)
+      return fail(ErrorKind::invalid, place + "the transaction is over the limit of " +
+                                          std::to_string(keys.size()) + " keys");
+    Result<msg::TxnKey> key = parse_transaction_line(line, ttl);
+    if (!key) return fail(ErrorKind::invalid, place + key.error().what);
+    keys.push_back(std::move(*key));
+  }
+  return keys;
+}
+
+std::vector<size_t> read_keys_of(const msg::ClientTxn& txn) {
+  std::vector<size_t> indices;
+  for (size_t i = 0; i < txn.keys.size(); ++i)
+    if (txn.keys[i].action == msg::TxnAction::read) indices.push_back(i);
+  return indices;
+}
+
+std::string transaction_result_lines(const msg::PutDone& done, const std::vector<size_t>& indices) {
+  std::string lines;
+  for (const size_t index : indices) {
+    const msg::KeyRecord& row = done.records.at(index);
+    JsonLine line;
+    line.bytes("key", row.key.view());
+    row.record.siblings.empty() ? line.null("value")
+                                : line.bytes("value", row.record.siblings[0].value.view());
+    lines += line.text("context", context_to_text(row.record.context)).line();
+  }
+  return lines;
+}
+
+Error error_of_transaction(const msg::PutDone& done) {
+  Error error = error_of_change(done.answer, done.detail);
+  if (done.answer == Answer::conflict && !done.records.empty())
+    error.what = printable(done.records[0].key.view()) + ": " + error.what;
+  return error;
+}
+
+Result<std::string> values_as_object(const std::vector<msg::KeyRecord>& snapshot) {
+  std::string object;
+  for (const msg::KeyRecord& row : snapshot) {
+    const auto& siblings = row.record.siblings;
+    const BytesView value = siblings.empty() ? BytesView() : siblings[0].value.view();
+    if (!is_utf8(row.key.view()) || !is_utf8(value))
+      return fail(
+          ErrorKind::invalid,
+          printable(row.key.view()) +
+              ": the key or its value is not UTF-8, so a filter cannot read it: use --jsonl");
+    object += object.empty() ? '{' : ',';
+    append_json_string(object, row.key.view());
+    object += siblings.empty() ? ":null" : ":";
+    if (!siblings.empty()) append_json_string(object, value);
+  }
+  return object + "}\n";
+}
+
+Result<std::vector<msg::TxnKey>> changes_to_object(const std::vector<msg::KeyRecord>& snapshot,
+                                                   BytesView object, Duration ttl) {
+  KV_ASSIGN(ObjectMembers members,
+            ObjectMembers::parse(
+                object, object.empty() ? "it is empty"
+                                       : "it begins with " + printable(object.substr(0, 40))));
+  std::vector<msg::TxnKey> keys;
+  for (const msg::KeyRecord& row : snapshot) {
+    const std::string name(row.key.view());
+    if (!members.has(name))
+      return ObjectMembers::refusal(name, "is missing: print every key, with null to delete it");
+    std::optional<std::string> value = members.take(name);
+    const bool exists = !row.record.siblings.empty();
+    msg::TxnKey key{.key = row.key,
+                    .action = msg::TxnAction::check,
+                    .ttl = ttl,
+                    .condition = exists ? ConditionKind::version : ConditionKind::absent,
+                    .version = version_in(row.record.context).value_or(Version())};
+    if (exists && !value) key.action = msg::TxnAction::remove;
+    if (value && (!exists || *value != row.record.siblings[0].value.view())) {
+      key.action = msg::TxnAction::put;
+      key.value = SharedBytes(std::move(*value));
+    }
+    keys.push_back(std::move(key));
+  }
+  KV_TRY(members.check_all_taken("is not one of the transaction's keys: name it as an argument"));
+  return keys;
+}
+
+}  // namespace kv

@@ -1,0 +1,32 @@
+// kv-txn changes several keys in one step: by lines of JSON, or by a Unix filter.
+//
+//   snapshot ─▶ filter ─▶ transaction, if all keys are still as they were read ─▶ exit 0
+//      ▲                              │ one is not
+//      └──────────────────────────────┘
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "libkv/cli/exit_code.h"
+#include "libkv/cli/message.h"
+#include "libkv/command/session.h"
+
+namespace kv {
+
+struct TxnOptions {
+  std::vector<std::string> keys;
+  std::optional<std::string> with;  ///< The filter, a shell command.
+  std::optional<Duration> ttl;
+  bool json_lines = false, print = false;
+};
+
+ExitCode run_txn(const TxnOptions& options, const ClientFlags& flags, const Messages& messages);
+
+/// Reads the keys as of one moment. A missing key has a record without a sibling.
+/// Errors: invalid, denied, unavailable.
+Result<std::vector<msg::KeyRecord>> read_snapshot(Session& session,
+                                                  const std::vector<std::string>& keys);
+
+}  // namespace kv

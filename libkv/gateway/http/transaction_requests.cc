@@ -1,0 +1,61 @@
+#include "libkv/gateway/http/transaction_requests.h"
+
+#include <utility>
+
+#include "libkv/command/bulk/missing_keyspace.h"
+#include "libkv/command/keys/put_ttl.h"
+#include "libkv/command/keys/transaction_text.h"
+#include "libkv/gateway/http/key_requests.h"
+
+namespace kv::http {
+
+namespace {
+
+/// The largest transaction fits as base64. Parsing takes a multiple of this.
+constexpr size_t kTransactionBodyMax = limits::transaction_bytes_max * 3 / 2;
+
+Result<msg::ClientTxn> transaction_for(const Route& route, HttpRequest& request) {
+  KV_TRY(check_write_headers(request));
+  for (const char* name : {"if-match", "if-none-match", "kv-context"})
+    if (request.header(name) != nullptr)
+      return fail(ErrorKind::invalid, std::string("a transaction does not take the header ") +
+                                          name + ": give each line its own condition");
+  msg::ClientTxn txn;
+  txn.keyspace = route.keyspace;
+  StringSource body(std::exchange(request.body, {}));
+  KV_ASSIGN(txn.keys, read_transaction_lines(body, carried_ttl(route.ttl)));
+  KV_TRY(check_transaction(txn, limits::value_bytes_max_ceiling));
+  return txn;
+}
+
+HttpResponse response_to_transaction(const std::string& keyspace, const std::vector<size_t>& reads,
+                                     const msg::PutDone& done) {
+  if (lacks_keyspace(done.answer, done.detail)) return error_response(missing_keyspace(keyspace));
+  if (done.answer != Answer::ok) return error_response(error_of_transaction(done));
+  if (reads.empty()) return {204};
+  return {
+      200, {{"Content-Type", kJsonLinesType}}, SharedBytes(transaction_result_lines(done, reads))};
+}
+
+}  // namespace
+
+void begin_transaction(const Route& route, const std::shared_ptr<HttpExchange>& exchange,
+                       BoundedLink& link) {
+  const size_t bytes = exchange->request.body.size();
+  if (bytes > kTransactionBodyMax)
+    return exchange->respond(text_response(413, "the body is over the limit of " +
+                                                    std::to_string(kTransactionBodyMax) +
+                                                    " bytes for a transaction"));
+  if (!link.has_room_for(bytes))
+    return exchange->respond(
+        busy_response("the values that are being written are over http.memory; retry"));
+  Result<msg::ClientTxn> txn = transaction_for(route, exchange->request);
+  if (!txn) return exchange->respond(error_response(txn.error()));
+  auto respond = [exchange, keyspace = route.keyspace,
+                  reads = read_keys_of(*txn)](const ClientReply& reply) {
+    exchange->respond(response_to_transaction(keyspace, reads, std::get<msg::PutDone>(reply)));
+  };
+  link.send(std::move(*txn), std::move(respond));
+}
+
+}  // namespace kv::http

@@ -1,0 +1,185 @@
+#!/usr/bin/env bats
+# kv-txn, kv-get --snapshot, the keyspace's flag, and transactions over HTTP.
+
+load http
+
+create_bank() {
+  export KV_KEYSPACE=${KV_KEYSPACE-the}-bank
+  kv-keyspace create "$KV_KEYSPACE" --kind cp --transactions
+  printf 'ann\t100\nbob\t100\n' | kv-put --tsv
+}
+
+use_bank() {
+  use_shared_cluster 3 --partitions 8
+  create_bank
+}
+
+# txn LINE…
+txn() {
+  printf '%s\n' "$@" | kv-txn --jsonl
+}
+
+assert_keys() {
+  assert_equal "$(kv-scan --tsv | tr '\t\n' '= ')" "$* "
+}
+
+@test "a filter changes, creates and deletes keys together" {
+  use_bank
+  assert_equal "$(kv-txn ann bob --print --with 'jq -c ".ann |= tonumber - 5 | .bob |= tonumber + 5"')" '{"ann":95,"bob":105}'
+  kv-get --context-to context bob
+  kv-txn ann anne bob --ttl 1h --with 'jq ".anne = {was: .ann} | .ann = null"'
+  assert_keys 'anne={"was":"95"}' bob=105
+  kv-get --meta anne | jq -e .expiry
+  # A key that was only read keeps its version.
+  kv-put --if-context context bob 1
+  assert_exit 1 kv-get --snapshot ann bob
+  assert_equal "$(<out)" $'bob\t1'
+}
+
+@test "the filter runs again if a key that it has only read changes" {
+  use_bank
+  kv-txn ann bob --with '[ -e once ] || { touch once; kv-put bob 7; }; jq ".ann = .bob + \"0\""'
+  assert_keys ann=70 bob=7
+}
+
+@test "each condition can fail, names its key, and then nothing is stored" {
+  use_bank
+  local line context
+  context=$(kv-get --jsonl bob | jq .context)
+  kv-put bob 100
+  for line in '"bob","if_absent":true' '"cy","if_present":true' '"bob","if_value":"99"' '"cy","if_value":""' "\"bob\",\"context\":$context"; do
+    assert_exit 5 txn '{"key":"ann","delete":true}' "{\"key\":$line}"
+    assert_message "$(cut -d '"' -f 2 <<<"$line"): the condition is not met"
+    assert_exit 5 txn '{"key":"ann"}' "{\"key\":$line}"
+  done
+  assert_keys ann=100 bob=100
+  txn '{"key":"ann","if_value":100,"delete":true}' '{"key":"bob"}' '{"key":"cy","if_absent":true,"value_b64":"MQ=="}' '{"key":"di"}' >lines
+  assert_equal "$(jq -sc 'map([.key, .value])' lines)" '[["bob","100"],["di",null]]'
+  kv-get --snapshot --jsonl bob cy | jq -c '.value += "0"' >changes
+  kv-txn --jsonl <changes
+  assert_exit 5 kv-txn --jsonl <changes
+  assert_keys bob=1000 cy=10
+}
+
+@test "bad input is refused with its reason, and nothing is stored" {
+  use_bank
+  local input reason
+  while IFS='|' read -r input reason; do
+    assert_exit 2 txn '{"key":"ann","value":"0"}' "$input"
+    assert_message "$reason"
+  done <<'END'
+{"key":"ann"}|"ann" is named twice
+{"key":"bob","if_absnet":true}|line 2: "if_absnet" is unknown
+{"key":"bob","value":null}|"value" is null
+{"key":"bob","if_value":null}|"if_value" is null
+{"key":"bob","value":"1","delete":true}|exclude each other
+{"key":"bob","if_absent":true,"if_value":"1"}|exclude each other
+{"key":"bob","value":"1","value":"2"}|given twice
+{"key":"bob","value":"1","ttl":"0s"}|ttl
+{"key":"bob","value":"1","if_present":false}|must be true
+{"key":"bob","expiry":"2099-01-01T00:00:00Z"}|needs a value
+{"key":""}|must not be empty
+{"key":"bob","val|not one JSON object
+END
+  while IFS='|' read -r input reason; do
+    assert_exit 2 kv-txn ann bob --with "echo '$input'"
+    assert_message "$reason"
+  done <<'END'
+|not one JSON object
+{"ann":1,"bob":2} {}|not one JSON object
+{"ann":1}|"bob" is missing
+{"ann":1,"bob":2,"cy":3}|"cy" is not one of
+END
+  assert_exit 8 kv-txn ann bob --with 'jq ".ann = 0"; false'
+  assert_exit 2 kv-txn --jsonl </dev/null
+  assert_keys ann=100 bob=100
+}
+
+@test "a transaction has up to 128 keys and 4 MiB" {
+  use_bank
+  seq -f '{"key":"k%g","value":"v"}' 129 >many
+  assert_exit 2 kv-txn --jsonl <many
+  assert_message 'limit of 128'
+  jq -nc 'range(5) | {key: "large\(.)", value: ("x" * 1000000)}' >large
+  assert_exit 2 kv-txn --jsonl <large
+  assert_message 'limit of 4194304'
+  assert_keys ann=100 bob=100
+  head -n 128 many | kv-txn --jsonl
+  assert_equal "$(seq -f k%g 128 | kv-get --snapshot - | wc -l)" 128
+  head -n 4 large | kv-txn --jsonl
+  tail -n 1 large | kv-txn --jsonl
+  assert_exit 2 txn '{"key":"ann","value":"0"}' '{"key":"large'{0..4}'"}'
+  assert_message 'read fewer keys'
+  assert_equal "$(kv-get ann)" 100
+}
+
+@test "a coordinator reads only a few of the largest values at a time" {
+  start_cluster 1 --partitions 4 --set value_bytes_max=64MiB
+  create_bank
+  jq -nc 'range(20) | {key: "large\(.)", value: ("x" * 1000000)}' | kv-put --jsonl
+  assert_exit 2 kv-get --snapshot large{0..19}
+  assert_message 'read fewer keys'
+  kv-txn large{0..3} ann bob --with 'jq "map_values(1)"'
+  assert_equal "$(kv-get --snapshot large{0..3} ann bob | cut -f 2 | uniq)" 1
+}
+
+@test "the flag needs a cp keyspace, can be cleared, and survives a backup" {
+  start_cluster 3 --partitions 4
+  assert_exit 2 kv-keyspace create other --transactions
+  assert_exit 2 kv-keyspace alter default --transactions
+  assert_exit 2 kv-get --snapshot a b
+  assert_message '--kind cp --transactions'
+  create_bank
+  kv-backup backups
+  kv-keyspace alter "$KV_KEYSPACE" --read-only
+  assert_exit 7 txn '{"key":"ann","value":"0"}'
+  kv-get --snapshot ann bob
+  kv-keyspace alter "$KV_KEYSPACE" --read-write --no-transactions --json | jq -e '.transactions or .transactions_ending | not'
+  assert_exit 2 kv-get --snapshot ann bob
+  assert_message "kv-keyspace alter $KV_KEYSPACE --transactions"
+  kv-keyspace drop "$KV_KEYSPACE" --yes
+  kv-restore --from backups
+  assert_equal "$(kv-get --snapshot ann bob)" $'ann\t100\nbob\t100'
+}
+
+@test "roles apply to transactions" {
+  start_cluster 1 --encrypted --partitions 4
+  create_bank
+  kv-access add reader >reader.toml
+  kv-access add outsider --role write --keyspace-only default >outsider.toml
+  kv-access add writer --role write >writer.toml
+  unset KV_KEY_FILE KV_ENDPOINT
+  kv-get --config reader.toml --snapshot ann bob
+  assert_exit 7 kv-get --config outsider.toml --snapshot ann bob
+  KV_CONFIG=reader.toml assert_exit 7 txn '{"key":"ann"}' '{"key":"bob","delete":true}'
+  KV_CONFIG=writer.toml txn '{"key":"ann"}' '{"key":"bob","if_present":true,"delete":true}'
+}
+
+@test "POST ?txn takes the lines of kv-txn" {
+  use_http 3
+  create_bank
+  local path="/v1/$KV_KEYSPACE/?txn" lines=$'{"key":"ann","value":95}\n{"key":"bob","if_value":100,"value":105}'
+  expect 400 "$path" --data-binary "$lines" -H 'If-Match: *'
+  expect 204 "$path" --data-binary "$lines"
+  expect 412 "$path" --data-binary "${lines/95/0}"
+  grep -q '^bob: ' body
+  expect 422 "${path%txn}" --data-binary '{"key":"ann","if_absent":true,"value":0}'
+  assert_exit 0 kv-put --jsonl <<<'{"key":"cy","if_absent":true,"value":0}'
+  grep -q 'ignored; kv-txn checks them' err
+  expect 200 "$path" --data-binary $'{"key":"ann"}\n{"key":"bob"}'
+  assert_equal "$(jq -sc 'map(.value)' body)" '["95","105"]'
+  expect 400 "$path" --data-binary '{"key":"ann","vale":1}'
+  expect 400 "$path" --data-binary ''
+  expect 400 "$path"
+  expect 400 "/v1/$cp/?txn" --data-binary "$lines"
+}
+
+@test "the transfer of docs/applications.md runs as it is printed" {
+  use_http 3
+  create_bank
+  # shellcheck disable=SC2016 # The backquotes are Markdown.
+  sed -n '/^### A transfer$/,/^##/p' "$project/docs/applications.md" | sed -n '/^```python$/,/^```$/{/^```/!p}' |
+    sed "s|/v1/bank/|/v1/$KV_KEYSPACE/|" >program
+  seq 8 | KV_URL=$url xargs -P 8 -I{} python3 program
+  assert_keys ann=95 bob=105 receipt/4711=5
+}
