@@ -1,5 +1,6 @@
 // kv-txn: changes several keys together, or none of them.
-#include "libkv/cli/program.h"
+#include "libkv/cli/message.h"
+#include "libkv/cli/options.h"
 #include "libkv/command/keys/txn_command.h"
 
 int main(int argc, char** argv) {

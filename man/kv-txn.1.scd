@@ -29,7 +29,7 @@ can the values that it reads. *kv-consistency*(7), TRANSACTIONS, states the guar
 
 # FILTERS
 
-With *--with*, *kv-txn* reads all _KEY_s as of one moment, and runs _CMD_ with *sh*(1). The filter's stdin is one JSON object, which has each
+With *--with*, *kv-txn* reads all the keys as of one moment, and runs _CMD_ with *sh*(1). The filter's stdin is one JSON object, which has each
 key's value as a string, or null if the key does not exist. So the keys and values must be UTF-8.
 
 The filter prints an object with exactly the same keys. A string is stored as its text, null deletes the key, and any other JSON value is stored as
@@ -69,7 +69,7 @@ The transaction is whatever stdin contains when it ends. If the command that pro
 # OPTIONS
 
 *--with* _CMD_
-	Change the _KEY_s with this shell command. See *FILTERS*.
+	Change the keys with this shell command. See *FILTERS*.
 
 *--jsonl*
 	Read the transaction from stdin. See *LINES*.

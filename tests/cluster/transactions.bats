@@ -158,10 +158,10 @@ END
 @test "POST ?txn takes the lines of kv-txn" {
   use_http 3
   create_bank
-  local path="/v1/$KV_KEYSPACE/?txn" lines=$'{"key":"ann","value":95}\n{"key":"bob","if_value":100,"value":105}'
-  expect 400 "$path" --data-binary "$lines" -H 'If-Match: *'
-  expect 204 "$path" --data-binary "$lines"
-  expect 412 "$path" --data-binary "${lines/95/0}"
+  local path="/v1/$KV_KEYSPACE/?txn" changes=$'{"key":"ann","value":95}\n{"key":"bob","if_value":100,"value":105}'
+  expect 400 "$path" --data-binary "$changes" -H 'If-Match: *'
+  expect 204 "$path" --data-binary "$changes"
+  expect 412 "$path" --data-binary "${changes/95/0}"
   grep -q '^bob: ' body
   expect 422 "${path%txn}" --data-binary '{"key":"ann","if_absent":true,"value":0}'
   assert_exit 0 kv-put --jsonl <<<'{"key":"cy","if_absent":true,"value":0}'
@@ -171,7 +171,7 @@ END
   expect 400 "$path" --data-binary '{"key":"ann","vale":1}'
   expect 400 "$path" --data-binary ''
   expect 400 "$path"
-  expect 400 "/v1/$cp/?txn" --data-binary "$lines"
+  expect 400 "/v1/$cp/?txn" --data-binary "$changes"
 }
 
 @test "the transfer of docs/applications.md runs as it is printed" {

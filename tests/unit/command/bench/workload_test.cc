@@ -67,13 +67,13 @@ std::map<BenchVerb, int> verbs_of(const char* name) {
 }
 
 TEST(Workload, SharesAreThoseOfTheLetter) {
-  EXPECT_NEAR(verbs_of("a")[BenchVerb::read], kDraws / 2, 1000);
-  EXPECT_NEAR(verbs_of("a")[BenchVerb::update], kDraws / 2, 1000);
-  EXPECT_NEAR(verbs_of("b")[BenchVerb::update], kDraws / 20, 500);
+  EXPECT_NEAR(verbs_of("a")[BenchVerb::read], kDraws / 2.0, 1000);
+  EXPECT_NEAR(verbs_of("a")[BenchVerb::update], kDraws / 2.0, 1000);
+  EXPECT_NEAR(verbs_of("b")[BenchVerb::update], kDraws / 20.0, 500);
   EXPECT_EQ(verbs_of("c")[BenchVerb::read], kDraws);
-  EXPECT_NEAR(verbs_of("d")[BenchVerb::insert], kDraws / 20, 500);
-  EXPECT_NEAR(verbs_of("e")[BenchVerb::scan], kDraws * 19 / 20, 500);
-  EXPECT_NEAR(verbs_of("f")[BenchVerb::read_modify_write], kDraws / 2, 1000);
+  EXPECT_NEAR(verbs_of("d")[BenchVerb::insert], kDraws / 20.0, 500);
+  EXPECT_NEAR(verbs_of("e")[BenchVerb::scan], kDraws * 19 / 20.0, 500);
+  EXPECT_NEAR(verbs_of("f")[BenchVerb::read_modify_write], kDraws / 2.0, 1000);
   EXPECT_EQ(verbs_of("put")[BenchVerb::update], kDraws);
   EXPECT_EQ(verbs_of("get")[BenchVerb::read], kDraws);
   for (const std::string& name : workload_names()) {
