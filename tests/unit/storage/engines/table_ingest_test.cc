@@ -139,7 +139,7 @@ TEST_F(TableIngestTest, RemovalsRewriteIngestedTablesOnlyIfThatFreesMuch) {
   EXPECT_EQ(contents(world), Pairs());
 }
 
-TEST_F(TableIngestTest, AWideTableReachesTheIngestedOnesInSeveralMerges) {
+TEST_F(TableIngestTest, AWideTableIsCutBeforeItReachesTheIngestedOnes) {
   WriteBatch removals;
   for (int i = 0; i < 40; ++i) {
     ASSERT_TRUE(commit(world, written(world, numbered(i, i + 1))));
@@ -149,12 +149,13 @@ TEST_F(TableIngestTest, AWideTableReachesTheIngestedOnesInSeveralMerges) {
   world.run_until_idle();
   ASSERT_TRUE(world.engine->close());
   ASSERT_TRUE(world.open());
-  uint64_t tables = 40;
+  uint64_t tables = 40, most = 0;
   for (int step = 0; step < 300'000 && tables > 0; ++step) {
     world.serve(1ms);
-    const uint64_t before = std::exchange(tables, world.engine->stats().sstables);
-    ASSERT_LT(before, tables + 25);
+    tables = world.engine->stats().sstables;
+    most = std::max(most, tables);
   }
+  EXPECT_GE(most, 40u + 4) << "the removals were one table";
   EXPECT_EQ(tables, 0u);
 }
 
