@@ -750,6 +750,11 @@ void CoordinatorService::on_view(Instant now) {
   if (watch_.map()) {
     for (const MemberInfo& member : watch_.map()->members)
       node_members_[watch_.node(member.number).peer] = member.number;
+    // A dead coordinator's intents make keys contended. Only an existing connection shows at once
+    // that their requests must not be handed to it.
+    if (watch_.map()->may_have_intents())
+      for (const MemberInfo& member : watch_.map()->members)
+        if (member.number != self_.number) watch_.coordinator(member.number);
     // status() looks for unfinished writes to read-only keyspaces only among the machines.
     if (std::ranges::any_of(watch_.map()->keyspaces, &Keyspace::is_read_only))
       for (const uint64_t number : put_groups_.all()) hand_over(put_groups_, number);

@@ -14,18 +14,18 @@ constexpr Duration kLookAgainAfter = 100ms;
 }  // namespace
 
 bool RegisterHandover::is_live(MemberNumber member, Instant now) const {
-  // One that has just died is still up by the view, but its kv-node has left the connection.
+  // One that has just died is still up by the view, but its connections have broken.
   const View& view = watch_.view();
   return view.is_up(member, DaemonKind::node) && view.is_up(member, DaemonKind::coordinator) &&
-         !transport_.is_away(watch_.node(member).peer) && routing_.candidate(member, now).up;
+         !transport_.is_away(watch_.node(member).peer) &&
+         !transport_.is_away(watch_.coordinator(member).peer) && routing_.candidate(member, now).up;
 }
 
 // Giving a change up makes its outcome unknown for good, because only the leader knows its rounds.
 // A live leader replies by the deadline, unless it pauses before and after its work.
 bool RegisterHandover::may_wait_longer(const Waiting& waiting, Instant now) const {
   return waiting.is_change && now < waiting.deadline + 2 * kPatience &&
-         is_live(waiting.leader, now) &&
-         !transport_.is_away(watch_.coordinator(waiting.leader).peer);
+         is_live(waiting.leader, now);
 }
 
 std::optional<MemberNumber> RegisterHandover::leader_of(const Keyspace& keyspace, BytesView key,

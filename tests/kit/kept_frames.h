@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -21,7 +22,8 @@ class KeptFrames final : public Transport {
     return true;
   }
   size_t unsent_bytes(PeerId) const override { return 0; }
-  bool is_away(PeerId) const override { return all_away; }
+  bool is_away(PeerId peer) const override { return all_away || peer == away; }
+  std::optional<PeerId> away;
   bool all_away = false;
   std::vector<std::pair<PeerId, Frame>> frames;
 

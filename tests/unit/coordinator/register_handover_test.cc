@@ -89,6 +89,19 @@ TEST_F(RegisterHandoverTest, AChangeIsGivenUpWhenTheLeaderIsSuspected) {
   EXPECT_EQ(pass(200ms), std::vector{Answer::unknown});
 }
 
+TEST_F(RegisterHandoverTest, NothingIsHandedToACoordinatorWhoseConnectionHasBroken) {
+  Keyspace keyspace;
+  keyspace.placement = map_->placements.at(0).id;
+  const auto leads_any = [&] {
+    for (int key = 0; key < 100; ++key)
+      if (handover_.leader_of(keyspace, std::to_string(key), now_) == 2) return true;
+    return false;
+  };
+  EXPECT_TRUE(leads_any());
+  transport_.away = watch_.coordinator(2).peer;
+  EXPECT_FALSE(leads_any());
+}
+
 TEST_F(RegisterHandoverTest, AChangeIsGivenUpAfterASecondIfTheConnectionHasBroken) {
   transport_.all_away = true;
   EXPECT_EQ(pass(1s), std::vector{Answer::unknown});
