@@ -1,7 +1,7 @@
 // The scripts of a transaction's driver, and of an intent's settler:
 //
 //   begin KEY[=VALUE]…                  a driver; a key without a value is read
-//   settle KEY                          a settler that has met an intent there, whose primary is a
+//   settle KEY [age=MS]                 a settler that has met an intent there, whose primary is a
 //   release                             a settler for the attempt that the driver has released last
 //   answers ANSWER[:FOUND]…             one for each step of the batch. FOUND is a version's
 //   number,
@@ -26,6 +26,7 @@ class TransactionScript final : public Script {
     if (words[0] == "settle") make_settler(words[1]);
     if (words[0] == "release")
       machine_ = std::make_unique<Machine>(IntentSettler(released_, IntentSettler::Driver::ended));
+    at_.wall = WallTime(1ms * words.number("age", 0));
     StepActions actions;
     std::visit(
         [&](auto& machine) {

@@ -26,7 +26,12 @@ void IntentSettler::add_key(BytesView key) {
 }
 
 void IntentSettler::start(const Moment& at, StepActions* actions) {
-  patient_until_ = at.now + intent_->patience;
+  // The patience counts from the transaction's start, or a client that reads one key after another
+  // would wait anew for each transaction of a dead coordinator. A part always remains, so that a
+  // wrong clock cannot make every attempt fail.
+  const auto patience = std::chrono::duration_cast<std::chrono::microseconds>(intent_->patience);
+  patient_until_ =
+      at.now + std::clamp(patience - (at.wall - intent_->began), patience / 32, patience);
   if (driver_ != Driver::ended) {
     // A live driver usually ends within a moment, and a second settler would outbid its rounds.
     actions->wake_at = driver_ == Driver::here ? patient_until_ : at.now + poll_interval_;

@@ -10,8 +10,8 @@
 //   attempt is over.
 // - Keys that are only read or compared are locked, too.
 // - A lock is sent once. If it has no answer, the attempt is given up, and the next has a new id.
-// - The commit succeeds only if the primary's intent is still pending. Anybody who has waited for
-//   the intent's patience may abort it. The next attempt then asks for twice the patience.
+// - The commit succeeds only if the primary's intent is still pending. Anybody may abort it once
+//   the intent's patience is over. The next attempt then asks for twice the patience.
 //
 // A transaction that changes nothing takes no locks at first: it reads all keys until two passes
 // find the same versions. If writers keep that from happening, it locks the keys, and then checks
