@@ -122,6 +122,8 @@ class Engine {
   /// `wants`: values are refused for want of room on the disk. As long as they are, deleted and
   /// replaced values leave it at once, though that rewrites much for little.
   virtual void want_room(bool /*wants*/) {}
+  /// True if no new log segment fits on the disk, so that writes use up the reserved ones.
+  virtual bool uses_reserved_segments() const { return false; }
   /// The caller has removed a pair of so many bytes. Where many were, on_tick() has them leave the
   /// disk, also while writes go on.
   virtual void note_removed(uint64_t /*bytes*/) {}

@@ -94,7 +94,7 @@ Answer CopyTarget::admit(const msg::CopyWrite& request) const {
   if (!standing.filling && !states.refilling.contains(request.partition))
     return states.in_doubt && !states.doubt_is_overdue ? Answer::busy : Answer::not_replica;
   if (core_.store.stopping) return Answer::busy;
-  if (core_.store.disk_is_full) return Answer::no_space;
+  if (core_.store.refuses_values()) return Answer::no_space;
   return request.round < states.floor_of(request.partition, false) ? Answer::stale_round
                                                                    : Answer::ok;
 }

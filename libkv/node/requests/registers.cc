@@ -23,7 +23,7 @@ Answer Registers::admit(const msg::RegisterStep& request, Instant deadline,
   if (core_.partitions.is_silent(placed.partition) && !KV_PLANTED(speak_with_losses))
     return Answer::refilling;
   // The coordinator may not know of an intent that only this replica has.
-  if (core_.store.disk_is_full && request.record.value_bytes() > 0 && !request.settles &&
+  if (core_.store.refuses_values() && request.record.value_bytes() > 0 && !request.settles &&
       !core_.intents.contains(
           record_key(Space::own, placed.partition, request.keyspace, request.key.view())))
     return Answer::no_space;

@@ -38,7 +38,7 @@ Answer Writes::admit_role(const PartitionKey& partition, const Standing& standin
 Answer Writes::admit_content(const msg::Mint& request, const Placed& placed) const {
   if (request.value.size() > core_.settings.value_bytes_max) return Answer::invalid;
   if (request.attempt == 0 || request.ttl < Duration::zero()) return Answer::invalid;
-  if (core_.store.disk_is_full && !request.tombstone) return Answer::no_space;
+  if (core_.store.refuses_values() && !request.tombstone) return Answer::no_space;
   if (!core_.incarnation.is_ready()) return Answer::busy;
   if (core_.time_is_disputed && needs_time(request, placed.kind)) return Answer::busy;
   if (!request.hint_for.empty()) return Answer::ok;
@@ -53,7 +53,7 @@ Answer Writes::admit_content(const msg::Mint& request, const Placed& placed) con
 
 Answer Writes::admit_content(const msg::Merge& request, const Placed& placed) const {
   if (!request.record.is_empty() && request.record.kind != placed.kind) return Answer::invalid;
-  if (core_.store.disk_is_full && request.record.value_bytes() > 0) return Answer::no_space;
+  if (core_.store.refuses_values() && request.record.value_bytes() > 0) return Answer::no_space;
   // No voter may know of this start, and another directory could take its place unnoticed.
   if (core_.partitions.in_doubt && !request.tentative && !KV_PLANTED(acknowledge_in_doubt))
     return core_.partitions.doubt_is_overdue ? Answer::refilling : Answer::busy;

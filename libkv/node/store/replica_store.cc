@@ -49,6 +49,11 @@ Result<Sequence> ReplicaStore::apply(const WriteBatch& batch) {
   return durable.apply(batch, durability);
 }
 
+bool ReplicaStore::refuses_values() const {
+  return disk_is_full ||
+         (engine.uses_reserved_segments() && !KV_PLANTED(store_values_in_reserved_segments));
+}
+
 Status ReplicaStore::drop(const std::vector<KeyRange>& ranges) {
   for (const KeyRange& range : ranges) {
     const auto done = durable.drop_range(range, durability);

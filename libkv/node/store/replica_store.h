@@ -32,13 +32,17 @@ struct ReplicaStore {
     commit_on_lane(tasks, meta, std::move(rows), std::move(done));
   }
 
+  /// True if only deletes are taken. `disk_is_full` is up to a second late, in which values could
+  /// use up the log segments that are reserved for deletes.
+  bool refuses_values() const;
+
   Engine& engine;
   MetaStore& meta;
   const Durability durability;
   DurableQueue durable;
   WriteGate write_gate;
   bool stopping = false;
-  bool disk_is_full = false;  ///< Values are refused, deletes are not.
+  bool disk_is_full = false;
   /// Rows about the damage that recovery found, until they are written. A full disk delays that.
   WriteBatch damage;
   bool drops_leaves = false;  ///< No leaf is to be believed any more; as long as `damage`.

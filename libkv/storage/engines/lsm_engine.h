@@ -83,6 +83,7 @@ class LsmEngine final : public Engine {
   void trim_memory() override;
   void empty_cache() override;
   void want_room(bool wants) override { tidier_.want_room(wants); }
+  bool uses_reserved_segments() const override { return log_.uses_reserved_segments(); }
   void note_removed(uint64_t bytes) override { tidier_.note_removed(bytes); }
   EngineStats stats() const override;
   const RecoveryReport& recovery() const override { return report_; }

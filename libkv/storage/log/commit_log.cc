@@ -113,8 +113,12 @@ void CommitLog::sync() {
   hand_over_if_due();
 }
 
+bool CommitLog::uses_reserved_segments() const {
+  return pool_->reserve_bytes() != 0;
+}
+
 bool CommitLog::lacks_room() const {
-  return writing_ && (!spare_status_ || pool_->reserve_bytes() != 0);
+  return writing_ && (!spare_status_ || uses_reserved_segments());
 }
 
 Instant CommitLog::next_wake() const {
@@ -157,7 +161,7 @@ void CommitLog::try_for_room() {
   spare_tried_ = environment_.clock.now();
   if (waiting_)
     hand_over(std::exchange(waiting_, nullptr), waiting_last_);
-  else if (pool_->reserve_bytes() != 0 && !spare_running_)
+  else if (uses_reserved_segments() && !spare_running_)
     start_spare();
   else if (!pool_->empty())
     spare_status_ = {};

@@ -91,6 +91,8 @@ class CommitLog {
   const Status& space_status() const { return writing_ ? spare_status_ : writing_; }
   /// Nothing has failed, not even for want of room.
   bool is_sound() const { return space_status().has_value(); }
+  /// True if the disk had no space for the last spare, and a reserved segment takes its place.
+  bool uses_reserved_segments() const;
   /// Of the forming group.
   uint64_t forming_bytes() const { return forming_.bytes(); }
   /// The forming group is at its bound.

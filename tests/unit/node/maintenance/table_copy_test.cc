@@ -148,6 +148,20 @@ class TableCopyTest : public ::testing::Test {
   bool are_sources_busy = false;
 };
 
+TEST_F(TableCopyTest, RecordsThatFollowACopyOntoAFullDiskLeaveTheReservedSegmentsToDeletes) {
+  StorageWorld& world = target().world;
+  FileSystem& files = world.environment->environment().files;
+  for (const char* path : {"data/1.reserve", "data/2.reserve", "data/3.reserve"})
+    ASSERT_TRUE((*files.open(path, OpenMode::write))->reserve(4096));
+  world.disk.set_capacity(1);
+  target().restart();
+  msg::Merge merge = merge_by(1, names(1)[0]);
+  EXPECT_EQ(target().ask(merge).answer, Answer::no_space);
+  merge.record.siblings[0].value = {};
+  merge.record.siblings[0].tombstone = true;
+  EXPECT_EQ(target().ask(merge).answer, Answer::ok);
+}
+
 TEST_F(TableCopyTest, AsksABusySourceOrWitnessAgain) {
   for (const std::string& name : names(35, kCpKeyspace))
     for (const size_t member : {0u, 1u})
