@@ -76,11 +76,13 @@ ClientMessage TransactionWorkload::begin_any(Instant now, size_t* number) {
   const bool rests = last_seen_.size() > 2 && now.time_since_epoch() / 3s % 2 == 0;
   const size_t keys = last_seen_.size() - (rests ? 1 : 0), first = random_.below(keys);
   const double kind = random_.unit();
-  if (kind < 0.2) return begin_get(workload_key(first), now, number);
+  // Right after a commit, a scan is most likely to meet intents.
+  const bool must_scan = std::exchange(has_just_committed_, false) && random_.chance(0.5);
+  if (kind < 0.2 && !must_scan) return begin_get(workload_key(first), now, number);
   *number = operations_.size();
   operations_.push_back({.begun = now});
   const Duration time = random_.chance(0.7) ? 1s : 3s;
-  if (kind < 0.27) return workload_request<msg::ClientScan>(time);
+  if (kind < 0.27 || must_scan) return workload_request<msg::ClientScan>(time);
   if (kind < 0.4) {
     const msg::TxnKey asked = draw_access(first, true, ConditionKind::version, now);
     auto put = workload_request<msg::ClientPut>(time);
@@ -129,6 +131,7 @@ void TransactionWorkload::end(size_t number, const ClientReply& reply, Instant n
     for (size_t i = 0; i < done.records.size(); ++i)
       note_read(done.records[i].record, &operation.accesses.at(i));
     if (done.records.size() > 1) history_.note_transaction();
+    has_just_committed_ = std::ranges::count(operation.accesses, true, &KeyAccess::writes) > 1;
   } else if (done.answer == Answer::conflict) {
     operation.result = SerialResult::refused;
     // The condition of the key that it names must be one that failed.

@@ -38,6 +38,7 @@ class TransactionWorkload {
   History& history_;
   const double expiries_;
   Random random_;
+  bool has_just_committed_ = false;
   std::vector<Version> last_seen_;           ///< By key.
   std::vector<SerialOperation> operations_;  ///< An operation's index is the number of its put id.
   std::vector<SerialOperation> possible_expiries_;
