@@ -15,6 +15,9 @@ setup_file() {
     printf '#include "libkv/%s.h"\n' client/client_pool model/record model/report
     (cd "$project" && printf '#include "%s"\n' libkv/protocol/messages/*.h)
     cat "$prefix/share/doc/kv/examples/client/main.cc"
+    echo 'void transfer(kv::Client& client) {'
+    sed -n '/^## Transactions/,/^## /s/^    //p' "$project/docs/client.md"
+    echo '(void)done; }'
   } >"$BATS_FILE_TMPDIR/example.cc"
   # shellcheck disable=SC2086 # The flags are several words.
   g++ -std=c++20 "$BATS_FILE_TMPDIR/example.cc" $flags -o "$BATS_FILE_TMPDIR/example"
