@@ -313,6 +313,7 @@ void NodeService::tell_status(PeerId from, const msg::Ask& ask) {
                                      .set("id", id)
                                      .set("partitions", count.partitions)
                                      .set("keys", count.keys)
+                                     .set("expiring", count.expiring)
                                      .set("bytes", count.bytes));
   }
   outbox_.add(from, msg::Told{ask.id, Answer::ok, "", std::move(report)});

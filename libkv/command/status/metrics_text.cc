@@ -109,6 +109,7 @@ std::map<std::string, KeyspaceSize> keyspace_sizes(const ClusterSurvey& survey) 
       partitions += number_at(count, {"partitions"});
       size.keys += number_at(count, {"keys"});
       size.bytes += number_at(count, {"bytes"});
+      size.expiring += number_at(count, {"expiring"});
     }
   }
   std::map<std::string, KeyspaceSize> sizes;
@@ -120,7 +121,8 @@ std::map<std::string, KeyspaceSize> keyspace_sizes(const ClusterSurvey& survey) 
     const auto scaled = [factor](uint64_t sum) {
       return static_cast<uint64_t>(std::llround(factor * static_cast<double>(sum)));
     };
-    sizes[text_at(keyspace, {"name"})] = {scaled(size.keys), scaled(size.bytes)};
+    sizes[text_at(keyspace, {"name"})] = {scaled(size.keys), scaled(size.bytes),
+                                          scaled(size.expiring)};
   }
   return sizes;
 }

@@ -15,6 +15,7 @@ void add_cluster_metrics(const ClusterSurvey& survey, MetricsPage* page);
 
 struct KeyspaceSize {
   uint64_t keys = 0, bytes = 0;
+  uint64_t expiring = 0;  ///< The keys that have an expiry.
 };
 /// Extrapolates from the partitions that members have counted. A keyspace that none has counted yet
 /// is missing.

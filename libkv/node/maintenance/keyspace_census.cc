@@ -35,6 +35,8 @@ struct KeyspaceCensus::Slice {
     KV_ASSIGN(const StoredRecord stored, decode_stored_record(SharedBytes(nullptr, value)));
     if (!stored.record.is_dead(now)) {
       ++count.keys;
+      const auto expires = [](const Sibling& sibling) { return sibling.expiry.has_value(); };
+      if (std::ranges::any_of(stored.record.siblings, expires)) ++count.expiring;
       count.bytes += parsed->name.size();
     }
     for (const Sibling& sibling : stored.record.siblings)
@@ -130,14 +132,12 @@ void KeyspaceCensus::end_slice(const Slice& slice, const Status& status) {
   Pass& pass = *pass_;
   credit_ -= slice.cost;
   pass.cost += slice.cost;
-  pass.part.keys += slice.count.keys;
-  pass.part.bytes += slice.count.bytes;
+  pass.part.add(slice.count);
   pass.from = status ? slice.next : "";
   if (pass.from.empty()) {
-    const KeyspaceCount part = std::exchange(pass.part, {});
-    if (status && is_countable(pass.partitions.back()))
-      pass.count = {pass.count.partitions + 1, pass.count.keys + part.keys,
-                    pass.count.bytes + part.bytes};
+    KeyspaceCount part = std::exchange(pass.part, {});
+    part.partitions = 1;
+    if (status && is_countable(pass.partitions.back())) pass.count.add(part);
     pass.partitions.pop_back();
     if (pass.partitions.empty() || pass.cost >= kCensusSampleCost) {
       counts_[pass.keyspace] = pass.count;

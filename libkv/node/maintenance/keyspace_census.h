@@ -22,6 +22,14 @@ struct KeyspaceCount {
   uint64_t partitions = 0;  ///< That were read.
   uint64_t keys = 0;        ///< In these, without deleted and expired ones.
   uint64_t bytes = 0;       ///< Of these keys and their values.
+  uint64_t expiring = 0;    ///< Those of the keys that have an expiry.
+
+  void add(const KeyspaceCount& other) {
+    partitions += other.partitions;
+    keys += other.keys;
+    bytes += other.bytes;
+    expiring += other.expiring;
+  }
 };
 
 class KeyspaceCensus {
