@@ -7,7 +7,7 @@ int main(int argc, char** argv) {
   kv::ClientFlags flags;
   kv::Program program{
       .name = "kv-import-redis",
-      .summary = "Copy the strings and hashes of a running Redis, with their expiry",
+      .summary = "Copy the keys of a running Redis, with their expiry",
       .arguments = {{"SOURCE", "the Redis: HOST[:PORT], or the path of its socket",
                      &options.source}},
       .options = {{"--database", "N", "the database to copy (0)", &options.database},

@@ -74,7 +74,7 @@ In place of _M_, the word *redis* or *http* names that gateway for *kill*, *stop
 	options. If only the second one exists, the commands use it without an option.
 
 *--redis* _PORT_
-	*up*: create the cp keyspaces _redis_ and _redis1_, and start *kv-redis*(8) on this port of 127.0.0.1 with them as databases 0 and 1. It also adds the
+	*up*: create the cp keyspaces _redis_ and _redis1_ with transactions, and start *kv-redis*(8) on this port of 127.0.0.1 with them as databases 0 and 1. It also adds the
 	gateway to a cluster that exists, and later *up* commands start it again. Every user of this machine can connect, unless a password is set.
 
 *--http* _PORT_

@@ -541,21 +541,26 @@ those of the table _starts_ in *METADATA*.
 # REDIS VALUES
 
 *kv-redis*(8) and *kv-import-redis*(1) store each Redis key under the same key in kv, and its expiry as the value's expiry. The value has one
-of three forms:
+of these forms:
 
 ```
 string          its bytes, if they do not begin with the prefix
 escaped string  prefix | "s" | its bytes, which begin with the prefix
 hash            prefix | "h" | (sized field | sized value)*
+set             prefix | "u" | (sized member)*
+sorted set      prefix | "z" | (score | sized member)*
+list            prefix | "l" | (sized element)*
 
+score           an IEEE 754 double, little-endian, and not NaN
 prefix          the byte 0xff, then "kv-redis": 9 bytes
 ```
 
-UTF-8 never contains the byte 0xff, so text is always stored unchanged. A hash has at least one field, and its fields are in the order in which
+UTF-8 never contains the byte 0xff, so text is always stored unchanged. The other types have at least one element. The members of a set are in
+ascending order of their bytes. Those of a sorted set ascend by score, and then by bytes. No member occurs twice. The fields of a hash are in the order in which
 they were added. For example, _HSET cart apples 3_ stores the prefix, _h_, the byte 6, _apples_, the byte 1, and _3_.
 
-A value that begins with the prefix is read as a plain string if fewer than two bytes follow the prefix, if the next byte is neither _s_ nor _h_, or if
-its fields do not parse. *kv-put*(1) does not escape what it stores.
+A value that begins with the prefix is read as a plain string if fewer than two bytes follow the prefix, if the next byte is none of these letters, or if
+its elements break these rules. *kv-put*(1) does not escape what it stores. A gateway of 0.3.0 never writes _u_, _z_ or _l_, and reads such a value as a string.
 
 # EXAMPLE
 

@@ -2,7 +2,7 @@ kv-import-redis(1)
 
 # NAME
 
-kv-import-redis - copy the strings and hashes of a running Redis, with their expiry
+kv-import-redis - copy the keys of a running Redis, with their expiry
 
 # SYNOPSIS
 
@@ -24,7 +24,7 @@ It uses no MULTI, so it also works on a Redis whose memory is full. A key's valu
 is not a snapshot. Stop the application's writes first if you need an exact
 copy. A second run overwrites the keys again; it does not delete keys that have disappeared from Redis. A time to live is cut to 36,500 days.
 
-Keys of other types are left behind. So are the empty key, keys of more than 1,024 bytes, and values over _value\_bytes\_max_ (*kv.toml*(5)).
+It copies strings, hashes, sets, sorted sets and lists. Keys of other types, such as streams, are left behind. So are the empty key, keys of more than 1,024 bytes, and values over _value\_bytes\_max_ (*kv.toml*(5)).
 
 # OUTPUT
 
@@ -35,6 +35,9 @@ At the end it prints how many keys it has copied, by type, and how many it has l
 
 *changed its type*, *changed its expiry*
 	The key got another type, or got or lost its expiry, while it was being read.
+
+*malformed*
+	The source's reply is not one that Redis gives for the type.
 
 *not stored*
 	The put failed, or its outcome is unknown. The first ten such keys are named on stderr.
@@ -112,14 +115,14 @@ Copy database 0 into the keyspace _redis_:
 
 ```
 $ kv-import-redis localhost:6379
-copied into keyspace redis: hash 1, string 2001
-left behind: list 1, set 2
+copied into keyspace redis: hash 1, set 2, string 2001
+left behind: stream 1
 ```
 
 Copy only the sessions of database 2:
 
 ```
-$ kv-keyspace create sessions --kind cp
+$ kv-keyspace create sessions --kind cp --transactions
 $ kv-import-redis cache1 --database 2 --match 'session:*' --keyspace sessions
 ```
 

@@ -11,14 +11,15 @@ kv-redis - let Redis clients use a kv cluster
 # DESCRIPTION
 
 kv-redis is a *gateway*: it accepts the Redis protocol (RESP2, RESP3 and inline commands), and carries out each command as a
-client of a kv cluster. It has strings, hashes, expiry, transactions and Lua scripts, with the replies of Redis 7.0.
+client of a kv cluster. It has strings, hashes, sets, sorted sets, lists, expiry, transactions and Lua scripts, with the replies of Redis 7.0.
+It is made for sessions, caches, locks and rate limits. It is no job queue or message broker.
 
 It keeps no data, so any number of gateways may serve the same keys. Run one on each host of the application. When a coordinator
 fails, the gateway switches to another, and the application's connections stay open.
 
 Each Redis database is a cp keyspace without a default time to live. Every command on one key is therefore linearizable, also across
 gateways, and a write is acknowledged only when a majority of the key's replicas has synced it. *kv-get*(1) and *kv-put*(1) see the same
-strings and expiry times; *kv-format*(5), REDIS VALUES, describes how a hash is stored.
+strings and expiry times; *kv-format*(5), REDIS VALUES, describes how the other types are stored.
 
 _/usr/share/doc/kv/applications.md_ has settings for web frameworks.
 
@@ -28,7 +29,7 @@ kv-redis reads the sections _[client]_ and _[redis]_ of one file (*kv.toml*(5)).
 and keyspaces of that client apply to everyone who uses the gateway. Without a section _[redis]_, it listens on 127.0.0.1:6379, asks
 for no password, and serves the keyspace _redis_ as database 0.
 
-_client.timeout_ must be at least 10ms, and _redis.databases_ may not name a keyspace twice. If a keyspace's kind or default time to live
+_client.timeout_ must be at least 10ms, and _redis.databases_ may not name a keyspace twice. If a keyspace's kind, default time to live or flag for transactions
 changes, the gateway notices that within two seconds.
 
 kv-redis does not encrypt its clients' connections. It listens beyond the loopback only if both _password\_file_ and _plaintext = true_
@@ -37,15 +38,26 @@ are set. A Unix socket has mode 0660, so the daemon's user and group can connect
 # COMMANDS
 
 *Strings*
-	GET, MGET, SET, MSET, SETEX, PSETEX, SETNX, GETSET, GETDEL, GETEX, APPEND, STRLEN, GETRANGE, SUBSTR, SETRANGE, INCR, INCRBY,
+	GET, MGET, SET, MSET, MSETNX, SETEX, PSETEX, SETNX, GETSET, GETDEL, GETEX, APPEND, STRLEN, GETRANGE, SUBSTR, SETRANGE, INCR, INCRBY,
 	INCRBYFLOAT, DECR, DECRBY.
 
 *Hashes*
 	HSET, HSETNX, HMSET, HGET, HMGET, HGETALL, HDEL, HEXISTS, HLEN, HKEYS, HVALS, HSTRLEN, HINCRBY, HINCRBYFLOAT, HSCAN, HRANDFIELD.
-	A hash is one value, so each change rewrites all of it. HSCAN returns all matching fields in one page.
+
+*Sets*
+	SADD, SREM, SCARD, SMEMBERS, SISMEMBER, SMISMEMBER, SPOP, SRANDMEMBER, SSCAN, SMOVE, SUNION, SINTER, SDIFF, SINTERCARD, SUNIONSTORE, SINTERSTORE, SDIFFSTORE.
+
+*Sorted sets*
+	ZADD, ZINCRBY, ZREM, ZCARD, ZSCORE, ZMSCORE, ZRANK, ZREVRANK, ZCOUNT, ZLEXCOUNT, ZRANGE, ZREVRANGE, ZRANGEBYSCORE, ZREVRANGEBYSCORE, ZRANGEBYLEX,
+	ZREVRANGEBYLEX, ZRANGESTORE, ZREMRANGEBYRANK, ZREMRANGEBYSCORE, ZREMRANGEBYLEX, ZPOPMIN, ZPOPMAX, ZMPOP, ZRANDMEMBER, ZSCAN, ZUNION, ZINTER, ZDIFF, ZINTERCARD,
+	ZUNIONSTORE, ZINTERSTORE, ZDIFFSTORE.
+
+*Lists*
+	LPUSH, RPUSH, LPUSHX, RPUSHX, LPOP, RPOP, LMPOP, LLEN, LINDEX, LRANGE, LPOS, LSET, LINSERT, LREM, LTRIM, LMOVE, RPOPLPUSH.
 
 *Keys*
-	DEL, UNLINK, EXISTS, TYPE, TOUCH, EXPIRE, PEXPIRE, EXPIREAT, PEXPIREAT, TTL, PTTL, EXPIRETIME, PEXPIRETIME, PERSIST, MEMORY USAGE.
+	DEL, UNLINK, EXISTS, TYPE, TOUCH, EXPIRE, PEXPIRE, EXPIREAT, PEXPIREAT, TTL, PTTL, EXPIRETIME, PEXPIRETIME, PERSIST, RENAME, RENAMENX, COPY
+	(without DB), MEMORY USAGE.
 
 *Whole databases*
 	SCAN, KEYS, DBSIZE, FLUSHDB, FLUSHALL. See *SCANS*.
@@ -58,25 +70,46 @@ are set. A Unix socket has mode 0660, so the daemon's user and group can connect
 	The only user is _default_. CLIENT LIST shows only the caller's connection.
 
 CLIENT SETINFO, NO-EVICT and NO-TOUCH, FUNCTION FLUSH and LIST, and CONFIG SET of Redis's encoding thresholds are accepted and have no
-effect. Any other command gets an error, and the connection stays open. In particular, there are no lists, sets, sorted sets, streams
-or pub/sub, no bit operations, expiry of fields, functions, ACLs or client-side caching, and no RENAME, COPY, MSETNX, MOVE, SORT, RANDOMKEY,
+effect. Any other command gets an error, and the connection stays open. In particular, there are no blocking commands, streams
+or pub/sub, no bit operations, expiry of fields, functions, ACLs or client-side caching, and no MOVE, SORT, LCS, RANDOMKEY,
 OBJECT, DUMP or WAIT.
 
-# ATOMICITY AND ORDER
+A hash, set, sorted set or list is stored as one value. Each command reads all of it, and each change rewrites all of it, so keep it to a few thousand elements. A command that would
+make it exceed the limit of a value fails, and changes nothing. HSCAN, SSCAN and ZSCAN return all matches in one page. Sets are listed in the order of their members' bytes.
 
-kv-redis changes one key at a time. A command, a transaction or a script is atomic if it uses only one key.
+# ATOMICITY
 
-MGET, MSET, DEL, EXISTS and a transaction without WATCH may use several keys. Each key is then handled atomically, but another client
-can see some keys changed before the others, and a failure can leave only some of them changed.
+A command, a MULTI or a script on one key is always atomic. For several keys, the keyspace needs transactions:
 
-If a transaction's commands for one key take over 500 ms of processor time, they are undone as a whole, with an error. Its commands for other keys are not undone.
+```
+kv-keyspace alter redis --transactions
+```
 
-A connection can watch one key, and the transaction that follows may use only that key. SELECT, AUTH, HELLO and the commands on whole
+These are then atomic and strictly serializable, on up to 128 keys:
+
+- RENAME, RENAMENX, COPY, MSETNX, and the commands on several sets, sorted sets or lists;
+- scripts;
+- a MULTI that follows a WATCH, or contains one of the above.
+
+The gateway runs them on a snapshot, and commits only if none of the keys that they have used has changed. Otherwise it runs them again, for at most _client.timeout_.
+Without transactions they are refused, with an error that names the flag.
+
+MGET, MSET, DEL, UNLINK, EXISTS, TOUCH and any other MULTI *are atomic only for each key*, because libraries use them for bulk work on any number of keys. Another client
+can see some keys changed before the others, and a failure can leave only some of them changed. The same holds for a MULTI whose commands and scripts each name one key, if it has more than 128 keys or the keyspace has no transactions.
+The setting _redis.always\_atomic_ makes all of these atomic, too, or refuses them.
+
+If commands that are atomic together take over 500 ms of processor time, they are undone as a whole, with an error.
+
+A write that changes nothing, such as an LTRIM that keeps all elements, may not abort a WATCH. SELECT, AUTH, HELLO and the commands on whole
 databases are not allowed between MULTI and EXEC.
+
+# ORDER
 
 Replies always come in the order of the commands. *A pipeline keeps its order for each key, but not across keys*: after _SET a 1_ and
 _SET b 1_ in one pipeline, another client may see _b_ before _a_. If the order matters, wait for the first reply. WATCH, SCAN, KEYS, DBSIZE,
 FLUSHDB, FLUSHALL, HELLO and RESET wait for all earlier commands of their connection, and later commands wait for them.
+
+With transactions, so does a script that declares no key, runs for the first time on this gateway, or has once used an undeclared key. Any other script keeps its place only for its declared keys.
 
 # SCANS
 
@@ -91,10 +124,17 @@ has no effect.
 
 # SCRIPTS
 
-A script may declare one key or none, and can call the commands for strings, hashes and expiry on that key. If another gateway changes the key at
-the same time, the script runs again on the new value; only the last run takes effect.
+A script can call all commands that name their keys, and PING, ECHO and TIME. It cannot call SCAN or KEYS. If another gateway changes one of its keys at
+the same time, the script runs again on the new values; only the last run takes effect.
 
-The language is Lua 5.4, where Redis has 5.1. Scripts have the libraries _string_, _table_ and _math_, which are adapted to give the results of
+Without transactions, a script can use only the one key that it declares. With them, it may also use keys that it has not declared: the gateway reads those, and runs the script
+again. Declared keys are faster. A script that needs more than 128 keys fails, and changes nothing. But if it catches errors, with _redis.pcall_ or
+_pcall(redis.call, ...)_, only the calls that do not fit get an error, as a call for another node's key does in a Redis Cluster.
+
+In a script, PUBLISH and SPUBLISH do nothing and return 0, because Redisson publishes a message when it releases a lock. Outside scripts they are refused, so that an
+application which relies on its messages finds out.
+
+The language is Lua 5.4, where Redis has 5.1. Scripts have the libraries _string_, _table_, _math_, _cjson_, _cmsgpack_ and _bit_, which are adapted to give the results of
 Redis, and these functions of _redis_: _call_, _pcall_, _error\_reply_, _status\_reply_, _sha1hex_, and _log_ and _replicate\_commands_, which do
 nothing. These differences are known:
 
@@ -103,7 +143,8 @@ nothing. These differences are known:
 - Only _string.format_, _string.sub_, _string.rep_ and _math.random_ take a fraction in place of an integer.
 - A seed gives other random numbers than in Redis, and Lua's own error messages differ.
 - The flags in a line _#!lua flags=..._ are ignored, except _no-writes_.
-- There is no _cjson_, _cmsgpack_, _struct_, _bit_, _coroutine_, _loadstring_, _setfenv_ or _redis.setresp_. Lua's operators and _string.pack_ replace _bit_ and _struct_.
+- _cjson_ and _cmsgpack_ write a table's keys in another order, which changes from run to run. Their work counts towards the limits below, and their settings last for one run.
+- There is no _struct_, _coroutine_, _loadstring_, _setfenv_ or _redis.setresp_. _string.pack_ replaces _struct_.
 
 A script is stopped after 6 million instructions, at 16 MiB of memory, or after 100 ms of processor time, and its writes are then undone. A
 script that raises an error keeps its earlier writes, as in Redis. Once the scripts of a transaction have taken one second, its remaining
@@ -130,9 +171,9 @@ Besides Redis's usual errors, a client can get these:
 	The role or the keyspaces of the gateway's client do not allow the command (*kv-access*(1)).
 
 *CROSSSLOT*
-	A script, a WATCH or a watched transaction names more than one key.
+	Several keys would have to be used atomically, but the keyspace has no transactions, or they are in different databases.
 
-In a transaction on several keys, TRYAGAIN, UNKNOWN and NOPERM appear among the replies of EXEC, each for its own command.
+In a MULTI that is atomic only for each key, TRYAGAIN, UNKNOWN and NOPERM appear among the replies of EXEC, each for its own command.
 
 Without a majority, a command fails only after _client.timeout_, which is 5 seconds by default. Give the Redis library a longer socket timeout than that.
 Otherwise it gives up before it learns whether the write was stored. go-redis, redis-py, ioredis and Lettuce can also resend commands by themselves
@@ -149,12 +190,14 @@ another key before. Any other transaction runs, because libraries reuse such a c
 :[ *Limit*
 |  a key
 :  1 to 1,024 bytes
-|  a string, or a whole hash
+|  a string, or all elements of a key
 :  _value\_bytes\_max_, by default 1 MiB
 |  a request
 :  65,536 arguments and 16 MiB (or twice _value\_bytes\_max_, if that is more)
-|  a transaction
+|  a MULTI
 :  as many bytes as a request
+|  keys that are used atomically
+:  128, with 4 MiB before and 4 MiB after the change
 |  a reply
 :  32 MiB, and one more value
 |  a script's source
@@ -184,7 +227,10 @@ one second longer than _client.timeout_.
 
 The log goes to stderr in the format of *kv-node*(8). The warning _connection\_dropped_ says why a client was disconnected, at most once a second.
 
-INFO shows the gateway's counters, but no key counts. If _redis.metrics_ is set, kv-redis also serves Prometheus metrics at _/metrics_ on that endpoint, without a
+INFO shows the gateway's counters, and estimates how many keys each database has. The members count by samples, for ten minutes after the last question, so the numbers are a few seconds old, or
+minutes in a large database. INFO waits for them at most half a second, and then shows the previous ones, if any. _avg\_ttl_ is always 0. DBSIZE counts exactly.
+
+If _redis.metrics_ is set, kv-redis also serves Prometheus metrics at _/metrics_ on that endpoint, without a
 password. _/usr/share/doc/kv/metrics.md_ lists them.
 
 # OPTIONS
@@ -242,7 +288,7 @@ _/run/kv-redis-NAME/_
 A gateway for the client _shop_, on a member's host:
 
 ```
-# kv-keyspace create redis --kind cp
+# kv-keyspace create redis --kind cp --transactions
 # (umask 077; kv-access add shop --role write --keyspace-only redis >shop.toml)
 # install -o kv -m 600 shop.toml /etc/kv/redis-shop.toml
 # systemctl enable --now kv-redis@shop

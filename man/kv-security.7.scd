@@ -115,8 +115,8 @@ are not slowed down, so choose a long random password. A connection that sends H
 
 ## Lua scripts
 
-Clients of kv-redis can run Lua 5.4 scripts inside the gateway's process. Each run gets a new interpreter, and can reach only the one key that it has
-declared. It has no files, processes, network, modules, coroutines or debug library, and cannot load code or bytecode. It is stopped, and its writes are
+Clients of kv-redis can run Lua 5.4 scripts inside the gateway's process. Each run gets a new interpreter, and can reach only the keys of its
+database. It has no files, processes, network, modules, coroutines or debug library, and cannot load code or bytecode. It is stopped, and its writes are
 undone, when it reaches a limit on instructions, memory or processor time (SCRIPTS in *kv-redis*(8)).
 
 Other clients of the gateway wait while a script runs, and a flaw in the Lua library could expose the gateway's key. Keep that library up to date, and set

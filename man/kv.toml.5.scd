@@ -157,6 +157,10 @@ These settings belong in the section _[redis]_. *kv-redis*(8) also uses _log\_le
 *redis.scripts* = true or false; default *true*
 	Whether clients may run Lua scripts. Most libraries for locks and rate limits need them.
 
+*redis.always\_atomic* = true or false; default *false*
+	Whether MGET, MSET, DEL, UNLINK, EXISTS, TOUCH and MULTI without WATCH are atomic over all their keys. They are then slower, take at most 128 keys, and need a
+	keyspace with transactions for more than one. See ATOMICITY in *kv-redis*(8).
+
 *redis.metrics* = an endpoint such as "ipc:///run/kv/node" or "tcp://127.0.0.1:7001"
 	The endpoint on which kv-redis serves Prometheus metrics over HTTP, at _/metrics_ and without a password. By default it does not serve them.
 

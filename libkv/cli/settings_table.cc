@@ -54,6 +54,8 @@ constexpr Setting kSettings[] = {
     {"redis", "plaintext", flag, "false", "",
      "Whether kv-redis may listen beyond the loopback, although it does not encrypt."},
     {"redis", "scripts", flag, "true", "", "Whether clients may run Lua scripts."},
+    {"redis", "always_atomic", flag, "false", "",
+     "Whether MGET, MSET, DEL, EXISTS and MULTI without WATCH are atomic over all keys."},
     {"redis", "metrics", endpoint, "", "", "Where kv-redis serves its metrics to Prometheus."},
     {"redis", "connections_max", number, "10000", "", "How many clients may be connected."},
     {"redis", "memory", size, "256MiB", "",

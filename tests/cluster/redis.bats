@@ -17,11 +17,12 @@ start_redis() {
   KV_TIMEOUT=$2 start_gateway "$1" kv-redis --config "$1.toml" --listen "tcp://127.0.0.1:$port"
 }
 
-# use_redis MEMBERS [SETTING…]: starts the test's own gateway `redis` on a shared cluster.
+# use_redis MEMBERS [SETTING…]: starts the test's own gateway `redis` on a shared cluster. Its keyspace has
+# transactions if the variable `transactions` is set.
 use_redis() {
   use_shared_cluster "$1" --partitions 4
   database=$KV_KEYSPACE-redis
-  kv-keyspace create "$database" --kind cp --timeout 30s >/dev/null
+  kv-keyspace create "$database" --kind cp ${transactions:+--transactions} --timeout 30s >/dev/null
   start_redis redis 30s "${@:2}"
 }
 
@@ -58,11 +59,14 @@ start_real_redis() {
   cli scan 12345 | grep -q 'ERR invalid cursor'
   cli set brief value px 200
   await 60 eval '[[ $(cli exists brief) == 0 ]]'
-  printf '%s\n' 'RENAME a b' 'LPUSH a b' 'WATCH a b' 'EVAL return 2 a b' 'SELECT 1' PING |
+  printf '%s\n' 'RENAME a b' 'BLPOP a 0' 'WATCH a b' 'EVAL return 2 a b' 'SELECT 1' PING |
     cli | grep . >replies
   assert_equal "$(cut -d ' ' -f 1 replies | paste -sd ' ')" 'ERR ERR CROSSSLOT CROSSSLOT ERR PONG'
-  grep -q 'kv changes one key at a time' replies
-  grep -q 'only strings and hashes' replies
+  assert_equal "$(grep -c 'kv-keyspace alter KEYSPACE --transactions' replies)" 3
+  grep -q 'no job queue' replies
+  kv-keyspace alter "$database" --transactions
+  await 60 eval '[[ $(cli rename greeting renamed) == OK ]]'
+  assert_ttl renamed 3600 "$began"
 }
 
 @test "redis-benchmark runs, and loses no increment" {
@@ -81,12 +85,58 @@ start_real_redis() {
 }
 
 # bats test_tags=libraries
-@test "redis-py, django-redis, Flask-Session, PHP's sessions and Rails's cache work unchanged" {
+@test "redis-py, django-redis, Flask-Session, limits, PHP's sessions and Rails's cache work unchanged" {
   use_redis 3
   run_script redis/libraries.py "$port"
   seq 24 | xargs -P 8 -I{} php "$BATS_TEST_DIRNAME/redis/session.php" "$port" >visits
   sort -n visits | diff - <(seq 24)
   ruby "$BATS_TEST_DIRNAME/redis/rails_cache.rb" "$port"
+}
+
+# bats test_tags=libraries
+@test "Symfony's locks, and the tagged caches of Symfony and Laravel work unchanged" {
+  transactions=1 use_redis 3
+  php "$BATS_TEST_DIRNAME/redis/frameworks.php" "$port"
+}
+
+@test "random commands on several keys get the replies that a real Redis gives" {
+  transactions=1 use_redis 1
+  start_real_redis
+  run_script redis/differential.py "$port" "$real" 5 5000 --transactions
+  run_script redis/differential.py "$port" "$real" 6 5000 --transactions
+  start_redis atomic 30s 'always_atomic = true'
+  run_script redis/differential.py "$port" "$real" 7 3000 --transactions
+}
+
+@test "bulk commands are transactions only with redis.always_atomic, and then have their limits" {
+  transactions=1 use_redis 1
+  assert_equal "$(seq 400 | xargs redis-cli -p "$port" mset)" OK
+  printf '%s\n' MULTI 'INCR a' 'INCR b' EXEC | cli
+  [[ $(cli info stats) == *kv_transactions:0* ]]
+  start_redis atomic 30s 'always_atomic = true'
+  cli mset a 5 b 6
+  printf '%s\n' MULTI 'INCR a' 'INCR b' EXEC | cli
+  assert_equal "$(cli mget a b | xargs) $(cli del a b)" '6 7 2'
+  [[ $(cli info stats) == *kv_snapshots:4*kv_transactions:3* ]]
+  seq 400 | xargs redis-cli -p "$port" del | grep 'at most 128 keys'
+  assert_equal "$(cli dbsize) $(cli flushdb) $(cli dbsize)" '200 OK 0'
+  kv-keyspace alter "$database" --no-transactions
+  cli mset a 1 b 2 | grep -e --transactions
+  assert_equal "$(cli dbsize)" 0
+}
+
+@test "INFO counts the keys of each database, and answers without the cluster" {
+  start_redis_cluster 3 --encrypted
+  seq -f 'SET key:%g value' 100 | cli >/dev/null
+  cli expire key:1 3600
+  cli -n 1 sadd tags a b
+  await 60 eval '[[ $(cli info) == *db0:keys=100,expires=1,avg_ttl=0*db1:keys=1,expires=0,* ]]'
+  cli del key:1
+  await 60 eval '[[ $(cli info keyspace) == *db0:keys=99,expires=0,* ]]'
+  local member
+  for member in 1 2 3; do kv-cluster pause "$member"; done
+  cli get key:2 | grep ^TRYAGAIN
+  [[ $(cli info) == *db0:keys=99,* ]]
 }
 
 @test "random commands get the replies that a real Redis gives" {
@@ -214,7 +264,7 @@ END
   await 60 grep -q stopped patient.log
 }
 
-@test "kv-import-redis copies strings and hashes with their expiry, and counts what it leaves" {
+@test "kv-import-redis copies five types with their expiry, and counts what it leaves" {
   start_redis_cluster 1
   start_real_redis --requirepass secret
   (umask 077 && echo secret >password)
@@ -222,16 +272,19 @@ END
   {
     seq -f 'SET key:%g value' 2000
     printf '%s\n' 'SET "binary\x00" "\xffkv-redish\x01a\x01b" EX 5000' 'HSET cart apples 3 pears 4' \
-      'EXPIRE cart 7000' 'RPUSH queue job' 'SADD tags a' 'SADD more b' 'SETRANGE huge 2000000 x' 'SET "" empty'
+      'EXPIRE cart 7000' 'RPUSH recent b a b' 'SADD tags b a' 'ZADD ranks 0.5 a -inf b' 'XADD events * a b' \
+      'SETRANGE huge 2000000 x' 'SET "" empty'
   } | REDISCLI_AUTH=secret redis-cli -s "$real" >/dev/null
   assert_exit 7 kv-import-redis "$real"
   grep -q -- --password-file err
   assert_exit 2 kv-import-redis "$real" --password-file password --keyspace default
   assert_exit 1 kv-import-redis "$real" --password-file password
   diff - out <<'END'
-copied into keyspace redis: hash 1, string 2001
-left behind: list 1, over a limit 2, set 2
+copied into keyspace redis: hash 1, list 1, set 1, string 2001, zset 1
+left behind: over a limit 2, stream 1
 END
+  assert_equal "$(printf '%s\n' 'LRANGE recent 0 -1' 'SMEMBERS tags' 'ZRANGE ranks 0 -1 WITHSCORES' | cli | xargs)" \
+    'b a b a b b -inf a 0.5'
   assert_equal "$(cli hgetall cart | paste -sd ' ') $(cli ttl key:7)" 'apples 3 pears 4 -1'
   assert_ttl cart 7000 "$began"
   assert_equal "$(printf '%s\n' 'GET "binary\x00"' | cli --no-raw)" '"\xffkv-redish\x01a\x01b"'
@@ -241,19 +294,19 @@ END
 }
 
 await_progress() {
-  local wanted=$(($(wc -l <progress) + 500))
+  local wanted=$(($(wc -l <progress) + 1000))
   await 60 eval "((\$(wc -l <progress) >= $wanted))"
 }
 
 # bats test_tags=faults
-@test "counters and locks stay linearizable while members and gateways are killed and the network is cut" {
+@test "counters, locks and transfers stay linearizable while members and gateways are killed and the network is cut" {
   local network=() endpoints i each
   if unshare --net true 2>/dev/null && ip link add kvredis type bridge 2>/dev/null; then
     ip link delete kvredis
     network=(--netns)
   fi
   start_cluster 3 --partitions 4 "${network[@]}"
-  kv-keyspace create redis --kind cp
+  kv-keyspace create redis --kind cp --transactions
   IFS=, read -ra endpoints <<<"$KV_ENDPOINT"
   # The timeout is long, so that a stall of the test machine's disk does not count as a failure.
   gateway() {

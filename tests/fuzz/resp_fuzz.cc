@@ -1,6 +1,6 @@
 // Arbitrary bytes as a Redis client's connection: the parser, and the commands that it finds.
 #include "libkv/base/assert.h"
-#include "libkv/gateway/redis/key_commands.h"
+#include "libkv/gateway/redis/key_set.h"
 #include "libkv/gateway/redis/request_parser.h"
 #include "tests/fuzz/fuzz_target.h"
 
@@ -25,13 +25,14 @@ std::vector<Arguments> parse_all(kv::BytesView bytes, size_t piece_bytes) {
 }
 
 /// What a command leaves must be within the limit, and come back from its stored form.
-void run_command(const Arguments& arguments, KeyState& key) {
+void run_command(const Arguments& arguments, KeySet& keys) {
   const KeyCommand* command =
       arguments.empty() ? nullptr : find_key_command(lower_case(arguments[0]));
-  if (command == nullptr || check_arguments(*command, arguments) ||
-      check_pairs(*command, arguments, key))
-    return;
-  for (const Arguments& part : split_by_key(*command, arguments)) command->run(key, part);
+  if (command == nullptr || check_arguments(*command, arguments)) return;
+  const uint64_t writes = keys.writes();
+  const Reply reply = keys.run(*command, arguments);
+  KV_ASSERT(keys.writes() == writes || (command->writes && !reply.is_error()));
+  const KeyState& key = keys.use("k");
   if (!key.exists()) return;
   const std::string stored = encode_value(key.value);
   KV_ASSERT(stored.size() <= key.stored_bytes_max);
@@ -48,6 +49,12 @@ std::vector<std::string> fuzz_samples() {
       "set k \"\\xffkv-redish\" ex 10 nx get\r\nsetrange k 20 'x'\r\nexpire k 5 lt\r\npttl k\r\n",
       "hset k a 1 b 2\r\nhincrby k a 7\r\nhrandfield k -3 withvalues\r\nhscan k 0 match "
       "[a-c]*\\?\r\n",
+      "sadd k a b\r\nsmove k j a\r\nsintercard 2 k j limit 1\r\nsunionstore k k j\r\nspop k 1\r\n",
+      "rpush j a b a\r\nlmove j k left right\r\nlpos j a rank -1\r\nlmpop 2 k j left count 2\r\n",
+      "zadd j ch 1 a inf b\r\nzunionstore k 2 j j weights 0 -1\r\nzpopmax k 1\r\nrename j k\r\n",
+      "zadd j 1 a 2 b\r\nzrangestore k j (3 0 byscore rev limit 1 1\r\nzlexcount k [a +\r\n",
+      "\xffkv-redisz12345678\1a",
+      "\xffkv-redisu\1a\1b",
       "\xffkv-redish\1a\1b"};
 }
 
@@ -56,9 +63,11 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* bytes, size_t size) {
   const std::vector<Arguments> commands = parse_all(input, size + 1);
   KV_ASSERT(parse_all(input, 3) == commands);
   kv::Random random(1);
-  KeyState key{
+  const KeyState absent{
       .now = kv::wall_time_of(1'800'000'000'000'000), .stored_bytes_max = 8192, .random = &random};
-  for (const Arguments& arguments : commands) run_command(arguments, key);
+  KeySet keys(absent, true);
+  keys.add("k", absent, true);
+  for (const Arguments& arguments : commands) run_command(arguments, keys);
   static_cast<void>(decode_value(input));
   return 0;
 }

@@ -30,6 +30,21 @@ std::optional<Number> parse_whole(BytesView text) {
   return number;
 }
 
+template <typename Number>
+std::optional<Number> parse_real(BytesView text, Number (*convert)(const char*, char**)) {
+  if (text.empty() || text.size() >= kFloatBytesMax ||
+      std::isspace(static_cast<unsigned char>(text[0])) != 0)
+    return std::nullopt;
+  const std::string terminated(text);
+  char* end = nullptr;
+  errno = 0;
+  const Number number = convert(terminated.c_str(), &end);
+  const bool is_out_of_range = errno == ERANGE && (std::isinf(number) || number == 0);
+  if (end != terminated.data() + terminated.size() || is_out_of_range || std::isnan(number))
+    return std::nullopt;
+  return number;
+}
+
 }  // namespace
 
 size_t bytes_of(const Arguments& arguments) {
@@ -58,17 +73,11 @@ std::optional<uint64_t> parse_cursor(BytesView text) {
 }
 
 std::optional<long double> parse_float(BytesView text) {
-  if (text.empty() || text.size() >= kFloatBytesMax ||
-      std::isspace(static_cast<unsigned char>(text[0])) != 0)
-    return std::nullopt;
-  const std::string terminated(text);
-  char* end = nullptr;
-  errno = 0;
-  const long double number = std::strtold(terminated.c_str(), &end);
-  const bool is_out_of_range = errno == ERANGE && (std::isinf(number) || number == 0);
-  if (end != terminated.data() + terminated.size() || is_out_of_range || std::isnan(number))
-    return std::nullopt;
-  return number;
+  return parse_real<long double>(text, std::strtold);
+}
+
+std::optional<double> parse_score(BytesView text) {
+  return parse_real<double>(text, std::strtod);
 }
 
 std::string float_text(long double number) {

@@ -25,13 +25,14 @@ bool is_word(BytesView argument, BytesView word);
 /// Takes only the one way in which Redis itself would write the number.
 std::optional<int64_t> parse_integer(BytesView text);
 std::optional<long double> parse_float(BytesView text);
+std::optional<double> parse_score(BytesView text);
 /// Without an exponent, and without zeros at the end.
 std::string float_text(long double number);
 
 /// Returns what all texts that match begin with.
 std::string literal_prefix(BytesView pattern);
 
-/// The options of SCAN and HSCAN.
+/// The options of SCAN, HSCAN, SSCAN and ZSCAN.
 struct ScanOptions {
   std::string pattern = "*";
   int64_t count = 10;

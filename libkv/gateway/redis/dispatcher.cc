@@ -34,14 +34,20 @@ Reply function_command(const Arguments& arguments, SharedState& /*shared*/) {
   return unknown_subcommand_error(arguments[0], arguments[1]);
 }
 
-Reply several_keys_error() {
+Reply other_database_error() {
   return Reply::error(
-      "CROSSSLOT with WATCH, a transaction may use only the one watched key, as kv changes no two "
-      "atomically");
+      "CROSSSLOT with WATCH, a transaction may use only the database of the watched keys");
 }
 
 Reply aborted_error() {
   return Reply::error("EXECABORT Transaction discarded because of previous errors.");
+}
+
+bool names_any_of(const JobPart& part, const std::vector<uint64_t>& key_hashes) {
+  for (const KeyStep& step : part.steps)
+    for (const std::string& key : step.keys())
+      if (std::ranges::count(key_hashes, hash64(key)) > 0) return true;
+  return false;
 }
 
 /// A value is held as an argument, in the key's state, in the put, and in its frame.
@@ -56,16 +62,17 @@ Reply command_entry(std::string_view name, int arity, const KeyCommand* command)
   const bool has_keys = command != nullptr;
   Reply flags = Reply::array();
   if (has_keys) flags.items.push_back(Reply::status(command->writes ? "write" : "readonly"));
-  const int last = !has_keys ? 0 : command->spread == KeySpread::one ? 1 : -1;
-  const int step = !has_keys ? 0 : command->spread == KeySpread::pairs ? 2 : 1;
-  return Reply::array({Reply::bulk(name), Reply::integer(arity), flags,
-                       Reply::integer(has_keys ? 1 : 0), Reply::integer(last), Reply::integer(step),
+  const KeyPlaces places = has_keys ? places_of(*command) : KeyPlaces();
+  if (places.is_counted) flags.items.push_back(Reply::status("movablekeys"));
+  const int first = places.last != 0 ? 1 : 0;
+  return Reply::array({Reply::bulk(name), Reply::integer(arity), flags, Reply::integer(first),
+                       Reply::integer(places.last), Reply::integer(first != 0 ? places.step : 0),
                        Reply::array(), Reply::array(), Reply::array(), Reply::array()});
 }
 
 }  // namespace
 
-/// It has one of the three handlers. A script has none.
+/// A script has no handler. Between MULTI and EXEC, a command that is queued cannot use `later`.
 struct Dispatcher::Command {
   std::string_view name;
   int arity = 0;
@@ -84,7 +91,7 @@ std::span<const Dispatcher::Command> Dispatcher::commands() {
       {"ping", -1, ping},
       {"echo", 2, echo},
       {"time", 1, tell_time},
-      {"info", -1, info_command},
+      {"info", -1, info_command, {}, &D::on_info},
       {"config", -2, config_command},
       {"script", -2, script_command},
       {"function", -2, function_command},
@@ -122,7 +129,18 @@ Overlap Dispatcher::overlap_of(const Arguments& arguments) const {
   const Command* command = find_command(lower_case(arguments[0]));
   if (command == nullptr) return arguments.size() > 64 ? Overlap::costly : Overlap::freely;
   const bool runs = !transaction_ || command->in_transaction == InTransaction::runs;
-  return runs ? command->overlap : Overlap::freely;
+  if (!runs) return Overlap::freely;
+  return may_use_unknown_keys(arguments) ? Overlap::never : command->overlap;
+}
+
+/// The queues keep a pipeline's order only for keys that are named.
+bool Dispatcher::may_use_unknown_keys(const Arguments& arguments) const {
+  if (!shared_.has_transactions(keyspace())) return false;
+  const auto may_use = [this](const Arguments& each) {
+    return may_use_undeclared_keys(each, shared_);
+  };
+  if (!transaction_) return may_use(arguments);
+  return is_word(arguments[0], "exec") && std::ranges::any_of(transaction_->commands, may_use);
 }
 
 size_t Dispatcher::work_bytes_of(const Arguments& arguments) const {
@@ -141,6 +159,17 @@ std::optional<Reply> Dispatcher::check_database(const std::string& keyspace) con
       "to redis.databases in kv.toml");
 }
 
+std::optional<Reply> Dispatcher::check_key_command(const KeyCommand& command,
+                                                   const Arguments& arguments) const {
+  if (auto error = check_arguments(command, arguments)) return error;
+  if (command.spread != KeySpread::together || shared_.has_transactions(keyspace()) ||
+      distinct_keys(command, arguments).size() <= 1)
+    return std::nullopt;
+  // Libraries recognize this error, and some then do without the command.
+  return check_database(keyspace())
+      .value_or(needs_transactions_error("ERR unknown command '" + arguments[0] + "'"));
+}
+
 std::optional<Reply> Dispatcher::objection(const std::string& name,
                                            const Arguments& arguments) const {
   const bool needs_no_password =
@@ -148,7 +177,7 @@ std::optional<Reply> Dispatcher::objection(const std::string& name,
   if (!is_authenticated_ && !needs_no_password)
     return Reply::error("NOAUTH Authentication required.");
   if (const KeyCommand* command = find_key_command(name))
-    return check_arguments(*command, arguments);
+    return check_key_command(*command, arguments);
   const Command* command = find_command(name);
   if (command == nullptr) return unknown_command_error(name, arguments);
   if (!has_arity(command->arity, arguments.size())) return arity_error(name);
@@ -190,11 +219,15 @@ JobPart Dispatcher::plan(Arguments arguments, const std::shared_ptr<Duration>& s
   const Command& command = *find_command(name);
   if (command.stateless != nullptr) return {.reply = command.stateless(arguments, shared_)};
   if (command.at_once != nullptr) return {.reply = (this->*command.at_once)(arguments)};
-  return script_part(arguments, shared_, script_time);
+  // If the database is not served, run() has a better error for a script with keys.
+  const bool has_transactions =
+      check_database(keyspace()) ? arguments[2] != "0" : shared_.has_transactions(keyspace());
+  return script_part(arguments, shared_, has_transactions, script_time);
 }
 
 void Dispatcher::run(KeyJob job, Respond respond) {
   if (auto error = check_database(job.keyspace)) return respond(std::move(*error));
+  job.must_be_atomic = shared_.settings.is_always_atomic;
   run_job(std::move(job), shared_, std::move(respond));
 }
 
@@ -240,23 +273,44 @@ void Dispatcher::note_failed_watch(const Arguments& arguments) {
   }
 }
 
+std::optional<Reply> Dispatcher::check_watch(const std::set<std::string>& added) const {
+  for (const std::string& key : added)
+    if (auto error = check_key(key)) return error;
+  if (auto error = check_database(keyspace())) return error;
+  if (watch_ && watch_->keyspace != keyspace()) return other_database_error();
+  const size_t count = added.size() + (watch_ ? watch_->versions.size() : 0);
+  if (count > 1 && !shared_.has_transactions(keyspace())) return one_watched_key_error();
+  if (count > limits::transaction_keys_max) return too_many_keys_error();
+  return std::nullopt;
+}
+
 void Dispatcher::on_watch(const Arguments& arguments, const Respond& respond) {
   if (transaction_) return respond(Reply::error("ERR WATCH inside MULTI is not allowed"));
-  const std::string& key = arguments[1];
-  std::optional<Reply> error = check_key(key);
-  if (!error) error = check_database(keyspace());
-  if (std::count(arguments.begin() + 1, arguments.end(), key) != std::ssize(arguments) - 1 ||
-      (watch_ && (watch_->keyspace != keyspace() || watch_->watched.key != key)))
-    error = several_keys_error();
+  std::set<std::string> added(arguments.begin() + 1, arguments.end());
+  std::erase_if(added,
+                [this](const auto& key) { return watch_ && watch_->versions.contains(key); });
+  const std::optional<Reply> error = check_watch(added);
   if (error) note_failed_watch(arguments);
-  if (error || watch_) return respond(error.value_or(Reply::ok()));
-  const auto done = [self = shared_from_this(), key, respond](const KeyOutcome& outcome) {
-    std::erase(self->unwatched_keys_, hash64(key));
-    if (outcome.failure) self->note_failed_watch({"watch", key});
-    if (!outcome.failure) self->watch_ = {self->keyspace(), {key, outcome.version}};
-    respond(outcome.failure.value_or(Reply::ok()));
-  };
-  shared_.queues.add(keyspace(), key, {.connection = id_, .done = done});
+  if (error || added.empty()) return respond(error.value_or(Reply::ok()));
+  const auto reads = std::make_shared<WatchReads>(WatchReads{arguments, added.size(), respond});
+  for (const std::string& key : added) {
+    const auto done = [self = shared_from_this(), key, reads](const KeyOutcome& outcome) {
+      if (outcome.failure) reads->reply = *outcome.failure;
+      reads->versions[key] = outcome.version;
+      if (reads->versions.size() == reads->count) self->finish_watch(*reads);
+    };
+    shared_.queues.add(keyspace(), key, {.connection = id_, .done = done});
+  }
+}
+
+void Dispatcher::finish_watch(WatchReads& reads) {
+  for (const auto& [key, version] : reads.versions) std::erase(unwatched_keys_, hash64(key));
+  if (reads.reply.is_error()) {
+    note_failed_watch(reads.arguments);
+  } else {
+    (watch_ ? *watch_ : watch_.emplace(Watch{keyspace()})).versions.merge(reads.versions);
+  }
+  reads.respond(reads.reply);
 }
 
 void Dispatcher::on_exec(const Arguments& /*arguments*/, const Respond& respond) {
@@ -274,15 +328,13 @@ void Dispatcher::on_exec(const Arguments& /*arguments*/, const Respond& respond)
     JobPart& part = job.parts.emplace_back(plan(std::move(arguments), script_time));
     reply_bytes += part.reply.bytes();
     if (reply_bytes > kReplyBytesMax) return respond(reply_too_large_error());
-    for (const auto& [key, step] : part.steps) {
-      if (std::ranges::count(unwatched, hash64(key)) > 0) return respond(aborted_error());
-      if (watch && (watch->keyspace != keyspace() || watch->watched.key != key))
-        return respond(several_keys_error());
-    }
+    if (!unwatched.empty() && names_any_of(part, unwatched)) return respond(aborted_error());
+    if (watch && watch->keyspace != keyspace() && !part.steps.empty())
+      return respond(other_database_error());
   }
   if (watch) {
     job.keyspace = watch->keyspace;
-    job.watched = watch->watched;
+    job.watched = watch->versions;
   }
   run(std::move(job), respond);
 }
@@ -305,6 +357,14 @@ void Dispatcher::on_walk(const Arguments& arguments, const Respond& respond) {
   const bool has_mode = is_word(arguments.back(), "sync") || is_word(arguments.back(), "async");
   if (arguments.size() > (has_mode ? 2u : 1u)) return respond(syntax_error());
   delete_all_keys(walk, std::move(keyspaces));
+}
+
+void Dispatcher::on_info(const Arguments& arguments, const Respond& respond) {
+  const auto answer = [&shared = shared_, arguments, respond] {
+    respond(info_command(arguments, shared));
+  };
+  if (!asks_for_section(arguments, "keyspace")) return answer();
+  shared_.key_counts.when_recent(shared_.link.now(), answer);
 }
 
 // The connection.
@@ -399,9 +459,8 @@ Reply Dispatcher::on_command(
   Reply all = Reply::array();
   for (const Command& command : commands())
     all.items.push_back(command_entry(command.name, command.arity, nullptr));
-  for (const auto group : {string_commands(), generic_commands(), hash_commands()})
-    for (const KeyCommand& command : group)
-      all.items.push_back(command_entry(command.name, command.arity, &command));
+  for (const KeyCommand* command : all_key_commands())
+    all.items.push_back(command_entry(command->name, command->arity, command));
   const std::string action = arguments.size() > 1 ? lower_case(arguments[1]) : "info";
   if (action == "count") return Reply::count(all.items.size());
   if (action == "docs") return Reply::map();

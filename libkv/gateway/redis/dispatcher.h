@@ -1,10 +1,11 @@
 // Carries out one connection's commands, and keeps its state: authentication, protocol version,
-// database, transaction and watched key. Commands for keys are in key_commands.h; all others have a
-// row in this class's table. Not thread-safe.
+// database, transaction and watched keys. Commands for keys are in key_commands.h; all others have
+// a row in this class's table. Not thread-safe.
 #pragma once
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -53,15 +54,29 @@ class Dispatcher : public std::enable_shared_from_this<Dispatcher> {
   };
   struct Watch {
     std::string keyspace;
-    WatchedKey watched;
+    KeyVersions versions = {};
     bool is_incomplete = false;  ///< A WATCH of another key has failed.
+  };
+
+  /// A WATCH that is reading the versions of `count` keys.
+  struct WatchReads {
+    Arguments arguments;
+    size_t count = 0;
+    Respond respond;
+    KeyVersions versions = {};
+    Reply reply = Reply::ok();
   };
 
   static std::span<const Command> commands();
   static const Command* find_command(const std::string& name);
   std::optional<Reply> objection(const std::string& name, const Arguments& arguments) const;
   std::optional<Reply> check_database(const std::string& keyspace) const;
+  std::optional<Reply> check_key_command(const KeyCommand& command,
+                                         const Arguments& arguments) const;
+  std::optional<Reply> check_watch(const std::set<std::string>& added) const;
+  bool may_use_unknown_keys(const Arguments& arguments) const;
   void note_failed_watch(const Arguments& arguments);
+  void finish_watch(WatchReads& reads);
   Reply enqueue(Arguments arguments);
   JobPart plan(Arguments arguments, const std::shared_ptr<Duration>& script_time);
   void run(KeyJob job, Respond respond);
@@ -81,6 +96,7 @@ class Dispatcher : public std::enable_shared_from_this<Dispatcher> {
   Reply on_unwatch(const Arguments& arguments);
   void on_exec(const Arguments& arguments, const Respond& respond);
   void on_watch(const Arguments& arguments, const Respond& respond);
+  void on_info(const Arguments& arguments, const Respond& respond);
   void on_walk(const Arguments& arguments, const Respond& respond);
 
   SharedState& shared_;

@@ -10,7 +10,7 @@ namespace kv::redis {
 
 inline std::string no_redis_keyspace(const std::string& name) {
   return "there is no keyspace " + name + ": create it with kv-keyspace create " + name +
-         " --kind cp";
+         " --kind cp --transactions";
 }
 
 /// Returns why a keyspace of list_keyspaces() cannot, or an empty text.

@@ -1,4 +1,4 @@
-// The commands for a key of any type: DEL, EXISTS, TYPE, and those about expiry.
+// The commands for a key of any type: DEL, EXISTS, TYPE, RENAME, COPY, and those about expiry.
 #include <algorithm>
 
 #include "libkv/gateway/redis/key_commands.h"
@@ -79,6 +79,33 @@ Reply memory_usage(KeyState& key, const Arguments& arguments) {
   return Reply::count(arguments[1].size() + encode_value(key.value).size());
 }
 
+template <bool kReplaces>
+Reply rename_key(KeyStates keys, const Arguments& /*arguments*/) {
+  KeyState &from = *keys[0], &to = *keys[1];
+  if (!from.exists()) return Reply::error("ERR no such key");
+  if (!kReplaces && to.exists()) return Reply::integer(0);
+  if (&from != &to) {
+    to.set(std::move(from.value));
+    to.expiry = from.expiry;
+    from.remove();
+  }
+  return kReplaces ? Reply::ok() : Reply::integer(1);
+}
+
+Reply copy_key(KeyStates keys, const Arguments& arguments) {
+  for (size_t i = 3; i < arguments.size(); ++i) {
+    if (is_word(arguments[i], "db") && i + 1 < arguments.size())
+      return Reply::error("ERR COPY works only within the selected database: leave out DB");
+    if (!is_word(arguments[i], "replace")) return syntax_error();
+  }
+  KeyState &from = *keys[0], &to = *keys[1];
+  if (&from == &to) return Reply::error("ERR source and destination objects are the same");
+  if (!from.exists() || (to.exists() && arguments.size() == 3)) return Reply::integer(0);
+  to.set(from.value);
+  to.expiry = from.expiry;
+  return Reply::integer(1);
+}
+
 }  // namespace
 
 std::span<const KeyCommand> generic_commands() {
@@ -98,6 +125,9 @@ std::span<const KeyCommand> generic_commands() {
       {"expireat", -3, expire<true, false>, true},
       {"pexpireat", -3, expire<false, false>, true},
       {"persist", 2, persist, true},
+      multi_key("rename", 3, {.last = 2}, rename_key<true>, true),
+      multi_key("renamenx", 3, {.last = 2}, rename_key<false>, true),
+      multi_key("copy", -3, {.last = 2}, copy_key, true),
   };
   return kCommands;
 }

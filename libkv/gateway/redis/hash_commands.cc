@@ -1,20 +1,11 @@
 // The commands for hashes. A hash is stored as one value, so each of them reads all of it.
-#include <algorithm>
 #include <cmath>
 
-#include "libkv/gateway/redis/key_commands.h"
-#include "libkv/gateway/redis/pattern.h"
+#include "libkv/gateway/redis/collection_commands.h"
 
 namespace kv::redis {
 
 namespace {
-
-/// Makes a command of a function that only reads. A key that does not exist is an empty hash.
-template <Reply (*kRead)(const Hash&, const Arguments&)>
-Reply reading(KeyState& key, const Arguments& arguments) {
-  if (key.string() != nullptr) return wrong_type_error();
-  return key.exists() ? kRead(*key.hash(), arguments) : kRead(Hash(), arguments);
-}
 
 const std::string* find_field(KeyState& key, BytesView field) {
   return key.hash() != nullptr ? key.hash()->find(field) : nullptr;
@@ -49,10 +40,6 @@ Reply has_field(const Hash& hash, const Arguments& arguments) {
   return Reply::integer(hash.find(arguments[2]) != nullptr ? 1 : 0);
 }
 
-Reply count_fields(const Hash& hash, const Arguments& /*arguments*/) {
-  return Reply::count(hash.fields().size());
-}
-
 Reply field_length(const Hash& hash, const Arguments& arguments) {
   const std::string* value = hash.find(arguments[2]);
   return Reply::count(value != nullptr ? value->size() : 0);
@@ -60,7 +47,7 @@ Reply field_length(const Hash& hash, const Arguments& arguments) {
 
 /// Sets all of these fields and values, or none. Returns how many fields are new.
 Reply store_fields(KeyState& key, std::span<const std::string> pairs) {
-  if (key.string() != nullptr) return wrong_type_error();
+  if (key.is_other_than<Hash>()) return wrong_type_error();
   Hash given;
   for (size_t i = 0; i < pairs.size(); i += 2) given.set(pairs[i], pairs[i + 1]);
   size_t bytes = key.exists() ? key.hash()->stored_bytes() : Hash().stored_bytes();
@@ -90,12 +77,12 @@ Reply set_field_if_absent(KeyState& key, const Arguments& arguments) {
 }
 
 Reply delete_fields(KeyState& key, const Arguments& arguments) {
-  if (key.string() != nullptr) return wrong_type_error();
+  if (key.is_other_than<Hash>()) return wrong_type_error();
   size_t deleted = 0;
   for (size_t i = 2; key.exists() && i < arguments.size(); ++i)
     deleted += key.hash()->erase(arguments[i]) ? 1 : 0;
   key.writes += deleted;
-  if (key.exists() && key.hash()->fields().empty()) key.remove();
+  key.remove_if_empty<Hash>();
   return Reply::count(deleted);
 }
 
@@ -126,66 +113,40 @@ Reply increment_field_by_float(KeyState& key, const Arguments& arguments) {
   return stored.is_error() ? stored : Reply::bulk(sum);
 }
 
-/// The whole hash is one page, as a small one is in Redis.
-Reply scan_fields(KeyState& key, const Arguments& arguments) {
-  if (!parse_cursor(arguments[2])) return Reply::error("ERR invalid cursor");
-  if (key.string() != nullptr) return wrong_type_error();
-  Reply page = Reply::array({Reply::bulk("0"), Reply::array()});
-  if (!key.exists()) return page;
-  ScanOptions options;
-  if (auto error = parse_scan_options(arguments, 3, false, &options)) return *error;
-  const Pattern pattern(options.pattern);
-  for (const auto& [field, value] : key.hash()->fields()) {
+Reply matching_fields(const Hash& hash, const Pattern& pattern, bool with_values) {
+  Reply all = Reply::array();
+  for (const auto& [field, value] : hash.fields()) {
     if (!pattern.matches(field)) continue;
-    page.items[1].items.push_back(Reply::bulk(field));
-    if (!options.without_values) page.items[1].items.push_back(Reply::bulk(value));
+    all.items.push_back(Reply::bulk(field));
+    if (with_values) all.items.push_back(Reply::bulk(value));
   }
-  return page;
-}
-
-/// A negative count allows a field to be drawn more than once.
-Reply draw_fields(const Hash& hash, int64_t count, bool with_values, Random& random) {
-  std::vector<const Hash::Fields::value_type*> fields;
-  for (const auto& field : hash.fields()) fields.push_back(&field);
-  if (count < std::ssize(fields)) std::shuffle(fields.begin(), fields.end(), random);
-  const auto wanted = static_cast<size_t>(count < 0 ? -count : std::min(count, std::ssize(fields)));
-  Reply drawn{with_values ? Reply::Kind::pairs : Reply::Kind::array};
-  for (size_t i = 0, bytes = 0; i < wanted; ++i) {
-    const auto& [field, value] = *fields[count < 0 ? random.below(fields.size()) : i];
-    bytes += drawn.items.emplace_back(Reply::bulk(field)).bytes();
-    if (with_values) bytes += drawn.items.emplace_back(Reply::bulk(value)).bytes();
-    if (bytes > kReplyBytesMax && i + 1 < wanted) return reply_too_large_error();
-  }
-  return drawn;
+  return all;
 }
 
 Reply random_fields(KeyState& key, const Arguments& arguments) {
-  const bool has_count = arguments.size() > 2, with_values = arguments.size() > 3;
-  const std::optional<int64_t> count = has_count ? parse_integer(arguments[2]) : 1;
-  if (!count) return not_an_integer_error();
-  if (arguments.size() > 4 || (with_values && !is_word(arguments[3], "withvalues")))
-    return syntax_error();
-  const int64_t most = INT64_MAX / (with_values ? 2 : 1);
-  if (*count < -most || *count > most) return Reply::error("ERR value is out of range");
-  if (key.string() != nullptr) return wrong_type_error();
-  if (!key.exists()) return has_count ? Reply::array() : Reply();
-  Reply drawn = draw_fields(*key.hash(), *count, with_values, *key.random);
-  return has_count || drawn.is_error() ? drawn : drawn.items[0];
+  Draw draw;
+  if (auto error = parse_draw(arguments, "withvalues", &draw)) return *error;
+  if (key.is_other_than<Hash>()) return wrong_type_error();
+  const Hash::Fields& all = key.read<Hash>().fields();
+  const std::vector<std::pair<BytesView, BytesView>> fields(all.begin(), all.end());
+  return draw_elements(draw, fields.size(), *key.random, [&fields](size_t i, bool is_value) {
+    return Reply::bulk(is_value ? fields[i].second : fields[i].first);
+  });
 }
 
 }  // namespace
 
 std::span<const KeyCommand> hash_commands() {
   static constexpr KeyCommand kCommands[] = {
-      {"hget", 3, reading<get_field>},
-      {"hmget", -3, reading<get_fields>},
-      {"hgetall", 2, reading<list_hash<true, true>>},
-      {"hkeys", 2, reading<list_hash<true, false>>},
-      {"hvals", 2, reading<list_hash<false, true>>},
-      {"hexists", 3, reading<has_field>},
-      {"hlen", 2, reading<count_fields>},
-      {"hstrlen", 3, reading<field_length>},
-      {"hscan", -3, scan_fields},
+      {"hget", 3, reading<Hash, get_field>},
+      {"hmget", -3, reading<Hash, get_fields>},
+      {"hgetall", 2, reading<Hash, list_hash<true, true>>},
+      {"hkeys", 2, reading<Hash, list_hash<true, false>>},
+      {"hvals", 2, reading<Hash, list_hash<false, true>>},
+      {"hexists", 3, reading<Hash, has_field>},
+      {"hlen", 2, count_elements<Hash>},
+      {"hstrlen", 3, reading<Hash, field_length>},
+      {"hscan", -3, scanning<Hash, matching_fields>},
       {"hrandfield", -2, random_fields},
       {"hset", -4, set_fields<true>, true},
       {"hmset", -4, set_fields<false>, true},

@@ -1,4 +1,4 @@
-// The commands that work on one key at a time, as pure functions. Each group has a file and a
+// The commands that work on keys, as pure functions. Each group has a file and a
 // table. To add a command, write its function and add a row.
 #pragma once
 
@@ -13,11 +13,22 @@ namespace kv::redis {
 
 /// How a command takes several keys, and how the replies for each become one.
 enum class KeySpread : uint8_t {
-  one,    ///< Only the first argument is a key.
-  list,   ///< Every argument is a key, and the reply is an array.
-  sum,    ///< Every argument is a key, and the replies are added up.
-  pairs,  ///< Keys and values in turn; the reply is OK.
+  one,       ///< Only the first argument is a key.
+  list,      ///< Every argument is a key, and the reply is an array.
+  sum,       ///< Every argument is a key, and the replies are added up.
+  pairs,     ///< Keys and values in turn; the reply is OK.
+  together,  ///< The command needs all of its keys at once. KeyPlaces says where they are.
 };
+
+struct KeyPlaces {
+  int last = 0;  ///< The arguments from 1 to this one are keys. -1: all.
+  int step = 1;
+  bool is_counted = false;  ///< The argument after `last` says how many more keys follow it.
+};
+
+/// A state for each argument that is a key. A key that is named twice has the same state twice. It
+/// is empty if the count of keys is invalid, and the command must then return an error.
+using KeyStates = std::span<KeyState* const>;
 
 struct KeyCommand {
   std::string_view name;
@@ -27,14 +38,33 @@ struct KeyCommand {
   Reply (*run)(KeyState& key, const Arguments& arguments) = nullptr;
   bool writes = false;
   KeySpread spread = KeySpread::one;
+  /// These two are for KeySpread::together, which has no `run`.
+  Reply (*run_together)(KeyStates keys, const Arguments& arguments) = nullptr;
+  KeyPlaces places = {};
 };
+
+constexpr KeyCommand multi_key(std::string_view name, int arity, KeyPlaces places,
+                               Reply (*run)(KeyStates, const Arguments&), bool writes = false) {
+  return {name, arity, nullptr, writes, KeySpread::together, run, places};
+}
 
 std::span<const KeyCommand> string_commands();
 std::span<const KeyCommand> generic_commands();
 std::span<const KeyCommand> hash_commands();
+std::span<const KeyCommand> set_commands();
+std::span<const KeyCommand> sorted_set_commands();
+std::span<const KeyCommand> sorted_set_algebra_commands();
+std::span<const KeyCommand> list_commands();
+std::vector<const KeyCommand*> all_key_commands();
 
 /// `name` is in lower case. Null if there is none.
 const KeyCommand* find_key_command(std::string_view name);
+
+KeyPlaces places_of(const KeyCommand& command);
+/// Returns the indices of the arguments that are keys. REQUIRES: has_arity().
+std::vector<size_t> key_positions(const KeyCommand& command, const Arguments& arguments);
+/// Returns those keys, each once.
+std::vector<std::string> distinct_keys(const KeyCommand& command, const Arguments& arguments);
 
 bool has_arity(int arity, size_t arguments);
 /// Returns an error if the number of arguments is wrong, or a key is not one that kv can store.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <memory>
+#include <set>
 
 namespace kv::redis {
 
@@ -20,7 +21,7 @@ struct RunningJob {
   size_t reply_bytes = 0;
   size_t operations_left = 0;
   bool is_transaction = false;
-  bool has_one_key = false;
+  bool is_one_operation = false;
   Respond respond;
   std::shared_ptr<size_t> bytes_of_all_jobs;
   size_t bytes_of_all_jobs_max = 0;
@@ -53,7 +54,7 @@ void finish_job(RunningJob& job) {
 /// `places` says where in the job's replies those of the operation belong.
 void take_outcome(RunningJob& job, const std::vector<size_t>& places, KeyOutcome outcome) {
   if (outcome.is_aborted) return job.respond({Reply::Kind::null_array});
-  if (outcome.failure && job.has_one_key) return job.respond(std::move(*outcome.failure));
+  if (outcome.failure && job.is_one_operation) return job.respond(std::move(*outcome.failure));
   for (size_t i = 0; i < places.size(); ++i) {
     Reply& reply = job.replies[places[i]];
     reply = outcome.failure ? *outcome.failure : std::move(outcome.replies[i]);
@@ -72,14 +73,60 @@ void take_outcome(RunningJob& job, const std::vector<size_t>& places, KeyOutcome
 }
 
 /// The usual case, which needs no bookkeeping.
-void run_single_step(KeyJob job, SharedState& shared, Respond respond) {
-  auto& [key, step] = job.parts[0].steps[0];
-  KeyOperation operation{job.connection};
-  operation.steps.push_back(std::move(step));
+void run_plain_step(KeyJob job, SharedState& shared, Respond respond) {
+  KeyOperation operation{job.connection, std::move(job.parts[0].steps)};
   operation.done = [respond = std::move(respond)](KeyOutcome outcome) {
     respond(std::move(outcome.failure ? *outcome.failure : outcome.replies[0]));
   };
+  const std::string key = operation.steps[0].arguments[1];
   shared.queues.add(job.keyspace, key, std::move(operation));
+}
+
+/// Returns the job's keys if it is to run as one operation.
+std::optional<std::vector<std::string>> keys_if_atomic(const KeyJob& job, bool has_transactions) {
+  bool is_needed = job.must_be_atomic || !job.watched.empty(), has_script = false;
+  for (const JobPart& part : job.parts)
+    for (const KeyStep& step : part.steps) {
+      is_needed = is_needed || (!step.is_plain() && step.keys().size() != 1);
+      has_script = has_script || step.script;
+    }
+  // A script may use the keys of the other commands without declaring them.
+  if (!is_needed && !(has_script && has_transactions)) return std::nullopt;
+  std::set<std::string> keys;
+  for (const auto& [key, version] : job.watched) keys.insert(key);
+  for (const JobPart& part : job.parts)
+    for (const KeyStep& step : part.steps)
+      for (std::string& key : step.keys()) keys.insert(std::move(key));
+  if (!is_needed && keys.size() > limits::transaction_keys_max) return std::nullopt;
+  return std::vector(keys.begin(), keys.end());
+}
+
+/// Operations by their keys, each with the places of its replies in the job's.
+using JobOperations = std::map<std::string, std::pair<KeyOperation, std::vector<size_t>>>;
+
+/// The one operation of an atomic job gets the empty key.
+JobOperations split_job(KeyJob& job, bool is_atomic, RunningJob* running) {
+  JobOperations by_key;
+  if (is_atomic) by_key[""].first.watched = std::move(job.watched);
+  for (JobPart& part : job.parts) {
+    if (part.steps.empty()) {
+      running->parts.push_back({running->replies.size(), 1});
+      running->replies.push_back(std::move(part.reply));
+      continue;
+    }
+    const KeyCommand* command = part.steps[0].command;
+    running->parts.push_back({running->replies.size(), part.steps.size(), part.spread,
+                              command != nullptr && command->writes});
+    for (KeyStep& step : part.steps) {
+      auto& [operation, places] = by_key[is_atomic         ? ""
+                                         : step.is_plain() ? step.arguments[1]
+                                                           : step.keys()[0]];
+      operation.steps.push_back(std::move(step));
+      places.push_back(running->replies.size());
+      running->replies.emplace_back();
+    }
+  }
+  return by_key;
 }
 
 }  // namespace
@@ -87,50 +134,53 @@ void run_single_step(KeyJob job, SharedState& shared, Respond respond) {
 JobPart part_of(const KeyCommand& command, Arguments arguments, SharedState& shared) {
   if (auto error = check_pairs(command, arguments, shared.queues.empty_state()))
     return {.reply = *error};
+  if (command.spread == KeySpread::together && key_positions(command, arguments).empty())
+    return {.reply = command.run_together({}, arguments)};
   JobPart part{.spread = command.spread};
-  for (Arguments& each : split_by_key(command, std::move(arguments))) {
-    std::string key = each[1];
-    part.steps.emplace_back(std::move(key), KeyStep{&command, std::move(each)});
-  }
+  for (Arguments& each : split_by_key(command, std::move(arguments)))
+    part.steps.push_back({&command, std::move(each)});
   return part;
 }
 
 void run_job(KeyJob job, SharedState& shared, Respond respond) {
-  if (!job.is_transaction && job.parts[0].spread == KeySpread::one && !job.parts[0].steps.empty())
-    return run_single_step(std::move(job), shared, std::move(respond));
+  if (!job.is_transaction && job.parts[0].spread == KeySpread::one && !job.parts[0].steps.empty() &&
+      job.parts[0].steps[0].is_plain())
+    return run_plain_step(std::move(job), shared, std::move(respond));
+  const bool has_transactions = shared.has_transactions(job.keyspace);
+  const std::optional<std::vector<std::string>> keys = keys_if_atomic(job, has_transactions);
+  if (keys && keys->size() > 1 && !has_transactions)
+    return respond(
+        job.watched.empty()
+            ? needs_transactions_error("CROSSSLOT these keys would have to be used atomically")
+            : one_watched_key_error());
+  if (keys && keys->size() > limits::transaction_keys_max) return respond(too_many_keys_error());
   const auto running = std::make_shared<RunningJob>();
   running->bytes_of_all_jobs = shared.unfinished_reply_bytes;
   running->bytes_of_all_jobs_max = shared.settings.gateway.memory_bytes_max;
-  std::map<std::string, std::pair<KeyOperation, std::vector<size_t>>> by_key;
-  if (job.watched) by_key[job.watched->key].first.watched = job.watched->version;
-  for (JobPart& part : job.parts) {
-    if (part.steps.empty()) {
-      running->parts.push_back({running->replies.size(), 1});
-      running->replies.push_back(std::move(part.reply));
-      continue;
-    }
-    const KeyCommand* command = part.steps[0].second.command;
-    running->parts.push_back({running->replies.size(), part.steps.size(), part.spread,
-                              command != nullptr && command->writes});
-    for (auto& [key, step] : part.steps) {
-      auto& [operation, places] = by_key[key];
-      operation.steps.push_back(std::move(step));
-      places.push_back(running->replies.size());
-      running->replies.emplace_back();
-    }
-  }
+  JobOperations by_key = split_job(job, keys.has_value(), running.get());
   running->operations_left = by_key.size();
-  running->has_one_key = by_key.size() == 1;
+  running->is_one_operation = by_key.size() == 1;
   running->is_transaction = job.is_transaction;
   running->respond = std::move(respond);
   if (by_key.empty()) return finish_job(*running);
   for (auto& [key, each] : by_key) {
-    each.first.connection = job.connection;
-    each.first.done = [running, places = std::move(each.second)](KeyOutcome outcome) {
+    KeyOperation& operation = each.first;
+    operation.connection = job.connection;
+    operation.may_use_undeclared_keys = has_transactions;
+    operation.done = [running, places = std::move(each.second)](KeyOutcome outcome) {
       take_outcome(*running, places, std::move(outcome));
     };
-    shared.queues.add(job.keyspace, key, std::move(each.first));
+    if (keys && keys->size() != 1) {
+      shared.queues.add_transaction(job.keyspace, *keys, std::move(operation));
+    } else {
+      shared.queues.add(job.keyspace, keys ? keys->front() : key, std::move(operation));
+    }
   }
+}
+
+Reply one_watched_key_error() {
+  return needs_transactions_error(
+      "CROSSSLOT with WATCH, a transaction may use only the one watched key");
 }
 
 }  // namespace kv::redis

@@ -1,5 +1,5 @@
-// Turns a command or a transaction into operations on single keys, and their outcomes into one
-// reply. The steps for one key take effect together; those for different keys do not.
+// Turns a command or a MULTI into operations, and their outcomes into one reply. A job becomes one
+// operation if it must be atomic. Otherwise each key gets its own, which is much cheaper.
 #pragma once
 
 #include <optional>
@@ -13,14 +13,9 @@ namespace kv::redis {
 
 /// One command of a job.
 struct JobPart {
-  std::vector<std::pair<std::string, KeyStep>> steps = {};  ///< With their keys.
+  std::vector<KeyStep> steps = {};
   KeySpread spread = KeySpread::one;
   Reply reply = {};  ///< If it has no steps.
-};
-
-struct WatchedKey {
-  std::string key;
-  Version version;
 };
 
 struct KeyJob {
@@ -28,12 +23,14 @@ struct KeyJob {
   std::string keyspace;
   std::vector<JobPart> parts = {};
   bool is_transaction = false;  ///< Then the reply is an array of the parts' replies.
-  /// REQUIRES: no part has another key.
-  std::optional<WatchedKey> watched = {};
+  KeyVersions watched = {};
+  bool must_be_atomic = false;  ///< Even if none of its commands needs that.
 };
 
 /// REQUIRES: check_arguments().
 JobPart part_of(const KeyCommand& command, Arguments arguments, SharedState& shared);
 void run_job(KeyJob job, SharedState& shared, Respond respond);
+
+Reply one_watched_key_error();
 
 }  // namespace kv::redis

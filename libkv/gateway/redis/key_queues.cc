@@ -5,61 +5,21 @@
 #include <set>
 
 #include "libkv/base/planted.h"
-#include "libkv/model/ttl.h"
 
 namespace kv::redis {
 
 namespace {
 
 constexpr size_t kRequestsInFlightMax = 1024;
-constexpr size_t kBatchReplyBytesMax = 4u << 20;
-/// Other keys wait while a batch runs.
-constexpr Duration kBatchTimeMax = 5ms;
 constexpr Duration kYieldInterval = 100ms, kYieldTime = 3ms;
-
-constexpr Duration kOperationTimeMax = 500ms;
-
-/// An operation that takes too long is undone as a whole.
-KeyOutcome run_operation(const KeyOperation& operation, KeyState& state, ClusterLink& link,
-                         size_t* reply_bytes) {
-  KeyOutcome outcome;
-  const uint64_t writes = state.writes;
-  const bool has_several = operation.steps.size() > 1;
-  std::optional<KeyState> before = has_several ? std::optional(state) : std::nullopt;
-  const Instant began = has_several ? link.now() : Instant();
-  const Duration used_before = has_several ? link.processor_time() : Duration();
-  size_t bytes = 0;
-  for (const KeyStep& step : operation.steps) {
-    // The clock is cheaper to read than the processor time, and never advances less.
-    if (before && link.now() - began >= kOperationTimeMax &&
-        link.processor_time() - used_before >= kOperationTimeMax) {
-      state = std::move(*before);
-      return {.failure = Reply::error("ERR the commands for one key have taken over 500 ms, and "
-                                      "were undone: send fewer at a time")};
-    }
-    if (bytes > kReplyBytesMax && !step.script && !step.command->writes) {
-      outcome.replies.push_back(reply_too_large_error());
-      continue;
-    }
-    Reply reply = step.script ? step.script(state) : step.command->run(state, step.arguments);
-    if (bytes > kReplyBytesMax && reply.has_data()) reply = reply_too_large_error();
-    bytes += reply.bytes();
-    outcome.replies.push_back(std::move(reply));
-  }
-  outcome.has_written = state.writes != writes;
-  *reply_bytes += bytes;
-  return outcome;
-}
+/// A decoded collection takes many times its stored size, so a larger one is kept only if it is
+/// busy.
+constexpr size_t kKnownBytesMax = 64u << 10;
 
 bool begins_by_overwriting(const KeyOperation& operation) {
-  if (operation.watched || operation.steps.empty()) return false;
+  if (!operation.watched.empty() || operation.steps.empty()) return false;
   const KeyStep& first = operation.steps.front();
   return first.command != nullptr && overwrites(*first.command, first.arguments);
-}
-
-/// True if the key has an expiry, and the cluster's time is disputed.
-bool lacks_time(const KeyState& state) {
-  return state.expiry && state.now == WallTime();
 }
 
 }  // namespace
@@ -68,21 +28,78 @@ KeyState KeyQueues::empty_state() {
   return {.now = link_.wall(), .stored_bytes_max = stored_bytes_max_, .random = &random_};
 }
 
-void KeyQueues::add(const std::string& keyspace, const std::string& key, KeyOperation operation) {
+KeyQueues::Queue& KeyQueues::queue_of(const std::string& keyspace, const std::string& key) {
   const auto [entry, is_new] = queues_.try_emplace(keyspace + '\0' + key);
   Queue& queue = entry->second;
-  const Instant now = link_.now();
-  queue.waiting.push_back({std::move(operation), now + timeout_});
-  if (!is_new) return;
+  if (!is_new) return queue;
   queue.name = entry->first;
-  queue.writes_since = now;
+  queue.writes_since = link_.now();
   ready_.push_back(&queue);
+  return queue;
+}
+
+void KeyQueues::add(const std::string& keyspace, const std::string& key, KeyOperation operation) {
+  queue_of(keyspace, key).waiting.push_back({std::move(operation), link_.now() + timeout_});
+}
+
+std::shared_ptr<KeyQueues::Reservation> KeyQueues::reserve(const std::string& keyspace,
+                                                           const std::vector<std::string>& keys) {
+  auto reservation =
+      std::make_shared<Reservation>(Reservation{{keyspace, keys, empty_state(), link_, counters_}});
+  for (const std::string& key : keys) reservation->queues.push_back(&queue_of(keyspace, key));
+  return reservation;
+}
+
+void KeyQueues::add_transaction(const std::string& keyspace, const std::vector<std::string>& keys,
+                                KeyOperation operation) {
+  const auto last_at = [&](const std::string& key) {
+    const Queue& queue = queue_of(keyspace, key);
+    return queue.waiting.empty() ? nullptr : queue.waiting.back().reservation;
+  };
+  std::shared_ptr<Reservation> reservation = keys.empty() ? nullptr : last_at(keys[0]);
+  // It joins the transaction before it, if that has the same keys and has not begun.
+  if (!reservation || reservation->queues.size() != keys.size() ||
+      (reservation->turns == keys.size() && !KV_PLANTED(redis_join_running_transactions)) ||
+      std::ranges::count(keys, reservation, last_at) != std::ssize(keys)) {
+    reservation = reserve(keyspace, keys);
+    for (Queue* queue : reservation->queues)
+      queue->waiting.push_back({.operation = {}, .reservation = reservation});
+  }
+  reservation->transaction.add(std::move(operation), link_.now() + timeout_);
+  if (keys.empty()) due_.emplace(link_.now(), reservation);
+}
+
+void KeyQueues::begin_round(const std::shared_ptr<Reservation>& reservation) {
+  const size_t weight = 1 + reservation->queues.size();
+  in_flight_ += weight;
+  reservation->transaction.begin_round([this, reservation, weight](Duration pause) {
+    in_flight_ -= weight;
+    if (!reservation->transaction.is_finished()) {
+      due_.emplace(link_.now() + pause, reservation);
+      return;
+    }
+    for (Queue* queue : reservation->queues) {
+      queue->waiting.pop_front();
+      go_on(*queue);
+    }
+  });
+}
+
+Instant KeyQueues::next_wake() const {
+  const Instant resume = paused_.empty() ? Instant::max() : paused_.front().first;
+  return due_.empty() || in_flight_ >= kRequestsInFlightMax ? resume
+                                                            : std::min(resume, due_.begin()->first);
 }
 
 void KeyQueues::advance() {
   for (; !paused_.empty() && paused_.front().first <= link_.now(); paused_.pop_front())
     ready_.push_back(paused_.front().second);
-  while (!ready_.empty() && in_flight_ < kRequestsInFlightMax) {
+  while (in_flight_ < kRequestsInFlightMax) {
+    if (!due_.empty() && due_.begin()->first <= link_.now()) {
+      begin_round(due_.extract(due_.begin()).mapped());
+      continue;
+    }
+    if (ready_.empty()) break;
     Queue& queue = *ready_.front();
     ready_.pop_front();
     begin(queue);
@@ -91,23 +108,26 @@ void KeyQueues::advance() {
 
 template <typename Request>
 Request KeyQueues::request_for(const Queue& queue) {
-  const size_t end = queue.name.find('\0');
   Request request;
-  request.keyspace = queue.name.substr(0, end);
-  request.key = SharedBytes::copy_of(BytesView(queue.name).substr(end + 1));
+  request.keyspace = queue.keyspace();
+  request.key = SharedBytes::copy_of(queue.key());
   return request;
 }
 
 void KeyQueues::begin(Queue& queue) {
-  while (!queue.waiting.empty() && queue.waiting.front().deadline <= link_.now())
-    fail_first(queue, cluster_error(Answer::busy, "it has waited too long for its turn"));
+  while (queue.has_own_turn() && queue.waiting.front().deadline <= link_.now())
+    fail_first(queue, waited_too_long_error());
   if (queue.waiting.empty()) return go_on(queue);
   std::optional<Known> known = std::exchange(queue.known, std::nullopt);
+  if (const auto& reservation = queue.waiting.front().reservation) {
+    if (++reservation->turns == reservation->queues.size()) due_.emplace(link_.now(), reservation);
+    return;
+  }
   if (begins_by_overwriting(queue.waiting.front().operation)) {
     KeyState state = empty_state();
     run_batch(queue, queue.waiting.size(), std::nullopt, state);
     const KeyOutcome& first = queue.waiting.front().outcome;
-    if (!first.failure && !first.replies.front().is_error())
+    if (queue.batch > 0 && !first.failure && !first.replies.front().is_error())
       return put(queue, std::move(state), std::nullopt);
   } else if (known) {
     known->state.now = link_.wall();
@@ -118,7 +138,7 @@ void KeyQueues::begin(Queue& queue) {
       return go_on(queue);
     }
   }
-  get(queue);
+  queue.has_own_turn() ? get(queue) : go_on(queue);
 }
 
 void KeyQueues::get(Queue& queue) {
@@ -139,16 +159,13 @@ void KeyQueues::on_get(Queue& queue, size_t arrived, const msg::GetDone& done) {
   if (!is_read || !version || done.record.kind != RecordKind::linearizable) {
     const Reply error = is_read ? Reply::error("ERR the keyspace is no longer of the kind cp")
                                 : cluster_error(done.answer, done.detail);
-    for (; arrived > 0; --arrived) fail_first(queue, error);
+    for (; arrived > 0 && queue.has_own_turn(); --arrived) fail_first(queue, error);
     return go_on(queue);
   }
   KeyState state = empty_state();
-  for (const Sibling& sibling : done.record.siblings) {
-    state.value = decode_value(sibling.value.view());
-    if (sibling.expiry) state.expiry = Expiry{*sibling.expiry};
-  }
+  load_state(done.record, &state);
   if (lacks_time(state)) {
-    for (; arrived > 0; --arrived) fail_first(queue, disputed_time_error());
+    for (; arrived > 0 && queue.has_own_turn(); --arrived) fail_first(queue, disputed_time_error());
     return go_on(queue);
   }
   run_batch(queue, queue.waiting.size(), version, state);
@@ -160,15 +177,45 @@ void KeyQueues::on_get(Queue& queue, size_t arrived, const msg::GetDone& done) {
   go_on(queue);
 }
 
+/// An operation that fails is undone. So is one that needs other keys, which becomes a transaction.
+void KeyQueues::run_operation(Queue& queue, Waiting& waiting, KeyState& state,
+                              size_t* reply_bytes) {
+  const std::vector<KeyStep>& steps = waiting.operation.steps;
+  if (steps.size() == 1 && steps[0].is_plain()) {
+    const uint64_t writes = state.writes;
+    Reply reply = steps[0].command->run(state, steps[0].arguments);
+    *reply_bytes += reply.bytes();
+    waiting.outcome.replies.push_back(std::move(reply));
+    waiting.outcome.has_written = state.writes != writes;
+    return;
+  }
+  const std::string key(queue.key());
+  KeySet keys({.now = state.now, .stored_bytes_max = stored_bytes_max_, .random = &random_},
+              waiting.operation.may_use_undeclared_keys);
+  keys.add(key, std::exchange(state, {}), true);
+  keys.begin_undo();
+  waiting.outcome = run_steps(steps, keys, link_, reply_bytes);
+  keys.end_undo(keys.has_guessed() || waiting.outcome.failure);
+  state = std::move(keys.use(key));
+  if (!keys.has_guessed()) return;
+  waiting.reservation = reserve(queue.keyspace(), {key});
+  waiting.reservation->transaction.add(std::move(waiting.operation), waiting.deadline);
+}
+
 void KeyQueues::run_batch(Queue& queue, size_t most, const std::optional<Version>& version,
                           KeyState& state) {
   const Instant end = link_.now() + kBatchTimeMax;
   size_t reply_bytes = 0;
   for (queue.batch = 0; queue.batch < most && reply_bytes < kBatchReplyBytesMax;) {
-    auto& [operation, deadline, outcome] = queue.waiting[queue.batch++];
-    const bool is_aborted = operation.watched && (state.writes > 0 || operation.watched != version);
-    outcome = is_aborted ? KeyOutcome{.is_aborted = true}
-                         : run_operation(operation, state, link_, &reply_bytes);
+    Waiting& next = queue.waiting[queue.batch];
+    if (next.reservation) break;
+    const KeyOperation& operation = next.operation;
+    next.outcome = {.is_aborted =
+                        !operation.watched.empty() &&
+                        (state.writes > 0 || operation.watched.begin()->second != version)};
+    if (!next.outcome.is_aborted) run_operation(queue, next, state, &reply_bytes);
+    if (next.reservation) break;
+    ++queue.batch;
     // Only the batch's last state gets a version.
     if (operation.steps.empty() || (queue.batch < most && link_.now() >= end)) break;
   }
@@ -181,19 +228,12 @@ void KeyQueues::put(Queue& queue, KeyState state, const std::optional<Version>& 
   }
   auto request = request_for<msg::ClientPut>(queue);
   request.tombstone = !state.exists();
-  if (state.exists()) request.value = SharedBytes(encode_value(state.value));
-  bool is_known_exactly = true;
-  if (state.expiry) {
-    const std::chrono::microseconds left = state.expiry->at - state.now;
-    request.ttl = std::clamp<std::chrono::microseconds>(
-        left, 1us, std::chrono::duration_cast<std::chrono::microseconds>(kTtlMax));
-    is_known_exactly = !state.expiry->is_relative || request.ttl != left;
-    if (is_known_exactly) request.expires_at = state.expiry->at;
-  }
+  const bool is_known_exactly = store_state(state, &request);
   request.condition = version ? ConditionKind::version : ConditionKind::none;
   request.version = version.value_or(Version());
   state.writes = 0;
-  if (is_known_exactly) queue.known = Known{std::move(state), {}};
+  if (is_known_exactly && (request.value.size() <= kKnownBytesMax || queue.waiting.size() > 1))
+    queue.known = Known{std::move(state), {}};
   ++counters_.puts;
   ++in_flight_;
   link_.send(std::move(request), [this, &queue](const ClientReply& reply) {

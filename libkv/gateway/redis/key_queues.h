@@ -11,48 +11,25 @@
 // - A put that may have been stored is reported as that, and never made again.
 // - A gateway that keeps writing a key pauses now and then, so that other gateways get their turn.
 //
+// An operation on several keys takes a place in the queue of each, and runs as a KeyTransaction
+// once it is the first in all of them. It takes all places at once, so no two wait for each other.
+//
 // Pure but for the link. Not thread-safe.
 #pragma once
 
 #include <deque>
 #include <functional>
+#include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <unordered_map>
 #include <utility>
 #include <vector>
 
-#include "libkv/gateway/cluster_link.h"
-#include "libkv/gateway/redis/key_commands.h"
+#include "libkv/gateway/redis/key_transaction.h"
 
 namespace kv::redis {
-
-/// One command for one key. It is run again after a conflict, so it must only change the state.
-struct KeyStep {
-  const KeyCommand* command = nullptr;
-  Arguments arguments = {};
-  std::function<Reply(KeyState&)> script = {};  ///< In place of a command.
-};
-
-struct KeyOutcome {
-  std::vector<Reply> replies = {};  ///< One for each step, unless it has failed or was aborted.
-  std::optional<Reply> failure = {};
-  bool is_aborted = false;  ///< The key no longer has the watched version.
-  bool has_written = false;
-  Version version = {};  ///< For an operation without steps: the key's.
-};
-
-/// Steps that take effect together.
-struct KeyOperation {
-  uint64_t connection = 0;
-  std::vector<KeyStep> steps = {};
-  std::optional<Version> watched = {};
-  std::function<void(KeyOutcome)> done = {};  ///< It must not call the queues.
-};
-
-struct KeyQueueCounters {
-  uint64_t gets = 0, puts = 0, conflicts = 0;
-};
 
 class KeyQueues {
  public:
@@ -62,20 +39,31 @@ class KeyQueues {
       : link_(link), stored_bytes_max_(stored_bytes_max), timeout_(timeout), random_(seed) {}
 
   void add(const std::string& keyspace, const std::string& key, KeyOperation operation);
+  /// `keys` has all that the operation names or watches, each once, and may be empty.
+  void add_transaction(const std::string& keyspace, const std::vector<std::string>& keys,
+                       KeyOperation operation);
   /// Begins the batches of all that was added. Call it after each round of input and replies.
   void advance();
-  Instant next_wake() const { return paused_.empty() ? Instant::max() : paused_.front().first; }
+  Instant next_wake() const;
 
-  bool is_idle() const { return queues_.empty(); }
-  const KeyQueueCounters& counters() const { return counters_; }
+  bool is_idle() const { return queues_.empty() && due_.empty() && in_flight_ == 0; }
+  const RequestCounters& counters() const { return counters_; }
   /// The state of a key that does not exist.
   KeyState empty_state();
 
  private:
+  struct Queue;
+  /// A transaction with its places in the queues.
+  struct Reservation {
+    KeyTransaction transaction;
+    std::vector<Queue*> queues = {};
+    size_t turns = 0;  ///< So many of the queues have reached it, and wait for its end.
+  };
   struct Waiting {
     KeyOperation operation;
     Instant deadline{};
     KeyOutcome outcome = {};
+    std::shared_ptr<Reservation> reservation = {};  ///< In place of the fields above.
   };
   struct Known {
     KeyState state;
@@ -88,10 +76,20 @@ class KeyQueues {
     std::optional<Known> known;
     Instant writes_since{};
     Instant contended_until{};
+
+    std::string keyspace() const { return name.substr(0, name.find('\0')); }
+    BytesView key() const { return BytesView(name).substr(name.find('\0') + 1); }
+    /// True if an operation on this key alone comes first.
+    bool has_own_turn() const { return !waiting.empty() && !waiting.front().reservation; }
   };
 
   template <typename Request>
   static Request request_for(const Queue& queue);
+  Queue& queue_of(const std::string& keyspace, const std::string& key);
+  std::shared_ptr<Reservation> reserve(const std::string& keyspace,
+                                       const std::vector<std::string>& keys);
+  void begin_round(const std::shared_ptr<Reservation>& reservation);
+  void run_operation(Queue& queue, Waiting& waiting, KeyState& state, size_t* reply_bytes);
   void begin(Queue& queue);
   void get(Queue& queue);
   void on_get(Queue& queue, size_t arrived, const msg::GetDone& done);
@@ -107,12 +105,14 @@ class KeyQueues {
   const size_t stored_bytes_max_;
   const Duration timeout_;
   Random random_;
-  /// A queue is always in exactly one place: ready, paused, or waiting for the cluster.
+  /// A queue is always in exactly one place: ready, paused, or waiting for the cluster or a
+  /// transaction.
   std::unordered_map<std::string, Queue> queues_;
   std::deque<Queue*> ready_;
   std::deque<std::pair<Instant, Queue*>> paused_;
+  std::multimap<Instant, std::shared_ptr<Reservation>> due_;  // By the time of their next round.
   size_t in_flight_ = 0;
-  KeyQueueCounters counters_;
+  RequestCounters counters_;
 };
 
 }  // namespace kv::redis

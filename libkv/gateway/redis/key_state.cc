@@ -18,6 +18,12 @@ std::optional<Reply> KeyState::check_size(size_t stored_bytes) const {
                       std::to_string(stored_bytes_max) + " bytes)");
 }
 
+Reply KeyState::too_large_error() const {
+  return Reply::error(
+      "ERR the elements of this key would exceed the maximum allowed size (value_bytes_max is " +
+      std::to_string(stored_bytes_max) + " bytes): spread them over several keys");
+}
+
 std::optional<int64_t> moment_of(int64_t amount, TimeUnit unit, const KeyState& key) {
   int64_t moment = 0;
   if (__builtin_mul_overflow(amount, unit.is_seconds ? 1000 : 1, &moment) ||

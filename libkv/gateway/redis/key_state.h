@@ -39,6 +39,29 @@ struct KeyState {
   Hash* hash() { return std::get_if<Hash>(&value); }
   int64_t now_milliseconds() const { return microseconds_of(now) / 1000; }
 
+  template <typename Type>
+  bool is_other_than() const {
+    return exists() && !std::holds_alternative<Type>(value);
+  }
+  /// Returns an empty collection if the value is of another type, or does not exist.
+  template <typename Collection>
+  const Collection& read() const {
+    static const Collection empty;
+    const auto* held = std::get_if<Collection>(&value);
+    return held != nullptr ? *held : empty;
+  }
+  /// Counts a write, and creates the collection if need be. REQUIRES: !is_other_than<Collection>().
+  template <typename Collection>
+  Collection& edit() {
+    ++writes;
+    return exists() ? std::get<Collection>(value) : value.emplace<Collection>();
+  }
+  /// A collection ends with its last element.
+  template <typename Collection>
+  void remove_if_empty() {
+    if (std::holds_alternative<Collection>(value) && read<Collection>().size() == 0) remove();
+  }
+
   /// Keeps the expiry.
   void set(Value next) {
     value = std::move(next);
@@ -53,6 +76,11 @@ struct KeyState {
 
   /// Returns an error if a value of this stored size is over the limit.
   std::optional<Reply> check_size(size_t stored_bytes) const;
+  template <typename Collection>
+  bool has_room(size_t added_bytes) const {
+    return added_bytes == 0 || read<Collection>().stored_bytes() + added_bytes <= stored_bytes_max;
+  }
+  Reply too_large_error() const;
 };
 
 /// How a command gives an expiry.

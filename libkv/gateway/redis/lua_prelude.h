@@ -1,5 +1,6 @@
 // The Lua code that runs before each script. It makes the library of Lua 5.4 behave like that of
-// Redis's Lua 5.1, and makes the globals strict, as Redis does. Its argument seeds math.random.
+// Redis's Lua 5.1, and makes the globals strict, as Redis does. Its arguments are a seed for
+// math.random, a function that loads a chunk of lua_libraries.h, and the value of cjson.null.
 #pragma once
 
 #include "libkv/base/bytes.h"
@@ -12,7 +13,8 @@ local tostring54, tonumber54, pcall54 = tostring, tonumber, pcall
 local find, format, gmatch, gsub = string.find, string.format, string.gmatch, string.gsub
 local sub = string.sub
 local mathtype, random, randomseed = math.type, math.random, math.randomseed
-randomseed(...)
+local seed, load_chunk, null = ...
+randomseed(seed)
 
 -- Lua 5.1 has one type of number, and cuts off the fraction where it needs an integer.
 local function plain(value) return mathtype(value) == "float" and math.tointeger(value) or value end
@@ -128,7 +130,10 @@ redis.LOG_DEBUG, redis.LOG_VERBOSE, redis.LOG_NOTICE, redis.LOG_WARNING = 0, 1, 
 dofile, loadfile, load, print, warn, collectgarbage, string.dump = nil
 server = redis
 setmetatable(_G, {
-  __index = function(_, name)
+  __index = function(globals, name)
+    if name == "cjson" or name == "cmsgpack" or name == "bit" then
+      return rawset(globals, name, load_chunk(name)(null, tonumber54, format, gsub, concat))[name]
+    end
     error("Script attempted to access nonexistent global variable '" .. tostring(name) .. "'", 2)
   end,
   __newindex = function() error("Attempt to modify a readonly table", 2) end})

@@ -10,6 +10,7 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <map>
 #include <memory>
 
 #include <lua.hpp>
@@ -17,7 +18,7 @@
 #include <unistd.h>
 
 #include "libkv/base/assert.h"
-#include "libkv/gateway/redis/key_commands.h"
+#include "libkv/gateway/redis/lua_libraries.h"
 #include "libkv/gateway/redis/lua_prelude.h"
 
 namespace kv::redis {
@@ -35,11 +36,14 @@ struct alignas(16) Block {
   Block* next;
 };
 
+using Chunks = std::map<BytesView, std::string>;
+
 struct ScriptRun {
   const ScriptCall* call = nullptr;
-  KeyState* key = nullptr;
-  bool only_compiles = false, is_read_only = false;
-  BytesView prelude;
+  KeySet* keys = nullptr;
+  bool only_compiles = false, is_read_only = false, has_written = false;
+  const Chunks* chunks = nullptr;
+  lua_CFunction pcall = nullptr;
 
   Block blocks{&blocks, &blocks};
   size_t memory = 0;
@@ -48,14 +52,10 @@ struct ScriptRun {
 
   Arguments arguments;  ///< Of the present redis.call().
   Reply called;         ///< Its reply.
+  bool catches_errors = false;
   std::string text;
   Reply result;
   size_t result_bytes = 0;
-
-  bool has_saved = false;  ///< The key as it was before the first write:
-  std::optional<std::string> saved_value;
-  std::optional<Expiry> saved_expiry;
-  uint64_t saved_writes = 0;
 };
 
 ScriptRun* running = nullptr;
@@ -132,51 +132,30 @@ void* allocate(void* /*unused*/, void* old, size_t old_size, size_t size) {
   return block != nullptr ? block + 1 : nullptr;
 }
 
-// From the script to the key.
-
-void save_key(ScriptRun& run) {
-  if (std::exchange(run.has_saved, true)) return;
-  if (run.key->exists()) run.saved_value = encode_value(run.key->value);
-  run.saved_expiry = run.key->expiry;
-  run.saved_writes = run.key->writes;
-}
-
-void restore_key(ScriptRun& run) {
-  if (!run.has_saved) return;
-  run.key->value = run.saved_value ? decode_value(*run.saved_value) : Value();
-  run.key->expiry = run.saved_expiry;
-  run.key->writes = run.saved_writes;
-}
+// From the script to its keys.
 
 Reply call_command(ScriptRun& run) {
   const std::string name = lower_case(run.arguments[0]);
   if (name == "ping") return Reply::status("PONG");
   if (name == "echo" && run.arguments.size() == 2) return Reply::bulk(run.arguments[1]);
   // TRYAGAIN would make libraries repeat what the script has written before.
-  if (name == "time" && run.key->now == WallTime() && run.has_saved)
+  if (name == "time" && run.keys->absent().now == WallTime() && run.has_written)
     return Reply::error("ERR the cluster's time is disputed: see kv-status");
-  if (name == "time") return time_reply(run.key->now);
+  if (name == "time") return time_reply(run.keys->absent().now);
+  // Redisson announces that it has released a lock. Nobody can subscribe, so nobody receives that.
+  if (name == "publish" || name == "spublish")
+    return run.arguments.size() == 3 ? Reply::integer(0) : arity_error(name);
   const KeyCommand* command = find_key_command(name);
   if (command == nullptr)
     return Reply::error(
         "ERR Unknown Redis command called from script: scripts have the commands "
-        "for strings, hashes and expiry");
+        "that name their keys");
   if (auto error = check_arguments(*command, run.arguments)) return *error;
-  if (auto error = check_pairs(*command, run.arguments, *run.key)) return *error;
   if (command->writes && run.is_read_only)
     return Reply::error("ERR Write commands are not allowed from read-only scripts.");
-  const std::vector<Arguments> parts = split_by_key(*command, std::move(run.arguments));
-  for (const Arguments& part : parts)
-    if (run.call->keys.empty() || part[1] != run.call->keys[0])
-      return Reply::error("ERR Script attempted to access a key that is not its KEYS[1]");
-  if (command->writes) save_key(run);
-  std::vector<Reply> replies;
-  size_t bytes = 0;
-  for (const Arguments& part : parts) {
-    bytes += replies.emplace_back(command->run(*run.key, part)).bytes();
-    if (bytes > kReplyBytesMax) return reply_too_large_error();
-  }
-  return join_replies(command->spread, replies);
+  run.has_written = run.has_written || command->writes;
+  return run.keys->run(*command, run.arguments,
+                       run.catches_errors ? Need::optional : Need::required);
 }
 
 /// Calls only those of Lua's functions that cannot fail.
@@ -210,8 +189,9 @@ void push_reply(lua_State* lua, const Reply& reply) {
   luaL_checkstack(lua, 3, nullptr);
   if (reply.kind == null || reply.kind == null_array) return lua_pushboolean(lua, 0);
   if (reply.kind == integer) return lua_pushinteger(lua, reply.number);
-  if (reply.kind != bulk) lua_newtable(lua);
-  if (reply.kind == bulk || reply.kind == status || reply.kind == error)
+  const bool is_string = reply.kind == bulk || reply.kind == real;
+  if (!is_string) lua_newtable(lua);
+  if (is_string || reply.kind == status || reply.kind == error)
     lua_pushlstring(lua, reply.text.data(), reply.text.size());
   if (reply.kind == status || reply.kind == error)
     lua_setfield(lua, -2, reply.kind == status ? "ok" : "err");
@@ -221,8 +201,21 @@ void push_reply(lua_State* lua, const Reply& reply) {
   }
 }
 
+/// True in pcall(redis.call, ...), and in a function that pcall has called directly.
+bool is_in_pcall(lua_State* lua) {
+  lua_Debug frame{};
+  for (int level = 1; level <= 2 && lua_getstack(lua, level, &frame) != 0; ++level) {
+    lua_getinfo(lua, "f", &frame);
+    const lua_CFunction caller = lua_tocfunction(lua, -1);
+    lua_pop(lua, 1);
+    if (caller == running->pcall) return true;
+  }
+  return false;
+}
+
 template <bool kRaises>
 int redis_call(lua_State* lua) {
+  running->catches_errors = !kRaises || is_in_pcall(lua);
   uninterrupted_by_timer([lua] { running->called = call_with_stack(lua, *running); });
   // A finalizer may run during an allocation, and call again while this reply is being read.
   lua_gc(lua, LUA_GCSTOP);
@@ -339,22 +332,34 @@ void take_result(lua_State* lua, int depth, Reply* reply) {
 
 // The script's world.
 
-/// Compiling the prelude would take longer than most scripts, so it is done once.
-const std::string& compiled_prelude() {
-  static const std::string compiled = [] {
-    std::string bytes;
-    lua_State* lua = luaL_newstate();
-    KV_ASSERT(luaL_loadbufferx(lua, kLuaPrelude.data(), kLuaPrelude.size(), "=prelude", "t") ==
-              LUA_OK);
-    const lua_Writer append = [](lua_State*, const void* part, size_t size, void* to) {
-      static_cast<std::string*>(to)->append(static_cast<const char*>(part), size);
-      return 0;
-    };
-    lua_dump(lua, append, &bytes, 1);
-    lua_close(lua);
-    return bytes;
-  }();
-  return compiled;
+std::string compile_chunk(BytesView source) {
+  std::string bytes;
+  lua_State* lua = luaL_newstate();
+  KV_ASSERT(luaL_loadbufferx(lua, source.data(), source.size(), "=library", "t") == LUA_OK);
+  const lua_Writer append = [](lua_State*, const void* part, size_t size, void* to) {
+    static_cast<std::string*>(to)->append(static_cast<const char*>(part), size);
+    return 0;
+  };
+  lua_dump(lua, append, &bytes, 1);
+  lua_close(lua);
+  return bytes;
+}
+
+/// Compiling these would take longer than most scripts, so it is done once.
+const Chunks& compiled_chunks() {
+  static const Chunks chunks = {{"prelude", compile_chunk(kLuaPrelude)},
+                                {"bit", compile_chunk(kLuaBit)},
+                                {"cjson", compile_chunk(kLuaJson)},
+                                {"cmsgpack", compile_chunk(kLuaMessagePack)}};
+  return chunks;
+}
+
+/// Pushes the chunk whose name is on top of the stack, as a function.
+int load_chunk(lua_State* lua) {
+  const std::string& chunk = running->chunks->at(lua_tostring(lua, -1));
+  return luaL_loadbufferx(lua, chunk.data(), chunk.size(), "=library", "b") == LUA_OK
+             ? 1
+             : lua_error(lua);
 }
 
 void set_list(lua_State* lua, const char* name, const Arguments& list) {
@@ -398,11 +403,14 @@ void make_globals(lua_State* lua) {
   lua_setglobal(lua, "redis");
   set_list(lua, "KEYS", running->call->keys);
   set_list(lua, "ARGV", running->call->values);
-  if (luaL_loadbufferx(lua, running->prelude.data(), running->prelude.size(), "=prelude", "b") !=
-      LUA_OK)
-    lua_error(lua);
-  lua_pushinteger(lua, static_cast<lua_Integer>(running->key->random->next()));
-  lua_call(lua, 1, 0);
+  lua_getglobal(lua, "pcall");
+  running->pcall = lua_tocfunction(lua, -1);
+  lua_pushliteral(lua, "prelude");
+  load_chunk(lua);
+  lua_pushinteger(lua, static_cast<lua_Integer>(running->keys->absent().random->next()));
+  lua_pushcfunction(lua, load_chunk);
+  lua_pushlightuserdata(lua, nullptr);
+  lua_call(lua, 3, 0);
 }
 
 /// Makes the error on top of the stack the result.
@@ -444,15 +452,16 @@ void run_within_bounds() {
   may_escape = 0;
 }
 
-Reply run_in_sandbox(const ScriptCall& call, KeyState* key) {
+Reply run_in_sandbox(const ScriptCall& call, KeySet* keys) {
   const auto run = std::make_unique<ScriptRun>();
   run->call = &call;
-  run->key = key;
-  run->prelude = compiled_prelude();
+  run->keys = keys;
+  run->chunks = &compiled_chunks();
   const BytesView first_line = call.source.substr(0, call.source.find('\n'));
   run->is_read_only = call.is_read_only || (first_line.starts_with("#!") &&
                                             first_line.find("no-writes") != BytesView::npos);
-  run->only_compiles = key == nullptr;
+  run->only_compiles = keys == nullptr;
+  if (keys != nullptr) keys->begin_undo();
   running = run.get();
   time_is_over = 0;
   set_timer(kScriptTimeMax);
@@ -461,16 +470,16 @@ Reply run_in_sandbox(const ScriptCall& call, KeyState* key) {
   running = nullptr;
   for (Block* block = run->blocks.next; block != &run->blocks;)
     std::free(std::exchange(block, block->next));
+  if (keys != nullptr) keys->end_undo(run->exceeded != nullptr);
   if (run->exceeded == nullptr) return std::move(run->result);
-  restore_key(*run);
   return Reply::error(std::string("ERR the script was stopped at its limit of ") + run->exceeded +
                       ", and has changed nothing");
 }
 
 }  // namespace
 
-Reply run_script(const ScriptCall& call, KeyState& key) {
-  return run_in_sandbox(call, &key);
+Reply run_script(const ScriptCall& call, KeySet& keys) {
+  return run_in_sandbox(call, &keys);
 }
 
 std::optional<Reply> check_script(BytesView source) {

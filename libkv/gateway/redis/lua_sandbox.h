@@ -1,4 +1,4 @@
-// Runs one Lua script on one key, in an interpreter of its own that is then thrown away.
+// Runs one Lua script, in an interpreter of its own that is then thrown away.
 //
 // A script has no files, processes, modules, coroutines, bytecode or debug library. It is stopped
 // at a bound on its instructions, its memory, or its processor time; the last covers library
@@ -10,19 +10,18 @@
 
 #include <string>
 
-#include "libkv/gateway/redis/key_state.h"
+#include "libkv/gateway/redis/key_set.h"
 
 namespace kv::redis {
 
 struct ScriptCall {
   BytesView source;
-  Arguments keys;  ///< All are the same key.
+  Arguments keys;
   Arguments values;
   bool is_read_only = false;
 };
 
-/// `key` is not used if the call has no keys.
-Reply run_script(const ScriptCall& call, KeyState& key);
+Reply run_script(const ScriptCall& call, KeySet& keys);
 /// Returns an error if the source does not compile.
 std::optional<Reply> check_script(BytesView source);
 

@@ -1,10 +1,12 @@
 #include "libkv/gateway/redis/redis_daemon.h"
 
 #include <map>
+#include <thread>
 #include <utility>
 
 #include "libkv/command/ask_coordinators.h"
 #include "libkv/command/report_path.h"
+#include "libkv/command/status/metrics_text.h"
 #include "libkv/gateway/client_link.h"
 #include "libkv/gateway/redis/fit_keyspace.h"
 #include "libkv/gateway/redis/redis_metrics.h"
@@ -23,6 +25,7 @@ struct ClusterFacts {
   /// The cluster's time less this host's. None: it has been disputed since the first answer.
   std::optional<std::chrono::microseconds> clock_offset = 0us;
   std::vector<std::string> guarded = {};  ///< The keyspaces that are protected or read-only.
+  std::vector<std::string> with_transactions = {};
 };
 
 ClusterFacts ask_cluster(Client& client, Clock& clock, ClusterFacts before) {
@@ -35,6 +38,8 @@ ClusterFacts ask_cluster(Client& client, Clock& clock, ClusterFacts before) {
     facts.objections[text_at(keyspace, {"name"})] = unfit_for_redis(keyspace);
     if (flag_at(keyspace, {"protected"}) || flag_at(keyspace, {"read_only"}))
       facts.guarded.push_back(text_at(keyspace, {"name"}));
+    if (flag_at(keyspace, {"transactions"}))
+      facts.with_transactions.push_back(text_at(keyspace, {"name"}));
   }
   const bool is_disputed = number_at(told->report, {"cluster_time"}, 1) == 0;
   if (!is_disputed) {
@@ -43,6 +48,24 @@ ClusterFacts ask_cluster(Client& client, Clock& clock, ClusterFacts before) {
     facts.clock_offset = before.unknown_because ? std::nullopt : before.clock_offset;
   }
   return facts;
+}
+
+/// Keeps the earlier count of a keyspace for which no member has one.
+KeyCounts ask_for_counts(Client& client, Clock& clock, const RedisSettings& settings,
+                         KeyCounts counts) {
+  // The first question makes the kv-nodes begin to count.
+  for (Duration pause = 20ms; pause < 400ms; pause *= 2) {
+    const Result<ClusterSurvey> found =
+        survey(client, clock, {.timeout = 1s, .with_sizes = true, .unheard_timeout = 100ms});
+    if (!found) break;
+    const std::map<std::string, KeyspaceSize> sizes = keyspace_sizes(*found);
+    for (const auto& [name, size] : sizes) counts.by_keyspace[name] = {size.keys, size.expiring};
+    const auto is_counted = [&sizes](const std::string& name) { return sizes.contains(name); };
+    if (std::ranges::all_of(settings.databases, is_counted) || found->took > 500ms) break;
+    std::this_thread::sleep_for(pause);
+  }
+  counts.asked_at = clock.now();
+  return counts;
 }
 
 Result<RedisSettings> redis_settings(const GatewayProcess& process) {
@@ -56,6 +79,7 @@ Result<RedisSettings> redis_settings(const GatewayProcess& process) {
       return fail(ErrorKind::invalid, "redis.databases names " + keyspace +
                                           " twice: each database needs its own keyspace");
   settings.has_scripts = process.settings.flag("redis.scripts");
+  settings.is_always_atomic = process.settings.flag("redis.always_atomic");
   settings.value_bytes_max = process.session.settings().value_bytes_max;
   // A value that was accepted must also fit when it is read.
   settings.gateway.memory_bytes_max =
@@ -114,6 +138,15 @@ Status serve_redis(GatewayProcess& process) {
   shared.has_guard = [&](const std::string& keyspace) {
     return std::ranges::count(facts->guarded, keyspace) > 0;
   };
+  shared.has_transactions = [&](const std::string& keyspace) {
+    return std::ranges::count(facts->with_transactions, keyspace) > 0;
+  };
+  const auto count = [client = process.make_client(), &clock = process.session.clock(),
+                      &settings](const KeyCounts& before) {
+    return ask_for_counts(*client, clock, settings, before);
+  };
+  Refreshed<KeyCounts> counts({}, count, 24h, 100ms);
+  shared.key_counts.refresh = [&counts] { counts.hurry(); };
   RedisServer server(shared, std::move(listeners), process.stop_signals, process.log);
   if (process.settings.has("redis.metrics")) {
     KV_ASSIGN(auto metrics, start_metrics_server(process.settings.text("redis.metrics"), shared,
@@ -123,13 +156,15 @@ Status serve_redis(GatewayProcess& process) {
   KV_TRY(process.announce(settings.gateway.listen));
   while (!server.has_stopped()) {
     const Instant now = link.now();
-    const Instant wake = std::clamp(shared.queues.next_wake(), now, now + 500ms);
+    const Instant wake = std::clamp(shared.queues.next_wake(), now,
+                                    now + (shared.key_counts.is_awaited() ? 5ms : 500ms));
     process.session.client().turn(server.has_work() ? Duration::zero() : wake - now,
                                   server.descriptor());
     facts = refreshed.get();
     link.set_clock_offset(facts->clock_offset);
     if (!facts->clock_offset) refreshed.hurry();
     link.hand_on_replies();
+    if (shared.key_counts.is_awaited()) shared.key_counts.update(*counts.get(), link.now());
     server.serve();
     shared.queues.advance();
   }

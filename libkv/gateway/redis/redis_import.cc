@@ -21,6 +21,52 @@ namespace kv::redis {
 
 namespace {
 
+/// The commands that return the size of a key and its value. The key goes after the first word.
+struct TypeCommands {
+  std::string size;
+  Arguments value;
+};
+
+const std::map<std::string, TypeCommands>& importable_types() {
+  static const std::map<std::string, TypeCommands> types = {
+      {"string", {"STRLEN", {"GET"}}},
+      {"hash", {"HLEN", {"HGETALL"}}},
+      {"set", {"SCARD", {"SMEMBERS"}}},
+      {"zset", {"ZCARD", {"ZRANGE", "0", "-1", "WITHSCORES"}}},
+      {"list", {"LLEN", {"LRANGE", "0", "-1"}}}};
+  return types;
+}
+
+/// Returns nothing if the reply is not one that Redis gives for the type.
+std::optional<Value> imported_value(const std::string& type, const redisReply& reply) {
+  if (type == "string") return std::string(text_of(reply));
+  const auto text = [&reply](size_t i) { return text_of(*reply.element[i]); };
+  if (reply.elements == 0) return std::nullopt;
+  if (type == "set") {
+    Set set;
+    for (size_t i = 0; i < reply.elements; ++i) set.insert(text(i));
+    return set;
+  }
+  if (type == "list") {
+    List list;
+    for (size_t i = 0; i < reply.elements; ++i) list.insert(i, text(i));
+    return list;
+  }
+  if (reply.elements % 2 != 0) return std::nullopt;
+  if (type == "hash") {
+    Hash hash;
+    for (size_t i = 0; i < reply.elements; i += 2) hash.set(text(i), text(i + 1));
+    return hash;
+  }
+  SortedSet::Scores scores;
+  for (size_t i = 0; i < reply.elements; i += 2) {
+    const std::optional<double> score = parse_score(text(i + 1));
+    if (!score) return std::nullopt;
+    scores.emplace(text(i), *score);
+  }
+  return SortedSet(std::move(scores));
+}
+
 class Import {
  public:
   Import(Session& session, Source source, const ImportOptions& options, const Messages& messages)
@@ -46,7 +92,7 @@ class Import {
  private:
   struct Found {
     std::string key, type;
-    size_t size = 0;  ///< Bytes of a string, or fields of a hash.
+    size_t size = 0;  ///< Bytes of a string, or elements of another type.
   };
 
   Status check_still_has(uint64_t id) {
@@ -104,8 +150,7 @@ class Import {
       KV_TRY(choose(&keys));
       KV_TRY(copy(keys));
       const Instant now = session_.clock().now();
-      if (progress_.is_due(now))
-        progress_.show("copied " + std::to_string(copied_["string"] + copied_["hash"]), now);
+      if (progress_.is_due(now)) progress_.show("copied " + std::to_string(copied_keys()), now);
     } while (cursor != "0" && code_ != ExitCode::denied && code_ != ExitCode::unavailable &&
              code_ != ExitCode::unknown && !lacks_keyspace_);
     return cursor == "0" ? Status()
@@ -120,11 +165,12 @@ class Import {
       found.type = text_of(*type);
     }
     std::erase_if(*keys, [this](const Found& found) {
-      if (found.type != "string" && found.type != "hash" && found.type != "none") leave(found.type);
-      return found.type != "string" && found.type != "hash";
+      const bool is_importable = importable_types().contains(found.type);
+      if (!is_importable && found.type != "none") leave(found.type);
+      return !is_importable;
     });
     for (const Found& found : *keys)
-      source_.send({found.type == "string" ? "STRLEN" : "HLEN", found.key});
+      source_.send({importable_types().at(found.type).size, found.key});
     for (Found& found : *keys) {
       KV_ASSIGN(const SourceReply size, source_.receive());
       found.size = static_cast<size_t>(size->integer);
@@ -142,7 +188,9 @@ class Import {
     KV_ASSIGN(const WallTime asked, session_.agreed_time());
     for (const Found& found : keys) {
       source_.send({"PTTL", found.key});
-      source_.send({found.type == "string" ? "GET" : "HGETALL", found.key});
+      Arguments read = importable_types().at(found.type).value;
+      read.insert(read.begin() + 1, found.key);
+      source_.send(read);
       source_.send({"PTTL", found.key});
     }
     for (const Found& found : keys) {
@@ -164,13 +212,14 @@ class Import {
     return {};
   }
 
-  void store(const Found& found, const redisReply& value, std::optional<WallTime> expiry) {
-    Hash hash;
-    for (size_t i = 0; i + 1 < value.elements; i += 2)
-      hash.set(text_of(*value.element[i]), text_of(*value.element[i + 1]));
+  void store(const Found& found, const redisReply& reply, std::optional<WallTime> expiry) {
+    const std::optional<Value> value = imported_value(found.type, reply);
+    if (!value) {
+      leave("malformed");
+      return;
+    }
     auto put = session_.request<msg::ClientPut>();
-    put.value = SharedBytes(encode_value(
-        found.type == "hash" ? Value(std::move(hash)) : Value(std::string(text_of(value)))));
+    put.value = SharedBytes(encode_value(*value));
     if (put.value.size() > session_.settings().value_bytes_max) return leave_oversized(found);
     put.put = session_.client().next_put_id();
     put.key = SharedBytes::copy_of(found.key);
@@ -204,6 +253,12 @@ class Import {
   bool leave(const std::string& kind) {
     code_ = combine(code_, ExitCode::no);
     return ++left_[kind] <= 10;
+  }
+
+  uint64_t copied_keys() const {
+    uint64_t sum = 0;
+    for (const auto& [type, count] : copied_) sum += count;
+    return sum;
   }
 
   Report report() const {

@@ -9,7 +9,7 @@ namespace {
 
 HttpResponse metrics_response(const SharedState& shared) {
   const RedisCounters& counters = shared.counters;
-  const KeyQueueCounters& requests = shared.queues.counters();
+  const RequestCounters& requests = shared.queues.counters();
   MetricsPage page;
   page.add("kv_redis_commands_total", "", counters.commands);
   page.add("kv_redis_errors_total", "", counters.errors);
@@ -17,6 +17,8 @@ HttpResponse metrics_response(const SharedState& shared) {
   page.add("kv_redis_unknown_total", "", counters.unknown);
   page.add("kv_redis_gets_total", "", requests.gets);
   page.add("kv_redis_puts_total", "", requests.puts);
+  page.add("kv_redis_snapshots_total", "", requests.snapshots);
+  page.add("kv_redis_transactions_total", "", requests.transactions);
   page.add("kv_redis_conflicts_total", "", requests.conflicts);
   page.add("kv_redis_connections", "", counters.connections);
   page.add("kv_redis_connections_accepted_total", "", counters.accepted);

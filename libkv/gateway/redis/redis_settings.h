@@ -14,6 +14,7 @@ struct RedisSettings {
   GatewaySettings gateway = {};
   std::vector<std::string> databases = {};  ///< Keyspaces, by the number that SELECT takes.
   bool has_scripts = true;
+  bool is_always_atomic = false;  ///< Also MGET, MSET, DEL, EXISTS, and MULTI without WATCH.
   size_t value_bytes_max = limits::value_bytes_max_default;
   Duration timeout = 5s;
 

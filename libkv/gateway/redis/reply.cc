@@ -1,6 +1,10 @@
 #include "libkv/gateway/redis/reply.h"
 
 #include <algorithm>
+#include <array>
+#include <charconv>
+
+#include "libkv/base/limits.h"
 
 namespace kv::redis {
 
@@ -35,6 +39,14 @@ void append_items(std::string& out, const Reply& reply, bool resp3) {
 }
 
 }  // namespace
+
+Reply Reply::real(double value) {
+  std::array<char, 32> digits{};
+  // Adding zero turns -0 into 0, as a small sorted set of Redis does.
+  const auto written =
+      std::to_chars(digits.begin(), digits.end(), value + 0.0, std::chars_format::general, 17);
+  return {Kind::real, 0, std::string(digits.data(), written.ptr)};
+}
 
 size_t Reply::bytes() const {
   size_t sum = sizeof(Reply) + text.size();
@@ -118,6 +130,17 @@ Reply unknown_subcommand_error(BytesView command, BytesView subcommand) {
 
 Reply reply_too_large_error() {
   return Reply::error("ERR the reply is over the limit of 32MiB: ask for less at a time");
+}
+
+Reply too_many_keys_error() {
+  return Reply::error("ERR at most " + std::to_string(limits::transaction_keys_max) +
+                      " keys can be used atomically: use fewer at a time");
+}
+
+Reply needs_transactions_error(const std::string& start) {
+  return Reply::error(start +
+                      ": this keyspace changes one key at a time; allow several with kv-keyspace "
+                      "alter KEYSPACE --transactions");
 }
 
 }  // namespace kv::redis

@@ -40,6 +40,7 @@ struct Reply {
   static Reply integer(int64_t value) { return {Kind::integer, value}; }
   static Reply count(size_t value) { return integer(static_cast<int64_t>(value)); }
   static Reply bulk(BytesView bytes) { return {Kind::bulk, 0, std::string(bytes)}; }
+  static Reply real(double value);
   static Reply array(std::vector<Reply> all = {}) { return {Kind::array, 0, {}, std::move(all)}; }
   static Reply map(std::vector<Reply> all = {}) { return {Kind::map, 0, {}, std::move(all)}; }
 
@@ -66,5 +67,9 @@ Reply not_an_integer_error();
 Reply arity_error(BytesView command);
 Reply unknown_subcommand_error(BytesView command, BytesView subcommand);
 Reply reply_too_large_error();
+Reply too_many_keys_error();
+/// Returns the refusal of a keyspace without transactions. `start` has the code and what is
+/// refused.
+Reply needs_transactions_error(const std::string& start);
 
 }  // namespace kv::redis

@@ -1,7 +1,8 @@
 #include "libkv/gateway/redis/script_commands.h"
 
-#include <algorithm>
+#include <set>
 
+#include "libkv/base/hash.h"
 #include "libkv/gateway/redis/lua_sandbox.h"
 
 namespace kv::redis {
@@ -34,20 +35,39 @@ std::optional<Reply> take_keys(const Arguments& arguments, ScriptCall* call) {
     return Reply::error("ERR Number of keys can't be greater than number of args");
   call->keys.assign(arguments.begin() + 3, arguments.begin() + 3 + *count);
   call->values.assign(arguments.begin() + 3 + *count, arguments.end());
-  if (call->keys.empty()) return std::nullopt;
-  if (std::ranges::count(call->keys, call->keys[0]) != *count)
-    return Reply::error("CROSSSLOT a script may use only one key, as kv changes one key at a time");
-  return check_key(call->keys[0]);
+  for (const std::string& key : call->keys)
+    if (auto error = check_key(key)) return error;
+  return std::nullopt;
+}
+
+/// Runs the script, and notes whether it keeps to its declared keys.
+Reply run_and_observe(const ScriptCall& call, uint64_t script, KeySet& keys, SharedState& shared) {
+  constexpr size_t kObservedScriptsMax = 65'536;
+  const uint64_t before = keys.undeclared_uses();
+  Reply reply = run_script(call, keys);
+  if (shared.keeps_to_its_keys.size() == kObservedScriptsMax) shared.keeps_to_its_keys.clear();
+  shared.keeps_to_its_keys.try_emplace(script, true).first->second &=
+      keys.undeclared_uses() == before;
+  return reply;
 }
 
 }  // namespace
 
-JobPart script_part(const Arguments& arguments, SharedState& shared,
+bool may_use_undeclared_keys(const Arguments& arguments, const SharedState& shared) {
+  if (arguments.size() < 3 || !is_word(BytesView(arguments[0]).substr(0, 4), "eval")) return false;
+  const auto observed = shared.keeps_to_its_keys.find(hash64(arguments[1]));
+  return arguments[2] == "0" || observed == shared.keeps_to_its_keys.end() || !observed->second;
+}
+
+JobPart script_part(const Arguments& arguments, SharedState& shared, bool has_transactions,
                     const std::shared_ptr<Duration>& spent) {
   if (!shared.settings.has_scripts) return {.reply = scripts_are_off()};
   const std::string name = lower_case(arguments[0]);
   ScriptCall call{{}, {}, {}, name.ends_with("_ro")};
   if (auto error = take_keys(arguments, &call)) return {.reply = *error};
+  const std::set<std::string> declared(call.keys.begin(), call.keys.end());
+  if (declared.size() > 1 && !has_transactions)
+    return {.reply = needs_transactions_error("CROSSSLOT a script may use only one key")};
   const Reply hash = name.starts_with("evalsha") ? Reply::bulk(lower_case(arguments[1]))
                                                  : load_script(arguments[1], shared);
   if (hash.is_error()) return {.reply = hash};
@@ -56,22 +76,22 @@ JobPart script_part(const Arguments& arguments, SharedState& shared,
   call.source = *source;
   // Only the first run counts: after a conflict the transaction must do what it did before.
   const auto run = [source, call, spent, has_run = std::make_shared<bool>(),
-                    &link = shared.link](KeyState& key) {
-    if (*has_run) return run_script(call, key);
+                    script = hash64(arguments[1]), &shared](KeySet& keys) {
+    if (*has_run) return run_and_observe(call, script, keys, shared);
     if (spent && *spent > kTransactionScriptTimeMax)
       return Reply::error("ERR the script was not run: those of this transaction have taken 1 s");
-    const Instant began = link.now();
-    Reply reply = run_script(call, key);
+    const Instant began = shared.link.now();
+    Reply reply = run_and_observe(call, script, keys, shared);
     *has_run = true;
-    if (spent) *spent += link.now() - began;
+    if (spent) *spent += shared.link.now() - began;
     return reply;
   };
   JobPart part;
-  if (call.keys.empty()) {
-    KeyState none = shared.queues.empty_state();
+  if (declared.empty() && !has_transactions) {
+    KeySet none(shared.queues.empty_state(), false);
     part.reply = run(none);
   } else {
-    part.steps.emplace_back(call.keys[0], KeyStep{.script = run});
+    part.steps.push_back({.arguments = {declared.begin(), declared.end()}, .script = run});
   }
   return part;
 }

@@ -7,10 +7,14 @@
 
 namespace kv::redis {
 
-/// For EVAL, EVALSHA and their _RO forms. A script without a key is run at once.
+/// For EVAL, EVALSHA and their _RO forms. A script that can use no key is run at once.
 /// `spent` adds up the time of one transaction's scripts, which is bounded.
-JobPart script_part(const Arguments& arguments, SharedState& shared,
+JobPart script_part(const Arguments& arguments, SharedState& shared, bool has_transactions,
                     const std::shared_ptr<Duration>& spent);
+
+/// Returns true for a call of a script that declares no key, has never run, or has once used an
+/// undeclared key.
+bool may_use_undeclared_keys(const Arguments& arguments, const SharedState& shared);
 
 Reply script_command(const Arguments& arguments, SharedState& shared);
 

@@ -15,10 +15,24 @@ namespace {
 
 using Facts = std::vector<std::pair<std::string, std::string>>;
 
+/// Like Redis, it leaves out empty databases, and gives an average that it does not know as 0.
+Facts database_sizes(const SharedState& shared) {
+  using std::to_string;
+  const auto& counts = shared.key_counts.counts().by_keyspace;
+  Facts sizes;
+  for (size_t i = 0; i < shared.settings.databases.size(); ++i) {
+    const auto found = counts.find(shared.settings.databases[i]);
+    if (found == counts.end() || found->second.keys == 0) continue;
+    sizes.emplace_back("db" + to_string(i), "keys=" + to_string(found->second.keys) + ",expires=" +
+                                                to_string(found->second.expiring) + ",avg_ttl=0");
+  }
+  return sizes;
+}
+
 std::vector<std::pair<std::string, Facts>> info_sections(SharedState& shared) {
   using std::to_string;
   const RedisCounters& counters = shared.counters;
-  const KeyQueueCounters& requests = shared.queues.counters();
+  const RequestCounters& requests = shared.queues.counters();
   return {{"Server",
            {{"redis_version", kRedisVersion},
             {"kv_version", KV_VERSION},
@@ -46,10 +60,12 @@ std::vector<std::pair<std::string, Facts>> info_sections(SharedState& shared) {
             {"kv_unknown_replies", to_string(counters.unknown)},
             {"kv_gets", to_string(requests.gets)},
             {"kv_puts", to_string(requests.puts)},
+            {"kv_snapshots", to_string(requests.snapshots)},
+            {"kv_transactions", to_string(requests.transactions)},
             {"kv_conflicts", to_string(requests.conflicts)}}},
           {"Replication", {{"role", "master"}, {"connected_slaves", "0"}}},
           {"Cluster", {{"cluster_enabled", "0"}}},
-          {"Keyspace", {}}};
+          {"Keyspace", database_sizes(shared)}};
 }
 
 Facts parameters(const RedisSettings& settings) {
@@ -68,22 +84,19 @@ Facts parameters(const RedisSettings& settings) {
 
 /// These choose Redis's encodings in memory, which no command's result depends on.
 bool is_about_encoding(const std::string& parameter) {
-  return Pattern("*-max-*list*").matches(parameter) || parameter == "set-max-intset-entries";
+  return Pattern("*-max-*list*").matches(parameter) || parameter == "set-max-intset-entries" ||
+         parameter == "list-compress-depth";
 }
 
 const char* reason_for_lack(const std::string& name) {
   static const std::pair<const char*, const char*> kReasons[] = {
-      {"rename renamenx msetnx copy move swapdb lcs sort sort_ro",
-       "it would need several keys at once, and kv changes one key at a time"},
+      {"move swapdb", "each database is a keyspace of its own, and no transaction spans two"},
       {"subscribe psubscribe ssubscribe unsubscribe punsubscribe publish spublish pubsub",
        "kv-redis has no pub/sub; kv-watch follows keys"},
-      {"lpush rpush lpop rpop blpop brpop llen lrange lrem ltrim lindex lset lmove blmove "
-       "rpoplpush "
-       "brpoplpush sadd srem smembers sismember scard spop sscan zadd zrem zrange zrangebyscore "
-       "zcard "
-       "zscore zincrby zremrangebyscore zscan xadd xread xreadgroup xgroup pfadd pfcount geoadd "
-       "setbit getbit bitcount bitfield",
-       "kv-redis has only strings and hashes"}};
+      {"blpop brpop blmove blmpop brpoplpush bzpopmin bzpopmax bzmpop",
+       "kv-redis has no blocking commands, and is no job queue"},
+      {"xadd xread xreadgroup xgroup pfadd pfcount geoadd setbit getbit bitcount bitfield",
+       "kv-redis has only strings, hashes, sets, sorted sets and lists"}};
   for (const auto& [names, reason] : kReasons)
     if (contains(split_list(names), name)) return reason;
   return nullptr;
@@ -91,16 +104,18 @@ const char* reason_for_lack(const std::string& name) {
 
 }  // namespace
 
+bool asks_for_section(const Arguments& arguments, BytesView section) {
+  return arguments.size() == 1 ||
+         std::any_of(arguments.begin() + 1, arguments.end(), [section](const std::string& each) {
+           return is_word(each, section) || is_word(each, "all") || is_word(each, "default") ||
+                  is_word(each, "everything");
+         });
+}
+
 Reply info_command(const Arguments& arguments, SharedState& shared) {
-  const auto is_named = [&arguments](const std::string& word) {
-    return std::any_of(arguments.begin() + 1, arguments.end(),
-                       [&word](const std::string& each) { return is_word(each, word); });
-  };
-  const bool wants_all =
-      arguments.size() == 1 || is_named("all") || is_named("default") || is_named("everything");
   Reply reply{Reply::Kind::verbatim};
   for (const auto& [section, facts] : info_sections(shared)) {
-    if (!wants_all && !is_named(lower_case(section))) continue;
+    if (!asks_for_section(arguments, lower_case(section))) continue;
     reply.text.append(reply.text.empty() ? "# " : "\r\n# ").append(section).append("\r\n");
     for (const auto& [name, value] : facts) reply.text.append(name + ":").append(value + "\r\n");
   }

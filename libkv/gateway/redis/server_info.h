@@ -10,6 +10,8 @@ namespace kv::redis {
 /// Clients choose commands by the server's version. This is the one whose replies kv-redis gives.
 inline constexpr const char* kRedisVersion = "7.0.15";
 
+/// `arguments` are those of INFO, and `section` is in lower case.
+bool asks_for_section(const Arguments& arguments, BytesView section);
 Reply info_command(const Arguments& arguments, SharedState& shared);
 Reply config_command(const Arguments& arguments, SharedState& shared);
 /// `name` is in lower case.

@@ -6,7 +6,9 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <unordered_map>
 
+#include "libkv/gateway/redis/key_counts.h"
 #include "libkv/gateway/redis/key_queues.h"
 #include "libkv/gateway/redis/recent_texts.h"
 #include "libkv/gateway/redis/redis_settings.h"
@@ -40,6 +42,9 @@ struct SharedState {
   std::function<std::optional<Reply>(const std::string& keyspace)> check_keyspace;
   /// Returns true if the keyspace is protected or read-only.
   std::function<bool(const std::string& keyspace)> has_guard = [](const auto&) { return false; };
+  std::function<bool(const std::string& keyspace)> has_transactions = [](const auto&) {
+    return false;
+  };
   /// Of the replies that wait for other keys of their command or transaction.
   const std::shared_ptr<size_t> unfinished_reply_bytes = std::make_shared<size_t>();
   /// The other half of redis.memory is left for the buffers of the connections.
@@ -47,7 +52,10 @@ struct SharedState {
   Random random;
   KeyQueues queues;
   RecentTexts scripts{16u << 20};
+  /// By a hash of the script: whether it has used only its declared keys so far.
+  std::unordered_map<uint64_t, bool> keeps_to_its_keys;
   RecentTexts cursors{16u << 20};
+  KeyCountCache key_counts;
   RedisCounters counters;
   const Instant began;
 };

@@ -1,7 +1,6 @@
 #include "libkv/gateway/redis/stored_value.h"
 
 #include <array>
-#include <bit>
 
 #include "libkv/base/byte_coding.h"
 
@@ -11,60 +10,78 @@ namespace {
 
 /// No UTF-8 text begins with the byte 0xff.
 constexpr BytesView kReservedPrefix = "\xffkv-redis";
-constexpr size_t kTagBytes = kReservedPrefix.size() + 1;
-constexpr char kHashTag = 'h', kStringTag = 's';
+static_assert(kTagBytes == kReservedPrefix.size() + 1);
+constexpr char kStringTag = 's', kHashTag = 'h', kSetTag = 'u', kSortedSetTag = 'z', kListTag = 'l';
 
-size_t sized_bytes(BytesView bytes) {
-  return bytes.size() + (std::bit_width(bytes.size() | 1) + 6) / 7;
+std::string begin_value(char tag, size_t stored_bytes) {
+  std::string stored;
+  stored.reserve(stored_bytes);
+  stored.append(kReservedPrefix).push_back(tag);
+  return stored;
+}
+
+// Each of these reads one element. It returns false if encode_value() cannot have written that.
+
+bool take_element(ByteReader& reader, Hash* hash) {
+  const BytesView field = reader.take_sized();
+  hash->set(field, reader.take_sized());
+  return true;
+}
+
+bool take_element(ByteReader& reader, Set* set) {
+  const BytesView member = reader.take_sized();
+  if (set->size() > 0 && member <= *set->members().rbegin()) return false;
+  set->insert(member);
+  return true;
+}
+
+bool take_element(ByteReader& reader, SortedSet* set) {
+  const auto score = reader.take_word<double>();
+  return set->append(reader.take_sized(), score);
+}
+
+bool take_element(ByteReader& reader, List* list) {
+  list->insert(list->size(), reader.take_sized());
+  return true;
+}
+
+template <typename Collection>
+Value decode_collection(BytesView stored) {
+  Collection collection;
+  for (ByteReader reader(stored.substr(kTagBytes)); !reader.at_end();)
+    if (!take_element(reader, &collection) || !reader.ok()) return std::string(stored);
+  return collection;
 }
 
 }  // namespace
-
-const std::string* Hash::find(BytesView field) const {
-  const auto found = index_.find(field);
-  return found == index_.end() ? nullptr : &found->second->second;
-}
-
-bool Hash::set(BytesView field, BytesView value) {
-  field_bytes_ += stored_bytes_of(field, value);
-  if (const auto found = index_.find(field); found != index_.end()) {
-    field_bytes_ -= stored_bytes_of(field, found->second->second);
-    found->second->second = value;
-    return false;
-  }
-  const auto added = fields_.emplace(fields_.end(), field, value);
-  index_.emplace(added->first, added);
-  return true;
-}
-
-bool Hash::erase(BytesView field) {
-  const auto entry = index_.extract(field);
-  if (!entry) return false;
-  field_bytes_ -= stored_bytes_of(field, entry.mapped()->second);
-  fields_.erase(entry.mapped());
-  return true;
-}
-
-size_t Hash::stored_bytes() const {
-  return kTagBytes + field_bytes_;
-}
-
-size_t Hash::stored_bytes_of(BytesView field, BytesView value) {
-  return sized_bytes(field) + sized_bytes(value);
-}
 
 size_t stored_bytes_of_string(BytesView text) {
   return text.size() + (text.starts_with(kReservedPrefix) ? kTagBytes : 0);
 }
 
 std::string encode_value(const Value& value) {
-  const auto* text = std::get_if<std::string>(&value);
-  if (text != nullptr && !text->starts_with(kReservedPrefix)) return *text;
-  std::string stored = std::string(kReservedPrefix) + (text != nullptr ? kStringTag : kHashTag);
-  if (text != nullptr) return stored + *text;
-  for (const auto& [field, bytes] : std::get<Hash>(value).fields()) {
-    append_sized(stored, field);
-    append_sized(stored, bytes);
+  std::string stored;
+  if (const auto* text = std::get_if<std::string>(&value)) {
+    stored = text->starts_with(kReservedPrefix) ? begin_value(kStringTag, 0) + *text : *text;
+  } else if (const auto* hash = std::get_if<Hash>(&value)) {
+    stored = begin_value(kHashTag, hash->stored_bytes());
+    for (const auto& [field, bytes] : hash->fields()) {
+      append_sized(stored, field);
+      append_sized(stored, bytes);
+    }
+  } else if (const auto* set = std::get_if<Set>(&value)) {
+    stored = begin_value(kSetTag, set->stored_bytes());
+    for (const std::string& member : set->members()) append_sized(stored, member);
+  } else if (const auto* sorted = std::get_if<SortedSet>(&value)) {
+    stored = begin_value(kSortedSetTag, sorted->stored_bytes());
+    for (const SortedSet::Entry* entry : sorted->ranked()) {
+      append_word(stored, entry->second);
+      append_sized(stored, entry->first);
+    }
+  } else {
+    const List& list = std::get<List>(value);
+    stored = begin_value(kListTag, list.stored_bytes());
+    for (const std::string& element : list.elements()) append_sized(stored, element);
   }
   return stored;
 }
@@ -74,18 +91,15 @@ Value decode_value(BytesView stored) {
     return std::string(stored);
   const char tag = stored[kReservedPrefix.size()];
   if (tag == kStringTag) return std::string(stored.substr(kTagBytes));
-  Hash hash;
-  ByteReader reader(stored.substr(kTagBytes));
-  while (tag == kHashTag && !reader.at_end()) {
-    const BytesView field = reader.take_sized();
-    hash.set(field, reader.take_sized());
-  }
-  if (tag != kHashTag || !reader.ok()) return std::string(stored);
-  return hash;
+  if (tag == kHashTag) return decode_collection<Hash>(stored);
+  if (tag == kSetTag) return decode_collection<Set>(stored);
+  if (tag == kSortedSetTag) return decode_collection<SortedSet>(stored);
+  if (tag == kListTag) return decode_collection<List>(stored);
+  return std::string(stored);
 }
 
 const char* type_name(const Value& value) {
-  constexpr std::array<const char*, 3> kNames = {"none", "string", "hash"};
+  constexpr std::array kNames = {"none", "string", "hash", "set", "zset", "list"};
   return kNames.at(value.index());
 }
 

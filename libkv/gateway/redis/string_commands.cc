@@ -9,7 +9,7 @@ namespace kv::redis {
 namespace {
 
 bool is_no_string(KeyState& key) {
-  return key.hash() != nullptr;
+  return key.is_other_than<std::string>();
 }
 
 Reply get(KeyState& key, const Arguments& /*arguments*/) {
@@ -95,6 +95,12 @@ Reply set_expiring(KeyState& key, const Arguments& arguments) {
 Reply set_if_absent(KeyState& key, const Arguments& arguments) {
   const Reply reply = set_with(key, arguments, arguments[2], {"nx", "", ""});
   return reply.is_error() ? reply : Reply::integer(reply.kind == Reply::Kind::null ? 0 : 1);
+}
+
+Reply set_all_if_absent(KeyStates keys, const Arguments& arguments) {
+  if (std::ranges::any_of(keys, &KeyState::exists)) return Reply::integer(0);
+  for (size_t i = 0; i < keys.size(); ++i) keys[i]->set(arguments[2 + 2 * i]);
+  return Reply::integer(1);
 }
 
 Reply get_and_set(KeyState& key, const Arguments& arguments) {
@@ -219,6 +225,7 @@ std::span<const KeyCommand> string_commands() {
       {"decr", 2, increment<-1>, true},
       {"decrby", 3, increment<-1>, true},
       {"incrbyfloat", 3, increment_by_float, true},
+      multi_key("msetnx", -3, {.last = -1, .step = 2}, set_all_if_absent, true),
   };
   return kCommands;
 }

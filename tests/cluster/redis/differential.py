@@ -1,9 +1,11 @@
 """Sends seeded random commands to kv-redis and to a real Redis, and compares every reply.
 
-usage: differential.py KV_ADDRESS REDIS_ADDRESS SEED COMMANDS
+usage: differential.py KV_ADDRESS REDIS_ADDRESS SEED COMMANDS [--transactions]
 
 Odd seeds speak RESP3. Commands go in pipelines of random length. No key expires during a run, so
-only a remaining time can differ, and that only by the time between the two servers' replies.
+only a remaining time can differ, and that only by the time between the two servers' replies. Each
+stretch of commands prefers one type, so that its keys grow. With --transactions, commands, scripts and
+WATCH use several keys.
 """
 
 import random
@@ -18,6 +20,10 @@ FIELDS = ["f", "g", "h", ""]
 NUMBERS = [0, 1, -1, 2, 7, -3, 100, 2**63 - 1, -2**63, "01", "+1", " 1", "-0", "1.5", "x", ""]
 FLOATS = [1, -2, "0.1", "3e2", "-0.5", "inf", "nan", "x", " 1", "1e-30"]
 VALUES = NUMBERS + ["text", "a\r\nb", b"\xffkv-redish\1a\1b", b"\xffkv-redis", b"\0\xff"]
+MEMBERS = ["a", "b", "c", "ab", "f", "", "7", b"\xff"]
+SCORES = [0, 1, 1, 2, -3, "1.5", "0.1", "1e20", "inf", "-inf"] * 3 + ["nan", "x", "", "1e999"]
+UNORDERED = "KEYS HRANDFIELD SRANDMEMBER ZRANDMEMBER SPOP SMEMBERS SUNION SINTER SDIFF".split()
+HAS_TRANSACTIONS = "--transactions" in sys.argv
 PATTERNS = ["*", "a*", "?", "[a-b]", "[^a]*", "*b", "\\a", "a[", "f", "*\\*"]
 SCRIPTS = [
     "redis.call('incrby', KEYS[1], ARGV[1]) return redis.call('strlen', KEYS[1]) + 1",
@@ -28,6 +34,13 @@ SCRIPTS = [
     "redis.call('append', KEYS[1], 'x') return redis.error_reply('MINE no')",
     "return redis.status_reply(redis.sha1hex(ARGV[1]))",
     "return undefined",
+    "return {redis.call('zincrby', KEYS[1], 0.5, 'a'), redis.call('zrange', KEYS[1], 0, -1, 'withscores')}",
+    "redis.call('rpush', KEYS[1], cjson.encode({ARGV[1]})) return redis.call('lrange', KEYS[1], 0, -1)",
+]
+SCRIPTS_ON_SEVERAL_KEYS = [
+    "redis.call('incr', KEYS[1]) return redis.call('decr', KEYS[2])",
+    "return {redis.call('mget', 'a', KEYS[2]), redis.pcall('rename', KEYS[1], 'b'), redis.call('type', 'c')}",
+    "for _, key in ipairs({'c', 'a', 'b', 'ab'}) do if redis.call('del', key) == 1 then return key end end",
 ]
 
 
@@ -78,17 +91,95 @@ def templates(pick, some):
     }
 
 
+def collection_templates(pick, some):
+    """Returns the templates of sets, lists and sorted sets."""
+    def key(): return pick(KEYS)
+    def member(): return pick(MEMBERS)
+    def index(): return pick([0, 0, 1, -1, -1, 2, -2, 3, -20, 30, "x"])
+    def score_bound(): return pick(["", "", "("]) + str(pick(SCORES))
+    def bytes_bound(): return pick(["-", "+", "[a", "(a", "[b", "(c", "[", "(", "b"])
+    def end(): return pick(["LEFT", "right"] * 5 + ["up"])
+    def options(*choices): return [word for choice in some([*choices * 4, ["no"]], 2) for word in choice]
+    def range_options(*more): return options(["WITHSCORES"], ["LIMIT", index(), index()], *more)
+    def keys(count): return [key() for _ in range(count)] if HAS_TRANSACTIONS else [key()] * count
+
+    def counted(destinations=0):
+        count = pick([1, 2, 2, 3])
+        names = keys(destinations + count)
+        return [*names[:destinations], pick([count] * 12 + [0, 99, "x"]), *names[destinations:]]
+
+    def weights():
+        return options(["WEIGHTS", pick(SCORES), pick(SCORES)], ["WITHSCORES"], ["LIMIT", index()],
+                       ["AGGREGATE", pick(["sum", "MIN", "max", "x"])])
+
+    generic = {
+        "RENAME RENAMENX": lambda: keys(2),
+        "COPY": lambda: [*keys(2), *options(["REPLACE"])],
+    }
+    sets = {
+        "SADD SADD SADD SADD SREM SMISMEMBER": lambda: [key(), *some(MEMBERS, 5)],
+        "SCARD SMEMBERS": lambda: [key()],
+        "SISMEMBER": lambda: [key(), member()],
+        "SPOP SRANDMEMBER": lambda: [key(), pick([0, 50, "x"]), *options()],
+        "SSCAN": lambda: [key(), 0, "MATCH", pick(PATTERNS), "COUNT", 100],
+        "SMOVE": lambda: [*keys(2), member()],
+        "SUNION SINTER SDIFF SUNIONSTORE SINTERSTORE SDIFFSTORE": lambda: keys(pick([1, 2, 3])),
+        "SINTERCARD": lambda: [*counted(), *options(["LIMIT", index()])],
+        "MSETNX": lambda: [word for name in keys(2) for word in (name, member())][:pick([4, 4, 3])],
+    }
+    lists = {
+        "LPUSH RPUSH LPUSH RPUSH LPUSHX RPUSHX": lambda: [key(), *some(MEMBERS, 5)],
+        "LLEN LPOP RPOP": lambda: [key()],
+        "LINDEX LPOP RPOP": lambda: [key(), index()],
+        "LRANGE LRANGE LTRIM LPOP": lambda: [key(), index(), index()],
+        "LSET LREM": lambda: [key(), index(), member()],
+        "LINSERT": lambda: [key(), pick(["BEFORE", "after", "at"]), member(), member()],
+        "LPOS": lambda: [key(), member(), *options(*[[it, index()] for it in ("RANK", "COUNT", "MAXLEN")])],
+        "RPOPLPUSH": lambda: keys(2),
+        "LMOVE": lambda: [*keys(2), end(), end()],
+        "LMPOP": lambda: [*counted(), end(), *options(["COUNT", index()])],
+    }
+    sorted_sets = {
+        "ZADD " * 10: lambda: [key(), *some(["NX", "XX", "GT", "lt", "CH", "INCR"], pick([0, 2])),
+                               *[word for each in some(MEMBERS, 4) for word in (pick(SCORES), each)]],
+        "ZINCRBY": lambda: [key(), pick(SCORES), member()],
+        "ZCARD ZPOPMIN ZPOPMAX": lambda: [key()],
+        "ZPOPMIN ZPOPMAX": lambda: [key(), index()],
+        "ZSCORE ZRANK ZREVRANK": lambda: [key(), member()],
+        "ZREM ZMSCORE": lambda: [key(), *some(MEMBERS, 3)],
+        "ZRANGE ZREVRANGE": lambda: [key(), index(), index(), *range_options(["REV"], ["BYSCORE"])],
+        "ZRANGESTORE": lambda: [*keys(2), index(), index(), *range_options(["REV"], ["BYSCORE"])],
+        "ZREMRANGEBYRANK": lambda: [key(), index(), index()],
+        "ZRANGEBYSCORE ZREVRANGEBYSCORE": lambda: [key(), score_bound(), score_bound(), *range_options()],
+        "ZCOUNT ZREMRANGEBYSCORE": lambda: [key(), score_bound(), score_bound()],
+        # Ranges of bytes are defined only if all scores are equal.
+        "ZADD ZADD": lambda: ["equal", 0, member(), 0, member()],
+        "ZRANGEBYLEX ZREVRANGEBYLEX": lambda: ["equal", bytes_bound(), bytes_bound(), *range_options()],
+        "ZRANGE": lambda: ["equal", bytes_bound(), bytes_bound(), "BYLEX", *range_options(["REV"])],
+        "ZLEXCOUNT ZREMRANGEBYLEX": lambda: ["equal", bytes_bound(), bytes_bound()],
+        "ZSCAN": lambda: [key(), 0, "MATCH", pick(PATTERNS)],
+        "ZRANDMEMBER": lambda: [key(), pick([0, 50, "x"]), *options(["WITHSCORES"])],
+        "ZUNION ZINTER ZDIFF ZINTERCARD": lambda: [*counted(), *weights()],
+        "ZUNIONSTORE ZINTERSTORE ZDIFFSTORE": lambda: [*counted(1), *weights()],
+        "ZMPOP": lambda: [*counted(), pick(["MIN", "max", "x"]), *options(["COUNT", index()])],
+    }
+    if HAS_TRANSACTIONS:
+        generic["EVAL"] = lambda: [pick(SCRIPTS_ON_SEVERAL_KEYS), 2, *keys(2)]
+    return [sets | generic, lists | generic, sorted_sets | generic]
+
+
 def pipelines(seed, count):
     chance = random.Random(seed)
 
     def some(choices, most):
         return chance.choices(choices, k=chance.randint(0, most))
 
-    makers = [(name, make) for names, make in templates(chance.choice, some).items()
-              for name in names.split()]
+    groups = [[(name, make) for names, make in group.items() for name in names.split()]
+              for group in (templates(chance.choice, some), *collection_templates(chance.choice, some))]
+    preferred = groups[0]
 
     def command():
-        name, make = chance.choice(makers)
+        name, make = chance.choice(preferred if chance.random() < 0.85 else chance.choice(groups))
         return [name, *make()]
 
     def one_key_commands(key):
@@ -97,16 +188,23 @@ def pipelines(seed, count):
         return [each for each in made if each[1:2] == [key] and each[0] not in several][:3]
 
     while count > 0:
+        if chance.random() < 0.1:
+            preferred = chance.choice(groups)
+            yield [["DEL", *KEYS]]
         pipeline = [command() for _ in range(chance.choice([1, 1, 5, 30]))]
         kind = chance.random()
         if kind < 0.15:
             pipeline = [["MULTI"], *pipeline[:5], chance.choice([["EXEC"]] * 5 + [["DISCARD"]])]
+        elif kind < 0.2 and HAS_TRANSACTIONS:
+            touch = some([["SET", chance.choice(KEYS), "touched"]], 1)
+            pipeline = [["WATCH", *chance.choices(KEYS, k=2)], *touch, ["MULTI"], *pipeline[:5], ["EXEC"]]
         elif kind < 0.25:
             key = chance.choice(KEYS)
             touch = some([["SET", key, "touched"]], 1)
             pipeline = [["WATCH", key], *touch, ["MULTI"], *one_key_commands(key), ["EXEC"]]
         elif kind < 0.3:
-            walks = [["KEYS", chance.choice(PATTERNS)], ["DBSIZE"], ["SCAN", 0, "TYPE", "hash"], ["EXEC"]]
+            walks = [["KEYS", chance.choice(PATTERNS)], ["DBSIZE"], ["EXEC"],
+                     ["SCAN", 0, "TYPE", chance.choice(["hash", "set", "zset", "list"])]]
             pipeline += some(walks * 3 + [["FLUSHDB"]], 2)
         count -= len(pipeline)
         yield pipeline
@@ -118,9 +216,9 @@ def is_same(command, ours, theirs):
         return abs(int(ours[1]) - int(theirs[1])) <= (30000 if name.startswith("P") else 30)
     if name == "EVAL" and ours[0] == theirs[0] == "-":
         return theirs[1].startswith(ours[1])  # Redis adds where in the script it was.
-    if name == "KEYS" or (name == "HRANDFIELD" and ours[0] == "*"):
+    if name in UNORDERED and ours[0] in "*~":
         return ours[0] == theirs[0] and sorted(ours[1]) == sorted(theirs[1])
-    if name == "SCAN":
+    if name in ("SCAN", "SSCAN") and ours[0] == theirs[0] == "*":
         return ours[1][0] == theirs[1][0] and is_same(["KEYS"], ours[1][1], theirs[1][1])
     return ours == theirs
 

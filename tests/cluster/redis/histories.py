@@ -1,4 +1,4 @@
-"""Clients of several gateways increment counters and take a lock, and their history is then checked.
+"""Clients of several gateways increment counters, take a lock and transfer money. It checks their history.
 
 usage: histories.py ADDRESS...
 
@@ -7,6 +7,9 @@ command may fail if the file `calm` exists from its beginning to its end.
 
 A counter's history is linearizable if no value is returned twice, a command that begins after another
 has ended returns no lower value, and no value needs more increments than may have taken effect by then.
+
+Transfers use WATCH, a script, or a script that declares no key. Each also adds its id to its client's
+journal. Every snapshot must have the same sum, and the journals must explain the final balances.
 """
 
 import bisect
@@ -22,11 +25,17 @@ from resp import Connection
 
 COUNTERS = ["counter:0", "counter:1", "fence"]
 RELEASE = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end return 0"
+ACCOUNTS = [f"account:{number}" for number in range(5)]
+TRANSFER = """redis.call('decrby', ARGV[1], ARGV[4]) redis.call('incrby', ARGV[2], ARGV[4])
+return redis.call('rpush', ARGV[3], ARGV[5])"""
+SNAPSHOT = "return redis.call('mget', unpack(KEYS))"
 
 # `value` is None if the outcome is unknown. Commands that surely had no effect are left out.
 Operation = collections.namedtuple("Operation", "begun ended is_increment value")
 histories = {key: [] for key in COUNTERS}
 holds = []  # From when to when somebody certainly had the lock.
+Transfer = collections.namedtuple("Transfer", "source target amount way is_stored")  # None: unknown.
+transfers = {}
 faults = []
 progress = open("progress", "ab", buffering=0)
 
@@ -44,6 +53,7 @@ class Client:
         self.addresses = itertools.islice(itertools.cycle(sys.argv[1:]), number, None)
         self.connection = None
         self.name = f"client-{number}"
+        self.journal = f"journal:{number}"
 
     def call(self, *command):
         """Returns None if the outcome is unknown, and ("-", text) if it had no effect."""
@@ -85,10 +95,44 @@ class Client:
                 pass
             self.name += "'"
 
+    def transfer_with_watch(self, source, target, amount, name):
+        """Returns the reply of EXEC, or an error if it was not sent."""
+        failed = ("-", b"")
+        if self.call("UNWATCH") is None or self.call("WATCH", source, target) != ("+", b"OK"):
+            return failed
+        kind, balances = self.call("MGET", source, target) or failed
+        if kind != "*":
+            return failed
+        queued = [["MULTI"], ["SET", source, int(balances[0][1]) - amount],
+                  ["SET", target, int(balances[1][1]) + amount], ["RPUSH", self.journal, name]]
+        return self.call("EXEC") if all(self.call(*command) for command in queued) else failed
+
+    def transfer(self):
+        source, target = random.sample(ACCOUNTS, 2)
+        amount, name = random.randint(1, 9), random.randbytes(8)
+        keys = [source, target, self.journal]
+        way = random.choice(["watch", "declared", "undeclared"])
+        if way == "watch":
+            reply = self.transfer_with_watch(source, target, amount, name)
+        else:
+            declared = keys if way == "declared" else []
+            reply = self.call("EVAL", TRANSFER, len(declared), *declared, *keys, amount, name)
+        is_stored = reply and reply[0] != "-" and reply[1] != b"-1"
+        transfers[name] = Transfer(source, target, amount, way, is_stored)
+
+    def snapshot(self):
+        kind, values = self.call("EVAL", SNAPSHOT, len(ACCOUNTS), *ACCOUNTS) or ("-", b"")
+        balances = [int(value) for _, value in values] if kind == "*" else []
+        assert sum(balances) == 0, f"a snapshot has the balances {balances}"
+        return balances
+
     def run(self):
         while not os.path.exists("stop"):
             if random.random() < 0.3:
                 self.take_lock()
+            elif random.random() < 0.4:
+                self.transfer()
+                self.snapshot()
             else:
                 self.count(random.choice(["INCR", "INCR", "GET"]), random.choice(COUNTERS[:2]))
 
@@ -115,9 +159,25 @@ def check_counter(key, operations):
         assert (began.get(value) or unknown.pop()) < seen_at[value], f"{key}: {value} was seen too early"
 
 
+def check_transfers(clients):
+    journals = collections.Counter(name for client in clients
+                                   for _, name in clients[0].call("LRANGE", client.journal, 0, -1)[1])
+    balances = dict.fromkeys(ACCOUNTS, 0)
+    for name, each in transfers.items():
+        times = journals[name]
+        assert times <= 1 and each.is_stored in (None, times), f"{each} was applied {times} times"
+        balances[each.source] -= times * each.amount
+        balances[each.target] += times * each.amount
+    assert clients[0].snapshot() == list(balances.values())
+    ways = collections.Counter(each.way for each in transfers.values() if each.is_stored)
+    assert len(ways) == 3, ways
+    print(f"transfers: {dict(ways)}")
+
+
 def main():
     threading.excepthook = lambda failure: faults.append(repr(failure.exc_value))
     clients = [Client(number) for number in range(9)]
+    assert clients[0].call("MSET", *[word for key in ACCOUNTS for word in (key, 0)]) == ("+", b"OK")
     threads = [threading.Thread(target=client.run) for client in clients]
     for thread in threads:
         thread.start()
@@ -126,6 +186,7 @@ def main():
     for key in COUNTERS:
         clients[0].count("GET", key)
         check_counter(key, histories[key])
+    check_transfers(clients)
     holds.sort()
     assert len(holds) > 10, "the lock was hardly ever taken"
     assert all(one[1] < other[0] for one, other in zip(holds, holds[1:])), "two clients held the lock"

@@ -1,4 +1,4 @@
-"""Ordinary jobs with redis-py, django-redis and Flask-Session. usage: libraries.py PORT"""
+"""Ordinary jobs with redis-py, django-redis, Flask-Session and limits. usage: libraries.py PORT"""
 
 import sys
 import threading
@@ -6,6 +6,7 @@ import threading
 import django
 import flask
 import flask_session
+import limits
 import redis
 from django.conf import settings
 
@@ -86,6 +87,18 @@ def try_flask():
     assert client.ttl(client.keys("session:*")[0]) > 0
 
 
+def try_limits():
+    storage = limits.storage.storage_from_string(f"redis://127.0.0.1:{PORT}")
+    limiter, limit = limits.strategies.MovingWindowRateLimiter(storage), limits.parse("25/hour")
+    allowed = []
+    in_threads(lambda: allowed.extend([limiter.hit(limit, "alice") for _ in range(10)]))
+    assert (allowed.count(True), allowed.count(False)) == (25, 15)
+    assert limiter.hit(limit, "bob") and limiter.get_window_stats(limit, "bob")[1] == 24
+    limiter.clear(limit, "alice")
+    assert limiter.hit(limit, "alice")
+
+
+try_limits()
 try_redis_py()
 try_django()
 try_flask()

@@ -8,7 +8,7 @@ import sys
 
 from resp import Connection
 
-EXPRESSIONS = """
+EXPRESSIONS = r"""
 math.max('100', '99'), math.min(ARGV[1], 7), math.max(1, '2.5') * 2, math.floor(ARGV[1])
 math.random(3.9, 3.2), math.random('1'), math.log10(100), math.mod(7, 4), table.maxn({[7] = 1})
 pcall(function() return 1, 2 end)
@@ -22,6 +22,20 @@ table.concat({6 / 2, '1.0', 0.5}, ','), ('abcde'):sub(1, 5 / 2), ('abc'):sub(2),
 {double = 3.25}, {double = 3}, {double = math.huge}, {big_number = '123456789012345678901234567890'}
 {map = {name = {1, 2}}}, {set = {member = true}}, {map = {}}
 {verbatim_string = {format = 'txt', string = 'x'}}
+bit.tobit(2^32 + 5), bit.tobit(2^31), bit.tobit(2.5), bit.tobit(-3.5), bit.bnot('7'), bit.bswap(0x123456f8)
+bit.band(-1, 255, 15), bit.bor(1, 2^31), bit.bxor(5, 3), bit.tohex(-2), bit.tohex(171, -3), bit.tohex(1, 0)
+bit.lshift(3, 63), bit.rshift(-8, 1), bit.arshift(-8, 31), bit.rol(-7, 4), bit.ror(7, 1), bit.ror(-7, 0)
+cjson.encode({1, 2.5, 2^53, 6 / 2, 'a/"\0\127\255\n', {}, {name = cjson.null}, true}), cjson.encode(nil)
+cjson.encode({[3] = false}), cjson.encode({[0] = 1}), cjson.encode({[1.5] = 1}), type(cjson.null)
+pcall(cjson.encode, {[99] = 1}), pcall(cjson.encode, 0 / 0), (pcall(cjson.encode, pairs))
+cjson.decode('[3.0]')[1] .. '', cjson.decode('null') == cjson.null, cjson.decode('[1,null,false,2]')
+cjson.encode_sparse_array(true), cjson.encode({[99] = 1}), cjson.encode_sparse_array(false)
+cmsgpack.pack(0, 127, 128, 256, 65535, 65536, 2^32, -32, -33, -128, -129, -2^31, -2^31 - 1, 0.5, 0.1, 1 / 0)
+cmsgpack.pack(nil, true, {}, {1, {2}}, {name = 1}, {[2] = 1}, ('x'):rep(31), ('x'):rep(32), ('x'):rep(256))
+cmsgpack.unpack(cmsgpack.pack(-129, 2^40, {1, 'a', {false}}, ('x'):rep(70000), {('x'):rep(20):byte(1, 20)}))
+{cmsgpack.unpack_one('\1\2\3', 1)}, {cmsgpack.unpack_limit('\1\2', 2)}, cmsgpack.unpack('\129\161a\7').a
+pcall(cmsgpack.unpack, '\146\1'), pcall(cmsgpack.unpack, '\205\1'), (pcall(cmsgpack.unpack, '\193'))
+redis.call('publish', 'channel', 'released')
 """.strip().split("\n")
 MATCHES = """
 local all = {}
@@ -32,6 +46,11 @@ for _, with in ipairs({'<%0%1%%>', string.upper, {a = 'x', [''] = 'y'}}) do
 end
 return all
 """
+JSON = "local ok, value = pcall(cjson.decode, ARGV[1]) return ok and cjson.encode(value)"
+DOCUMENTS = [' { "a" : [ 1e2, -0.25, true, null, {}, [] ] } ', r'"\u0000\u00e9\u20ac\ud83d\ude00\/\t"', "",
+             r'"\ud83d"', r'"\q"', '"open', "[1,]", "[1 2]", '{"a"}', "{1:2}", "1 2", "tru", "0x10", "+1",
+             ".5", "12345678901234567890", "\ufeff1", "[\r\n1]\r\n", b'"\xff"', "[" * 99 + "]" * 99,
+             "[" * 2000]
 TEXTS = ["", "a", "a,b", ",a,,b,", "ab cd"]
 PATTERNS = ["", "[^,]*", "[^,]+", "(%a*)(,?)", "a?", "%s*$", "()", ".-", "^a*"]
 
@@ -49,6 +68,8 @@ for protocol in 2, 3:
     check("SET", "key", "text")
     for expression in EXPRESSIONS:
         check("EVAL", f"return {{{expression}}}", 1, "key", 5)
+for document in DOCUMENTS:
+    check("EVAL", JSON, 0, document)
 for text, pattern in itertools.product(TEXTS, PATTERNS):
     check("EVAL", MATCHES, 0, text, pattern)
 for server in servers:

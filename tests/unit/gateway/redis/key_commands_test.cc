@@ -23,7 +23,11 @@ class KeyCommandsTest : public ::testing::Test {
   }
   std::string run(const Arguments& arguments) { return text_of(reply_to(arguments)); }
   std::string eval(const std::string& source) {
-    return text_of(run_script({source, {"k"}, {}}, key_));
+    KeySet keys({.now = key_.now, .random = &random_}, false);
+    keys.add("k", key_, true);
+    const Reply reply = run_script({source, {"k"}, {}}, keys);
+    key_ = std::move(keys.use("k"));
+    return text_of(reply);
   }
 
   Random random_{1};
@@ -72,6 +76,41 @@ TEST_F(KeyCommandsTest, AHashMayFillTheLimitExactlyAndEndsWithItsLastField) {
   run({"expire", "k", "5"});
   run({"hdel", "k", "f"});
   EXPECT_FALSE(key_.exists() || key_.expiry);
+}
+
+TEST_F(KeyCommandsTest, CollectionsFillTheLimitExactlyAndAreNotChangedByMore) {
+  using std::string_literals::operator""s;
+  struct Case {
+    Arguments fills;
+    std::string stored;
+    std::vector<Arguments> refused;
+  };
+  const std::vector<Case> cases = {
+      {{"sadd", "k", "pear", "kiwi", "pear"}, "u\4kiwi\4pear", {{"sadd", "k", "pear", ""}}},
+      {{"zadd", "k", "1", "m", "2", "m"},
+       "z\0\0\0\0\0\0\0@\1m"s,
+       {{"zadd", "k", "3", "m", "1", "n"}, {"zincrby", "k", "1", "n"}}},
+      {{"rpush", "k", "pear", "kiwi"},
+       "l\4pear\4kiwi",
+       {{"lpush", "k", ""}, {"lset", "k", "0", "pears"}, {"linsert", "k", "after", "pear", ""}}}};
+  for (const auto& [fills, stored, refused] : cases) {
+    key_.remove();
+    run(fills);
+    const uint64_t writes = key_.writes;
+    for (const Arguments& arguments : refused)
+      EXPECT_EQ(run(arguments), text_of(key_.too_large_error()));
+    EXPECT_EQ(key_.writes, writes);
+    EXPECT_EQ(encode_value(key_.value), "\xffkv-redis" + stored);
+    EXPECT_EQ(decode_value("\xffkv-redis" + stored).index(), key_.value.index());
+  }
+}
+
+TEST(StoredValue, BytesThatNoGatewayWritesRemainAString) {
+  const std::string not_a_number(8, '\xff'), zero(8, '\0');
+  for (const std::string& tail :
+       std::vector<std::string>{"l", "l\5kiwi", "u\1y\1x", "u\1x\1x", "z" + not_a_number + "\1m",
+                                "z" + zero + "\1m" + zero + "\1m", "zebra"})
+    EXPECT_STREQ(type_name(decode_value("\xffkv-redis" + tail)), "string") << tail;
 }
 
 TEST_F(KeyCommandsTest, RandomFieldsRepeatOnlyForANegativeCount) {

@@ -155,7 +155,7 @@ TEST_F(KeyQueuesTest, AKeyThatIsWrittenAllTheTimeIsLeftToOtherGatewaysForAMoment
 
 TEST_F(KeyQueuesTest, ATransactionThatTakesTooLongIsUndoneAsAWhole) {
   const KeyStep increment{find_key_command("incr"), {"incr", "k"}};
-  const KeyStep slow{.script = [this](KeyState&) {
+  const KeyStep slow{.script = [this](KeySet&) {
     cluster_.time += 1s;
     return Reply::ok();
   }};
@@ -171,7 +171,7 @@ TEST_F(KeyQueuesTest, ATransactionThatTakesTooLongIsUndoneAsAWhole) {
 
 TEST_F(KeyQueuesTest, APauseOfTheProcessUndoesNoTransaction) {
   const KeyStep increment{find_key_command("incr"), {"incr", "k"}};
-  const KeyStep pause{.script = [this](KeyState&) {
+  const KeyStep pause{.script = [this](KeySet&) {
     cluster_.time += 700ms;
     cluster_.paused += 700ms;
     return Reply::ok();

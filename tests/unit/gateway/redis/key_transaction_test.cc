@@ -1,0 +1,217 @@
+#include "libkv/gateway/redis/key_transaction.h"
+
+#include <sstream>
+
+#include <gtest/gtest.h>
+
+#include "libkv/gateway/redis/conversation.h"
+#include "libkv/protocol/messages/transaction_request.h"
+
+namespace kv::redis {
+namespace {
+
+/// A keyspace with transactions, whose requests the test carries out one at a time.
+class TransactionalCluster final : public ClusterLink {
+ public:
+  void send(ClientMessage request, std::function<void(ClientReply)> done) override {
+    sent.emplace_back(std::move(request), std::move(done));
+  }
+  Instant now() override { return time; }
+  Duration processor_time() override { return {}; }
+  WallTime wall() override { return wall_time_of(time.time_since_epoch() / 1us); }
+
+  void store(const std::string& key, BytesView value) {
+    values[key] = value;
+    versions_[key] = {1, ++writes_};
+  }
+  ClientReply carry_out(const ClientMessage& request) {
+    if (const auto* txn = std::get_if<msg::ClientTxn>(&request)) {
+      EXPECT_TRUE(check_transaction(*txn, SIZE_MAX));
+      return apply(txn->keys);
+    }
+    if (const auto* put = std::get_if<msg::ClientPut>(&request)) {
+      const auto action = put->tombstone ? msg::TxnAction::remove : msg::TxnAction::put;
+      return apply({{put->key, action, put->value, {}, {}, put->condition, put->version}});
+    }
+    msg::GetDone done;
+    done.record = apply({{std::get<msg::ClientGet>(request).key}}).records[0].record;
+    return done;
+  }
+
+  std::vector<std::pair<ClientMessage, std::function<void(ClientReply)>>> sent;
+  std::map<std::string, std::string> values;
+  Instant time{1h};
+
+ private:
+  msg::PutDone apply(const std::vector<msg::TxnKey>& keys) {
+    msg::PutDone done;
+    for (const msg::TxnKey& each : keys)
+      if (each.condition == ConditionKind::version &&
+          each.version != versions_[std::string(each.key.view())])
+        done.answer = Answer::conflict;
+    if (done.answer != Answer::ok) return done;
+    for (const msg::TxnKey& each : keys) {
+      const std::string key(each.key.view());
+      if (writes(each)) store(key, each.value.view());
+      if (each.action == msg::TxnAction::remove) values.erase(key);
+      done.context = context_of(versions_[key]);
+      Record record{RecordKind::linearizable, done.context, {}};
+      if (values.contains(key))
+        record.siblings.emplace_back().value = SharedBytes::copy_of(values[key]);
+      done.records.push_back({each.key, record});
+    }
+    return done;
+  }
+
+  KeyVersions versions_;
+  uint64_t writes_ = 0;
+};
+
+class KeyTransactionTest : public ::testing::Test {
+ protected:
+  KeyTransactionTest() {
+    shared_.check_keyspace = [](const std::string&) { return std::nullopt; };
+    shared_.has_transactions = [](const std::string&) { return true; };
+  }
+
+  void send(const std::string& lines) {
+    client_->receive(lines + "\n");
+    advance();
+  }
+  void advance() {
+    cluster_.time += 1ms;
+    client_->advance();
+    shared_.queues.advance();
+  }
+  /// Carries out the newest request first, which brings out faults of order.
+  void step(const std::function<void(ClientReply&)>& before_delivery = [](auto&) {}) {
+    if (!cluster_.sent.empty()) {
+      const auto [request, done] = std::move(cluster_.sent.back());
+      cluster_.sent.pop_back();
+      ClientReply reply = cluster_.carry_out(request);
+      before_delivery(reply);
+      done(reply);
+    }
+    advance();
+  }
+  /// Returns the first word of each line of the replies, without the lengths of strings.
+  std::string finish() {
+    for (int i = 0; i < 10'000 && client_->has_commands_in_flight(); ++i) step();
+    EXPECT_TRUE(shared_.queues.is_idle());
+    std::istringstream lines{std::string(client_->output())};
+    client_->take_output(client_->output().size());
+    std::string words;
+    for (std::string line; std::getline(lines, line);)
+      if (line[0] != '$' || line[1] == '-')
+        words.append(words.empty() ? "" : " ").append(line, 0, line.find_first_of(" \r"));
+    return words;
+  }
+  std::string run(const std::string& lines) {
+    send(lines);
+    return finish();
+  }
+
+  using Values = std::map<std::string, std::string>;
+  const RedisSettings settings_{.gateway = {{}, {}, 1, 1u << 30}, .databases = {"redis"}};
+  TransactionalCluster cluster_;
+  SharedState shared_{settings_, cluster_, 1};
+  std::shared_ptr<Conversation> client_ = std::make_shared<Conversation>(shared_, 1, [] {});
+};
+
+TEST_F(KeyTransactionTest, APipelineKeepsItsOrderOnEachKey) {
+  EXPECT_EQ(run("set a 1\nrename a b\nincr b\nrename b c\nrename c a\nget a\nget b"),
+            "+OK +OK :2 +OK +OK 2 $-1");
+  const std::string script = "eval \"return redis.call('incr', 'a')\" 1 other\n";
+  EXPECT_EQ(run(script + "incr a\n" + script + "incr a"), ":3 :4 :5 :6");
+}
+
+TEST_F(KeyTransactionTest, CommandsOnTheSameKeysShareOneCommit) {
+  EXPECT_EQ(run("rpush a x y\nrpoplpush a b\nrpoplpush a b\nrpoplpush b a"), ":2 y x y");
+  EXPECT_EQ(shared_.queues.counters().transactions, 1u);
+}
+
+TEST_F(KeyTransactionTest, ACommandIsNeverAnsweredFromASnapshotThatBeganBeforeIt) {
+  send("copy a b");
+  step([this](ClientReply&) {
+    cluster_.store("a", "new");
+    send("copy a b");
+  });
+  EXPECT_EQ(finish(), ":0 :1");
+}
+
+TEST_F(KeyTransactionTest, AChangeOfAKeyThatWasOnlyReadRunsItAgain) {
+  cluster_.store("a", "old");
+  send("copy a b");
+  step();
+  cluster_.store("a", "new");
+  EXPECT_EQ(finish(), ":1");
+  EXPECT_EQ(cluster_.values["b"], "new");
+}
+
+TEST_F(KeyTransactionTest, AChangeOfAWatchedKeyJustBeforeTheCommitAbortsIt) {
+  run("watch a b\nmulti\nset c 1");
+  send("exec");
+  step();
+  cluster_.store("b", "theirs");
+  EXPECT_EQ(finish(), "*-1");
+  EXPECT_EQ(cluster_.values, (Values{{"b", "theirs"}}));
+}
+
+TEST_F(KeyTransactionTest, ACommitThatMayBeStoredIsReportedAndNotMadeAgain) {
+  run("rpush a x y");
+  send("rpoplpush a b\nrenamenx a b");
+  step();
+  step([](ClientReply& reply) { std::get<msg::PutDone>(reply).answer = Answer::unknown; });
+  EXPECT_EQ(finish(), "-UNKNOWN -TRYAGAIN");
+  EXPECT_EQ(run("llen b"), ":1");
+}
+
+TEST_F(KeyTransactionTest, AScriptFollowsUndeclaredKeysAndTakesEffectOnce) {
+  run("mset a b b c c end");
+  EXPECT_EQ(run("eval \"redis.call('incr', KEYS[1]) local key = 'a' "
+                "for i = 1, 3 do key = redis.call('getdel', key) end return key\" 1 runs"),
+            "end");
+  EXPECT_EQ(cluster_.values, (Values{{"runs", "1"}}));
+}
+
+TEST_F(KeyTransactionTest, AScriptMayNameAKeyByTheTimeAndByChance) {
+  EXPECT_EQ(run("eval \"return redis.call('incr', redis.call('time')[2] .. math.random())\" 0"),
+            ":1");
+  EXPECT_EQ(shared_.queues.counters().snapshots, 1u);
+}
+
+TEST_F(KeyTransactionTest, AScriptWithTooManyKeysChangesNothing) {
+  const std::string script = "eval \"for i = 1, ARGV[1] + 0 do redis.call('incr', i) end\" 0 ";
+  EXPECT_EQ(run(script + "129"), "-ERR");
+  EXPECT_TRUE(cluster_.values.empty());
+  run(script + "128");
+  EXPECT_EQ(cluster_.values.size(), 128u);
+  EXPECT_EQ(run("eval \"for i = 9, 999 do if redis.call('get', i) then return i end end\" 0"),
+            ":9");
+}
+
+TEST_F(KeyTransactionTest, KeysWhoseErrorsAScriptCatchesLeaveRoomForTheOthers) {
+  EXPECT_EQ(run("eval \"local done = 0 for i = 1, 500 do "
+                "if pcall(redis.call, 'incr', i) then done = done + 1 end end "
+                "return redis.call('incrby', 'last', done)\" 0"),
+            ":127");
+  EXPECT_EQ(cluster_.values.size(), 128u);
+}
+
+TEST_F(KeyTransactionTest, AResultOverALimitChangesNoKey) {
+  for (const std::string key : {"a", "b"}) {
+    const std::string large = "('" + key + "'):rep(600000))\" 1 ";
+    run("eval \"redis.call('sadd', KEYS[1], " + large + key);
+    run("eval \"redis.call('rpush', KEYS[1], " + large + key + "-list");
+  }
+  const Values before = cluster_.values;
+  EXPECT_EQ(run("sunionstore a a b\nzunionstore a 2 a b\nrpoplpush a-list b-list\n"
+                "eval \"redis.call('smove', 'a', 'b', ('a'):rep(600000))\" 0\n"
+                "eval \"for i = 1, 8 do redis.call('copy', 'a', i) end\" 0\n"
+                "eval \"redis.call('del', 'a', 'b') while true do end\" 2 a b"),
+            "-ERR -ERR -ERR -ERR -ERR -ERR");
+  EXPECT_TRUE(cluster_.values == before);
+}
+
+}  // namespace
+}  // namespace kv::redis
