@@ -24,7 +24,8 @@ It uses no MULTI, so it also works on a Redis whose memory is full. A key's valu
 is not a snapshot. Stop the application's writes first if you need an exact
 copy. A second run overwrites the keys again; it does not delete keys that have disappeared from Redis. A time to live is cut to 36,500 days.
 
-It copies strings, hashes, sets, sorted sets and lists. Keys of other types, such as streams, are left behind. So are the empty key, keys of more than 1,024 bytes, and values over _value\_bytes\_max_ (*kv.toml*(5)).
+It copies strings, hashes, sets, sorted sets and lists. Redis keeps HyperLogLogs, bitmaps and geo indexes in these types, so they are copied, although kv-redis has no commands for them.
+Keys of other types, such as streams, are left behind. So are the empty key, keys of more than 1,024 bytes, and values over _value\_bytes\_max_ (*kv.toml*(5)).
 
 # OUTPUT
 

@@ -71,11 +71,11 @@ are set. A Unix socket has mode 0660, so the daemon's user and group can connect
 
 CLIENT SETINFO, NO-EVICT and NO-TOUCH, FUNCTION FLUSH and LIST, and CONFIG SET of Redis's encoding thresholds are accepted and have no
 effect. Any other command gets an error, and the connection stays open. In particular, there are no blocking commands, streams
-or pub/sub, no bit operations, expiry of fields, functions, ACLs or client-side caching, and no MOVE, SORT, LCS, RANDOMKEY,
+or pub/sub, no bit operations, HyperLogLogs, geo commands, expiry of fields, functions, ACLs or client-side caching, and no MOVE, SORT, LCS, RANDOMKEY,
 OBJECT, DUMP or WAIT.
 
 A hash, set, sorted set or list is stored as one value. Each command reads all of it, and each change rewrites all of it, so keep it to a few thousand elements. A command that would
-make it exceed the limit of a value fails, and changes nothing. HSCAN, SSCAN and ZSCAN return all matches in one page. Sets are listed in the order of their members' bytes.
+make it exceed the limit of a value fails, and changes nothing. HSCAN, SSCAN and ZSCAN return all matches in one page. Sets are listed in the order of their members' bytes. A score of -0 is returned as 0.
 
 # ATOMICITY
 
@@ -89,13 +89,17 @@ These are then atomic and strictly serializable, on up to 128 keys:
 
 - RENAME, RENAMENX, COPY, MSETNX, and the commands on several sets, sorted sets or lists;
 - scripts;
-- a MULTI that follows a WATCH, or contains one of the above.
+- a MULTI that follows a WATCH, or has a command or script on several keys;
+- a MULTI with a script that may use undeclared keys (see *ORDER*). If it names more than 128 keys, one at a time, it is atomic only for each key.
 
 The gateway runs them on a snapshot, and commits only if none of the keys that they have used has changed. Otherwise it runs them again, for at most _client.timeout_.
-Without transactions they are refused, with an error that names the flag.
+A backup that runs meanwhile is no snapshot, and may have only a part of a transaction (*kv-consistency*(7)).
+
+Without transactions, WATCH and scripts on several keys get CROSSSLOT, and the other commands _ERR unknown command_, which lets some libraries do without them. A script that fails on an undeclared key changes nothing.
+These errors name the flag, and the gateway logs the warning _transactions\_needed_ at most once a minute.
 
 MGET, MSET, DEL, UNLINK, EXISTS, TOUCH and any other MULTI *are atomic only for each key*, because libraries use them for bulk work on any number of keys. Another client
-can see some keys changed before the others, and a failure can leave only some of them changed. The same holds for a MULTI whose commands and scripts each name one key, if it has more than 128 keys or the keyspace has no transactions.
+can see some keys changed before the others, and a failure can leave only some of them changed.
 The setting _redis.always\_atomic_ makes all of these atomic, too, or refuses them.
 
 If commands that are atomic together take over 500 ms of processor time, they are undone as a whole, with an error.
@@ -109,7 +113,8 @@ Replies always come in the order of the commands. *A pipeline keeps its order fo
 _SET b 1_ in one pipeline, another client may see _b_ before _a_. If the order matters, wait for the first reply. WATCH, SCAN, KEYS, DBSIZE,
 FLUSHDB, FLUSHALL, HELLO and RESET wait for all earlier commands of their connection, and later commands wait for them.
 
-With transactions, so does a script that declares no key, runs for the first time on this gateway, or has once used an undeclared key. Any other script keeps its place only for its declared keys.
+In a keyspace with transactions, a script that *may use undeclared keys* also runs alone on its connection. The gateway judges that from the script's text. To let a script overlap with other commands, write
+each command's name as a literal, and each key as _KEYS[i]_ or as a variable that is set to nothing else.
 
 # SCANS
 
@@ -128,8 +133,8 @@ A script can call all commands that name their keys, and PING, ECHO and TIME. It
 the same time, the script runs again on the new values; only the last run takes effect.
 
 Without transactions, a script can use only the one key that it declares. With them, it may also use keys that it has not declared: the gateway reads those, and runs the script
-again. Declared keys are faster. A script that needs more than 128 keys fails, and changes nothing. But if it catches errors, with _redis.pcall_ or
-_pcall(redis.call, ...)_, only the calls that do not fit get an error, as a call for another node's key does in a Redis Cluster.
+again. Declared keys are faster. A script that needs more than 128 keys or 4 MiB fails, and changes nothing. The exception is a call of the form
+_pcall(redis.call, ...)_ on an undeclared key: if that does not fit, only this call fails, as one for another node's key does in a Redis Cluster. Symfony's cache tags rely on that.
 
 In a script, PUBLISH and SPUBLISH do nothing and return 0, because Redisson publishes a message when it releases a lock. Outside scripts they are refused, so that an
 application which relies on its messages finds out.
@@ -138,13 +143,13 @@ The language is Lua 5.4, where Redis has 5.1. Scripts have the libraries _string
 Redis, and these functions of _redis_: _call_, _pcall_, _error\_reply_, _status\_reply_, _sha1hex_, and _log_ and _replicate\_commands_, which do
 nothing. These differences are known:
 
-- Integers are exact in 64 bits, and _n % 0_ is an error.
-- A division with */* gives a float, which the operator _.._ writes as _3.0_. *tostring*, _table.concat_ and *redis.call* write it as _3_.
+- Integers are exact in 64 bits and wrap around beyond that, and _n % 0_ is an error.
+- Division, powers and numbers with a decimal point give floats, which the operator _.._ writes as _3.0_. *tostring*, _table.concat_ and *redis.call* write it as _3_.
 - Only _string.format_, _string.sub_, _string.rep_ and _math.random_ take a fraction in place of an integer.
 - A seed gives other random numbers than in Redis, and Lua's own error messages differ.
 - The flags in a line _#!lua flags=..._ are ignored, except _no-writes_.
-- _cjson_ and _cmsgpack_ write a table's keys in another order, which changes from run to run. Their work counts towards the limits below, and their settings last for one run.
-- There is no _struct_, _coroutine_, _loadstring_, _setfenv_ or _redis.setresp_. _string.pack_ replaces _struct_.
+- The order of _pairs_ changes from run to run. _cjson_ and _cmsgpack_ sort a table's keys. Their work counts towards the limits below, and their settings last for one run.
+- There is no _struct_, _coroutine_, _loadstring_, _setfenv_, _redis.setresp_ or _redis.REDIS\_VERSION_. _string.pack_ replaces _struct_.
 
 A script is stopped after 6 million instructions, at 16 MiB of memory, or after 100 ms of processor time, and its writes are then undone. A
 script that raises an error keeps its earlier writes, as in Redis. Once the scripts of a transaction have taken one second, its remaining
@@ -175,7 +180,8 @@ Besides Redis's usual errors, a client can get these:
 
 In a MULTI that is atomic only for each key, TRYAGAIN, UNKNOWN and NOPERM appear among the replies of EXEC, each for its own command.
 
-Without a majority, a command fails only after _client.timeout_, which is 5 seconds by default. Give the Redis library a longer socket timeout than that.
+Without a majority, a command fails only after _client.timeout_, which is 5 seconds by default. Under overload, the wait for its turn, its read and its write can each take that long.
+Give the Redis library a longer socket timeout than that.
 Otherwise it gives up before it learns whether the write was stored. go-redis, redis-py, ioredis and Lettuce can also resend commands by themselves
 after a timeout or a lost connection, as they do with Redis. Turn that off where a write must not be repeated.
 
@@ -211,6 +217,7 @@ kv-redis closes a connection that breaks the protocol, exceeds the limits of a r
 passwords, has not authenticated after ten seconds, stops reading its replies while it keeps sending, or is idle for _redis.idle\_timeout_. If all
 connections together hold more than _redis.memory_, it closes the one that holds the most. Commands that are under way take at most half of that
 memory, also after their connection has closed. Further commands wait for their turn, for at most _client.timeout_, and one that is larger runs alone.
+A command is charged for its arguments, not for the stored values that it rewrites. So allow for one more copy of each large value that is being changed.
 
 Replies that wait for other keys of their command or transaction also count against _redis.memory_. A reply that does not fit is replaced by an error, although
 its command was carried out.
@@ -227,8 +234,8 @@ one second longer than _client.timeout_.
 
 The log goes to stderr in the format of *kv-node*(8). The warning _connection\_dropped_ says why a client was disconnected, at most once a second.
 
-INFO shows the gateway's counters, and estimates how many keys each database has. The members count by samples, for ten minutes after the last question, so the numbers are a few seconds old, or
-minutes in a large database. INFO waits for them at most half a second, and then shows the previous ones, if any. _avg\_ttl_ is always 0. DBSIZE counts exactly.
+INFO shows the gateway's counters, and an estimate of the number of keys in each database. It makes the members sample their keys for the next ten minutes. The estimate is a few seconds old, or
+minutes in a large database. If the members do not answer within half a second, INFO shows the previous estimate, if any. _avg\_ttl_ is always 0. DBSIZE counts exactly.
 
 If _redis.metrics_ is set, kv-redis also serves Prometheus metrics at _/metrics_ on that endpoint, without a
 password. _/usr/share/doc/kv/metrics.md_ lists them.

@@ -64,6 +64,7 @@ start_real_redis() {
   assert_equal "$(cut -d ' ' -f 1 replies | paste -sd ' ')" 'ERR ERR CROSSSLOT CROSSSLOT ERR PONG'
   assert_equal "$(grep -c 'kv-keyspace alter KEYSPACE --transactions' replies)" 3
   grep -q 'no job queue' replies
+  await 20 grep "transactions_needed.*$database" redis.log
   kv-keyspace alter "$database" --transactions
   await 60 eval '[[ $(cli rename greeting renamed) == OK ]]'
   assert_ttl renamed 3600 "$began"

@@ -144,6 +144,7 @@ void Conversation::on_reply(uint64_t number, Reply reply) {
     ++shared_.counters.errors;
     shared_.counters.unknown += reply.text.starts_with("UNKNOWN") ? 1 : 0;
     shared_.counters.unavailable += reply.text.starts_with("TRYAGAIN") ? 1 : 0;
+    shared_.counters.lacking_transactions += reply.text.ends_with("--transactions") ? 1 : 0;
     // go-redis resends a whole pipeline whose first reply is TRYAGAIN, also the commands that
     // succeeded.
     const bool has_followers = number + 1 < first_slot_ + slots_.size() || has_unbegun_input();

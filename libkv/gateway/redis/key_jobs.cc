@@ -83,15 +83,15 @@ void run_plain_step(KeyJob job, SharedState& shared, Respond respond) {
 }
 
 /// Returns the job's keys if it is to run as one operation.
-std::optional<std::vector<std::string>> keys_if_atomic(const KeyJob& job, bool has_transactions) {
-  bool is_needed = job.must_be_atomic || !job.watched.empty(), has_script = false;
+std::optional<std::vector<std::string>> keys_if_atomic(const KeyJob& job) {
+  bool is_needed = job.must_be_atomic || !job.watched.empty(), has_unknown_keys = false;
   for (const JobPart& part : job.parts)
     for (const KeyStep& step : part.steps) {
       is_needed = is_needed || (!step.is_plain() && step.keys().size() != 1);
-      has_script = has_script || step.script;
+      has_unknown_keys = has_unknown_keys || step.may_use_undeclared_keys;
     }
   // A script may use the keys of the other commands without declaring them.
-  if (!is_needed && !(has_script && has_transactions)) return std::nullopt;
+  if (!is_needed && !has_unknown_keys) return std::nullopt;
   std::set<std::string> keys;
   for (const auto& [key, version] : job.watched) keys.insert(key);
   for (const JobPart& part : job.parts)
@@ -146,9 +146,8 @@ void run_job(KeyJob job, SharedState& shared, Respond respond) {
   if (!job.is_transaction && job.parts[0].spread == KeySpread::one && !job.parts[0].steps.empty() &&
       job.parts[0].steps[0].is_plain())
     return run_plain_step(std::move(job), shared, std::move(respond));
-  const bool has_transactions = shared.has_transactions(job.keyspace);
-  const std::optional<std::vector<std::string>> keys = keys_if_atomic(job, has_transactions);
-  if (keys && keys->size() > 1 && !has_transactions)
+  const std::optional<std::vector<std::string>> keys = keys_if_atomic(job);
+  if (keys && keys->size() > 1 && !shared.has_transactions(job.keyspace))
     return respond(
         job.watched.empty()
             ? needs_transactions_error("CROSSSLOT these keys would have to be used atomically")
@@ -166,7 +165,6 @@ void run_job(KeyJob job, SharedState& shared, Respond respond) {
   for (auto& [key, each] : by_key) {
     KeyOperation& operation = each.first;
     operation.connection = job.connection;
-    operation.may_use_undeclared_keys = has_transactions;
     operation.done = [running, places = std::move(each.second)](KeyOutcome outcome) {
       take_outcome(*running, places, std::move(outcome));
     };

@@ -21,6 +21,7 @@ struct KeyStep {
   const KeyCommand* command = nullptr;
   Arguments arguments = {};                   ///< For a script: the keys that it declares.
   std::function<Reply(KeySet&)> script = {};  ///< In place of a command.
+  bool may_use_undeclared_keys = false;
 
   /// True if it is a command for the one key in arguments[1].
   bool is_plain() const { return !script && command->spread != KeySpread::together; }
@@ -43,7 +44,6 @@ struct KeyOperation {
   std::vector<KeyStep> steps = {};
   KeyVersions watched = {};
   std::function<void(KeyOutcome)> done = {};  ///< It must not call the queues.
-  bool may_use_undeclared_keys = false;
 };
 
 struct RequestCounters {

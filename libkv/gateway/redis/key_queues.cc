@@ -12,9 +12,6 @@ namespace {
 
 constexpr size_t kRequestsInFlightMax = 1024;
 constexpr Duration kYieldInterval = 100ms, kYieldTime = 3ms;
-/// A decoded collection takes many times its stored size, so a larger one is kept only if it is
-/// busy.
-constexpr size_t kKnownBytesMax = 64u << 10;
 
 bool begins_by_overwriting(const KeyOperation& operation) {
   if (!operation.watched.empty() || operation.steps.empty()) return false;
@@ -70,12 +67,22 @@ void KeyQueues::add_transaction(const std::string& keyspace, const std::vector<s
 }
 
 void KeyQueues::begin_round(const std::shared_ptr<Reservation>& reservation) {
-  const size_t weight = 1 + reservation->queues.size();
+  const std::vector<std::string> claims = reservation->transaction.undeclared_keys();
+  for (const std::string& key : claims)
+    if (const auto claimed = claims_.find(key); claimed != claims_.end())
+      return claimed->second.push_back(reservation);
+  for (const std::string& key : claims) claims_.try_emplace(key);
+  const size_t weight = 1 + reservation->queues.size() + claims.size();
   in_flight_ += weight;
-  reservation->transaction.begin_round([this, reservation, weight](Duration pause) {
+  reservation->transaction.begin_round([this, reservation, claims, weight](Duration pause) {
     in_flight_ -= weight;
+    const Instant now = link_.now();
+    for (const std::string& key : claims) {
+      for (const auto& waiter : claims_.at(key)) due_.emplace(now, waiter);
+      claims_.erase(key);
+    }
     if (!reservation->transaction.is_finished()) {
-      due_.emplace(link_.now() + pause, reservation);
+      due_.emplace(now + pause, reservation);
       return;
     }
     for (Queue* queue : reservation->queues) {
@@ -191,7 +198,7 @@ void KeyQueues::run_operation(Queue& queue, Waiting& waiting, KeyState& state,
   }
   const std::string key(queue.key());
   KeySet keys({.now = state.now, .stored_bytes_max = stored_bytes_max_, .random = &random_},
-              waiting.operation.may_use_undeclared_keys);
+              std::ranges::any_of(steps, &KeyStep::may_use_undeclared_keys));
   keys.add(key, std::exchange(state, {}), true);
   keys.begin_undo();
   waiting.outcome = run_steps(steps, keys, link_, reply_bytes);
@@ -232,8 +239,10 @@ void KeyQueues::put(Queue& queue, KeyState state, const std::optional<Version>& 
   request.condition = version ? ConditionKind::version : ConditionKind::none;
   request.version = version.value_or(Version());
   state.writes = 0;
-  if (is_known_exactly && (request.value.size() <= kKnownBytesMax || queue.waiting.size() > 1))
-    queue.known = Known{std::move(state), {}};
+  const size_t bytes = request.value.size();
+  const bool is_small = bytes <= 1024;
+  if (is_known_exactly && (is_small || known_bytes_.can_spare(bytes)))
+    queue.known = Known{std::move(state), {}, is_small ? nullptr : known_bytes_.take(0, bytes)};
   ++counters_.puts;
   ++in_flight_;
   link_.send(std::move(request), [this, &queue](const ClientReply& reply) {

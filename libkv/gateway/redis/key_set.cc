@@ -26,9 +26,8 @@ uint64_t KeySet::writes() const {
 /// Returns null if the key cannot be used.
 KeyState* KeySet::find(const std::string& key, Need need) {
   auto found = entries_.find(key);
-  if (found == entries_.end() || !found->second.is_declared) ++undeclared_uses_;
   if (found == entries_.end()) {
-    if (!may_guess_) return nullptr;
+    if (!may_guess_ || (need == Need::optional && !takes_optional_keys_)) return nullptr;
     const size_t taken =
         need == Need::required ? declared_ + required_keys_.size() : entries_.size();
     if (taken >= limits::transaction_keys_max) {
@@ -47,8 +46,10 @@ KeyState* KeySet::find(const std::string& key, Need need) {
 
 std::vector<std::string> KeySet::wanted_keys() const {
   std::vector<std::string> keys = required_keys_;
-  for (const auto& [key, entry] : entries_)
-    if (!entry.is_declared && entry.need == Need::optional) keys.push_back(key);
+  // A run that has ended early, on a wrong guess, may not have reached the keys of earlier runs.
+  for (const Need need : {Need::optional, Need::none})
+    for (const auto& [key, entry] : entries_)
+      if (!entry.is_declared && entry.need == need) keys.push_back(key);
   keys.resize(std::min(keys.size(), limits::transaction_keys_max - declared_));
   return keys;
 }
@@ -58,6 +59,7 @@ Reply KeySet::run(const KeyCommand& command, const Arguments& arguments, Need ne
   std::vector<KeyState*> states;
   for (const size_t position : key_positions(command, arguments)) {
     if (states.emplace_back(find(arguments[position], need)) != nullptr) continue;
+    ++refusals_;
     if (may_guess_) return too_many_keys_error();
     return needs_transactions_error("ERR Script attempted to access a key that is not its KEYS[1]");
   }

@@ -34,6 +34,7 @@ class KeySet {
   bool is_used(const std::string& key) const { return entries_.at(key).need != Need::none; }
   const KeyState& absent() const { return absent_; }
   uint64_t writes() const;
+  void refuse_optional_keys() { takes_optional_keys_ = false; }
 
   /// Runs a command on all of its keys. REQUIRES: check_arguments().
   Reply run(const KeyCommand& command, const Arguments& arguments, Need need = Need::required);
@@ -46,9 +47,10 @@ class KeySet {
   bool has_guessed() const { return has_guessed_; }
   /// True if more keys were required than a transaction may have.
   bool has_overflowed() const { return has_overflowed_; }
-  /// Counts the uses of keys that were not declared.
-  uint64_t undeclared_uses() const { return undeclared_uses_; }
-  /// Returns the undeclared keys that were used, as far as a transaction has room for them.
+  /// Counts the commands that have failed because one of their keys could not be used.
+  uint64_t refusals() const { return refusals_; }
+  /// Returns the undeclared keys in the order of their need, as far as a transaction has room for
+  /// them.
   std::vector<std::string> wanted_keys() const;
 
  private:
@@ -72,8 +74,8 @@ class KeySet {
   size_t declared_ = 0;
   std::vector<std::string> required_keys_;  // Undeclared ones, in the order of their first use.
   std::vector<std::map<KeyState*, Saved>> undo_;
-  uint64_t undeclared_uses_ = 0;
-  bool has_guessed_ = false, has_overflowed_ = false;
+  uint64_t refusals_ = 0;
+  bool has_guessed_ = false, has_overflowed_ = false, takes_optional_keys_ = true;
 };
 
 }  // namespace kv::redis

@@ -27,6 +27,12 @@ void KeyTransaction::begin_round(std::function<void(Duration pause)> on_end) {
 }
 
 void KeyTransaction::on_snapshot(const msg::PutDone& snapshot) {
+  if (snapshot.answer == Answer::invalid && !undeclared_.empty() &&
+      std::exchange(takes_optional_keys_, false)) {
+    // The values are too large together, but the script may be able to do without some.
+    undeclared_.clear();
+    return end_round();
+  }
   if (snapshot.answer != Answer::ok) {
     const Answer answer =
         snapshot.answer == Answer::unknown ? Answer::unavailable : snapshot.answer;
@@ -44,6 +50,7 @@ void KeyTransaction::on_snapshot(const msg::PutDone& snapshot) {
   Random random(seed_);
   KeySet keys({.now = absent_.now, .stored_bytes_max = absent_.stored_bytes_max, .random = &random},
               true);
+  if (!takes_optional_keys_) keys.refuse_optional_keys();
   KeyVersions versions;
   for (size_t i = 0; i < snapshot.records.size(); ++i) {
     const bool is_declared = i < declared_.size();
@@ -140,6 +147,7 @@ void KeyTransaction::finish_first(KeyOutcome outcome) {
   waiting_.pop_front();
   undeclared_.clear();
   repeats_run_ = false;
+  takes_optional_keys_ = true;
 }
 
 }  // namespace kv::redis

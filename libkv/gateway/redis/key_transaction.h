@@ -42,6 +42,11 @@ class KeyTransaction {
   /// `on_end` is called now or later, with the time to pause before the next round. It may destroy
   /// this object.
   void begin_round(std::function<void(Duration pause)> on_end);
+  /// Returns the keys that the next round reads besides the declared ones. REQUIRES:
+  /// !is_finished().
+  std::vector<std::string> undeclared_keys() const {
+    return waiting_.front().deadline > link_.now() ? undeclared_ : std::vector<std::string>();
+  }
   bool is_finished() const { return waiting_.empty(); }
 
  private:
@@ -71,7 +76,7 @@ class KeyTransaction {
 
   // These concern the first operation.
   std::vector<std::string> undeclared_;
-  bool repeats_run_ = false;
+  bool repeats_run_ = false, takes_optional_keys_ = true;
   uint64_t seed_ = 0;
   unsigned conflicts_ = 0;
   Instant round_began_{};

@@ -3,6 +3,9 @@
 //
 // They are written in Lua so that the sandbox's bounds hold for them. The C libraries of these
 // names allocate memory outside Lua, and cannot be stopped at an arbitrary point.
+//
+// The order of a table's keys changes from run to run, so the encoders sort them. Equal tables then
+// give equal bytes, which matters for the members of a set.
 #pragma once
 
 #include "libkv/base/bytes.h"
@@ -101,6 +104,7 @@ local function encode(value, options, depth)
     if type(key) ~= "string" then refuse(key, "table key must be a number or string") end
     parts[#parts + 1] = encode(key) .. ":" .. encode(item, options, depth + 1)
   end
+  table.sort(parts)
   return "{" .. concat(parts, ",") .. "}"
 end
 
@@ -250,6 +254,7 @@ local function encode(value, depth)
   for key, item in next, value do
     parts[#parts + 1] = encode(key, depth + 1) .. encode(item, depth + 1)
   end
+  table.sort(parts)
   return (count < 16 and char(0x80 + count) or long_header(0xde, count)) .. concat(parts)
 end
 

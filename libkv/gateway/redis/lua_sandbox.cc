@@ -147,9 +147,8 @@ Reply call_command(ScriptRun& run) {
     return run.arguments.size() == 3 ? Reply::integer(0) : arity_error(name);
   const KeyCommand* command = find_key_command(name);
   if (command == nullptr)
-    return Reply::error(
-        "ERR Unknown Redis command called from script: scripts have the commands "
-        "that name their keys");
+    return Reply::error("ERR Unknown Redis command called from script: kv-redis does not have '" +
+                        name.substr(0, 64) + "' in scripts");
   if (auto error = check_arguments(*command, run.arguments)) return *error;
   if (command->writes && run.is_read_only)
     return Reply::error("ERR Write commands are not allowed from read-only scripts.");
@@ -201,21 +200,19 @@ void push_reply(lua_State* lua, const Reply& reply) {
   }
 }
 
-/// True in pcall(redis.call, ...), and in a function that pcall has called directly.
-bool is_in_pcall(lua_State* lua) {
+/// True in pcall(redis.call, ...), with which Symfony tries keys that a Redis Cluster may refuse.
+bool is_called_by_pcall(lua_State* lua) {
   lua_Debug frame{};
-  for (int level = 1; level <= 2 && lua_getstack(lua, level, &frame) != 0; ++level) {
-    lua_getinfo(lua, "f", &frame);
-    const lua_CFunction caller = lua_tocfunction(lua, -1);
-    lua_pop(lua, 1);
-    if (caller == running->pcall) return true;
-  }
-  return false;
+  if (lua_getstack(lua, 1, &frame) == 0) return false;
+  lua_getinfo(lua, "f", &frame);
+  const lua_CFunction caller = lua_tocfunction(lua, -1);
+  lua_pop(lua, 1);
+  return caller == running->pcall;
 }
 
 template <bool kRaises>
 int redis_call(lua_State* lua) {
-  running->catches_errors = !kRaises || is_in_pcall(lua);
+  running->catches_errors = is_called_by_pcall(lua);
   uninterrupted_by_timer([lua] { running->called = call_with_stack(lua, *running); });
   // A finalizer may run during an allocation, and call again while this reply is being read.
   lua_gc(lua, LUA_GCSTOP);
@@ -462,6 +459,7 @@ Reply run_in_sandbox(const ScriptCall& call, KeySet* keys) {
                                             first_line.find("no-writes") != BytesView::npos);
   run->only_compiles = keys == nullptr;
   if (keys != nullptr) keys->begin_undo();
+  const uint64_t refusals = keys != nullptr ? keys->refusals() : 0;
   running = run.get();
   time_is_over = 0;
   set_timer(kScriptTimeMax);
@@ -470,7 +468,9 @@ Reply run_in_sandbox(const ScriptCall& call, KeySet* keys) {
   running = nullptr;
   for (Block* block = run->blocks.next; block != &run->blocks;)
     std::free(std::exchange(block, block->next));
-  if (keys != nullptr) keys->end_undo(run->exceeded != nullptr);
+  if (keys != nullptr)
+    keys->end_undo(run->exceeded != nullptr ||
+                   (run->result.is_error() && keys->refusals() > refusals));
   if (run->exceeded == nullptr) return std::move(run->result);
   return Reply::error(std::string("ERR the script was stopped at its limit of ") + run->exceeded +
                       ", and has changed nothing");

@@ -25,6 +25,7 @@ room_sources += files(
   'reply.cc',
   'request_parser.cc',
   'script_commands.cc',
+  'script_keys.cc',
   'server_info.cc',
   'set_commands.cc',
   'sorted_set_algebra.cc',

@@ -78,6 +78,20 @@ void RedisServer::serve() {
   const Instant now = shared_.link.now();
   if (metrics_ && (now >= next_sweep_ || metrics_->has_work())) metrics_->serve();
   if (now >= next_sweep_) close_idle(now);
+  warn_of_missing_transactions(now);
+}
+
+/// Some libraries hide these errors, or report them as a busy lock.
+void RedisServer::warn_of_missing_transactions(Instant now) {
+  if (shared_.counters.lacking_transactions == 0 || now < next_transactions_warning_) return;
+  next_transactions_warning_ = now + 60s;
+  std::string keyspaces;
+  for (const std::string& each : shared_.settings.databases)
+    if (!shared_.has_transactions(each))
+      keyspaces.append(keyspaces.empty() ? "" : ",").append(each);
+  log_.warning("transactions_needed",
+               {{"refused_commands", std::exchange(shared_.counters.lacking_transactions, 0)},
+                {"keyspaces_without", keyspaces}});
 }
 
 void RedisServer::accept_all(const Listener& listener) {

@@ -59,6 +59,7 @@ class RedisServer {
   void drop(uint64_t id, const std::string& why);
   void enforce_memory_limit();
   void close_idle(Instant now);
+  void warn_of_missing_transactions(Instant now);
 
   SharedState& shared_;
   Log& log_;
@@ -71,7 +72,7 @@ class RedisServer {
   std::vector<char> buffer_;
   size_t held_bytes_ = 0;
   Instant next_sweep_{};
-  Instant next_warning_{};
+  Instant next_warning_{}, next_transactions_warning_{};
   std::optional<Instant> stop_at_;
 };
 

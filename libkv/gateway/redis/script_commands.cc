@@ -4,6 +4,7 @@
 
 #include "libkv/base/hash.h"
 #include "libkv/gateway/redis/lua_sandbox.h"
+#include "libkv/gateway/redis/script_keys.h"
 
 namespace kv::redis {
 
@@ -40,23 +41,21 @@ std::optional<Reply> take_keys(const Arguments& arguments, ScriptCall* call) {
   return std::nullopt;
 }
 
-/// Runs the script, and notes whether it keeps to its declared keys.
-Reply run_and_observe(const ScriptCall& call, uint64_t script, KeySet& keys, SharedState& shared) {
-  constexpr size_t kObservedScriptsMax = 65'536;
-  const uint64_t before = keys.undeclared_uses();
-  Reply reply = run_script(call, keys);
-  if (shared.keeps_to_its_keys.size() == kObservedScriptsMax) shared.keeps_to_its_keys.clear();
-  shared.keeps_to_its_keys.try_emplace(script, true).first->second &=
-      keys.undeclared_uses() == before;
-  return reply;
-}
-
 }  // namespace
 
-bool may_use_undeclared_keys(const Arguments& arguments, const SharedState& shared) {
-  if (arguments.size() < 3 || !is_word(BytesView(arguments[0]).substr(0, 4), "eval")) return false;
-  const auto observed = shared.keeps_to_its_keys.find(hash64(arguments[1]));
-  return arguments[2] == "0" || observed == shared.keeps_to_its_keys.end() || !observed->second;
+bool may_use_undeclared_keys(const Arguments& arguments, SharedState& shared) {
+  constexpr size_t kExaminedScriptsMax = 65'536;
+  const BytesView name = arguments[0];
+  if (arguments.size() < 3 || !is_word(name.substr(0, 4), "eval")) return false;
+  const bool is_by_hash = is_word(name.substr(4, 3), "sha");
+  const RecentTexts::Text loaded =
+      is_by_hash ? shared.scripts.find(lower_case(arguments[1])) : nullptr;
+  if ((is_by_hash && !loaded) || arguments[1].size() > kScriptBytesMax) return true;
+  const std::string& source = loaded ? *loaded : arguments[1];
+  if (shared.examined_scripts.size() == kExaminedScriptsMax) shared.examined_scripts.clear();
+  const auto [entry, is_new] = shared.examined_scripts.try_emplace(hash64(source));
+  if (is_new) entry->second = uses_only_declared_keys(source);
+  return !entry->second;
 }
 
 JobPart script_part(const Arguments& arguments, SharedState& shared, bool has_transactions,
@@ -76,22 +75,25 @@ JobPart script_part(const Arguments& arguments, SharedState& shared, bool has_tr
   call.source = *source;
   // Only the first run counts: after a conflict the transaction must do what it did before.
   const auto run = [source, call, spent, has_run = std::make_shared<bool>(),
-                    script = hash64(arguments[1]), &shared](KeySet& keys) {
-    if (*has_run) return run_and_observe(call, script, keys, shared);
-    if (spent && *spent > kTransactionScriptTimeMax)
+                    &link = shared.link](KeySet& keys) {
+    if (*has_run || !spent) return run_script(call, keys);
+    if (*spent > kTransactionScriptTimeMax)
       return Reply::error("ERR the script was not run: those of this transaction have taken 1 s");
-    const Instant began = shared.link.now();
-    Reply reply = run_and_observe(call, script, keys, shared);
+    const Duration used_before = link.processor_time();
+    Reply reply = run_script(call, keys);
     *has_run = true;
-    if (spent) *spent += shared.link.now() - began;
+    *spent += link.processor_time() - used_before;
     return reply;
   };
+  const bool may_use_others = has_transactions && may_use_undeclared_keys(arguments, shared);
   JobPart part;
-  if (declared.empty() && !has_transactions) {
+  if (declared.empty() && !may_use_others) {
     KeySet none(shared.queues.empty_state(), false);
     part.reply = run(none);
   } else {
-    part.steps.push_back({.arguments = {declared.begin(), declared.end()}, .script = run});
+    part.steps.push_back({.arguments = {declared.begin(), declared.end()},
+                          .script = run,
+                          .may_use_undeclared_keys = may_use_others});
   }
   return part;
 }

@@ -12,9 +12,8 @@ namespace kv::redis {
 JobPart script_part(const Arguments& arguments, SharedState& shared, bool has_transactions,
                     const std::shared_ptr<Duration>& spent);
 
-/// Returns true for a call of a script that declares no key, has never run, or has once used an
-/// undeclared key.
-bool may_use_undeclared_keys(const Arguments& arguments, const SharedState& shared);
+/// Returns true for a call of a script, unless script_keys.h finds that it uses only declared keys.
+bool may_use_undeclared_keys(const Arguments& arguments, SharedState& shared);
 
 Reply script_command(const Arguments& arguments, SharedState& shared);
 

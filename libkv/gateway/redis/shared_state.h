@@ -25,6 +25,7 @@ struct RedisCounters {
   uint64_t dropped = 0;  ///< Connections that were closed for a protocol error or at a limit.
   uint64_t commands = 0, errors = 0;
   uint64_t unavailable = 0, unknown = 0;  ///< Of the errors.
+  uint64_t lacking_transactions = 0;      ///< Such errors since the last warning about them.
 };
 
 struct SharedState {
@@ -52,8 +53,8 @@ struct SharedState {
   Random random;
   KeyQueues queues;
   RecentTexts scripts{16u << 20};
-  /// By a hash of the script: whether it has used only its declared keys so far.
-  std::unordered_map<uint64_t, bool> keeps_to_its_keys;
+  /// The results of uses_only_declared_keys(), by a hash of the source.
+  std::unordered_map<uint64_t, bool> examined_scripts;
   RecentTexts cursors{16u << 20};
   KeyCountCache key_counts;
   RedisCounters counters;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "libkv/base/limits.h"
 #include "libkv/gateway/redis/collection_commands.h"
 #include "libkv/gateway/redis/sorted_set_ranges.h"
 
@@ -46,6 +47,8 @@ class Combination {
       if (key->is_other_than<Set>() && key->is_other_than<SortedSet>()) return wrong_type_error();
       operands_.push_back({key});
     }
+    if (is_too_much_work())
+      return Reply::error("ERR the sets are too large together: name each key only once");
     for (Words options = Words(arguments).subspan(2 + keys.size()); !options.empty();)
       if (auto error = take_option(&options)) return *error;
     // Redis adds in this order, which decides how sums are rounded.
@@ -59,6 +62,14 @@ class Combination {
 
  private:
   using Words = std::span<const std::string>;
+
+  /// Different keys cannot exceed this, but one that is named many times could stall the gateway.
+  bool is_too_much_work() const {
+    size_t bytes = 0;
+    for (const auto& [key, weight] : operands_)
+      bytes += std::max(key->read<Set>().stored_bytes(), key->read<SortedSet>().stored_bytes());
+    return bytes > limits::transaction_bytes_max + operands_[0].key->stored_bytes_max;
+  }
 
   static const std::string& take_word(Words* words) {
     return std::exchange(*words, words->subspan(1)).front();

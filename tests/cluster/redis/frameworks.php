@@ -38,6 +38,10 @@ check($cache->commit() && $hits() === 1000, 'Symfony stores items');
 check($cache->invalidateTags(['few']) && $hits() === 990, 'Symfony invalidates a small tag');
 check($cache->deleteItem('page10') && $hits() === 989, 'Symfony deletes an item');
 check($cache->invalidateTags(['all']) && $hits() === 0, 'Symfony invalidates a large tag');
+foreach (array_slice($names, 0, 100) as $name) {
+    $cache->save($cache->getItem($name)->set(random_bytes(50000))->tag('large'));
+}
+check($hits() === 100 && $cache->invalidateTags(['large']) && $hits() === 0, 'Symfony invalidates 5 MB of items');
 check($redis->keys('*shop*') === [], 'Symfony leaves no key behind');
 
 $manager = new Illuminate\Redis\RedisManager(null, 'phpredis', ['default' => ['host' => '127.0.0.1', 'port' => $argv[1]]]);

@@ -125,6 +125,42 @@ TEST_F(KeyTransactionTest, APipelineKeepsItsOrderOnEachKey) {
   EXPECT_EQ(run(script + "incr a\n" + script + "incr a"), ":3 :4 :5 :6");
 }
 
+TEST_F(KeyTransactionTest, AScriptThatSeldomUsesAnUndeclaredKeyKeepsItsPlaceInAPipeline) {
+  const std::string script = "eval \"if ARGV[1] then return redis.call('del', ARGV[1]) end\" 1 a";
+  // Replies widen the connection's window, so that commands can overlap with a script.
+  for (int i = 0; i < 100; ++i) run(script);
+  EXPECT_EQ(run(script + " b\nset b new\nget b"), ":0 +OK new");
+  EXPECT_EQ(cluster_.values["b"], "new");
+}
+
+TEST_F(KeyTransactionTest, ScriptsTakeTurnsAtAnUndeclaredKey) {
+  const std::string script = "eval \"return redis.call('incr', 'total')\" 0\n";
+  const auto other = std::make_shared<Conversation>(shared_, 2, [] {});
+  other->receive(script);
+  other->advance();
+  send(script);
+  EXPECT_EQ(cluster_.sent.size(), 1u);
+  EXPECT_EQ(finish(), ":2");
+}
+
+TEST_F(KeyTransactionTest, AScriptMayReadUndeclaredKeysInAnotherOrderEachTime) {
+  for (int i = 1; i <= 60; ++i) cluster_.store(std::to_string(i), "1");
+  send(
+      "eval \"local first, sum = redis.call('get', KEYS[1]) or 0, 0 for i = 1, 60 do "
+      "sum = sum + redis.call('get', (first + i) % 60 + 1) end return sum\" 1 first");
+  for (int i = 0; i < 100; ++i) {
+    cluster_.store("first", std::to_string(7 * i));
+    step();
+  }
+  EXPECT_EQ(client_->output(), ":60\r\n");
+}
+
+TEST_F(KeyTransactionTest, WithoutTransactionsAScriptThatFailsForAnotherKeyChangesNothing) {
+  shared_.has_transactions = [](const std::string&) { return false; };
+  EXPECT_EQ(run("eval \"redis.call('decr', KEYS[1]) redis.call('incr', 'to')\" 1 from"), "-ERR");
+  EXPECT_TRUE(cluster_.values.empty());
+}
+
 TEST_F(KeyTransactionTest, CommandsOnTheSameKeysShareOneCommit) {
   EXPECT_EQ(run("rpush a x y\nrpoplpush a b\nrpoplpush a b\nrpoplpush b a"), ":2 y x y");
   EXPECT_EQ(shared_.queues.counters().transactions, 1u);
@@ -183,6 +219,7 @@ TEST_F(KeyTransactionTest, AScriptMayNameAKeyByTheTimeAndByChance) {
 TEST_F(KeyTransactionTest, AScriptWithTooManyKeysChangesNothing) {
   const std::string script = "eval \"for i = 1, ARGV[1] + 0 do redis.call('incr', i) end\" 0 ";
   EXPECT_EQ(run(script + "129"), "-ERR");
+  EXPECT_EQ(run("eval \"for i = 1, 129 do redis.pcall('incr', i) end\" 0"), "-ERR");
   EXPECT_TRUE(cluster_.values.empty());
   run(script + "128");
   EXPECT_EQ(cluster_.values.size(), 128u);
@@ -211,6 +248,7 @@ TEST_F(KeyTransactionTest, AResultOverALimitChangesNoKey) {
                 "eval \"redis.call('del', 'a', 'b') while true do end\" 2 a b"),
             "-ERR -ERR -ERR -ERR -ERR -ERR");
   EXPECT_TRUE(cluster_.values == before);
+  EXPECT_EQ(run("zintercard 9 a a a a a a a a a"), "-ERR");
 }
 
 }  // namespace
