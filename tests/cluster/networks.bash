@@ -56,6 +56,7 @@ pid_of() {
 set_link() {
   echo "$1 $2" >link.new
   mv link.new link
+  await 60 grep -qs " $1 $2\$" carried
 }
 
 # put_behind_link MEMBER: a member of a --netns cluster reaches the bridge through slow_link.py.
@@ -65,7 +66,7 @@ put_behind_link() {
   bridge=$(ip -br link show type bridge | cut -d ' ' -f 1)
   namespace=$bridge-$1
   address=$(ip -n "$namespace" -br -4 address show eth0 | awk '{ print $3 }')
-  set_link 1e9 0
+  echo 1e9 0 >link
   in_background python3 "$BATS_TEST_DIRNAME/slow_link.py" near far link carried
   await 60 test -e carried
   kv-cluster stop "$1"

@@ -4,7 +4,8 @@
 usage: slow_link.py NEAR FAR SETTINGS COUNTER
 
 SETTINGS is a file with the bits per second and the milliseconds of each direction; it is read again
-every tenth of a second. COUNTER gets the bytes that were carried to FAR and from it.
+every tenth of a second. COUNTER gets the bytes that were carried to FAR and from it, and then the
+settings in force.
 """
 
 import collections
@@ -64,8 +65,9 @@ def main(near_name: str, far_name: str, settings: str, counter: str) -> None:
     while True:
         if time.monotonic() >= read_at:
             read_at = time.monotonic() + 0.1
-            rate, milliseconds = map(float, Path(settings).read_text().split())
-            Path(counter + ".new").write_text(f"{directions[0].carried} {directions[1].carried}\n")
+            in_force = Path(settings).read_text()
+            rate, milliseconds = map(float, in_force.split())
+            Path(counter + ".new").write_text(f"{directions[0].carried} {directions[1].carried} {in_force}")
             os.rename(counter + ".new", counter)
         wait = min(direction.deliver() for direction in directions)
         ready = select.select([near, far], [], [], wait)[0]
