@@ -53,12 +53,14 @@ setup_slow_member() { # COUNT: the last member is behind a link of 2 Mbit/s with
   kv-wait --settled
   export KV_KEYSPACE=one
   for key in a b c d e f g h i j k l m n o p; do
-    [[ $(kv-explain --json "$key" | jq -r '.replicas | keys[0]') != 2 ]] || break
+    [[ $(kv-explain --json "$key" | jq -r '.slots[0]') != 2 ]] || break
   done
   set_link 2e6 150
+  before=$(carried_to_member)
   kv-put "${near[@]}" --timeout 2500ms "$key" --file value
   kv-get "${near[@]}" --timeout 2500ms "$key" | cmp - value
   kv-scan "${near[@]}" --timeout 2500ms --jsonl | jq -r .value_b64 | base64 -d | cmp - value
+  assert [ $(($(carried_to_member) - before)) -gt $((700 * 1024)) ]
 }
 
 @test "a frozen member behind a slow link still makes requests time out" {
