@@ -113,7 +113,11 @@ class Orders {
 class Search {
  public:
   explicit Search(const std::vector<SerialOperation>& operations)
-      : operations_(simplified(operations)) {}
+      : operations_(simplified(operations)) {
+    for (const SerialOperation& operation : operations_)
+      for (const KeyAccess& access : operation.accesses)
+        if (access.written) writers_.emplace(access.key, *access.written);
+  }
 
   /// Between its beginning and its end.
   void begin(size_t which) {
@@ -150,6 +154,15 @@ class Search {
   const std::vector<SerialOperation>& operations() const { return operations_; }
 
  private:
+  /// True if it replaces the version that it expects, as an expiry does, and that version is
+  /// written only once.
+  bool cannot_repeat(const SerialOperation& operation) const {
+    return std::ranges::any_of(operation.accesses, [this](const KeyAccess& access) {
+      return access.writes && access.condition == ConditionKind::version &&
+             writers_.count({access.key, access.expected}) == 1;
+    });
+  }
+
   void go_on(const Order& before, size_t with) {
     const SerialOperation& operation = operations_[with];
     Held held = before.held;
@@ -161,11 +174,14 @@ class Search {
     const auto twin = twins_.find(with);
     if (twin != twins_.end() && !has(order.unknown, twin->second)) return;
 
-    places.insert(std::lower_bound(places.begin(), places.end(), with), with);
+    // Orders that differ only in such an operation have the same future, so they become one.
+    if (!is_unknown(operation) || !cannot_repeat(operation))
+      places.insert(std::lower_bound(places.begin(), places.end(), with), with);
     orders_.push_back(std::move(order));
   }
 
   const std::vector<SerialOperation> operations_;
+  std::multiset<std::pair<size_t, Version>> writers_;
   std::vector<size_t> open_;
   std::map<size_t, size_t> twins_;  ///< Of an unknown operation: the last one before it like it.
   std::vector<Order> orders_ = {Order{}};
