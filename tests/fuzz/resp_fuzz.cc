@@ -44,11 +44,11 @@ void run_command(const Arguments& arguments, KeySet& keys) {
 
 std::vector<std::string> fuzz_samples() {
   return {
-      "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$2\r\n10\r\nINCRBY k 5\r\nINCRBYFLOAT k 1e3\r\nGETRANGE k -3 "
-      "9\r\n",
+      "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$2\r\n10\r\nINCRBY k 5\r\nINCRBYFLOAT k 1e3\r\n",
+      "set k text\r\nGETRANGE k -3 9\r\n",
       "set k \"\\xffkv-redish\" ex 10 nx get\r\nsetrange k 20 'x'\r\nexpire k 5 lt\r\npttl k\r\n",
-      "hset k a 1 b 2\r\nhincrby k a 7\r\nhrandfield k -3 withvalues\r\nhscan k 0 match "
-      "[a-c]*\\?\r\n",
+      "hset k a 1 b 2\r\nhincrby k a 7\r\nhrandfield k -3 withvalues\r\n",
+      "hset k a 1\r\nhscan k 0 match [a-c]*\\?\r\n",
       "sadd k a b\r\nsmove k j a\r\nsintercard 2 k j limit 1\r\nsunionstore k k j\r\nspop k 1\r\n",
       "rpush j a b a\r\nlmove j k left right\r\nlpos j a rank -1\r\nlmpop 2 k j left count 2\r\n",
       "zadd j ch 1 a inf b\r\nzunionstore k 2 j j weights 0 -1\r\nzpopmax k 1\r\nrename j k\r\n",

@@ -112,6 +112,14 @@ class SortedSet {
 
 class List {
  public:
+  List() = default;
+  List(const List&) = default;
+  List& operator=(const List&) = delete;
+  /// A deque's move may allocate, which would keep every Value from moving without exceptions.
+  List(List&&) noexcept = default;
+  List& operator=(List&&) noexcept = default;
+  ~List() = default;
+
   const std::deque<std::string>& elements() const { return elements_; }
   size_t size() const { return elements_.size(); }
   /// REQUIRES: position <= size().

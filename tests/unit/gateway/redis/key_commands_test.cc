@@ -107,10 +107,10 @@ TEST_F(KeyCommandsTest, CollectionsFillTheLimitExactlyAndAreNotChangedByMore) {
 }
 
 TEST(StoredValue, BytesThatNoGatewayWritesRemainAString) {
-  const std::string not_a_number(8, '\xff'), zero(8, '\0');
-  for (const std::string& tail :
-       std::vector<std::string>{"l", "l\5kiwi", "u\1y\1x", "u\1x\1x", "z" + not_a_number + "\1m",
-                                "z" + zero + "\1m" + zero + "\1m", "zebra"})
+  const std::string not_a_number(8, '\xff'), entry = std::string(8, '\0') + "\1m";
+  const std::string twice = entry + entry;
+  for (const std::string& tail : std::vector<std::string>{
+           "l", "l\5kiwi", "u\1y\1x", "u\1x\1x", "z" + not_a_number + "\1m", "z" + twice, "zebra"})
     EXPECT_STREQ(type_name(decode_value("\xffkv-redis" + tail)), "string") << tail;
 }
 

@@ -236,11 +236,10 @@ TEST_F(KeyTransactionTest, KeysWhoseErrorsAScriptCatchesLeaveRoomForTheOthers) {
 }
 
 TEST_F(KeyTransactionTest, AResultOverALimitChangesNoKey) {
-  for (const std::string key : {"a", "b"}) {
-    const std::string large = "('" + key + "'):rep(600000))\" 1 ";
-    run("eval \"redis.call('sadd', KEYS[1], " + large + key);
-    run("eval \"redis.call('rpush', KEYS[1], " + large + key + "-list");
-  }
+  const std::string fill =
+      "eval \"redis.call(ARGV[1], KEYS[1], KEYS[1]:sub(1, 1):rep(600000))\" 1 ";
+  for (const char* rest : {"a sadd", "b sadd", "a-list rpush", "b-list rpush"})
+    ASSERT_EQ(run(fill + rest), "$-1");
   const Values before = cluster_.values;
   EXPECT_EQ(run("sunionstore a a b\nzunionstore a 2 a b\nrpoplpush a-list b-list\n"
                 "eval \"redis.call('smove', 'a', 'b', ('a'):rep(600000))\" 0\n"
