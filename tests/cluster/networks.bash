@@ -66,7 +66,7 @@ put_behind_link() {
   bridge=$(ip -br link show type bridge | cut -d ' ' -f 1)
   namespace=$bridge-$1
   address=$(ip -n "$namespace" -br -4 address show eth0 | awk '{ print $3 }')
-  echo 1e9 0 >link
+  echo 1e9 0 >./link
   in_background python3 "$BATS_TEST_DIRNAME/slow_link.py" near far link carried
   await 60 test -e carried
   kv-cluster stop "$1"
