@@ -67,7 +67,7 @@ void KeyQueues::add_transaction(const std::string& keyspace, const std::vector<s
 }
 
 void KeyQueues::begin_round(const std::shared_ptr<Reservation>& reservation) {
-  const std::vector<std::string> claims = reservation->transaction.undeclared_keys();
+  const std::vector<std::string> claims = reservation->transaction.claims();
   for (const std::string& key : claims)
     if (const auto claimed = claims_.find(key); claimed != claims_.end())
       return claimed->second.push_back(reservation);

@@ -13,7 +13,7 @@
 //
 // An operation on several keys takes a place in the queue of each, and runs as a KeyTransaction
 // once it is the first in all of them. It takes all places at once, so no two wait for each other.
-// Scripts take turns at an undeclared key, but only for one round each.
+// Scripts take turns to write an undeclared key, but only for one round each.
 //
 // Pure but for the link. Not thread-safe.
 #pragma once
@@ -114,7 +114,7 @@ class KeyQueues {
   std::deque<Queue*> ready_;
   std::deque<std::pair<Instant, Queue*>> paused_;
   std::multimap<Instant, std::shared_ptr<Reservation>> due_;  // By the time of their next round.
-  /// The undeclared keys of the rounds in flight, each with the transactions that wait for it.
+  /// The claims of the rounds in flight, each with the transactions that wait for it.
   std::map<std::string, std::vector<std::shared_ptr<Reservation>>> claims_;
   /// It counts stored bytes. A decoded collection takes many times as much.
   WorkBudget known_bytes_{4u << 20};

@@ -44,12 +44,12 @@ KeyState* KeySet::find(const std::string& key, Need need) {
   return &entry.state;
 }
 
-std::vector<std::string> KeySet::wanted_keys() const {
+std::vector<std::string> KeySet::wanted_keys(bool with_unused) const {
   std::vector<std::string> keys = required_keys_;
-  // A run that has ended early, on a wrong guess, may not have reached the keys of earlier runs.
   for (const Need need : {Need::optional, Need::none})
     for (const auto& [key, entry] : entries_)
-      if (!entry.is_declared && entry.need == need) keys.push_back(key);
+      if (!entry.is_declared && entry.need == need && (with_unused || need != Need::none))
+        keys.push_back(key);
   keys.resize(std::min(keys.size(), limits::transaction_keys_max - declared_));
   return keys;
 }

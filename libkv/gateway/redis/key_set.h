@@ -29,9 +29,10 @@ class KeySet {
   KeySet(KeyState absent, bool may_guess) : absent_(std::move(absent)), may_guess_(may_guess) {}
 
   void add(const std::string& key, KeyState state, bool is_declared);
-  /// REQUIRES for both: the key was added.
+  /// REQUIRES for these three: the key was added or guessed.
   KeyState& use(const std::string& key);
   bool is_used(const std::string& key) const { return entries_.at(key).need != Need::none; }
+  bool is_written(const std::string& key) const { return entries_.at(key).state.writes > 0; }
   const KeyState& absent() const { return absent_; }
   uint64_t writes() const;
   void refuse_optional_keys() { takes_optional_keys_ = false; }
@@ -51,7 +52,8 @@ class KeySet {
   uint64_t refusals() const { return refusals_; }
   /// Returns the undeclared keys in the order of their need, as far as a transaction has room for
   /// them.
-  std::vector<std::string> wanted_keys() const;
+  /// A run that ends early, on a wrong guess, leaves keys unused that a later run may need.
+  std::vector<std::string> wanted_keys(bool with_unused) const;
 
  private:
   struct Entry {

@@ -28,7 +28,7 @@ void KeyTransaction::begin_round(std::function<void(Duration pause)> on_end) {
 
 void KeyTransaction::on_snapshot(const msg::PutDone& snapshot) {
   if (snapshot.answer == Answer::invalid && !undeclared_.empty() &&
-      std::exchange(takes_optional_keys_, false)) {
+      (std::exchange(keeps_unused_keys_, false) || std::exchange(takes_optional_keys_, false))) {
     // The values are too large together, but the script may be able to do without some.
     undeclared_.clear();
     return end_round();
@@ -62,14 +62,26 @@ void KeyTransaction::on_snapshot(const msg::PutDone& snapshot) {
     versions[key] = version_in(snapshot.records[i].record.context).value_or(Version());
   }
   run_batch(keys, versions);
-  if (keys.has_guessed() && !KV_PLANTED(redis_trust_guessed_keys)) {
-    runs_singly_ = true;
-    repeats_run_ = batch_.size() == 1;
-    if (repeats_run_) undeclared_ = keys.wanted_keys();
-    return end_round();
-  }
+  const bool runs_again = needs_other_keys(keys);
+  claims_.clear();
+  for (const std::string& key : undeclared_)
+    if (keys.is_written(key)) claims_.push_back(keyspace_ + '\0' + key);
+  if (runs_again) return end_round();
   if (const std::optional<Reply> failure = batch_.back().failure) return refuse(*failure);
   keys.writes() > 0 ? commit(keys, versions) : finish_batch();
+}
+
+/// If so, it chooses the keys of the next round.
+bool KeyTransaction::needs_other_keys(const KeySet& keys) {
+  const auto is_used = [&keys](const std::string& key) { return keys.is_used(key); };
+  // The keys of a wrong guess must not take the room of those that are needed.
+  const bool is_crowded = keys.refusals() > 0 && !std::ranges::all_of(undeclared_, is_used);
+  if (!is_crowded && (!keys.has_guessed() || KV_PLANTED(redis_trust_guessed_keys))) return false;
+  if (is_crowded) keeps_unused_keys_ = false;
+  runs_singly_ = true;
+  repeats_run_ = batch_.size() == 1;
+  if (repeats_run_) undeclared_ = keys.wanted_keys(keeps_unused_keys_);
+  return true;
 }
 
 void KeyTransaction::run_batch(KeySet& keys, const KeyVersions& versions) {
@@ -147,7 +159,8 @@ void KeyTransaction::finish_first(KeyOutcome outcome) {
   waiting_.pop_front();
   undeclared_.clear();
   repeats_run_ = false;
-  takes_optional_keys_ = true;
+  keeps_unused_keys_ = takes_optional_keys_ = true;
+  claims_.clear();
 }
 
 }  // namespace kv::redis

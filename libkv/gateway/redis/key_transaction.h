@@ -42,10 +42,10 @@ class KeyTransaction {
   /// `on_end` is called now or later, with the time to pause before the next round. It may destroy
   /// this object.
   void begin_round(std::function<void(Duration pause)> on_end);
-  /// Returns the keys that the next round reads besides the declared ones. REQUIRES:
-  /// !is_finished().
-  std::vector<std::string> undeclared_keys() const {
-    return waiting_.front().deadline > link_.now() ? undeclared_ : std::vector<std::string>();
+  /// Returns the undeclared keys that the next round is likely to write, each after its keyspace
+  /// and a NUL. REQUIRES: !is_finished().
+  std::vector<std::string> claims() const {
+    return waiting_.front().deadline > link_.now() ? claims_ : std::vector<std::string>();
   }
   bool is_finished() const { return waiting_.empty(); }
 
@@ -57,6 +57,7 @@ class KeyTransaction {
 
   void on_snapshot(const msg::PutDone& snapshot);
   void run_batch(KeySet& keys, const KeyVersions& versions);
+  bool needs_other_keys(const KeySet& keys);
   void commit(KeySet& keys, const KeyVersions& versions);
   void on_commit(const msg::PutDone& done);
   void refuse(const Reply& error);
@@ -75,8 +76,8 @@ class KeyTransaction {
   bool runs_singly_ = false;
 
   // These concern the first operation.
-  std::vector<std::string> undeclared_;
-  bool repeats_run_ = false, takes_optional_keys_ = true;
+  std::vector<std::string> undeclared_, claims_;
+  bool repeats_run_ = false, keeps_unused_keys_ = true, takes_optional_keys_ = true;
   uint64_t seed_ = 0;
   unsigned conflicts_ = 0;
   Instant round_began_{};

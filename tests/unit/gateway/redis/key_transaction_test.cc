@@ -50,6 +50,7 @@ class TransactionalCluster final : public ClusterLink {
           each.version != versions_[std::string(each.key.view())])
         done.answer = Answer::conflict;
     if (done.answer != Answer::ok) return done;
+    size_t bytes = 0;
     for (const msg::TxnKey& each : keys) {
       const std::string key(each.key.view());
       if (writes(each)) store(key, each.value.view());
@@ -59,7 +60,9 @@ class TransactionalCluster final : public ClusterLink {
       if (values.contains(key))
         record.siblings.emplace_back().value = SharedBytes::copy_of(values[key]);
       done.records.push_back({each.key, record});
+      if (each.action == msg::TxnAction::read) bytes += record.value_bytes();
     }
+    if (bytes > limits::transaction_bytes_max) done.answer = Answer::invalid;
     return done;
   }
 
@@ -233,6 +236,18 @@ TEST_F(KeyTransactionTest, KeysWhoseErrorsAScriptCatchesLeaveRoomForTheOthers) {
                 "return redis.call('incrby', 'last', done)\" 0"),
             ":127");
   EXPECT_EQ(cluster_.values.size(), 128u);
+}
+
+TEST_F(KeyTransactionTest, TheKeysOfAWrongGuessCountTowardsNoLimit) {
+  const std::string start = "eval \"local prefix = redis.call('get', 'prefix') or 'old' ";
+  cluster_.store("prefix", "new");
+  for (int i = 1; i <= 100; ++i) cluster_.store("new" + std::to_string(i), "x");
+  run(start + "for i = 1, 100 do pcall(redis.call, 'del', prefix .. i) end\" 0");
+  EXPECT_EQ(cluster_.values.size(), 1u);
+  for (const char* key : {"old1", "old2", "old3", "new1", "new2", "new3"})
+    cluster_.store(key, std::string(900'000, 'x'));
+  EXPECT_EQ(run(start + "return redis.call('del', prefix .. 1, prefix .. 2, prefix .. 3)\" 0"),
+            ":3");
 }
 
 TEST_F(KeyTransactionTest, AResultOverALimitChangesNoKey) {
