@@ -304,7 +304,9 @@ void CoordinatorService::begin_put(PeerId client, msg::ClientPut&& request, Inst
               " (value_bytes_max)");
   if (watch_.clock().is_disputed() && needs_time(request, *keyspace))
     return refuse<msg::PutDone>(client, request.id, Answer::unavailable, kTimeIsDisputed);
+  const Duration try_time = request.time_left;
   if (!is_in_time(client, &request, now)) return;
+  request.begun_ago += try_time - request.time_left;
   if (keyspace->kind == KeyspaceKind::cp)
     return take(cp_.put(client, std::move(request), *keyspace, now), now);
   if (request.condition != ConditionKind::none)

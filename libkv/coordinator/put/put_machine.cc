@@ -60,7 +60,10 @@ void PutMachine::start(const Moment& at, CoordinatorActions* actions) {
   give_up_ = deadline_ + settings_.grace;
   begun_ = at.now - request_.begun_ago;
   earlier_over_ = at.now + request_.earlier_left;
-  patience_ = Patience(plan_.patience, request_.time_left);
+  // A pause of this process may have used up a part of the first try. That must not shorten the
+  // patience, since the client has time for another try.
+  const Duration delay = request_.try_number == 0 ? request_.begun_ago : Duration();
+  patience_ = Patience(plan_.patience, request_.time_left + delay);
   try_in_doubt_ = request_.try_number > 0 && request_.in_doubt;
   begin_plan(step);
   settle(step);
