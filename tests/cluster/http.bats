@@ -188,6 +188,8 @@ load http
   kv-cluster kill 2
   url=$hasty
   await 20 eval 'expect 503 /health 2>/dev/null'
+  # A coordinator that does not know of the death yet stores one copy, and rightly answers 504.
+  await 30 eval 'kv-member list --json | jq -e "any(.member == 2 and .liveness != \"alive\")" >/dev/null'
   put 503 "/v1/default/a?strict" 2
   assert_equal "$(header retry-after)" 1
   expect 503 /v1/locks/a
