@@ -1,4 +1,4 @@
-// What the commands for hashes, sets, sorted sets and lists have in common. Pure.
+// The commands for hashes, sets, sorted sets and lists share these functions. Pure.
 #pragma once
 
 #include <functional>

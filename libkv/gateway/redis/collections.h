@@ -51,7 +51,7 @@ class Hash {
   bool erase(BytesView field);
 
   size_t stored_bytes() const;
-  /// What one field adds to stored_bytes().
+  /// Returns the bytes that one field adds to stored_bytes().
   static size_t stored_bytes_of(BytesView field, BytesView value);
 
  private:

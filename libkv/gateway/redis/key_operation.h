@@ -32,7 +32,7 @@ struct KeyStep {
 struct KeyOutcome {
   std::vector<Reply> replies = {};  ///< One for each step, unless it has failed or was aborted.
   std::optional<Reply> failure = {};
-  bool is_aborted = false;  ///< A key no longer has the watched version.
+  bool is_aborted = false;  ///< A watched key has another version.
   bool has_written = false;
   Version version = {};  ///< For an operation without steps: the key's.
 };
