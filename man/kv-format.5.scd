@@ -547,10 +547,11 @@ of these forms:
 string          its bytes, if they do not begin with the prefix
 escaped string  prefix | "s" | its bytes, which begin with the prefix
 hash            prefix | "h" | (sized field | sized value)*
-set             prefix | "u" | (sized member)*
-sorted set      prefix | "z" | (score | sized member)*
-list            prefix | "l" | (sized element)*
+set             header("u") | sized((sized member)*)
+sorted set      header("z") | sized((score | sized member)*)
+list            header("l") | sized((sized element)*)
 
+header(letter)  prefix | "h" | sized(prefix | letter)
 score           an IEEE 754 double, little-endian, and not NaN
 prefix          the byte 0xff, then "kv-redis": 9 bytes
 ```
@@ -559,8 +560,12 @@ UTF-8 never contains the byte 0xff, so text is always stored unchanged. The othe
 ascending order of their bytes. Those of a sorted set ascend by score, and then by bytes. No member occurs twice. The fields of a hash are in the order in which
 they were added. For example, _HSET cart apples 3_ stores the prefix, _h_, the byte 6, _apples_, the byte 1, and _3_.
 
-A value that begins with the prefix is read as a plain string if fewer than two bytes follow the prefix, if the next byte is none of these letters, or if
-its elements break these rules. *kv-put*(1) does not escape what it stores. A gateway of 0.3.0 never writes _u_, _z_ or _l_, and reads such a value as a string.
+A set, sorted set or list has the form of a hash with one field, so that a gateway of 0.3.0 preserves it. It is read as a hash if it has more fields or
+another letter, or if its elements break these rules. In a real hash, a field that consists of the prefix and one more byte is therefore stored twice, first
+with an empty value. The last value of a field counts.
+
+A value that begins with the prefix is read as a plain string if fewer than two bytes follow the prefix, if the next byte is neither _s_ nor _h_, or if
+its last field is incomplete. *kv-put*(1) does not escape what it stores.
 
 # EXAMPLE
 

@@ -53,8 +53,8 @@ std::vector<std::string> fuzz_samples() {
       "rpush j a b a\r\nlmove j k left right\r\nlpos j a rank -1\r\nlmpop 2 k j left count 2\r\n",
       "zadd j ch 1 a inf b\r\nzunionstore k 2 j j weights 0 -1\r\nzpopmax k 1\r\nrename j k\r\n",
       "zadd j 1 a 2 b\r\nzrangestore k j (3 0 byscore rev limit 1 1\r\nzlexcount k [a +\r\n",
-      "\xffkv-redisz12345678\1a",
-      "\xffkv-redisu\1a\1b",
+      "\xffkv-redish\12\xffkv-redisz\12-score--\1a",
+      "\xffkv-redish\12\xffkv-redisu\4\1a\1b",
       "\xffkv-redish\1a\1b"};
 }
 

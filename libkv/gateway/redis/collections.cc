@@ -53,7 +53,8 @@ size_t Hash::stored_bytes() const {
 }
 
 size_t Hash::stored_bytes_of(BytesView field, BytesView value) {
-  return sized_bytes(field) + sized_bytes(value);
+  const size_t escape = is_reserved_field(field) ? sized_bytes(field) + sized_bytes("") : 0;
+  return escape + sized_bytes(field) + sized_bytes(value);
 }
 
 void Set::insert(BytesView member) {

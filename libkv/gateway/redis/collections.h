@@ -15,11 +15,21 @@
 
 namespace kv::redis {
 
-/// The bytes at the start of a stored value that name its type.
-inline constexpr size_t kTagBytes = 10;
+/// No UTF-8 text begins with the byte 0xff.
+inline constexpr BytesView kReservedPrefix = "\xffkv-redis";
+/// The prefix, and the letter that names a type.
+inline constexpr size_t kTagBytes = kReservedPrefix.size() + 1;
+/// A set, sorted set or list has two tags and two lengths before its elements. This counts four
+/// bytes for the second length, which is enough for the largest value.
+inline constexpr size_t kHeaderBytesMax = 2 * kTagBytes + 1 + 4;
 
 /// Returns the stored size of a string with its length.
 size_t sized_bytes(BytesView bytes);
+
+/// True if the field of a hash could be taken for the tag of another type, and must be escaped.
+inline bool is_reserved_field(BytesView field) {
+  return field.size() == kTagBytes && field.starts_with(kReservedPrefix);
+}
 
 /// The positions from `begin` up to, but not including, `end`. REQUIRES: begin <= end.
 struct Positions {
@@ -73,7 +83,7 @@ class Set {
 
  private:
   std::set<std::string, std::less<>> members_;
-  size_t stored_bytes_ = kTagBytes;
+  size_t stored_bytes_ = kHeaderBytesMax;
 };
 
 /// Its members are ranked by their scores, and those with equal scores by their bytes.
@@ -107,7 +117,7 @@ class SortedSet {
  private:
   Scores scores_;
   std::vector<const Entry*> ranked_;  // They point into scores_.
-  size_t stored_bytes_ = kTagBytes;
+  size_t stored_bytes_ = kHeaderBytesMax;
 };
 
 class List {
@@ -130,7 +140,7 @@ class List {
 
  private:
   std::deque<std::string> elements_;
-  size_t stored_bytes_ = kTagBytes;
+  size_t stored_bytes_ = kHeaderBytesMax;
 };
 
 }  // namespace kv::redis

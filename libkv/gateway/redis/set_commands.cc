@@ -36,7 +36,7 @@ Reply add_members(KeyState& key, const Arguments& arguments) {
   Set added;
   for (const std::string& member : std::span(arguments).subspan(2))
     if (!key.read<Set>().contains(member)) added.insert(member);
-  if (!key.has_room<Set>(added.stored_bytes() - kTagBytes)) return key.too_large_error();
+  if (!key.has_room<Set>(added.stored_bytes() - kHeaderBytesMax)) return key.too_large_error();
   for (const std::string& member : added.members()) key.edit<Set>().insert(member);
   return Reply::count(added.size());
 }

@@ -1,6 +1,7 @@
 #include "libkv/gateway/redis/stored_value.h"
 
 #include <array>
+#include <optional>
 
 #include "libkv/base/byte_coding.h"
 
@@ -8,15 +9,20 @@ namespace kv::redis {
 
 namespace {
 
-/// No UTF-8 text begins with the byte 0xff.
-constexpr BytesView kReservedPrefix = "\xffkv-redis";
-static_assert(kTagBytes == kReservedPrefix.size() + 1);
 constexpr char kStringTag = 's', kHashTag = 'h', kSetTag = 'u', kSortedSetTag = 'z', kListTag = 'l';
 
 std::string begin_value(char tag, size_t stored_bytes) {
   std::string stored;
   stored.reserve(stored_bytes);
   stored.append(kReservedPrefix).push_back(tag);
+  return stored;
+}
+
+/// Returns all that precedes the elements of a set, sorted set or list.
+std::string begin_elements(char tag, size_t stored_bytes) {
+  std::string stored = begin_value(kHashTag, stored_bytes);
+  append_sized(stored, begin_value(tag, 0));
+  append_varint(stored, stored_bytes - kHeaderBytesMax);
   return stored;
 }
 
@@ -46,11 +52,24 @@ bool take_element(ByteReader& reader, List* list) {
 }
 
 template <typename Collection>
-Value decode_collection(BytesView stored) {
+std::optional<Value> decode_elements(BytesView elements) {
   Collection collection;
-  for (ByteReader reader(stored.substr(kTagBytes)); !reader.at_end();)
-    if (!take_element(reader, &collection) || !reader.ok()) return std::string(stored);
+  for (ByteReader reader(elements); !reader.at_end();)
+    if (!take_element(reader, &collection) || !reader.ok()) return std::nullopt;
   return collection;
+}
+
+/// Returns nothing unless these fields of a hash are a set, sorted set or list.
+std::optional<Value> decode_reserved_field(BytesView fields) {
+  ByteReader reader(fields);
+  const BytesView field = reader.take_sized();
+  const BytesView elements = reader.take_sized();
+  if (!reader.ok() || !reader.at_end() || !is_reserved_field(field) || elements.empty())
+    return std::nullopt;
+  if (field.back() == kSetTag) return decode_elements<Set>(elements);
+  if (field.back() == kSortedSetTag) return decode_elements<SortedSet>(elements);
+  if (field.back() == kListTag) return decode_elements<List>(elements);
+  return std::nullopt;
 }
 
 }  // namespace
@@ -66,21 +85,26 @@ std::string encode_value(const Value& value) {
   } else if (const auto* hash = std::get_if<Hash>(&value)) {
     stored = begin_value(kHashTag, hash->stored_bytes());
     for (const auto& [field, bytes] : hash->fields()) {
+      if (is_reserved_field(field)) {
+        // A field that occurs twice has its last value, and is never the only one.
+        append_sized(stored, field);
+        append_sized(stored, "");
+      }
       append_sized(stored, field);
       append_sized(stored, bytes);
     }
   } else if (const auto* set = std::get_if<Set>(&value)) {
-    stored = begin_value(kSetTag, set->stored_bytes());
+    stored = begin_elements(kSetTag, set->stored_bytes());
     for (const std::string& member : set->members()) append_sized(stored, member);
   } else if (const auto* sorted = std::get_if<SortedSet>(&value)) {
-    stored = begin_value(kSortedSetTag, sorted->stored_bytes());
+    stored = begin_elements(kSortedSetTag, sorted->stored_bytes());
     for (const SortedSet::Entry* entry : sorted->ranked()) {
       append_word(stored, entry->second);
       append_sized(stored, entry->first);
     }
   } else {
     const List& list = std::get<List>(value);
-    stored = begin_value(kListTag, list.stored_bytes());
+    stored = begin_elements(kListTag, list.stored_bytes());
     for (const std::string& element : list.elements()) append_sized(stored, element);
   }
   return stored;
@@ -91,10 +115,10 @@ Value decode_value(BytesView stored) {
     return std::string(stored);
   const char tag = stored[kReservedPrefix.size()];
   if (tag == kStringTag) return std::string(stored.substr(kTagBytes));
-  if (tag == kHashTag) return decode_collection<Hash>(stored);
-  if (tag == kSetTag) return decode_collection<Set>(stored);
-  if (tag == kSortedSetTag) return decode_collection<SortedSet>(stored);
-  if (tag == kListTag) return decode_collection<List>(stored);
+  if (tag != kHashTag) return std::string(stored);
+  if (auto collection = decode_reserved_field(stored.substr(kTagBytes)))
+    return std::move(*collection);
+  if (auto hash = decode_elements<Hash>(stored.substr(kTagBytes))) return std::move(*hash);
   return std::string(stored);
 }
 

@@ -79,8 +79,15 @@ TEST_F(KeyCommandsTest, AHashMayFillTheLimitExactlyAndEndsWithItsLastField) {
   EXPECT_FALSE(key_.exists() || key_.expiry);
 }
 
+/// Returns the stored form of a type's letter, followed by less than 128 bytes of its elements.
+std::string with_header(const std::string& tail) {
+  return "\xffkv-redish\12\xffkv-redis" + tail.substr(0, 1) + static_cast<char>(tail.size() - 1) +
+         tail.substr(1);
+}
+
 TEST_F(KeyCommandsTest, CollectionsFillTheLimitExactlyAndAreNotChangedByMore) {
   using std::string_literals::operator""s;
+  key_.stored_bytes_max = 35;
   struct Case {
     Arguments fills;
     std::string stored;
@@ -101,17 +108,27 @@ TEST_F(KeyCommandsTest, CollectionsFillTheLimitExactlyAndAreNotChangedByMore) {
     for (const Arguments& arguments : refused)
       EXPECT_EQ(run(arguments), text_of(key_.too_large_error()));
     EXPECT_EQ(key_.writes, writes);
-    EXPECT_EQ(encode_value(key_.value), "\xffkv-redis" + stored);
-    EXPECT_EQ(decode_value("\xffkv-redis" + stored).index(), key_.value.index());
+    EXPECT_EQ(encode_value(key_.value), with_header(stored));
+    EXPECT_EQ(decode_value(with_header(stored)).index(), key_.value.index());
   }
 }
 
-TEST(StoredValue, BytesThatNoGatewayWritesRemainAString) {
+TEST(StoredValue, OtherBytesKeepTheirReleasedMeaning) {
   const std::string not_a_number(8, '\xff'), entry = std::string(8, '\0') + "\1m";
   const std::string twice = entry + entry;
   for (const std::string& tail : std::vector<std::string>{
            "l", "l\5kiwi", "u\1y\1x", "u\1x\1x", "z" + not_a_number + "\1m", "z" + twice, "zebra"})
-    EXPECT_STREQ(type_name(decode_value("\xffkv-redis" + tail)), "string") << tail;
+    EXPECT_STREQ(type_name(decode_value(with_header(tail))), "hash") << tail;
+  EXPECT_STREQ(type_name(decode_value(with_header("l\1x") + "\1f\1v")), "hash");
+  EXPECT_STREQ(type_name(decode_value("\xffkv-redisl\1x")), "string");
+}
+
+TEST(StoredValue, AHashWithAReservedFieldRemainsAHash) {
+  Hash hash;
+  hash.set("\xffkv-redisl", "\1x");
+  const std::string stored = encode_value(hash);
+  EXPECT_EQ(stored.size(), hash.stored_bytes());
+  EXPECT_EQ(std::get<Hash>(decode_value(stored)).fields(), hash.fields());
 }
 
 TEST_F(KeyCommandsTest, RandomFieldsRepeatOnlyForANegativeCount) {
