@@ -180,8 +180,8 @@ Besides Redis's usual errors, a client can get these:
 
 In a MULTI that is atomic only for each key, TRYAGAIN, UNKNOWN and NOPERM appear among the replies of EXEC, each for its own command.
 
-Without a majority, a command fails only after _client.timeout_, which is 5 seconds by default. Under overload, the wait for its turn, its read and its write can each take that long.
-Give the Redis library a longer socket timeout than that.
+Without a majority, a command fails only after _client.timeout_, which is 5 seconds by default. A command that has not got its turn by then fails with TRYAGAIN.
+One that is under way gets up to half as long again to finish, or more while a large value or a slow link needs it. Give the Redis library a longer socket timeout than that, such as 10 seconds.
 Otherwise it gives up before it learns whether the write was stored. go-redis, redis-py, ioredis and Lettuce can also resend commands by themselves
 after a timeout or a lost connection, as they do with Redis. Turn that off where a write must not be repeated.
 
@@ -216,8 +216,8 @@ To store larger values, raise _value\_bytes\_max_ on all members and in the gate
 kv-redis closes a connection that breaks the protocol, exceeds the limits of a request, or sends HTTP. It also closes one that gives five wrong
 passwords, has not authenticated after ten seconds, stops reading its replies while it keeps sending, or is idle for _redis.idle\_timeout_. If all
 connections together hold more than _redis.memory_, it closes the one that holds the most. Commands that are under way take at most half of that
-memory, also after their connection has closed. Further commands wait for their turn, for at most _client.timeout_, and one that is larger runs alone.
-A command is charged for its arguments, not for the stored values that it rewrites. So allow for one more copy of each large value that is being changed.
+memory, for their arguments and the stored values that they rewrite, also after their connection has closed.
+Further commands wait for their turn, for at most _client.timeout_, and one that is larger runs alone.
 
 Replies that wait for other keys of their command or transaction also count against _redis.memory_. A reply that does not fit is replaced by an error, although
 its command was carried out.

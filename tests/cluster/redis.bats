@@ -177,6 +177,13 @@ start_real_redis() {
   (($(peak_mib redis) <= 32 + 32))
 }
 
+# bats test_tags=floods
+@test "short commands that rewrite large values are all answered within a small redis.memory" {
+  transactions=1 use_redis 1 'memory = "8MiB"'
+  run_script redis/after_errors.py "$port" rewrite_large_values
+  (($(peak_mib redis) <= 8 + 32)) || fail "it took $(peak_mib redis) MiB"
+}
+
 @test "an address beyond the loopback, an open password file and an unfit keyspace are refused" {
   start_cluster 1 --partitions 4
   local socket=$KV_CLUSTER_DIR/redis.sock

@@ -109,6 +109,7 @@ bool Conversation::advance() {
     std::shared_ptr<void> share = work_bytes > 0 ? shared_.work.take(id_, work_bytes) : nullptr;
     const bool lacks_memory = work_bytes > 0 && !share;
     if (lacks_memory && !has_waited_too_long()) return false;
+    const Duration waited = waits_since_ ? shared_.link.now() - *waits_since_ : Duration();
     if (share) waits_since_.reset();
     Arguments arguments = *std::exchange(next_, std::nullopt);
     Respond respond = add_slot(bytes_of(arguments), overlap, std::move(share));
@@ -117,7 +118,7 @@ bool Conversation::advance() {
       dispatcher_->abandon_transaction();
       respond(cluster_error(Answer::busy, "it has waited too long for a share of redis.memory"));
     } else {
-      dispatcher_->execute(std::move(arguments), std::move(respond));
+      dispatcher_->execute(std::move(arguments), std::move(respond), waited);
     }
     if (!has_unbegun_input()) waits_since_.reset();
     has_stopped_ = dispatcher_->has_quit();

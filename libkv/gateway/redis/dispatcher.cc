@@ -186,7 +186,8 @@ std::optional<Reply> Dispatcher::objection(const std::string& name,
   return std::nullopt;
 }
 
-void Dispatcher::execute(Arguments arguments, Respond respond) {
+void Dispatcher::execute(Arguments arguments, Respond respond, Duration waited) {
+  waited_ = waited;
   ++shared_.counters.commands;
   if (arguments.size() > 2 && is_word(arguments[0], "memory") && is_word(arguments[1], "usage")) {
     arguments.erase(arguments.begin());
@@ -227,6 +228,7 @@ JobPart Dispatcher::plan(Arguments arguments, const std::shared_ptr<Duration>& s
 
 void Dispatcher::run(KeyJob job, Respond respond) {
   if (auto error = check_database(job.keyspace)) return respond(std::move(*error));
+  job.waited = waited_;
   job.must_be_atomic = shared_.settings.is_always_atomic;
   run_job(std::move(job), shared_, std::move(respond));
 }

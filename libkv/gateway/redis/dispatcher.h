@@ -31,7 +31,8 @@ class Dispatcher : public std::enable_shared_from_this<Dispatcher> {
   Overlap overlap_of(const Arguments& arguments) const;
   /// Estimates the memory that the command takes until it is answered; 0 if that happens at once.
   size_t work_bytes_of(const Arguments& arguments) const;
-  void execute(Arguments arguments, Respond respond);
+  /// `waited` is the part of the command's timeout that has already passed.
+  void execute(Arguments arguments, Respond respond, Duration waited);
   /// Ends the transaction, if there is one, because its EXEC was refused.
   void abandon_transaction() { on_discard({}); }
   /// The client has been sent the replies to all earlier commands before it sent the next one.
@@ -108,6 +109,7 @@ class Dispatcher : public std::enable_shared_from_this<Dispatcher> {
   size_t database_ = 0;
   bool select_has_failed_ = false;  // Some libraries ignore that error.
   std::string name_;
+  Duration waited_{};  // By the present command.
   std::optional<Transaction> transaction_;
   std::optional<Watch> watch_;
   // A transaction that relies on a failed WATCH must not run. But libraries return the connection

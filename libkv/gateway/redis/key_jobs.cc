@@ -79,7 +79,7 @@ void run_plain_step(KeyJob job, SharedState& shared, Respond respond) {
     respond(std::move(outcome.failure ? *outcome.failure : outcome.replies[0]));
   };
   const std::string key = operation.steps[0].arguments[1];
-  shared.queues.add(job.keyspace, key, std::move(operation));
+  shared.queues.add(job.keyspace, key, std::move(operation), job.waited);
 }
 
 /// Returns the job's keys if it is to run as one operation.
@@ -169,9 +169,9 @@ void run_job(KeyJob job, SharedState& shared, Respond respond) {
       take_outcome(*running, places, std::move(outcome));
     };
     if (keys && keys->size() != 1) {
-      shared.queues.add_transaction(job.keyspace, *keys, std::move(operation));
+      shared.queues.add_transaction(job.keyspace, *keys, std::move(operation), job.waited);
     } else {
-      shared.queues.add(job.keyspace, keys ? keys->front() : key, std::move(operation));
+      shared.queues.add(job.keyspace, keys ? keys->front() : key, std::move(operation), job.waited);
     }
   }
 }

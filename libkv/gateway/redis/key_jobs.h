@@ -25,6 +25,7 @@ struct KeyJob {
   bool is_transaction = false;  ///< Then the reply is an array of the parts' replies.
   KeyVersions watched = {};
   bool must_be_atomic = false;  ///< Even if none of its commands needs that.
+  Duration waited{};            ///< For its share of the memory.
 };
 
 /// REQUIRES: check_arguments().

@@ -54,6 +54,40 @@ struct RequestCounters {
 inline constexpr size_t kBatchReplyBytesMax = 4u << 20;
 inline constexpr Duration kBatchTimeMax = 5ms;
 
+/// An operation must start within the timeout. Its read may then go on until a quarter of the
+/// timeout after that deadline, and its write has at least such a quarter, since a write that is
+/// cut short has an unknown result. So it ends within one and a half timeouts.
+struct TimeLimit {
+  Duration timeout{};
+
+  Duration grace() const { return timeout / 4; }
+  /// Returns the time for a request whose first operation has this deadline.
+  Duration for_request(Instant first_deadline, Instant now) const {
+    return std::clamp(first_deadline + grace() - now, grace(), timeout);
+  }
+  /// True if the failure of such a request leaves a later operation time for another one.
+  bool allows_retry(Answer answer, Instant first_deadline, Instant deadline) const {
+    return answer == Answer::unavailable && deadline > first_deadline + grace();
+  }
+};
+
+/// Estimates the memory that a batch holds while its write is in flight, beyond the amount that was
+/// charged for the arguments of its commands.
+class WriteMemory {
+ public:
+  explicit WriteMemory(size_t written_bytes) : held_(kCopies * written_bytes) {}
+
+  void add(const KeyOperation& operation, const KeyOutcome& outcome) {
+    for (const KeyStep& step : operation.steps) charged_ += kCopies * bytes_of(step.arguments);
+    for (const Reply& reply : outcome.replies) held_ += reply.bytes();
+  }
+  size_t bytes() const { return held_ - std::min(held_, charged_); }
+
+ private:
+  static constexpr size_t kCopies = 3;  // The request, and the frames of two tries.
+  size_t held_, charged_ = 0;
+};
+
 /// Runs the steps, and adds the size of their replies to `reply_bytes`. After a failure the keys
 /// may be half changed, and must not be stored.
 KeyOutcome run_steps(const std::vector<KeyStep>& steps, KeySet& keys, ClusterLink& link,

@@ -10,7 +10,6 @@ namespace kv::redis {
 
 namespace {
 
-constexpr size_t kRequestsInFlightMax = 1024;
 constexpr Duration kYieldInterval = 100ms, kYieldTime = 3ms;
 
 bool begins_by_overwriting(const KeyOperation& operation) {
@@ -31,105 +30,125 @@ KeyQueues::Queue& KeyQueues::queue_of(const std::string& keyspace, const std::st
   if (!is_new) return queue;
   queue.name = entry->first;
   queue.writes_since = link_.now();
-  ready_.push_back(&queue);
+  queue.task.owner = &queue;
   return queue;
 }
 
-void KeyQueues::add(const std::string& keyspace, const std::string& key, KeyOperation operation) {
-  queue_of(keyspace, key).waiting.push_back({std::move(operation), link_.now() + timeout_});
+void KeyQueues::append(Queue& queue, Waiting&& waiting) {
+  queue.waiting.push_back(std::move(waiting));
+  if (queue.waiting.size() == 1) go_on(queue);
 }
 
-std::shared_ptr<KeyQueues::Reservation> KeyQueues::reserve(const std::string& keyspace,
-                                                           const std::vector<std::string>& keys) {
-  auto reservation =
-      std::make_shared<Reservation>(Reservation{{keyspace, keys, empty_state(), link_, counters_}});
-  for (const std::string& key : keys) reservation->queues.push_back(&queue_of(keyspace, key));
-  return reservation;
+void KeyQueues::add(const std::string& keyspace, const std::string& key, KeyOperation operation,
+                    Duration waited) {
+  append(queue_of(keyspace, key), {std::move(operation), link_.now() + limit_.timeout - waited});
+}
+
+KeyQueues::Reservation* KeyQueues::reserve(const std::string& keyspace,
+                                           const std::vector<std::string>& keys) {
+  Reservation& reservation = reservations_.emplace_front(
+      Reservation{{keyspace, keys, empty_state(), limit_, link_, counters_}});
+  reservation.place = reservations_.begin();
+  reservation.task.owner = &reservation;
+  for (const std::string& key : keys) reservation.queues.push_back(&queue_of(keyspace, key));
+  return &reservation;
 }
 
 void KeyQueues::add_transaction(const std::string& keyspace, const std::vector<std::string>& keys,
-                                KeyOperation operation) {
+                                KeyOperation operation, Duration waited) {
   const auto last_at = [&](const std::string& key) {
     const Queue& queue = queue_of(keyspace, key);
     return queue.waiting.empty() ? nullptr : queue.waiting.back().reservation;
   };
-  std::shared_ptr<Reservation> reservation = keys.empty() ? nullptr : last_at(keys[0]);
+  Reservation* reservation = keys.empty() ? nullptr : last_at(keys[0]);
   // It joins the transaction before it, if that has the same keys and has not begun.
-  if (!reservation || reservation->queues.size() != keys.size() ||
+  if (reservation == nullptr || reservation->queues.size() != keys.size() ||
       (reservation->turns == keys.size() && !KV_PLANTED(redis_join_running_transactions)) ||
       std::ranges::count(keys, reservation, last_at) != std::ssize(keys)) {
     reservation = reserve(keyspace, keys);
     for (Queue* queue : reservation->queues)
-      queue->waiting.push_back({.operation = {}, .reservation = reservation});
+      append(*queue, {.operation = {}, .reservation = reservation});
   }
-  reservation->transaction.add(std::move(operation), link_.now() + timeout_);
-  if (keys.empty()) due_.emplace(link_.now(), reservation);
-}
-
-void KeyQueues::begin_round(const std::shared_ptr<Reservation>& reservation) {
-  const std::vector<std::string> claims = reservation->transaction.claims();
-  for (const std::string& key : claims)
-    if (const auto claimed = claims_.find(key); claimed != claims_.end())
-      return claimed->second.push_back(reservation);
-  for (const std::string& key : claims) claims_.try_emplace(key);
-  const size_t weight = 1 + reservation->queues.size() + claims.size();
-  in_flight_ += weight;
-  reservation->transaction.begin_round([this, reservation, claims, weight](Duration pause) {
-    in_flight_ -= weight;
-    const Instant now = link_.now();
-    for (const std::string& key : claims) {
-      for (const auto& waiter : claims_.at(key)) due_.emplace(now, waiter);
-      claims_.erase(key);
-    }
-    if (!reservation->transaction.is_finished()) {
-      due_.emplace(now + pause, reservation);
-      return;
-    }
-    for (Queue* queue : reservation->queues) {
-      queue->waiting.pop_front();
-      go_on(*queue);
-    }
-  });
-}
-
-Instant KeyQueues::next_wake() const {
-  const Instant resume = paused_.empty() ? Instant::max() : paused_.front().first;
-  return due_.empty() || in_flight_ >= kRequestsInFlightMax ? resume
-                                                            : std::min(resume, due_.begin()->first);
+  reservation->transaction.add(std::move(operation), link_.now() + limit_.timeout - waited);
+  if (keys.empty()) go_on(*reservation);
 }
 
 void KeyQueues::advance() {
-  for (; !paused_.empty() && paused_.front().first <= link_.now(); paused_.pop_front())
-    ready_.push_back(paused_.front().second);
-  while (in_flight_ < kRequestsInFlightMax) {
-    if (!due_.empty() && due_.begin()->first <= link_.now()) {
-      begin_round(due_.extract(due_.begin()).mapped());
-      continue;
-    }
-    if (ready_.empty()) break;
-    Queue& queue = *ready_.front();
-    ready_.pop_front();
-    begin(queue);
+  for (Instant now = link_.now(); const auto* task = admission_.next(now); now = link_.now())
+    std::visit(
+        [&](auto* owner) { task->deadline <= now ? fail_overdue(*owner, now) : begin(*owner); },
+        task->owner);
+}
+
+void KeyQueues::fail_overdue(Reservation& reservation, Instant now) {
+  if (const auto claim = claims_.find(reservation.awaited_claim); claim != claims_.end())
+    std::erase(claim->second, &reservation);
+  reservation.transaction.fail_overdue(now);
+  go_on(reservation);
+}
+
+void KeyQueues::begin(Reservation& reservation) {
+  TaskAdmission::Task& task = reservation.task;
+  const std::vector<std::string> claims = reservation.transaction.claims();
+  for (const std::string& key : claims) {
+    if (!claims_.contains(key)) continue;
+    claims_[key].push_back(&reservation);
+    reservation.awaited_claim = key;
+    return admission_.add_paused(task, task.deadline, task.deadline);
   }
+  for (const std::string& key : claims) claims_.try_emplace(key);
+  admission_.set_requests(task, 1 + reservation.queues.size() + claims.size());
+  const auto take_memory = [this, &task](size_t bytes) {
+    return admission_.take_memory(task, bytes);
+  };
+  reservation.transaction.begin_round(take_memory, [this, &reservation, claims](Duration pause) {
+    for (const std::string& key : claims) {
+      for (Reservation* waiter : claims_.at(key)) admission_.resume(waiter->task);
+      claims_.erase(key);
+    }
+    go_on(reservation, pause);
+  });
+}
+
+/// Schedules the transaction's next round, or destroys it if it is finished.
+void KeyQueues::go_on(Reservation& reservation, Duration pause) {
+  admission_.release(reservation.task);
+  if (!reservation.transaction.is_finished())
+    return admission_.add_paused(reservation.task, reservation.transaction.deadline(),
+                                 link_.now() + pause);
+  for (Queue* queue : reservation.queues) {
+    queue->waiting.pop_front();
+    go_on(*queue);
+  }
+  reservations_.erase(reservation.place);
 }
 
 template <typename Request>
 Request KeyQueues::request_for(const Queue& queue) {
   Request request;
+  request.time_left = limit_.for_request(queue.waiting.front().deadline, link_.now());
   request.keyspace = queue.keyspace();
   request.key = SharedBytes::copy_of(queue.key());
   return request;
 }
 
-void KeyQueues::begin(Queue& queue) {
-  while (queue.has_own_turn() && queue.waiting.front().deadline <= link_.now())
-    fail_first(queue, waited_too_long_error());
-  if (queue.waiting.empty()) return go_on(queue);
-  std::optional<Known> known = std::exchange(queue.known, std::nullopt);
-  if (const auto& reservation = queue.waiting.front().reservation) {
-    if (++reservation->turns == reservation->queues.size()) due_.emplace(link_.now(), reservation);
+/// A transaction's place in a queue is always overdue, so that it gets its turn without admission.
+void KeyQueues::fail_overdue(Queue& queue, Instant now) {
+  if (Reservation* reservation = queue.waiting.front().reservation) {
+    queue.known.reset();
+    queue.task.wanted_bytes = 0;
+    if (++reservation->turns == reservation->queues.size()) go_on(*reservation);
     return;
   }
+  while (queue.has_own_turn() && queue.waiting.front().deadline <= now)
+    fail_first(queue, waited_too_long_error());
+  go_on(queue);
+}
+
+void KeyQueues::begin(Queue& queue) {
+  admission_.set_requests(queue.task, 1);
+  std::optional<Known> known = std::exchange(queue.known, std::nullopt);
+  if (known) known->share.reset();
   if (begins_by_overwriting(queue.waiting.front().operation)) {
     KeyState state = empty_state();
     run_batch(queue, queue.waiting.size(), std::nullopt, state);
@@ -149,11 +168,10 @@ void KeyQueues::begin(Queue& queue) {
 }
 
 void KeyQueues::get(Queue& queue) {
+  shorten_batch(queue, 0);
   ++counters_.gets;
-  ++in_flight_;
   link_.send(request_for<msg::ClientGet>(queue),
              [this, &queue, arrived = queue.waiting.size()](const ClientReply& reply) {
-               --in_flight_;
                on_get(queue, arrived, std::get<msg::GetDone>(reply));
              });
 }
@@ -166,6 +184,7 @@ void KeyQueues::on_get(Queue& queue, size_t arrived, const msg::GetDone& done) {
   if (!is_read || !version || done.record.kind != RecordKind::linearizable) {
     const Reply error = is_read ? Reply::error("ERR the keyspace is no longer of the kind cp")
                                 : cluster_error(done.answer, done.detail);
+    arrived = count_failed(queue, arrived, done.answer);
     for (; arrived > 0 && queue.has_own_turn(); --arrived) fail_first(queue, error);
     return go_on(queue);
   }
@@ -178,8 +197,7 @@ void KeyQueues::on_get(Queue& queue, size_t arrived, const msg::GetDone& done) {
   run_batch(queue, queue.waiting.size(), version, state);
   if (state.writes > 0) return put(queue, std::move(state), version);
   // Later operations may know of a write that this get has not seen.
-  if (!KV_PLANTED(answer_late_reads_from_an_earlier_get))
-    queue.batch = std::min(queue.batch, arrived);
+  if (!KV_PLANTED(answer_late_reads_from_an_earlier_get)) shorten_batch(queue, arrived);
   finish_batch(queue, *version);
   go_on(queue);
 }
@@ -205,6 +223,7 @@ void KeyQueues::run_operation(Queue& queue, Waiting& waiting, KeyState& state,
   keys.end_undo(keys.has_guessed() || waiting.outcome.failure);
   state = std::move(keys.use(key));
   if (!keys.has_guessed()) return;
+  waiting.outcome = {};
   waiting.reservation = reserve(queue.keyspace(), {key});
   waiting.reservation->transaction.add(std::move(waiting.operation), waiting.deadline);
 }
@@ -215,13 +234,13 @@ void KeyQueues::run_batch(Queue& queue, size_t most, const std::optional<Version
   size_t reply_bytes = 0;
   for (queue.batch = 0; queue.batch < most && reply_bytes < kBatchReplyBytesMax;) {
     Waiting& next = queue.waiting[queue.batch];
-    if (next.reservation) break;
+    if (next.reservation != nullptr) break;
     const KeyOperation& operation = next.operation;
     next.outcome = {.is_aborted =
                         !operation.watched.empty() &&
                         (state.writes > 0 || operation.watched.begin()->second != version)};
     if (!next.outcome.is_aborted) run_operation(queue, next, state, &reply_bytes);
-    if (next.reservation) break;
+    if (next.reservation != nullptr) break;
     ++queue.batch;
     // Only the batch's last state gets a version.
     if (operation.steps.empty() || (queue.batch < most && link_.now() >= end)) break;
@@ -239,14 +258,15 @@ void KeyQueues::put(Queue& queue, KeyState state, const std::optional<Version>& 
   request.condition = version ? ConditionKind::version : ConditionKind::none;
   request.version = version.value_or(Version());
   state.writes = 0;
-  const size_t bytes = request.value.size();
-  const bool is_small = bytes <= 1024;
-  if (is_known_exactly && (is_small || known_bytes_.can_spare(bytes)))
-    queue.known = Known{std::move(state), {}, is_small ? nullptr : known_bytes_.take(0, bytes)};
+  WriteMemory memory(request.value.size());
+  for (size_t i = 0; i < queue.batch; ++i)
+    memory.add(queue.waiting[i].operation, queue.waiting[i].outcome);
+  if (!admission_.take_memory(queue.task, memory.bytes())) return go_on(queue);
+  std::shared_ptr<void> share;
+  if (is_known_exactly && admission_.take_spare_memory(decoded_bytes(state.value), &share))
+    queue.known = Known{std::move(state), {}, std::move(share)};
   ++counters_.puts;
-  ++in_flight_;
   link_.send(std::move(request), [this, &queue](const ClientReply& reply) {
-    --in_flight_;
     on_put(queue, std::get<msg::PutDone>(reply));
   });
 }
@@ -260,6 +280,7 @@ void KeyQueues::on_put(Queue& queue, const msg::PutDone& done) {
     queue.contended_until = now + kYieldInterval;
     queue.writes_since = now;
   } else if (done.answer != Answer::ok) {
+    shorten_batch(queue, count_failed(queue, queue.batch, done.answer));
     if (!KV_PLANTED(repeat_unknown_puts))
       fail_batch(queue, cluster_error(done.answer, done.detail));
   } else {
@@ -268,11 +289,24 @@ void KeyQueues::on_put(Queue& queue, const msg::PutDone& done) {
     if (!queue.waiting.empty() && now - queue.writes_since >= kYieldInterval) {
       queue.known.reset();
       queue.writes_since = now + kYieldTime;
-      paused_.emplace_back(now + kYieldTime, &queue);
-      return;
+      return go_on(queue, kYieldTime);
     }
   }
   go_on(queue);
+}
+
+/// Returns how many of the first operations fail with a request that has served so many of them.
+size_t KeyQueues::count_failed(const Queue& queue, size_t served, Answer answer) const {
+  const Instant first = queue.waiting.front().deadline;
+  size_t count = 1;
+  while (count < served && !limit_.allows_retry(answer, first, queue.waiting[count].deadline))
+    ++count;
+  return count;
+}
+
+/// The other operations will be run again, so their replies are freed.
+void KeyQueues::shorten_batch(Queue& queue, size_t most) {
+  while (queue.batch > most) queue.waiting[--queue.batch].outcome = {};
 }
 
 void KeyQueues::finish_batch(Queue& queue, const Version& version) {
@@ -302,6 +336,7 @@ void KeyQueues::fail_batch(Queue& queue, const Reply& error) {
       each.operation.done(
           {.failure = cluster_error(Answer::unavailable, "a later write to the key has failed")});
     } else {
+      each.outcome = {};
       again.push_back(std::move(each));
     }
   }
@@ -309,9 +344,17 @@ void KeyQueues::fail_batch(Queue& queue, const Reply& error) {
   std::ranges::move(again, std::front_inserter(queue.waiting));
 }
 
-void KeyQueues::go_on(Queue& queue) {
-  if (!queue.waiting.empty()) return ready_.push_back(&queue);
-  queues_.erase(std::string(std::move(queue.name)));
+/// Schedules the queue's next batch, or destroys the queue if it is empty.
+void KeyQueues::go_on(Queue& queue, Duration pause) {
+  admission_.release(queue.task);
+  shorten_batch(queue, 0);
+  if (queue.waiting.empty()) {
+    queues_.erase(std::string(std::move(queue.name)));
+    return;
+  }
+  const Instant deadline = queue.has_own_turn() ? queue.waiting.front().deadline : Instant::min();
+  pause > Duration() ? admission_.add_paused(queue.task, deadline, link_.now() + pause)
+                     : admission_.add(queue.task, deadline);
 }
 
 }  // namespace kv::redis

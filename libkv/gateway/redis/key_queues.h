@@ -20,105 +20,122 @@
 
 #include <deque>
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <unordered_map>
 #include <utility>
+#include <variant>
 #include <vector>
 
+#include "libkv/gateway/redis/admission.h"
 #include "libkv/gateway/redis/key_transaction.h"
-#include "libkv/gateway/redis/work_budget.h"
 
 namespace kv::redis {
 
 class KeyQueues {
  public:
-  /// The link must outlive it, and must not call back once it has gone. `timeout` bounds how long
-  /// an operation waits for its turn.
-  KeyQueues(ClusterLink& link, size_t stored_bytes_max, Duration timeout, uint64_t seed)
-      : link_(link), stored_bytes_max_(stored_bytes_max), timeout_(timeout), random_(seed) {}
+  /// The link must outlive it, and must not call back once it has gone. `memory_bytes` bounds
+  /// the values that are being rewritten.
+  KeyQueues(ClusterLink& link, size_t stored_bytes_max, size_t memory_bytes, Duration timeout,
+            uint64_t seed)
+      : link_(link),
+        stored_bytes_max_(stored_bytes_max),
+        limit_{timeout},
+        random_(seed),
+        admission_(memory_bytes) {}
 
-  void add(const std::string& keyspace, const std::string& key, KeyOperation operation);
+  /// `waited` is the part of the timeout that has already passed.
+  void add(const std::string& keyspace, const std::string& key, KeyOperation operation,
+           Duration waited = {});
   /// `keys` has all that the operation names or watches, each once, and may be empty.
   void add_transaction(const std::string& keyspace, const std::vector<std::string>& keys,
-                       KeyOperation operation);
+                       KeyOperation operation, Duration waited);
   /// Begins the batches of all that was added. Call it after each round of input and replies.
   void advance();
-  Instant next_wake() const;
+  Instant next_wake() const { return admission_.next_wake(); }
 
-  bool is_idle() const { return queues_.empty() && due_.empty() && in_flight_ == 0; }
+  bool is_idle() const { return queues_.empty() && reservations_.empty(); }
+  size_t held_bytes() const { return admission_.held_bytes(); }
   const RequestCounters& counters() const { return counters_; }
   /// The state of a key that does not exist.
   KeyState empty_state();
 
  private:
   struct Queue;
+  struct Reservation;
+  using TaskAdmission = Admission<std::variant<Queue*, Reservation*>>;
+
   /// A transaction with its places in the queues.
   struct Reservation {
     KeyTransaction transaction;
     std::vector<Queue*> queues = {};
     size_t turns = 0;  ///< So many of the queues have reached it, and wait for its end.
+    TaskAdmission::Task task = {};
+    std::string awaited_claim = {};
+    std::list<Reservation>::iterator place = {};  ///< In reservations_.
   };
   struct Waiting {
     KeyOperation operation;
     Instant deadline{};
     KeyOutcome outcome = {};
-    std::shared_ptr<Reservation> reservation = {};  ///< In place of the fields above.
+    Reservation* reservation = nullptr;  ///< In place of the fields above.
   };
   struct Known {
     KeyState state;
     Version version;
-    std::shared_ptr<void> share;  ///< Of known_bytes_.
+    std::shared_ptr<void> share;  ///< Of the memory for writes.
   };
   struct Queue {
     std::string name;  ///< The keyspace, a NUL, and the key.
     std::deque<Waiting> waiting;
     size_t batch = 0;  ///< So many of them have run, and wait for the put.
     std::optional<Known> known;
+    TaskAdmission::Task task;
     Instant writes_since{};
     Instant contended_until{};
 
     std::string keyspace() const { return name.substr(0, name.find('\0')); }
     BytesView key() const { return BytesView(name).substr(name.find('\0') + 1); }
     /// True if an operation on this key alone comes first.
-    bool has_own_turn() const { return !waiting.empty() && !waiting.front().reservation; }
+    bool has_own_turn() const { return !waiting.empty() && waiting.front().reservation == nullptr; }
   };
 
   template <typename Request>
-  static Request request_for(const Queue& queue);
+  Request request_for(const Queue& queue);
   Queue& queue_of(const std::string& keyspace, const std::string& key);
-  std::shared_ptr<Reservation> reserve(const std::string& keyspace,
-                                       const std::vector<std::string>& keys);
-  void begin_round(const std::shared_ptr<Reservation>& reservation);
+  void append(Queue& queue, Waiting&& waiting);
+  Reservation* reserve(const std::string& keyspace, const std::vector<std::string>& keys);
+  void fail_overdue(Reservation& reservation, Instant now);
+  void begin(Reservation& reservation);
+  void go_on(Reservation& reservation, Duration pause = {});
   void run_operation(Queue& queue, Waiting& waiting, KeyState& state, size_t* reply_bytes);
+  void fail_overdue(Queue& queue, Instant now);
   void begin(Queue& queue);
   void get(Queue& queue);
   void on_get(Queue& queue, size_t arrived, const msg::GetDone& done);
   void run_batch(Queue& queue, size_t most, const std::optional<Version>& version, KeyState& state);
   void put(Queue& queue, KeyState state, const std::optional<Version>& version);
   void on_put(Queue& queue, const msg::PutDone& done);
+  size_t count_failed(const Queue& queue, size_t served, Answer answer) const;
+  static void shorten_batch(Queue& queue, size_t most);
   static void finish_batch(Queue& queue, const Version& version);
   static void fail_batch(Queue& queue, const Reply& error);
   static void fail_first(Queue& queue, const Reply& error);
-  void go_on(Queue& queue);
+  void go_on(Queue& queue, Duration pause = {});
 
   ClusterLink& link_;
   const size_t stored_bytes_max_;
-  const Duration timeout_;
+  const TimeLimit limit_;
   Random random_;
-  /// A queue is always in exactly one place: ready, paused, or waiting for the cluster or a
-  /// transaction.
+  /// A queue always waits for exactly one of these: its admission, the cluster or a transaction.
   std::unordered_map<std::string, Queue> queues_;
-  std::deque<Queue*> ready_;
-  std::deque<std::pair<Instant, Queue*>> paused_;
-  std::multimap<Instant, std::shared_ptr<Reservation>> due_;  // By the time of their next round.
+  std::list<Reservation> reservations_;
+  TaskAdmission admission_;
   /// The claims of the rounds in flight, each with the transactions that wait for it.
-  std::map<std::string, std::vector<std::shared_ptr<Reservation>>> claims_;
-  /// It counts stored bytes. A decoded collection takes many times as much.
-  WorkBudget known_bytes_{4u << 20};
-  size_t in_flight_ = 0;
+  std::map<std::string, std::vector<Reservation*>> claims_;
   RequestCounters counters_;
 };
 

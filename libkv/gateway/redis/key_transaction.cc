@@ -7,16 +7,20 @@
 
 namespace kv::redis {
 
-void KeyTransaction::begin_round(std::function<void(Duration pause)> on_end) {
-  on_end_ = std::move(on_end);
-  round_began_ = link_.now();
-  batch_.clear();
-  while (!waiting_.empty() && waiting_.front().deadline <= round_began_)
+void KeyTransaction::fail_overdue(Instant now) {
+  while (!is_finished() && deadline() <= now)
     finish_first({.failure = conflicts_ == 0
                                  ? waited_too_long_error()
                                  : cluster_error(Answer::busy, "others kept changing its keys")});
-  if (waiting_.empty()) return end_round();
+}
+
+void KeyTransaction::begin_round(std::function<bool(size_t bytes)> take_memory,
+                                 std::function<void(Duration pause)> on_end) {
+  take_memory_ = std::move(take_memory);
+  on_end_ = std::move(on_end);
+  round_began_ = link_.now();
   msg::ClientTxn request;
+  request.time_left = limit_.for_request(deadline(), round_began_);
   request.keyspace = keyspace_;
   for (const std::string& key : declared_) request.keys.push_back({SharedBytes::copy_of(key)});
   for (const std::string& key : undeclared_) request.keys.push_back({SharedBytes::copy_of(key)});
@@ -38,6 +42,7 @@ void KeyTransaction::on_snapshot(const msg::PutDone& snapshot) {
         snapshot.answer == Answer::unknown ? Answer::unavailable : snapshot.answer;
     batch_.assign(runs_singly_ ? 1 : waiting_.size(),
                   {.failure = cluster_error(answer, snapshot.detail)});
+    keep_for_retry(answer);
     return finish_batch();
   }
   if (snapshot.records.size() != declared_.size() + undeclared_.size())
@@ -90,7 +95,8 @@ void KeyTransaction::run_batch(KeySet& keys, const KeyVersions& versions) {
     return keys.use(watched.first).writes > 0 || versions.at(watched.first) != watched.second;
   };
   size_t reply_bytes = 0;
-  for (const auto& [operation, deadline] : waiting_) {
+  for (const Waiting& each : waiting_) {
+    const KeyOperation& operation = each.operation;
     batch_.push_back(std::ranges::any_of(operation.watched, has_changed)
                          ? KeyOutcome{.is_aborted = true}
                          : run_steps(operation.steps, keys, link_, &reply_bytes));
@@ -118,6 +124,10 @@ void KeyTransaction::commit(KeySet& keys, const KeyVersions& versions) {
   }
   if (const Status fits = check_transaction(request, absent_.stored_bytes_max); !fits)
     return refuse(Reply::error("ERR nothing was changed, because " + fits.error().what));
+  WriteMemory memory(transaction_bytes(request));
+  for (size_t i = 0; i < batch_.size(); ++i) memory.add(waiting_[i].operation, batch_[i]);
+  if (!take_memory_(memory.bytes())) return end_round();
+  request.time_left = limit_.for_request(deadline(), link_.now());
   ++counters_.transactions;
   link_.send(std::move(request),
              [this](const ClientReply& reply) { on_commit(std::get<msg::PutDone>(reply)); });
@@ -134,11 +144,18 @@ void KeyTransaction::on_commit(const msg::PutDone& done) {
   }
   const Reply error = cluster_error(done.answer, done.detail);
   if (done.answer == Answer::denied || done.answer == Answer::invalid) return refuse(error);
+  keep_for_retry(done.answer);
   for (KeyOutcome& outcome : batch_)
     outcome = {.failure = outcome.has_written ? error
                                               : cluster_error(Answer::unavailable,
                                                               "a write to its keys has failed")};
   finish_batch();
+}
+
+/// Takes those operations out of a failed batch that have time for another round.
+void KeyTransaction::keep_for_retry(Answer answer) {
+  while (limit_.allows_retry(answer, deadline(), waiting_[batch_.size() - 1].deadline))
+    batch_.pop_back();
 }
 
 /// Nothing was stored. Only the operation that causes the error may get it.
@@ -161,6 +178,11 @@ void KeyTransaction::finish_first(KeyOutcome outcome) {
   repeats_run_ = false;
   keeps_unused_keys_ = takes_optional_keys_ = true;
   claims_.clear();
+}
+
+void KeyTransaction::end_round(Duration pause) {
+  batch_.clear();
+  std::exchange(on_end_, nullptr)(pause);
 }
 
 }  // namespace kv::redis

@@ -28,10 +28,11 @@ class KeyTransaction {
   /// `keys` has all that its operations name or watch, each once. `absent` is the state of a key
   /// that does not exist. The link and the counters must outlive it.
   KeyTransaction(std::string keyspace, std::vector<std::string> keys, KeyState absent,
-                 ClusterLink& link, RequestCounters& counters)
+                 TimeLimit limit, ClusterLink& link, RequestCounters& counters)
       : keyspace_(std::move(keyspace)),
         declared_(std::move(keys)),
         absent_(std::move(absent)),
+        limit_(limit),
         link_(link),
         counters_(counters) {}
 
@@ -39,14 +40,18 @@ class KeyTransaction {
   void add(KeyOperation operation, Instant deadline) {
     waiting_.push_back({std::move(operation), deadline});
   }
-  /// `on_end` is called now or later, with the time to pause before the next round. It may destroy
-  /// this object.
-  void begin_round(std::function<void(Duration pause)> on_end);
+  /// The round ends without its commit if `take_memory` returns false. `on_end` is called now or
+  /// later, with the time to pause before the next round. It may destroy this object.
+  /// REQUIRES: !is_finished().
+  void begin_round(std::function<bool(size_t bytes)> take_memory,
+                   std::function<void(Duration pause)> on_end);
+  /// Fails the operations whose deadline has come. REQUIRES: no round is under way.
+  void fail_overdue(Instant now);
   /// Returns the undeclared keys that the next round is likely to write, each after its keyspace
-  /// and a NUL. REQUIRES: !is_finished().
-  std::vector<std::string> claims() const {
-    return waiting_.front().deadline > link_.now() ? claims_ : std::vector<std::string>();
-  }
+  /// and a NUL.
+  const std::vector<std::string>& claims() const { return claims_; }
+  /// REQUIRES: !is_finished().
+  Instant deadline() const { return waiting_.front().deadline; }
   bool is_finished() const { return waiting_.empty(); }
 
  private:
@@ -60,18 +65,21 @@ class KeyTransaction {
   bool needs_other_keys(const KeySet& keys);
   void commit(KeySet& keys, const KeyVersions& versions);
   void on_commit(const msg::PutDone& done);
+  void keep_for_retry(Answer answer);
   void refuse(const Reply& error);
   void finish_batch();
   void finish_first(KeyOutcome outcome);
-  void end_round(Duration pause = {}) { std::exchange(on_end_, nullptr)(pause); }
+  void end_round(Duration pause = {});
 
   const std::string keyspace_;
   const std::vector<std::string> declared_;
   KeyState absent_;
+  const TimeLimit limit_;
   ClusterLink& link_;
   RequestCounters& counters_;
   std::deque<Waiting> waiting_;
   std::vector<KeyOutcome> batch_;  // The outcomes of the first operations.
+  std::function<bool(size_t)> take_memory_;
   std::function<void(Duration)> on_end_;
   bool runs_singly_ = false;
 

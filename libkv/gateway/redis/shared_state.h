@@ -34,7 +34,8 @@ struct SharedState {
       : settings(the_settings),
         link(the_link),
         random(seed),
-        queues(link, settings.value_bytes_max, settings.timeout, random.next()),
+        queues(link, settings.value_bytes_max, settings.gateway.memory_bytes_max / 8,
+               settings.timeout, random.next()),
         began(link.now()) {}
 
   const RedisSettings& settings;
@@ -48,8 +49,8 @@ struct SharedState {
   };
   /// Of the replies that wait for other keys of their command or transaction.
   const std::shared_ptr<size_t> unfinished_reply_bytes = std::make_shared<size_t>();
-  /// The other half of redis.memory is left for the buffers of the connections.
-  WorkBudget work{settings.gateway.memory_bytes_max / 2};
+  /// This and the queues have half of redis.memory. The rest is left for the connections' buffers.
+  WorkBudget work{settings.gateway.memory_bytes_max / 8 * 3};
   Random random;
   KeyQueues queues;
   RecentTexts scripts{16u << 20};

@@ -122,6 +122,17 @@ Value decode_value(BytesView stored) {
   return std::string(stored);
 }
 
+size_t decoded_bytes(const Value& value) {
+  constexpr size_t kBytesForElement = 128;
+  if (const auto* text = std::get_if<std::string>(&value)) return text->size();
+  const auto of_collection = [](const auto& held) -> size_t {
+    if constexpr (requires { held.stored_bytes(); })
+      return held.stored_bytes() + held.size() * kBytesForElement;
+    return 0;
+  };
+  return std::visit(of_collection, value);
+}
+
 const char* type_name(const Value& value) {
   constexpr std::array kNames = {"none", "string", "hash", "set", "zset", "list"};
   return kNames.at(value.index());

@@ -24,6 +24,12 @@ class WorkBudget {
       return nullptr;
     }
     if (!waiting_.empty()) waiting_.pop_front();
+    return take_now(bytes);
+  }
+
+  bool fits(size_t bytes) const { return *used_ == 0 || *used_ + bytes <= bytes_max_; }
+  /// Returns a share without regard to turns. REQUIRES: fits(bytes).
+  std::shared_ptr<void> take_now(size_t bytes) {
     *used_ += bytes;
     return {used_.get(), [used = used_, bytes](void*) { *used -= bytes; }};
   }
@@ -51,7 +57,6 @@ class WorkBudget {
     uint64_t connection;
     size_t bytes;
   };
-  bool fits(size_t bytes) const { return *used_ == 0 || *used_ + bytes <= bytes_max_; }
 
   const size_t bytes_max_;
   const std::shared_ptr<size_t> used_ = std::make_shared<size_t>();

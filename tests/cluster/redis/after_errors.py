@@ -72,6 +72,16 @@ def wait_for_memory():
     assert any(b"share of redis.memory" in each.receive()[1] for each in clients)
 
 
+def rewrite_large_values():
+    clients = [Connection(sys.argv[1], 90) for _ in range(100)]
+    for command, result in [("SETRANGE a{0} 899999 x", b"900000"), ("COPY a{0} b{0}", b"1"),
+                            ("APPEND b{0} y", b"900001")]:
+        for number, each in enumerate(clients):
+            each.send(command.format(number).split())
+        replies = {each.receive() for each in clients}
+        assert replies == {(":", result)}, replies
+
+
 def large_value():
     value = b"x" * (33 << 20)
     assert client.call("SET", "key", value) == ("+", b"OK")

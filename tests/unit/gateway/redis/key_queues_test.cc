@@ -72,7 +72,7 @@ class KeyQueuesTest : public ::testing::Test {
   }
 
   OneKeyCluster cluster_;
-  KeyQueues queues_{cluster_, 100, 5s, 1};
+  KeyQueues queues_{cluster_, 100, 1u << 20, 5s, 1};
   std::vector<std::string> replies_;
   using Replies = std::vector<std::string>;
 };

@@ -115,7 +115,7 @@ class KeyTransactionTest : public ::testing::Test {
   }
 
   using Values = std::map<std::string, std::string>;
-  const RedisSettings settings_{.gateway = {{}, {}, 1, 1u << 30}, .databases = {"redis"}};
+  const RedisSettings settings_{.gateway = {{}, {}, 1, 64u << 20}, .databases = {"redis"}};
   TransactionalCluster cluster_;
   SharedState shared_{settings_, cluster_, 1};
   std::shared_ptr<Conversation> client_ = std::make_shared<Conversation>(shared_, 1, [] {});
@@ -263,6 +263,134 @@ TEST_F(KeyTransactionTest, AResultOverALimitChangesNoKey) {
             "-ERR -ERR -ERR -ERR -ERR -ERR");
   EXPECT_TRUE(cluster_.values == before);
   EXPECT_EQ(run("zintercard 9 a a a a a a a a a"), "-ERR");
+}
+
+/// Each command comes from a connection of its own.
+class OverloadTest : public KeyTransactionTest {
+ protected:
+  std::shared_ptr<Conversation> start(const std::string& line) {
+    auto client = std::make_shared<Conversation>(shared_, 2 + clients_.size(), [] {});
+    clients_.push_back(client);
+    client->receive(line + "\n");
+    client->advance();
+    shared_.queues.advance();
+    return client;
+  }
+  void answer_oldest(Answer answer = Answer::ok) {
+    const auto [request, done] = std::move(cluster_.sent.at(0));
+    cluster_.sent.erase(cluster_.sent.begin());
+    ClientReply failed = msg::PutDone();
+    if (std::holds_alternative<msg::ClientGet>(request)) failed = msg::GetDone();
+    std::visit([answer](auto& each) { each.answer = answer; }, failed);
+    done(answer == Answer::ok ? cluster_.carry_out(request) : failed);
+    shared_.queues.advance();
+  }
+  void answer_all() {
+    while (!cluster_.sent.empty()) answer_oldest();
+  }
+  Duration time_of_oldest() const {
+    return std::visit([](const auto& each) { return each.time_left; }, cluster_.sent.at(0).first);
+  }
+  size_t bytes_in_flight() const {
+    size_t bytes = 0;
+    for (const auto& [request, done] : cluster_.sent) {
+      if (const auto* put = std::get_if<msg::ClientPut>(&request)) bytes += put->value.size();
+      if (const auto* txn = std::get_if<msg::ClientTxn>(&request)) bytes += transaction_bytes(*txn);
+    }
+    return bytes;
+  }
+  /// Moves the clock to the next wake, and returns by how much.
+  Duration wake() {
+    const Instant before =
+        std::exchange(cluster_.time, std::min(shared_.queues.next_wake(), cluster_.time + 1h));
+    shared_.queues.advance();
+    return cluster_.time - before;
+  }
+
+  std::vector<std::shared_ptr<Conversation>> clients_;
+};
+
+TEST_F(OverloadTest, RewritesOfLargeValuesTakeTurnsAndEachTakesEffectOnce) {
+  for (int i = 0; i < 20; ++i) {
+    const std::string key = std::to_string(i);
+    cluster_.store(key, std::string(900'000, 'x'));
+    start(i % 2 == 0 ? "append " + key + " y" : ("copy " + key).append(" to").append(key));
+  }
+  for (; !cluster_.sent.empty(); answer_oldest()) ASSERT_LT(bytes_in_flight(), 3u << 20);
+  for (size_t i = 0; i < clients_.size(); ++i)
+    EXPECT_EQ(clients_[i]->output(), i % 2 == 0 ? ":900001\r\n" : ":1\r\n");
+  EXPECT_LE(shared_.queues.counters().gets + shared_.queues.counters().snapshots, 2 * 20u);
+  EXPECT_EQ(shared_.queues.held_bytes(), 0u);
+}
+
+TEST_F(OverloadTest, OnlyLargeWritesWaitForMemoryAndNotBeyondTheirDeadline) {
+  for (const std::string key : {"a", "b", "c"}) start("setrange " + key + " 1000000 x");
+  for (int i = 0; i < 3; ++i) answer_oldest();
+  const auto small = start("set small 1");
+  step();
+  EXPECT_EQ(small->output(), "+OK\r\n");
+  EXPECT_LE(wake(), 5s);
+  EXPECT_TRUE(clients_[2]->output().starts_with("-TRYAGAIN"));
+  answer_all();
+  EXPECT_FALSE(cluster_.values.contains("c"));
+}
+
+TEST_F(OverloadTest, TheWaitTheReadAndTheWriteShareOneAndAHalfTimeouts) {
+  for (const char* line : {"incr a", "rename a b"}) {
+    const Instant began = cluster_.time;
+    start("get a");
+    const auto client = start(line);
+    for (; !cluster_.sent.empty(); answer_oldest()) {
+      EXPECT_GE(time_of_oldest(), 1250ms);
+      cluster_.time += time_of_oldest() - 1ms;
+    }
+    EXPECT_NE(client->output().at(0), '-');
+    EXPECT_LE(cluster_.time - began, 7500ms);
+  }
+}
+
+TEST_F(OverloadTest, TheWaitForAShareOfMemoryCountsTowardsTheTimeout) {
+  std::shared_ptr<void> all = shared_.work.take_now(1u << 30);
+  const auto client = start("get a");
+  cluster_.time += 4s;
+  all.reset();
+  client->advance();
+  shared_.queues.advance();
+  EXPECT_EQ(time_of_oldest(), 2250ms);
+}
+
+TEST_F(OverloadTest, ACommandDoesNotFailBecauseAnOlderOneHasRunOutOfTime) {
+  for (const char* line : {"incr a", "copy a b replace"})
+    for (const bool is_read : {false, true}) {
+      cluster_.store("a", "0");
+      start("get a");
+      const auto older = start(line);
+      cluster_.time += 4s;
+      const auto newer = start(line);
+      answer_oldest(Answer::unavailable);
+      if (is_read) answer_oldest();
+      answer_oldest(Answer::unavailable);
+      answer_all();
+      EXPECT_TRUE(older->output().starts_with("-TRYAGAIN"));
+      EXPECT_EQ(newer->output(), ":1\r\n");
+    }
+}
+
+TEST_F(OverloadTest, ACommandEndsInTimeWhileNoMoreRequestsMayBeSent) {
+  for (int i = 0; i < 1024; ++i) start("get " + std::to_string(i));
+  const auto single = start("incr a"), several = start("rename b c");
+  EXPECT_EQ(wake(), 5s);
+  EXPECT_TRUE(single->output().starts_with("-TRYAGAIN"));
+  EXPECT_TRUE(several->output().starts_with("-TRYAGAIN"));
+}
+
+TEST_F(OverloadTest, AScriptEndsInTimeWhileAnotherHasItsUndeclaredKey) {
+  for (int i = 0; i < 2; ++i) start("eval \"return redis.call('incr', 'total')\" 0");
+  EXPECT_EQ(wake(), 5s);
+  EXPECT_TRUE(clients_[1]->output().starts_with("-TRYAGAIN"));
+  answer_all();
+  EXPECT_EQ(cluster_.values["total"], "1");
+  EXPECT_TRUE(shared_.queues.is_idle());
 }
 
 }  // namespace
