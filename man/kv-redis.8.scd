@@ -57,7 +57,7 @@ are set. A Unix socket has mode 0660, so the daemon's user and group can connect
 
 *Keys*
 	DEL, UNLINK, EXISTS, TYPE, TOUCH, EXPIRE, PEXPIRE, EXPIREAT, PEXPIREAT, TTL, PTTL, EXPIRETIME, PEXPIRETIME, PERSIST, RENAME, RENAMENX, COPY
-	(without DB), MEMORY USAGE.
+	(within the selected database), MEMORY USAGE.
 
 *Whole databases*
 	SCAN, KEYS, DBSIZE, FLUSHDB, FLUSHALL. See *SCANS*.

@@ -50,6 +50,14 @@ bool names_any_of(const JobPart& part, const std::vector<uint64_t>& key_hashes) 
   return false;
 }
 
+/// go-redis names the database in every COPY, even if it is the selected one.
+void drop_database_option(size_t selected, Arguments* copy) {
+  for (auto word = copy->begin() + 3; copy->end() - word >= 2;) {
+    const bool is_needless = is_word(word[0], "db") && word[1] == std::to_string(selected);
+    word = is_needless ? copy->erase(word, word + 2) : word + 1;
+  }
+}
+
 /// A value is held as an argument, in the key's state, in the put, and in its frame.
 size_t estimate_work(const KeyCommand* command, const Arguments& arguments) {
   constexpr size_t kCopies = 4, kBytesForKey = 1536;
@@ -215,6 +223,7 @@ void Dispatcher::execute(Arguments arguments, Respond respond, Duration waited) 
 /// A command without a key is carried out here.
 JobPart Dispatcher::plan(Arguments arguments, const std::shared_ptr<Duration>& script_time) {
   const std::string name = lower_case(arguments[0]);
+  if (name == "copy") drop_database_option(database_, &arguments);
   if (const KeyCommand* command = find_key_command(name))
     return part_of(*command, std::move(arguments), shared_);
   const Command& command = *find_command(name);

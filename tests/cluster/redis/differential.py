@@ -114,7 +114,7 @@ def collection_templates(pick, some):
 
     generic = {
         "RENAME RENAMENX": lambda: keys(2),
-        "COPY": lambda: [*keys(2), *options(["REPLACE"])],
+        "COPY": lambda: [*keys(2), *options(["REPLACE"], ["DB", 0])],
     }
     sets = {
         "SADD SADD SADD SADD SREM SMISMEMBER": lambda: [key(), *some(MEMBERS, 5)],

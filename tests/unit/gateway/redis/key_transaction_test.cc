@@ -178,6 +178,11 @@ TEST_F(KeyTransactionTest, ACommandIsNeverAnsweredFromASnapshotThatBeganBeforeIt
   EXPECT_EQ(finish(), ":0 :1");
 }
 
+TEST_F(KeyTransactionTest, ACopyMayNameOnlyTheSelectedDatabase) {
+  EXPECT_EQ(run("set db x\ncopy db 0 db 1\ncopy db 0 db 0\ncopy db 0 db 0\ncopy db 0 DB 0 replace"),
+            "+OK -ERR :1 :0 :1");
+}
+
 TEST_F(KeyTransactionTest, AChangeOfAKeyThatWasOnlyReadRunsItAgain) {
   cluster_.store("a", "old");
   send("copy a b");
