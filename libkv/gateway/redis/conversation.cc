@@ -115,7 +115,7 @@ bool Conversation::advance() {
     Respond respond = add_slot(bytes_of(arguments), overlap, std::move(share));
     if (lacks_memory) {
       shared_.work.withdraw(id_);
-      dispatcher_->abandon_transaction();
+      dispatcher_->note_refusal(arguments);
       respond(cluster_error(Answer::busy, "it has waited too long for a share of redis.memory"));
     } else {
       dispatcher_->execute(std::move(arguments), std::move(respond), waited);

@@ -155,9 +155,14 @@ size_t Dispatcher::work_bytes_of(const Arguments& arguments) const {
   const std::string name = lower_case(arguments[0]);
   if (transaction_) return name == "exec" ? transaction_->work_bytes : 0;
   const KeyCommand* command = find_key_command(name);
-  return command != nullptr || name.starts_with("eval") || name == "memory"
+  return command != nullptr || name.starts_with("eval") || name == "memory" || name == "watch"
              ? estimate_work(command, arguments)
              : 0;
+}
+
+void Dispatcher::note_refusal(const Arguments& arguments) {
+  if (is_word(arguments[0], "watch")) note_failed_watch(arguments);
+  if (is_word(arguments[0], "exec")) on_discard(arguments);
 }
 
 std::optional<Reply> Dispatcher::check_database(const std::string& keyspace) const {

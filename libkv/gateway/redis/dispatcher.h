@@ -33,8 +33,8 @@ class Dispatcher : public std::enable_shared_from_this<Dispatcher> {
   size_t work_bytes_of(const Arguments& arguments) const;
   /// `waited` is the part of the command's timeout that has already passed.
   void execute(Arguments arguments, Respond respond, Duration waited);
-  /// Ends the transaction, if there is one, because its EXEC was refused.
-  void abandon_transaction() { on_discard({}); }
+  /// Takes note that the command was not executed, for lack of memory.
+  void note_refusal(const Arguments& arguments);
   /// The client has been sent the replies to all earlier commands before it sent the next one.
   void note_replies_delivered() {
     failed_watch_is_unseen_ = failed_watch_is_unseen_ && transaction_;

@@ -76,11 +76,11 @@ void KeyQueues::add_transaction(const std::string& keyspace, const std::vector<s
 void KeyQueues::advance() {
   for (Instant now = link_.now(); const auto* task = admission_.next(now); now = link_.now())
     std::visit(
-        [&](auto* owner) { task->deadline <= now ? fail_overdue(*owner, now) : begin(*owner); },
+        [&](auto* owner) { task->deadline <= now ? on_deadline(*owner, now) : begin(*owner); },
         task->owner);
 }
 
-void KeyQueues::fail_overdue(Reservation& reservation, Instant now) {
+void KeyQueues::on_deadline(Reservation& reservation, Instant now) {
   if (const auto claim = claims_.find(reservation.awaited_claim); claim != claims_.end())
     std::erase(claim->second, &reservation);
   reservation.transaction.fail_overdue(now);
@@ -97,17 +97,18 @@ void KeyQueues::begin(Reservation& reservation) {
     return admission_.add_paused(task, task.deadline, task.deadline);
   }
   for (const std::string& key : claims) claims_.try_emplace(key);
-  admission_.set_requests(task, 1 + reservation.queues.size() + claims.size());
-  const auto take_memory = [this, &task](size_t bytes) {
-    return admission_.take_memory(task, bytes);
-  };
-  reservation.transaction.begin_round(take_memory, [this, &reservation, claims](Duration pause) {
+  admission_.start(task, 1 + reservation.queues.size() + claims.size());
+  const auto on_end = [this, &reservation, claims](Duration pause) {
     for (const std::string& key : claims) {
       for (Reservation* waiter : claims_.at(key)) admission_.resume(waiter->task);
       claims_.erase(key);
     }
     go_on(reservation, pause);
-  });
+  };
+  reservation.transaction.begin_round(
+      {[this](size_t bytes) { admission_.note_read(bytes); },
+       [this, &task](const WriteSize& size) { return admission_.start_write(task, size); },
+       on_end});
 }
 
 /// Schedules the transaction's next round, or destroys it if it is finished.
@@ -132,11 +133,11 @@ Request KeyQueues::request_for(const Queue& queue) {
   return request;
 }
 
-/// A transaction's place in a queue is always overdue, so that it gets its turn without admission.
-void KeyQueues::fail_overdue(Queue& queue, Instant now) {
+/// Fails the operations that are overdue, or gives a transaction its turn. That needs no admission,
+/// so go_on() gives it a deadline in the past.
+void KeyQueues::on_deadline(Queue& queue, Instant now) {
   if (Reservation* reservation = queue.waiting.front().reservation) {
     queue.known.reset();
-    queue.task.wanted_bytes = 0;
     if (++reservation->turns == reservation->queues.size()) go_on(*reservation);
     return;
   }
@@ -146,7 +147,7 @@ void KeyQueues::fail_overdue(Queue& queue, Instant now) {
 }
 
 void KeyQueues::begin(Queue& queue) {
-  admission_.set_requests(queue.task, 1);
+  admission_.start(queue.task, 1);
   std::optional<Known> known = std::exchange(queue.known, std::nullopt);
   if (known) known->share.reset();
   if (begins_by_overwriting(queue.waiting.front().operation)) {
@@ -189,6 +190,7 @@ void KeyQueues::on_get(Queue& queue, size_t arrived, const msg::GetDone& done) {
     return go_on(queue);
   }
   KeyState state = empty_state();
+  admission_.note_read(done.record.value_bytes());
   load_state(done.record, &state);
   if (lacks_time(state)) {
     for (; arrived > 0 && queue.has_own_turn(); --arrived) fail_first(queue, disputed_time_error());
@@ -235,6 +237,8 @@ void KeyQueues::run_batch(Queue& queue, size_t most, const std::optional<Version
   for (queue.batch = 0; queue.batch < most && reply_bytes < kBatchReplyBytesMax;) {
     Waiting& next = queue.waiting[queue.batch];
     if (next.reservation != nullptr) break;
+    // An operation that was overtaken while it waited for memory must not get the first one's time.
+    if (next.deadline + limit_.grace() < queue.waiting.front().deadline) break;
     const KeyOperation& operation = next.operation;
     next.outcome = {.is_aborted =
                         !operation.watched.empty() &&
@@ -258,10 +262,10 @@ void KeyQueues::put(Queue& queue, KeyState state, const std::optional<Version>& 
   request.condition = version ? ConditionKind::version : ConditionKind::none;
   request.version = version.value_or(Version());
   state.writes = 0;
-  WriteMemory memory(request.value.size());
+  WriteSize size(request.value.size());
   for (size_t i = 0; i < queue.batch; ++i)
-    memory.add(queue.waiting[i].operation, queue.waiting[i].outcome);
-  if (!admission_.take_memory(queue.task, memory.bytes())) return go_on(queue);
+    size.add(queue.waiting[i].operation, queue.waiting[i].outcome);
+  if (!admission_.start_write(queue.task, size)) return go_on(queue);
   std::shared_ptr<void> share;
   if (is_known_exactly && admission_.take_spare_memory(decoded_bytes(state.value), &share))
     queue.known = Known{std::move(state), {}, std::move(share)};
@@ -295,7 +299,7 @@ void KeyQueues::on_put(Queue& queue, const msg::PutDone& done) {
   go_on(queue);
 }
 
-/// Returns how many of the first operations fail with a request that has served so many of them.
+/// A request for the first `served` operations has failed. Returns how many of them get its error.
 size_t KeyQueues::count_failed(const Queue& queue, size_t served, Answer answer) const {
   const Instant first = queue.waiting.front().deadline;
   size_t count = 1;

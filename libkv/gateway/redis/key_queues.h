@@ -45,7 +45,7 @@ class KeyQueues {
         stored_bytes_max_(stored_bytes_max),
         limit_{timeout},
         random_(seed),
-        admission_(memory_bytes) {}
+        admission_(memory_bytes, timeout) {}
 
   /// `waited` is the part of the timeout that has already passed.
   void add(const std::string& keyspace, const std::string& key, KeyOperation operation,
@@ -108,11 +108,11 @@ class KeyQueues {
   Queue& queue_of(const std::string& keyspace, const std::string& key);
   void append(Queue& queue, Waiting&& waiting);
   Reservation* reserve(const std::string& keyspace, const std::vector<std::string>& keys);
-  void fail_overdue(Reservation& reservation, Instant now);
+  void on_deadline(Reservation& reservation, Instant now);
   void begin(Reservation& reservation);
   void go_on(Reservation& reservation, Duration pause = {});
   void run_operation(Queue& queue, Waiting& waiting, KeyState& state, size_t* reply_bytes);
-  void fail_overdue(Queue& queue, Instant now);
+  void on_deadline(Queue& queue, Instant now);
   void begin(Queue& queue);
   void get(Queue& queue);
   void on_get(Queue& queue, size_t arrived, const msg::GetDone& done);

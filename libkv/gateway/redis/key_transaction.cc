@@ -14,10 +14,8 @@ void KeyTransaction::fail_overdue(Instant now) {
                                  : cluster_error(Answer::busy, "others kept changing its keys")});
 }
 
-void KeyTransaction::begin_round(std::function<bool(size_t bytes)> take_memory,
-                                 std::function<void(Duration pause)> on_end) {
-  take_memory_ = std::move(take_memory);
-  on_end_ = std::move(on_end);
+void KeyTransaction::begin_round(RoundCallbacks callbacks) {
+  round_ = std::move(callbacks);
   round_began_ = link_.now();
   msg::ClientTxn request;
   request.time_left = limit_.for_request(deadline(), round_began_);
@@ -57,15 +55,18 @@ void KeyTransaction::on_snapshot(const msg::PutDone& snapshot) {
               true);
   if (!takes_optional_keys_) keys.refuse_optional_keys();
   KeyVersions versions;
+  size_t read_bytes = 0;
   for (size_t i = 0; i < snapshot.records.size(); ++i) {
     const bool is_declared = i < declared_.size();
     const std::string& key = is_declared ? declared_[i] : undeclared_[i - declared_.size()];
     KeyState state = keys.absent();
+    read_bytes += snapshot.records[i].record.value_bytes();
     load_state(snapshot.records[i].record, &state);
     if (lacks_time(state)) return refuse(disputed_time_error());
     keys.add(key, std::move(state), is_declared);
     versions[key] = version_in(snapshot.records[i].record.context).value_or(Version());
   }
+  round_.on_read(read_bytes);
   run_batch(keys, versions);
   const bool runs_again = needs_other_keys(keys);
   claims_.clear();
@@ -124,9 +125,9 @@ void KeyTransaction::commit(KeySet& keys, const KeyVersions& versions) {
   }
   if (const Status fits = check_transaction(request, absent_.stored_bytes_max); !fits)
     return refuse(Reply::error("ERR nothing was changed, because " + fits.error().what));
-  WriteMemory memory(transaction_bytes(request));
-  for (size_t i = 0; i < batch_.size(); ++i) memory.add(waiting_[i].operation, batch_[i]);
-  if (!take_memory_(memory.bytes())) return end_round();
+  WriteSize size(transaction_bytes(request));
+  for (size_t i = 0; i < batch_.size(); ++i) size.add(waiting_[i].operation, batch_[i]);
+  if (!round_.may_commit(size)) return end_round();
   request.time_left = limit_.for_request(deadline(), link_.now());
   ++counters_.transactions;
   link_.send(std::move(request),
@@ -182,7 +183,7 @@ void KeyTransaction::finish_first(KeyOutcome outcome) {
 
 void KeyTransaction::end_round(Duration pause) {
   batch_.clear();
-  std::exchange(on_end_, nullptr)(pause);
+  std::exchange(round_.on_end, nullptr)(pause);
 }
 
 }  // namespace kv::redis

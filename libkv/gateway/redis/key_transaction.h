@@ -40,11 +40,15 @@ class KeyTransaction {
   void add(KeyOperation operation, Instant deadline) {
     waiting_.push_back({std::move(operation), deadline});
   }
-  /// The round ends without its commit if `take_memory` returns false. `on_end` is called now or
-  /// later, with the time to pause before the next round. It may destroy this object.
+  struct RoundCallbacks {
+    std::function<void(size_t value_bytes)> on_read;
+    std::function<bool(const WriteSize&)> may_commit;  ///< If not, the round ends.
+    /// It is called now or later, with the time to pause before the next round. It may destroy this
+    /// object.
+    std::function<void(Duration pause)> on_end;
+  };
   /// REQUIRES: !is_finished().
-  void begin_round(std::function<bool(size_t bytes)> take_memory,
-                   std::function<void(Duration pause)> on_end);
+  void begin_round(RoundCallbacks callbacks);
   /// Fails the operations whose deadline has come. REQUIRES: no round is under way.
   void fail_overdue(Instant now);
   /// Returns the undeclared keys that the next round is likely to write, each after its keyspace
@@ -79,8 +83,7 @@ class KeyTransaction {
   RequestCounters& counters_;
   std::deque<Waiting> waiting_;
   std::vector<KeyOutcome> batch_;  // The outcomes of the first operations.
-  std::function<bool(size_t)> take_memory_;
-  std::function<void(Duration)> on_end_;
+  RoundCallbacks round_;
   bool runs_singly_ = false;
 
   // These concern the first operation.

@@ -328,13 +328,57 @@ TEST_F(OverloadTest, RewritesOfLargeValuesTakeTurnsAndEachTakesEffectOnce) {
   EXPECT_EQ(shared_.queues.held_bytes(), 0u);
 }
 
+TEST_F(OverloadTest, ScriptsThatNameTheirKeysByChanceGetTheirMemory) {
+  for (int i = 0; i < 20; ++i)
+    start("eval \"return redis.call('setrange', math.random(1e9), 999999, 'x')\" 0");
+  for (int i = 0; i < 100 && !cluster_.sent.empty(); ++i) answer_oldest();
+  EXPECT_EQ(cluster_.values.size(), 20u);
+}
+
+TEST_F(OverloadTest, ManySmallReadsAreInFlightButFewLargeOnes) {
+  for (const size_t bytes : {size_t{1}, size_t{500'000}}) {
+    std::string line = "exists";
+    for (int i = 0; i < 500; ++i) {
+      cluster_.store(std::to_string(i), std::string(bytes, 'x'));
+      line += " " + std::to_string(i);
+    }
+    const auto client = start(line);
+    EXPECT_EQ(cluster_.sent.size(), 128u);
+    for (int i = 0; i < 250; ++i) answer_oldest();
+    EXPECT_EQ(cluster_.sent.size(), bytes == 1 ? 250u : 34u);
+    answer_all();
+    EXPECT_EQ(client->output(), ":500\r\n");
+  }
+}
+
+TEST_F(OverloadTest, AWatchWaitsForMemoryAndItsRefusalAbortsTheTransaction) {
+  std::shared_ptr<void> all = shared_.work.take_now(1u << 30);
+  send("watch a");
+  cluster_.time += 5s;
+  EXPECT_EQ(finish(), "-TRYAGAIN");
+  all.reset();
+  EXPECT_EQ(run("multi\nincr a\nexec"), "+OK +QUEUED -EXECABORT");
+}
+
+TEST_F(OverloadTest, AnOverdueWriteDoesNotJoinTheBatchOfANewerCommand) {
+  start("get a");
+  const KeyStep increment{find_key_command("incr"), {"incr", "a"}};
+  shared_.queues.add("redis", "a", {1, {increment}, {}, [](const KeyOutcome&) {}}, 4s);
+  cluster_.time += 4s;
+  answer_all();
+  EXPECT_TRUE(cluster_.values.empty());
+}
+
 TEST_F(OverloadTest, OnlyLargeWritesWaitForMemoryAndNotBeyondTheirDeadline) {
   for (const std::string key : {"a", "b", "c"}) start("setrange " + key + " 1000000 x");
   for (int i = 0; i < 3; ++i) answer_oldest();
   const auto small = start("set small 1");
   step();
   EXPECT_EQ(small->output(), "+OK\r\n");
+  const auto behind = start("exists c");
   EXPECT_LE(wake(), 5s);
+  step();
+  EXPECT_EQ(behind->output(), ":0\r\n");
   EXPECT_TRUE(clients_[2]->output().starts_with("-TRYAGAIN"));
   answer_all();
   EXPECT_FALSE(cluster_.values.contains("c"));
@@ -343,7 +387,7 @@ TEST_F(OverloadTest, OnlyLargeWritesWaitForMemoryAndNotBeyondTheirDeadline) {
 TEST_F(OverloadTest, TheWaitTheReadAndTheWriteShareOneAndAHalfTimeouts) {
   for (const char* line : {"incr a", "rename a b"}) {
     const Instant began = cluster_.time;
-    start("get a");
+    start("copy none a");
     const auto client = start(line);
     for (; !cluster_.sent.empty(); answer_oldest()) {
       EXPECT_GE(time_of_oldest(), 1250ms);
@@ -383,6 +427,8 @@ TEST_F(OverloadTest, ACommandDoesNotFailBecauseAnOlderOneHasRunOutOfTime) {
 
 TEST_F(OverloadTest, ACommandEndsInTimeWhileNoMoreRequestsMayBeSent) {
   for (int i = 0; i < 1024; ++i) start("get " + std::to_string(i));
+  for (int i = 0; i < 10 && cluster_.sent.size() < 1024; ++i) wake();
+  wake();
   const auto single = start("incr a"), several = start("rename b c");
   EXPECT_EQ(wake(), 5s);
   EXPECT_TRUE(single->output().starts_with("-TRYAGAIN"));
