@@ -28,7 +28,7 @@ bool LinkMeter::moves_long_frame(const TcpSample& sample, Instant now) const {
   if (!follows) return false;
   const uint64_t received = sample.received - last_->received;
   const uint64_t acknowledged = sample.acknowledged - last_->acknowledged;
-  const bool sends = acknowledged >= kMovedBytesMin;
+  const bool sends = peer_reads_ && acknowledged >= kMovedBytesMin;
   // How much longer than a round trip the oldest marked byte has been on its way.
   const Duration delay =
       sample.acknowledged < mark_ ? now - marked_at_ - 2 * sample.round_trip_min : Duration::zero();
@@ -53,7 +53,20 @@ void LinkMeter::measure_rate(uint64_t moved, Instant now) {
   rate_since_ = now;
 }
 
+/// If the peer reads nothing, its window shrinks by about as much as its kernel acknowledges.
+void LinkMeter::watch_window(const TcpSample& sample) {
+  // The window changes in steps of up to a few KiB.
+  constexpr uint64_t kComparedBytesMin = 4096;
+  const uint64_t acknowledged = sample.acknowledged - window_from_.acknowledged;
+  const bool is_alive = sample.received != window_from_.received ||
+                        sample.window > window_from_.window + kComparedBytesMin;
+  if (!is_alive && acknowledged < kComparedBytesMin) return;
+  peer_reads_ = is_alive || sample.window + acknowledged / 2 > window_from_.window;
+  window_from_ = sample;
+}
+
 void LinkMeter::add(const TcpSample& sample, Instant now) {
+  watch_window(sample);
   if (moves_long_frame(sample, now)) {
     measure_rate(sample.received + sample.acknowledged, now);
     state_.busy_until = now + kBusyFor + 2 * sample.round_trip;
@@ -64,7 +77,7 @@ void LinkMeter::add(const TcpSample& sample, Instant now) {
     mark_ = sample.acknowledged + sample.unacknowledged;
     marked_at_ = now;
     // Whether a long frame that has just begun moves cannot be seen before a round trip is over.
-    if (sample.unsent > 0 && !has_frame_)
+    if (sample.unsent > 0 && !has_frame_ && peer_reads_)
       state_.busy_until = std::max(state_.busy_until, now + 2 * sample.round_trip + 2 * kInterval);
   }
   state_.round_trip = sample.round_trip;

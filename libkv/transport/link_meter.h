@@ -2,7 +2,7 @@
 //
 // A connection is *busy* while it moves bytes of a frame that takes long. Whatever waits for an
 // answer over it is not late then. A frozen peer does not make it busy: its kernel acknowledges
-// small requests at once, and acknowledges nothing once its buffer is full.
+// bytes only while its window shrinks, and nothing once its buffer is full.
 //
 // Pure. Not thread-safe.
 #pragma once
@@ -21,6 +21,7 @@ struct TcpSample {
   uint64_t acknowledged = 0;
   uint64_t unacknowledged = 0;  ///< Written by this process, whether sent or not.
   uint64_t unsent = 0;          ///< The part of those that waits for the window.
+  uint64_t window = 0;          ///< The room in the peer's buffer. It is always 0 before Linux 5.4.
   /// Segments with data, in both directions. They count when they arrive, also out of order.
   uint64_t segments = 0;
   Duration round_trip{};  ///< Smoothed, so it includes the queues on the way.
@@ -40,12 +41,15 @@ class LinkMeter {
 
  private:
   bool moves_long_frame(const TcpSample& sample, Instant now) const;
+  void watch_window(const TcpSample& sample);
   void measure_rate(uint64_t moved, Instant now);
 
   LinkState state_;
   std::optional<TcpSample> last_;
   Instant sampled_at_{};
   bool has_frame_ = false;  ///< Since the last sample.
+  TcpSample window_from_;   ///< The window is compared with that of this sample.
+  bool peer_reads_ = true;
   /// The bytes up to `mark_` had been written at `marked_at_`.
   uint64_t mark_ = 0;
   Instant marked_at_{};

@@ -20,6 +20,7 @@ std::optional<TcpSample> sample_tcp(int descriptor) {
   sample.acknowledged = info.tcpi_bytes_acked;
   sample.unacknowledged = static_cast<uint64_t>(unacknowledged);
   sample.unsent = info.tcpi_notsent_bytes;
+  sample.window = info.tcpi_snd_wnd;
   sample.segments = uint64_t{info.tcpi_data_segs_in} + info.tcpi_delivered;
   sample.round_trip = std::chrono::microseconds(info.tcpi_rtt);
   sample.round_trip_min = std::chrono::microseconds(info.tcpi_min_rtt);

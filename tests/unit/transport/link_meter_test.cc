@@ -75,6 +75,19 @@ TEST_F(LinkMeterTest, SoDoSegmentsThatArriveBehindALostOne) {
   EXPECT_TRUE(is_busy());
 }
 
+TEST_F(LinkMeterTest, ABacklogMakesItBusyOnlyOnceThePeerReadsIt) {
+  sample_.window = 200'000;
+  pass(1, 0);
+  sample_.unacknowledged = sample_.unsent = 10'000;
+  for (int i = 0; i < 20; ++i) {
+    sample_.window -= 9000;
+    pass(0, 10'000);
+    ASSERT_FALSE(is_busy());
+  }
+  pass(0, 10'000);
+  EXPECT_TRUE(is_busy());
+}
+
 TEST_F(LinkMeterTest, AFrozenPeerDoesNotMakeItBusy) {
   // Its kernel acknowledges the requests of the last round trip, and then its buffer is full.
   sample_.unacknowledged = 30'000;
