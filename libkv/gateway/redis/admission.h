@@ -127,8 +127,8 @@ class Admission {
   /// A small request has the load 1. The bytes of one task add at most a sixteenth of the bound.
   static constexpr size_t kLoadMax = 1024, kLoadOfBytesMax = kLoadMax / 16;
   /// So many tasks may start before one has ended, and as many again after each interval.
-  static constexpr size_t kStep = 128;
-  static constexpr Duration kStepInterval = 250ms;
+  static constexpr size_t kStep = 64;
+  static constexpr Duration kStepInterval = 500ms;
   /// Small writes never wait for large ones. Their number bounds their memory.
   static constexpr size_t kUncountedBytes = 4096;
 

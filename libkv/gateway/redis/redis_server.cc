@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 
 #include "libkv/base/assert.h"
+#include "libkv/base/process_memory.h"
 
 namespace kv::redis {
 
@@ -215,8 +216,13 @@ void RedisServer::enforce_memory_limit() {
          shared_.settings.gateway.memory_bytes_max) {
     const auto largest = std::ranges::max_element(
         connections_, {}, [](const auto& each) { return each.second.held_bytes; });
+    untrimmed_bytes_ += largest->second.held_bytes;
     drop(largest->first, "all connections together are over redis.memory, and it holds the most");
   }
+  // Their pages would stay resident, as the unfilled and uncounted parts of new requests.
+  if (untrimmed_bytes_ < shared_.settings.gateway.memory_bytes_max / 8) return;
+  untrimmed_bytes_ = 0;
+  trim_memory();
 }
 
 void RedisServer::close_idle(Instant now) {

@@ -71,6 +71,7 @@ class RedisServer {
   std::vector<uint64_t> woken_;
   std::vector<char> buffer_;
   size_t held_bytes_ = 0;
+  size_t untrimmed_bytes_ = 0;  // Of the connections that were dropped at the limit.
   Instant next_sweep_{};
   Instant next_warning_{}, next_transactions_warning_{};
   std::optional<Instant> stop_at_;

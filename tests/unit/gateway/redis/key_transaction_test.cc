@@ -343,7 +343,7 @@ TEST_F(OverloadTest, ManySmallReadsAreInFlightButFewLargeOnes) {
       line += " " + std::to_string(i);
     }
     const auto client = start(line);
-    EXPECT_EQ(cluster_.sent.size(), 128u);
+    EXPECT_EQ(cluster_.sent.size(), 64u);
     for (int i = 0; i < 250; ++i) answer_oldest();
     EXPECT_EQ(cluster_.sent.size(), bytes == 1 ? 250u : 34u);
     answer_all();
@@ -426,8 +426,12 @@ TEST_F(OverloadTest, ACommandDoesNotFailBecauseAnOlderOneHasRunOutOfTime) {
 }
 
 TEST_F(OverloadTest, ACommandEndsInTimeWhileNoMoreRequestsMayBeSent) {
-  for (int i = 0; i < 1024; ++i) start("get " + std::to_string(i));
-  for (int i = 0; i < 10 && cluster_.sent.size() < 1024; ++i) wake();
+  for (int i = 0; i < 1024; ++i) {
+    if (i > 0 && i % 64 == 0) {
+      ASSERT_EQ(wake(), 500ms);
+    }
+    start("get " + std::to_string(i));
+  }
   wake();
   const auto single = start("incr a"), several = start("rename b c");
   EXPECT_EQ(wake(), 5s);
