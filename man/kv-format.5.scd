@@ -556,13 +556,15 @@ score           an IEEE 754 double, little-endian, and not NaN
 prefix          the byte 0xff, then "kv-redis": 9 bytes
 ```
 
-UTF-8 never contains the byte 0xff, so text is always stored unchanged. The other types have at least one element. The members of a set are in
+UTF-8 never contains the byte 0xff, so text is always stored unchanged. Hashes, sets, sorted sets and lists have at least one element. The members of a set are in
 ascending order of their bytes. Those of a sorted set ascend by score, and then by bytes. No member occurs twice. The fields of a hash are in the order in which
 they were added. For example, _HSET cart apples 3_ stores the prefix, _h_, the byte 6, _apples_, the byte 1, and _3_.
+_SADD tags red_ stores the prefix, _h_, the byte 10, the prefix, _u_, the bytes 4 and 3, and _red_.
 
 A set, sorted set or list has the form of a hash with one field, so that a gateway of 0.3.0 preserves it. It is read as a hash if it has more fields or
-another letter, or if its elements break these rules. In a real hash, a field that consists of the prefix and one more byte is therefore stored twice, first
-with an empty value. The last value of a field counts.
+another letter, or if its elements break these rules. A real hash must not be taken for one of these types, so a field that consists of the prefix and one more byte
+is stored twice, first with an empty value. The last value of a field counts. A gateway of 0.3.0 stores it once, so a hash that it has written in
+exactly the form of one of these types is read as that type.
 
 A value that begins with the prefix is read as a plain string if fewer than two bytes follow the prefix, if the next byte is neither _s_ nor _h_, or if
 its last field is incomplete. *kv-put*(1) does not escape what it stores.

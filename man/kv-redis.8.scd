@@ -57,7 +57,7 @@ are set. A Unix socket has mode 0660, so the daemon's user and group can connect
 
 *Keys*
 	DEL, UNLINK, EXISTS, TYPE, TOUCH, EXPIRE, PEXPIRE, EXPIREAT, PEXPIREAT, TTL, PTTL, EXPIRETIME, PEXPIRETIME, PERSIST, RENAME, RENAMENX, COPY
-	(within the selected database), MEMORY USAGE.
+	(within the selected database, and without DB in scripts), MEMORY USAGE.
 
 *Whole databases*
 	SCAN, KEYS, DBSIZE, FLUSHDB, FLUSHALL. See *SCANS*.
@@ -90,7 +90,9 @@ These are then atomic and strictly serializable, on up to 128 keys:
 - RENAME, RENAMENX, COPY, MSETNX, and the commands on several sets, sorted sets or lists;
 - scripts;
 - a MULTI that follows a WATCH, or has a command or script on several keys;
-- a MULTI with a script that may use undeclared keys (see *ORDER*). If it names more than 128 keys, one at a time, it is atomic only for each key.
+- a MULTI with a script that may use undeclared keys (see *ORDER*).
+
+With more keys they fail, except for the last kind of MULTI, which is then atomic only for each key.
 
 The gateway runs them on a snapshot, and commits only if none of the keys that they have used has changed. Otherwise it runs them again, for at most _client.timeout_.
 A backup that runs meanwhile is no snapshot, and may have only a part of a transaction (*kv-consistency*(7)).
@@ -181,7 +183,10 @@ Besides Redis's usual errors, a client can get these:
 In a MULTI that is atomic only for each key, TRYAGAIN, UNKNOWN and NOPERM appear among the replies of EXEC, each for its own command.
 
 Without a majority, a command fails only after _client.timeout_, which is 5 seconds by default. A command that has not got its turn by then fails with TRYAGAIN.
-One that is under way gets up to half as long again to finish, or more while a large value or a slow link needs it. Give the Redis library a longer socket timeout than that, such as 10 seconds.
+Even under overload, a command ends within 1.5 times _client.timeout_. A write that is in doubt may wait one more second for its result, and a value over 1 MiB or
+a slow link gets the time that it needs. In a pipeline, this time starts when the gateway takes up the command, which may be after the previous reply.
+
+Give the Redis library a socket timeout of at least 10 seconds, or of twice _client.timeout_ if that is more.
 Otherwise it gives up before it learns whether the write was stored. go-redis, redis-py, ioredis and Lettuce can also resend commands by themselves
 after a timeout or a lost connection, as they do with Redis. Turn that off where a write must not be repeated.
 
@@ -216,11 +221,13 @@ To store larger values, raise _value\_bytes\_max_ on all members and in the gate
 kv-redis closes a connection that breaks the protocol, exceeds the limits of a request, or sends HTTP. It also closes one that gives five wrong
 passwords, has not authenticated after ten seconds, stops reading its replies while it keeps sending, or is idle for _redis.idle\_timeout_. If all
 connections together hold more than _redis.memory_, it closes the one that holds the most. Commands that are under way take at most half of that
-memory, for their arguments and the stored values that they rewrite, also after their connection has closed.
+memory, also after their connection has closed: three eighths for their arguments, and one eighth for the stored values that they rewrite.
 Further commands wait for their turn, for at most _client.timeout_, and one that is larger runs alone.
 
 Replies that wait for other keys of their command or transaction also count against _redis.memory_. A reply that does not fit is replaced by an error, although
 its command was carried out.
+
+_redis.memory_ counts these bytes, and not the overhead of the program and its allocator. In a container, allow 1.5 times _redis.memory_, and 64 MiB more.
 
 # OPERATION
 
