@@ -162,10 +162,11 @@ RC_GTEST_PROP(StoredValue, EveryStringComesBackAsThatString,
 }
 
 TEST_F(KeyCommandsTest, ATableIsAlwaysEncodedAsTheSameBytes) {
-  EXPECT_EQ(eval("return cjson.encode({v = 1, z = 1, x = 1, w = 1, y = 1}):gsub('%A', '')"),
-            "$5\r\nvwxyz\r\n");
-  EXPECT_EQ(eval("return cmsgpack.pack({v = 1, z = 1, x = 1, w = 1, y = 1}):gsub('%A', '')"),
-            "$5\r\nvwxyz\r\n");
+  const std::string table =
+      "{yak = 1, owl = 1, elk = 1, cat = 1, ant = 1, hen = 1, bee = 1, fox = 1, pig = 1, dog = 1}";
+  for (const char* encode : {"return cjson.encode", "return cmsgpack.pack"})
+    EXPECT_EQ(eval(encode + table + ":gsub('%A', '')"),
+              "$30\r\nantbeecatdogelkfoxhenowlpigyak\r\n");
 }
 
 TEST(ScriptKeys, OnlyAScriptThatPlainlyUsesItsDeclaredKeysPasses) {
