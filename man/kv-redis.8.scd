@@ -185,6 +185,7 @@ In a MULTI that is atomic only for each key, TRYAGAIN, UNKNOWN and NOPERM appear
 Without a majority, a command fails only after _client.timeout_, which is 5 seconds by default. A command that has not got its turn by then fails with TRYAGAIN.
 Even under overload, a command ends within 1.5 times _client.timeout_. A write that is in doubt may wait one more second for its result, and a value over 1 MiB or
 a slow link gets the time that it needs. In a pipeline, this time starts when the gateway takes up the command, which may be after the previous reply.
+Commands on whole databases have it for each page. Commands on one key share a write, and all get UNKNOWN if it is in doubt when the oldest runs out of time.
 
 Give the Redis library a socket timeout of at least 10 seconds, or of twice _client.timeout_ if that is more.
 Otherwise it gives up before it learns whether the write was stored. go-redis, redis-py, ioredis and Lettuce can also resend commands by themselves

@@ -2,7 +2,8 @@
 //
 // A connection is *busy* while it moves bytes of a frame that takes long. Whatever waits for an
 // answer over it is not late then. A frozen peer does not make it busy: its kernel acknowledges
-// bytes only while its window shrinks, and nothing once its buffer is full.
+// small requests at once, its window shrinks as a backlog fills its buffer, and it acknowledges
+// nothing once that is full.
 //
 // Pure. Not thread-safe.
 #pragma once

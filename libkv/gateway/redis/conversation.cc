@@ -87,7 +87,13 @@ bool Conversation::may_begin(Overlap overlap) const {
 bool Conversation::has_waited_too_long() {
   const Instant now = shared_.link.now();
   waits_since_ = waits_since_.value_or(now);
+  in_line_since_ = in_line_since_.value_or(now);
   return now - *waits_since_ >= shared_.settings.timeout;
+}
+
+void Conversation::leave_line() {
+  shared_.work.withdraw(id_);
+  in_line_since_.reset();
 }
 
 bool Conversation::advance() {
@@ -95,7 +101,7 @@ bool Conversation::advance() {
   while (!has_stopped_ && parse_next()) {
     const Overlap overlap = dispatcher_->overlap_of(*next_);
     if (!may_begin(overlap)) {
-      shared_.work.withdraw(id_);
+      leave_line();
       return false;
     }
     size_t work_bytes = dispatcher_->work_bytes_of(*next_);
@@ -103,18 +109,19 @@ bool Conversation::advance() {
       // A pipeline goes on only if there is room for its replies. Otherwise the next reply wakes
       // it.
       work_bytes += 2 * expected_reply_bytes_;
-      shared_.work.withdraw(id_);
+      leave_line();
       if (!shared_.work.can_spare(work_bytes)) return false;
     }
     std::shared_ptr<void> share = work_bytes > 0 ? shared_.work.take(id_, work_bytes) : nullptr;
     const bool lacks_memory = work_bytes > 0 && !share;
     if (lacks_memory && !has_waited_too_long()) return false;
-    const Duration waited = waits_since_ ? shared_.link.now() - *waits_since_ : Duration();
+    const Duration waited = in_line_since_ ? shared_.link.now() - *in_line_since_ : Duration();
+    in_line_since_.reset();
     if (share) waits_since_.reset();
     Arguments arguments = *std::exchange(next_, std::nullopt);
     Respond respond = add_slot(bytes_of(arguments), overlap, std::move(share));
     if (lacks_memory) {
-      shared_.work.withdraw(id_);
+      leave_line();
       dispatcher_->note_refusal(arguments);
       respond(cluster_error(Answer::busy, "it has waited too long for a share of redis.memory"));
     } else {

@@ -66,6 +66,7 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
 
   bool parse_next();
   bool has_waited_too_long();
+  void leave_line();
   bool may_begin(Overlap overlap) const;
   Respond add_slot(size_t request_bytes, Overlap overlap, std::shared_ptr<void> share = {});
   void on_reply(uint64_t number, Reply reply);
@@ -86,6 +87,7 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
   size_t weight_ = 0;                           // Of the commands in slots_.
   size_t window_ = 16;                          // The weight that may be in flight.
   std::optional<Instant> waits_since_;  // For memory. It also counts for the commands behind next_.
+  std::optional<Instant> in_line_since_;  // Since next_ has had its place in the line for memory.
   size_t expected_reply_bytes_ = 256u << 10;  // It follows the latest replies, and falls slowly.
   bool input_has_ended_ = false;
   bool has_stopped_ = false;

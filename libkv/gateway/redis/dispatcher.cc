@@ -315,7 +315,7 @@ void Dispatcher::on_watch(const Arguments& arguments, const Respond& respond) {
       reads->versions[key] = outcome.version;
       if (reads->versions.size() == reads->count) self->finish_watch(*reads);
     };
-    shared_.queues.add(keyspace(), key, {.connection = id_, .done = done});
+    shared_.queues.add(keyspace(), key, {.connection = id_, .done = done}, waited_);
   }
 }
 

@@ -12,6 +12,11 @@ namespace {
 
 constexpr Duration kYieldInterval = 100ms, kYieldTime = 3ms;
 
+bool may_write(const KeyOperation& operation) {
+  return std::ranges::any_of(
+      operation.steps, [](const KeyStep& step) { return step.script || step.command->writes; });
+}
+
 bool begins_by_overwriting(const KeyOperation& operation) {
   if (!operation.watched.empty() || operation.steps.empty()) return false;
   const KeyStep& first = operation.steps.front();
@@ -138,11 +143,15 @@ Request KeyQueues::request_for(const Queue& queue) {
 void KeyQueues::on_deadline(Queue& queue, Instant now) {
   if (Reservation* reservation = queue.waiting.front().reservation) {
     queue.known.reset();
+    queue.task.wanted_bytes = 0;
     if (++reservation->turns == reservation->queues.size()) go_on(*reservation);
     return;
   }
   while (queue.has_own_turn() && queue.waiting.front().deadline <= now)
     fail_first(queue, waited_too_long_error());
+  if (queue.task.wanted_bytes > 0 &&
+      std::ranges::none_of(queue.waiting, may_write, &Waiting::operation))
+    queue.task.wanted_bytes = 0;
   go_on(queue);
 }
 

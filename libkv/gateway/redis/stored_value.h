@@ -4,8 +4,8 @@
 // reserved prefix, and a string that happens to begin with that prefix is escaped.
 //
 // A set, sorted set or list has the form of a hash with one reserved field. A gateway of 0.3.0
-// knows only strings and hashes, and stores such a value unchanged when it sets an expiry. On disk:
-// never change.
+// knows only strings and hashes, and stores such a value unchanged when it sets an expiry.
+// On disk: never change.
 #pragma once
 
 #include <string>

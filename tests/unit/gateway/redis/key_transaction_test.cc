@@ -304,12 +304,23 @@ class OverloadTest : public KeyTransactionTest {
     }
     return bytes;
   }
-  /// Moves the clock to the next wake, and returns by how much.
-  Duration wake() {
-    const Instant before =
-        std::exchange(cluster_.time, std::min(shared_.queues.next_wake(), cluster_.time + 1h));
-    shared_.queues.advance();
-    return cluster_.time - before;
+  /// Lets the time pass, and advances the queues only when they ask for it.
+  void pass(Duration time) {
+    const Instant end = cluster_.time + time;
+    while (shared_.queues.next_wake() <= end) {
+      cluster_.time = shared_.queues.next_wake();
+      shared_.queues.advance();
+    }
+    cluster_.time = end;
+  }
+  /// Stores 500 values of this size, and returns a command that reads them.
+  std::string store_many(size_t bytes) {
+    std::string line = "exists";
+    for (int i = 0; i < 500; ++i) {
+      cluster_.store(std::to_string(i), std::string(bytes, 'x'));
+      line += " " + std::to_string(i);
+    }
+    return line;
   }
 
   std::vector<std::shared_ptr<Conversation>> clients_;
@@ -335,20 +346,42 @@ TEST_F(OverloadTest, ScriptsThatNameTheirKeysByChanceGetTheirMemory) {
   EXPECT_EQ(cluster_.values.size(), 20u);
 }
 
-TEST_F(OverloadTest, ManySmallReadsAreInFlightButFewLargeOnes) {
-  for (const size_t bytes : {size_t{1}, size_t{500'000}}) {
-    std::string line = "exists";
-    for (int i = 0; i < 500; ++i) {
-      cluster_.store(std::to_string(i), std::string(bytes, 'x'));
-      line += " " + std::to_string(i);
-    }
-    const auto client = start(line);
-    EXPECT_EQ(cluster_.sent.size(), 64u);
-    for (int i = 0; i < 250; ++i) answer_oldest();
-    EXPECT_EQ(cluster_.sent.size(), bytes == 1 ? 250u : 34u);
-    answer_all();
-    EXPECT_EQ(client->output(), ":500\r\n");
-  }
+TEST_F(OverloadTest, OnlyTheFirstBurstOfSmallReadsStartsSlowly) {
+  const std::string line = store_many(1);
+  start(line);
+  EXPECT_EQ(cluster_.sent.size(), 64u);
+  answer_all();
+  start(line);
+  EXPECT_EQ(cluster_.sent.size(), 500u);
+}
+
+TEST_F(OverloadTest, FewLargeReadsAreInFlightButStuckOnesMakeRoomForOthers) {
+  const auto client = start(store_many(500'000));
+  for (int i = 0; i < 250; ++i) answer_oldest();
+  EXPECT_EQ(cluster_.sent.size(), 34u);
+  pass(2s);
+  EXPECT_GT(cluster_.sent.size(), 34u);
+  answer_all();
+  EXPECT_EQ(client->output(), ":500\r\n");
+}
+
+TEST_F(OverloadTest, ABusyKeyKeepsItsPlaceInTheLineForMemoryWhenItsFirstCommandFails) {
+  for (const std::string key : {"a", "b", "c"}) start("setrange " + key + " 1000000 x");
+  for (int i = 0; i < 3; ++i) answer_oldest();
+  pass(1s);
+  const auto second = start("setrange c 1000000 y");
+  pass(4s);
+  EXPECT_EQ(cluster_.sent.size(), 2u);
+  answer_all();
+  EXPECT_EQ(second->output(), ":1000001\r\n");
+  EXPECT_EQ(shared_.queues.counters().gets, 4u);
+}
+
+TEST_F(OverloadTest, ACommandDoesNotInheritTheWaitOfARefusedOne) {
+  const std::shared_ptr<void> most = shared_.work.take_now((24u << 20) - 10'000);
+  send("set a " + std::string(10'000, 'x') + "\nget b");
+  cluster_.time += 5s;
+  EXPECT_EQ(finish(), "-UNAVAILABLE $-1");
 }
 
 TEST_F(OverloadTest, AWatchWaitsForMemoryAndItsRefusalAbortsTheTransaction) {
@@ -376,7 +409,7 @@ TEST_F(OverloadTest, OnlyLargeWritesWaitForMemoryAndNotBeyondTheirDeadline) {
   step();
   EXPECT_EQ(small->output(), "+OK\r\n");
   const auto behind = start("exists c");
-  EXPECT_LE(wake(), 5s);
+  pass(4999ms);
   step();
   EXPECT_EQ(behind->output(), ":0\r\n");
   EXPECT_TRUE(clients_[2]->output().starts_with("-TRYAGAIN"));
@@ -399,13 +432,16 @@ TEST_F(OverloadTest, TheWaitTheReadAndTheWriteShareOneAndAHalfTimeouts) {
 }
 
 TEST_F(OverloadTest, TheWaitForAShareOfMemoryCountsTowardsTheTimeout) {
-  std::shared_ptr<void> all = shared_.work.take_now(1u << 30);
-  const auto client = start("get a");
-  cluster_.time += 4s;
-  all.reset();
-  client->advance();
-  shared_.queues.advance();
-  EXPECT_EQ(time_of_oldest(), 2250ms);
+  for (const char* line : {"get a", "watch a", "rename a b"}) {
+    std::shared_ptr<void> all = shared_.work.take_now(1u << 30);
+    const auto client = start(line);
+    cluster_.time += 4s;
+    all.reset();
+    client->advance();
+    shared_.queues.advance();
+    EXPECT_EQ(time_of_oldest(), 2250ms);
+    answer_all();
+  }
 }
 
 TEST_F(OverloadTest, ACommandDoesNotFailBecauseAnOlderOneHasRunOutOfTime) {
@@ -426,22 +462,18 @@ TEST_F(OverloadTest, ACommandDoesNotFailBecauseAnOlderOneHasRunOutOfTime) {
 }
 
 TEST_F(OverloadTest, ACommandEndsInTimeWhileNoMoreRequestsMayBeSent) {
-  for (int i = 0; i < 1024; ++i) {
-    if (i > 0 && i % 64 == 0) {
-      ASSERT_EQ(wake(), 500ms);
-    }
-    start("get " + std::to_string(i));
-  }
-  wake();
+  for (int i = 0; i < 1024; ++i) start("get " + std::to_string(i));
+  pass(2100ms);
+  ASSERT_EQ(cluster_.sent.size(), 1024u);
   const auto single = start("incr a"), several = start("rename b c");
-  EXPECT_EQ(wake(), 5s);
+  pass(5s);
   EXPECT_TRUE(single->output().starts_with("-TRYAGAIN"));
   EXPECT_TRUE(several->output().starts_with("-TRYAGAIN"));
 }
 
 TEST_F(OverloadTest, AScriptEndsInTimeWhileAnotherHasItsUndeclaredKey) {
   for (int i = 0; i < 2; ++i) start("eval \"return redis.call('incr', 'total')\" 0");
-  EXPECT_EQ(wake(), 5s);
+  pass(5s);
   EXPECT_TRUE(clients_[1]->output().starts_with("-TRYAGAIN"));
   answer_all();
   EXPECT_EQ(cluster_.values["total"], "1");
