@@ -10,11 +10,12 @@ teardown() {
     KV_CLUSTER_DIR=$KV_CLUSTER_DIR/other kv-cluster down
   fi
   kv-cluster down
+  # The loop reads a copy, because each umount moves the later lines of the file.
   while read -r _ mounted _; do
     if [[ $mounted == "$KV_CLUSTER_DIR"/* ]]; then
       umount "$mounted"
     fi
-  done </proc/mounts
+  done <<<"$(</proc/mounts)"
   remove_cluster
 }
 
