@@ -73,7 +73,7 @@ class LoadLimit {
 
  private:
   static constexpr size_t kKeysMax = 1024, kWindowMin = 64;
-  /// So many requests may be in flight, however large their values are.
+  /// The bound on bytes always allows this number of requests, however large their values are.
   static constexpr size_t kLargeRequests = 16;
   static constexpr Duration kPeriod = 500ms;
 
