@@ -14,6 +14,8 @@ with_engine = ['storage', 'storage_threads', 'node']
 without_world = ['cli', 'codec', 'wire', 'gateway']
 # These start threads, and so run under the thread sanitizer, too.
 with_threads = ['storage', 'storage_threads', 'base', 'meta', 'net', 'zmtp', 'client']
+ignore_libzmq_threads = static_library('ignore_libzmq_threads', 'ignore_libzmq_threads.cc',
+  build_by_default: false)
 # These need more than their own folder: the commands' tests build reports as a coordinator does.
 linked_with = {'gateway': libkv, 'node': [libkv_rooms['node'], libkv_rooms['repair']],
   'command': [libkv_rooms['command'], libkv_rooms['coordinator']]}
@@ -22,6 +24,7 @@ foreach name, sources : unit_tests
       override_options: quick ? ['optimization=0'] : [],
       cpp_args: quick ? ['-g0'] : [],
       link_with: linked_with.get(name, libkv_rooms.get(name.split('_')[0], [])),
+      link_whole: get_option('b_sanitize') == 'thread' ? [ignore_libzmq_threads] : [],
       include_directories: root,
       dependencies: [name in without_world ? [] : kv_sim_world_dep,
         name in with_engine ? kv_memory_engine_dep : [], libkv_libraries, gtest, gtest_main, rapidcheck]),
