@@ -38,7 +38,8 @@ Frame frame(std::string bytes) {
 /// A libzmq socket used the ordinary, blocking way, as a foreign client would.
 class PlainSocket {
  public:
-  PlainSocket(int type, const Endpoint& endpoint, const std::string& routing_id = "")
+  PlainSocket(int type, const Endpoint& endpoint, const std::string& routing_id = "",
+              bool reconnects = true)
       : context_(zmq_ctx_new()), socket_(zmq_socket(context_, type)) {
     if (!routing_id.empty())
       zmq_setsockopt(socket_, ZMQ_ROUTING_ID, routing_id.data(), routing_id.size());
@@ -46,6 +47,7 @@ class PlainSocket {
     const int linger = 0;
     zmq_setsockopt(socket_, ZMQ_RCVTIMEO, &limit, sizeof limit);
     zmq_setsockopt(socket_, ZMQ_LINGER, &linger, sizeof linger);
+    if (!reconnects) set(ZMQ_RECONNECT_IVL, -1);
     KV_ASSERT(zmq_connect(socket_, endpoint.c_str()) == 0);
   }
   ~PlainSocket() {
@@ -324,7 +326,9 @@ TEST_P(EitherTransport, ManyPeersAreServedAndTheOneUnheardForLongestIsForgotten)
   ASSERT_TRUE(server.transport().bind(endpoint("s")));
   std::vector<std::unique_ptr<PlainSocket>> clients;
   for (int i = 0; i < 30; ++i) {
-    clients.push_back(std::make_unique<PlainSocket>(ZMQ_DEALER, endpoint("s")));
+    // A displaced client would come back after 100 ms, and displace another.
+    clients.push_back(
+        std::make_unique<PlainSocket>(ZMQ_DEALER, endpoint("s"), "", /*reconnects=*/false));
     clients.back()->send({std::to_string(i)});
     ASSERT_TRUE(server.until_got(server.handler.got.size() + 1));
     if (i != 19) continue;
