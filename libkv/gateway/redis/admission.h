@@ -70,6 +70,7 @@ class Admission {
       tasks->erase(tasks->begin());
       return task;
     }
+    limit_.shrink_window();
     return nullptr;
   }
   /// REQUIRES: next() has just returned null.

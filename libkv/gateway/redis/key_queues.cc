@@ -12,15 +12,16 @@ namespace {
 
 constexpr Duration kYieldInterval = 100ms, kYieldTime = 3ms;
 
-bool may_write(const KeyOperation& operation) {
-  return std::ranges::any_of(
-      operation.steps, [](const KeyStep& step) { return step.script || step.command->writes; });
-}
-
 bool begins_by_overwriting(const KeyOperation& operation) {
   if (!operation.watched.empty() || operation.steps.empty()) return false;
   const KeyStep& first = operation.steps.front();
   return first.command != nullptr && overwrites(*first.command, first.arguments);
+}
+
+/// Only such an operation takes over the place of a failed one in the line for memory.
+bool may_rewrite(const KeyOperation& operation) {
+  const auto writes = [](const KeyStep& step) { return step.script || step.command->writes; };
+  return std::ranges::any_of(operation.steps, writes) && !begins_by_overwriting(operation);
 }
 
 }  // namespace
@@ -89,6 +90,8 @@ void KeyQueues::on_deadline(Reservation& reservation, Instant now) {
   if (const auto claim = claims_.find(reservation.awaited_claim); claim != claims_.end())
     std::erase(claim->second, &reservation);
   reservation.transaction.fail_overdue(now);
+  if (!reservation.transaction.is_finished() && !may_rewrite(reservation.transaction.first()))
+    reservation.task.wanted_bytes = 0;
   go_on(reservation);
 }
 
@@ -149,8 +152,7 @@ void KeyQueues::on_deadline(Queue& queue, Instant now) {
   }
   while (queue.has_own_turn() && queue.waiting.front().deadline <= now)
     fail_first(queue, waited_too_long_error());
-  if (queue.task.wanted_bytes > 0 &&
-      std::ranges::none_of(queue.waiting, may_write, &Waiting::operation))
+  if (queue.has_own_turn() && !may_rewrite(queue.waiting.front().operation))
     queue.task.wanted_bytes = 0;
   go_on(queue);
 }

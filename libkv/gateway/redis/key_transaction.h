@@ -56,6 +56,8 @@ class KeyTransaction {
   const std::vector<std::string>& claims() const { return claims_; }
   /// REQUIRES: !is_finished().
   Instant deadline() const { return waiting_.front().deadline; }
+  /// REQUIRES: !is_finished().
+  const KeyOperation& first() const { return waiting_.front().operation; }
   bool is_finished() const { return waiting_.empty(); }
 
  private:

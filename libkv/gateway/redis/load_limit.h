@@ -3,9 +3,10 @@
 //
 // - A large value weighs as much as many small ones. A read is taken to be like the recent ones.
 // - That guess may be wrong, so the number of requests has a window, as in TCP's slow start. It
-//   doubles with each round trip while it is too small, and shrinks slowly otherwise.
-// - Requests for unavailable keys must not block the others. So a full window also doubles with
-//   time, and the size of a request counts for two seconds at most.
+//   doubles with each round trip while it is too small, and shrinks when a burst ends, because the
+//   next one may read large values.
+// - A few requests for unavailable keys must not block the others. So a full window also doubles
+//   with time, and the size of a request counts for two seconds at most. Many of them still do.
 //
 // Pure. Not thread-safe.
 #pragma once
@@ -70,9 +71,15 @@ class LoadLimit {
     --requests_;
     if (window_ < wanted_window_) ++window_;
   }
+  /// Gives up most of the unused window. Call it when all that may start have started.
+  void shrink_window() {
+    if (requests_ >= window_) return;
+    window_ = std::min(window_, requests_ + kUnusedWindowMax);
+    wanted_window_ = 0;
+  }
 
  private:
-  static constexpr size_t kKeysMax = 1024, kWindowMin = 64;
+  static constexpr size_t kKeysMax = 1024, kWindowMin = 64, kUnusedWindowMax = 128;
   /// The bound on bytes always allows this number of requests, however large their values are.
   static constexpr size_t kLargeRequests = 16;
   static constexpr Duration kPeriod = 500ms;

@@ -346,13 +346,15 @@ TEST_F(OverloadTest, ScriptsThatNameTheirKeysByChanceGetTheirMemory) {
   EXPECT_EQ(cluster_.values.size(), 20u);
 }
 
-TEST_F(OverloadTest, OnlyTheFirstBurstOfSmallReadsStartsSlowly) {
+TEST_F(OverloadTest, ABurstOfSmallReadsLeavesOnlyAPartOfItsWindowToTheNext) {
   const std::string line = store_many(1);
   start(line);
   EXPECT_EQ(cluster_.sent.size(), 64u);
+  for (int i = 0; i < 200; ++i) answer_oldest();
+  EXPECT_GT(cluster_.sent.size(), 256u);
   answer_all();
   start(line);
-  EXPECT_EQ(cluster_.sent.size(), 500u);
+  EXPECT_EQ(cluster_.sent.size(), 128u);
 }
 
 TEST_F(OverloadTest, FewLargeReadsAreInFlightButStuckOnesMakeRoomForOthers) {
@@ -375,6 +377,31 @@ TEST_F(OverloadTest, ABusyKeyKeepsItsPlaceInTheLineForMemoryWhenItsFirstCommandF
   answer_all();
   EXPECT_EQ(second->output(), ":1000001\r\n");
   EXPECT_EQ(shared_.queues.counters().gets, 4u);
+}
+
+TEST_F(OverloadTest, ReadsAndOverwritesDoNotInheritTheWaitOfAFailedRewrite) {
+  for (const std::string key : {"a", "b", "c", "d"}) start("setrange " + key + " 1000000 x");
+  for (int i = 0; i < 4; ++i) answer_oldest();
+  pass(1s);
+  const auto read = start("get c"), behind = start("set c 1"), write = start("set d 1");
+  pass(4s);
+  while (cluster_.sent.size() > 2) step();
+  EXPECT_EQ(read->output(), "$-1\r\n");
+  EXPECT_EQ(behind->output(), "+OK\r\n");
+  EXPECT_EQ(write->output(), "+OK\r\n");
+}
+
+TEST_F(OverloadTest, AReadOfSeveralKeysDoesNotInheritTheWaitOfAFailedTransaction) {
+  cluster_.store("c", std::string(1'000'000, 'x'));
+  for (const char* line : {"setrange a 1000000 x", "setrange b 1000000 x", "get d", "copy c d"})
+    start(line);
+  pass(1s);
+  const auto read = start("sunion c d");
+  for (int i = 0; i < 3; ++i) answer_oldest();
+  step();
+  pass(4s);
+  while (cluster_.sent.size() > 2) step();
+  EXPECT_TRUE(read->output().starts_with("-WRONGTYPE"));
 }
 
 TEST_F(OverloadTest, ACommandDoesNotInheritTheWaitOfARefusedOne) {
