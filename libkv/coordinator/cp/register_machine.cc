@@ -135,9 +135,9 @@ void RegisterMachine::begin_round(const Step& step) {
     phase_ = Phase::over;
     return;
   }
-  patience_.reset();
-  if (!may_lead()) return bid(step);
-  patience_.emplace(plan_->patience, step.until(asked_.front().request.deadline));
+  patience_ = Patience(plan_->patience, step.until(asked_.front().request.deadline));
+  is_leading_ = may_lead();
+  if (!is_leading_) return bid(step);
   const RegisterLead lead = *std::exchange(lead_, std::nullopt);
   ballot_ = lead.record.ballot;
   ++ballot_.step;
@@ -190,13 +190,14 @@ void RegisterMachine::ask(msg::RegisterVerb verb, const Step& step) {
   paused_before_ = step.at.paused;
 }
 
-/// Extends a step whose time is over, if a pause may be the reason. That is as safe as the
-/// extension in on_transfers().
+/// Extends a step whose time is over, if a pause or a backlog may be the reason. That is as safe as
+/// the extension in on_transfers().
 void RegisterMachine::wait_longer(const Step& step) {
   if (phase_ == Phase::pausing || !due_ || step.now() < *due_) return;
   *due_ += step.at.paused - std::exchange(paused_before_, step.at.paused);
-  if (step.now() < *due_ || !patience_ || KV_PLANTED(lead_without_patience)) return;
-  due_ = answers_.patient_until(*plan_, *patience_, record_.value_bytes(), step.at).value_or(*due_);
+  if (step.now() < *due_) return;
+  if (is_leading_ ? KV_PLANTED(lead_without_patience) : answers_.has_refusal()) return;
+  due_ = answers_.patient_until(*plan_, patience_, record_.value_bytes(), step.at).value_or(*due_);
 }
 
 void RegisterMachine::look(const Step& step) {

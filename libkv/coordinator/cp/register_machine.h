@@ -10,6 +10,8 @@
 //   remembered is no answer by itself: it is accepted again first. Such an accept waits for late
 //   replicas until they are given up (patience.h). If the lead was old, only their refusals can
 //   show that the change was not made.
+// - Other steps wait as long, unless a replica refuses. A new round discards the answers on
+//   their way, so replicas with a backlog would be late for each round, and get ever more work.
 // - What is answered, a condition that was not met too, a majority has accepted first; or holds it
 //   already, if all that is answered was asked before the slots were.
 // - A change whose accept went out and has no majority's answer is in doubt. It is looked for among
@@ -135,9 +137,10 @@ class RegisterMachine {
   Random random_;
   Phase phase_ = Phase::pausing;
   SlotAnswers answers_;
-  std::optional<Instant> due_;        ///< Patience over, or pause over.
-  Duration paused_before_{};          ///< The pauses of this process that `due_` allows for.
-  std::optional<Patience> patience_;  ///< Set in a round that was not prepared.
+  std::optional<Instant> due_;  ///< Patience over, or pause over.
+  Duration paused_before_{};    ///< The pauses of this process that `due_` allows for.
+  Patience patience_;
+  bool is_leading_ = false;  ///< The present round was not prepared.
   Duration pause_{};
   uint64_t time_ = 0;  ///< Of the highest ballot that was heard of.
   Ballot ballot_;

@@ -20,6 +20,7 @@ void RegisterRead::start(const Moment& at, CoordinatorActions* actions) {
   msg::RegisterStep read;
   read.epoch = plan_->epoch();
   read.time_left = step.until(request_.deadline);
+  patience_ = Patience(plan_->patience, read.time_left);
   read.keyspace = plan_->keyspace->id;
   read.key = request_.key;
   const Duration patience = answers_.ask(*plan_, std::move(read), step);
@@ -73,8 +74,21 @@ void RegisterRead::on_not_sent(msg::RequestId id, const Moment& at, CoordinatorA
   settle(step);
 }
 
+/// Until a majority has answered, a round would only wait for the same replicas, and add to their
+/// load.
+std::optional<Instant> RegisterRead::patient_until(const Moment& at) {
+  if (at.now >= request_.deadline || answers_.has_refusal() ||
+      answers_.agreed() >= majority_of(plan_->list.slots))
+    return std::nullopt;
+  return answers_.patient_until(*plan_, patience_, 0, at);
+}
+
 void RegisterRead::on_tick(const Moment& at, CoordinatorActions* actions) {
   const Step step{at, ids_, *actions};
+  if (const auto until = patient_until(at)) {
+    due_ = std::min(*until, request_.deadline);
+    return settle(step);
+  }
   answers_.give_up(step);
   go_on_as_round(step);
 }

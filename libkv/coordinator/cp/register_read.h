@@ -6,6 +6,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "libkv/coordinator/cp/register_request.h"
@@ -32,6 +33,7 @@ class RegisterRead {
 
  private:
   void look(const Step& step);
+  std::optional<Instant> patient_until(const Moment& at);
   static void go_on_as_round(const Step& step);
   void settle(const Step& step) const;
 
@@ -40,6 +42,7 @@ class RegisterRead {
   RequestIds ids_;
   SlotAnswers answers_;
   SharedIntent blocker_;
+  Patience patience_;
   Instant due_{};  ///< Patience over.
 };
 

@@ -114,6 +114,12 @@ size_t SlotAnswers::bytes() const {
   return bytes;
 }
 
+bool SlotAnswers::has_refusal() const {
+  return std::ranges::any_of(parts_, [](const Part& part) {
+    return part.state == State::no && !part.never_got_it && part.told.answer != Answer::refilling;
+  });
+}
+
 bool SlotAnswers::is_outbid() const {
   return std::any_of(parts_.begin(), parts_.end(),
                      [](const Part& part) { return part.told.answer == Answer::conflict; });

@@ -48,6 +48,8 @@ class SlotAnswers {
   /// Members that take part in no round, as they are being filled.
   std::vector<MemberNumber> silent() const;
   size_t bytes() const;  ///< Of the values that were told.
+  /// True if a member has refused that may agree in another round.
+  bool has_refusal() const;
   /// True if somebody has promised a higher ballot to another.
   bool is_outbid() const;
   /// True if none holds what it was to accept, nor ever will: all have done so, or never got it.

@@ -120,6 +120,10 @@ class RegisterMachineTest : public ::testing::Test {
     at_.now = *actions_.wake_at;
     machine_->on_tick(at_, &next());
   }
+  /// The answers become late, their members are given up, and the pause ends.
+  void wait_for_next_round() {
+    for (int i = 0; i < 3; ++i) wait_until_woken();
+  }
 
   testing::SmallRing ring_{3, 3, 2, 2};
   Routing routing_{1, {}};
@@ -330,8 +334,7 @@ TEST_F(RegisterMachineTest, AChangeInDoubtIsLookedForBeforeItIsMadeAgain) {
     answer(1);
     answer(2);
     answer(1);  // It alone accepts.
-    wait_until_woken();
-    wait_until_woken();
+    wait_for_next_round();
     ASSERT_EQ(verb(), msg::RegisterVerb::prepare);
     answer(found_at);
     answer(3);
@@ -464,8 +467,7 @@ TEST_F(RegisterMachineTest, AChangeInDoubtGoesByWhatItWasFirstMadeOver) {
     answer(2);
     answer(3);
     ASSERT_EQ(verb(), msg::RegisterVerb::accept);
-    wait_until_woken();
-    wait_until_woken();
+    wait_for_next_round();
   };
   held_[2] = held_[3] = after({}, 10);
   begin(put(1));
@@ -584,6 +586,55 @@ TEST_F(RegisterMachineTest, AGetTakesOneTripWhereAMajorityIsAlike) {
     EXPECT_EQ(actions_.reply.has_value(), is_alike);
     EXPECT_EQ(actions_.needs_round, !is_alike);
   }
+}
+
+TEST_F(RegisterMachineTest, ReplicasWithABacklogCompleteOneRound) {
+  begin(put(1));
+  for (const auto expected : {msg::RegisterVerb::prepare, msg::RegisterVerb::accept}) {
+    ASSERT_EQ(verb(), expected);
+    at_.now += 700ms;
+    machine_->on_tick(at_, &next());
+    answer(1);
+    answer(2);
+  }
+  EXPECT_EQ(answers_.at(1), Answer::ok);
+}
+
+TEST_F(RegisterMachineTest, ARefusedRoundDoesNotWaitForALateReplica) {
+  begin(put(1));
+  answer(1);
+  refuse(2);
+  wait_until_woken();
+  EXPECT_TRUE(actions_.outbid);
+  EXPECT_EQ(at_.now, Instant(100ms));
+}
+
+TEST_F(RegisterMachineTest, AGetWaitsForLateReplicasUnlessARoundCanDoWithoutThem) {
+  // Each member that answers holds another record.
+  const auto time_until_round = [this](const std::vector<Answer>& answers) {
+    at_ = {};
+    RegisterRead read(get(1), ring_.plan(routing_, at_.now), 1u << 16);
+    read.start(at_, &next());
+    note_steps();
+    MemberNumber member = 0;
+    for (const Answer answer : answers) {
+      msg::RegisterTold told;
+      told.id = asked_[++member].id;
+      told.answer = answer;
+      told.record.kind = RecordKind::linearizable;
+      told.record.ballot = {40, member, 1, 0};
+      read.on_answer(told, at_, &next());
+    }
+    while (!actions_.needs_round) {
+      at_.now = actions_.wake_at.value();
+      read.on_tick(at_, &next());
+    }
+    return at_.now.time_since_epoch();
+  };
+  EXPECT_EQ(time_until_round({Answer::ok}), limits::patience_default);
+  EXPECT_EQ(time_until_round({Answer::ok, Answer::refilling}), limits::patience_default);
+  EXPECT_EQ(time_until_round({Answer::ok, Answer::stale_epoch}), 100ms);
+  EXPECT_EQ(time_until_round({Answer::ok, Answer::ok}), 100ms);
 }
 
 TEST_F(RegisterMachineTest, InADisputeAValueWithATtlIsNeitherExpiredNorShown) {
