@@ -18,7 +18,8 @@ bool begins_by_overwriting(const KeyOperation& operation) {
   return first.command != nullptr && overwrites(*first.command, first.arguments);
 }
 
-/// Only such an operation takes over the place of a failed one in the line for memory.
+/// Returns true if it may write a value that it must read first. Only such an operation takes over
+/// the place of a failed one in the line for memory.
 bool may_rewrite(const KeyOperation& operation) {
   const auto writes = [](const KeyStep& step) { return step.script || step.command->writes; };
   return std::ranges::any_of(operation.steps, writes) && !begins_by_overwriting(operation);

@@ -6,7 +6,8 @@
 //   doubles with each round trip while it is too small, and shrinks when a burst ends, because the
 //   next one may read large values.
 // - A few requests for unavailable keys must not block the others. So a full window also doubles
-//   with time, and the size of a request counts for two seconds at most. Many of them still do.
+//   with time, and the size of a request counts for two seconds at most. Many such requests
+//   still block the others.
 //
 // Pure. Not thread-safe.
 #pragma once
