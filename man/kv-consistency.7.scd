@@ -97,7 +97,8 @@ the third, but that hint does not count. The coordinator gives a replica up when
 
 The patience is one second by default. To change it, set _patience_ in the _[coordinator]_ table of each member's *kv.toml*(5), and
 restart the coordinators. A longer one helps with slow disks and networks. A request waits for at most two ninths of its client's
-timeout: 1.1 seconds by default, and 0.44 seconds with *--timeout 2s*.
+timeout: 1.1 seconds by default, and 0.44 seconds with *--timeout 2s*. A cp key has no fallbacks. Each step of its request waits for a majority
+in the same way, for at most two thirds of the time that is left, and then another round begins.
 
 A request of any keyspace that cannot do without replicas which answer nobody is refused when their patience is over. Later ones ask those
 replicas for at most 250 ms, and are then refused, too. A client repeats such a request until its timeout is over.

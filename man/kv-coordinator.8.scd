@@ -54,8 +54,8 @@ sends no request to a dead member. In a cluster of three or more, it answers _bu
 start, until it knows the cluster's time.
 
 At most 65,536 operations are in flight, and at most 256 MiB of their keys and values; beyond that
-it answers _busy_. The value of a get counts only once it has arrived, so clients must bound their concurrent gets of large values. If those
-take the replicas more than about a third of the timeout, retries add to the load, and most of them can time out.
+it answers _busy_. The value of a get counts only once it has arrived, so clients must bound their concurrent gets of large values. If the replicas
+need more than about a third of the timeout to serve them, retries add to the load, and most of them can time out.
 
 Gets and puts that arrive together and go to the same members run as a request group, which takes less
 processor time. That includes gets of cp keys, but not their puts. A request leaves its group if an answer is late, is a refusal, or shows that copies

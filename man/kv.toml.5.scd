@@ -103,7 +103,7 @@ If half of the voters or more have new endpoints, use *kv-recover*(1).
 	The endpoint on which *kv-coordinator*(8) listens. Clients use it as their KV\_ENDPOINT.
 
 *coordinator.patience* = a duration such as "5s"; default *1s*; environment *KV_COORDINATOR_PATIENCE*
-	How long kv-coordinator waits for a replica to respond before it may count a fallback instead (*kv-consistency*(7)).
+	How long kv-coordinator waits for a replica to respond before it may count a fallback instead, or starts another round for a cp key (*kv-consistency*(7)).
 	The range is 100ms to 1m. Each attempt of a request gets a third of the client's timeout, and waits for the replica for at most two
 	thirds of that time. If you raise this setting, raise _client.timeout_ too. Regardless of this setting, kv-gossip reports a
 	kv-node as down after 1.2 seconds without a response, and requests then stop waiting for it.

@@ -135,7 +135,6 @@ void RegisterMachine::begin_round(const Step& step) {
     phase_ = Phase::over;
     return;
   }
-  patience_ = Patience(plan_->patience, step.until(asked_.front().request.deadline));
   is_leading_ = may_lead();
   if (!is_leading_) return bid(step);
   const RegisterLead lead = *std::exchange(lead_, std::nullopt);
@@ -175,6 +174,7 @@ void RegisterMachine::ask(msg::RegisterVerb verb, const Step& step) {
   question.epoch = plan_->epoch();
   for (const Asked& asked : asked_)
     question.time_left = std::max(question.time_left, asked.request.deadline - step.now());
+  patience_ = Patience(plan_->patience, question.time_left);
   question.keyspace = plan_->keyspace->id;
   question.key = key_.key;
   question.verb = verb;
@@ -395,6 +395,8 @@ void RegisterMachine::send_copies(const Step& step) const {
 void RegisterMachine::try_again(const Step& step) {
   phase_ = Phase::pausing;
   step.out.outbid = answers_.is_outbid();
+  // Replicas fetch the map of a request before they answer it.
+  if (answers_.purge_epoch() > plan_->epoch()) step.out.replan = answers_.purge_epoch();
   const auto jitter = random_.below(static_cast<uint64_t>(pause_.count()) + 1);
   due_ = step.now() + pause_ / 2 + Duration(static_cast<int64_t>(jitter));
   pause_ = std::min(pause_ * 2, settings_.pause_max);
@@ -409,7 +411,6 @@ void RegisterMachine::on_answer(msg::RegisterTold told, const Moment& at,
   const bool is_behind = told.answer == Answer::stale_epoch || told.answer == Answer::not_replica;
   if (is_behind && told.epoch > plan_->epoch()) step.out.replan = told.epoch;
   wait_longer(step);
-  // Late ones count no more: meanwhile who had answered early may have lost it.
   const bool is_in_time = !due_ || at.now < *due_;
   if (is_in_time && answers_.take(std::move(told), step) && phase_ != Phase::pausing) look(step);
   settle(step);
@@ -437,7 +438,8 @@ void RegisterMachine::on_tick(const Moment& at, CoordinatorActions* actions) {
 }
 
 /// A member that answered early and then lost its disk does no harm, however long the step takes:
-/// before it returns to rounds its row changes, and it is compared with the late ones.
+/// before it returns to rounds its row changes, and it is compared with the late ones. SlotAnswers
+/// detects a purge during the step.
 void RegisterMachine::on_transfers(const Transfers& transfers, const Moment& at,
                                    CoordinatorActions* actions) {
   const Step step{at, ids_, *actions};

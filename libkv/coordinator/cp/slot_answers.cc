@@ -44,7 +44,24 @@ bool SlotAnswers::take(msg::RegisterTold told, const Step& step) {
   part->state = told.answer == Answer::ok && is_sound ? State::yes : State::no;
   if (part->state == State::no) last_refusal_ = told_by(part->member, told.answer);
   part->told = std::move(told);
+  discard_purged();
   return true;
+}
+
+/// A member that has missed a delete may answer before it is repaired, and another one after the
+/// tombstone is purged. The deleted value would then be the newest record.
+void SlotAnswers::discard_purged() {
+  for (const Part& empty : parts_) {
+    if (empty.state != State::yes || !empty.told.record.ballot.is_none()) continue;
+    for (Part& part : parts_) {
+      if (part.state != State::yes || part.told.record.ballot.is_none() ||
+          part.told.round >= empty.told.round)
+        continue;
+      part.state = State::no;
+      last_refusal_ = told_by(part.member, Answer::stale_round);
+      purge_epoch_ = std::max(purge_epoch_, empty.told.epoch);
+    }
+  }
 }
 
 bool SlotAnswers::not_sent(msg::RequestId id) {
@@ -116,7 +133,8 @@ size_t SlotAnswers::bytes() const {
 
 bool SlotAnswers::has_refusal() const {
   return std::ranges::any_of(parts_, [](const Part& part) {
-    return part.state == State::no && !part.never_got_it && part.told.answer != Answer::refilling;
+    return part.state == State::no && !part.never_got_it && part.told.answer != Answer::refilling &&
+           part.told.answer != Answer::no_space;
   });
 }
 
@@ -153,13 +171,16 @@ std::span<const Ballot> SlotAnswers::ancestors_of(const Ballot& ballot) const {
 }
 
 const msg::RegisterTold* SlotAnswers::held_by(size_t slots) const {
+  const msg::RegisterTold* held = nullptr;
   for (const Part& each : parts_) {
     const auto holds_it = [&each](const Part& part) {
       return part.state == State::yes && part.told.record.ballot == each.told.record.ballot;
     };
-    if (each.state == State::yes && slots_where(holds_it) >= slots) return &each.told;
+    // The version of an absent key is its latest purge round.
+    if (held != nullptr && each.told.round <= held->round) continue;
+    if (each.state == State::yes && slots_where(holds_it) >= slots) held = &each.told;
   }
-  return nullptr;
+  return held;
 }
 
 }  // namespace kv

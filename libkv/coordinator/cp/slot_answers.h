@@ -48,7 +48,7 @@ class SlotAnswers {
   /// Members that take part in no round, as they are being filled.
   std::vector<MemberNumber> silent() const;
   size_t bytes() const;  ///< Of the values that were told.
-  /// True if a member has refused that may agree in another round.
+  /// True if a member has refused, other than because it refills or is full.
   bool has_refusal() const;
   /// True if somebody has promised a higher ballot to another.
   bool is_outbid() const;
@@ -56,6 +56,8 @@ class SlotAnswers {
   bool all_outbid() const;
   /// Why the last one refused; empty: none has.
   const std::string& last_refusal() const { return last_refusal_; }
+  /// The epoch of a map with the purge for which an answer was discarded, or 0.
+  Epoch purge_epoch() const { return purge_epoch_; }
 
  private:
   enum class State { waiting, yes, no };
@@ -68,6 +70,7 @@ class SlotAnswers {
     msg::RegisterTold told;
   };
   const Part* part_of(MemberNumber member) const;
+  void discard_purged();
   template <typename Judge>
   size_t slots_where(Judge&& judge) const;
 
@@ -76,6 +79,7 @@ class SlotAnswers {
   Instant asked_{};
   Asking wait_;
   std::string last_refusal_;
+  Epoch purge_epoch_ = 0;
 };
 
 }  // namespace kv

@@ -464,7 +464,7 @@ void GetMachine::progress(const Step& step) {
       if (lost_part() != nullptr) fail_short(step);
       return;
     }
-    if (fetch_differing(step)) return;
+    if (fetch_differing(step) || read_again_after_purge(step)) return;
     merge_answers();
     if (merged_->is_empty() && !may_tell_absence() && !KV_PLANTED(absent_by_fallbacks)) {
       merged_.reset();
@@ -525,6 +525,27 @@ bool GetMachine::fetch_differing(const Step& step) {
     fetched = true;
   }
   return fetched;
+}
+
+/// A member that answered before a purge may have shown a value whose tombstone a slot has dropped
+/// since. Asks such members again, and returns true if there were any.
+bool GetMachine::read_again_after_purge(const Step& step) {
+  bool asked = false;
+  for (Source& source : sources_) {
+    if (source.state != State::answered || is_empty_digest(source.digest)) continue;
+    const auto later = std::ranges::find_if(sources_, [&source](const Source& other) {
+      return other.state == State::answered && other.slot && other.digest != source.digest &&
+             other.round > std::max(source.round, source.reread_for);
+    });
+    if (later == sources_.end()) continue;
+    source.reread_for = later->round;
+    source.sends = 0;
+    source.ids.clear();
+    source.record.reset();
+    send_read(source, true, step);
+    asked = true;
+  }
+  return asked;
 }
 
 void GetMachine::merge_answers() {

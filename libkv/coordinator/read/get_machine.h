@@ -91,6 +91,7 @@ class GetMachine {
     Hash128 digest;
     std::optional<Record> record;
     Round round = 0;
+    Round reread_for = 0;       ///< It was asked again after another slot had shown this round.
     uint64_t record_bytes = 0;  ///< Of a large record, once it has told that.
     /// Fallbacks are read only where the quorum has a single part.
     bool is_in(const Part& part) const { return !slot || part.has(*slot); }
@@ -134,6 +135,7 @@ class GetMachine {
   void look_at_strict(const Step& step);
   void look_for_end();
   bool fetch_differing(const Step& step);
+  bool read_again_after_purge(const Step& step);
   bool is_known(const Hash128& digest) const;
   void merge_answers();
   void start_strict_repair(bool all_slots, const Step& step);

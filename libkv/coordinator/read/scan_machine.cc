@@ -40,6 +40,7 @@ void ScanMachine::begin_plan(const Step& step) {
   const auto needed = replicas_needed({number, plan_.keyspace->r, plan_.placement->n, 'R'});
   if (!needed) return fail(Answer::invalid, needed.error().what, step);
   needed_ = *needed;
+  opened_epoch_ = plan_.map->epoch;
   streams_.clear();
   gone_.clear();
   corrupt_.clear();
@@ -196,6 +197,7 @@ bool ScanMachine::take_page(MemberNumber member, Stream& stream, msg::ScanPageDo
   stream.end_wait();
   stream.record_bytes = 0;
   stream.exhausted = done.exhausted;
+  newest_epoch_ = std::max(newest_epoch_, done.epoch);
   stream.is_partial = done.answer == Answer::corrupt;
   stream.refilling = {done.refilling.begin(), done.refilling.end()};
   stream.incomplete = stream.refilling;
@@ -430,13 +432,46 @@ std::optional<SharedBytes> ScanMachine::next_key() const {
   return next;
 }
 
+/// Returns true if a page may have an old value of the key, whose tombstone was purged before
+/// another member read its page. Then the map has changed meanwhile, and the copies differ.
+bool ScanMachine::may_be_purged(const SharedBytes& key) const {
+  if (newest_epoch_ <= opened_epoch_) return false;
+  const PartitionId partition =
+      partition_of(*plan_.keyspace, key.view(), plan_.map->partition_bits);
+  const Record* previous = nullptr;
+  for (const auto& [member, stream] : streams_) {
+    const msg::KeyRecord* head = stream.head();
+    if (head != nullptr && head->key == key) {
+      if (previous != nullptr && *previous != head->record) return true;
+      previous = &head->record;
+    } else if (speaks_for(plan_, member, partition, false) &&
+               !stream.incomplete.contains(partition)) {
+      return true;
+    }
+  }
+  return false;
+}
+
+/// Opens the streams again at the frontier.
+void ScanMachine::read_again(const Step& step) {
+  opened_epoch_ = newest_epoch_;
+  streams_.clear();
+  ask_members(step);
+}
+
 void ScanMachine::take_key(const SharedBytes& key, const Step& step) {
+  const bool is_suspect = may_be_purged(key);
   Record merged;
   for (auto& [member, stream] : streams_) {
     const msg::KeyRecord* head = stream.head();
     if (head == nullptr || head->key != key) continue;
     const Record told = stream.take_head();
     if (!(told == merged)) merged = merge(merged, told);
+  }
+  // A value that was purged during one read is not in the next one.
+  if (is_suspect && (key != suspect_.key || merged != suspect_.record)) {
+    suspect_ = {key, std::move(merged), 0};
+    return read_again(step);
   }
   frontier_ = std::string(key.view());
   ++looked_at_;

@@ -115,6 +115,8 @@ class ScanMachine {
   bool is_covered_in_doubt();
   bool has_more() const;
   std::optional<SharedBytes> next_key() const;
+  bool may_be_purged(const SharedBytes& key) const;
+  void read_again(const Step& step);
   void take_key(const SharedBytes& key, const Step& step);
   bool page_is_full() const;
   bool ids_run_short() const;
@@ -148,6 +150,10 @@ class ScanMachine {
   bool coverage_known_ = false;
   size_t lacking_ = 0;
   size_t doubtful_ = 0;  ///< Partitions that were read without a whole copy.
+
+  Epoch newest_epoch_ = 0;  ///< Of all answers.
+  Epoch opened_epoch_ = 0;  ///< This map existed before any of the streams was opened.
+  msg::KeyRecord suspect_;  ///< The last result for which they were opened again.
 
   std::optional<std::string> frontier_;  ///< The last key that was looked at.
   std::vector<msg::KeyRecord> records_;

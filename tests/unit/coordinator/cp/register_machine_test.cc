@@ -588,6 +588,44 @@ TEST_F(RegisterMachineTest, AGetTakesOneTripWhereAMajorityIsAlike) {
   }
 }
 
+// Member 1 missed the delete. It answers before it is repaired, and member 2 after the purge.
+TEST_F(RegisterMachineTest, APrepareThatSpansAPurgeDoesNotReviveTheValue) {
+  stranded_put();
+  for (const bool is_third_down : {false, true}) {
+    begin(get(2));
+    const auto answer_after_purge = [this](MemberNumber member) {
+      msg::RegisterTold told;
+      told.id = asked_[member].id;
+      told.epoch = ring_.map.epoch + 2;
+      told.round = 1;
+      take(told);
+    };
+    answer(1);
+    answer_after_purge(2);
+    ASSERT_EQ(verb(), msg::RegisterVerb::prepare);
+    if (is_third_down) {
+      cannot_send_to(3);
+      EXPECT_EQ(actions_.replan, ring_.map.epoch + 2);
+    } else {
+      answer_after_purge(3);
+      EXPECT_EQ(answers_.at(1), Answer::not_found);
+    }
+  }
+}
+
+TEST_F(RegisterMachineTest, AnAbsentKeyHasTheVersionOfTheLatestPurge) {
+  RegisterRead read(get(1), ring_.plan(routing_, at_.now), 1u << 16);
+  read.start(at_, &next());
+  note_steps();
+  for (const MemberNumber member : msg::Members{1, 2}) {
+    msg::RegisterTold told;
+    told.id = asked_[member].id;
+    told.round = member;
+    read.on_answer(told, at_, &next());
+  }
+  EXPECT_EQ(std::get<msg::GetDone>(actions_.reply.value()).record.context, context_of({0, 2}));
+}
+
 TEST_F(RegisterMachineTest, ReplicasWithABacklogCompleteOneRound) {
   begin(put(1));
   for (const auto expected : {msg::RegisterVerb::prepare, msg::RegisterVerb::accept}) {

@@ -102,7 +102,28 @@ TEST_F(GetMachineTest, AReplicaThatRefusedItsRepairDoesNotCount) {
 TEST_F(GetMachineTest, ARepairTravelsWithTheLowestRoundOfItsParts) {
   for (const msg::Read& read : sent<msg::Read>())
     answer(read, read.digest_only ? Record() : record_of(1), read.digest_only ? 4 : 3);
+  answer(sent<msg::Read>().at(0), record_of(1), 3);
   EXPECT_EQ(sent<msg::Merge>().at(0).round, 3u);
+}
+
+// The first replica has missed either a delete that is then purged, or only the newest map.
+TEST_F(GetMachineTest, AGetThatSpansAPurgeReadsTheOlderCopyOnceMore) {
+  ring_.map.keyspaces[0].strict = false;
+  routing_.on_view(ring_.publish());
+  for (const Record& second : {Record(), record_of(1)}) {
+    machine_ =
+        std::make_unique<GetMachine>(GetSettings(), get_, ring_.plan(routing_, at_.now), 1u << 16);
+    machine_->start(at_, &next());
+    const auto reads = sent<msg::Read>();
+    answer(reads.at(0), record_of(1), 3);
+    answer(reads.at(1), Record(), 4);
+    ASSERT_FALSE(actions_.reply);
+    const msg::Read again = sent<msg::Read>().at(0);
+    answer(reads.at(0), record_of(1), 3);
+    answer(again, second, 3);
+    EXPECT_EQ(std::get<msg::GetDone>(actions_.reply.value()).answer,
+              second.is_empty() ? Answer::not_found : Answer::ok);
+  }
 }
 
 // Nobody is left who could answer: the client need not wait for its deadline.

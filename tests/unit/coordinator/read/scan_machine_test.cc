@@ -357,6 +357,37 @@ TEST(ScanMachine, OneWithANewerMapIsLeftOutInTheMiddleOfAPage) {
   EXPECT_EQ(world.all({}), "a=a1 b=b2 c=c1 e=e1 ");
 }
 
+// Member 1 missed the delete of c. Member 2 reads c after the purge. Only member 1 has e, and the
+// map keeps changing.
+TEST(ScanMachine, APageThatSpansAPurgeDoesNotShowTheDeletedValue) {
+  ScanWorld world(3, 2, true);
+  world.take_down(3);
+  for (const char* key : {"c", "e"}) world.put(1, key, 1);
+  for (const char* key : {"a", "b", "d"}) world.put(2, key, 1);
+  Epoch epoch = world.ring.publish().map->epoch + 1;
+  world.change_later_pages = [&](msg::ScanPageDone* done) {
+    world.held[1].erase("c");
+    done->epoch = ++epoch;
+  };
+  EXPECT_EQ(world.all({}), "a=a1 b=b1 d=d1 e=e1 ");
+}
+
+TEST(ScanMachine, APurgeDuringTheSecondReadCausesAThird) {
+  ScanWorld world(3, 2, true);
+  world.take_down(3);
+  world.put(1, "c", 1);
+  for (const char* key : {"a", "b"}) world.put(2, key, 1);
+  world.put(2, "c", 2, true);
+  Epoch reads = 0;
+  world.change_later_pages = [&](msg::ScanPageDone* done) {
+    world.held[2].erase("c");
+    done->epoch = world.ring.map.epoch + ++reads;
+    if (reads == 3) world.held[1].erase("c");
+  };
+  EXPECT_EQ(world.all({}), "a=a1 b=b1 ");
+  EXPECT_EQ(reads, 3u);
+}
+
 TEST(ScanMachine, OneThatLostDataOnTheWayCountsNoMore) {
   ScanWorld world = five_keys(3, true);
   world.change_later_pages = [](msg::ScanPageDone* done) { done->refilling = {0, 1}; };
