@@ -7,7 +7,9 @@
 //
 // Races between kv's own threads are reported, even inside libzmq.
 
+#include <cerrno>
 #include <memory>
+#include <new>
 #include <string_view>
 
 #include <dlfcn.h>
@@ -48,7 +50,8 @@ extern "C" int pthread_create(pthread_t* thread, const pthread_attr_t* attr, Rou
   const auto create =
       reinterpret_cast<decltype(&pthread_create)>(dlsym(RTLD_NEXT, "pthread_create"));
   if (!is_in_libzmq(routine)) return create(thread, attr, routine, arg);
-  auto* const start = new Start{routine, arg};
+  auto* const start = new (std::nothrow) Start{routine, arg};
+  if (start == nullptr) return EAGAIN;
   const int error = create(thread, attr, run_ignored, start);
   if (error != 0) delete start;
   return error;
