@@ -30,8 +30,11 @@ class RegisterWorld {
     size_t done = 0, refused = 0, unknown = 0, gets = 0, together = 0;
   };
 
+  /// With the shortest patience, more rounds end in doubt.
   explicit RegisterWorld(uint64_t seed)
-      : random_(seed), ring_(kReplicas, kReplicas, 2, 2), routing_(1, RoutingSettings()) {
+      : random_(seed),
+        ring_(kReplicas, kReplicas, 2, 2),
+        routing_(1, {.patience = seed % 2 == 0 ? limits::patience_default : Duration(100ms)}) {
     ring_.map.keyspaces[0].kind = KeyspaceKind::cp;
     routing_.on_view(ring_.publish());
     at_.wall = WallTime(std::chrono::seconds(1'000'000));
@@ -367,7 +370,7 @@ class RegisterWorld {
   LinearHistory history_;
 };
 
-const uint64_t kRegisterSeeds = testing::seeds_or(700);
+const uint64_t kRegisterSeeds = testing::seeds_or(1400);
 
 std::string first_linear_problem(RegisterWorld::Counts* counts) {
   for (uint64_t seed = 1; seed <= kRegisterSeeds; ++seed) {
