@@ -123,7 +123,7 @@ bool Conversation::advance() {
     if (lacks_memory) {
       leave_line();
       dispatcher_->note_refusal(arguments);
-      respond(cluster_error(Answer::busy, "it has waited too long for a share of redis.memory"));
+      respond(waited_too_long_error(true));
     } else {
       dispatcher_->execute(std::move(arguments), std::move(respond), waited);
     }

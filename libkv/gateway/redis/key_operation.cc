@@ -54,8 +54,10 @@ void load_state(const Record& record, KeyState* state) {
   }
 }
 
-Reply waited_too_long_error() {
-  return cluster_error(Answer::busy, "it has waited too long for its turn");
+Reply waited_too_long_error(bool for_memory) {
+  return cluster_error(Answer::busy, for_memory
+                                         ? "it has waited too long for a share of redis.memory"
+                                         : "it has waited too long for its turn");
 }
 
 }  // namespace kv::redis

@@ -44,6 +44,7 @@ struct KeyOperation {
   std::vector<KeyStep> steps = {};
   KeyVersions watched = {};
   std::function<void(KeyOutcome)> done = {};  ///< It must not call the queues.
+  bool has_waited_for_memory = false;         ///< For most of its time, before it was queued.
 };
 
 struct RequestCounters {
@@ -118,6 +119,6 @@ bool store_state(const KeyState& state, Write* write) {
   return true;
 }
 
-Reply waited_too_long_error();
+Reply waited_too_long_error(bool for_memory);
 
 }  // namespace kv::redis

@@ -48,6 +48,7 @@ void KeyQueues::append(Queue& queue, Waiting&& waiting) {
 
 void KeyQueues::add(const std::string& keyspace, const std::string& key, KeyOperation operation,
                     Duration waited) {
+  operation.has_waited_for_memory = 2 * waited > limit_.timeout;
   append(queue_of(keyspace, key), {std::move(operation), link_.now() + limit_.timeout - waited});
 }
 
@@ -76,6 +77,7 @@ void KeyQueues::add_transaction(const std::string& keyspace, const std::vector<s
     for (Queue* queue : reservation->queues)
       append(*queue, {.operation = {}, .reservation = reservation});
   }
+  operation.has_waited_for_memory = 2 * waited > limit_.timeout;
   reservation->transaction.add(std::move(operation), link_.now() + limit_.timeout - waited);
   if (keys.empty()) go_on(*reservation);
 }
@@ -90,7 +92,7 @@ void KeyQueues::advance() {
 void KeyQueues::on_deadline(Reservation& reservation, Instant now) {
   if (const auto claim = claims_.find(reservation.awaited_claim); claim != claims_.end())
     std::erase(claim->second, &reservation);
-  reservation.transaction.fail_overdue(now);
+  reservation.transaction.fail_overdue(now, reservation.task.wanted_bytes > 0);
   if (!reservation.transaction.is_finished() && !may_rewrite(reservation.transaction.first()))
     reservation.task.wanted_bytes = 0;
   go_on(reservation);
@@ -152,7 +154,8 @@ void KeyQueues::on_deadline(Queue& queue, Instant now) {
     return;
   }
   while (queue.has_own_turn() && queue.waiting.front().deadline <= now)
-    fail_first(queue, waited_too_long_error());
+    fail_first(queue, waited_too_long_error(queue.task.wanted_bytes > 0 ||
+                                            queue.waiting.front().operation.has_waited_for_memory));
   if (queue.has_own_turn() && !may_rewrite(queue.waiting.front().operation))
     queue.task.wanted_bytes = 0;
   go_on(queue);

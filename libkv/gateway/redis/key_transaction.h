@@ -50,7 +50,7 @@ class KeyTransaction {
   /// REQUIRES: !is_finished().
   void begin_round(RoundCallbacks callbacks);
   /// Fails the operations whose deadline has come. REQUIRES: no round is under way.
-  void fail_overdue(Instant now);
+  void fail_overdue(Instant now, bool lacks_memory);
   /// Returns the undeclared keys that the next round is likely to write, each after its keyspace
   /// and a NUL.
   const std::vector<std::string>& claims() const { return claims_; }

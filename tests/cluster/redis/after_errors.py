@@ -65,11 +65,12 @@ def flood():
 
 
 def wait_for_memory():
-    """Each command needs the whole budget, and has it for one timeout."""
+    """Each command needs the whole budget, so the last ones use up their time in the line for it."""
     clients = [Connection(sys.argv[1], 90) for _ in range(4)]
     for each in clients:
         each.send(["MGET", *["key"] * 2000])
-    assert any(b"share of redis.memory" in each.receive()[1] for each in clients)
+    replies = [each.receive()[1] for each in clients]
+    assert any(b"share of redis.memory" in reply for reply in replies), replies
 
 
 def rewrite_large_values():

@@ -471,6 +471,34 @@ TEST_F(OverloadTest, TheWaitForAShareOfMemoryCountsTowardsTheTimeout) {
   }
 }
 
+TEST_F(OverloadTest, ACommandThatGetsItsMemoryTooLateNamesTheSetting) {
+  for (const char* line : {"get a", "mget a b", "watch a", "rename a b"})
+    for (const Duration wait : {4999ms, 5001ms}) {
+      std::shared_ptr<void> all = shared_.work.take_now(1u << 30);
+      const auto client = start(line);
+      cluster_.time += wait;
+      all.reset();
+      client->advance();
+      cluster_.time += 1ms;
+      shared_.queues.advance();
+      EXPECT_TRUE(client->output().ends_with("redis.memory\r\n")) << client->output();
+    }
+}
+
+TEST_F(OverloadTest, AnOverdueRewriteSaysWhatItHasWaitedFor) {
+  cluster_.store("d", std::string(1'000'000, 'x'));
+  for (const std::string key : {"a", "b"}) start("setrange " + key + " 1000000 x");
+  const auto large = {start("setrange c 1000000 x"), start("copy d e")};
+  for (int i = 0; i < 4; ++i) answer_oldest();
+  const auto behind = start("append a x");
+  pass(5s);
+  answer_all();
+  pass(10ms);  // A busy key pauses for other gateways.
+  for (const auto& client : large)
+    EXPECT_TRUE(client->output().ends_with("redis.memory\r\n")) << client->output();
+  EXPECT_TRUE(behind->output().ends_with("its turn\r\n")) << behind->output();
+}
+
 TEST_F(OverloadTest, ACommandDoesNotFailBecauseAnOlderOneHasRunOutOfTime) {
   for (const char* line : {"incr a", "copy a b replace"})
     for (const bool is_read : {false, true}) {
