@@ -126,6 +126,16 @@ TEST_F(GetMachineTest, AGetThatSpansAPurgeReadsTheOlderCopyOnceMore) {
   }
 }
 
+TEST_F(GetMachineTest, AStrictGetDoesNotRepairWithAValueThatWasPurgedMeanwhile) {
+  const auto reads = sent<msg::Read>();
+  answer(reads.at(0), record_of(1), 3);
+  answer(reads.at(1), Record(), 4);
+  ASSERT_TRUE(sent<msg::Merge>().empty());
+  answer(sent<msg::Read>().at(0), Record(), 4);
+  EXPECT_TRUE(sent<msg::Merge>().empty());
+  EXPECT_EQ(std::get<msg::GetDone>(actions_.reply.value()).answer, Answer::not_found);
+}
+
 // Nobody is left who could answer: the client need not wait for its deadline.
 TEST_F(GetMachineTest, WhereAllRefuseTheirRepairsItIsUnavailableAtOnce) {
   for (const msg::Read& read : sent<msg::Read>())
@@ -183,9 +193,9 @@ class SloppyGetTest : public GetMachineTest {
     for (const ToNode& request : actions_.to_nodes)
       if (const auto* read = std::get_if<msg::Read>(&request.message)) asked_[request.to] = *read;
   }
-  void tell(MemberNumber member, const Record& record) {
+  void tell(MemberNumber member, const Record& record, Round round = 0) {
     ASSERT_EQ(asked_.count(member), 1u) << member;
-    answer(asked_[member], record);
+    answer(asked_[member], record, round);
     keep();
   }
   void tell_refilling(MemberNumber member) {
@@ -368,6 +378,17 @@ TEST_F(SloppyGetTest, ThatStandInsHaveNothingIsNoAnswerWhileASlotIsSlow) {
 }
 
 // They died a moment ago, and gossip has not noticed.
+TEST_F(SloppyGetTest, AHintThatWasReadBeforeAPurgeIsNotShown) {
+  begin({2, 3});
+  pass();
+  ASSERT_FALSE(asked_.at(5).digest_only);
+  tell(5, record_of(1), 3);
+  tell(1, {}, 4);
+  ASSERT_EQ(outcome(), std::nullopt);
+  tell(5, {}, 4);
+  EXPECT_EQ(outcome(), Answer::not_found);
+}
+
 TEST_F(SloppyGetTest, FallbacksAreReadWhenSlotsHaveBeenSilentForThePatience) {
   begin({});
   const Instant begun = at_.now;
