@@ -140,8 +140,14 @@ void ScanMachine::on_answer(msg::ScanPageDone done, const Moment& at, Coordinato
     return settle(step);
   }
   last_refusal_ = told_by(member, answer == Answer::ok ? Answer::invalid : answer);
-  if (answer == Answer::stale_epoch && epoch > plan_.map->epoch && !frontier_)
+  if (answer == Answer::stale_epoch && epoch > plan_.map->epoch) {
+    // The member is up, so no fallback may count in its place. The next page gets the newer map.
+    if (frontier_) {
+      finish_page(true, step);
+      return settle(step);
+    }
     next_plan_.want(epoch, step);
+  }
   if (answer == Answer::corrupt) corrupt_.insert(member);
   lose(member, step);
   settle(step);

@@ -377,7 +377,6 @@ TEST_F(SloppyGetTest, ThatStandInsHaveNothingIsNoAnswerWhileASlotIsSlow) {
   EXPECT_EQ(outcome(), Answer::ok);
 }
 
-// They died a moment ago, and gossip has not noticed.
 TEST_F(SloppyGetTest, AHintThatWasReadBeforeAPurgeIsNotShown) {
   begin({2, 3});
   pass();
@@ -389,6 +388,7 @@ TEST_F(SloppyGetTest, AHintThatWasReadBeforeAPurgeIsNotShown) {
   EXPECT_EQ(outcome(), Answer::not_found);
 }
 
+// They died a moment ago, and gossip has not noticed.
 TEST_F(SloppyGetTest, FallbacksAreReadWhenSlotsHaveBeenSilentForThePatience) {
   begin({});
   const Instant begun = at_.now;

@@ -347,14 +347,18 @@ TEST(ScanMachine, OneThatHasNothingAndDoesNotEndIsLeftOut) {
   EXPECT_EQ(world.all({}), "a=a1 b=b2 c=c1 e=e1 ");
 }
 
-// What is complete of the page was read by the older map, and another plan would begin anew.
-TEST(ScanMachine, OneWithANewerMapIsLeftOutInTheMiddleOfAPage) {
-  ScanWorld world = five_keys();
-  world.change_later_pages = [](msg::ScanPageDone* done) {
+// Members 2 and 3 have acknowledged c. A fallback must not count in place of member 2, which is up.
+TEST(ScanMachine, APageEndsWhereAReplicaRefusesItsMap) {
+  ScanWorld world(5, 2);
+  world.take_down(3);
+  for (const char* key : {"a", "b", "c"}) world.put(2, key, 1);
+  bool is_map_stale = true;
+  world.change_later_pages = [&](msg::ScanPageDone* done) {
+    if (!std::exchange(is_map_stale, false)) return;
     done->answer = Answer::stale_epoch;
     done->epoch = 42;
   };
-  EXPECT_EQ(world.all({}), "a=a1 b=b2 c=c1 e=e1 ");
+  EXPECT_EQ(world.all({}), "a=a1 b=b1 | c=c1 ");
 }
 
 // Member 1 missed the delete of c. Member 2 reads c after the purge. Only member 1 has e, and the
