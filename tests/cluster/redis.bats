@@ -140,6 +140,19 @@ start_real_redis() {
   [[ $(cli info) == *db0:keys=99,* ]]
 }
 
+# The first INFO of a gateway has no previous estimate to show.
+first_info_has_counts() {
+  start_redis "fresh$SRANDOM" 30s
+  [[ $(cli info keyspace) == *db0:keys=1,* ]]
+}
+
+@test "a missing keyspace does not keep INFO from counting the others" {
+  use_redis 1
+  cli set a 1
+  database+=,missing
+  await 30 first_info_has_counts
+}
+
 @test "random commands get the replies that a real Redis gives" {
   use_redis 1
   start_real_redis

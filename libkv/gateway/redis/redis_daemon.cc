@@ -53,16 +53,22 @@ ClusterFacts ask_cluster(Client& client, Clock& clock, ClusterFacts before) {
 /// Keeps the earlier count of a keyspace for which no member has one.
 KeyCounts ask_for_counts(Client& client, Clock& clock, const RedisSettings& settings,
                          KeyCounts counts) {
-  // The first question makes the kv-nodes begin to count.
-  for (Duration pause = 20ms; pause < 400ms; pause *= 2) {
+  // The first question makes the kv-nodes begin to count. The pauses add up to less than INFO
+  // waits.
+  for (const Duration pause : {0ms, 20ms, 40ms, 80ms, 160ms}) {
+    std::this_thread::sleep_for(pause);
     const Result<ClusterSurvey> found =
         survey(client, clock, {.timeout = 1s, .with_sizes = true, .unheard_timeout = 100ms});
     if (!found) break;
     const std::map<std::string, KeyspaceSize> sizes = keyspace_sizes(*found);
     for (const auto& [name, size] : sizes) counts.by_keyspace[name] = {size.keys, size.expiring};
-    const auto is_counted = [&sizes](const std::string& name) { return sizes.contains(name); };
-    if (std::ranges::all_of(settings.databases, is_counted) || found->took > 500ms) break;
-    std::this_thread::sleep_for(pause);
+    const auto lacks_count = [&](const Report& keyspace) {
+      const std::string name = text_at(keyspace, {"name"});
+      return !sizes.contains(name) && std::ranges::count(settings.databases, name) > 0;
+    };
+    if (std::ranges::none_of(elements_at(found->ring, {"keyspaces"}), lacks_count) ||
+        found->took > 500ms)
+      break;
   }
   counts.asked_at = clock.now();
   return counts;

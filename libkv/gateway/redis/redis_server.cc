@@ -88,11 +88,12 @@ void RedisServer::warn_of_missing_transactions(Instant now) {
   next_transactions_warning_ = now + 60s;
   std::string keyspaces;
   for (const std::string& each : shared_.settings.databases)
-    if (!shared_.has_transactions(each))
+    if (!shared_.has_transactions(each) && !shared_.check_keyspace(each))
       keyspaces.append(keyspaces.empty() ? "" : ",").append(each);
+  const uint64_t refused = std::exchange(shared_.counters.lacking_transactions, 0);
+  if (keyspaces.empty()) return;  // The flag has been set meanwhile.
   log_.warning("transactions_needed",
-               {{"refused_commands", std::exchange(shared_.counters.lacking_transactions, 0)},
-                {"keyspaces_without", keyspaces}});
+               {{"refused_commands", refused}, {"keyspaces_without", keyspaces}});
 }
 
 void RedisServer::accept_all(const Listener& listener) {
