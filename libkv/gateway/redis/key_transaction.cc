@@ -10,7 +10,7 @@ namespace kv::redis {
 void KeyTransaction::fail_overdue(Instant now, bool lacks_memory) {
   while (!is_finished() && deadline() <= now)
     finish_first(
-        {.failure = conflicts_ == 0
+        {.failure = conflicts_ == 0 || lacks_memory
                         ? waited_too_long_error(lacks_memory || first().has_waited_for_memory)
                         : cluster_error(Answer::busy, "others kept changing its keys")});
 }
