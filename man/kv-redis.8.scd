@@ -146,12 +146,14 @@ Redis, and these functions of _redis_: _call_, _pcall_, _error\_reply_, _status\
 nothing. These differences are known:
 
 - Integers are exact in 64 bits and wrap around beyond that, and _n % 0_ is an error.
-- Division, powers and numbers with a decimal point give floats, which the operator _.._ writes as _3.0_. *tostring*, _table.concat_ and *redis.call* write it as _3_.
+- Division, powers, functions such as _math.sqrt_ and numbers with a decimal point give floats. So does a _for_ loop whose start or step is a string, such as _ARGV[1]_.
+  The operator _.._ writes a float as _3.0_, which matters in the name of a key. *tostring*, _table.concat_ and *redis.call* write it as _3_.
 - Only _string.format_, _string.sub_, _string.rep_ and _math.random_ take a fraction in place of an integer.
-- A seed gives other random numbers than in Redis, and Lua's own error messages differ.
+- A seed gives other random numbers than in Redis, and Lua's own error messages differ. Errors of commands and libraries do not name the script or its line.
+- An unknown escape in a string and a variable named _goto_ do not compile. _table.insert_ and _table.remove_ refuse a position outside the list.
 - The flags in a line _#!lua flags=..._ are ignored, except _no-writes_.
 - The order of _pairs_ changes from run to run. _cjson_ and _cmsgpack_ sort a table's keys. Their work counts towards the limits below, and their settings last for one run.
-- There is no _struct_, _coroutine_, _loadstring_, _setfenv_, _redis.setresp_ or _redis.REDIS\_VERSION_. _string.pack_ replaces _struct_.
+- There is no _struct_, _coroutine_, _loadstring_, _setfenv_, _redis.setresp_, _redis.set\_repl_ or _redis.REDIS\_VERSION_. _string.pack_ replaces _struct_.
 
 A script is stopped after 6 million instructions, at 16 MiB of memory, or after 100 ms of processor time, and its writes are then undone. A
 script that raises an error keeps its earlier writes, as in Redis. Once the scripts of a transaction have taken one second, its remaining

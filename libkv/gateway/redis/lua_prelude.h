@@ -55,6 +55,12 @@ function pcall(...) return with_error_text(pcall54(...)) end
 
 math.max, math.min = with_converted(math.max, tonumber), with_converted(math.min, tonumber)
 math.random, math.randomseed = with_converted(random, whole), with_converted(randomseed, whole)
+-- These two would make a float of a string of digits.
+local abs, fmod = math.abs, math.fmod
+function math.abs(number) return type(number) == "string" and plain(abs(number)) or abs(number) end
+function math.fmod(a, b)
+  return (type(a) == "string" or type(b) == "string") and plain(fmod(a, b)) or fmod(a, b)
+end
 math.mod, math.atan2 = math.fmod, math.atan
 function math.pow(base, exponent) return base ^ exponent end
 function math.log10(number) return math.log(number, 10) end
@@ -124,6 +130,13 @@ function string.gsub(text, pattern, with, most)
   return concat(parts) .. sub(text, copied + 1), count
 end
 
+-- An error is a code and a message. A single word is taken for the message.
+local error_reply = redis.error_reply
+function redis.error_reply(text)
+  if type(text) ~= "string" then return error_reply(text) end
+  text = gsub(text, "^%-", "")
+  return error_reply(find(text, " ", 1, true) and text or "ERR " .. text)
+end
 function redis.log() end
 function redis.replicate_commands() return true end
 redis.LOG_DEBUG, redis.LOG_VERBOSE, redis.LOG_NOTICE, redis.LOG_WARNING = 0, 1, 2, 3
