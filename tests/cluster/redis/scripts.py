@@ -9,7 +9,8 @@ import sys
 from resp import Connection
 
 EXPRESSIONS = r"""
-'' .. math.abs('-60000'), '' .. math.fmod('60000', 7), '' .. math.mod(9, '5'), '' .. math.abs('-1.5'), math.abs(-2)
+'' .. math.abs('-60000'), '' .. math.fmod('60000', 7), '' .. math.mod(9, '5')
+'' .. math.abs('-1.5'), math.abs(-2)
 redis.error_reply('-LIMIT x').err, redis.error_reply('limited').err, redis.error_reply('').err
 math.max('100', '99'), math.min(ARGV[1], 7), math.max(1, '2.5') * 2, math.floor(ARGV[1])
 math.random(3.9, 3.2), math.random('1'), math.log10(100), math.mod(7, 4), table.maxn({[7] = 1})
