@@ -115,7 +115,7 @@ acknowledgement, the write also replaces the values that it reports. A put is mi
 
 If the replica that was asked to mint a strict put is given up, nobody can say whether the put was made. The coordinator answers *unknown* at once, and the
 client asks again until its timeout is over, in case the replica returns. Later puts avoid that replica.
-A replica that has restarted meanwhile can only confirm a put that it has stored: it no longer remembers which others it has seen, so those stay *unknown*.
+A replica can rule out only puts that began after its last start. So a put stays *unknown* if the replica restarts without having stored it.
 
 ## What a sloppy quorum promises
 
