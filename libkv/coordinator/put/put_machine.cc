@@ -186,10 +186,12 @@ void PutMachine::send_mint(const MintSite& site, const Step& step) {
   attempt.site = site;
   attempt.plan_number = next_plan_.number();
   attempt.due = times.due;
-  attempt.until = times.until;
+  // A large value that came too late would have to cross the link again. Only a sloppy put needs
+  // an early end, because it waits for that before it mints elsewhere.
+  attempt.until = strict_ && is_large(request_) ? deadline_ : times.until;
 
   msg::Mint mint;
-  describe_mint(request_, plan_, site, times.until, step.now(), &mint);
+  describe_mint(request_, plan_, site, attempt.until, step.now(), &mint);
   mint.id = attempt.ask(step);
   mint.attempt = attempt.number;
   mint.last_resort = is_last_resort_;

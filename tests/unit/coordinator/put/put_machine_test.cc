@@ -99,6 +99,14 @@ TEST_F(SlowPutTest, CopiesOnTheirWayAreWaitedFor) {
   EXPECT_EQ(std::get<msg::PutDone>(*actions_.reply).answer, Answer::ok);
 }
 
+TEST_F(SlowPutTest, ALargeStrictPutMayBeMintedUntilTheEndOfItsTry) {
+  EXPECT_LT(take<msg::Mint>().time_left, put_.time_left * 3 / 4);
+  put_.value = SharedBytes::copy_of(std::string(700'000, 'v'));
+  begin();
+  EXPECT_GT(take<msg::Mint>().time_left, put_.time_left * 3 / 4);
+  EXPECT_LE(take<msg::Mint>().time_left, put_.time_left);
+}
+
 // The client may not have heard of the wait, and then counts on the end of its try.
 TEST_F(SlowPutTest, NothingIsMintedAfterTheTimeOfTheTry) {
   msg::MintMade refused;
