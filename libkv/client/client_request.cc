@@ -133,6 +133,8 @@ void ClientRequest::next_try(Instant now, ClientActions* actions) {
   patience_ = std::min(left, patience);
   due_ = now + patience_;
   has_waited_ = false;
+  underway_since_.reset();
+  underway_for_ = {};
   if (put != nullptr) describe_try(put, now);
   tries_.push_back({endpoint, true, *due_});
   awaited_ = true;
@@ -240,10 +242,12 @@ void ClientRequest::on_reply(ClientReply reply, Instant now, ClientActions* acti
   try_again_later(now, actions);
 }
 
-/// A write is made only within its try's time, which a slow link may have used up.
+/// A write is made only within its try's time, which a slow link may have used up. The coordinator
+/// may give up before all of it has passed, so half of it spent on transfers counts as well.
 void ClientRequest::allow_longer_try(Instant now) {
   const Duration took = now - sent_;
-  if (!is_write() || !has_waited_ || took < patience_) return;
+  const bool was_too_short = took >= patience_ || 2 * underway_for_ >= patience_;
+  if (!is_write() || !has_waited_ || !was_too_short) return;
   slow_patience_ = std::min(3 * took, limits::request_timeout_max);
   deadline_ = std::max(deadline_, now + settings_.pause_max + slow_patience_);
 }
@@ -269,6 +273,8 @@ void ClientRequest::on_underway(const msg::Underway& underway, Instant now,
   if (!over_ && awaited_ && is_newest) {
     const Duration time = std::clamp(underway.time, Duration::zero(), limits::request_timeout_max);
     wait_until(now + time);
+    if (!underway_since_) underway_since_ = now;
+    underway_for_ = now - *underway_since_;
   }
   wake(actions);
 }

@@ -149,9 +149,11 @@ class ClientRequest {
   std::optional<Instant> due_;  ///< Patience over, or pause over.
   Instant sent_{};              ///< When the newest try was.
   Duration pause_{};
-  Duration patience_{};      ///< That the newest try was given.
-  bool has_waited_ = false;  ///< For a transfer, in the newest try.
-  unsigned late_tries_ = 0;  ///< Begun after the time that was asked for.
+  Duration patience_{};                    ///< That the newest try was given.
+  bool has_waited_ = false;                ///< For a transfer, in the newest try.
+  unsigned late_tries_ = 0;                ///< Begun after the time that was asked for.
+  std::optional<Instant> underway_since_;  ///< When the newest try got its first Underway.
+  Duration underway_for_{};                ///< The time from that to its last one.
   Instant first_deadline_{};
   Duration slow_patience_{};  ///< The least patience, once a try has waited for a transfer.
   bool over_ = false;

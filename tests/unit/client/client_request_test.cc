@@ -100,6 +100,21 @@ TEST(ClientRequest, AWriteThatASlowLinkMadeLateGetsLongerTriesButNotForEver) {
   EXPECT_EQ(client.put_done().answer, Answer::unavailable);
 }
 
+TEST(ClientRequest, ATryThatFailsShortlyBeforeItsEndIsLengthenedOnlyAfterALongTransfer) {
+  for (const Duration transfer : {100ms, 900ms}) {
+    RequestDriver client(a_put());
+    ASSERT_EQ(client.put().time_left, 1s);
+    client.underway(100, 3s);
+    client.tick(transfer);
+    client.underway(100, 3s);
+    client.tick(950ms - transfer);
+    client.reply<msg::PutDone>(100, Answer::unavailable);
+    client.tick_to_wake();
+    ASSERT_TRUE(client.actions_.send);
+    EXPECT_EQ(client.put().time_left > 2s, transfer == 900ms);
+  }
+}
+
 TEST(ClientRequest, TriesTheNextCoordinatorWithTheSamePutIdAndTheNextTryNumber) {
   RequestDriver client(a_put());
   EXPECT_EQ(client.actions_.send->endpoint, 0u);
