@@ -153,6 +153,13 @@ first_info_has_counts() {
   await 30 first_info_has_counts
 }
 
+@test "the warning about transactions does not name a missing keyspace" {
+  use_redis 1
+  database=$database,missing start_redis other 30s
+  cli watch a b | grep ^CROSSSLOT
+  await 20 grep "transactions_needed.* keyspaces_without=$database\$" other.log
+}
+
 @test "random commands get the replies that a real Redis gives" {
   use_redis 1
   start_real_redis

@@ -499,6 +499,18 @@ TEST_F(OverloadTest, AnOverdueRewriteSaysWhatItHasWaitedFor) {
   EXPECT_TRUE(behind->output().ends_with("its turn\r\n")) << behind->output();
 }
 
+TEST_F(OverloadTest, AConflictDoesNotHideALaterWaitForMemory) {
+  cluster_.store("a", "small");
+  const auto client = start("copy a b");
+  answer_oldest();
+  cluster_.store("a", std::string(1'000'000, 'x'));
+  for (const std::string key : {"c", "d"}) start("setrange " + key + " 1000000 x");
+  for (int i = 0; i < 4; ++i) answer_oldest();
+  pass(5s);
+  EXPECT_TRUE(client->output().ends_with("redis.memory\r\n")) << client->output();
+  answer_all();
+}
+
 TEST_F(OverloadTest, ACommandDoesNotFailBecauseAnOlderOneHasRunOutOfTime) {
   for (const char* line : {"incr a", "copy a b replace"})
     for (const bool is_read : {false, true}) {
