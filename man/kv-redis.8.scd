@@ -147,7 +147,8 @@ nothing. These differences are known:
 
 - Integers are exact in 64 bits and wrap around beyond that, and _n % 0_ is an error.
 - Division, powers, functions such as _math.sqrt_ and numbers with a decimal point give floats. So does a _for_ loop whose start or step is a string, such as _ARGV[1]_.
-  The operator _.._ writes a float as _3.0_, which matters in the name of a key. *tostring*, _table.concat_ and *redis.call* write it as _3_.
+  The operator _.._ writes a whole float as _3.0_ where Redis writes _3_, so a key, field or value that is built from it differs. *tostring*, _table.concat_ and
+  *redis.call* write _3_. Use _'page:' .. tostring(n / 10)_ to get the same text on both servers.
 - Only _string.format_, _string.sub_, _string.rep_ and _math.random_ take a fraction in place of an integer.
 - A seed gives other random numbers than in Redis, and Lua's own error messages differ. Errors of commands and libraries do not name the script or its line.
 - An unknown escape in a string and a variable named _goto_ do not compile. _table.insert_ and _table.remove_ refuse a position outside the list.

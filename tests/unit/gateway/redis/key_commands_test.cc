@@ -35,6 +35,12 @@ class KeyCommandsTest : public ::testing::Test {
   KeyState key_{.now = WallTime(1000s), .stored_bytes_max = 20, .random = &random_};
 };
 
+// Redis writes "3". Release 0.3.0 documents "3.0", so scripts may have stored fields by such names.
+TEST_F(KeyCommandsTest, ConcatenationWritesAWholeFloatAsReleased) {
+  EXPECT_EQ(eval("return '' .. 6 / 2"), "$3\r\n3.0\r\n");
+  EXPECT_EQ(eval("return '' .. tostring(6 / 2)"), "$1\r\n3\r\n");
+}
+
 TEST_F(KeyCommandsTest, RelativeAndAbsoluteTimesAreKeptApart) {
   run({"set", "k", "v", "px", "1500"});
   EXPECT_TRUE(key_.expiry.value().is_relative);
