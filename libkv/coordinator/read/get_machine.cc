@@ -274,7 +274,12 @@ void GetMachine::refuse(Source& source, Answer answer, Epoch epoch, const Step& 
   last_refusal_ = told_by(source.candidate.member, answer);
   const bool newer_map =
       epoch > plan_.epoch() && (answer == Answer::stale_epoch || answer == Answer::not_replica);
-  if (newer_map && !replied_) next_plan_.want(epoch, step);
+  if (newer_map && !replied_) {
+    next_plan_.want(epoch, step);
+    // The member is up, so no fallback may count in its place. The next try gets the newer map.
+    if (stand_ins_count_ && !next_plan_.is_awaited())
+      return fail(Answer::unavailable, "the cluster map kept changing", step);
+  }
   if (is_reading()) ask_next(part_of(source), step);
 }
 

@@ -147,6 +147,10 @@ void ScanMachine::on_answer(msg::ScanPageDone done, const Moment& at, Coordinato
       return settle(step);
     }
     next_plan_.want(epoch, step);
+    if (hints_count_ && !next_plan_.is_awaited()) {
+      fail(Answer::unavailable, "the cluster map kept changing", step);
+      return settle(step);
+    }
   }
   if (answer == Answer::corrupt) corrupt_.insert(member);
   lose(member, step);

@@ -377,6 +377,23 @@ TEST_F(SloppyGetTest, ThatStandInsHaveNothingIsNoAnswerWhileASlotIsSlow) {
   EXPECT_EQ(outcome(), Answer::ok);
 }
 
+// Members 2 and 3 may have acknowledged a value that member 1 lacks.
+TEST_F(SloppyGetTest, NoFallbackCountsForAReplicaThatRefusesEveryMap) {
+  begin({3});
+  for (unsigned plans = 0; plans <= GetSettings().replans_max; ++plans) {
+    if (plans > 0) machine_->replan(ring_.plan(routing_, at_.now), at_, &next());
+    keep();
+    tell(1, {});
+    msg::ReadDone refused;
+    refused.id = asked_.at(2).id;
+    refused.answer = Answer::stale_epoch;
+    refused.epoch = ring_.map.epoch + 1;
+    machine_->on_answer(refused, at_, &next());
+  }
+  for (const msg::Read& read : sent<msg::Read>()) answer(read, {});
+  EXPECT_EQ(outcome(), Answer::unavailable);
+}
+
 TEST_F(SloppyGetTest, AHintThatWasReadBeforeAPurgeIsNotShown) {
   begin({2, 3});
   pass();

@@ -361,6 +361,20 @@ TEST(ScanMachine, APageEndsWhereAReplicaRefusesItsMap) {
   EXPECT_EQ(world.all({}), "a=a1 b=b1 | c=c1 ");
 }
 
+TEST(ScanMachine, NoFallbackCountsForAReplicaThatRefusesEveryMap) {
+  ScanWorld world(5, 2);
+  world.settings.replans_max = 0;
+  world.take_down(3);
+  world.put(2, "b", 1);
+  world.change_later_pages = [](msg::ScanPageDone* done) {
+    done->answer = Answer::stale_epoch;
+    done->epoch = 42;
+  };
+  msg::ClientScan scan;
+  scan.from = "a";
+  EXPECT_EQ(world.page(scan).answer, Answer::unavailable);
+}
+
 // Member 1 missed the delete of c. Member 2 reads c after the purge. Only member 1 has e, and the
 // map keeps changing.
 TEST(ScanMachine, APageThatSpansAPurgeDoesNotShowTheDeletedValue) {
