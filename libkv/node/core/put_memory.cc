@@ -9,7 +9,10 @@ namespace kv {
 
 namespace {
 constexpr size_t kPlacesAtFirst = 64;
-}
+/// While there is room, a refusal is kept for this much longer than it was asked for. A remote
+/// client counts a try's time from when it was sent, but its coordinator from when it arrived.
+constexpr Duration kRefusalMargin = 60s;
+}  // namespace
 
 uint64_t mark_of_put(KeyspaceId keyspace, BytesView key, const PutId& put) {
   const uint64_t words[] = {put.client, put.number, hash64(key, keyspace)};
@@ -62,7 +65,8 @@ void PutMemory::forget_refused(Instant now) {
 }
 
 bool PutMemory::refuse(uint64_t mark, Attempt attempt, Instant until) {
-  forget_refused(clock_.now());
+  const bool has_room = refused_.size() < bounds_.refused_max;
+  forget_refused(clock_.now() - (has_room ? kRefusalMargin : Duration()));
   const auto known = refused_.find(mark);
   if (known == refused_.end()) {
     if (refused_.size() >= bounds_.refused_max) return false;

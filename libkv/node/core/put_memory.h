@@ -58,7 +58,8 @@ class PutMemory {
   /// Every put dropped since then is known.
   Instant since() const { return since_; }
 
-  /// Refuses the put's attempts up to this one until `until`. False: there are too many to note.
+  /// Refuses the put's attempts up to this one, at least until `until`. Returns false if there are
+  /// too many to note.
   bool refuse(uint64_t mark, Attempt attempt, Instant until);
   bool refuses(uint64_t mark, Attempt attempt) const;
 

@@ -56,6 +56,18 @@ TEST(PutMemory, KnowsWhatWasDroppedSinceItSays) {
   }
 }
 
+TEST(PutMemory, ARefusalOutlastsItsTimeWhileThereIsRoom) {
+  HandClock clock;
+  PutMemory memory(clock, {1, 10});
+  memory.refuse(5, 1, clock.time);
+  clock.time += 10s;
+  memory.refuse(6, 1, clock.time);
+  EXPECT_TRUE(memory.refuses(5, 1));
+  clock.time += 60s;
+  memory.refuse(6, 1, clock.time);
+  EXPECT_FALSE(memory.refuses(5, 1));
+}
+
 TEST(PutMemory, RefusesUpToAnAttemptWhileItMayCome) {
   HandClock clock;
   PutMemory memory(clock, {1, 2});
