@@ -145,16 +145,19 @@ The language is Lua 5.4, where Redis has 5.1. Scripts have the libraries _string
 Redis, and these functions of _redis_: _call_, _pcall_, _error\_reply_, _status\_reply_, _sha1hex_, and _log_ and _replicate\_commands_, which do
 nothing. These differences are known:
 
-- Integers are exact in 64 bits and wrap around beyond that, and _n % 0_ is an error.
-- Division, powers, functions such as _math.sqrt_ and numbers with a decimal point give floats. So does a _for_ loop whose start or step is a string, such as _ARGV[1]_.
-  The operator _.._ writes a whole float as _3.0_ where Redis writes _3_, so a key, field or value that is built from it differs. *tostring*, _table.concat_ and
-  *redis.call* write _3_. Use _'page:' .. tostring(n / 10)_ to get the same text on both servers.
+- Integers are exact in 64 bits and wrap around beyond that, and _n % 0_ is an error. Redis rounds numbers above 2^53, so a hash that a script computes
+  can differ. Redis also writes only 14 digits of a number as text; _string.format('%d', n)_ writes all of them on both servers.
+- Division, powers, functions such as _math.sqrt_ and numbers with a decimal point or an exponent give floats. So does a _for_ loop whose start or step is a string, such as _ARGV[1]_.
+  The operator _.._, and most functions that expect a string, write a whole float as _3.0_ where Redis writes _3_. A key, field or value that is built from it
+  then differs. *tostring*, _table.concat_ and *redis.call* write _3_. Use _'page:' .. tostring(n / 10)_ to get the same text on both servers.
 - Only _string.format_, _string.sub_, _string.rep_ and _math.random_ take a fraction in place of an integer.
 - A seed gives other random numbers than in Redis, and Lua's own error messages differ. Errors of commands and libraries do not name the script or its line.
 - An unknown escape in a string and a variable named _goto_ do not compile. _table.insert_ and _table.remove_ refuse a position outside the list.
 - The flags in a line _#!lua flags=..._ are ignored, except _no-writes_.
-- The order of _pairs_ changes from run to run. _cjson_ and _cmsgpack_ sort a table's keys. Their work counts towards the limits below, and their settings last for one run.
-- There is no _struct_, _coroutine_, _loadstring_, _setfenv_, _redis.setresp_, _redis.set\_repl_ or _redis.REDIS\_VERSION_. _string.pack_ replaces _struct_.
+- The order of _pairs_ changes from run to run. _cjson_ and _cmsgpack_ sort a table's keys. Their settings last for one run. Their work counts towards the limits below,
+  which allow a script to decode and encode roughly 100 kB of small JSON objects.
+- There is no _struct_, _coroutine_, _loadstring_, _setfenv_, _collectgarbage_, _table.foreach_, implicit _arg_, _redis.acl\_check\_cmd_,
+  _redis.setresp_, _redis.set\_repl_ or _redis.REDIS\_VERSION_. _string.pack_ replaces _struct_.
 
 A script is stopped after 6 million instructions, at 16 MiB of memory, or after 100 ms of processor time, and its writes are then undone. A
 script that raises an error keeps its earlier writes, as in Redis. Once the scripts of a transaction have taken one second, its remaining

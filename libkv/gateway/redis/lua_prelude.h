@@ -115,9 +115,12 @@ local function replacement(with, text, first, last, ...)
     return sign == "0" and matched or captures[0 + sign] or error("invalid capture index")
   end))
 end
+-- In a replacement, Lua 5.1 ignores a percent sign before any other character than these.
+local function unescaped(sign) return not find(sign, "[%d%%]") and sign end
 function string.gsub(text, pattern, with, most)
-  if not may_match_nothing(pattern) then return gsub(text, pattern, plain(with), most) end
   local fixed = type(with) == "string" and not find(with, "%", 1, true) and with
+  if not fixed and type(with) == "string" then with = gsub(with, "%%(.)", unescaped) end
+  if not may_match_nothing(pattern) then return gsub(text, pattern, plain(with), most) end
   local parts, copied, count, at = {}, 0, 0, 1
   most = tonumber54(most) or math.huge
   while count < most do

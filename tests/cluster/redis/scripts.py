@@ -15,6 +15,7 @@ redis.error_reply('-LIMIT x').err, redis.error_reply('limited').err, redis.error
 math.max('100', '99'), math.min(ARGV[1], 7), math.max(1, '2.5') * 2, math.floor(ARGV[1])
 math.random(3.9, 3.2), math.random('1'), math.log10(100), math.mod(7, 4), table.maxn({[7] = 1})
 pcall(function() return 1, 2 end)
+{('a-b'):gsub('%-', '%.%%%0%%-')}, {('ab'):gsub('', '%-')}, string.format('%d', 1798595864123456)
 pcall(redis.call, 'hget', KEYS[1], 'field')
 select(2, pcall(error, {code = 7})).code
 tostring(tonumber('inf')), tostring(tonumber('-Infinity')), tonumber('nan') ~= tonumber('nan')
