@@ -70,8 +70,8 @@ are set. A Unix socket has mode 0660, so the daemon's user and group can connect
 	The only user is _default_. CLIENT LIST shows only the caller's connection.
 
 CLIENT SETINFO, NO-EVICT and NO-TOUCH, FUNCTION FLUSH and LIST, and CONFIG SET of Redis's encoding thresholds are accepted and have no
-effect. Any other command gets an error, and the connection stays open. In particular, there are no blocking commands, streams
-or pub/sub, no bit operations, HyperLogLogs, geo commands, expiry of fields, functions, ACLs or client-side caching, and no MOVE, SORT, LCS, RANDOMKEY,
+effect. Any other command gets an error, and the connection stays open. In particular, there are no blocking commands, streams,
+pub/sub or keyspace notifications, no bit operations, HyperLogLogs, geo commands, expiry of fields, functions, ACLs or client-side caching, and no MOVE, SORT, LCS, RANDOMKEY,
 OBJECT, DUMP or WAIT.
 
 A hash, set, sorted set or list is stored as one value. Each command reads all of it, and each change rewrites all of it, so keep it to a few thousand elements. A command that would
@@ -106,6 +106,9 @@ The setting _redis.always\_atomic_ makes all of these atomic, too, or refuses th
 
 If commands that are atomic together take over 500 ms of processor time, they are undone as a whole, with an error.
 
+Redis has no comparable limits on the size of keys and values, so applications do not expect a command to fail on them. A script that ends with such an error therefore changes
+nothing. Neither does a MULTI that is atomic on several keys: EXEC replies with that error. In any other MULTI, the remaining commands take effect.
+
 A write that changes nothing, such as an LTRIM that keeps all elements, may not abort a WATCH. SELECT, AUTH, HELLO and the commands on whole
 databases are not allowed between MULTI and EXEC.
 
@@ -135,7 +138,8 @@ A script can call all commands that name their keys, and PING, ECHO and TIME. It
 the same time, the script runs again on the new values; only the last run takes effect.
 
 Without transactions, a script can use only the one key that it declares. With them, it may also use keys that it has not declared: the gateway reads those, and runs the script
-again. Declared keys are faster. A script that needs more than 128 keys or 4 MiB fails, and changes nothing. The exception is a call of the form
+again. Declared keys are faster. An unread key looks absent, so a script that fails on absent keys needs one run for each.
+A script that needs more than 128 keys or 4 MiB fails, and changes nothing. The exception is a call of the form
 _pcall(redis.call, ...)_ on an undeclared key: if that does not fit, only this call fails, as one for another node's key does in a Redis Cluster. Symfony's cache tags rely on that.
 
 In a script, PUBLISH and SPUBLISH do nothing and return 0, because Redisson publishes a message when it releases a lock. Outside scripts they are refused, so that an
@@ -160,7 +164,7 @@ nothing. These differences are known:
   _redis.setresp_, _redis.set\_repl_ or _redis.REDIS\_VERSION_. _string.pack_ replaces _struct_.
 
 A script is stopped after 6 million instructions, at 16 MiB of memory, or after 100 ms of processor time, and its writes are then undone. A
-script that raises an error keeps its earlier writes, as in Redis. Once the scripts of a transaction have taken one second, its remaining
+script that raises an error keeps its earlier writes, as in Redis, except as *ATOMICITY* says. Once the scripts of a transaction have taken one second, its remaining
 scripts fail.
 
 Each gateway caches the newest 16 MiB of scripts in memory. For any other script, EVALSHA replies NOSCRIPT.

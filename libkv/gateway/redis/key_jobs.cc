@@ -153,6 +153,9 @@ void run_job(KeyJob job, SharedState& shared, Respond respond) {
             ? needs_transactions_error("CROSSSLOT these keys would have to be used atomically")
             : one_watched_key_error());
   if (keys && keys->size() > limits::transaction_keys_max) return respond(too_many_keys_error());
+  if (keys && keys->size() > 1)
+    for (const JobPart& part : job.parts)
+      if (is_size_error(part.reply)) return respond(part.reply);
   const auto running = std::make_shared<RunningJob>();
   running->bytes_of_all_jobs = shared.unfinished_reply_bytes;
   running->bytes_of_all_jobs_max = shared.settings.gateway.memory_bytes_max;

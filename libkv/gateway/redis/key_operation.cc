@@ -1,5 +1,7 @@
 #include "libkv/gateway/redis/key_operation.h"
 
+#include <algorithm>
+
 namespace kv::redis {
 
 namespace {
@@ -42,6 +44,10 @@ KeyOutcome run_steps(const std::vector<KeyStep>& steps, KeySet& keys, ClusterLin
     bytes += reply.bytes();
     outcome.replies.push_back(std::move(reply));
   }
+  // A MULTI on one key reports the error among its replies, as release 0.3.0 does.
+  const auto too_large = std::ranges::find_if(outcome.replies, is_size_error);
+  if (has_several && keys.size() > 1 && too_large != outcome.replies.end())
+    return {.failure = *too_large};
   outcome.has_written = keys.writes() != writes;
   *reply_bytes += bytes;
   return outcome;

@@ -34,6 +34,7 @@ class KeySet {
   bool is_used(const std::string& key) const { return entries_.at(key).need != Need::none; }
   bool is_written(const std::string& key) const { return entries_.at(key).state.writes > 0; }
   const KeyState& absent() const { return absent_; }
+  size_t size() const { return entries_.size(); }
   uint64_t writes() const;
   void refuse_optional_keys() { takes_optional_keys_ = false; }
 

@@ -469,7 +469,7 @@ Reply run_in_sandbox(const ScriptCall& call, KeySet* keys) {
   for (Block* block = run->blocks.next; block != &run->blocks;)
     std::free(std::exchange(block, block->next));
   if (keys != nullptr)
-    keys->end_undo(run->exceeded != nullptr ||
+    keys->end_undo(run->exceeded != nullptr || is_size_error(run->result) ||
                    (run->result.is_error() && keys->refusals() > refusals));
   if (run->exceeded == nullptr) return std::move(run->result);
   return Reply::error(std::string("ERR the script was stopped at its limit of ") + run->exceeded +

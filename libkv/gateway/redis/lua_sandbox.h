@@ -4,7 +4,7 @@
 // at a bound on its instructions, its memory, or its processor time; the last covers library
 // functions, such as a pattern match, in which no instructions are counted. What a script has
 // written before it was stopped is undone. So are the writes of one that fails for a key that it
-// may not use.
+// may not use, or for the size of a key or value.
 //
 // Only one thread of a process may run scripts, since the time bound uses a signal.
 #pragma once

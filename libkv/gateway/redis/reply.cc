@@ -137,6 +137,11 @@ Reply too_many_keys_error() {
                       " keys can be used atomically: use fewer at a time");
 }
 
+bool is_size_error(const Reply& reply) {
+  return reply.is_error() && (reply.text.find("(value_bytes_max is ") != std::string::npos ||
+                              reply.text.find("ERR a key must have 1 to ") != std::string::npos);
+}
+
 Reply needs_transactions_error(const std::string& start) {
   return Reply::error(start +
                       ": this keyspace changes one key at a time; allow several with kv-keyspace "

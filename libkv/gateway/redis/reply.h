@@ -71,5 +71,8 @@ Reply too_many_keys_error();
 /// Returns the refusal of a keyspace without transactions. `start` has the code and what is
 /// refused.
 Reply needs_transactions_error(const std::string& start);
+/// True for the errors about the size of a key or a value, which Redis would not give. It goes by
+/// the text, because a script may catch such an error and raise it again.
+bool is_size_error(const Reply& reply);
 
 }  // namespace kv::redis

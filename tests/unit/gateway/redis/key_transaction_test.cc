@@ -255,6 +255,27 @@ TEST_F(KeyTransactionTest, TheKeysOfAWrongGuessCountTowardsNoLimit) {
             ":3");
 }
 
+// Redis would have carried out the second command, so nobody expects the first one alone.
+TEST_F(KeyTransactionTest, AScriptOrTransactionThatMeetsASizeLimitIsUndone) {
+  const std::string element(20'000, 'e');
+  run("rpush from " + element + "\neval \"redis.call('rpush', 'to', ('x'):rep(1040000))\" 1 to");
+  const Values before = cluster_.values;
+  ASSERT_EQ(before.size(), 2u);
+  const std::string script = "eval \"local e = redis.call('lpop', 'from') redis.call(";
+  for (const char* rest : {"'rpush', 'to', e)\" 2 from to", "'rpush', 'to', e)\" 1 from",
+                           "'set', 'from', e:rep(60))\" 1 from", "'set', e, 1)\" 0"}) {
+    EXPECT_EQ(run(script + rest), "-ERR") << rest;
+    EXPECT_TRUE(std::exchange(cluster_.values, before) == before) << rest;
+  }
+  for (const std::string& second : {"rpush to " + element, "eval return 1 " + element}) {
+    EXPECT_EQ(run("watch to\nmulti\nlpop from\n" + second + "\nexec").substr(0, 28),
+              "+OK +OK +QUEUED +QUEUED -ERR");
+    EXPECT_TRUE(std::exchange(cluster_.values, before) == before);
+  }
+  EXPECT_EQ(run("watch to\nmulti\nllen to\nrpush to " + element + "\nexec"),
+            "+OK +OK +QUEUED +QUEUED *2 :1 -ERR");
+}
+
 TEST_F(KeyTransactionTest, AResultOverALimitChangesNoKey) {
   const std::string fill =
       "eval \"redis.call(ARGV[1], KEYS[1], KEYS[1]:sub(1, 1):rep(600000))\" 1 ";
