@@ -128,6 +128,15 @@ class FailingRun {
     }
   }
 
+  /// The random schedule may starve the flushes. The stall must end once they have run.
+  template <typename Change>
+  Result<Sequence> retry_after_stall(const Change& change) {
+    Result<Sequence> last = change();
+    if (last || last.error().kind != ErrorKind::busy) return last;
+    world_.run_until_idle();
+    return change();
+  }
+
   void write() {
     static constexpr Durability kChoices[] = {Durability::always, Durability::always,
                                               Durability::none, Durability::none};
@@ -138,7 +147,7 @@ class FailingRun {
     batch.put(random_key(),
               std::string(random_.below(400), static_cast<char>('a' + ++serial_ % 26)));
     if (random_.below(3) == 0) batch.remove(random_key());
-    const auto last = world_.engine->apply(batch, durability);
+    const auto last = retry_after_stall([&] { return world_.engine->apply(batch, durability); });
     if (failed_) expect(!last, "a batch was taken after the failure");
     if (succeeds(last)) history_.add(*last, batch);
     if (random_.below(12) == 0) drop();
@@ -147,7 +156,8 @@ class FailingRun {
   void drop() {
     KeyRange range{random_key(), random_key()};
     if (range.to <= range.from) range.to.clear();
-    const auto last = world_.engine->drop_range(range, Durability::always);
+    const auto last =
+        retry_after_stall([&] { return world_.engine->drop_range(range, Durability::always); });
     if (failed_) expect(!last, "a drop was taken after the failure");
     if (succeeds(last)) history_.add(*last, range);
   }

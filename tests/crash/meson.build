@@ -10,6 +10,7 @@ foreach row : [
     ['call_failures', '-sqlite', ['--meta', 'sqlite', '--stride'], '23', '3'],
     ['call_failures', '', ['--stride'], '11', '2'],
     ['call_failures', '-seeds', ['--seed', '2', '--seeds', '8', '--stride'], '47', '11'],
+    ['call_failures', '-stall', ['--seed', '552205168', '--stride'], '47', '47'],
     ['call_failures', '-memory', ['--engine', 'memory', '--stride'], '1', '1'],
     ['corruption_sweep', '', ['--stride'], '101', '17'],
     ['corruption_sweep', '-seeds', ['--stride', '801', '--seed', '2', '--seeds'], '3', '12'],
