@@ -130,6 +130,7 @@ In place of _M_, the word *redis* or *http* names that gateway for *kill*, *stop
 
 *3*
 	A daemon did not start or stop in time. The message shows the end of its log.
+	*add* also exits 3 if the join was not confirmed; it may still take effect.
 
 *8*
 	A program is not installed.
