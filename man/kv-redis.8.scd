@@ -107,7 +107,8 @@ The setting _redis.always\_atomic_ makes all of these atomic, too, or refuses th
 If commands that are atomic together take over 500 ms of processor time, they are undone as a whole, with an error.
 
 Redis has no comparable limits on the size of keys and values, so applications do not expect a command to fail on them. A script that ends with such an error therefore changes
-nothing. Neither does a MULTI that is atomic on several keys: EXEC replies with that error. In any other MULTI, the remaining commands take effect.
+nothing. Neither does a MULTI that is atomic on several keys: EXEC replies with that error, or with EXECABORT if the command was refused when it was queued. Any other MULTI
+can have the error among its replies, and its remaining commands have then taken effect.
 
 A write that changes nothing, such as an LTRIM that keeps all elements, may not abort a WATCH. SELECT, AUTH, HELLO and the commands on whole
 databases are not allowed between MULTI and EXEC.

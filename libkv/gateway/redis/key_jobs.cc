@@ -153,7 +153,8 @@ void run_job(KeyJob job, SharedState& shared, Respond respond) {
             ? needs_transactions_error("CROSSSLOT these keys would have to be used atomically")
             : one_watched_key_error());
   if (keys && keys->size() > limits::transaction_keys_max) return respond(too_many_keys_error());
-  if (keys && keys->size() > 1)
+  // A part that was refused has no steps, so `keys` lacks its keys.
+  if (job.is_transaction && shared.has_transactions(job.keyspace))
     for (const JobPart& part : job.parts)
       if (is_size_error(part.reply)) return respond(part.reply);
   const auto running = std::make_shared<RunningJob>();

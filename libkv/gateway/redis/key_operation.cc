@@ -46,7 +46,8 @@ KeyOutcome run_steps(const std::vector<KeyStep>& steps, KeySet& keys, ClusterLin
   }
   // A MULTI on one key reports the error among its replies, as release 0.3.0 does.
   const auto too_large = std::ranges::find_if(outcome.replies, is_size_error);
-  if (has_several && keys.size() > 1 && too_large != outcome.replies.end())
+  if (has_several && too_large != outcome.replies.end() &&
+      (keys.size() > 1 || std::ranges::any_of(steps, &KeyStep::may_use_undeclared_keys)))
     return {.failure = *too_large};
   outcome.has_written = keys.writes() != writes;
   *reply_bytes += bytes;

@@ -138,8 +138,9 @@ Reply too_many_keys_error() {
 }
 
 bool is_size_error(const Reply& reply) {
-  return reply.is_error() && (reply.text.find("(value_bytes_max is ") != std::string::npos ||
-                              reply.text.find("ERR a key must have 1 to ") != std::string::npos);
+  const auto has = [&reply](BytesView part) { return reply.text.find(part) != std::string::npos; };
+  return reply.is_error() && (has("(value_bytes_max is ") || has("ERR a key must have 1 to ") ||
+                              has("ERR the command's arguments are too large"));
 }
 
 Reply needs_transactions_error(const std::string& start) {

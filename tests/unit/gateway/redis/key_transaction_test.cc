@@ -263,12 +263,15 @@ TEST_F(KeyTransactionTest, AScriptOrTransactionThatMeetsASizeLimitIsUndone) {
   ASSERT_EQ(before.size(), 2u);
   const std::string script = "eval \"local e = redis.call('lpop', 'from') redis.call(";
   for (const char* rest : {"'rpush', 'to', e)\" 2 from to", "'rpush', 'to', e)\" 1 from",
-                           "'set', 'from', e:rep(60))\" 1 from", "'set', e, 1)\" 0"}) {
+                           "'set', 'from', e:rep(60))\" 1 from", "'set', e, 1)\" 0",
+                           "'rpush', 'to', unpack(setmetatable({}, {__index = function() return e "
+                           "end}), 1, 900))\" 0"}) {
     EXPECT_EQ(run(script + rest), "-ERR") << rest;
     EXPECT_TRUE(std::exchange(cluster_.values, before) == before) << rest;
   }
-  for (const std::string& second : {"rpush to " + element, "eval return 1 " + element}) {
-    EXPECT_EQ(run("watch to\nmulti\nlpop from\n" + second + "\nexec").substr(0, 28),
+  for (const std::string& second : {"rpush to " + element, "eval return 1 " + element,
+                                    "eval \"redis.call('set', ARGV[1], 1)\" 0 " + element}) {
+    EXPECT_EQ(run("watch from\nmulti\nlpop from\n" + second + "\nexec").substr(0, 28),
               "+OK +OK +QUEUED +QUEUED -ERR");
     EXPECT_TRUE(std::exchange(cluster_.values, before) == before);
   }
