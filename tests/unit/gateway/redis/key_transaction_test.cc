@@ -262,10 +262,10 @@ TEST_F(KeyTransactionTest, AScriptOrTransactionThatMeetsASizeLimitIsUndone) {
   const Values before = cluster_.values;
   ASSERT_EQ(before.size(), 2u);
   const std::string script = "eval \"local e = redis.call('lpop', 'from') redis.call(";
+  const char* many_copies =
+      "'rpush', 'to', unpack(setmetatable({}, {__index = function() return e end}), 1, 900))\" 0";
   for (const char* rest : {"'rpush', 'to', e)\" 2 from to", "'rpush', 'to', e)\" 1 from",
-                           "'set', 'from', e:rep(60))\" 1 from", "'set', e, 1)\" 0",
-                           "'rpush', 'to', unpack(setmetatable({}, {__index = function() return e "
-                           "end}), 1, 900))\" 0"}) {
+                           "'set', 'from', e:rep(60))\" 1 from", "'set', e, 1)\" 0", many_copies}) {
     EXPECT_EQ(run(script + rest), "-ERR") << rest;
     EXPECT_TRUE(std::exchange(cluster_.values, before) == before) << rest;
   }
