@@ -128,13 +128,15 @@ class FailingRun {
     }
   }
 
-  /// The random schedule may starve the flushes. The stall must end once they have run.
+  /// The random schedule may starve the flushes. Only that excuses a stall, which must end once
+  /// they have run.
   template <typename Change>
   Result<Sequence> retry_after_stall(const Change& change) {
     Result<Sequence> last = change();
     if (last || last.error().kind != ErrorKind::busy) return last;
+    const uint64_t flushes = world_.engine->stats().flushes;
     world_.run_until_idle();
-    return change();
+    return world_.engine->stats().flushes > flushes ? change() : last;
   }
 
   void write() {
