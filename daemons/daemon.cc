@@ -59,6 +59,10 @@ EventLoopOptions loop_options(DaemonKind kind, const MemberSettings& settings, s
   // libzmq accepts a connection before it can be refused, so TCP needs more room to spare.
   options.net.tcp_connections_max = std::min(options.net.tcp_connections_max, descriptors / 3);
   bound_queues(kind, settings, &options.net);
+  // A daemon's check that its own endpoint leads to itself must cross TCP.
+  const MemberInfo self = member_of(settings);
+  for (const Endpoint& endpoint : self.endpoints)
+    if (endpoint != self.endpoint(kind)) options.net.member_endpoints.push_back(endpoint);
   return options;
 }
 
@@ -112,6 +116,10 @@ Status serve(const MemberSettings& settings, const DaemonFlags& flags, const Dae
                 settings.timer_speedup, settings.patience, descriptors, give_up,
                 [&loop](Admission admission) { loop.transport().admit(std::move(admission)); }}));
   KV_TRY(loop.transport().bind(endpoint, listening));
+  if (const Status bound = listening ? loop.transport().bind_shortcut(endpoint) : Status(); !bound)
+    log.warning("no_unix_socket",
+                {{"why", bound.error().what},
+                 {"effect", "the member's other daemons use TCP, which is slower"}});
   log.info("listening", {{"daemon", to_string(info.kind)},
                          {"member", self.number},
                          {"endpoint", endpoint},

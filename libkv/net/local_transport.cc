@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "libkv/base/assert.h"
+#include "libkv/base/hash.h"
 #include "libkv/net/inbound_peers.h"
 #include "libkv/net/ipc_bind.h"
 
@@ -26,10 +27,27 @@ constexpr int kAcceptsMax = 64;
 /// While the process has no descriptor left.
 constexpr Duration kAcceptPause = 100ms;
 
+/// The bound on inbound peers of a shortcut that have not proven their key yet.
+constexpr size_t kUnprovenMax = 16;
+
+/// The name is never parsed as an endpoint, so no setting or map can name a shortcut.
+Endpoint shortcut_of(const Endpoint& endpoint) {
+  return "@kv/" + std::to_string(hash64(endpoint));
+}
+
+bool is_shortcut(const Endpoint& endpoint) {
+  return endpoint.starts_with('@');
+}
+
+std::string abstract_path(const Endpoint& shortcut) {
+  return '\0' + shortcut.substr(1);
+}
+
 /// 0, or the errno.
 int bind_and_listen(int fd, const std::string& path, int backlog) {
   const sockaddr_un address = unix_address(path);
-  const OwnerOnlyFiles owner_only;
+  std::optional<OwnerOnlyFiles> owner_only;
+  if (path.front() != '\0') owner_only.emplace();
   if (::bind(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) return errno;
   return listen(fd, backlog) == 0 ? 0 : errno;
 }
@@ -51,7 +69,7 @@ LocalTransport::~LocalTransport() {
 void LocalTransport::close() {
   for (auto& [token, listener] : listeners_) {
     if (listener.watched) poller_.remove(listener.socket.fd());
-    unlink(listener.path.c_str());
+    if (!is_shortcut(listener.endpoint)) unlink(listener.path.c_str());
   }
   listeners_.clear();
   settle();
@@ -94,13 +112,22 @@ Status LocalTransport::bind(const Endpoint& endpoint) {
   if (parsed.scheme != ParsedEndpoint::Scheme::ipc)
     return fail(ErrorKind::invalid, endpoint + ": an ipc endpoint is needed");
   KV_TRY(clear_ipc_path(parsed.path));
+  return listen_at(endpoint, parsed.path);
+}
+
+Status LocalTransport::bind_shortcut(const Endpoint& endpoint) {
+  const Endpoint shortcut = shortcut_of(endpoint);
+  return listen_at(shortcut, abstract_path(shortcut));
+}
+
+Status LocalTransport::listen_at(const Endpoint& endpoint, const std::string& path) {
   StreamSocket socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   if (socket.fd() < 0) return cannot_bind(endpoint, errno);
-  if (const int code = bind_and_listen(socket.fd(), parsed.path, options_.backlog))
+  if (const int code = bind_and_listen(socket.fd(), path, options_.backlog))
     return cannot_bind(endpoint, code);
   const uint64_t token = kLocalBit | next_number_++;
   if (!poller_.add(socket.fd(), token)) return fail(ErrorKind::io, "too many descriptors");
-  listeners_.emplace(token, Listener{std::move(socket), parsed.path, endpoint, true});
+  listeners_.emplace(token, Listener{std::move(socket), path, endpoint, true});
   return {};
 }
 
@@ -135,7 +162,24 @@ void LocalTransport::accept_from(Listener& listener) {
   }
 }
 
+/// Processes without the key must not displace the member's daemons, or use up the descriptors.
+void LocalTransport::make_room_for_unproven() {
+  std::vector<uint64_t> unproven;
+  for (const auto& [token, peer] : not_open_)
+    if (peer->proof && peer->is_inbound()) unproven.push_back(token);
+  if (unproven.size() >= kUnprovenMax) remove(find(std::ranges::min(unproven)));
+}
+
+std::unique_ptr<KeyProof> LocalTransport::proof_for(const Peer& peer) const {
+  if (!is_shortcut(peer.endpoint)) return nullptr;
+  std::vector<KeyPair> keys = options_.other_keys;
+  keys.insert(keys.begin(), options_.keys);
+  const auto side = peer.is_inbound() ? KeyProof::Side::listener : KeyProof::Side::caller;
+  return std::make_unique<KeyProof>(peer.link->fd(), side, peer.endpoint, std::move(keys));
+}
+
 void LocalTransport::admit(const Listener& listener, StreamSocket socket) {
+  if (is_shortcut(listener.endpoint)) make_room_for_unproven();
   if (recency_.size() >= options_.ipc_connections_max) remove(find(recency_.back()));
   const auto peer = std::make_shared<Peer>();
   peer->token = kLocalBit | next_number_++;
@@ -143,6 +187,7 @@ void LocalTransport::admit(const Listener& listener, StreamSocket socket) {
   peer->id = PeerId(kInboundPeerBit | peer->token);
   peer->endpoint = listener.endpoint;
   peer->link = ZmtpConnection::accept(listener.endpoint, std::move(socket), clock_, link_options());
+  peer->proof = proof_for(*peer);
   recency_.push_front(peer->token);
   peer->recency = recency_.begin();
   peers_.emplace(peer->token, peer);
@@ -154,10 +199,23 @@ void LocalTransport::admit(const Listener& listener, StreamSocket socket) {
 // --- Connecting ---------------------------------------------------------------------------------
 
 PeerId LocalTransport::connect(const Endpoint& endpoint) {
-  if (const auto known = by_endpoint_.find(endpoint); known != by_endpoint_.end())
-    return PeerId(known->second);
   const auto parsed = parse_endpoint(endpoint);
   if (!parsed || parsed->scheme != ParsedEndpoint::Scheme::ipc) return PeerId::none;
+  return outgoing_peer(endpoint);
+}
+
+PeerId LocalTransport::connect_shortcut(const Endpoint& endpoint) {
+  return outgoing_peer(shortcut_of(endpoint));
+}
+
+bool LocalTransport::is_open(PeerId id) const {
+  const auto known = peers_.find(static_cast<uint64_t>(id));
+  return known != peers_.end() && known->second->is_open;
+}
+
+PeerId LocalTransport::outgoing_peer(const Endpoint& endpoint) {
+  if (const auto known = by_endpoint_.find(endpoint); known != by_endpoint_.end())
+    return PeerId(known->second);
   const auto peer = std::make_shared<Peer>();
   peer->token = kLocalBit | next_number_++;
   peer->id = PeerId(peer->token);
@@ -179,16 +237,34 @@ void LocalTransport::expect(Peer& peer, Instant deadline) {
   next_wake_ = std::min(next_wake_, deadline);
 }
 
+/// Returns null if nobody accepts the connection.
+std::unique_ptr<ZmtpConnection> LocalTransport::dial(const Endpoint& endpoint) const {
+  if (!is_shortcut(endpoint))
+    return ZmtpConnection::begin(endpoint, clock_, link_options()).value_or(nullptr);
+  StreamSocket socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+  const sockaddr_un address = unix_address(abstract_path(endpoint));
+  if (::connect(socket.fd(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)
+    return nullptr;
+  return ZmtpConnection::over(endpoint, std::move(socket), clock_, link_options());
+}
+
 void LocalTransport::begin(const PeerRef& peer) {
   not_open_.emplace(peer->token, peer);
-  auto link = ZmtpConnection::begin(peer->endpoint, clock_, link_options());
-  if (!link || !poller_.add((*link)->fd(), peer->token)) return retry_later(*peer);
-  peer->link = std::move(*link);
+  std::unique_ptr<ZmtpConnection> link = dial(peer->endpoint);
+  if (!link || !poller_.add(link->fd(), peer->token)) return retry_later(*peer);
+  peer->link = std::move(link);
+  peer->proof = proof_for(*peer);
   expect(*peer, clock_.now() + options_.handshake_limit);
   advance(peer);
 }
 
 void LocalTransport::advance(const PeerRef& peer) {
+  if (peer->proof) {
+    const Result<bool> is_proven = peer->proof->advance();
+    if (!is_proven) return broken(peer);
+    if (!*is_proven) return;
+    peer->proof.reset();
+  }
   peer->link->borrow_room(spare_room_);
   const Result<bool> done = peer->link->advance();
   if (!done) return broken(peer);
@@ -218,6 +294,7 @@ void LocalTransport::hang_up(Peer& peer) {
   if (!peer.link) return;
   poller_.remove(peer.link->fd());
   peer.link.reset();
+  peer.proof.reset();
   peer.is_open = false;
   peer.writes_watched = false;
   peer.counted_drops = 0;

@@ -18,6 +18,11 @@
 // next connection. An inbound peer ends with its own. Beyond the bound on inbound peers, the one
 // unheard for longest is closed (an answer to it does not count).
 //
+// A *shortcut* is a Unix socket beside a daemon's TCP endpoint, for the other daemons of its
+// member. Its name is in the abstract namespace, so it needs no directory and ends with its
+// process. Any process may use such a name, so both ends first prove that they have the cluster's
+// key.
+//
 // Threading: one thread, the loop's. Received frames may be released on any.
 #pragma once
 
@@ -36,6 +41,7 @@
 #include "libkv/net/poller.h"
 #include "libkv/transport/endpoint.h"
 #include "libkv/transport/transport.h"
+#include "libkv/zmtp/key_proof.h"
 #include "libkv/zmtp/zmtp_connection.h"
 
 namespace kv {
@@ -56,6 +62,13 @@ class LocalTransport final : public Transport {
   /// invalid: malformed, or in the way is a file. locked: somebody listens there. denied, io:
   /// whatever the system says. REQUIRES: see ipc_bind.h.
   Status bind(const Endpoint& endpoint);
+
+  /// Listens at the shortcut of this TCP endpoint. Errors: locked, denied, io.
+  Status bind_shortcut(const Endpoint& endpoint);
+  /// Returns the peer for the shortcut of this TCP endpoint.
+  PeerId connect_shortcut(const Endpoint& endpoint);
+  /// Returns true if an outgoing peer has a connection, and its handshake is over.
+  bool is_open(PeerId peer) const;
 
   /// none if it is no ipc endpoint; sending to none fails.
   PeerId connect(const Endpoint& endpoint) override;
@@ -94,6 +107,7 @@ class LocalTransport final : public Transport {
     PeerId id = PeerId::none;
     Endpoint endpoint;                     ///< Its own, or the listener's it came in by.
     std::unique_ptr<ZmtpConnection> link;  ///< Null in the pause after a failure.
+    std::unique_ptr<KeyProof> proof;       ///< Of a shortcut, until the peer has given its own.
     bool is_open = false;
     bool writes_watched = false;
     bool listed = false;        ///< In readable_.
@@ -114,11 +128,16 @@ class LocalTransport final : public Transport {
   ZmtpOptions link_options() const;
   PeerRef find(uint64_t token) const;
 
+  Status listen_at(const Endpoint& endpoint, const std::string& path);
+  void make_room_for_unproven();
+  std::unique_ptr<KeyProof> proof_for(const Peer& peer) const;
   void accept_from(Listener& listener);
   void admit(const Listener& listener, StreamSocket socket);
   void watch_listeners(bool wanted);
   void accept_later();
 
+  PeerId outgoing_peer(const Endpoint& endpoint);
+  std::unique_ptr<ZmtpConnection> dial(const Endpoint& endpoint) const;
   void begin(const PeerRef& peer);
   void advance(const PeerRef& peer);
   void broken(const PeerRef& peer);

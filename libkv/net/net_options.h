@@ -50,6 +50,9 @@ struct NetOptions {
   KeyPair keys;
   std::vector<KeyPair> other_keys = {};  ///< That count, too, while the cluster's is changed.
 
+  /// The endpoints of the member's other daemons, which are reached by their shortcuts.
+  std::vector<std::string> member_endpoints = {};
+
   /// How hosts' names come to addresses.
   NameResolver::Settings names = {};
 

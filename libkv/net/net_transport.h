@@ -2,6 +2,10 @@
 // libzmq, with names and encryption. Which it is, the endpoint says; both speak
 // the same protocol.
 //
+// Frames for another daemon of the same member take its shortcut (local_transport.h), although its
+// endpoint is TCP. They go by TCP while the shortcut is not open, as with a daemon before 0.5.0.
+// The caller sees one peer either way.
+//
 // Threading: one thread, the loop's.
 #pragma once
 
@@ -22,10 +26,14 @@ class NetTransport final : public Transport {
 
   /// `poller` and `clock` must outlive it.
   NetTransport(Poller& poller, Clock& clock, const NetOptions& options = {})
-      : zmq_(poller, options), local_(poller, clock, options) {}
+      : member_endpoints_(options.member_endpoints),
+        zmq_(poller, options),
+        local_(poller, clock, options) {}
 
   /// Listens on `endpoint` too; `plan` and errors are as those of the two.
   Status bind(const Endpoint& endpoint, std::optional<ListenPlan> plan = {});
+  /// Listens at the shortcut of a TCP endpoint, too.
+  Status bind_shortcut(const Endpoint& endpoint) { return local_.bind_shortcut(endpoint); }
 
   /// Hangs up once what was sent is written. Peers hear of it now, and not when the process has
   /// ended: as little as can be is under way to it then. The loop turns no more.
@@ -39,8 +47,10 @@ class NetTransport final : public Transport {
   bool send(PeerId peer, Frame frame) override;
   size_t unsent_bytes(PeerId peer) const override;
   // A peer on this host is none of libzmq's, and so has nothing to measure.
-  size_t bytes_on_the_way(PeerId peer) const override { return zmq_.bytes_on_the_way(peer); }
-  LinkState measure(PeerId peer, Instant now) override { return zmq_.measure(peer, now); }
+  size_t bytes_on_the_way(PeerId peer) const override {
+    return zmq_.bytes_on_the_way(way_to(peer));
+  }
+  LinkState measure(PeerId peer, Instant now) override { return zmq_.measure(way_to(peer), now); }
   bool is_away(PeerId peer) const override;
   bool refuses_key(PeerId peer) const override;
   bool is_dead(PeerId peer) const override;
@@ -66,8 +76,18 @@ class NetTransport final : public Transport {
   size_t outgoing_peers() const { return local_.outgoing_peers() + zmq_.outgoing_peers(); }
 
  private:
-  Transport& of(PeerId peer);
+  struct Shortcut {
+    PeerId tcp = PeerId::none;  ///< The peer that the caller knows.
+    PeerId local = PeerId::none;
+  };
+  class ShortcutReplies;
 
+  Transport& of(PeerId peer);
+  /// Returns the peer's shortcut if that is open, and otherwise the peer itself.
+  PeerId way_to(PeerId peer) const;
+
+  const std::vector<Endpoint> member_endpoints_;
+  std::vector<Shortcut> shortcuts_;
   ZmqTransport zmq_;
   LocalTransport local_;  // Behind it: its last frames do not wait for libzmq's.
 };

@@ -90,6 +90,12 @@ Result<std::unique_ptr<ZmtpConnection>> ZmtpConnection::begin(const Endpoint& en
   return out;
 }
 
+std::unique_ptr<ZmtpConnection> ZmtpConnection::over(Endpoint endpoint, StreamSocket socket,
+                                                     Clock& clock, ZmtpOptions options) {
+  return std::unique_ptr<ZmtpConnection>(new ZmtpConnection(
+      Side::dealer, std::move(endpoint), std::move(socket), clock, std::move(options)));
+}
+
 std::unique_ptr<ZmtpConnection> ZmtpConnection::accept(Endpoint endpoint, StreamSocket socket,
                                                        Clock& clock, ZmtpOptions options) {
   return std::unique_ptr<ZmtpConnection>(

@@ -64,6 +64,9 @@ class ZmtpConnection {
   /// The same without waiting for anybody: advance() does the rest.
   static Result<std::unique_ptr<ZmtpConnection>> begin(const Endpoint& endpoint, Clock& clock,
                                                        ZmtpOptions options = {});
+  /// The same over a socket that is connected already, and does not wait.
+  static std::unique_ptr<ZmtpConnection> over(Endpoint endpoint, StreamSocket socket, Clock& clock,
+                                              ZmtpOptions options = {});
   /// The other side of it: `socket` was accepted from a listener at `endpoint`, and does not wait.
   static std::unique_ptr<ZmtpConnection> accept(Endpoint endpoint, StreamSocket socket,
                                                 Clock& clock, ZmtpOptions options = {});
