@@ -19,7 +19,8 @@ centre, or else any live one. A fallback mints only if every slot has refused or
 minted record to the other slots, and a hint to a fallback for each slot that is down or late. It answers when W slots have the
 record on disk. Slots that were not reached are named to the replicas, which record that they owe them a repair.
 
-*Get*: it asks R slots, the nearest and quickest first, one for the record and the others for a digest. If an answer is late, it
+*Get*: it asks R slots, one for the record and the others for a digest. Its own member comes first, and then those of its data centre
+with the next higher numbers, unless one is clearly slower than another. If an answer is late, it
 asks one more slot. It merges the answers, replies, and sends the merged record to the replicas that had an older one (*read repair*).
 
 *Get of a cp key*: it asks a majority of the slots, one for the record and the others for a digest, and answers if they all hold the

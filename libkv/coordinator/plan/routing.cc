@@ -103,6 +103,10 @@ void Routing::note(const MemberNote& note, Instant now) {
   opinion.all.add(note.latency);
   const bool is_young = profile.samples() < kYoungSamples;
   if (is_young || ++opinion.notes % kNotesToPace == 0) opinion.pace = pace_of(opinion);
+  if (!durable) {
+    opinion.lag = std::min(note.latency, opinion.pace.quick);
+    opinion.lag_until = now + settings_.lag_kept;
+  }
   opinion.timeouts = 0;
   opinion.back_off = Duration::zero();
   opinion.back_off_until = Instant();
@@ -208,6 +212,9 @@ Candidate Routing::candidate(MemberNumber member, Instant now) const {
   candidate.dc = opinion.dc;
   candidate.host = opinion.host;
   candidate.quick = opinion.pace.quick;
+  candidate.lag =
+      now < opinion.lag_until ? opinion.lag : std::min(opinion.link.round_trip, opinion.pace.quick);
+  candidate.distance = static_cast<MemberNumber>(member - own_member_);
   candidate.hedge_after = opinion.pace.hedge_after;
   candidate.patience = opinion.pace.patience;
   candidate.durable_patience = opinion.pace.durable_patience;
@@ -227,15 +234,9 @@ Candidate Routing::candidate(MemberNumber member, Instant now) const {
   return candidate;
 }
 
-bool is_read_before(const Candidate& a, const Candidate& b) {
-  const auto rank = [](const Candidate& c) {
-    return std::make_tuple(!c.up, !c.live, c.backed_off, !c.near, c.cold, c.quick);
-  };
-  return rank(a) < rank(b);
-}
-
 void sort_for_reading(std::vector<Candidate>* candidates) {
-  std::stable_sort(candidates->begin(), candidates->end(), is_read_before);
+  std::ranges::stable_sort(*candidates, {},
+                           [](const Candidate& c) { return std::pair(read_rank(c), c.quick); });
 }
 
 }  // namespace kv

@@ -20,6 +20,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "libkv/base/limits.h"
@@ -52,6 +53,7 @@ struct RoutingSettings {
   Duration patience_not_up = 200ms;
   /// How long an answer makes a member up that the view says is not.
   Duration heard_for = 2s;
+  Duration lag_kept = 2s;  ///< See Candidate::lag.
   /// A clock that was told longer ago is asked for again.
   Duration clock_age_max = 10s;
   unsigned answers_until_warm = 200;  ///< Of one that has come back; or
@@ -78,6 +80,11 @@ struct Candidate {
   uint32_t dc = 0;    ///< Equal exactly for members with equal labels; a member without a host
   uint32_t host = 0;  ///< label counts as a host of its own.
   Duration quick{};   ///< Median latency.
+  /// The same, as far as its last answer confirms it. It is forgotten after a while, so that gets
+  /// find out when a member that they avoid is fast again.
+  Duration lag{};
+  /// How far its number is after the coordinator's own, cyclically. 0 for the own member.
+  MemberNumber distance = 0;
   Duration hedge_after{};
   Duration patience{};            ///< An answer that needs no sync is late after this.
   Duration durable_patience{};    ///< The same for one that waits for a sync.
@@ -140,6 +147,8 @@ class Routing {
     Instant back_off_until{};
     Instant heard_until{};  ///< While not up by the view: it answered a while before.
     Instant stops_until{};  ///< It has said that it stops.
+    Duration lag{};
+    Instant lag_until{};
     unsigned notes = 0;
     unsigned cold_for = 0;  ///< Answers.
     Pace pace;
@@ -161,9 +170,12 @@ class Routing {
   uint32_t own_dc_ = 0;
 };
 
-/// The order in which a get asks: live, backed off, stopping, and not up. Within each, near comes
-/// before far and warm before cold, and then the median latency decides.
-bool is_read_before(const Candidate& a, const Candidate& b);
+/// Members with a lower rank are read first: live, backed off, stopping, and not up. Within each,
+/// near comes before far, and warm before cold.
+inline auto read_rank(const Candidate& c) {
+  return std::make_tuple(!c.up, !c.live, c.backed_off, !c.near, c.cold);
+}
+/// Sorts by that rank, and then by the median latency.
 void sort_for_reading(std::vector<Candidate>* candidates);
 
 }  // namespace kv

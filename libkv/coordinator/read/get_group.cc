@@ -36,7 +36,7 @@ GetGroup::GetGroup(const Settings& settings, GroupTerms terms, std::vector<Entry
   if (!are_distinct || !readers[rule->needed() - 1]->live) return;
   for (size_t i = 0; i < rule->needed(); ++i) {
     readers_.push_back(readers[i]->member);
-    hedge_after_ = std::min(hedge_after_, readers[i]->hedge_after);
+    hedge_after_.push_back(readers[i]->hedge_after);
   }
 }
 
@@ -56,8 +56,15 @@ void GetGroup::add(Request&& request, CoordinatorActions* actions) {
     if (i == 0) read.record_bytes_max = limits::large_record_bytes;
   }
   Entry& get = entries_.emplace_back(std::move(request));
-  get.due = std::min(now + hedge_after_, deadline);
+  get.due = due_of(get);
   get.bytes = get.request.key.size();
+}
+
+Instant GetGroup::due_of(const Entry& get) const {
+  Instant due = deadline_of(get.request.time_left, terms_.begun.now);
+  for (size_t i = 0; i < readers_.size(); ++i)
+    if ((get.answered >> i & 1) == 0) due = std::min(due, terms_.begun.now + hedge_after_[i]);
+  return due;
 }
 
 bool GetGroup::agrees(const Entry& get, size_t reader, const msg::ReadDone& done,
@@ -94,7 +101,10 @@ bool GetGroup::on_answer(msg::ReadDone& done, const Moment& at, CoordinatorActio
     get.record = std::move(done.record);
     get.bytes += get.record.value_bytes();
   }
-  if (get.answered + 1u < 1u << readers_.size()) return true;
+  if (get.answered + 1u < 1u << readers_.size()) {
+    get.due = due_of(get);
+    return true;
+  }
   auto& reply = std::get<msg::GetDone>(actions->reply.emplace(std::in_place_type<msg::GetDone>));
   reply.id = get.request.id;
   reply.replicas = reply.needed = static_cast<uint8_t>(readers_.size());

@@ -61,13 +61,14 @@ class GetGroup {
 
  private:
   bool agrees(const Entry& get, size_t reader, const msg::ReadDone& done, WallTime now) const;
+  Instant due_of(const Entry& get) const;
 
   const Settings& settings_;
   GroupTerms terms_;
   bool is_linearizable_ = false;
   bool strict_ = false;
   InlineVector<MemberNumber, 4> readers_;  ///< A get's request ids are their indices.
-  Duration hedge_after_ = Duration::max();
+  InlineVector<Duration, 4> hedge_after_;  ///< By reader.
   std::vector<Entry> entries_;
 };
 

@@ -7,10 +7,27 @@
 
 namespace kv {
 
+namespace {
+
+/// Returns the lag above which a replica is clearly slower than the fastest remote one.
+Duration lag_limit(const Plan& plan) {
+  Duration least = limits::request_timeout_max;
+  for (const Slot& slot : plan.list.slots) {
+    const Candidate& reader = plan.candidate(reader_of(slot));
+    if (reader.distance != 0 && reader.live) least = std::min(least, reader.lag);
+  }
+  return 2 * least + 5ms;
+}
+
+}  // namespace
+
 Readers readers_of(const Plan& plan, QuorumRule::Slots slots) {
   Readers readers;
-  const auto is_before = [](const Candidate* a, const Candidate* b) {
-    return is_read_before(*a, *b);
+  const auto rank = [limit = lag_limit(plan)](const Candidate& c) {
+    return std::tuple(read_rank(c), !c.near || c.lag > limit ? c.quick : Duration(), c.distance);
+  };
+  const auto is_before = [&](const Candidate* a, const Candidate* b) {
+    return rank(*a) < rank(*b);
   };
   for (size_t i = 0; i < plan.list.slots.size(); ++i) {
     const Candidate* reader = &plan.candidate(reader_of(plan.list.slots[i]));

@@ -10,6 +10,10 @@ namespace kv {
 /// They point into a plan.
 using Readers = InlineVector<const Candidate*, 8>;
 /// The members that are read for these slots, each once, in the order in which they are asked.
+///
+/// Among healthy members of the coordinator's data centre, its own comes first, and the others
+/// follow in the cyclic order of their numbers. So a coordinator sends full frames to a few peers,
+/// and all members get equal shares. A member that is clearly slower than another comes last.
 Readers readers_of(const Plan& plan, QuorumRule::Slots slots);
 
 /// Fills in the answer, the epoch, the record's context and the siblings that are visible at `now`.
