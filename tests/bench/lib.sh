@@ -8,12 +8,25 @@ export KV_CLUSTER_DIR=$work/kv
 beside=()  # Processes that are to end with the bench.
 
 finish() {
-  local pid
+  local pid member
   for pid in "${beside[@]}"; do kill "$pid" 2>/dev/null || true; done
-  kv-cluster down --purge >/dev/null 2>&1 || true
+  for member in "$work"/*/member-1; do
+    KV_CLUSTER_DIR=${member%/*} kv-cluster down --purge >/dev/null 2>&1 || true
+  done
   rm -rf "$work"
 }
 trap finish EXIT
+
+# deploy MEMBERS [OPTION…]: starts a cluster like an installed one, and sets the environment for it. Each member has a
+# network namespace, connections are TCP with keys, and clients learn the ring. It needs root.
+deploy() {
+  kv-cluster up "$@" --netns
+  eval "$(kv-cluster env)"
+  export KV_ROUTING=${KV_ROUTING:-true}
+}
+
+# use_cluster NAME: sets the environment for the cluster in $work/NAME.
+use_cluster() { eval "$(KV_CLUSTER_DIR=$work/$1 kv-cluster env)"; }
 
 # stop_last: ends the process that was started last, and waits for it.
 stop_last() {
