@@ -78,6 +78,7 @@ kv::BenchOptions options_of(const BenchWords& words, const kv::ClientSettings& s
   options.workload = *kv::workload_named(words.workload);
   options.keyspace = settings.keyspace;
   options.endpoints = settings.endpoints;
+  options.routing = settings.routing;
   options.timeout = settings.timeout;
   options.records = words.records;
   options.value_bytes = words.value_bytes;

@@ -77,12 +77,12 @@ bytes, which do not compress. Nothing is removed at the end: use a keyspace of i
 	Logical clients (1).
 
 *--threads* _T_
-	Threads that share the clients (1). The first
+	Threads that share the clients (1). Without routing (*kv-network*(7)), the first
 	prefers the first endpoint, the second the second, and so on.
 
 *--connections* _N_
 	Connections of each thread (1), up to 1000 and at most one a client. *ulimit -Hn* must allow
-	them all. Clients that share a connection send their requests
+	them all. With routing, each stands for one connection to every member that it uses. Clients that share a connection send their requests
 	together, which is much cheaper. With one connection a client, each is like a program of
 	its own.
 

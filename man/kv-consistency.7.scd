@@ -61,7 +61,8 @@ happens when disks fail.
 	  A value that was read and deleted in the meantime may then come back (history 7). Without *--lww*, no acknowledged put is
 	  lost that way. In an lww keyspace, the repeated put has a new timestamp, and may win over a put that was acknowledged in
 	  the meantime.
-	- A client on another host than its coordinator, for example behind a tunnel, shares no clock with it. If that coordinator
+	- A client on another host knows a coordinator's clock only through routing (*kv-network*(7)). Without routing, before the client has learned the ring,
+	  or over a slow link, an attempt has no deadline that the coordinator can check. If that coordinator
 	  is paused, it may later execute an attempt that was waiting in its socket, and so replace a newer write.
 
 *Corruption is detected*

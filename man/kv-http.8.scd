@@ -13,7 +13,8 @@ kv-http - serve a kv cluster over HTTP, with a console and metrics
 kv-http is a *gateway*: it accepts HTTP/1.1, and carries out each request as a client of a kv cluster. It reads, writes, scans and
 watches keys in ap and cp keyspaces. It also serves a health check, metrics for Prometheus, and a read-only console for browsers.
 
-It keeps no data, so any number of gateways may serve the same keys. When a coordinator fails, the gateway switches to another.
+It keeps no data, so any number of gateways may serve the same keys. It spreads its requests over the members, and leaves a coordinator
+that fails (ROUTING in *kv-network*(7)).
 
 _/usr/share/doc/kv/applications.md_ has a shopping cart in curl and in Python, and a configuration for nginx.
 
@@ -429,7 +430,7 @@ The systemd unit restarts the daemon after every exit status except 0, 2 and 7.
 
 # ENVIRONMENT
 
-*KV_ENDPOINT*, *KV_TIMEOUT*, *KV_VALUE_BYTES_MAX*
+*KV_ENDPOINT*, *KV_ROUTING*, *KV_TIMEOUT*, *KV_VALUE_BYTES_MAX*
 	They override the file; see *kv.toml*(5).
 
 *KV_KEY_FILE*

@@ -2,11 +2,45 @@ kv-network(7)
 
 # NAME
 
-kv-network - host names, broken connections, slow links and floods
+kv-network - routing, host names, broken connections, slow links and floods
 
 # DESCRIPTION
 
 How kv behaves over TCP. *kv-security*(7) describes keys, and *kv-protocol*(7) the messages.
+
+# ROUTING
+
+A client starts with the coordinators that are *listed* in _client.endpoint_. Without routing, it uses the one that served it last, and
+after a failure the next one. With routing, it learns the ring from them, and sends each request to a member that holds the key. The load
+then spreads over all members, including new ones, and the client keeps working after the listed members have been removed. It saves nothing, so its
+next start needs a listed endpoint that works.
+
+Routing is on if the endpoints come from a settings file. It is off if they come from *--endpoint* or *KV_ENDPOINT*. The setting _client.routing_, or
+*KV_ROUTING*, overrides that. The counters _kv\_coordinator\_gets_ and _kv\_coordinator\_puts_ of *kv-metrics*(1) show where the requests arrive.
+
+*Learning.* A gateway asks for the ring at its start. Other clients ask after 32 requests, or when they still make requests after a second, so a
+single *kv-get* does not. They ask again when the cluster map changes. No request waits for that. Any coordinator serves any key, so an
+outdated route only costs a further hop.
+
+*Connections.* A client connects to the coordinators' endpoints in the cluster map. It uses one only after it has answered as the expected member of
+the same cluster, so a client behind a tunnel or firewall keeps to those that it can reach. It connects to each member that holds the keys of 32 of its requests
+within a second, up to 128 members, and disconnects a minute after that load has ended. With less load it keeps two, which it draws at random.
+It leaves a member as soon as that is being removed. Coordinators before version 0.5.0 are used only if they are listed.
+
+*Choice.* Gets take turns among the replicas of their keys, in proportion to the members' weights. A key's writes go to its first replica. A replica on the
+client's own host comes first, except for writes in cp keyspaces. While a put is in flight, later puts and gets of its key take the same way.
+
+*Data centres.* A client uses only the data centre of the first listed coordinator that serves it, because _local-quorum_ means the coordinator's. If a request fails at
+up to three coordinators there, it tries the listed ones. If one in another data centre then serves it, the client stays there until that fails, or until you restart the client.
+
+*Failures.* A coordinator that stays silent for about half a second gets no new requests until it answers again. The gets and puts that it already has
+are sent elsewhere after a third of their timeout. A transaction that writes is never sent twice, so it ends as _unknown_.
+
+# WITHIN A MEMBER
+
+A member's daemons talk to each other over Unix sockets, although their endpoints are TCP. The sockets have abstract names, which *ss -x* shows as _@kv/NUMBER_, and
+need no setting. Both ends prove that they have the cluster's key. The daemons use TCP instead if they do not share their network and pid namespaces, or if one is older
+than version 0.5.0. A daemon whose socket's name is taken logs _no\_unix\_socket_.
 
 # ADDRESSES AND NAMES
 

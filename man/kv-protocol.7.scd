@@ -166,7 +166,8 @@ different hosts use it for repair.
 	_until_ is the end of the try's time on the client's CLOCK\_MONOTONIC, in microseconds. _clock_ identifies that clock: take the first 12
 	hexadecimal digits of _/proc/sys/kernel/random/boot\_id_ as a number, multiply it by 65536, and XOR it with the inode of
 	_/proc/self/ns/time_. A coordinator with the same clock refuses a try that has waited too long in its
-	socket. If _clock_ is 0 or differs, _time\_left_ counts from when the coordinator reads the request.
+	socket. If _clock_ is 0 or differs, _time\_left_ counts from when the coordinator reads the request. A client on another host can
+	use the coordinator's own clock, which *Routes* reports.
 
 *The outcome of a write*
 	A write may have been stored if any try went unanswered, or was answered _unknown_ or _io_. Otherwise it was stored only if a try was answered _ok_.
@@ -384,6 +385,32 @@ coordinator is older than 0.3.0 and has answered with a plain page.
 If _lost_ is not empty, it says why changes may be missing. The first answer always has it. The client must then forget its state, list the keys
 again, and get each of them. Otherwise it gets each key in the answer's _keys_. It must take values only from gets that it starts after the
 poll's answer, have at most one get in flight for a key, and repeat a get or page whose _epoch_ is lower than that of the answer with _lost_. *kv-watch*(1) states what this guarantees.
+
+## Routes
+
+```
+26 GetRoutes    id u64, with_ring bool
+27 Routes       id u64, answer, detail text, epoch u64, cluster hash, member u16, dc text,
+                is_degraded bool, clock u64, now duration, has_ring bool, ring
+
+ring       [partition_bits u8, members list of member, placements list of placement,
+            keyspaces list of keyspace]
+member     [number u16, endpoint text, weight u32]
+placement  [n u8, replicas bytes]
+keyspace   [name text, id u32, created u64, placement u16, is_linearizable bool,
+            quorums_overlap bool, group_separator bytes, group_fields u64]
+```
+
+These messages are optional, and let a client send each request to a replica of its key. *kv-network*(7) describes how kv's own client uses them. A coordinator
+before 0.5.0 does not respond. An answer other than _ok_ means that the coordinator would refuse requests, too. _is\_degraded_ means that it cannot
+reach its own kv-node or kv-gossip, or half of the kv-nodes of its data centre. _now_ is a reading of the monotonic clock that _clock_ names.
+
+The ring has the active members of the coordinator's data centre, and the keyspaces that the client may use. A keyspace's _placement_ is a position in
+_placements_, and _created_ is the first epoch that has it. A key's partition is the top _partition\_bits_ bits of the XXH3-64 of the key, or of its key group, with
+the keyspace's _id_ as the seed. _replicas_ has _n_ positions in _members_ for each partition. Each has 16 bits, little-endian, and 65535 stands for
+a member that is not in the list.
+
+Use a member's endpoint only after it has answered with the expected _cluster_, _member_ and _dc_. Ask for the ring again when a frame has a newer epoch.
 
 # CONTEXTS AND RECORDS
 

@@ -14,8 +14,8 @@ kv-redis is a *gateway*: it accepts the Redis protocol (RESP2, RESP3 and inline 
 client of a kv cluster. It has strings, hashes, sets, sorted sets, lists, expiry, transactions and Lua scripts, with the replies of Redis 7.0.
 It is made for sessions, caches, locks and rate limits. It is no job queue or message broker.
 
-It keeps no data, so any number of gateways may serve the same keys. Run one on each host of the application. When a coordinator
-fails, the gateway switches to another, and the application's connections stay open.
+It keeps no data, so any number of gateways may serve the same keys. Run one on each host of the application. It spreads its requests over the
+members (ROUTING in *kv-network*(7)). When a coordinator fails, the gateway switches to another, and the application's connections stay open.
 
 Each Redis database is a cp keyspace without a default time to live. Every command on one key is therefore linearizable, also across
 gateways, and a write is acknowledged only when a majority of the key's replicas has synced it. *kv-get*(1) and *kv-put*(1) see the same
@@ -295,7 +295,7 @@ The systemd unit restarts the daemon after every exit status except 0, 2 and 7.
 
 # ENVIRONMENT
 
-*KV_ENDPOINT*, *KV_TIMEOUT*, *KV_VALUE_BYTES_MAX*
+*KV_ENDPOINT*, *KV_ROUTING*, *KV_TIMEOUT*, *KV_VALUE_BYTES_MAX*
 	They override the file; see *kv.toml*(5).
 
 *KV_KEY_FILE*

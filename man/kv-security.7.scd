@@ -22,7 +22,8 @@ kv-security - what kv protects, against whom, and what not
 |  who has _/etc/kv/cluster.key_
 :  Everything, as a member.
 |  another user on a member's host
-:  Nothing by the ipc sockets, which are open to the daemons' user alone. Over tcp he needs a key as anybody else. In a
+:  Nothing by the ipc sockets, which are open to the daemons' user alone. Over tcp, and on the Unix sockets
+   between a member's daemons (*kv-network*(7)), he needs a key as anybody else. In a
    cluster without a key every local user can do everything over tcp; its daemons listen on the loopback only.
 |  root on a member's host, or who has its disk
 :  Everything that lies there. Data on the disk is not encrypted: use an encrypted file system.

@@ -300,6 +300,9 @@ If several errors occur, the command exits with the first of these codes that ap
 *KV_KEYSPACE*
 	The keyspace to work in.
 
+*KV_ROUTING*
+	_true_ or _false_: whether clients spread their requests over all members (*kv-network*(7)).
+
 *KV_TIMEOUT*
 	The time to wait for an operation. A command waits longer while its data is moving over a slow link (*kv-network*(7)).
 

@@ -119,6 +119,10 @@ These settings belong in the section _[client]_.
 	The coordinators that a command tries, in order. In the file, write a string or an array of strings. In the environment and in
 	*--endpoint*, separate the endpoints with commas or spaces.
 
+*client.routing* = true or false; environment *KV_ROUTING*
+	Whether clients learn the ring, and spread their requests over the members of their data centre. If it is not set, they do so
+	when _client.endpoint_ comes from a file. See ROUTING in *kv-network*(7).
+
 *client.keyspace* = text; default *default*; environment *KV_KEYSPACE*
 	The keyspace that commands use.
 
@@ -137,7 +141,7 @@ These settings belong in the section _[client]_.
 
 # SETTINGS OF KV-REDIS
 
-These settings belong in the section _[redis]_. *kv-redis*(8) also uses _log\_level_, _value\_bytes\_max_, and the endpoints, keys and timeout in _[client]_.
+These settings belong in the section _[redis]_. *kv-redis*(8) also uses _log\_level_, _value\_bytes\_max_, and the endpoints, routing, keys and timeout in _[client]_.
 
 *redis.listen* = an endpoint or a list of endpoints; default *tcp://127.0.0.1:6379*
 	The endpoints on which kv-redis listens. A Unix socket gets mode 0660. Any address other than the loopback, including the wildcard _0.0.0.0_, needs both
@@ -176,7 +180,7 @@ These settings belong in the section _[redis]_. *kv-redis*(8) also uses _log\_le
 
 # SETTINGS OF KV-HTTP
 
-These settings belong in the section _[http]_. *kv-http*(8) also uses _log\_level_, _value\_bytes\_max_, and the endpoints, keys and timeout in _[client]_. It reads
+These settings belong in the section _[http]_. *kv-http*(8) also uses _log\_level_, _value\_bytes\_max_, and the endpoints, routing, keys and timeout in _[client]_. It reads
 the files that are named here at its start.
 
 *http.listen* = an endpoint or a list of endpoints; default *tcp://127.0.0.1:7080*

@@ -68,6 +68,10 @@ Result<ClientSettings> load_client_settings(const ClientFlags& flags) {
                 "no coordinator is known: set KV_ENDPOINT (for a local cluster: "
                 "eval \"$(kv-cluster env)\"), or endpoint in [client] of kv.toml");
   }
+  // With the flag or the variable, a script chooses its coordinator.
+  const bool is_from_file =
+      settings.file() && settings.find("client.endpoint")->origin.starts_with(client.file + ":");
+  client.routing = settings.has("client.routing") ? settings.flag("client.routing") : is_from_file;
   return client;
 }
 

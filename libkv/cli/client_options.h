@@ -38,6 +38,7 @@ struct ClientSettings {
   std::string cluster_key = {}, secret_key = {}, key_file = {};
   std::string file = {};            ///< That was read; it may hold the secret.
   bool ignores_client_key = false;  ///< The file has one, and KV_KEY_FILE overrides it.
+  bool routing = false;
 };
 
 /// Flags over environment over file over defaults. invalid if something is malformed or no endpoint

@@ -40,6 +40,10 @@ constexpr Setting kSettings[] = {
     {"repair", "endpoint", endpoint, "", "", "Where kv-repair listens."},
     {"client", "endpoint", endpoints, "", "KV_ENDPOINT",
      "The coordinators a command tries, in this order."},
+    {"client", "routing", flag, "", "KV_ROUTING",
+     "Whether clients learn the ring, and spread their requests over the members. If it is not "
+     "set, "
+     "they do so for endpoints from a file."},
     {"client", "cluster_key", text, "", "",
      "The cluster's public key, for tcp; kv-access prints it with the next one."},
     {"client", "secret_key", secret, "", "",

@@ -25,12 +25,11 @@ Client::Client(ClientOptions options, Clock& clock, uint64_t seed)
       clock_(clock),
       random_(seed),
       client_id_(random_.next()),
-      host_clock_(host_clock()) {
-  KV_ASSERT(!options_.endpoints.empty());
-  links_.reserve(options_.endpoints.size());
-  gathered_.resize(options_.endpoints.size());
+      router_(options_.endpoints, options_.routing, client_id_, host_clock()),
+      contacts_(options_.contacts ? options_.contacts
+                                  : std::make_shared<ContactList>(options_.endpoints)) {
   for (const Endpoint& endpoint : options_.endpoints)
-    links_.emplace_back(endpoint, clock_, options_.keys);
+    connections_.push_back({{endpoint, clock_, options_.keys}});
 }
 
 Client::~Client() = default;
@@ -47,8 +46,7 @@ void Client::start(ClientMessage message, std::function<void(ClientReply)> done)
     if (const auto* put = std::get_if<msg::ClientPut>(&message)) traced_key = put->key.view();
     if (const auto* get = std::get_if<msg::ClientGet>(&message)) traced_key = get->key.view();
   }
-  ClientRequest::Setting setting{options_.endpoints, preferred_, number << kTryBits, &random_,
-                                 host_clock_};
+  const ClientRequest::Setting setting{&router_, number << kTryBits, &random_};
   Request& request = requests_.add(options_.requests, setting, std::move(message));
   request.done = std::move(done);
   request.begun = clock_.now();
@@ -58,18 +56,19 @@ void Client::start(ClientMessage message, std::function<void(ClientReply)> done)
   starting_ = number;
   perform(number, std::move(actions));
   starting_ = 0;
-  send_early(preferred_);
+  send_early(gathered_at_);
 }
 
 /// If all requests travelled in one frame, client, coordinator and kv-nodes would work one after
 /// the other. Several frames keep them busy at the same time.
 void Client::send_early(size_t endpoint) {
-  if (gathered_[endpoint].size() < std::max(kEarlyRequestsMin, requests_.size() / kFramesInFlight))
+  if (connections_[endpoint].gathered.size() <
+      std::max(kEarlyRequestsMin, requests_.size() / kFramesInFlight))
     return;
   // Failures are left to flush(), as start() calls nobody back.
-  if (links_[endpoint].is_hung_up()) return;
-  gathered_[endpoint].clear();
-  links_[endpoint].write_ahead();
+  if (connections_[endpoint].link.is_hung_up()) return;
+  connections_[endpoint].gathered.clear();
+  connections_[endpoint].link.write_ahead();
 }
 
 void Client::perform(uint64_t number, ClientActions&& actions) {
@@ -92,7 +91,7 @@ void Client::perform(uint64_t number, ClientActions&& actions) {
 }
 
 void Client::send(uint64_t number, ClientActions::ToCoordinator&& to) {
-  CoordinatorLink& link = links_[to.endpoint];
+  CoordinatorLink& link = connections_[to.endpoint].link;
   if (const Status reached = link.reach(); !reached)
     return cannot_connect(number, to.endpoint, reached.error());
   // Containers share a clock, and a coordinator would refuse a put that was long on its way.
@@ -109,16 +108,19 @@ void Client::send(uint64_t number, ClientActions::ToCoordinator&& to) {
 }
 
 void Client::gather(uint64_t number, size_t endpoint, const ClientMessage& message) {
-  gathered_[endpoint].push_back(number);
-  if (measure_at_ == Instant::max() && links_[endpoint].is_tcp())
+  connections_[endpoint].gathered.push_back(number);
+  ++connections_[endpoint].unanswered;
+  gathered_at_ = endpoint;
+  if (measure_at_ == Instant::max() && connections_[endpoint].link.is_tcp())
     measure_at_ = clock_.now() + LinkMeter::kInterval;
-  std::visit([&](const auto& m) { links_[endpoint].gather(m); }, message);
+  std::visit([&](const auto& m) { connections_[endpoint].link.gather(m); }, message);
 }
 
 void Client::hold(Request& request, ClientActions::ToCoordinator&& to) {
   const Instant now = clock_.now();
   // Where there is nobody else to ask, as long as the request has patience.
-  const Instant until = links_.size() > 1 ? now + CoordinatorLink::kSilence : Instant::max();
+  const Instant until =
+      router_.alternatives(to.endpoint).empty() ? Instant::max() : now + CoordinatorLink::kSilence;
   request.held = std::make_unique<Held>(Held{to.endpoint, std::move(to.message), now, until});
   next_wake_ = std::min(next_wake_, until);
 }
@@ -126,7 +128,6 @@ void Client::hold(Request& request, ClientActions::ToCoordinator&& to) {
 void Client::cannot_connect(uint64_t number, size_t endpoint, const Error& why) {
   Request& request = requests_.at(number);
   request.held.reset();
-  prefer_another(endpoint);
   ClientActions actions;
   request.machine.on_connect_failed(endpoint, why, clock_.now(), &actions);
   perform(number, std::move(actions));
@@ -142,32 +143,24 @@ std::vector<uint64_t> Client::held_at(size_t endpoint) const {
 }
 
 bool Client::is_another_hopeful(size_t endpoint) const {
-  for (size_t i = 0; i < links_.size(); ++i)
-    if (i != endpoint && links_[i].is_hopeful()) return true;
+  for (size_t i = 0; i < connections_.size(); ++i)
+    if (i != endpoint && router_.may_use(i) && connections_[i].link.is_hopeful()) return true;
   return false;
 }
 
-void Client::prefer_another(size_t endpoint) {
-  if (preferred_ != endpoint) return;
-  for (size_t i = 1; i < links_.size(); ++i) {
-    const size_t next = (endpoint + i) % links_.size();
-    if (!links_[next].is_hopeful()) continue;
-    preferred_ = next;
-    return;
-  }
-}
-
 void Client::connect(size_t endpoint) {
-  const Result<bool> has_opened = links_[endpoint].advance();
+  const Result<bool> has_opened = connections_[endpoint].link.advance();
   if (has_opened && *has_opened) opened(endpoint);
   if (has_opened) return;
+  router_.on_disconnected(endpoint, clock_.now());
   for (const uint64_t number : held_at(endpoint))
     cannot_connect(number, endpoint, has_opened.error());
 }
 
 void Client::opened(size_t endpoint) {
-  if (!links_[preferred_].is_open()) preferred_ = endpoint;
   const Instant now = clock_.now();
+  router_.on_connected(endpoint, options_.routing.enabled && connections_[endpoint].link.is_local(),
+                       now);
   for (const uint64_t number : held_at(endpoint)) {
     Request& request = requests_.at(number);
     const bool is_in_time = std::visit(
@@ -183,7 +176,9 @@ void Client::opened(size_t endpoint) {
 }
 
 void Client::broken(size_t endpoint) {
-  prefer_another(endpoint);
+  router_.on_disconnected(endpoint, clock_.now());
+  connections_[endpoint].unanswered = 0;
+  connections_[endpoint].gathered.clear();
   for (const uint64_t number : held_at(endpoint))
     if (requests_.find(number) != nullptr)
       cannot_connect(number, endpoint, {ErrorKind::unavailable, "connection closed"});
@@ -198,74 +193,88 @@ void Client::broken(size_t endpoint) {
 }
 
 void Client::flush() {
-  for (size_t i = 0; i < links_.size(); ++i) {
-    if (!gathered_[i].empty() && links_[i].is_hung_up()) {
+  for (size_t i = 0; i < connections_.size(); ++i) {
+    if (!connections_[i].gathered.empty() && connections_[i].link.is_hung_up()) {
       hung_up(i);
+      // Its requests may have gone to a connection that was flushed already.
+      next_wake_ = clock_.now();
       continue;
     }
-    gathered_[i].clear();
-    if (!links_[i].flush()) broken(i);
+    connections_[i].gathered.clear();
+    if (!connections_[i].link.flush()) broken(i);
   }
 }
 
 /// Requests that were to be written next were certainly not received. Earlier ones may have answers
 /// that nobody has read yet.
 void Client::hung_up(size_t endpoint) {
-  for (const uint64_t number : std::exchange(gathered_[endpoint], {}))
+  for (const uint64_t number : std::exchange(connections_[endpoint].gathered, {}))
     if (requests_.find(number) != nullptr)
       cannot_connect(number, endpoint, {ErrorKind::unavailable, "connection closed"});
   receive_from(endpoint);
 }
 
+/// A poll costs time for each descriptor. The end of an idle learned connection is noticed before
+/// the next write.
 void Client::add_awaited(std::vector<pollfd>* awaited) const {
-  for (const CoordinatorLink& link : links_)
-    if (const auto descriptor = link.awaited()) awaited->push_back(*descriptor);
+  for (size_t i = 0; i < connections_.size(); ++i) {
+    const Connection& connection = connections_[i];
+    if (connection.unanswered == 0 && connection.link.is_open() && !router_.is_listed(i)) continue;
+    if (const auto descriptor = connection.link.awaited()) awaited->push_back(*descriptor);
+  }
 }
 
-void Client::wait(Duration limit, int also) {
+void Client::wait(Duration limit, std::vector<pollfd>* polled) {
   const Instant wake = std::min(clock_.now() + limit, next_wake());
-  std::vector<pollfd> waited;
-  add_awaited(&waited);
-  if (also >= 0) waited.push_back({also, POLLIN, 0});
-  const auto is_ready = [&waited] { return ::poll(waited.data(), waited.size(), 0) > 0; };
+  const auto is_ready = [polled] { return ::poll(polled->data(), polled->size(), 0) > 0; };
   if (requests_.size() == 1 && busy_poll_.await(clock_, wake - clock_.now(), is_ready)) return;
   const timespec timeout = timespec_of(wake - clock_.now());
-  ::ppoll(waited.data(), waited.size(), &timeout, nullptr);
+  ::ppoll(polled->data(), polled->size(), &timeout, nullptr);
 }
 
 void Client::turn(Duration limit, int also) {
-  flush();
-  // What has come already is taken before anything is waited for.
   const size_t before = requests_.size();
-  receive();
-  if (requests_.size() == before && limit > Duration::zero()) {
-    flush();
-    wait(limit, also);
-    receive();
-  }
+  flush();
+  std::vector<pollfd> polled = std::exchange(polled_, {});
+  polled.clear();
+  add_awaited(&polled);
+  if (also >= 0) polled.push_back({also, POLLIN, 0});
+  wait(requests_.size() == before ? limit : Duration::zero(), &polled);
+  turn_after_poll(polled);
+  polled_ = std::move(polled);
+}
+
+void Client::turn_after_poll(std::span<const pollfd> polled) {
+  receive(polled);
   tick();
   flush();
 }
 
-void Client::receive() {
-  for (size_t i = 0; i < links_.size(); ++i) {
-    connect(i);
-    receive_from(i);
+/// Before a timer runs, all connections are read: this process may have been paused since the poll.
+void Client::receive(std::span<const pollfd> polled) {
+  const bool reads_all = clock_.now() >= next_wake();
+  for (size_t i = 0; i < connections_.size(); ++i) {
+    const CoordinatorLink& link = connections_[i].link;
+    const std::optional<pollfd> awaited = link.awaited();
+    if (!awaited) continue;
+    const auto entry = std::ranges::find(polled, awaited->fd, &pollfd::fd);
+    const bool is_ready = reads_all || (entry != polled.end() && entry->revents != 0);
+    if (is_ready || link.is_open() || router_.is_listed(i)) connect(i);
+    if (is_ready) receive_from(i);
   }
 }
 
 void Client::receive_from(size_t endpoint) {
   // The caller must get the chance to pass large replies on before more of them are read.
   constexpr size_t kTurnBytesMax = 4u << 20;
-  for (size_t bytes = 0; links_[endpoint].is_open();) {
+  for (size_t bytes = 0; connections_[endpoint].link.is_open();) {
     if (bytes >= kTurnBytesMax) {
       next_wake_ = clock_.now();
       return;
     }
-    Result<std::optional<Frame>> frame = links_[endpoint].try_receive();
+    Result<std::optional<Frame>> frame = connections_[endpoint].link.try_receive();
     if (!frame) return broken(endpoint);
     if (!*frame) return;
-    preferred_ = endpoint;
     bytes += (*frame)->size();
     take(**frame, endpoint);
   }
@@ -291,14 +300,22 @@ struct Client::Receiver {
   void on(msg::ScanDone&& done) { take(done); }
   template <typename Done>
   void take(Done& done) {
-    if (done.answer == Answer::busy) client.prefer_another(endpoint);
+    count_answer();
     const msg::RequestId id = done.id;
     client.on_reply(id, std::move(done));
+  }
+  void on(msg::Routes&& routes) {
+    count_answer();
+    client.router_.on_routes(endpoint, std::move(routes), client.clock_.now());
+  }
+  void count_answer() {
+    size_t& unanswered = client.connections_[endpoint].unanswered;
+    if (unanswered > 0) --unanswered;
   }
   void on(msg::Traced&& traced) {
     const Request* const request = client.requests_.find(traced.id >> kTryBits);
     if (request != nullptr && client.options_.on_trace)
-      client.options_.on_trace({request->traced_key, client.options_.endpoints[endpoint],
+      client.options_.on_trace({request->traced_key, client.router_.endpoint(endpoint),
                                 client.clock_.now() - request->begun, std::move(traced)});
   }
   void on(msg::Underway&& underway) {
@@ -311,7 +328,9 @@ struct Client::Receiver {
 void Client::take(const Frame& frame, size_t endpoint) {
   FrameParser parser(frame);
   // A frame that does not parse is as good as lost: the requests' own waits go on.
-  if (parser.status()) static_cast<void>(parser.for_each(Receiver{*this, endpoint}));
+  if (!parser.status()) return;
+  router_.on_heard(endpoint, parser.head().epoch);
+  static_cast<void>(parser.for_each(Receiver{*this, endpoint}));
 }
 
 void Client::on_reply(msg::RequestId id, ClientReply&& reply) {
@@ -323,9 +342,10 @@ void Client::on_reply(msg::RequestId id, ClientReply&& reply) {
 /// Requests do not time out while their connection moves a long frame.
 void Client::measure_links(Instant now) {
   measure_at_ = requests_.size() > 0 ? now + LinkMeter::kInterval : Instant::max();
-  for (size_t endpoint = 0; endpoint < links_.size(); ++endpoint) {
-    const Instant end = links_[endpoint].measure(now);
+  for (size_t endpoint = 0; endpoint < connections_.size(); ++endpoint) {
+    const Instant end = connections_[endpoint].link.measure(now);
     if (end <= now) continue;
+    router_.on_heard(endpoint, 0);
     for (const uint64_t number : requests_.numbers()) {
       Request& request = requests_.at(number);
       if (request.held || request.reply) continue;
@@ -336,9 +356,37 @@ void Client::measure_links(Instant now) {
   }
 }
 
+void Client::tick_router(Instant now) {
+  RouterActions actions;
+  router_.on_tick(now, &actions);
+  for (const auto& [endpoint, probe] : actions.probes) {
+    if (connections_[endpoint].link.is_stalled()) continue;
+    connections_[endpoint].link.gather(probe);
+    ++connections_[endpoint].unanswered;
+  }
+  for (const size_t endpoint : actions.connect) reach(endpoint);
+  for (const size_t endpoint : actions.close) close_if_idle(endpoint);
+  contacts_->set_learned(router_.healthy_endpoints());
+}
+
+void Client::reach(size_t endpoint) {
+  while (connections_.size() <= endpoint) connections_.push_back({{"", clock_, options_.keys}});
+  CoordinatorLink& link = connections_[endpoint].link;
+  if (!router_.is_listed(endpoint)) link.reset(router_.endpoint(endpoint));
+  if (!link.reach()) router_.on_disconnected(endpoint, clock_.now());
+}
+
+void Client::close_if_idle(size_t endpoint) {
+  for (const uint64_t number : requests_.numbers())
+    if (requests_.at(number).machine.awaits(endpoint)) return;
+  connections_[endpoint].link.reset("");
+  broken(endpoint);
+}
+
 void Client::tick() {
   const Instant now = clock_.now();
   if (now >= measure_at_) measure_links(now);
+  if (now >= router_.next_wake()) tick_router(now);
   if (now < next_wake_) return;
   next_wake_ = Instant::max();
   std::vector<uint64_t> due;
@@ -360,7 +408,7 @@ void Client::tick(uint64_t number, Instant now) {
   // Held until now, it was certainly not received.
   if (request.held) {
     const size_t endpoint = request.held->endpoint;
-    return cannot_connect(number, endpoint, links_[endpoint].silence());
+    return cannot_connect(number, endpoint, connections_[endpoint].link.silence());
   }
   ClientActions actions;
   if (request.reply) {

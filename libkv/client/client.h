@@ -8,16 +8,18 @@
 //   const msg::GetDone got = client.get(request);
 //
 // Connections are made at first use, and nothing waits for one: what is meant for a coordinator is
-// held until it speaks, and goes to another if it is silent for a moment (coordinator_link.h). The
-// one that answered last is asked first; once it fails, the next that is hopeful.
+// held until it speaks, and goes to another if it is silent for a moment (coordinator_link.h).
+// router.h says which coordinator a request goes to.
 //
 // Not thread-safe.
 #pragma once
 
 #include <algorithm>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -26,6 +28,7 @@
 #include "libkv/base/random.h"
 #include "libkv/client/admin_network.h"
 #include "libkv/client/client_request.h"
+#include "libkv/client/contact_list.h"
 #include "libkv/client/coordinator_link.h"
 #include "libkv/client/numbered_table.h"
 #include "libkv/model/report.h"
@@ -49,6 +52,11 @@ struct ClientOptions {
   std::function<void(const RequestTrace&)> on_trace = {};
   /// If set, ask() and sleep() use it instead of sockets. It must outlive the client.
   AdminNetwork* admin_network = nullptr;
+  /// With `{.enabled = true}`, the client learns the ring, and spreads its requests over the
+  /// members.
+  RouterSettings routing = {};
+  /// If set, the client shares these contacts with another one.
+  std::shared_ptr<ContactList> contacts = nullptr;
 };
 
 class Client {
@@ -63,6 +71,8 @@ class Client {
   /// Begins a request; `done` is called from a later turn(). The message's time_left is how long it
   /// may take; a put or transaction needs its put id.
   void start(ClientMessage message, std::function<void(ClientReply)> done);
+  /// With routing, the client follows the ring from now on, even if it makes no requests.
+  void learn_ring_now() { router_.start(clock_.now()); }
   size_t in_flight() const { return requests_.size(); }
   Instant now() const { return clock_.now(); }
   /// Sends what was started, takes what has come, and waits for more, at most `limit`, or until
@@ -72,7 +82,9 @@ class Client {
   /// Adds the descriptors that turn() would wait for, so that one poll can serve several clients.
   /// A turn is due when one of them is ready, and at next_wake().
   void add_awaited(std::vector<pollfd>* awaited) const;
-  Instant next_wake() const { return std::min(next_wake_, measure_at_); }
+  Instant next_wake() const { return std::min({next_wake_, measure_at_, router_.next_wake()}); }
+  /// A turn that does not wait, after such a poll. `polled` is what add_awaited() has added.
+  void turn_after_poll(std::span<const pollfd> polled);
   /// Sends what was started, and neither reads nor waits. It may end a request whose send fails.
   void flush();
 
@@ -91,6 +103,8 @@ class Client {
   AdminNetwork* admin_network() const { return options_.admin_network; }
 
   const std::vector<Endpoint>& endpoints() const { return options_.endpoints; }
+  /// The coordinators for ask(): those of endpoints(), and some that routing has found.
+  const std::shared_ptr<ContactList>& contacts() const { return contacts_; }
   const CurveKeys& keys() const { return options_.keys; }
 
  private:
@@ -114,6 +128,11 @@ class Client {
     std::string traced_key;
     std::unique_ptr<ClientReply> reply;  ///< Over as soon as it was started: told by the next turn.
   };
+  struct Connection {
+    CoordinatorLink link;
+    std::vector<uint64_t> gathered = {};  ///< The requests that were not written yet.
+    size_t unanswered = 0;                ///< Requests and probes, written or not.
+  };
   struct Receiver;
   class Told;
 
@@ -124,20 +143,22 @@ class Client {
   void cannot_connect(uint64_t number, size_t endpoint, const Error& why);
   std::vector<uint64_t> held_at(size_t endpoint) const;
   bool is_another_hopeful(size_t endpoint) const;
-  void prefer_another(size_t endpoint);
   void connect(size_t endpoint);
   void opened(size_t endpoint);
   void broken(size_t endpoint);
   void hung_up(size_t endpoint);
   void send_early(size_t endpoint);
-  void wait(Duration limit, int also);
-  void receive();
+  void wait(Duration limit, std::vector<pollfd>* polled);
+  void receive(std::span<const pollfd> polled);
   void receive_from(size_t endpoint);
   void take(const Frame& frame, size_t endpoint);
   void on_reply(msg::RequestId id, ClientReply&& reply);
   template <typename Tell>
   void tell(msg::RequestId id, Tell&& tell);
   void measure_links(Instant now);
+  void tick_router(Instant now);
+  void reach(size_t endpoint);
+  void close_if_idle(size_t endpoint);
   void tick();
   void tick(uint64_t number, Instant now);
   template <typename Reply, typename Asked>
@@ -148,12 +169,13 @@ class Client {
   Random random_;
   BusyPoll busy_poll_;
   const uint64_t client_id_;
-  const uint64_t host_clock_;
+  Router router_;
+  const std::shared_ptr<ContactList> contacts_;
   uint64_t last_put_ = 0;
-  uint64_t starting_ = 0;                        ///< The request within whose start() this is.
-  size_t preferred_ = 0;                         ///< The endpoint that is asked first.
-  std::vector<CoordinatorLink> links_;           ///< By endpoint.
-  std::vector<std::vector<uint64_t>> gathered_;  ///< Requests that were not written yet; the same.
+  uint64_t starting_ = 0;               ///< The request within whose start() this is.
+  size_t gathered_at_ = 0;              ///< The endpoint of the last request that was gathered.
+  std::deque<Connection> connections_;  ///< By the router's numbers.
+  std::vector<pollfd> polled_;          ///< Keeps its capacity between turns.
   NumberedTable<Request> requests_;
   Instant next_wake_ = Instant::max();   ///< No request is to be woken before.
   Instant measure_at_ = Instant::max();  ///< Set while requests are in flight over TCP.

@@ -34,9 +34,10 @@ void ClientPool::turn(Duration limit) {
   const Instant now = clock_.now();
   size_t next = 0;
   for (size_t i = 0; i < clients_.size(); ++i) {
+    const auto polled = std::span(awaited_).subspan(next, ends_[i] - next);
     bool is_due = clients_[i].next_wake() <= now;
     for (; next < ends_[i]; ++next) is_due = is_due || awaited_[next].revents != 0;
-    if (is_due) clients_[i].turn(Duration::zero());
+    if (is_due) clients_[i].turn_after_poll(polled);
   }
 }
 

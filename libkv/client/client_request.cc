@@ -1,6 +1,7 @@
 #include "libkv/client/client_request.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "libkv/base/assert.h"
@@ -69,6 +70,12 @@ Duration time_for_size(const ClientMessage& message) {
   return bytes <= kUsual ? Duration() : 6 * patience_for(bytes - kUsual);
 }
 
+template <typename Write>
+void set_deadline(const Router::Deadline& deadline, Write* write) {
+  write->until = deadline.until;
+  write->clock = deadline.clock;
+}
+
 std::string seconds_text(Duration duration) {
   const auto tenths = std::chrono::duration_cast<std::chrono::milliseconds>(duration).count() / 100;
   if (tenths == 0) return std::to_string(duration / 1ms) + "ms";
@@ -80,9 +87,7 @@ std::string seconds_text(Duration duration) {
 ClientRequest::ClientRequest(const ClientRequestSettings& settings, Setting setting,
                              ClientMessage message)
     : settings_(settings), setting_(setting), message_(std::move(message)) {
-  KV_ASSERT(!setting_.endpoints.empty() && setting_.first < setting_.endpoints.size());
-  KV_ASSERT(setting_.random != nullptr);
-  next_endpoint_ = setting_.first;
+  KV_ASSERT(setting_.router != nullptr && setting_.random != nullptr);
   pause_ = settings_.pause_min;
 }
 
@@ -96,7 +101,30 @@ void ClientRequest::start(Instant now, ClientActions* actions) {
   begun_ = now;
   first_deadline_ = deadline_ =
       now + std::min(left + time_for_size(message_), limits::request_timeout_max);
+  first_endpoint_ = setting_.router->begin(message_, now);
   next_try(now, actions);
+}
+
+std::optional<size_t> ClientRequest::untried_endpoint() const {
+  const std::vector<size_t> alternatives = setting_.router->alternatives(first_endpoint_);
+  const auto round = std::span(tries_.begin(), tries_.end()).subspan(round_begin_);
+  const auto is_learned = [this](const Try& t) { return !setting_.router->is_listed(t.endpoint); };
+  // The alternatives change as tries fail, and the listed endpoints must get their turn.
+  constexpr int kLearnedTriesMax = 3;
+  const bool may_try_learned = std::ranges::count_if(round, is_learned) < kLearnedTriesMax;
+  for (const size_t endpoint : alternatives) {
+    if (std::ranges::count(round, endpoint, &Try::endpoint) == 0 &&
+        (may_try_learned || setting_.router->is_listed(endpoint)))
+      return endpoint;
+  }
+  return std::nullopt;
+}
+
+size_t ClientRequest::next_endpoint() {
+  if (tries_.empty()) return first_endpoint_;
+  if (const std::optional<size_t> endpoint = untried_endpoint()) return *endpoint;
+  round_begin_ = tries_.size();
+  return setting_.router->may_use(first_endpoint_) ? first_endpoint_ : *untried_endpoint();
 }
 
 void ClientRequest::next_try(Instant now, ClientActions* actions) {
@@ -112,7 +140,8 @@ void ClientRequest::next_try(Instant now, ClientActions* actions) {
   if (is_write() && !tries_.empty() && left < too_short && !may_be_stored())
     return give_up(now, actions);
   const auto number = static_cast<uint32_t>(tries_.size());
-  const size_t endpoint = next_endpoint_++ % setting_.endpoints.size();
+  const size_t endpoint = next_endpoint();
+  setting_.router->on_sent(endpoint, now);
   ClientMessage& message = actions->send.emplace(endpoint, message_).message;
   std::visit(
       [&](auto& m) {
@@ -127,15 +156,17 @@ void ClientRequest::next_try(Instant now, ClientActions* actions) {
   if (put != nullptr) patience = std::max(patience, 4 * patience_for(put->value.size()));
   if (auto* txn = std::get_if<msg::ClientTxn>(&message); txn != nullptr && is_write()) {
     if (!KV_PLANTED(txn_resend_in_doubt)) patience = left;
-    txn->until = deadline_.time_since_epoch();
-    txn->clock = setting_.clock;
+    set_deadline(setting_.router->deadline_at(endpoint, deadline_, now), txn);
   }
   patience_ = std::min(left, patience);
   due_ = now + patience_;
   has_waited_ = false;
   underway_since_.reset();
   underway_for_ = {};
-  if (put != nullptr) describe_try(put, now);
+  if (put != nullptr) {
+    describe_try(put, now);
+    set_deadline(setting_.router->deadline_at(endpoint, *due_, now), put);
+  }
   tries_.push_back({endpoint, true, *due_});
   awaited_ = true;
   sent_ = now;
@@ -147,8 +178,6 @@ void ClientRequest::describe_try(msg::ClientPut* put, Instant now) const {
   put->try_number = static_cast<uint32_t>(tries_.size());
   put->time_left = *due_ - now;
   put->begun_ago = now - begun_;
-  put->until = due_->time_since_epoch();
-  put->clock = setting_.clock;
   put->in_doubt = false;
   bool has_all_rounds = true;
   for (const Try& earlier : tries_) {
@@ -174,8 +203,13 @@ void ClientRequest::note_rounds(const msg::PutDone& done, Try* its_try) {
 }
 
 ClientRequest::Outcome& ClientRequest::last_outcome() {
-  outcomes_.resize(setting_.endpoints.size());
-  return outcomes_[tries_.back().endpoint];
+  const size_t endpoint = tries_.back().endpoint;
+  auto outcome = std::ranges::lower_bound(outcomes_, endpoint, {}, &Outcome::endpoint);
+  if (outcome == outcomes_.end() || outcome->endpoint != endpoint)
+    outcome = outcomes_.emplace(outcome);
+  outcome->endpoint = endpoint;
+  outcome->name = setting_.router->endpoint(endpoint);
+  return *outcome;
 }
 
 void ClientRequest::set_outcome(const std::string& what, std::optional<Answer> hopeless) {
@@ -220,6 +254,7 @@ void ClientRequest::on_reply(ClientReply reply, Instant now, ClientActions* acti
   if (is_refusal(meant)) its_try.may_be_received = false;
   was_refused_ = was_refused_ || is_refusal(meant);
   its_try.may_be_answered = false;
+  report_answer(reply, meant, &its_try, now);
   if (const auto* done = std::get_if<msg::PutDone>(&reply); done != nullptr && done->from_rounds) {
     if (answer == Answer::ok && !KV_PLANTED(ignore_late_cp_success))
       return finish(std::move(reply), actions);
@@ -233,13 +268,32 @@ void ClientRequest::on_reply(ClientReply reply, Instant now, ClientActions* acti
   if (newest && awaited_ && !is_success(answer)) {
     const std::string word = outcome_text(answer, *detail);
     set_outcome(word);
-    outcomes_[its_try.endpoint].word = word;
+    last_outcome().word = word;
   }
   if (!may_pass(meant)) return finish(std::move(reply), actions);
   if (grace_until_) return give_up(now, actions);
   if (!awaited_) return wake(actions);
   allow_longer_try(now);
   try_again_later(now, actions);
+}
+
+/// A missed quorum may be the fault of the key's replicas. It counts against a coordinator only if
+/// another one does better, or if no other can be tried.
+void ClientRequest::report_answer(const ClientReply& reply, Answer answer, Try* its_try,
+                                  Instant now) {
+  Router& router = *setting_.router;
+  if (!may_pass(answer)) {
+    for (const Try& each : tries_)
+      if (each.missed_quorum && each.endpoint != its_try->endpoint)
+        router.on_failed(each.endpoint, now);
+    return router.on_served(its_try->endpoint, now);
+  }
+  const auto* done = std::get_if<msg::PutDone>(&reply);
+  const bool is_contended = answer == Answer::busy && done != nullptr && done->from_rounds;
+  its_try->missed_quorum = answer == Answer::unavailable || answer == Answer::unknown;
+  const bool is_only_try = is_transaction() && is_write();
+  if (its_try->missed_quorum ? is_only_try : !is_contended)
+    router.on_failed(its_try->endpoint, now);
 }
 
 /// A write is made only within its try's time, which a slow link may have used up. The coordinator
@@ -284,10 +338,12 @@ void ClientRequest::on_connect_failed(size_t endpoint, const Error& why, Instant
   if (over_ || !awaited_ || tries_.back().endpoint != endpoint) return wake(actions);
   tries_.back().may_be_received = false;
   expect_no_answers(endpoint);
-  set_outcome(without_endpoint(why.what, setting_.endpoints[endpoint]), hopeless_answer(why.kind));
+  setting_.router->on_failed(endpoint, now);
+  set_outcome(without_endpoint(why.what, setting_.router->endpoint(endpoint)),
+              hopeless_answer(why.kind));
+  // Another endpoint costs nothing to try. A second pass over all of them needs a pause.
+  if (untried_endpoint()) return next_try(now, actions);
   if (const auto answer = hopeless()) return give_up(now, actions, *answer);
-  // Another endpoint costs nothing to try; all of them anew, a pause.
-  if (tries_.size() % setting_.endpoints.size() != 0) return next_try(now, actions);
   try_again_later(now, actions);
 }
 
@@ -296,6 +352,11 @@ void ClientRequest::on_disconnected(size_t endpoint, Instant now, ClientActions*
   if (over_ || !awaited_ || tries_.back().endpoint != endpoint) return wake(actions);
   set_outcome("connection lost");
   try_again_later(now, actions);
+}
+
+bool ClientRequest::awaits(size_t endpoint) const {
+  return std::ranges::any_of(
+      tries_, [endpoint](const Try& t) { return t.endpoint == endpoint && t.may_be_answered; });
 }
 
 void ClientRequest::expect_no_answers(size_t endpoint) {
@@ -323,6 +384,8 @@ void ClientRequest::try_again_later(Instant now, ClientActions* actions) {
 void ClientRequest::on_tick(Instant now, ClientActions* actions) {
   if (over_) return;
   if (grace_until_) return give_up(now, actions);
+  if (awaited_ && now >= std::min(deadline_, due_.value_or(deadline_)))
+    setting_.router->on_failed(tries_.back().endpoint, now);
   if (now >= deadline_) {
     if (awaited_) set_silence("no answer in time");
     return give_up(now, actions);
@@ -341,11 +404,10 @@ std::string ClientRequest::tried() const {
   if (tries_.empty()) return "there was no time to try";
   std::string text = "tried";
   const char* separator = " ";
-  for (size_t i = 0; i < outcomes_.size(); ++i) {
-    const auto& [what, word, doubt, hopeless] = outcomes_[i];
+  for (const auto& [endpoint, name, what, word, doubt, hopeless] : outcomes_) {
     if (what.empty()) continue;
     const bool has_other_doubt = may_be_stored() && !doubt.empty() && doubt != what;
-    text.append(separator).append(setting_.endpoints[i]).append(" (");
+    text.append(separator).append(name).append(" (");
     if (has_other_doubt) text.append(doubt).append(", then ");
     text.append(what).append(")");
     separator = ", ";
@@ -385,6 +447,7 @@ void ClientRequest::finish(ClientReply&& reply, ClientActions* actions) {
         done.id = std::visit([](const auto& m) { return m.id; }, message_);
       },
       reply);
+  setting_.router->end(message_);
   over_ = true;
   due_.reset();
   actions->reply = std::move(reply);

@@ -1,5 +1,5 @@
-// The client's side of one request: which coordinator to ask, when to turn to another, when to give
-// up, and what may then be said (used by libkv/client and by simulated clients).
+// The client's side of one request: when to turn to another coordinator, when to give up, and what
+// the outcome then is. The router (router.h) names the coordinators, and learns how they did.
 //
 //   try 0 at endpoint 0 ── no connection ──────────────▶ next endpoint at once; if every endpoint
 //        │  │                                            is such that none is possible, done
@@ -35,7 +35,6 @@
 #pragma once
 
 #include <optional>
-#include <span>
 #include <string>
 #include <variant>
 #include <vector>
@@ -43,11 +42,10 @@
 #include "libkv/base/inline_vector.h"
 #include "libkv/base/random.h"
 #include "libkv/base/result.h"
+#include "libkv/client/router.h"
 #include "libkv/protocol/messages/client_messages.h"
 
 namespace kv {
-
-using ClientMessage = std::variant<msg::ClientPut, msg::ClientGet, msg::ClientScan, msg::ClientTxn>;
 
 struct ClientRequestSettings {
   unsigned tries_max = 64;
@@ -69,15 +67,10 @@ struct ClientActions {
 
 class ClientRequest {
  public:
-  /// `endpoints`: their names, for error texts; the order is that of preference. `first`: where to
-  /// begin, such as the one that answered last. Ids of the tries are `base + try`; time left and
-  /// try number are filled in. REQUIRES: endpoints is not empty, first < endpoints.size().
   struct Setting {
-    std::span<const std::string> endpoints;  ///< Outlive the request.
-    size_t first = 0;
-    msg::RequestId base = 0;
+    Router* router = nullptr;  ///< Outlives the request. An `endpoint` below is one of its numbers.
+    msg::RequestId base = 0;   ///< The id of a try is this plus the try's number.
     Random* random = nullptr;  ///< Outlives the request.
-    uint64_t clock = 0;        ///< Which monotonic clock this process reads (base/host_clock.h).
   };
   ClientRequest(const ClientRequestSettings& settings, Setting setting, ClientMessage message);
 
@@ -93,6 +86,8 @@ class ClientRequest {
   /// The connection broke: what was sent there may have been received, and will not be answered.
   void on_disconnected(size_t endpoint, Instant now, ClientActions* actions);
   void on_tick(Instant now, ClientActions* actions);
+  /// Returns true if a reply from this coordinator may still come.
+  bool awaits(size_t endpoint) const;
 
  private:
   struct Try {
@@ -101,6 +96,7 @@ class ClientRequest {
     Instant over{};                ///< Of a write: nothing is begun for it after this.
     bool may_be_answered = true;
     bool has_reported_rounds = false;
+    bool missed_quorum = false;
   };
   /// The rounds in which the tries have reportedly made a linearizable change.
   struct Rounds {
@@ -109,6 +105,8 @@ class ClientRequest {
   };
   /// The last thing that was heard of an endpoint.
   struct Outcome {
+    size_t endpoint = 0;
+    Endpoint name;
     std::string what;
     std::string word;   ///< The last answer of the coordinator there.
     std::string doubt;  ///< The same of the last try there that may have stored something.
@@ -118,6 +116,9 @@ class ClientRequest {
   bool is_transaction() const { return std::holds_alternative<msg::ClientTxn>(message_); }
   bool is_write() const;
   void next_try(Instant now, ClientActions* actions);
+  std::optional<size_t> untried_endpoint() const;
+  size_t next_endpoint();
+  void report_answer(const ClientReply& reply, Answer answer, Try* its_try, Instant now);
   void describe_try(msg::ClientPut* put, Instant now) const;
   void note_rounds(const msg::PutDone& done, Try* its_try);
   void expect_no_answers(size_t endpoint);
@@ -143,8 +144,9 @@ class ClientRequest {
 
   InlineVector<Try, 2> tries_;
   Rounds rounds_;
-  std::vector<Outcome> outcomes_;  ///< By endpoint; empty until a try has failed.
-  size_t next_endpoint_ = 0;
+  std::vector<Outcome> outcomes_;  ///< Sorted by endpoint; empty until a try has failed.
+  size_t first_endpoint_ = 0;
+  size_t round_begin_ = 0;      ///< The try with which the present pass over the endpoints began.
   bool awaited_ = false;        ///< The newest try is neither answered nor given up.
   std::optional<Instant> due_;  ///< Patience over, or pause over.
   Instant sent_{};              ///< When the newest try was.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "libkv/transport/endpoint.h"
+#include "libkv/zmtp/tcp_state.h"
 
 namespace kv {
 
@@ -23,6 +24,18 @@ Status CoordinatorLink::reach() {
   link_ = std::move(*begun);
   begun_ = looked_up_at_ = now;
   return {};
+}
+
+void CoordinatorLink::reset(Endpoint endpoint) {
+  close();
+  endpoint_ = std::move(endpoint);
+  why_.reset();
+  keys_tried_ = 1;
+  is_slow_ = false;
+}
+
+bool CoordinatorLink::is_local() const {
+  return !link_->is_tcp() || connects_to_own_address(link_->fd());
 }
 
 Error CoordinatorLink::silence() const {

@@ -36,6 +36,8 @@ class CoordinatorLink {
   /// Begins to connect if it is closed. Errors: why there is no connection; within the pause after
   /// a failure, that failure's.
   Status reach();
+  /// Closes it, and makes it a new link to `endpoint`.
+  void reset(Endpoint endpoint);
   bool is_open() const { return is_open_; }
   bool is_connecting() const { return link_ && !is_open_; }
   /// Returns true if the coordinator has closed an open one: nothing that is written now would be
@@ -61,6 +63,8 @@ class CoordinatorLink {
   Result<std::optional<Frame>> try_receive();
 
   bool is_tcp() const { return link_ && link_->is_tcp(); }
+  /// True if both ends have the same address. REQUIRES: is_open().
+  bool is_local() const;
   /// True if a request of so many bytes may need longer to arrive than its try has.
   bool may_be_slow(size_t bytes) const;
   /// Returns until when it is busy with a long frame. Call it about ten times a second.
@@ -77,7 +81,7 @@ class CoordinatorLink {
   tl::unexpected<Error> failed(Error why);
   void close();
 
-  const Endpoint endpoint_;
+  Endpoint endpoint_;
   Clock& clock_;
   CurveKeys keys_;
   size_t keys_tried_ = 1;  ///< Since it was open.

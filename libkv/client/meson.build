@@ -3,6 +3,9 @@ room_sources += files(
   'client_pool.cc',
   'client_request.cc',
   'coordinator_link.cc',
+  'load_spread.cc',
+  'route_table.cc',
+  'router.cc',
   'watched_state.cc',
   'watcher.cc',
 )

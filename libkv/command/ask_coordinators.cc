@@ -70,7 +70,7 @@ Result<ClusterMap> map_in(const Report& answer) {
 Result<Informed> ask_first(Client& client, Clock& clock, const std::string& verb,
                            const Report& arguments, Duration timeout) {
   const Instant deadline = clock.now() + timeout;
-  const std::vector<Endpoint>& endpoints = client.endpoints();
+  const std::vector<Endpoint> endpoints = client.contacts()->endpoints();
   std::string tried;
   // Invalid and denied, if it is so of all of them; denied if of one.
   ErrorKind kind = ErrorKind::invalid;
@@ -78,7 +78,10 @@ Result<Informed> ask_first(Client& client, Clock& clock, const std::string& verb
     const auto ways_left = static_cast<int64_t>(endpoints.size() - i);
     const Duration share = std::max((deadline - clock.now()) / ways_left, Duration(1ms));
     Result<msg::Told> told = client.ask(endpoints[i], verb, arguments, share);
-    if (told && told->answer == Answer::ok) return Informed{endpoints[i], std::move(told->report)};
+    if (told && told->answer == Answer::ok) {
+      client.contacts()->on_answered(endpoints[i]);
+      return Informed{endpoints[i], std::move(told->report)};
+    }
     if (told && told->answer != Answer::no_map && told->answer != Answer::busy)
       return fail(error_of(told->answer, told->detail));
     kind = worst_of(kind, told ? ErrorKind::unavailable : told.error().kind);

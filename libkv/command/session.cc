@@ -92,6 +92,7 @@ Result<Session> Session::open(const ClientFlags& flags) {
   session.clock_ = std::make_unique<SystemClock>();
   KV_ASSIGN(CurveKeys keys, keys_of(session.settings_));
   ClientOptions options{.endpoints = session.settings_.endpoints, .keys = std::move(keys)};
+  options.routing.enabled = session.settings_.routing;
   if (flags.trace)
     options.on_trace = [](const RequestTrace& trace) {
       std::fputs(trace_text(trace).c_str(), stderr);

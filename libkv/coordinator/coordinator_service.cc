@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "libkv/base/planted.h"
+#include "libkv/coordinator/client_routes.h"
 #include "libkv/coordinator/role_check.h"
 #include "libkv/model/latency_report.h"
 
@@ -107,6 +108,7 @@ struct CoordinatorService::Receiver {
   void on(msg::ClientTxn&& request) const {
     service.begin_transaction(from, std::move(request), now);
   }
+  void on(msg::GetRoutes&& request) const { service.send_routes(from, request, nullptr, now); }
   void on(msg::TxnStep&& step) const { service.begin_step(from, std::move(step), now); }
   void on(msg::MintMade&& answer) const { service.route(std::move(answer), now); }
   void on(msg::MintDurable&& answer) const { service.route(answer, now); }
@@ -163,6 +165,16 @@ struct CoordinatorService::ClientReceiver {
   void on(msg::ClientTxn&& request) { take<msg::PutDone>(std::move(request)); }
   void on(msg::ClientGet&& request) { take<msg::GetDone>(std::move(request)); }
   void on(msg::ClientScan&& request) { take<msg::ScanDone>(std::move(request)); }
+  void on(msg::GetRoutes&& request) const {
+    auto objection = roles.objection(request);
+    if (!objection)
+      return receiver.service.send_routes(receiver.from, request, roles.access(), receiver.now);
+    msg::Routes refusal;
+    refusal.id = request.id;
+    refusal.answer = Answer::denied;
+    refusal.detail = std::move(*objection);
+    receiver.service.outbox_.add(receiver.from, refusal);
+  }
   void on(msg::Hello&& hello) const { receiver.on(std::move(hello)); }
   void on_malformed(const Malformed& request) const { receiver.on_malformed(request); }
   void on(msg::Ask&& ask) const {
@@ -239,6 +251,45 @@ void CoordinatorService::refuse(PeerId client, msg::RequestId id, Answer answer,
   outbox_.add(client, reply);
 }
 
+std::optional<CoordinatorService::Objection> CoordinatorService::why_not_serving() const {
+  if (takes_no_more_) return Objection{Answer::busy, "this coordinator is stopping"};
+  if (!watch_.map()) return Objection{Answer::no_map, kNoMapYet};
+  // A member that has left no longer learns who is up.
+  const MemberInfo* self = watch_.map()->member(self_.number);
+  if (self == nullptr || (self->state == MemberState::dead && !KV_PLANTED(count_the_dead)))
+    return Objection{Answer::no_map,
+                     "member " + std::to_string(self_.number) + " is not in the cluster any more"};
+  if (watch_.identity().is_displaced())
+    return Objection{Answer::no_map, watch_.identity().why_displaced(environment_.clock.now())};
+  if (watch_.clock().is_pending())
+    return Objection{Answer::busy,
+                     "this member has just started, and waits for the others' clocks"};
+  return std::nullopt;
+}
+
+void CoordinatorService::send_routes(PeerId client, const msg::GetRoutes& request,
+                                     const ClientAccess* access, Instant now) {
+  msg::Routes routes;
+  routes.id = request.id;
+  routes.member = self_.number;
+  routes.epoch = watch_.view().epoch();
+  if (auto objection = why_not_serving()) {
+    routes.answer = objection->answer;
+    routes.detail = std::move(objection->detail);
+    return outbox_.add(client, routes);
+  }
+  const ClusterMap& map = *watch_.map();
+  const MemberInfo& self = *map.member(self_.number);
+  routes.cluster = map.cluster;
+  routes.dc = self.labels.dc;
+  routes.is_degraded = watch_.gossip_is_lost(now) || lacks_nearby_nodes(map, self, routing_, now);
+  routes.clock = clock_;
+  routes.now = now.time_since_epoch();
+  routes.has_ring = request.with_ring;
+  if (request.with_ring) routes.ring = ring_for_client(map, routes.dc, access);
+  outbox_.add(client, routes);
+}
+
 template <typename Request>
 bool CoordinatorService::admit(const Request& request, PeerId client, const Keyspace** keyspace) {
   using Refusal = std::conditional_t<
@@ -248,17 +299,8 @@ bool CoordinatorService::admit(const Request& request, PeerId client, const Keys
     refuse<Refusal>(client, request.id, answer, std::move(detail));
     return false;
   };
-  if (takes_no_more_) return no(Answer::busy, "this coordinator is stopping");
-  if (!watch_.map()) return no(Answer::no_map, kNoMapYet);
-  // Nobody tells a member that has gone who is up.
-  const MemberInfo* self = watch_.map()->member(self_.number);
-  if (self == nullptr || (self->state == MemberState::dead && !KV_PLANTED(count_the_dead)))
-    return no(Answer::no_map,
-              "member " + std::to_string(self_.number) + " is not in the cluster any more");
-  if (watch_.identity().is_displaced())
-    return no(Answer::no_map, watch_.identity().why_displaced(environment_.clock.now()));
-  if (watch_.clock().is_pending())
-    return no(Answer::busy, "this member has just started, and waits for the others' clocks");
+  if (auto objection = why_not_serving())
+    return no(objection->answer, std::move(objection->detail));
   const size_t open = operations() + cp_.open();
   if (open >= settings_.operations_max) {
     ++counters_.busy;
@@ -276,8 +318,7 @@ bool CoordinatorService::admit(const Request& request, PeerId client, const Keys
 /// Refuses a write that has lain in the socket, or been on its way, until its client gave up.
 template <typename Write>
 bool CoordinatorService::is_in_time(PeerId client, Write* request, Instant now) {
-  if (request->clock == 0 || request->clock != settings_.clock || KV_PLANTED(begin_late_puts))
-    return true;
+  if (request->clock != clock_ || KV_PLANTED(begin_late_puts)) return true;
   const Duration left = request->until - now.time_since_epoch();
   request->time_left = std::min(request->time_left, left);
   if (left <= Duration::zero())

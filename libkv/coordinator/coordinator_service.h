@@ -108,6 +108,13 @@ class CoordinatorService final : public LoopHandler {
   }
   template <typename Reply>
   void refuse(PeerId client, msg::RequestId id, Answer answer, std::string detail);
+  struct Objection {
+    Answer answer;
+    std::string detail;
+  };
+  std::optional<Objection> why_not_serving() const;
+  void send_routes(PeerId client, const msg::GetRoutes& request, const ClientAccess* access,
+                   Instant now);
   template <typename Request>
   bool admit(const Request& request, PeerId client, const Keyspace** keyspace);
   template <typename Group>
@@ -174,6 +181,8 @@ class CoordinatorService final : public LoopHandler {
   size_t operations_bytes_ = 0;
   RequestTraces traces_;
   const uint64_t run_ = environment_.entropy();  ///< Ids that other coordinators see start here.
+  /// The name of its monotonic clock in the deadlines of clients.
+  const uint64_t clock_ = settings_.clock != 0 ? settings_.clock : run_ | 1;
   Transactions transactions_;
   LinearizableKeys cp_;
   CoordinatorActions spare_;  ///< Keeps the room of its lists for the next event.

@@ -1,5 +1,6 @@
 room_sources += files(
   'admin_desk.cc',
+  'client_routes.cc',
   'coordinator_service.cc',
   'cp/intent_settler.cc',
   'cp/page_settler.cc',

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "libkv/protocol/messages/admin_messages.h"
+#include "libkv/protocol/messages/route_messages.h"
 #include "libkv/protocol/messages/transaction_request.h"
 #include "libkv/ring/cluster_map.h"
 
@@ -35,6 +36,11 @@ class RoleCheck {
                        : check(ClientRole::read, txn.keyspace, "read");
   }
   std::optional<std::string> objection(const msg::Ask& ask) const;
+  std::optional<std::string> objection(const msg::GetRoutes& /*request*/) const {
+    return check(ClientRole::read, "read");
+  }
+
+  const ClientAccess* access() const { return access_; }
 
  private:
   std::optional<std::string> check(ClientRole role, std::string_view action) const;

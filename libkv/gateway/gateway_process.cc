@@ -48,6 +48,7 @@ Status serve_as_gateway(const std::string& name, const std::string& section,
   KV_ASSIGN(Session session, Session::open({.config = flags.daemon.config}));
   if (session.settings().timeout < 10ms)
     return fail(ErrorKind::invalid, "client.timeout must be at least 10ms");
+  session.client().learn_ring_now();
   static_cast<void>(std::signal(SIGPIPE, SIG_IGN));
   KV_ASSIGN(const Descriptor signals, take_signals({SIGTERM, SIGINT}));
   KV_ASSIGN(const Descriptor hangup, take_signals({SIGHUP}));
@@ -75,8 +76,9 @@ Status serve_as_gateway(const std::string& name, const std::string& section,
 std::shared_ptr<Client> GatewayProcess::make_client() const {
   const Client& first = session.client();
   return std::make_shared<Client>(
-      ClientOptions{.endpoints = first.endpoints(), .keys = first.keys()}, session.clock(),
-      system_entropy());
+      ClientOptions{
+          .endpoints = first.endpoints(), .keys = first.keys(), .contacts = first.contacts()},
+      session.clock(), system_entropy());
 }
 
 int run_gateway(int argc, char** argv, Program program, const std::string& section,

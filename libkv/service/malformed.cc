@@ -22,6 +22,8 @@ struct AnswerType<msg::ClientGet> : std::type_identity<msg::GetDone> {};
 template <>
 struct AnswerType<msg::ClientScan> : std::type_identity<msg::ScanDone> {};
 template <>
+struct AnswerType<msg::GetRoutes> : std::type_identity<msg::Routes> {};
+template <>
 struct AnswerType<msg::Ask> : std::type_identity<msg::Told> {};
 template <>
 struct AnswerType<msg::Propose> : std::type_identity<msg::Proposed> {};

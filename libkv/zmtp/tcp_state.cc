@@ -1,5 +1,7 @@
 #include "libkv/zmtp/tcp_state.h"
 
+#include <cstring>
+
 #include <linux/sockios.h>
 #include <linux/tcp.h>
 #include <netinet/in.h>
@@ -25,6 +27,18 @@ std::optional<TcpSample> sample_tcp(int descriptor) {
   sample.round_trip = std::chrono::microseconds(info.tcpi_rtt);
   sample.round_trip_min = std::chrono::microseconds(info.tcpi_min_rtt);
   return sample;
+}
+
+bool connects_to_own_address(int descriptor) {
+  // An IPv4 address fits, too, and has its port in the same place.
+  sockaddr_in6 own{};
+  sockaddr_in6 peer{};
+  socklen_t size = sizeof own;
+  if (::getsockname(descriptor, reinterpret_cast<sockaddr*>(&own), &size) != 0 ||
+      ::getpeername(descriptor, reinterpret_cast<sockaddr*>(&peer), &size) != 0)
+    return false;
+  own.sin6_port = peer.sin6_port;
+  return std::memcmp(&own, &peer, sizeof own) == 0;
 }
 
 void tune_tcp(int descriptor) {

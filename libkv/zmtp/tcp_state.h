@@ -16,6 +16,9 @@ inline constexpr std::chrono::seconds kTcpSilenceMax{10};
 /// Returns nothing if the descriptor is not a TCP socket.
 std::optional<TcpSample> sample_tcp(int descriptor);
 
+/// Returns true if both ends of the connection have the same IP address.
+bool connects_to_own_address(int descriptor);
+
 /// Turns off Nagle's algorithm, and turns on the detection of a dead peer.
 void tune_tcp(int descriptor);
 

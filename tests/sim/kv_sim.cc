@@ -2,12 +2,14 @@
 //
 //   kv_sim --seed S [--seeds N] [--hours H] [--seconds T] [--no-faults] [--twice] [--trace]
 //          [--only CLASS,CLASS…] [--world NAME] [--moves] [--stop] [--watch KEY] [--overlaps]
+//          [--routes]
 //
 // Each seed is a cluster of its own; `--hours` and `--seconds` say how long each has faults.
 // `--twice` runs each seed again and compares the traces. `--only` names the classes of faults (as
 // in the line of figures), which are then frequent. `--world` names the world (sim_world.h); else
 // the seed has one. `--moves` has members come and go, in any world. `--stop` ends everything at
 // the first violation. `--watch` prints every message about a key, such as `strict/1003`.
+// With `--routes`, clients learn the ring, and it is often stale or wrong (sim_routing.h).
 // `--overlaps` demands that the purges of two leaders have overlapped. Prints what was violated and
 // the command that shows it again; the last line is one of figures. Exits 1 if anything was
 // violated.
@@ -28,6 +30,7 @@ struct Options {
   uint64_t seeds = 1;
   double seconds = 30;
   bool faults = true, twice = false, trace = false, stop = false, moves = false, overlaps = false;
+  bool routes = false;
   const kv::SimWorld* world = nullptr;
   std::string watched, only;
 };
@@ -58,7 +61,8 @@ int usage(const char* what) {
       stderr,
       "kv_sim: %s\nusage: kv_sim --seed S [--seeds N] [--hours H] [--seconds T] "
       "[--no-faults] [--twice] [--trace]\n"
-      "       [--only CLASS,…] [--world NAME] [--moves] [--stop] [--watch KEY] [--overlaps]\n",
+      "       [--only CLASS,…] [--world NAME] [--moves] [--stop] [--watch KEY] [--overlaps]\n"
+      "       [--routes]\n",
       what);
   return 64;
 }
@@ -74,6 +78,8 @@ bool parse(int argc, char** argv, Options* options) {
       options->trace = true;
     } else if (name == "--moves") {
       options->moves = true;
+    } else if (name == "--routes") {
+      options->routes = true;
     } else if (name == "--overlaps") {
       options->overlaps = true;
     } else if (name == "--stop") {
@@ -141,6 +147,7 @@ void run_one(uint64_t seed, const Options& options, Totals* totals) {
   run.only = options.only;
   run.world = options.world;
   run.moves = options.moves;
+  run.routes = options.routes;
   run.stop = options.stop;
   kv::SimRunResult result = kv::run_seed(run);
   if (options.twice) {
@@ -159,12 +166,13 @@ void run_one(uint64_t seed, const Options& options, Totals* totals) {
                 result.violations[i].c_str());
   if (!result.violations.empty())
     std::printf(
-        "seed %llu: %zu violations; again: kv_sim --seed %llu --seconds %g%s%s%s%s%s%s --trace\n",
+        "seed %llu: %zu violations; again: kv_sim --seed %llu --seconds %g%s%s%s%s%s%s%s --trace\n",
         static_cast<unsigned long long>(seed), result.violations.size(),
         static_cast<unsigned long long>(seed), options.seconds,
         options.faults ? "" : " --no-faults", options.only.empty() ? "" : " --only ",
         options.only.c_str(), options.world == nullptr ? "" : " --world ",
-        options.world == nullptr ? "" : options.world->name, options.moves ? " --moves" : "");
+        options.world == nullptr ? "" : options.world->name, options.moves ? " --moves" : "",
+        options.routes ? " --routes" : "");
   std::fflush(stdout);
 }
 

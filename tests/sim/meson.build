@@ -36,6 +36,7 @@ kv_sim = executable('kv_sim', files(
     'sim_daemon.cc',
     'sim_member.cc',
     'sim_operator.cc',
+    'sim_routing.cc',
     'sim_run.cc',
     'sim_watcher.cc',
     'sim_world.cc',
@@ -65,6 +66,10 @@ endforeach
 # The other worlds move partitions by themselves.
 foreach world : ['hints', 'amnesia', 'strict', 'halves', 'retries', 'rot', 'repair']
   runs += [['moves-' + world, 1, 2, 2, 20, ['--world', world, '--moves']]]
+endforeach
+runs += [['routes', 1, 6, 40, 20, ['--routes', '--moves']], ['routes-twice', 1, 1, 5, 20, ['--routes', '--twice']]]
+foreach world : ['retries', 'pauses', 'transactions', 'groups', 'mistakes']
+  runs += [['routes-' + world, 1, 2, 15, 10, ['--world', world, '--routes']]]
 endforeach
 foreach run : runs
   arguments = run[5] + ['--seed', run[1].to_string(), '--seconds', run[4].to_string(), '--seeds']

@@ -29,8 +29,8 @@ SimClient::SimClient(SimCluster& cluster, const SimClientOptions& options)
     : cluster_(cluster),
       options_(options),
       random_(options.seed),
-      endpoints_(cluster.coordinators()),
-      process_(cluster.network(), options.host, "") {
+      process_(cluster.network(), options.host, ""),
+      routing_(cluster, process_, random_, options.routes) {
   next_put_ = {random_.next(), 1};
   process_.drive(this);
 }
@@ -51,6 +51,7 @@ void SimClient::pause(Instant now) {
 }
 
 void SimClient::on_tick(Instant now) {
+  if (now < wake_) return;
   wake_ = Instant::max();
   now_ = now;
   if (!request_) {
@@ -62,9 +63,12 @@ void SimClient::on_tick(Instant now) {
   perform(std::move(actions), now);
 }
 
-void SimClient::end_of_turn(Instant) {}
+void SimClient::end_of_turn(Instant now) {
+  while (routing_.next_wake() <= now) routing_.on_tick(now, idle());
+}
 
-void SimClient::on_frame(PeerId, Frame frame, Instant now) {
+void SimClient::on_frame(PeerId from, Frame frame, Instant now) {
+  routing_.on_frame(from, frame, now);
   now_ = now;
   FrameParser parser(frame);
   static_cast<void>(parser.for_each(*this));
@@ -273,13 +277,8 @@ void SimClient::begin(ClientMessage message, Instant now) {
       },
       message);
   message_ = message;
-  ClientRequest::Setting setting;
-  setting.endpoints = endpoints_;
-  setting.first = random_.below(endpoints_.size());
   next_base_ += kIdsPerRequest;
-  setting.base = next_base_;
-  setting.random = &random_;
-  setting.clock = kSimClock;
+  const ClientRequest::Setting setting{routing_.router_for_request(), next_base_, &random_};
   request_.emplace(ClientRequestSettings{}, setting, std::move(message));
   ClientActions actions;
   request_->start(now, &actions);
@@ -292,13 +291,7 @@ void SimClient::perform(ClientActions actions, Instant now) {
     if (actions.reply) return over(*actions.reply, now);
     if (!actions.send) return;
     const ClientActions::ToCoordinator send = *actions.send;
-    const Endpoint& endpoint = endpoints_[send.endpoint];
-    if (cluster_.network().is_listening(endpoint)) {
-      FrameBuilder builder;
-      std::visit([&](const auto& message) { builder.add(message); }, send.message);
-      process_.send(process_.connect(endpoint), builder.take(FrameHead{}));
-      return;
-    }
+    if (routing_.send(send.endpoint, send.message, now)) return;
     actions = {};
     request_->on_connect_failed(send.endpoint, {ErrorKind::unavailable, "nobody listens"}, now,
                                 &actions);

@@ -16,6 +16,7 @@
 
 #include "libkv/client/client_request.h"
 #include "tests/sim/sim_cluster.h"
+#include "tests/sim/sim_routing.h"
 #include "tests/sim/transaction_workload.h"
 
 namespace kv {
@@ -36,6 +37,7 @@ struct SimClientOptions {
   bool only_pauses = false;                     ///< Then no request may fail, or count a fallback.
   std::string keyspace = {};                    ///< To which most requests go.
   TransactionWorkload* transactions = nullptr;  ///< If set, it makes all requests.
+  bool routes = false;                          ///< It learns the ring (sim_routing.h).
 };
 
 class SimClient final : public LoopHandler {
@@ -55,7 +57,7 @@ class SimClient final : public LoopHandler {
   static std::string key_name(const SimKeyspace& keyspace, unsigned number);
 
   void on_frame(PeerId from, Frame frame, Instant now) override;
-  Instant next_wake() const override { return wake_; }
+  Instant next_wake() const override { return std::min(wake_, routing_.next_wake()); }
   void on_tick(Instant now) override;
   void end_of_turn(Instant now) override;
 
@@ -94,8 +96,8 @@ class SimClient final : public LoopHandler {
   SimCluster& cluster_;
   const SimClientOptions options_;
   Random random_;
-  const std::vector<Endpoint> endpoints_;
   SimProcess process_;
+  SimRouting routing_;
   bool running_ = false;
   Instant now_{};
   Instant wake_ = Instant::max();

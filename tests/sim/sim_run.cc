@@ -152,6 +152,7 @@ void SimRun::make_clients() {
     options.big_values = world_.big_values;
     options.expiries = world_.expiries;
     options.keyspace = world_.keyspace;
+    options.routes = options_.routes;
     options.only_pauses = world_.only_pauses;
     options.transactions = transactions_.get();
     clients_.push_back(std::make_unique<SimClient>(cluster_, options));

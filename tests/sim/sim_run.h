@@ -15,6 +15,7 @@ struct SimRunOptions {
   uint64_t seed = 1;
   Duration time = 60s;  ///< Of faults and clients.
   bool moves = false;   ///< Members come and go, whatever the world.
+  bool routes = false;  ///< Clients learn the ring.
   bool faults = true;
   bool trace = false;
   std::string only = {};            ///< Classes of faults (Nemesis), in place of the world's.

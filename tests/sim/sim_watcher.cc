@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "libkv/base/contains.h"
+#include "tests/sim/sim_routing.h"
 
 namespace kv {
 
@@ -72,7 +73,8 @@ void SimWatcher::on_tick(Instant now) {
 
 void SimWatcher::perform(uint64_t number, ClientActions actions) {
   Request& request = requests_.at(number);
-  while (actions.send && !cluster_.network().is_listening(endpoints_[actions.send->endpoint])) {
+  while (actions.send &&
+         !cluster_.network().is_listening(request.router->endpoint(actions.send->endpoint))) {
     const size_t endpoint = actions.send->endpoint;
     actions = {};
     request.machine.on_connect_failed(endpoint, {ErrorKind::unavailable, "nobody listens"}, now_,
@@ -85,7 +87,8 @@ void SimWatcher::perform(uint64_t number, ClientActions actions) {
   } else if (actions.send) {
     FrameBuilder builder;
     std::visit([&builder](const auto& message) { builder.add(message); }, actions.send->message);
-    process_.send(process_.connect(endpoints_[actions.send->endpoint]), builder.take(FrameHead{}));
+    process_.send(process_.connect(request.router->endpoint(actions.send->endpoint)),
+                  builder.take(FrameHead{}));
   }
 }
 
@@ -99,11 +102,13 @@ void SimWatcher::perform(WatcherActions actions) {
   }
   for (const WatchEvent& event : actions.events) consume(event);
   for (auto& [number, message] : actions.requests) {
-    const ClientRequest::Setting setting{endpoints_, random_.below(endpoints_.size()),
-                                         number << kWatcherTryBits, &random_};
-    Request& request =
-        requests_.emplace(number, Request{ClientRequest({}, setting, std::move(message))})
-            .first->second;
+    auto router =
+        std::make_unique<Router>(rotated_at_random(endpoints_, random_), RouterSettings(), 0, 0);
+    const ClientRequest::Setting setting{router.get(), number << kWatcherTryBits, &random_};
+    Request& request = requests_
+                           .emplace(number, Request{std::move(router),
+                                                    ClientRequest({}, setting, std::move(message))})
+                           .first->second;
     ClientActions begun;
     request.machine.start(now_, &begun);
     perform(number, std::move(begun));

@@ -35,6 +35,7 @@ class SimWatcher final : public LoopHandler {
 
  private:
   struct Request {
+    std::unique_ptr<Router> router;
     ClientRequest machine;
     Instant wake = Instant::max();
   };

@@ -80,8 +80,9 @@ class ClientScript final : public Script {
     is_get_ = std::is_same_v<M, msg::ClientGet>;
     newest_ = 0;
     random_ = Random(1);
-    request_.emplace(ClientRequestSettings(),
-                     ClientRequest::Setting{endpoints_, 0, kBase, &random_}, message);
+    router_.emplace(endpoints_, RouterSettings(), 0, 0);
+    request_.emplace(ClientRequestSettings(), ClientRequest::Setting{&*router_, kBase, &random_},
+                     message);
     begun_ = now_;
     request_->start(now_, actions);
   }
@@ -135,6 +136,7 @@ class ClientScript final : public Script {
   static constexpr msg::RequestId kBase = 1000;
   std::vector<std::string> endpoints_;
   Random random_{1};
+  std::optional<Router> router_;
   std::optional<ClientRequest> request_;
   bool is_put_ = false, is_get_ = false;
   msg::RequestId newest_ = 0;

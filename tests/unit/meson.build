@@ -16,9 +16,10 @@ without_world = ['cli', 'codec', 'wire', 'gateway']
 with_threads = ['storage', 'storage_threads', 'base', 'meta', 'net', 'zmtp', 'client']
 ignore_libzmq_threads = static_library('ignore_libzmq_threads', 'ignore_libzmq_threads.cc',
   build_by_default: false)
-# These need more than their own folder: the commands' tests build reports as a coordinator does.
+# These need more than their own folder: the tests of commands and clients build replies as a coordinator does.
 linked_with = {'gateway': libkv, 'node': [libkv_rooms['node'], libkv_rooms['repair']],
-  'command': [libkv_rooms['command'], libkv_rooms['coordinator']]}
+  'command': [libkv_rooms['command'], libkv_rooms['coordinator']],
+  'client': [libkv_rooms['client'], libkv_rooms['coordinator']]}
 foreach name, sources : unit_tests
   test('unit-' + name, executable('unit_' + name, sources,
       override_options: quick ? ['optimization=0'] : [],

@@ -45,7 +45,10 @@ class Bencher {
         connections_(clock_),
         chooser_(options.workload, options.records, shared.inserts, system_entropy()) {
     for (size_t i = 0; i < std::min<uint64_t>(options.connections, clients); ++i)
-      connections_.add({rotated(options.endpoints, thread), {}, options.keys}, system_entropy());
+      connections_.add({.endpoints = rotated(options.endpoints, options.routing ? 0 : thread),
+                        .keys = options.keys,
+                        .routing = {.enabled = options.routing}},
+                       system_entropy());
     for (size_t i = 0; i < clients; ++i) idle_.push_back(i);
     begun_.resize(clients);
   }

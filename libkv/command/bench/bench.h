@@ -24,9 +24,10 @@ struct BenchOptions {
   Workload workload;
   std::string keyspace;
   std::vector<Endpoint> endpoints;  ///< Thread i prefers the i-th, and turns to the next ones.
-  CurveKeys keys = {};              ///< As Client has them.
-  Duration timeout{};               ///< Of an operation.
-  uint64_t records = 0;             ///< At least 1.
+  bool routing = false;
+  CurveKeys keys = {};   ///< As Client has them.
+  Duration timeout{};    ///< Of an operation.
+  uint64_t records = 0;  ///< At least 1.
   uint64_t value_bytes = 0;
   uint64_t group_size = 0;   ///< Records in each key group; 0: the keys have no separator.
   uint64_t clients = 1;      ///< Shared out over the threads.

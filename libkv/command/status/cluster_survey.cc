@@ -36,7 +36,7 @@ Result<std::optional<ClusterMap>> map_to_plan_by(Client& client, const Endpoint&
 /// Returns the views of those of the client's coordinators that answer promptly.
 ClusterSurvey prompt_views(const Client& client, const SurveyOptions& options) {
   std::vector<Question> questions;
-  for (const Endpoint& endpoint : client.endpoints())
+  for (const Endpoint& endpoint : client.contacts()->endpoints())
     questions.push_back({endpoint, "cluster", Report()});
   auto answers = ask_each(client, questions, options.unheard_timeout);
   if (std::ranges::none_of(answers, [](const auto& each) { return each.has_value(); }))

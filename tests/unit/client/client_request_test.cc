@@ -8,7 +8,7 @@ namespace {
 class RequestDriver {
  public:
   explicit RequestDriver(ClientMessage message)
-      : random_(1), request_({}, {endpoints_, 0, 100, &random_}, std::move(message)) {
+      : random_(1), request_({}, {&router_, 100, &random_}, std::move(message)) {
     request_.start(now_, &act());
   }
 
@@ -44,7 +44,7 @@ class RequestDriver {
 
  private:
   Instant now_;
-  const std::vector<std::string> endpoints_{"ipc:a", "ipc:b"};
+  Router router_{{"ipc:a", "ipc:b"}, {}, 0, 0};
   Random random_;
   ClientRequest request_;
 };

@@ -2,5 +2,6 @@ unit_tests += {'client': files(
   'client_request_test.cc',
   'client_test.cc',
   'numbered_table_test.cc',
+  'router_test.cc',
   'watched_state_test.cc',
 )}

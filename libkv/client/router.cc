@@ -1,0 +1,437 @@
+#include "libkv/client/router.h"
+
+#include <algorithm>
+#include <numeric>
+#include <tuple>
+#include <utility>
+
+#include "libkv/base/assert.h"
+#include "libkv/base/hash.h"
+#include "libkv/base/planted.h"
+
+namespace kv {
+
+namespace {
+
+constexpr Duration kTickInterval = 100ms;
+constexpr Duration kBackoffMin = 200ms;
+constexpr Duration kBackoffMax = 10s;
+/// So many coordinators of the home are tried before the listed ones, beside the first.
+constexpr size_t kHomeAlternatives = 2;
+/// So many members are tried for the least number of connections, as long as any coordinator of the
+/// home answers.
+constexpr size_t kSpareCandidates = 8;
+/// The pause between two requests for the ring grows with its size.
+constexpr Duration kPausePerRingByte = 20us;
+
+template <typename Request>
+uint64_t pin_of(const Request& request) {
+  return hash64(request.key.view(), hash64(request.keyspace));
+}
+
+}  // namespace
+
+void Router::Backoff::extend(Instant now, Duration pause_max) {
+  pause = std::min(std::max(2 * pause, kBackoffMin), pause_max);
+  until = now + pause;
+}
+
+Router::Router(const std::vector<Endpoint>& listed, const RouterSettings& settings, uint64_t seed,
+               uint64_t clock)
+    : settings_(settings), listed_(listed.size()), seed_(seed), clock_(clock) {
+  KV_ASSERT(!listed.empty());
+  for (const Endpoint& endpoint : listed) coordinators_.push_back({endpoint});
+}
+
+void Router::start(Instant now) {
+  if (settings_.enabled) next_tick_ = now;
+}
+
+bool Router::is_home(size_t coordinator) const {
+  return home_ && coordinators_[coordinator].connection.home == home_;
+}
+
+bool Router::is_healthy(size_t coordinator, Instant now) const {
+  const Connection& connection = coordinators_[coordinator].connection;
+  return is_home(coordinator) && !connection.is_silent && !connection.is_degraded &&
+         now >= connection.avoided.until;
+}
+
+/// The address alone could be that of a tunnel, and the clock alone that of another container.
+bool Router::is_on_own_host(size_t coordinator) const {
+  const Connection& connection = coordinators_[coordinator].connection;
+  return connection.is_local && connection.offset.clock() == clock_;
+}
+
+std::optional<size_t> Router::position_of(MemberNumber number) const {
+  const std::vector<msg::RouteMember>& members = table_.members();
+  const auto found = std::ranges::lower_bound(members, number, {}, &msg::RouteMember::number);
+  if (found == members.end() || found->number != number) return std::nullopt;
+  return static_cast<size_t>(found - members.begin());
+}
+
+std::vector<Endpoint> Router::healthy_endpoints() const {
+  std::vector<Endpoint> endpoints;
+  for (size_t i = 0; i < std::min(fallbacks_.size(), kHomeAlternatives); ++i)
+    endpoints.push_back(endpoint(fallbacks_[i]));
+  return endpoints;
+}
+
+// --- Requests -----------------------------------------------------------------------------------
+
+size_t Router::begin(const ClientMessage& request, Instant now) {
+  if (!settings_.enabled) return preferred_;
+  if (requests_ == 0 || next_tick_ == Instant::max()) count_request(now);
+  const auto holds = [this](const Pin& pin) {
+    return pin.puts > 0 && pin.failures == coordinators_[pin.coordinator].failures &&
+           may_use(pin.coordinator);
+  };
+  const size_t chosen = choose(request, now);
+  if (const auto* put = std::get_if<msg::ClientPut>(&request)) {
+    Pin& pin = pins_[pin_of(*put)];
+    if (!holds(pin)) pin = {chosen, coordinators_[chosen].failures, pin.puts};
+    ++pin.puts;
+    return pin.coordinator;
+  }
+  const auto* get = std::get_if<msg::ClientGet>(&request);
+  if (get == nullptr || pins_.empty()) return chosen;
+  const auto pin = pins_.find(pin_of(*get));
+  return pin != pins_.end() && holds(pin->second) ? pin->second.coordinator : chosen;
+}
+
+void Router::end(const ClientMessage& request) {
+  const auto* put = std::get_if<msg::ClientPut>(&request);
+  if (put == nullptr || !settings_.enabled) return;
+  const auto pin = pins_.find(pin_of(*put));
+  KV_ASSERT(pin != pins_.end());
+  if (--pin->second.puts == 0) pins_.erase(pin);
+}
+
+void Router::count_request(Instant now) {
+  if (requests_++ == 0) {
+    first_request_ = now;
+    // The order in which the members started must not decide the home of a client that was idle.
+    if (std::exchange(preferred_, 0) != 0) is_routing_ = false;
+  }
+  if (requests_ >= settings_.requests_before_ring || now - first_request_ >= 1s) start(now);
+}
+
+size_t Router::choose(const ClientMessage& request, Instant now) {
+  if (!is_routing_) return preferred_;
+  if (const std::optional<Route> route = table_.route(request)) {
+    note_demand(*route, now);
+    if (const std::optional<size_t> member = spread_.choose(*route))
+      return *members_[*member].coordinator;
+  }
+  return fallbacks_.empty() ? preferred_ : fallbacks_.front();
+}
+
+void Router::note_demand(const Route& route, Instant now) {
+  for (const size_t position : route.replicas) {
+    Member& member = members_[position];
+    if (++member.demand != settings_.demand_min) continue;
+    member.needed_until = now + settings_.needed_for;
+    if (!member.is_needed) tick_soon(now);
+  }
+}
+
+std::vector<size_t> Router::alternatives(size_t first) const {
+  std::vector<size_t> order;
+  const auto add = [&](size_t coordinator) {
+    if (coordinator != first && std::ranges::count(order, coordinator) == 0)
+      order.push_back(coordinator);
+  };
+  const auto add_home = [&] {
+    const size_t end = order.size() + kHomeAlternatives;
+    for (size_t i = 0; i < fallbacks_.size() && order.size() < end; ++i) add(fallbacks_[i]);
+  };
+  if (is_routing_) add_home();
+  const size_t start = is_listed(first) ? first : preferred_;
+  for (size_t i = 0; i < listed_; ++i) add((start + i) % listed_);
+  if (!is_routing_) add_home();
+  return order;
+}
+
+Router::Deadline Router::deadline_at(size_t coordinator, Instant deadline, Instant now) const {
+  const ClockOffset& offset = coordinators_[coordinator].connection.offset;
+  if (offset.clock() != 0 && KV_PLANTED(route_without_deadline)) return {};
+  if (offset.clock() == 0 || offset.clock() == clock_) return {deadline.time_since_epoch(), clock_};
+  return {offset.convert(deadline, now), offset.clock()};
+}
+
+void Router::on_sent(size_t coordinator, Instant now) {
+  Connection& connection = coordinators_[coordinator].connection;
+  if (!connection.asked_at) connection.asked_at = now;
+}
+
+void Router::on_served(size_t coordinator, Instant now) {
+  if (!is_listed(coordinator)) {
+    is_routing_ = is_routing_ || is_home(coordinator);
+    return;
+  }
+  preferred_ = coordinator;
+  if (!std::exchange(is_routing_, is_home(coordinator)) || is_routing_) return;
+  next_ring_ = {};
+  tick_soon(now);
+}
+
+void Router::on_failed(size_t coordinator, Instant now) {
+  leave(coordinator);
+  Connection& connection = coordinators_[coordinator].connection;
+  // Requests that were in flight together fail together.
+  if (!connection.home || now < connection.avoided.until) return;
+  if (now > connection.avoided.until + kBackoffMax) connection.avoided = {};
+  connection.avoided.extend(now, kBackoffMax);
+  connection.next_probe = {};
+  update_targets(now);
+  tick_soon(now);
+}
+
+/// While other coordinators of the home answer, the list is not needed, and moving on in it could
+/// lead to another data centre.
+void Router::leave(size_t coordinator) {
+  ++coordinators_[coordinator].failures;
+  if (coordinator == preferred_ && (!is_routing_ || fallbacks_.empty()))
+    preferred_ = (preferred_ + 1) % listed_;
+}
+
+void Router::tick_soon(Instant now) {
+  if (next_tick_ != Instant::max()) next_tick_ = std::min(next_tick_, now);
+}
+
+// --- Connections --------------------------------------------------------------------------------
+
+void Router::on_connected(size_t coordinator, bool is_local, Instant now) {
+  Connection& connection = coordinators_[coordinator].connection;
+  if (connection.state == Connection::State::open) return;
+  connection.state = Connection::State::open;
+  connection.is_local = is_local;
+  if (is_listed(coordinator) && !is_routing_) {
+    if (coordinators_[preferred_].connection.state != Connection::State::open)
+      preferred_ = coordinator;
+    next_ring_ = {};
+  }
+  tick_soon(now);
+}
+
+void Router::on_disconnected(size_t coordinator, Instant now) {
+  const Connection ended = std::exchange(coordinators_[coordinator].connection, {});
+  const std::optional<size_t> position = position_of(ended.member);
+  if (position && members_[*position].coordinator == coordinator) {
+    members_[*position].coordinator.reset();
+    members_[*position].next_connect.extend(now, kBackoffMax);
+    tick_soon(now);
+  }
+  if (ended.home) update_targets(now);
+  leave(coordinator);
+}
+
+void Router::on_heard(size_t coordinator, Epoch epoch) {
+  Connection& connection = coordinators_[coordinator].connection;
+  connection.asked_at.reset();
+  connection.probed_at.reset();
+  connection.is_silent = false;
+  connection.epoch = std::max(connection.epoch, epoch);
+}
+
+void Router::on_routes(size_t coordinator, msg::Routes routes, Instant now) {
+  Connection& connection = coordinators_[coordinator].connection;
+  const Instant asked{Duration(static_cast<Duration::rep>(routes.id))};
+  if (connection.state != Connection::State::open || asked < Instant() || asked > now) return;
+  if (is_listed(coordinator) && connection.member == 0) connection.member = routes.member;
+  const bool was_home = is_home(coordinator);
+  connection.home.reset();
+  if (routes.answer == Answer::ok && routes.member == connection.member) {
+    connection.home = Home{routes.cluster, routes.dc};
+    connection.epoch = routes.epoch;
+    connection.is_degraded = routes.is_degraded;
+    connection.offset.add({routes.clock, routes.now, asked, now});
+    if (!routes.is_degraded && connection.offset.uncertainty() < settings_.silence)
+      connection.next_probe = {now + settings_.probe_interval};
+    if (routes.has_ring) take_ring(coordinator, std::move(routes), now);
+  }
+  if (was_home != is_home(coordinator)) tick_soon(now);
+  update_targets(now);
+}
+
+// --- The ring -----------------------------------------------------------------------------------
+
+void Router::take_ring(size_t source, msg::Routes routes, Instant now) {
+  if (is_routing_ ? !is_home(source) : source != preferred_) return;
+  std::optional<RouteTable> table = RouteTable::from(std::move(routes.ring));
+  if (!table) return;
+  // A Unix socket would let a client that came by TCP get around its role.
+  if (!is_routing_) may_learn_ipc_ = endpoint(source).starts_with("ipc:");
+  home_ = coordinators_[source].connection.home;
+  is_routing_ = true;
+  carry_members_over(*table);
+  table_ = std::move(*table);
+  table_epoch_ = routes.epoch;
+  spread_.set_members(table_.members());
+  ranking_.resize(members_.size());
+  std::iota(ranking_.begin(), ranking_.end(), 0);
+  std::ranges::stable_sort(ranking_, {}, [this](size_t position) {
+    return hash64(table_.members()[position].endpoint, seed_);
+  });
+  next_ring_ = {now + kBackoffMin + kPausePerRingByte * static_cast<int64_t>(table_.bytes())};
+  tick_soon(now);
+}
+
+void Router::carry_members_over(const RouteTable& table) {
+  std::vector<Member> members;
+  for (const msg::RouteMember& member : table.members()) {
+    const std::optional<size_t> old = position_of(member.number);
+    const bool is_same = old && table_.members()[*old].endpoint == member.endpoint;
+    members.push_back(is_same ? members_[*old] : Member());
+  }
+  members_ = std::move(members);
+}
+
+void Router::on_tick(Instant now, RouterActions* actions) {
+  if (now < next_tick_) return;
+  next_tick_ = now + kTickInterval;
+  ask_for_ring(now, actions);
+  for (size_t coordinator = 0; coordinator < size(); ++coordinator)
+    watch(coordinator, now, actions);
+  find_needed_members(now);
+  connect_members(now, actions);
+  update_targets(now);
+  close_unneeded(now, actions);
+}
+
+void Router::ask_for_ring(Instant now, RouterActions* actions) {
+  if (now < next_ring_.until) return;
+  if (is_routing_ && !fallbacks_.empty()) {
+    const auto epoch_of = [this](size_t each) { return coordinators_[each].connection.epoch; };
+    const size_t newest = std::ranges::max(fallbacks_, {}, epoch_of);
+    if (epoch_of(newest) <= table_epoch_) return;
+    probe(newest, true, now, actions);
+  } else if (coordinators_[preferred_].connection.state == Connection::State::open) {
+    probe(preferred_, true, now, actions);
+  } else {
+    actions->connect.push_back(preferred_);
+  }
+  next_ring_.extend(now, settings_.probe_interval);
+}
+
+void Router::watch(size_t coordinator, Instant now, RouterActions* actions) {
+  Connection& connection = coordinators_[coordinator].connection;
+  if (connection.state != Connection::State::open) return;
+  const Duration patience =
+      settings_.silence + 2 * std::min<Duration>(connection.offset.uncertainty(), 1s);
+  if (connection.probed_at && now - *connection.probed_at >= patience) connection.is_silent = true;
+  const bool is_late = connection.home && connection.asked_at && !connection.probed_at &&
+                       now - *connection.asked_at >= patience;
+  // A coordinator that gets no requests shows a newer epoch only in its answer to a probe.
+  const bool is_behind = is_home(coordinator) && connection.epoch < table_epoch_ &&
+                         connection.next_probe.pause == Duration::zero();
+  if (is_late || is_behind || now >= connection.next_probe.until)
+    probe(coordinator, false, now, actions);
+}
+
+/// The id is the time of asking, so that every answer gives a reading of the clock.
+void Router::probe(size_t coordinator, bool with_ring, Instant now, RouterActions* actions) {
+  Connection& connection = coordinators_[coordinator].connection;
+  const auto id = static_cast<msg::RequestId>(now.time_since_epoch().count());
+  actions->probes.push_back({coordinator, {id, with_ring}});
+  if (!connection.probed_at) connection.probed_at = now;
+  connection.next_probe.extend(now, settings_.probe_interval);
+}
+
+void Router::find_needed_members(Instant now) {
+  for (size_t listed = 0; listed < listed_; ++listed) {
+    const std::optional<size_t> position = position_of(coordinators_[listed].connection.member);
+    if (!position || !is_home(listed)) continue;
+    std::optional<size_t>& coordinator = members_[*position].coordinator;
+    if (!coordinator || !is_home(*coordinator)) coordinator = listed;
+  }
+  const bool is_new_second = now - demand_since_ >= 1s;
+  if (is_new_second) demand_since_ = now;
+  size_t spares = 0;
+  for (size_t rank = 0; rank < ranking_.size(); ++rank) {
+    Member& member = members_[ranking_[rank]];
+    if (is_new_second) member.demand = 0;
+    if (fallbacks_.empty())
+      member.next_connect.until = std::min(member.next_connect.until, now + kBackoffMin);
+    const bool is_spare =
+        spares < settings_.connections_min && (rank < kSpareCandidates || spares == 0);
+    member.is_needed = is_spare || now < member.needed_until;
+    if (!member.coordinator) {
+      spares += now >= member.next_connect.until ? 1 : 0;
+      continue;
+    }
+    const size_t coordinator = *member.coordinator;
+    const bool is_new = now - coordinators_[coordinator].connection.begun < settings_.silence;
+    spares += is_new || is_healthy(coordinator, now) ? 1 : 0;
+    if (is_home(coordinator)) member.next_connect = {};
+    if (is_on_own_host(coordinator)) member.is_needed = true;
+  }
+}
+
+void Router::connect_members(Instant now, RouterActions* actions) {
+  for (const size_t position : ranking_) {
+    Member& member = members_[position];
+    const msg::RouteMember& listed = table_.members()[position];
+    if (!member.is_needed || member.coordinator || now < member.next_connect.until) continue;
+    if (listed.endpoint.starts_with("ipc:") && !may_learn_ipc_) {
+      member.next_connect.extend(now, kBackoffMax);
+      continue;
+    }
+    member.coordinator = unused_number();
+    if (!member.coordinator) return;
+    Coordinator& coordinator = coordinators_[*member.coordinator];
+    coordinator.endpoint = listed.endpoint;
+    coordinator.connection.state = Connection::State::connecting;
+    coordinator.connection.begun = now;
+    coordinator.connection.member = listed.number;
+    actions->connect.push_back(*member.coordinator);
+  }
+}
+
+std::optional<size_t> Router::unused_number() {
+  for (size_t number = listed_; number < size(); ++number)
+    if (coordinators_[number].connection.state == Connection::State::closed) return number;
+  if (size() - listed_ >= settings_.connections_max) return std::nullopt;
+  coordinators_.emplace_back();
+  return size() - 1;
+}
+
+void Router::close_unneeded(Instant now, RouterActions* actions) {
+  for (size_t number = listed_; number < size(); ++number) {
+    const Connection& connection = coordinators_[number].connection;
+    if (connection.state == Connection::State::closed) continue;
+    const std::optional<size_t> position = position_of(connection.member);
+    const bool is_needed =
+        position && members_[*position].coordinator == number && members_[*position].is_needed;
+    // Its name may lead to the right member by now.
+    const bool is_useless = !is_home(number) && now - connection.begun > 3 * kBackoffMax;
+    const bool is_last_resort =
+        !spread_.has_targets() && !fallbacks_.empty() && number == fallbacks_.front();
+    if (is_useless || (!is_needed && !is_last_resort)) actions->close.push_back(number);
+  }
+}
+
+void Router::update_targets(Instant now) {
+  std::vector<LoadSpread::Target> targets;
+  fallbacks_.clear();
+  for (const size_t position : ranking_) {
+    const std::optional<size_t> number = members_[position].coordinator;
+    if (!number || !members_[position].is_needed || !is_healthy(*number, now)) continue;
+    targets.push_back({position, is_on_own_host(*number), coordinators_[*number].connection.epoch});
+    fallbacks_.push_back(*number);
+  }
+  spread_.set_targets(std::move(targets));
+  for (size_t number = 0; number < size(); ++number) {
+    if (is_home(number) && !coordinators_[number].connection.is_silent &&
+        std::ranges::count(fallbacks_, number) == 0)
+      fallbacks_.push_back(number);
+  }
+  // The first one gets the requests for unknown keyspaces, which may be new.
+  std::ranges::stable_sort(fallbacks_, {}, [&](size_t number) {
+    const Connection& connection = coordinators_[number].connection;
+    return std::tuple(connection.is_degraded, std::max(connection.avoided.until, now),
+                      ~connection.epoch);
+  });
+}
+
+}  // namespace kv

@@ -1,0 +1,211 @@
+// Chooses the coordinator for each request of a client.
+//
+// Without routing, that is the *listed* endpoint which answered last, and after a failure the next
+// one in the list. With routing, the router also learns the ring, connects to further coordinators,
+// and sends each request to one of its key's replicas (load_spread.h):
+//
+//   listed endpoint ── GetRoutes ──▶ the ring, and its cluster and data centre: the client's *home*
+//   member of the ring ── needed ──▶ connected ── GetRoutes ──▶ confirmed ──▶ gets requests
+//
+// Routes are a hint. Any coordinator serves any key, so a wrong route only costs a hop.
+//
+// - A learned coordinator gets no request until it has answered on its present connection, as the
+//   expected member of the home. So an address that the client cannot reach delays nothing.
+// - The home changes only when a listed endpoint elsewhere serves a request, because local-quorum
+//   means the coordinator's data centre.
+// - While a put is in flight, later puts and gets of its key follow it, and so stay in order.
+// - A coordinator that is slow to answer is probed. If the probe stays unanswered, too, it gets no
+//   new requests until it speaks again.
+// - A client with little load keeps two coordinators, which it draws at random.
+//
+// Coordinators are named by numbers: the listed ones first, in their order. The number of a learned
+// one is used again after its connection has ended.
+//
+// Pure; deterministic from the seed. Not thread-safe.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "libkv/client/clock_offset.h"
+#include "libkv/client/load_spread.h"
+#include "libkv/client/route_table.h"
+#include "libkv/transport/transport.h"
+
+namespace kv {
+
+struct RouterSettings {
+  bool enabled = false;
+  /// The ring is asked for after so many requests, or with a request that comes a second after the
+  /// first.
+  unsigned requests_before_ring = 32;
+  size_t connections_min = 2;    ///< To learned coordinators, however light the load is.
+  size_t connections_max = 128;  ///< To learned coordinators.
+  /// A member is needed once it holds the keys of so many requests within a second.
+  unsigned demand_min = 32;
+  Duration needed_for = 60s;     ///< It then stays needed for this time.
+  Duration probe_interval = 5s;  ///< Keeps a coordinator's clock, epoch and health up to date.
+  Duration silence = 200ms;      ///< The wait for a reply, and then for a probe.
+};
+
+struct RouterActions {
+  struct Probe {
+    size_t coordinator = 0;
+    msg::GetRoutes message;
+  };
+  /// Each is to end in on_connected() or on_disconnected().
+  std::vector<size_t> connect;
+  std::vector<Probe> probes;
+  /// Close those from which no reply is due, and call on_disconnected(). The rest are named again.
+  std::vector<size_t> close;
+};
+
+class Router {
+ public:
+  /// `clock` names the client's monotonic clock (base/host_clock.h). REQUIRES: !listed.empty().
+  Router(const std::vector<Endpoint>& listed, const RouterSettings& settings, uint64_t seed,
+         uint64_t clock);
+
+  /// Asks for the ring without waiting for requests, if routing is enabled.
+  void start(Instant now);
+
+  size_t size() const { return coordinators_.size(); }
+  const Endpoint& endpoint(size_t coordinator) const { return coordinators_[coordinator].endpoint; }
+  bool is_listed(size_t coordinator) const { return coordinator < listed_; }
+  /// Returns a few healthy coordinators of the home, for questions on other connections.
+  std::vector<Endpoint> healthy_endpoints() const;
+
+  // Requests. ClientRequest makes these calls.
+
+  /// Returns the coordinator for the first try. Call end() with the same request later.
+  size_t begin(const ClientMessage& request, Instant now);
+  void end(const ClientMessage& request);
+  /// Returns the coordinators to try after `first`: two more of the home, and the listed ones.
+  std::vector<size_t> alternatives(size_t first) const;
+  bool may_use(size_t coordinator) const { return is_listed(coordinator) || is_home(coordinator); }
+  /// A moment on the clock that `clock` names.
+  struct Deadline {
+    Duration until{};
+    uint64_t clock = 0;
+  };
+  /// Returns the deadline on the coordinator's clock, or on the client's if that is not known.
+  Deadline deadline_at(size_t coordinator, Instant deadline, Instant now) const;
+  void on_sent(size_t coordinator, Instant now);
+  /// The coordinator has given a request its final answer.
+  void on_served(size_t coordinator, Instant now);
+  /// A try has failed, and another coordinator might have served it.
+  void on_failed(size_t coordinator, Instant now);
+
+  // Connections.
+
+  /// `is_local`: the connection does not leave this host, as far as its addresses show.
+  void on_connected(size_t coordinator, bool is_local, Instant now);
+  /// A connection has ended, or could not be made.
+  void on_disconnected(size_t coordinator, Instant now);
+  /// A frame has arrived with this epoch in its head, or with epoch 0, a long one is moving.
+  void on_heard(size_t coordinator, Epoch epoch);
+  void on_routes(size_t coordinator, msg::Routes routes, Instant now);
+
+  Instant next_wake() const { return next_tick_; }
+  /// Call it after reading what has arrived, or coordinators are taken for silent.
+  void on_tick(Instant now, RouterActions* actions);
+
+ private:
+  /// A pause that doubles with each failure in a row.
+  struct Backoff {
+    Instant until{};
+    Duration pause{};
+    void extend(Instant now, Duration pause_max);
+  };
+  struct Home {
+    ClusterId cluster;
+    std::string dc;
+    friend bool operator==(const Home&, const Home&) = default;
+  };
+  /// What is known of one connection. It is forgotten when the connection ends.
+  struct Connection {
+    enum class State { closed, connecting, open };
+    State state = State::closed;
+    Instant begun{};
+    bool is_local = false;
+    MemberNumber member = 0;   ///< The expected one, or for a listed endpoint the reported one.
+    std::optional<Home> home;  ///< Set if its last answer to a probe was ok.
+    Epoch epoch = 0;
+    ClockOffset offset;
+    bool is_degraded = false;
+    bool is_silent = false;
+    std::optional<Instant> asked_at;   ///< The first request since it was last heard.
+    std::optional<Instant> probed_at;  ///< The first probe since it was last heard.
+    Backoff next_probe;
+    Backoff avoided;
+  };
+  struct Coordinator {
+    Endpoint endpoint;
+    Connection connection = {};
+    uint64_t failures = 0;
+  };
+  struct Member {
+    std::optional<size_t> coordinator;
+    unsigned demand = 0;  ///< Requests for its keys in this second.
+    Instant needed_until{};
+    bool is_needed = false;
+    Backoff next_connect;
+  };
+  /// The coordinator that has the puts of one key which are in flight.
+  struct Pin {
+    size_t coordinator = 0;
+    uint64_t failures = 0;  ///< The coordinator's count then. A further failure voids the pin.
+    size_t puts = 0;
+  };
+
+  bool is_home(size_t coordinator) const;
+  bool is_healthy(size_t coordinator, Instant now) const;
+  bool is_on_own_host(size_t coordinator) const;
+  std::optional<size_t> position_of(MemberNumber number) const;
+  void count_request(Instant now);
+  size_t choose(const ClientMessage& request, Instant now);
+  void note_demand(const Route& route, Instant now);
+  void leave(size_t coordinator);
+  void tick_soon(Instant now);
+
+  void take_ring(size_t source, msg::Routes routes, Instant now);
+  void carry_members_over(const RouteTable& table);
+  void find_needed_members(Instant now);
+  void connect_members(Instant now, RouterActions* actions);
+  std::optional<size_t> unused_number();
+  void close_unneeded(Instant now, RouterActions* actions);
+  void ask_for_ring(Instant now, RouterActions* actions);
+  void watch(size_t coordinator, Instant now, RouterActions* actions);
+  void probe(size_t coordinator, bool with_ring, Instant now, RouterActions* actions);
+  void update_targets(Instant now);
+
+  const RouterSettings settings_;
+  const size_t listed_;
+  const uint64_t seed_;
+  const uint64_t clock_;
+  std::vector<Coordinator> coordinators_;
+  size_t preferred_ = 0;  ///< The listed coordinator for requests that are not routed.
+
+  unsigned requests_ = 0;  ///< Counted until the ticks begin.
+  Instant first_request_{};
+  Instant next_tick_ = Instant::max();
+  Instant demand_since_{};
+
+  std::optional<Home> home_;
+  /// False while the last request was served by a listed coordinator that is not known to be in the
+  /// home. Requests stay with it until it has sent its ring.
+  bool is_routing_ = false;
+  bool may_learn_ipc_ = false;
+  RouteTable table_;
+  Epoch table_epoch_ = 0;
+  Backoff next_ring_;
+  std::vector<Member> members_;  ///< In the order of table_.members().
+  std::vector<size_t> ranking_;  ///< Their positions, in this client's own random order.
+  LoadSpread spread_;
+  std::vector<size_t> fallbacks_;           ///< The home's coordinators that speak, the best first.
+  std::unordered_map<uint64_t, Pin> pins_;  ///< By a hash of the key. Never iterated.
+};
+
+}  // namespace kv

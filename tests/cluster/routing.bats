@@ -1,0 +1,190 @@
+#!/usr/bin/env bats
+# Clients that learn the ring, as they are deployed: over TCP with keys, and from a file of kv-access.
+
+load networks
+
+# start_hosts MEMBERS [OPTION…]: each member has its own address. client.toml names the first three.
+start_hosts() {
+  own_host
+  start_cluster "$@" --netns
+  (umask 077 && kv-access add shop --role write >printed.toml && : >client.toml)
+  sed "s|^endpoint = .*|endpoint = \"$(cut -d , -f 1-3 <<<"$KV_ENDPOINT")\"|" printed.toml >client.toml
+  kv-wait --settled --timeout 60s
+}
+
+on_host() {
+  nsenter -t "$host" -n "$@"
+}
+
+as_client=(env -u KV_ENDPOINT -u KV_KEY_FILE KV_CONFIG=client.toml)
+
+# counts gets|puts: prints how many have arrived at each member's coordinator.
+counts() {
+  kv-metrics | awk -v name="kv_coordinator_$1{" 'index($1, name) == 1 { print $2 }'
+}
+
+# shares gets|puts COMMAND…: runs the command, and writes each member's percentage of these requests to `shares`.
+shares() {
+  counts "$1" >before
+  "${@:2}" >out
+  counts "$1" | paste - before |
+    awk '{ all += each[NR] = $1 - $2 } END { for (m = 1; m <= NR; ++m) print 100 * each[m] / all }' >shares
+}
+
+# assert_used MEMBERS COMMAND…: exactly these members get requests.
+assert_used() {
+  shares "${@:2}"
+  assert_equal "$(awk '$1 > 0 { print NR }' shares | xargs)" "$1"
+}
+
+# assert_even FILE: no number in it is over 1.4 times their mean.
+assert_even() {
+  awk '{ all += $1; if ($1 > most) most = $1 } END { exit !(all > 0 && most <= 1.4 * all / NR) }' "$1" ||
+    fail "not even: $(xargs <"$1")"
+}
+
+# Prints the processor time that each member's daemons have used, in clock ticks.
+processor_times() {
+  local member pid
+  kv-cluster pids | grep '^[0-9]' | while read -r member _ pid; do
+    awk -v member="$member" '{ print member, $14 + $15 }' "/proc/$pid/stat"
+  done | awk '{ time[$1] += $2 } END { for (m = 1; m in time; ++m) print time[m] }'
+}
+
+# has_served gets|puts COUNT: so many have arrived since `before` was written.
+has_served() {
+  counts "$1" | paste - before | awk -v least="$2" '{ all += $1 - $2 } END { exit all < least }'
+}
+
+json_records() {
+  seq -f '{"key":"%g","value":"x"}' "$1"
+}
+
+http_status() {
+  on_host curl -s -o body -w '%{http_code}' "${@:2}" "http://127.0.0.1:7080$1"
+}
+
+@test "endpoints from a file are routed, and those from a flag or the environment are not" {
+  start_hosts 5 --partitions 32
+  pairs 20000 value >records
+  cut -f 1 records >keys
+  assert_used '1 2 3 4 5' puts "${as_client[@]}" kv-put --tsv <records
+  assert_used '1 2 3 4 5' gets "${as_client[@]}" kv-get --tsv - <keys
+  cmp out records
+  third=$(endpoint_of 3 coordinator)
+  assert_used 3 gets "${as_client[@]}" kv-get --endpoint "$third" --tsv - <keys
+  assert_used 3 gets "${as_client[@]}" KV_ENDPOINT="$third" kv-get --tsv - <keys
+  assert_used '1 2 3 4 5' gets "${as_client[@]}" KV_ROUTING=true kv-get --endpoint "$third" --tsv - <keys
+  sed -i "s|^endpoint = .*|endpoint = \"$third\"\nrouting = false|" client.toml
+  assert_used 3 gets "${as_client[@]}" kv-get --tsv - <keys
+}
+
+@test "a client behind a firewall sends every request once, to the coordinator that it can reach" {
+  start_hosts 4 --partitions 16
+  pairs 10000 value | tee records | kv-put --tsv
+  address=$(endpoint_of 1 coordinator | sed 's|tcp://||; s|:.*||')
+  on_host nft -f - <<<"table inet wall { chain out { type filter hook output priority 0; ip daddr != $address counter drop; }; }"
+  cut -f 1 records | "${as_client[@]}" kv-get --timeout 60s --tsv - | cmp - records
+  on_host nft list table inet wall | grep 'counter packets [1-9]'
+  on_host nft delete table inet wall
+  assert_equal "$(counts gets | xargs)" '10000 0 0 0'
+}
+
+@test "a member's daemons do without TCP among themselves" {
+  start_hosts 1 --partitions 4
+  ip -n "$(ip netns list | cut -d ' ' -f 1)" link set lo down
+  kv-put key value
+  kv-cluster restart 1 kv-node
+  assert_equal "$(kv-get --timeout 30s key)" value
+}
+
+@test "a client stays in its data centre, also without the members that it lists there" {
+  start_hosts 8 --dc 2 --partitions 16
+  kv-keyspace create near --placement dc1=3,dc2=3 --r local-quorum --w local-quorum
+  export KV_KEYSPACE=near
+  in_background "${as_client[@]}" kv-http --ready-fd 4 4>ready
+  await 20 test -s ready
+  json_records 5000 >records
+  load_records() { [[ $(http_status '/v1/near/' --data-binary @records) == 20? ]]; }
+  assert_used '1 3 5 7' puts load_records
+  kv-cluster stop 1 kv-coordinator
+  kv-cluster stop 3 kv-coordinator
+  load_records
+  kv-cluster start 1
+  kv-cluster start 3
+  assert_equal "$(counts puts | sed -n 'n; p' | xargs)" '0 0 0 0'
+}
+
+@test "a gateway that sends only transactions leaves a frozen coordinator" {
+  start_hosts 3 --partitions 8
+  kv-keyspace create orders --kind cp --transactions
+  in_background "${as_client[@]}" KV_ROUTING=false KV_TIMEOUT=3s kv-http --ready-fd 4 4>ready
+  await 20 test -s ready
+  order() { http_status '/v1/orders/?txn' --data-binary "{\"key\":\"$1\",\"value\":\"x\"}"; }
+  stop_pauses
+  assert_equal "$(order first)" 204
+  kv-cluster pause 1 kv-coordinator
+  assert_equal "$(order second) $(order third) $(order fourth)" '504 204 204'
+}
+
+# bats test_tags=faults
+@test "a coordinator with another clock refuses a routed put that its client has given up" {
+  unshare --time true || skip 'there are no time namespaces'
+  start_hosts 3 --partitions 8
+  in_background unshare --time --monotonic 86400 --fork --kill-child "${as_client[@]}" KV_TIMEOUT=2s kv-http --ready-fd 4 4>ready
+  await 20 test -s ready
+  json_records 2000 >records
+  assert_used '1 2 3' puts http_status '/v1/default/' --data-binary @records
+  for member in 1 2 3; do kv-cluster pause "$member" kv-coordinator; done
+  assert_equal "$(http_status /v1/default/late -X PUT --data-binary value)" 504
+  for member in 1 2 3; do kv-cluster resume "$member" kv-coordinator; done
+  await 20 has_served puts 2001
+  kv-wait --settled --timeout 60s
+  assert_exit 1 kv-get --r all late
+  assert_equal "$(http_status /v1/default/prompt -X PUT --data-binary value)" 204
+  kill -KILL "${helpers[-1]}"
+}
+
+# bats test_tags=drill, heavy
+@test "clients of three members load nine evenly, and outlive the first three without a failed request" {
+  export KV_TIMER_SPEEDUP=1
+  start_hosts 3 --partitions 256 --redis 6379 --http 7080
+  kv-bench --workload load --value-bytes 100 --clients 64
+  declare -A clients
+  for workload in get put; do
+    in_background "${as_client[@]}" kv-bench --workload "$workload" --value-bytes 100 --clients 32 --seconds 3600 \
+      --timeout 120s --json >"$workload.json"
+    clients[$workload]=${helpers[-1]}
+  done
+  # redis-benchmark ends at the first error.
+  in_background nsenter -t "$host" -n redis-benchmark -t set,get -r 10000 -n 2000 -c 32 -l -q >/dev/null
+  clients[redis]=${helpers[-1]}
+  kv-cluster add 6
+
+  kill -STOP "${clients[@]}"
+  for turn in get:gets:150000 put:puts:30000 redis:puts:15000; do
+    IFS=: read -r client kind requests <<<"$turn"
+    counts "$kind" >before
+    processor_times >began
+    kill -CONT "${clients[$client]}"
+    until has_served "$kind" "$requests"; do sleep 1; done
+    kill -STOP "${clients[$client]}"
+    processor_times | paste - began | awk '{ print $1 - $2 }' >used
+    echo "# processor time under $client: $(xargs <used)" >&3
+    assert_even used
+  done
+  kill -CONT "${clients[@]}"
+
+  for member in 1 2 3; do kv-cluster remove "$member"; done
+  KV_ENDPOINT=$(endpoint_of 4 coordinator)
+  counts puts >before
+  await 60 has_served puts 5000
+  kill "${clients[@]}"
+  wait "${clients[get]}" "${clients[put]}" || true
+  jq -e -s 'length == 2 and all(.operations > 0 and .errors == 0)' get.json put.json
+  wait "${clients[redis]}" || assert_equal $? 143
+  # kv-http was idle all the time.
+  assert_equal "$(http_status /v1/default/key -X PUT --data-binary value)" 204
+  assert_equal "$(http_status /health)" 200
+  assert_equal "$(on_host redis-cli incr visits)" 1
+}

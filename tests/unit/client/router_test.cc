@@ -1,0 +1,420 @@
+// The router against a model of a cluster, whose coordinators answer probes from a real map.
+#include "libkv/client/router.h"
+
+#include <map>
+#include <set>
+
+#include <gtest/gtest.h>
+
+#include "libkv/base/contains.h"
+#include "libkv/client/client_request.h"
+#include "libkv/coordinator/client_routes.h"
+#include "libkv/coordinator/read/get_messages.h"
+#include "libkv/ring/map_change.h"
+#include "libkv/ring/slot_members.h"
+
+namespace kv {
+namespace {
+
+/// With two data centres, the odd members are in one, and the even members in the other.
+ClusterMap routed_map(unsigned members, unsigned dcs = 1) {
+  ClusterMap map;
+  map.cluster = {1, 2};
+  map.epoch = members;
+  for (MemberNumber number = 1; number <= members; ++number) {
+    MemberInfo& member = map.members.emplace_back();
+    member.number = number;
+    member.labels.dc = "dc" + std::to_string(number % dcs);
+    member.endpoints[static_cast<int>(DaemonKind::coordinator)] = std::to_string(number);
+  }
+  map.voters = {1, 2, 3};
+  std::vector<std::string> warnings;
+  EXPECT_TRUE(add_keyspace({.name = "ap", .n = 3}, &map, &warnings));
+  map.keyspaces[0].created = 1;
+  map.keyspaces.push_back(map.keyspaces[0]);
+  map.keyspaces[1].name = "cp";
+  map.keyspaces[1].kind = KeyspaceKind::cp;
+  return map;
+}
+
+template <typename Request>
+Request request_for(unsigned key, const std::string& keyspace = "ap") {
+  Request request;
+  request.time_left = 3s;
+  request.keyspace = keyspace;
+  request.key = SharedBytes(std::to_string(key));
+  return request;
+}
+
+using Shares = std::map<MemberNumber, unsigned>;
+
+double largest_over_mean(const Shares& shares) {
+  double largest = 0;
+  double total = 0;
+  for (const auto& [member, count] : shares) {
+    largest = std::max<double>(largest, count);
+    total += count;
+  }
+  return largest / total * static_cast<double>(shares.size());
+}
+
+/// Member M has the endpoint "M", and a clock named M that is M hours ahead of the client's.
+struct RoutedClient {
+  static constexpr uint64_t kOwnClock = 9999;
+
+  explicit RoutedClient(ClusterMap first_map, const RouterSettings& settings = {.enabled = true},
+                        uint64_t seed = 1)
+      : map(std::move(first_map)), router({"1", "2", "3"}, settings, seed, kOwnClock) {}
+
+  MemberNumber member_at(size_t coordinator) const {
+    return static_cast<MemberNumber>(std::stoi(router.endpoint(coordinator)));
+  }
+  bool connect(size_t coordinator) {
+    if (unreachable.contains(member_at(coordinator))) {
+      close(coordinator);
+      return false;
+    }
+    open.insert(coordinator);
+    router.on_connected(coordinator, member_at(coordinator) == own_host, now);
+    return true;
+  }
+  void close(size_t coordinator) {
+    open.erase(coordinator);
+    router.on_disconnected(coordinator, now);
+  }
+  void answer(size_t coordinator, const msg::GetRoutes& probe) {
+    ++probes;
+    const MemberNumber member = member_at(coordinator);
+    if (!connect(coordinator) || frozen.contains(member) || old.contains(member)) return;
+    msg::Routes routes;
+    routes.id = probe.id;
+    routes.epoch = map.epoch;
+    routes.cluster = map.cluster;
+    routes.member = member;
+    routes.dc = map.member(member)->labels.dc;
+    routes.clock = member == own_host ? kOwnClock : member;
+    routes.now = now.time_since_epoch() + 1h * member;
+    routes.has_ring = probe.with_ring;
+    if (probe.with_ring) routes.ring = ring_for_client(map, routes.dc, nullptr);
+    alter(routes);
+    router.on_heard(coordinator, routes.epoch);
+    router.on_routes(coordinator, routes, now);
+  }
+  void pass(Duration time) {
+    const Instant end = now + time;
+    while (router.next_wake() <= end) {
+      now = std::max(now, router.next_wake());
+      RouterActions actions;
+      router.on_tick(now, &actions);
+      for (const auto& [coordinator, probe] : actions.probes) answer(coordinator, probe);
+      for (const size_t coordinator : actions.connect) connect(coordinator);
+      for (const size_t coordinator : actions.close) close(coordinator);
+    }
+    now = end;
+  }
+
+  /// Runs one request to its end. Returns the member that has served it, or 0.
+  MemberNumber run(const ClientMessage& message) {
+    ClientRequest request({}, {&router, 0, &random}, message);
+    ClientActions actions;
+    request.start(now, &actions);
+    while (!actions.reply) {
+      const ClientActions last = std::exchange(actions, {});
+      const size_t to = last.send ? last.send->endpoint : 0;
+      if (last.send && !connect(to)) {
+        request.on_connect_failed(to, {ErrorKind::unavailable, "refused"}, now, &actions);
+      } else if (!last.send || frozen.contains(member_at(to))) {
+        pass(*last.wake_at - now);
+        request.on_tick(now, &actions);
+      } else {
+        sent = last.send->message;
+        router.on_heard(to, map.epoch);
+        request.on_reply(reply_to_sent(member_at(to)), now, &actions);
+        if (!isolated.contains(member_at(to))) return member_at(to);
+      }
+      ++setbacks;
+    }
+    return 0;
+  }
+  ClientReply reply_to_sent(MemberNumber member) const {
+    ClientReply reply;
+    if (std::holds_alternative<msg::ClientGet>(sent)) reply = msg::GetDone();
+    std::visit(
+        [&](auto& done, const auto& asked) {
+          done.id = asked.id;
+          if (isolated.contains(member)) done.answer = Answer::unavailable;
+        },
+        reply, sent);
+    return reply;
+  }
+  template <typename Request = msg::ClientGet>
+  Shares load(unsigned requests = 2000, Duration pause = 200us) {
+    Shares shares;
+    for (unsigned key = 0; key < requests; ++key) {
+      ++shares[run(request_for<Request>(key))];
+      pass(pause);
+    }
+    return shares;
+  }
+  std::vector<MemberNumber> replicas_of(unsigned key) const {
+    const PreferenceList list = preference_list(map, map.keyspaces[0], std::to_string(key));
+    return holders_of({list.slots.begin(), list.slots.end()});
+  }
+
+  ClusterMap map;
+  Router router;
+  Random random{1};
+  Instant now{1s};
+  std::set<MemberNumber> unreachable, frozen, isolated, old;
+  MemberNumber own_host = 0;
+  std::function<void(msg::Routes&)> alter = [](msg::Routes&) {};
+  std::set<size_t> open;
+  ClientMessage sent;
+  unsigned probes = 0, setbacks = 0;
+};
+
+TEST(Router, ASingleRequestOrAClientWithoutRoutingAsksForNothing) {
+  RoutedClient single(routed_map(9));
+  EXPECT_EQ(single.load(1, 60s), (Shares{{1, 1}}));
+  RoutedClient unrouted(routed_map(9), {});
+  EXPECT_EQ(unrouted.load(), (Shares{{1, 2000}}));
+  EXPECT_EQ(single.probes + unrouted.probes, 0U);
+}
+
+// The client's request and the read of one other replica cross between hosts, and their replies.
+TEST(Router, AGetIsCoordinatedBesideItsFirstReaderAndTheLoadIsEven) {
+  for (const unsigned members : {3U, 9U, 24U}) {
+    RoutedClient client(routed_map(3));
+    client.load();
+    client.map = routed_map(members);
+    client.load(4000);
+    View view{std::make_shared<ClusterMap>(client.map), {}};
+    std::vector<Routing> coordinators;
+    for (const MemberInfo& each : client.map.members)
+      view.liveness[each.number] = {Liveness::alive, 0x0f};
+    for (const MemberInfo& each : client.map.members)
+      coordinators.emplace_back(each.number, RoutingSettings()).on_view(view);
+    Shares reads;
+    for (unsigned key = 0; key < 4000 * members; ++key) {
+      const MemberNumber member = client.run(request_for<msg::ClientGet>(key));
+      const Plan plan = plan_for(view.map, view.map->keyspaces[0], std::to_string(key),
+                                 coordinators[member - 1U], client.now);
+      const Readers readers = readers_of(plan, 0b111);
+      ASSERT_EQ(readers[0]->member, member);
+      ++reads[member];
+      ++reads[readers[1]->member];
+    }
+    EXPECT_EQ(reads.size(), members);
+    EXPECT_LT(largest_over_mean(reads), 1.3) << members;
+    EXPECT_LT(largest_over_mean(client.load<msg::ClientPut>(1000 * members)), 1.2) << members;
+  }
+}
+
+TEST(Router, ConsecutiveGetsShareACoordinatorIfEachMemberHasAllKeys) {
+  RoutedClient client(routed_map(3));
+  client.load();
+  EXPECT_LE(client.load(200).size(), 2U);
+}
+
+TEST(Router, TheOwnHostComesFirstButCpWritesMeetAtTheFirstReplica) {
+  RoutedClient client(routed_map(6));
+  client.own_host = 5;
+  client.load();
+  for (unsigned key = 0; key < 200; ++key) {
+    const std::vector<MemberNumber> replicas = client.replicas_of(key);
+    const bool is_here = contains(replicas, client.own_host);
+    EXPECT_EQ(client.run(request_for<msg::ClientGet>(key)) == 5, is_here);
+    EXPECT_EQ(client.run(request_for<msg::ClientPut>(key)), is_here ? 5 : replicas[0]);
+    EXPECT_EQ(client.run(request_for<msg::ClientPut>(key, "cp")), replicas[0]);
+  }
+}
+
+TEST(Router, KeysAndScansOfAGroupGoToItsReplicas) {
+  ClusterMap map = routed_map(9);
+  map.keyspaces[0].groups = {"7", 1};
+  RoutedClient client(map);
+  client.load();
+  for (unsigned group = 17; group < 77; group += 10) {
+    msg::ClientScan scan;
+    scan.keyspace = "ap";
+    scan.from = std::to_string(group);
+    scan.to = after_prefix(scan.from);
+    const std::vector<MemberNumber> replicas = client.replicas_of(group);
+    EXPECT_TRUE(contains(replicas, client.member_at(client.router.begin(scan, client.now))));
+    EXPECT_EQ(client.run(request_for<msg::ClientPut>(group * 100)), replicas[0]);
+  }
+}
+
+TEST(Router, RequestsFollowAPutOfTheirKeyThatIsInFlight) {
+  RoutedClient client(routed_map(9));
+  unsigned key = 5000;
+  while (contains(client.replicas_of(key), MemberNumber{1})) ++key;
+  const auto put = request_for<msg::ClientPut>(key);
+  ASSERT_EQ(client.router.begin(put, client.now), 0U);
+  client.load();
+  EXPECT_EQ(client.run(put), 1);
+  EXPECT_EQ(client.run(request_for<msg::ClientGet>(key)), 1);
+  client.router.end(put);
+  EXPECT_EQ(client.run(put), client.replicas_of(key)[0]);
+}
+
+TEST(Router, OnlyTheExpectedMemberOfTheSameClusterGetsRequests) {
+  RoutedClient client(routed_map(9));
+  client.unreachable = {2};
+  client.frozen = {3};
+  client.old = {4};
+  client.map.keyspaces[0].created = 2;
+  client.alter = [](msg::Routes& routes) {
+    if (routes.member == 5) routes.cluster = {7, 7};
+    if (routes.member == 6) routes.member = 1;
+    if (routes.member == 7) routes.answer = Answer::no_map;
+    if (routes.member == 8) routes.is_degraded = true;
+    if (routes.member == 9) routes.epoch = 1;
+  };
+  EXPECT_EQ(client.load(20'000, 2ms), (Shares{{1, 20'000}}));
+  EXPECT_EQ(client.setbacks, 0U);
+}
+
+TEST(Router, AnOldCoordinatorOrAMalformedRingLeavesTheClientWithItsList) {
+  RoutedClient client(routed_map(9));
+  client.old = {1};
+  EXPECT_EQ(client.load(2000, 10ms), (Shares{{1, 2000}}));
+  EXPECT_LT(client.probes, 20U);
+  client.old = {};
+  client.alter = [](msg::Routes& routes) { ++routes.ring.partition_bits; };
+  EXPECT_EQ(client.load(2000, 10ms), (Shares{{1, 2000}}));
+  client.alter = [](msg::Routes&) {};
+  EXPECT_EQ(client.load(2000, 5ms).size(), 9U);
+}
+
+TEST(Router, LightClientsKeepFewConnectionsAndTogetherUseAllMembers) {
+  const ClusterMap map = routed_map(9);
+  Shares all;
+  for (uint64_t seed = 0; seed < 200; ++seed) {
+    RoutedClient client(map, {.enabled = true}, seed);
+    client.load(10, 200ms);
+    for (const auto& [member, count] : client.load<msg::ClientPut>(20, 200ms)) all[member] += count;
+    EXPECT_LE(client.open.size(), 3U);
+  }
+  EXPECT_LT(largest_over_mean(all), 1.4);
+  EXPECT_EQ(all.size(), 9U);
+}
+
+TEST(Router, ConnectionsAreBoundedAndEndWithTheLoad) {
+  RoutedClient client(routed_map(40), {.enabled = true, .connections_max = 10});
+  client.load(5000);
+  EXPECT_EQ(client.open.size(), 11U);
+  client.pass(70s);
+  EXPECT_LE(client.open.size(), 3U);
+}
+
+TEST(Router, AnIdleDaemonOutlivesAllListedMembers) {
+  RoutedClient client(routed_map(3));
+  client.router.start(client.now);
+  client.pass(1s);
+  client.map = routed_map(6);
+  client.pass(6s);
+  client.unreachable = {1, 2, 3};
+  EXPECT_GT(client.load().begin()->first, 3);
+  EXPECT_GT(client.router.healthy_endpoints().at(0), "3");
+}
+
+TEST(Router, TheClientLeavesItsDataCentreOnlyWhenAllOfItFails) {
+  RoutedClient client(routed_map(8, 2));
+  for (const auto& [member, count] : client.load()) EXPECT_EQ(member % 2, 1);
+  client.unreachable = {1, 3, 5};
+  EXPECT_EQ(client.load(), (Shares{{7, 2000}}));
+  client.unreachable.insert(7);
+  EXPECT_EQ(client.run(request_for<msg::ClientGet>(1)), 2);
+  client.unreachable = {};
+  const Shares shares = client.load(20'000, 1ms);
+  EXPECT_EQ(shares.size(), 4U);
+  for (const auto& [member, count] : shares) EXPECT_EQ(member % 2, 0);
+}
+
+TEST(Router, TheFirstRequestDecidesTheDataCentreOfADaemonThatStartedEarly) {
+  RoutedClient client(routed_map(6, 2));
+  client.unreachable = {1};
+  client.router.start(client.now);
+  client.pass(10s);
+  client.unreachable = {};
+  for (const auto& [member, count] : client.load()) EXPECT_EQ(member % 2, 1);
+}
+
+TEST(Router, TransactionsLeaveAFrozenCoordinator) {
+  msg::ClientTxn txn;
+  txn.keyspace = "cp";
+  txn.time_left = 3s;
+  txn.keys = {{.key = SharedBytes(std::string("k")), .action = msg::TxnAction::put}};
+  for (const bool routing : {false, true}) {
+    RoutedClient client(routed_map(6), {.enabled = routing});
+    client.load();
+    client.frozen = {client.run(txn)};
+    EXPECT_EQ(client.run(txn), 0);
+    for (int i = 0; i < 100; ++i) {
+      ASSERT_NE(client.run(txn), 0);
+      client.pass(1s);
+    }
+  }
+}
+
+TEST(Router, ASilentCoordinatorIsLeftBeforeATryEndsAndIsUsedAgainLater) {
+  RoutedClient client(routed_map(6));
+  client.load();
+  const auto put = request_for<msg::ClientPut>(9999);
+  const size_t first = client.router.begin(put, client.now);
+  client.router.on_sent(first, client.now);
+  client.frozen = {client.member_at(first)};
+  client.pass(600ms);
+  EXPECT_EQ(client.load<msg::ClientPut>().size(), 5U);
+  EXPECT_EQ(client.setbacks, 0U);
+  EXPECT_EQ(client.router.begin(put, client.now), first) << "a pause must not reorder a key's puts";
+  client.frozen = {};
+  client.pass(2s);
+  EXPECT_EQ(client.load<msg::ClientPut>().size(), 6U);
+}
+
+TEST(Router, ACoordinatorThatFailsWhereAnotherSucceedsIsAvoided) {
+  RoutedClient client(routed_map(6));
+  client.load();
+  client.isolated = {4};
+  EXPECT_FALSE(client.load<msg::ClientPut>(10'000, 1ms).contains(0));
+  EXPECT_LT(client.setbacks, 20U);
+}
+
+TEST(Router, AWriteHasItsDeadlineOnItsCoordinatorsClock) {
+  RoutedClient client(routed_map(6));
+  client.load();
+  for (unsigned key = 0; key < 20; ++key) {
+    const MemberNumber member = client.run(request_for<msg::ClientPut>(key));
+    const auto& put = std::get<msg::ClientPut>(client.sent);
+    const Duration exact = client.now.time_since_epoch() + 1h * member + put.time_left;
+    EXPECT_EQ(put.clock, member);
+    EXPECT_LE(put.until, exact);
+    EXPECT_GT(put.until, exact - 10ms);
+  }
+}
+
+TEST(ClockOffset, AReplyThatWasReadLateCostsHalfOfTheTimeAtMost) {
+  ClockOffset offset;
+  offset.add({7, 100s, Instant(0s), Instant(30s)});
+  EXPECT_EQ(offset.convert(Instant(32s), Instant(30s)), 131s);
+  offset.add({7, 140s, Instant(40s), Instant(40s + 2ms)});
+  EXPECT_EQ(offset.convert(Instant(42s), Instant(40s + 2ms)), 142s - 2ms);
+  offset.add({7, 900s, Instant(50s), Instant(50s)});
+  EXPECT_EQ(offset.convert(Instant(52s), Instant(50s)), 902s) << "the client was suspended";
+}
+
+TEST(ClientRoutes, HaveOnlyActiveMembersNearbyAndPermittedKeyspaces) {
+  ClusterMap map = routed_map(6, 2);
+  map.members[0].state = MemberState::leaving;
+  const ClientAccess access{"shop", "", ClientRole::read, {"cp"}};
+  const msg::RouteRing ring = ring_for_client(map, "dc1", &access);
+  ASSERT_EQ(ring.members.size(), 2U);
+  EXPECT_EQ(ring.members[0].number, 3);
+  ASSERT_EQ(ring.keyspaces.size(), 1U);
+  EXPECT_EQ(ring.keyspaces[0].name, "cp");
+}
+
+}  // namespace
+}  // namespace kv
