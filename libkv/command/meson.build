@@ -14,6 +14,7 @@ room_sources += files(
   'bulk/missing_keyspace.cc',
   'bulk/resume_file.cc',
   'bulk/unordered_scan.cc',
+  'client_setup.cc',
   'context_file.cc',
   'filter.cc',
   'keys/bulk_put.cc',

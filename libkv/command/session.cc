@@ -6,45 +6,12 @@
 
 #include "libkv/base/process_memory.h"
 #include "libkv/cli/message.h"
-#include "libkv/cli/setting_text.h"
 #include "libkv/command/ask_coordinators.h"
+#include "libkv/command/client_setup.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/trace_text.h"
 
 namespace kv {
-
-namespace {
-
-Result<CurveKeys> keys_of(const ClientSettings& settings) {
-  if (settings.secret_key.empty()) return keys_in(settings.key_file);
-  KV_TRY(check_secret_file(settings.file));
-  const auto wrong = [&settings](const Error& error) {
-    return fail(ErrorKind::invalid, settings.file + ": cluster_key and secret_key: " + error.what);
-  };
-  const auto own = parse_secret_key(settings.secret_key);
-  if (!own) return wrong(own.error());
-  CurveKeys keys{{}, *own};
-  for (const std::string& text : split_list(settings.cluster_key)) {
-    auto key = parse_key(text);
-    if (!key) return wrong(key.error());
-    keys.other_server_keys.push_back(std::move(*key));
-  }
-  if (keys.other_server_keys.empty())
-    return wrong({ErrorKind::invalid, "a key has 64 hexadecimal digits"});
-  keys.server_key = std::move(keys.other_server_keys.front());
-  keys.other_server_keys.erase(keys.other_server_keys.begin());
-  return keys;
-}
-
-}  // namespace
-
-Result<CurveKeys> keys_in(const std::string& key_file) {
-  if (key_file.empty()) return CurveKeys();
-  KV_ASSIGN(const std::vector<KeyPair> keys, read_key_file(key_file));
-  CurveKeys all{keys.front().public_key, keys.front()};
-  for (size_t i = 1; i < keys.size(); ++i) all.other_server_keys.push_back(keys[i].public_key);
-  return all;
-}
 
 Result<CurveKeys> member_keys() {
   KV_ASSIGN(const Settings settings, load_settings({}));
@@ -90,9 +57,7 @@ Result<Session> Session::open(const ClientFlags& flags) {
         .say("warning: KV_KEY_FILE is set, so the client's key in " + session.settings_.file +
              " and its role are not used: unset KV_KEY_FILE");
   session.clock_ = std::make_unique<SystemClock>();
-  KV_ASSIGN(CurveKeys keys, keys_of(session.settings_));
-  ClientOptions options{.endpoints = session.settings_.endpoints, .keys = std::move(keys)};
-  options.routing.enabled = session.settings_.routing;
+  KV_ASSIGN(ClientOptions options, client_options_of(session.settings_));
   if (flags.trace)
     options.on_trace = [](const RequestTrace& trace) {
       std::fputs(trace_text(trace).c_str(), stderr);

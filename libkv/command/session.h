@@ -13,10 +13,6 @@
 
 namespace kv {
 
-/// Returns the keys with which a member talks to the others; none if `key_file` is empty.
-/// Errors: invalid; denied (others may read the file).
-Result<CurveKeys> keys_in(const std::string& key_file);
-
 /// The keys in the settings' key_file, for a command that talks to members before there is a
 /// cluster; none if there is no such setting. Errors: invalid; denied (others may read the file).
 Result<CurveKeys> member_keys();

@@ -14,6 +14,7 @@
 #include "libkv/cli/setting_text.h"
 #include "libkv/cli/units.h"
 #include "libkv/command/ask_coordinators.h"
+#include "libkv/command/client_setup.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/session.h"

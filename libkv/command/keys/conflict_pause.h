@@ -4,21 +4,22 @@
 
 #include <algorithm>
 
+#include "libkv/base/posix_environment.h"
 #include "libkv/base/random.h"
-#include "libkv/command/session.h"
+#include "libkv/client/client.h"
 
 namespace kv {
 
 class ConflictPause {
  public:
-  /// Make it just before the first try. `session` must outlive it.
-  explicit ConflictPause(Session& session)
-      : client_(session.client()),
-        random_(client_.next_put_id().client),
+  /// Make it just before the first try. `client` must outlive it.
+  ConflictPause(Client& client, Duration timeout)
+      : client_(client),
+        random_(system_entropy()),
         try_began_(client_.now()),
-        deadline_(try_began_ + session.settings().timeout) {}
+        deadline_(try_began_ + timeout) {}
 
-  /// Returns false, without a pause, once the session's timeout is over.
+  /// Returns false, without a pause, once the timeout is over.
   bool wait() {
     constexpr int kPausesLeft = 8;
     const Instant now = client_.now();

@@ -13,6 +13,7 @@
 #include "libkv/codec/context_codec.h"
 #include "libkv/command/answers.h"
 #include "libkv/command/keys/put_ttl.h"
+#include "libkv/command/keys/snapshot_change.h"
 
 namespace kv {
 
@@ -215,19 +216,7 @@ Result<std::vector<msg::TxnKey>> changes_to_object(const std::vector<msg::KeyRec
     const std::string name(row.key.view());
     if (!members.has(name))
       return ObjectMembers::refusal(name, "is missing: print every key, with null to delete it");
-    std::optional<std::string> value = members.take(name);
-    const bool exists = !row.record.siblings.empty();
-    msg::TxnKey key{.key = row.key,
-                    .action = msg::TxnAction::check,
-                    .ttl = ttl,
-                    .condition = exists ? ConditionKind::version : ConditionKind::absent,
-                    .version = version_in(row.record.context).value_or(Version())};
-    if (exists && !value) key.action = msg::TxnAction::remove;
-    if (value && (!exists || *value != row.record.siblings[0].value.view())) {
-      key.action = msg::TxnAction::put;
-      key.value = SharedBytes(std::move(*value));
-    }
-    keys.push_back(std::move(key));
+    keys.push_back(change_of_snapshot(row, members.take(name), ttl));
   }
   KV_TRY(members.check_all_taken("is not one of the transaction's keys: name it as an argument"));
   return keys;

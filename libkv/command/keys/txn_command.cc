@@ -40,7 +40,7 @@ Result<std::string> transact_by_lines(Session& session, const TxnOptions& option
 
 /// Returns what is to be printed.
 Result<std::string> transact_by_filter(Session& session, const TxnOptions& options) {
-  ConflictPause pause(session);
+  ConflictPause pause(session.client(), session.settings().timeout);
   for (;;) {
     KV_ASSIGN(const auto snapshot, read_snapshot(session, options.keys));
     KV_ASSIGN(const std::string before, values_as_object(snapshot));

@@ -11,6 +11,7 @@
 #include "libkv/command/keys/conflict_pause.h"
 #include "libkv/command/keys/decimal_sum.h"
 #include "libkv/command/keys/put_ttl.h"
+#include "libkv/command/keys/snapshot_change.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/session.h"
 #include "libkv/model/register.h"
@@ -66,8 +67,7 @@ Result<std::optional<msg::ClientPut>> next_put(Session& session, const UpdateOpt
   put.ttl = carried_ttl(options.ttl);
   if (options.add && !options.ttl && is_there && got.record.siblings.at(0).expiry)
     session.expire_at(*got.record.siblings.at(0).expiry, &put);
-  put.condition = is_there ? ConditionKind::version : ConditionKind::absent;
-  if (is_there) put.version = *version;
+  require_unchanged(got.record, &put);
   return put;
 }
 
@@ -83,7 +83,7 @@ Result<ExitCode> update(const UpdateOptions& options, const ClientFlags& flags,
                                         ": not a decimal number such as 1, -5 or 0.25");
   KV_TRY(check_ttl("--ttl", options.ttl));
   KV_ASSIGN(Session session, Session::open(flags));
-  for (ConflictPause pause(session);;) {
+  for (ConflictPause pause(session.client(), session.settings().timeout);;) {
     msg::ClientGet get = session.request<msg::ClientGet>();
     get.key = SharedBytes::copy_of(options.key);
     const msg::GetDone got = session.client().get(std::move(get));
