@@ -20,10 +20,13 @@ room_sources += files(
   'units.cc',
 )
 cold_sources += files(
-  'client_options.cc',
   'daemon_options.cc',
   'options.cc',
   'program.cc',
+)
+# kv::Db reads the settings. It must not bring CLI11 into a program, which may have another version of it.
+separate_sources += files(
+  'client_options.cc',
   'setting_text.cc',
   'settings.cc',
   'settings_file.cc',

@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <optional>
 
+// A program that links the client may have another version of toml++. Renaming the namespace keeps
+// the linker from mixing the two.
+#define toml kv_toml
 #include <toml++/toml.h>
 
 #include "libkv/cli/byte_source.h"
