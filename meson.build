@@ -76,7 +76,7 @@ root = include_directories('.')
 subdir('libkv')
 # For programs of others, which have kv as a subproject (examples/client).
 client_args = ['-DMSGPACK_NO_BOOST']
-kv_client_dep = declare_dependency(link_with: libkv_rooms['client'], include_directories: root,
+kv_client_dep = declare_dependency(link_with: libkv_rooms['db'], include_directories: root,
   compile_args: client_args, dependencies: [threads, xxhash, sodium])
 if meson.is_subproject()
   subdir_done()
@@ -88,9 +88,9 @@ subdir('daemons')
 subdir('bin')
 
 # The installed client. An installed archive also gets the objects of the libraries below it.
-client_library = static_library('kv-client', link_with: libkv_rooms['client'], link_whole: libkv_rooms['client'],
+client_library = static_library('kv-client', link_with: libkv_rooms['db'], link_whole: libkv_rooms['db'],
   install: true, build_by_default: ships)
-foreach folder : ['base', 'model', 'ring', 'codec', 'protocol/messages', 'transport', 'wire', 'zmtp', 'client']
+foreach folder : ['base', 'model', 'ring', 'codec', 'protocol/messages', 'transport', 'wire', 'zmtp', 'client', 'db']
   headers = run_command('find', 'libkv' / folder, '-maxdepth', '1', '-name', '*.h', check: true).stdout()
   install_headers(headers.split(), subdir: 'kv/libkv' / folder)
 endforeach

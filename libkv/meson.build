@@ -38,7 +38,8 @@ foreach room : [
     ['net', ['zmtp']],
     ['client', ['zmtp', 'wire']],
     ['cli', ['base']],
-    ['command', ['client', 'protocol', 'cli']],
+    ['db', ['client', 'cli']],  # It comes first because it compiles a few files of command.
+    ['command', ['db', 'protocol']],
     ['inspect', ['node', 'command']],
     ['recover', ['node', 'gossip', 'command']],
     ['gateway', ['command', 'net']],

@@ -1,5 +1,5 @@
+# The files that kv::Db also needs are listed in ../db/meson.build.
 room_sources += files(
-  'answers.cc',
   'backup/backup_chain.cc',
   'backup/dump_command.cc',
   'backup/dump_format.cc',
@@ -10,11 +10,8 @@ room_sources += files(
   'bench/workload.cc',
   'bench/zipfian.cc',
   'bulk/congestion_limit.cc',
-  'bulk/key_scan.cc',
-  'bulk/missing_keyspace.cc',
   'bulk/resume_file.cc',
   'bulk/unordered_scan.cc',
-  'client_setup.cc',
   'context_file.cc',
   'filter.cc',
   'keys/bulk_put.cc',
@@ -26,7 +23,6 @@ room_sources += files(
   'keys/merge_command.cc',
   'keys/put_command.cc',
   'keys/put_files.cc',
-  'keys/put_ttl.cc',
   'keys/scan_command.cc',
   'keys/shown_record.cc',
   'keys/transaction_text.cc',

@@ -278,6 +278,9 @@ lose_one_of_two_holders() {
   assert_equal "$(kv-get "$lost")" again
   assert_exit 0 kv-dump --sloppy
   grep 'warning: .* have lost data' err
+  # kv::Db cannot print a warning, so its scan ends with an error.
+  assert_exit 1 "${KV_BIN:-$project/build}/tests/cluster/kv_db_calls" scan
+  grep '^unavailable: .* have lost data' err
 
   # Neither a restart nor a plan ends the report.
   kv-cluster restart 3

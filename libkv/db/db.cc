@@ -1,0 +1,346 @@
+#include "libkv/db/db.h"
+
+#include <algorithm>
+#include <mutex>
+#include <utility>
+
+#include <unistd.h>
+
+#include "libkv/base/limits.h"
+#include "libkv/base/posix_environment.h"
+#include "libkv/cli/message.h"
+#include "libkv/command/answers.h"
+#include "libkv/command/bulk/key_scan.h"
+#include "libkv/command/bulk/missing_keyspace.h"
+#include "libkv/command/client_setup.h"
+#include "libkv/command/keys/conflict_pause.h"
+#include "libkv/command/keys/put_ttl.h"
+#include "libkv/command/keys/snapshot_change.h"
+#include "libkv/model/ttl.h"
+#include "libkv/protocol/messages/transaction_request.h"
+
+namespace kv {
+
+namespace {
+
+Result<ClientSettings> settings_of(const Db::Options& options) {
+  ClientFlags flags{
+      .config = options.config, .endpoint = options.endpoint, .keyspace = options.keyspace};
+  if (options.timeout) flags.timeout = std::to_string(options.timeout->count()) + "ms";
+  Result<ClientSettings> settings = load_client_settings(flags);
+  // The message names a command's flag, and each option has the name of its flag.
+  if (!settings && settings.error().what.starts_with("--"))
+    settings.error().what.replace(0, 2, "Db::Options::");
+  return settings;
+}
+
+Result<Duration> checked_ttl(const Db::Ttl& ttl) {
+  if (!ttl) return Duration::zero();
+  // Without the clamp, the conversion to nanoseconds could overflow.
+  constexpr auto kTooLong = std::chrono::ceil<std::chrono::milliseconds>(kTtlMax) + 1ms;
+  const Duration time = std::clamp(*ttl, 0ms, kTooLong);
+  KV_TRY(check_ttl("ttl", time));
+  return time;
+}
+
+/// A coordinator closes the connection on an oversized frame, which would look like an outage.
+Status check_size(const char* what, std::string_view bytes, size_t bytes_max) {
+  if (bytes.size() <= bytes_max) return {};
+  return fail(ErrorKind::invalid, std::string("a ") + what + " of " + std::to_string(bytes.size()) +
+                                      " bytes is over the limit of " + std::to_string(bytes_max));
+}
+
+/// REQUIRES: the record has at most one sibling.
+Db::Value only_value(const Record& record) {
+  return record.siblings.empty() ? Db::Value() : Db::Value(record.siblings[0].value.view());
+}
+
+std::vector<std::string> all_values(const Record& record) {
+  std::vector<std::string> values;
+  values.reserve(record.siblings.size());
+  for (const Sibling& sibling : record.siblings) values.emplace_back(sibling.value.view());
+  return values;
+}
+
+Status check_no_siblings(std::string_view key, const Record& record, const char* advice) {
+  if (record.siblings.size() <= 1) return {};
+  return fail(
+      ErrorKind::conflict,
+      printable(key) + ": has " + std::to_string(record.siblings.size()) + " siblings: " + advice);
+}
+
+/// Makes the put replace only what was read.
+void restrict_to(const Record& read, msg::ClientPut* put) {
+  if (read.kind == RecordKind::linearizable) return require_unchanged(read, put);
+  put->mode = PutMode::over_context;
+  put->context = read.context;
+}
+
+/// Returns false if the visitor has stopped the scan.
+Result<bool> visit_page(const msg::ScanDone& page, const Db::ScanOptions& options,
+                        const std::function<bool(std::string_view, std::string_view)>& visit) {
+  for (const msg::KeyRecord& row : page.records) {
+    if (options.keys_only) {
+      if (!visit(row.key.view(), "")) return false;
+      continue;
+    }
+    if (!options.siblings)
+      KV_TRY(check_no_siblings(row.key.view(), row.record, "set the scan's option `siblings`"));
+    for (const Sibling& sibling : row.record.siblings)
+      if (!visit(row.key.view(), sibling.value.view())) return false;
+  }
+  return true;
+}
+
+/// Runs `change` on the snapshot's values, and returns the transaction that stores its edits.
+Result<std::vector<msg::TxnKey>> edits_of(const std::vector<msg::KeyRecord>& snapshot,
+                                          const std::function<Status(Db::Values&)>& change,
+                                          Duration ttl) {
+  Db::Values values;
+  for (const msg::KeyRecord& row : snapshot) values.emplace(row.key.view(), only_value(row.record));
+  KV_TRY(change(values));
+  std::vector<msg::TxnKey> edits;
+  for (const msg::KeyRecord& row : snapshot) {
+    const auto entry = values.extract(std::string(row.key.view()));
+    if (!entry)
+      return fail(ErrorKind::invalid,
+                  printable(row.key.view()) + ": was erased: assign std::nullopt to delete a key");
+    edits.push_back(change_of_snapshot(row, std::move(entry.mapped()), ttl));
+  }
+  if (values.empty()) return edits;
+  return fail(ErrorKind::invalid, printable(values.begin()->first) +
+                                      ": is not one of the transaction's keys: add it to them");
+}
+
+}  // namespace
+
+/// The Clients that no call is using. Thread-safe.
+class Db::Pool {
+ public:
+  Pool(ClientOptions options, Duration timeout) : options_(std::move(options)), timeout_(timeout) {
+    idle_.reserve(kIdleMax);
+  }
+
+  Duration timeout() const { return timeout_; }
+
+  std::unique_ptr<Client> acquire() {
+    const pid_t process = ::getpid();
+    const std::lock_guard lock(mutex_);
+    // After a fork, the parent's Clients would repeat its put ids and read its replies.
+    if (std::exchange(process_, process) != process) idle_.clear();
+    if (idle_.empty()) return std::make_unique<Client>(options_, clock_, system_entropy());
+    std::unique_ptr<Client> client = std::move(idle_.back());
+    idle_.pop_back();
+    return client;
+  }
+
+  void release(std::unique_ptr<Client> client) {
+    const std::lock_guard lock(mutex_);
+    // A request that an exception has left in flight refers to a stack frame that is gone.
+    if (client->in_flight() == 0 && idle_.size() < kIdleMax) idle_.push_back(std::move(client));
+  }
+
+ private:
+  static constexpr size_t kIdleMax = 64;
+
+  const ClientOptions options_;
+  const Duration timeout_;
+  SystemClock clock_;
+  std::mutex mutex_;  ///< Guards the members below, since the application's threads share them.
+  pid_t process_ = 0;
+  std::vector<std::unique_ptr<Client>> idle_;
+};
+
+/// Sends the requests of one call of a Db, through a Client that it borrows from the pool.
+class Db::Call {
+ public:
+  explicit Call(const Db& db) : db_(db), client_(db.pool_->acquire()) {}
+  Call(const Call&) = delete;
+  Call& operator=(const Call&) = delete;
+  ~Call() { db_.pool_->release(std::move(client_)); }
+
+  template <typename Request>
+  Request request() const {
+    Request request;
+    request.keyspace = db_.keyspace_;
+    request.time_left = db_.pool_->timeout();
+    return request;
+  }
+
+  ConflictPause conflict_pause() { return {*client_, db_.pool_->timeout()}; }
+
+  /// The record has no siblings if the key does not exist.
+  Result<Record> read(std::string_view key) {
+    KV_TRY(check_size("key", key, limits::key_bytes_max));
+    auto get = request<msg::ClientGet>();
+    get.key = SharedBytes::copy_of(key);
+    msg::GetDone got = client_->get(std::move(get));
+    KV_TRY(check_keyspace(got.answer, got.detail));
+    if (got.answer == Answer::ok || got.answer == Answer::not_found) return std::move(got.record);
+    return fail(error_of_read(got.answer, got.detail));
+  }
+
+  /// Deletes the key if there is no value. With `replaced`, it replaces only that record.
+  Status write(std::string_view key, std::optional<std::string_view> value, Duration ttl,
+               const Record* replaced = nullptr) {
+    KV_TRY(check_size("key", key, limits::key_bytes_max));
+    auto put = request<msg::ClientPut>();
+    put.put = client_->next_put_id();
+    put.key = SharedBytes::copy_of(key);
+    put.tombstone = !value;
+    if (value) {
+      KV_TRY(check_size("value", *value, limits::value_bytes_max_ceiling));
+      put.value = SharedBytes::copy_of(*value);
+      put.ttl = ttl;
+    }
+    if (replaced != nullptr) restrict_to(*replaced, &put);
+    return status_of(client_->put(std::move(put)));
+  }
+
+  /// Retries only after a conflict, which the Client reports only if no attempt was stored.
+  Result<Value> read_modify_write(std::string_view key, const Ttl& ttl,
+                                  const std::function<Result<Value>(const Record&)>& change) {
+    KV_ASSIGN(const Duration lifetime, checked_ttl(ttl));
+    ConflictPause pause = conflict_pause();
+    do {
+      KV_ASSIGN(const Record record, read(key));
+      KV_ASSIGN(Value value, change(record));
+      if (!value && record.siblings.empty()) return value;
+      const Status stored = write(key, value, lifetime, &record);
+      if (stored) return value;
+      if (stored.error().kind != ErrorKind::conflict) return fail(stored.error());
+    } while (pause.wait());
+    return fail(ErrorKind::conflict,
+                printable(key) + ": others kept changing it until the timeout; nothing was stored");
+  }
+
+  Result<msg::ScanDone> next_page(ScanCursor& cursor) {
+    std::optional<ClientReply> reply;
+    client_->start(cursor.request(), [&reply](ClientReply got) { reply = std::move(got); });
+    while (!reply) client_->turn(1s);
+    auto& page = std::get<msg::ScanDone>(*reply);
+    KV_TRY(check_keyspace(page.answer, page.detail));
+    KV_TRY(cursor.take(page));
+    return std::move(page);
+  }
+
+  Result<std::vector<msg::KeyRecord>> transact(msg::ClientTxn txn) {
+    KV_TRY(check_transaction(txn, limits::value_bytes_max_ceiling));
+    msg::PutDone done = client_->transact(std::move(txn));
+    KV_TRY(status_of(done));
+    return std::move(done.records);
+  }
+
+ private:
+  Status check_keyspace(Answer answer, const std::string& detail) const {
+    if (lacks_keyspace(answer, detail)) return fail(missing_keyspace(db_.keyspace_));
+    return {};
+  }
+
+  Status status_of(const msg::PutDone& done) const {
+    if (done.answer == Answer::ok) return {};
+    KV_TRY(check_keyspace(done.answer, done.detail));
+    return fail(error_of_change(done.answer, done.detail));
+  }
+
+  const Db& db_;
+  std::unique_ptr<Client> client_;
+};
+
+Db::Db(std::shared_ptr<Pool> pool, std::string keyspace)
+    : pool_(std::move(pool)), keyspace_(std::move(keyspace)) {}
+
+Result<Db> Db::open() {
+  return open(Options());
+}
+
+Result<Db> Db::open(const Options& options) {
+  KV_ASSIGN(const ClientSettings settings, settings_of(options));
+  KV_ASSIGN(ClientOptions client, client_options_of(settings));
+  return Db(std::make_shared<Pool>(std::move(client), settings.timeout), settings.keyspace);
+}
+
+Db Db::with_keyspace(std::string name) const {
+  return {pool_, std::move(name)};
+}
+
+Result<std::string> Db::get(std::string_view key) const {
+  KV_ASSIGN(const Record record, Call(*this).read(key));
+  if (record.siblings.empty()) return fail(ErrorKind::not_found, printable(key) + ": no such key");
+  KV_TRY(check_no_siblings(key, record, "use get_all() or merge()"));
+  return std::string(record.siblings[0].value.view());
+}
+
+Result<std::vector<std::string>> Db::get_all(std::string_view key) const {
+  KV_ASSIGN(const Record record, Call(*this).read(key));
+  return all_values(record);
+}
+
+Status Db::put(std::string_view key, std::string_view value, Ttl ttl) const {
+  KV_ASSIGN(const Duration lifetime, checked_ttl(ttl));
+  return Call(*this).write(key, value, lifetime);
+}
+
+Status Db::remove(std::string_view key) const {
+  return Call(*this).write(key, std::nullopt, Duration::zero());
+}
+
+Result<Db::Value> Db::update(std::string_view key,
+                             const std::function<Result<Value>(const Value&)>& change,
+                             Ttl ttl) const {
+  return Call(*this).read_modify_write(key, ttl, [&](const Record& record) -> Result<Value> {
+    if (record.kind == RecordKind::linearizable) return change(only_value(record));
+    return fail(ErrorKind::invalid, "keyspace " + keyspace_ +
+                                        " has no atomic updates: use one made with kv-keyspace "
+                                        "create NAME --kind cp, or use merge()");
+  });
+}
+
+Result<Db::Value> Db::merge(
+    std::string_view key,
+    const std::function<Result<Value>(const std::vector<std::string>&)>& combine, Ttl ttl) const {
+  return Call(*this).read_modify_write(key, ttl, [&](const Record& record) -> Result<Value> {
+    if (record.kind != RecordKind::last_write_wins) return combine(all_values(record));
+    return fail(ErrorKind::invalid, "keyspace " + keyspace_ +
+                                        " is lww, where a merge could undo another write: use "
+                                        "put(), or a keyspace without --lww");
+  });
+}
+
+Status Db::scan(const ScanOptions& options,
+                const std::function<bool(std::string_view, std::string_view)>& visit) const {
+  Call call(*this);
+  auto request = call.request<msg::ClientScan>();
+  request.reverse = options.reverse;
+  request.keys_only = options.keys_only;
+  ScanCursor cursor({options.prefix, options.from, options.to}, std::move(request), options.limit);
+  while (!cursor.is_over()) {
+    KV_ASSIGN(const msg::ScanDone page, call.next_page(cursor));
+    KV_ASSIGN(const bool wants_more, visit_page(page, options, visit));
+    if (!wants_more) break;
+  }
+  if (cursor.doubtful() > 0) return fail(ErrorKind::unavailable, doubtful_text(cursor.doubtful()));
+  return {};
+}
+
+Status Db::transact(const std::vector<std::string>& keys,
+                    const std::function<Status(Values&)>& change, Ttl ttl) const {
+  KV_ASSIGN(const Duration lifetime, checked_ttl(ttl));
+  Call call(*this);
+  auto read = call.request<msg::ClientTxn>();
+  for (const std::string& key : keys) read.keys.push_back({.key = SharedBytes::copy_of(key)});
+  ConflictPause pause = call.conflict_pause();
+  do {
+    KV_ASSIGN(const auto snapshot, call.transact(read));
+    auto commit = call.request<msg::ClientTxn>();
+    KV_ASSIGN(commit.keys, edits_of(snapshot, change, lifetime));
+    if (!writes(commit)) return {};
+    const auto committed = call.transact(std::move(commit));
+    if (committed) return {};
+    if (committed.error().kind != ErrorKind::conflict) return fail(committed.error());
+  } while (pause.wait());
+  return fail(ErrorKind::conflict,
+              "others kept changing the keys until the timeout; nothing was stored");
+}
+
+}  // namespace kv

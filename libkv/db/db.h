@@ -1,0 +1,155 @@
+// The C++ client for applications. A Db reads and writes one keyspace of a cluster:
+//
+//   const kv::Result<kv::Db> db = kv::Db::open();
+//   if (!db) return report(db.error().what);
+//   const kv::Status stored = db->put("greeting", "hello");
+//   const kv::Result<std::string> value = db->get("greeting");
+//
+// Keys (1 to 1024 bytes) and values are arbitrary bytes. Every call blocks. It connects, fails over
+// to other coordinators and retries by itself, until the timeout. A Db prints nothing, and changes
+// no signal handler or allocator setting.
+//
+// Errors. A Result or Status is true on success, like std::expected. Otherwise error().what is a
+// message for a person, and error().kind is one of these values of kv::ErrorKind:
+//
+//   not_found    The key does not exist. Only get() returns this.
+//   unavailable  Too few members answered in time. Nothing was stored, so a retry is safe.
+//   unknown      The write may or may not take effect. Repeating it could apply it twice.
+//   conflict     The key has siblings, or others kept changing it. Nothing was stored.
+//   denied       The cluster rejects the client's key, or the client's role forbids the call.
+//   invalid      An argument or setting is wrong, so a retry will not help. If the keyspace does
+//                not exist, the message begins with "no keyspace".
+//   corrupt      The stored value fails its checksum.
+//
+// Siblings. In an ap keyspace, such as `default`, concurrent writes can leave a key with several
+// values, its siblings. No read picks one of them for you: see get_all() and merge(). Keyspaces
+// made with `--kind cp` or `--lww` have no siblings.
+//
+// Threads. Any number of threads may share a Db without locking, and their calls run in parallel.
+// Copies are cheap and share their connections. A callback runs in the calling thread, and may use
+// the Db or throw. A child process may use its parent's Db if no call was running at the fork.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "libkv/base/result.h"
+
+namespace kv {
+
+class Db {
+ public:
+  /// Each option overrides its environment variable, which overrides the file. See kv.toml(5).
+  struct Options {
+    /// The settings file, such as one that `kv-access add` printed. Default: KV_CONFIG,
+    /// ~/.config/kv/kv.toml or /etc/kv/kv.toml. KV_KEY_FILE overrides its key, and so its role.
+    std::optional<std::string> config = {};
+    /// The coordinators, such as "tcp://a:7003,tcp://b:7003" (KV_ENDPOINT).
+    std::optional<std::string> endpoint = {};
+    /// KV_KEYSPACE. Default: `default`.
+    std::optional<std::string> keyspace = {};
+    /// Limits each request, and the retries after conflicts (KV_TIMEOUT). Default: 5 seconds.
+    std::optional<std::chrono::milliseconds> timeout = {};
+  };
+
+  /// A scan visits the keys that satisfy all of `prefix`, `from` and `to`.
+  struct ScanOptions {
+    std::optional<std::string> prefix = {};
+    std::optional<std::string> from = {};  ///< Inclusive.
+    std::optional<std::string> to = {};    ///< Exclusive.
+    std::optional<uint64_t> limit = {};    ///< The maximum number of keys.
+    bool reverse = false;
+    bool keys_only = false;  ///< Visit each key once, with an empty value.
+    bool siblings = false;   ///< Visit a key once for each of its siblings.
+  };
+
+  /// A written value expires after this time, which must be positive. Without one it gets the
+  /// keyspace's time to live, if any. It never inherits the expiry of the value that it replaces.
+  using Ttl = std::optional<std::chrono::milliseconds>;
+  /// A key's value, or std::nullopt if the key does not exist.
+  using Value = std::optional<std::string>;
+  using Values = std::map<std::string, Value>;
+
+  /// Reads the settings and keys. It does not connect, so it succeeds while the cluster is down.
+  /// Errors: invalid; io (a file cannot be read); denied (other users may read the secret key).
+  [[nodiscard]] static Result<Db> open(const Options& options);
+  [[nodiscard]] static Result<Db> open();
+
+  /// Returns a Db for another keyspace, which shares this one's connections.
+  [[nodiscard]] Db with_keyspace(std::string name) const;
+
+  /// Returns the key's value. Errors: not_found; conflict, if the key has siblings.
+  [[nodiscard]] Result<std::string> get(std::string_view key) const;
+
+  /// Returns all of the key's siblings, or an empty vector if the key does not exist.
+  [[nodiscard]] Result<std::vector<std::string>> get_all(std::string_view key) const;
+
+  /// Replaces what the key holds, including its siblings.
+  ///
+  ///   db.put("session:7", "ann", std::chrono::minutes(30));
+  [[nodiscard]] Status put(std::string_view key, std::string_view value, Ttl ttl = {}) const;
+
+  /// Deletes the key. It is not an error if the key does not exist.
+  [[nodiscard]] Status remove(std::string_view key) const;
+
+  /// Atomically replaces the key's value with the result of `change`, and returns the new value.
+  /// The keyspace must be of `--kind cp`.
+  ///
+  ///   db.update("visits", [](auto n) { return std::to_string(std::stol(n.value_or("0")) + 1); });
+  ///
+  /// If another client changes the key first, `change` runs again on the new value, so it should
+  /// have no side effects. At most one of its results is stored. It may return std::nullopt to
+  /// delete the key, or kv::fail(kind, message) to end the call with that error and store nothing.
+  [[nodiscard]] Result<Value> update(std::string_view key,
+                                     const std::function<Result<Value>(const Value&)>& change,
+                                     Ttl ttl = {}) const;
+
+  /// Like update(), but also for ap keyspaces, unless they are `--lww`. `combine` receives what
+  /// get_all() would return, and its result replaces exactly those siblings. A concurrent write
+  /// becomes a new sibling. Equal siblings count as one, so this suits sets but not counters.
+  [[nodiscard]] Result<Value> merge(
+      std::string_view key,
+      const std::function<Result<Value>(const std::vector<std::string>&)>& combine,
+      Ttl ttl = {}) const;
+
+  /// Calls `visit` for each key in byte order, until it returns false. The views are valid only
+  /// during that call. The scan holds one page of about 1 MiB at a time, and is not a snapshot.
+  ///
+  ///   db.scan({.prefix = "user:"}, [](auto key, auto value) { return print(key, value); });
+  ///
+  /// After an error, some keys may have been visited. Errors: conflict, at the first key with
+  /// siblings, unless `siblings` or `keys_only` is set; unavailable, also at the end of a scan that
+  /// had to read replicas which may lack keys.
+  [[nodiscard]] Status scan(
+      const ScanOptions& options,
+      const std::function<bool(std::string_view key, std::string_view value)>& visit) const;
+
+  /// Reads 1 to 128 different keys as of one moment, lets `change` edit their values, and stores
+  /// all edits or none. The keyspace must be of `--kind cp --transactions`.
+  ///
+  ///   db.transact({"a", "b"}, [](auto& v) { std::swap(v["a"], v["b"]); return kv::Status(); });
+  ///
+  /// `change` deletes a key by assigning std::nullopt, and must not add or erase entries. As in
+  /// update(), it runs again if any of the keys changes first, and may return an error. A value
+  /// that stays the same is not written, and keeps its expiry.
+  [[nodiscard]] Status transact(const std::vector<std::string>& keys,
+                                const std::function<Status(Values&)>& change, Ttl ttl = {}) const;
+
+ private:
+  class Pool;
+  class Call;
+
+  Db(std::shared_ptr<Pool> pool, std::string keyspace);
+
+  std::shared_ptr<Pool> pool_;
+  std::string keyspace_;
+};
+
+}  // namespace kv

@@ -1,0 +1,210 @@
+#!/usr/bin/env bats
+# kv::Db, the C++ client for applications, through the program in db_calls.cc.
+
+load commands
+
+db() {
+  "${KV_BIN:-$project/build}/tests/cluster/kv_db_calls" "$@"
+}
+
+# fails_with TEXT ARGUMENT…: the call fails, and its `KIND: MESSAGE` begins with TEXT.
+fails_with() {
+  assert_exit 1 db "${@:2}"
+  [[ $(<err) == "$1"* ]] || fail "expected '$1' from ${*:2}, but got: $(<err)"
+}
+
+use_cp_keyspace() {
+  export KV_KEYSPACE=${KV_KEYSPACE-}cp
+  kv-keyspace create "$KV_KEYSPACE" --kind cp --transactions
+}
+
+# once COMMAND: prints an option that runs it in the first callback, and counts all callbacks in the file `runs`.
+once() {
+  rm -f runs
+  echo "during=test -e runs || $1; echo >>runs"
+}
+
+scanned_keys() {
+  db scan "$@" | cut -f 1 | xargs
+}
+
+@test "put, get and remove keep every byte, and tell an empty value from a missing key" {
+  use_shared_cluster
+  head -c 500000 /dev/urandom >value
+  db put_stdin $'k\xff\n' <value
+  db get $'k\xff\n' | cmp - value
+  kv-get $'k\xff\n' | cmp - value
+  db put empty ''
+  assert_exit 0 db get empty
+  assert_equal "$(cat out err)" ''
+  db remove empty times=2
+  fails_with 'not found: empty: no such key' get empty
+  assert_exit 0 db get_all empty
+  assert_file_empty out
+}
+
+@test "bad arguments and a missing keyspace are invalid" {
+  use_shared_cluster
+  local call
+  for call in 'get k' 'get_all k' 'put k v' 'remove k' 'add k 1' 'join k' scan 'transfer a b'; do
+    # shellcheck disable=SC2086 # A call is several words.
+    fails_with 'invalid: no keyspace nowhere' $call in=nowhere
+  done
+  fails_with invalid get ''
+  fails_with 'invalid: a key of 1025 bytes' put "$(printf '%01025d' 0)" v
+  head -c 2000000 /dev/zero | fails_with invalid put_stdin k
+  fails_with 'invalid: ttl: must be more' put k v ttl=0
+  fails_with 'invalid: ttl: at most' put k v ttl=9223372036854775807
+  fails_with "invalid: keyspace $KV_KEYSPACE has no atomic updates" add k 1
+  fails_with invalid transfer a b
+  assert_equal "$(kv-scan --count)" 0
+  kv-keyspace create "${KV_KEYSPACE}lww" --lww
+  fails_with "invalid: keyspace ${KV_KEYSPACE}lww is lww" join k "in=${KV_KEYSPACE}lww"
+}
+
+@test "options override the environment, which overrides the file" {
+  mkdir -p .config/kv
+  use_shared_cluster
+  printf '[client]\nendpoint = "%s"\nkeyspace = "file"\n' "$KV_ENDPOINT" >.config/kv/kv.toml
+  unset KV_ENDPOINT KV_KEYSPACE
+  fails_with 'invalid: no keyspace file' get k
+  KV_KEYSPACE=variable fails_with 'invalid: no keyspace variable' get k
+  KV_KEYSPACE=variable fails_with 'invalid: no keyspace option' get k keyspace=option
+  fails_with "unavailable: tried ipc://$PWD/none" put k v "endpoint=ipc://$PWD/none" timeout=100
+  fails_with 'invalid: Db::Options::endpoint' get k endpoint=nonsense
+  fails_with 'invalid: Db::Options::timeout' get k timeout=-1
+  fails_with 'invalid: no coordinator is known' get k config=/dev/null
+  assert_exit 1 db get k config=missing.toml
+  assert_message missing.toml
+}
+
+@test "siblings are reported, and merge replaces only those that it has read" {
+  use_shared_cluster
+  put_siblings k a b
+  fails_with 'conflict: k: has 2 siblings' get k
+  fails_with 'conflict: k: has 2 siblings' scan
+  assert_equal "$(db scan siblings=1 | sort)" $'k\ta\nk\tb'
+  assert_equal "$(db scan keys_only=1)" $'k\t'
+  assert_equal "$(db join k 'during=kv-put --sibling k c')" ab+
+  assert_equal "$(db get_all k | sort)" $'ab+\nc'
+  db join k
+  assert_equal "$(db get k)" ab+c+
+  db join new 'during=kv-put new other'
+  assert_equal "$(db get_all new | LC_ALL=C sort)" $'+\nother'
+}
+
+has_keys() {
+  [[ $(scanned_keys) == "$1" ]]
+}
+
+@test "every kind of write takes a time to live" {
+  use_shared_cluster
+  use_cp_keyspace
+  db put long v ttl=3600000
+  db put read v
+  db put short v ttl=200
+  db add count 1 ttl=200
+  db join joined ttl=200
+  db transfer a b read ttl=200
+  await 30 has_keys 'long read'
+}
+
+@test "a scan crosses pages, keeps to its range, stops early, and reports a failed page" {
+  use_shared_cluster
+  seq -w 9000 | sed 's/.*/&\tv&/' >pairs
+  kv-put --tsv <pairs
+  db scan | cmp - pairs
+  db scan reverse=1 | tac | cmp - pairs
+  db scan limit=4500 | cmp - <(head -n 4500 pairs)
+  assert_equal "$(scanned_keys prefix=001 from=0018)" '0018 0019'
+  assert_equal "$(scanned_keys from=0018 to=0021 reverse=1)" '0020 0019 0018'
+  assert_exit 0 db scan at=0002 during=false
+  head -n 2 pairs | cmp - out
+  # The callback uses the Db itself.
+  db scan prefix=001 remove=1
+  assert_equal "$(kv-scan --count)" 8990
+  fails_with 'unavailable: keyspace' scan at=0001 "during=kv-keyspace empty --yes $KV_KEYSPACE >/dev/null 2>&1"
+}
+
+@test "update retries after a conflict until its timeout, and can delete or give up" {
+  use_shared_cluster
+  use_cp_keyspace
+  assert_equal "$(db add n 1 "$(once 'kv-put n 10')")" 11
+  assert_equal "$(db add n 1 "$(once 'kv-put n 20')")" 21
+  assert_equal "$(wc -l <runs)" 2
+  fails_with 'conflict: the callback gave up' add n 1 during=false
+  assert_equal "$(kv-get n)" 21
+  fails_with 'conflict: n: others kept changing it' add n 1 'during=kv-put n 5' timeout=3000
+  assert_equal "$(db add n -5)" '(none)'
+  assert_exit 1 kv-get n
+  assert_equal "$(db add n 1)" 1
+}
+
+@test "transact stores all edits or none, and retries if a key that it only read has changed" {
+  use_shared_cluster
+  use_cp_keyspace
+  kv-put a 1
+  fails_with 'conflict: the callback gave up' transfer a b during=false
+  fails_with 'invalid: c: is not one of' transfer a b insert=c
+  fails_with 'invalid: a: was erased' transfer a b erase=a
+  fails_with 'invalid: the key "a" is named twice' transfer a a
+  db transfer a b c "$(once 'kv-put c 7')"
+  assert_equal "$(wc -l <runs)" 2
+  assert_equal "$(kv-scan --tsv)" $'b\t1\nc\t7'
+}
+
+@test "threads and forked processes share a Db, and each change applies exactly once" {
+  use_shared_cluster
+  use_cp_keyspace
+  db add n 1 fork=1 threads=4 times=25 >counts
+  sort -n counts | cmp - <(seq 201)
+  db transfer n m threads=4 times=10
+  assert_equal "$(kv-scan --tsv)" $'m\t40\nn\t161'
+}
+
+@test "a file of kv-access add gives a program its endpoints, keys and role over TCP" {
+  start_cluster 1 --encrypted --partitions 8
+  use_cp_keyspace
+  kv-access add writer --role write >writer.toml
+  kv-access add reader >reader.toml
+  # The commands warn that KV_KEY_FILE overrides the file, but a library must not print.
+  assert_exit 0 db put k v config=reader.toml
+  assert_file_empty err
+  unset KV_KEY_FILE KV_ENDPOINT
+  export KV_CONFIG=reader.toml
+  db add a 1 threads=3 config=writer.toml
+  db transfer a b config=writer.toml
+  db remove k config=writer.toml
+  assert_equal "$(db scan)" $'a\t2\nb\t1'
+  fails_with denied put a 0
+  fails_with denied add a 1
+  fails_with denied transfer a b
+  assert_equal "$(db get a)" 2
+  chmod 644 reader.toml
+  fails_with 'denied: reader.toml: it holds a secret' get a
+}
+
+@test "a write without a reply is unknown, and is not repeated" {
+  start_cluster 1 --partitions 8
+  use_cp_keyspace
+  local call
+  for call in 'add n 1' 'transfer a b'; do
+    kv-wait --ready
+    # shellcheck disable=SC2086 # A call is several words.
+    fails_with unknown $call timeout=2000 "$(once 'kv-cluster pause 1 kv-coordinator')"
+    assert_equal "$(wc -l <runs)" 1
+    kv-cluster resume 1 kv-coordinator
+  done
+}
+
+@test "a call fails over when its member dies, and is unavailable without a majority" {
+  start_cluster 3 --partitions 8
+  use_cp_keyspace
+  assert_equal "$(db add n 1 "$(once 'kv-cluster kill 1')")" 1
+  assert_equal "$(db get n)" 1
+  kv-cluster kill 2
+  fails_with unavailable get n timeout=300
+  fails_with unavailable add n 1 timeout=300
+  fails_with unavailable transfer n m timeout=300
+  fails_with unavailable scan timeout=300
+}

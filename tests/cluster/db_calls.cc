@@ -1,0 +1,162 @@
+// Makes calls of kv::Db for db.bats. It prints a failure as `KIND: MESSAGE`, and exits with 1.
+//
+// usage: kv_db_calls CALL [ARGUMENT…] [OPTION=VALUE…]
+//
+// The options are those of Db::open() and Db::scan(), and these:
+//
+//   ttl=MS         the time to live
+//   in=KEYSPACE    calls with_keyspace()
+//   during=CMD     each callback runs this shell command, and gives up if it fails
+//   threads=N      N threads share the Db, and each makes the call
+//   times=N        repeats the call
+//   fork=1         makes the call once, forks, and then continues in both processes
+#include <algorithm>
+#include <cstdlib>
+#include <future>
+#include <iostream>
+#include <iterator>
+
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "libkv/db/db.h"
+
+namespace kv {
+namespace {
+
+struct Arguments {
+  std::vector<std::string> words;
+  std::map<std::string, std::string> options;
+
+  std::optional<std::string> text(const std::string& name) const {
+    return options.contains(name) ? std::optional(options.at(name)) : std::nullopt;
+  }
+  template <typename T>
+  std::optional<T> number(const std::string& name) const {
+    if (!options.contains(name)) return std::nullopt;
+    return static_cast<T>(std::stol(options.at(name)));
+  }
+  Db::Ttl ttl() const { return number<std::chrono::milliseconds>("ttl"); }
+};
+
+Status run_hook(const Arguments& arguments) {
+  const auto command = arguments.text("during");
+  if (!command || std::system(command->c_str()) == 0) return {};
+  return fail(ErrorKind::conflict, "the callback gave up");
+}
+
+void print_line(const Db::Value& value) {
+  std::cout << value.value_or("(none)") + "\n";
+}
+
+/// A sum of zero deletes the key.
+Db::Value sum(const Db::Value& value, long amount) {
+  const long total = std::stol(value.value_or("0")) + amount;
+  return total == 0 ? Db::Value() : std::to_string(total);
+}
+
+Status add(const Db& db, const Arguments& arguments) {
+  const auto change = [&](const Db::Value& value) -> Result<Db::Value> {
+    KV_TRY(run_hook(arguments));
+    return sum(value, std::stol(arguments.words.at(2)));
+  };
+  return db.update(arguments.words.at(1), change, arguments.ttl()).map(print_line);
+}
+
+Status join(const Db& db, const Arguments& arguments) {
+  const auto combine = [&](std::vector<std::string> values) -> Result<Db::Value> {
+    KV_TRY(run_hook(arguments));
+    std::ranges::sort(values);
+    std::string joined;
+    for (const std::string& value : values) joined += value;
+    return joined + "+";
+  };
+  return db.merge(arguments.words.at(1), combine, arguments.ttl()).map(print_line);
+}
+
+/// Moves 1 from the first key to the second. Further keys are only read.
+Status transfer(const Db& db, const Arguments& arguments) {
+  const std::vector<std::string> keys(arguments.words.begin() + 1, arguments.words.end());
+  const auto change = [&](Db::Values& values) {
+    values[keys.at(0)] = sum(values[keys.at(0)], -1);
+    values[keys.at(1)] = sum(values[keys.at(1)], 1);
+    if (const auto key = arguments.text("insert")) values[*key] = "1";
+    if (const auto key = arguments.text("erase")) values.erase(*key);
+    return run_hook(arguments);
+  };
+  return db.transact(keys, change, arguments.ttl());
+}
+
+Status scan(const Db& db, const Arguments& arguments) {
+  const Db::ScanOptions options{.prefix = arguments.text("prefix"),
+                                .from = arguments.text("from"),
+                                .to = arguments.text("to"),
+                                .limit = arguments.number<uint64_t>("limit"),
+                                .reverse = arguments.options.contains("reverse"),
+                                .keys_only = arguments.options.contains("keys_only"),
+                                .siblings = arguments.options.contains("siblings")};
+  return db.scan(options, [&](std::string_view key, std::string_view value) {
+    std::cout << key << '\t' << value << '\n';
+    if (arguments.options.contains("remove")) return db.remove(key).has_value();
+    return key != arguments.text("at") || run_hook(arguments).has_value();
+  });
+}
+
+Status call(const Db& db, const Arguments& arguments) {
+  const std::string& name = arguments.words.at(0);
+  if (name == "add") return add(db, arguments);
+  if (name == "join") return join(db, arguments);
+  if (name == "transfer") return transfer(db, arguments);
+  if (name == "scan") return scan(db, arguments);
+  const std::string& key = arguments.words.at(1);
+  if (name == "get") return db.get(key).map([](const std::string& value) { std::cout << value; });
+  if (name == "get_all")
+    return db.get_all(key).map([](const auto& all) { std::ranges::for_each(all, print_line); });
+  if (name == "put") return db.put(key, arguments.words.at(2), arguments.ttl());
+  if (name == "put_stdin")
+    return db.put(key, std::string(std::istreambuf_iterator<char>(std::cin), {}));
+  if (name == "remove") return db.remove(key);
+  std::abort();
+}
+
+Status repeat(const Db& db, const Arguments& arguments) {
+  for (int i = 0; i < arguments.number<int>("times").value_or(1); ++i) KV_TRY(call(db, arguments));
+  return {};
+}
+
+Status run(const Arguments& arguments) {
+  KV_ASSIGN(Db db, Db::open({.config = arguments.text("config"),
+                             .endpoint = arguments.text("endpoint"),
+                             .keyspace = arguments.text("keyspace"),
+                             .timeout = arguments.number<std::chrono::milliseconds>("timeout")}));
+  if (const auto keyspace = arguments.text("in")) db = db.with_keyspace(*keyspace);
+  if (arguments.options.contains("fork")) {
+    KV_TRY(call(db, arguments));
+    std::cout.flush();
+    if (::fork() < 0) std::abort();
+  }
+  std::vector<std::future<Status>> threads(arguments.number<size_t>("threads").value_or(1));
+  for (auto& thread : threads)
+    thread = std::async(std::launch::async, [&] { return repeat(db, arguments); });
+  for (auto& thread : threads) KV_TRY(thread.get());
+  return {};
+}
+
+}  // namespace
+}  // namespace kv
+
+int main(int argc, char** argv) {
+  kv::Arguments arguments;
+  for (const std::string& word : std::vector<std::string>(argv + 1, argv + argc)) {
+    if (const size_t equals = word.find('='); equals != std::string::npos) {
+      arguments.options[word.substr(0, equals)] = word.substr(equals + 1);
+    } else {
+      arguments.words.push_back(word);
+    }
+  }
+  const kv::Status status = kv::run(arguments);
+  if (!status) std::cerr << to_string(status.error().kind) << ": " << status.error().what << "\n";
+  int child_status = 0;
+  ::wait(&child_status);
+  return status && child_status == 0 ? 0 : 1;
+}
