@@ -1,41 +1,28 @@
-// Stores a value, and reads it back.
+// Stores a value, and reads it back. It finds the cluster as the commands do: through KV_ENDPOINT,
+// or a file such as the one that KV_CONFIG names.
 //
-// usage: example ENDPOINT KEY VALUE        ENDPOINT: a coordinator's, one of those in $KV_ENDPOINT
+// usage: example KEY VALUE
 #include <iostream>
 
-#include "libkv/base/posix_environment.h"
-#include "libkv/client/client.h"
+#include <libkv/db/db.h>
+
+static int report(const kv::Error& error) {
+  std::cerr << kv::to_string(error.kind) << ": " << error.what << "\n";
+  return 1;
+}
 
 int main(int argc, char** argv) {
-  if (argc != 4) {
-    std::cerr << "usage: example ENDPOINT KEY VALUE\n";
+  if (argc != 3) {
+    std::cerr << "usage: example KEY VALUE\n";
     return 2;
   }
-  kv::SystemClock clock;
-  kv::Client client({.endpoints = {argv[1]}}, clock, kv::system_entropy());
+  const kv::Result<kv::Db> db = kv::Db::open();
+  if (!db) return report(db.error());
 
-  kv::msg::ClientPut put;
-  put.put = client.next_put_id();
-  put.time_left = std::chrono::seconds(5);
-  put.keyspace = "default";
-  put.key = kv::SharedBytes::copy_of(argv[2]);
-  put.value = kv::SharedBytes::copy_of(argv[3]);
-  const kv::msg::PutDone stored = client.put(put);
-  if (stored.answer != kv::Answer::ok) {
-    // Of *unknown* it may have been stored.
-    std::cerr << kv::in_words(stored.answer) << ": " << stored.detail << "\n";
-    return 3;
-  }
+  const kv::Status stored = db->put(argv[1], argv[2]);
+  if (!stored) return report(stored.error());
 
-  kv::msg::ClientGet get;
-  get.time_left = put.time_left;
-  get.keyspace = put.keyspace;
-  get.key = put.key;
-  const kv::msg::GetDone got = client.get(get);
-  if (got.answer != kv::Answer::ok) {
-    std::cerr << "not read: " << got.detail << "\n";
-    return 3;
-  }
-  // Puts that did not know of each other leave several values.
-  for (const kv::Sibling& value : got.record.siblings) std::cout << value.value.view() << "\n";
+  const kv::Result<std::string> value = db->get(argv[1]);
+  if (!value) return report(value.error());
+  std::cout << *value << "\n";
 }

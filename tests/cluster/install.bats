@@ -14,13 +14,20 @@ setup_file() {
   {
     printf '#include "libkv/%s.h"\n' client/client_pool model/record model/report
     (cd "$project" && printf '#include "%s"\n' libkv/protocol/messages/*.h)
-    cat "$prefix/share/doc/kv/examples/client/main.cc"
-    echo 'void transfer(kv::Client& client) {'
-    sed -n '/^## Transactions/,/^## /s/^    //p' "$project/docs/client.md"
-    echo '(void)done; }'
-  } >"$BATS_FILE_TMPDIR/example.cc"
+    cat "$project/tests/cluster/released_client.cc"
+  } >"$BATS_FILE_TMPDIR/released.cc"
   # shellcheck disable=SC2086 # The flags are several words.
-  g++ -std=c++20 "$BATS_FILE_TMPDIR/example.cc" $flags -o "$BATS_FILE_TMPDIR/example"
+  g++ -std=c++20 "$BATS_FILE_TMPDIR/released.cc" $flags -o "$BATS_FILE_TMPDIR/released"
+  # The one-line examples in the comments of db.h must compile, too.
+  {
+    cat "$prefix/share/doc/kv/examples/client/main.cc"
+    echo 'bool print(std::string_view, std::string_view) { return true; }'
+    echo 'void examples(const kv::Db& db) {'
+    sed -n 's|^ *///   db\.|(void)db.|p' "$prefix/include/kv/libkv/db/db.h" | grep .
+    echo '}'
+  } >"$BATS_FILE_TMPDIR/example.cc"
+  # shellcheck disable=SC2086
+  g++ -std=c++20 -Wall -Wextra -Werror "$BATS_FILE_TMPDIR/example.cc" $flags -o "$BATS_FILE_TMPDIR/example"
   # shellcheck disable=SC2086
   sed -n '/^```cpp/,/^```$/ { /^```/d; p }' "$project/docs/client.md" |
     g++ -std=c++20 -x c++ - -x none $flags -o "$BATS_FILE_TMPDIR/visits"
@@ -58,8 +65,16 @@ setup_file() {
   PATH=$prefix/bin:/usr/bin:/bin
   start_cluster 1
   assert_equal "$(readlink "/proc/$(kv-cluster pids | awk '$2 == "kv-node" { print $3 }')/exe")" "$prefix/bin/kv-node"
-  assert_equal "$("$BATS_FILE_TMPDIR/example" "$KV_ENDPOINT" greeting hello)" hello
+  assert_equal "$("$BATS_FILE_TMPDIR/example" greeting hello)" hello
   assert_equal "$(kv get greeting)" hello
-  for _ in 1 2; do "$BATS_FILE_TMPDIR/visits" "$KV_ENDPOINT"; done
+  for _ in 1 2; do "$BATS_FILE_TMPDIR/released" "$KV_ENDPOINT"; done
   assert_equal "$(kv get visits)" $'one more\none more'
+  kv keyspace create counters --kind cp
+  assert_equal "$(for _ in 1 2; do "$BATS_FILE_TMPDIR/visits"; done)" $'1\n2'
+}
+
+@test "kv::Db brings no symbols of CLI11 or toml++ into a program, which may have other versions of them" {
+  nm --demangle "$BATS_FILE_TMPDIR/example" >symbols
+  grep -q ' kv::Db::open' symbols
+  refute grep -E ' (CLI|toml)::' symbols
 }

@@ -18,6 +18,6 @@ setup_file() {
 
 @test "a program that has libkv as a subproject stores and reads a value" {
   start_cluster 1
-  assert_equal "$("$KV_EXAMPLE_PROGRAM" "$KV_ENDPOINT" greeting hello)" hello
+  assert_equal "$("$KV_EXAMPLE_PROGRAM" greeting hello)" hello
   assert_equal "$(kv-get greeting)" hello
 }
