@@ -103,6 +103,12 @@ Status wait_for(pid_t process, const std::string& name) {
   int status = 0;
   while (::waitpid(process, &status, 0) < 0)
     if (errno != EINTR) return cannot("the filter", errno);
+  return check_wait_status(status, name);
+}
+
+}  // namespace
+
+Status check_wait_status(int status, const std::string& name) {
   if (WIFSIGNALED(status))
     return fail(ErrorKind::io, name + " was ended by signal " + std::to_string(WTERMSIG(status)));
   if (WEXITSTATUS(status) != 0)
@@ -111,7 +117,13 @@ Status wait_for(pid_t process, const std::string& name) {
   return {};
 }
 
-}  // namespace
+Result<pid_t> start_in_background(const Filter& filter) {
+  // If the parent had SIGCHLD ignored, the kernel would discard the exit status.
+  std::signal(SIGCHLD, SIG_DFL);
+  const Descriptor null(::open("/dev/null", O_RDWR | O_CLOEXEC));
+  if (!null.valid()) return cannot("/dev/null", errno);
+  return start(filter, null.get(), null.get());
+}
 
 Result<std::string> run_filter(const Filter& filter, BytesView input) {
   std::signal(SIGPIPE, SIG_IGN);

@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include <sys/types.h>
+
 #include "libkv/base/bytes.h"
 #include "libkv/base/result.h"
 
@@ -25,5 +27,11 @@ Result<std::string> run_filter(const Filter& filter, BytesView input);
 /// Runs a shell command with this process's stdout and stderr, and waits for it. Its stdin is
 /// the descriptor `input`, or empty if that is negative. Errors: io, with `name` in the message.
 Status run_shell(const std::string& command, const std::string& name, int input);
+
+/// Starts the command with /dev/null as stdin and stdout. The caller must wait for the process.
+Result<pid_t> start_in_background(const Filter& filter);
+
+/// Turns a status of waitpid(2) other than success into an io error, with `name` in the message.
+Status check_wait_status(int status, const std::string& name);
 
 }  // namespace kv

@@ -35,6 +35,7 @@ room_sources += files(
 )
 cold_sources += files(
   'ask_coordinators.cc',
+  'descendants.cc',
   'report_path.cc',
   'text_table.cc',
   'trace_text.cc',
@@ -63,7 +64,6 @@ cold_sources += files(
   'backup/restore_backup.cc',
   'backup/restore_plan.cc',
   'backup/restore_range.cc',
-  'lock/descendants.cc',
   'lock/group_witness.cc',
   'lock/guarded_command.cc',
   'lock/lease.cc',

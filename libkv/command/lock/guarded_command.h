@@ -22,7 +22,7 @@
 
 #include "libkv/base/environment.h"
 #include "libkv/cli/message.h"
-#include "libkv/command/lock/descendants.h"
+#include "libkv/command/descendants.h"
 #include "libkv/command/lock/group_witness.h"
 
 namespace kv {

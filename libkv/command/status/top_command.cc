@@ -11,6 +11,7 @@
 #include "libkv/command/outcome.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/session.h"
+#include "libkv/command/status/latency_histogram.h"
 #include "libkv/command/status/slow_members.h"
 #include "libkv/command/text_table.h"
 
@@ -58,17 +59,6 @@ void pause_until(Instant next, Clock& clock) {
   ::poll(nullptr, 0, static_cast<int>(pause / 1ms));
 }
 
-/// Null if there were no requests.
-Report percentile_of(const std::map<uint64_t, uint64_t>& counts, uint64_t percent) {
-  uint64_t total = 0, seen = 0;
-  for (const auto& [edge, count] : counts) total += count;
-  for (const auto& [edge, count] : counts) {
-    seen += count;
-    if (total > 0 && 100 * seen >= percent * total) return edge;
-  }
-  return {};
-}
-
 }  // namespace
 
 /// `kind`: get or put. If the interval had no such request, or an older coordinator has no
@@ -77,12 +67,9 @@ void TopTable::add_latencies(const Report& status, const std::string& kind, Repo
   const Report* buckets = find_at(status, {"coordinator", kind + "_us_counts"});
   Histogram recent;
   if (buckets != nullptr) {
-    Histogram all;
-    for (const Report& bucket : buckets->elements())
-      if (const auto& pair = bucket.elements(); pair.size() == 2)
-        all[pair[0].as_unsigned().value_or(0)] = pair[1].as_unsigned().value_or(0);
+    Histogram all = latency_buckets(status, kind);
     Histogram& before = histograms_[{number_at(*row, {"member"}), kind}];
-    for (const auto& [edge, count] : all) recent[edge] = count - std::min(count, before[edge]);
+    recent = counts_since(before, all);
     before = std::move(all);
   }
   uint64_t measured = 0;
@@ -90,7 +77,8 @@ void TopTable::add_latencies(const Report& status, const std::string& kind, Repo
   for (const uint64_t percent : {50, 99}) {
     const std::string name = kind + "_us_p" + std::to_string(percent);
     const uint64_t latest = number_at(status, {"coordinator", name});
-    row->set(name, measured == 0 && latest != 0 ? Report(latest) : percentile_of(recent, percent));
+    row->set(name, measured == 0 && latest != 0 ? Report(latest)
+                                                : Report(bucket_percentile(recent, percent)));
   }
   row->set(kind + "s_measured", buckets != nullptr ? Report(measured) : Report());
 }

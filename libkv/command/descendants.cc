@@ -1,4 +1,4 @@
-#include "libkv/command/lock/descendants.h"
+#include "libkv/command/descendants.h"
 
 #include <csignal>
 #include <filesystem>
