@@ -1,4 +1,4 @@
-// kv-scale: lets members join and stand by as the load asks for.
+// kv-scale: adds and removes members as the load changes.
 #include "libkv/cli/options.h"
 #include "libkv/command/admin/scale_command.h"
 
@@ -7,46 +7,48 @@ int main(int argc, char** argv) {
   kv::ClientFlags flags;
   kv::Program program{
       .name = "kv-scale",
-      .summary = "Let members join and stand by as the traffic asks for",
+      .summary = "Add and remove members as the load changes",
       .options =
           {
-              {"--target", "N", "requests a second that a member is to serve at most",
-               &options.target},
-              {"--latency", "DURATION", "the p99 that clients are to see at most",
-               &options.latency},
-              {"--disk", "PERCENT", "how full a member's disk is to be at most",
+              {"--target", "N", "limit for each member's requests per second", &options.target},
+              {"--latency", "DURATION", "limit for the p99 latency", &options.latency},
+              {"--disk", "PERCENT", "limit for the usage of the fullest disk",
                &options.disk_percent},
               {"--low", "PERCENT",
-               "one leaves if the others would have less than this part of each limit (60)",
+               "shrink if the load would stay below this share of each limit (60)",
                &options.low_percent},
-              {"--window", "DURATION", "for so long the load must have been so (1m)",
+              {"--window", "DURATION", "how long the load must stay beyond a threshold (1m)",
                &options.settings.window},
-              {"--pause", "DURATION", "after a change nothing is done for so long (2m)",
+              {"--pause", "DURATION", "how long to wait after a change (2m)",
                &options.settings.pause},
-              {"--interval", "DURATION", "between two looks at the members (10s)",
-               &options.interval},
-              {"--min", "N", "members that always stay active (3)", &options.settings.members_min},
-              {"--max", "N", "members that are active at most (1000)",
+              {"--interval", "DURATION", "time between two samples (10s)", &options.interval},
+              {"--min", "N", "minimum number of active members (3)", &options.settings.members_min},
+              {"--max", "N", "maximum number of active members (1000)",
                &options.settings.members_max},
-              {"--once", "", "watch one window, decide once, and end: for a timer", &options.once},
-              {"--dry-run", "", "decide, and change nothing", &options.dry_run},
-              {"--replay", "FILE", "decide by an earlier output, without a cluster",
+              {"--once", "", "watch for one window, decide once, and exit", &options.once},
+              {"--dry-run", "", "print the decisions, but change nothing", &options.dry_run},
+              {"--replay", "FILE", "take the samples from an earlier output, without a cluster",
                &options.replay},
-              {"--hooks", "DIR",
-               "run DIR/add where no member stands by, and DIR/remove N when N has handed on its "
-               "partitions "
-               "(scale.d beside the settings file)",
+              {"--hooks", "DIR", "directory of the hooks (scale.d beside the settings file)",
                &options.hooks},
-              {"--json", "", "print a JSON object for each look", &options.json},
+              {"--hook-timeout", "DURATION",
+               "time for a hook to end, and for an ordered machine to join (1h)",
+               &options.hook_timeout},
+              {"--state", "DIR",
+               "where to record open orders and removals (~/.local/state/kv-scale)",
+               &options.state},
+              {"--json", "", "print a JSON object for each sample", &options.json},
           },
       .examples = {{"kv-scale --target 20000", "run as a service"},
-                   {"kv-scale --target 20000 --dry-run >looks", "see what it would do"},
-                   {"kv-scale --target 15000 --replay looks", "and with another target"}},
+                   {"kv-scale --target 20000 --dry-run >samples", "see what it would do"},
+                   {"kv-scale --target 15000 --replay samples",
+                    "try another target on the same load"}},
       .notes =
-          "Each look prints a line: seconds, requests a second, active members, standby members, "
-          "the\n"
-          "p99 in ms, percent of the fullest disk; stay, grow or shrink, and why.\n"
-          "The member that leaves serves the lowest rate for its weight; former standbys go first.",
+          "Each sample prints a line: seconds, requests per second, active members, standbys, the\n"
+          "p99 in ms, the fullest disk in percent, stay, grow or shrink, and the reason.\n"
+          "To grow, kv-scale activates a standby, or runs the hook `add` if there is none.\n"
+          "To shrink, it makes the least busy member a standby, preferring those that it added,\n"
+          "and runs the hook `remove N` when that member has no replicas left.",
   };
   kv::add_client_options(program, flags, false);
   if (const auto code = kv::parse_command_line(program, argc, argv)) return kv::to_int(*code);

@@ -2,7 +2,7 @@ kv-scale(1)
 
 # NAME
 
-kv-scale - let members join and stand by as the load asks for
+kv-scale - add and remove members as the load changes
 
 # SYNOPSIS
 
@@ -10,87 +10,146 @@ kv-scale - let members join and stand by as the load asks for
 
 # DESCRIPTION
 
-Watches up to three loads, each beside a limit: how many requests a second a member serves, how long clients
-wait, and how full the members' disks are. If one of them has been above its limit for a whole window, a
-member that stands by joins, and gets its share of the partitions. If by each of them the others would have
-less than a part of the limit without it, the least useful member hands its partitions on and stands by. Members stand by that
-were added with *kv-member add --standby*.
+kv-scale compares up to three measures of load with their limits: the request rate per member, the latency, and the disk usage.
 
-```
-   a member's load
-         limit  -------------------------  above any: one joins
-                         nothing
-   low * limit  -------------------------  below each without one: that one leaves
-```
+If any of them stays above its limit for a whole window, the cluster grows: a standby becomes active, and gets its share of the partitions.
+Create standbys with *kv-member add --standby*, or let a hook order machines (see *HOOKS*). kv-scale warns on stderr if activating a standby would leave a
+member with fewer than 7 replicas.
 
-So a member that has just joined does not leave at the same load. After each change, and while partitions
-move, nothing else is done. While a member is away none leaves, and others may join in its place.
+If all of them would have stayed below *--low* percent of their limits with one member fewer, the cluster shrinks: a member moves its replicas to the
+others, and becomes a standby. The gap between the two thresholds keeps a member that has just joined from leaving at the same load.
 
-The least useful member is the one whose kv-node served the fewest reads and writes a second, on average over the
-window. Standbys that this run of *kv-scale* let join go before all others. Rates within a tenth count as equal, and
-among equals the highest number goes. If there is a hook _remove_, the member whose label _host_ is this host's name stays.
-A member is passed over if the others cannot hold all copies without it, or only in fewer data centres or racks.
+kv-scale changes nothing during the *--pause* after a change, or while partitions move. If an active member is down, however, the cluster can grow even during a move.
 
-It prints a line for each look: seconds, requests a second, active members, members that stand by, the highest
-p99 of a coordinator in ms, how full the fullest disk is in percent, *stay*, *grow* or *shrink*, and why. A line with *shrink* names
-the member and its rate, except with *--replay*. Before it adds a member, it warns on stderr if one would then hold fewer than 7 replicas.
+Run one kv-scale for each cluster, either as _kv-scale.service_ or from a timer with *--once*. Two would interfere with each other.
+_/usr/share/doc/kv/operations.md_ has the recipe "Scale with the load".
 
-Run it on one host, by the unit _kv-scale.service_, or with *--once* by a timer. Two of them would only get
-in each other's way.
+## What is measured
+
+*Rate*
+	Gets, puts, deletes, pages of scans, and transactions including read-only ones, divided by the active members that answer. Requests that
+	fail or are refused as busy count, too. A transaction counts once, however many keys it has. The polls of watchers do not count.
+
+*Latency*
+	The highest p99 of gets, puts or transactions since the last sample, among the coordinators that had at least 64 requests. The limit
+	also counts as exceeded if over 1 % of the requests are refused as busy throughout the window.
+
+*Disk usage*
+	The size of a member's data, as a percentage of that size plus the free space on its disk. The fullest active member counts.
+
+The real load can be higher than these measures, so the cluster does not shrink if any of the following happened during the window:
+
+- The kv-coordinator or kv-node of an active member did not answer, or a restart reset a coordinator's counters.
+- A request was refused as busy, or over 1 % of a sample's requests failed.
+- A coordinator with fewer than 64 requests exceeded *--latency*.
+
+## Which member leaves
+
+Members that this run of kv-scale has activated or ordered leave before all others. Within each group, kv-scale chooses the member whose kv-node served the
+fewest reads and writes per second during the window. Rates within a tenth count as equal, and among equals the highest number leaves.
+
+A member is skipped if the others could not hold all replicas, or only in fewer data centres or racks. If there is a _remove_ hook, a member whose
+_host_ label is this host's name (*uname -n*) is skipped, too.
+
+## Output
+
+Each sample prints a line with these columns: seconds, requests per second, active members, standbys, the latency in ms, the disk usage in percent,
+the decision (*stay*, *grow* or *shrink*), and its reason. A *shrink* line names the member and its rate, except with *--replay*. The line on which
+the _add_ hook starts says *stay*, because the members have not changed yet.
+
+# HOOKS
+
+The hooks are the files _add_ and _remove_ in the directory that *--hooks* names. _/usr/share/doc/kv/examples/scale.d_ has a working pair.
+
+The default directory is _scale.d_ beside the settings file, if it exists when kv-scale starts. There, either hook may be missing. That directory and its hooks
+are refused if they are links, if their group or everybody may write to them, or if their owner is not root, this user or the owner of the settings file.
+
+A hook is a program or a script. A script need not be executable; it is run by the program in its _#!_ line, or else by *sh*. A hook inherits kv-scale's environment and stderr, but
+not options such as *--config*. Its stdin is empty, and its stdout is discarded.
+
+kv-scale keeps sampling while a hook runs, and can activate a standby meanwhile. At most one _add_ and one _remove_ run at a time. After *--hook-timeout*, a hook and its
+descendants are killed with SIGKILL. Every failure is reported on stderr.
+
+## add
+
+_add_ runs when the cluster should grow and no standby answers. It should add a member, active or as a standby, or start a standby that is switched off.
+It may return before the member arrives. The cluster does not shrink while it runs.
+
+Each run counts as a machine _on order_ until a member arrives. So does a run that fails or is killed, because it may have started a machine first. A hook
+that has ordered nothing should exit 75; that run does not count, and is retried after *--pause*.
+
+kv-scale warns if no member has arrived within *--hook-timeout* of the hook's start, or within *--pause* of its failure. Only then does it order another machine. It
+orders none while three are on order, or while the active members and the machines on order add up to *--max*. To close the orders, add the missing members, or give
+their machines back and delete the file that the warning names. kv-scale needs no restart for that.
+
+## remove N
+
+_remove_ runs when kv-scale has made member _N_ a standby, and that member has no replicas left. It may remove the member and give its machine back.
+It does not run if somebody has activated or removed the member in the meantime.
+
+A hook that fails is retried after *--pause*, for three runs in all, even if it has already removed the member. A run that is interrupted by a restart of kv-scale is
+repeated, too. So the hook must be safe to repeat.
+
+kv-scale does not activate the member while the hook runs or awaits a retry, and pauses afterwards as after a change. If the member still runs then, it is an ordinary standby.
+
+## Hooks under systemd
+
+The hooks of _kv-scale.service_ run as the user kv, in the unit's sandbox. They can use the network, and read the cluster's key and the variables in _/etc/kv/scale.conf_.
+They can write only to _$STATE_DIRECTORY_ and to private temporary directories, so set *HOME=$STATE_DIRECTORY* in a hook whose tools write to their home directory.
+They cannot read _/root_ or _/home_, or use *sudo*. Stopping the unit stops them.
 
 # OPTIONS
 
 *--target* _N_
-	Requests a second that a member is to serve at most.
+	The limit for each member's requests per second.
 
 *--latency* _DURATION_
-	The p99 that clients are to see at most. More members help only if the members are busy, not if a disk
-	is slow: set *--max*, too.
+	The limit for the p99 latency. More members help only if the members are busy, and not if a disk is slow, so also set *--max*.
 
 *--disk* _PERCENT_
-	How full a member's disk is to be at most, of what the member has there and could have.
+	The limit for the disk usage, at most 95.
 
 *--low* _PERCENT_
-	One leaves if the others would have less than this part of each limit; 60 if it is not given.
+	Shrink if the remaining members would stay below this share of each limit, at most 95. Default: 60.
 
 *--window* _DURATION_
-	For so long the load must have been so (1m).
+	How long the load must stay beyond a threshold. Default: 1m.
 
 *--pause* _DURATION_
-	After a change nothing is done for so long (2m).
+	How long to wait after a change. Default: 2m.
 
 *--interval* _DURATION_
-	Between two looks (10s).
+	The time between two samples. Default: 10s.
 
 *--min* _N_
-	Members that always stay active (3).
+	The minimum number of active members. Default: 3.
 
 *--max* _N_
-	Members that are active at most (1000).
+	The maximum number of active members. Default: 1000.
 
 *--once*
-	Watch one window, decide, and end.
+	Watch for one window, decide once, and exit. It waits for its hooks, and so for the replicas of a leaving member if there is a _remove_ hook.
+	It does not wait to retry a hook; the next run does that.
 
 *--dry-run*
-	Decide, and change nothing.
+	Print the decisions, but change nothing and run no hook.
 
 *--replay* _FILE_
-	Read the looks from an earlier output without *--json*, and print what would have been decided. No
-	cluster is asked.
+	Read the samples from an earlier output without *--json*, and print what would have been decided by their numbers. No cluster is contacted.
 
 *--hooks* _DIR_
-	Where no member stands by, run _DIR_/add, which may make a machine and add it. When member N stands by
-	and has handed on all its partitions, run _DIR_/remove N, which may remove it and give its machine back.
+	The directory of the hooks. It should have both.
 
-	Without this option _DIR_ is _scale.d_ beside the settings file, if it exists: /etc/kv/scale.d for
-	_kv-scale.service_. There either hook may be missing. That directory and its hooks are refused if they are links, if their group
-	or everybody may write to them, or if their owner is not root, this user or the owner of the settings file.
-	A hook is any program, or a script that its _#!_ line interprets; without one, *sh* does. A hook that fails is reported, and
-	*--once* then exits 8. Hooks of the unit run as user kv, in its sandbox.
+*--hook-timeout* _DURATION_
+	How long a hook may run, and how long an ordered machine may take to join. Default: 1h.
+
+*--state* _DIR_
+	Where open orders and removals are recorded, so that they survive a restart. It is used only with hooks, and no hook starts unless its run could be recorded.
+	The default is the first of _$STATE_DIRECTORY_, _$XDG_STATE_HOME/kv-scale_ and _$HOME/.local/state/kv-scale_ whose variable is set, or else _/var/lib/kv-scale_.
+	If the default is not writable at the start, kv-scale warns, and keeps the state in memory.
 
 *--json*
-	Print a JSON object for each look: _seconds_, _rate_, _members_, _standbys_, _latency\_ms_, _disk\_percent_,
-	_decision_, _reason_.
+	Print a JSON object for each sample, with _seconds_, _rate_, _members_, _standbys_, _latency\_ms_, _disk\_percent_, _decision_ and _reason_.
 
 ; include endpoint
 
@@ -100,26 +159,42 @@ in each other's way.
 
 ; include help
 
+# FILES
+
+_kv-scale.service_ uses these:
+
+_/etc/kv/scale.conf_
+	The options, as in *KV_SCALE="--target 20000 --max 6"*. Without them the unit fails, and its log names this file.
+
+_/etc/kv/scale.d_
+	The hooks.
+
+_/var/lib/kv-scale_
+	The state: _ID.orders_ and _ID.removals_, where _ID_ is the cluster's id. They exist only while something is open.
+
 # EXIT STATUS
 
+Without *--once* or *--replay*, kv-scale runs until it is stopped. It reports failures on stderr, and continues.
+
 *0*
-	With *--once* or *--replay*: done. Else it runs until it is stopped; what fails is said on stderr and
-	tried again.
+	*--once* or *--replay* has finished.
 
 *2*
-	Bad usage or settings. With *--once*: a hook was refused.
+	The usage or a setting is wrong. With *--once*, a hook was refused.
 
 *3*
-	With *--once*: no member has answered, or a change of members has failed.
+	With *--once*, no member answered, or a change of members failed.
 
 *8*
-	stdout cannot be written, or _FILE_ cannot be read. With *--once*: a hook has failed.
+	stdout cannot be written, or _FILE_ cannot be read. With *--once*, a hook failed, or the state could not be read or written.
 
 # EXAMPLES
 
+Record the load, and see what a lower target would have done:
+
 ```
-$ kv-scale --target 20000 --dry-run >looks
-$ kv-scale --target 15000 --replay looks | grep -v stay
+$ kv-scale --target 20000 --dry-run >samples
+$ kv-scale --target 15000 --replay samples | grep -v stay
 ```
 
 # SEE ALSO

@@ -3,6 +3,9 @@
 
 load members
 
+# The state of kv-scale then goes below HOME, which is the test's directory.
+unset STATE_DIRECTORY XDG_STATE_HOME
+
 # read_until_stopped KEY: gets it about 200 times a second until ./stop exists. Failures go to ./failed.
 read_until_stopped() {
   while [[ ! -e stop && -d $KV_CLUSTER_DIR ]]; do
@@ -88,6 +91,7 @@ assert_wants_to_grow() {
   shift
   sees_load() {
     code=0
+    rm -rf "$HOME/.local/state/kv-scale"
     "$@" --target 1 --min 4 >out 2>err || code=$?
     grep -q 'no member stands by' out
   }
@@ -151,4 +155,121 @@ assert_wants_to_grow() {
 @test "kv-scale --once fails if nobody answers" {
   assert_exit 3 kv-scale --once --target 10 --window 100ms --interval 100ms --timeout 200ms \
     --endpoint "ipc://$KV_CLUSTER_DIR/nobody"
+}
+
+@test "kv-scale sees the rate and the latency of transactions" {
+  start_cluster 3 --partitions 8
+  kv-keyspace create bank --kind cp --transactions
+  local bench=(kv-bench --keyspace bank --records 200 --value-bytes 20 --clients 4)
+  "${bench[@]}" --workload load
+  in_background "${bench[@]}" --workload pair --rate 100 --seconds 200 &>/dev/null
+  in_background kv-scale --dry-run --target 10 --window 1s --interval 1s >rate.log
+  in_background kv-scale --dry-run --latency 1us --window 1s --interval 3s >latency.log
+  await 60 grep ' grow ' rate.log
+  await 60 grep ' grow ' latency.log
+}
+
+# write_hooks ADD REMOVE: each records its runs in ./added or ./removed, and then runs this shell command.
+write_hooks() {
+  mkdir -p hooks
+  printf 'echo run >>added\n%s\n' "$1" >hooks/add
+  printf 'echo "$1" >>removed\n%s\n' "$2" >hooks/remove
+}
+
+# restart_scale OPTION…: kills the kv-scale of the last call, and starts another.
+restart_scale() {
+  if [[ -n ${scaler-} ]]; then
+    kill -KILL "$scaler"
+    wait "$scaler" || true
+  fi
+  in_background kv-scale --hooks hooks --target 1 --interval 200ms --window 400ms --pause 400ms "$@" >scale.log 2>scale.err
+  scaler=${helpers[-1]}
+}
+
+start_loaded_cluster() {
+  start_cluster "$@" --partitions 8
+  kv-put k v
+  begin_reading k
+}
+
+has_added() {
+  (($(wc -l <added) >= $1))
+}
+
+@test "machines that never arrive count against --max and a limit of three, also after a restart" {
+  start_loaded_cluster 3
+  write_hooks true true
+  restart_scale --max 4 --hook-timeout 1s
+  await 60 grep '1 of the machines .* did not join' scale.err
+  restart_scale --max 4
+  await 60 grep 'on order, and --max allows no more' scale.log
+  assert_equal "$(wc -l <added)" 1
+  write_hooks false true
+  restart_scale
+  await 60 grep '3 of the machines .* did not join' scale.err
+  await 60 grep 'on order, which is the limit' scale.log
+  assert_equal "$(wc -l <added)" 3
+  # The warning's advice works, and exit code 75 is no order.
+  write_hooks 'exit 75' true
+  rm "$(sed -n '$s/.* delete //p' scale.err)"
+  await 60 has_added 7
+  end_reading
+}
+
+# bats test_tags=faults
+@test "an add hook that hangs is killed with its child, and one that cannot be recorded does not run" {
+  start_loaded_cluster 3
+  write_hooks 'trap "" TERM; sleep 200 & echo $! >child; wait' true
+  restart_scale --state hooks/add/state
+  await 60 grep 'running the add hook' scale.log
+  await 60 grep hooks/add scale.err
+  assert_file_not_exist added
+  restart_scale --max 4 --hook-timeout 2s
+  await 60 grep 'hooks/add was killed after 2s' scale.err
+  await 60 test ! -e "/proc/$(<child)/exe"
+  end_reading
+}
+
+# bats test_tags=faults
+@test "a standby that is switched on closes the order and joins, even while the add hook hangs" {
+  start_loaded_cluster 3 --standby 1
+  kv-cluster stop 4 kv-node
+  write_hooks 'exec tail -f /dev/null --pid $PPID' true
+  restart_scale --state state
+  await 60 grep 'the add hook is still running' scale.log
+  ls state/*.orders
+  kv-cluster start 4
+  await 60 grep 'member 4 joins' scale.log
+  assert_equal "$(ls state)" ''
+  end_reading
+}
+
+# bats test_tags=faults
+@test "a remove hook survives a restart, is tried three times, and keeps its member out of use meanwhile" {
+  start_cluster 4 --partitions 8
+  kv-put k v
+  write_hooks 'exit 75' 'while [ ! -e fail ] && kill -0 $PPID; do sleep 0.1; done; exit 1'
+  kv-member pause --yes
+  restart_scale
+  await 60 grep ' shrink ' scale.log
+  restart_scale
+  kv-member resume --yes
+  await 100 has_removed 1
+  begin_reading k
+  await 60 grep 'no member stands by' scale.log
+  has_active 3
+  touch fail
+  await 60 grep 'has failed 3 times .* give its machine back by hand' scale.err
+  await 100 has_active 4
+  has_removed 3
+  end_reading
+}
+
+# bats test_tags=faults
+@test "kv-scale --once takes one member away, and exits 8 if its remove hook hangs" {
+  start_cluster 5 --partitions 8
+  write_hooks true 'sleep 200'
+  assert_exit 8 timeout 100 kv-scale --once --hooks hooks --hook-timeout 3s --target 1000 --interval 200ms --window 400ms --pause 1s
+  assert_message 'hooks/remove was killed after 3s'
+  has_active 4
 }

@@ -4,19 +4,17 @@
 #include <cinttypes>
 #include <cstdio>
 #include <fstream>
-#include <map>
 #include <set>
 #include <sstream>
 
 #include <poll.h>
-#include <sys/stat.h>
 #include <sys/utsname.h>
-#include <unistd.h>
 
 #include "libkv/command/admin/map_proposal.h"
 #include "libkv/command/admin/member_change.h"
+#include "libkv/command/admin/scale_machines.h"
+#include "libkv/command/admin/scale_meter.h"
 #include "libkv/command/ask_coordinators.h"
-#include "libkv/command/filter.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/report_path.h"
 #include "libkv/ring/map_change.h"
@@ -27,8 +25,6 @@ namespace kv {
 namespace {
 
 using What = ScaleDecision::What;
-
-constexpr uint64_t kTellingRequests = 64;  ///< Fewer between two looks say little of a latency.
 
 const char* name_of(What what) {
   return what == What::grow ? "grow" : what == What::shrink ? "shrink" : "stay";
@@ -97,39 +93,6 @@ Result<ExitCode> replay(const ScaleOptions& options) {
   return ExitCode::done;
 }
 
-/// Returns by how much a member's counter has risen since `last`, and stores the new count.
-uint64_t rise_of(MemberNumber member, uint64_t count, std::map<MemberNumber, uint64_t>* last) {
-  const uint64_t before = std::exchange(last->try_emplace(member, count).first->second, count);
-  return count >= before ? count - before : count;
-}
-
-/// The settings may lie in a directory such as /tmp, where anybody can put programs beside them.
-/// Errors: invalid, if `path` is a link, or others than root, this user and the owner of the
-/// settings can change it.
-Status check_trusted(const std::string& path, const std::string& settings_file) {
-  struct stat hook = {}, settings = {};
-  if (::lstat(path.c_str(), &hook) == 0 && ::stat(settings_file.c_str(), &settings) == 0) {
-    const uid_t owner = hook.st_uid;
-    const bool has_trusted_owner = owner == 0 || owner == ::geteuid() || owner == settings.st_uid;
-    if (has_trusted_owner && !S_ISLNK(hook.st_mode) && (hook.st_mode & (S_IWGRP | S_IWOTH)) == 0)
-      return {};
-  }
-  return fail(ErrorKind::invalid, path +
-                                      ": other users can change these hooks, or it is a link: "
-                                      "chown or chmod it, or use --hooks");
-}
-
-/// Returns --hooks, or else scale.d beside the settings file; empty if there is neither.
-Result<std::string> hooks_directory(const ScaleOptions& options, const std::string& settings_file) {
-  if (options.hooks) return *options.hooks;
-  // Without a slash in the path, the prefix is empty.
-  std::string path = settings_file.substr(0, settings_file.rfind('/') + 1) + "scale.d";
-  if (::access(settings_file.c_str(), F_OK) != 0 || ::access(path.c_str(), F_OK) != 0)
-    return std::string();
-  KV_TRY(check_trusted(path, settings_file));
-  return path;
-}
-
 bool is_on_this_host(const MemberInfo& member) {
   utsname system = {};
   return ::uname(&system) == 0 && member.labels.host == system.nodename;
@@ -137,13 +100,13 @@ bool is_on_this_host(const MemberInfo& member) {
 
 class Scaling {
  public:
-  Scaling(Session& session, const ScaleOptions& options, std::string hooks,
+  Scaling(Session& session, const ScaleOptions& options, const HookDirectory& hooks,
           const Messages& messages)
       : session_(session),
         options_(options),
-        hooks_(std::move(hooks)),
         messages_(messages),
-        policy_(options.settings) {}
+        policy_(options.settings),
+        machines_(options, hooks, session.clock(), policy_, messages) {}
 
   Result<ExitCode> run() {
     const Instant enough = session_.clock().now() + options_.settings.window + options_.interval;
@@ -153,12 +116,14 @@ class Scaling {
       if (!looked) messages_.say(looked.error().what);
       if (!told_) return ExitCode::local;
       // A slow first look starts the window late.
-      const bool waits = looked && !counts_.empty() && !policy_.has_seen_window();
-      const bool is_over = session_.clock().now() >= enough && !waits;
-      if (options_.once && is_over && counts_.empty())
-        return fail(looked ? ErrorKind::unavailable : looked.error().kind,
-                    "no member has told its load");
-      if (options_.once && retiring_.empty() && is_over) return outcome_;
+      const bool waits = looked && meter_.has_reading() && !policy_.has_seen_window();
+      if (options_.once && session_.clock().now() >= enough && !waits) {
+        if (!meter_.has_reading())
+          return fail(looked ? ErrorKind::unavailable : looked.error().kind,
+                      "no member has reported its load");
+        if (!machines_.has_work()) return combine(outcome_, machines_.outcome());
+        has_decided_ = true;
+      }
       const Duration pause = std::max<Duration>(next - session_.clock().now(), 1ms);
       ::poll(nullptr, 0, static_cast<int>(pause / 1ms));
     }
@@ -166,23 +131,24 @@ class Scaling {
 
  private:
   Status look() {
-    KV_ASSIGN(HeldMap held, held_map(session_));
+    machines_.poll_hooks();
+    KV_ASSIGN(HeldMap held,
+              held_map(session_).or_else([this](const Error&) { meter_.note_gap(); }));
     if (held.map.epoch < changed_) return {};  // That coordinator has not heard of the last change.
-    KV_TRY(noted(let_go(held.map)));
-    ScaleSample sample;
-    const bool is_first = counts_.empty();
-    measure(held.map, &sample);
+    const bool is_first = !meter_.has_reading();
+    const Instant now = session_.clock().now();
+    const auto statuses = ask_members(held.map);
+    const ScaleSample sample = meter_.measure(held.map, statuses, now);
+    // In a newer map, the member whose machine would go may be active again.
+    const bool is_outdated = std::ranges::any_of(statuses, [&](const Result<Report>& status) {
+      return status && number_at(*status, {"coordinator", "epoch"}) > held.map.epoch;
+    });
+    machines_.observe(held.map, present_members(held.map), is_outdated);
     if (is_first) return {};  // A rate takes two looks.
-    sample.at = session_.clock().now();
-    for (const MemberInfo& member : held.map.members) {
-      const bool is_active = member.state == MemberState::active;
-      sample.active += is_active ? 1 : 0;
-      sample.away += is_active && !answers(member.number) ? 1 : 0;
-      sample.standby += member.state == MemberState::standby ? 1 : 0;
-    }
-    sample.moves = moves_left(held.map).slots > 0;
     ScaleDecision decision = policy_.decide(sample);
-    const Status done = decision.what == What::grow     ? grow(std::move(held), &decision)
+    if (options_.once && decision.what != What::stay && std::exchange(has_decided_, true))
+      stay("--once decides only once", &decision);
+    const Status done = decision.what == What::grow     ? grow(std::move(held), sample, &decision)
                         : decision.what == What::shrink ? shrink(std::move(held), &decision)
                                                         : Status();
     told_ = tell(line_of(sample, decision, options_.json));
@@ -194,107 +160,62 @@ class Scaling {
     return step;
   }
 
-  /// Runs the hook that takes a member's machine away, once no partition lists the member.
-  Status let_go(const ClusterMap& map) {
-    for (const MemberNumber number : std::set(retiring_)) {
-      const MemberInfo* member = map.member(number);
-      const bool stands_by = member != nullptr && member->state == MemberState::standby;
-      if (stands_by && is_listed(map, number)) continue;
-      retiring_.erase(number);
-      // A hook may take long, so the next one waits for a fresh map.
-      if (stands_by) return run_hook("remove", std::to_string(number));
-    }
-    return {};
-  }
-
-  /// The rate is of what all coordinators have begun since the last look. A coordinator that does
-  /// not answer has begun nothing; one that was restarted counts from 0.
-  void measure(const ClusterMap& map, ScaleSample* sample) {
+  std::vector<Result<Report>> ask_members(const ClusterMap& map) {
     std::vector<Question> questions;
     for (const MemberInfo& member : map.members)
-      questions.push_back({member.endpoint(DaemonKind::coordinator), "status", Report()});
-    const Instant now = session_.clock().now();
-    const auto answers =
-        ask_each(session_.client(), questions, std::min<Duration>(session_.settings().timeout, 2s));
-    const double seconds = seconds_of(now - std::exchange(looked_at_, now));
-    uint64_t begun = 0;
-    answering_.clear();
-    for (size_t i = 0; i < answers.size(); ++i) {
-      if (!answers[i]) continue;
-      const MemberNumber member = map.members[i].number;
-      answering_.push_back(member);
-      uint64_t count = 0;
-      for (const char* what : {"puts", "gets", "scans"})
-        count += number_at(*answers[i], {"coordinator", what});
-      const uint64_t fresh = rise_of(member, count, &counts_);
-      begun += fresh;
-      measure_node(map.members[i], *answers[i], seconds, sample);
-      // A coordinator that is not asked goes on telling its last latencies.
-      for (const char* latency : {"get_us_p99", "put_us_p99"})
-        if (fresh >= kTellingRequests)
-          sample->latency = std::max(
-              sample->latency,
-              static_cast<double>(number_at(*answers[i], {"coordinator", latency})) / 1000);
-      const auto used = static_cast<double>(number_at(*answers[i], {"node", "disk_bytes"}));
-      if (find_at(*answers[i], {"node", "disk_free_bytes"}) == nullptr) {
-        sample->is_untold = true;
-      } else {
-        const auto free = static_cast<double>(number_at(*answers[i], {"node", "disk_free_bytes"}));
-        sample->disk = std::max(sample->disk, 100 * used / std::max(used + free, 1.0));
-      }
-    }
-    sample->rate = seconds > 0 ? static_cast<double>(begun) / seconds : 0;
+      questions.push_back({member.endpoint(DaemonKind::coordinator), "status",
+                           Report::object().set("histograms", true)});
+    return ask_each(session_.client(), questions,
+                    std::min<Duration>(session_.settings().timeout, 2s));
   }
 
-  /// Adds the rate of an active member's kv-node to the sample.
-  void measure_node(const MemberInfo& member, const Report& status, double seconds,
-                    ScaleSample* sample) {
-    if (find_at(status, {"node", "reads"}) == nullptr) return;
-    uint64_t count = 0;
-    for (const char* what : {"reads", "mints", "merges"})
-      count += number_at(status, {"node", what});
-    const auto fresh = static_cast<double>(rise_of(member.number, count, &served_));
-    if (member.state == MemberState::active && seconds > 0)
-      sample->members.push_back({member.number, fresh / seconds});
-  }
-
-  Status grow(HeldMap held, ScaleDecision* decision) {
+  Status grow(HeldMap held, const ScaleSample& sample, ScaleDecision* decision) {
     const MemberNumber member = standby_of(held.map);
     if (const Result<ClusterMap> next = with_state(held.map, member, MemberState::active))
       if (const std::string few = few_replicas_warning(*next); !few.empty())
         messages_.say("warning: " + few);
     if (options_.dry_run) return {};
-    if (member == 0) {
-      stay("no member stands by", has_hook("add"), decision);
-      return run_hook("add", "");
-    }
+    if (member == 0) return order_machine(sample, decision);
     decision->reason += ": member " + std::to_string(member) + " joins";
     KV_TRY(set_state(std::move(held), member, MemberState::active));
     policy_.note_joined(member);
     return {};
   }
 
+  Status order_machine(const ScaleSample& sample, ScaleDecision* decision) {
+    stay("no member stands by", decision);
+    if (!machines_.can_order()) return {};
+    const auto objection = machines_.objection_to_order(sample.active);
+    decision->reason += ": " + objection.value_or("running the add hook");
+    if (objection) return {};
+    policy_.pause_from(sample.at);
+    return machines_.order();
+  }
+
   Status shrink(HeldMap held, ScaleDecision* decision) {
+    if (machines_.is_ordering()) {
+      stay("the add hook is still running", decision);
+      return {};
+    }
     const auto leaver = policy_.least_useful([&](MemberNumber member) {
       const bool takes_own_machine =
-          has_hook("remove") && is_on_this_host(*held.map.member(member));
+          machines_.can_give_back() && is_on_this_host(*held.map.member(member));
       return !takes_own_machine && can_stand_by(held.map, member);
     });
     if (!leaver) {
-      stay("none can be done without", !hooks_.empty(), decision);
+      stay("none can be done without", decision);
       return {};
     }
     decision->reason +=
         ": member " + std::to_string(leaver->member) + " stands by: " + leaver->reason;
     if (options_.dry_run) return {};
-    KV_TRY(set_state(std::move(held), leaver->member, MemberState::standby));
-    if (has_hook("remove")) retiring_.insert(leaver->member);
-    return {};
+    KV_TRY(machines_.plan_retirement(*held.map.member(leaver->member)));
+    return set_state(std::move(held), leaver->member, MemberState::standby);
   }
 
-  /// The decision cannot be carried out. With `pauses` the next one waits as after a change.
-  void stay(const std::string& why, bool pauses, ScaleDecision* decision) {
-    if (!pauses) policy_.nothing_changed();
+  /// The decision cannot be carried out, so the next one need not wait for the pause.
+  void stay(const std::string& why, ScaleDecision* decision) {
+    policy_.nothing_changed();
     *decision = {What::stay, decision->reason + ", but " + why};
   }
 
@@ -310,50 +231,36 @@ class Scaling {
     return {};
   }
 
-  /// It did when the rate was asked for.
-  bool answers(MemberNumber member) const {
-    return std::find(answering_.begin(), answering_.end(), member) != answering_.end();
+  bool is_running_standby(const MemberInfo& member) const {
+    return member.state == MemberState::standby && meter_.is_serving(member.number);
+  }
+
+  /// A standby that is switched off is absent, because an add hook may work by switching it on.
+  std::set<MemberNumber> present_members(const ClusterMap& map) const {
+    std::set<MemberNumber> present;
+    for (const MemberInfo& member : map.members)
+      if (member.state == MemberState::active || is_running_standby(member))
+        present.insert(member.number);
+    return present;
   }
 
   MemberNumber standby_of(const ClusterMap& map) const {
     for (const MemberInfo& member : map.members)
-      if (member.state == MemberState::standby && answers(member.number)) return member.number;
+      if (is_running_standby(member) && !machines_.is_giving_back(member.number))
+        return member.number;
     return 0;
-  }
-
-  /// The default directory need not have both hooks.
-  bool has_hook(const std::string& name) const {
-    return options_.hooks ||
-           (!hooks_.empty() && ::access((hooks_ + "/" + name).c_str(), F_OK) == 0);
-  }
-
-  Status run_hook(const std::string& name, const std::string& member) {
-    if (!has_hook(name)) return {};
-    if (!options_.hooks) KV_TRY(check_trusted(hooks_ + "/" + name, session_.settings().file));
-    // A hook without the permission to execute is run by the program of its #! line, or by sh.
-    const char* const command = R"(test -x "$1" && exec "$@"
-      IFS= read -r first <"$1"
-      case $first in '#!'*) exec ${first#??} "$@" ;; *) exec sh "$@" ;; esac)";
-    const std::string path = hooks_ + "/" + name;
-    const auto output = run_filter(
-        {command, {path, member}, limits::value_bytes_max_default, "the hook " + path}, "");
-    if (!output) return fail(output.error());
-    return {};
   }
 
   Session& session_;
   const ScaleOptions& options_;
-  const std::string hooks_;  ///< Their directory. Empty: there is none.
   const Messages& messages_;
   ScalePolicy policy_;
-  std::map<MemberNumber, uint64_t> counts_;  ///< Requests, as last told.
-  std::map<MemberNumber, uint64_t> served_;  ///< Operations of the kv-nodes, as last told.
-  std::vector<MemberNumber> answering_;
-  Epoch changed_ = 0;                ///< The map of the last change.
-  std::set<MemberNumber> retiring_;  ///< These were made standbys, and still have partitions.
-  Instant looked_at_{};
+  ScaleMeter meter_;
+  ScaleMachines machines_;
+  Epoch changed_ = 0;         ///< The map of the last change.
+  bool has_decided_ = false;  ///< For --once, which may then still wait for a hook.
   bool told_ = true;
-  ExitCode outcome_ = ExitCode::done;  ///< For --once: of the last hook or change that failed.
+  ExitCode outcome_ = ExitCode::done;  ///< For --once: of the last step that failed.
 };
 
 Result<ExitCode> run(ScaleOptions options, const ClientFlags& flags, const Messages& messages) {
@@ -368,11 +275,13 @@ Result<ExitCode> run(ScaleOptions options, const ClientFlags& flags, const Messa
   if (options.low_percent > 95) return refusal("--low: at most 95, or members would come and go");
   if (options.settings.members_min > options.settings.members_max)
     return refusal("--min is more than --max");
+  if (options.hook_timeout <= Duration::zero()) return refusal("--hook-timeout must be above 0");
+  if (options.state && options.state->empty()) return refusal("--state needs a directory");
   options.settings.low = static_cast<double>(options.low_percent) / 100;
   if (options.replay) return replay(options);
   KV_ASSIGN(Session session, Session::open(flags));
-  KV_ASSIGN(std::string hooks, hooks_directory(options, session.settings().file));
-  return Scaling(session, options, std::move(hooks), messages).run();
+  KV_ASSIGN(const HookDirectory hooks, HookDirectory::find(options.hooks, session.settings().file));
+  return Scaling(session, options, hooks, messages).run();
 }
 
 }  // namespace

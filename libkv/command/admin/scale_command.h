@@ -23,6 +23,8 @@ struct ScaleOptions {
   std::optional<std::string> replay;  ///< A file of earlier looks, printed without --json.
   /// A directory with the programs `add` and `remove`. None: scale.d beside the settings file.
   std::optional<std::string> hooks;
+  Duration hook_timeout = 1h;        ///< For a hook to end, and for an ordered machine to join.
+  std::optional<std::string> state;  ///< The directory of the state files.
 };
 
 ExitCode run_scale(ScaleOptions options, const ClientFlags& flags, const Messages& messages);

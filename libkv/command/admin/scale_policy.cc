@@ -83,14 +83,15 @@ std::optional<ScaleLeaver> ScalePolicy::least_useful(
       least, std::ranges::upper_bound(order, usefulness(equal), {}, usefulness));
   std::ranges::sort(equals, std::greater(), &MemberLoad::member);
   const MemberLoad leaver = *std::ranges::find_if(equals, can_go, &MemberLoad::member);
-  return ScaleLeaver{
-      leaver.member,
-      "it serves " + rounded(leaver.rate) + " operations/s, about the least of the " +
-          (joined_.contains(leaver.member) ? "former standbys" : "members") + " that can go"};
+  return ScaleLeaver{leaver.member,
+                     "it serves " + rounded(leaver.rate) +
+                         " operations/s, about the least of the " +
+                         (joined_.contains(leaver.member) ? joined_.at(leaver.member) : "members") +
+                         " that can go"};
 }
 
 ScaleDecision ScalePolicy::decided(ScaleDecision::What what, Instant now, std::string reason) {
-  quiet_until_ = now + settings_.pause;
+  pause_from(now);
   return {what, std::move(reason)};
 }
 
@@ -101,31 +102,52 @@ ScalePolicy::Loads ScalePolicy::loads_of(const ScaleSample& sample, double servi
   return loads;
 }
 
+const char* ScalePolicy::doubt_about(const ScaleSample& sample) const {
+  if (sample.away > 0 || sample.is_incomplete) return "not all members reported their load";
+  if (sample.busy_rate > 0) return "requests were refused as busy";
+  if (sample.failure_rate > sample.rate / 100) return "over 1 % of the requests failed";
+  const double limit = settings_.limits[place_of(ScaleLoad::latency)];
+  return limit > 0 && sample.sparse_latency > limit ? "some requests were too slow" : nullptr;
+}
+
+/// Says which limit the load has exceeded throughout the window, if any.
+std::optional<std::string> ScalePolicy::overload(double serving) const {
+  for (size_t i = 0; i < kScaleLoads; ++i)
+    if (std::ranges::all_of(seen_, [&](const Seen& seen) { return seen.loads[i] / serving > 1; }))
+      return "above " + rounded(settings_.limits[i]);
+  // Refusals keep the measured p99 low, although the clients wait and retry.
+  if (settings_.limits[place_of(ScaleLoad::latency)] > 0 &&
+      std::ranges::all_of(seen_, &Seen::is_refusing))
+    return "and over 1 % of the requests are refused as busy";
+  return std::nullopt;
+}
+
 ScaleDecision ScalePolicy::decide(const ScaleSample& sample) {
   using What = ScaleDecision::What;
   const uint64_t answering = sample.active - std::min(sample.active, sample.away);
   const auto serving = static_cast<double>(std::max<uint64_t>(answering, 1));
-  seen_.push_back({sample.at, loads_of(sample, serving), sample.members});
+  seen_.push_back({sample.at, loads_of(sample, serving), sample.members,
+                   sample.busy_rate > sample.rate / 100, doubt_about(sample)});
   // One sample from before the window's begin shows that all of it was seen.
   while (seen_.size() > 1 && seen_[1].at <= sample.at - settings_.window) seen_.pop_front();
   if (sample.moves && sample.away == 0) return {What::stay, "partitions are still moving"};
   if (sample.at < quiet_until_) return {What::stay, "the last change was just now"};
   if (!has_seen_window()) return {What::stay, "the load has not been watched for long enough"};
   const std::string load = text_of(sample, serving, settings_);
-  double most = 0;
-  for (size_t i = 0; i < kScaleLoads; ++i) {
-    const auto lower = [i](const Seen& a, const Seen& b) { return a.loads[i] < b.loads[i]; };
-    const auto [least, highest] = std::minmax_element(seen_.begin(), seen_.end(), lower);
-    most = std::max(most, highest->loads[i]);
-    if (least->loads[i] / serving <= 1) continue;
+  if (const auto excess = overload(serving)) {
     if (sample.active >= settings_.members_max)
       return {What::stay, load + ", and there are as many members as may be"};
-    return decided(What::grow, sample.at, load + ", above " + rounded(settings_.limits[i]));
+    return decided(What::grow, sample.at, load + ", " + *excess);
   }
   if (sample.away > 0)
     return {What::stay, load + ", and " + std::to_string(sample.away) + " of the members are away"};
   if (sample.is_untold && settings_.limits[place_of(ScaleLoad::disk)] > 0)
     return {What::stay, load + ", and a member has not told how full its disk is"};
+  double most = 0;
+  for (const Seen& seen : seen_) {
+    if (seen.doubt != nullptr) return {What::stay, load + ", and " + seen.doubt + " in the window"};
+    most = std::max(most, std::ranges::max(seen.loads));
+  }
   const double without_one = serving > 1 ? most / (serving - 1) : 1;
   if (sample.active > settings_.members_min && without_one < settings_.low)
     return decided(What::shrink, sample.at,

@@ -12,7 +12,8 @@
 // taken to be shared out evenly. So a member that has joined does not leave at the same load, and
 // nothing flaps. After each change the policy waits, and while partitions move it does nothing.
 // Members that are away serve nothing: others may join meanwhile, also if moves wait for those, and
-// none leaves.
+// none leaves. Nor does one leave if the load may have been higher than measured at any time in the
+// window, because reports were missing or requests were refused.
 //
 // The least useful member leaves: the one whose kv-node served the fewest operations a second
 // during the window. Rates within a tenth are equal. Members that this policy let join go before
@@ -26,6 +27,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -66,6 +68,10 @@ struct ScaleSample {
   uint64_t away = 0;   ///< Active members that do not answer.
   bool is_untold = false;  ///< Of a member it is not known how full its disk is.
   std::vector<MemberLoad> members = {};
+  double busy_rate = 0;        ///< Requests a second that were refused because of overload.
+  double failure_rate = 0;     ///< Requests a second that ended as unavailable or unknown.
+  double sparse_latency = 0;   ///< As `latency`, of coordinators with too few requests for a p99.
+  bool is_incomplete = false;  ///< Some requests since the last sample may not have been counted.
 };
 
 struct ScaleDecision {
@@ -93,8 +99,12 @@ class ScalePolicy {
   }
   /// The last decision could not be carried out: the next one need not wait.
   void nothing_changed() { quiet_until_ = {}; }
+  /// Begins the pause that follows a change.
+  void pause_from(Instant now) { quiet_until_ = now + settings_.pause; }
   /// A standby has joined after a decision to grow.
-  void note_joined(MemberNumber member) { joined_.insert(member); }
+  void note_joined(MemberNumber member) { joined_[member] = "former standbys"; }
+  /// A member has arrived that the add hook ordered.
+  void note_ordered(MemberNumber member) { joined_[member] = "ordered members"; }
   /// Returns the least useful member of the last sample that can go; none if no member can.
   /// REQUIRES: decide() was called.
   std::optional<ScaleLeaver> least_useful(const std::function<bool(MemberNumber)>& can_go) const;
@@ -105,7 +115,11 @@ class ScalePolicy {
     Instant at;
     Loads loads;  ///< Of all members together, as parts of a member's limits.
     std::vector<MemberLoad> members;
+    bool is_refusing;   ///< Over 1 % of the requests were refused as busy.
+    const char* doubt;  ///< Why the load may be higher than measured; null if there is no reason.
   };
+  const char* doubt_about(const ScaleSample& sample) const;
+  std::optional<std::string> overload(double serving) const;
   double mean_rate_of(MemberNumber member) const;
   Loads loads_of(const ScaleSample& sample, double serving) const;
   ScaleDecision decided(ScaleDecision::What what, Instant now, std::string reason);
@@ -113,7 +127,7 @@ class ScalePolicy {
   const ScaleSettings settings_;
   std::deque<Seen> seen_;  ///< Samples of the window.
   Instant quiet_until_{};
-  std::set<MemberNumber> joined_;
+  std::map<MemberNumber, const char*> joined_;  ///< With their kind, as a reason names it.
 };
 
 }  // namespace kv

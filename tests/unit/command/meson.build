@@ -8,6 +8,8 @@ unit_tests += {'command': files(
   'admin/map_wait_test.cc',
   'admin/member_change_test.cc',
   'admin/move_time_test.cc',
+  'admin/scale_ledger_test.cc',
+  'admin/scale_meter_test.cc',
   'admin/scale_policy_test.cc',
   'backup/backup_directory_test.cc',
   'backup/dump_format_test.cc',

@@ -100,6 +100,30 @@ TEST_F(ScalePolicyTest, WaitsWhilePartitionsMove) {
   EXPECT_EQ(run(900, 110s), "");
 }
 
+TEST_F(ScalePolicyTest, NoMemberLeavesWithinAWindowOfADoubtfulSample) {
+  for (ScaleSample doubtful :
+       {ScaleSample{.away = 1}, ScaleSample{.busy_rate = 0.1},
+        ScaleSample{.rate = 10, .failure_rate = 1}, ScaleSample{.sparse_latency = 11},
+        ScaleSample{.is_incomplete = true}}) {
+    ASSERT_EQ(run(0, 10min), "");
+    doubtful.at = now_ += 10s;
+    doubtful.active = active_ = 4;
+    EXPECT_EQ(policy_.decide(doubtful).what, What::stay);
+    EXPECT_EQ(run(0, 60s), "");
+    EXPECT_EQ(run(0, 10s), "-");
+  }
+}
+
+TEST_F(ScalePolicyTest, LastingRefusalsExceedTheLatencyLimit) {
+  const auto decide = [&](double busy_rate) {
+    return policy_.decide({.at = now_ += 60s, .rate = 100, .active = 3, .busy_rate = busy_rate})
+        .what;
+  };
+  EXPECT_EQ(decide(0.5), What::stay);
+  EXPECT_EQ(decide(2), What::stay);
+  EXPECT_EQ(decide(2), What::grow);
+}
+
 class LeastUsefulTest : public ScalePolicyTest {
  protected:
   void see(const std::vector<MemberLoad>& members) {
