@@ -1,4 +1,4 @@
-// kv-ring: who owns what.
+// kv-ring: shows which members own which partitions.
 #include "libkv/cli/options.h"
 #include "libkv/command/ask_coordinators.h"
 #include "libkv/command/outcome.h"
@@ -13,15 +13,16 @@ int main(int argc, char** argv) {
   kv::Program program{
       .name = "kv-ring",
       .summary = "Show which members own which partitions",
-      .options = {{"--svg", "", "print a picture: who owns what, is down, or takes over", &svg},
+      .options = {{"--svg", "", "draw the ring, with its moves and the members that are down",
+                   &svg},
                   {"--json", "", "print one JSON object", &json}},
       .examples = {{"kv-ring", "each member's share, and the owners of each partition"},
-                   {"kv-ring --svg >ring.svg", "for a browser"},
+                   {"kv-ring --svg >ring.svg", "a picture to open in a browser"},
                    {"kv-ring --json | jq '.placements[0].rows[17]'", "one partition"}},
       .notes =
-          "A partition is its slots' owners in their order; the first mints: 2,1,3. A member "
-          "that is down\nhas a ! behind it, a suspected one a ?; 1>4 is a slot that moves "
-          "from 1 to 4.",
+          "Each partition is shown as the members that hold its replicas, in order: 2,1,3.\n"
+          "The first normally creates (mints) new versions. ! marks a member that is down, and ?\n"
+          "one that is suspected. 1>4 is a replica that is moving from member 1 to member 4.",
   };
   kv::add_client_options(program, flags, false);
   if (const auto code = kv::parse_command_line(program, argc, argv)) return kv::to_int(*code);
@@ -29,7 +30,7 @@ int main(int argc, char** argv) {
   const kv::Messages messages(program.name);
   if (json && svg)
     return kv::to_int(kv::tell_failure(
-        messages, {kv::ErrorKind::invalid, "--json and --svg are two ways to show one ring"}));
+        messages, {kv::ErrorKind::invalid, "--json and --svg cannot be combined: choose one"}));
   auto session = kv::Session::open(flags);
   if (!session) return kv::to_int(kv::tell_failure(messages, session.error()));
   const auto ring = kv::ask_first(session->client(), session->clock(), "ring", kv::Report(),

@@ -10,29 +10,36 @@ kv-ring - show which members own which partitions
 
 # DESCRIPTION
 
-Keys are spread by hash over a fixed number of partitions, and each partition has N slots,
-each owned by a member. For each N that a keyspace uses, *kv-ring* prints the members'
-shares and then the partitions. A placement whose keyspaces were all dropped is left out, in every format.
+Keys are hashed into a fixed number of partitions. Each partition has N _slots_, one for each replica, and each slot is owned by a member.
+For each placement that a keyspace uses, kv-ring prints a table of the members' shares, and then the partitions. Every format leaves out
+placements whose keyspaces have all been dropped.
 
-In the table of shares SLOTS is how many slots a member owns, SHARE their part of all,
-and FIRST in how many partitions it comes first.
+In the table, SLOTS is the number of slots that the member owns, and SHARE is its percentage of all slots. FIRST is the number of partitions
+in which it owns the first slot. That owner normally creates (mints) the new versions of the partition's keys.
 
-The partitions follow in rows that begin with the number of their first one. A partition is
-its slots' owners in their order, with commas between. Behind a member that is down stands
-a *!*, behind a suspected one a *?*. A slot that is moving is *1>4*: from member 1 to
-member 4.
+Each row of partitions begins with the number of its first partition. A partition is shown as the owners of its slots, in order:
+
+*2,1,3*
+	Members 2, 1 and 3 hold the replicas.
+
+*2!*
+	Member 2 is down.
+
+*2?*
+	Member 2 is suspected to be down.
+
+*1>4*
+	The slot is moving from member 1 to member 4.
 
 # OPTIONS
 
 *--svg*
-	Print a picture for a browser: a ring with a band for each of a partition's slots, the first outermost. The
-	colour is the owner's. Where a slot moves, the inner half has the colour of the member that takes over. The slots
-	of a member that is down are pale, with a red edge.
+	Print a picture to open in a browser. It shows a ring with one band for each slot, and the first slot is outermost. Each slot has its owner's
+	colour. The inner half of a moving slot has the colour of its next owner. The slots of a member that is down are pale, with a red edge.
 
 *--json*
-	Print one JSON object: the members, the keyspaces, and _placements_, in which each
-	partition is a row with its slots and its fallbacks, the members that stand in for
-	an owner that is away.
+	Print one JSON object with the members, the keyspaces and the _placements_. A placement has a row for each partition, which lists its slots and its
+	fallbacks. A fallback is a member that takes the place of an owner that is down. This option cannot be combined with *--svg*.
 
 ; include endpoint
 
@@ -45,13 +52,13 @@ member 4.
 # EXIT STATUS
 
 *0*
-	Done.
+	The ring was printed.
 
 *2*
-	Bad usage or settings.
+	The usage or a setting is wrong.
 
 *3*
-	No coordinator answered; the message names those that were tried, and why.
+	No coordinator answered. The message names those that were tried, and why each failed.
 
 ; include exit-denied
 
