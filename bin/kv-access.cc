@@ -15,6 +15,7 @@ int main(int argc, char** argv) {
               {"--role", "ROLE", "add: read, write (and read) or admin (read)", &options.role},
               {"--keyspace-only", "NAME", "add: only this keyspace; may be given several times",
                &options.keyspaces},
+              {"--dc", "NAME", "add: list this data centre's coordinators first", &options.dc},
               {"--json", "", "list: print JSON", &options.json},
           },
       .examples = {{"kv-access new-cluster-key >cluster.key", "the key that all members have"},

@@ -9,7 +9,7 @@ kv-access - let clients connect over tcp, each by a key of its own
 *kv-access* [options] [*list*]++
 *kv-access* *new-cluster-key*++
 *kv-access* *cluster-key*++
-*kv-access* [options] *add* _NAME_ [*--role* _ROLE_] [*--keyspace-only* _KEYSPACE_]...++
+*kv-access* [options] *add* _NAME_ [*--role* _ROLE_] [*--dc* _DC_] [*--keyspace-only* _KEYSPACE_]...++
 *kv-access* [options] *remove* _NAME_
 
 # DESCRIPTION
@@ -21,6 +21,12 @@ tcp connections, and members authenticate each other with it. Anyone who has thi
 
 *add* creates a key for a client, and prints that client's settings: the coordinators, the cluster's public key and the client's
 secret key. The secret key is stored nowhere else. *add* needs an encrypted cluster; start a throwaway one with *kv-cluster up --encrypted*.
+
+A single command uses the first listed coordinator that answers. So *add* groups the coordinators by data centre, and rotates each group by one member
+for each new client. Members that are not active come last in their group. The first group is the data centre of *--dc*, or else that of the
+lowest member. All data centres share one rotation, so add the clients of one data centre in a row.
+
+The list does not follow later changes of members. To avoid editing it, replace it with one DNS name for each data centre (*kv-network*(7)).
 
 If the output of *add* or *new-cluster-key* goes to a file, that file gets mode 600, because kv refuses a key that other users may
 read. On a host with other users, also set *umask 077* first, or they could open the file before its mode is changed.
@@ -54,6 +60,10 @@ needs no key, and only the daemon's own user can connect to it.
 
 *--keyspace-only* _KEYSPACE_
 	Limit the client to this keyspace. The option may be repeated. Without it, the client may use all keyspaces. An _admin_ cannot be limited.
+
+*--dc* _DC_
+	With *add*, list this data centre's coordinators first. Name the one in which the client runs, because _local-quorum_ means the
+	coordinator's data centre. If no member is in _DC_, nothing is changed, and the exit status is 2.
 
 *--json*
 	Print JSON: an array of clients, each with _name_, _role_, _public\_key_, _keyspaces_.

@@ -230,3 +230,32 @@ put_next() {
   assert_equal "$(as web kv-get key-0)" 0
   assert_exit 3 as late kv-get key-0 --timeout 1s
 }
+
+@test "successive clients begin at different members of one data centre, which --dc chooses" {
+  start_cluster 4 --dc 2 --encrypted --partitions 8
+  local member
+  for member in 1 2 3 4; do
+    kv-config --config "$KV_CLUSTER_DIR/member-$member/kv.toml" |
+      awk -v member="$member" '$1 == "coordinator.endpoint" { print "s|\"" $2 "\"|" member "|" }'
+  done >numbers.sed
+  # Prints the members in the lists of these files, with the lists sorted.
+  lists() {
+    grep -h ^endpoint "$@" | sed -f numbers.sed | tr -cd '0-9\n' | sort | xargs
+  }
+  add_client a
+  add_client b
+  assert_equal "$(lists a.toml b.toml)" '1324 3142'
+  # The rotation continues while keys are replaced.
+  add_client c --dc dc2
+  kv-access remove a
+  add_client d --dc dc2
+  assert_equal "$(lists c.toml d.toml)" '2413 4231'
+  assert_exit 1 as d kv-get missing
+  assert_exit 2 kv-access add e --dc mars
+  assert_message "no member is in the data centre 'mars': choose one of dc1, dc2"
+  assert_equal "$(cat out)$(kv-access --json | jq -j '.[].name')" bcd
+  kv-member standby 1 --yes
+  add_client e
+  add_client f
+  assert_equal "$(lists e.toml f.toml)" '3124 3142'
+}

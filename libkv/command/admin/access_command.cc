@@ -1,5 +1,7 @@
 #include "libkv/command/admin/access_command.h"
 
+#include <algorithm>
+
 #include <sys/stat.h>
 
 #include "libkv/command/admin/map_proposal.h"
@@ -57,15 +59,54 @@ Status need_cluster_key(Session& session) {
               "the cluster's key is needed, for the client to know it: set KV_KEY_FILE");
 }
 
-/// The settings' file of a client.
-std::string settings_text(const ClusterMap& map, const ClientAccess& client, const CurveKeys& keys,
-                          const KeyPair& own) {
-  std::string endpoints;
+bool serves_tcp(const MemberInfo& member) {
+  return member.endpoint(DaemonKind::coordinator).starts_with("tcp:");
+}
+
+/// Returns the data centres in the order of their lowest members, but with `first` at the front.
+Result<std::vector<std::string>> ordered_data_centres(const ClusterMap& map,
+                                                      const std::optional<std::string>& first) {
+  std::vector<std::string> dcs;
+  std::string names;
   for (const MemberInfo& member : map.members) {
-    const std::string& endpoint = member.endpoint(DaemonKind::coordinator);
-    if (endpoint.starts_with("tcp:"))
-      endpoints += (endpoints.empty() ? "\"" : ", \"") + endpoint + "\"";
+    if (!serves_tcp(member) || std::ranges::count(dcs, member.labels.dc) != 0) continue;
+    dcs.push_back(member.labels.dc);
+    if (!dcs.back().empty()) names += (names.empty() ? "" : ", ") + dcs.back();
   }
+  if (!first) return dcs;
+  const auto found = std::ranges::find(dcs, *first);
+  if (found == dcs.end())
+    return fail(ErrorKind::invalid,
+                "no member is in the data centre '" + *first +
+                    "': " + (names.empty() ? "leave out --dc" : "choose one of " + names));
+  std::rotate(dcs.begin(), found, found + 1);
+  return dcs;
+}
+
+/// Returns a data centre's coordinators for the next client. A single command uses the first one
+/// that answers, so each client begins at another active member. The others may soon be gone.
+std::vector<Endpoint> rotated_coordinators(const ClusterMap& map, const std::string& dc) {
+  std::vector<Endpoint> active, others;
+  for (const MemberInfo& member : map.members)
+    if (serves_tcp(member) && member.labels.dc == dc)
+      (member.state == MemberState::active ? active : others)
+          .push_back(member.endpoint(DaemonKind::coordinator));
+  // Adding a client raises this by one, and removing one leaves it as it is. By the number of
+  // clients alone, all clients whose keys are replaced in turn would get the same member.
+  const uint64_t turn = (map.epoch + map.clients.size()) / 2;
+  if (!active.empty())
+    std::ranges::rotate(active, active.begin() + static_cast<ptrdiff_t>(turn % active.size()));
+  active.insert(active.end(), others.begin(), others.end());
+  return active;
+}
+
+/// The settings' file of a client.
+std::string settings_text(const ClusterMap& map, const std::vector<std::string>& dcs,
+                          const ClientAccess& client, const CurveKeys& keys, const KeyPair& own) {
+  std::string endpoints;
+  for (const std::string& dc : dcs)
+    for (const Endpoint& endpoint : rotated_coordinators(map, dc))
+      endpoints += (endpoints.empty() ? "\"" : ", \"") + endpoint + "\"";
   return "# What client " + client.name +
          " needs to connect. It holds a secret: keep its mode 600, and name it in KV_CONFIG.\n"
          "[client]\nendpoint = [" +
@@ -92,8 +133,12 @@ Result<ExitCode> add(Session& session, const AccessOptions& options, const Messa
   const KeyPair own = new_key_pair();
   client.key = own.public_key;
   KV_ASSIGN(const HeldMap held, held_map(session));
-  const std::string text = settings_text(held.map, client, session.client().keys(), own);
-  const auto change = [&client](const ClusterMap& map) { return with_client(map, client); };
+  std::string text;
+  const auto change = [&](const ClusterMap& map) -> Result<ClusterMap> {
+    KV_ASSIGN(const auto dcs, ordered_data_centres(map, options.dc));
+    text = settings_text(map, dcs, client, session.client().keys(), own);
+    return with_client(map, client);
+  };
   // The secret exists nowhere else, so it is printed before a wait that may be interrupted.
   ExitCode printed = ExitCode::done;
   KV_TRY(
@@ -113,6 +158,7 @@ Result<ExitCode> run(const AccessOptions& options, const ClientFlags& flags,
   if (options.words.size() > (is_named ? 2u : 1u) || (is_named && options.words.size() < 2))
     return fail(ErrorKind::invalid,
                 is_named ? action + " needs one NAME" : action + " stands alone");
+  if (options.dc && action != "add") return fail(ErrorKind::invalid, "--dc applies only to add");
   if (action == "new-cluster-key") return print_secret(messages, key_file_text(new_key_pair()));
   KV_ASSIGN(Session session, Session::open(flags));
   if (action == "add") return add(session, options, messages);

@@ -1,6 +1,7 @@
 // kv-access lets clients connect over tcp, each by a key of its own, and takes keys away again.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,7 @@ struct AccessOptions {
   std::vector<std::string> words;  ///< `list`, `add NAME`, `remove NAME`, `new-cluster-key`.
   std::string role = "read";
   std::vector<std::string> keyspaces;  ///< Empty: all.
+  std::optional<std::string> dc;       ///< The data centre whose coordinators come first.
   bool json = false;
 };
 
