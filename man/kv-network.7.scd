@@ -62,8 +62,15 @@ unit starts it again every second, so an address may appear late, as with DHCP o
 restarting, and its log names the address.
 
 *Connecting.* A daemon looks the names of its peers up again every ten seconds, and follows them to new addresses. It tries a
-name's addresses one after the other, for three seconds each at most. A command tries the next address after a quarter of a
-second, and takes the first that answers. It waits for the resolver as long as its timeout allows, and needs *getent*(1).
+name's addresses one after the other, for three seconds each at most. A command tries them in random order, beginning with the address family that the
+resolver prefers. It adds the next address after a tenth of a second, and takes the first at which a daemon answers. It waits for the resolver as long as its
+timeout allows, and needs *getent*(1).
+
+*One name for several members.* A client's endpoint may be a name with the addresses of all members of a data centre, if their coordinators use the same
+port. Commands then spread over those members, and skip any that is dead or frozen. A long-running client chooses again whenever it reconnects, from
+addresses that are at most ten seconds old. A connection that is already open stays with its member, even if that member freezes, so give such a client further endpoints.
+A client also goes on to its next endpoint if the first two addresses that it tries are silent. Take a member out of the
+name before you remove it, because its coordinator then refuses requests. A member's own endpoints need a name that leads only to its host.
 
 # BROKEN CONNECTIONS
 

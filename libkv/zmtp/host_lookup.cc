@@ -12,6 +12,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "libkv/base/posix_environment.h"
+#include "libkv/base/random.h"
+
 namespace kv {
 
 namespace {
@@ -30,6 +33,19 @@ std::vector<std::string> addresses_in(std::string_view text) {
     text.remove_prefix(std::min(text.find('\n'), text.size() - 1) + 1);
   }
   return addresses;
+}
+
+/// getaddrinfo(3) sorts addresses, which undoes the rotation of a DNS server and would send all
+/// clients to one member. Only its choice between IPv6 and IPv4 is kept.
+void shuffle_within_families(std::vector<std::string>* addresses) {
+  if (addresses->size() < 2) return;
+  const auto is_ipv6 = [](const std::string& address) {
+    return address.find(':') != std::string::npos;
+  };
+  const bool prefers_ipv6 = is_ipv6(addresses->front());
+  std::shuffle(addresses->begin(), addresses->end(), Random(system_entropy()));
+  std::partition(addresses->begin(), addresses->end(),
+                 [&](const std::string& address) { return is_ipv6(address) == prefers_ipv6; });
 }
 
 /// Returns the process id, or 0. The child gets none of our standard streams, as it may outlive us.
@@ -81,6 +97,7 @@ HostLookup::~HostLookup() {
 void HostLookup::finish() {
   if (child_ != 0) ::waitpid(std::exchange(child_, 0), nullptr, 0);
   addresses_ = addresses_in(text_);
+  shuffle_within_families(&*addresses_);
   known_until_ = Steady::now() + (addresses_->empty() ? kUnknownFor : kKnownFor);
 }
 

@@ -32,7 +32,8 @@ class HostLookup {
 
   /// Becomes readable when addresses() should be called. REQUIRES: that has returned nothing.
   int fd() const { return output_.get(); }
-  /// Returns nothing while the lookup runs, and an empty list if the name is not known.
+  /// Returns nothing while the lookup runs, and an empty list if the name is not known. The order
+  /// is random within each address family.
   std::optional<std::vector<std::string>> addresses();
   /// Puts an address that has answered first in the list.
   void prefer(const std::string& address);

@@ -1,14 +1,18 @@
 #include "libkv/zmtp/name_dialer.h"
 
+#include <cerrno>
 #include <utility>
 
 #include <sys/epoll.h>
+#include <sys/socket.h>
 #include <sys/timerfd.h>
 
 namespace kv {
 
 namespace {
-constexpr Duration kHeadStart = 250ms;
+/// Shorter than CoordinatorLink::kSilence, so that a client tries a second address of this name
+/// before its next endpoint, which may be in another data centre.
+constexpr Duration kHeadStart = 100ms;
 }  // namespace
 
 NameDialer::NameDialer(Endpoint endpoint, const ParsedEndpoint& parsed)
@@ -38,12 +42,22 @@ void NameDialer::try_next_address() {
       failure_ = socket.error();
       continue;
     }
-    watch(socket->fd(), EPOLLOUT);
+    watch(socket->fd(), awaits_greeting_ ? EPOLLIN : EPOLLOUT);
     attempts_.push_back({address, std::move(*socket)});
     const itimerspec once{{}, timespec_of(kHeadStart)};
     ::timerfd_settime(timer_.get(), 0, &once, nullptr);
     return;
   }
+}
+
+Result<bool> NameDialer::has_answered(const StreamSocket& socket) const {
+  KV_ASSIGN(const bool connected, is_connected(socket, endpoint_));
+  if (!connected || !awaits_greeting_) return connected;
+  char first = 0;
+  const ssize_t got = ::recv(socket.fd(), &first, 1, MSG_PEEK | MSG_DONTWAIT);
+  if (got > 0) return true;
+  if (got < 0 && (errno == EAGAIN || errno == EINTR)) return false;
+  return fail(ErrorKind::unavailable, endpoint_ + ": the peer closed the connection");
 }
 
 Result<std::optional<StreamSocket>> NameDialer::advance() {
@@ -54,11 +68,12 @@ Result<std::optional<StreamSocket>> NameDialer::advance() {
     if (!addresses) return std::nullopt;
     ::epoll_ctl(events_.get(), EPOLL_CTL_DEL, lookup_->fd(), nullptr);
     untried_.emplace(addresses->begin(), addresses->end());
+    awaits_greeting_ = addresses->size() > 1;
   }
   uint64_t expirations = 0;
   bool wants_another = ::read(timer_.get(), &expirations, sizeof expirations) > 0;
   for (auto attempt = attempts_.begin(); attempt != attempts_.end();) {
-    const Result<bool> connected = is_connected(attempt->socket, endpoint_);
+    const Result<bool> connected = has_answered(attempt->socket);
     if (connected && *connected) {
       lookup_->prefer(attempt->address);
       return std::move(attempt->socket);

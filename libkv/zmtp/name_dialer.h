@@ -1,8 +1,9 @@
 // Connects to an endpoint that has a host name, without ever waiting.
 //
-// It looks the name up and tries its addresses in the resolver's order. An address that has not
-// answered within a quarter of a second is joined by the next one, and the first connection wins
-// ("Happy Eyeballs", RFC 8305).
+// It looks the name up and tries its addresses in the order of host_lookup.h. An address that has
+// not answered within a tenth of a second is joined by the next one, and the first answer wins
+// ("Happy Eyeballs", RFC 8305). The kernel accepts connections even for a frozen process, so among
+// several addresses only the first byte of the server's greeting counts as an answer.
 //
 // Not thread-safe.
 #pragma once
@@ -40,6 +41,7 @@ class NameDialer {
   };
   void watch(int descriptor, uint32_t events);
   void try_next_address();
+  Result<bool> has_answered(const StreamSocket& socket) const;
 
   const Endpoint endpoint_;
   const std::string host_;
@@ -48,6 +50,7 @@ class NameDialer {
   const Descriptor events_;  // An epoll instance over the lookup, the timer and the attempts.
   const Descriptor timer_;
   std::optional<std::deque<std::string>> untried_;
+  bool awaits_greeting_ = false;  // With one address, that round trip would gain nothing.
   std::vector<Attempt> attempts_;
   Error failure_;  // Of the attempt that failed last.
 };

@@ -49,6 +49,45 @@ load networks
   assert_equal "$(KV_TIMEOUT=${KV_DEAD_ADDRESS_TIMEOUT:-5s} kv-get --endpoint "tcp://host1:$port" --r 1 key)" value
 }
 
+@test "clients spread over the members behind one name, and avoid those that are frozen or dead" {
+  own_host
+  start_cluster 3 --encrypted --partitions 4
+  local member endpoint=tcp://members.test:7003
+  # The coordinators behind a name share their port.
+  for member in 1 2 3; do
+    kv-cluster stop "$member"
+    sed -i "s|$(endpoint_of "$member" coordinator)|tcp://127.0.0.$member:7003|" "$KV_CLUSTER_DIR/member-$member/kv.toml"
+    kv-cluster start "$member"
+    KV_ENDPOINT+=,tcp://127.0.0.$member:7003
+    await 60 kv-member endpoint "$member=$(endpoint_of "$member" gossip)" --yes
+    kv-wait --ready --timeout 60s
+  done
+  set_hosts 127.0.0.{1,2,3}' members.test'
+  kv-put --w all key value
+  has_used_all() {
+    kv-get --endpoint "$endpoint" key
+    [[ $(kv-metrics | grep -c '^kv_coordinator_gets{.*} [1-9]') == 3 ]]
+  }
+  await 30 has_used_all
+
+  # This long-lived client can connect only to member 1 at first, and later only to member 3.
+  kv-cluster pause 2 kv-coordinator
+  kv-cluster pause 3 kv-coordinator
+  mkfifo keys
+  exec 7<>keys
+  in_background sh -c 'exec kv-get --endpoint "$0" --timeout 9s --tsv - <keys' "$endpoint" >values
+  echo key >&7
+  await 60 test -s values
+  kv-cluster kill 1 kv-coordinator
+  kv-cluster resume 3 kv-coordinator
+  echo key >&7
+  await 60 eval '[[ $(grep -c value values) == 2 ]]'
+  for _ in {1..12}; do
+    assert_equal "$(kv-get --endpoint "$endpoint" key)" value
+  done
+  kv-cluster resume 2 kv-coordinator
+}
+
 @test "a member whose name is 127.0.1.1 on its own host is reached at its real address" {
   own_host
   ip address add 10.9.0.1/32 dev lo
@@ -91,16 +130,6 @@ load networks
   kv-cluster start 1
   kv-wait --ready
   assert_equal "$(kv-get --strict key)" value
-}
-
-# own_etc: /etc/kv is empty and the test's own.
-own_etc() {
-  mkdir etc
-  mount -t tmpfs none "$PWD/etc"
-  nsenter -t "$host" -m mkdir "$PWD/etc/upper" "$PWD/etc/work"
-  mount -t overlay overlay -o "lowerdir=/etc,upperdir=$PWD/etc/upper,workdir=$PWD/etc/work" /etc ||
-    skip 'there are no overlay mounts'
-  nsenter -t "$host" -m rm -rf /etc/kv
 }
 
 @test "kv-setup under umask 077 writes settings that the daemons' user can read, and hides the key" {

@@ -32,6 +32,16 @@ start_cluster() {
   PATH=${shims:+$shims:}$PATH
 }
 
+# own_etc: /etc/kv is empty and the test's own.
+own_etc() {
+  mkdir etc
+  mount -t tmpfs none "$PWD/etc"
+  nsenter -t "$host" -m mkdir "$PWD/etc/upper" "$PWD/etc/work"
+  mount -t overlay overlay -o "lowerdir=/etc,upperdir=$PWD/etc/upper,workdir=$PWD/etc/work" /etc ||
+    skip 'there are no overlay mounts'
+  nsenter -t "$host" -m rm -rf /etc/kv
+}
+
 # set_hosts LINE…: the test's /etc/hosts.
 set_hosts() {
   printf '%s\n' '127.0.0.1 localhost' "$@" >hosts
