@@ -5,3 +5,5 @@ install_data('../CHANGELOG.md', 'applications.md', 'benchmarks.md', 'client.md',
 install_data('../examples/member.toml', install_dir: documents / 'examples')
 install_data('../examples/client/main.cc', '../examples/client/meson.build',
   install_dir: documents / 'examples' / 'client')
+install_data('../examples/scale.d/add', '../examples/scale.d/remove', '../examples/scale.d/hosts',
+  '../examples/scale.d/ssh_config', install_dir: documents / 'examples' / 'scale.d')
