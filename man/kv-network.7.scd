@@ -68,8 +68,8 @@ timeout allows, and needs *getent*(1).
 
 *One name for several members.* A client's endpoint may be a name with the addresses of all members of a data centre, if their coordinators use the same
 port. Commands then spread over those members, and skip any that is dead or frozen. A long-running client chooses again whenever it reconnects, from
-addresses that are at most ten seconds old. A connection that is already open stays with its member, even if that member freezes, so give such a client further endpoints.
-A client also goes on to its next endpoint if the first two addresses that it tries are silent. Take a member out of the
+addresses that are at most ten seconds old. If a request fails at its member, the client tries a second address of the name before its next endpoint.
+It also goes on to its next endpoint if the first two addresses that it tries are silent. Take a member out of the
 name before you remove it, because its coordinator then refuses requests. A member's own endpoints need a name that leads only to its host.
 
 # BROKEN CONNECTIONS

@@ -18,6 +18,16 @@ constexpr unsigned kTryBits = 8;
 /// Fewer requests are not worth a frame and a wake of their own.
 constexpr size_t kEarlyRequestsMin = 32;
 constexpr size_t kFramesInFlight = 4;
+
+/// A host name may stand for several members, so it gets a twin (router.h).
+std::vector<Endpoint> with_twins(const std::vector<Endpoint>& listed) {
+  std::vector<Endpoint> endpoints;
+  for (const Endpoint& endpoint : listed) {
+    const Result<ParsedEndpoint> parsed = parse_endpoint(endpoint);
+    endpoints.insert(endpoints.end(), parsed && has_host_name(*parsed) ? 2 : 1, endpoint);
+  }
+  return endpoints;
+}
 }  // namespace
 
 Client::Client(ClientOptions options, Clock& clock, uint64_t seed)
@@ -25,11 +35,11 @@ Client::Client(ClientOptions options, Clock& clock, uint64_t seed)
       clock_(clock),
       random_(seed),
       client_id_(random_.next()),
-      router_(options_.endpoints, options_.routing, client_id_, host_clock()),
+      router_(with_twins(options_.endpoints), options_.routing, client_id_, host_clock()),
       contacts_(options_.contacts ? options_.contacts
                                   : std::make_shared<ContactList>(options_.endpoints)) {
-  for (const Endpoint& endpoint : options_.endpoints)
-    connections_.push_back({{endpoint, clock_, options_.keys}});
+  for (size_t i = 0; i < router_.size(); ++i)
+    connections_.push_back({{router_.endpoint(i), clock_, options_.keys}});
 }
 
 Client::~Client() = default;
@@ -94,12 +104,15 @@ void Client::send(uint64_t number, ClientActions::ToCoordinator&& to) {
   CoordinatorLink& link = connections_[to.endpoint].link;
   if (const Status reached = link.reach(); !reached)
     return cannot_connect(number, to.endpoint, reached.error());
-  // Containers share a clock, and a coordinator would refuse a put that was long on its way.
-  if (auto* put = std::get_if<msg::ClientPut>(&to.message);
-      put && link.may_be_slow(put->value.size()))
+  // A coordinator would refuse a write that was long on its way. With routing, a large write keeps
+  // its deadline until the link has proven to be slow.
+  const auto may_be_slow = [&](size_t bytes) {
+    return link.may_be_slow(router_.knows_clock(to.endpoint) ? 0 : bytes);
+  };
+  if (auto* put = std::get_if<msg::ClientPut>(&to.message); put && may_be_slow(put->value.size()))
     put->clock = 0;
   if (auto* txn = std::get_if<msg::ClientTxn>(&to.message);
-      txn && link.may_be_slow(transaction_bytes(*txn)))
+      txn && may_be_slow(transaction_bytes(*txn)))
     txn->clock = 0;
   if (link.is_open() && !link.is_stalled()) return gather(number, to.endpoint, to.message);
   if (!link.is_hopeful() && is_another_hopeful(to.endpoint))
@@ -159,8 +172,12 @@ void Client::connect(size_t endpoint) {
 
 void Client::opened(size_t endpoint) {
   const Instant now = clock_.now();
-  router_.on_connected(endpoint, options_.routing.enabled && connections_[endpoint].link.is_local(),
-                       now);
+  const CoordinatorLink& link = connections_[endpoint].link;
+  router_.on_connected(endpoint, options_.routing.enabled && link.is_local(), now);
+  if (!link.chosen_address().empty()) {
+    if (const std::optional<size_t> twin = router_.enable_twin(endpoint))
+      connections_[*twin].link.avoid(link.chosen_address());
+  }
   for (const uint64_t number : held_at(endpoint)) {
     Request& request = requests_.at(number);
     const bool is_in_time = std::visit(

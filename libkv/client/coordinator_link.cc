@@ -19,7 +19,8 @@ Status CoordinatorLink::reach() {
   if (link_) return {};
   const Instant now = clock_.now();
   if (why_ && now < pause_end_) return fail(*why_);
-  auto begun = ZmtpConnection::begin(endpoint_, clock_, {.curve = keys_});
+  auto begun = ZmtpConnection::begin(endpoint_, clock_,
+                                     {.curve = keys_, .avoided_address = avoided_address_});
   if (!begun) return failed(begun.error());
   link_ = std::move(*begun);
   begun_ = looked_up_at_ = now;

@@ -63,6 +63,10 @@ class CoordinatorLink {
   Result<std::optional<Frame>> try_receive();
 
   bool is_tcp() const { return link_ && link_->is_tcp(); }
+  /// See NameDialer. REQUIRES: is_open().
+  const std::string& chosen_address() const { return link_->chosen_address(); }
+  /// Its next connections try this address of the endpoint's name last.
+  void avoid(std::string address) { avoided_address_ = std::move(address); }
   /// True if both ends have the same address. REQUIRES: is_open().
   bool is_local() const;
   /// True if a request of so many bytes may need longer to arrive than its try has.
@@ -82,6 +86,7 @@ class CoordinatorLink {
   void close();
 
   Endpoint endpoint_;
+  std::string avoided_address_;
   Clock& clock_;
   CurveKeys keys_;
   size_t keys_tried_ = 1;  ///< Since it was open.

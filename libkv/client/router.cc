@@ -41,6 +41,7 @@ Router::Router(const std::vector<Endpoint>& listed, const RouterSettings& settin
     : settings_(settings), listed_(listed.size()), seed_(seed), clock_(clock) {
   KV_ASSERT(!listed.empty());
   for (const Endpoint& endpoint : listed) coordinators_.push_back({endpoint});
+  for (size_t i = 1; i < listed_; ++i) coordinators_[i].is_unused_twin = listed[i] == listed[i - 1];
 }
 
 void Router::start(Instant now) {
@@ -138,7 +139,7 @@ void Router::note_demand(const Route& route, Instant now) {
 std::vector<size_t> Router::alternatives(size_t first) const {
   std::vector<size_t> order;
   const auto add = [&](size_t coordinator) {
-    if (coordinator != first && std::ranges::count(order, coordinator) == 0)
+    if (coordinator != first && may_use(coordinator) && std::ranges::count(order, coordinator) == 0)
       order.push_back(coordinator);
   };
   const auto add_home = [&] {
@@ -147,6 +148,10 @@ std::vector<size_t> Router::alternatives(size_t first) const {
   };
   if (is_routing_) add_home();
   const size_t start = is_listed(first) ? first : preferred_;
+  if (const std::optional<size_t> twin = twin_of(start)) {
+    add(start);
+    add(*twin);
+  }
   for (size_t i = 0; i < listed_; ++i) add((start + i) % listed_);
   if (!is_routing_) add_home();
   return order;
@@ -170,6 +175,7 @@ void Router::on_served(size_t coordinator, Instant now) {
     return;
   }
   preferred_ = coordinator;
+  has_tried_twin_ = false;
   if (!std::exchange(is_routing_, is_home(coordinator)) || is_routing_) return;
   next_ring_ = {};
   tick_soon(now);
@@ -191,8 +197,30 @@ void Router::on_failed(size_t coordinator, Instant now) {
 /// lead to another data centre.
 void Router::leave(size_t coordinator) {
   ++coordinators_[coordinator].failures;
-  if (coordinator == preferred_ && (!is_routing_ || fallbacks_.empty()))
+  if (coordinator != preferred_ || (is_routing_ && !fallbacks_.empty())) return;
+  const std::optional<size_t> twin = twin_of(coordinator);
+  if (twin && may_use(*twin) && !std::exchange(has_tried_twin_, true)) {
+    preferred_ = *twin;
+    return;
+  }
+  has_tried_twin_ = false;
+  preferred_ = std::max(coordinator, twin.value_or(0));
+  do {
     preferred_ = (preferred_ + 1) % listed_;
+  } while (!may_use(preferred_));
+}
+
+std::optional<size_t> Router::twin_of(size_t coordinator) const {
+  for (const size_t other : {coordinator - 1, coordinator + 1})
+    if (is_listed(coordinator) && is_listed(other) && endpoint(other) == endpoint(coordinator))
+      return other;
+  return std::nullopt;
+}
+
+std::optional<size_t> Router::enable_twin(size_t coordinator) {
+  const std::optional<size_t> twin = twin_of(coordinator);
+  if (twin) coordinators_[*twin].is_unused_twin = false;
+  return twin;
 }
 
 void Router::tick_soon(Instant now) {

@@ -19,7 +19,8 @@
 // - A client with little load keeps two coordinators, which it draws at random.
 //
 // Coordinators are named by numbers: the listed ones first, in their order. The number of a learned
-// one is used again after its connection has ended.
+// one is used again after its connection has ended. An endpoint that is listed twice in a row is a
+// pair of *twins*: two connections to a name, which may lead to different members.
 //
 // Pure; deterministic from the seed. Not thread-safe.
 #pragma once
@@ -84,7 +85,13 @@ class Router {
   void end(const ClientMessage& request);
   /// Returns the coordinators to try after `first`: two more of the home, and the listed ones.
   std::vector<size_t> alternatives(size_t first) const;
-  bool may_use(size_t coordinator) const { return is_listed(coordinator) || is_home(coordinator); }
+  bool may_use(size_t coordinator) const {
+    return is_listed(coordinator) ? !coordinators_[coordinator].is_unused_twin
+                                  : is_home(coordinator);
+  }
+  bool knows_clock(size_t coordinator) const {
+    return coordinators_[coordinator].connection.offset.clock() != 0;
+  }
   /// A moment on the clock that `clock` names.
   struct Deadline {
     Duration until{};
@@ -102,6 +109,8 @@ class Router {
 
   /// `is_local`: the connection does not leave this host, as far as its addresses show.
   void on_connected(size_t coordinator, bool is_local, Instant now);
+  /// The coordinator's name has several addresses. Returns its twin, which is used from now on.
+  std::optional<size_t> enable_twin(size_t coordinator);
   /// A connection has ended, or could not be made.
   void on_disconnected(size_t coordinator, Instant now);
   /// A frame has arrived with this epoch in its head, or with epoch 0, a long one is moving.
@@ -145,6 +154,7 @@ class Router {
     Endpoint endpoint;
     Connection connection = {};
     uint64_t failures = 0;
+    bool is_unused_twin = false;
   };
   struct Member {
     std::optional<size_t> coordinator;
@@ -164,6 +174,7 @@ class Router {
   bool is_healthy(size_t coordinator, Instant now) const;
   bool is_on_own_host(size_t coordinator) const;
   std::optional<size_t> position_of(MemberNumber number) const;
+  std::optional<size_t> twin_of(size_t coordinator) const;
   void count_request(Instant now);
   size_t choose(const ClientMessage& request, Instant now);
   void note_demand(const Route& route, Instant now);
@@ -186,7 +197,8 @@ class Router {
   const uint64_t seed_;
   const uint64_t clock_;
   std::vector<Coordinator> coordinators_;
-  size_t preferred_ = 0;  ///< The listed coordinator for requests that are not routed.
+  size_t preferred_ = 0;         ///< The listed coordinator for requests that are not routed.
+  bool has_tried_twin_ = false;  ///< Its twin has failed just before.
 
   unsigned requests_ = 0;  ///< Counted until the ticks begin.
   Instant first_request_{};

@@ -51,7 +51,8 @@ class Db {
     /// The settings file, such as one that `kv-access add` printed. Default: KV_CONFIG,
     /// ~/.config/kv/kv.toml or /etc/kv/kv.toml. KV_KEY_FILE overrides its key, and so its role.
     std::optional<std::string> config = {};
-    /// The coordinators, such as "tcp://a:7003,tcp://b:7003" (KV_ENDPOINT).
+    /// The coordinators, such as "tcp://a:7003,tcp://b:7003" (KV_ENDPOINT). Only these are used,
+    /// unless client.routing is set. With endpoints from the file, calls spread over all members.
     std::optional<std::string> endpoint = {};
     /// KV_KEYSPACE. Default: `default`.
     std::optional<std::string> keyspace = {};

@@ -15,10 +15,11 @@ namespace {
 constexpr Duration kHeadStart = 100ms;
 }  // namespace
 
-NameDialer::NameDialer(Endpoint endpoint, const ParsedEndpoint& parsed)
+NameDialer::NameDialer(Endpoint endpoint, const ParsedEndpoint& parsed, std::string avoided)
     : endpoint_(std::move(endpoint)),
       host_(parsed.host),
       port_(parsed.port),
+      avoided_(std::move(avoided)),
       lookup_(HostLookup::of(host_)),
       events_(::epoll_create1(EPOLL_CLOEXEC)),
       timer_(::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK)),
@@ -68,6 +69,7 @@ Result<std::optional<StreamSocket>> NameDialer::advance() {
     if (!addresses) return std::nullopt;
     ::epoll_ctl(events_.get(), EPOLL_CTL_DEL, lookup_->fd(), nullptr);
     untried_.emplace(addresses->begin(), addresses->end());
+    if (std::erase(*untried_, avoided_) > 0) untried_->push_back(avoided_);
     awaits_greeting_ = addresses->size() > 1;
   }
   uint64_t expirations = 0;
@@ -75,6 +77,7 @@ Result<std::optional<StreamSocket>> NameDialer::advance() {
   for (auto attempt = attempts_.begin(); attempt != attempts_.end();) {
     const Result<bool> connected = has_answered(attempt->socket);
     if (connected && *connected) {
+      if (awaits_greeting_) chosen_ = attempt->address;
       lookup_->prefer(attempt->address);
       return std::move(attempt->socket);
     }

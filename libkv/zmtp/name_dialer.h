@@ -24,8 +24,8 @@ namespace kv {
 
 class NameDialer {
  public:
-  /// REQUIRES: has_host_name(parsed).
-  NameDialer(Endpoint endpoint, const ParsedEndpoint& parsed);
+  /// The address `avoided` is tried last. REQUIRES: has_host_name(parsed).
+  NameDialer(Endpoint endpoint, const ParsedEndpoint& parsed, std::string avoided);
 
   /// Becomes readable when advance() should be called.
   int fd() const { return events_.get(); }
@@ -33,6 +33,8 @@ class NameDialer {
   /// Returns the connected socket, or nothing yet. Errors name the endpoint: the name is not known,
   /// or every address has failed. REQUIRES: no earlier call has returned a socket or an error.
   Result<std::optional<StreamSocket>> advance();
+  /// Returns the address that has answered, if the name has several. Otherwise it is empty.
+  const std::string& chosen_address() const { return chosen_; }
 
  private:
   struct Attempt {
@@ -46,6 +48,8 @@ class NameDialer {
   const Endpoint endpoint_;
   const std::string host_;
   const uint16_t port_;
+  const std::string avoided_;
+  std::string chosen_;
   const std::shared_ptr<HostLookup> lookup_;
   const Descriptor events_;  // An epoll instance over the lookup, the timer and the attempts.
   const Descriptor timer_;

@@ -81,7 +81,7 @@ Result<std::unique_ptr<ZmtpConnection>> ZmtpConnection::begin(const Endpoint& en
   std::unique_ptr<ZmtpConnection> out(
       new ZmtpConnection(Side::dealer, endpoint, StreamSocket(), clock, std::move(options)));
   if (has_host_name(parsed)) {
-    out->dialer_ = std::make_unique<NameDialer>(endpoint, parsed);
+    out->dialer_ = std::make_unique<NameDialer>(endpoint, parsed, out->options_.avoided_address);
     // If the addresses are known already, nothing else would make fd() readable.
     KV_TRY(out->finish_connecting());
   } else {
@@ -141,6 +141,7 @@ Result<bool> ZmtpConnection::finish_connecting() {
   KV_ASSIGN(std::optional<StreamSocket> socket, dialer_->advance());
   if (!socket) return false;
   socket_ = std::move(*socket);
+  chosen_address_ = dialer_->chosen_address();
   dialer_.reset();
   return true;
 }

@@ -49,6 +49,7 @@ struct ZmtpOptions {
   size_t unsent_bytes_max = size_t{4} << 20;  ///< Above this queue() says busy.
   /// With keys a tcp connection is encrypted (CURVE), and may leave this host.
   CurveKeys curve = {};
+  std::string avoided_address = {};  ///< Of a name's addresses, this one is tried last.
 };
 
 inline constexpr const char* kLateLookup =
@@ -84,6 +85,8 @@ class ZmtpConnection {
   bool wants_write() const { return unsent_bytes() > 0 && !dialer_; }
   /// True until the resolver has answered.
   bool is_looking_up() const { return dialer_ && dialer_->is_looking_up(); }
+  /// See NameDialer. Empty until it is connected.
+  const std::string& chosen_address() const { return chosen_address_; }
   bool is_tcp() const { return endpoint_.starts_with("tcp:"); }
   /// Measures an open connection. Call it about ten times a second.
   LinkState measure(Instant now);
@@ -140,6 +143,7 @@ class ZmtpConnection {
   const Endpoint endpoint_;
   StreamSocket socket_;
   std::unique_ptr<NameDialer> dialer_;  // Until there is a socket.
+  std::string chosen_address_;
   LinkMeter meter_;
   Clock& clock_;
   const ZmtpOptions options_;

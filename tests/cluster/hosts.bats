@@ -85,7 +85,11 @@ load networks
   for _ in {1..12}; do
     assert_equal "$(kv-get --endpoint "$endpoint" key)" value
   done
+  # It also leaves a member that freezes while the connection is open.
   kv-cluster resume 2 kv-coordinator
+  kv-cluster pause 3 kv-coordinator
+  echo key >&7
+  await 60 eval '[[ $(grep -c value values) == 3 ]]'
 }
 
 @test "a member whose name is 127.0.1.1 on its own host is reached at its real address" {

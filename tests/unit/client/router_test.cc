@@ -395,6 +395,19 @@ TEST(Router, AWriteHasItsDeadlineOnItsCoordinatorsClock) {
   }
 }
 
+TEST(Router, ASecondAddressOfANameComesBeforeTheNextEndpoint) {
+  Router router({"dc1", "dc1", "dc2", "dc2"}, {}, 1, 1);
+  const auto get = request_for<msg::ClientGet>(1);
+  EXPECT_EQ(router.alternatives(0), (std::vector<size_t>{2}));
+  ASSERT_EQ(router.enable_twin(0), 1U);
+  router.on_served(1, {});
+  EXPECT_EQ(router.alternatives(1), (std::vector<size_t>{0, 2}));
+  for (const size_t expected : {1U, 0U, 2U, 0U}) {
+    ASSERT_EQ(router.begin(get, {}), expected);
+    router.on_failed(expected, {});
+  }
+}
+
 TEST(ClockOffset, AReplyThatWasReadLateCostsHalfOfTheTimeAtMost) {
   ClockOffset offset;
   offset.add({7, 100s, Instant(0s), Instant(30s)});
