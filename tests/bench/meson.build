@@ -2,6 +2,7 @@
 foreach name : ['redis_bench', 'map_bench', 'msgpack_bench', 'put_path', 'repair_path']
   executable(name, name + '.cc', dependencies: libkv_dep)
 endforeach
+shared_module('slow_sync', 'slow_sync.cc')
 executable('detector_sim', 'detector_sim.cc', '../unit/gossip/machines/detector_cluster.cc',
   dependencies: libkv_dep)
 engine_bench_sources = files(

@@ -1,26 +1,26 @@
-// The yardstick beside kv-bench: the same work on a Redis server, over its unix socket. A put is
+// The yardstick beside kv-bench: the same work on a Redis server, over loopback TCP. A put is
 // SET and WAIT 1 in one write, acknowledged when both are answered; a get is GET. One thread. The
 // clients of a connection send their commands in one write, with one WAIT for all. A lone client
 // polls before it sleeps, as kv's does.
 //
-// usage: redis_bench SOCKET put|get CLIENTS SECONDS RECORDS VALUE_BYTES CONNECTIONS
+// usage: redis_bench PORT put|get CLIENTS SECONDS RECORDS VALUE_BYTES CONNECTIONS
 // Prints one JSON object: ops_per_second, p50_us, p99_us, max_us.
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
-#include <cstring>
 #include <string>
 #include <vector>
 
+#include <netinet/in.h>
 #include <poll.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include "libkv/base/busy_poll.h"
 #include "libkv/base/histogram.h"
 #include "libkv/base/posix_environment.h"
 #include "libkv/base/random.h"
+#include "libkv/zmtp/tcp_state.h"
 
 namespace {
 
@@ -30,15 +30,17 @@ struct Connection {
   kv::Instant began;
 };
 
-int connect_to(const char* path) {
-  const int fd = ::socket(AF_UNIX, SOCK_STREAM, 0);
-  sockaddr_un address{};
-  address.sun_family = AF_UNIX;
-  std::strncpy(address.sun_path, path, sizeof address.sun_path - 1);
+int connect_to(const char* port) {
+  const int fd = ::socket(AF_INET, SOCK_STREAM, 0);
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  address.sin_port = htons(static_cast<uint16_t>(std::strtoul(port, nullptr, 10)));
   if (fd < 0 || ::connect(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0) {
-    std::perror(path);
+    std::perror(port);
     std::exit(8);
   }
+  kv::tune_tcp(fd);
   return fd;
 }
 
@@ -88,7 +90,7 @@ int main(int argc, char** argv) {
   if (argc != 8) {
     std::fprintf(
         stderr,
-        "usage: redis_bench SOCKET put|get CLIENTS SECONDS RECORDS VALUE_BYTES CONNECTIONS\n");
+        "usage: redis_bench PORT put|get CLIENTS SECONDS RECORDS VALUE_BYTES CONNECTIONS\n");
     return 2;
   }
   const size_t clients = std::strtoul(argv[3], nullptr, 10);
