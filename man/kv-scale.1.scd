@@ -75,7 +75,7 @@ descendants are killed with SIGKILL. Every failure is reported on stderr.
 _add_ runs when the cluster should grow and no standby answers. It should add a member, active or as a standby, or start a standby that is switched off.
 It may return before the member arrives. The cluster does not shrink while it runs.
 
-Each run counts as a machine _on order_ until a member arrives. So does a run that fails or is killed, because it may have started a machine first. A hook
+Each run counts as a machine _on order_ until a new member serves. So does a run that fails or is killed, because it may have started a machine first. A hook
 that has ordered nothing should exit 75; that run does not count, and is retried after *--pause*.
 
 kv-scale warns if no member has arrived within *--hook-timeout* of the hook's start, or within *--pause* of its failure. Only then does it order another machine. It
@@ -128,7 +128,8 @@ They cannot read _/root_ or _/home_, or use *sudo*. Stopping the unit stops them
 	The maximum number of active members. Default: 1000.
 
 *--once*
-	Watch for one window, decide once, and exit. It waits for its hooks, and so for the replicas of a leaving member if there is a _remove_ hook.
+	Watch for one window, decide once, and exit. It waits for its hooks. If there is a _remove_ hook, it first waits up to *--hook-timeout* for
+	the replicas of a leaving member.
 	It does not wait to retry a hook; the next run does that.
 
 *--dry-run*
@@ -183,7 +184,7 @@ Without *--once* or *--replay*, kv-scale runs until it is stopped. It reports fa
 	The usage or a setting is wrong. With *--once*, a hook was refused.
 
 *3*
-	With *--once*, no member answered, or a change of members failed.
+	With *--once*, no member answered, or a change of members failed or did not finish.
 
 *8*
 	stdout cannot be written, or _FILE_ cannot be read. With *--once*, a hook failed, or the state could not be read or written.

@@ -245,6 +245,16 @@ has_added() {
 }
 
 # bats test_tags=faults
+@test "with --once, kv-scale does not wait for ever for a member that cannot leave" {
+  start_cluster 4 --partitions 8
+  write_hooks 'exit 75' true
+  kv-member pause --yes
+  assert_exit 3 kv-scale --once --target 1000 --window 1s --interval 500ms --hooks hooks --hook-timeout 2s --state state
+  grep 'still has replicas' err
+  ls state/*.removals
+}
+
+# bats test_tags=faults
 @test "a remove hook survives a restart, is tried three times, and keeps its member out of use meanwhile" {
   start_cluster 4 --partitions 8
   kv-put k v

@@ -122,6 +122,10 @@ class Scaling {
           return fail(looked ? ErrorKind::unavailable : looked.error().kind,
                       "no member has reported its load");
         if (!machines_.has_work()) return combine(outcome_, machines_.outcome());
+        if (!machines_.runs_hook() && session_.clock().now() >= enough + options_.hook_timeout)
+          return fail(ErrorKind::unavailable,
+                      "a leaving member still has replicas after --hook-timeout: see kv-status; "
+                      "a later run will give its machine back");
         has_decided_ = true;
       }
       const Duration pause = std::max<Duration>(next - session_.clock().now(), 1ms);
@@ -143,7 +147,9 @@ class Scaling {
     const bool is_outdated = std::ranges::any_of(statuses, [&](const Result<Report>& status) {
       return status && number_at(*status, {"coordinator", "epoch"}) > held.map.epoch;
     });
-    machines_.observe(held.map, present_members(held.map), is_outdated);
+    std::set<MemberNumber> serving = present_members(held.map);
+    std::erase_if(serving, [this](MemberNumber member) { return !meter_.is_serving(member); });
+    machines_.observe(held.map, present_members(held.map), serving, is_outdated);
     if (is_first) return {};  // A rate takes two looks.
     ScaleDecision decision = policy_.decide(sample);
     if (options_.once && decision.what != What::stay && std::exchange(has_decided_, true))

@@ -87,7 +87,7 @@ ScaleMachines::ScaleMachines(const ScaleOptions& options, const HookDirectory& h
 }
 
 bool ScaleMachines::has_work() const {
-  return add_.is_running() || remove_.is_running() ||
+  return runs_hook() ||
          (recorded_ && std::ranges::any_of(retirements_.members, [](const auto& each) {
             return each.second.attempts == 0;
           }));
@@ -103,11 +103,11 @@ void ScaleMachines::poll_hooks() {
 }
 
 void ScaleMachines::observe(const ClusterMap& map, std::set<MemberNumber> present,
-                            bool is_outdated) {
+                            const std::set<MemberNumber>& serving, bool is_outdated) {
   cluster_ = map.cluster.to_hex();
   present_ = std::move(present);
   recorded_ = load();
-  for (const MemberNumber member : orders_.note_arrivals(present_)) policy_.note_ordered(member);
+  for (const MemberNumber member : orders_.note_arrivals(serving)) policy_.note_ordered(member);
   warn_if_overdue();
   if (recorded_) recorded_ = is_outdated || remove_.is_running() ? save() : give_back(map);
   if (!recorded_) report(recorded_.error());

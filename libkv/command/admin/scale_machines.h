@@ -24,6 +24,7 @@ class ScaleMachines {
   bool can_give_back() const { return remove_.is_configured(); }
   bool is_ordering() const { return add_.is_running(); }
   bool is_giving_back(MemberNumber member) const { return retirements_.has_begun(member); }
+  bool runs_hook() const { return add_.is_running() || remove_.is_running(); }
   /// True while a hook runs, or a member waits for the first run of its remove hook.
   bool has_work() const;
   /// The exit code for the last failure that poll_hooks() or observe() has reported.
@@ -33,8 +34,10 @@ class ScaleMachines {
   void poll_hooks();
   /// Closes the orders whose members have arrived. Unless the map is outdated, it starts the remove
   /// hook for a member that has no replicas left. `present` has the active members, and the
-  /// standbys that answer. Call it for each sample, before the functions below.
-  void observe(const ClusterMap& map, std::set<MemberNumber> present, bool is_outdated);
+  /// standbys that answer. Only those in `serving` can close an order. Call it for each sample,
+  /// before the functions below.
+  void observe(const ClusterMap& map, std::set<MemberNumber> present,
+               const std::set<MemberNumber>& serving, bool is_outdated);
   /// Returns why order() must not be called now.
   std::optional<std::string> objection_to_order(uint64_t active) const;
   /// Starts the add hook. Errors: as of ScaleHook::start(); io, if the state cannot be recorded.
