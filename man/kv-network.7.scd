@@ -27,13 +27,14 @@ the same cluster, so a client behind a tunnel or firewall keeps to those that it
 within a second, up to 128 members, and disconnects a minute after that load has ended. With less load it keeps two, which it draws at random.
 It leaves a member as soon as that is being removed. Coordinators before version 0.5.0 are used only if they are listed.
 
-*Choice.* Gets take turns among the replicas of their keys, in proportion to the members' weights. A key's writes go to its first replica. A replica on the
-client's own host comes first, except for writes in cp keyspaces. While a put is in flight, later puts and gets of its key take the same way.
+*Choice.* Gets take turns among the replicas of their keys, in proportion to the members' weights. A key's writes go to its first replica, and so do
+gets with their own R, or in a keyspace whose quorums need not overlap. A replica on the
+client's own host comes first, except for writes in cp keyspaces. While a put or get is in flight, later ones for its key take the same way.
 
 *Data centres.* A client uses only the data centre of the first listed coordinator that serves it, because _local-quorum_ means the coordinator's. If a request fails at
 up to three coordinators there, it tries the listed ones. If one in another data centre then serves it, the client stays there until that fails, or until you restart the client.
 
-*Failures.* A coordinator that stays silent for about half a second gets no new requests until it answers again. The gets and puts that it already has
+*Failures.* A coordinator that stays silent for about half a second gets no requests for further keys until it answers again, if another one answers. The gets and puts that it already has
 are sent elsewhere after a third of their timeout. A transaction that writes is never sent twice, so it ends as _unknown_.
 
 # WITHIN A MEMBER

@@ -44,6 +44,16 @@ Client::Client(ClientOptions options, Clock& clock, uint64_t seed)
 
 Client::~Client() = default;
 
+void Client::after_fork(uint64_t seed) {
+  random_ = Random(seed);
+  client_id_ = random_.next();
+  for (size_t i = 0; i < connections_.size(); ++i) {
+    connections_[i].link.reset(router_.endpoint(i));
+    connections_[i].unanswered = 0;
+  }
+  router_.forget_connections(clock_.now());
+}
+
 void Client::start(ClientMessage message, std::function<void(ClientReply)> done) {
   const uint64_t number = requests_.next_number();
   std::string traced_key;
@@ -294,6 +304,13 @@ void Client::receive_from(size_t endpoint) {
     if (!*frame) return;
     bytes += (*frame)->size();
     take(**frame, endpoint);
+    // The member may have been removed, while its name has the addresses of others.
+    CoordinatorLink& link = connections_[endpoint].link;
+    if (std::exchange(connections_[endpoint].lacks_map, false) && link.is_open() &&
+        !link.chosen_address().empty()) {
+      link.avoid(link.chosen_address());
+      close_if_idle(endpoint);
+    }
   }
 }
 
@@ -318,6 +335,7 @@ struct Client::Receiver {
   template <typename Done>
   void take(Done& done) {
     count_answer();
+    client.connections_[endpoint].lacks_map = done.answer == Answer::no_map;
     const msg::RequestId id = done.id;
     client.on_reply(id, std::move(done));
   }
@@ -396,7 +414,7 @@ void Client::reach(size_t endpoint) {
 void Client::close_if_idle(size_t endpoint) {
   for (const uint64_t number : requests_.numbers())
     if (requests_.at(number).machine.awaits(endpoint)) return;
-  connections_[endpoint].link.reset("");
+  connections_[endpoint].link.reset(router_.endpoint(endpoint));
   broken(endpoint);
 }
 

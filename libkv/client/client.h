@@ -68,6 +68,10 @@ class Client {
   /// A put id that no other put has.
   PutId next_put_id() { return {client_id_, ++last_put_}; }
 
+  /// Call it first in a child process, which must not use its parent's put ids and connections.
+  /// REQUIRES: in_flight() == 0.
+  void after_fork(uint64_t seed);
+
   /// Begins a request; `done` is called from a later turn(). The message's time_left is how long it
   /// may take; a put or transaction needs its put id.
   void start(ClientMessage message, std::function<void(ClientReply)> done);
@@ -132,6 +136,7 @@ class Client {
     CoordinatorLink link;
     std::vector<uint64_t> gathered = {};  ///< The requests that were not written yet.
     size_t unanswered = 0;                ///< Requests and probes, written or not.
+    bool lacks_map = false;               ///< Its last reply was no_map.
   };
   struct Receiver;
   class Told;
@@ -168,7 +173,7 @@ class Client {
   Clock& clock_;
   Random random_;
   BusyPoll busy_poll_;
-  const uint64_t client_id_;
+  uint64_t client_id_;
   Router router_;
   const std::shared_ptr<ContactList> contacts_;
   uint64_t last_put_ = 0;

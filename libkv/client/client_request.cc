@@ -1,7 +1,6 @@
 #include "libkv/client/client_request.h"
 
 #include <algorithm>
-#include <span>
 #include <utility>
 
 #include "libkv/base/assert.h"
@@ -107,8 +106,11 @@ void ClientRequest::start(Instant now, ClientActions* actions) {
 
 std::optional<size_t> ClientRequest::untried_endpoint() const {
   const std::vector<size_t> alternatives = setting_.router->alternatives(first_endpoint_);
-  const auto round = std::span(tries_.begin(), tries_.end()).subspan(round_begin_);
-  const auto is_learned = [this](const Try& t) { return !setting_.router->is_listed(t.endpoint); };
+  std::vector<Try> round(tries_.begin() + round_begin_, tries_.end());
+  std::erase_if(round, [](const Try& t) { return t.is_stale; });
+  const auto is_learned = [this](const Try& t) {
+    return !t.is_unsent && !setting_.router->is_listed(t.endpoint);
+  };
   // The alternatives change as tries fail, and the listed endpoints must get their turn.
   constexpr int kLearnedTriesMax = 3;
   const bool may_try_learned = std::ranges::count_if(round, is_learned) < kLearnedTriesMax;
@@ -127,6 +129,16 @@ size_t ClientRequest::next_endpoint() {
   return setting_.router->may_use(first_endpoint_) ? first_endpoint_ : *untried_endpoint();
 }
 
+bool ClientRequest::waits_for_home(size_t endpoint, Instant now) {
+  const Duration wait = setting_.router->wait_before(endpoint, now);
+  if (wait == Duration::zero() || 2 * wait > deadline_ - now) return false;
+  awaited_ = false;
+  due_ = now + std::min(wait, settings_.pause_min);
+  // New connections get the numbers of the ones that have failed, and must not count as tried.
+  for (Try& each : tries_) each.is_stale = !setting_.router->is_listed(each.endpoint);
+  return true;
+}
+
 void ClientRequest::next_try(Instant now, ClientActions* actions) {
   const Duration left = deadline_ - now;
   if (grace_until_ || left <= Duration::zero() || tries_.size() >= settings_.tries_max)
@@ -141,6 +153,10 @@ void ClientRequest::next_try(Instant now, ClientActions* actions) {
     return give_up(now, actions);
   const auto number = static_cast<uint32_t>(tries_.size());
   const size_t endpoint = next_endpoint();
+  if (!tries_.empty()) {
+    if (waits_for_home(endpoint, now)) return wake(actions);
+    setting_.router->on_retry(message_, endpoint);
+  }
   setting_.router->on_sent(endpoint, now);
   ClientMessage& message = actions->send.emplace(endpoint, message_).message;
   std::visit(
@@ -232,6 +248,8 @@ std::optional<Answer> ClientRequest::hopeless() const {
     if (!outcome.hopeless) return std::nullopt;
     if (*outcome.hopeless == Answer::denied) answer = Answer::denied;
   }
+  for (const size_t endpoint : setting_.router->alternatives(first_endpoint_))
+    if (std::ranges::count(outcomes_, endpoint, &Outcome::endpoint) == 0) return std::nullopt;
   return answer;
 }
 
@@ -278,7 +296,7 @@ void ClientRequest::on_reply(ClientReply reply, Instant now, ClientActions* acti
 }
 
 /// A missed quorum may be the fault of the key's replicas. It counts against a coordinator only if
-/// another one does better, or if no other can be tried.
+/// another one does better, or if a transaction has waited for it as long as a put would have.
 void ClientRequest::report_answer(const ClientReply& reply, Answer answer, Try* its_try,
                                   Instant now) {
   Router& router = *setting_.router;
@@ -291,9 +309,8 @@ void ClientRequest::report_answer(const ClientReply& reply, Answer answer, Try* 
   const auto* done = std::get_if<msg::PutDone>(&reply);
   const bool is_contended = answer == Answer::busy && done != nullptr && done->from_rounds;
   its_try->missed_quorum = answer == Answer::unavailable || answer == Answer::unknown;
-  const bool is_only_try = is_transaction() && is_write();
-  if (its_try->missed_quorum ? is_only_try : !is_contended)
-    router.on_failed(its_try->endpoint, now);
+  const bool was_slow = is_transaction() && is_write() && now - sent_ >= patience_ / 3;
+  if (its_try->missed_quorum ? was_slow : !is_contended) router.on_failed(its_try->endpoint, now);
 }
 
 /// A write is made only within its try's time, which a slow link may have used up. The coordinator
@@ -337,13 +354,14 @@ void ClientRequest::on_connect_failed(size_t endpoint, const Error& why, Instant
                                       ClientActions* actions) {
   if (over_ || !awaited_ || tries_.back().endpoint != endpoint) return wake(actions);
   tries_.back().may_be_received = false;
+  tries_.back().is_unsent = true;
   expect_no_answers(endpoint);
   setting_.router->on_failed(endpoint, now);
   set_outcome(without_endpoint(why.what, setting_.router->endpoint(endpoint)),
               hopeless_answer(why.kind));
+  if (const auto answer = hopeless()) return give_up(now, actions, *answer);
   // Another endpoint costs nothing to try. A second pass over all of them needs a pause.
   if (untried_endpoint()) return next_try(now, actions);
-  if (const auto answer = hopeless()) return give_up(now, actions, *answer);
   try_again_later(now, actions);
 }
 

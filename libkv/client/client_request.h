@@ -97,6 +97,8 @@ class ClientRequest {
     bool may_be_answered = true;
     bool has_reported_rounds = false;
     bool missed_quorum = false;
+    bool is_unsent = false;
+    bool is_stale = false;  ///< Its endpoint's number may stand for a new connection.
   };
   /// The rounds in which the tries have reportedly made a linearizable change.
   struct Rounds {
@@ -118,6 +120,7 @@ class ClientRequest {
   void next_try(Instant now, ClientActions* actions);
   std::optional<size_t> untried_endpoint() const;
   size_t next_endpoint();
+  bool waits_for_home(size_t endpoint, Instant now);
   void report_answer(const ClientReply& reply, Answer answer, Try* its_try, Instant now);
   void describe_try(msg::ClientPut* put, Instant now) const;
   void note_rounds(const msg::PutDone& done, Try* its_try);

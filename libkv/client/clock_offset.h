@@ -46,8 +46,10 @@ class ClockOffset {
   /// Returns `deadline` on the coordinator's clock. It errs on the early side, but by at most half
   /// of the time that is left: a poor estimate must not make the coordinator refuse every write.
   Duration convert(Instant deadline, Instant now) const {
+    const Duration left = deadline - now;
+    // If the clocks have drifted further, the write is refused, and the client asks again.
     return deadline.time_since_epoch() +
-           std::max(least_ - drift(now), most_ + drift(now) - (deadline - now) / 2);
+           std::max(least_ - drift(now), most_ + std::min(drift(now), left / 4) - left / 2);
   }
 
  private:

@@ -24,9 +24,15 @@ constexpr size_t kSpareCandidates = 8;
 /// The pause between two requests for the ring grows with its size.
 constexpr Duration kPausePerRingByte = 20us;
 
-template <typename Request>
-uint64_t pin_of(const Request& request) {
-  return hash64(request.key.view(), hash64(request.keyspace));
+/// Returns nothing for scans and transactions, which take several steps, and so have no order.
+std::optional<uint64_t> pin_of(const ClientMessage& request) {
+  return std::visit(
+      [](const auto& message) -> std::optional<uint64_t> {
+        if constexpr (requires { message.key; })
+          return hash64(message.key.view(), hash64(message.keyspace));
+        return std::nullopt;
+      },
+      request);
 }
 
 }  // namespace
@@ -83,29 +89,35 @@ std::vector<Endpoint> Router::healthy_endpoints() const {
 size_t Router::begin(const ClientMessage& request, Instant now) {
   if (!settings_.enabled) return preferred_;
   if (requests_ == 0 || next_tick_ == Instant::max()) count_request(now);
-  const auto holds = [this](const Pin& pin) {
-    return pin.puts > 0 && pin.failures == coordinators_[pin.coordinator].failures &&
-           may_use(pin.coordinator);
-  };
   const size_t chosen = choose(request, now);
-  if (const auto* put = std::get_if<msg::ClientPut>(&request)) {
-    Pin& pin = pins_[pin_of(*put)];
-    if (!holds(pin)) pin = {chosen, coordinators_[chosen].failures, pin.puts};
-    ++pin.puts;
-    return pin.coordinator;
-  }
-  const auto* get = std::get_if<msg::ClientGet>(&request);
-  if (get == nullptr || pins_.empty()) return chosen;
-  const auto pin = pins_.find(pin_of(*get));
-  return pin != pins_.end() && holds(pin->second) ? pin->second.coordinator : chosen;
+  const std::optional<uint64_t> key = pin_of(request);
+  if (!key) return chosen;
+  Pin& pin = pins_[*key];
+  if (pin.requests++ == 0 || pin.disconnects != coordinators_[pin.coordinator].disconnects ||
+      !may_use(pin.coordinator))
+    pin = {chosen, coordinators_[chosen].disconnects, pin.requests};
+  return pin.coordinator;
+}
+
+void Router::on_retry(const ClientMessage& request, size_t coordinator) {
+  const std::optional<uint64_t> key = settings_.enabled ? pin_of(request) : std::nullopt;
+  if (!key) return;
+  Pin& pin = pins_.at(*key);
+  pin = {coordinator, coordinators_[coordinator].disconnects, pin.requests};
 }
 
 void Router::end(const ClientMessage& request) {
-  const auto* put = std::get_if<msg::ClientPut>(&request);
-  if (put == nullptr || !settings_.enabled) return;
-  const auto pin = pins_.find(pin_of(*put));
+  const std::optional<uint64_t> key = settings_.enabled ? pin_of(request) : std::nullopt;
+  if (!key) return;
+  const auto pin = pins_.find(*key);
   KV_ASSERT(pin != pins_.end());
-  if (--pin->second.puts == 0) pins_.erase(pin);
+  if (--pin->second.requests == 0) pins_.erase(pin);
+}
+
+Duration Router::wait_before(size_t coordinator, Instant now) const {
+  if (!is_routing_ || !fallbacks_.empty() || endpoint(coordinator) == endpoint(home_entry_))
+    return {};
+  return std::max(home_awaited_until_ - now, Duration::zero());
 }
 
 void Router::count_request(Instant now) {
@@ -182,7 +194,7 @@ void Router::on_served(size_t coordinator, Instant now) {
 }
 
 void Router::on_failed(size_t coordinator, Instant now) {
-  leave(coordinator);
+  leave(coordinator, now);
   Connection& connection = coordinators_[coordinator].connection;
   // Requests that were in flight together fail together.
   if (!connection.home || now < connection.avoided.until) return;
@@ -195,9 +207,10 @@ void Router::on_failed(size_t coordinator, Instant now) {
 
 /// While other coordinators of the home answer, the list is not needed, and moving on in it could
 /// lead to another data centre.
-void Router::leave(size_t coordinator) {
-  ++coordinators_[coordinator].failures;
-  if (coordinator != preferred_ || (is_routing_ && !fallbacks_.empty())) return;
+void Router::leave(size_t coordinator, Instant now) {
+  if (coordinator != preferred_ ||
+      (is_routing_ && (!fallbacks_.empty() || now < home_awaited_until_)))
+    return;
   const std::optional<size_t> twin = twin_of(coordinator);
   if (twin && may_use(*twin) && !std::exchange(has_tried_twin_, true)) {
     preferred_ = *twin;
@@ -244,14 +257,22 @@ void Router::on_connected(size_t coordinator, bool is_local, Instant now) {
 
 void Router::on_disconnected(size_t coordinator, Instant now) {
   const Connection ended = std::exchange(coordinators_[coordinator].connection, {});
+  ++coordinators_[coordinator].disconnects;
   const std::optional<size_t> position = position_of(ended.member);
   if (position && members_[*position].coordinator == coordinator) {
     members_[*position].coordinator.reset();
-    members_[*position].next_connect.extend(now, kBackoffMax);
+    if (!ended.home) members_[*position].next_connect.extend(now, kBackoffMax);
     tick_soon(now);
   }
   if (ended.home) update_targets(now);
-  leave(coordinator);
+  leave(coordinator, now);
+}
+
+void Router::forget_connections(Instant now) {
+  const size_t preferred = preferred_;
+  for (size_t coordinator = 0; coordinator < size(); ++coordinator)
+    on_disconnected(coordinator, now);
+  preferred_ = preferred;
 }
 
 void Router::on_heard(size_t coordinator, Epoch epoch) {
@@ -288,8 +309,7 @@ void Router::take_ring(size_t source, msg::Routes routes, Instant now) {
   if (is_routing_ ? !is_home(source) : source != preferred_) return;
   std::optional<RouteTable> table = RouteTable::from(std::move(routes.ring));
   if (!table) return;
-  // A Unix socket would let a client that came by TCP get around its role.
-  if (!is_routing_) may_learn_ipc_ = endpoint(source).starts_with("ipc:");
+  if (!is_routing_) home_entry_ = source;
   home_ = coordinators_[source].connection.home;
   is_routing_ = true;
   carry_members_over(*table);
@@ -379,7 +399,7 @@ void Router::find_needed_members(Instant now) {
   for (size_t rank = 0; rank < ranking_.size(); ++rank) {
     Member& member = members_[ranking_[rank]];
     if (is_new_second) member.demand = 0;
-    if (fallbacks_.empty())
+    if (fallbacks_.empty() && rank < kSpareCandidates)
       member.next_connect.until = std::min(member.next_connect.until, now + kBackoffMin);
     const bool is_spare =
         spares < settings_.connections_min && (rank < kSpareCandidates || spares == 0);
@@ -401,7 +421,8 @@ void Router::connect_members(Instant now, RouterActions* actions) {
     Member& member = members_[position];
     const msg::RouteMember& listed = table_.members()[position];
     if (!member.is_needed || member.coordinator || now < member.next_connect.until) continue;
-    if (listed.endpoint.starts_with("ipc:") && !may_learn_ipc_) {
+    // A Unix socket would let a client that came by TCP get around its role.
+    if (listed.endpoint.starts_with("ipc:") && !endpoint(home_entry_).starts_with("ipc:")) {
       member.next_connect.extend(now, kBackoffMax);
       continue;
     }
@@ -441,6 +462,7 @@ void Router::close_unneeded(Instant now, RouterActions* actions) {
 
 void Router::update_targets(Instant now) {
   std::vector<LoadSpread::Target> targets;
+  const bool had_fallbacks = !fallbacks_.empty();
   fallbacks_.clear();
   for (const size_t position : ranking_) {
     const std::optional<size_t> number = members_[position].coordinator;
@@ -454,6 +476,8 @@ void Router::update_targets(Instant now) {
         std::ranges::count(fallbacks_, number) == 0)
       fallbacks_.push_back(number);
   }
+  if (had_fallbacks && fallbacks_.empty()) home_awaited_until_ = now + 2 * settings_.silence;
+  if (is_routing_ && !fallbacks_.empty()) preferred_ = home_entry_;
   // The first one gets the requests for unknown keyspaces, which may be new.
   std::ranges::stable_sort(fallbacks_, {}, [&](size_t number) {
     const Connection& connection = coordinators_[number].connection;

@@ -13,7 +13,7 @@
 //   expected member of the home. So an address that the client cannot reach delays nothing.
 // - The home changes only when a listed endpoint elsewhere serves a request, because local-quorum
 //   means the coordinator's data centre.
-// - While a put is in flight, later puts and gets of its key follow it, and so stay in order.
+// - While a put or get is in flight, later ones for its key follow it, and so stay in order.
 // - A coordinator that is slow to answer is probed. If the probe stays unanswered, too, it gets no
 //   new requests until it speaks again.
 // - A client with little load keeps two coordinators, which it draws at random.
@@ -83,6 +83,11 @@ class Router {
   /// Returns the coordinator for the first try. Call end() with the same request later.
   size_t begin(const ClientMessage& request, Instant now);
   void end(const ClientMessage& request);
+  /// Later requests for the key follow this one to its new coordinator.
+  void on_retry(const ClientMessage& request, size_t coordinator);
+  /// For a moment after the last connection to the home has ended, others may yet be made. Returns
+  /// how long a retry should wait for that before it goes to this coordinator.
+  Duration wait_before(size_t coordinator, Instant now) const;
   /// Returns the coordinators to try after `first`: two more of the home, and the listed ones.
   std::vector<size_t> alternatives(size_t first) const;
   bool may_use(size_t coordinator) const {
@@ -113,6 +118,8 @@ class Router {
   std::optional<size_t> enable_twin(size_t coordinator);
   /// A connection has ended, or could not be made.
   void on_disconnected(size_t coordinator, Instant now);
+  /// All connections have ended, through no fault of their coordinators.
+  void forget_connections(Instant now);
   /// A frame has arrived with this epoch in its head, or with epoch 0, a long one is moving.
   void on_heard(size_t coordinator, Epoch epoch);
   void on_routes(size_t coordinator, msg::Routes routes, Instant now);
@@ -153,7 +160,7 @@ class Router {
   struct Coordinator {
     Endpoint endpoint;
     Connection connection = {};
-    uint64_t failures = 0;
+    uint64_t disconnects = 0;
     bool is_unused_twin = false;
   };
   struct Member {
@@ -163,11 +170,11 @@ class Router {
     bool is_needed = false;
     Backoff next_connect;
   };
-  /// The coordinator that has the puts of one key which are in flight.
+  /// The coordinator that has the requests for one key which are in flight.
   struct Pin {
     size_t coordinator = 0;
-    uint64_t failures = 0;  ///< The coordinator's count then. A further failure voids the pin.
-    size_t puts = 0;
+    uint64_t disconnects = 0;  ///< The coordinator's count then. A further one voids the pin.
+    size_t requests = 0;
   };
 
   bool is_home(size_t coordinator) const;
@@ -178,7 +185,7 @@ class Router {
   void count_request(Instant now);
   size_t choose(const ClientMessage& request, Instant now);
   void note_demand(const Route& route, Instant now);
-  void leave(size_t coordinator);
+  void leave(size_t coordinator, Instant now);
   void tick_soon(Instant now);
 
   void take_ring(size_t source, msg::Routes routes, Instant now);
@@ -206,10 +213,11 @@ class Router {
   Instant demand_since_{};
 
   std::optional<Home> home_;
+  size_t home_entry_ = 0;         ///< The listed coordinator that led to it.
+  Instant home_awaited_until_{};  ///< See wait_before().
   /// False while the last request was served by a listed coordinator that is not known to be in the
   /// home. Requests stay with it until it has sent its ring.
   bool is_routing_ = false;
-  bool may_learn_ipc_ = false;
   RouteTable table_;
   Epoch table_epoch_ = 0;
   Backoff next_ring_;

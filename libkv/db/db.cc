@@ -1,10 +1,7 @@
 #include "libkv/db/db.h"
 
 #include <algorithm>
-#include <mutex>
 #include <utility>
-
-#include <unistd.h>
 
 #include "libkv/base/limits.h"
 #include "libkv/base/posix_environment.h"
@@ -16,6 +13,7 @@
 #include "libkv/command/keys/conflict_pause.h"
 #include "libkv/command/keys/put_ttl.h"
 #include "libkv/command/keys/snapshot_change.h"
+#include "libkv/db/shared_client.h"
 #include "libkv/model/ttl.h"
 #include "libkv/protocol/messages/transaction_request.h"
 
@@ -114,67 +112,34 @@ Result<std::vector<msg::TxnKey>> edits_of(const std::vector<msg::KeyRecord>& sna
 
 }  // namespace
 
-/// The Clients that no call is using. Thread-safe.
-class Db::Pool {
- public:
-  Pool(ClientOptions options, Duration timeout) : options_(std::move(options)), timeout_(timeout) {
-    idle_.reserve(kIdleMax);
-  }
+struct Db::Shared {
+  Shared(ClientOptions options, Duration limit) : client(std::move(options)), timeout(limit) {}
 
-  Duration timeout() const { return timeout_; }
-
-  std::unique_ptr<Client> acquire() {
-    const pid_t process = ::getpid();
-    const std::lock_guard lock(mutex_);
-    // After a fork, the parent's Clients would repeat its put ids and read its replies.
-    if (std::exchange(process_, process) != process) idle_.clear();
-    if (idle_.empty()) return std::make_unique<Client>(options_, clock_, system_entropy());
-    std::unique_ptr<Client> client = std::move(idle_.back());
-    idle_.pop_back();
-    return client;
-  }
-
-  void release(std::unique_ptr<Client> client) {
-    const std::lock_guard lock(mutex_);
-    // A request that an exception has left in flight refers to a stack frame that is gone.
-    if (client->in_flight() == 0 && idle_.size() < kIdleMax) idle_.push_back(std::move(client));
-  }
-
- private:
-  static constexpr size_t kIdleMax = 64;
-
-  const ClientOptions options_;
-  const Duration timeout_;
-  SystemClock clock_;
-  std::mutex mutex_;  ///< Guards the members below, since the application's threads share them.
-  pid_t process_ = 0;
-  std::vector<std::unique_ptr<Client>> idle_;
+  SharedClient client;
+  const Duration timeout;
 };
 
-/// Sends the requests of one call of a Db, through a Client that it borrows from the pool.
+/// Sends the requests of one call of a Db.
 class Db::Call {
  public:
-  explicit Call(const Db& db) : db_(db), client_(db.pool_->acquire()) {}
-  Call(const Call&) = delete;
-  Call& operator=(const Call&) = delete;
-  ~Call() { db_.pool_->release(std::move(client_)); }
+  explicit Call(const Db& db) : db_(db), client_(db.shared_->client) {}
 
   template <typename Request>
   Request request() const {
     Request request;
     request.keyspace = db_.keyspace_;
-    request.time_left = db_.pool_->timeout();
+    request.time_left = db_.shared_->timeout;
     return request;
   }
 
-  ConflictPause conflict_pause() { return {*client_, db_.pool_->timeout()}; }
+  ConflictPause conflict_pause() { return {client_.client(), db_.shared_->timeout}; }
 
   /// The record has no siblings if the key does not exist.
   Result<Record> read(std::string_view key) {
     KV_TRY(check_size("key", key, limits::key_bytes_max));
     auto get = request<msg::ClientGet>();
     get.key = SharedBytes::copy_of(key);
-    msg::GetDone got = client_->get(std::move(get));
+    auto got = std::get<msg::GetDone>(client_.run(std::move(get)));
     KV_TRY(check_keyspace(got.answer, got.detail));
     if (got.answer == Answer::ok || got.answer == Answer::not_found) return std::move(got.record);
     return fail(error_of_read(got.answer, got.detail));
@@ -185,7 +150,6 @@ class Db::Call {
                const Record* replaced = nullptr) {
     KV_TRY(check_size("key", key, limits::key_bytes_max));
     auto put = request<msg::ClientPut>();
-    put.put = client_->next_put_id();
     put.key = SharedBytes::copy_of(key);
     put.tombstone = !value;
     if (value) {
@@ -194,7 +158,7 @@ class Db::Call {
       put.ttl = ttl;
     }
     if (replaced != nullptr) restrict_to(*replaced, &put);
-    return status_of(client_->put(std::move(put)));
+    return status_of(std::get<msg::PutDone>(client_.run(std::move(put))));
   }
 
   /// Retries only after a conflict, which the Client reports only if no attempt was stored.
@@ -215,18 +179,15 @@ class Db::Call {
   }
 
   Result<msg::ScanDone> next_page(ScanCursor& cursor) {
-    std::optional<ClientReply> reply;
-    client_->start(cursor.request(), [&reply](ClientReply got) { reply = std::move(got); });
-    while (!reply) client_->turn(1s);
-    auto& page = std::get<msg::ScanDone>(*reply);
+    auto page = std::get<msg::ScanDone>(client_.run(cursor.request()));
     KV_TRY(check_keyspace(page.answer, page.detail));
     KV_TRY(cursor.take(page));
-    return std::move(page);
+    return page;
   }
 
   Result<std::vector<msg::KeyRecord>> transact(msg::ClientTxn txn) {
     KV_TRY(check_transaction(txn, limits::value_bytes_max_ceiling));
-    msg::PutDone done = client_->transact(std::move(txn));
+    auto done = std::get<msg::PutDone>(client_.run(std::move(txn)));
     KV_TRY(status_of(done));
     return std::move(done.records);
   }
@@ -244,11 +205,11 @@ class Db::Call {
   }
 
   const Db& db_;
-  std::unique_ptr<Client> client_;
+  SharedClient& client_;
 };
 
-Db::Db(std::shared_ptr<Pool> pool, std::string keyspace)
-    : pool_(std::move(pool)), keyspace_(std::move(keyspace)) {}
+Db::Db(std::shared_ptr<Shared> shared, std::string keyspace)
+    : shared_(std::move(shared)), keyspace_(std::move(keyspace)) {}
 
 Result<Db> Db::open() {
   return open(Options());
@@ -257,11 +218,11 @@ Result<Db> Db::open() {
 Result<Db> Db::open(const Options& options) {
   KV_ASSIGN(const ClientSettings settings, settings_of(options));
   KV_ASSIGN(ClientOptions client, client_options_of(settings));
-  return Db(std::make_shared<Pool>(std::move(client), settings.timeout), settings.keyspace);
+  return Db(std::make_shared<Shared>(std::move(client), settings.timeout), settings.keyspace);
 }
 
 Db Db::with_keyspace(std::string name) const {
-  return {pool_, std::move(name)};
+  return {shared_, std::move(name)};
 }
 
 Result<std::string> Db::get(std::string_view key) const {

@@ -144,12 +144,12 @@ class Db {
                                 const std::function<Status(Values&)>& change, Ttl ttl = {}) const;
 
  private:
-  class Pool;
+  struct Shared;
   class Call;
 
-  Db(std::shared_ptr<Pool> pool, std::string keyspace);
+  Db(std::shared_ptr<Shared> shared, std::string keyspace);
 
-  std::shared_ptr<Pool> pool_;
+  std::shared_ptr<Shared> shared_;
   std::string keyspace_;
 };
 

@@ -1,4 +1,4 @@
-separate_sources += files('db.cc')
+separate_sources += files('db.cc', 'shared_client.cc')
 # Db shares these files with the commands. They are compiled here, so that the client's library does not need
 # the rest of `command`.
 room_sources += files(

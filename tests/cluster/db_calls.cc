@@ -97,7 +97,7 @@ Status scan(const Db& db, const Arguments& arguments) {
                                 .siblings = arguments.options.contains("siblings")};
   return db.scan(options, [&](std::string_view key, std::string_view value) {
     std::cout << key << '\t' << value << '\n';
-    if (arguments.options.contains("remove")) return db.remove(key).has_value();
+    if (arguments.options.contains("remove") && !db.remove(key)) return false;
     return key != arguments.text("at") || run_hook(arguments).has_value();
   });
 }

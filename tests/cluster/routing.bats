@@ -127,6 +127,16 @@ http_status() {
   assert_equal "$(order second) $(order third) $(order fourth)" '504 204 204'
 }
 
+@test "new threads and forked children of a Db use the members that it has learned" {
+  start_hosts 4 --partitions 8
+  sed -i "s|^endpoint = .*|endpoint = \"$(endpoint_of 1 coordinator)\"|" client.toml
+  pairs 500 value | kv-put --tsv
+  # The first scan deletes the keys one by one. The listed coordinator stops at the last, and then the program forks.
+  on_host "${as_client[@]}" "$project/build/tests/cluster/kv_db_calls" scan remove=1 fork=1 threads=4 \
+    at=k500 'during=kv-cluster stop 1 kv-coordinator' >out
+  assert_equal "$(wc -l <out) $(pid_of 1 coordinator)" '500 '
+}
+
 # bats test_tags=faults
 @test "a coordinator with another clock refuses a routed put that its client has given up" {
   unshare --time true || skip 'there are no time namespaces'

@@ -13,7 +13,7 @@ namespace kv {
 class ConflictPause {
  public:
   /// Make it just before the first try. `client` must outlive it.
-  ConflictPause(Client& client, Duration timeout)
+  ConflictPause(const Client& client, Duration timeout)
       : client_(client),
         random_(system_entropy()),
         try_began_(client_.now()),
@@ -32,7 +32,7 @@ class ConflictPause {
   }
 
  private:
-  Client& client_;
+  const Client& client_;
   Random random_;
   Instant try_began_;
   const Instant deadline_;

@@ -254,6 +254,8 @@ TEST(Router, RequestsFollowAPutOfTheirKeyThatIsInFlight) {
   client.load();
   EXPECT_EQ(client.run(put), 1);
   EXPECT_EQ(client.run(request_for<msg::ClientGet>(key)), 1);
+  client.router.on_failed(0, client.now);
+  EXPECT_EQ(client.run(put), 1) << "a request for another key has failed";
   client.router.end(put);
   EXPECT_EQ(client.run(put), client.replicas_of(key)[0]);
 }
@@ -290,10 +292,11 @@ TEST(Router, AnOldCoordinatorOrAMalformedRingLeavesTheClientWithItsList) {
 TEST(Router, LightClientsKeepFewConnectionsAndTogetherUseAllMembers) {
   const ClusterMap map = routed_map(9);
   Shares all;
-  for (uint64_t seed = 0; seed < 200; ++seed) {
+  for (unsigned seed = 0; seed < 200; ++seed) {
     RoutedClient client(map, {.enabled = true}, seed);
     client.load(10, 200ms);
-    for (const auto& [member, count] : client.load<msg::ClientPut>(20, 200ms)) all[member] += count;
+    for (unsigned key = 20 * seed; key < 20 * (seed + 1); ++key)
+      ++all[client.run(request_for<msg::ClientPut>(key))];
     EXPECT_LE(client.open.size(), 3U);
   }
   EXPECT_LT(largest_over_mean(all), 1.4);
@@ -330,6 +333,22 @@ TEST(Router, TheClientLeavesItsDataCentreOnlyWhenAllOfItFails) {
   const Shares shares = client.load(20'000, 1ms);
   EXPECT_EQ(shares.size(), 4U);
   for (const auto& [member, count] : shares) EXPECT_EQ(member % 2, 0);
+}
+
+TEST(Router, ALightClientReconnectsInItsDataCentreBeforeItTriesAnother) {
+  RoutedClient client(routed_map(10, 2));
+  client.load(10, 200ms);
+  client.unreachable = {1, 3};
+  client.router.forget_connections(client.now);
+  EXPECT_EQ(client.run(request_for<msg::ClientGet>(1)) % 2, 1);
+
+  // An outage that no request has met changes nothing.
+  client.unreachable = {1, 3, 5, 7, 9};
+  client.pass(20s);
+  client.unreachable = {};
+  client.pass(20s);
+  client.router.forget_connections(client.now);
+  EXPECT_EQ(client.run(request_for<msg::ClientGet>(1)), 1);
 }
 
 TEST(Router, TheFirstRequestDecidesTheDataCentreOfADaemonThatStartedEarly) {
@@ -416,6 +435,7 @@ TEST(ClockOffset, AReplyThatWasReadLateCostsHalfOfTheTimeAtMost) {
   EXPECT_EQ(offset.convert(Instant(42s), Instant(40s + 2ms)), 142s - 2ms);
   offset.add({7, 900s, Instant(50s), Instant(50s)});
   EXPECT_EQ(offset.convert(Instant(52s), Instant(50s)), 902s) << "the client was suspended";
+  EXPECT_EQ(offset.convert(Instant(24h + 4s), Instant(24h)), 24h + 853s) << "it was idle";
 }
 
 TEST(ClientRoutes, HaveOnlyActiveMembersNearbyAndPermittedKeyspaces) {
