@@ -23,8 +23,8 @@ single *kv-get* does not. They ask again when the cluster map changes. No reques
 outdated route only costs a further hop.
 
 *Connections.* A client connects to the coordinators' endpoints in the cluster map. It uses one only after it has answered as the expected member of
-the same cluster, so a client behind a tunnel or firewall keeps to those that it can reach. It connects to each member that holds the keys of 32 of its requests
-within a second, up to 128 members, and disconnects a minute after that load has ended. With less load it keeps two, which it draws at random.
+the same cluster, so a client behind a tunnel or firewall keeps to those that it can reach. It connects to a member when it makes 32 requests a second for that member's keys,
+and disconnects a minute after that load has ended. It uses up to 128 members. With less load it keeps two, which it draws at random.
 It leaves a member as soon as that is being removed. Coordinators before version 0.5.0 are used only if they are listed.
 
 *Choice.* Gets take turns among the replicas of their keys, in proportion to the members' weights. A key's writes go to its first replica, and so do
@@ -34,7 +34,7 @@ client's own host comes first, except for writes in cp keyspaces. While a put or
 *Data centres.* A client uses only the data centre of the first listed coordinator that serves it, because _local-quorum_ means the coordinator's. If a request fails at
 up to three coordinators there, it tries the listed ones. If one in another data centre then serves it, the client stays there until that fails, or until you restart the client.
 
-*Failures.* A coordinator that stays silent for about half a second gets no requests for further keys until it answers again, if another one answers. The gets and puts that it already has
+*Failures.* If a coordinator is silent for about half a second, the client prefers the others until it answers again. The gets and puts that it already has
 are sent elsewhere after a third of their timeout. A transaction that writes is never sent twice, so it ends as _unknown_.
 
 # WITHIN A MEMBER

@@ -53,7 +53,7 @@ _host_ label is this host's name (*uname -n*) is skipped, too.
 
 ## Output
 
-Each sample prints a line with these columns: seconds, requests per second, active members, standbys, the latency in ms, the disk usage in percent,
+Each sample prints a line with these columns: seconds on the host's monotonic clock, requests per second, active members, standbys, the latency in ms, the disk usage in percent,
 the decision (*stay*, *grow* or *shrink*), and its reason. A *shrink* line names the member and its rate, except with *--replay*. The line on which
 the _add_ hook starts says *stay*, because the members have not changed yet.
 
@@ -133,7 +133,7 @@ They cannot read _/root_ or _/home_, or use *sudo*. Stopping the unit stops them
 	It does not wait to retry a hook; the next run does that.
 
 *--dry-run*
-	Print the decisions, but change nothing and run no hook.
+	Print the decisions, but change nothing and run no hook. It disregards the machines that are on order.
 
 *--replay* _FILE_
 	Read the samples from an earlier output without *--json*, and print what would have been decided by their numbers. No cluster is contacted.

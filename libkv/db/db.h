@@ -16,14 +16,14 @@
 //   unavailable  Too few members answered in time. Nothing was stored, so a retry is safe.
 //   unknown      The write may or may not take effect. Repeating it could apply it twice.
 //   conflict     The key has siblings, or others kept changing it. Nothing was stored.
-//   denied       The cluster rejects the client's key, or the client's role forbids the call.
+//   denied       All endpoints reject the client's key, or the client's role forbids the call.
 //   invalid      An argument or setting is wrong, so a retry will not help. If the keyspace does
 //                not exist, the message begins with "no keyspace".
 //   corrupt      The stored value fails its checksum.
 //
-// Siblings. In an ap keyspace, such as `default`, concurrent writes can leave a key with several
-// values, its siblings. No read picks one of them for you: see get_all() and merge(). Keyspaces
-// made with `--kind cp` or `--lww` have no siblings.
+// Siblings. In an ap keyspace (sloppy or strict), such as `default`, concurrent writes can leave a
+// key with several values, its siblings. No read picks one of them for you: see get_all() and
+// merge(). Keyspaces made with `--kind cp` or `--lww` have no siblings.
 //
 // Threads. Any number of threads may share a Db without locking, and their calls run in parallel.
 // Copies are cheap and share their connections. A callback runs in the calling thread, and may use

@@ -143,6 +143,8 @@ Result<ExitCode> add(Session& session, const AccessOptions& options, const Messa
   ExitCode printed = ExitCode::done;
   KV_TRY(
       change_map(session, held, messages, change, [&] { printed = print_secret(messages, text); }));
+  if (printed != ExitCode::done)
+    messages.say("the client was added, but its key is lost: run kv-access remove " + client.name);
   return printed;
 }
 

@@ -71,8 +71,8 @@ ScaleMachines::ScaleMachines(const ScaleOptions& options, const HookDirectory& h
       messages_(messages),
       add_(hooks, "add", options.hook_timeout),
       remove_(hooks, "remove", options.hook_timeout) {
-  // A timer would repeat these warnings on every run.
-  const bool warns = !options.once || options.dry_run;
+  // A timer would repeat these warnings on every run, which only a missing directory is worth.
+  const bool warns = !options.once || options.dry_run || ::access(hooks.path.c_str(), F_OK) != 0;
   for (const ScaleHook* hook : {&add_, &remove_})
     if (const Status usable = warns && hook->is_configured() ? hook->check() : Status(); !usable)
       messages_.say("warning: " + usable.error().what);

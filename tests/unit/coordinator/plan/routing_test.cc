@@ -4,6 +4,7 @@
 
 #include "libkv/coordinator/plan/put_layout.h"
 #include "libkv/coordinator/plan/quorum.h"
+#include "libkv/coordinator/read/get_messages.h"
 #include "tests/kit/small_ring.h"
 
 namespace kv {
@@ -21,6 +22,33 @@ TEST(LatencyProfile, PercentilesAreNeverTooLow) {
   EXPECT_LE(profile.samples(), LatencyProfile::kSamplesMax);
 }
 
+TEST(Routing, AGetAsksItsOwnMemberAndTheNextUnlessOneWasClearlySlowOfLate) {
+  testing::SmallRing ring(3, 3, 2, 2);
+  Routing routing(2, {});
+  routing.on_view(ring.publish());
+  Instant now;
+  const auto answer = [&](MemberNumber member, Duration latency) {
+    for (int i = 0; i < 5000; ++i) routing.note({member, MemberNote::Kind::answered, latency}, now);
+  };
+  const auto order = [&] {
+    const Plan plan = ring.plan(routing, now);
+    std::string members;
+    for (const Candidate* reader : readers_of(plan, 0b111))
+      members += std::to_string(reader->member);
+    return members;
+  };
+  answer(1, 200us);
+  answer(2, 900us);
+  answer(3, 600us);
+  EXPECT_EQ(order(), "231");
+  routing.note({3, MemberNote::Kind::answered, 80ms}, now);
+  EXPECT_EQ(order(), "231") << "one slow answer does not count";
+  answer(2, 30ms);
+  EXPECT_EQ(order(), "312");
+  now += 3s;
+  EXPECT_EQ(order(), "231");
+}
+
 TEST(Routing, TimeOutsBackOffAndAnAnswerEndsIt) {
   testing::SmallRing ring(3, 3, 2, 2);
   Routing routing(1, {});
@@ -32,7 +60,7 @@ TEST(Routing, TimeOutsBackOffAndAnAnswerEndsIt) {
   time_out();
   EXPECT_TRUE(routing.candidate(2, now).backed_off);
   EXPECT_TRUE(routing.candidate(2, now).live) << "a back-off changes only the order";
-  EXPECT_TRUE(is_read_before(routing.candidate(3, now), routing.candidate(2, now)));
+  EXPECT_LT(read_rank(routing.candidate(3, now)), read_rank(routing.candidate(2, now)));
   time_out();  // Of a request that was under way: no further observation.
   now += 500ms;
   EXPECT_FALSE(routing.candidate(2, now).backed_off);
