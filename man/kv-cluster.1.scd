@@ -38,7 +38,8 @@ In place of _M_, the word *redis* or *http* names that gateway for *kill*, *stop
 	Prints the variables that the commands need. Use it as *eval "$(kv-cluster env)"*. They hide the settings of any other
 	cluster from that shell. *KV_KEY_FILE* names this cluster's key, or is unset. *KV_KEYSPACE* is unset if *KV_ENDPOINT* named another cluster.
 	If the user's kv.toml has another cluster's endpoint or key, *KV_CONFIG* names _/dev/null_; with *--netns* it always names a client's file.
-	Use another shell for the other cluster.
+	Use another shell for the other cluster. Since *KV_ENDPOINT* is set, commands use one coordinator unless you set *KV_ROUTING* to _true_
+	(*kv-network*(7)).
 
 *status*, *pids*
 	Show the daemons. *status* exits 0 only if all run. The state _lost_ means that a daemon runs but its socket is gone.

@@ -24,6 +24,13 @@ constexpr size_t kSpareCandidates = 8;
 /// The pause between two requests for the ring grows with its size.
 constexpr Duration kPausePerRingByte = 20us;
 
+/// Returns the wait for a reply before a coordinator is probed, and then the wait for the probe
+/// before others are preferred. It is short, because each strict put that goes to a frozen member
+/// ends in doubt, while a false alarm only costs a hop.
+Duration short_wait(const RouterSettings& settings, const ClockOffset& offset) {
+  return settings.silence / 4 + 2 * std::min<Duration>(offset.uncertainty(), 1s);
+}
+
 /// Returns nothing for scans and transactions, which take several steps, and so have no order.
 std::optional<uint64_t> pin_of(const ClientMessage& request) {
   return std::visit(
@@ -60,7 +67,9 @@ bool Router::is_home(size_t coordinator) const {
 
 bool Router::is_healthy(size_t coordinator, Instant now) const {
   const Connection& connection = coordinators_[coordinator].connection;
-  return is_home(coordinator) && !connection.is_silent && !connection.is_degraded &&
+  const bool stalls = connection.probed_at &&
+                      now - *connection.probed_at >= short_wait(settings_, connection.offset);
+  return is_home(coordinator) && !stalls && !connection.is_degraded &&
          now >= connection.avoided.until;
 }
 
@@ -365,9 +374,9 @@ void Router::ask_for_ring(Instant now, RouterActions* actions) {
 void Router::watch(size_t coordinator, Instant now, RouterActions* actions) {
   Connection& connection = coordinators_[coordinator].connection;
   if (connection.state != Connection::State::open) return;
-  const Duration patience =
-      settings_.silence + 2 * std::min<Duration>(connection.offset.uncertainty(), 1s);
-  if (connection.probed_at && now - *connection.probed_at >= patience) connection.is_silent = true;
+  const Duration patience = short_wait(settings_, connection.offset);
+  if (connection.probed_at && now - *connection.probed_at >= patience + settings_.silence)
+    connection.is_silent = true;
   const bool is_late = connection.home && connection.asked_at && !connection.probed_at &&
                        now - *connection.asked_at >= patience;
   // A coordinator that gets no requests shows a newer epoch only in its answer to a probe.
@@ -375,6 +384,7 @@ void Router::watch(size_t coordinator, Instant now, RouterActions* actions) {
                          connection.next_probe.pause == Duration::zero();
   if (is_late || is_behind || now >= connection.next_probe.until)
     probe(coordinator, false, now, actions);
+  if (is_late) next_tick_ = std::min(next_tick_, now + patience);
 }
 
 /// The id is the time of asking, so that every answer gives a reading of the clock.
@@ -481,8 +491,8 @@ void Router::update_targets(Instant now) {
   // The first one gets the requests for unknown keyspaces, which may be new.
   std::ranges::stable_sort(fallbacks_, {}, [&](size_t number) {
     const Connection& connection = coordinators_[number].connection;
-    return std::tuple(connection.is_degraded, std::max(connection.avoided.until, now),
-                      ~connection.epoch);
+    return std::tuple(!is_healthy(number, now), connection.is_degraded,
+                      std::max(connection.avoided.until, now), ~connection.epoch);
   });
 }
 

@@ -384,7 +384,7 @@ TEST(Router, ASilentCoordinatorIsLeftBeforeATryEndsAndIsUsedAgainLater) {
   const size_t first = client.router.begin(put, client.now);
   client.router.on_sent(first, client.now);
   client.frozen = {client.member_at(first)};
-  client.pass(600ms);
+  client.pass(200ms);
   EXPECT_EQ(client.load<msg::ClientPut>().size(), 5U);
   EXPECT_EQ(client.setbacks, 0U);
   EXPECT_EQ(client.router.begin(put, client.now), first) << "a pause must not reorder a key's puts";
