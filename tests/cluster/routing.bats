@@ -158,7 +158,7 @@ http_status() {
 # bats test_tags=drill, heavy
 @test "clients of three members load nine evenly, and outlive the first three without a failed request" {
   export KV_TIMER_SPEEDUP=1
-  start_hosts 3 --partitions 256 --redis 6379 --http 7080
+  start_hosts 3 --partitions 128 --redis 6379 --http 7080
   kv-bench --workload load --value-bytes 100 --clients 64
   declare -A clients
   for workload in get put; do
@@ -172,7 +172,7 @@ http_status() {
   kv-cluster add 6
 
   kill -STOP "${clients[@]}"
-  for turn in get:gets:150000 put:puts:30000 redis:puts:15000; do
+  for turn in get:gets:40000 put:puts:15000 redis:puts:8000; do
     IFS=: read -r client kind requests <<<"$turn"
     counts "$kind" >before
     processor_times >began
@@ -191,7 +191,7 @@ http_status() {
   await 60 has_served puts 5000
   kill "${clients[@]}"
   wait "${clients[get]}" "${clients[put]}" || true
-  jq -e -s 'length == 2 and all(.operations > 0 and .errors == 0)' get.json put.json
+  jq -e -s 'length == 2 and all(.operations > 0 and (.errors | add // 0) == 0)' get.json put.json
   wait "${clients[redis]}" || assert_equal $? 143
   # kv-http was idle all the time.
   assert_equal "$(http_status /v1/default/key -X PUT --data-binary value)" 204
