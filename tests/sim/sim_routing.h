@@ -20,7 +20,7 @@ namespace kv {
 /// Returns the list with a random element first.
 inline std::vector<Endpoint> rotated_at_random(std::vector<Endpoint> endpoints, Random& random) {
   const auto first = static_cast<std::ptrdiff_t>(random.below(endpoints.size()));
-  std::ranges::rotate(endpoints, endpoints.begin() + first);
+  std::rotate(endpoints.begin(), endpoints.begin() + first, endpoints.end());
   return endpoints;
 }
 

@@ -95,7 +95,8 @@ std::vector<Endpoint> rotated_coordinators(const ClusterMap& map, const std::str
   // clients alone, all clients whose keys are replaced in turn would get the same member.
   const uint64_t turn = (map.epoch + map.clients.size()) / 2;
   if (!active.empty())
-    std::ranges::rotate(active, active.begin() + static_cast<ptrdiff_t>(turn % active.size()));
+    std::rotate(active.begin(), active.begin() + static_cast<ptrdiff_t>(turn % active.size()),
+                active.end());
   active.insert(active.end(), others.begin(), others.end());
   return active;
 }

@@ -21,9 +21,9 @@ ClusterMap routed_map(unsigned members, unsigned dcs = 1) {
   ClusterMap map;
   map.cluster = {1, 2};
   map.epoch = members;
-  for (MemberNumber number = 1; number <= members; ++number) {
+  for (unsigned number = 1; number <= members; ++number) {
     MemberInfo& member = map.members.emplace_back();
-    member.number = number;
+    member.number = static_cast<MemberNumber>(number);
     member.labels.dc = "dc" + std::to_string(number % dcs);
     member.endpoints[static_cast<int>(DaemonKind::coordinator)] = std::to_string(number);
   }
