@@ -360,7 +360,7 @@ void ClientRequest::on_connect_failed(size_t endpoint, const Error& why, Instant
   set_outcome(without_endpoint(why.what, setting_.router->endpoint(endpoint)),
               hopeless_answer(why.kind));
   if (const auto answer = hopeless()) return give_up(now, actions, *answer);
-  // Another endpoint costs nothing to try. A second pass over all of them needs a pause.
+  // Another endpoint costs nothing to try. Retrying all of them needs a pause.
   if (untried_endpoint()) return next_try(now, actions);
   try_again_later(now, actions);
 }

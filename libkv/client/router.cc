@@ -16,10 +16,9 @@ namespace {
 constexpr Duration kTickInterval = 100ms;
 constexpr Duration kBackoffMin = 200ms;
 constexpr Duration kBackoffMax = 10s;
-/// So many coordinators of the home are tried before the listed ones, beside the first.
+/// A request tries this many further coordinators of the home before the listed ones.
 constexpr size_t kHomeAlternatives = 2;
-/// So many members are tried for the least number of connections, as long as any coordinator of the
-/// home answers.
+/// The router picks its spare connections among this many members, unless none of them answers.
 constexpr size_t kSpareCandidates = 8;
 /// The pause between two requests for the ring grows with its size.
 constexpr Duration kPausePerRingByte = 20us;

@@ -48,7 +48,7 @@ struct RouterSettings {
   unsigned demand_min = 32;
   Duration needed_for = 60s;     ///< It then stays needed for this time.
   Duration probe_interval = 5s;  ///< Keeps a coordinator's clock, epoch and health up to date.
-  Duration silence = 200ms;      ///< The wait for a reply, and then for a probe.
+  Duration silence = 200ms;      ///< The waits for replies and probes derive from this.
 };
 
 struct RouterActions {
@@ -140,7 +140,7 @@ class Router {
     std::string dc;
     friend bool operator==(const Home&, const Home&) = default;
   };
-  /// What is known of one connection. It is forgotten when the connection ends.
+  /// The router forgets this state when the connection ends.
   struct Connection {
     enum class State { closed, connecting, open };
     State state = State::closed;

@@ -1,4 +1,4 @@
-// What a coordinator tells clients that learn the ring (client/router.h). Pure.
+// Builds a coordinator's replies to clients that learn the ring (client/router.h). Pure.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// The yardstick beside kv-bench: the same work on a Redis server, over loopback TCP. A put is
+// The baseline for kv-bench: the same work on a Redis server, over loopback TCP. A put is
 // SET and WAIT 1 in one write, acknowledged when both are answered; a get is GET. One thread. The
 // clients of a connection send their commands in one write, with one WAIT for all. A lone client
 // polls before it sleeps, as kv's does.

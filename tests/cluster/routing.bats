@@ -177,6 +177,7 @@ http_status() {
     counts "$kind" >before
     processor_times >began
     kill -CONT "${clients[$client]}"
+    # Each look costs every member the same, so frequent looks would hide an uneven load.
     until has_served "$kind" "$requests"; do sleep 1; done
     kill -STOP "${clients[$client]}"
     processor_times | paste - began | awk '{ print $1 - $2 }' >used

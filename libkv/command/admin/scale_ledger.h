@@ -1,4 +1,4 @@
-// What kv-scale must remember about machines, also across a restart: those that it has ordered with
+// The ledger records kv-scale's machines across a restart: those that it has ordered with
 // the add hook, and those that it has yet to give back with the remove hook.
 //
 // Each has a text form of decimal numbers, which is empty if there is nothing to remember. Times
