@@ -1,5 +1,6 @@
 #include "libkv/zmtp/name_dialer.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <utility>
 
@@ -69,7 +70,12 @@ Result<std::optional<StreamSocket>> NameDialer::advance() {
     if (!addresses) return std::nullopt;
     ::epoll_ctl(events_.get(), EPOLL_CTL_DEL, lookup_->fd(), nullptr);
     untried_.emplace(addresses->begin(), addresses->end());
-    if (std::erase(*untried_, avoided_) > 0) untried_->push_back(avoided_);
+    if (!avoided_.empty()) {
+      // With a fixed cycle, a client that leaves one address after the other reaches them all.
+      std::ranges::sort(*untried_);
+      std::rotate(untried_->begin(), std::ranges::upper_bound(*untried_, avoided_),
+                  untried_->end());
+    }
     awaits_greeting_ = addresses->size() > 1;
   }
   uint64_t expirations = 0;

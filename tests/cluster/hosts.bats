@@ -90,6 +90,17 @@ load networks
   kv-cluster pause 3 kv-coordinator
   echo key >&7
   await 60 eval '[[ $(grep -c value values) == 3 ]]'
+  # A third of these clients meet both coordinators that have no map, and must try the last address.
+  kv-cluster resume 3 kv-coordinator
+  kv-cluster start 1
+  kv-wait --ready --timeout 60s
+  for member in 2 3; do
+    kv-cluster stop "$member" kv-gossip
+    kv-cluster restart "$member" kv-coordinator
+  done
+  for _ in {1..15}; do
+    assert_equal "$(kv-get --endpoint "$endpoint" --r 1 key)" value
+  done
 }
 
 @test "a member whose name is 127.0.1.1 on its own host is reached at its real address" {
