@@ -259,3 +259,11 @@ put_next() {
   add_client f
   assert_equal "$(lists e.toml f.toml)" '3124 3142'
 }
+
+@test "kv-access add says what to do if it cannot print the key" {
+  use_shared_cluster 3 --encrypted --partitions 8
+  run bash -c 'kv-access add unlucky >/dev/full'
+  assert_failure
+  assert_output --partial 'its key is lost: run kv-access remove unlucky'
+  kv-access remove unlucky
+}

@@ -120,6 +120,8 @@ assert_wants_to_grow() {
   done
   end_reading
   assert_equal "$(cat ran)" $'beside\nnamed'
+  assert_exit 0 "${scale[@]}" --target 100000000 --min 4 --hooks misspelt
+  grep 'warning: .*misspelt' err
   # A hook that is missing there is no error.
   assert_exit 0 "${scale[@]}" --target 100000000
   grep -q ' shrink ' out
@@ -227,6 +229,22 @@ has_added() {
   restart_scale --max 4 --hook-timeout 2s
   await 60 grep 'hooks/add was killed after 2s' scale.err
   await 60 test ! -e "/proc/$(<child)/exe"
+  end_reading
+}
+
+# bats test_tags=faults
+@test "a machine that joins but does not serve leaves its order open" {
+  start_loaded_cluster 3 --standby 1
+  kv-cluster stop 4 kv-coordinator
+  write_hooks true true
+  restart_scale --state state --max 4
+  await 60 grep 'on order' scale.log
+  kv-member active 4 --yes
+  restart_scale --state state --max 4
+  await 60 grep . scale.log
+  ls state/*.orders
+  kv-cluster start 4
+  await 60 eval '[[ -z $(ls state) ]]'
   end_reading
 }
 
