@@ -32,8 +32,9 @@ gets with their own R, or in a keyspace whose quorums need not overlap. A replic
 client's own host comes first, except for writes in cp keyspaces. While a put or get is in flight, later ones for its key take the same way.
 
 *Data centres.* A client uses only the data centre of the first listed coordinator that serves it, because _local-quorum_ means the coordinator's. If a request fails at
-up to three coordinators there, it tries the listed ones. If one in another data centre then serves it, the client stays there until that fails, or until you restart the client.
-A _local-quorum_ get after such a move can miss a _local-quorum_ put before it. If that must not happen, list only one data centre.
+up to three coordinators there, it tries the listed ones. If one in another data centre then serves it, the requests for that keyspace stay there until they fail there, or until you restart the client.
+Other keyspaces that may use _local-quorum_ stay where they are served. So a _local-quorum_ get can miss an earlier put of its client only after a request for the same keyspace
+has failed in the put's data centre, or all of that has been silent. If such requests should rather fail, list only one data centre.
 
 *Failures.* If a coordinator is silent for up to a fifth of a second plus four round trips, the client prefers the others until it answers again. The gets and puts that it already has
 are sent elsewhere after a third of their timeout. A transaction that writes is never sent twice, so it ends as _unknown_. So does a strict or cp put

@@ -8,6 +8,7 @@
 #include "libkv/base/planted.h"
 #include "libkv/protocol/messages/answer.h"
 #include "libkv/protocol/messages/transaction_request.h"
+#include "libkv/zmtp/key_rejection.h"
 
 namespace kv {
 
@@ -303,14 +304,15 @@ void ClientRequest::report_answer(const ClientReply& reply, Answer answer, Try* 
   if (!may_pass(answer)) {
     for (const Try& each : tries_)
       if (each.missed_quorum && each.endpoint != its_try->endpoint)
-        router.on_failed(each.endpoint, now);
-    return router.on_served(its_try->endpoint, now);
+        router.on_failed(message_, each.endpoint, now);
+    return router.on_served(message_, its_try->endpoint, answer, now);
   }
   const auto* done = std::get_if<msg::PutDone>(&reply);
   const bool is_contended = answer == Answer::busy && done != nullptr && done->from_rounds;
   its_try->missed_quorum = answer == Answer::unavailable || answer == Answer::unknown;
   const bool was_slow = is_transaction() && is_write() && now - sent_ >= patience_ / 3;
-  if (its_try->missed_quorum ? was_slow : !is_contended) router.on_failed(its_try->endpoint, now);
+  if (its_try->missed_quorum ? was_slow : !is_contended)
+    router.on_failed(message_, its_try->endpoint, now);
 }
 
 /// A write is made only within its try's time, which a slow link may have used up. The coordinator
@@ -355,8 +357,9 @@ void ClientRequest::on_connect_failed(size_t endpoint, const Error& why, Instant
   if (over_ || !awaited_ || tries_.back().endpoint != endpoint) return wake(actions);
   tries_.back().may_be_received = false;
   tries_.back().is_unsent = true;
+  was_key_rejected_ = was_key_rejected_ || is_key_rejection(why);
   expect_no_answers(endpoint);
-  setting_.router->on_failed(endpoint, now);
+  setting_.router->on_failed(message_, endpoint, now);
   set_outcome(without_endpoint(why.what, setting_.router->endpoint(endpoint)),
               hopeless_answer(why.kind));
   if (const auto answer = hopeless()) return give_up(now, actions, *answer);
@@ -403,7 +406,7 @@ void ClientRequest::on_tick(Instant now, ClientActions* actions) {
   if (over_) return;
   if (grace_until_) return give_up(now, actions);
   if (awaited_ && now >= std::min(deadline_, due_.value_or(deadline_)))
-    setting_.router->on_failed(tries_.back().endpoint, now);
+    setting_.router->on_failed(message_, tries_.back().endpoint, now);
   if (now >= deadline_) {
     if (awaited_) set_silence("no answer in time");
     return give_up(now, actions);
@@ -442,6 +445,8 @@ bool ClientRequest::may_yet_be_decided() const {
 void ClientRequest::give_up(Instant now, ClientActions* actions, Answer answer) {
   if (!grace_until_) grace_until_ = was_refused_ ? now + limits::patience_default : deadline_;
   if (now < *grace_until_ && may_yet_be_decided()) return wake(actions);
+  // Members that are gone must not hide the answer of those that remain.
+  if (was_key_rejected_ && std::ranges::all_of(tries_, &Try::is_unsent)) answer = Answer::denied;
   if (may_be_stored()) answer = Answer::unknown;
   const auto say = [&](auto done) {
     done.id = std::visit([](const auto& m) { return m.id; }, message_);

@@ -163,6 +163,7 @@ class ClientRequest {
   Duration slow_patience_{};  ///< The least patience, once a try has waited for a transfer.
   bool over_ = false;
   bool was_refused_ = false;
+  bool was_key_rejected_ = false;
   std::optional<Instant> grace_until_;  ///< Set once no further try will be made.
 };
 

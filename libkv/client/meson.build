@@ -3,6 +3,7 @@ room_sources += files(
   'client_pool.cc',
   'client_request.cc',
   'coordinator_link.cc',
+  'keyspace_places.cc',
   'load_spread.cc',
   'route_table.cc',
   'router.cc',

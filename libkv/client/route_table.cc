@@ -44,6 +44,11 @@ size_t RouteTable::bytes() const {
   return bytes;
 }
 
+bool RouteTable::is_linearizable(const std::string& keyspace) const {
+  const auto found = by_name_.find(keyspace);
+  return found != by_name_.end() && ring_.keyspaces[found->second].is_linearizable;
+}
+
 std::optional<Route> RouteTable::route(const ClientMessage& request) const {
   std::optional<Route> route;
   std::visit(

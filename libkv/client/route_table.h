@@ -40,6 +40,8 @@ class RouteTable {
   const std::vector<msg::RouteMember>& members() const { return ring_.members; }
   /// Returns about the size of the message that it came in.
   size_t bytes() const;
+  /// Returns false for a keyspace that the table lacks.
+  bool is_linearizable(const std::string& keyspace) const;
   /// Returns nothing if the table lacks the request's keyspace.
   std::optional<Route> route(const ClientMessage& request) const;
 

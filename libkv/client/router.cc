@@ -95,7 +95,7 @@ std::vector<Endpoint> Router::healthy_endpoints() const {
 // --- Requests -----------------------------------------------------------------------------------
 
 size_t Router::begin(const ClientMessage& request, Instant now) {
-  if (!settings_.enabled) return preferred_;
+  if (!settings_.enabled) return choose(request, now);
   if (requests_ == 0 || next_tick_ == Instant::max()) count_request(now);
   const size_t chosen = choose(request, now);
   const std::optional<uint64_t> key = pin_of(request);
@@ -137,7 +137,14 @@ void Router::count_request(Instant now) {
   if (requests_ >= settings_.requests_before_ring || now - first_request_ >= 1s) start(now);
 }
 
+std::optional<size_t> Router::place_of(const ClientMessage& request, Instant now) {
+  const bool may_probe = is_routing_ && std::holds_alternative<msg::ClientGet>(request);
+  const auto place = places_.find(KeyspacePlaces::key_of(request, table_), may_probe, now);
+  return place && is_routing_ && is_home(*place) ? std::nullopt : place;
+}
+
 size_t Router::choose(const ClientMessage& request, Instant now) {
+  if (const std::optional<size_t> place = place_of(request, now)) return *place;
   if (!is_routing_) return preferred_;
   if (const std::optional<Route> route = table_.route(request)) {
     note_demand(*route, now);
@@ -189,19 +196,26 @@ void Router::on_sent(size_t coordinator, Instant now) {
   if (!connection.asked_at) connection.asked_at = now;
 }
 
-void Router::on_served(size_t coordinator, Instant now) {
+void Router::on_served(const ClientMessage& request, size_t coordinator, Answer answer,
+                       Instant now) {
+  const KeyspacePlaces::Key key = KeyspacePlaces::key_of(request, table_);
+  const bool is_away = is_listed(coordinator) && !is_home(coordinator);
+  if (answer == Answer::ok || answer == Answer::not_found)
+    places_.set(key, is_away ? coordinator : KeyspacePlaces::kHome, now);
   if (!is_listed(coordinator)) {
     is_routing_ = is_routing_ || is_home(coordinator);
     return;
   }
+  if (is_away && is_routing_ && !fallbacks_.empty() && places_.is_home_needed_beside(key)) return;
   preferred_ = coordinator;
   has_tried_twin_ = false;
-  if (!std::exchange(is_routing_, is_home(coordinator)) || is_routing_) return;
+  if (!std::exchange(is_routing_, !is_away) || is_routing_) return;
   next_ring_ = {};
   tick_soon(now);
 }
 
-void Router::on_failed(size_t coordinator, Instant now) {
+void Router::on_failed(const ClientMessage& request, size_t coordinator, Instant now) {
+  places_.on_failed(KeyspacePlaces::key_of(request, table_), coordinator);
   leave(coordinator, now);
   Connection& connection = coordinators_[coordinator].connection;
   // Requests that were in flight together fail together.
@@ -318,6 +332,7 @@ void Router::take_ring(size_t source, msg::Routes routes, Instant now) {
   std::optional<RouteTable> table = RouteTable::from(std::move(routes.ring));
   if (!table) return;
   if (!is_routing_) home_entry_ = source;
+  if (!is_home(source)) places_.forget_home();
   home_ = coordinators_[source].connection.home;
   is_routing_ = true;
   carry_members_over(*table);

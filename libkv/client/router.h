@@ -12,7 +12,8 @@
 // - A learned coordinator gets no request until it has answered on its present connection, as the
 //   expected member of the home. So an address that the client cannot reach delays nothing.
 // - The home changes only when a listed endpoint elsewhere serves a request, because local-quorum
-//   means the coordinator's data centre.
+//   means the coordinator's data centre. If the home still serves other keyspaces, only that
+//   request's keyspace moves (keyspace_places.h).
 // - While a put or get is in flight, later ones for its key follow it, and so stay in order.
 // - A coordinator that is slow to answer is probed. If the probe stays unanswered, too, it gets no
 //   new requests until it speaks again.
@@ -31,6 +32,7 @@
 #include <vector>
 
 #include "libkv/client/clock_offset.h"
+#include "libkv/client/keyspace_places.h"
 #include "libkv/client/load_spread.h"
 #include "libkv/client/route_table.h"
 #include "libkv/transport/transport.h"
@@ -106,9 +108,9 @@ class Router {
   Deadline deadline_at(size_t coordinator, Instant deadline, Instant now) const;
   void on_sent(size_t coordinator, Instant now);
   /// The coordinator has given a request its final answer.
-  void on_served(size_t coordinator, Instant now);
+  void on_served(const ClientMessage& request, size_t coordinator, Answer answer, Instant now);
   /// A try has failed, and another coordinator might have served it.
-  void on_failed(size_t coordinator, Instant now);
+  void on_failed(const ClientMessage& request, size_t coordinator, Instant now);
 
   // Connections.
 
@@ -184,6 +186,7 @@ class Router {
   std::optional<size_t> twin_of(size_t coordinator) const;
   void count_request(Instant now);
   size_t choose(const ClientMessage& request, Instant now);
+  std::optional<size_t> place_of(const ClientMessage& request, Instant now);
   void note_demand(const Route& route, Instant now);
   void leave(size_t coordinator, Instant now);
   void tick_soon(Instant now);
@@ -206,6 +209,7 @@ class Router {
   std::vector<Coordinator> coordinators_;
   size_t preferred_ = 0;         ///< The listed coordinator for requests that are not routed.
   bool has_tried_twin_ = false;  ///< Its twin has failed just before.
+  KeyspacePlaces places_;
 
   unsigned requests_ = 0;  ///< Counted until the ticks begin.
   Instant first_request_{};

@@ -16,7 +16,7 @@
 //   unavailable  Too few members answered in time. Nothing was stored, so a retry is safe.
 //   unknown      The write may or may not take effect. Repeating it could apply it twice.
 //   conflict     The key has siblings, or others kept changing it. Nothing was stored.
-//   denied       All endpoints reject the client's key, or the client's role forbids the call.
+//   denied       The cluster rejects the client's key, or the client's role forbids the call.
 //   invalid      An argument or setting is wrong, so a retry will not help. If the keyspace does
 //                not exist, the message begins with "no keyspace".
 //   corrupt      The stored value fails its checksum.

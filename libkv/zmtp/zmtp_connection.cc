@@ -8,6 +8,7 @@
 #include <poll.h>
 #include <sys/socket.h>
 
+#include "libkv/zmtp/key_rejection.h"
 #include "libkv/zmtp/tcp_state.h"
 
 namespace kv {
@@ -29,7 +30,7 @@ bool is_client_type(BytesView socket_type) {
 
 /// libzmq says 400 where a key is not let in.
 Error refusal(BytesView reason) {
-  if (reason == "400") return {ErrorKind::denied, "the peer does not let this key in"};
+  if (reason == "400") return {ErrorKind::denied, kKeyRejected};
   return {ErrorKind::denied, "the peer refuses: " + shown_zmtp_text(reason)};
 }
 

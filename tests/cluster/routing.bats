@@ -115,6 +115,49 @@ http_status() {
   assert_equal "$(counts puts | sed -n 'n; p' | xargs)" '0 0 0 0'
 }
 
+@test "a revoked key is denied although a listed member is down" {
+  start_hosts 3 --partitions 4
+  kv-access remove shop
+  kv-wait --settled --timeout 60s
+  run "${as_client[@]}" kv-get key
+  assert_output --partial 'does not let this key in'
+  kv-cluster stop 2
+  assert_exit "$status" "${as_client[@]}" kv-get --timeout 3s key
+}
+
+@test "a routed get crosses between hosts four times" {
+  start_hosts 6 --partitions 32
+  pairs 10000 value | tee records | kv-put --tsv --w all
+  # A read on another member than the coordinator's adds two crossings to the client's two. Member M has the
+  # address that ends in M. Hedges begin later, and the first gets of a client are not routed yet.
+  has_four_crossings() {
+    cut -f 1 records | "${as_client[@]}" kv-get --trace --tsv - 2>&1 >/dev/null | awk '
+      / at tcp:/ { own = $NF; sub(/:[0-9]+$/, ":", own); sub(/.*[.]/, "", own); crossings[++gets] = 2 }
+      /from 0 us/ && $5 != own { crossings[gets] += 2 }
+      END { for (get = gets - 999; get <= gets; ++get) if (crossings[get] != 4) exit 1 }'
+  }
+  await 60 has_four_crossings
+  if KV_ROUTING=false has_four_crossings; then fail 'the count does not depend on routing'; fi
+}
+
+# bats test_tags=faults
+@test "cp gets that another data centre serves leave a gateway's local quorums where they are" {
+  start_hosts 6 --dc 2 --partitions 16
+  kv-keyspace create near --strict --placement dc1=3,dc2=3 --r local-quorum --w local-quorum
+  kv-keyspace create far --kind cp --placement dc1=1,dc2=2
+  kv-put --keyspace near --w all key old
+  kv-put --keyspace far key value
+  in_background "${as_client[@]}" kv-http --ready-fd 4 4>ready
+  await 20 test -s ready
+  for near in 1 3 5; do
+    for far in 2 4 6; do kv-cluster cut "$near" "$far"; done
+  done
+  assert_equal "$(http_status /v1/near/key -X PUT --data-binary new)" 204
+  for _ in {1..40}; do
+    assert_equal "$(http_status /v1/far/key) $(http_status /v1/near/key) $(<body)" '200 200 new'
+  done
+}
+
 @test "a gateway that sends only transactions leaves a frozen coordinator" {
   start_hosts 3 --partitions 8
   kv-keyspace create orders --kind cp --transactions

@@ -282,6 +282,19 @@ TEST(ClientRequest, AnEndpointThatMayWorkYetIsWaitedFor) {
   EXPECT_EQ(client.put_done().answer, Answer::ok);
 }
 
+TEST(ClientRequest, ARejectedKeyIsDeniedAlthoughAnotherEndpointIsDown) {
+  for (const auto& [why, answer] : {std::pair("the peer does not let this key in", Answer::denied),
+                                    std::pair("stay on this host", Answer::unavailable)}) {
+    RequestDriver client(a_put());
+    while (!client.actions_.reply) {
+      client.no_connection(0, {ErrorKind::denied, why});
+      client.no_connection(1);
+      if (!client.actions_.reply) client.tick_to_wake();
+    }
+    EXPECT_EQ(client.put_done().answer, answer);
+  }
+}
+
 TEST(ClientRequest, AWriteThatMayBeStoredIsUnknownWhateverBecomesOfTheEndpoints) {
   RequestDriver client(a_put());
   client.tick(1s);

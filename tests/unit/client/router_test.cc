@@ -130,11 +130,15 @@ struct RoutedClient {
         sent = last.send->message;
         router.on_heard(to, map.epoch);
         request.on_reply(reply_to_sent(member_at(to)), now, &actions);
-        if (!isolated.contains(member_at(to))) return member_at(to);
+        if (!misses_quorum(member_at(to))) return member_at(to);
       }
       ++setbacks;
     }
     return 0;
+  }
+  bool misses_quorum(MemberNumber member) const {
+    const bool is_cp = std::visit([](const auto& asked) { return asked.keyspace == "cp"; }, sent);
+    return isolated.contains(member) || (is_cp && minority.contains(member));
   }
   ClientReply reply_to_sent(MemberNumber member) const {
     ClientReply reply;
@@ -142,7 +146,7 @@ struct RoutedClient {
     std::visit(
         [&](auto& done, const auto& asked) {
           done.id = asked.id;
-          if (isolated.contains(member)) done.answer = Answer::unavailable;
+          if (misses_quorum(member)) done.answer = Answer::unavailable;
         },
         reply, sent);
     return reply;
@@ -165,7 +169,7 @@ struct RoutedClient {
   Router router;
   Random random{1};
   Instant now{1s};
-  std::set<MemberNumber> unreachable, frozen, isolated, old;
+  std::set<MemberNumber> unreachable, frozen, isolated, minority, old;
   MemberNumber own_host = 0;
   std::function<void(msg::Routes&)> alter = [](msg::Routes&) {};
   std::set<size_t> open;
@@ -254,7 +258,7 @@ TEST(Router, RequestsFollowAPutOfTheirKeyThatIsInFlight) {
   client.load();
   EXPECT_EQ(client.run(put), 1);
   EXPECT_EQ(client.run(request_for<msg::ClientGet>(key)), 1);
-  client.router.on_failed(0, client.now);
+  client.router.on_failed({}, 0, client.now);
   EXPECT_EQ(client.run(put), 1) << "a request for another key has failed";
   client.router.end(put);
   EXPECT_EQ(client.run(put), client.replicas_of(key)[0]);
@@ -333,6 +337,26 @@ TEST(Router, TheClientLeavesItsDataCentreOnlyWhenAllOfItFails) {
   const Shares shares = client.load(20'000, 1ms);
   EXPECT_EQ(shares.size(), 4U);
   for (const auto& [member, count] : shares) EXPECT_EQ(member % 2, 0);
+}
+
+TEST(Router, AKeyspaceThatFailsOverDoesNotTakeTheOthersAlong) {
+  const auto cp_get = request_for<msg::ClientGet>(1, "cp");
+  for (const bool routing : {false, true}) {
+    for (const unsigned earlier : {1, 2000}) {
+      RoutedClient client(routed_map(6, 2), {.enabled = routing});
+      client.load<msg::ClientPut>(earlier);
+      client.minority = {1, 3, 5};
+      for (int round = 0; round < 200; ++round) {
+        ASSERT_EQ(client.run(cp_get) % 2, 0);
+        ASSERT_EQ(client.run(request_for<msg::ClientGet>(1)) % 2, 1);
+        client.pass(100ms);
+      }
+      EXPECT_LT(client.setbacks, 20U);
+      client.minority = {};
+      client.pass(60s);
+      EXPECT_EQ(client.run(cp_get) % 2, routing ? 1 : 0);
+    }
+  }
 }
 
 TEST(Router, ALightClientReconnectsInItsDataCentreBeforeItTriesAnother) {
@@ -419,11 +443,11 @@ TEST(Router, ASecondAddressOfANameComesBeforeTheNextEndpoint) {
   const auto get = request_for<msg::ClientGet>(1);
   EXPECT_EQ(router.alternatives(0), (std::vector<size_t>{2}));
   ASSERT_EQ(router.enable_twin(0), 1U);
-  router.on_served(1, {});
+  router.on_served({}, 1, Answer::ok, {});
   EXPECT_EQ(router.alternatives(1), (std::vector<size_t>{0, 2}));
   for (const size_t expected : {1U, 0U, 2U, 0U}) {
     ASSERT_EQ(router.begin(get, {}), expected);
-    router.on_failed(expected, {});
+    router.on_failed({}, expected, {});
   }
 }
 
