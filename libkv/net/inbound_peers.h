@@ -39,6 +39,7 @@ class InboundPeers {
     ZmtpEnvelope envelope;  ///< Of its last message; it wants the same back.
     ByteCount unsent;       ///< Made by the first large frame sent to it.
     std::string key = {};   ///< Public, of a client; empty: a member's, or not encrypted.
+    uint64_t ticket = 0;    ///< With `connection`, its ConnectionName.
   };
 
   /// REQUIRES: peers_max > 0.

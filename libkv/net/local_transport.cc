@@ -231,6 +231,13 @@ void LocalTransport::disconnect(PeerId id) {
   if (const PeerRef peer = find(static_cast<uint64_t>(id))) remove(peer);
 }
 
+void LocalTransport::dismiss(PeerId id) {
+  const PeerRef peer = find(static_cast<uint64_t>(id) & ~kInboundPeerBit);
+  if (!peer || !peer->is_inbound()) return;
+  ++counters_.connections_refused;
+  remove(peer);
+}
+
 /// Wakes the loop at `deadline` if `peer` is not open by then.
 void LocalTransport::expect(Peer& peer, Instant deadline) {
   peer.deadline = deadline;

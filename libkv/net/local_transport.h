@@ -73,6 +73,7 @@ class LocalTransport final : public Transport {
   /// none if it is no ipc endpoint; sending to none fails.
   PeerId connect(const Endpoint& endpoint) override;
   void disconnect(PeerId peer) override;
+  void dismiss(PeerId peer) override;
   bool send(PeerId peer, Frame frame) override;
   size_t unsent_bytes(PeerId peer) const override;
   bool is_away(PeerId peer) const override;

@@ -55,7 +55,11 @@ class NetTransport final : public Transport {
   bool refuses_key(PeerId peer) const override;
   bool is_dead(PeerId peer) const override;
   std::string key_of(PeerId peer) const override;
-  uint64_t connections_dismissed() const override { return zmq_.connections_dismissed(); }
+  void dismiss(PeerId peer) override { of(peer).dismiss(peer); }
+  uint64_t frames_dropped() const override {
+    return counters().dropped_full + counters().dropped_oversize;
+  }
+  uint64_t connections_dismissed() const override { return counters().connections_refused; }
   bool is_named_elsewhere() const override { return zmq_.is_named_elsewhere(); }
   /// Lets clients without the cluster's key connect over tcp, if `admission` takes their public
   /// key.

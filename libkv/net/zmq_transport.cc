@@ -138,6 +138,11 @@ void ZmqTransport::disconnect(PeerId peer) {
   outgoing_.erase(static_cast<uint64_t>(peer));
 }
 
+void ZmqTransport::dismiss(PeerId peer) {
+  if (const InboundPeers::Peer* known = inbound_.known(peer))
+    door_.dismiss({known->connection, known->ticket});
+}
+
 void ZmqTransport::on_tick(Instant now) {
   door_.on_tick(now);
   if (now < redial_at_) return;
@@ -377,7 +382,9 @@ PeerId ZmqTransport::sender_of(Arrival& arrival) {
   }
   const PeerId from = inbound_.heard(arrival.routing_id, arrival.connection.descriptor,
                                      std::move(arrival.envelope));
-  inbound_.find(from)->key = ZmqDoor::key_of(arrival.body);
+  InboundPeers::Peer& peer = *inbound_.find(from);
+  peer.key = ZmqDoor::key_of(arrival.body);
+  peer.ticket = arrival.connection.ticket;
   return from;
 }
 

@@ -64,6 +64,7 @@ class ZmqTransport final : public Transport {
   /// none if the endpoint is malformed; sending to none fails.
   PeerId connect(const Endpoint& endpoint) override;
   void disconnect(PeerId peer) override;
+  void dismiss(PeerId peer) override;
   bool send(PeerId peer, Frame frame) override;
   size_t unsent_bytes(PeerId peer) const override;
   size_t bytes_on_the_way(PeerId peer) const override;

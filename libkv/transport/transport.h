@@ -58,7 +58,12 @@ class Transport {
   /// The public key by which a client has come, who may do what the cluster map says. Empty: a
   /// member, or somebody whom this host's own rules let in.
   virtual std::string key_of(PeerId) const { return {}; }
-  /// Counts the connections that were closed for being too many, or for sending too much.
+  /// Closes the connection of a peer that has connected here, and drops what is queued for it.
+  virtual void dismiss(PeerId) {}
+  /// Counts the frames that send() has dropped for a full queue, or for their size.
+  virtual uint64_t frames_dropped() const { return 0; }
+  /// Counts the connections that were closed for being too many, for sending too much, or by
+  /// dismiss().
   virtual uint64_t connections_dismissed() const { return 0; }
   /// True if the own endpoint's host name stands for an address of another machine. That may be a
   /// router that leads here, or the machine of which this one is a clone.
