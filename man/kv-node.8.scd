@@ -157,11 +157,13 @@ and up to three otherwise. A table has 2 MiB with the least *node.memory*, 9 MiB
 kv-node checks its resident size ten times a second. If less than three sixteenths of *node.memory* (at most 32 MiB) are left, it
 returns free memory to the system and shrinks the block cache, which takes no new blocks once a quarter of that margin is used. *kv-status --json* shows the parts under _storage_, _memory_.
 
+Gets read about 4 MiB of values from the disk at a time, and the others wait. Large values also wait while their coordinator has not read its earlier replies.
+
 The limit can be exceeded in three cases:
 
-- Many values of several megabytes are in flight. Each coordinator allows 256 MiB. kv-node queues writes that wait for space or for
+- Many values of several megabytes are in flight. kv-node queues writes that wait for space or for
   their key up to an eighth of *node.memory* (at most 64 MiB). Writes that wait for a newer map have a second queue of that size.
-  Further writes are answered _busy_.
+  Further writes are not taken, and their coordinators retry them.
 - The keyspaces have more than one N.
 - *node.memory* was lowered, and the first start replays a commit log that was written under the higher limit.
 

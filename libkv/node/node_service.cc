@@ -139,7 +139,10 @@ void NodeService::on_frame_of_another_cluster(PeerId from, const Frame& frame) {
 }
 
 Instant NodeService::next_wake() const {
-  return std::min({watch_.next_wake(), next_tick_, engine_.next_wake(), replica_->next_wake()});
+  // No event reports that libzmq has written a frame.
+  const Instant poll = replica_->awaits_askers() ? environment_.clock.now() + 2ms : Instant::max();
+  return std::min(
+      {poll, watch_.next_wake(), next_tick_, engine_.next_wake(), replica_->next_wake()});
 }
 
 void NodeService::on_tick(Instant now) {
@@ -446,7 +449,9 @@ Report NodeService::status() const {
   watch_.identity().report(environment_.clock.now(), &report);
   report.set("mints", counters.mints).set("merges", counters.merges);
   report.set("reads", counters.reads).set("reads_on_disk", counters.reads_on_disk);
-  report.set("refused", counters.refused);
+  report.set("refused", counters.refused).set("writes_shed", counters.writes_shed);
+  report.set("puts_near_sibling_limit", counters.puts_near_sibling_limit);
+  report.set("frames_dropped", transport_.frames_dropped());
   report.set("records_ingested", counters.records_ingested)
       .set("bytes_ingested", engine.bytes_written_ingest);
   report.set("hints", counters.hints).set("hint_bytes", counters.hint_bytes);

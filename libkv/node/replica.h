@@ -140,9 +140,12 @@ class Replica {
   /// This process's clock, for coordinators.
   msg::NodeTime time() { return core_.time(); }
 
+  /// True if large answers wait until their askers have taken earlier ones.
+  bool awaits_askers() const { return reads_.awaits_asker() || registers_.awaits_asker(); }
   /// Some asker may have taken answers: what waits for that goes on. Call it at each turn's end.
   void on_answers_taken() {
     reads_.go_on();
+    registers_.go_on();
     scans_.go_on();
   }
 

@@ -34,13 +34,26 @@ bool KeyTurns::run(const std::string& key, Step step) {
 }
 
 void KeyTurns::begin_get(const std::string& key) {
-  engine_.get(
-      key, [alive = std::weak_ptr<KeyTurns*>(self_), key, drops = drops_](Result<Lookup> found) {
-        const auto self = alive.lock();
-        if (!self) return;
-        const bool is_stale = (*self)->drops_ != drops && !KV_PLANTED(keep_reads_over_drops);
-        is_stale ? (*self)->begin_get(key) : (*self)->continue_with(key, std::move(found));
-      });
+  unread_.push_back(key);
+  read_waiting();
+}
+
+void KeyTurns::read_waiting() {
+  while (!unread_.empty() && disk_.allows_more()) {
+    const std::string key = std::move(unread_.front());
+    unread_.pop_front();
+    disk_.start();
+    engine_.get(
+        key, [alive = std::weak_ptr<KeyTurns*>(self_), key, drops = drops_](Result<Lookup> found) {
+          const auto self = alive.lock();
+          if (!self) return;
+          KeyTurns& turns = **self;
+          turns.disk_.end(found, !turns.unread_.empty());
+          const bool is_stale = turns.drops_ != drops && !KV_PLANTED(keep_reads_over_drops);
+          is_stale ? turns.begin_get(key) : turns.continue_with(key, std::move(found));
+          turns.read_waiting();
+        });
+  }
 }
 
 void KeyTurns::continue_with(const std::string& key, Result<Lookup> found) {

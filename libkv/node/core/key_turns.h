@@ -20,6 +20,7 @@
 #include <string>
 #include <unordered_map>
 
+#include "libkv/node/core/disk_read_limit.h"
 #include "libkv/storage/engine.h"
 
 namespace kv {
@@ -46,6 +47,7 @@ class KeyTurns {
 
  private:
   void begin_get(const std::string& key);
+  void read_waiting();
   void continue_with(const std::string& key, Result<Lookup> found);
 
   Engine& engine_;
@@ -53,6 +55,8 @@ class KeyTurns {
   // Never iterated. A key with an entry is being read, or runs a step right now.
   std::unordered_map<std::string, std::deque<Step>> queues_;
   size_t parked_ = 0;
+  DiskReadLimit disk_;
+  std::deque<std::string> unread_;  // Keys that wait for disk_.
   uint64_t drops_ = 0;
   // What the engine's completions look at, to know whether this object still lives.
   std::shared_ptr<KeyTurns*> self_;

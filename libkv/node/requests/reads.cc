@@ -16,6 +16,7 @@ struct Reads::ReadStep {
   Instant deadline;
   Placed placed;
   bool wants_hint = false;
+  bool has_waited = false;
   bool is_of_register = false;  // As of the beginning.
   Record record;
   Round round = 0;
@@ -82,16 +83,33 @@ void Reads::begin_read(const std::shared_ptr<ReadStep>& step) {
   step->wants_hint = !step->is_of_register && core_.partitions.hint_tally.may_hold(partition);
   if (!step->placed.standing.holds_own()) return read_hint(step);
   set_record_key(&key_, Space::own, partition, request.keyspace, request.key.view());
-  look_up(key_, [this, step](const Result<Lookup>& found) {
-    if (!found) core_.note_unread(step->placed.partition, found.error());
-    if (!found) return tell_read(*step, answer_of(found.error()));
-    if (found->value) {
-      auto stored = decode_stored_record(*found->value);
-      if (!stored) return tell_read(*step, answer_of(stored.error()));
-      step->record = std::move(stored->record);
-    }
-    read_hint(step);
+  if (const auto cached = core_.lookahead.get_if_cached(key_)) return take_own(step, *cached);
+  read_from_disk(step);
+}
+
+/// REQUIRES: key_ is the step's key.
+void Reads::read_from_disk(const std::shared_ptr<ReadStep>& step) {
+  if (!disk_.allows_more() || (!step->has_waited && !awaiting_disk_.empty())) {
+    if (awaiting_disk_.size() >= limits::disk_reads_max) return tell_read(*step, Answer::busy);
+    --core_.counters.reads;
+    return awaiting_disk_.push_back(step);
+  }
+  disk_.start();
+  look_up_on_disk(key_, [this, step](const Result<Lookup>& found) {
+    disk_.end(found, !awaiting_disk_.empty());
+    take_own(step, found);
   });
+}
+
+void Reads::take_own(const std::shared_ptr<ReadStep>& step, const Result<Lookup>& found) {
+  if (!found) core_.note_unread(step->placed.partition, found.error());
+  if (!found) return tell_read(*step, answer_of(found.error()));
+  if (found->value) {
+    auto stored = decode_stored_record(*found->value);
+    if (!stored) return tell_read(*step, answer_of(stored.error()));
+    step->record = std::move(stored->record);
+  }
+  read_hint(step);
 }
 
 /// The terms on which Registers answers for a key.
@@ -144,18 +162,32 @@ bool Reads::is_durable(const ReadStep& step) const {
 
 /// An asker that leaves answers untaken gets no more large ones: they would fill the memory.
 void Reads::tell_when_taken(const std::shared_ptr<ReadStep>& step, Answer answer) {
+  constexpr size_t kSmallBytes = 16U << 10;
   const bool is_small = answer != Answer::ok || step->search || step->request.digest_only ||
-                        step->record.value_bytes() <= limits::frame_bytes_target;
+                        step->record.value_bytes() <= kSmallBytes;
   if (is_small || core_.has_taken(step->asker)) return tell_read(*step, answer);
   step->record = {};  // It is read anew.
-  later_.push_back(step);
+  Queue& queue = awaiting_asker_[step->asker.number];
+  if (queue.size() >= limits::disk_reads_max) return tell_read(*step, Answer::busy);
+  queue.push_back(step);
 }
 
 void Reads::go_on() {
-  for (const auto& step : std::exchange(later_, {})) {
-    const bool waits = core_.now() < step->deadline && !core_.has_taken(step->asker);
-    waits ? later_.push_back(step) : begin_read(step);
-  }
+  const auto begin_first = [this](Queue& queue) {
+    const std::shared_ptr<ReadStep> step = std::move(queue.front());
+    queue.pop_front();
+    step->has_waited = true;
+    begin_read(step);
+  };
+  const auto is_late = [this](const Queue& queue) {
+    return core_.now() >= queue.front()->deadline;
+  };
+  for (auto& [asker, queue] : awaiting_asker_)
+    while (!queue.empty() && (is_late(queue) || (core_.has_taken({asker}) && disk_.allows_more())))
+      begin_first(queue);
+  std::erase_if(awaiting_asker_, [](const auto& each) { return each.second.empty(); });
+  while (!awaiting_disk_.empty() && (disk_.allows_more() || is_late(awaiting_disk_)))
+    begin_first(awaiting_disk_);
 }
 
 void Reads::tell_read(ReadStep& step, Answer answer) {

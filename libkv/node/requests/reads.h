@@ -7,7 +7,9 @@
 // Lives on the loop's thread.
 #pragma once
 
+#include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -49,6 +51,7 @@ class Reads {
 
   /// Askers may have taken answers: reads go on that waited for that.
   void go_on();
+  bool awaits_asker() const { return !awaiting_asker_.empty(); }
 
  private:
   struct ReadStep;
@@ -61,6 +64,8 @@ class Reads {
   void look_ahead(const msg::Fetch& request, size_t from);
 
   void begin_read(const std::shared_ptr<ReadStep>& step);
+  void take_own(const std::shared_ptr<ReadStep>& step, const Result<Lookup>& found);
+  void read_from_disk(const std::shared_ptr<ReadStep>& step);
   bool speaks_in_rounds(const Placed& placed) const;
   void read_hint(const std::shared_ptr<ReadStep>& step);
   void finish_read(const std::shared_ptr<ReadStep>& step);
@@ -77,8 +82,12 @@ class Reads {
   // Most reads are answered at once. They use these again, and allocate neither.
   std::shared_ptr<ReadStep> spare_step_;
   std::string key_;
-  std::vector<std::shared_ptr<ReadStep>> later_;  // Of large records, for askers that take none.
-  std::shared_ptr<Reads*> self_;                  // What the engine's completions look at.
+  // A read that has waited in one of these queues begins anew.
+  using Queue = std::deque<std::shared_ptr<ReadStep>>;
+  DiskReadLimit disk_;
+  Queue awaiting_disk_;
+  std::map<uint64_t, Queue> awaiting_asker_;  // Of large records, by the asker that takes none.
+  std::shared_ptr<Reads*> self_;              // What the engine's completions look at.
 };
 
 }  // namespace kv

@@ -79,6 +79,21 @@ void Registers::take_turn(const AskedPointer& asked) {
   if (!taken) refuse(*asked, Answer::busy);
 }
 
+void Registers::go_on() {
+  for (auto& [asker, queue] : awaiting_asker_) {
+    // The answer of a step that waits for the disk is not counted yet.
+    const size_t parked_max = core_.turns.parked() + 1;
+    while (!queue.empty() && core_.turns.parked() < parked_max) {
+      const AskedPointer asked = queue.front();
+      const bool is_late = core_.now() >= asked->deadline;
+      if (!is_late && !core_.has_taken({asker})) break;
+      queue.pop_front();
+      is_late ? refuse(*asked, Answer::late) : take_turn(asked);
+    }
+  }
+  std::erase_if(awaiting_asker_, [](const auto& each) { return each.second.empty(); });
+}
+
 void Registers::run(const AskedPointer& asked, const Result<Lookup>& found) {
   // The map, or what this node is there, may have changed while the key was parked.
   PartitionKey partition;
@@ -94,6 +109,14 @@ void Registers::run(const AskedPointer& asked, const Result<Lookup>& found) {
     auto stored = decode_stored_record(*found->value);
     if (!stored) return refuse(*asked, answer_of(stored.error()));
     held = std::move(stored->record);
+  }
+  // Large answers would fill the memory if the asker reads them more slowly than it asks.
+  constexpr size_t kSmallBytes = 16U << 10;
+  if (request.verb != msg::RegisterVerb::accept && held.value_bytes() > kSmallBytes &&
+      !core_.has_taken(asked->asker)) {
+    std::deque<AskedPointer>& queue = awaiting_asker_[asked->asker.number];
+    return queue.size() < limits::parked_steps_max ? queue.push_back(asked)
+                                                   : refuse(*asked, Answer::busy);
   }
   if (request.verb == msg::RegisterVerb::read) return tell(asked, std::move(held));
   Promises& promises = *core_.promises;

@@ -9,6 +9,8 @@
 // changed once more: by then nobody counts on what it had promised. Lives on the loop's thread.
 #pragma once
 
+#include <deque>
+#include <map>
 #include <memory>
 
 #include "libkv/model/register_ancestry.h"
@@ -22,6 +24,9 @@ class Registers {
   explicit Registers(ReplicaCore& core) : core_(core), waiting_(core.settings.waiting_bytes_max) {}
 
   void on(Asker asker, const msg::RegisterStep& request, Instant deadline);
+  /// Continues the steps whose askers have read their earlier answers.
+  void go_on();
+  bool awaits_asker() const { return !awaiting_asker_.empty(); }
 
  private:
   struct Asked {
@@ -46,6 +51,7 @@ class Registers {
   void tell(const AskedPointer& asked, Record record);
 
   ReplicaCore& core_;
+  std::map<uint64_t, std::deque<AskedPointer>> awaiting_asker_;
   const WaitingRequests waiting_;
   RegisterAncestry ancestry_;
 };

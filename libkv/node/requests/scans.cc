@@ -7,6 +7,10 @@
 
 namespace kv {
 
+namespace {
+constexpr size_t kWaitingPagesMax = 1024;
+}  // namespace
+
 void Scans::add(const msg::ScanPage& request, Space space, const PartitionKey& partition,
                 std::vector<Source>* sources) const {
   KeyRange range = keyspace_range(space, partition, request.keyspace);
@@ -44,22 +48,22 @@ Answer Scans::plan(const msg::ScanPage& request, std::vector<Source>* sources,
 }
 
 void Scans::refuse(const Asked& asked, Answer why) {
-  --core_.walks;
   ++core_.counters.refused;
   core_.answers.answer(asked.asker, answer_to(asked.request, why, core_.epoch()));
 }
 
 void Scans::on(Asker asker, const msg::ScanPage& request, Instant deadline) {
-  const bool is_busy = core_.walks >= limits::range_walks_max || waits_in_vain(asker);
-  ++core_.walks;
+  const bool is_busy = waiting_.size() >= kWaitingPagesMax || waits_in_vain(asker);
   if (is_busy) return refuse({asker, request, deadline}, Answer::busy);
   waiting_.push_back({asker, request, deadline});
   begin_waiting();
 }
 
 void Scans::begin_waiting() {
+  if (waiting_.empty()) return;
+  const Instant now = core_.now();
   for (auto next = waiting_.begin(); next != waiting_.end();) {
-    const bool is_late = core_.now() >= next->deadline;
+    const bool is_late = now >= next->deadline;
     if (!is_late && !can_begin(*next)) {
       ++next;
       continue;
@@ -72,9 +76,10 @@ void Scans::begin_waiting() {
 
 /// An asker that takes nothing has no right to all the places.
 bool Scans::waits_in_vain(Asker asker) const {
+  if (core_.has_taken(asker)) return false;
   const auto places = std::count_if(waiting_.begin(), waiting_.end(),
                                     [&](const Asked& asked) { return asked.asker == asker; });
-  return static_cast<size_t>(places) >= limits::scan_pages_at_once && !core_.has_taken(asker);
+  return static_cast<size_t>(places) >= kWaitingPagesMax / 16;
 }
 
 bool Scans::can_begin(const Asked& asked) const {
@@ -89,6 +94,7 @@ void Scans::begin(const Asked& asked) {
   if (planned != Answer::ok) return refuse(asked, planned);
   ++core_.counters.scan_pages;
   ++running_;
+  ++core_.walks;
   ScanMerge::Bounds bounds{limits::scan_page_records_default, limits::scan_page_bytes_max,
                            request.outlined ? 0 : request.record_bytes_max, request.outlined};
   if (request.records_max > 0)

@@ -9,6 +9,7 @@
 #include "libkv/model/clock_trim.h"
 #include "libkv/node/formats/key_layout.h"
 #include "libkv/protocol/messages/answer_to.h"
+#include "libkv/protocol/messages/client_messages.h"
 
 namespace kv {
 
@@ -103,6 +104,21 @@ void Writes::refuse(Asker asker, const Request& request, Answer why) {
   core_.answers.answer(asker, told);
 }
 
+// These two end a write for which the queues are full. After *busy*, a coordinator would give this
+// replica up and count a fallback. It retries a mint that was *late*, and a merge that has no
+// answer.
+
+void Writes::shed(Asker asker, const msg::Mint& request) {
+  ++core_.counters.writes_shed;
+  // Once the other replicas have had their chance, silence makes the coordinator pause.
+  if (request.attempt % msg::kAttemptsPerTry < 3) refuse(asker, request, Answer::late);
+}
+
+void Writes::shed(Asker asker, const msg::Merge& request) {
+  ++core_.counters.writes_shed;
+  if (!request.tentative || !request.hint_for.empty()) refuse(asker, request, Answer::busy);
+}
+
 template <typename Request>
 void Writes::begin(Asker asker, const Request& request, Instant deadline,
                    void (Writes::*run)(const Step<Request>&, const Result<Lookup>&)) {
@@ -116,7 +132,7 @@ void Writes::begin(Asker asker, const Request& request, Instant deadline,
       kept && core_.store.write_gate.wait(deadline, [this, asker, kept, deadline, run] {
         enter(asker, *kept, kept, deadline, run);
       });
-  if (!waits) refuse(asker, request, Answer::busy);
+  if (!waits) shed(asker, request);
 }
 
 template <typename Request>
@@ -126,9 +142,8 @@ void Writes::enter(Asker asker, const Request& request, std::shared_ptr<const Re
   Place place;
   Answer answer = admit(request, deadline, &place);
   if (answer == Answer::ok && core_.store.durable.failed()) answer = Answer::io;
-  if (answer == Answer::ok && core_.store.durable.waiting() >= limits::requests_in_flight_max) {
-    answer = Answer::busy;
-  }
+  if (answer == Answer::ok && core_.store.durable.waiting() >= limits::requests_in_flight_max)
+    return shed(asker, request);
   if (answer != Answer::ok) return refuse(asker, request, answer);
   place.name = request.key;
   place.engine_key = record_key(place.space, place.partition, place.keyspace, request.key.view());
@@ -138,7 +153,7 @@ void Writes::enter(Asker asker, const Request& request, std::shared_ptr<const Re
   }
   // What has waited for room is kept already.
   if (kept == nullptr) kept = waiting_.keep(request);
-  if (kept == nullptr) return refuse(asker, request, Answer::busy);
+  if (kept == nullptr) return shed(asker, request);
   place.name = kept->key;
   const bool taken = core_.turns.run(
       place.engine_key, [this, asker, kept, deadline, place, run](const Result<Lookup>& found) {
@@ -147,7 +162,7 @@ void Writes::enter(Asker asker, const Request& request, std::shared_ptr<const Re
         if (still != Answer::ok) return refuse(asker, *kept, still);
         (this->*run)({asker, *kept, place}, found);
       });
-  if (!taken) refuse(asker, *kept, Answer::busy);
+  if (!taken) shed(asker, *kept);
 }
 
 Result<Writes::Held> Writes::decode(const Place& place, const Result<Lookup>& found) const {
@@ -232,6 +247,7 @@ Answer Writes::mint_into(StoredRecord* stored, const Place& place, const msg::Mi
   const Minter minter{core_.partitions.member, core_.incarnation.value(),
                       core_.settings.siblings_max, core_.settings.siblings_bytes_max};
   const MintOutcome outcome = kv::mint(stored, asked, minter, now, core_.random);
+  watch_siblings(place, stored->record);
   *repeated = outcome == MintOutcome::repeated;
   if (outcome == MintOutcome::amnesia) {
     core_.on_amnesia();
@@ -240,6 +256,22 @@ Answer Writes::mint_into(StoredRecord* stored, const Place& place, const msg::Mi
   if (outcome == MintOutcome::too_many_siblings) return Answer::too_many_siblings;
   if (outcome == MintOutcome::too_far_ahead) return Answer::invalid;
   return Answer::ok;
+}
+
+/// Warns of a key that has over half of the siblings, or of their bytes, at which puts are refused.
+void Writes::watch_siblings(const Place& place, const Record& record) {
+  const size_t siblings = record.siblings.size();
+  if (siblings < 2 || (siblings <= core_.settings.siblings_max / 2 &&
+                       record.value_bytes() <= core_.settings.siblings_bytes_max / 2))
+    return;
+  ++core_.counters.puts_near_sibling_limit;
+  if (core_.now() < next_sibling_warning_) return;
+  next_sibling_warning_ = core_.now() + 10s;
+  core_.environment.log.warning("many_siblings",
+                                {{"keyspace", core_.partitions.map->keyspace(place.keyspace)->name},
+                                 {"key", place.name.view()},
+                                 {"siblings", siblings},
+                                 {"bytes", record.value_bytes()}});
 }
 
 void Writes::tell_made(const Step<msg::Mint>& step, StoredRecord stored, bool repeated) {

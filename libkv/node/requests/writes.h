@@ -121,7 +121,12 @@ class Writes {
   Result<Sequence> write_owed(const PartitionKey& partition, const msg::Members& owed);
   void incur(const PartitionKey& partition, const msg::Members& members, WriteBatch* batch);
 
+  void shed(Asker asker, const msg::Mint& request);
+  void shed(Asker asker, const msg::Merge& request);
+  void watch_siblings(const Place& place, const Record& record);
+
   ReplicaCore& core_;
+  Instant next_sibling_warning_{};
   const WaitingRequests waiting_;  // For room, or for their key.
   std::deque<Acknowledgement> unsent_;
   // Both keep their room for the next write.

@@ -165,12 +165,12 @@ TEST_F(MintTest, ParkedMintsOfAKeyKeepTheirOrder) {
   EXPECT_EQ(made[2].second.record.siblings[0].dot.counter, 2u);
 }
 
-TEST_F(MintTest, TooManyParkedAreBusy) {
+TEST_F(MintTest, TooManyParkedAreLateSoThatNoFallbackCounts) {
   settings.parked_steps_max = 1;
   open();
   engine->cold = {own_key("k")};
   mint("k", "a");
-  EXPECT_EQ(mint("k", "b").answer, Answer::busy);
+  EXPECT_EQ(mint("k", "b").answer, Answer::late);
 }
 
 TEST_F(MintTest, WhatIsParkedIsBoundedInBytes) {
@@ -179,12 +179,12 @@ TEST_F(MintTest, WhatIsParkedIsBoundedInBytes) {
   engine->cold = {own_key("k")};
   mint("k", std::string(2'000, 'a'));  // One may always wait.
   EXPECT_TRUE(answers.all<msg::MintMade>().empty());
-  EXPECT_EQ(mint("k", "b").answer, Answer::busy);
+  EXPECT_EQ(mint("k", "b").answer, Answer::late);
   engine->answer_read();
   EXPECT_EQ(answers.all<msg::MintMade>().size(), 2u);
   engine->cold = {own_key("k")};
   mint("k", std::string(600, 'c'));
-  EXPECT_EQ(mint("k", std::string(600, 'd')).answer, Answer::busy);
+  EXPECT_EQ(mint("k", std::string(600, 'd')).answer, Answer::late);
   mint("k", std::string(300, 'e'));
   engine->answer_read();
   EXPECT_EQ(values(answers.last<msg::MintMade>().record), std::vector{std::string(300, 'e')});

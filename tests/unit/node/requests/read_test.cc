@@ -334,17 +334,17 @@ TEST_F(ReadTest, AScanIsBoundedInBytes) {
 TEST_F(ReadTest, FewPagesAreReadAtATimeAndAllAreAnswered) {
   open();
   mint("k", "v");
-  for (size_t i = 0; i < limits::range_walks_max; ++i) replica->on({i}, page_of("", ""));
+  for (size_t i = 0; i < 1024 + limits::scan_pages_at_once; ++i) replica->on({i}, page_of("", ""));
   EXPECT_EQ(replica->counters().scan_pages, limits::scan_pages_at_once);
-  replica->on({1000}, page_of("", ""));
+  replica->on({2000}, page_of("", ""));
   EXPECT_EQ(answers.last<msg::ScanPageDone>().answer, Answer::busy);
   run();
   auto& pages = answers.all<msg::ScanPageDone>();
-  ASSERT_EQ(pages.size(), limits::range_walks_max + 1);
+  ASSERT_EQ(pages.size(), 1024 + limits::scan_pages_at_once + 1);
   std::set<uint64_t> answered;
   for (const auto& [asker, page] : pages) {
     answered.insert(asker);
-    EXPECT_TRUE(asker == 1000 || keys(page) == std::vector<std::string>{"k"});
+    EXPECT_TRUE(asker == 2000 || keys(page) == std::vector<std::string>{"k"});
   }
   EXPECT_EQ(answered.size(), pages.size());
 }
@@ -388,10 +388,10 @@ TEST_F(ReadTest, AnAskerThatTakesNothingDoesNotHoldAllPlaces) {
   open();
   mint("k", "v");
   answers.untaken[1] = settings.untaken_bytes_max;
-  for (size_t i = 0; i < limits::range_walks_max; ++i) replica->on({1}, page_of("", ""));
+  for (size_t i = 0; i < 2000; ++i) replica->on({1}, page_of("", ""));
   run();
   auto& pages = answers.all<msg::ScanPageDone>();
-  EXPECT_EQ(pages.size(), limits::range_walks_max - limits::scan_pages_at_once);
+  EXPECT_EQ(pages.size(), 2000U - 64);
   for (const auto& [asker, page] : pages) EXPECT_EQ(page.answer, Answer::busy);
   replica->on({2}, page_of("", ""));
   run();
