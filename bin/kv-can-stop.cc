@@ -34,13 +34,14 @@ int main(int argc, char** argv) {
   kv::ClientFlags flags;
   kv::Program program{
       .name = "kv-can-stop",
-      .summary = "Say whether reads and writes go on without a member",
-      .arguments = {{"MEMBER", "its number", &member}},
+      .summary = "Check whether reads and writes succeed without a member",
+      .arguments = {{"MEMBER", "the member's number", &member}},
       .options = {{"--json", "", "print the partitions that would fail, as an array", &json}},
-      .examples = {{"kv-can-stop 2 && systemctl stop 'kv-*@2'", "stop it if that hurts nobody"}},
+      .examples = {{"kv-can-stop 2 && systemctl stop 'kv-*@2'", "stop member 2 if that is safe"}},
       .notes =
-          "Exit: 0 they go on; 1 in some partitions they would not, or the voters would lose\n"
-          "their majority; 3 nobody answered.",
+          "Exits 0 if the member can be stopped, 1 if requests would fail or the voters would "
+          "lose\n"
+          "their majority, and 3 if no coordinator answers.",
   };
   kv::add_client_options(program, flags, false);
   if (const auto code = kv::parse_command_line(program, argc, argv)) return kv::to_int(*code);

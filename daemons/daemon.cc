@@ -36,10 +36,16 @@ MemberInfo member_of(const MemberSettings& settings) {
   return member;
 }
 
-/// Bounds the frames that wait to be handled or sent. The defaults are for a coordinator.
+/// Bounds the frames that wait to be handled or sent.
 void bound_queues(DaemonKind kind, const MemberSettings& settings, NetOptions* net) {
   constexpr size_t kInboxLeast = size_t{16} << 20, kQueuedLeast = size_t{32} << 20;
-  if (kind == DaemonKind::coordinator) return;
+  if (kind == DaemonKind::coordinator) {
+    const size_t memory = settings.coordinator_memory_bytes;
+    net->inbox_bytes_max = net->queued_bytes_per_peer_max = memory / 8;
+    net->queued_bytes_max = memory / 3;
+    net->unfinished_bytes_max = memory / 2;
+    return;
+  }
   // kv-gossip and kv-repair are asked for little, and kv-repair sends records.
   const size_t memory = kind == DaemonKind::node ? settings.node_memory_bytes : 0;
   net->inbox_bytes_max = std::clamp(memory / 16, kInboxLeast, net->inbox_bytes_max);
@@ -112,7 +118,8 @@ Status serve(const MemberSettings& settings, const DaemonFlags& flags, const Dae
   KV_ASSIGN(const auto daemon,
             open(DaemonWorld{
                 environment, loop.transport(), self, settings.directory, settings.gossip_seeds,
-                settings.value_bytes_max, settings.node_memory_bytes, settings.node_compression,
+                settings.value_bytes_max, settings.node_memory_bytes,
+                settings.coordinator_memory_bytes, settings.node_compression,
                 settings.timer_speedup, settings.patience, descriptors, give_up,
                 [&loop](Admission admission) { loop.transport().admit(std::move(admission)); }}));
   KV_TRY(loop.transport().bind(endpoint, listening));

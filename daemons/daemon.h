@@ -36,6 +36,7 @@ struct DaemonWorld {
   std::vector<Endpoint> gossip_seeds;
   size_t value_bytes_max;
   uint64_t node_memory_bytes;
+  uint64_t coordinator_memory_bytes;
   std::string node_compression;  ///< lz4 or zstd.
   uint32_t timer_speedup;        ///< Divides the intervals of background work.
   Duration patience;             ///< Of kv-coordinator with a silent replica.

@@ -2,7 +2,7 @@ kv-can-stop(1)
 
 # NAME
 
-kv-can-stop - say whether reads and writes go on without a member
+kv-can-stop - check whether reads and writes succeed without a member
 
 # SYNOPSIS
 
@@ -10,8 +10,8 @@ kv-can-stop - say whether reads and writes go on without a member
 
 # DESCRIPTION
 
-Judges by the members that run now and reach each other, and by each keyspace's own R and W, whether reads and writes would
-succeed in all partitions if _MEMBER_ were stopped. If not, it names the partitions on stderr. A network path that was
+*kv-can-stop* checks whether reads and writes would still succeed in all partitions if _MEMBER_ were stopped. It uses each keyspace's R and W, and the members that
+are running and can reach each other. If not, it names the partitions on stderr. A network path that was
 cut less than 20 seconds ago may still count as working.
 
 The answer is also no if _MEMBER_ may hold the only copy of an acknowledged put. That can happen while another copy of the
@@ -22,8 +22,8 @@ The answer is also no if the voters would have no majority without _MEMBER_, eve
 then not change, and a member that restarts would serve no strict or cp request. A cluster with fewer than three voters can never spare
 one, so there *kv-can-stop* only warns.
 
-A member whose kv-coordinator does not answer counts as stopped, although its kv-node serves: nobody else tells whether its
-copies refill. *kv-can-stop* names it on stderr.
+A member whose kv-coordinator does not answer counts as stopped, even if its kv-node runs, because it cannot report whether its
+replicas are complete. *kv-can-stop* names it on stderr.
 
 *kv-rolling-restart*(8) uses it to restart all members one after the other.
 
@@ -43,13 +43,13 @@ copies refill. *kv-can-stop* names it on stderr.
 # EXIT STATUS
 
 *0*
-	Reads and writes go on.
+	The member can be stopped.
 
 *1*
-	In some partitions they would not, or the voters would lose their majority.
+	Reads or writes would fail in some partitions, or the voters would lose their majority.
 
 *2*
-	Bad usage or settings; there is no such member.
+	Bad usage or settings, or there is no such member.
 
 *3*
 	No coordinator answered.

@@ -48,15 +48,11 @@ asks other members first for half a second, doubling up to eight.
 A slot that was given up is still asked if live slots and fallbacks do not suffice. If gossip does not report it as up, it
 has a fifth of a second to answer (a scan's page four times that) before the request is _unavailable_. For a put it is asked by a read first,
 so that nothing is stored if W cannot be reached. Once it answers it counts as up for two seconds, so the death of a kv-gossip makes no
-kv-node unreachable.
+kv-node unreachable. After 128 such requests without any answer, it gets only 20 a second.
 
 It also answers _no\_map_ while it is displaced (*kv-gossip*(8)), or once it knows that its member was declared dead. It
 sends no request to a dead member. In a cluster of three or more, it answers _busy_ for up to two seconds after its member's
 start, until it knows the cluster's time.
-
-At most 65,536 operations are in flight, and at most 256 MiB of their keys and values; beyond that
-it answers _busy_. The value of a get counts only once it has arrived, so clients must bound their concurrent gets of large values. If the replicas
-need more than about a third of the timeout to serve them, retries add to the load, and most of them can time out.
 
 Gets and puts that arrive together and go to the same members run as a request group, which takes less
 processor time. That includes gets of cp keys, but not their puts. A request leaves its group if an answer is late, is a refusal, or shows that copies
@@ -65,6 +61,41 @@ differ. *kv-metrics*(1) counts both: *kv\_coordinator\_grouped* and *kv\_coordin
 While messages follow each other within 200 microseconds (80 with more than 16 connections), each daemon polls for the
 next one before it sleeps. That shortens a get and takes processor time. With longer gaps, polling all but stops. A client
 with one request in flight polls for its answer in the same way, for up to 80 microseconds.
+
+# OVERLOAD
+
+The coordinator starts only as many requests as the replicas serve promptly. Each keyspace has a *window* on the bytes of its running requests and their expected replies.
+The window grows while the latency stays near its lowest, and shrinks when queues form. Requests beyond it wait. Clients take turns by their names (*kv-access*(1)), and a client's
+connections take turns within its share. Turns are weighted by bytes, so a client that asks for little hardly waits. Status, admin requests and the polls of watches never wait.
+
+A request waits for at most half of the time after which its client would retry it. It is then refused with _busy_, and has had no effect. A request that has spent
+three quarters of its time in a socket is refused with _late_, if its client is on this host or uses routing.
+
+The commands, gateways and C++ client keep such a window, too, so most of their excess waits there. A request that has waited for three quarters of its timeout fails as _unavailable_
+with the reason "not sent". Prompt retries at an overloaded coordinator are limited to a tenth of the requests, and so are the extra reads for late gets.
+
+Transactions that share a key run in the order of their arrival at a coordinator, but wait for each other for at most half a second.
+
+*kv-status*(1) reports an overload, and *kv-top*(1) shows its cause.
+
+# MEMORY
+
+_coordinator.memory_ (*kv.toml*(5)) is divided as follows.
+
+[[ *Use*
+:[ *Part*
+:[ *Beyond it*
+|  running requests
+:  1/4
+:  Further ones wait. One keyspace gets at most half of this, or one request.
+|  waiting requests
+:  1/8
+:  The newest ones of the client with the most bytes are refused.
+|  unread replies
+:  1/8
+:  Reads of connections with many are refused, and connections that have stopped reading are closed.
+
+The rest is for the queues of the network; see FLOODS in *kv-network*(7).
 
 # OPTIONS
 
@@ -88,6 +119,11 @@ with one request in flight polls for its answer in the same way, for up to 80 mi
 	coordinator; a put is sent again under its put id and stored once.
 
 ; include daemon-log
+
+The event _admin\_change_ names the client of each change of the cluster map that was requested here, with the outcome, and of each *kv-member vouch* and *accept-loss*.
+The event _denied_ names a client whose role forbids a request. Each client gets at most one such line in ten seconds, with the _count_ of its denials and the last reason.
+The event _overloaded_ names the client with the most load, at most once a minute.
+The client is _(unnamed)_ if it has the cluster's key or uses a Unix socket, and _(unknown)_ if its key is not listed.
 
 *kv-gossip*(8), *ADDRESSES*, describes the events that report a wrong address, a clone or an outdated key.
 

@@ -16,10 +16,13 @@ one lock do not overlap, with the exceptions in *LIMITS*.
 
 The lock is a key in a cp keyspace, which you create once with *kv-keyspace create locks --kind cp*. Its value names the holder's
 host and process, so *kv-get* _KEY_ shows who has it. The key expires unless it is renewed, which frees the lock of a holder that has
-died. A client needs the role _write_ (*kv-access*(1)).
+died. _KEY_ may have up to 1,018 bytes. A client needs the role _write_ (*kv-access*(1)).
 
-Without *--wait* or *--nonblock*, *kv-lock* waits without a time limit, also while the cluster is unavailable. Waiters retry about
-twice a second, and get the lock in no particular order.
+Without *--wait* or *--nonblock*, *kv-lock* waits without a time limit, also while the cluster is unavailable.
+
+Waiters take turns. The one that has waited longest, give or take a second, keeps a claim in the key _KEY_*:waiter*, and the others leave the free lock to it. They look about twice a second,
+so after shorter commands the order is only approximate. The claim of a waiter that was killed expires within three seconds. *--nonblock*, the last attempt of *--wait*, and versions before
+0.5.0 ignore the claim, and take a lock that is free.
 
 ## The command
 

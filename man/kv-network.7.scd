@@ -34,7 +34,7 @@ client's own host comes first, except for writes in cp keyspaces. While a put or
 *Data centres.* A client uses only the data centre of the first listed coordinator that serves it, because _local-quorum_ means the coordinator's. If a request fails at
 up to three coordinators there, it tries the listed ones. If one in another data centre then serves it, the requests for that keyspace stay there until they fail there, or until you restart the client.
 Other keyspaces that may use _local-quorum_ stay where they are served. So a _local-quorum_ get can miss an earlier put of its client only after a request for the same keyspace
-has failed in the put's data centre, or all of that has been silent. If such requests should rather fail, list only one data centre.
+has failed in the put's data centre, or after none of the coordinators there has answered. If such requests should rather fail, list only one data centre.
 
 *Failures.* If a coordinator is silent for up to a fifth of a second plus four round trips, the client prefers the others until it answers again. The gets and puts that it already has
 are sent elsewhere after a third of their timeout. A transaction that writes is never sent twice, so it ends as _unknown_. So does a strict or cp put
@@ -110,20 +110,19 @@ A daemon reads whatever comes, and the connections take turns, one frame each. T
 :[ *kv-gossip*
 :[ *kv-repair*
 |  to be handled
-:  64 MiB
+:  1/8 of its memory
 :  1/16 of its memory, 16 to 64 MiB
 :  16 MiB
 :  16 MiB
 |  to be sent
-:  512 MiB
+:  1/3 of its memory, and 1/8 for one peer
 :  1/4 of its memory, 32 to 512 MiB
 :  32 MiB
 :  512 MiB
 
 At the first limit, the connection that has most waiting is closed, and its waiting requests are discarded. At the second,
 messages are dropped, and their requests time out.
-With its requests in progress, a coordinator can reach about 1.3 GiB.
-If messages that have only begun to arrive exceed 256 MiB together, the connections with the largest are closed.
+If messages that have only begun to arrive exceed 256 MiB together, or half of a coordinator's memory, the connections with the largest are closed.
 
 A daemon takes 1,024 connections from one address. In all it takes 16,384, or a third of its limit of open files if that is
 less. At that limit a new connection displaces one that has not sent a message yet.
@@ -135,7 +134,7 @@ _kv\_node\_connections\_dismissed\_total_.
 
 - A timeout shorter than about half a second plus two round trips ends before a slow transfer is noticed.
 - Each put, and each get of a cp key, also goes to a replica behind a slow link, even if faster ones suffice. If clients are
-  faster than that link, up to 128 MiB queue up for it. A request that then needs this replica waits for the whole queue.
+  faster than that link, up to 64 MiB queue up for it. A request that then needs this replica waits for the whole queue.
 - *kv-dump*(1) reads every copy, including those behind a slow link.
 - Changes of one cp key that come through several coordinators at once are handed to one of them. That has one second,
   whatever the link.

@@ -22,7 +22,7 @@ mechanism is NULL, or CURVE over tcp if the cluster has a key.
 - Frames are lost without notice if a connection breaks or a queue is full, so the client needs its own deadline.
 - A frame over 80 MiB closes the connection. So does a handshake that takes more than ten seconds or, with CURVE, sends more than 16 KiB.
 - A daemon keeps 16,384 clients. Beyond that, it forgets the one that has been silent for longest, and closes its connection if that is ipc.
-- Over tcp a daemon does not slow a sender down. If 64 MiB of frames wait at a coordinator, it closes the connection that has most of
+- Over tcp a daemon does not slow a sender down. If too many frames wait at a coordinator, it closes the connection that has most of
   them (*kv-network*(7)). Keep far fewer requests than that unanswered.
 - libzmq connects to IPv6 addresses only if ZMQ\_IPV6 is set.
 - Daemons send no ZMTP heartbeats; those of version 0.2.0 do. Use TCP keepalive to detect a dead host.
@@ -169,6 +169,9 @@ different hosts use it for repair.
 	socket. If _clock_ is 0 or differs, _time\_left_ counts from when the coordinator reads the request. A client on another host can
 	use the coordinator's own clock, which *Routes* reports.
 
+	If the detail of _busy_ begins with "overloaded: ", the coordinator works but has too much to do. Send less, and do not turn to another data centre. _queued_ is the time
+	for which the client has held the request back before its first try; it is used only in reports.
+
 *The outcome of a write*
 	A write may have been stored if any try went unanswered, or was answered _unknown_ or _io_. Otherwise it was stored only if a try was answered _ok_.
 
@@ -256,20 +259,21 @@ _unknown_ for a write.
                 {, in_doubt bool, earlier_left duration, begun_ago duration, until duration,
                   clock u64, condition u8, version putid, handed_on bool,
                   made_over list of putid, expires_at time, traced u64, takes_word bool,
-                  made_in list of ballot, has_all_rounds bool}
+                  made_in list of ballot, has_all_rounds bool, queued duration}
 17 PutDone      id u64, answer, detail text, epoch u64, slots u8, hints u8,
                 needed u8, context context {, made_over list of putid, made_in list of ballot,
                 from_rounds bool, records list of [key bytes, record record, round u64]}
 
 18 ClientGet    id u64, time_left duration, keyspace text, key bytes, r u8, strict bool
-                {, handed_on bool, takes_word bool, traced u64}
+                {, handed_on bool, takes_word bool, traced u64, until duration, clock u64,
+                queued duration}
 19 GetDone      id u64, answer, detail text, epoch u64, replicas u8, needed u8,
                 record record {, fallbacks u8}
 
 20 ClientScan   id u64, time_left duration, keyspace text, from bytes, to bytes,
                 reverse bool, keys_only bool, records_max u32, r u8, strict bool
                 {, takes_word bool, outlined bool, everywhere bool, traced u64, salvage bool,
-                watch watch_ask, span span}
+                watch watch_ask, span span, until duration, clock u64, queued duration}
 21 ScanDone     id u64, answer, detail text, epoch u64,
                 records list of [key bytes, record record, round u64],
                 more bool, next bytes {, outlined bool, keyspace u32, doubtful u32,
@@ -321,6 +325,7 @@ The times count from the arrival of the client's request, and _answered_ is 0 if
 ```
 24 ClientTxn    id u64, time_left duration, keyspace text, put putid,
                 keys list of txn_key, takes_word bool, until duration, clock u64
+                {, queued duration}
 
 txn_key  [key bytes, action u8, value bytes, ttl duration, expires_at time,
           condition u8, version putid, expected bytes]
@@ -513,7 +518,11 @@ Every daemon answers *Ask*, but a client asks only coordinators. _arguments_ is 
 
 	node also has the number of its _intents_, and _oldest\_intents_ (maps with _keyspace_ and _age\_us_). They are incomplete while _searches\_intents_ is true.
 
-	Two optional arguments add details. Only their presence matters, not their value.
+	Three optional arguments add details. Only their presence matters, not their value.
+
+	With _traffic_, coordinator has three arrays of maps. _clients_ has _client_ (empty if unnamed), and the rates _requests_, _cost_, _bytes\_in_, _bytes\_out_, _delayed_ and _refused_;
+	it is also present while _overloaded_ is true. _hot\_keys_ has _client_, _kind_, _keyspace_, _key_, and the rates _requests_, _bytes_ and _cost_. _slow\_requests_ has the same
+	first four, and _answer_, _age\_us_, _client\_queue\_us_, _queue\_us_, _work\_us_ and, if known, _replica_. *kv-top*(1) explains them.
 
 	With _histograms_, coordinator has the latency histograms _get\_us\_counts_, _put\_us\_counts_, _transaction\_us\_counts_ and _scan\_us\_counts_, and node has
 	_sync\_us\_counts_. Each is an array of pairs: a bucket's upper edge in microseconds, and its count since the start. Empty buckets are left
@@ -874,7 +883,7 @@ found from the left, and do not overlap. No client needs this.
 |  time left
 :  1 hour
 |  operations in flight at a coordinator
-:  65,536, and 256 MiB of keys and values; then _busy_
+:  65,536; see also OVERLOAD in *kv-coordinator*(8)
 
 # EXAMPLES
 

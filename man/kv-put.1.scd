@@ -46,8 +46,8 @@ with *--rejects*, it copies the whole input to that file.
 A final line on stderr shows how many records were read, stored and rejected, the time taken, and the rate. On a terminal,
 the line also shows progress.
 
-A stream starts with eight records in flight. This window grows to 2,048 records or 8 MiB while replies are fast
-or missing, and shrinks when replies slow down. Replicas must read each value that is replaced or deleted, so records can time
+A stream starts with about 60 small records in flight. This window grows to 2,048 records or 8 MiB while replies are fast,
+and shrinks when replies slow down. Replicas must read each value that is replaced or deleted, so records can time
 out when many large values suddenly follow small ones. In that case, raise *--timeout*.
 
 # OPTIONS

@@ -10,13 +10,11 @@ kv-status - show every member's state, and where members disagree
 
 # DESCRIPTION
 
-Asks one coordinator for the cluster map and then the coordinator of every member, all
-at the same time, how it sees the cluster and how its own daemons are. A member that does
-not answer within two seconds is a row like any other, not an error.
+*kv-status* gets the cluster map from one coordinator. It then asks all members at once how they see the cluster, and for the state of their daemons. A member that does
+not answer within two seconds still gets a row, and is no error.
 
-A verdict comes first, on stderr. It says whether reads and writes succeed at the keyspaces' own R and W, or in
-how many partitions they fail, and which command to run next, if there is something to do. Where a part of the
-members is cut off, it holds for the coordinators that the settings name. The advice follows _next:_. It is a command, or the
+The verdict comes first, on stderr. It says whether reads and writes succeed with each keyspace's R and W, or in how many partitions they fail. If the network is split,
+it applies to the coordinators in your settings. If there is something to do, the advice follows _next:_. It is a command, or the
 name of a recipe in _/usr/share/doc/kv/operations.md_. Follow it, and run *kv-status* again until there is no more advice.
 
 Where the right step depends on something that only the operator knows, alternatives follow in the form _, or, if CONDITION, COMMAND_.
@@ -36,40 +34,36 @@ members it has. Then comes a row for each member. The columns keep their names a
 a new one comes at the end.
 
 |[ MEMBER
-:< Its number.
+:< The member's number.
 |  DC, HOST
 :  Its labels.
 |  SEEN
-:  How the other members see it: *alive*, *suspect* or *down*; where they do not see it
-   alike, how many see it how: *alive:1,down:1*.
+:  How the other members see it: *alive*, *suspect* or *down*. If they disagree, each state has a count, as in *alive:1,down:1*.
 |  DAEMONS
-:  How many of its four daemons run, and which do not: *3/4,no:kv-repair*.
+:  How many of its four daemons run, and which do not, as in *3/4,no:kv-repair*.
 |  EPOCH
-:  Of its coordinator's map.
+:  The version of its coordinator's cluster map.
 |  SLOTS
-:  How many places it has in the partitions of the map, of all keyspaces.
+:  The number of partition replicas that the map assigns to it, over all keyspaces.
 |  KEYS
-:  How many keys it holds as an owner; one that was deleted or has expired counts until it is purged. Those of
-   partitions that are being read after a start, or cannot be read (_trees\_building_,
-   _trees\_unreadable_ in *--json*), are not in it.
+:  The number of keys in its replicas. Deleted and expired keys count until they are purged. Partitions that are still being read after a start, or
+   are damaged, are left out (_trees\_building_ and _trees\_unreadable_ in *--json*).
 |  DISK
-:  What its tables and log take up, without spare or reserved segments and the file _reserve_.
+:  The size of its tables and commit log, without spare or reserved segments and the file _reserve_.
 |  HINTS
-:  Records it holds for members that were away.
+:  The number of records that it keeps for members that missed them.
 |  OWED
-:  Repairs that are owed because a write did not reach every slot.
+:  The number of repairs that it owes because a write did not reach every replica.
 |  REFILLING
-:  Partitions whose data it lost and has not back yet.
+:  The number of partitions whose lost data it is still fetching from other replicas.
 |  PROVEN
-:  How long ago all its partitions were last found equal to all other copies; or
-   *12/64*: so many have been, since its kv-repair started. *kv-repair-now --show* has a row for each partition.
+:  The time since all its partitions were last found equal to their other replicas. Until then, *12/64* counts those that were compared since its
+   kv-repair started. *kv-repair-now --show* has a row for each partition.
 
-What a member has not told is *-*.
+A column has *-* if the member has not reported it.
 
-Below the rows a line beginning with *disagree:* stands for each thing that members do
-not say alike: the cluster they belong to, the epoch of any of their daemons, who is
-alive. For a moment after a change such lines are normal. If they stay, part of the
-cluster does not hear another part.
+A line beginning with *disagree:* reports that members differ on their cluster, on an epoch, or on who is alive. That is normal for a moment after a change.
+If such lines stay, some members cannot reach others.
 
 A line beginning with *trouble:* reports something that needs an admin:
 
@@ -90,6 +84,8 @@ A line beginning with *trouble:* reports something that needs an admin:
 - A process runs that must not: a member that was declared dead, a second process with a member's number, or a member of
   another cluster, such as one that *kv-recover*(1) left out.
 - The network is split. The line names the groups of members that run but do not hear each other. Repair the network.
+- The cluster is overloaded: in three of the last five seconds, a coordinator has served requests, while others were refused or waited in queues for 250 ms or more. The line names the
+  client with the largest share of the load. See *kv-top*(1).
 - A member is slow. In the last eight seconds its kv-node has given at least 50 answers, spread over at least three seconds. For three quarters of
   that time they took at least 20 ms on average, and ten times as long as those of the fastest member in its data centre. Short pauses therefore
   raise no alarm. The line also gives the time of its syncs.
@@ -115,10 +111,10 @@ reads in cp keyspaces with a ttl.
 	Print one JSON object with the same facts: _cluster_, _epoch_, _partitions_, _verdict_
 	(_partitions_, _reads\_fail_, _writes\_fail_, _next_), _voters_, _members_ (an array),
 	_disagreements_ and _troubles_ (arrays of text), and _proofs_: for each partition with several copies
-	its _placement_, _partition_ and _seconds\_since\_proven\_equal_. A member there
-	has _trees\_building_, too: partitions whose Merkle trees are being read or built, which are not
-	compared till then; _hints\_unreadable_ and _trees\_unreadable_: hints that do not decode, and
-	partitions with damaged blocks, both 0 on a sound disk; and _storage_: see below.
+	its _placement_, _partition_ and _seconds\_since\_proven\_equal_.
+
+	A member's _trees\_building_ counts the partitions whose Merkle trees are not ready, and which cannot be compared yet. _hints\_unreadable_ counts damaged hints, and
+	_trees\_unreadable_ partitions with damaged blocks. For _storage_, see *STORAGE*.
 
 	A member's _answer\_us_ is the mean time in which its kv-node has answered the coordinators, and _sync\_us_ is the mean time of
 	its log syncs. Both are in microseconds, cover the last five to ten seconds, and are null if nothing was measured.
@@ -140,49 +136,38 @@ reads in cp keyspaces with a ttl.
 
 # STORAGE
 
-What the storage of a member's kv-node has counted since its start, in --json alone:
+With *--json*, each member's _storage_ has these fields. Counters begin at the start of its kv-node.
 
 |[ memory
-:< _limit_: the setting _node.memory_; _resident_: what the process has of it now; _budget_: the
-   storage's part of it; _withheld_: what the block cache does without for now, as the rest of the
-   process has it; _used_: of the budget, now; and its parts: _memtables_, _cache_, _filters_,
-   _indexes_. In bytes.
+:< Sizes in bytes. _limit_ is _node.memory_, and _resident_ is the size of the process. _budget_ is the storage engine's part of the limit, and _withheld_ is what the block
+   cache has given up to the rest of the process. _used_ is the sum of _memtables_, _cache_, _filters_ and _indexes_.
 |  levels
-:  From level 0 down: _tables_, and _bytes_ of their files.
+:  The number of _tables_ and their _bytes_ for each level, from level 0 on.
 |  tables\_open, tables\_opened
-:  Now, at most 500; and how often one was opened. If that goes on rising, there are more.
+:  How many tables are open, and how often one was opened. If the second keeps rising under reads, not all tables can stay open.
 |  sections\_read
-:  How often a filter and an index were read, of a mebibyte of data or so. If that goes on
-   rising with gets, they do not fit into their quarter of the budget.
+:  How often the filter and index for about a mebibyte of data were read. If it keeps rising under gets, they do not fit into their part of the budget.
 |  reads
-:  _gets_, and how many of them were answered _from\_memtables_; _cache\_hits_ and
-   _cache\_misses_ of blocks; _filter\_checks_, how many of them said no (_filter\_negatives_), and how
-   many said yes of a table that did not have the key (_filter\_false\_positives_);
-   _disk\_reads_ of files by all readers, but for the data that compactions read, those of gets alone
-   (_disk\_reads\_of\_gets_), and their bytes (_disk\_read\_bytes_). The system's page cache may
-   have answered any of them.
+:  _gets_ counts lookups, and _from\_memtables_ those that needed no table. _cache\_hits_ and _cache\_misses_ count blocks. Of the _filter\_checks_, _filter\_negatives_ ruled a table out, and
+   _filter\_false\_positives_ failed to. _disk\_reads_ and _disk\_read\_bytes_ count file reads except for the data of compactions, and _disk\_reads\_of\_gets_ those of
+   gets. They include reads that the page cache served.
 |  written
-:  _user\_bytes_: keys and values; _log\_bytes_, _flush\_bytes_, _compaction\_bytes_: to files. Of the log all
-   counts that reaches the disk: also the zeros that a fresh segment is first written through with, and the rest
-   of the pages by which a synced group is written.
+:  _user\_bytes_ counts keys and values. _log\_bytes_, _flush\_bytes_ and _compaction\_bytes_ count file writes. The log's figure includes the zeros that prepare a new segment, and
+   the padding to whole pages.
 |  amplification
-:  _write_: bytes to files for each of the user's, _write\_without\_log_: but for the log's;
-   _read_: reads of files a get; _space_: bytes of all tables for each on the lowest level, an
-   estimate from above of what stands for one of live data.
+:  _write_ is the bytes written to files for each user byte, and _write\_without\_log_ leaves the log out. _read_ is the file reads for each get. _space_ is the size of all tables
+   divided by that of the lowest level, an upper estimate of the space for each live byte.
 |  refusing
-:  Why no write is taken just now; empty: they are.
+:  The reason why it refuses writes, or empty.
 |  damaged\_at\_open
-:  Places in the log and in tables that were found damaged when it started. The event
-   _storage\_corrupt_ in its log names them.
+:  The number of damaged places in the log and tables that it found at its start. The log event _storage\_corrupt_ names them.
 |  compaction
-:  _share_: of the time, that compactions had last, from 1/8 to 1. It falls while syncs of the log and
-   reads of keys take longer beside them, and rises with what they have to do. _rest\_seconds_: what
-   they have rested for that, together.
+:  _share_ is the part of the time in which compactions may run, from 1/8 to 1. It falls while they slow down syncs and reads, and rises with their backlog. _rest\_seconds_ is the
+   total time for which they have paused.
 |  waits
-:  How often no write was taken, as the log, flushes or compactions were behind: _count_, _seconds_ together,
-   and _seconds\_max_, the longest.
+:  Write stalls, in which the log, flushes or compactions were behind: their _count_, their total _seconds_, and the longest as _seconds\_max_.
 |  delays
-:  The same of the delays, of at most 10 ms each, by which writes are slowed long before that.
+:  The same for the delays of at most 10 ms that slow writes down before a stall.
 
 # EXIT STATUS
 

@@ -10,7 +10,7 @@ kv-top - show live what each member does
 
 # DESCRIPTION
 
-Asks all members every two seconds, and prints a row for each. On a terminal each look takes the place of the last one.
+Asks all members every two seconds, and prints a row for each. On a terminal each update replaces the last one.
 
 GETS/S, PUTS/S and SCANS/S are requests that clients have sent to the member's coordinator. The columns P50 and P99 after
 them are the median and the 99th percentile of their latencies in the last interval; linearizable keys are not included. OPEN requests are being served.
@@ -23,16 +23,52 @@ coordinator that waits for it.
 
 A column has *-* if nothing was measured. A member that does not answer has *-* everywhere.
 
+# CLIENTS, KEYS AND SLOW REQUESTS
+
+*--clients*, *--keys* and *--slow* show where the load of the whole cluster comes from. Rates are the means of the last five seconds, and count each retry. The polls of watches are not
+counted. No values are shown, and a client that is limited to some keyspaces sees only their keys. Members that do not answer, or are older than version 0.5.0, are named on stderr.
+
+[[ CLIENT
+:[ Its name (*kv-access*(1)), or _(unnamed)_ for all that have the cluster's key or use a Unix socket. It is _(removed)_ after *kv-access remove*.
+|  LOAD
+:  The share of all work that was requested, estimated from the kinds of the requests and their bytes.
+|  IN/S, OUT/S
+:  The bytes of keys and values that it has sent, and received.
+|  DELAYED/S
+:  Requests that waited for 250 ms or more in the queues of the client and the coordinator.
+|  REFUSED/S
+:  Requests that a coordinator refused as _busy_. Those that the client has never sent are not known.
+|  KEY
+:  For a scan the start of its range, and for a transaction one of its keys. Unprintable bytes appear as \\xNN, and a key is cut after 200 bytes, also in JSON.
+|  WAITED-FOR
+:  Where most of the time went: _client-queue_, _coordinator-queue_, _replica-N_, or, if no single one is known, _replicas_ or _locks-or-replicas_.
+|  MEMBER
+:  The member that coordinated the slow request.
+
+Each coordinator samples 128 requests a second. So a key appears once it has about half a percent of a coordinator's requests, and an even load on many keys shows none.
+A request is slow from 100 ms on. A coordinator keeps its last 64, and at most ten a second for each client and keyspace.
+
 # OPTIONS
 
+*--clients*
+	Show a row for each client, the largest load first. The JSON fields are _client_, _load_ (0 to 1), and _requests_, _bytes\_in_, _bytes\_out_, _delayed_ and
+	_refused_, each with the suffix _\_per\_second_.
+
+*--keys*
+	Show up to 20 keys with the largest load. The JSON fields are _client_, _kind_, _keyspace_, _key_, _load_, _requests\_per\_second_ and _bytes\_per\_second_.
+
+*--slow*
+	Show about 20 slow requests, the newest first. The JSON fields are _client_, _kind_, _keyspace_, _key_, _member_, _answer_, _age\_us_, _took\_us_,
+	_client\_queue\_us_, _coordinator\_queue\_us_, _replica_ and _waited\_for_.
+
 *--interval* _DURATION_
-	Between two looks (2s).
+	The time between two updates. Default: 2s.
 
 *--count* _N_
-	End after _N_ looks.
+	Exit after _N_ updates.
 
 *--json*
-	Print a JSON array for each look, with an object for each member. ANSWER and SYNC are _answer\_us_ and _sync\_us_.
+	Print a JSON array for each update, with an object for each row. ANSWER and SYNC are _answer\_us_ and _sync\_us_.
 
 	P50 and P99 are _get\_us\_p50_, _get\_us\_p99_, _put\_us\_p50_ and _put\_us\_p99_, in microseconds. _gets\_measured_ and _puts\_measured_
 	count the requests of the last interval that they were computed from. If there were none, the latencies are those of the coordinator's latest requests,
@@ -49,7 +85,7 @@ A column has *-* if nothing was measured. A member that does not answer has *-* 
 # EXIT STATUS
 
 *0*
-	_N_ looks were printed.
+	_N_ updates were printed.
 
 *2*
 	Bad usage or settings.
@@ -66,6 +102,7 @@ A column has *-* if nothing was measured. A member that does not answer has *-* 
 
 ```
 $ kv-top
+$ kv-top --clients --count 1
 $ kv-top --count 1 --interval 10s --json | jq '.[].gets_per_second'
 ```
 

@@ -12,25 +12,30 @@ kv-wait - wait until the cluster is ready, settled or idle
 
 # DESCRIPTION
 
-Asks all members again and again until a condition is met, and returns then. If the time
-is over first, it says what was still missing, a line each, and exits 1; a round of questions that
-the end of the time cut off does not count, for a member would be called silent that was given no
-time.
+*kv-wait* polls all members until a condition is met. If the timeout ends first, it prints a line for each thing that was missing in the last complete poll, and exits 1.
 
-*Ready*: every member of the map answers, all four daemons of each run, the voters
-have judged the start of every kv-node and kv-gossip, the coordinator that is asked is not displaced, every member sees every member alive, and all are at the same epoch. It is the condition after starting a
-cluster, and between two steps of a rolling restart. It is more than what is needed for
-service: with one member of three away, reads and writes go on, and *kv-wait --ready* waits.
-Members that were declared dead (*kv-member dead*) are ignored.
+The cluster is *ready* when:
 
-*Settled*: ready; no partition moves, is still to move or has copies that are still to be spread, no N is still rising, and no member leaves;
-each voter that lost its disk votes again; no member holds hints, owes repairs or refills, every Merkle tree is built, and all copies are equal. Paused moves are
-waited for, too, until *kv-member resume*. A client that is no admin (*kv-access*(1)) sees only moves that have begun. While clients write, some copy is always a
-moment behind: then it counts that all copies have been compared, and made equal, since the wait began, which takes
-some seconds. No transaction from before the wait has left an intent; a restarted kv-node first reads its keyspaces with transactions to find those.
-Damage on a disk that nobody has read yet is not seen: *kv-repair-now --verify* finds it.
+- every member answers and runs all four daemons;
+- the voters have confirmed the start of every kv-node and kv-gossip;
+- all members see each other alive, and have the same epoch;
+- the coordinator that is asked is not displaced (*kv-gossip*(8)).
 
-*Idle*: settled, and every kv-node and kv-repair reports that it has no background work left. No flush, compaction or purge is
+Wait for this after starting a cluster, and between the steps of a rolling restart. Requests need less: with one member of three down, they succeed, but
+*--ready* waits. Members that were declared dead (*kv-member dead*) are ignored.
+
+The cluster is *settled* when it is ready, and:
+
+- no replica is moving or due to move, no N is still rising, and no member is leaving;
+- every voter that lost its disk votes again;
+- no member holds hints, owes repairs or is refilling;
+- every Merkle tree is built, and all replicas are equal;
+- no transaction from before the wait has left an intent. A restarted kv-node first searches its data for those.
+
+Paused moves keep it waiting until *kv-member resume*. A client without the admin role (*kv-access*(1)) sees only moves that have begun. While clients write, replicas are never equal
+at one instant. It then suffices that all were compared and repaired since the wait began, which takes some seconds. *kv-wait* does not see damage in data that nobody has read; *kv-repair-now --verify* finds that.
+
+The cluster is *idle* when it is settled, and every kv-node and kv-repair reports that it has no background work left. No flush, compaction or purge is
 running or due, obsolete tables and the data of moved partitions and dropped keyspaces are removed, and the checks that follow damage
 have ended. Work that only waits for its timer counts as due, so *--idle* may follow writes or deletes at once. The data files then stay as
 they are until the next write, expiry or daily sweep. A cluster that clients write to does not become idle.
@@ -59,13 +64,12 @@ the voters or more have lost their directories.
 	Wait until the cluster is idle.
 
 *--json*
-	Print one JSON object, also when the time is over: _reached_, _seconds_ and _missing_.
+	Print one JSON object, also after a timeout, with _reached_, _seconds_ and _missing_.
 
 ; include endpoint
 
 *--timeout* _DURATION_
-	How long to wait (60s). *KV_TIMEOUT* and the file, which are for requests, do not
-	count here.
+	How long to wait. Default: 60s. *KV_TIMEOUT* and _client.timeout_ do not apply.
 
 ; include config
 
@@ -77,7 +81,7 @@ the voters or more have lost their directories.
 	The condition is met.
 
 *1*
-	The time was over first; also if no coordinator answered.
+	The timeout ended first, or no coordinator answered.
 
 *2*
 	Bad usage or settings, or *--idle* has met a member of an older version.

@@ -167,3 +167,49 @@ groups:
         annotations:
           summary: The move of {{ $value }} replicas has made no progress for an hour.
           runbook_url: file:///usr/share/doc/kv/operations.md#a-move-is-stuck
+
+      - alert: KvOverloaded
+        expr: |-
+          max by (job) (kv_coordinator_overloaded) > 0
+          or sum by (job) (rate(kv_coordinator_busy[2m])) > 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Requests wait or are refused, because clients send more than the cluster serves.
+          runbook_url: file:///usr/share/doc/kv/operations.md#the-cluster-is-overloaded
+
+      - alert: KvFramesDropped
+        expr: |-
+          max by (job, member) (
+            rate(kv_coordinator_frames_dropped_total[2m]) > 0
+            or rate(kv_node_frames_dropped_total[2m]) > 0)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Member {{ $labels.member }} drops messages for a peer that does not keep up.
+          runbook_url: file:///usr/share/doc/kv/operations.md#the-cluster-is-overloaded
+
+      - alert: KvMemoryHigh
+        expr: |-
+          max by (job, member) (
+            kv_coordinator_resident_bytes > kv_coordinator_memory_limit_bytes
+            or kv_node_storage_memory_resident > kv_node_storage_memory_limit
+            or kv_gossip_resident_bytes > 2^28 or kv_repair_resident_bytes > 2^30)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: A daemon of member {{ $labels.member }} uses more memory than it should.
+          runbook_url: file:///usr/share/doc/kv/operations.md#the-cluster-is-overloaded
+
+      - alert: KvManySiblings
+        expr: |-
+          max by (job, member) (increase(kv_node_puts_near_sibling_limit_total[15m])) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: A key at member {{ $labels.member }} nears the limit of siblings, at which puts are refused.
+          runbook_url: file:///usr/share/doc/kv/operations.md#requests-fail

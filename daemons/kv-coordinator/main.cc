@@ -15,6 +15,8 @@ kv::CoordinatorSettings settings_of(const kv::DaemonWorld& world) {
   kv::CoordinatorSettings settings;
   settings.value_bytes_max = world.value_bytes_max;
   settings.routing.patience = world.patience;
+  settings.memory_bytes = world.coordinator_memory_bytes;
+  settings.resident_bytes = kv::resident_bytes;
   settings.clock = kv::host_clock();
   return settings;
 }
@@ -24,7 +26,7 @@ class CoordinatorDaemon final : public kv::Daemon {
   explicit CoordinatorDaemon(const kv::DaemonWorld& world)
       : clock_(world.environment.clock),
         service_(world.environment, world.transport, world.self, settings_of(world)) {
-    world.admit([this](kv::BytesView key) { return service_.knows(key); });
+    world.admit([this](kv::BytesView key) { return service_.accepts_key(key); });
   }
   kv::LoopHandler& handler() override { return service_; }
   kv::Status stop(kv::EventLoop& loop) override {

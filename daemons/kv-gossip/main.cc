@@ -1,5 +1,6 @@
 // kv-gossip: tells who is alive, keeps the cluster map, votes on its changes.
 #include "daemons/daemon.h"
+#include "libkv/base/process_memory.h"
 #include "libkv/gossip/gossip_service.h"
 #include "libkv/service/data_directory.h"
 
@@ -14,7 +15,7 @@ class GossipDaemon final : public kv::Daemon {
                                       kv::DaemonKind::gossip, world.self.number));
     KV_ASSIGN(daemon->service_,
               kv::GossipService::open(world.environment, world.transport, *daemon->directory_,
-                                      world.self, {world.gossip_seeds}));
+                                      world.self, {world.gossip_seeds, kv::resident_bytes}));
     daemon->clock_ = &world.environment.clock;
     return daemon;
   }

@@ -60,6 +60,14 @@ Status check_range(const Settings& settings, const char* name, uint64_t max) {
                                       std::to_string(max));
 }
 
+Result<uint64_t> coordinator_memory_of(const Settings& settings, uint64_t value_bytes_max) {
+  constexpr uint64_t kLeast = 128U << 20, kLargestValues = 16;
+  const uint64_t bytes = settings.size("coordinator.memory");
+  if (bytes >= kLeast) return std::max(bytes, kLargestValues * value_bytes_max);
+  return fail(ErrorKind::invalid, settings.find("coordinator.memory")->origin +
+                                      ": coordinator.memory must be at least 128MiB");
+}
+
 Result<Duration> patience_of(const Settings& settings) {
   const Duration patience = settings.duration("coordinator.patience");
   if (patience >= limits::patience_min && patience <= limits::patience_max) return patience;
@@ -108,6 +116,8 @@ Result<MemberSettings> load_member_settings(const DaemonFlags& flags) {
   KV_ASSIGN(member.patience, patience_of(settings));
   KV_ASSIGN(member.value_bytes_max, value_bytes_max(settings));
   KV_ASSIGN(member.node_memory_bytes, node_memory_bytes(settings));
+  KV_ASSIGN(member.coordinator_memory_bytes,
+            coordinator_memory_of(settings, member.value_bytes_max));
   member.node_compression = settings.text("node.compression");
   KV_ASSIGN(member.directory, settings.required("directory"));
   KV_ASSIGN(member.gossip_endpoint, settings.required("gossip.endpoint"));

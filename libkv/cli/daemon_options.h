@@ -35,6 +35,7 @@ struct MemberSettings {
   uint64_t weight = 1;
   uint64_t value_bytes_max = 0;
   uint64_t node_memory_bytes = 0;
+  uint64_t coordinator_memory_bytes = 0;
   std::string node_compression;  ///< lz4 or zstd.
   uint32_t timer_speedup = 1;
   Duration patience{};

@@ -34,6 +34,9 @@ constexpr Setting kSettings[] = {
      "takes longer to read."},
     {"coordinator", "endpoint", endpoint, "", "",
      "Where kv-coordinator listens: what clients are given as KV_ENDPOINT."},
+    {"coordinator", "memory", size, "512MiB", "KV_COORDINATOR_MEMORY",
+     "The memory that kv-coordinator may use, at least 128MiB. It takes 16 times value_bytes_max "
+     "if that is more."},
     {"coordinator", "patience", duration, "1s", "KV_COORDINATOR_PATIENCE",
      "How long kv-coordinator waits for a silent replica before a fallback may count in its place. "
      "From 100ms to 1m."},

@@ -9,6 +9,7 @@
 #include "libkv/base/assert.h"
 #include "libkv/base/host_clock.h"
 #include "libkv/protocol/messages/transaction_request.h"
+#include "libkv/wire/request_cost.h"
 
 namespace kv {
 
@@ -28,6 +29,16 @@ std::vector<Endpoint> with_twins(const std::vector<Endpoint>& listed) {
   }
   return endpoints;
 }
+
+AdmissionQueue::Settings window_settings(Clock& clock) {
+  return {.first_window = LoadLimit::kModerate / 2,
+          .wall_offset = clock.wall().time_since_epoch() - clock.now().time_since_epoch()};
+}
+
+bool is_watch(const ClientMessage& message) {
+  const auto* scan = std::get_if<msg::ClientScan>(&message);
+  return scan != nullptr && scan->watch.watcher != 0;
+}
 }  // namespace
 
 Client::Client(ClientOptions options, Clock& clock, uint64_t seed)
@@ -37,7 +48,8 @@ Client::Client(ClientOptions options, Clock& clock, uint64_t seed)
       client_id_(random_.next()),
       router_(with_twins(options_.endpoints), options_.routing, client_id_, host_clock()),
       contacts_(options_.contacts ? options_.contacts
-                                  : std::make_shared<ContactList>(options_.endpoints)) {
+                                  : std::make_shared<ContactList>(options_.endpoints)),
+      admission_(window_settings(clock)) {
   for (size_t i = 0; i < router_.size(); ++i)
     connections_.push_back({{router_.endpoint(i), clock_, options_.keys}});
 }
@@ -55,6 +67,57 @@ void Client::after_fork(uint64_t seed) {
 }
 
 void Client::start(ClientMessage message, std::function<void(ClientReply)> done) {
+  const Instant now = clock_.now();
+  if (is_watch(message)) return launch(std::move(message), std::move(done), std::nullopt, now);
+  const auto [sender, demand, time] = std::visit(
+      [](const auto& each) {
+        return std::tuple(AdmissionQueue::Sender{hash64(each.keyspace)}, demand_of(each),
+                          std::min(each.time_left, limits::request_timeout_max));
+      },
+      message);
+  if (const auto ticket = admission_.try_start(sender, demand, now))
+    return launch(std::move(message), std::move(done), ticket, now);
+  admission_.wait(sender, demand, waiting_.next_number(),
+                  now + (time + time_for_size(message)) / 4 * 3);
+  waiting_.add(Waiting{std::move(message), std::move(done), now - transfer_time_});
+}
+
+void Client::launch_waiting() {
+  while (waiting() > 0) {
+    const Instant now = clock_.now();
+    const std::optional<AdmissionQueue::Turn> turn = admission_.next(now);
+    if (!turn) return;
+    Waiting next = std::move(waiting_.at(turn->request));
+    waiting_.remove(turn->request);
+    if (!turn->ticket) {
+      const char* const text = "not sent, because this client's earlier requests took too long";
+      next.done(refusal_to(next.message, Answer::unavailable,
+                           last_failure_.empty() ? text : text + (": " + last_failure_)));
+      continue;
+    }
+    const Duration waited = std::max(now - transfer_time_ - next.since, Duration());
+    std::visit(
+        [waited](auto& each) {
+          each.queued = waited;
+          each.time_left -= waited;
+        },
+        next.message);
+    launch(std::move(next.message), std::move(next.done), turn->ticket, now);
+  }
+}
+
+void Client::release(const AdmissionQueue::Ticket& ticket, const ClientReply& reply) {
+  admission_.end(ticket, served_bytes(reply), clock_.now());
+  last_failure_.clear();
+  std::visit(
+      [this](const auto& done) {
+        if (done.answer == Answer::unavailable) last_failure_ = done.detail;
+      },
+      reply);
+}
+
+void Client::launch(ClientMessage&& message, std::function<void(ClientReply)>&& done,
+                    const std::optional<AdmissionQueue::Ticket>& ticket, Instant now) {
   const uint64_t number = requests_.next_number();
   std::string traced_key;
   if (options_.on_trace) {
@@ -69,7 +132,8 @@ void Client::start(ClientMessage message, std::function<void(ClientReply)> done)
   const ClientRequest::Setting setting{&router_, number << kTryBits, &random_};
   Request& request = requests_.add(options_.requests, setting, std::move(message));
   request.done = std::move(done);
-  request.begun = clock_.now();
+  request.begun = now;
+  request.ticket = ticket;
   request.traced_key = std::move(traced_key);
   ClientActions actions;
   request.machine.start(request.begun, &actions);
@@ -103,6 +167,7 @@ void Client::perform(uint64_t number, ClientActions&& actions) {
   }
   if (actions.reply) {
     const auto done = std::move(request->done);
+    if (request->ticket) release(*request->ticket, *actions.reply);
     requests_.remove(number);
     done(std::move(*actions.reply));
     return;
@@ -114,16 +179,15 @@ void Client::send(uint64_t number, ClientActions::ToCoordinator&& to) {
   CoordinatorLink& link = connections_[to.endpoint].link;
   if (const Status reached = link.reach(); !reached)
     return cannot_connect(number, to.endpoint, reached.error());
-  // A coordinator would refuse a write that was long on its way. With routing, a large write keeps
-  // its deadline until the link has proven to be slow.
-  const auto may_be_slow = [&](size_t bytes) {
-    return link.may_be_slow(router_.knows_clock(to.endpoint) ? 0 : bytes);
-  };
-  if (auto* put = std::get_if<msg::ClientPut>(&to.message); put && may_be_slow(put->value.size()))
-    put->clock = 0;
-  if (auto* txn = std::get_if<msg::ClientTxn>(&to.message);
-      txn && may_be_slow(transaction_bytes(*txn)))
-    txn->clock = 0;
+  // A coordinator would refuse a request that was long on its way. With routing, a large write
+  // keeps its deadline until the link has proven to be slow.
+  std::visit(
+      [&](auto& request) {
+        const size_t bytes =
+            router_.knows_clock(to.endpoint) ? 0 : demand_of(request).bytes - kWaitingRequestBytes;
+        if (link.may_be_slow(bytes)) request.clock = 0;
+      },
+      to.message);
   if (link.is_open() && !link.is_stalled()) return gather(number, to.endpoint, to.message);
   if (!link.is_hopeful() && is_another_hopeful(to.endpoint))
     return cannot_connect(number, to.endpoint, link.silence());
@@ -274,6 +338,7 @@ void Client::turn(Duration limit, int also) {
 void Client::turn_after_poll(std::span<const pollfd> polled) {
   receive(polled);
   tick();
+  launch_waiting();
   flush();
 }
 
@@ -369,6 +434,14 @@ void Client::take(const Frame& frame, size_t endpoint) {
 }
 
 void Client::on_reply(msg::RequestId id, ClientReply&& reply) {
+  // The retries for an unavailable key must not keep the other keys out of the window.
+  if (std::visit([](const auto& done) { return done.answer; }, reply) == Answer::unavailable) {
+    Request* const request = requests_.find(id >> kTryBits);
+    if (request != nullptr && request->ticket) {
+      release(*request->ticket, reply);
+      request->ticket.reset();
+    }
+  }
   tell(id, [&reply](ClientRequest& machine, Instant now, ClientActions* actions) {
     machine.on_reply(std::move(reply), now, actions);
   });
@@ -377,10 +450,15 @@ void Client::on_reply(msg::RequestId id, ClientReply&& reply) {
 /// Requests do not time out while their connection moves a long frame.
 void Client::measure_links(Instant now) {
   measure_at_ = requests_.size() > 0 ? now + LinkMeter::kInterval : Instant::max();
+  bool has_postponed = false;
   for (size_t endpoint = 0; endpoint < connections_.size(); ++endpoint) {
     const Instant end = connections_[endpoint].link.measure(now);
     if (end <= now) continue;
     router_.on_heard(endpoint, 0);
+    if (connections_[endpoint].link.is_slow() && !std::exchange(has_postponed, true)) {
+      transfer_time_ += LinkMeter::kInterval;
+      admission_.postpone(LinkMeter::kInterval);
+    }
     for (const uint64_t number : requests_.numbers()) {
       Request& request = requests_.at(number);
       if (request.held || request.reply) continue;

@@ -11,6 +11,10 @@
 // held until it speaks, and goes to another if it is silent for a moment (coordinator_link.h).
 // router.h says which coordinator a request goes to.
 //
+// Requests beyond what the cluster serves promptly wait here, in order for each keyspace
+// (transport/admission_queue.h). One that has waited for three quarters of its time is
+// *unavailable*.
+//
 // Not thread-safe.
 #pragma once
 
@@ -33,6 +37,7 @@
 #include "libkv/client/numbered_table.h"
 #include "libkv/model/report.h"
 #include "libkv/protocol/messages/admin_messages.h"
+#include "libkv/transport/admission_queue.h"
 #include "libkv/wire/frame_codec.h"
 
 namespace kv {
@@ -77,7 +82,10 @@ class Client {
   void start(ClientMessage message, std::function<void(ClientReply)> done);
   /// With routing, the client follows the ring from now on, even if it makes no requests.
   void learn_ring_now() { router_.start(clock_.now()); }
-  size_t in_flight() const { return requests_.size(); }
+  /// Returns the number of requests that were started and have not ended.
+  size_t in_flight() const { return requests_.size() + waiting(); }
+  /// Returns how many of them have not been sent yet. A producer should pause while there are any.
+  size_t waiting() const { return waiting_.size(); }
   Instant now() const { return clock_.now(); }
   /// Sends what was started, takes what has come, and waits for more, at most `limit`, or until
   /// `also`, a descriptor, can be read.
@@ -86,7 +94,9 @@ class Client {
   /// Adds the descriptors that turn() would wait for, so that one poll can serve several clients.
   /// A turn is due when one of them is ready, and at next_wake().
   void add_awaited(std::vector<pollfd>* awaited) const;
-  Instant next_wake() const { return std::min({next_wake_, measure_at_, router_.next_wake()}); }
+  Instant next_wake() const {
+    return std::min({next_wake_, measure_at_, router_.next_wake(), admission_.next_wake()});
+  }
   /// A turn that does not wait, after such a poll. `polled` is what add_awaited() has added.
   void turn_after_poll(std::span<const pollfd> polled);
   /// Sends what was started, and neither reads nor waits. It may end a request whose send fails.
@@ -131,6 +141,12 @@ class Client {
     Instant begun{};
     std::string traced_key;
     std::unique_ptr<ClientReply> reply;  ///< Over as soon as it was started: told by the next turn.
+    std::optional<AdmissionQueue::Ticket> ticket;
+  };
+  struct Waiting {
+    ClientMessage message;
+    std::function<void(ClientReply)> done;
+    Instant since{};  ///< Less the transfer_time_ of that moment.
   };
   struct Connection {
     CoordinatorLink link;
@@ -141,6 +157,10 @@ class Client {
   struct Receiver;
   class Told;
 
+  void launch(ClientMessage&& message, std::function<void(ClientReply)>&& done,
+              const std::optional<AdmissionQueue::Ticket>& ticket, Instant now);
+  void launch_waiting();
+  void release(const AdmissionQueue::Ticket& ticket, const ClientReply& reply);
   void perform(uint64_t number, ClientActions&& actions);
   void send(uint64_t number, ClientActions::ToCoordinator&& to);
   void gather(uint64_t number, size_t endpoint, const ClientMessage& message);
@@ -182,6 +202,11 @@ class Client {
   std::deque<Connection> connections_;  ///< By the router's numbers.
   std::vector<pollfd> polled_;          ///< Keeps its capacity between turns.
   NumberedTable<Request> requests_;
+  AdmissionQueue admission_;
+  NumberedTable<Waiting> waiting_;
+  std::string last_failure_;  ///< The reason of the last request that has ended, if it has failed.
+  /// The total time in which slow links have moved long frames. It does not count as waiting.
+  Duration transfer_time_{};
   Instant next_wake_ = Instant::max();   ///< No request is to be woken before.
   Instant measure_at_ = Instant::max();  ///< Set while requests are in flight over TCP.
 };

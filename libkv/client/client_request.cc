@@ -8,6 +8,7 @@
 #include "libkv/base/planted.h"
 #include "libkv/protocol/messages/answer.h"
 #include "libkv/protocol/messages/transaction_request.h"
+#include "libkv/wire/request_cost.h"
 #include "libkv/zmtp/key_rejection.h"
 
 namespace kv {
@@ -60,20 +61,13 @@ std::string without_endpoint(const std::string& what, const std::string& endpoin
   return what.starts_with(begin) ? what.substr(begin.size()) : what;
 }
 
-/// A put of a value beyond the usual limit has more time than was asked for: what it takes grows
-/// with its size.
-Duration time_for_size(const ClientMessage& message) {
-  constexpr size_t kUsual = limits::value_bytes_max_default;
-  size_t bytes = 0;
-  if (const auto* put = std::get_if<msg::ClientPut>(&message)) bytes = put->value.size();
-  if (const auto* txn = std::get_if<msg::ClientTxn>(&message)) bytes = transaction_bytes(*txn);
-  return bytes <= kUsual ? Duration() : 6 * patience_for(bytes - kUsual);
-}
-
-template <typename Write>
-void set_deadline(const Router::Deadline& deadline, Write* write) {
-  write->until = deadline.until;
-  write->clock = deadline.clock;
+void set_deadline(const Router::Deadline& deadline, ClientMessage* message) {
+  std::visit(
+      [&deadline](auto& request) {
+        request.until = deadline.until;
+        request.clock = deadline.clock;
+      },
+      *message);
 }
 
 std::string seconds_text(Duration duration) {
@@ -83,6 +77,14 @@ std::string seconds_text(Duration duration) {
 }
 
 }  // namespace
+
+Duration time_for_size(const ClientMessage& message) {
+  constexpr size_t kUsual = limits::value_bytes_max_default;
+  size_t bytes = 0;
+  if (const auto* put = std::get_if<msg::ClientPut>(&message)) bytes = put->value.size();
+  if (const auto* txn = std::get_if<msg::ClientTxn>(&message)) bytes = transaction_bytes(*txn);
+  return bytes <= kUsual ? Duration() : 6 * patience_for(bytes - kUsual);
+}
 
 ClientRequest::ClientRequest(const ClientRequestSettings& settings, Setting setting,
                              ClientMessage message)
@@ -101,6 +103,7 @@ void ClientRequest::start(Instant now, ClientActions* actions) {
   begun_ = now;
   first_deadline_ = deadline_ =
       now + std::min(left + time_for_size(message_), limits::request_timeout_max);
+  setting_.router->retries().on_request();
   first_endpoint_ = setting_.router->begin(message_, now);
   next_try(now, actions);
 }
@@ -125,6 +128,8 @@ std::optional<size_t> ClientRequest::untried_endpoint() const {
 
 size_t ClientRequest::next_endpoint() {
   if (tries_.empty()) return first_endpoint_;
+  if (const Try& last = tries_.back(); last.met_overload && setting_.router->may_use(last.endpoint))
+    return last.endpoint;
   if (const std::optional<size_t> endpoint = untried_endpoint()) return *endpoint;
   round_begin_ = tries_.size();
   return setting_.router->may_use(first_endpoint_) ? first_endpoint_ : *untried_endpoint();
@@ -171,19 +176,15 @@ void ClientRequest::next_try(Instant now, ClientActions* actions) {
   Duration patience = std::max({left / 3, settings_.patience_min, slow_patience_});
   // A large value takes its time at each step of its way.
   if (put != nullptr) patience = std::max(patience, 4 * patience_for(put->value.size()));
-  if (auto* txn = std::get_if<msg::ClientTxn>(&message); txn != nullptr && is_write()) {
-    if (!KV_PLANTED(txn_resend_in_doubt)) patience = left;
-    set_deadline(setting_.router->deadline_at(endpoint, deadline_, now), txn);
-  }
+  if (is_transaction() && is_write() && !KV_PLANTED(txn_resend_in_doubt)) patience = left;
   patience_ = std::min(left, patience);
   due_ = now + patience_;
   has_waited_ = false;
   underway_since_.reset();
   underway_for_ = {};
-  if (put != nullptr) {
-    describe_try(put, now);
-    set_deadline(setting_.router->deadline_at(endpoint, *due_, now), put);
-  }
+  if (put != nullptr) describe_try(put, now);
+  set_deadline(setting_.router->deadline_at(endpoint, put != nullptr ? *due_ : deadline_, now),
+               &message);
   tries_.push_back({endpoint, true, *due_});
   awaited_ = true;
   sent_ = now;
@@ -273,7 +274,9 @@ void ClientRequest::on_reply(ClientReply reply, Instant now, ClientActions* acti
   if (is_refusal(meant)) its_try.may_be_received = false;
   was_refused_ = was_refused_ || is_refusal(meant);
   its_try.may_be_answered = false;
-  report_answer(reply, meant, &its_try, now);
+  const bool is_overloaded = answer == Answer::busy && detail->starts_with(kOverloaded);
+  its_try.met_overload = is_overloaded || answer == Answer::late;
+  if (!is_overloaded) report_answer(reply, meant, &its_try, now);
   if (const auto* done = std::get_if<msg::PutDone>(&reply); done != nullptr && done->from_rounds) {
     if (answer == Answer::ok && !KV_PLANTED(ignore_late_cp_success))
       return finish(std::move(reply), actions);
@@ -371,6 +374,7 @@ void ClientRequest::on_connect_failed(size_t endpoint, const Error& why, Instant
 void ClientRequest::on_disconnected(size_t endpoint, Instant now, ClientActions* actions) {
   expect_no_answers(endpoint);
   if (over_ || !awaited_ || tries_.back().endpoint != endpoint) return wake(actions);
+  setting_.router->on_failed(message_, endpoint, now);
   set_outcome("connection lost");
   try_again_later(now, actions);
 }
@@ -392,6 +396,11 @@ void ClientRequest::try_again_later(Instant now, ClientActions* actions) {
       static_cast<int64_t>(setting_.random->below(static_cast<uint64_t>(pause_.count()) / 2 + 1));
   due_ = now + pause_ / 2 + Duration(jitter);
   pause_ = std::min(pause_ * 2, settings_.pause_max);
+  const Try& last = tries_.back();
+  const bool is_failover = last.is_unsent || (round_begin_ == 0 && !last.met_overload);
+  if (!is_failover && !setting_.router->retries().take())
+    due_ =
+        *due_ + std::min((deadline_ - now) / 2, (last.met_overload ? 4 : 1) * settings_.pause_max);
   // The second half of the tries must last for the rest of a long timeout.
   if (tries_.size() >= settings_.tries_max / 2 && tries_.size() < settings_.tries_max) {
     const auto tries_left = static_cast<int64_t>(settings_.tries_max - tries_.size());
@@ -402,9 +411,24 @@ void ClientRequest::try_again_later(Instant now, ClientActions* actions) {
   wake(actions);
 }
 
+/// Returns true if a late try is not to be followed by another one yet. Leaving a silent
+/// coordinator for one without an open try needs no budget.
+bool ClientRequest::keeps_waiting(Instant now) {
+  if (!awaited_ || now >= deadline_ || now < due_.value_or(deadline_)) return false;
+  Router& router = *setting_.router;
+  const auto is_free = [this](size_t other) { return !awaits(other); };
+  const size_t endpoint = tries_.back().endpoint;
+  const bool fails_over = !router.has_served(endpoint, now - patience_ / 2) &&
+                          std::ranges::any_of(router.alternatives(endpoint), is_free);
+  if (fails_over || router.retries().take()) return false;
+  due_ = now + patience_ / 2;
+  return true;
+}
+
 void ClientRequest::on_tick(Instant now, ClientActions* actions) {
   if (over_) return;
   if (grace_until_) return give_up(now, actions);
+  if (keeps_waiting(now)) return wake(actions);
   if (awaited_ && now >= std::min(deadline_, due_.value_or(deadline_)))
     setting_.router->on_failed(message_, tries_.back().endpoint, now);
   if (now >= deadline_) {
@@ -448,15 +472,7 @@ void ClientRequest::give_up(Instant now, ClientActions* actions, Answer answer) 
   // Members that are gone must not hide the answer of those that remain.
   if (was_key_rejected_ && std::ranges::all_of(tries_, &Try::is_unsent)) answer = Answer::denied;
   if (may_be_stored()) answer = Answer::unknown;
-  const auto say = [&](auto done) {
-    done.id = std::visit([](const auto& m) { return m.id; }, message_);
-    done.answer = answer;
-    done.detail = tried();
-    finish(std::move(done), actions);
-  };
-  if (is_write() || is_transaction()) return say(msg::PutDone());
-  if (std::holds_alternative<msg::ClientGet>(message_)) return say(msg::GetDone());
-  say(msg::ScanDone());
+  finish(refusal_to(message_, answer, tried()), actions);
 }
 
 void ClientRequest::finish(ClientReply&& reply, ClientActions* actions) {

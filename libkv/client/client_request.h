@@ -30,6 +30,9 @@
 // A transaction that writes is sent again only after a refusal, so each of its tries has all the
 // time that is left.
 //
+// A coordinator that is overloaded is not left. Only a failover is free: other retries need the
+// client's budget (transport/retry_budget.h), and without it the request waits or pauses longer.
+//
 // Nothing is hedged. Every wait and the number of tries are bounded. Pure; deterministic from
 // `random`'s seed. Not thread-safe. After `reply` was set, no call.
 #pragma once
@@ -65,6 +68,9 @@ struct ClientActions {
   std::optional<Instant> wake_at;    ///< Call on_tick() then. Takes the earlier one's place.
 };
 
+/// Returns the time that a write beyond the usual size limit gets in addition to its timeout.
+Duration time_for_size(const ClientMessage& message);
+
 class ClientRequest {
  public:
   struct Setting {
@@ -98,6 +104,7 @@ class ClientRequest {
     bool has_reported_rounds = false;
     bool missed_quorum = false;
     bool is_unsent = false;
+    bool met_overload = false;
     bool is_stale = false;  ///< Its endpoint's number may stand for a new connection.
   };
   /// The rounds in which the tries have reportedly made a linearizable change.
@@ -125,6 +132,7 @@ class ClientRequest {
   void describe_try(msg::ClientPut* put, Instant now) const;
   void note_rounds(const msg::PutDone& done, Try* its_try);
   void expect_no_answers(size_t endpoint);
+  bool keeps_waiting(Instant now);
   void wait_until(Instant end);
   void allow_longer_try(Instant now);
   void try_again_later(Instant now, ClientActions* actions);

@@ -69,6 +69,8 @@ class CoordinatorLink {
   void avoid(std::string address) { avoided_address_ = std::move(address); }
   /// True if both ends have the same address. REQUIRES: is_open().
   bool is_local() const;
+  /// True if long frames have taken several tenths of a second of late.
+  bool is_slow() const { return is_slow_; }
   /// True if a request of so many bytes may need longer to arrive than its try has.
   bool may_be_slow(size_t bytes) const;
   /// Returns until when it is busy with a long frame. Call it about ten times a second.

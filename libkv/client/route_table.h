@@ -15,8 +15,6 @@
 
 namespace kv {
 
-using ClientMessage = std::variant<msg::ClientPut, msg::ClientGet, msg::ClientScan, msg::ClientTxn>;
-
 /// Where one request is served best.
 struct Route {
   enum class Kind {

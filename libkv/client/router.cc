@@ -199,6 +199,10 @@ void Router::on_sent(size_t coordinator, Instant now) {
 void Router::on_served(const ClientMessage& request, size_t coordinator, Answer answer,
                        Instant now) {
   const KeyspacePlaces::Key key = KeyspacePlaces::key_of(request, table_);
+  coordinators_[coordinator].connection.served_at = now;
+  // A late reply from elsewhere must not take a keyspace away from where its last writes went.
+  const std::optional<size_t> place = places_.find(key, false, now);
+  if (key.may_be_local && place && *place != coordinator && !is_home(*place)) return;
   const bool is_away = is_listed(coordinator) && !is_home(coordinator);
   if (answer == Answer::ok || answer == Answer::not_found)
     places_.set(key, is_away ? coordinator : KeyspacePlaces::kHome, now);

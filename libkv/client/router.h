@@ -35,6 +35,7 @@
 #include "libkv/client/keyspace_places.h"
 #include "libkv/client/load_spread.h"
 #include "libkv/client/route_table.h"
+#include "libkv/transport/retry_budget.h"
 #include "libkv/transport/transport.h"
 
 namespace kv {
@@ -111,6 +112,12 @@ class Router {
   void on_served(const ClientMessage& request, size_t coordinator, Answer answer, Instant now);
   /// A try has failed, and another coordinator might have served it.
   void on_failed(const ClientMessage& request, size_t coordinator, Instant now);
+  /// Returns true if the coordinator has served any request after `since`.
+  bool has_served(size_t coordinator, Instant since) const {
+    return coordinators_[coordinator].connection.served_at > since;
+  }
+  /// For retries while a coordinator works, but is slow or overloaded.
+  RetryBudget& retries() { return retries_; }
 
   // Connections.
 
@@ -156,6 +163,7 @@ class Router {
     bool is_silent = false;
     std::optional<Instant> asked_at;   ///< The first request since it was last heard.
     std::optional<Instant> probed_at;  ///< The first probe since it was last heard.
+    Instant served_at{};
     Backoff next_probe;
     Backoff avoided;
   };
@@ -210,6 +218,7 @@ class Router {
   size_t preferred_ = 0;         ///< The listed coordinator for requests that are not routed.
   bool has_tried_twin_ = false;  ///< Its twin has failed just before.
   KeyspacePlaces places_;
+  RetryBudget retries_;
 
   unsigned requests_ = 0;  ///< Counted until the ticks begin.
   Instant first_request_{};

@@ -46,6 +46,7 @@ struct AdminDesk::Verb {
   ClientRole role;
   Needs needs;
   void (AdminDesk::*handler)(PeerId from, const msg::Ask& ask, Instant now);
+  bool is_logged = false;  ///< Changes of the map are logged later, with their outcome.
 };
 
 const AdminDesk::Verb& AdminDesk::verb_named(std::string_view name) {
@@ -63,9 +64,9 @@ const AdminDesk::Verb& AdminDesk::verb_named(std::string_view name) {
       {"keyspace-create", admin, Needs::serving, &AdminDesk::create_keyspace},
       {"explain", admin, Needs::serving, &AdminDesk::gather_explain},
       {"verify", admin, Needs::serving, &AdminDesk::forward_to_node},
-      {"accept-loss", admin, Needs::serving, &AdminDesk::forward_to_node},
+      {"accept-loss", admin, Needs::serving, &AdminDesk::forward_to_node, true},
       {"repair", admin, Needs::serving, &AdminDesk::forward_to_repair},
-      {"vouch", admin, Needs::serving, &AdminDesk::vouch},
+      {"vouch", admin, Needs::serving, &AdminDesk::vouch, true},
   };
   static constexpr Verb kUnknown{"", admin, Needs::serving, &AdminDesk::refuse_unknown};
   const Verb* verb = find_verb(kVerbs, name);
@@ -77,9 +78,10 @@ ClientRole AdminDesk::role_for(std::string_view verb) {
 }
 
 AdminDesk::AdminDesk(Environment& environment, Transport& transport, const MemberInfo& self,
-                     MapWatch& watch, Outbox& outbox,
-                     std::function<Report(const Report&)> own_status)
+                     MapWatch& watch, Outbox& outbox, OwnStatus own_status)
     : clock_(environment.clock),
+      log_(environment.log),
+      transport_(transport),
       self_(self),
       watch_(watch),
       outbox_(outbox),
@@ -95,6 +97,22 @@ void AdminDesk::tell(PeerId to, msg::RequestId id, Answer answer, std::string de
   outbox_.add(to, msg::Told{id, answer, std::move(detail), std::move(report)});
 }
 
+const ClientAccess* AdminDesk::client_of(PeerId peer) const {
+  const std::string key = transport_.key_of(peer);
+  return key.empty() || !watch_.map() ? nullptr : watch_.map()->client(key);
+}
+
+std::string AdminDesk::name_of(PeerId peer) const {
+  const ClientAccess* client = client_of(peer);
+  return client != nullptr ? client->name : "(unnamed)";
+}
+
+void AdminDesk::finish(const Change& change, Answer answer, std::string detail, Report report) {
+  log_.info("admin_change",
+            {{"client", change.client}, {"change", change.reason}, {"outcome", to_string(answer)}});
+  tell(change.from, change.ask_id, answer, std::move(detail), std::move(report));
+}
+
 void AdminDesk::on_ask(PeerId from, const msg::Ask& ask, Instant now) {
   const Verb& verb = verb_named(ask.verb);
   if (verb.needs >= Needs::map) {
@@ -107,11 +125,12 @@ void AdminDesk::on_ask(PeerId from, const msg::Ask& ask, Instant now) {
   }
   if (verb.needs >= Needs::serving && watch_.identity().is_displaced())
     return tell(from, ask.id, Answer::no_map, watch_.identity().why_displaced(now));
+  if (verb.is_logged) log_.info("admin_change", {{"client", name_of(from)}, {"change", ask.verb}});
   (this->*verb.handler)(from, ask, now);
 }
 
 void AdminDesk::tell_counters(PeerId from, const msg::Ask& ask, Instant) {
-  tell(from, ask.id, Answer::ok, "", own_status_(ask.arguments));
+  tell(from, ask.id, Answer::ok, "", own_status_(ask.arguments, client_of(from)));
 }
 
 template <Report (AdminDesk::*kMake)() const>
@@ -151,7 +170,7 @@ void AdminDesk::gather_status(PeerId from, const msg::Ask& ask, Instant now) {
   gathering.report.set("member", self_.number).set("epoch", watch_.view().epoch());
   gathering.report.set("gossip_lost", watch_.gossip_is_lost(now));
   gathering.report.set("settings_differ", settings_that_differ());
-  gathering.report.set("coordinator", own_status_(ask.arguments));
+  gathering.report.set("coordinator", own_status_(ask.arguments, client_of(from)));
   ask_into(gathering, own_node_, "node", "status", ask.arguments);
   ask_into(gathering, watch_.gossip(), "gossip", "status", Report());
   ask_into(gathering, own_repair_, "repair", "status", Report());
@@ -250,7 +269,8 @@ void AdminDesk::finish(const Gathering& gathering) {
 
 void AdminDesk::create_keyspace(PeerId from, const msg::Ask& ask, Instant now) {
   const msg::RequestId id = ++next_;
-  changes_[id] = {from, ask.id, wanted_keyspace(ask.arguments), now + time_of(ask), 0, 0};
+  changes_[id] = {from, ask.id,       wanted_keyspace(ask.arguments), now + time_of(ask), 0,
+                  0,    name_of(from)};
   propose_keyspace(id, changes_[id], now);
 }
 
@@ -262,6 +282,7 @@ void AdminDesk::propose_keyspace(msg::RequestId id, Change& change, Instant now)
     return;
   }
   change.wants_epoch = 0;
+  change.reason = next->reason;
   change.base = watch_.view().epoch();
   outbox_.add(watch_.gossip(),
               msg::Propose{id, time_to_agree(change.deadline - now),
@@ -277,7 +298,8 @@ void AdminDesk::propose_map(PeerId from, const msg::Ask& ask, Instant now) {
   const Report* bits = ask.arguments.find("capabilities");
   const Capabilities capabilities = bits != nullptr ? bits->as_unsigned().value_or(0) : 0;
   const msg::RequestId id = ++next_;
-  changes_[id] = {from, ask.id, std::nullopt, now + time_of(ask), watch_.view().epoch(), 0};
+  changes_[id] = {from, ask.id,        std::nullopt, now + time_of(ask), watch_.view().epoch(),
+                  0,    name_of(from), map->reason};
   outbox_.add(watch_.gossip(),
               msg::Propose{id, time_to_agree(time_of(ask)),
                            std::make_shared<const ClusterMap>(std::move(*map)), capabilities});
@@ -295,7 +317,7 @@ void AdminDesk::on_proposed(const msg::Proposed& proposed, Instant now) {
     return;
   }
   Report report = Report::object().set("epoch", proposed.epoch);
-  tell(change.from, change.ask_id, proposed.answer, proposed.detail, std::move(report));
+  finish(change, proposed.answer, proposed.detail, std::move(report));
   changes_.erase(found);
 }
 
@@ -328,9 +350,9 @@ void AdminDesk::on_tick(Instant now) {
       continue;
     }
     const bool may_be_decided = it->second.wants_epoch == 0;
-    tell(it->second.from, it->second.ask_id, may_be_decided ? Answer::unknown : Answer::unavailable,
-         may_be_decided ? "the voters did not answer in time; the change may yet be made"
-                        : "other changes came first until the time was over");
+    finish(it->second, may_be_decided ? Answer::unknown : Answer::unavailable,
+           may_be_decided ? "the voters did not answer in time; the change may yet be made"
+                          : "other changes came first until the time was over");
     it = changes_.erase(it);
   }
 }

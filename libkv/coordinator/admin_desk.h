@@ -25,9 +25,11 @@ inline constexpr const char* kNoMapYet =
 
 class AdminDesk {
  public:
-  /// `own_status` returns the coordinator's own counters, given the arguments of the question.
+  /// Returns the coordinator's own counters. The asker is null if it has no key of its own.
+  using OwnStatus = std::function<Report(const Report& arguments, const ClientAccess* asker)>;
+
   AdminDesk(Environment& environment, Transport& transport, const MemberInfo& self, MapWatch& watch,
-            Outbox& outbox, std::function<Report(const Report&)> own_status);
+            Outbox& outbox, OwnStatus own_status);
 
   /// Returns the role that a client needs for `verb`; admin if the verb is unknown.
   static ClientRole role_for(std::string_view verb);
@@ -55,8 +57,9 @@ class AdminDesk {
     msg::RequestId ask_id = 0;
     std::optional<WantedKeyspace> keyspace;  ///< None: the asker made the map himself.
     Instant deadline{};
-    Epoch base = 0;         ///< Of the map that the last proposal was made from.
-    Epoch wants_epoch = 0;  ///< After a conflict: tried again once this map is here.
+    Epoch base = 0;                        ///< Of the map that the last proposal was made from.
+    Epoch wants_epoch = 0;                 ///< After a conflict: tried again once this map is here.
+    std::string client = {}, reason = {};  ///< For the log.
   };
 
   struct Verb;
@@ -75,6 +78,9 @@ class AdminDesk {
   void propose_map(PeerId from, const msg::Ask& ask, Instant now);
   void refuse_unknown(PeerId from, const msg::Ask& ask, Instant now);
 
+  const ClientAccess* client_of(PeerId peer) const;
+  std::string name_of(PeerId peer) const;
+  void finish(const Change& change, Answer answer, std::string detail, Report report = {});
   void tell(PeerId to, msg::RequestId id, Answer answer, std::string detail, Report report = {});
   void ask_into(Gathering& gathering, Addressee peer, const std::string& place,
                 const std::string& verb, const Report& arguments);
@@ -89,10 +95,12 @@ class AdminDesk {
   Report encoded_map() const;
 
   Clock& clock_;
+  Log& log_;
+  Transport& transport_;
   const MemberInfo self_;
   MapWatch& watch_;
   Outbox& outbox_;
-  const std::function<Report(const Report&)> own_status_;
+  const OwnStatus own_status_;
   Addressee own_node_;
   Addressee own_repair_;
   std::map<uint64_t, Gathering> gatherings_;

@@ -13,8 +13,24 @@ namespace kv {
 
 namespace {
 
-// Else one put of the largest value would be refused for ever.
-static_assert(limits::operations_bytes_max >= 2 * limits::value_bytes_max_ceiling);
+template <typename Request>
+using ReplyFor = std::conditional_t<
+    std::is_same_v<Request, msg::ClientScan>, msg::ScanDone,
+    std::conditional_t<std::is_same_v<Request, msg::ClientGet>, msg::GetDone, msg::PutDone>>;
+
+/// A watch mostly waits, and has its own limits. A request that another coordinator has handed on
+/// was admitted there.
+template <typename Request>
+bool needs_admission(const Request& request, bool is_from_member) {
+  if constexpr (requires { request.watch; }) return request.watch.watcher == 0;
+  if constexpr (requires { request.handed_on; }) return !request.handed_on || !is_from_member;
+  return true;
+}
+
+RequestAdmission::Settings admission_settings(size_t memory_bytes, Clock& clock) {
+  const Duration offset = clock.wall().time_since_epoch() - clock.now().time_since_epoch();
+  return {{.cost_max = memory_bytes / 4, .wall_offset = offset}, memory_bytes / 8};
+}
 
 /// Between looks at which kv-nodes' clocks are to be asked for.
 constexpr Duration kClockInterval = 1s;
@@ -30,9 +46,6 @@ size_t bytes_of(const msg::ClientGet& request) {
 }
 size_t bytes_of(const RegisterRequest& request) {
   return request.bytes();
-}
-size_t bytes_of(const msg::ClientTxn& request) {
-  return transaction_bytes(request);
 }
 size_t bytes_of(const RegisterKey& key) {
   return key.key.size();
@@ -88,26 +101,39 @@ CoordinatorService::CoordinatorService(Environment& environment, Transport& tran
       watch_(environment, DaemonKind::coordinator, self, nullptr, transport, outbox_),
       routing_(self.number, settings.routing),
       admin_(environment, transport, self, watch_, outbox_,
-             [this](const Report& arguments) { return status(arguments); }),
+             [this](const Report& arguments, const ClientAccess* asker) {
+               return status(arguments, asker);
+             }),
       transactions_(run_, settings.routing.patience, settings.value_bytes_max),
       cp_(self.number, run_, settings_.registers,
           {environment, transport, watch_, outbox_, routing_, traces_, transactions_,
            next_operation_}),
       // A number of an earlier run of this coordinator must not meet one of this run.
-      next_operation_(1 + (environment.entropy() & 0xffff'ffff) * 256) {}
+      next_operation_(1 + (environment.entropy() & 0xffff'ffff) * 256),
+      traffic_(run_,
+               [this](const auto& request, Duration took) { return slow_replica(request, took); }),
+      admission_(admission_settings(settings.memory_bytes, environment.clock), traffic_) {}
 
 /// Takes the messages of one frame.
 struct CoordinatorService::Receiver {
   CoordinatorService& service;
   PeerId from;
   Instant now;
+  TrafficStats::ClientNumber client = 0;
 
-  void on(msg::ClientPut&& request) const { service.begin_put(from, std::move(request), now); }
-  void on(msg::ClientGet&& request) const { service.begin_get(from, std::move(request), now); }
-  void on(msg::ClientScan&& request) const { service.begin_scan(from, std::move(request), now); }
-  void on(msg::ClientTxn&& request) const {
-    service.begin_transaction(from, std::move(request), now);
+  void on(msg::ClientPut&& request) const {
+    ++service.counters_.puts;
+    service.arrive({from, client}, request, now);
   }
+  void on(msg::ClientGet&& request) const {
+    ++service.counters_.gets;
+    service.arrive({from, client}, request, now);
+  }
+  void on(msg::ClientScan&& request) const {
+    if (request.watch.watcher == 0) ++service.counters_.scans;
+    service.arrive({from, client}, request, now);
+  }
+  void on(msg::ClientTxn&& request) const { service.arrive({from, client}, request, now); }
   void on(msg::GetRoutes&& request) const { service.send_routes(from, request, nullptr, now); }
   void on(msg::TxnStep&& step) const { service.begin_step(from, std::move(step), now); }
   void on(msg::MintMade&& answer) const { service.route(std::move(answer), now); }
@@ -153,10 +179,17 @@ struct CoordinatorService::ClientReceiver {
   Receiver receiver;
   RoleCheck roles;
 
+  void log_denial(const std::string& why) const {
+    const ClientAccess* access = roles.access();
+    receiver.service.denials_.note(access != nullptr ? access->name : "(unknown)", why,
+                                   receiver.now);
+  }
+
   template <typename Reply, typename Request>
   void take(Request&& request) {
     auto objection = roles.objection(request);
     if (!objection) return receiver.on(std::forward<Request>(request));
+    log_denial(*objection);
     receiver.service.refuse<Reply>(receiver.from, request.id, Answer::denied,
                                    std::move(*objection));
   }
@@ -180,6 +213,7 @@ struct CoordinatorService::ClientReceiver {
   void on(msg::Ask&& ask) const {
     auto objection = roles.objection(ask);
     if (!objection) return receiver.on(std::move(ask));
+    log_denial(*objection + ": " + ask.verb);
     receiver.service.outbox_.add(receiver.from,
                                  msg::Told{ask.id, Answer::denied, std::move(*objection), {}});
   }
@@ -210,25 +244,33 @@ struct CoordinatorService::CpStep {
   }
 };
 
-bool CoordinatorService::knows(BytesView key) const {
-  return watch_.map() && watch_.map()->client(std::string(key)) != nullptr;
+bool CoordinatorService::accepts_key(BytesView key) {
+  if (!watch_.map()) return false;
+  if (watch_.map()->client(std::string(key)) != nullptr) return true;
+  denials_.note("(unknown)", "a connection has a key that kv-access does not list",
+                environment_.clock.now());
+  return false;
 }
 
 // The turn may have stood still since it began, and neither a put's time nor a kv-node's clock may
 // be judged by an earlier moment.
 void CoordinatorService::on_frame(PeerId from, Frame frame, Instant) {
-  const Instant now = environment_.clock.now();
+  const Instant now = event_at_ = environment_.clock.now();
   wall_ = watch_.clock().wall();
   routing_.silence().on_event(now);
   routing_.silence().find_reconnected(
       [this](MemberNumber member) { return !is_out_of_reach(member); }, now);
   // An answer to a request that has ended is a sign of life, too.
-  if (const auto node = node_members_.find(from); node != node_members_.end())
-    routing_.silence().heard(node->second);
-  const Receiver receiver{*this, from, now};
+  const auto node = node_members_.find(from);
+  answering_ = node != node_members_.end() ? node->second : 0;
+  if (answering_ != 0) routing_.silence().heard(answering_);
+  backlogs_.erase(answering_);
+  admission_.set_held_bytes(operations_bytes());
+  Receiver receiver{*this, from, now};
 
   if (const std::string key = transport_.key_of(from); !key.empty()) {
     const ClientAccess* access = watch_.map() ? watch_.map()->client(key) : nullptr;
+    receiver.client = TrafficStats::number_of(access);
     static_cast<void>(dispatch(
         frame, watch_.cluster(), environment_.log, &frames_, [](const FrameHead&) { return true; },
         ClientReceiver{receiver, RoleCheck(access)}));
@@ -248,6 +290,7 @@ void CoordinatorService::refuse(PeerId client, msg::RequestId id, Answer answer,
   reply.detail = std::move(detail);
   reply.epoch = watch_.view().epoch();
   requests_.note_outcome(reply);
+  admission_.on_reply(client, reply, event_at_);
   outbox_.add(client, reply);
 }
 
@@ -290,51 +333,91 @@ void CoordinatorService::send_routes(PeerId client, const msg::GetRoutes& reques
   outbox_.add(client, routes);
 }
 
+/// Refuses the request and returns null if it cannot be served here.
 template <typename Request>
-bool CoordinatorService::admit(const Request& request, PeerId client, const Keyspace** keyspace) {
-  using Refusal = std::conditional_t<
-      std::is_same_v<Request, msg::ClientScan>, msg::ScanDone,
-      std::conditional_t<std::is_same_v<Request, msg::ClientGet>, msg::GetDone, msg::PutDone>>;
+const Keyspace* CoordinatorService::keyspace_for(const Request& request, PeerId client) {
   const auto no = [&](Answer answer, std::string detail) {
-    refuse<Refusal>(client, request.id, answer, std::move(detail));
-    return false;
+    refuse<ReplyFor<Request>>(client, request.id, answer, std::move(detail));
+    return nullptr;
   };
   if (auto objection = why_not_serving())
     return no(objection->answer, std::move(objection->detail));
-  const size_t open = operations() + cp_.open();
-  if (open >= settings_.operations_max) {
+  if (const size_t open = operations() + cp_.open(); open >= limits::requests_in_flight_max) {
     ++counters_.busy;
     return no(Answer::busy, std::to_string(open) + " operations are in flight");
   }
-  if (operations_bytes() + bytes_of(request) > settings_.operations_bytes_max) {
-    ++counters_.busy;
-    return no(Answer::busy, std::to_string(operations_bytes()) + " bytes are in flight");
-  }
-  *keyspace = watch_.map()->keyspace(request.keyspace);
-  if (*keyspace == nullptr) return no(Answer::not_found, "no keyspace " + request.keyspace);
+  const Keyspace* keyspace = watch_.map()->keyspace(request.keyspace);
+  return keyspace != nullptr ? keyspace : no(Answer::not_found, "no keyspace " + request.keyspace);
+}
+
+/// Refuses a read, and returns true, if its connection holds too many unread replies.
+template <typename Reply>
+bool CoordinatorService::refuses_read(PeerId client, msg::RequestId id) {
+  if (!unsent_.is_backed_up(client)) return false;
+  ++counters_.busy;
+  refuse<Reply>(client, id, Answer::busy,
+                std::string(kOverloaded) + "this connection has not read its earlier replies");
   return true;
 }
 
-/// Refuses a write that has lain in the socket, or been on its way, until its client gave up.
-template <typename Write>
-bool CoordinatorService::is_in_time(PeerId client, Write* request, Instant now) {
+/// Refuses a request that has lain in the socket, or been on its way, for most of its time. It
+/// would hardly finish, and the requests behind it would be late, too.
+template <typename Request>
+bool CoordinatorService::is_in_time(PeerId client, Request* request, Instant now) {
   if (request->clock != clock_ || KV_PLANTED(begin_late_puts)) return true;
-  const Duration left = request->until - now.time_since_epoch();
-  request->time_left = std::min(request->time_left, left);
-  if (left <= Duration::zero())
-    refuse<msg::PutDone>(client, request->id, Answer::late, "its time was over");
-  return left > Duration::zero();
+  if (request->until <= now.time_since_epoch() + request->time_left / 4) {
+    refuse<ReplyFor<Request>>(client, request->id, Answer::late, "its time was over");
+    return false;
+  }
+  const Duration left = std::min(request->time_left, request->until - now.time_since_epoch());
+  if constexpr (requires { request->begun_ago; }) request->begun_ago += request->time_left - left;
+  // Until its client retries, a read keeps its time, from which its patience with replicas derives.
+  constexpr bool kMayWrite = requires {
+    request->put;
+  };
+  if (kMayWrite || left < request->time_left / 3 * 2) request->time_left = left;
+  return true;
 }
 
-void CoordinatorService::begin_put(PeerId client, msg::ClientPut&& request, Instant now) {
-  ++counters_.puts;
-  const Keyspace* keyspace = nullptr;
-  if (!admit(request, client, &keyspace)) return;
+template <typename Request>
+void CoordinatorService::arrive(const RequestAdmission::Origin& origin, Request& request,
+                                Instant now) {
+  const Keyspace* keyspace = keyspace_for(request, origin.connection);
+  if (keyspace == nullptr || !is_in_time(origin.connection, &request, now)) return;
+  if (!needs_admission(request, origin.client == 0) ||
+      admission_.admit(origin, keyspace->id, request, now))
+    start(origin.connection, request, *keyspace, now);
+}
+
+void CoordinatorService::start_waiting() {
+  if (admission_.waiting() == 0) return;
+  const Instant now = event_at_ = environment_.clock.now();
+  wall_ = watch_.clock().wall();
+  admission_.set_held_bytes(operations_bytes());
+  while (std::optional<RequestAdmission::Turn> turn = admission_.next(now)) {
+    const PeerId client = turn->connection;
+    if (auto* refusal = std::get_if<ClientReply>(&turn->message)) {
+      ++counters_.busy;
+      std::visit([this](auto& each) { each.epoch = watch_.view().epoch(); }, *refusal);
+      reply(client, *refusal);
+      continue;
+    }
+    std::visit(
+        [&](auto& request) {
+          if (const Keyspace* keyspace = keyspace_for(request, client))
+            start(client, request, *keyspace, now);
+        },
+        std::get<ClientMessage>(turn->message));
+  }
+}
+
+void CoordinatorService::start(PeerId client, msg::ClientPut& request, const Keyspace& keyspace,
+                               Instant now) {
   const auto no = [&](std::string detail) {
     refuse<msg::PutDone>(client, request.id, Answer::invalid, std::move(detail));
   };
-  if (keyspace->is_read_only)
-    return refuse<msg::PutDone>(client, request.id, Answer::denied, read_only_text(keyspace->name));
+  if (keyspace.is_read_only)
+    return refuse<msg::PutDone>(client, request.id, Answer::denied, read_only_text(keyspace.name));
   if (request.key.empty()) return no("a key must not be empty");
   if (request.key.size() > limits::key_bytes_max)
     return no("a key of " + std::to_string(request.key.size()) + " bytes is over the limit of " +
@@ -343,39 +426,39 @@ void CoordinatorService::begin_put(PeerId client, msg::ClientPut&& request, Inst
     return no("a value of " + std::to_string(request.value.size()) +
               " bytes is over the limit of " + std::to_string(settings_.value_bytes_max) +
               " (value_bytes_max)");
-  if (watch_.clock().is_disputed() && needs_time(request, *keyspace))
+  if (watch_.clock().is_disputed() && needs_time(request, keyspace))
     return refuse<msg::PutDone>(client, request.id, Answer::unavailable, kTimeIsDisputed);
-  const Duration try_time = request.time_left;
-  if (!is_in_time(client, &request, now)) return;
-  request.begun_ago += try_time - request.time_left;
-  if (keyspace->kind == KeyspaceKind::cp)
-    return take(cp_.put(client, std::move(request), *keyspace, now), now);
+  if (keyspace.kind == KeyspaceKind::cp)
+    return take(cp_.put(client, std::move(request), keyspace, now), now);
   if (request.condition != ConditionKind::none)
     return no("keyspace " + request.keyspace +
               " has no conditional puts: they need a keyspace made with --kind cp");
-  begin_keyed(put_groups_, settings_.put, client, std::move(request), *keyspace, now);
+  begin_keyed(put_groups_, settings_.put, client, std::move(request), keyspace, now);
 }
 
-void CoordinatorService::begin_get(PeerId client, msg::ClientGet&& request, Instant now) {
-  ++counters_.gets;
-  const Keyspace* keyspace = nullptr;
-  if (!admit(request, client, &keyspace)) return;
+void CoordinatorService::start(PeerId client, msg::ClientGet& request, const Keyspace& keyspace,
+                               Instant now) {
+  if (refuses_read<msg::GetDone>(client, request.id)) return;
+  hedges_.on_request();
   if (request.key.empty() || request.key.size() > limits::key_bytes_max)
     return refuse<msg::GetDone>(client, request.id, Answer::invalid,
                                 "a key has 1 to " + std::to_string(limits::key_bytes_max) +
                                     " bytes, not " + std::to_string(request.key.size()));
-  if (keyspace->kind != KeyspaceKind::cp)
-    return begin_keyed(get_groups_, settings_.get, client, std::move(request), *keyspace, now);
-  if (!begin_in_group(get_groups_, client, request, *keyspace, now))
-    take(cp_.get(client, std::move(request), *keyspace, now), now);
+  if (keyspace.kind != KeyspaceKind::cp)
+    return begin_keyed(get_groups_, settings_.get, client, std::move(request), keyspace, now);
+  if (!begin_in_group(get_groups_, client, request, keyspace, now))
+    take(cp_.get(client, std::move(request), keyspace, now), now);
 }
 
 /// A read changes nothing, so a linearizable get that its group could not answer begins anew.
 void CoordinatorService::begin_get_again(msg::ClientGet request, const GroupOrigin& origin) {
   const Instant now = environment_.clock.now();
+  if (now - origin.begun >= time_for_get(request.time_left))
+    return reply(origin.client,
+                 refusal_to(request, Answer::unavailable, "the replicas did not answer in time"));
   request.time_left = std::max<Duration>(request.time_left - (now - origin.begun), 1ms);
-  const Keyspace* keyspace = nullptr;
-  if (!admit(request, origin.client, &keyspace)) return;
+  const Keyspace* keyspace = keyspace_for(request, origin.client);
+  if (keyspace == nullptr) return;
   if (keyspace->created > origin.epoch)
     return refuse<msg::GetDone>(origin.client, request.id, Answer::unavailable,
                                 "the keyspace was emptied meanwhile");
@@ -399,17 +482,16 @@ void CoordinatorService::take(LinearizableKeys::Next next, Instant now) {
   std::visit(CpStep{*this, now}, next);
 }
 
-void CoordinatorService::begin_transaction(PeerId client, msg::ClientTxn&& request, Instant now) {
-  const Keyspace* keyspace = nullptr;
-  if (admit(request, client, &keyspace) && is_in_time(client, &request, now))
-    take(cp_.transaction(client, std::move(request), *keyspace, settings_.value_bytes_max,
-                         moment(now)),
-         now);
+void CoordinatorService::start(PeerId client, msg::ClientTxn& request, const Keyspace& keyspace,
+                               Instant now) {
+  if (demand_of(request).values > 0 && refuses_read<msg::PutDone>(client, request.id)) return;
+  take(
+      cp_.transaction(client, std::move(request), keyspace, settings_.value_bytes_max, moment(now)),
+      now);
 }
 
 void CoordinatorService::begin_step(PeerId coordinator, msg::TxnStep&& step, Instant now) {
-  const Keyspace* keyspace = nullptr;
-  if (admit(step.put, coordinator, &keyspace))
+  if (keyspace_for(step.put, coordinator) != nullptr)
     take(cp_.step(coordinator, std::move(step), now), now);
 }
 
@@ -429,18 +511,16 @@ void CoordinatorService::serve_transactions() {
   }
 }
 
-void CoordinatorService::begin_scan(PeerId client, msg::ClientScan request, Instant now) {
-  const bool is_watch = request.watch.watcher != 0;
-  if (!is_watch) ++counters_.scans;
-  const Keyspace* keyspace = nullptr;
-  if (!admit(request, client, &keyspace)) return;
-  if (is_watch) {
+void CoordinatorService::start(PeerId client, msg::ClientScan& request, const Keyspace& keyspace,
+                               Instant now) {
+  if (refuses_read<msg::ScanDone>(client, request.id)) return;
+  if (request.watch.watcher != 0) {
     WatchDeskActions actions;
-    watchers_.begin(client, std::move(request), *watch_.map(), *keyspace, now, &actions);
+    watchers_.begin(client, std::move(request), *watch_.map(), keyspace, now, &actions);
     return perform(actions);
   }
   const uint64_t number = next_operation_++;
-  ScanPlan plan = scan_plan_for(watch_.map(), *keyspace, request, routing_, now);
+  ScanPlan plan = scan_plan_for(watch_.map(), keyspace, request, routing_, now);
   auto machine = std::make_unique<ScanMachine>(settings_.scan, std::move(request), std::move(plan),
                                                number << kRequestIdBits);
   begin(number, client, std::move(machine), now);
@@ -583,6 +663,18 @@ CoordinatorActions CoordinatorService::no_actions() {
   return actions;
 }
 
+/// A paused kv-node will work through all that waits in its sockets, although nobody wants the
+/// answers any more. So one that was given up gets few requests.
+bool CoordinatorService::may_add_to_backlog(MemberNumber member, Instant now) {
+  constexpr unsigned kBacklogMax = 128;
+  if (routing_.silence_of(member, now) < routing_.patience()) return true;
+  Backlog& backlog = backlogs_[member];
+  if (backlog.requests >= kBacklogMax && now - backlog.sent_at < MemberSilence::kLookInterval)
+    return false;
+  backlog = {backlog.requests + 1, now};
+  return true;
+}
+
 void CoordinatorService::send(const std::vector<ToNode>& requests, Instant now,
                               std::vector<msg::RequestId>* not_sent) {
   for (const ToNode& request : requests) {
@@ -598,6 +690,8 @@ void CoordinatorService::send(const std::vector<ToNode>& requests, Instant now,
               peer == PeerId::none ||
               (kWaits ? transport_.is_dead(peer)
                       : transport_.is_away(peer) || watch_.identity().leads_elsewhere(request.to));
+          if (!kWaits && !is_lost && !may_add_to_backlog(request.to, now))
+            return not_sent->push_back(message.id);
           if (is_lost) {
             not_sent->push_back(message.id);
             routing_.silence().disconnected(request.to, now);
@@ -678,7 +772,10 @@ void CoordinatorService::perform(const WatchDeskActions& actions) {
     const Addressee to = watch_.node(member);
     if (to.peer != PeerId::none && !transport_.is_away(to.peer)) outbox_.add(to, poll);
   }
-  for (const auto& [client, done] : actions.replies) outbox_.add(client, done);
+  for (const auto& [client, done] : actions.replies) {
+    unsent_.on_reply(client, 0, event_at_);
+    outbox_.add(client, done);
+  }
 }
 
 void CoordinatorService::tell_not_sent(uint64_t number, const std::vector<msg::RequestId>& ids,
@@ -706,11 +803,15 @@ void CoordinatorService::reply(PeerId client, const ClientReply& reply) {
   if (client == kStepClient)
     return transactions_.on_reply(std::get<msg::PutDone>(reply), moment(environment_.clock.now()));
   if (answers_step(reply)) return outbox_.add(client, std::get<msg::PutDone>(reply));
+  const auto* got = std::get_if<msg::GetDone>(&reply);
+  if (got != nullptr && refuses_read<msg::GetDone>(client, got->id)) return;
   requests_.note_outcome(reply);
   send_reply(client, reply);
 }
 
 void CoordinatorService::send_reply(PeerId client, const ClientReply& reply) {
+  admission_.on_reply(client, reply, event_at_);
+  unsent_.on_reply(client, served_bytes(reply).value_or(0), event_at_);
   if (counts_fallback(reply)) ++counters_.fallback_answers;
   std::visit(
       [&](const auto& done) {
@@ -844,15 +945,26 @@ void CoordinatorService::on_transfers(const Transfers& transfers, Instant now) {
 Instant CoordinatorService::next_wake() const {
   return std::min({watch_.next_wake(), wakes_.next(), put_groups_.next_wake(),
                    get_groups_.next_wake(), admin_.next_wake(), clocks_due_, cp_.next_wake(),
-                   transactions_.next_wake(), watchers_.next_wake(),
-                   routing_.silence().next_wake()});
+                   transactions_.next_wake(), watchers_.next_wake(), routing_.silence().next_wake(),
+                   admission_.next_wake()});
+}
+
+/// A get that leaves its group asks further replicas. If those that it waits for are only busy,
+/// that needs the budget.
+void CoordinatorService::hedge_late_gets(Instant now) {
+  for (const uint64_t number : get_groups_.take_late(now))
+    if (!get_groups_.postpone(number, moment(now), hedges_)) hand_over(get_groups_, number);
 }
 
 void CoordinatorService::on_tick(Instant now) {
+  event_at_ = now;
+  answering_ = 0;
   wall_ = watch_.clock().wall();
   routing_.silence().on_event(now);
   watch_.on_tick(now);
   admin_.on_tick(now);
+  denials_.on_tick(now);
+  if (watch_.map()) traffic_.log_overload(*watch_.map(), now, environment_.log);
   for (const auto& [client, late] : cp_.on_tick(now)) reply(client, late);
   transactions_.on_tick(moment(now));
   WatchDeskActions ended;
@@ -862,7 +974,7 @@ void CoordinatorService::on_tick(Instant now) {
   if (const Transfers* transfers = watch_.measure_nodes(now)) on_transfers(*transfers, now);
   probe(now);
   for (const uint64_t number : put_groups_.take_late(now)) hand_over(put_groups_, number);
-  for (const uint64_t number : get_groups_.take_late(now)) hand_over(get_groups_, number);
+  hedge_late_gets(now);
   const auto wake_of = [this](uint64_t number) {
     Operation* const operation = find(number);
     return operation == nullptr ? nullptr : &operation->wake;
@@ -875,9 +987,14 @@ void CoordinatorService::on_tick(Instant now) {
   }
 }
 
-void CoordinatorService::end_of_turn(Instant) {
-  serve_transactions();
+void CoordinatorService::end_of_turn(Instant now) {
+  answering_ = 0;
+  do {
+    serve_transactions();
+    start_waiting();
+  } while (transactions_.has_output());
   outbox_.flush();
+  unsent_.end_of_turn(now);
   wakes_.drop_ended([this](uint64_t number) { return !operations_.contains(number); });
   put_groups_.end_of_turn();
   get_groups_.end_of_turn();
@@ -885,7 +1002,7 @@ void CoordinatorService::end_of_turn(Instant) {
 }
 
 bool CoordinatorService::owes_answers() const {
-  if (cp_.open() > 0 || transactions_.open() > 0) return true;
+  if (cp_.open() > 0 || transactions_.open() > 0 || admission_.waiting() > 0) return true;
   if (put_groups_.unanswered() > 0 || get_groups_.unanswered() > 0) return true;
   return std::any_of(operations_.begin(), operations_.end(), [](const auto& entry) {
     return entry.second.client != PeerId::none && !entry.second.answered;
@@ -893,6 +1010,8 @@ bool CoordinatorService::owes_answers() const {
 }
 
 void CoordinatorService::abandon_all() {
+  admission_.stop();
+  start_waiting();
   const Instant now = environment_.clock.now();
   for (const uint64_t number : put_groups_.all()) hand_over(put_groups_, number);
   for (const uint64_t number : get_groups_.all()) hand_over(get_groups_, number);
@@ -928,7 +1047,34 @@ bool CoordinatorService::writes_to_read_only(const Operation& operation) const {
   return keyspace != nullptr && keyspace->is_read_only;
 }
 
-Report CoordinatorService::status(const Report& arguments) const {
+/// A replica that has been silent for about the request's time is to blame, even if another one has
+/// answered in its place. One that was given up long before has not been waited for.
+MemberNumber CoordinatorService::slow_replica(const TrafficStats::Request& request,
+                                              Duration took) const {
+  const Keyspace* keyspace = watch_.map()->keyspace(request.keyspace);
+  if (keyspace == nullptr) return 0;
+  for (const Slot& slot : preference_list(*watch_.map(), *keyspace, request.key.view()).slots) {
+    const Duration silence = routing_.silence_of(slot.owner, event_at_);
+    if (silence >= took / 2 && silence <= took + routing_.patience()) return slot.owner;
+  }
+  return answering_;
+}
+
+void CoordinatorService::report_load(const Report& arguments, const ClientAccess* asker,
+                                     Report* report) const {
+  report->set("waiting", admission_.waiting()).set("waiting_bytes", admission_.waiting_bytes());
+  report->set("unsent_bytes", unsent_.bytes()).set("denied", denials_.total());
+  report->set("frames_dropped", transport_.frames_dropped());
+  report->set("memory_limit_bytes", settings_.memory_bytes);
+  if (settings_.resident_bytes != nullptr)
+    report->set("resident_bytes", settings_.resident_bytes());
+  if (!watch_.map()) return;
+  traffic_.report_overload(*watch_.map(), event_at_, report);
+  if (arguments.find("traffic") != nullptr)
+    traffic_.report_details(*watch_.map(), asker, event_at_, report);
+}
+
+Report CoordinatorService::status(const Report& arguments, const ClientAccess* asker) const {
   Report report = Report::object();
   report.set("member", self_.number).set("epoch", watch_.view().epoch());
   report.set("operations", operations()).set("operations_bytes", operations_bytes());
@@ -944,6 +1090,7 @@ Report CoordinatorService::status(const Report& arguments) const {
   report.set("watchers", watchers_.watchers());
   report.set("grouped", counters_.grouped).set("handed_over", counters_.handed_over);
   report.set("fallback_answers", counters_.fallback_answers);
+  report_load(arguments, asker, &report);
   transactions_.report(&report);
   requests_.report_percentiles(&report);
   if (arguments.find("histograms") != nullptr) {

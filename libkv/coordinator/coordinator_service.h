@@ -2,7 +2,8 @@
 // member's serves any key. Plain gets and puts run in groups (group_desk.h). Each other request has
 // a machine of its own, and so has one that meets trouble in its group. linearizable_keys.h decides
 // about requests in cp keyspaces, role_check.h about permissions, transactions.h runs transactions,
-// watch_desk.h serves watchers, and admin_desk.h has the admin verbs.
+// load/request_admission.h decides when a request starts, watch_desk.h serves watchers, and
+// admin_desk.h has the admin verbs.
 //
 //   client ── ClientPut/Get/Scan ──▶ operation = machine + who asked ──▶ Mint, Merge, Read, …
 //          ◀── PutDone/GetDone/… ──        ▲            │
@@ -22,8 +23,11 @@
 #include "libkv/coordinator/admin_desk.h"
 #include "libkv/coordinator/cp/register_machine.h"
 #include "libkv/coordinator/cp/register_read.h"
+#include "libkv/coordinator/denial_log.h"
 #include "libkv/coordinator/group_desk.h"
 #include "libkv/coordinator/linearizable_keys.h"
+#include "libkv/coordinator/load/request_admission.h"
+#include "libkv/coordinator/load/unsent_replies.h"
 #include "libkv/coordinator/plan/routing.h"
 #include "libkv/coordinator/put/put_group.h"
 #include "libkv/coordinator/read/get_group.h"
@@ -36,16 +40,16 @@
 #include "libkv/service/map_watch.h"
 #include "libkv/service/outbox.h"
 #include "libkv/transport/loop_handler.h"
+#include "libkv/transport/retry_budget.h"
 
 namespace kv {
 
 struct CoordinatorSettings {
   size_t value_bytes_max = limits::value_bytes_max_default;
-  size_t operations_max = limits::requests_in_flight_max;
-  /// Of what all operations hold at a time: keys, values, and records that came for them. Above it
-  /// requests are answered busy at once.
-  size_t operations_bytes_max = limits::operations_bytes_max;
-  uint64_t clock = 0;  ///< Which monotonic clock it reads (base/host_clock.h).
+  /// Running requests get a quarter of it. Waiting requests and unsent replies get an eighth each.
+  size_t memory_bytes = 2 * limits::operations_bytes_max;
+  uint64_t (*resident_bytes)() = nullptr;  ///< Measures the process for its status, if set.
+  uint64_t clock = 0;                      ///< Which monotonic clock it reads (base/host_clock.h).
   RoutingSettings routing;
   PutSettings put;
   GetSettings get;
@@ -71,15 +75,18 @@ class CoordinatorService final : public LoopHandler {
   void end_of_turn(Instant now) override;
 
   /// Refuses new requests from now on, so that their clients turn to another coordinator.
-  void take_no_more() { takes_no_more_ = true; }
+  void take_no_more() {
+    takes_no_more_ = true;
+    admission_.stop();
+  }
   /// Returns true if a client waits for an answer.
   bool owes_answers() const;
   uint64_t refused() const { return counters_.answers_refused; }
   /// Answers what is still open, for a stop that finishes cleanly.
   void abandon_all();
 
-  /// Whether the cluster map has a client with this public key.
-  bool knows(BytesView key) const;
+  /// Returns true if the cluster map has a client with this public key. Otherwise logs the denial.
+  bool accepts_key(BytesView key);
 
  private:
   struct Receiver;
@@ -116,7 +123,15 @@ class CoordinatorService final : public LoopHandler {
   void send_routes(PeerId client, const msg::GetRoutes& request, const ClientAccess* access,
                    Instant now);
   template <typename Request>
-  bool admit(const Request& request, PeerId client, const Keyspace** keyspace);
+  const Keyspace* keyspace_for(const Request& request, PeerId client);
+  template <typename Request>
+  void arrive(const RequestAdmission::Origin& origin, Request& request, Instant now);
+  void start_waiting();
+  bool may_add_to_backlog(MemberNumber member, Instant now);
+  template <typename Reply>
+  bool refuses_read(PeerId client, msg::RequestId id);
+  MemberNumber slow_replica(const TrafficStats::Request& request, Duration took) const;
+  void hedge_late_gets(Instant now);
   template <typename Group>
   void begin_keyed(GroupDesk<Group>& desk, const typename Group::Settings& settings, PeerId client,
                    typename Group::Request&& request, const Keyspace& keyspace, Instant now);
@@ -130,15 +145,15 @@ class CoordinatorService final : public LoopHandler {
   void leave_group(uint64_t number);
   size_t operations() const;
   size_t operations_bytes() const;
-  void begin_put(PeerId client, msg::ClientPut&& request, Instant now);
-  void begin_get(PeerId client, msg::ClientGet&& request, Instant now);
-  void begin_transaction(PeerId client, msg::ClientTxn&& request, Instant now);
+  void start(PeerId client, msg::ClientPut& request, const Keyspace& keyspace, Instant now);
+  void start(PeerId client, msg::ClientGet& request, const Keyspace& keyspace, Instant now);
+  void start(PeerId client, msg::ClientTxn& request, const Keyspace& keyspace, Instant now);
+  void start(PeerId client, msg::ClientScan& request, const Keyspace& keyspace, Instant now);
   void begin_step(PeerId coordinator, msg::TxnStep&& step, Instant now);
-  template <typename Write>
-  bool is_in_time(PeerId client, Write* request, Instant now);
+  template <typename Request>
+  bool is_in_time(PeerId client, Request* request, Instant now);
   void serve_transactions();
   void take(LinearizableKeys::Next next, Instant now);
-  void begin_scan(PeerId client, msg::ClientScan request, Instant now);
   template <typename M>
   void begin(uint64_t number, PeerId client, std::unique_ptr<M> machine, Instant now);
   Operation* find(uint64_t number);
@@ -165,7 +180,8 @@ class CoordinatorService final : public LoopHandler {
   std::vector<uint64_t> operation_numbers() const;
   void replan(uint64_t number, Instant now);
   bool writes_to_read_only(const Operation& operation) const;
-  Report status(const Report& arguments) const;
+  Report status(const Report& arguments, const ClientAccess* asker) const;
+  void report_load(const Report& arguments, const ClientAccess* asker, Report* report) const;
 
   Environment& environment_;
   Transport& transport_;
@@ -198,6 +214,19 @@ class CoordinatorService final : public LoopHandler {
   CoordinatorCounters counters_;
   RequestStats requests_;
   DispatchCounters frames_;
+  Instant event_at_{};          ///< The time of the present frame, tick or end of a turn.
+  MemberNumber answering_ = 0;  ///< The member whose kv-node has sent the present frame, if any.
+  TrafficStats traffic_;
+  RequestAdmission admission_;
+  UnsentReplies unsent_{transport_, settings_.memory_bytes / 8};
+  RetryBudget hedges_;
+  struct Backlog {
+    unsigned requests = 0;
+    Instant sent_at{};
+  };
+  /// The requests for each kv-node since it was given up, until it answers again.
+  std::map<MemberNumber, Backlog> backlogs_;
+  DenialLog denials_{environment_.log};
 };
 
 }  // namespace kv

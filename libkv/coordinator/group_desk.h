@@ -15,6 +15,7 @@
 
 #include "libkv/coordinator/plan/request_group.h"
 #include "libkv/coordinator/wake_queue.h"
+#include "libkv/transport/retry_budget.h"
 #include "libkv/transport/transport.h"
 
 namespace kv {
@@ -49,8 +50,16 @@ class GroupDesk {
   /// REQUIRES: has(number).
   std::pair<HandedOver<typename Group::Machine>, GroupOrigin> hand_over(uint64_t number);
 
-  /// The numbers of the requests that are late. Each of them is to be handed over.
+  /// The numbers of the requests that are late. Each of them is to be postponed or handed over.
   std::vector<uint64_t> take_late(Instant now);
+  /// Returns true if a late get goes on waiting in its group (GetGroup::postpone).
+  bool postpone(uint64_t number, const Moment& at, RetryBudget& hedges) {
+    Held& held = *holder_of(number);
+    Entry& entry = held.group.entries()[number % kGroupRequestsMax];
+    if (!held.group.postpone(entry, at, hedges)) return false;
+    wake_by(number / kGroupRequestsMax, held, entry.due);
+    return true;
+  }
   std::vector<uint64_t> all() const;  ///< In order.
   Instant next_wake() const { return wakes_.next(); }
   void end_of_turn() {

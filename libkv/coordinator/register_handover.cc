@@ -1,6 +1,7 @@
 #include "libkv/coordinator/register_handover.h"
 
 #include <algorithm>
+#include <set>
 
 namespace kv {
 
@@ -9,7 +10,7 @@ namespace {
 constexpr Duration kContendedFor = 100ms;
 /// One that does not answer may be dead: then the client is to try again soon.
 constexpr Duration kPatience = 1s;
-constexpr Duration kLookAgainAfter = 100ms;
+constexpr Duration kLookAgainAfter = 50ms;
 
 }  // namespace
 
@@ -61,7 +62,7 @@ void RegisterHandover::hand_on(PeerId client, const RegisterRequest& request, Me
                   to,
                   request.deadline,
                   std::min(request.deadline, now + kPatience)};
-  wake_ = std::min(wake_, waiting_[id].until);
+  wake_ = std::min({wake_, waiting_[id].until, now + kLookAgainAfter});
   std::visit([&](const auto& message) { outbox_.add(watch_.coordinator(to), message); },
              message_of(request, id, now));
 }
@@ -92,12 +93,14 @@ std::vector<RegisterHandover::Told> RegisterHandover::on_tick(Instant now) {
   std::vector<Told> late;
   if (now < wake_) return late;
   wake_ = Instant::max();
+  std::set<MemberNumber> leaders;
   for (auto it = waiting_.begin(); it != waiting_.end();) {
     Waiting& waiting = it->second;
     if (now >= waiting.until && may_wait_longer(waiting, now))
       waiting.until = now + kLookAgainAfter;
     if (now < waiting.until) {
-      wake_ = std::min(wake_, waiting.until);
+      wake_ = std::min({wake_, waiting.until, now + kLookAgainAfter});
+      leaders.insert(waiting.leader);
       ++it;
       continue;
     }
@@ -112,6 +115,11 @@ std::vector<RegisterHandover::Told> RegisterHandover::on_tick(Instant now) {
                                           ? fill(msg::PutDone(), Answer::unknown)
                                           : fill(msg::GetDone(), Answer::unavailable));
     it = waiting_.erase(it);
+  }
+  // A member's silence is measured only while its kv-node owes an answer.
+  for (const MemberNumber leader : leaders) {
+    outbox_.add(watch_.node(leader), msg::Hello{0, 0, "kv-coordinator " KV_VERSION});
+    routing_.silence().asked(leader, now);
   }
   return late;
 }

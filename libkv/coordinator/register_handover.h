@@ -20,7 +20,7 @@ namespace kv {
 class RegisterHandover {
  public:
   RegisterHandover(MemberNumber self, uint64_t first_id, Transport& transport, MapWatch& watch,
-                   const Routing& routing, Outbox& outbox)
+                   Routing& routing, Outbox& outbox)
       : self_(self),
         next_id_(first_id),
         transport_(transport),
@@ -62,7 +62,7 @@ class RegisterHandover {
   msg::RequestId next_id_;
   Transport& transport_;
   MapWatch& watch_;
-  const Routing& routing_;
+  Routing& routing_;
   Outbox& outbox_;
   std::map<std::string, Instant> contended_;  ///< Until when.
   std::map<msg::RequestId, Waiting> waiting_;

@@ -37,9 +37,10 @@ void Transactions::begin(PeerId client, msg::ClientTxn request, const Keyspace& 
   for (msg::TxnKey& each : request.keys)
     if (each.ttl == Duration::zero()) each.ttl = keyspace.ttl;
   const size_t bytes = transaction_bytes(request);
-  start({TransactionDriver(std::move(request), seed_ + next_number_, patience_), keyspace.id,
-         client, bytes},
-        at);
+  const bool has_turn = !writes(request) || turns_.add(next_number_, keyspace.id, request);
+  TransactionDriver driver(std::move(request), seed_ + next_number_, patience_);
+  if (!has_turn) driver.wait_for_turn();
+  start({std::move(driver), keyspace.id, client, bytes}, at);
 }
 
 bool Transactions::is_driven_here(const PutId& attempt) const {
@@ -73,11 +74,12 @@ void Transactions::perform(uint64_t number, StepActions actions, const Moment& a
   if (actions.reply)
     output_.replies.push_back({running.client, std::move(*actions.reply), running.begun,
                                std::holds_alternative<TransactionDriver>(running.machine)});
-  if (actions.finished) return end(number);
+  if (actions.finished) return end(number, at);
   wakes_.set(number, &running.wake, actions.wake_at.value_or(Instant::max()));
   if (actions.steps.empty()) return;
   KV_ASSERT(running.answered == running.sent);
   running.sent = running.answered = 0;
+  running.is_doomed = false;
   running.steps = std::move(actions.steps);
   running.answers.resize(running.steps.size());
   msg::RequestId id = number << kRequestIdBits;
@@ -101,7 +103,12 @@ void Transactions::send_steps(Running& running) {
   }
 }
 
-void Transactions::end(uint64_t number) {
+void Transactions::end(uint64_t number, const Moment& at) {
+  for (const uint64_t next : turns_.remove(number)) {
+    Running& running = running_.at(next);
+    if (std::get<TransactionDriver>(running.machine).waits_for_turn())
+      wakes_.set(next, &running.wake, at.now);
+  }
   const auto ended = running_.extract(number);
   wakes_.drop_ended([this](uint64_t each) { return !running_.contains(each); });
   bytes_ -= ended.mapped().bytes + ended.mapped().answer_bytes;
@@ -128,6 +135,10 @@ void Transactions::on_reply(msg::PutDone answer, const Moment& at) {
   Running& running = found->second;
   const size_t index = answer.id - (number << kRequestIdBits);
   if (is_decided(answer)) resume_behind(running.steps.at(index));
+  const bool has_lost = answer.answer == Answer::busy || answer.answer == Answer::conflict;
+  if (has_lost && running.steps.at(index).verb() == ChangeVerb::lock &&
+      !std::exchange(running.is_doomed, true))
+    cancel_doomed_locks();
   answer.records.resize(1);
   for (const Sibling& value : found_by(answer).siblings) {
     running.answer_bytes += value.value.size();
@@ -175,7 +186,27 @@ void Transactions::abandon_all(const std::string& why, const Moment& at) {
 
 // Requests that wait for an intent.
 
+bool Transactions::is_doomed(const Request& step) const {
+  if (step.client != kStepClient) return false;
+  const auto found = running_.find(step.request.id >> kRequestIdBits);
+  return found != running_.end() && found->second.is_doomed;
+}
+
+void Transactions::cancel(const Request& lock) {
+  output_.replies.push_back(
+      {lock.client, refusal_of(lock.request, Answer::busy, "", {}), lock.request.arrived});
+}
+
+/// An attempt releases its locks only when all of its steps have ended.
+void Transactions::cancel_doomed_locks() {
+  for (auto& [attempt, settling] : settling_)
+    for (const Request& lock :
+         take_waiting(settling, [this](const Request& each) { return is_doomed(each); }))
+      cancel(lock);
+}
+
 void Transactions::wait(Request blocked, const SharedIntent& intent, const Moment& at) {
+  if (is_doomed(blocked)) return cancel(blocked);
   using Driver = IntentSettler::Driver;
   if (!settling_.contains(intent->attempt))
     start_settler(intent, is_driven_here(intent->attempt) ? Driver::here : Driver::elsewhere,
@@ -190,10 +221,10 @@ void Transactions::wait(Request blocked, const SharedIntent& intent, const Momen
 }
 
 std::vector<Transactions::Request> Transactions::take_waiting(
-    Settling& settling, const std::function<bool(const RegisterRequest&)>& is_taken) {
+    Settling& settling, const std::function<bool(const Request&)>& is_taken) {
   std::vector<Request> taken;
   for (Request& each : std::exchange(settling.waiting, {}))
-    (is_taken(each.request) ? taken : settling.waiting).push_back(std::move(each));
+    (is_taken(each) ? taken : settling.waiting).push_back(std::move(each));
   waiting_count_ -= taken.size();
   for (const Request& each : taken) bytes_ -= each.request.bytes();
   return taken;
@@ -203,7 +234,8 @@ void Transactions::resume_behind(const RegisterRequest& step) {
   if (!step.change || !step.change->intent || step.verb() == ChangeVerb::lock) return;
   const auto found = settling_.find(step.change->intent->attempt);
   if (found == settling_.end()) return;
-  const auto is_unblocked = [&](const RegisterRequest& request) {
+  const auto is_unblocked = [&](const Request& each) {
+    const RegisterRequest& request = each.request;
     return request.key == step.key &&
            (step.verb() != ChangeVerb::commit || request.verb() != ChangeVerb::lock);
   };
@@ -220,7 +252,7 @@ void Transactions::fail(const Request& waiting, const std::string& why) {
 
 void Transactions::fail_late(Instant now) {
   next_timeout_ = Instant::max();
-  const auto is_late = [now](const RegisterRequest& request) { return now >= request.deadline; };
+  const auto is_late = [now](const Request& each) { return now >= each.request.deadline; };
   for (auto& [attempt, settling] : settling_) {
     for (const Request& each : take_waiting(settling, is_late))
       fail(each, "the key is locked by a transaction that has not ended in time");

@@ -20,6 +20,7 @@
 #include "libkv/coordinator/cp/intent_settler.h"
 #include "libkv/coordinator/cp/page_settler.h"
 #include "libkv/coordinator/cp/transaction_driver.h"
+#include "libkv/coordinator/cp/transaction_turns.h"
 #include "libkv/coordinator/wake_queue.h"
 #include "libkv/model/report.h"
 #include "libkv/transport/transport.h"
@@ -92,6 +93,7 @@ class Transactions {
     std::vector<RegisterRequest> steps = {};  ///< The present batch.
     StepAnswers answers = {};
     size_t sent = 0, answered = 0, answer_bytes = 0;
+    bool is_doomed = false;  ///< A lock of the batch has failed, so the others need not wait.
   };
   struct Settling {
     uint64_t settler = 0;
@@ -103,12 +105,15 @@ class Transactions {
   void drive(uint64_t number, const Moment& at, const Event& event);
   void perform(uint64_t number, StepActions actions, const Moment& at);
   void send_steps(Running& running);
-  void end(uint64_t number);
+  void end(uint64_t number, const Moment& at);
+  bool is_doomed(const Request& step) const;
+  void cancel(const Request& lock);
+  void cancel_doomed_locks();
   void start_settler(const SharedIntent& intent, IntentSettler::Driver driver, KeyspaceId keyspace,
                      const Moment& at);
   bool is_driven_here(const PutId& attempt) const;
   std::vector<Request> take_waiting(Settling& settling,
-                                    const std::function<bool(const RegisterRequest&)>& is_taken);
+                                    const std::function<bool(const Request&)>& is_taken);
   void fail(const Request& waiting, const std::string& why);
   void fail_late(Instant now);
 
@@ -118,6 +123,7 @@ class Transactions {
   uint64_t next_number_ = 1;
   std::map<uint64_t, Running> running_;
   std::map<PutId, Settling> settling_;  ///< By attempt.
+  TransactionTurns turns_;
   WakeQueue wakes_;
   Instant next_timeout_ = Instant::max();  ///< No waiting request's time ends before it.
   size_t waiting_count_ = 0, bytes_ = 0;

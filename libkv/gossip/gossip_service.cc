@@ -712,6 +712,7 @@ Report GossipService::status(Instant now) const {
   report.set("cluster", directory_.cluster().to_hex());
   report.set("ill_health", detector_.ill_health());
   report_links(&report);
+  if (settings_.resident_bytes != nullptr) report.set("resident_bytes", settings_.resident_bytes());
   report.set("frames", counters_.frames).set("frames_refused", counters_.refused);
   report.set("frames_of_another_cluster", counters_.wrong_cluster);
   report.set("frames_sent", outbox_.frames_sent()).set("frames_dropped", outbox_.frames_dropped());

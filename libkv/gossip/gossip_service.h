@@ -40,7 +40,8 @@
 namespace kv {
 
 struct GossipSettings {
-  std::vector<Endpoint> seeds;  ///< kv-gossips of other members, by the configuration.
+  std::vector<Endpoint> seeds;             ///< kv-gossips of other members, by the configuration.
+  uint64_t (*resident_bytes)() = nullptr;  ///< Measures the process for its status, if set.
 };
 
 class GossipService final : public LoopHandler {

@@ -33,6 +33,8 @@ RepairSettings repair_settings(uint32_t timer_speedup) {
 RepairService::RepairService(Environment& environment, Transport& transport, const MemberInfo& self,
                              const RepairSettings& settings)
     : environment_(environment),
+      transport_(transport),
+      resident_bytes_(settings.resident_bytes),
       self_(self),
       outbox_(transport),
       watch_(environment, DaemonKind::repair, self, nullptr, transport, outbox_),
@@ -279,6 +281,8 @@ Report RepairService::status(Instant now) const {
   const auto& trees = anti_entropy_.counters();
   Report report = Report::object();
   report.set("member", self_.number).set("epoch", watch_.view().epoch());
+  if (resident_bytes_ != nullptr) report.set("resident_bytes", resident_bytes_());
+  report.set("frames_dropped", transport_.frames_dropped());
   watch_.identity().report(now, &report);
   report.set("hints_delivered", hints.delivered).set("hints_refused", hints.refused);
   report.set("hints_timed_out", hints.timed_out).set("hints_struck", hints.struck);

@@ -25,6 +25,7 @@ struct RepairSettings {
   AntiEntropy::Settings anti_entropy;
   Mover::Settings moves;
   Purger::Settings purges;
+  uint64_t (*resident_bytes)() = nullptr;  ///< Measures the process for its status, if set.
 };
 
 /// Returns the default settings, with the intervals between pieces of work divided by
@@ -53,6 +54,8 @@ class RepairService final : public LoopHandler {
   Report proofs(Instant now) const;
 
   Environment& environment_;
+  Transport& transport_;
+  uint64_t (*const resident_bytes_)();
   const MemberInfo self_;
   Outbox outbox_;
   MapWatch watch_;

@@ -97,6 +97,7 @@ class FrameParser {
   /// Ok until the bytes are found to be wrong. `format` for a newer protocol version.
   const Status& status() const { return status_; }
   const FrameHead& head() const { return head_; }
+  size_t messages_left() const { return left_; }
 
   /// Calls `handler.on(M&&)` for each message of a type that it takes; passes over the others.
   /// Returns the status at the end. Messages before a wrong one have been handled. A handler with

@@ -1,4 +1,5 @@
 room_sources += files(
   'field_codec.cc',
   'frame_codec.cc',
+  'request_cost.cc',
 )

@@ -396,3 +396,33 @@ kill_the_holder() {
   assert_file_not_exist overlaps
   sort -c -n -u fences
 }
+
+@test "a waiter gets the lock before one that comes later, even if it is slow to notice the release" {
+  use_shared_locks
+  stop_pauses
+  hold --ttl 10m
+  kv-lock --ttl 10m job -- sh -c 'echo first >>order' 3>&- &
+  first=$!
+  await 30 kv-get job:waiter
+  kill -STOP "$first"
+  # The claim is to outlast the pause, as that of a long wait.
+  kv-put --ttl 10m job:waiter "$(kv-get job:waiter | sed 's/[0-9]*$/600000/')"
+  touch stop
+  wait "$holder"
+  run timeout 1 kv-lock job -- sh -c 'echo later >>order'
+  assert_failure 124
+  long_lock --nonblock job -- sh -c 'echo nonblock >>order'
+  kill -CONT "$first"
+  wait "$first"
+  assert_equal "$(xargs <order)" 'nonblock first'
+  assert_exit 1 kv-get job:waiter
+}
+
+@test "a waiter leaves a foreign value in the key of the claim alone" {
+  use_shared_locks
+  kv-put job:waiter 'table 7'
+  hold --ttl 10m
+  run long_lock --wait 300ms job -- true
+  assert_failure 123
+  assert_equal "$(kv-get job:waiter)" 'table 7'
+}

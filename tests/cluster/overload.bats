@@ -1,128 +1,126 @@
 #!/usr/bin/env bats
-# Clients that flood a daemon, hold connections open, or write wrong requests. All on the loopback.
+# Clients that send too much, over TCP with keys. tests/bench/overload measures rates and latencies.
 
 load networks
 
-peak_mib() { # DAEMON
-  awk '$1 == "VmHWM:" { print int($2 / 1024) }' "/proc/$(pid_of 1 "$1")/status"
-}
-
-flood() { # DAEMON
-  "$BATS_TEST_DIRNAME/flood.py" "$(endpoint_of 1 "$1")" "$KV_CLUSTER_DIR/cluster.key" 0.4
-}
-
-# has_had_enough DAEMON: it has received more than 5,000 frames. If not, it is flooded once more.
-has_had_enough() {
-  kv-metrics | awk -v name="kv_$1_frames{" 'index($1, name) == 1 { n = $2 } END { exit !(n > 5000) }' && return
-  flood "$1"
-  return 1
-}
-
-# bats test_tags=floods,heavy
-@test "clients flood each daemon and vanish, 20 times: none dies, and each stays within its memory" {
-  start_cluster 1 --encrypted --partitions 4 --set node.memory=256MiB
-  kv-put key "$(printf '%0200d' 0)"
-  pids=$(kv-cluster pids)
-  for _ in $(seq 20); do
-    for daemon in gossip node coordinator repair; do flood "$daemon"; done
-  done
-  for daemon in gossip node coordinator; do await 60 has_had_enough "$daemon"; done
-  assert_equal "$(kv-cluster pids)" "$pids"
-  await 60 kv-put key value
-  # node.memory, and for the others what kv-network(7) allows to wait, with room for the program.
-  assert [ "$(peak_mib node)" -lt 256 ]
-  assert [ "$(peak_mib gossip)" -lt 128 ]
-  assert [ "$(peak_mib repair)" -lt 128 ]
-  assert [ "$(peak_mib coordinator)" -lt 640 ]
-}
-
-# bats test_tags=floods,heavy
-@test "a client that sends small requests faster than they are served is cut off" {
-  start_cluster 1 --tcp --partitions 4
-  kv-put key value
-  /usr/bin/python3 - "$(port_of 1 coordinator)" <<'END'
-import msgpack, socket, sys
-request = msgpack.packb([1, None, 0, [[18, 1, 1000000, b"default", b"key", 0, False]]])
-ready = b"\x05READY\x0bSocket-Type\0\0\0\x06DEALER"
-for _ in range(10):
-    peer = socket.create_connection(("127.0.0.1", int(sys.argv[1])), 20)
-    peer.sendall(b"\xff" + bytes(8) + b"\x7f\3\0" + b"NULL".ljust(52, b"\0") + bytes([4, len(ready)]) + ready)
-    heard = b""
-    while b"ROUTER" not in heard:
-        heard += peer.recv(1000)
-    try:
-        for _ in range(1000):
-            peer.sendall((bytes([0, len(request)]) + request) * 10000)
-        sys.exit("it was not cut off")
-    except ConnectionError:
-        pass
-END
-  assert_equal "$(kv-get --timeout 30s key)" value
-  kv-metrics | grep -q '^kv_coordinator_connections_dismissed_total{.*} [1-9]'
-  assert [ "$(peak_mib coordinator)" -lt 320 ]
-}
-
-# bats test_tags=floods,heavy
-@test "connections without a key neither stop a kv-node's writes nor keep members out" {
-  start_cluster 1 --encrypted --partitions 4 --set node.memory=64MiB
-  kv-cluster stop 1 kv-node
-  (ulimit -n 512 && kv-cluster start 1 kv-node)
-  in_background python3 -c '
-import pathlib, socket, sys, time
-while True:
-    held = []
-    for _ in range(900):
-        held.append(socket.socket())
-        held[-1].bind(("127.0.0.9", 0))
-        held[-1].setblocking(False)
-        held[-1].connect_ex(("127.0.0.1", int(sys.argv[1])))
-    pathlib.Path("holding").touch()
-    time.sleep(1)' "$(port_of 1 node)"
-  await 30 test -e holding
-  kv-cluster restart 1 kv-coordinator
+# start_shop MEMBERS [OPTION…]: the keyspace `files` has values of 1 MB, which the client `export` may use.
+start_shop() {
+  start_cluster "$@" --encrypted --partitions 8
+  kv-keyspace create files --kind cp
+  (umask 077 && kv-access add export --role write >export.toml && kv-access add shop --role write >shop.toml)
   kv-wait --ready
-  head -c 45000000 /dev/urandom | base64 -w 100000 | nl -w 1 | kv-put --tsv --timeout 30s
-  assert_equal "$(kv-scan --count)" 600
-  assert_exit 1 has_logged 1 kv-node 'Too many open'
+  kv-bench --workload load --keyspace files --records "${records:-1}" --value-bytes 1000000
 }
 
-@test "a request with a field of the wrong type is answered invalid, and the next one is served" {
-  use_shared_cluster 1 --tcp --partitions 4
-  kv-put key value
-  /usr/bin/python3 - "$(endpoint_of 1 coordinator)" "$(endpoint_of 1 node)" \
-    "$(endpoint_of 1 gossip)" "$(endpoint_of 1 repair)" >answers <<'END'
-import msgpack, os, sys, zmq
-context = zmq.Context()
-keyspace = os.environ["KV_KEYSPACE"].encode()
-def ask(endpoint, messages):
-    peer = context.socket(zmq.DEALER)
-    peer.rcvtimeo, peer.linger = 20000, 0
-    peer.connect(endpoint)
-    peer.send(msgpack.packb([1, None, 0, messages]))
-    answers = []
-    while len(answers) < len(messages):
-        answers += msgpack.unpackb(peer.recv())[3]
-    for number, id, answer, *rest in sorted(answers, key=lambda each: each[1]):
-        print(number, id, answer, *(each.decode()[:20] for each in rest[:1] if type(each) is bytes))
-ask(sys.argv[1], [[18, 1, 20000000, keyspace, 5, 0, False], [16, 2, 20000000], [20, 3, "soon"],
-                  [18, 4, 20000000, keyspace, b"key", 0, False]])
-ask(sys.argv[2], [[37, 5, "epoch"]])
-for endpoint in sys.argv[3:]:
-    ask(endpoint, [[4, 6, 20000000, 7, None]])
-END
-  diff - answers <<'END'
-19 1 2 ClientGet: field 4 h
-17 2 2 ClientPut has only 2
-21 3 2 ClientScan: field 2 
-19 4 0 
-38 5 2
-5 6 2 Ask: field 3 has the
-5 6 2 Ask: field 3 has the
-END
+as=(env -u KV_ENDPOINT -u KV_KEY_FILE)
+
+# begin_flood [OPTION…]
+begin_flood() {
+  in_background "${as[@]}" KV_CONFIG=export.toml kv-bench --keyspace files --records "${records:-1}" --value-bytes 1000000 \
+    --clients 1500 --seconds 300 "$@" >/dev/null 2>&1
+  flooder=${helpers[-1]}
 }
 
-@test "kv-metrics --http gives up a connection that sends no request" {
-  mkfifo silent
-  assert_exit 2 timeout 100 kv-metrics --http <>silent
-  assert_message 'no HTTP request came'
+# assert_peak DAEMON MIB
+assert_peak() {
+  kv-cluster pids | awk -v daemon="kv-$1" '$2 == daemon { print "/proc/" $3 "/status" }' |
+    xargs awk -v most="$2" '$1 == "VmHWM:" && $2 > most * 1024 { print; exit 1 }'
+}
+
+# is_above METRIC NUMBER: its sum over all members is.
+is_above() {
+  kv-metrics | awk -v name="$1{" -v least="$2" 'index($1, name) == 1 { sum += $2 } END { exit sum <= least }'
+}
+
+# bats test_tags=heavy
+@test "a flood fails no other client, and kv-status and kv-top lead to its client and key" {
+  start_shop 3
+  kv-keyspace create locks --kind cp
+  (umask 077 && kv-access add guest --role read --keyspace-only default >guest.toml)
+  stop_pauses
+  begin_flood --workload get --connections 8
+  await 60 eval 'kv-status --check | grep "overloaded: .* is from client export;.* next: kv-top --clients"'
+  "${as[@]}" KV_CONFIG=shop.toml kv-lock --keyspace locks job -- \
+    kv-bench --workload put --records 3 --rate 50 --clients 100 --seconds 3
+  assert_equal "$(kv-top --clients --count 1 | awk 'NR == 2 || NR == 3 { print $1 }' | xargs)" 'export shop'
+  assert_equal "$(kv-top --keys --count 1 | awk 'NR == 2 { print $1, $5, $6, $7 }')" 'export get files bench:000000000000'
+  kv-top --slow --count 1 --json | jq -e 'any(.client == "export" and .waited_for == "client-queue")'
+  "${as[@]}" KV_CONFIG=guest.toml kv-top --keys --count 1 --json | jq -e 'length > 0 and all(.keyspace == "default")'
+  "${as[@]}" KV_CONFIG=guest.toml kv-top --slow --count 1 --json | jq -e 'all(.keyspace == "default")'
+  grep 'overloaded client=export' "$KV_CLUSTER_DIR"/member-*/kv-coordinator.log
+  kill -KILL "$flooder"
+  await 60 kv-status --check
+}
+
+@test "kv-top --slow names the replica that a request has waited for" {
+  start_cluster 3 --partitions 4
+  kv-put --w all key secret-value
+  stop_pauses
+  kv-cluster pause 3 kv-node
+  in_background kv-get --r all --timeout 60s key
+  await 30 eval 'kv-top --slow --count 1 | grep "replica-3 .* get  *default  *key$"'
+  kv-top --slow --count 1 --json >slow
+  assert_exit 1 grep secret-value slow
+  assert_exit 2 kv-top --slow --keys
+}
+
+@test "the log names the client of an admin change, and of denials at a bounded rate" {
+  start_shop 1
+  (umask 077 && kv-access add deployer --role admin >deployer.toml)
+  for _ in {1..10}; do assert_exit 7 "${as[@]}" KV_CONFIG=shop.toml kv-keyspace drop files --yes; done
+  "${as[@]}" KV_CONFIG=deployer.toml kv-keyspace drop files --yes
+  has_logged 1 kv-coordinator 'admin_change client=deployer change=.*files dropped.* outcome=ok'
+  await 30 eval '(($(kv-cluster log 1 kv-coordinator | grep -c "denied client=shop") > 1))'
+  logged=$(kv-cluster log 1 kv-coordinator | grep -c 'denied client=shop')
+  ((logged < 10))
+  is_above kv_coordinator_denied_total 9
+}
+
+@test "a key that nears the limit of siblings is counted and logged" {
+  start_cluster 1 --partitions 4
+  head -c 800000 /dev/zero >value
+  for _ in 1 2; do kv-put --sibling crowded <value; done
+  assert_exit 1 is_above kv_node_puts_near_sibling_limit_total 0
+  kv-put --sibling crowded <value
+  is_above kv_node_puts_near_sibling_limit_total 0
+  has_logged 1 kv-node 'many_siblings keyspace=default key=crowded siblings=3'
+}
+
+# bats test_tags=floods, heavy
+@test "daemons stay within their memory under gets from disk, and beside clients that stop reading" {
+  keep_cluster_on_disk
+  export KV_COORDINATOR_MEMORY=128MiB
+  records=200
+  start_shop 3 --set node.memory=128MiB
+  begin_flood --workload get --connections 60 --timeout 5m
+  await 120 is_above kv_coordinator_ok 1000
+  kill -STOP "$flooder"
+  await 120 is_above kv_coordinator_connections_dismissed_total 0
+  assert_equal "$("${as[@]}" KV_CONFIG=shop.toml kv-get --keyspace files bench:000000000001 | wc -c)" 1000000
+  kill -KILL "$flooder"
+  assert_peak node 128
+  assert_peak coordinator 128
+}
+
+# bats test_tags=floods, heavy
+@test "contended transactions take turns instead of aborting each other" {
+  start_cluster 3 --partitions 8
+  kv-keyspace create orders --kind cp --transactions
+  kv-bench --keyspace orders --workload pair --records 6 --clients 96 --seconds 5 --timeout 60s --json >result
+  assert_exit 1 is_above kv_coordinator_transaction_conflicts_total "$(jq '.operations / 10' result)"
+}
+
+# bats test_tags=floods, heavy
+@test "five hundred watchers of one large key all get its new value without an error" {
+  start_shop 3
+  kv-put --keyspace files page old
+  for watcher in {1..500}; do
+    in_background "${as[@]}" KV_CONFIG=shop.toml kv-watch --timeout 30s --keyspace files page >"seen.$watcher" 2>>errors
+  done
+  have_seen() { [[ $(grep -l "$1" seen.* | wc -l) == 500 ]]; }
+  await 120 have_seen old
+  { printf fresh && head -c 300000 /dev/zero | tr '\0' x; } | kv-put --keyspace files page
+  await 120 have_seen fresh
+  assert_equal "$(sort -u errors)" ''
+  assert_exit 1 is_above kv_coordinator_unavailable 0
 }

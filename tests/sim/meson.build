@@ -12,7 +12,7 @@ kv_sim_world = static_library('kv_sim_world', files(
     'sim_network.cc',
     'sim_scheduler.cc',
   ), include_directories: root, dependencies: libkv_headers,
-  link_with: [libkv_rooms['protocol/messages'], libkv_rooms['transport']])
+  link_with: libkv_rooms['wire'])
 kv_sim_world_dep = declare_dependency(link_with: kv_sim_world, include_directories: root)
 
 # The cluster simulator.
@@ -25,6 +25,7 @@ kv_sim = executable('kv_sim', files(
     'mishaps.cc',
     'mistakes.cc',
     'nemesis.cc',
+    'overload_trial.cc',
     'purge_judge.cc',
     'recovery_trials.cc',
     'repair_trials.cc',
@@ -60,7 +61,7 @@ foreach row : [
     ['raises', 1, 3, 3, 30], ['clocks', 1, 3, 3, 30], ['slow_links', 1, 3, 3, 30], ['damage', 1, 8, 8, 8],
     ['addresses', 1, 8, 8, 8], ['group_repair', 1, 8, 8, 8], ['mishaps', 1, 25, 300, 10],
     ['dark', 1, 8, 60, 8], ['transactions', 1, 10, 200, 10], ['intents', 1, 10, 200, 10],
-    ['watched_intents', 1, 3, 30, 8]]
+    ['watched_intents', 1, 3, 30, 8], ['overload', 1, 6, 30, 1]]
   runs += [row + [['--world', row[0]]]]
 endforeach
 # The other worlds move partitions by themselves.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "libkv/base/assert.h"
+#include "libkv/wire/frame_codec.h"
 
 namespace kv {
 
@@ -77,7 +78,29 @@ LinkState SimProcess::measure(PeerId peer, Instant now) {
   return link;
 }
 
+void SimProcess::charge(const Frame& frame) {
+  if (!costs_) return;
+  stalled_until_ = std::max(stalled_until_, network_.scheduler_.now()) +
+                   costs_->per_message * static_cast<int64_t>(FrameParser(frame).messages_left()) +
+                   costs_->per_byte * static_cast<int64_t>(frame.size());
+}
+
+/// As in the real transports, the peers of a busy process take turns.
+std::vector<std::pair<PeerId, Frame>> SimProcess::take_arrivals() {
+  if (!costs_) return std::exchange(arrived_, {});
+  constexpr unsigned kFramesOfAPeer = 32;
+  std::vector<std::pair<PeerId, Frame>> taken;
+  std::map<PeerId, unsigned> counts;
+  for (auto& each : std::exchange(arrived_, {})) {
+    const bool is_taken = counts[each.first]++ < kFramesOfAPeer;
+    if (is_taken) charge(each.second);
+    (is_taken ? taken : arrived_).push_back(std::move(each));
+  }
+  return taken;
+}
+
 bool SimProcess::send(PeerId peer, Frame frame) {
+  charge(frame);
   const auto outgoing = outgoing_.find(static_cast<uint64_t>(peer));
   if (outgoing != outgoing_.end()) {
     const auto listening = network_.listening_.find(network_.resolve(host_, outgoing->second));
@@ -132,8 +155,7 @@ void SimProcess::take_turn() {
     schedule_turn(stalled_until_);
     return;
   }
-  for (auto& [peer, frame] : std::exchange(arrived_, {}))
-    handler_->on_frame(peer, std::move(frame), now);
+  for (auto& [peer, frame] : take_arrivals()) handler_->on_frame(peer, std::move(frame), now);
   for (const auto& task : std::exchange(tasks_, {})) task();
   if (handler_->next_wake() <= now) handler_->on_tick(now);
   handler_->end_of_turn(now);

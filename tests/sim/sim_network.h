@@ -9,6 +9,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -35,6 +36,11 @@ struct NetworkFaults {
   Duration straggle_max = 50ms;
 };
 
+/// The time that a process needs for what it receives or sends.
+struct ProcessorCosts {
+  Duration per_message{}, per_byte{};
+};
+
 class SimNetwork;
 
 /// A process on the network: drives its LoopHandler in turns, as the real event loop does.
@@ -51,6 +57,8 @@ class SimProcess final : public Transport {
   void detach();
   /// A stall: what arrives waits, ticks do not come, until the time given.
   void stall_until(Instant until);
+  /// From now on, each turn keeps the process busy for the cost of its frames.
+  void set_costs(const ProcessorCosts& costs) { costs_ = costs; }
   /// Runs `task` in a turn of this process (completions of its executor do).
   void in_turn(const std::function<void()>& task);
 
@@ -69,6 +77,8 @@ class SimProcess final : public Transport {
   friend class SimNetwork;
   void deliver(uint64_t from_process, Frame frame);
   void take_turn();
+  void charge(const Frame& frame);
+  std::vector<std::pair<PeerId, Frame>> take_arrivals();
   void schedule_turn(Instant at);
   PeerId peer_of_process(uint64_t process);
 
@@ -80,6 +90,7 @@ class SimProcess final : public Transport {
   std::vector<std::pair<PeerId, Frame>> arrived_;
   std::vector<std::function<void()>> tasks_;
   Instant stalled_until_{};
+  std::optional<ProcessorCosts> costs_;
   Instant turn_at_ = Instant::max();
   uint64_t turn_number_ = 0;  ///< Of the turn that is scheduled; earlier ones are void.
   uint64_t next_peer_ = 1;

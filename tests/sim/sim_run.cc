@@ -10,6 +10,7 @@
 #include "libkv/node/formats/key_layout.h"
 #include "tests/sim/advice_follower.h"
 #include "tests/sim/mishaps.h"
+#include "tests/sim/overload_trial.h"
 #include "tests/sim/recovery_trials.h"
 #include "tests/sim/repair_trials.h"
 #include "tests/sim/sim_client.h"
@@ -423,6 +424,7 @@ SimRunResult SimRun::run() {
   check_moved_copies();
   if (world_.tries_repair) try_repair(cluster_);
   if (world_.tries_damage) try_damage(cluster_, random_.next());
+  if (world_.tries_overload) try_overload(cluster_, options_.seed);
   return result();
 }
 

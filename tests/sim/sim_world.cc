@@ -557,6 +557,17 @@ SimWorld dark() {
   return world;
 }
 
+SimWorld overload() {
+  SimWorld world{.name = "overload"};
+  world.faults = "duplication";
+  world.strike_pause_max = 1s;
+  world.tries_overload = world.registers = true;
+  world.members_max = 4;
+  world.memory_engine = 1;
+  world.clocks_apart_share = 0;
+  return world;
+}
+
 /// Transactions on a few keys, through kills, cuts, moves, lost disks, purges and wrong clocks.
 SimWorld transactions() {
   SimWorld world = registers();
@@ -596,15 +607,15 @@ SimWorld watched_intents() {
   return world;
 }
 
-const std::array<SimWorld, 39>& worlds() {
-  static const std::array<SimWorld, 39> all = {
-      any(),          hints(),        amnesia(),        strict(),    retries(),    halves(),
-      moves(),        purges(),       registers(),      rot(),       deaths(),     repair(),
-      lone(),         steps(),        graves(),         trials(),    verdicts(),   rounds(),
-      leaders(),      fills(),        layers(),         mistakes(),  restores(),   raises(),
-      clocks(),       slow_links(),   damage(),         addresses(), recoveries(), watches(),
-      groups(),       group_repair(), mishaps(),        pauses(),    dark(),       copies(),
-      transactions(), intents(),      watched_intents()};
+const std::array<SimWorld, 40>& worlds() {
+  static const std::array<SimWorld, 40> all = {
+      any(),          hints(),        amnesia(),         strict(),    retries(),    halves(),
+      moves(),        purges(),       registers(),       rot(),       deaths(),     repair(),
+      lone(),         steps(),        graves(),          trials(),    verdicts(),   rounds(),
+      leaders(),      fills(),        layers(),          mistakes(),  restores(),   raises(),
+      clocks(),       slow_links(),   damage(),          addresses(), recoveries(), watches(),
+      groups(),       group_repair(), mishaps(),         pauses(),    dark(),       copies(),
+      transactions(), intents(),      watched_intents(), overload()};
   return all;
 }
 

@@ -16,7 +16,7 @@ struct SimWorld {
   /// Classes of faults (Nemesis), with commas between; empty: the seed decides, and on the rest.
   const char* faults = "";
   double network_share = 0.05;     ///< Of frames that each fault of the network may hit, at most.
-  Duration strike_pause_max{};     ///< Between two faults; zero: the seed decides.
+  Duration strike_pause_max{};     ///< Between two faults. It must be set if `faults` is.
   double between_two_share = 0;    ///< Of cuts, those between two members alone.
   double all_but_one_share = 0.1;  ///< Of cuts, those that leave a member one other to talk to.
   double destroy_at_the_worst = 0.2;  ///< Of disks destroyed, those while another slot is behind
@@ -30,11 +30,12 @@ struct SimWorld {
   bool rises = false;      ///< There are keyspaces for the fault `raise_copies`.
   double clocks_apart_share = 0.5;  ///< Of seeds, those in which all clocks differ and drift.
   bool lone = false;                ///< There is a strict keyspace with one copy, `lone`.
-  bool hasty_purges = false;      ///< One follows another, and they trim every clock that they can.
-  bool all_purge = false;         ///< Every kv-repair leads purges, all the time.
-  bool tries_repair = false;      ///< The run ends with the trials of repair_trials.h.
-  bool tries_damage = false;      ///< It ends with random damage on two members (repair_trials.h).
-  bool tries_recovery = false;    ///< It ends with new addresses (recovery_trials.h).
+  bool hasty_purges = false;    ///< One follows another, and they trim every clock that they can.
+  bool all_purge = false;       ///< Every kv-repair leads purges, all the time.
+  bool tries_repair = false;    ///< The run ends with the trials of repair_trials.h.
+  bool tries_damage = false;    ///< It ends with random damage on two members (repair_trials.h).
+  bool tries_overload = false;  ///< It ends with a burst or a pause under load (overload_trial.h).
+  bool tries_recovery = false;  ///< It ends with new addresses (recovery_trials.h).
   bool tries_new_voters = false;  ///< And then with new voters. The outsiders are kept for that.
   bool has_mishaps = false;  ///< The seed draws the faults, and an operator ends them (mishaps.h).
   bool only_pauses = false;  ///< Stalls are shorter than the patience, and must change no result.

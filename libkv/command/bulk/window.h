@@ -1,6 +1,6 @@
 // Many requests in flight, their outcomes in the order in which they were started: what a command
 // does that works through a long list. Bounded in number and in bytes, and slowed where the
-// cluster falls behind (congestion_limit.h).
+// client's own window is full.
 //
 // Not thread-safe.
 #pragma once
@@ -14,7 +14,6 @@
 
 #include "libkv/cli/byte_source.h"
 #include "libkv/client/client.h"
-#include "libkv/command/bulk/congestion_limit.h"
 
 namespace kv {
 
@@ -48,19 +47,17 @@ class Window {
   using Outcome = std::function<void(const Tag&, const ClientReply&)>;
 
   Window(Client& client, Bounds bounds, Outcome outcome)
-      : client_(client),
-        bounds_(bounds),
-        outcome_(std::move(outcome)),
-        limit_(bounds.requests_max) {}
+      : client_(client), bounds_(bounds), outcome_(std::move(outcome)) {}
 
   /// Starts a request; waits for earlier ones where the window is full.
   void add(Tag tag, ClientMessage message, size_t bytes) {
     while (!has_room(bytes)) turn();
     bytes_ += bytes;
-    const uint64_t number = limit_.begin();
-    entries_.push_back({std::move(tag), std::nullopt, bytes, client_.now()});
-    client_.start(std::move(message),
-                  [this, number](ClientReply reply) { take(number, std::move(reply)); });
+    const uint64_t number = first_ + entries_.size();
+    entries_.push_back({std::move(tag), std::nullopt, bytes});
+    client_.start(std::move(message), [this, number](ClientReply reply) {
+      entries_[number - first_].reply = std::move(reply);
+    });
     // Sends in batches, and takes what has come, without waiting.
     if ((number + 1) % 64 == 0) {
       client_.turn(Duration::zero());
@@ -90,19 +87,11 @@ class Window {
     Tag tag;
     std::optional<ClientReply> reply;
     size_t bytes;
-    Instant begun;
   };
 
   bool has_room(size_t bytes) const {
-    return entries_.empty() || (limit_.has_room() && entries_.size() < bounds_.requests_max &&
+    return entries_.empty() || (client_.waiting() == 0 && entries_.size() < bounds_.requests_max &&
                                 bytes_ + bytes <= bounds_.bytes_max);
-  }
-  void take(uint64_t number, ClientReply&& reply) {
-    Entry& entry = entries_[number - first_];
-    const Answer answer = std::visit([](const auto& done) { return done.answer; }, reply);
-    limit_.end(number, client_.now() - entry.begun,
-               answer == Answer::unavailable || answer == Answer::unknown);
-    entry.reply = std::move(reply);
   }
   void turn() {
     client_.turn(100ms);
@@ -121,7 +110,6 @@ class Window {
   Client& client_;
   const Bounds bounds_;
   const Outcome outcome_;
-  CongestionLimit limit_;
   std::deque<Entry> entries_;
   uint64_t first_ = 0;
   size_t bytes_ = 0;

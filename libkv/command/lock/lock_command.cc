@@ -12,6 +12,7 @@
 #include "libkv/command/keys/put_ttl.h"
 #include "libkv/command/lock/guarded_command.h"
 #include "libkv/command/lock/lease.h"
+#include "libkv/command/lock/lock_turn.h"
 
 namespace kv {
 
@@ -57,6 +58,7 @@ class LockCommand {
 
   Result<int> run() {
     if (const Status acquired = acquire(); !acquired) {
+      turn_.withdraw();
       // A failed attempt may have taken the lock before it could raise the fence.
       if (lease_) static_cast<void>(lease_->release());
       return fail(acquired.error());
@@ -82,12 +84,17 @@ class LockCommand {
     return {kill - std::min<Duration>(options_.ttl / 6, 10s), kill};
   }
 
-  Status try_once(Instant limit) {
+  Status try_once(Instant limit, bool takes_turns) {
     if (!lease_) {
       KV_ASSIGN(Lease lease, Lease::open(session_, options_.key, options_.ttl, limit));
       lease_.emplace(std::move(lease));
     }
-    KV_TRY(lease_->acquire(limit));
+    if (takes_turns && !turn_.may_take_lock())
+      return fail(ErrorKind::conflict, "another process has waited longer for the lock");
+    const Status acquired = lease_->acquire(limit);
+    if (takes_turns && !acquired && acquired.error().kind == ErrorKind::conflict) turn_.claim();
+    KV_TRY(acquired);
+    turn_.withdraw();
     if (now() < deadline().term) return {};
     return fail(ErrorKind::unavailable, "the cluster answers too slowly for this --ttl");
   }
@@ -103,14 +110,21 @@ class LockCommand {
     Status before;
     for (Duration pause = 10ms;; pause = std::min<Duration>(2 * pause, 500ms)) {
       const bool is_short = limit - now() < kAttemptTime;
-      Status tried = try_once(limit);
+      // A failed attempt may have taken the lock, which nobody else could then use.
+      const bool may_hold = !before && before.error().kind != ErrorKind::conflict;
+      // The last attempt takes a free lock, whoever else waits for it.
+      const bool is_last = now() - began >= patience;
+      Status tried = try_once(limit, !is_last && !may_hold);
       // An attempt that the limit has cut short says less than the one before it.
       if (!tried && !before && is_short && now() >= limit &&
           tried.error().kind == ErrorKind::unavailable)
         return before;
       before = tried;
       const Duration waited = now() - began;
-      if (tried || !may_pass(tried.error()) || waited >= patience) return tried;
+      if (tried || !may_pass(tried.error()) || is_last) return tried;
+      if (waited >= patience && tried.error().kind != ErrorKind::conflict) return tried;
+      // The others wait for this process, so it must notice a release soon.
+      if (turn_.has_claim()) pause = std::min<Duration>(pause, 100ms);
       if (tried.error().kind != ErrorKind::conflict && !std::exchange(has_warned, true))
         messages_.say(options_.key, "still trying to take the lock: " + tried.error().what);
       const Duration drawn(
@@ -177,6 +191,7 @@ class LockCommand {
   const ClientFlags& flags_;
   const Messages& messages_;
   std::optional<Lease> lease_;
+  LockTurn turn_{session_, options_.key};
   std::string trouble_ = "kv-lock was paused, or its guard process was killed";
 };
 

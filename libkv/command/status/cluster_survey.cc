@@ -67,6 +67,7 @@ void ask_members(const Client& client, const std::vector<MemberSurvey*>& members
   const size_t verbs = options.with_roots ? 3 : 2;
   Report details;
   if (options.with_histograms) details.set("histograms", true);
+  if (options.with_traffic) details.set("traffic", true);
   if (options.with_sizes) details.set("sizes", true);
   std::vector<Question> questions;
   for (const MemberSurvey* member : members)

@@ -39,7 +39,8 @@ struct SurveyOptions {
   Duration timeout{};            ///< For the first answer.
   Duration member_timeout = 2s;  ///< For each member's; at most `timeout`.
   bool with_histograms = false;
-  bool with_sizes = false;  ///< Of keyspaces. Asking makes the kv-nodes count them for a while.
+  bool with_sizes = false;    ///< Of keyspaces. Asking makes the kv-nodes count them for a while.
+  bool with_traffic = false;  ///< See cluster_traffic.h.
   /// If it is not zero, a member that the others do not hear gets only this long to answer.
   Duration unheard_timeout{};
 };

@@ -3,6 +3,7 @@
 #include "libkv/base/contains.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/cluster_status.h"
+#include "libkv/command/status/cluster_traffic.h"
 #include "libkv/command/status/known_losses.h"
 #include "libkv/command/status/obstacles.h"
 #include "libkv/command/status/remedies.h"
@@ -169,6 +170,8 @@ std::string next_command(const ClusterSurvey& survey, const Report& members) {
   if (!found.empty()) return found.front().next;
   // A member that leaves may need no free space, so its disk must not hide the advice above.
   if (!full.empty()) return advice_for_full_disk(survey, *full.front());
+  if (overload_text(survey))
+    return "kv-top --clients, kv-top --keys, and " + recipe("The cluster is overloaded");
   if (!slow_members(survey).empty()) return recipe("A member is slow");
   if (refilling > 0 || (backlog > 0 && !is_backlog_routine(survey))) return "kv-wait --settled";
   for (const MemberSurvey& member : survey.members)

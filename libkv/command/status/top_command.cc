@@ -11,6 +11,8 @@
 #include "libkv/command/outcome.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/session.h"
+#include "libkv/command/status/cluster_status.h"
+#include "libkv/command/status/cluster_traffic.h"
 #include "libkv/command/status/latency_histogram.h"
 #include "libkv/command/status/slow_members.h"
 #include "libkv/command/text_table.h"
@@ -52,6 +54,13 @@ std::string latency_text(const Report& row, const char* name) {
 std::string percentile_text(const Report& row, const std::string& kind, const char* percent) {
   if (number_at(row, {kind + "s_measured"}, 1) == 0) return "-";
   return latency_text(row, (kind + "_us_p" + percent).c_str());
+}
+
+std::string traffic_screen(const ClusterTraffic& traffic, const TopOptions& options) {
+  const TrafficView view = options.clients ? TrafficView::clients
+                           : options.keys  ? TrafficView::keys
+                                           : TrafficView::slow;
+  return options.json ? json_line(traffic_report(traffic, view)) : traffic_text(traffic, view);
 }
 
 void pause_until(Instant next, Clock& clock) {
@@ -150,29 +159,41 @@ std::string top_text(const Report& members) {
 ExitCode run_top(const TopOptions& options, const ClientFlags& flags, const Messages& messages) {
   if (options.count == 0u)
     return tell_failure(messages, {ErrorKind::invalid, "--count must be at least 1"});
+  const int views = int{options.clients} + int{options.keys} + int{options.slow};
+  if (views > 1) return tell_usage(messages, "--clients, --keys and --slow exclude each other");
+  const bool shows_traffic = views == 1;
   auto session = Session::open(flags);
   if (!session) return tell_failure(messages, session.error());
   const bool is_screen = ::isatty(STDOUT_FILENO) != 0 && !options.json;
   TopTable table;
   Output output;
-  for (uint64_t looks = 0;; ++looks) {
+  // The members' rates need an earlier survey, which is not shown.
+  const uint64_t first = shows_traffic ? 1 : 0;
+  for (uint64_t looks = first;; ++looks) {
     const Instant next = session->clock().now() + options.interval;
     const auto found = survey(session->client(), session->clock(),
-                              {.timeout = session->settings().timeout, .with_histograms = true});
+                              {.timeout = session->settings().timeout,
+                               .with_histograms = !shows_traffic,
+                               .with_traffic = shows_traffic});
     if (!found) {
       // One that has begun goes on: a cluster that is in trouble is what is watched.
       const ExitCode code = tell_failure(messages, found.error());
-      if (looks == 0 || looks == options.count) return code;
+      if (looks == first || looks == options.count) return code;
       pause_until(next, session->clock());
       continue;
     }
     const Report members = table.look(*found, session->clock().now());
-    // The first look has no rates yet.
+    const ClusterTraffic traffic = shows_traffic ? traffic_of(*found) : ClusterTraffic();
     if (looks > 0) {
-      const std::string text = options.json ? json_line(members) : top_text(members);
+      const std::string text = shows_traffic  ? traffic_screen(traffic, options)
+                               : options.json ? json_line(members)
+                                              : top_text(members);
       static_cast<void>(output.write((is_screen ? kToTopOfScreen : "") + text));
       if (const Status shown = output.flush(); !shown) return tell_failure(messages, shown.error());
     }
+    if (!traffic.unreported.empty())
+      messages.say("the traffic of member " + listed(traffic.unreported) +
+                   " is missing: it does not answer, or is older than version 0.5.0");
     if (looks > 0 && looks == options.count) {
       const Status finished = output.finish();
       return finished ? ExitCode::done : tell_failure(messages, finished.error());

@@ -39,6 +39,7 @@ struct TopOptions {
   Duration interval = 2s;
   std::optional<uint64_t> count;  ///< Of looks; none: until it is interrupted.
   bool json = false;
+  bool clients = false, keys = false, slow = false;  ///< At most one of them replaces the members.
 };
 
 ExitCode run_top(const TopOptions& options, const ClientFlags& flags, const Messages& messages);

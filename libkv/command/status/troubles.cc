@@ -5,6 +5,7 @@
 
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/cluster_status.h"
+#include "libkv/command/status/cluster_traffic.h"
 #include "libkv/command/status/gossip_obstacles.h"
 #include "libkv/command/status/known_losses.h"
 #include "libkv/command/status/network_groups.h"
@@ -291,6 +292,7 @@ std::vector<std::string> troubles(const ClusterSurvey& survey) {
     if (!is_split) look_at_ways(survey, member, &found);
   }
   look_at_voters(survey, &found);
+  if (auto overload = overload_text(survey)) found.push_back(std::move(*overload));
   return found;
 }
 

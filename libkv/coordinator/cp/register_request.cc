@@ -7,18 +7,6 @@
 
 namespace kv {
 
-/// A client turns to another coordinator after a third of its time (client_request.h): by then it
-/// is to have heard why there is no answer.
-Duration time_for_get(Duration time_left) {
-  return std::max(time_left * 3 / 10, std::min<Duration>(time_left, 45ms));
-}
-
-/// A client that waits no longer must take a put for one that may be stored, so it is to hear
-/// before that nothing was.
-Duration time_for_put(Duration time_left) {
-  return time_left - std::min(std::max<Duration>(time_left / 10, 20ms), time_left / 2);
-}
-
 RegisterRequest::RegisterRequest(msg::ClientGet get, Instant now)
     : id(get.id),
       arrived(now),

@@ -50,10 +50,6 @@ struct RegisterRequest {
 std::variant<msg::ClientPut, msg::ClientGet, msg::TxnStep> message_of(
     const RegisterRequest& request, msg::RequestId id, Instant now);
 
-/// Return how much of a client's time the coordinator may use for a read, and for a write.
-Duration time_for_get(Duration time_left);
-Duration time_for_put(Duration time_left);
-
 /// Returns the detail of the answer *conflict*.
 const char* unmet_text(ConditionKind condition);
 

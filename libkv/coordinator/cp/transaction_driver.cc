@@ -14,6 +14,8 @@ namespace {
 constexpr unsigned kPassesWithoutLocks = 3;
 constexpr unsigned kCommitsInDoubtMax = 12;
 constexpr Duration kAttemptPauseMax = 100ms;
+/// The transactions ahead may be waiting for an unavailable key.
+constexpr Duration kTurnWaitMax = 500ms;
 /// The driver's time ends a little after that of its steps, so that it can pass on their reasons.
 constexpr Duration kStepMargin = 5ms;
 
@@ -44,6 +46,10 @@ void TransactionDriver::start(const Moment& at, StepActions* actions) {
   for (msg::TxnKey& each : request_.keys)
     if (each.expires_at == WallTime() && each.ttl > Duration::zero())
       each.expires_at = at.wall + std::chrono::ceil<std::chrono::microseconds>(each.ttl);
+  if (waits_for_turn_) {
+    actions->wake_at = at.now + std::min(time / 8, kTurnWaitMax);
+    return;
+  }
   actions->wake_at = commit_deadline_ + kStepMargin;
   writes_ ? begin_attempt(actions) : read_all(actions);
 }
@@ -95,6 +101,7 @@ void TransactionDriver::on_tick(const Moment& at, StepActions* actions) {
   actions->wake_at = commit_deadline_ + kStepMargin;
   if (at.now >= commit_deadline_) return abandon(Answer::unavailable, obstacle_, actions);
   if (phase_ != Phase::pausing) return;
+  if (std::exchange(waits_for_turn_, false)) intent_.began = at.best_guess();
   if (commits_in_doubt_ > 0) return commit(actions);
   at.now < lock_deadline_ ? begin_attempt(actions)
                           : abandon(Answer::unavailable, obstacle_, actions);

@@ -31,6 +31,10 @@ class TransactionDriver {
   /// REQUIRES: check_transaction() accepts the request.
   TransactionDriver(msg::ClientTxn request, uint64_t seed, Duration patience);
 
+  /// Call it before start(). The first attempt then begins with on_tick(), which the driver asks
+  /// for after a while, and which may come earlier.
+  void wait_for_turn() { waits_for_turn_ = true; }
+  bool waits_for_turn() const { return waits_for_turn_; }
   void start(const Moment& at, StepActions* actions);
   void on_answers(StepAnswers answers, const Moment& at, StepActions* actions);
   void on_tick(const Moment& at, StepActions* actions);
@@ -77,6 +81,7 @@ class TransactionDriver {
 
   msg::ClientTxn request_;
   const bool writes_;
+  bool waits_for_turn_ = false;
   Random random_;
   size_t primary_ = 0;  ///< Its index in the request.
   Intent intent_;       ///< Of the latest attempt, as the other keys get it.

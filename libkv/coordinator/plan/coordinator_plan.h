@@ -51,5 +51,8 @@ Result<QuorumRule> quorum_for(const Plan& plan, uint8_t requested, char letter);
 /// When an operation must have been answered, so that the answer reaches the client in its time:
 /// a sixteenth of what is left goes to the way back. Bounded by limits::request_timeout_max.
 Instant deadline_of(Duration time_left, Instant now);
+/// Return how much of a client's time the coordinator may use for a cp read, and for a cp write.
+Duration time_for_get(Duration time_left);
+Duration time_for_put(Duration time_left);
 
 }  // namespace kv

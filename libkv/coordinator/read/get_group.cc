@@ -116,6 +116,30 @@ bool GetGroup::on_answer(msg::ReadDone& done, const Moment& at, CoordinatorActio
   return true;
 }
 
+bool GetGroup::postpone(Entry& get, const Moment& at, RetryBudget& hedges) const {
+  constexpr Duration kLookInterval = 20ms, kSilent = 80ms;
+  // The request or its answer may have been lost. A linearizable get fails at its limit.
+  const Duration longest = is_linearizable_
+                               ? time_for_get(get.request.time_left)
+                               : std::min(terms_.plan.patience / 2, get.request.time_left / 10);
+  if (at.now >= terms_.begun.now + longest) return false;
+  const auto& slots = terms_.plan.list.slots;
+  const auto heard = std::ranges::count_if(slots, [&](const Slot& slot) {
+    return at.routing->silence_of(reader_of(slot), at.now) < kSilent;
+  });
+  // Reading anew cannot help a linearizable get while most replicas are silent.
+  const bool is_futile = is_linearizable_ && heard < std::ssize(readers_);
+  for (size_t i = 0; i < readers_.size(); ++i) {
+    if ((get.answered >> i & 1) == 0 &&
+        at.routing->silence_of(readers_[i], at.now) >= (is_futile ? terms_.plan.patience : kSilent))
+      return false;
+  }
+  // A linearizable get would read the whole record from every replica.
+  if (hedges.take(is_linearizable_ ? static_cast<unsigned>(slots.size()) : 1)) return false;
+  get.due = std::min(at.now + kLookInterval, terms_.begun.now + longest);
+  return true;
+}
+
 HandedOver<GetMachine> GetGroup::hand_over(size_t index) {
   Entry& get = entries_[index];
   KV_ASSERT(get.is_open);

@@ -16,6 +16,7 @@
 
 #include "libkv/coordinator/plan/request_group.h"
 #include "libkv/coordinator/read/get_machine.h"
+#include "libkv/transport/retry_budget.h"
 
 namespace kv {
 
@@ -56,6 +57,9 @@ class GetGroup {
   /// Returns false, and changes nothing, if the answer is not plain. `actions->finished` tells that
   /// the get has ended. REQUIRES: the answer is for an open entry.
   bool on_answer(msg::ReadDone& done, const Moment& at, CoordinatorActions* actions);
+  /// Gives a late get more time, and returns true, if the budget has nothing left for a hedge, and
+  /// none would replace a silent reader. REQUIRES: at.routing is set.
+  bool postpone(Entry& get, const Moment& at, RetryBudget& hedges) const;
   /// Closes the entry. REQUIRES: it is open.
   HandedOver<Machine> hand_over(size_t index);
 

@@ -8,6 +8,7 @@
 #include "libkv/command/bulk/missing_keyspace.h"
 #include "libkv/command/keys/bulk_put.h"
 #include "libkv/gateway/http/key_requests.h"
+#include "libkv/wire/request_cost.h"
 
 namespace kv::http {
 
@@ -51,8 +52,8 @@ Result<msg::ClientPut> BulkLoad::put_of(const KeyValue& record, WallTime wall) c
   return put;
 }
 
-bool BulkLoad::can_read() const {
-  return !is_read_ && (given_up_ || limit_.has_room()) &&
+bool BulkLoad::can_read(Instant now) {
+  return !is_read_ && (given_up_ || limit_.allows_more(now)) &&
          !(held_ && keys_in_flight_.contains(hash64(held_->key.view())));
 }
 
@@ -86,9 +87,10 @@ std::optional<BulkLoad::NumberedPut> BulkLoad::read_line(Instant now, WallTime w
   // Two puts of one key must not overtake each other.
   const uint64_t key_hash = hash64(held_->key.view());
   if (!keys_in_flight_.insert(key_hash).second) return std::nullopt;
-  NumberedPut next{limit_.begin(), std::move(*held_)};
+  NumberedPut next{next_number_++, std::move(*held_)};
   held_.reset();
-  sent_[next.number] = {outcomes_.size() - 1, key_hash, now};
+  sent_[next.number] = {outcomes_.size() - 1, key_hash,
+                        limit_.start(demand_of(next.put).cost, now)};
   return next;
 }
 
@@ -97,7 +99,7 @@ void BulkLoad::on_reply(uint64_t number, const msg::PutDone& done, Instant now) 
   keys_in_flight_.erase(sent.key_hash);
   const bool has_failed = done.answer == Answer::unavailable || done.answer == Answer::unknown ||
                           done.answer == Answer::busy || done.answer == Answer::no_map;
-  limit_.end(number, now - sent.at, has_failed);
+  limit_.end(sent.load, !has_failed, now);
   if (!has_failed) last_progress_ = now;
   if (done.answer == Answer::ok) {
     ++stored_;

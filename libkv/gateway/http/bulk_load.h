@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "libkv/cli/record_reader.h"
-#include "libkv/command/bulk/congestion_limit.h"
 #include "libkv/gateway/http/route.h"
 #include "libkv/protocol/messages/client_messages.h"
+#include "libkv/transport/load_limit.h"
 
 namespace kv::http {
 
@@ -39,7 +39,7 @@ class BulkLoad {
 
   // The first pass.
   /// False if a reply must arrive first, or all lines have been read.
-  bool can_read() const;
+  bool can_read(Instant now);
   /// Reads one line, and returns its put if that is to be sent now. REQUIRES: can_read().
   std::optional<NumberedPut> read_line(Instant now, WallTime wall);
   void on_reply(uint64_t number, const msg::PutDone& done, Instant now);
@@ -66,7 +66,7 @@ class BulkLoad {
   struct Sent {
     size_t record;
     uint64_t key_hash;
-    Instant at;
+    LoadLimit::Load load;
   };
 
   void rewind();
@@ -77,7 +77,8 @@ class BulkLoad {
   const Options options_;
   BodySource source_;
   std::unique_ptr<RecordReader> reader_;
-  CongestionLimit limit_{1024};
+  LoadLimit limit_{LoadLimit::kNarrow};
+  uint64_t next_number_ = 0;
   std::optional<msg::ClientPut> held_;  // It waits for an earlier put of its key.
   std::map<uint64_t, Sent> sent_;
   std::unordered_set<uint64_t> keys_in_flight_;

@@ -57,6 +57,7 @@ std::shared_ptr<const ClusterPages::Pages> ClusterPages::make_pages(Client& clie
                                                           {.timeout = timeout,
                                                            .with_histograms = with_details,
                                                            .with_sizes = with_details,
+                                                           .with_traffic = with_details,
                                                            .unheard_timeout = kUnheardTimeout});
   auto pages = std::make_shared<Pages>();
   pages->taken = clock.now();

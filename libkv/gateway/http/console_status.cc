@@ -1,6 +1,7 @@
 #include "libkv/gateway/http/console_status.h"
 
 #include "libkv/command/status/cluster_status.h"
+#include "libkv/command/status/cluster_traffic.h"
 #include "libkv/command/status/metrics_text.h"
 #include "libkv/command/status/ring_text.h"
 
@@ -70,6 +71,10 @@ Report console_status(const ClusterSurvey& survey, Instant taken) {
   for (size_t i = 0; i < survey.members.size(); ++i)
     members.append(console_member(elements_at(status, {"members"})[i], survey.members[i]));
   shown.set("members", std::move(members)).set("keyspaces", console_keyspaces(survey));
+  const ClusterTraffic traffic = traffic_of(survey);
+  shown.set("clients", traffic_report(traffic, TrafficView::clients));
+  shown.set("hot_keys", traffic_report(traffic, TrafficView::keys));
+  shown.set("slow_requests", traffic_report(traffic, TrafficView::slow));
   return shown.set("placements", console_placements(ring_in_use(survey.ring)));
 }
 

@@ -226,7 +226,7 @@ class Streams::LoadStream final : public Stream {
     if (owner_.is_stopping_)
       load_.give_up({ErrorKind::unavailable, "it was not sent, because kv-http is stopping"});
     const size_t end = load_.offset() + kStepBytes;
-    for (size_t lines = 0; load_.can_read() && (load_.in_flight() == 0 || !link.is_half_full());
+    for (size_t lines = 0; load_.can_read(now) && (load_.in_flight() == 0 || !link.is_half_full());
          ++lines) {
       if (lines == kStepLines || load_.offset() > end) return owner_.woken_.push_back(id_);
       if (auto next = load_.read_line(now, link.wall())) send(next->number, std::move(next->put));

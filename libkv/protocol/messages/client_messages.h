@@ -96,8 +96,9 @@ struct ClientPut {
   /// The ballots of the rounds that are known to have made the change.
   std::vector<kv::Ballot> made_in;
   bool has_all_rounds = false;  ///< No other round has made the change, or will.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, r, s, t, u, v, x, y, z, aa, ab, ac)
-  static constexpr size_t kLaterFields = 14;
+  Duration queued{};  ///< It has waited this long in its client's queue. Only for reports.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, r, s, t, u, v, x, y, z, aa, ab, ac, ad)
+  static constexpr size_t kLaterFields = 15;
 };
 inline constexpr Attempt kAttemptsPerTry = 16;
 
@@ -151,7 +152,9 @@ struct ClientTxn {
   bool takes_word = false;  ///< The client knows the message Underway.
   Duration until{};         ///< As in ClientPut.
   uint64_t clock = 0;       ///< As in ClientPut.
-  KV_FIELDS(a, b, c, d, e, f, g, h)
+  Duration queued{};        ///< As in ClientPut.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i)
+  static constexpr size_t kLaterFields = 1;
 };
 
 /// A step of a transaction that one coordinator hands to another, because its key is contended.
@@ -178,8 +181,11 @@ struct ClientGet {
   bool handed_on = false;   ///< As in ClientPut.
   bool takes_word = false;  ///< The client knows the message Underway.
   uint64_t traced = 0;      ///< As in ClientPut.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i)
-  static constexpr size_t kLaterFields = 3;
+  Duration until{};         ///< As in ClientPut.
+  uint64_t clock = 0;       ///< As in ClientPut.
+  Duration queued{};        ///< As in ClientPut.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l)
+  static constexpr size_t kLaterFields = 6;
 };
 
 /// The request needs more time, as its record is large or a link is slow: the client shall wait so
@@ -273,8 +279,11 @@ struct ClientScan {
   bool salvage = false;
   WatchAsk watch = {};
   PartitionSpan span = {};  ///< If set, only the keys of these partitions are wanted.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, s)
-  static constexpr size_t kLaterFields = 7;
+  Duration until{};         ///< As in ClientPut.
+  uint64_t clock = 0;       ///< As in ClientPut.
+  Duration queued{};        ///< As in ClientPut.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, s, t, u, v)
+  static constexpr size_t kLaterFields = 10;
 };
 
 struct ScanDone {
@@ -301,6 +310,7 @@ struct ScanDone {
 
 namespace kv {
 
+using ClientMessage = std::variant<msg::ClientPut, msg::ClientGet, msg::ClientScan, msg::ClientTxn>;
 /// The answer that ends a client's request.
 using ClientReply = std::variant<msg::PutDone, msg::GetDone, msg::ScanDone>;
 

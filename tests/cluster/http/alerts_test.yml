@@ -243,3 +243,55 @@ tests:
             exp_annotations:
               summary: The move of 5 replicas has made no progress for an hour.
               runbook_url: file:///usr/share/doc/kv/operations.md#a-move-is-stuck
+
+  - interval: 1m
+    input_series:
+      - {series: 'kv_coordinator_overloaded{job="kv",member="2"}', values: '0x10 1x20'}
+    alert_rule_test:
+      - {alertname: KvOverloaded, eval_time: 13m}
+      - alertname: KvOverloaded
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {job: kv, severity: warning}
+            exp_annotations:
+              summary: Requests wait or are refused, because clients send more than the cluster serves.
+              runbook_url: file:///usr/share/doc/kv/operations.md#the-cluster-is-overloaded
+
+  - interval: 1m
+    input_series:
+      - {series: 'kv_node_frames_dropped_total{job="kv",member="2"}', values: '0x10 1+5x20'}
+    alert_rule_test:
+      - {alertname: KvFramesDropped, eval_time: 13m}
+      - alertname: KvFramesDropped
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {job: kv, severity: warning, member: "2"}
+            exp_annotations:
+              summary: Member 2 drops messages for a peer that does not keep up.
+              runbook_url: file:///usr/share/doc/kv/operations.md#the-cluster-is-overloaded
+
+  - interval: 1m
+    input_series:
+      - {series: 'kv_gossip_resident_bytes{job="kv",member="2"}', values: '9000000x10 300000000x20'}
+    alert_rule_test:
+      - {alertname: KvMemoryHigh, eval_time: 13m}
+      - alertname: KvMemoryHigh
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {job: kv, severity: warning, member: "2"}
+            exp_annotations:
+              summary: A daemon of member 2 uses more memory than it should.
+              runbook_url: file:///usr/share/doc/kv/operations.md#the-cluster-is-overloaded
+
+  - interval: 1m
+    input_series:
+      - {series: 'kv_node_puts_near_sibling_limit_total{job="kv",member="2"}', values: '0x10 1x20'}
+    alert_rule_test:
+      - {alertname: KvManySiblings, eval_time: 13m}
+      - alertname: KvManySiblings
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {job: kv, severity: warning, member: "2"}
+            exp_annotations:
+              summary: A key at member 2 nears the limit of siblings, at which puts are refused.
+              runbook_url: file:///usr/share/doc/kv/operations.md#requests-fail

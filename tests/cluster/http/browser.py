@@ -66,6 +66,8 @@ def shows_a_cluster():
     submit("lookup-key", MARKUP)
     await_text("found", MARKUP + "!")
     assert "key " + MARKUP[:20] in text_of("found") and "slot-2" in text_of("found"), text_of("found")
+    await_text("hot-keys", "get default " + MARKUP[:20])
+    assert "Refused/s" in text_of("clients")
     assert not browser.find_elements(By.CSS_SELECTOR, "main script, main img")
     assert browser.title == "kv: healthy"
     run("kv-put", "--sibling", MARKUP, "second")

@@ -26,6 +26,7 @@ class RequestDriver {
     request_.on_reply(done, now_, &act());
   }
   void reply(const msg::PutDone& done) { request_.on_reply(done, now_, &act()); }
+  Router& router() { return router_; }
   Duration passed() const { return now_ - Instant(); }
   void underway(msg::RequestId id, Duration time) {
     request_.on_underway({id, time}, now_, &act());
@@ -302,6 +303,35 @@ TEST(ClientRequest, AWriteThatMayBeStoredIsUnknownWhateverBecomesOfTheEndpoints)
   client.tick_to_wake();
   client.no_connection(0, {ErrorKind::denied, "no permission"});
   EXPECT_EQ(client.put_done().answer, Answer::unknown);
+}
+
+TEST(ClientRequest, AnOverloadedCoordinatorIsNotLeftAndWithoutBudgetGetsALongPause) {
+  RequestDriver client(a_put());
+  msg::PutDone refusal;
+  refusal.id = 100;
+  refusal.answer = Answer::busy;
+  refusal.detail = "overloaded: too much";
+  client.reply(refusal);
+  client.tick_to_wake();
+  EXPECT_EQ(client.actions_.send->endpoint, 0U);
+  EXPECT_LT(client.passed(), 10ms);
+  ASSERT_TRUE(client.router().retries().take(31));
+  ++refusal.id;
+  client.reply(refusal);
+  client.tick_to_wake();
+  EXPECT_EQ(client.actions_.send->endpoint, 0U);
+  EXPECT_GT(client.passed(), 1s);
+}
+
+TEST(ClientRequest, WithoutBudgetALateGetIsRetriedOnlyOnceItsCoordinatorServesNobody) {
+  RequestDriver client(a_get());
+  ASSERT_TRUE(client.router().retries().take(32));
+  client.router().on_served(a_get(), 0, Answer::ok, *client.actions_.wake_at - 1ms);
+  client.tick_to_wake();
+  EXPECT_FALSE(client.actions_.send);
+  client.tick_to_wake();
+  ASSERT_TRUE(client.actions_.send);
+  EXPECT_EQ(client.actions_.send->endpoint, 1U);
 }
 
 TEST(ClientRequest, ARefusalIsTriedAgainAfterAPause) {

@@ -13,7 +13,7 @@ namespace {
 
 using namespace kv::testing;
 
-/// What a coordinator was asked, and its answers: ok to everything.
+/// What a coordinator was asked, and its answers: ok to everything but gets of the key `down`.
 struct Answers {
   FrameBuilder told;
   std::vector<msg::ClientPut> puts;
@@ -28,6 +28,7 @@ struct Answers {
   void on(msg::ClientGet&& get) {
     msg::GetDone done;
     done.id = get.id;
+    if (get.key.view() == "down") done.answer = Answer::unavailable;
     told.add(done);
     gets.push_back(std::move(get));
   }
@@ -104,6 +105,17 @@ TEST_F(ClientTest, ASilentCoordinatorIsPassedOverWithinTheTimeoutAndThenAvoided)
   EXPECT_EQ(get(5s).answer, Answer::ok);
   client.reset();
   EXPECT_EQ(tries(), (std::vector<unsigned>{1, 0}));
+}
+
+TEST_F(ClientTest, RequestsForAnUnavailableKeyLeaveTheWindowToOthers) {
+  speak(other);
+  start({other.endpoint()});
+  msg::ClientGet down;
+  down.time_left = 10min;
+  down.key = SharedBytes(std::string("down"));
+  for (int i = 0; i < 1500; ++i) client->start(down, [](const ClientReply&) {});
+  EXPECT_GT(client->waiting(), 1000U);
+  EXPECT_EQ(get(20s).answer, Answer::ok);
 }
 
 TEST_F(ClientTest, NothingWaitsBehindASilentCoordinator) {

@@ -359,6 +359,15 @@ TEST(Router, AKeyspaceThatFailsOverDoesNotTakeTheOthersAlong) {
   }
 }
 
+TEST(Router, ALateReplyDoesNotMoveAKeyspaceBack) {
+  Router router({"1", "2"}, {}, 0, 0);
+  const auto get = request_for<msg::ClientGet>(1);
+  router.on_failed(get, 0, {});
+  router.on_served(get, 1, Answer::ok, {});
+  router.on_served(get, 0, Answer::ok, {});
+  EXPECT_EQ(router.begin(get, {}), 1U);
+}
+
 TEST(Router, ALightClientReconnectsInItsDataCentreBeforeItTriesAnother) {
   RoutedClient client(routed_map(10, 2));
   client.load(10, 200ms);

@@ -14,7 +14,6 @@ unit_tests += {'command': files(
   'backup/backup_directory_test.cc',
   'backup/dump_format_test.cc',
   'bench/workload_test.cc',
-  'bulk/congestion_limit_test.cc',
   'bulk/settled_keys_test.cc',
   'keys/decimal_sum_test.cc',
   'keys/file_tree_test.cc',

@@ -112,24 +112,76 @@ class CoordinatorServiceTest : public ::testing::Test {
   std::map<msg::RequestId, msg::GetDone> gets;
 };
 
-TEST_F(CoordinatorServiceTest, WhatIsInFlightIsBoundedInBytes) {
+TEST_F(CoordinatorServiceTest, RequestsBeyondTheWindowWaitAndThoseBeyondTheMemoryAreRefusedLater) {
   CoordinatorSettings settings;
-  settings.operations_bytes_max = 10'000;
+  settings.memory_bytes = 8'000'000;
   start(settings);
-  put(1, 6000);
-  ASSERT_EQ(mints.size(), 1u);
-  put(2, 6000);
-  ASSERT_EQ(puts.count(2), 1u);
-  EXPECT_EQ(puts[2].answer, Answer::busy);
-  EXPECT_EQ(puts[2].detail, "6001 bytes are in flight");
-  // A small one fits, and room comes back with the end of an operation.
-  put(3, 100);
-  EXPECT_EQ(mints.size(), 2u);
+  for (const msg::RequestId id : {1, 2, 3}) put(id, 600'000);
+  EXPECT_EQ(mints.size(), 1U);
+  EXPECT_TRUE(puts.empty());
   refuse_all();
-  EXPECT_EQ(puts[1].answer, Answer::too_many_siblings);
-  put(4, 9000);
-  EXPECT_EQ(mints.size(), 1u);
-  EXPECT_EQ(puts.count(4), 0u);
+  EXPECT_EQ(mints.size(), 1U);
+  refuse_all();
+  EXPECT_EQ(puts.at(2).answer, Answer::too_many_siblings);
+  EXPECT_FALSE(puts.contains(3));
+  scheduler.run_until(scheduler.now() + 1s);
+  end_turn();
+  EXPECT_EQ(puts.at(3).answer, Answer::busy);
+  EXPECT_TRUE(mints.empty());
+}
+
+TEST_F(CoordinatorServiceTest, AStopRefusesTheRequestsThatWait) {
+  start({});
+  for (const msg::RequestId id : {1, 2, 3}) put(id, 600'000);
+  service->take_no_more();
+  end_turn();
+  EXPECT_EQ(puts.size(), 2U);
+  EXPECT_EQ(puts.at(2).detail, "this coordinator is stopping");
+}
+
+TEST_F(CoordinatorServiceTest, AGetWhoseTimeEndedInTheSocketAsksNoReplica) {
+  CoordinatorSettings settings;
+  settings.clock = 5;
+  start(settings);
+  give(kClient, msg::ClientGet{.id = 1,
+                               .time_left = 5s,
+                               .keyspace = "t",
+                               .key = SharedBytes("k"),
+                               .until = scheduler.now().time_since_epoch(),
+                               .clock = 5});
+  EXPECT_EQ(gets.at(1).answer, Answer::late);
+  EXPECT_TRUE(reads.empty());
+}
+
+TEST_F(CoordinatorServiceTest, HedgesBeyondTheBudgetWaitUntilTheReplicasAreSilent) {
+  ring = testing::SmallRing(3, 3, 2, 2);
+  start({});
+  for (msg::RequestId id = 1; id <= 50; ++id)
+    give(kClient,
+         msg::ClientGet{.id = id, .time_left = 5s, .keyspace = "t", .key = SharedBytes("k")});
+  for (Duration time = 10ms; time <= 50ms; time += 10ms) tick_after(time);
+  EXPECT_EQ(reads.size(), 2 * 50 + 32U);
+  for (Duration time = 60ms; time <= 90ms; time += 10ms) tick_after(time);
+  EXPECT_EQ(reads.size(), 3 * 50U);
+}
+
+TEST_F(CoordinatorServiceTest, APutThatWasMintedBeforeAPurgeIsReadAgain) {
+  ring = testing::SmallRing(3, 3, 2, 2);
+  start({});
+  put(1, 10);
+  msg::MintMade made;
+  made.id = mints.at(0);
+  made.record.siblings.emplace_back().dot = {Actor(1, 7), 1};
+  made.record.context.see(made.record.siblings[0].dot);
+  give(kNode, made);
+  for (const msg::RequestId id : std::exchange(merges, {})) {
+    msg::Merged merged;
+    merged.id = id;
+    merged.answer = Answer::stale_round;
+    give(kNode, merged);
+  }
+  EXPECT_GT(searches, 0U);
+  EXPECT_TRUE(puts.empty());
 }
 
 TEST_F(CoordinatorServiceTest, ItReportsEarlierWritesToAKeyspaceThatHasBecomeReadOnly) {
@@ -319,7 +371,7 @@ TEST_F(CoordinatorServiceTest, APutWhoseTimeIsOverIsNotBegun) {
 
 TEST_F(CoordinatorServiceTest, RecordsThatCameForGetsCount) {
   CoordinatorSettings settings;
-  settings.operations_bytes_max = 10'000;
+  settings.memory_bytes = 4'000'000;
   ring = testing::SmallRing(3, 3, 2, 2);
   start(settings);
   msg::ClientGet get;
@@ -335,20 +387,19 @@ TEST_F(CoordinatorServiceTest, RecordsThatCameForGetsCount) {
   done.has_record = true;
   Sibling sibling;
   sibling.dot = {Actor(1, 7), 1};
-  sibling.value = SharedBytes(std::string(9'990, 'v'));
+  sibling.value = SharedBytes(std::string(999'000, 'v'));
   done.record.context.see(sibling.dot);
   done.record.siblings.push_back(sibling);
   done.digest = digest_of(done.record);
   give(kNode, done);
-  put(2, 100);
-  EXPECT_EQ(puts[2].answer, Answer::busy);
+  put(2, 200'000);
+  EXPECT_TRUE(mints.empty());
   msg::ReadDone same;
   same.id = reads[1];
   same.epoch = 41;
   same.digest = done.digest;
   give(kNode, same);
   EXPECT_EQ(gets[1].answer, Answer::ok);
-  put(3, 100);
   EXPECT_EQ(mints.size(), 1u);
 }
 

@@ -29,9 +29,11 @@ class RegisterHandoverTest : public ::testing::Test {
   /// Returns the answers that the client gets within `time`.
   std::vector<Answer> pass(Duration time) {
     std::vector<Answer> answers;
-    for (now_ += time; handover_.next_wake() <= now_;)
+    for (now_ += time; handover_.next_wake() <= now_;) {
+      if (node_answers_) routing_.silence().heard(2);
       for (const auto& [client, reply] : handover_.on_tick(handover_.next_wake()))
         answers.push_back(std::get<msg::PutDone>(reply).answer);
+    }
     return answers;
   }
 
@@ -51,6 +53,7 @@ class RegisterHandoverTest : public ::testing::Test {
   Routing routing_{1, {}};
   RegisterHandover handover_{1, 100, transport_, watch_, routing_, outbox_};
   Instant now_{1h};
+  bool node_answers_ = true;
   uint64_t liveness_version_ = 0;
 };
 
@@ -87,6 +90,12 @@ TEST_F(RegisterHandoverTest, AChangeIsGivenUpWhenTheLeaderIsSuspected) {
   EXPECT_TRUE(pass(1500ms).empty());
   tell_liveness_of_leader(Liveness::suspect);
   EXPECT_EQ(pass(200ms), std::vector{Answer::unknown});
+}
+
+TEST_F(RegisterHandoverTest, ASilentHostIsNoticedAlthoughNoOtherRequestAsksIt) {
+  node_answers_ = false;
+  EXPECT_TRUE(pass(1s).empty());
+  EXPECT_EQ(pass(100ms), std::vector{Answer::unknown});
 }
 
 TEST_F(RegisterHandoverTest, NothingIsHandedToACoordinatorWhoseConnectionHasBroken) {

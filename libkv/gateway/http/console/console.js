@@ -3,7 +3,7 @@ import { showCharts } from './charts.js';
 import { ageText, byId, errorText, html, stateLabel, update, valueOf } from './elements.js';
 import { offerKeyspaces, startLookup } from './lookup.js';
 import { showRing } from './ring.js';
-import { problemOf, showKeyspaces, showMembers } from './tables.js';
+import { problemOf, showKeyspaces, showMembers, showTraffic } from './tables.js';
 
 /** @typedef {import('./types.js').Status} Status */
 
@@ -49,7 +49,9 @@ function show(status) {
   title = `kv: ${status.health}`;
   byId('cluster').hidden = false;
   update(byId('identity'), [html('span', {}, `cluster ${status.cluster} · epoch ${status.epoch} · kv-http ${status.version}`)]);
-  for (const part of [showVerdict, showRing, showCharts, showMembers, showKeyspaces, offerKeyspaces]) part(status);
+  for (const part of [showVerdict, showRing, showCharts, showMembers, showKeyspaces, showTraffic, offerKeyspaces]) {
+    part(status);
+  }
 }
 
 /** @param {string} why */

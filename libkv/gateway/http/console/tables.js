@@ -1,5 +1,5 @@
 // The tables of members and of keyspaces.
-import { ageText, byId, countText, html, sizeText, stateLabel, timeText, update } from './elements.js';
+import { ageText, byId, countText, html, rateText, sizeText, stateLabel, timeText, update } from './elements.js';
 import { isDown, swatch } from './ring.js';
 
 /** @typedef {import('./types.js').Status} Status */
@@ -102,4 +102,38 @@ export function showKeyspaces(status) {
     numbers('Size', 'Keys and values', (row) => row.bytes, sizeText),
   ];
   update(byId('keyspaces'), [table(columns, status.keyspaces)]);
+}
+
+/** @param {Status} status */
+export function showTraffic(status) {
+  /** @typedef {import('./types.js').Traffic} Traffic */
+  /** @type {(title: string, name: string) => Column<Traffic>} */
+  const text = (title, name) => ({ title, cell: (row) => String(row[name]) });
+  /** @type {(title: string, help: string, name: string, format: (value: number) => string) => Column<Traffic>} */
+  const number = (title, help, name, format) => numbers(title, help, (row) => Number(row[name]), format);
+  /** @type {(id: string, columns: Column<Traffic>[], rows: Traffic[]) => void} */
+  const show = (id, columns, rows) => update(byId(id), [rows.length > 0 ? table(columns, rows) : html('p', {}, 'None.')]);
+  const client = text('Client', 'client');
+  const subject = [client, text('Kind', 'kind'), text('Keyspace', 'keyspace'), text('Key', 'key')];
+  const load = [
+    number('Load', 'Its share of the estimated work', 'load', (share) => `${Math.round(100 * share)} %`),
+    number('Requests/s', 'Including refused ones', 'requests_per_second', rateText),
+  ];
+  show('clients', [
+    client,
+    ...load,
+    number('In/s', 'Keys and values that it has sent', 'bytes_in_per_second', sizeText),
+    number('Out/s', 'Values that it has received', 'bytes_out_per_second', sizeText),
+    number('Delayed/s', 'Requests that waited in queues for 250 ms or more', 'delayed_per_second', rateText),
+    number('Refused/s', 'Requests that were answered with busy', 'refused_per_second', rateText),
+  ], status.clients);
+  show('hot-keys', [...subject, ...load, number('Bytes/s', 'Sent and received', 'bytes_per_second', sizeText)],
+    status.hot_keys.slice(0, 10));
+  show('slow-requests', [
+    ...subject,
+    text('Answer', 'answer'),
+    text('Waited for', 'waited_for'),
+    number('Took', 'Including its waits in queues', 'took_us', timeText),
+    number('Ended', 'When it was answered', 'age_us', (microseconds) => `${ageText(microseconds / 1e6)} ago`),
+  ], status.slow_requests);
 }

@@ -49,6 +49,8 @@
  * @property {[number, number][][]} rows For each partition its replicas: the owner, and the member that it moves to, or 0.
  */
 
+/** @typedef {Record<string, string | number | null>} Traffic A row of `kv-top --json` with --clients, --keys or --slow. */
+
 /**
  * @typedef {object} Status
  * @property {number} seconds When the survey was made, by the gateway's monotonic clock.
@@ -64,6 +66,9 @@
  * @property {Member[]} members
  * @property {Keyspace[]} keyspaces
  * @property {Placement[]} placements
+ * @property {Traffic[]} clients
+ * @property {Traffic[]} hot_keys
+ * @property {Traffic[]} slow_requests
  */
 
 export {};

@@ -1,0 +1,32 @@
+// Estimates the work and memory that a client's request needs, for admission
+// (transport/admission_queue.h). The unit is a byte of a value. A small get takes about as much
+// processor time as two kibibytes do. Pure.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "libkv/protocol/messages/client_messages.h"
+#include "libkv/transport/admission_queue.h"
+
+namespace kv {
+
+AdmissionQueue::Demand demand_of(const msg::ClientGet& get);
+AdmissionQueue::Demand demand_of(const msg::ClientPut& put);
+AdmissionQueue::Demand demand_of(const msg::ClientScan& scan);
+AdmissionQueue::Demand demand_of(const msg::ClientTxn& txn);
+
+/// The part of Demand::bytes that is neither key nor value.
+inline constexpr size_t kWaitingRequestBytes = 1024;
+
+/// Returns the size of the reply's keys and values, or nothing if the replicas have not served it.
+std::optional<size_t> served_bytes(const ClientReply& reply);
+
+/// Returns the reply of the request's kind that refuses it.
+ClientReply refusal_to(const ClientMessage& request, Answer answer, std::string detail);
+
+/// The detail of *busy* begins with this if the coordinator works, but has too much to do. On the
+/// wire: never change.
+inline constexpr char kOverloaded[] = "overloaded: ";
+
+}  // namespace kv
