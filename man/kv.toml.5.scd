@@ -102,7 +102,7 @@ If half of the voters or more have new endpoints, use *kv-recover*(1).
 *coordinator.endpoint* = an endpoint such as "ipc:///run/kv/node" or "tcp://127.0.0.1:7001"; required
 	The endpoint on which *kv-coordinator*(8) listens. Clients use it as their KV\_ENDPOINT.
 
-*coordinator.memory* = a size such as "256MiB"; default *512MiB*; environment *KV_COORDINATOR_MEMORY*
+*coordinator.memory* = a size such as "64MiB"; default *512MiB*; environment *KV_COORDINATOR_MEMORY*
 	The memory that kv-coordinator may use under load, at least 128 MiB. If 16 times _value\_bytes\_max_ is more, that applies.
 	See MEMORY in *kv-coordinator*(8).
 

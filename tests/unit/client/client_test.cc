@@ -13,7 +13,7 @@ namespace {
 
 using namespace kv::testing;
 
-/// What a coordinator was asked, and its answers: ok to everything but gets of the key `down`.
+/// Records the requests, and answers ok to all but gets of the key `down`.
 struct Answers {
   FrameBuilder told;
   std::vector<msg::ClientPut> puts;
@@ -87,10 +87,10 @@ class ClientTest : public ::testing::Test {
   }
   Duration passed() { return clock.now() - begun; }
 
+  Answers answers;  ///< It must outlive the threads of the servers.
   // The client goes before the servers, whose scripts end with its connections.
   ScriptedServer silent;  ///< Connects, as the kernel does for a stopped process.
   ScriptedServer other;
-  Answers answers;
   SteadyClock clock;
   const Instant begun = clock.now();
   std::optional<Client> client;

@@ -363,7 +363,9 @@ TEST_F(CoordinatorServiceTest, APutWhoseTimeIsOverIsNotBegun) {
   put(1, 10, now, 5);
   EXPECT_EQ(puts[1].answer, Answer::late);
   EXPECT_TRUE(mints.empty());
-  put(2, 10, now + 1ms, 5);
+  put(4, 10, now + 1250ms, 5);
+  EXPECT_EQ(puts[4].answer, Answer::late) << "three quarters of its time have passed";
+  put(2, 10, now + 1251ms, 5);
   EXPECT_EQ(mints.size(), 1u);
   put(3, 10, now, 6);
   EXPECT_EQ(mints.size(), 2u) << "another host's clock says nothing here";
