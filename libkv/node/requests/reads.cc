@@ -90,9 +90,8 @@ void Reads::begin_read(const std::shared_ptr<ReadStep>& step) {
 /// REQUIRES: key_ is the step's key.
 void Reads::read_from_disk(const std::shared_ptr<ReadStep>& step) {
   if (!disk_.allows_more() || (!step->has_waited && !awaiting_disk_.empty())) {
-    if (awaiting_disk_.size() >= limits::disk_reads_max) return tell_read(*step, Answer::busy);
     --core_.counters.reads;
-    return awaiting_disk_.push_back(step);
+    return wait_in(awaiting_disk_, step);
   }
   disk_.start();
   look_up_on_disk(key_, [this, step](const Result<Lookup>& found) {
@@ -167,9 +166,14 @@ void Reads::tell_when_taken(const std::shared_ptr<ReadStep>& step, Answer answer
                         step->record.value_bytes() <= kSmallBytes;
   if (is_small || core_.has_taken(step->asker)) return tell_read(*step, answer);
   step->record = {};  // It is read anew.
-  Queue& queue = awaiting_asker_[step->asker.number];
-  if (queue.size() >= limits::disk_reads_max) return tell_read(*step, Answer::busy);
-  queue.push_back(step);
+  wait_in(awaiting_asker_[step->asker.number], step);
+}
+
+/// A read that finds the queue full gets no answer, so its coordinator asks again. After a refusal,
+/// that would count a fallback in this replica's place.
+void Reads::wait_in(Queue& queue, const std::shared_ptr<ReadStep>& step) {
+  if (queue.size() < limits::disk_reads_max) return queue.push_back(step);
+  ++core_.counters.refused;
 }
 
 void Reads::go_on() {

@@ -56,6 +56,8 @@ class Reads {
  private:
   struct ReadStep;
   struct FetchStep;
+  // A read that has waited in one of these queues begins anew.
+  using Queue = std::deque<std::shared_ptr<ReadStep>>;
   using LookedUp = std::function<void(const Result<Lookup>&)>;
   /// Calls `then` now, or when the disk has answered. busy: too many wait for it.
   template <typename Then>
@@ -71,6 +73,7 @@ class Reads {
   void finish_read(const std::shared_ptr<ReadStep>& step);
   bool is_durable(const ReadStep& step) const;
   void tell_when_taken(const std::shared_ptr<ReadStep>& step, Answer answer);
+  void wait_in(Queue& queue, const std::shared_ptr<ReadStep>& step);
   void tell_read(ReadStep& step, Answer answer);
   void tell_found(const ReadStep& step, Answer answer);
   void fetched_one(const std::shared_ptr<FetchStep>& step, size_t index,
@@ -82,8 +85,6 @@ class Reads {
   // Most reads are answered at once. They use these again, and allocate neither.
   std::shared_ptr<ReadStep> spare_step_;
   std::string key_;
-  // A read that has waited in one of these queues begins anew.
-  using Queue = std::deque<std::shared_ptr<ReadStep>>;
   DiskReadLimit disk_;
   Queue awaiting_disk_;
   std::map<uint64_t, Queue> awaiting_asker_;  // Of large records, by the asker that takes none.

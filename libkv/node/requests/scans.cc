@@ -53,8 +53,12 @@ void Scans::refuse(const Asked& asked, Answer why) {
 }
 
 void Scans::on(Asker asker, const msg::ScanPage& request, Instant deadline) {
-  const bool is_busy = waiting_.size() >= kWaitingPagesMax || waits_in_vain(asker);
-  if (is_busy) return refuse({asker, request, deadline}, Answer::busy);
+  // A coordinator would count a fallback in place of a replica that refuses. After silence it asks
+  // again.
+  if (waiting_.size() >= kWaitingPagesMax || waits_in_vain(asker)) {
+    ++core_.counters.refused;
+    return;
+  }
   waiting_.push_back({asker, request, deadline});
   begin_waiting();
 }

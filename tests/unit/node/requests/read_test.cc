@@ -331,20 +331,21 @@ TEST_F(ReadTest, AScanIsBoundedInBytes) {
   EXPECT_FALSE(answers.last<msg::ScanPageDone>().exhausted);
 }
 
-TEST_F(ReadTest, FewPagesAreReadAtATimeAndAllAreAnswered) {
+TEST_F(ReadTest, FewPagesAreReadAtATimeAndAllThatWaitAreAnswered) {
   open();
   mint("k", "v");
   for (size_t i = 0; i < 1024 + limits::scan_pages_at_once; ++i) replica->on({i}, page_of("", ""));
   EXPECT_EQ(replica->counters().scan_pages, limits::scan_pages_at_once);
   replica->on({2000}, page_of("", ""));
-  EXPECT_EQ(answers.last<msg::ScanPageDone>().answer, Answer::busy);
+  EXPECT_EQ(replica->counters().refused, 1U);
   run();
   auto& pages = answers.all<msg::ScanPageDone>();
-  ASSERT_EQ(pages.size(), 1024 + limits::scan_pages_at_once + 1);
+  ASSERT_EQ(pages.size(), 1024 + limits::scan_pages_at_once)
+      << "a refusal would let a fallback count";
   std::set<uint64_t> answered;
   for (const auto& [asker, page] : pages) {
     answered.insert(asker);
-    EXPECT_TRUE(asker == 2000 || keys(page) == std::vector<std::string>{"k"});
+    EXPECT_EQ(keys(page), std::vector<std::string>{"k"});
   }
   EXPECT_EQ(answered.size(), pages.size());
 }
@@ -390,9 +391,8 @@ TEST_F(ReadTest, AnAskerThatTakesNothingDoesNotHoldAllPlaces) {
   answers.untaken[1] = settings.untaken_bytes_max;
   for (size_t i = 0; i < 2000; ++i) replica->on({1}, page_of("", ""));
   run();
-  auto& pages = answers.all<msg::ScanPageDone>();
-  EXPECT_EQ(pages.size(), 2000U - 64);
-  for (const auto& [asker, page] : pages) EXPECT_EQ(page.answer, Answer::busy);
+  EXPECT_EQ(replica->counters().refused, 2000U - 64);
+  EXPECT_TRUE(answers.all<msg::ScanPageDone>().empty());
   replica->on({2}, page_of("", ""));
   run();
   EXPECT_EQ(answers.last<msg::ScanPageDone>().answer, Answer::ok);
