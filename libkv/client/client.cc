@@ -67,18 +67,33 @@ void Client::after_fork(uint64_t seed) {
 }
 
 void Client::start(ClientMessage message, std::function<void(ClientReply)> done) {
+  start_in_flow(0, std::move(message), std::move(done));
+}
+
+bool Client::has_waiting(std::string_view keyspace) const {
+  return waiting() > 0 && admission_.has_waiting(hash64(keyspace));
+}
+
+size_t Client::held_bytes() const {
+  size_t bytes = held_request_bytes();
+  for (const Connection& connection : connections_) bytes += connection.link.unsent_bytes();
+  return bytes;
+}
+
+void Client::start_in_flow(uint64_t flow, ClientMessage message,
+                           std::function<void(ClientReply)> done) {
   const Instant now = clock_.now();
   if (is_watch(message)) return launch(std::move(message), std::move(done), std::nullopt, now);
   const auto [sender, demand, time] = std::visit(
-      [](const auto& each) {
-        return std::tuple(AdmissionQueue::Sender{hash64(each.keyspace)}, demand_of(each),
+      [flow](const auto& each) {
+        return std::tuple(AdmissionQueue::Sender{hash64(each.keyspace), 0, flow}, demand_of(each),
                           std::min(each.time_left, limits::request_timeout_max));
       },
       message);
   if (const auto ticket = admission_.try_start(sender, demand, now))
     return launch(std::move(message), std::move(done), ticket, now);
   admission_.wait(sender, demand, waiting_.next_number(),
-                  now + (time + time_for_size(message)) / 4 * 3);
+                  now + queue_time_max(time + time_for_size(message)));
   waiting_.add(Waiting{std::move(message), std::move(done), now - transfer_time_});
 }
 
@@ -134,6 +149,8 @@ void Client::launch(ClientMessage&& message, std::function<void(ClientReply)>&& 
   request.done = std::move(done);
   request.begun = now;
   request.ticket = ticket;
+  request.bytes = ticket ? ticket->demand.bytes : 0;
+  request_bytes_ += request.bytes;
   request.traced_key = std::move(traced_key);
   ClientActions actions;
   request.machine.start(request.begun, &actions);
@@ -168,6 +185,7 @@ void Client::perform(uint64_t number, ClientActions&& actions) {
   if (actions.reply) {
     const auto done = std::move(request->done);
     if (request->ticket) release(*request->ticket, *actions.reply);
+    request_bytes_ -= request->bytes;
     requests_.remove(number);
     done(std::move(*actions.reply));
     return;

@@ -12,7 +12,7 @@
 // router.h says which coordinator a request goes to.
 //
 // Requests beyond what the cluster serves promptly wait here, in order for each keyspace
-// (transport/admission_queue.h). One that has waited for three quarters of its time is
+// (transport/admission_queue.h). One that has waited for three fifths of its time is
 // *unavailable*.
 //
 // Not thread-safe.
@@ -80,12 +80,21 @@ class Client {
   /// Begins a request; `done` is called from a later turn(). The message's time_left is how long it
   /// may take; a put or transaction needs its put id.
   void start(ClientMessage message, std::function<void(ClientReply)> done);
+  /// The same, but only requests of one `flow` keep their order. Flows take turns when they wait.
+  void start_in_flow(uint64_t flow, ClientMessage message, std::function<void(ClientReply)> done);
+  /// Bounds the values in flight, those of expected replies too. A keyspace gets at most half.
+  void limit_bytes_in_flight(size_t bytes) { admission_.set_cost_max(bytes); }
+  /// Returns the memory of the requests that have not ended.
+  size_t held_request_bytes() const { return request_bytes_ + admission_.waiting_bytes(); }
+  /// The same, with that of the frames that no socket has taken yet.
+  size_t held_bytes() const;
   /// With routing, the client follows the ring from now on, even if it makes no requests.
   void learn_ring_now() { router_.start(clock_.now()); }
   /// Returns the number of requests that were started and have not ended.
   size_t in_flight() const { return requests_.size() + waiting(); }
   /// Returns how many of them have not been sent yet. A producer should pause while there are any.
   size_t waiting() const { return waiting_.size(); }
+  bool has_waiting(std::string_view keyspace) const;
   Instant now() const { return clock_.now(); }
   /// Sends what was started, takes what has come, and waits for more, at most `limit`, or until
   /// `also`, a descriptor, can be read.
@@ -142,6 +151,7 @@ class Client {
     std::string traced_key;
     std::unique_ptr<ClientReply> reply;  ///< Over as soon as it was started: told by the next turn.
     std::optional<AdmissionQueue::Ticket> ticket;
+    size_t bytes = 0;
   };
   struct Waiting {
     ClientMessage message;
@@ -204,6 +214,7 @@ class Client {
   NumberedTable<Request> requests_;
   AdmissionQueue admission_;
   NumberedTable<Waiting> waiting_;
+  size_t request_bytes_ = 0;  ///< Of requests_.
   std::string last_failure_;  ///< The reason of the last request that has ended, if it has failed.
   /// The total time in which slow links have moved long frames. It does not count as waiting.
   Duration transfer_time_{};

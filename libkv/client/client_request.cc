@@ -173,7 +173,9 @@ void ClientRequest::next_try(Instant now, ClientActions* actions) {
       },
       message);
   auto* put = std::get_if<msg::ClientPut>(&message);
-  Duration patience = std::max({left / 3, settings_.patience_min, slow_patience_});
+  // A request that has waited in the client meets a busy cluster, where short tries are wasted.
+  const Duration queued = std::visit([](const auto& m) { return m.queued; }, message_);
+  Duration patience = std::max({(left + queued) / 3, settings_.patience_min, slow_patience_});
   // A large value takes its time at each step of its way.
   if (put != nullptr) patience = std::max(patience, 4 * patience_for(put->value.size()));
   if (is_transaction() && is_write() && !KV_PLANTED(txn_resend_in_doubt)) patience = left;
@@ -276,7 +278,11 @@ void ClientRequest::on_reply(ClientReply reply, Instant now, ClientActions* acti
   its_try.may_be_answered = false;
   const bool is_overloaded = answer == Answer::busy && detail->starts_with(kOverloaded);
   its_try.met_overload = is_overloaded || answer == Answer::late;
-  if (!is_overloaded) report_answer(reply, meant, &its_try, now);
+  if (its_try.met_overload) {
+    setting_.router->on_overloaded(its_try.endpoint, now);
+  } else {
+    report_answer(reply, meant, &its_try, now);
+  }
   if (const auto* done = std::get_if<msg::PutDone>(&reply); done != nullptr && done->from_rounds) {
     if (answer == Answer::ok && !KV_PLANTED(ignore_late_cp_success))
       return finish(std::move(reply), actions);
@@ -308,6 +314,8 @@ void ClientRequest::report_answer(const ClientReply& reply, Answer answer, Try* 
     for (const Try& each : tries_)
       if (each.missed_quorum && each.endpoint != its_try->endpoint)
         router.on_failed(message_, each.endpoint, now);
+    if (const auto* got = std::get_if<msg::GetDone>(&reply))
+      router.on_values(its_try->endpoint, got->record.value_bytes());
     return router.on_served(message_, its_try->endpoint, answer, now);
   }
   const auto* done = std::get_if<msg::PutDone>(&reply);
@@ -418,8 +426,12 @@ bool ClientRequest::keeps_waiting(Instant now) {
   Router& router = *setting_.router;
   const auto is_free = [this](size_t other) { return !awaits(other); };
   const size_t endpoint = tries_.back().endpoint;
-  const bool fails_over = !router.has_served(endpoint, now - patience_ / 2) &&
-                          std::ranges::any_of(router.alternatives(endpoint), is_free);
+  const bool is_busy = router.has_served(message_, endpoint, now - patience_ / 2);
+  // The next coordinator may be in another data centre, so a busy one gets a second try. It does
+  // not get a third, because it may be cut off from this key's replicas alone.
+  tries_.back().met_overload =
+      is_busy && std::ranges::count(tries_, true, &Try::may_be_answered) == 1;
+  const bool fails_over = !is_busy && std::ranges::any_of(router.alternatives(endpoint), is_free);
   if (fails_over || router.retries().take()) return false;
   due_ = now + patience_ / 2;
   return true;
@@ -429,7 +441,8 @@ void ClientRequest::on_tick(Instant now, ClientActions* actions) {
   if (over_) return;
   if (grace_until_) return give_up(now, actions);
   if (keeps_waiting(now)) return wake(actions);
-  if (awaited_ && now >= std::min(deadline_, due_.value_or(deadline_)))
+  if (awaited_ && now >= std::min(deadline_, due_.value_or(deadline_)) &&
+      !setting_.router->has_served(message_, tries_.back().endpoint, now - patience_ / 2))
     setting_.router->on_failed(message_, tries_.back().endpoint, now);
   if (now >= deadline_) {
     if (awaited_) set_silence("no answer in time");

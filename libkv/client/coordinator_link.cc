@@ -19,8 +19,11 @@ Status CoordinatorLink::reach() {
   if (link_) return {};
   const Instant now = clock_.now();
   if (why_ && now < pause_end_) return fail(*why_);
+  // A larger buffer would grow by doubling, and keep megabytes for each coordinator that stalls.
   auto begun = ZmtpConnection::begin(endpoint_, clock_,
-                                     {.curve = keys_, .avoided_address = avoided_address_});
+                                     {.unsent_bytes_max = 2 * limits::frame_bytes_target,
+                                      .curve = keys_,
+                                      .avoided_address = avoided_address_});
   if (!begun) return failed(begun.error());
   link_ = std::move(*begun);
   begun_ = looked_up_at_ = now;
@@ -70,6 +73,12 @@ bool CoordinatorLink::is_hung_up() const {
   if (!is_open_) return false;
   pollfd end{link_->fd(), POLLRDHUP, 0};
   return ::poll(&end, 1, 0) > 0;
+}
+
+size_t CoordinatorLink::unsent_bytes() const {
+  size_t bytes = gathered_.bytes() + (link_ ? link_->unsent_bytes() : 0);
+  for (const Frame& frame : waiting_) bytes += frame.size();
+  return bytes;
 }
 
 bool CoordinatorLink::has_stopped_reading() const {

@@ -61,6 +61,8 @@ class CoordinatorLink {
   /// The same, but the next flush() reports a failure.
   void write_ahead();
   Result<std::optional<Frame>> try_receive();
+  /// Returns the size of all that was gathered, and that the socket has not taken.
+  size_t unsent_bytes() const;
 
   bool is_tcp() const { return link_ && link_->is_tcp(); }
   /// See NameDialer. REQUIRES: is_open().

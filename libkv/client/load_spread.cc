@@ -30,6 +30,13 @@ void LoadSpread::set_members(const std::vector<msg::RouteMember>& members) {
 }
 
 void LoadSpread::set_targets(std::vector<Target> targets) {
+  // A member that comes back must not get all reads until it has caught up with the others.
+  size_t fewest = targets_.empty() ? 0 : SIZE_MAX;
+  for (const Target& target : targets_) fewest = std::min(fewest, steps_of(target.member));
+  for (const Target& target : targets) {
+    Member& member = members_[target.member];
+    member.requests = std::max(member.requests, static_cast<uint32_t>(fewest * member.step));
+  }
   for (const Target& target : targets_) members_[target.member].target.reset();
   targets_ = std::move(targets);
   for (size_t i = 0; i < targets_.size(); ++i) members_[targets_[i].member].target = i;
@@ -43,6 +50,11 @@ std::optional<size_t> LoadSpread::choose(const Route& route) {
   const bool is_page = route.replicas.empty() && route.kind == Route::Kind::any;
   count(target->member, is_page ? kStepRequests : 1);
   return target->member;
+}
+
+void LoadSpread::on_reply(size_t member, size_t bytes) {
+  constexpr size_t kBytesPerRequest = 1024;
+  count(member, static_cast<uint32_t>(std::min<size_t>(bytes / kBytesPerRequest, kStepRequests)));
 }
 
 const LoadSpread::Target* LoadSpread::best_replica(const Route& route) const {

@@ -42,6 +42,8 @@ class LoadSpread {
 
   /// Returns a replica if one is a target, or else another target. Counts the request.
   std::optional<size_t> choose(const Route& route);
+  /// A large reply counts like many requests.
+  void on_reply(size_t member, size_t bytes);
 
  private:
   struct Member {

@@ -20,6 +20,7 @@ constexpr Duration kBackoffMax = 10s;
 constexpr size_t kHomeAlternatives = 2;
 /// The router picks its spare connections among this many members, unless none of them answers.
 constexpr size_t kSpareCandidates = 8;
+constexpr size_t kServedKeyspacesMax = 256;
 /// The pause between two requests for the ring grows with its size.
 constexpr Duration kPausePerRingByte = 20us;
 
@@ -101,9 +102,12 @@ size_t Router::begin(const ClientMessage& request, Instant now) {
   const std::optional<uint64_t> key = pin_of(request);
   if (!key) return chosen;
   Pin& pin = pins_[*key];
-  if (pin.requests++ == 0 || pin.disconnects != coordinators_[pin.coordinator].disconnects ||
-      !may_use(pin.coordinator))
-    pin = {chosen, coordinators_[chosen].disconnects, pin.requests};
+  const bool is_put = std::holds_alternative<msg::ClientPut>(request);
+  if ((is_put ? pin.requests : pin.puts) == 0 ||
+      pin.disconnects != coordinators_[pin.coordinator].disconnects || !may_use(pin.coordinator))
+    pin = {chosen, coordinators_[chosen].disconnects, pin.requests, pin.puts};
+  ++pin.requests;
+  pin.puts += is_put ? 1 : 0;
   return pin.coordinator;
 }
 
@@ -111,7 +115,7 @@ void Router::on_retry(const ClientMessage& request, size_t coordinator) {
   const std::optional<uint64_t> key = settings_.enabled ? pin_of(request) : std::nullopt;
   if (!key) return;
   Pin& pin = pins_.at(*key);
-  pin = {coordinator, coordinators_[coordinator].disconnects, pin.requests};
+  pin = {coordinator, coordinators_[coordinator].disconnects, pin.requests, pin.puts};
 }
 
 void Router::end(const ClientMessage& request) {
@@ -119,6 +123,7 @@ void Router::end(const ClientMessage& request) {
   if (!key) return;
   const auto pin = pins_.find(*key);
   KV_ASSERT(pin != pins_.end());
+  if (std::holds_alternative<msg::ClientPut>(request)) --pin->second.puts;
   if (--pin->second.requests == 0) pins_.erase(pin);
 }
 
@@ -199,7 +204,10 @@ void Router::on_sent(size_t coordinator, Instant now) {
 void Router::on_served(const ClientMessage& request, size_t coordinator, Answer answer,
                        Instant now) {
   const KeyspacePlaces::Key key = KeyspacePlaces::key_of(request, table_);
-  coordinators_[coordinator].connection.served_at = now;
+  auto& served_at = coordinators_[coordinator].connection.served_at;
+  // A gateway's clients may name any number of keyspaces that do not exist.
+  if (served_at.size() > kServedKeyspacesMax) served_at.clear();
+  served_at[key] = now;
   // A late reply from elsewhere must not take a keyspace away from where its last writes went.
   const std::optional<size_t> place = places_.find(key, false, now);
   if (key.may_be_local && place && *place != coordinator && !is_home(*place)) return;
@@ -218,13 +226,34 @@ void Router::on_served(const ClientMessage& request, size_t coordinator, Answer 
   tick_soon(now);
 }
 
+bool Router::has_served(const ClientMessage& request, size_t coordinator, Instant since) const {
+  const auto& served_at = coordinators_[coordinator].connection.served_at;
+  const auto found = served_at.find(KeyspacePlaces::key_of(request, table_));
+  return found != served_at.end() && found->second > since;
+}
+
+void Router::on_values(size_t coordinator, size_t bytes) {
+  if (const auto position = position_of(coordinators_[coordinator].connection.member))
+    spread_.on_reply(*position, bytes);
+}
+
+void Router::on_overloaded(size_t coordinator, Instant now) {
+  constexpr size_t kRefusalBytes = 4U << 10;
+  on_values(coordinator, kRefusalBytes);
+  Instant& next_probe = coordinators_[coordinator].connection.next_probe.until;
+  next_probe = std::min(next_probe, now);
+}
+
 void Router::on_failed(const ClientMessage& request, size_t coordinator, Instant now) {
   places_.on_failed(KeyspacePlaces::key_of(request, table_), coordinator);
   leave(coordinator, now);
   Connection& connection = coordinators_[coordinator].connection;
   // Requests that were in flight together fail together.
   if (!connection.home || now < connection.avoided.until) return;
-  if (now > connection.avoided.until + kBackoffMax) connection.avoided = {};
+  // One that serves other requests may only be busy. Avoiding it for long would overload the rest.
+  if (now > connection.avoided.until + kBackoffMax ||
+      has_served(request, coordinator, now - kBackoffMin))
+    connection.avoided = {};
   connection.avoided.extend(now, kBackoffMax);
   connection.next_probe = {};
   update_targets(now);

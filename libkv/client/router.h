@@ -14,7 +14,10 @@
 // - The home changes only when a listed endpoint elsewhere serves a request, because local-quorum
 //   means the coordinator's data centre. If the home still serves other keyspaces, only that
 //   request's keyspace moves (keyspace_places.h).
-// - While a put or get is in flight, later ones for its key follow it, and so stay in order.
+// - While a put is in flight, later requests for its key follow it, and so stay in order. A put
+// also
+//   follows the latest get. Gets do not follow each other, or a hot key would never leave a
+//   coordinator that is slow.
 // - A coordinator that is slow to answer is probed. If the probe stays unanswered, too, it gets no
 //   new requests until it speaks again.
 // - A client with little load keeps two coordinators, which it draws at random.
@@ -26,6 +29,7 @@
 // Pure; deterministic from the seed. Not thread-safe.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <unordered_map>
@@ -110,12 +114,15 @@ class Router {
   void on_sent(size_t coordinator, Instant now);
   /// The coordinator has given a request its final answer.
   void on_served(const ClientMessage& request, size_t coordinator, Answer answer, Instant now);
+  /// The coordinator has answered a get with values of this size.
+  void on_values(size_t coordinator, size_t bytes);
   /// A try has failed, and another coordinator might have served it.
   void on_failed(const ClientMessage& request, size_t coordinator, Instant now);
-  /// Returns true if the coordinator has served any request after `since`.
-  bool has_served(size_t coordinator, Instant since) const {
-    return coordinators_[coordinator].connection.served_at > since;
-  }
+  /// The coordinator has refused a try for overload, or as late. It gets fewer reads for a while,
+  /// and its clock is read again.
+  void on_overloaded(size_t coordinator, Instant now);
+  /// Returns true if the coordinator has served the request's keyspace after `since`.
+  bool has_served(const ClientMessage& request, size_t coordinator, Instant since) const;
   /// For retries while a coordinator works, but is slow or overloaded.
   RetryBudget& retries() { return retries_; }
 
@@ -163,7 +170,7 @@ class Router {
     bool is_silent = false;
     std::optional<Instant> asked_at;   ///< The first request since it was last heard.
     std::optional<Instant> probed_at;  ///< The first probe since it was last heard.
-    Instant served_at{};
+    std::map<KeyspacePlaces::Key, Instant> served_at;
     Backoff next_probe;
     Backoff avoided;
   };
@@ -184,7 +191,7 @@ class Router {
   struct Pin {
     size_t coordinator = 0;
     uint64_t disconnects = 0;  ///< The coordinator's count then. A further one voids the pin.
-    size_t requests = 0;
+    uint32_t requests = 0, puts = 0;
   };
 
   bool is_home(size_t coordinator) const;

@@ -11,6 +11,7 @@
 #include "libkv/command/report_path.h"
 #include "libkv/command/session.h"
 #include "libkv/gateway/cluster_link.h"
+#include "libkv/wire/request_cost.h"
 
 namespace kv {
 
@@ -25,7 +26,12 @@ inline std::chrono::microseconds clock_offset_of(const Report& cluster, WallTime
 
 class ClientLink final : public ClusterLink {
  public:
-  explicit ClientLink(Session& session) : session_(session) {}
+  /// `memory_bytes` is the gateway's setting. Each try copies its values, so only a part of that
+  /// may be in flight.
+  ClientLink(Session& session, size_t memory_bytes)
+      : session_(session), memory_bytes_(memory_bytes) {
+    session_.client().limit_bytes_in_flight(memory_bytes / 8);
+  }
 
   void send(ClientMessage request, std::function<void(ClientReply)> done) override {
     Duration& time = std::visit([](auto& each) -> Duration& { return each.time_left; }, request);
@@ -34,10 +40,14 @@ class ClientLink final : public ClusterLink {
       put->put = session_.client().next_put_id();
     if (auto* txn = std::get_if<msg::ClientTxn>(&request))
       txn->put = session_.client().next_put_id();
-    session_.client().start(std::move(request),
-                            [this, done = std::move(done)](ClientReply reply) mutable {
-                              arrived_.emplace_back(std::move(done), std::move(reply));
-                            });
+    const uint64_t flow = flow_of(request);
+    session_.client().start_in_flow(flow, std::move(request),
+                                    [this, done = std::move(done)](ClientReply reply) mutable {
+                                      arrived_.emplace_back(std::move(done), std::move(reply));
+                                    });
+  }
+  bool has_waiting(std::string_view keyspace) override {
+    return session_.client().has_waiting(keyspace);
   }
   Instant now() override { return session_.clock().now(); }
   Duration processor_time() override {
@@ -49,6 +59,15 @@ class ClientLink final : public ClusterLink {
     return clock_offset_ ? session_.clock().wall() + *clock_offset_ : WallTime();
   }
 
+  size_t memory_bytes() const { return memory_bytes_; }
+  size_t held_bytes() const { return session_.client().held_bytes(); }
+  /// Returns false if a write of this size should be refused. A single value may be larger than the
+  /// memory.
+  bool has_room_for(size_t value_bytes) const {
+    return session_.client().held_request_bytes() <= memory_bytes_ / 8 ||
+           held_bytes() + value_bytes <= memory_bytes_ / 4 * 3;
+  }
+
   /// None: the time is disputed.
   void set_clock_offset(std::optional<std::chrono::microseconds> offset) { clock_offset_ = offset; }
   void hand_on_replies() {
@@ -58,7 +77,16 @@ class ClientLink final : public ClusterLink {
   }
 
  private:
+  /// The kinds of requests take turns, and so do small and large ones.
+  static uint64_t flow_of(const ClientMessage& request) {
+    constexpr size_t kLargeBytes = 32U << 10;
+    const size_t bytes =
+        std::visit([](const auto& each) { return demand_of(each).bytes; }, request);
+    return 2 * request.index() + (bytes > kLargeBytes ? 1 : 0);
+  }
+
   Session& session_;
+  const size_t memory_bytes_;
   std::optional<std::chrono::microseconds> clock_offset_ = 0us;
   std::vector<std::pair<std::function<void(ClientReply)>, ClientReply>> arrived_, handing_;
 };

@@ -14,6 +14,8 @@ class ClusterLink {
   /// Sets a put's id, and the request's time unless it has one. `done` is called later, exactly
   /// once.
   virtual void send(ClientMessage request, std::function<void(ClientReply)> done) = 0;
+  /// Returns true if a further request for the keyspace would have to wait for its turn.
+  virtual bool has_waiting(std::string_view /*keyspace*/) { return false; }
   virtual Instant now() = 0;
   /// The processor time that this thread has used. A pause of the process adds nothing to it.
   virtual Duration processor_time() = 0;

@@ -110,6 +110,7 @@ struct AdmissionQueue::Lane {
   ReplySizes sizes;
   size_t cost = 0;
   std::optional<Instant> served_at;
+  Duration latency{};  ///< A moving average.
 };
 
 AdmissionQueue::AdmissionQueue(const Settings& settings) : settings_(settings) {}
@@ -162,6 +163,7 @@ void AdmissionQueue::end(const Ticket& ticket, std::optional<size_t> reply_bytes
   lane.limit.end(ticket.load, reply_bytes.has_value(), now);
   if (!reply_bytes) return;
   lane.served_at = now;
+  lane.latency += (now - ticket.load.started - lane.latency) / 16;
   if (ticket.demand.values == 0) return;
   flow.sizes.note(ticket.demand, *reply_bytes);
   lane.sizes.note(ticket.demand, *reply_bytes);
@@ -279,12 +281,17 @@ void AdmissionQueue::forget_idle(Instant now) {
   std::erase_if(lanes_, [](const auto& each) { return each.second->accounts.empty(); });
 }
 
+bool AdmissionQueue::has_waiting(uint64_t keyspace) const {
+  const auto found = lanes_.find(keyspace);
+  return found != lanes_.end() && !found->second->turns.empty();
+}
+
 std::optional<Duration> AdmissionQueue::latency_of(uint64_t keyspace, Instant now) const {
   const auto found = lanes_.find(keyspace);
   if (found == lanes_.end()) return std::nullopt;
   const Lane& lane = *found->second;
   if (!lane.served_at || now - *lane.served_at > 500ms) return std::nullopt;
-  return lane.limit.target();
+  return std::max(lane.limit.target(), lane.latency);
 }
 
 }  // namespace kv

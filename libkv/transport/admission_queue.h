@@ -1,5 +1,5 @@
-// Decides when requests may start. Clients use it to keep their excess to themselves, and
-// coordinators to share the cluster among their clients.
+// Decides when requests may start. Clients and gateways use it to keep their excess to themselves,
+// and coordinators to share the cluster among their clients.
 //
 //   keyspace ── a window (load_limit.h)
 //     ├─ client ──┬─ connection ── its waiting requests, in order
@@ -78,7 +78,9 @@ class AdmissionQueue {
   std::vector<uint64_t> shed();
   /// Sets the memory that requests really hold, which may exceed what they were charged.
   void set_held_bytes(size_t bytes) { held_bytes_ = bytes; }
+  void set_cost_max(size_t cost) { settings_.cost_max = cost; }
 
+  bool has_waiting(uint64_t keyspace) const;
   size_t waiting() const { return waiting_; }
   size_t waiting_bytes() const { return waiting_bytes_; }
   /// Returns the usual latency of a busy keyspace, or nothing if none of its requests was served in
@@ -93,7 +95,7 @@ class AdmissionQueue {
   void sweep(Instant now);
   void forget_idle(Instant now);
 
-  const Settings settings_;
+  Settings settings_;
   std::map<uint64_t, std::unique_ptr<Lane>> lanes_;
   std::vector<Lane*> backlogged_;  ///< Has all lanes with waiting requests.
   Flow* last_flow_ = nullptr;

@@ -39,14 +39,12 @@ class LoadLimit {
   explicit LoadLimit(size_t window, Duration wall_offset = {})
       : wall_offset_(wall_offset), window_(window) {}
 
-  /// Returns true if a request may start. If not, ask again after end(), or at next_period().
+  /// Returns true if a request may start. If not, ask again after end(), or a moment later.
   bool allows_more(Instant now);
-  Instant next_period() const { return next_period_; }
   Load start(size_t cost, Instant now);
   /// The latency of a request that was not served says nothing about queues.
   void end(const Load& load, bool was_served, Instant now);
 
-  size_t window() const { return window_; }
   /// Returns the latency at which the window is steady.
   Duration target() const;
 

@@ -19,6 +19,12 @@ AdmissionQueue::Demand demand_of(const msg::ClientTxn& txn);
 /// The part of Demand::bytes that is neither key nor value.
 inline constexpr size_t kWaitingRequestBytes = 1024;
 
+/// Returns how long a request with this timeout may wait for its turn. The backlog of an overload
+/// then goes within two timeouts, unless the remaining load is over two thirds of the peak.
+inline Duration queue_time_max(Duration timeout) {
+  return timeout / 5 * 3;
+}
+
 /// Returns the size of the reply's keys and values, or nothing if the replicas have not served it.
 std::optional<size_t> served_bytes(const ClientReply& reply);
 

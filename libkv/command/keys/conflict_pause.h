@@ -1,12 +1,10 @@
-// The pause before a read-modify-write is retried after a conflict. Without it, clients that change
-// the same keys would meet again and again. It is random, starts at what a try takes, and doubles.
+// Sleeps before a read-modify-write is retried after a conflict (client/contention.h).
 #pragma once
-
-#include <algorithm>
 
 #include "libkv/base/posix_environment.h"
 #include "libkv/base/random.h"
 #include "libkv/client/client.h"
+#include "libkv/client/contention.h"
 
 namespace kv {
 
@@ -24,9 +22,7 @@ class ConflictPause {
     constexpr int kPausesLeft = 8;
     const Instant now = client_.now();
     if (now >= deadline_) return false;
-    longest_ = std::min(2 * std::max(longest_, now - try_began_), (deadline_ - now) / kPausesLeft);
-    client_.sleep(1ms *
-                  static_cast<int64_t>(random_.below(static_cast<uint64_t>(longest_ / 1ms) + 1)));
+    client_.sleep(backoff_.next_pause(now - try_began_, (deadline_ - now) / kPausesLeft, random_));
     try_began_ = client_.now();
     return true;
   }
@@ -36,7 +32,7 @@ class ConflictPause {
   Random random_;
   Instant try_began_;
   const Instant deadline_;
-  Duration longest_ = 2ms;
+  ConflictBackoff backoff_;
 };
 
 }  // namespace kv

@@ -13,8 +13,6 @@ namespace kv::http {
 
 namespace {
 
-/// A gateway that keeps writing a key pauses this often, so that other writers get their turn.
-constexpr Duration kYieldInterval = 100ms;
 constexpr size_t kSumsBytesMax = 1u << 20;
 
 Status check_addition(const HttpRequest& request) {
@@ -33,9 +31,7 @@ void Additions::begin(Route route, std::shared_ptr<HttpExchange> exchange) {
     return exchange->respond(error_response(valid.error()));
   const auto [entry, is_new] = queues_.try_emplace({route.keyspace, route.key.value_or("")});
   entry->second.waiting.push_back({std::move(route), std::move(exchange), link_.now() + timeout_});
-  if (!is_new) return;
-  entry->second.writes_since = link_.now();
-  get(entry);
+  if (is_new) get(entry);
 }
 
 void Additions::advance() {
@@ -45,11 +41,12 @@ void Additions::advance() {
 
 void Additions::get(Queues::iterator entry) {
   Queue& queue = entry->second;
-  queue.get_began = link_.now();
+  const Instant now = link_.now();
+  queue.streak.begin_try(now);
   std::ranges::move(queue.waiting, std::back_inserter(queue.batch));
   queue.waiting.clear();
   std::erase_if(queue.batch, [&](const Addition& each) {
-    if (each.deadline > queue.get_began) return false;
+    if (each.deadline > now) return false;
     each.exchange->respond(
         error_response({ErrorKind::busy,
                         printable(entry->first.second) +
@@ -61,7 +58,7 @@ void Additions::get(Queues::iterator entry) {
     return;
   }
   msg::ClientGet request = get_for(queue.batch.front().route);
-  request.time_left = queue.batch.back().deadline - queue.get_began;
+  request.time_left = queue.batch.back().deadline - now;
   link_.send(std::move(request), [this, entry](const ClientReply& reply) {
     on_get(entry, std::get<msg::GetDone>(reply));
   });
@@ -115,7 +112,7 @@ void Additions::on_put(Queues::iterator entry, const msg::PutDone& done) {
   Queue& queue = entry->second;
   const Instant now = link_.now();
   if (done.answer == Answer::conflict) {
-    queue.writes_since = now;
+    queue.streak.end();
     return get(entry);
   }
   for (const Addition& each : std::exchange(queue.batch, {}))
@@ -123,9 +120,9 @@ void Additions::on_put(Queues::iterator entry, const msg::PutDone& done) {
         done.answer == Answer::ok
             ? HttpResponse{200, {{"Content-Type", "application/octet-stream"}}, each.sum}
             : response_to_put(each.route, each.sum, done));
-  if (queue.waiting.empty() || now - queue.writes_since < kYieldInterval) return get(entry);
-  queue.writes_since = now + std::clamp<Duration>(2 * (now - queue.get_began), 3ms, kYieldInterval);
-  paused_.emplace(queue.writes_since, entry);
+  const Duration pause = queue.waiting.empty() ? Duration() : queue.streak.next_pause(now);
+  if (pause == Duration()) return get(entry);
+  paused_.emplace(now + pause, entry);
 }
 
 }  // namespace kv::http

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "libkv/client/contention.h"
 #include "libkv/gateway/cluster_link.h"
 #include "libkv/gateway/http/route.h"
 
@@ -37,7 +38,7 @@ class Additions {
   struct Queue {
     std::deque<Addition> waiting;
     std::vector<Addition> batch;  ///< These arrived before the present get began.
-    Instant writes_since{}, get_began{};
+    WriteStreak streak;
   };
   using Queues = std::map<std::pair<std::string, std::string>, Queue>;
 

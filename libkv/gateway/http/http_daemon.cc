@@ -51,11 +51,10 @@ class HttpDaemon {
   HttpDaemon(GatewayProcess& process, HttpSettings settings)
       : process_(process),
         settings_(std::move(settings)),
-        link_(process.session),
-        bounded_(link_, settings_.gateway.memory_bytes_max, settings_.timeout),
+        link_(process.session, settings_.gateway.memory_bytes_max),
         credentials_(process.settings, process.log),
-        additions_(bounded_, settings_.timeout),
-        streams_(bounded_, settings_.timeout, process.session.settings().value_bytes_max,
+        additions_(link_, settings_.timeout),
+        streams_(link_, settings_.timeout, process.session.settings().value_bytes_max,
                  system_entropy()),
         pages_(process, [this](MetricsPage* page) { add_metrics(page); }) {}
 
@@ -69,17 +68,19 @@ class HttpDaemon {
   void reload();
   void begin_stop();
   bool may_exit();
+  void trim_heap(Instant now);
 
   GatewayProcess& process_;
   HttpSettings settings_;
   ClientLink link_;
-  BoundedLink bounded_;
   Credentials credentials_;
   Additions additions_;
   Streams streams_;
   ClusterPages pages_;
   std::unique_ptr<HttpServer> server_;
   std::optional<Instant> stop_at_;
+  Instant next_trim_{};
+  uint64_t trimmed_to_ = 0;  ///< The resident bytes after the last trim.
 };
 
 Status HttpDaemon::start() {
@@ -89,7 +90,7 @@ Status HttpDaemon::start() {
       .body_bytes_max = process_.session.settings().value_bytes_max,
       .post_bytes_max = settings_.gateway.memory_bytes_max / 4,
       .certificate = credentials_.certificate(),
-      .handler_bytes = [this] { return bounded_.held_bytes() + streams_.held_bytes(); },
+      .handler_bytes = [this] { return link_.held_bytes() + streams_.held_bytes(); },
       .admit =
           [this](HttpExchange& each) {
             return admit(settings_, each.request, &each.common_headers);
@@ -134,7 +135,19 @@ void HttpDaemon::run() {
     pages_.advance();
     credentials_.warn_if_invalid(process_.session.clock().wall());
     server_->serve();
+    trim_heap(now);
   }
+}
+
+/// The holes that freed bodies leave stay resident, and the heap grows for each body that fits
+/// none.
+void HttpDaemon::trim_heap(Instant now) {
+  if (now < next_trim_) return;
+  next_trim_ = now + 20ms;
+  const uint64_t memory = settings_.gateway.memory_bytes_max;
+  if (resident_bytes() <= std::max(memory, trimmed_to_) + memory / 8) return;
+  trim_memory();
+  trimmed_to_ = resident_bytes();
 }
 
 bool HttpDaemon::may_exit() {
@@ -179,7 +192,7 @@ void HttpDaemon::handle(const std::shared_ptr<HttpExchange>& exchange) {
     case Route::Kind::add:
       return additions_.begin(std::move(*route), exchange);
     case Route::Kind::transaction:
-      return begin_transaction(*route, exchange, bounded_);
+      return begin_transaction(*route, exchange, link_);
     case Route::Kind::load:
     case Route::Kind::scan:
     case Route::Kind::watch:
@@ -195,13 +208,13 @@ void HttpDaemon::write_key(Route route, const std::shared_ptr<HttpExchange>& exc
   Result<msg::ClientPut> put = put_for(route, exchange->request);
   if (!put) return exchange->respond(error_response(put.error()));
   const SharedBytes value = put->value;
-  if (!bounded_.has_room_for(value.size()))
+  if (!link_.has_room_for(value.size()))
     return exchange->respond(
         busy_response("the values that are being written are over http.memory; retry"));
-  bounded_.send(std::move(*put),
-                [exchange, value, route = std::move(route)](const ClientReply& reply) {
-                  exchange->respond(response_to_put(route, value, std::get<msg::PutDone>(reply)));
-                });
+  link_.send(std::move(*put),
+             [exchange, value, route = std::move(route)](const ClientReply& reply) {
+               exchange->respond(response_to_put(route, value, std::get<msg::PutDone>(reply)));
+             });
 }
 
 void HttpDaemon::add_metrics(MetricsPage* page) const {

@@ -10,7 +10,6 @@ endforeach
 room_sources += files(
   'additions.cc',
   'admission.cc',
-  'bounded_link.cc',
   'bulk_load.cc',
   'cluster_pages.cc',
   'console_status.cc',

@@ -219,15 +219,16 @@ class Streams::LoadStream final : public Stream {
   static constexpr size_t kStepLines = 256, kStepBytes = 256u << 10;
 
   void store_some() {
-    BoundedLink& link = owner_.link_;
+    ClientLink& link = owner_.link_;
     const Instant now = link.now();
     for (auto& [number, reply] : std::exchange(replies_, {}))
       load_.on_reply(number, std::get<msg::PutDone>(reply), now);
     if (owner_.is_stopping_)
       load_.give_up({ErrorKind::unavailable, "it was not sent, because kv-http is stopping"});
     const size_t end = load_.offset() + kStepBytes;
-    for (size_t lines = 0; load_.can_read(now) && (load_.in_flight() == 0 || !link.is_half_full());
-         ++lines) {
+    // Loads leave most of the memory to single puts.
+    const auto has_room = [&link] { return link.held_bytes() < link.memory_bytes() / 16; };
+    for (size_t lines = 0; load_.can_read(now) && (load_.in_flight() == 0 || has_room()); ++lines) {
       if (lines == kStepLines || load_.offset() > end) return owner_.woken_.push_back(id_);
       if (auto next = load_.read_line(now, link.wall())) send(next->number, std::move(next->put));
     }
@@ -249,7 +250,7 @@ class Streams::LoadStream final : public Stream {
   const size_t working_bytes_;
 };
 
-Streams::Streams(BoundedLink& link, Duration timeout, size_t value_bytes_max, uint64_t seed)
+Streams::Streams(ClientLink& link, Duration timeout, size_t value_bytes_max, uint64_t seed)
     : link_(link), timeout_(timeout), value_bytes_max_(value_bytes_max), random_(seed) {}
 
 Streams::~Streams() = default;

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "libkv/base/random.h"
-#include "libkv/gateway/http/bounded_link.h"
+#include "libkv/gateway/client_link.h"
 #include "libkv/gateway/http/route.h"
 
 namespace kv::http {
@@ -16,7 +16,7 @@ namespace kv::http {
 class Streams {
  public:
   /// `link` must outlive it, and deliver no replies after its end. `seed` must be unpredictable.
-  Streams(BoundedLink& link, Duration timeout, size_t value_bytes_max, uint64_t seed);
+  Streams(ClientLink& link, Duration timeout, size_t value_bytes_max, uint64_t seed);
   ~Streams();
   Streams(const Streams&) = delete;
   Streams& operator=(const Streams&) = delete;
@@ -41,7 +41,7 @@ class Streams {
   class LoadStream;
   void advance(uint64_t id);
 
-  BoundedLink& link_;
+  ClientLink& link_;
   const Duration timeout_;
   const size_t value_bytes_max_;
   Random random_;

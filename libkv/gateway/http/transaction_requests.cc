@@ -40,7 +40,7 @@ HttpResponse response_to_transaction(const std::string& keyspace, const std::vec
 }  // namespace
 
 void begin_transaction(const Route& route, const std::shared_ptr<HttpExchange>& exchange,
-                       BoundedLink& link) {
+                       ClientLink& link) {
   const size_t bytes = exchange->request.body.size();
   if (bytes > kTransactionBodyMax)
     return exchange->respond(text_response(413, "the body is over the limit of " +

@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "libkv/gateway/http/bounded_link.h"
+#include "libkv/gateway/client_link.h"
 #include "libkv/gateway/http/route.h"
 #include "libkv/gateway/http_exchange.h"
 
@@ -11,6 +11,6 @@ namespace kv::http {
 
 /// Responds at once if the request is malformed, and otherwise when the cluster has replied.
 void begin_transaction(const Route& route, const std::shared_ptr<HttpExchange>& exchange,
-                       BoundedLink& link);
+                       ClientLink& link);
 
 }  // namespace kv::http

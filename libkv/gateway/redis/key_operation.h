@@ -75,21 +75,19 @@ struct TimeLimit {
 /// The size of a batch's write.
 class WriteSize {
  public:
-  explicit WriteSize(size_t written_bytes)
-      : written_(written_bytes), held_(kCopies * written_bytes) {}
+  explicit WriteSize(size_t written_bytes) : held_(kCopies * written_bytes) {}
 
   void add(const KeyOperation& operation, const KeyOutcome& outcome) {
     for (const KeyStep& step : operation.steps) charged_ += kCopies * bytes_of(step.arguments);
     for (const Reply& reply : outcome.replies) held_ += reply.bytes();
   }
-  size_t written_bytes() const { return written_; }
   /// Estimates the memory that the batch holds while the write is in flight, beyond the amount that
   /// was charged for the arguments of its commands.
   size_t memory_bytes() const { return held_ - std::min(held_, charged_); }
 
  private:
   static constexpr size_t kCopies = 3;  // The request, and the frames of two tries.
-  size_t written_, held_, charged_ = 0;
+  size_t held_, charged_ = 0;
 };
 
 /// Runs the steps, and adds the size of their replies to `reply_bytes`. After a failure the keys

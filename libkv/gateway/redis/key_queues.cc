@@ -10,7 +10,8 @@ namespace kv::redis {
 
 namespace {
 
-constexpr Duration kYieldInterval = 100ms, kYieldTime = 3ms;
+/// After a conflict, a key is read before each write for so long.
+constexpr Duration kContendedTime = 100ms;
 
 bool begins_by_overwriting(const KeyOperation& operation) {
   if (!operation.watched.empty() || operation.steps.empty()) return false;
@@ -36,7 +37,7 @@ KeyQueues::Queue& KeyQueues::queue_of(const std::string& keyspace, const std::st
   Queue& queue = entry->second;
   if (!is_new) return queue;
   queue.name = entry->first;
-  queue.writes_since = link_.now();
+  queue.task.keyspace = BytesView(queue.name).substr(0, keyspace.size());
   queue.task.owner = &queue;
   return queue;
 }
@@ -58,6 +59,7 @@ KeyQueues::Reservation* KeyQueues::reserve(const std::string& keyspace,
       Reservation{{keyspace, keys, empty_state(), limit_, link_, counters_}});
   reservation.place = reservations_.begin();
   reservation.task.owner = &reservation;
+  reservation.task.keyspace = reservation.transaction.keyspace();
   for (const std::string& key : keys) reservation.queues.push_back(&queue_of(keyspace, key));
   return &reservation;
 }
@@ -83,7 +85,7 @@ void KeyQueues::add_transaction(const std::string& keyspace, const std::vector<s
 }
 
 void KeyQueues::advance() {
-  for (Instant now = link_.now(); const auto* task = admission_.next(now); now = link_.now())
+  for (Instant now = link_.now(); const auto* task = tasks_.next(now); now = link_.now())
     std::visit(
         [&](auto* owner) { task->deadline <= now ? on_deadline(*owner, now) : begin(*owner); },
         task->owner);
@@ -99,35 +101,33 @@ void KeyQueues::on_deadline(Reservation& reservation, Instant now) {
 }
 
 void KeyQueues::begin(Reservation& reservation) {
-  TaskAdmission::Task& task = reservation.task;
+  Tasks::Task& task = reservation.task;
   const std::vector<std::string> claims = reservation.transaction.claims();
   for (const std::string& key : claims) {
     if (!claims_.contains(key)) continue;
     claims_[key].push_back(&reservation);
     reservation.awaited_claim = key;
-    return admission_.add_paused(task, task.deadline, task.deadline);
+    return tasks_.add_paused(task, task.deadline, task.deadline);
   }
   for (const std::string& key : claims) claims_.try_emplace(key);
-  admission_.start(task, 1 + reservation.queues.size() + claims.size());
+  tasks_.start(task);
   const auto on_end = [this, &reservation, claims](Duration pause) {
     for (const std::string& key : claims) {
-      for (Reservation* waiter : claims_.at(key)) admission_.resume(waiter->task);
+      for (Reservation* waiter : claims_.at(key)) tasks_.resume(waiter->task);
       claims_.erase(key);
     }
     go_on(reservation, pause);
   };
   reservation.transaction.begin_round(
-      {[this](size_t bytes) { admission_.note_read(bytes); },
-       [this, &task](const WriteSize& size) { return admission_.start_write(task, size); },
-       on_end});
+      {[this, &task](const WriteSize& size) { return tasks_.start_write(task, size); }, on_end});
 }
 
 /// Schedules the transaction's next round, or destroys it if it is finished.
 void KeyQueues::go_on(Reservation& reservation, Duration pause) {
-  admission_.release(reservation.task);
+  tasks_.release(reservation.task);
   if (!reservation.transaction.is_finished())
-    return admission_.add_paused(reservation.task, reservation.transaction.deadline(),
-                                 link_.now() + pause);
+    return tasks_.add_paused(reservation.task, reservation.transaction.deadline(),
+                             link_.now() + pause);
   for (Queue* queue : reservation.queues) {
     queue->waiting.pop_front();
     go_on(*queue);
@@ -162,7 +162,8 @@ void KeyQueues::on_deadline(Queue& queue, Instant now) {
 }
 
 void KeyQueues::begin(Queue& queue) {
-  admission_.start(queue.task, 1);
+  tasks_.start(queue.task);
+  queue.streak.begin_try(link_.now());
   std::optional<Known> known = std::exchange(queue.known, std::nullopt);
   if (known) known->share.reset();
   if (begins_by_overwriting(queue.waiting.front().operation)) {
@@ -205,7 +206,6 @@ void KeyQueues::on_get(Queue& queue, size_t arrived, const msg::GetDone& done) {
     return go_on(queue);
   }
   KeyState state = empty_state();
-  admission_.note_read(done.record.value_bytes());
   load_state(done.record, &state);
   if (lacks_time(state)) {
     for (; arrived > 0 && queue.has_own_turn(); --arrived) fail_first(queue, disputed_time_error());
@@ -280,9 +280,9 @@ void KeyQueues::put(Queue& queue, KeyState state, const std::optional<Version>& 
   WriteSize size(request.value.size());
   for (size_t i = 0; i < queue.batch; ++i)
     size.add(queue.waiting[i].operation, queue.waiting[i].outcome);
-  if (!admission_.start_write(queue.task, size)) return go_on(queue);
+  if (!tasks_.start_write(queue.task, size)) return go_on(queue);
   std::shared_ptr<void> share;
-  if (is_known_exactly && admission_.take_spare_memory(decoded_bytes(state.value), &share))
+  if (is_known_exactly && tasks_.take_spare_memory(decoded_bytes(state.value), &share))
     queue.known = Known{std::move(state), {}, std::move(share)};
   ++counters_.puts;
   link_.send(std::move(request), [this, &queue](const ClientReply& reply) {
@@ -296,8 +296,8 @@ void KeyQueues::on_put(Queue& queue, const msg::PutDone& done) {
   if (done.answer != Answer::ok || !version || now < queue.contended_until) queue.known.reset();
   if (done.answer == Answer::conflict) {
     ++counters_.conflicts;
-    queue.contended_until = now + kYieldInterval;
-    queue.writes_since = now;
+    queue.contended_until = now + kContendedTime;
+    queue.streak.end();
   } else if (done.answer != Answer::ok) {
     shorten_batch(queue, count_failed(queue, queue.batch, done.answer));
     if (!KV_PLANTED(repeat_unknown_puts))
@@ -305,10 +305,9 @@ void KeyQueues::on_put(Queue& queue, const msg::PutDone& done) {
   } else {
     if (queue.known) queue.known->version = version.value_or(Version());
     finish_batch(queue, version.value_or(Version()));
-    if (!queue.waiting.empty() && now - queue.writes_since >= kYieldInterval) {
+    if (const Duration pause = queue.streak.next_pause(now); pause > Duration()) {
       queue.known.reset();
-      queue.writes_since = now + kYieldTime;
-      return go_on(queue, kYieldTime);
+      return go_on(queue, pause);
     }
   }
   go_on(queue);
@@ -365,15 +364,16 @@ void KeyQueues::fail_batch(Queue& queue, const Reply& error) {
 
 /// Schedules the queue's next batch, or destroys the queue if it is empty.
 void KeyQueues::go_on(Queue& queue, Duration pause) {
-  admission_.release(queue.task);
+  tasks_.release(queue.task);
   shorten_batch(queue, 0);
   if (queue.waiting.empty()) {
     queues_.erase(std::string(std::move(queue.name)));
     return;
   }
   const Instant deadline = queue.has_own_turn() ? queue.waiting.front().deadline : Instant::min();
-  pause > Duration() ? admission_.add_paused(queue.task, deadline, link_.now() + pause)
-                     : admission_.add(queue.task, deadline);
+  pause > Duration()
+      ? tasks_.add_paused(queue.task, deadline, std::min(deadline, link_.now() + pause))
+      : tasks_.add(queue.task, deadline);
 }
 
 }  // namespace kv::redis

@@ -30,8 +30,8 @@
 #include <variant>
 #include <vector>
 
-#include "libkv/gateway/redis/admission.h"
 #include "libkv/gateway/redis/key_transaction.h"
+#include "libkv/gateway/redis/task_queue.h"
 
 namespace kv::redis {
 
@@ -45,7 +45,7 @@ class KeyQueues {
         stored_bytes_max_(stored_bytes_max),
         limit_{timeout},
         random_(seed),
-        admission_(memory_bytes, timeout) {}
+        tasks_(link, memory_bytes) {}
 
   /// `waited` is the part of the timeout that has already passed.
   void add(const std::string& keyspace, const std::string& key, KeyOperation operation,
@@ -55,10 +55,10 @@ class KeyQueues {
                        KeyOperation operation, Duration waited);
   /// Begins the batches of all that was added. Call it after each round of input and replies.
   void advance();
-  Instant next_wake() const { return admission_.next_wake(); }
+  Instant next_wake() const { return tasks_.next_wake(); }
 
   bool is_idle() const { return queues_.empty() && reservations_.empty(); }
-  size_t held_bytes() const { return admission_.held_bytes(); }
+  size_t held_bytes() const { return tasks_.held_bytes(); }
   const RequestCounters& counters() const { return counters_; }
   /// The state of a key that does not exist.
   KeyState empty_state();
@@ -66,14 +66,14 @@ class KeyQueues {
  private:
   struct Queue;
   struct Reservation;
-  using TaskAdmission = Admission<std::variant<Queue*, Reservation*>>;
+  using Tasks = TaskQueue<std::variant<Queue*, Reservation*>>;
 
   /// A transaction with its places in the queues.
   struct Reservation {
     KeyTransaction transaction;
     std::vector<Queue*> queues = {};
     size_t turns = 0;  ///< So many of the queues have reached it, and wait for its end.
-    TaskAdmission::Task task = {};
+    Tasks::Task task = {};
     std::string awaited_claim = {};
     std::list<Reservation>::iterator place = {};  ///< In reservations_.
   };
@@ -93,8 +93,8 @@ class KeyQueues {
     std::deque<Waiting> waiting;
     size_t batch = 0;  ///< So many of them have run, and wait for the put.
     std::optional<Known> known;
-    TaskAdmission::Task task;
-    Instant writes_since{};
+    Tasks::Task task;
+    WriteStreak streak;
     Instant contended_until{};
 
     std::string keyspace() const { return name.substr(0, name.find('\0')); }
@@ -130,10 +130,10 @@ class KeyQueues {
   const size_t stored_bytes_max_;
   const TimeLimit limit_;
   Random random_;
-  /// A queue always waits for exactly one of these: its admission, the cluster or a transaction.
+  /// A queue always waits for exactly one of these: its turn, the cluster or a transaction.
   std::unordered_map<std::string, Queue> queues_;
   std::list<Reservation> reservations_;
-  TaskAdmission admission_;
+  Tasks tasks_;
   /// The claims of the rounds in flight, each with the transactions that wait for it.
   std::map<std::string, std::vector<Reservation*>> claims_;
   RequestCounters counters_;

@@ -56,18 +56,15 @@ void KeyTransaction::on_snapshot(const msg::PutDone& snapshot) {
               true);
   if (!takes_optional_keys_) keys.refuse_optional_keys();
   KeyVersions versions;
-  size_t read_bytes = 0;
   for (size_t i = 0; i < snapshot.records.size(); ++i) {
     const bool is_declared = i < declared_.size();
     const std::string& key = is_declared ? declared_[i] : undeclared_[i - declared_.size()];
     KeyState state = keys.absent();
-    read_bytes += snapshot.records[i].record.value_bytes();
     load_state(snapshot.records[i].record, &state);
     if (lacks_time(state)) return refuse(disputed_time_error());
     keys.add(key, std::move(state), is_declared);
     versions[key] = version_in(snapshot.records[i].record.context).value_or(Version());
   }
-  round_.on_read(read_bytes);
   run_batch(keys, versions);
   const bool runs_again = needs_other_keys(keys);
   claims_.clear();
@@ -139,9 +136,10 @@ void KeyTransaction::on_commit(const msg::PutDone& done) {
   if (done.answer == Answer::ok) return finish_batch();
   if (done.answer == Answer::conflict || KV_PLANTED(redis_repeat_unknown_commits)) {
     ++counters_.conflicts;
-    // Rivals that retry at once would meet again. The pause is random, and up to a round long.
-    const Duration round = std::clamp<Duration>(link_.now() - round_began_, 1us, 100ms);
-    const Duration pause(absent_.random->below(static_cast<uint64_t>(round.count())));
+    // Other commands wait for these keys, so the pause is no longer than a round.
+    const Duration round = link_.now() - round_began_;
+    const Duration pause =
+        backoff_.next_pause(round, std::min<Duration>(round, 100ms), *absent_.random);
     return end_round(++conflicts_ > 1 ? pause : Duration());
   }
   const Reply error = cluster_error(done.answer, done.detail);

@@ -19,6 +19,7 @@
 #include <utility>
 #include <vector>
 
+#include "libkv/client/contention.h"
 #include "libkv/gateway/redis/key_operation.h"
 
 namespace kv::redis {
@@ -41,7 +42,6 @@ class KeyTransaction {
     waiting_.push_back({std::move(operation), deadline});
   }
   struct RoundCallbacks {
-    std::function<void(size_t value_bytes)> on_read;
     std::function<bool(const WriteSize&)> may_commit;  ///< If not, the round ends.
     /// It is called now or later, with the time to pause before the next round. It may destroy this
     /// object.
@@ -58,6 +58,7 @@ class KeyTransaction {
   Instant deadline() const { return waiting_.front().deadline; }
   /// REQUIRES: !is_finished().
   const KeyOperation& first() const { return waiting_.front().operation; }
+  const std::string& keyspace() const { return keyspace_; }
   bool is_finished() const { return waiting_.empty(); }
 
  private:
@@ -93,6 +94,7 @@ class KeyTransaction {
   bool repeats_run_ = false, keeps_unused_keys_ = true, takes_optional_keys_ = true;
   uint64_t seed_ = 0;
   unsigned conflicts_ = 0;
+  ConflictBackoff backoff_;
   Instant round_began_{};
 };
 

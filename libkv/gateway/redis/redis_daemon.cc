@@ -134,7 +134,7 @@ Status serve_redis(GatewayProcess& process) {
   std::shared_ptr<const ClusterFacts> facts = refreshed.get();
   KV_TRY(check_databases(*facts, settings, process.log));
 
-  ClientLink link(process.session);
+  ClientLink link(process.session, settings.gateway.memory_bytes_max);
   SharedState shared(settings, link, system_entropy());
   shared.check_keyspace = [&](const std::string& keyspace) {
     std::optional<Reply> objection = objection_to(*facts, keyspace);

@@ -334,6 +334,27 @@ TEST(ClientRequest, WithoutBudgetALateGetIsRetriedOnlyOnceItsCoordinatorServesNo
   EXPECT_EQ(client.actions_.send->endpoint, 1U);
 }
 
+// The next endpoint may be in another data centre, where local-quorum would miss earlier writes.
+TEST(ClientRequest, ACoordinatorThatAnswersLateIsNotLeft) {
+  RequestDriver client(a_put());
+  client.reply<msg::PutDone>(100, Answer::late);
+  client.tick_to_wake();
+  EXPECT_EQ(client.actions_.send->endpoint, 0U);
+  EXPECT_EQ(client.router().begin(a_get(), {}), 0U);
+}
+
+TEST(ClientRequest, ASlowCoordinatorIsNotLeftWhileItServesTheKeyspace) {
+  for (const auto& [keyspace, endpoint] : {std::pair("", 0U), std::pair("other", 1U)}) {
+    RequestDriver client(a_get());
+    msg::ClientGet served = a_get();
+    served.keyspace = keyspace;
+    client.router().on_served(served, 0, Answer::ok, *client.actions_.wake_at - 1ms);
+    client.tick_to_wake();
+    EXPECT_EQ(client.actions_.send->endpoint, endpoint);
+    EXPECT_EQ(client.router().begin(a_get(), {}), endpoint);
+  }
+}
+
 TEST(ClientRequest, ARefusalIsTriedAgainAfterAPause) {
   RequestDriver client(a_put());
   client.reply<msg::PutDone>(100, Answer::busy);

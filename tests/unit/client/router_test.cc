@@ -264,6 +264,31 @@ TEST(Router, RequestsFollowAPutOfTheirKeyThatIsInFlight) {
   EXPECT_EQ(client.run(put), client.replicas_of(key)[0]);
 }
 
+TEST(Router, OverlappingGetsOfOneLargeValueUseAllReplicas) {
+  RoutedClient client(routed_map(3));
+  client.load();
+  Shares shares;
+  for (int i = 0; i < 30; ++i) {
+    const size_t chosen = client.router.begin(request_for<msg::ClientGet>(1), client.now);
+    client.router.on_values(chosen, 1'000'000);
+    ++shares[client.member_at(chosen)];
+  }
+  EXPECT_EQ(shares.size(), 3U);
+  EXPECT_LT(largest_over_mean(shares), 1.2);
+}
+
+TEST(Router, AMemberThatComesBackGetsOnlyItsShare) {
+  RoutedClient client(routed_map(3));
+  client.load();
+  client.frozen = {2};
+  client.load(15'000);
+  client.frozen = {};
+  client.pass(20s);
+  const Shares shares = client.load(3000);
+  EXPECT_EQ(shares.size(), 3U);
+  EXPECT_LT(largest_over_mean(shares), 1.4);
+}
+
 TEST(Router, OnlyTheExpectedMemberOfTheSameClusterGetsRequests) {
   RoutedClient client(routed_map(9));
   client.unreachable = {2};

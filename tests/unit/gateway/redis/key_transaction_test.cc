@@ -16,6 +16,9 @@ class TransactionalCluster final : public ClusterLink {
   void send(ClientMessage request, std::function<void(ClientReply)> done) override {
     sent.emplace_back(std::move(request), std::move(done));
   }
+  bool has_waiting(std::string_view keyspace) override {
+    return keyspace == "redis" && sent.size() >= window;
+  }
   Instant now() override { return time; }
   Duration processor_time() override { return {}; }
   WallTime wall() override { return wall_time_of(time.time_since_epoch() / 1us); }
@@ -40,6 +43,7 @@ class TransactionalCluster final : public ClusterLink {
 
   std::vector<std::pair<ClientMessage, std::function<void(ClientReply)>>> sent;
   std::map<std::string, std::string> values;
+  size_t window = 1024;
   Instant time{1h};
 
  private:
@@ -370,23 +374,17 @@ TEST_F(OverloadTest, ScriptsThatNameTheirKeysByChanceGetTheirMemory) {
   EXPECT_EQ(cluster_.values.size(), 20u);
 }
 
-TEST_F(OverloadTest, ABurstOfSmallReadsLeavesOnlyAPartOfItsWindowToTheNext) {
-  const std::string line = store_many(1);
-  start(line);
-  EXPECT_EQ(cluster_.sent.size(), 64u);
-  for (int i = 0; i < 200; ++i) answer_oldest();
-  EXPECT_GT(cluster_.sent.size(), 256u);
-  answer_all();
-  start(line);
-  EXPECT_EQ(cluster_.sent.size(), 128u);
-}
-
-TEST_F(OverloadTest, FewLargeReadsAreInFlightButStuckOnesMakeRoomForOthers) {
-  const auto client = start(store_many(500'000));
+TEST_F(OverloadTest, CommandsWaitForTheWindowOfTheirOwnKeyspaceOnly) {
+  cluster_.window = 10;
+  const auto client = start(store_many(1));
   for (int i = 0; i < 250; ++i) answer_oldest();
-  EXPECT_EQ(cluster_.sent.size(), 34u);
-  pass(2s);
-  EXPECT_GT(cluster_.sent.size(), 34u);
+  EXPECT_EQ(cluster_.sent.size(), 10u);
+  KeyOperation get;
+  get.steps.push_back({find_key_command("get"), {"get", "k"}});
+  get.done = [](const KeyOutcome&) {};
+  shared_.queues.add("other", "k", std::move(get));
+  shared_.queues.advance();
+  EXPECT_EQ(cluster_.sent.size(), 11u);
   answer_all();
   EXPECT_EQ(client->output(), ":500\r\n");
 }
@@ -517,7 +515,6 @@ TEST_F(OverloadTest, AnOverdueRewriteSaysWhatItHasWaitedFor) {
   const auto behind = start("append a x");
   pass(5s);
   answer_all();
-  pass(10ms);  // A busy key pauses for other gateways.
   for (const auto& client : large)
     EXPECT_TRUE(client->output().ends_with("redis.memory\r\n")) << client->output();
   EXPECT_TRUE(behind->output().ends_with("its turn\r\n")) << behind->output();

@@ -1,7 +1,10 @@
 // Decides when a task may use the cluster. A task is a key's next batch or a transaction's next
 // round. Tasks that wait for the same thing start in the order of their deadlines.
 //
-// It bounds the requests in flight (load_limit.h) and the memory of their writes. A task learns the
+// A task starts only while no request for its keyspace waits in the client, whose window is thus
+// the only bound on the requests in flight. Until then, commands can still join a batch.
+//
+// The memory of writes is bounded here. A task learns the
 // size of its write only after its read. If that does not fit, it forgets what it has read, and
 // starts again once the memory is set aside for it.
 //
@@ -16,33 +19,32 @@
 
 #include "libkv/base/time.h"
 #include "libkv/gateway/redis/key_operation.h"
-#include "libkv/gateway/redis/load_limit.h"
 #include "libkv/gateway/redis/work_budget.h"
 
 namespace kv::redis {
 
 template <typename Owner>
-class Admission {
+class TaskQueue {
  public:
   struct Task;
   using Tasks = std::multimap<Instant, Task*>;
   /// It must stay in place from add() until next() returns it.
   struct Task {
     Owner owner = {};
+    std::string_view keyspace;  ///< It points into the owner.
     Instant deadline{};
-    LoadLimit::Load load = {};
     bool has_run = false;     ///< Since it was last added.
     size_t wanted_bytes = 0;  ///< Of the write that did not fit.
     std::shared_ptr<void> share = {};
     std::optional<typename Tasks::iterator> pause = {};
   };
 
-  Admission(size_t memory_bytes, Duration timeout) : memory_(memory_bytes), limit_(timeout) {}
+  TaskQueue(ClusterLink& link, size_t memory_bytes) : link_(link), memory_(memory_bytes) {}
 
   /// The task starts as soon as the bounds allow.
   void add(Task& task, Instant deadline) {
     set_deadline(task, deadline);
-    Tasks& tasks = task.wanted_bytes > 0 ? lacking_memory_ : ready_;
+    Tasks& tasks = task.wanted_bytes > 0 ? lacking_memory_ : ready_[std::string(task.keyspace)];
     tasks.emplace_hint(tasks.end(), deadline, &task);
   }
   /// The same, but not before `until` or a call of resume().
@@ -62,39 +64,26 @@ class Admission {
   /// must not start. Returns null if there is neither.
   Task* next(Instant now) {
     while (first_time(paused_) <= now) resume(*paused_.begin()->second);
-    limit_.advance(now);
-    for (Tasks* tasks : {&lacking_memory_, &ready_}) {
-      if (tasks->empty()) continue;
-      Task* const task = tasks->begin()->second;
-      if (task->deadline > now && !try_to_start(*task)) continue;
-      tasks->erase(tasks->begin());
-      return task;
-    }
-    limit_.shrink_window();
+    if (Task* task = take_first(lacking_memory_, now)) return task;
+    for (auto& [keyspace, tasks] : ready_)
+      if (Task* task = take_first(tasks, now)) return task;
     return nullptr;
   }
-  /// REQUIRES: next() has just returned null.
+  /// Call next() then, and after each turn of the client. REQUIRES: next() has just returned null.
   Instant next_wake() const {
-    const bool has_waiting = !ready_.empty() || !lacking_memory_.empty();
-    if (!has_waiting) return first_time(paused_);
-    return std::min({first_time(paused_), first_time(ready_), first_time(lacking_memory_),
-                     limit_.next_period()});
+    Instant wake = std::min(first_time(paused_), first_time(lacking_memory_));
+    for (const auto& [keyspace, tasks] : ready_) wake = std::min(wake, first_time(tasks));
+    return wake;
   }
 
-  /// The task is in flight until release(). REQUIRES: next() has just allowed it to start.
-  void start(Task& task, size_t keys) {
-    task.has_run = true;
-    limit_.start(task.load, keys);
-  }
-  /// Takes note of the size of the values that a task has read.
-  void note_read(size_t bytes) { limit_.note_read(bytes); }
+  /// The task runs until release(). REQUIRES: next() has just allowed it to start.
+  void start(Task& task) { task.has_run = true; }
   /// Takes the memory for a write, until release(). Returns false if the task must be released and
   /// added again.
   bool start_write(Task& task, const WriteSize& size) {
     const size_t bytes = size.memory_bytes();
     const bool has_turn =
         std::exchange(task.share, nullptr) || task.deadline < first_time(lacking_memory_);
-    limit_.set_bytes(task.load, size.written_bytes());
     task.wanted_bytes = 0;
     if (bytes <= kUncountedBytes) return true;
     if (has_turn && memory_.fits(bytes)) task.share = memory_.take_now(bytes);
@@ -108,10 +97,7 @@ class Admission {
     *share = memory_.take_now(bytes);
     return true;
   }
-  void release(Task& task) {
-    limit_.end(task.load);
-    task.share.reset();
-  }
+  void release(Task& task) { task.share.reset(); }
 
   size_t held_bytes() const { return memory_.used(); }
 
@@ -127,17 +113,23 @@ class Admission {
     if (std::exchange(task.has_run, false) && task.deadline != deadline) task.wanted_bytes = 0;
     task.deadline = deadline;
   }
+  Task* take_first(Tasks& tasks, Instant now) {
+    if (tasks.empty() || (first_time(tasks) > now && !try_to_start(*tasks.begin()->second)))
+      return nullptr;
+    return tasks.extract(tasks.begin()).mapped();
+  }
+  /// Tasks of all keyspaces wait in one line for memory, so only that may hold them up.
   bool try_to_start(Task& task) {
-    if (!limit_.allows_more()) return false;
-    if (task.wanted_bytes == 0) return true;
+    if (task.wanted_bytes == 0) return !link_.has_waiting(task.keyspace);
     if (memory_.fits(task.wanted_bytes)) task.share = memory_.take_now(task.wanted_bytes);
     return task.share != nullptr;
   }
 
+  ClusterLink& link_;
   WorkBudget memory_;
-  LoadLimit limit_;
-  Tasks ready_, lacking_memory_;  // By their deadlines.
-  Tasks paused_;                  // By the ends of their pauses.
+  std::map<std::string, Tasks> ready_;  // By keyspace, and then by their deadlines.
+  Tasks lacking_memory_;                // By their deadlines.
+  Tasks paused_;                        // By the ends of their pauses.
 };
 
 }  // namespace kv::redis
