@@ -16,7 +16,7 @@ cut less than 20 seconds ago may still count as working.
 
 The answer is also no if _MEMBER_ may hold the only copy of an acknowledged put. That can happen while another copy of the
 partition refills, or belongs to a member whose start the voters have not judged. *kv-wait --settled* waits until that is over.
-Members that were declared dead do not count.
+A running kv-node that cannot be asked is assumed to hold such a copy. Members that were declared dead do not count.
 
 The answer is also no if the voters would have no majority without _MEMBER_, even if it holds no data. Members and keyspaces could
 then not change, and a member that restarts would serve no strict or cp request. A cluster with fewer than three voters can never spare

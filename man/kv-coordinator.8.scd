@@ -68,11 +68,15 @@ The coordinator starts only as many requests as the replicas serve promptly. Eac
 The window grows while the latency stays near its lowest, and shrinks when queues form. Requests beyond it wait. Clients take turns by their names (*kv-access*(1)), and a client's
 connections take turns within its share. Turns are weighted by bytes, so a client that asks for little hardly waits. Status, admin requests and the polls of watches never wait.
 
-A request waits for at most half of the time after which its client would retry it. It is then refused with _busy_, and has had no effect. A request that has spent
+A request waits for at most half of the time after which its client would retry it. It is then refused with _busy_, and has had no effect. The refusal
+is delayed, so that the client does not retry at once. A request that has spent
 three quarters of its time in a socket is refused with _late_, if its client is on this host or uses routing.
 
-The commands, gateways and C++ client keep such a window, too, so most of their excess waits there. A request that has waited for three quarters of its timeout fails as _unavailable_
+The commands, gateways and C++ client keep such a window, too, so most of their excess waits there. A request that has waited for three fifths of its timeout fails as _unavailable_
 with the reason "not sent". Prompt retries at an overloaded coordinator are limited to a tenth of the requests, and so are the extra reads for late gets.
+
+Clients before 0.5.0 have no window. Their reads wait here for up to three fifths of their timeout instead. If most requests of a connection wait in vain, and hundreds
+each second, its excess is discarded unread, because refusing it would use up the coordinator. Those requests time out, and their client reports writes as _unknown_.
 
 Transactions that share a key run in the order of their arrival at a coordinator, but wait for each other for at most half a second.
 

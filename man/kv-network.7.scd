@@ -29,7 +29,7 @@ It leaves a member as soon as that is being removed. Coordinators before version
 
 *Choice.* Gets take turns among the replicas of their keys, in proportion to the members' weights. A key's writes go to its first replica, and so do
 gets with their own R, or in a keyspace whose quorums need not overlap. A replica on the
-client's own host comes first, except for writes in cp keyspaces. While a put or get is in flight, later ones for its key take the same way.
+client's own host comes first, except for writes in cp keyspaces. While a put is in flight, later requests for its key take the same way.
 
 *Data centres.* A client uses only the data centre of the first listed coordinator that serves it, because _local-quorum_ means the coordinator's. If a request fails at
 up to three coordinators there, it tries the listed ones. If one in another data centre then serves it, the requests for that keyspace stay there until they fail there, or until you restart the client.

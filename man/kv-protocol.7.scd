@@ -314,7 +314,7 @@ with _mode_ 1 and the record's context. A deleted key also has a context, and a 
 replicas that were counted to reach R.
 
 If the client has set _takes\_word_, the coordinator can send *Underway*, which asks the client to wait for _time_ from then on. It does so when it finds a record
-over 2 MiB, and twice a second while the request waits for a slow link. Except in a linearizable keyspace, a put is still made only within its _time\_left_. If that was
+over 2 MiB, when a read without _until_ has to wait in an overload, and twice a second while the request waits for a slow link. Except in a linearizable keyspace, a put is still made only within its _time\_left_. If that was
 too short, give the next try more.
 
 If _traced_ is not 0, the coordinator sends *Traced* before the response. It lists the requests to members, with the times at which each was sent and answered.

@@ -236,8 +236,8 @@ connections together hold more than _redis.memory_, it closes the one that holds
 memory, also after their connection has closed: three eighths for their arguments, and one eighth for the stored values that they rewrite.
 Further commands wait for their turn, for at most _client.timeout_, and one that is larger runs alone.
 
-A gateway has requests for about 1,024 keys in flight at most, and fewer if the values are large. If commands on unavailable keys use up that
-number or the memory, commands on other keys wait, too.
+The requests in flight have a window for each keyspace; see OVERLOAD in *kv-coordinator*(8). If commands on unavailable keys use up that
+window or the memory, commands on other keys wait, too.
 
 Replies that wait for other keys of their command or transaction also count against _redis.memory_. A reply that does not fit is replaced by an error, although
 its command was carried out.

@@ -133,7 +133,8 @@ value at the _expiry_ of its last _put_ line.
 
 - The members and the coordinators need version 0.3.0 or newer. An older member reports no changes.
 - A watch can name up to 1,000 keys. A prefix may cover any number.
-- A coordinator serves up to 1,024 watchers, whose requests may have 16 MiB together. A kv-node holds up to 4,096 waiting polls,
+- A coordinator serves up to 1,024 watchers, whose requests may have 16 MiB together. When it is full, clients with different names share these equally.
+- A kv-node holds up to 4,096 waiting polls,
   with 8 MiB together.
 - A kv-node remembers its last 65,536 changes, or 4 MiB of their keys, whether they are watched or not. A watcher that is further behind
   gets a reset.

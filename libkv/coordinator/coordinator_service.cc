@@ -266,11 +266,15 @@ void CoordinatorService::on_frame(PeerId from, Frame frame, Instant) {
   if (answering_ != 0) routing_.silence().heard(answering_);
   backlogs_.erase(answering_);
   admission_.set_held_bytes(operations_bytes());
-  Receiver receiver{*this, from, now};
-
-  if (const std::string key = transport_.key_of(from); !key.empty()) {
-    const ClientAccess* access = watch_.map() ? watch_.map()->client(key) : nullptr;
-    receiver.client = TrafficStats::number_of(access);
+  const std::string key = transport_.key_of(from);
+  const ClientAccess* access = watch_.map() && !key.empty() ? watch_.map()->client(key) : nullptr;
+  const Receiver receiver{*this, from, now, TrafficStats::number_of(access)};
+  if (admission_.discards_frame(from, now)) {
+    const size_t requests = FrameParser(frame).messages_left();
+    counters_.busy += requests;
+    return traffic_.note_discarded(receiver.client, requests, frame.size(), now);
+  }
+  if (!key.empty()) {
     static_cast<void>(dispatch(
         frame, watch_.cluster(), environment_.log, &frames_, [](const FrameHead&) { return true; },
         ClientReceiver{receiver, RoleCheck(access)}));
@@ -396,6 +400,10 @@ void CoordinatorService::start_waiting() {
   admission_.set_held_bytes(operations_bytes());
   while (std::optional<RequestAdmission::Turn> turn = admission_.next(now)) {
     const PeerId client = turn->connection;
+    if (const auto* underway = std::get_if<msg::Underway>(&turn->message)) {
+      outbox_.add(client, *underway);
+      continue;
+    }
     if (auto* refusal = std::get_if<ClientReply>(&turn->message)) {
       ++counters_.busy;
       std::visit([this](auto& each) { each.epoch = watch_.view().epoch(); }, *refusal);
@@ -516,7 +524,9 @@ void CoordinatorService::start(PeerId client, msg::ClientScan& request, const Ke
   if (refuses_read<msg::ScanDone>(client, request.id)) return;
   if (request.watch.watcher != 0) {
     WatchDeskActions actions;
-    watchers_.begin(client, std::move(request), *watch_.map(), keyspace, now, &actions);
+    const ClientAccess* access = watch_.map()->client(transport_.key_of(client));
+    watchers_.begin(client, TrafficStats::number_of(access), std::move(request), *watch_.map(),
+                    keyspace, now, &actions);
     return perform(actions);
   }
   const uint64_t number = next_operation_++;

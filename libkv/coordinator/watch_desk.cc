@@ -17,6 +17,16 @@ size_t bytes_of_watch(const msg::ClientScan& request) {
   return bytes;
 }
 
+/// A poll counts for its size, and at least for one of the places.
+size_t weight_of_poll(size_t bytes) {
+  return std::max(bytes, limits::watchers_bytes_max / limits::watchers_max);
+}
+
+std::string full_desk_text(size_t watchers) {
+  return "it has " + std::to_string(watchers) +
+         " watchers, and takes no more: use another coordinator";
+}
+
 /// Says why the changes since a member's cursor are unknown.
 std::string loss_text(MemberNumber member, const msg::ChangeCursor& cursor,
                       const msg::ChangesPolled& told) {
@@ -29,7 +39,7 @@ std::string loss_text(MemberNumber member, const msg::ChangeCursor& cursor,
 }  // namespace
 
 std::optional<std::pair<Answer, std::string>> WatchDesk::objection(const msg::ClientScan& request,
-                                                                   Epoch epoch) const {
+                                                                   Epoch epoch) {
   const auto is_bad = [](const std::string& key) {
     return key.empty() || key.size() > limits::key_bytes_max;
   };
@@ -42,11 +52,23 @@ std::optional<std::pair<Answer, std::string>> WatchDesk::objection(const msg::Cl
              "a key must have 1 to " + std::to_string(limits::key_bytes_max) + " bytes"}};
   if (request.watch.epoch > epoch)
     return {{Answer::stale_epoch, "its cluster map is older than the watcher's"}};
-  if (polls_.size() >= limits::watchers_max ||
-      bytes_ + bytes_of_watch(request) > limits::watchers_bytes_max)
-    return {{Answer::busy, "it has " + std::to_string(polls_.size()) +
-                               " watchers, and takes no more: use another coordinator"}};
   return std::nullopt;
+}
+
+bool WatchDesk::make_room(uint64_t owner, size_t bytes, WatchDeskActions* actions) {
+  const size_t wanted = weight_of_poll(bytes) + (shares_.contains(owner) ? shares_[owner] : 0);
+  while (polls_.size() >= limits::watchers_max || bytes_ + bytes > limits::watchers_bytes_max) {
+    const auto largest =
+        std::ranges::max_element(shares_, {}, [](const auto& each) { return each.second; });
+    if (largest == shares_.end() || largest->second <= wanted) return false;
+    auto& [number, poll] = *std::find_if(polls_.rbegin(), polls_.rend(), [&](const auto& each) {
+      return each.second.owner == largest->first;
+    });
+    poll.reply.answer = Answer::busy;
+    poll.reply.detail = full_desk_text(polls_.size());
+    finish(number, actions);
+  }
+  return true;
 }
 
 WatchDesk::Holders WatchDesk::holders_of_keys(const ClusterMap& map, const Keyspace& keyspace,
@@ -74,12 +96,16 @@ WatchDesk::Holders WatchDesk::holders_of_keys(const ClusterMap& map, const Keysp
   return holders;
 }
 
-void WatchDesk::begin(PeerId client, msg::ClientScan request, const ClusterMap& map,
+void WatchDesk::begin(PeerId client, uint64_t owner, msg::ClientScan request, const ClusterMap& map,
                       const Keyspace& keyspace, Instant now, WatchDeskActions* actions) {
   msg::ScanDone reply;
   reply.id = request.id;
   reply.epoch = map.epoch;
-  if (auto refusal = objection(request, map.epoch)) {
+  const size_t bytes = bytes_of_watch(request);
+  auto refusal = objection(request, map.epoch);
+  if (!refusal && !make_room(owner, bytes, actions))
+    refusal = {Answer::busy, full_desk_text(polls_.size())};
+  if (refusal) {
     std::tie(reply.answer, reply.detail) = std::move(*refusal);
     actions->replies.emplace_back(client, std::move(reply));
     return;
@@ -113,8 +139,10 @@ void WatchDesk::begin(PeerId client, msg::ClientScan request, const ClusterMap& 
         std::max(candidate.patience, watch.cursors.empty() ? routing_.patience() : Duration());
     if (source.is_awaited) poll.patient_until = std::max(poll.patient_until, now + patience);
   }
-  poll.bytes = bytes_of_watch(request);
-  bytes_ += poll.bytes;
+  poll.owner = owner;
+  poll.bytes = bytes;
+  bytes_ += bytes;
+  shares_[owner] += weight_of_poll(bytes);
   poll.request = std::move(request);
   for (auto& [member, source] : poll.sources) ask(number, source, Duration::zero(), actions);
   go_on(number, now, actions);
@@ -179,6 +207,8 @@ void WatchDesk::finish(uint64_t number, WatchDeskActions* actions) {
   Poll poll = std::move(polls_.extract(number).mapped());
   wakes_.erase({poll.wake, number});
   bytes_ -= poll.bytes;
+  shares_[poll.owner] -= weight_of_poll(poll.bytes);
+  if (shares_[poll.owner] == 0) shares_.erase(poll.owner);
   msg::ScanDone& reply = poll.reply;
   size_t answered = 0;
   for (const auto& [member, source] : poll.sources) {

@@ -10,6 +10,8 @@
 // Cursors belong to the client, so any coordinator can serve its next poll. A silent member's
 // cursor is returned unchanged.
 //
+// When the desk is full, a client with less than its share takes the place of one with more.
+//
 // Pure; deterministic. Not thread-safe.
 #pragma once
 
@@ -36,8 +38,8 @@ class WatchDesk {
   /// Request ids are drawn from `next_id`. Both must outlive it.
   WatchDesk(const Routing& routing, uint64_t& next_id) : routing_(routing), next_id_(next_id) {}
 
-  /// REQUIRES: the keyspace is one of the map's.
-  void begin(PeerId client, msg::ClientScan request, const ClusterMap& map,
+  /// `owner` stands for the client's name. REQUIRES: the keyspace is one of the map's.
+  void begin(PeerId client, uint64_t owner, msg::ClientScan request, const ClusterMap& map,
              const Keyspace& keyspace, Instant now, WatchDeskActions* actions);
   void on_answer(const msg::ChangesPolled& told, Instant now, WatchDeskActions* actions);
   /// Ends the polls that were begun with an older map.
@@ -63,6 +65,7 @@ class WatchDesk {
   };
   struct Poll {
     PeerId client = PeerId::none;
+    uint64_t owner = 0;
     msg::ClientScan request;
     msg::ScanDone reply;
     std::map<MemberNumber, Source> sources;
@@ -74,8 +77,9 @@ class WatchDesk {
     Duration paused_before{};  ///< The pauses of this process that these times allow for.
   };
 
-  std::optional<std::pair<Answer, std::string>> objection(const msg::ClientScan& request,
-                                                          Epoch epoch) const;
+  static std::optional<std::pair<Answer, std::string>> objection(const msg::ClientScan& request,
+                                                                 Epoch epoch);
+  bool make_room(uint64_t owner, size_t bytes, WatchDeskActions* actions);
   Holders holders_of_keys(const ClusterMap& map, const Keyspace& keyspace,
                           const msg::ClientScan& request);
   void ask(uint64_t number, Source& source, Duration wait, WatchDeskActions* actions);
@@ -88,6 +92,7 @@ class WatchDesk {
   std::map<msg::RequestId, std::pair<uint64_t, MemberNumber>> asked_;  // To the poll and member.
   std::set<std::pair<Instant, uint64_t>> wakes_;
   size_t bytes_ = 0;
+  std::map<uint64_t, size_t> shares_;  // The weight of the polls of each owner that has any.
   Epoch holders_epoch_ = 0;
   std::map<KeyspaceId, Holders> holders_;  // Of whole keyspaces, by that epoch's map.
 };

@@ -11,7 +11,7 @@ namespace {
 constexpr Duration kLoadTimeout = 3s, kLoadTick = 5ms;
 constexpr unsigned kLoadKeys = 64, kLoadTryBits = 8;
 /// This is about a fortieth of a real machine's speed, which keeps the runs short.
-constexpr ProcessorCosts kDaemonCosts{120us, 60ns};
+constexpr ProcessorCosts kDaemonCosts{240us, 60ns};
 
 struct LoadShape {
   const char* keyspace;
@@ -29,7 +29,9 @@ struct LoadResults {
   Duration slowest{};
 };
 
-/// Sends requests at a fixed rate, or keeps a number of them in flight.
+/// Sends requests at a fixed rate, or keeps a number of them in flight. With a window, it also
+/// learns the ring. Without one it stands for a client of 0.4.0 on another host, which names no
+/// deadline, has no retry budget, and leaves a coordinator that is busy.
 class LoadClient final : public LoopHandler {
  public:
   LoadClient(SimCluster& cluster, SimHost host, const std::vector<Endpoint>& endpoints,
@@ -37,26 +39,44 @@ class LoadClient final : public LoopHandler {
       : results_(results),
         has_window_(has_window),
         random_(host),
-        router_(endpoints, {}, 0, kSimClock),
+        router_(endpoints, {.enabled = has_window}, host, has_window ? kSimClock : 0),
         process_(cluster.network(), host, "") {
     process_.drive(this);
+    for (size_t i = 0; i < endpoints.size(); ++i) {
+      peers_.push_back(process_.connect(endpoints[i]));
+      router_.on_connected(i, false, {});
+    }
   }
 
   LoadShape shape{};
   double rate = 0;
   size_t concurrency = 0;
 
-  void on_frame(PeerId /*from*/, Frame frame, Instant now) override {
+  void on_frame(PeerId from, Frame frame, Instant now) override {
     now_ = now;
+    sender_ = static_cast<size_t>(std::ranges::find(peers_, from) - peers_.begin());
+    router_.on_heard(sender_, 0);
     static_cast<void>(FrameParser(frame).for_each(*this));
   }
   void on(msg::GetDone&& done) { take(done.id, done); }
   void on(msg::PutDone&& done) { take(done.id, done); }
+  void on(msg::Underway&& underway) {
+    drive(underway.id >> kLoadTryBits, [&](ClientRequest& machine, ClientActions* actions) {
+      machine.on_underway(underway, now_, actions);
+    });
+  }
+  void on(msg::Routes&& routes) { router_.on_routes(sender_, std::move(routes), now_); }
   Instant next_wake() const override { return next_tick_; }
 
   void on_tick(Instant now) override {
     now_ = now;
     next_tick_ = now + kLoadTick;
+    RouterActions routing;
+    router_.on_tick(now, &routing);
+    for (const auto& [coordinator, probe] : routing.probes)
+      outbox_.add(peers_.at(coordinator), probe);
+    // All coordinators are listed, so no further connection is needed.
+    for (const size_t coordinator : routing.connect) router_.on_disconnected(coordinator, now);
     owed_ += rate * seconds_of(kLoadTick);
     while (owed_ >= 1) {
       --owed_;
@@ -108,20 +128,29 @@ class LoadClient final : public LoopHandler {
     const AdmissionQueue::Demand demand = demand_of(message);
     requests_.emplace(number, Request{std::move(message), now_});
     if (!has_window_) return launch(number, std::nullopt);
-    window_.wait({}, demand, number, now_ + kLoadTimeout * 3 / 4);
+    window_.wait({}, demand, number, now_ + queue_time_max(kLoadTimeout));
   }
   void launch(uint64_t number, const std::optional<AdmissionQueue::Ticket>& ticket) {
     Request& request = requests_.at(number);
     request.ticket = ticket;
-    std::visit([&](auto& each) { each.time_left = request.begun + kLoadTimeout - now_; },
-               request.message);
+    std::visit(
+        [&](auto& each) {
+          each.queued = now_ - request.begun;
+          each.time_left = kLoadTimeout - each.queued;
+        },
+        request.message);
     request.machine = std::make_unique<ClientRequest>(
         ClientRequestSettings(), ClientRequest::Setting{&router_, number << kLoadTryBits, &random_},
         request.message);
     drive(number,
           [this](ClientRequest& machine, ClientActions* actions) { machine.start(now_, actions); });
   }
-  void take(msg::RequestId id, const ClientReply& reply) {
+  void take(msg::RequestId id, ClientReply reply) {
+    const auto forget_overload = [](auto& done) {
+      if (done.answer == Answer::late) done.answer = Answer::busy;
+      if (done.answer == Answer::busy) done.detail.clear();
+    };
+    if (!has_window_) std::visit(forget_overload, reply);
     const auto found = requests_.find(id >> kLoadTryBits);
     if (found != requests_.end() &&
         std::visit([](const auto& done) { return done.answer; }, reply) == Answer::unavailable) {
@@ -136,11 +165,17 @@ class LoadClient final : public LoopHandler {
     const auto found = requests_.find(number);
     if (found == requests_.end()) return;
     ClientActions actions;
+    if (!has_window_) router_.retries() = {};
     event(*found->second.machine, &actions);
     if (actions.wake_at) wakes_.emplace(*actions.wake_at, number);
     if (actions.send) {
-      const PeerId to = process_.connect(router_.endpoint(actions.send->endpoint));
-      std::visit([&](const auto& message) { outbox_.add(to, message); }, actions.send->message);
+      const PeerId to = peers_.at(actions.send->endpoint);
+      std::visit(
+          [&](auto& message) {
+            if (!has_window_) message.until = {};
+            outbox_.add(to, message);
+          },
+          actions.send->message);
     }
     if (actions.reply) finish(requests_.extract(found).mapped(), *actions.reply);
   }
@@ -157,6 +192,8 @@ class LoadClient final : public LoopHandler {
   const bool has_window_;
   Random random_;
   Router router_;
+  std::vector<PeerId> peers_;
+  size_t sender_ = 0;  ///< The coordinator whose frame is being read.
   AdmissionQueue window_{AdmissionQueue::Settings()};
   std::map<uint64_t, Request> requests_;
   std::set<std::pair<Instant, uint64_t>> wakes_;
@@ -175,10 +212,9 @@ class OverloadTrial {
         event_(seed % 3),
         has_windows_(seed % 2 == 0),
         light_(cluster, kFirstHost, cluster.coordinators(), true, light_results_) {
-    // Each keeps to one coordinator, so that the load stays as even as routing would make it.
-    SimHost host = kFirstHost;
-    for (const Endpoint& endpoint : cluster.coordinators())
-      clients_.emplace_back(cluster, ++host, std::vector{endpoint}, has_windows_, results_);
+    const std::vector<Endpoint> endpoints = cluster.coordinators();
+    for (SimHost host = kFirstHost + 1; clients_.size() < endpoints.size(); ++host)
+      clients_.emplace_back(cluster, host, endpoints, has_windows_, results_);
   }
 
   void run() {
@@ -188,8 +224,6 @@ class OverloadTrial {
     offer(kSteadyShare, 1s);
     event_ == 0 ? burst() : pause(event_ == 1 ? DaemonKind::node : DaemonKind::coordinator);
     offer(kSteadyShare, 2 * kLoadTimeout);
-    offer(kSteadyShare, (has_windows_ ? 1 : 2) * kLoadTimeout);
-    expect(!has_windows_ || results_.failed == 0, "requests fail two timeouts after the overload");
     const double served = offer(kSteadyShare, 1s);
     expect(results_.failed == 0 && results_.slowest < 500ms && served > 0.9 * kSteadyShare,
            "the overload has not passed");
@@ -214,6 +248,8 @@ class OverloadTrial {
       client.shape = shape_;
       client.concurrency = 12;
     }
+    cluster_.run_for(1s);  // The clients learn the ring.
+    results_ = {};
     cluster_.run_for(1s);
     peak_ = static_cast<double>(results_.served);
     for (LoadClient& client : clients_) client.concurrency = 0;
@@ -227,11 +263,14 @@ class OverloadTrial {
     return static_cast<double>(results_.served) / seconds_of(time) / peak_;
   }
   void burst() {
-    const double served = offer(has_windows_ ? 5 : 2, 4s);
-    if (!has_windows_) return;
+    const double served = offer(5, 4s);
+    expect(light_results_.failed == 0, "a burst has made a light client fail");
+    if (!has_windows_) {
+      offer(kSteadyShare, kLoadTimeout);  // The retries of the burst go on for so long.
+      return;
+    }
     expect(served >= 0.5, "less than half of the peak was served in a burst");
-    expect(light_results_.failed == 0 && light_results_.slowest < 1s,
-           "a burst has held up a light client");
+    expect(light_results_.slowest < 1s, "a burst has held up a light client");
     expect(results_.fallbacks == 0, "a burst has made requests count fallbacks");
   }
   void pause(DaemonKind kind) {

@@ -1,7 +1,7 @@
 // Checks that an overload passes. The daemons need time for each message and byte. Under a steady
 // load of 60 % of the measured peak, a burst arrives or daemons pause. Two timeouts later no
-// request may fail, and after three the backlog must be gone. Clients without windows get four for
-// both.
+// request may fail, and the backlog must be gone. The burst of clients without windows ends with
+// their last retry, one timeout later.
 //
 // A burst from clients with windows must also leave half of the peak, fail no request of a light
 // client, and make no request count a fallback.

@@ -78,10 +78,11 @@ LinkState SimProcess::measure(PeerId peer, Instant now) {
   return link;
 }
 
-void SimProcess::charge(const Frame& frame) {
+void SimProcess::charge(const Frame& frame, bool is_sent) {
   if (!costs_) return;
+  const auto messages = static_cast<int64_t>(FrameParser(frame).messages_left());
   stalled_until_ = std::max(stalled_until_, network_.scheduler_.now()) +
-                   costs_->per_message * static_cast<int64_t>(FrameParser(frame).messages_left()) +
+                   (is_sent ? costs_->per_message * messages : costs_->per_message / 8) +
                    costs_->per_byte * static_cast<int64_t>(frame.size());
 }
 
@@ -93,14 +94,14 @@ std::vector<std::pair<PeerId, Frame>> SimProcess::take_arrivals() {
   std::map<PeerId, unsigned> counts;
   for (auto& each : std::exchange(arrived_, {})) {
     const bool is_taken = counts[each.first]++ < kFramesOfAPeer;
-    if (is_taken) charge(each.second);
+    if (is_taken) charge(each.second, false);
     (is_taken ? taken : arrived_).push_back(std::move(each));
   }
   return taken;
 }
 
 bool SimProcess::send(PeerId peer, Frame frame) {
-  charge(frame);
+  charge(frame, true);
   const auto outgoing = outgoing_.find(static_cast<uint64_t>(peer));
   if (outgoing != outgoing_.end()) {
     const auto listening = network_.listening_.find(network_.resolve(host_, outgoing->second));

@@ -36,7 +36,8 @@ struct NetworkFaults {
   Duration straggle_max = 50ms;
 };
 
-/// The time that a process needs for what it receives or sends.
+/// The time that a process needs for what it receives or sends. Each message that it sends also
+/// pays for reading one, so a frame that it discards unread costs little more than its bytes.
 struct ProcessorCosts {
   Duration per_message{}, per_byte{};
 };
@@ -77,7 +78,7 @@ class SimProcess final : public Transport {
   friend class SimNetwork;
   void deliver(uint64_t from_process, Frame frame);
   void take_turn();
-  void charge(const Frame& frame);
+  void charge(const Frame& frame, bool is_sent);
   std::vector<std::pair<PeerId, Frame>> take_arrivals();
   void schedule_turn(Instant at);
   PeerId peer_of_process(uint64_t process);

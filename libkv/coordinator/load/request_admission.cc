@@ -10,6 +10,7 @@ namespace kv {
 namespace {
 
 constexpr size_t kDelayedRefusalsMax = 4096;
+constexpr Duration kRefusalDelayMax = 2s;
 
 using RequestKind = TrafficStats::Kind;
 
@@ -29,13 +30,15 @@ std::pair<RequestKind, SharedBytes> subject_of(const msg::ClientTxn& txn) {
           txn.keys.empty() ? SharedBytes() : txn.keys[draw % txn.keys.size()].key};
 }
 
-/// Returns the time until the client retries. A read carries all of its client's time.
 template <typename Request>
-Duration try_time_of(const Request& request) {
-  bool is_write = std::is_same_v<Request, msg::ClientPut>;
-  if constexpr (std::is_same_v<Request, msg::ClientTxn>) is_write = writes(request);
-  const Duration time = std::clamp(request.time_left, {}, limits::request_timeout_max);
-  return is_write ? time : time / 3;
+bool is_write_request(const Request& request) {
+  if constexpr (std::is_same_v<Request, msg::ClientTxn>) return writes(request);
+  return std::is_same_v<Request, msg::ClientPut>;
+}
+
+template <typename Request>
+Duration time_left_of(const Request& request) {
+  return std::clamp(request.time_left, {}, limits::request_timeout_max);
 }
 
 }  // namespace
@@ -60,13 +63,21 @@ bool RequestAdmission::admit(const Origin& origin, KeyspaceId keyspace, Request&
     running_.emplace(Name(origin.connection, request.id), Running{std::move(facts), *ticket});
     return true;
   }
-  const Duration time = try_time_of(request);
+  // A read carries all of its client's time, but is retried after a third.
+  const bool is_read = !is_write_request(request);
+  const Duration time = time_left_of(request) / (is_read ? 3 : 1);
+  const bool may_wait_longer = is_read && request.takes_word && request.until == Duration();
   const Duration needed = 2 * queue_.latency_of(keyspace, now).value_or(Duration());
-  const Instant expiry = now + std::clamp(time - needed, time / 4, time / 2);
+  // The last, short tries of a request would only waste their turns. A long one waits even if the
+  // latency is high, because a transfer over a slow link is given more time.
+  const Duration least = time >= 500ms ? time / 4 : Duration();
+  const Instant expiry = now + std::clamp(time - needed, least, time / 2);
+  floods_.on_queued(origin.connection, now);
   queue_.wait(sender, demand, next_number_, expiry);
   waiting_.emplace(next_number_++,
-                   Waiting{origin.connection, std::move(facts), std::move(request), expiry});
-  while (queue_.waiting_bytes() > waiting_bytes_max_) drop_some();
+                   Waiting{origin.connection, std::move(facts), std::move(request),
+                           now + std::min(time / 4 * 3, kRefusalDelayMax), may_wait_longer});
+  while (queue_.waiting_bytes() > waiting_bytes_max_) drop_some(now);
   return false;
 }
 
@@ -75,29 +86,59 @@ template bool RequestAdmission::admit(const Origin&, KeyspaceId, msg::ClientPut&
 template bool RequestAdmission::admit(const Origin&, KeyspaceId, msg::ClientScan&, Instant);
 template bool RequestAdmission::admit(const Origin&, KeyspaceId, msg::ClientTxn&, Instant);
 
-void RequestAdmission::drop_some() {
+void RequestAdmission::drop_some(Instant now) {
   for (const uint64_t number : queue_.shed()) {
     Waiting waiting = std::move(waiting_.extract(number).mapped());
-    // Nothing may keep the request's frame alive.
-    waiting.facts.key =
-        SharedBytes::copy_of(waiting.facts.key.view().substr(0, limits::key_bytes_max));
-    std::visit([](auto& request) { request.id = std::exchange(request, {}).id; }, waiting.request);
-    const Instant due = std::min(waiting.expiry, waiting.facts.arrived + 1s);
-    dropped_.emplace(due, std::move(waiting));
+    floods_.on_expired(waiting.connection, !is_stopping_ && is_serving(waiting, now), now);
+    drop(std::move(waiting));
   }
 }
 
+bool RequestAdmission::is_serving(const Waiting& waiting, Instant now) const {
+  return queue_.latency_of(waiting.facts.keyspace, now).has_value();
+}
+
+void RequestAdmission::drop(Waiting waiting) {
+  // Nothing may keep the request's frame alive.
+  waiting.facts.key =
+      SharedBytes::copy_of(waiting.facts.key.view().substr(0, limits::key_bytes_max));
+  std::visit([](auto& request) { request.id = std::exchange(request, {}).id; }, waiting.request);
+  const Instant due = waiting.refusal_due;
+  dropped_.emplace(due, std::move(waiting));
+}
+
 auto RequestAdmission::next(Instant now) -> std::optional<Turn> {
-  if (waiting() == 0) return std::nullopt;
-  if (is_stopping_ && queue_.waiting() > 0) drop_some();
-  if (!dropped_.empty() &&
-      (is_stopping_ || dropped_.size() > kDelayedRefusalsMax || dropped_.begin()->first <= now))
-    return refuse(dropped_.extract(dropped_.begin()).mapped(), now);
-  const std::optional<AdmissionQueue::Turn> turn = queue_.next(now);
-  if (!turn) return std::nullopt;
-  const auto waiting = waiting_.extract(turn->request);
-  return turn->ticket ? start(std::move(waiting.mapped()), *turn->ticket, now)
-                      : refuse(waiting.mapped(), now);
+  while (waiting() > 0) {
+    if (is_stopping_ && queue_.waiting() > 0) drop_some(now);
+    if (!dropped_.empty() &&
+        (is_stopping_ || dropped_.size() > kDelayedRefusalsMax || dropped_.begin()->first <= now))
+      return refuse(dropped_.extract(dropped_.begin()).mapped(), now);
+    const std::optional<AdmissionQueue::Turn> turn = queue_.next(now);
+    if (!turn) break;
+    Waiting waiting = std::move(waiting_.extract(turn->request).mapped());
+    if (turn->ticket) return start(std::move(waiting), *turn->ticket, now);
+    const bool is_overloaded = is_serving(waiting, now);
+    floods_.on_expired(waiting.connection, is_overloaded, now);
+    if (!is_overloaded) return refuse(waiting, now);
+    if (waiting.may_wait_longer) return wait_longer(std::move(waiting), now);
+    drop(std::move(waiting));
+  }
+  return std::nullopt;
+}
+
+auto RequestAdmission::wait_longer(Waiting waiting, Instant now) -> Turn {
+  const auto [id, time, demand] = std::visit(
+      [](const auto& each) { return std::tuple(each.id, time_left_of(each), demand_of(each)); },
+      waiting.request);
+  const PeerId connection = waiting.connection;
+  const Instant arrived = waiting.facts.arrived;
+  floods_.on_queued(connection, now);
+  queue_.wait({waiting.facts.keyspace, waiting.facts.client, static_cast<uint64_t>(connection)},
+              demand, next_number_, arrived + queue_time_max(time));
+  waiting.refusal_due = arrived + time - time / 32;
+  waiting.may_wait_longer = false;
+  waiting_.emplace(next_number_++, std::move(waiting));
+  return {connection, msg::Underway{id, arrived + time - now}};
 }
 
 Instant RequestAdmission::next_wake() const {
@@ -106,6 +147,7 @@ Instant RequestAdmission::next_wake() const {
 
 auto RequestAdmission::start(Waiting waiting, const AdmissionQueue::Ticket& ticket, Instant now)
     -> Turn {
+  floods_.on_started(waiting.connection);
   const Duration waited = now - waiting.facts.arrived;
   if (auto* put = std::get_if<msg::ClientPut>(&waiting.request)) put->begun_ago += waited;
   const msg::RequestId id = std::visit(
@@ -122,7 +164,7 @@ auto RequestAdmission::start(Waiting waiting, const AdmissionQueue::Ticket& tick
 auto RequestAdmission::refuse(const Waiting& waiting, Instant now) -> Turn {
   std::string detail = "this coordinator is stopping";
   if (!is_stopping_) {
-    detail = queue_.latency_of(waiting.facts.keyspace, now)
+    detail = is_serving(waiting, now)
                  ? std::string(kOverloaded) + "send fewer requests at once; see kv-top --clients"
                  : "the replicas have not answered earlier requests for this keyspace";
   }

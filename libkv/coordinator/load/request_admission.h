@@ -3,8 +3,11 @@
 //
 // A request waits only while it could still finish before its client retries it. It is then refused
 // with *busy*, before it has done anything. If the waiting requests outgrow their memory, those of
-// the sender with the most bytes are dropped. Their refusals are sent no earlier than otherwise,
-// which slows down a client that has no window of its own.
+// the sender with the most bytes are dropped.
+//
+// Clients before 0.5.0 have no window, and retry each refusal at once at the next coordinator. That
+// would multiply an overload. So a refusal is sent only near the end of its try, and such a client
+// is told to keep waiting for a read (msg::Underway).
 //
 // Pure. Not thread-safe.
 #pragma once
@@ -13,6 +16,7 @@
 #include <memory_resource>
 #include <unordered_map>
 
+#include "libkv/coordinator/load/flood_gate.h"
 #include "libkv/coordinator/load/traffic_stats.h"
 #include "libkv/transport/transport.h"
 #include "libkv/wire/request_cost.h"
@@ -29,16 +33,18 @@ class RequestAdmission {
     PeerId connection = PeerId::none;
     TrafficStats::ClientNumber client = 0;
   };
-  /// A request that is to start now, with its wait taken off its time, or the refusal of one.
+  /// A request that is to start now, with its wait taken off its time, or a message for its client.
   struct Turn {
     PeerId connection = PeerId::none;
-    std::variant<ClientMessage, ClientReply> message;
+    std::variant<ClientMessage, ClientReply, msg::Underway> message;
   };
 
   /// `traffic` learns of every request that ends, and must outlive it.
   RequestAdmission(const Settings& settings, TrafficStats& traffic)
       : waiting_bytes_max_(settings.waiting_bytes_max), traffic_(traffic), queue_(settings.queue) {}
 
+  /// Returns true if the connection's next frame is to be discarded (flood_gate.h).
+  bool discards_frame(PeerId connection, Instant now) { return floods_.discards(connection, now); }
   /// Returns true if the request may start now. Otherwise takes it over, and next() returns it.
   template <typename Request>
   bool admit(const Origin& origin, KeyspaceId keyspace, Request& request, Instant now);
@@ -71,21 +77,26 @@ class RequestAdmission {
     PeerId connection = PeerId::none;
     TrafficStats::Request facts;
     ClientMessage request;
-    Instant expiry;
+    Instant refusal_due;
+    bool may_wait_longer = false;
   };
 
-  void drop_some();
+  void drop_some(Instant now);
+  bool is_serving(const Waiting& waiting, Instant now) const;
+  void drop(Waiting waiting);
+  Turn wait_longer(Waiting waiting, Instant now);
   Turn start(Waiting waiting, const AdmissionQueue::Ticket& ticket, Instant now);
   Turn refuse(const Waiting& waiting, Instant now);
 
   const size_t waiting_bytes_max_;
   TrafficStats& traffic_;
   AdmissionQueue queue_;
+  FloodGate floods_;
   std::pmr::unsynchronized_pool_resource pool_;
   /// A client may use one id twice. Never iterated.
   std::pmr::unordered_multimap<Name, Running, NameHash> running_{&pool_};
   std::unordered_map<uint64_t, Waiting> waiting_;  ///< Never iterated.
-  std::multimap<Instant, Waiting> dropped_;        ///< Without their values, by their expiry.
+  std::multimap<Instant, Waiting> dropped_;        ///< Without their values, by refusal_due.
   uint64_t next_number_ = 1;
   bool is_stopping_ = false;
 };

@@ -110,6 +110,13 @@ void TrafficStats::note(const Request& request, const Outcome& outcome, Instant 
     note_slow(request, outcome, now);
 }
 
+void TrafficStats::note_discarded(ClientNumber client, size_t requests, size_t bytes, Instant now) {
+  Second& second = second_at(now);
+  second.clients[client].add(
+      {.requests = requests, .bytes_in = bytes, .cost = bytes, .refused = requests});
+  second.held_back += requests;
+}
+
 void TrafficStats::note_slow(const Request& request, const Outcome& outcome, Instant now) {
   // A flood must not push the other clients' requests out at once.
   for (auto each = slow_.rbegin(); each != slow_.rend() && now - each->ended < kSlowRequest; ++each)

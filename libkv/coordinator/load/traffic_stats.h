@@ -46,6 +46,8 @@ class TrafficStats {
       : random_(seed), slow_replica_(std::move(slow_replica)) {}
 
   void note(const Request& request, const Outcome& outcome, Instant now);
+  /// The requests of a frame that was discarded unread count as refused.
+  void note_discarded(ClientNumber client, size_t requests, size_t bytes, Instant now);
 
   /// Logs an overload with its largest client, at most once a minute.
   void log_overload(const ClusterMap& map, Instant now, Log& log);

@@ -22,7 +22,9 @@ class WatchDeskTest : public ::testing::Test {
         1, {}, reply().epoch, reply().keyspace, reply().watch.ring, reply().watch.cursors};
     actions_ = {};
   }
-  void begin() { desk_.begin(PeerId{1}, request_, map_, map_.keyspaces[0], now_, &actions_); }
+  void begin(uint32_t client = 1) {
+    desk_.begin(PeerId{client}, client, request_, map_, map_.keyspaces[0], now_, &actions_);
+  }
   /// Answers the member's newest poll, and moves its position by one.
   void answer(MemberNumber member, std::vector<std::string> keys, bool lost = false) {
     msg::PollChanges poll;
@@ -104,6 +106,16 @@ TEST_F(WatchDeskTest, AChangedRingLosesChangesAndAnOlderMapServesNobody) {
   request_.watch.epoch = map_.epoch + 1;
   begin();
   EXPECT_EQ(reply().answer, Answer::stale_epoch);
+}
+
+TEST_F(WatchDeskTest, ClientsShareAFullDeskEvenly) {
+  for (const uint32_t client : {1, 2})
+    for (size_t i = 0; i < limits::watchers_max; ++i) begin(client);
+  std::map<PeerId, size_t> refused;
+  for (const auto& [client, done] : actions_.replies)
+    refused[client] += done.answer == Answer::busy ? 1 : 0;
+  EXPECT_EQ(refused[PeerId{1}], limits::watchers_max / 2);
+  EXPECT_EQ(refused[PeerId{2}], limits::watchers_max / 2);
 }
 
 TEST_F(WatchDeskTest, WatchersAreBounded) {
