@@ -79,6 +79,7 @@ cold_sources += files(
   'status/explanation.cc',
   'status/gossip_obstacles.cc',
   'status/known_losses.cc',
+  'status/member_report.cc',
   'status/metric_table.cc',
   'status/metrics_page.cc',
   'status/metrics_text.cc',

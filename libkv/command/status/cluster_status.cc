@@ -18,10 +18,9 @@ constexpr const char* kDaemons[] = {"kv-node", "kv-gossip", "kv-coordinator", "k
 Report seen(const ClusterSurvey& survey, MemberNumber subject) {
   const auto count = [&](bool itself) {
     std::array<uint64_t, 3> counts{};
-    for_each_view(survey, subject, [&](MemberNumber observer, const Report& row) {
-      const std::string liveness = text_at(row, {"liveness"});
+    for_each_view(survey, subject, [&](MemberNumber observer, const SeenMember& row) {
       if ((observer == subject) == itself)
-        ++counts[liveness == "alive" ? 0 : liveness == "suspect" ? 1 : 2];
+        ++counts[row.is_alive() ? 0 : row.liveness == "suspect" ? 1 : 2];
     });
     return counts;
   };
@@ -35,20 +34,11 @@ Report daemons(const ClusterSurvey& survey, const MemberSurvey& member) {
   Report up = Report::object();
   for (const char* daemon : kDaemons) up.set(daemon, false);
   if (!member.status) {
-    for_each_view(survey, member.member, [&](MemberNumber, const Report& row) {
-      // A member that is not heard any more may have lost these daemons.
-      if (text_at(row, {"liveness"}) != "alive") return;
-      for (const char* daemon : kDaemons)
-        if (flag_at(row, {"daemons", daemon})) up.set(daemon, true);
-    });
+    for (const char* daemon : kDaemons) up.set(daemon, is_heard(survey, member.member, daemon));
     // Whatever the others last heard, this one has just not answered.
     return up.set("kv-coordinator", false);
   }
-  up.set("kv-coordinator", true);
-  for (const char* place : {"node", "gossip", "repair"}) {
-    const Report* told = member.status->find(place);
-    up.set(std::string("kv-") + place, told != nullptr && told->find("error") == nullptr);
-  }
+  for (const auto& [name, daemon] : member.report().daemons()) up.set(name, daemon->answered);
   return up;
 }
 
@@ -75,7 +65,7 @@ Report member_row(const ClusterSurvey& survey, const MemberSurvey& member, const
        {"partitions_to_prove", "partitions_proven", "seconds_since_proven_equal"})
     row.set(name, copy_at(member, {"repair", name}));
   const uint64_t answer = answer_microseconds(survey, member.member);
-  const uint64_t sync = member.status ? number_at(*member.status, {"node", "sync_us_recent"}) : 0;
+  const uint64_t sync = member.node().sync_us_recent.value_or(0);
   row.set("answer_us", answer != 0 ? Report(answer) : Report());
   row.set("sync_us", sync != 0 ? Report(sync) : Report());
   return row;

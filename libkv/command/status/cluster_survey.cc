@@ -18,8 +18,10 @@ constexpr Duration kAskAgainAfter = 100ms;
 
 constexpr const char* kVerbs[] = {"cluster", "status", "roots"};
 
-std::optional<Report>& place_of(MemberSurvey& member, size_t verb) {
-  return verb == 0 ? member.cluster : verb == 1 ? member.status : member.roots;
+void store_answer(const Report& answer, size_t verb, MemberSurvey* member) {
+  if (verb == 0) member->cluster = answer;
+  if (verb == 1) member->status = answer;
+  if (verb == 2) member->roots = answer;
 }
 
 /// None: denied, or a coordinator of the first release, which does not know the question.
@@ -77,7 +79,7 @@ void ask_members(const Client& client, const std::vector<MemberSurvey*>& members
   for (size_t i = 0; i < answers.size(); ++i) {
     MemberSurvey& member = *members[i / verbs];
     if (answers[i]) {
-      place_of(member, i % verbs) = *answers[i];
+      store_answer(*answers[i], i % verbs, &member);
     } else if (member.why.empty()) {
       member.why = answers[i].error().what;
     }
@@ -128,22 +130,26 @@ Result<ClusterSurvey> survey_once_noticed(Client& client, Clock& clock,
   }
 }
 
+const MemberSurvey& surveyed(const ClusterSurvey& survey, uint64_t member) {
+  static const MemberSurvey kNone;
+  const auto found = std::ranges::find(survey.members, member, &MemberSurvey::member);
+  return found != survey.members.end() ? *found : kNone;
+}
+
 std::set<Copy> refilling_copies(const ClusterSurvey& survey, bool silent) {
   std::set<Copy> copies;
-  for (const MemberSurvey& member : survey.members) {
-    if (!member.status) continue;
-    for (const Report& copy : elements_at(*member.status, {"node", "copies_refilling"}))
-      if (silent || !flag_at(copy, {"silent"}))
-        copies.emplace(member.member, number_at(copy, {"placement"}),
-                       number_at(copy, {"partition"}));
-  }
+  for (const MemberSurvey& member : survey.members)
+    for (const NodeReport::Refill& copy : member.node().copies_refilling)
+      if (silent || !copy.silent)
+        copies.emplace(member.member, copy.key.placement, copy.key.partition);
   return copies;
 }
 
 bool is_heard(const ClusterSurvey& survey, MemberNumber member, const char* daemon) {
   bool runs = false;
-  for_each_view(survey, member, [&](MemberNumber, const Report& row) {
-    runs = runs || (text_at(row, {"liveness"}) == "alive" && flag_at(row, {"daemons", daemon}));
+  for_each_view(survey, member, [&](MemberNumber, const SeenMember& row) {
+    for (const auto& [name, is_up] : row.daemons)
+      runs = runs || (row.is_alive() && is_up && name == daemon);
   });
   return runs;
 }
@@ -154,16 +160,12 @@ bool is_elsewhere(const ClusterSurvey& survey, const MemberSurvey& member) {
 
 bool is_too_old(const ClusterSurvey& survey, const MemberSurvey& member) {
   // Versions before 0.3.0 are recognised by fields that their reports lack.
-  const auto lacks = [&member](const char* daemon, const char* field) {
-    const Report* report = member.status ? member.status->find(daemon) : nullptr;
-    return report != nullptr && report->find("error") == nullptr && report->find(field) == nullptr;
-  };
-  const bool is_old = lacks("gossip", "start_judged") || lacks("node", "copies_damaged") ||
-                      (member.cluster && member.cluster->find("capabilities") == nullptr);
+  const bool is_old = (member.gossip().answered && !member.gossip().start_judged.has_value()) ||
+                      (member.node().answered && !member.node().copies_damaged) ||
+                      (member.cluster && !member.view().capabilities);
   const auto sees_groups = [](const MemberSurvey& other) {
-    return other.cluster &&
-           std::ranges::any_of(elements_at(*other.cluster, {"keyspaces"}),
-                               [](const Report& each) { return each.find("group_by") != nullptr; });
+    return std::ranges::any_of(other.view().keyspaces,
+                               [](const auto& each) { return each.group_by.has_value(); });
   };
   return is_old && std::ranges::any_of(survey.members, sees_groups);
 }

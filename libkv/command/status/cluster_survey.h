@@ -11,18 +11,26 @@
 
 #include "libkv/command/ask_coordinators.h"
 #include "libkv/command/report_path.h"
+#include "libkv/command/status/member_report.h"
 #include "libkv/ring/cluster_map.h"
 
 namespace kv {
 
 struct MemberSurvey {
   MemberNumber member = 0;
-  std::string endpoint;           ///< Its coordinator.
-  bool is_named = false;          ///< The settings name that: requests go to it.
-  std::optional<Report> cluster;  ///< How it sees the cluster; none: it did not answer, see `why`.
-  std::optional<Report> status;   ///< What its own daemons say.
-  std::optional<Report> roots;    ///< Of its Merkle trees, where asked for.
+  std::string endpoint;                ///< Its coordinator.
+  bool is_named = false;               ///< The settings name that: requests go to it.
+  DecodedReport<ViewReport> cluster;   ///< Its view of the cluster. If it is missing, see `why`.
+  DecodedReport<MemberReport> status;  ///< What its own daemons say.
+  std::optional<Report> roots;         ///< Of its Merkle trees, where asked for.
   std::string why;
+
+  const ViewReport& view() const { return cluster.fields(); }
+  const MemberReport& report() const { return status.fields(); }
+  const CoordinatorReport& coordinator() const { return report().coordinator; }
+  const NodeReport& node() const { return report().node; }
+  const GossipReport& gossip() const { return report().gossip; }
+  const RepairReport& repair() const { return report().repair; }
 };
 
 struct ClusterSurvey {
@@ -52,9 +60,12 @@ Result<ClusterSurvey> survey(Client& client, Clock& clock, const SurveyOptions& 
 Result<ClusterSurvey> survey_once_noticed(Client& client, Clock& clock,
                                           const SurveyOptions& options);
 
+/// Returns the member's row, or a row without any report if the survey has no such member.
+const MemberSurvey& surveyed(const ClusterSurvey& survey, uint64_t member);
+
 /// Its kv-coordinator hears nothing from its kv-gossip: what it says of the others is old.
 inline bool has_old_view(const MemberSurvey& member) {
-  return member.status && flag_at(*member.status, {"gossip_lost"});
+  return member.report().gossip_lost;
 }
 
 /// Calls visit(observer, row) for each member's row about `subject`. Old views count only if there
@@ -66,8 +77,8 @@ void for_each_view(const ClusterSurvey& survey, MemberNumber subject, Visit visi
   });
   for (const MemberSurvey& observer : survey.members) {
     if (!observer.cluster || (any_is_new && has_old_view(observer))) continue;
-    for (const Report& row : elements_at(*observer.cluster, {"members"}))
-      if (number_at(row, {"member"}) == subject) visit(observer.member, row);
+    for (const SeenMember& row : observer.view().members)
+      if (row.member == subject) visit(observer.member, row);
   }
 }
 

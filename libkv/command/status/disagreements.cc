@@ -17,8 +17,6 @@ std::string listed(const std::vector<MemberNumber>& members) {
 
 namespace {
 
-constexpr const char* kPlaces[] = {"coordinator", "node", "gossip", "repair"};
-
 std::string name_of(MemberNumber member) {
   return "member " + std::to_string(member);
 }
@@ -35,22 +33,21 @@ void compare_cluster_ids(const ClusterSurvey& survey, std::vector<std::string>* 
       if (!id.empty() && id != expected)
         found->push_back(of_another_cluster(member.member, daemon, id, expected));
     };
-    if (member.cluster) compare("kv-coordinator", text_at(*member.cluster, {"cluster"}));
-    if (member.status) compare("kv-node", text_at(*member.status, {"node", "cluster"}));
+    compare("kv-coordinator", member.view().cluster);
+    compare("kv-node", member.node().cluster);
   }
 }
 
 void compare_epochs(const ClusterSurvey& survey, std::vector<std::string>* found) {
   uint64_t newest = number_at(survey.ring, {"epoch"});
   for (const MemberSurvey& member : survey.members)
-    for (const char* place : kPlaces)
-      if (member.status) newest = std::max(newest, number_at(*member.status, {place, "epoch"}));
+    for (const auto& [name, daemon] : member.report().daemons())
+      newest = std::max(newest, daemon->epoch.value_or(0));
   for (const MemberSurvey& member : survey.members) {
-    if (!member.status) continue;
-    for (const char* place : kPlaces) {
-      const uint64_t epoch = number_at(*member.status, {place, "epoch"}, newest);
+    for (const auto& [name, daemon] : member.report().daemons()) {
+      const uint64_t epoch = daemon->epoch.value_or(newest);
       if (epoch != newest)
-        found->push_back(name_of(member.member) + "'s kv-" + place + " is at epoch " +
+        found->push_back(name_of(member.member) + "'s " + name + " is at epoch " +
                          std::to_string(epoch) + ", the newest is " + std::to_string(newest));
     }
   }
@@ -60,8 +57,8 @@ void compare_epochs(const ClusterSurvey& survey, std::vector<std::string>* found
 std::map<std::string, std::vector<MemberNumber>> views_of(const ClusterSurvey& survey,
                                                           MemberNumber subject) {
   std::map<std::string, std::vector<MemberNumber>> views;
-  for_each_view(survey, subject, [&views](MemberNumber observer, const Report& row) {
-    views[text_at(row, {"liveness"})].push_back(observer);
+  for_each_view(survey, subject, [&views](MemberNumber observer, const SeenMember& row) {
+    views[row.liveness].push_back(observer);
   });
   return views;
 }
@@ -89,7 +86,7 @@ std::vector<std::string> disagreements(const ClusterSurvey& survey) {
   compare_epochs(survey, &found);
   compare_liveness(survey, &found);
   for (const MemberSurvey& member : survey.members)
-    if (member.status && flag_at(*member.status, {"gossip_lost"}))
+    if (has_old_view(member))
       found.push_back(name_of(member.member) +
                       "'s kv-coordinator has lost its kv-gossip: its view is old");
   return found;

@@ -5,7 +5,6 @@
 #include <string>
 #include <utility>
 
-#include "libkv/command/report_path.h"
 #include "libkv/command/status/cluster_status.h"
 
 namespace kv {
@@ -21,9 +20,8 @@ using Link = std::pair<MemberNumber, MemberNumber>;
 std::set<Link> broken_links(const ClusterSurvey& survey) {
   std::set<Link> links;
   for (const MemberSurvey& member : survey.members) {
-    if (!member.status || is_declared_dead(survey, member.member)) continue;
-    for (const Report& entry : elements_at(*member.status, {"gossip", "unreachable"})) {
-      const auto other = static_cast<MemberNumber>(entry.as_unsigned().value_or(0));
+    if (is_declared_dead(survey, member.member)) continue;
+    for (const MemberNumber other : member.gossip().unreachable) {
       if (!is_declared_dead(survey, other) && is_heard(survey, other, "kv-gossip"))
         links.emplace(member.member, other);
     }
@@ -49,8 +47,8 @@ void add_broken_links(const ClusterSurvey& survey, std::vector<Obstacle>* found)
 
 void add_silent_seeds(const MemberSurvey& member, std::vector<Obstacle>* found) {
   std::string seeds;
-  for (const Report& seed : elements_at(*member.status, {"gossip", "silent_seeds"}))
-    seeds.append(seeds.empty() ? "" : ", ").append(seed.as_text().value_or(""));
+  for (const std::string& seed : member.gossip().silent_seeds)
+    seeds.append(seeds.empty() ? "" : ", ").append(seed);
   if (seeds.empty()) return;
   found->push_back({"member " + std::to_string(member.member) +
                         " has no cluster map, and none of its seeds answers (" + seeds +
@@ -61,8 +59,7 @@ void add_silent_seeds(const MemberSurvey& member, std::vector<Obstacle>* found) 
 
 /// True while the member waits for the others' clocks. Its own may be about to end a dispute.
 bool has_just_started(const MemberSurvey& member) {
-  return member.cluster && number_at(*member.cluster, {"cluster_time"}, 1) == 0 &&
-         !has_disputed_time(member);
+  return member.view().cluster_time == 0U && !has_disputed_time(member);
 }
 
 void add_disputed_time(const ClusterSurvey& survey, std::vector<Obstacle>* found) {
@@ -82,13 +79,13 @@ void add_disputed_time(const ClusterSurvey& survey, std::vector<Obstacle>* found
 }  // namespace
 
 bool has_disputed_time(const MemberSurvey& member) {
-  return member.cluster && flag_at(*member.cluster, {"time_is_disputed"});
+  return member.view().time_is_disputed;
 }
 
 std::vector<Obstacle> gossip_obstacles(const ClusterSurvey& survey) {
   std::vector<Obstacle> found;
   for (const MemberSurvey& member : survey.members)
-    if (member.status && !is_declared_dead(survey, member.member)) add_silent_seeds(member, &found);
+    if (!is_declared_dead(survey, member.member)) add_silent_seeds(member, &found);
   add_broken_links(survey, &found);
   add_disputed_time(survey, &found);
   return found;

@@ -86,15 +86,9 @@ std::set<std::string> keyspaces_with_lost_quorum(const Report& ring, PlacementId
   return names;
 }
 
-/// Returns the copies that the kv-nodes list in this field of their status.
-std::set<Copy> listed_copies(const ClusterSurvey& survey, const char* field) {
-  std::set<Copy> copies;
-  for (const MemberSurvey& member : survey.members) {
-    if (!member.status) continue;
-    for (const Report& copy : elements_at(*member.status, {"node", field}))
-      copies.emplace(member.member, number_at(copy, {"placement"}), number_at(copy, {"partition"}));
-  }
-  return copies;
+void insert_copies(MemberNumber member, const std::vector<PartitionKey>& keys,
+                   std::set<Copy>* copies) {
+  for (const PartitionKey& key : keys) copies->emplace(member, key.placement, key.partition);
 }
 
 /// An outdated copy is dropped only beside an undamaged one, and a damaged copy is repaired only
@@ -111,12 +105,9 @@ bool is_deadlocked(const PartitionKey& key, const RowCopies& copies, const std::
 
 void add_lost_blocks(const ClusterSurvey& survey, KnownLosses* losses) {
   for (const MemberSurvey& member : survey.members) {
-    if (!member.status) continue;
-    for (const Report& copy : elements_at(*member.status, {"repair", "copies_beyond_repair"})) {
-      const Copy damaged{member.member, number_at(copy, {"placement"}),
-                         number_at(copy, {"partition"})};
-      losses->blocks.insert(partition_of(damaged));
-      losses->lacking.insert(damaged);
+    for (const PartitionKey& key : member.repair().copies_beyond_repair) {
+      losses->blocks.insert(key);
+      losses->lacking.emplace(member.member, key.placement, key.partition);
       losses->holders.insert(member.member);
     }
   }
@@ -129,8 +120,12 @@ KnownLosses known_losses(const ClusterSurvey& survey) {
   add_lost_blocks(survey, &losses);
   const std::set<Copy> refilling = refilling_copies(survey, true);
   if (refilling.empty() && losses.blocks.empty()) return losses;
-  const std::set<Copy> outdated = listed_copies(survey, "copies_outdated");
-  const std::set<Copy> damaged = listed_copies(survey, "copies_damaged");
+  std::set<Copy> outdated, damaged;
+  for (const MemberSurvey& member : survey.members) {
+    insert_copies(member.member, member.node().copies_outdated, &outdated);
+    if (const auto& keys = member.node().copies_damaged)
+      insert_copies(member.member, *keys, &damaged);
+  }
   std::set<uint64_t> dead;
   for (const Report& member : elements_at(survey.ring, {"members"}))
     if (text_at(member, {"state"}) == "dead") dead.insert(number_at(member, {"member"}));
@@ -174,9 +169,7 @@ bool has_loss_grown(const ClusterSurvey& shown, const ClusterSurvey& now,
 }
 
 uint64_t life_of(const ClusterSurvey& survey, MemberNumber member) {
-  const auto found = std::ranges::find(survey.members, member, &MemberSurvey::member);
-  if (found == survey.members.end() || !found->status) return 0;
-  return number_at(*found->status, {"node", "life"});
+  return surveyed(survey, member).node().life.value_or(0);
 }
 
 PartitionKey partition_of(const Copy& copy) {
@@ -200,9 +193,7 @@ std::vector<std::string> describe(const KnownLosses& losses, const ClusterSurvey
 std::set<Copy> unjudged_copies(const ClusterSurvey& survey) {
   std::set<Copy> copies;
   for (const MemberSurvey& member : survey.members) {
-    const Report* judged =
-        member.status ? find_at(*member.status, {"node", "start_judged"}) : nullptr;
-    if (judged == nullptr || judged->as_boolean().value_or(true)) continue;
+    if (member.node().start_judged.value_or(true)) continue;
     for (const Report& placement : elements_at(survey.ring, {"placements"}))
       for (const Report& row : elements_at(placement, {"rows"}))
         for (const Report& slot : elements_at(row, {"slots"}))

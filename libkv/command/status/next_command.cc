@@ -67,40 +67,41 @@ std::string advice_for_full_disk(const ClusterSurvey& survey, const Report& row)
   const std::string remedy = remedy_for_full_disk(survey, number_of(row));
   const std::string member = shown_at(row, {"member"});
   const std::string check =
-      flag_at(row, {"disk_is_full"})
+      surveyed(survey, number_of(row)).node().disk_is_full
           ? "df -h, as the disk of member " + member + " is full"
           : "df -h, df -i and quota, as the writes of member " + member + " find no disk space";
   return on_its_host(row) + check + "; then " + recipe("A disk is full") +
          (remedy.empty() ? "" : ", or, if no space can be freed, " + remedy);
 }
 
-size_t count_gossips_with(const ClusterSurvey& survey, const char* flag) {
-  return static_cast<size_t>(std::ranges::count_if(survey.members, [flag](const auto& member) {
-    return member.status && flag_at(*member.status, {"gossip", flag});
-  }));
+bool has_failed_vote_store(const MemberSurvey& member) {
+  return member.gossip().store_failed;
+}
+
+bool majority_of_voters_runs(const ClusterSurvey& survey) {
+  const auto running = std::ranges::count_if(survey.members, [](const MemberSurvey& member) {
+    return member.gossip().voter.value_or(false);
+  });
+  return 2 * static_cast<size_t>(running) > elements_at(survey.ring, {"voters"}).size();
 }
 
 /// Returns true if a kv-node has failed to drop damaged blocks, so that accepting their loss would
 /// not help.
 bool cannot_drop_lost_blocks(const ClusterSurvey& survey, const KnownLosses& losses) {
-  for (const MemberSurvey& member : survey.members) {
-    if (!member.status) continue;
-    for (const Report& copy : elements_at(*member.status, {"node", "copies_not_mended"}))
-      if (losses.blocks.contains({static_cast<PlacementId>(number_at(copy, {"placement"})),
-                                  static_cast<PartitionId>(number_at(copy, {"partition"}))}))
-        return true;
-  }
+  for (const MemberSurvey& member : survey.members)
+    for (const PartitionKey& key : member.node().copies_not_mended)
+      if (losses.blocks.contains(key)) return true;
   return false;
 }
 
 /// Returns true if all hints and owed repairs may be the result of a short pause: they are recent,
 /// and no kv-node has just started. Older kv-nodes report neither time.
 bool is_backlog_routine(const ClusterSurvey& survey) {
-  constexpr uint64_t kRoutineSeconds = 15;
+  static constexpr uint64_t kRoutineSeconds = 15;
   return std::ranges::all_of(survey.members, [](const MemberSurvey& member) {
-    return !member.status ||
-           (number_at(*member.status, {"node", "backlog_seconds"}) < kRoutineSeconds &&
-            number_at(*member.status, {"node", "uptime_seconds"}) >= kRoutineSeconds);
+    const NodeReport& node = member.node();
+    return !member.status || (node.backlog_seconds.value_or(0) < kRoutineSeconds &&
+                              node.uptime_seconds >= kRoutineSeconds);
   });
 }
 
@@ -114,7 +115,7 @@ std::string next_command(const ClusterSurvey& survey, const Report& members) {
   };
   if (const Obstacle* hiding = first_that(&Obstacle::hides_members)) return hiding->next;
   const Obstacle* urgent = first_that(&Obstacle::unsettles);
-  uint64_t backlog = 0, refilling = 0;
+  bool has_backlog = false, is_refilling = false;
   std::vector<const Report*> away, full;
   for (const Report& row : members.elements()) {
     if (text_at(row, {"state"}) == "dead") continue;  // It is off for good.
@@ -124,12 +125,13 @@ std::string next_command(const ClusterSurvey& survey, const Report& members) {
       return start;
     }
     if (has_full_disk(survey, number_of(row))) full.push_back(&row);
-    backlog += number_at(row, {"hints"}) + number_at(row, {"owed"});
-    refilling += number_at(row, {"refilling"});
+    const NodeReport& node = surveyed(survey, number_of(row)).node();
+    has_backlog = has_backlog || node.hints > 0U || node.owed > 0U;
+    is_refilling = is_refilling || node.refilling > 0U;
   }
   // To declare a member dead, the voters must be able to store their votes.
   if (!away.empty())
-    return urgent != nullptr && count_gossips_with(survey, "store_failed") > 0
+    return urgent != nullptr && std::ranges::any_of(survey.members, has_failed_vote_store)
                ? urgent->next
                : advice_for_absence(survey, away);
   for (const Report* row : full)
@@ -147,18 +149,17 @@ std::string next_command(const ClusterSurvey& survey, const Report& members) {
   }
   // Without the voters, nothing else can be changed.
   if (urgent != nullptr) return urgent->next;
-  const bool voters_run =
-      2 * count_gossips_with(survey, "voter") > elements_at(survey.ring, {"voters"}).size();
+  const bool voters_run = majority_of_voters_runs(survey);
   for (const MemberSurvey& member : survey.members)
-    if (member.status && flag_at(*member.status, {"node", "verdict_is_overdue"}) &&
-        number_at(*member.status, {"epoch"}) != 0 &&
+    if (member.node().verdict_is_overdue && member.report().epoch != 0U &&
         text_at(row_of(member.member), {"state"}) != "dead")
       return voters_run ? "kv-wait --settled"
                         : "kv-member vouch " + std::to_string(member.member) +
                               ", if the voters cannot judge its start";
   // Even a member that leaves must finish its refill, and accept-loss would wait for that.
   for (const Report* row : full)
-    if (number_at(*row, {"refilling"}) > 0) return advice_for_full_disk(survey, *row);
+    if (surveyed(survey, number_of(*row)).node().refilling > 0U)
+      return advice_for_full_disk(survey, *row);
   if (const KnownLosses losses = known_losses(survey); !losses.empty())
     return cannot_drop_lost_blocks(survey, losses) ? recipe("Data is corrupt")
                                                    : "kv-member accept-loss";
@@ -173,9 +174,9 @@ std::string next_command(const ClusterSurvey& survey, const Report& members) {
   if (overload_text(survey))
     return "kv-top --clients, kv-top --keys, and " + recipe("The cluster is overloaded");
   if (!slow_members(survey).empty()) return recipe("A member is slow");
-  if (refilling > 0 || (backlog > 0 && !is_backlog_routine(survey))) return "kv-wait --settled";
+  if (is_refilling || (has_backlog && !is_backlog_routine(survey))) return "kv-wait --settled";
   for (const MemberSurvey& member : survey.members)
-    if (member.status && !elements_at(*member.status, {"settings_differ"}).empty())
+    if (!member.report().settings_differ.empty())
       return "set the cluster map's values in member " + std::to_string(member.member) +
              "'s kv.toml, then " + daemon_command("restart", row_of(member.member), {});
   return "";

@@ -18,8 +18,6 @@ namespace kv {
 
 namespace {
 
-constexpr const char* kStatusPlaces[] = {"gossip", "node", "coordinator", "repair"};
-
 class ObstacleSearch {
  public:
   explicit ObstacleSearch(const ClusterSurvey& survey) : survey_(survey) {}
@@ -32,7 +30,7 @@ class ObstacleSearch {
     // Each of those makes members deaf to each other on a sound network.
     if (found_.empty()) find_split();
     for (const MemberSurvey& member : survey_.members)
-      if (member.status) find_at_member(member.member, *member.status);
+      if (member.status) find_at_member(member.member, member.report());
     find_lost_voters();
     for (Obstacle& obstacle : gossip_obstacles(survey_)) found_.push_back(std::move(obstacle));
     find_shortages();
@@ -47,19 +45,13 @@ class ObstacleSearch {
     return kNone;
   }
   bool is_dead(uint64_t member) const { return text_at(row_of(member), {"state"}) == "dead"; }
-  const Report* status_of_member(uint64_t member) const {
-    const auto found = std::ranges::find(survey_.members, member, &MemberSurvey::member);
-    return found != survey_.members.end() && found->status ? &*found->status : nullptr;
-  }
-  /// Returns the members that any daemon lists under this name.
-  std::set<MemberNumber> listed_by_any(const char* name) const {
+  bool answers(uint64_t member) const { return surveyed(survey_, member).status.has_value(); }
+  /// Returns the members that any daemon has in this list.
+  std::set<MemberNumber> listed_by_any(std::vector<MemberNumber> DaemonReport::*list) const {
     std::set<MemberNumber> members;
-    for (const MemberSurvey& member : survey_.members) {
-      if (!member.status) continue;
-      for (const char* place : kStatusPlaces)
-        for (const Report& other : elements_at(*member.status, {place, name}))
-          members.insert(static_cast<MemberNumber>(other.as_unsigned().value_or(0)));
-    }
+    for (const MemberSurvey& member : survey_.members)
+      for (const auto& [name, daemon] : member.report().daemons())
+        members.insert((daemon->*list).begin(), (daemon->*list).end());
     return members;
   }
 
@@ -67,11 +59,10 @@ class ObstacleSearch {
   void find_changed_addresses() {
     if (text_at(survey_.ring, {"displaced"}).empty()) return;
     const uint64_t asked = number_at(survey_.ring, {"asked_member"});
-    if (status_of_member(asked) != nullptr) return;  // It is a clone: see find_at_member().
+    if (answers(asked)) return;  // It is a clone: see find_at_member().
     const auto& voters = elements_at(survey_.ring, {"voters"});
-    const auto answering = std::ranges::count_if(voters, [this](const Report& voter) {
-      return status_of_member(voter.as_unsigned().value_or(0)) != nullptr;
-    });
+    const auto answering = std::ranges::count_if(
+        voters, [this](const Report& voter) { return answers(voter.as_unsigned().value_or(0)); });
     const std::string number = std::to_string(asked);
     const bool is_sole_voter = voters.size() == 1 && voters[0].as_unsigned() == asked;
     if (2 * static_cast<size_t>(answering) > voters.size() || is_sole_voter) {
@@ -88,7 +79,7 @@ class ObstacleSearch {
   }
 
   void find_other_keys() {
-    std::set<MemberNumber> members = listed_by_any("other_key");
+    std::set<MemberNumber> members = listed_by_any(&DaemonReport::other_key);
     std::erase_if(members, [this](MemberNumber member) { return is_dead(member); });
     if (members.empty()) return;
     found_.push_back({"member " + listed({members.begin(), members.end()}) +
@@ -98,7 +89,7 @@ class ObstacleSearch {
   }
 
   void find_strangers() {
-    for (const MemberNumber member : listed_by_any("strangers")) {
+    for (const MemberNumber member : listed_by_any(&DaemonReport::strangers)) {
       const std::string number = std::to_string(member);
       const bool is_member = !row_of(member).members().empty() && !is_dead(member);
       found_.push_back({"a member " + number + " of another cluster sends to this one: " +
@@ -131,7 +122,7 @@ class ObstacleSearch {
                       recipe("The network is split"), true});
   }
 
-  void find_at_member(MemberNumber member, const Report& status) {
+  void find_at_member(MemberNumber member, const MemberReport& status) {
     const std::string name = "member " + std::to_string(member);
     const Report& row = row_of(member);
     if (is_dead(member)) {
@@ -139,30 +130,30 @@ class ObstacleSearch {
                         daemon_command("stop", row, {})});
       return;
     }
-    const auto has_clone = [&](const char* place) { return flag_at(status, {place, "has_clone"}); };
-    if (std::ranges::any_of(kStatusPlaces, has_clone)) {
+    const auto has_clone = [](const auto& daemon) { return daemon.second->has_clone; };
+    if (std::ranges::any_of(status.daemons(), has_clone)) {
       found_.push_back({"two processes run as " + name +
                             ": the one that is not at its address in the cluster map serves "
                             "nothing, and logs \"displaced\"; stop it",
                         recipe("A process that must not run")});
     }
-    if (flag_at(status, {"gossip", "store_failed"})) {
-      const bool is_retried = flag_at(status, {"gossip", "store_is_retried"});
+    if (status.gossip.store_failed) {
+      const bool is_retried = status.gossip.store_is_retried;
       found_.push_back(
           {name + "'s kv-gossip cannot store its votes, and " +
                (is_retried ? "keeps trying: " : "votes no more until it is restarted: ") +
-               text_at(status, {"gossip", "store_error"}, "see metadata_failed in its log"),
+               status.gossip.store_error.value_or("see metadata_failed in its log"),
            is_retried
                ? on_its_host(row) + "df -h; and check the open files of " + name + "'s kv-gossip"
                : daemon_command("restart", row, {"kv-gossip"}),
            false, true});
     }
-    if (flag_at(status, {"node", "log_failed"})) {
+    if (status.node.log_failed) {
       found_.push_back({name + "'s kv-node could not write or sync its log, and takes no writes "
                                "until it is restarted: check its disk first",
                         daemon_command("restart", row, {"kv-node"}), false, true});
     }
-    if (!elements_at(status, {"node", "copies_not_mended"}).empty()) {
+    if (!status.node.copies_not_mended.empty()) {
       found_.push_back({name + "'s kv-node has damage that it cannot repair by itself: it must "
                                "refill from an empty directory",
                         recipe("Data is corrupt")});

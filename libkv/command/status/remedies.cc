@@ -17,21 +17,11 @@ namespace kv {
 
 namespace {
 
-const Report& status_of_member(const ClusterSurvey& survey, MemberNumber member) {
-  static const Report kNone = Report::object();
-  const auto found = std::ranges::find(survey.members, member, &MemberSurvey::member);
-  return found != survey.members.end() && found->status ? *found->status : kNone;
-}
-
-bool has_lost_vote(const ClusterSurvey& survey, const Report& status) {
-  const Report* votes = find_at(status, {"gossip", "voter"});
+bool has_lost_vote(const ClusterSurvey& survey, const GossipReport& gossip) {
   // With an older map it may not have heard yet that it is a voter. Without any map, it has lost
   // its directory.
-  const uint64_t epoch = number_at(status, {"gossip", "epoch"});
-  return votes != nullptr && !votes->as_boolean().value_or(true) &&
-         !flag_at(status, {"gossip", "store_failed"}) &&
-         find_at(status, {"gossip", "displaced"}) == nullptr &&
-         (epoch == 0 || epoch == number_at(survey.ring, {"epoch"}));
+  return gossip.voter == false && !gossip.store_failed && !gossip.displaced &&
+         (gossip.epoch == 0U || gossip.epoch == number_at(survey.ring, {"epoch"}));
 }
 
 /// Returns true if `kv-member dead` needs --last-copies.
@@ -89,12 +79,13 @@ std::string find_spare_member(const ClusterSurvey& survey, const ClusterMap& map
   return "";
 }
 
-/// Returns true if the active members of `map` have free space for the data of `member`.
+/// Returns true if the active members of `map` report free space for the data of `member`.
 bool can_take_data_of(const ClusterSurvey& survey, const ClusterMap& map, MemberNumber member) {
   uint64_t free = 0;
   for (const MemberInfo& other : map.active_members())
-    free += number_at(status_of_member(survey, other.number), {"node", "disk_free_bytes"});
-  return free >= number_at(status_of_member(survey, member), {"node", "disk_bytes"});
+    free += surveyed(survey, other.number).node().disk_free_bytes.value_or(0);
+  const ReportedNumber needed = surveyed(survey, member).node().disk_bytes;
+  return needed && free >= *needed;
 }
 
 }  // namespace
@@ -104,20 +95,20 @@ std::string recipe(const char* name) {
 }
 
 bool has_full_disk(const ClusterSurvey& survey, MemberNumber member) {
-  const Report& status = status_of_member(survey, member);
-  if (flag_at(status, {"node", "disk_is_full"})) return true;
+  const NodeReport& node = surveyed(survey, member).node();
+  if (node.disk_is_full) return true;
   // A log that has failed needs a restart, which is an obstacle of its own.
-  if (flag_at(status, {"node", "log_failed"})) return false;
-  const std::string refusing = text_at(status, {"node", "storage", "refusing"});
-  return refusing.find("No space left on device") != std::string::npos ||
-         refusing.find("Disk quota exceeded") != std::string::npos;
+  if (node.log_failed) return false;
+  return node.refusing.find("No space left on device") != std::string::npos ||
+         node.refusing.find("Disk quota exceeded") != std::string::npos;
 }
 
 std::vector<MemberNumber> barred_voters(const ClusterSurvey& survey) {
   std::vector<MemberNumber> barred;
   for (const Report& voter : elements_at(survey.ring, {"voters"})) {
     const auto number = static_cast<MemberNumber>(voter.as_unsigned().value_or(0));
-    if (is_declared_dead(survey, number) || has_lost_vote(survey, status_of_member(survey, number)))
+    if (is_declared_dead(survey, number) ||
+        has_lost_vote(survey, surveyed(survey, number).gossip()))
       barred.push_back(number);
   }
   return barred;

@@ -29,45 +29,37 @@ void missing_of_member(const MemberSurvey& member, std::vector<std::string>* mis
     missing->push_back(member_text(member.member) + " does not answer: " + member.why);
     return;
   }
-  for (const char* place : {"node", "gossip", "repair"}) {
-    const Report* told = member.status->find(place);
-    if (told == nullptr || told->find("error") != nullptr)
-      missing->push_back(member_text(member.member) + "'s kv-" + place + " does not answer");
-  }
-  const Report* judged = find_at(*member.status, {"node", "start_judged"});
-  if (judged != nullptr && !judged->as_boolean().value_or(true))
+  for (const auto& [name, daemon] : member.report().daemons())
+    if (!daemon->answered)
+      missing->push_back(member_text(member.member) + "'s " + name + " does not answer");
+  if (member.node().start_judged == false)
     missing->push_back(member_text(member.member) +
                        "'s kv-node has not yet heard from the voters about its start");
-  const Report* may_vote = find_at(*member.status, {"gossip", "start_judged"});
-  if (may_vote != nullptr && !may_vote->as_boolean().value_or(true))
+  if (member.gossip().start_judged == false)
     missing->push_back(member_text(member.member) +
                        "'s kv-gossip has not yet heard from the voters about its start");
-  for (const Report& row : member.cluster->find("members")->elements()) {
-    const std::string subject = "member " + shown_at(row, {"member"});
-    const std::string liveness = text_at(row, {"liveness"});
-    if (text_at(row, {"state"}) == "dead") continue;
-    if (liveness != "alive") {
-      missing->push_back(seen_by(member.member, subject, " is " + liveness));
+  for (const SeenMember& row : member.view().members) {
+    const std::string subject = member_text(row.member);
+    if (row.state == "dead") continue;
+    if (!row.is_alive()) {
+      missing->push_back(seen_by(member.member, subject, " is " + row.liveness));
       continue;
     }
-    const Report* daemons = row.find("daemons");
-    if (daemons == nullptr) continue;
-    for (const auto& [daemon, up] : daemons->members())
-      if (!up.as_boolean().value_or(false))
-        missing->push_back(seen_by(member.member, subject, "'s " + daemon + " is down"));
+    for (const auto& [daemon, is_up] : row.daemons)
+      if (!is_up) missing->push_back(seen_by(member.member, subject, "'s " + daemon + " is down"));
   }
 }
 
 void owed_by_member(const MemberSurvey& member, std::vector<std::string>* missing) {
-  if (!member.status) return;
-  const std::pair<const char*, const char*> counted[] = {
-      {"hints", "hints"},
-      {"owed", "owed repairs"},
-      {"refilling", "partitions refilling"},
-      {"trees_building", "trees being built"},
-      {"trees_unreadable", "partitions that cannot be read"}};
-  for (const auto& [name, what] : counted) {
-    const uint64_t count = number_at(*member.status, {"node", name});
+  const NodeReport& node = member.node();
+  const std::pair<ReportedNumber, const char*> counted[] = {
+      {node.hints, "hints"},
+      {node.owed, "owed repairs"},
+      {node.refilling, "partitions refilling"},
+      {node.trees_building, "trees being built"},
+      {node.trees_unreadable, "partitions that cannot be read"}};
+  for (const auto& [reported, what] : counted) {
+    const uint64_t count = reported.value_or(0);
     if (count != 0)
       missing->push_back(member_text(member.member) + " has " + std::to_string(count) + " " + what);
   }
@@ -77,16 +69,15 @@ void owed_by_member(const MemberSurvey& member, std::vector<std::string>* missin
 /// wait, or seem to be abandoned.
 void intents_of_member(const MemberSurvey& member, Duration waited,
                        std::vector<std::string>* missing) {
-  if (!member.status) return;
   const auto age_min =
       static_cast<uint64_t>(microseconds_of(std::min(waited, limits::abandoned_intent_age)));
-  const auto is_old = [age_min](const Report& oldest) {
-    return number_at(oldest, {"age_us"}) >= age_min;
+  const auto is_old = [age_min](const NodeReport::Intent& oldest) {
+    return oldest.age_us >= age_min;
   };
-  if (flag_at(*member.status, {"node", "searches_intents"}))
+  if (member.node().searches_intents)
     missing->push_back(member_text(member.member) +
                        " is searching for the intents of unfinished transactions");
-  if (std::ranges::any_of(elements_at(*member.status, {"node", "oldest_intents"}), is_old))
+  if (std::ranges::any_of(member.node().oldest_intents, is_old))
     missing->push_back(member_text(member.member) + " has intents of unfinished transactions");
 }
 
@@ -178,16 +169,13 @@ void moves_to_come(const ClusterMap& map, std::vector<std::string>* missing) {
 
 /// Each kv-repair has compared all its partitions in that time, and mended what differed.
 bool was_proven_equal(const ClusterSurvey& survey, Duration within) {
-  return std::all_of(
-      survey.members.begin(), survey.members.end(), [within](const MemberSurvey& member) {
-        const Report* repair = member.status ? member.status->find("repair") : nullptr;
-        const Report* since =
-            repair != nullptr ? repair->find("seconds_since_proven_equal") : nullptr;
-        if (since == nullptr || since->is_null()) return false;
-        return number_at(*repair, {"partitions_proven"}) >=
-                   number_at(*repair, {"partitions_to_prove"}) &&
-               since->as_real().value_or(1e9) <= seconds_of(within);
-      });
+  return std::all_of(survey.members.begin(), survey.members.end(),
+                     [within](const MemberSurvey& member) {
+                       const RepairReport& repair = member.repair();
+                       const std::optional<double> since = repair.seconds_since_proven_equal;
+                       return since && *since <= seconds_of(within) &&
+                              repair.partitions_proven >= repair.partitions_to_prove;
+                     });
 }
 
 std::vector<std::string> missing_members(const ClusterSurvey& survey) {
@@ -237,7 +225,13 @@ std::vector<std::string> missing_work(const ClusterSurvey& survey, Duration wait
   return missing;
 }
 
-constexpr const char* kDaemonsWithWork[] = {"node", "repair"};
+/// Returns the background work of each daemon that can have some, and has answered.
+NamedValues<std::optional<std::vector<std::string>>> pending_work_of(const MemberSurvey& member) {
+  NamedValues<std::optional<std::vector<std::string>>> work;
+  if (member.node().answered) work.emplace_back("kv-node", member.node().pending_work);
+  if (member.repair().answered) work.emplace_back("kv-repair", member.repair().pending_work);
+  return work;
+}
 
 /// A later version may report work that this one has no phrase for.
 std::string pending_work_text(std::string_view name) {
@@ -255,10 +249,10 @@ std::string pending_work_text(std::string_view name) {
 }
 
 void add_pending_work(const MemberSurvey& member, std::vector<std::string>* missing) {
-  for (const char* daemon : kDaemonsWithWork)
-    for (const Report& name : elements_at(*member.status, {daemon, "pending_work"}))
-      missing->push_back(member_text(member.member) + "'s kv-" + daemon + " " +
-                         pending_work_text(name.as_text().value_or("")));
+  for (const auto& [daemon, work] : pending_work_of(member))
+    for (const std::string& name : work.value_or(std::vector<std::string>()))
+      missing->push_back(member_text(member.member) + "'s " + daemon + " " +
+                         pending_work_text(name));
 }
 
 /// Puts the causes that no waiting removes in front of what is missing.
@@ -290,8 +284,7 @@ std::vector<std::string> missing_for_idle(const ClusterSurvey& survey) {
   for (const MemberSurvey& member : survey.members) {
     if (!member.status || is_declared_dead(survey, member.member)) continue;
     add_pending_work(member, &missing);
-    for (const Report& other : elements_at(*member.status, {"repair", "purges_wait_for"}))
-      awaited.insert(other.as_unsigned().value_or(0));
+    for (const MemberNumber other : member.repair().purges_wait_for) awaited.insert(other);
   }
   // The leader keeps this list until it looks again, so it only explains what else is missing.
   std::vector<std::string> all;
@@ -305,12 +298,10 @@ std::vector<std::string> missing_for_idle(const ClusterSurvey& survey) {
 Status check_reports_pending_work(const ClusterSurvey& survey) {
   for (const MemberSurvey& member : survey.members) {
     if (!member.status || is_declared_dead(survey, member.member)) continue;
-    for (const char* daemon : kDaemonsWithWork) {
-      const Report* report = member.status->find(daemon);
-      if (report != nullptr && report->find("error") == nullptr &&
-          report->find("pending_work") == nullptr)
+    for (const auto& [daemon, work] : pending_work_of(member)) {
+      if (!work)
         return fail(ErrorKind::invalid,
-                    member_text(member.member) + "'s kv-" + daemon +
+                    member_text(member.member) + "'s " + daemon +
                         " runs an older version, which does not report its background work: "
                         "upgrade it, or use --settled");
     }

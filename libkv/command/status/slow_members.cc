@@ -23,11 +23,6 @@ struct AnswerTimes {
   uint64_t mean() const { return answers == 0 ? 0 : microseconds / answers; }
 };
 
-const std::vector<Report>& replicas_seen_by(const MemberSurvey& observer) {
-  static const std::vector<Report> kNone;
-  return observer.status ? elements_at(*observer.status, {"coordinator", "replicas"}) : kNone;
-}
-
 std::string milliseconds_text(uint64_t microseconds) {
   char text[32];
   std::snprintf(text, sizeof(text), "%.1f ms", static_cast<double>(microseconds) / 1000);
@@ -45,19 +40,18 @@ std::map<uint64_t, std::pair<AnswerTimes, AnswerTimes>> compare_answers(
   for (const MemberSurvey& observer : survey.members) {
     // The fastest member is slow in no comparison, so it may be compared with itself.
     std::map<std::string, uint64_t> fastest;
-    for (const Report& replica : replicas_seen_by(observer)) {
+    for (const auto& replica : observer.coordinator().replicas) {
       // A short pause of the others must not hide a slow member.
-      const uint64_t lasting = number_at(replica, {"lasting_us"});
-      const uint64_t mean = lasting != 0 ? lasting : number_at(replica, {"mean_us"});
-      uint64_t& best =
-          fastest.try_emplace(dc_of[number_at(replica, {"member"})], mean).first->second;
+      const uint64_t lasting = replica.lasting_us.value_or(0);
+      const uint64_t mean = lasting != 0 ? lasting : replica.mean_us;
+      uint64_t& best = fastest.try_emplace(dc_of[replica.member], mean).first->second;
       best = std::min(best, mean);
     }
-    for (const Report& replica : replicas_seen_by(observer)) {
-      const uint64_t member = number_at(replica, {"member"});
-      const uint64_t answers = number_at(replica, {"answers"});
+    for (const auto& replica : observer.coordinator().replicas) {
+      const uint64_t member = replica.member;
+      const uint64_t answers = replica.answers;
       const uint64_t lasting =
-          number_at(replica, {KV_PLANTED(pause_is_slowness) ? "mean_us" : "lasting_us"});
+          KV_PLANTED(pause_is_slowness) ? replica.mean_us : replica.lasting_us.value_or(0);
       if (lasting == 0) continue;
       times[member].first.add(answers, lasting);
       times[member].second.add(answers, fastest[dc_of[member]]);
@@ -71,9 +65,8 @@ std::map<uint64_t, std::pair<AnswerTimes, AnswerTimes>> compare_answers(
 uint64_t answer_microseconds(const ClusterSurvey& survey, MemberNumber member) {
   AnswerTimes times;
   for (const MemberSurvey& observer : survey.members)
-    for (const Report& replica : replicas_seen_by(observer))
-      if (number_at(replica, {"member"}) == member)
-        times.add(number_at(replica, {"answers"}), number_at(replica, {"mean_us"}));
+    for (const auto& replica : observer.coordinator().replicas)
+      if (replica.member == member) times.add(replica.answers, replica.mean_us);
   return times.mean();
 }
 
@@ -88,7 +81,7 @@ std::vector<SlowMember> slow_members(const ClusterSurvey& survey) {
     std::string text = "member " + std::to_string(member.member) +
                        " is slow: its kv-node answers in " + milliseconds_text(own.mean()) +
                        ", and others in " + milliseconds_text(others.mean());
-    if (const uint64_t sync = number_at(*member.status, {"node", "sync_us_recent"}); sync != 0)
+    if (const uint64_t sync = member.node().sync_us_recent.value_or(0); sync != 0)
       text += "; its syncs take " + milliseconds_text(sync);
     slow.push_back({member.member, std::move(text)});
   }

@@ -21,16 +21,15 @@ std::string counted(uint64_t count, const char* what) {
   return std::to_string(count) + " " + what + (count == 1 ? "" : "s");
 }
 
-void look_at(const std::string& whose, const Report& node, std::vector<std::string>* found) {
+void look_at(const std::string& whose, const NodeReport& node, std::vector<std::string>* found) {
   // Once it has refilled, the damage of its start is history.
-  const bool is_repaired =
-      node.find("copies_damaged") != nullptr && number_at(node, {"refilling"}) == 0;
-  const std::string refusing = text_at(node, {"storage", "refusing"});
-  const uint64_t damaged = number_at(node, {"storage", "damaged_at_open"});
-  const uint64_t unreadable = number_at(node, {"trees_unreadable"});
-  const uint64_t hints = number_at(node, {"hints_unreadable"});
+  const bool is_repaired = node.copies_damaged && node.refilling == 0U;
+  const std::string& refusing = node.refusing;
+  const uint64_t damaged = node.damaged_at_open.value_or(0);
+  const uint64_t unreadable = node.trees_unreadable.value_or(0);
+  const uint64_t hints = node.hints_unreadable.value_or(0);
   if (!refusing.empty()) found->push_back(whose + " takes no writes: " + refusing);
-  if (refusing.empty() && flag_at(node, {"disk_is_full"}))
+  if (refusing.empty() && node.disk_is_full)
     found->push_back(whose + " takes deletes only: its disk is full");
   if (damaged > 0 && !is_repaired)
     found->push_back(whose + " found damage when it started, in " + counted(damaged, "place") +
@@ -50,26 +49,17 @@ std::string length_text(int64_t microseconds) {
   return std::to_string(seconds / 3600) + " h";
 }
 
-int64_t clock_of(const MemberSurvey& member) {
-  return member.cluster ? static_cast<int64_t>(number_at(*member.cluster, {"wall_time"})) : 0;
-}
-
 void look_at_settings(const ClusterSurvey& survey, const MemberSurvey& member,
                       std::vector<std::string>* found) {
   const std::string whose = "member " + std::to_string(member.member);
-  bool is_told = false;
-  if (member.status) {
-    for (const Report& text : elements_at(*member.status, {"settings_differ"})) {
-      found->push_back(whose + ": " + std::string(text.as_text().value_or("")) + ", which counts");
-      is_told = true;
-    }
-  }
-  if (is_told) return;
+  for (const std::string& text : member.report().settings_differ)
+    found->push_back((whose + ": ").append(text).append(", which counts"));
+  if (!member.report().settings_differ.empty()) return;
   // The others have heard that something differs. Its coordinator cannot be asked where the map
   // says, or was started before kv.toml was changed.
   bool differ = false;
-  for_each_view(survey, member.member, [&](MemberNumber, const Report& row) {
-    differ = differ || flag_at(row, {"settings_differ"});
+  for_each_view(survey, member.member, [&](MemberNumber, const SeenMember& row) {
+    differ = differ || row.settings_differ;
   });
   if (differ)
     found->push_back(whose +
@@ -89,11 +79,8 @@ void look_for_map(const MemberSurvey& member, std::vector<std::string>* found) {
 bool is_outvoted(const ClusterSurvey& survey) {
   size_t clocks = 0;
   for (const MemberSurvey& member : survey.members) {
-    const Report* gossip = member.status ? member.status->find("gossip") : nullptr;
-    if (gossip == nullptr || gossip->find("error") != nullptr ||
-        is_declared_dead(survey, member.member))
-      continue;
-    if (gossip->find("start_judged") == nullptr) return false;
+    if (!member.gossip().answered || is_declared_dead(survey, member.member)) continue;
+    if (!member.gossip().start_judged.has_value()) return false;
     ++clocks;
   }
   return clocks >= 3;
@@ -102,17 +89,9 @@ bool is_outvoted(const ClusterSurvey& survey) {
 /// The kv-repair that leads purges says whom it waits for.
 void look_at_purges(const ClusterSurvey& survey, const MemberSurvey& member,
                     std::vector<std::string>* found) {
-  const Report* waits_for =
-      member.status ? find_at(*member.status, {"repair", "purges_wait_for"}) : nullptr;
-  if (waits_for == nullptr) return;
-  for (const Report& other : waits_for->elements()) {
-    const uint64_t number = other.as_unsigned().value_or(0);
+  for (const MemberNumber number : member.repair().purges_wait_for) {
     // The list is of the last attempt, and the member may have returned since.
-    const bool is_back = std::ranges::any_of(survey.members, [number](const MemberSurvey& each) {
-      return each.member == number && each.status &&
-             flag_at(*each.status, {"node", "start_judged"});
-    });
-    if (!is_back)
+    if (!surveyed(survey, number).node().start_judged.value_or(false))
       found->push_back("deleted and expired keys are not purged: member " + std::to_string(number) +
                        " is away, or runs an older version");
   }
@@ -142,9 +121,7 @@ void look_at_refills(const ClusterSurvey& survey, const MemberSurvey& member,
 
 void look_at_ways(const ClusterSurvey& survey, const MemberSurvey& member,
                   std::vector<std::string>* found) {
-  if (!member.status) return;
-  for (const Report& silent : elements_at(*member.status, {"coordinator", "silent"})) {
-    const auto other = static_cast<MemberNumber>(silent.as_unsigned().value_or(0));
+  for (const MemberNumber other : member.coordinator().silent) {
     // By an old view also one that is off still runs.
     if (has_old_view(member) && !is_heard(survey, other, "kv-node")) continue;
     found->push_back("member " + std::to_string(member.member) + " gets no answer from member " +
@@ -159,13 +136,11 @@ void look_at_identities(const ClusterSurvey& survey, std::vector<std::string>* f
   if (const std::string why = text_at(survey.ring, {"displaced"}); !why.empty())
     texts.insert(why + ". This report is of the members at the map's addresses");
   for (const MemberSurvey& member : survey.members) {
-    if (!member.status) continue;
-    for (const char* daemon : {"gossip", "node", "coordinator", "repair"}) {
-      if (const std::string why = text_at(*member.status, {daemon, "displaced"}); !why.empty())
-        texts.insert(why);
-      for (const Report& mistake : elements_at(*member.status, {daemon, "misrouted"}))
-        texts.insert("the address of member " + shown_at(mistake, {"meant"}) + " leads to member " +
-                     shown_at(mistake, {"answered"}) +
+    for (const auto& [name, daemon] : member.report().daemons()) {
+      if (const std::string why = daemon->displaced.value_or(""); !why.empty()) texts.insert(why);
+      for (const DaemonReport::Misrouting& mistake : daemon->misrouted)
+        texts.insert("the address of member " + std::to_string(mistake.meant) +
+                     " leads to member " + std::to_string(mistake.answered) +
                      ": correct the host name, or run kv-member endpoint");
     }
   }
@@ -173,8 +148,7 @@ void look_at_identities(const ClusterSurvey& survey, std::vector<std::string>* f
 }
 
 void look_at_verdict(const MemberSurvey& member, std::vector<std::string>* found) {
-  if (!member.status || !flag_at(*member.status, {"node", "verdict_is_overdue"})) return;
-  if (number_at(*member.status, {"epoch"}) == 0 || find_at(*member.status, {"node", "displaced"}))
+  if (!member.node().verdict_is_overdue || member.report().epoch == 0U || member.node().displaced)
     return;
   const std::string number = std::to_string(member.member);
   found->push_back("member " + number +
@@ -189,8 +163,8 @@ void look_at_voters(const ClusterSurvey& survey, std::vector<std::string>* found
   for (const Report& voter : voters) {
     const auto number = static_cast<MemberNumber>(voter.as_unsigned().value_or(0));
     bool is_alive = false;
-    for_each_view(survey, number, [&](MemberNumber, const Report& row) {
-      is_alive = is_alive || text_at(row, {"liveness"}) == "alive";
+    for_each_view(survey, number, [&](MemberNumber, const SeenMember& row) {
+      is_alive = is_alive || row.is_alive();
     });
     if (!is_alive) away.push_back(number);
   }
@@ -222,9 +196,9 @@ std::vector<std::string> refills_awaited(const ClusterSurvey& survey) {
 std::vector<std::string> repairs_awaited(const ClusterSurvey& survey) {
   std::vector<std::string> found;
   for (const MemberSurvey& member : survey.members) {
-    if (!member.status || find_at(*member.status, {"repair", "error"}) == nullptr) continue;
-    const uint64_t filling = number_at(*member.status, {"node", "filling"});
-    const uint64_t hints = number_at(*member.status, {"node", "hints"});
+    if (member.repair().answered) continue;
+    const uint64_t filling = member.node().filling.value_or(0);
+    const uint64_t hints = member.node().hints.value_or(0);
     if (filling == 0 && (hints == 0 || !leaves_a_row(survey.ring, member.member))) continue;
     found.push_back("moves wait for member " + std::to_string(member.member) +
                     "'s kv-repair, which does not answer: it has " +
@@ -235,15 +209,14 @@ std::vector<std::string> repairs_awaited(const ClusterSurvey& survey) {
 }
 
 bool has_nobody_to_ask(const MemberSurvey& member) {
-  const Report* gossip = member.status ? find_at(*member.status, {"gossip"}) : nullptr;
-  return gossip != nullptr && number_at(*gossip, {"epoch"}, 1) == 0 &&
-         number_at(*gossip, {"seeds"}, 1) == 0;
+  return member.gossip().epoch == 0U && member.gossip().seeds == 0U;
 }
 
 std::vector<std::pair<MemberNumber, int64_t>> clocks_apart(const ClusterSurvey& survey) {
   std::vector<int64_t> clocks;
   for (const MemberSurvey& member : survey.members)
-    if (clock_of(member) != 0) clocks.push_back(clock_of(member));
+    if (const ReportedNumber time = member.view().wall_time)
+      clocks.push_back(static_cast<int64_t>(*time));
   if (clocks.size() < 2) return {};
   std::sort(clocks.begin(), clocks.end());
   const int64_t middle = clocks[(clocks.size() - 1) / 2];
@@ -251,9 +224,10 @@ std::vector<std::pair<MemberNumber, int64_t>> clocks_apart(const ClusterSurvey& 
   const int64_t explained = kClocksApartMax + survey.took / std::chrono::microseconds(1);
   std::vector<std::pair<MemberNumber, int64_t>> found;
   for (const MemberSurvey& member : survey.members) {
-    const int64_t apart = clock_of(member) - middle;
-    if (clock_of(member) != 0 && std::abs(apart) > explained)
-      found.emplace_back(member.member, apart);
+    const ReportedNumber time = member.view().wall_time;
+    if (!time) continue;
+    const int64_t apart = static_cast<int64_t>(*time) - middle;
+    if (std::abs(apart) > explained) found.emplace_back(member.member, apart);
   }
   return found;
 }
@@ -281,9 +255,7 @@ std::vector<std::string> troubles(const ClusterSurvey& survey) {
   // A split network explains why a start is not judged and why answers are missing.
   const bool is_split = network_groups(survey).size() > 1;
   for (const MemberSurvey& member : survey.members) {
-    const Report* node = member.status ? find_at(*member.status, {"node"}) : nullptr;
-    if (node != nullptr)
-      look_at("member " + std::to_string(member.member) + "'s kv-node", *node, &found);
+    look_at("member " + std::to_string(member.member) + "'s kv-node", member.node(), &found);
     look_for_map(member, &found);
     if (!is_split && !is_declared_dead(survey, member.member)) look_at_verdict(member, &found);
     look_at_settings(survey, member, &found);

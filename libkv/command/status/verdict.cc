@@ -96,20 +96,17 @@ Members up_of(const Report& members) {
 /// Returns the members that a member's coordinator reaches: it hears them, and they answer it. One
 /// that is cut off from all others only suspects them, as nobody confirms it.
 Members reached_from(const MemberSurvey& member, Members up) {
-  for (const Report& row : elements_at(*member.cluster, {"members"}))
-    if (text_at(row, {"liveness"}, "alive") != "alive") up.erase(number_at(row, {"member"}));
-  if (member.status)
-    for (const Report& silent : elements_at(*member.status, {"coordinator", "silent"}))
-      up.erase(silent.as_unsigned().value_or(0));
+  for (const SeenMember& row : member.view().members)
+    if (!row.is_alive()) up.erase(row.member);
+  for (const MemberNumber silent : member.coordinator().silent) up.erase(silent);
   return up;
 }
 
 /// Those whose disks have room for values.
-Members takers_of(const Report& members) {
+Members takers_of(const ClusterSurvey& survey, const Report& members) {
   Members takers = up_of(members);
-  for (const Report& row : members.elements())
-    if (flag_at(row, {"disk_is_full"}) || !text_at(row, {"storage", "refusing"}).empty())
-      takers.erase(number_at(row, {"member"}));
+  for (const MemberSurvey& member : survey.members)
+    if (member.node().disk_is_full || !member.node().refusing.empty()) takers.erase(member.member);
   return takers;
 }
 
@@ -275,7 +272,7 @@ Report verdict_of(const ClusterSurvey& survey, const Report& members) {
   const bool any_is_named = std::any_of(survey.members.begin(), survey.members.end(),
                                         [](const MemberSurvey& member) { return member.is_named; });
   const Failing failing =
-      failing_through(survey, up_of(members), takers_of(members),
+      failing_through(survey, up_of(members), takers_of(survey, members),
                       [&](const MemberSurvey& member) { return member.is_named || !any_is_named; });
   Report keyspaces = Report::array();
   if (failing.keyspaces.size() < elements_at(survey.ring, {"keyspaces"}).size())
@@ -290,12 +287,12 @@ Report verdict_of(const ClusterSurvey& survey, const Report& members) {
 
 std::vector<uint64_t> lost_without(const ClusterSurvey& survey, const Report& members,
                                    uint64_t member) {
-  Members up = up_of(members), takers = takers_of(members);
-  bool owes = false;
+  Members up = up_of(members), takers = takers_of(survey, members);
+  const NodeReport& node = surveyed(survey, member).node();
+  const bool owes = node.owed > 0U || node.hints > 0U;
   // Others take a few seconds to notice that one is gone: who does not answer now may be.
   for (const Report& row : members.elements()) {
     const uint64_t number = number_at(row, {"member"});
-    if (number == member) owes = number_at(row, {"owed"}) + number_at(row, {"hints"}) > 0;
     if (number != member && flag_at(row, {"answers"})) continue;
     up.erase(number);
     takers.erase(number);

@@ -13,9 +13,7 @@ namespace {
 
 /// A member that does not answer may have stopped a moment ago, whatever the others have heard.
 bool surely_votes(const ClusterSurvey& survey, MemberNumber number) {
-  const auto member = std::ranges::find(survey.members, number, &MemberSurvey::member);
-  return member != survey.members.end() && member->status && !is_declared_dead(survey, number) &&
-         flag_at(*member->status, {"gossip", "voter"});
+  return surveyed(survey, number).gossip().voter == true && !is_declared_dead(survey, number);
 }
 
 }  // namespace

@@ -62,7 +62,7 @@ class IdleConfirmation {
   bool confirms(const ClusterSurvey& found) {
     Epoch epoch = 0;
     for (const MemberSurvey& member : found.members)
-      if (member.status) epoch = std::max(epoch, number_at(*member.status, {"repair", "epoch"}));
+      epoch = std::max(epoch, member.repair().epoch.value_or(0));
     return std::exchange(idle_at_, epoch) == epoch;
   }
   void reset() { idle_at_ = 0; }

@@ -54,7 +54,7 @@ TEST(ClusterStatus, MembersThatDoNotReachEachOtherAreNoQuorum) {
     Report rows = Report::array();
     for (size_t i = 0; i < liveness.size(); ++i)
       rows.append(Report::object().set("member", i + 1).set("liveness", liveness[i]));
-    survey.members[member - 1].cluster->set("members", std::move(rows));
+    edit(survey.members[member - 1].cluster)->set("members", std::move(rows));
   };
   survey.ring.set(
       "keyspaces",
@@ -71,8 +71,8 @@ TEST(ClusterStatus, MembersThatDoNotReachEachOtherAreNoQuorum) {
   sees(2, {"alive", "alive", "alive"});
   sees(3, {"alive", "alive", "alive"});
   EXPECT_EQ(lost(1), 0u);
-  (*survey.members[1].status)["coordinator"].set("silent", Report::array().append(3));
-  (*survey.members[2].status)["coordinator"].set("silent", Report::array().append(2));
+  edit(survey.members[1].status, "coordinator")->set("silent", Report::array().append(3));
+  edit(survey.members[2].status, "coordinator")->set("silent", Report::array().append(2));
   EXPECT_EQ(lost(1), 2u);
   EXPECT_EQ(lost(3), 0u);
   EXPECT_EQ(number_at(status_of(survey), {"verdict", "reads_fail"}), 0u);
@@ -84,7 +84,7 @@ TEST(ClusterStatus, MembersThatDoNotReachEachOtherAreNoQuorum) {
   sees(2, {"alive", "alive", "down"});
   sees(3, {"suspect", "suspect", "alive"});
   for (MemberSurvey& member : survey.members)
-    (*member.status)["coordinator"].set("silent", Report::array());
+    edit(member.status, "coordinator")->set("silent", Report::array());
   EXPECT_EQ(lost(1), 2u);
   EXPECT_EQ(number_at(status_of(survey), {"verdict", "reads_fail"}), 0u);
   survey.members[2].is_named = true;
@@ -100,13 +100,13 @@ TEST(ClusterStatus, MembersThatDoNotReachEachOtherAreNoQuorum) {
 
 TEST(ClusterStatus, AStoppedRepairIsNamedWhereMovesWaitForIt) {
   ClusterSurvey survey = sample_survey();
-  Report& status = *survey.members[2].status;
-  status["node"].set("filling", 2).set("hints", 5);
+  auto& status = survey.members[2].status;
+  edit(status, "node")->set("filling", 2).set("hints", 5);
   EXPECT_EQ(troubles(survey), Texts());
-  status.set("repair", Report::object().set("error", "unavailable"));
+  edit(status)->set("repair", Report::object().set("error", "unavailable"));
   const std::string waits = "moves wait for member 3's kv-repair, which does not answer: it has ";
   EXPECT_EQ(troubles(survey), Texts{waits + "2 partitions to fill"});
-  status["node"].set("filling", 0);
+  edit(status, "node")->set("filling", 0);
   EXPECT_EQ(troubles(survey), Texts()) << "no move needs these hints";
   const Report row = Report::object().set("leaving", Report::array().append(3));
   survey.ring["placements"].append(Report::object().set("rows", Report::array().append(row)));
@@ -127,10 +127,10 @@ TEST(ClusterStatus, AKeyspaceMayCountByDataCentre) {
     return number_at(status_of(survey), {"verdict", "writes_fail"});
   };
   EXPECT_EQ(failing("each-quorum"), 0u);
-  (*survey.members[2].status)["node"].set("error", "unavailable");
+  edit(survey.members[2].status, "node")->set("error", "unavailable");
   EXPECT_EQ(failing("each-quorum"), 2u);
   EXPECT_EQ(failing("local-quorum"), 0u) << "its clients ask another data centre";
-  (*survey.members[1].status)["node"].set("error", "unavailable");
+  edit(survey.members[1].status, "node")->set("error", "unavailable");
   EXPECT_EQ(failing("local-quorum"), 2u);
 }
 
@@ -139,7 +139,7 @@ TEST(ClusterStatus, TheVerdictNamesAKeyspaceWhereOthersGoOn) {
   const Report easy = Report::object().set("name", "easy").set("r", 1).set("w", 1);
   const Report hard = Report::object().set("name", "hard").set("r", 3).set("w", 3);
   survey.ring.set("keyspaces", Report::array().append(easy).append(hard));
-  (*survey.members[2].status)["node"].set("error", "unavailable");
+  edit(survey.members[2].status, "node")->set("error", "unavailable");
   const std::string fail = "reads fail in 2 and writes in 2 of 2 partitions";
   EXPECT_TRUE(verdict_text(status_of(survey)).starts_with(fail + ", in keyspace hard; next"));
   survey.ring.set("keyspaces", Report::array().append(hard));
@@ -148,7 +148,7 @@ TEST(ClusterStatus, TheVerdictNamesAKeyspaceWhereOthersGoOn) {
 
 TEST(ClusterStatus, WhatToDoNextIsForTheClusterAtHand) {
   ClusterSurvey survey = sample_survey();
-  (*survey.members[1].status)["node"].set("error", "unavailable");
+  edit(survey.members[1].status, "node")->set("error", "unavailable");
   ::setenv("KV_CLUSTER_DIR", "/tmp/throwaway", 1);
   EXPECT_NE(verdict_text(status_of(survey)).find("next: kv-cluster start 2"), std::string::npos);
   ::unsetenv("KV_CLUSTER_DIR");
@@ -166,7 +166,7 @@ TEST(ClusterStatus, TheVerdictSaysWhetherReadsAndWritesSucceed) {
     return verdict_text(status_of(survey));
   };
   EXPECT_EQ(verdict(2, 3), "reads and writes succeed in all 2 partitions");
-  (*survey.members[1].status)["node"].set("error", "unavailable");
+  edit(survey.members[1].status, "node")->set("error", "unavailable");
   const std::string next = "; next: on h2: systemctl start kv-node@2";
   EXPECT_EQ(verdict(2, 3), "reads fail in 0 and writes in 2 of 2 partitions" + next);
   EXPECT_EQ(verdict(3, 1), "reads fail in 2 and writes in 0 of 2 partitions" + next);
@@ -175,14 +175,14 @@ TEST(ClusterStatus, TheVerdictSaysWhetherReadsAndWritesSucceed) {
 
 TEST(ClusterStatus, WhatIsOwedIsWaitedFor) {
   ClusterSurvey survey = sample_survey();
-  (*survey.members[1].status)["node"].set("hints", 3);
+  edit(survey.members[1].status, "node")->set("hints", 3);
   EXPECT_EQ(verdict_text(status_of(survey)),
             "reads and writes succeed in all 2 partitions; next: kv-wait --settled");
 }
 
 TEST(ClusterStatus, PausedMovesAreToGoOnBeforeAnythingSettles) {
   ClusterSurvey survey = sample_survey();
-  (*survey.members[1].status)["node"].set("hints", 3);
+  edit(survey.members[1].status, "node")->set("hints", 3);
   survey.ring.set("moves_paused", true);
   EXPECT_EQ(text_at(status_of(survey), {"verdict", "next"}), "kv-member resume");
 }
@@ -200,8 +200,8 @@ TEST(ClusterStatus, AnOldViewDoesNotCountBesideANewerOne) {
   ClusterSurvey survey = sample_survey();
   silence(survey, 3);
   set_liveness(survey, 2, 3, "down");
-  survey.members[0].status->set("gossip_lost", true);
-  (*survey.members[0].status)["coordinator"].set("silent", Report::array().append(3));
+  edit(survey.members[0].status)->set("gossip_lost", true);
+  edit(survey.members[0].status, "coordinator")->set("silent", Report::array().append(3));
   const Report status = status_of(survey);
   EXPECT_FALSE(flag_at(row_of(status, 3), {"daemons", "kv-node"}));
   EXPECT_FALSE(flag_at(row_of(status, 3), {"elsewhere"}));
@@ -219,12 +219,12 @@ TEST(ClusterStatus, AMemberWithoutAMapServesNothing) {
   survey.ring.set("keyspaces",
                   Report::array().append(
                       Report::object().set("name", "default").set("placement", 1).set("r", 3)));
-  survey.members[1].status->set("epoch", 0);
+  edit(survey.members[1].status)->set("epoch", 0);
   EXPECT_EQ(number_at(status_of(survey), {"verdict", "reads_fail"}), 2u);
-  Report& gossip = (*survey.members[1].status)["gossip"];
-  gossip.set("epoch", 0).set("seeds", 1);
+  const auto gossip = [&] { return edit(survey.members[1].status, "gossip"); };
+  gossip()->set("epoch", 0).set("seeds", 1);
   EXPECT_EQ(troubles(survey), Texts()) << "it asks another";
-  gossip.set("seeds", 0);
+  gossip()->set("seeds", 0);
   ASSERT_EQ(troubles(survey).size(), 1u);
   EXPECT_NE(troubles(survey)[0].find("gossip.seeds"), std::string::npos);
   ::unsetenv("KV_CLUSTER_DIR");
@@ -243,7 +243,7 @@ TEST(ClusterStatus, StandInsAloneReadNothing) {
   survey.ring["placements"] = Report::array().append(
       Report::object().set("placement", 1).set("rows", Report::array().append(std::move(row))));
   EXPECT_EQ(number_at(status_of(survey), {"verdict", "reads_fail"}), 0u);
-  (*survey.members[2].status)["node"].set("error", "unavailable");
+  edit(survey.members[2].status, "node")->set("error", "unavailable");
   EXPECT_EQ(number_at(status_of(survey), {"verdict", "reads_fail"}), 1u);
 }
 
@@ -259,19 +259,20 @@ TEST(ClusterStatus, TheLastWholeCopyIsNotToStop) {
   const Report copy = Report::object().set("placement", 1).set("partition", 1);
   for (const size_t member : {0, 1}) {
     EXPECT_EQ(lost(3), std::vector<uint64_t>()) << member << " refill";
-    (*survey.members[member].status)["node"].set("copies_refilling", Report::array().append(copy));
+    edit(survey.members[member].status, "node")
+        ->set("copies_refilling", Report::array().append(copy));
     // The third copy may lack what it owes.
-    (*survey.members[2].status)["node"].set("owed", 1);
+    edit(survey.members[2].status, "node")->set("owed", 1);
     EXPECT_EQ(lost(3), std::vector<uint64_t>{1});
-    (*survey.members[2].status)["node"].set("owed", 0);
+    edit(survey.members[2].status, "node")->set("owed", 0);
   }
   EXPECT_EQ(lost(3), std::vector<uint64_t>{1});
   EXPECT_EQ(lost(1), std::vector<uint64_t>());
   EXPECT_EQ(number_at(status_of(survey), {"verdict", "reads_fail"}), 0u);
   // One that has all again, and takes part in no round yet, counts but for linearizable keys.
   for (const size_t member : {0, 1})
-    (*survey.members[member].status)["node"].set(
-        "copies_refilling", Report::array().append(Report(copy).set("silent", true)));
+    edit(survey.members[member].status, "node")
+        ->set("copies_refilling", Report::array().append(Report(copy).set("silent", true)));
   EXPECT_EQ(lost(3), std::vector<uint64_t>());
   survey.ring.set("keyspaces",
                   Report::array().append(
@@ -289,12 +290,12 @@ TEST(ClusterStatus, AMemberThatOthersHearButNobodyReachesMayHaveMoved) {
 TEST(ClusterStatus, ClocksThatAreApartAreNamed) {
   ClusterSurvey survey = sample_survey();
   const uint64_t now = 1'800'000'000'000'000;
-  for (MemberSurvey& member : survey.members) member.cluster->set("wall_time", now);
-  survey.members[1].cluster->set("wall_time", now + 1'500'000);
+  for (MemberSurvey& member : survey.members) edit(member.cluster)->set("wall_time", now);
+  edit(survey.members[1].cluster)->set("wall_time", now + 1'500'000);
   survey.took = 600ms;
   EXPECT_EQ(troubles(survey), Texts()) << "the survey itself may explain it";
   survey.took = 10ms;
-  survey.members[2].cluster->set("wall_time", now - uint64_t{24} * 3600 * 1'000'000);
+  edit(survey.members[2].cluster)->set("wall_time", now - uint64_t{24} * 3600 * 1'000'000);
   const Texts found = troubles(survey);
   ASSERT_EQ(found.size(), 2u);
   EXPECT_TRUE(found[0].starts_with("member 2's clock is 1 s ahead of the others'")) << found[0];
@@ -305,15 +306,16 @@ TEST(ClusterStatus, ClocksThatAreApartAreNamed) {
 
 TEST(ClusterStatus, SettingsThatTheMapDoesNotHaveAreNamed) {
   ClusterSurvey survey = sample_survey();
-  survey.members[0].status->set(
-      "settings_differ", Report::array().append("dc is \"a\" in kv.toml and \"b\" in the map"));
+  edit(survey.members[0].status)
+      ->set("settings_differ",
+            Report::array().append("dc is \"a\" in kv.toml and \"b\" in the map"));
   EXPECT_EQ(troubles(survey),
             Texts{"member 1: dc is \"a\" in kv.toml and \"b\" in the map, which counts"});
   // It cannot be asked where the map says, and the others have heard of it.
   survey.members[0].status.reset();
-  survey.members[1].cluster->set(
-      "members",
-      Report::array().append(Report::object().set("member", 1).set("settings_differ", true)));
+  edit(survey.members[1].cluster)
+      ->set("members",
+            Report::array().append(Report::object().set("member", 1).set("settings_differ", true)));
   const Texts found = troubles(survey);
   ASSERT_EQ(found.size(), 1u);
   EXPECT_TRUE(found[0].starts_with("member 1's kv.toml has other endpoints")) << found[0];
@@ -321,16 +323,16 @@ TEST(ClusterStatus, SettingsThatTheMapDoesNotHaveAreNamed) {
 
 TEST(ClusterStatus, WhoHoldsAPurgeUpIsNamed) {
   ClusterSurvey survey = sample_survey();
-  (*survey.members[0].status)["repair"].set("purges_wait_for", Report::array());
+  edit(survey.members[0].status, "repair")->set("purges_wait_for", Report::array());
   EXPECT_EQ(troubles(survey), Texts());
-  (*survey.members[0].status)["repair"].set("purges_wait_for", Report::array().append(3));
+  edit(survey.members[0].status, "repair")->set("purges_wait_for", Report::array().append(3));
   EXPECT_EQ(troubles(survey), Texts{"deleted and expired keys are not purged: member 3 is "
                                     "away, or runs an older version"});
 }
 
 TEST(ClusterStatus, WhatADiskDoesNotGiveBackIsInTheReport) {
   ClusterSurvey survey = sample_survey();
-  (*survey.members[1].status)["node"].set("hints_unreadable", 1).set("trees_unreadable", 2);
+  edit(survey.members[1].status, "node")->set("hints_unreadable", 1).set("trees_unreadable", 2);
   const Report status = status_of(survey);
   const Report& row = status.find("members")->elements()[1];
   EXPECT_EQ(row.find("hints_unreadable")->as_unsigned(), 1u);
@@ -341,10 +343,10 @@ TEST(ClusterStatus, WhatSomebodyShouldLookIntoIsTold) {
   ClusterSurvey survey = sample_survey();
   EXPECT_EQ(troubles(survey), Texts());
   Report storage = Report::object().set("refusing", "").set("damaged_at_open", 0);
-  (*survey.members[0].status)["node"].set("storage", storage);
+  edit(survey.members[0].status, "node")->set("storage", storage);
   EXPECT_EQ(troubles(survey), Texts());
   storage.set("refusing", "1.spare: No space left on device").set("damaged_at_open", 2);
-  (*survey.members[1].status)["node"].set("storage", storage).set("trees_unreadable", 1);
+  edit(survey.members[1].status, "node")->set("storage", storage).set("trees_unreadable", 1);
   silence(survey, 3);
   EXPECT_EQ(troubles(survey),
             (Texts{"member 2's kv-node takes no writes: 1.spare: No space left on device",
@@ -357,8 +359,8 @@ TEST(ClusterStatus, WhatSomebodyShouldLookIntoIsTold) {
 
 TEST(ClusterStatus, WhatTheEngineCountsIsInTheReport) {
   ClusterSurvey survey = sample_survey();
-  (*survey.members[1].status)["node"].set(
-      "storage", Report::object().set("memory", Report::object().set("budget", 7)));
+  edit(survey.members[1].status, "node")
+      ->set("storage", Report::object().set("memory", Report::object().set("budget", 7)));
   const Report status = status_of(survey);
   EXPECT_EQ(number_at(row_of(status, 2), {"storage", "memory", "budget"}), 7u);
   EXPECT_TRUE(row_of(status, 1).find("storage")->is_null());
@@ -382,7 +384,7 @@ TEST(ClusterStatus, AMemberThatDoesNotAnswerIsARowAndKeepsItsPlaceInTheMap) {
 
 TEST(ClusterStatus, ADaemonThatDidNotAnswerItsCoordinatorIsNamed) {
   ClusterSurvey survey = sample_survey();
-  survey.members[0].status->set("repair", Report::object().set("error", "unavailable"));
+  edit(survey.members[0].status)->set("repair", Report::object().set("error", "unavailable"));
   const Report status = status_of(survey);
   EXPECT_FALSE(flag_at(row_of(status, 1), {"daemons", "kv-repair"}));
   EXPECT_TRUE(flag_at(row_of(status, 1), {"daemons", "kv-node"}));
@@ -400,7 +402,7 @@ TEST(ClusterStatus, AMemberDoesNotCountAmongThoseWhoSeeIt) {
 
 TEST(ClusterStatus, PartitionsThatWereNeverProvenEqualAreCounted) {
   ClusterSurvey survey = sample_survey();
-  (*survey.members[0].status)["repair"].set("partitions_proven", 1);
+  edit(survey.members[0].status, "repair")->set("partitions_proven", 1);
   EXPECT_NE(status_text(status_of(survey)).find("1/2\n"), std::string::npos);
 }
 
@@ -421,8 +423,8 @@ TEST(Disagreements, AMemberThatIsSeenAliveAndDoesNotAnswer) {
 
 TEST(Disagreements, EpochsOfAnyDaemon) {
   ClusterSurvey survey = sample_survey();
-  (*survey.members[1].status)["node"].set("epoch", 3);
-  (*survey.members[2].status)["gossip"].set("epoch", 5);
+  edit(survey.members[1].status, "node")->set("epoch", 3);
+  edit(survey.members[2].status, "gossip")->set("epoch", 5);
   const Texts found = disagreements(survey);
   ASSERT_EQ(found.size(), 11u);
   EXPECT_EQ(found[0], "member 1's kv-coordinator is at epoch 4, the newest is 5");
@@ -431,8 +433,8 @@ TEST(Disagreements, EpochsOfAnyDaemon) {
 
 TEST(Disagreements, ADaemonOfAnotherCluster) {
   ClusterSurvey survey = sample_survey();
-  (*survey.members[1].status)["node"].set("cluster", "beef");
-  survey.members[2].cluster->set("cluster", "dead");
+  edit(survey.members[1].status, "node")->set("cluster", "beef");
+  edit(survey.members[2].cluster)->set("cluster", "dead");
   EXPECT_EQ(disagreements(survey),
             Texts({"member 2's kv-node belongs to cluster beef, not c0ffee",
                    "member 3's kv-coordinator belongs to cluster dead, not c0ffee"}));
@@ -440,7 +442,7 @@ TEST(Disagreements, ADaemonOfAnotherCluster) {
 
 TEST(Disagreements, ACoordinatorWithoutItsGossip) {
   ClusterSurvey survey = sample_survey();
-  survey.members[0].status->set("gossip_lost", true);
+  edit(survey.members[0].status)->set("gossip_lost", true);
   EXPECT_EQ(disagreements(survey).size(), 1u);
 }
 
@@ -451,7 +453,7 @@ TEST(ClusterStatus, VotersWithoutAMajorityAreNamed) {
     Report rows = Report::array();
     for (int i = 1; i <= 3; ++i)
       rows.append(Report::object().set("member", i).set("liveness", i <= last ? "alive" : "down"));
-    for (MemberSurvey& member : survey.members) member.cluster->set("members", rows);
+    for (MemberSurvey& member : survey.members) edit(member.cluster)->set("members", rows);
     return troubles(survey);
   };
   EXPECT_EQ(alive_up_to(2), Texts());

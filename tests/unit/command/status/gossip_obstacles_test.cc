@@ -10,7 +10,7 @@ namespace {
 
 class GossipObstaclesTest : public ::testing::Test {
  protected:
-  Report& gossip_of(size_t member) { return (*survey_.members[member - 1].status)["gossip"]; }
+  auto gossip_of(size_t member) { return edit(survey_.members[member - 1].status, "gossip"); }
   void expect_trouble(const std::string& beginning, const std::string& recipe) {
     const auto found = troubles(survey_);
     ASSERT_EQ(found.size(), 1u);
@@ -23,14 +23,14 @@ class GossipObstaclesTest : public ::testing::Test {
 };
 
 TEST_F(GossipObstaclesTest, NamesABrokenLinkWhileBothMembersAreAlive) {
-  gossip_of(2).set("unreachable", Report::array().append(3));
+  gossip_of(2)->set("unreachable", Report::array().append(3));
   expect_trouble("member 2 cannot reach member 3 directly", "Members cannot reach each other");
   for (const size_t observer : {1, 2, 3}) set_liveness(survey_, observer, 3, "down");
   EXPECT_TRUE(gossip_obstacles(survey_).empty());
 }
 
 TEST_F(GossipObstaclesTest, NamesSilentSeeds) {
-  gossip_of(3).set("silent_seeds", Report::array().append("ipc:///a").append("ipc:///b"));
+  gossip_of(3)->set("silent_seeds", Report::array().append("ipc:///a").append("ipc:///b"));
   expect_trouble("member 3 has no cluster map, and none of its seeds answers (ipc:///a, ipc:///b)",
                  "Members cannot reach each other");
 }
@@ -41,7 +41,8 @@ TEST_F(GossipObstaclesTest, NamesADisputeAndTheKeyspacesThatFail) {
   keyspaces.append(Report::object().set("name", "lww").set("lww", true));
   keyspaces.append(Report::object().set("name", "sessions").set("ttl_seconds", 60.0));
   survey_.ring.set("keyspaces", std::move(keyspaces));
-  for (const size_t member : {0, 1}) survey_.members[member].cluster->set("time_is_disputed", true);
+  for (const size_t member : {0, 1})
+    edit(survey_.members[member].cluster)->set("time_is_disputed", true);
   expect_trouble("the time is disputed at members 1 and 2", "The time is disputed");
   EXPECT_EQ(number_at(status_of(survey_), {"verdict", "writes_fail"}), 0u) << "member 3 serves";
   survey_.members[0].is_named = true;
@@ -49,7 +50,7 @@ TEST_F(GossipObstaclesTest, NamesADisputeAndTheKeyspacesThatFail) {
   EXPECT_TRUE(verdict.starts_with(
       "reads fail in 0 and writes in 2 of 2 partitions, in keyspace lww, sessions;"))
       << verdict;
-  survey_.members[2].cluster->set("cluster_time", 0);
+  edit(survey_.members[2].cluster)->set("cluster_time", 0);
   EXPECT_TRUE(gossip_obstacles(survey_).empty()) << "member 3 has just started";
 }
 

@@ -40,11 +40,13 @@ KnownLosses losses_after(const Mishaps& mishaps) {
     member.status = sample_status();
     const Report copies =
         Report::array().append(Report::object().set("placement", 1).set("partition", 0));
-    if (mishaps.outdated.contains(number)) (*member.status)["node"].set("copies_outdated", copies);
-    if (mishaps.damaged.contains(number)) (*member.status)["node"].set("copies_damaged", copies);
+    if (mishaps.outdated.contains(number))
+      edit(member.status, "node")->set("copies_outdated", copies);
+    if (mishaps.damaged.contains(number))
+      edit(member.status, "node")->set("copies_damaged", copies);
     const bool returns = mishaps.returning.contains(number);
     if (!returns && !mishaps.refilling.contains(number)) continue;
-    (*member.status)["node"]["copies_refilling"].append(
+    edit(member.status, "node")["copies_refilling"].append(
         Report::object().set("placement", 1).set("partition", 0).set("silent", returns));
   }
   survey.ring.set("members", std::move(members));

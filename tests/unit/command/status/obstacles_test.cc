@@ -10,8 +10,8 @@
 namespace kv {
 namespace {
 
-Report& daemon_of(ClusterSurvey& survey, size_t member, const char* daemon) {
-  return (*survey.members[member - 1].status)[daemon];
+auto daemon_of(ClusterSurvey& survey, size_t member, const char* daemon) {
+  return edit(survey.members[member - 1].status, daemon);
 }
 
 bool begins_a_line(const std::vector<std::string>& lines, const std::string& text) {
@@ -21,9 +21,9 @@ bool begins_a_line(const std::vector<std::string>& lines, const std::string& tex
 
 TEST(Obstacles, VotersThatRunButMayNotVoteAreNoMajority) {
   ClusterSurvey survey = sample_survey();
-  daemon_of(survey, 3, "gossip").set("voter", false);
+  daemon_of(survey, 3, "gossip")->set("voter", false);
   EXPECT_TRUE(obstacles(survey).empty()) << "the other two will admit it";
-  daemon_of(survey, 2, "gossip").set("voter", false);
+  daemon_of(survey, 2, "gossip")->set("voter", false);
   ASSERT_EQ(obstacles(survey).size(), 1u);
   EXPECT_TRUE(begins_a_line(troubles(survey), "only 1 of 3 voters may vote"));
   EXPECT_TRUE(begins_a_line(missing_for_settled(survey, 1h), "only 1 of 3 voters may vote"));
@@ -32,7 +32,7 @@ TEST(Obstacles, VotersThatRunButMayNotVoteAreNoMajority) {
 TEST(Obstacles, AnOutdatedKeyComesBeforeTheAdviceToStartTheMember) {
   ClusterSurvey survey = sample_survey();
   silence(survey, 3);
-  daemon_of(survey, 1, "gossip").set("other_key", Report::array().append(3));
+  daemon_of(survey, 1, "gossip")->set("other_key", Report::array().append(3));
   EXPECT_TRUE(verdict_text(status_of(survey))
                   .ends_with("next: recipe \"A member has an outdated key\" in operations.md"));
   EXPECT_TRUE(
@@ -42,13 +42,13 @@ TEST(Obstacles, AnOutdatedKeyComesBeforeTheAdviceToStartTheMember) {
 TEST(Obstacles, AMemberThatCannotReadTheMapIsNamed) {
   ClusterSurvey survey = sample_survey();
   for (const size_t member : {1, 2}) {
-    daemon_of(survey, member, "gossip").set("start_judged", true);
-    daemon_of(survey, member, "node").set("copies_damaged", 0);
-    survey.members[member - 1].cluster->set("capabilities", 30);
+    daemon_of(survey, member, "gossip")->set("start_judged", true);
+    daemon_of(survey, member, "node")->set("copies_damaged", Report::array());
+    edit(survey.members[member - 1].cluster)->set("capabilities", 30);
   }
   EXPECT_TRUE(obstacles(survey).empty()) << "old and new members serve together";
-  survey.members[0].cluster->set("keyspaces",
-                                 Report::array().append(Report::object().set("group_by", "/")));
+  edit(survey.members[0].cluster)
+      ->set("keyspaces", Report::array().append(Report::object().set("group_by", "/")));
   ASSERT_EQ(obstacles(survey).size(), 1u);
   EXPECT_TRUE(begins_a_line(troubles(survey), "member 3 runs a version before 0.3.0"));
 }
@@ -56,7 +56,7 @@ TEST(Obstacles, AMemberThatCannotReadTheMapIsNamed) {
 TEST(Obstacles, AFailedSyncNeedsARestart) {
   ClusterSurvey survey = sample_survey();
   EXPECT_EQ(health_of(status_of(survey)).code, ExitCode::done);
-  daemon_of(survey, 2, "node").set("log_failed", true);
+  daemon_of(survey, 2, "node")->set("log_failed", true);
   ASSERT_EQ(obstacles(survey).size(), 1u);
   EXPECT_NE(obstacles(survey)[0].next.find("restart"), std::string::npos);
   const Health health = health_of(status_of(survey));
@@ -67,14 +67,15 @@ TEST(Obstacles, AFailedSyncNeedsARestart) {
 
 TEST(Obstacles, HintsAfterAShortPauseRaiseNoAlarm) {
   ClusterSurvey survey = sample_survey();
-  for (const size_t member : {1, 2, 3}) daemon_of(survey, member, "node").set("uptime_seconds", 60);
-  daemon_of(survey, 1, "node").set("hints", 5).set("backlog_seconds", 14);
+  for (const size_t member : {1, 2, 3})
+    daemon_of(survey, member, "node")->set("uptime_seconds", 60);
+  daemon_of(survey, 1, "node")->set("hints", 5).set("backlog_seconds", 14);
   EXPECT_EQ(health_of(status_of(survey)).code, ExitCode::done);
   EXPECT_TRUE(begins_a_line(missing_for_settled(survey, 1h), "member 1 has 5 hints"));
-  daemon_of(survey, 1, "node").set("backlog_seconds", 15);
+  daemon_of(survey, 1, "node")->set("backlog_seconds", 15);
   EXPECT_EQ(health_of(status_of(survey)).code, ExitCode::no);
-  daemon_of(survey, 1, "node").set("backlog_seconds", 3);
-  daemon_of(survey, 2, "node").set("uptime_seconds", 1);
+  daemon_of(survey, 1, "node")->set("backlog_seconds", 3);
+  daemon_of(survey, 2, "node")->set("uptime_seconds", 1);
   EXPECT_EQ(health_of(status_of(survey)).code, ExitCode::no) << "a restart is no short pause";
 }
 
@@ -82,9 +83,9 @@ TEST(Obstacles, LostBlocksThatCannotBeDroppedNeedAnEmptyDirectory) {
   ClusterSurvey survey = sample_survey();
   const Report copies =
       Report::array().append(Report::object().set("placement", 1).set("partition", 0));
-  daemon_of(survey, 2, "repair").set("copies_beyond_repair", copies);
+  daemon_of(survey, 2, "repair")->set("copies_beyond_repair", copies);
   EXPECT_TRUE(verdict_text(status_of(survey)).ends_with("next: kv-member accept-loss"));
-  daemon_of(survey, 2, "node").set("copies_not_mended", copies);
+  daemon_of(survey, 2, "node")->set("copies_not_mended", copies);
   EXPECT_TRUE(verdict_text(status_of(survey)).ends_with("\"Data is corrupt\" in operations.md"));
 }
 
@@ -112,7 +113,7 @@ ClusterSurvey split_survey() {
 
 TEST(Obstacles, TheGroupsOfASplitNetworkAreNamed) {
   ClusterSurvey survey = split_survey();
-  daemon_of(survey, 3, "node").set("verdict_is_overdue", true);
+  daemon_of(survey, 3, "node")->set("verdict_is_overdue", true);
   const std::string text =
       "the network is split into groups that run but do not hear each other (members 1 and 2; "
       "member 3): repair the network";
@@ -130,7 +131,7 @@ TEST(Obstacles, AMemberThatWasPausedOrHasAnOldViewIsNoGroup) {
   set_liveness(survey, 3, 2, "alive");
   EXPECT_TRUE(obstacles(survey).empty());
   survey = split_survey();
-  survey.members[2].status->set("gossip_lost", true);
+  edit(survey.members[2].status)->set("gossip_lost", true);
   EXPECT_TRUE(obstacles(survey).empty());
 }
 
@@ -153,7 +154,7 @@ ClusterSurvey survey_with_answers(uint64_t answers, uint64_t mean_us, uint64_t o
     replica.set("lasting_us", member == 2 && is_lasting ? mean_us : others_us);
     replicas.append(std::move(replica));
   }
-  daemon_of(survey, 1, "coordinator").set("replicas", std::move(replicas));
+  daemon_of(survey, 1, "coordinator")->set("replicas", std::move(replicas));
   return survey;
 }
 
@@ -172,11 +173,10 @@ TEST(SlowMembers, AShortPauseIsNoSlowness) {
 
 TEST(SlowMembers, AShortPauseOfAllMembersHidesNoSlowOne) {
   ClusterSurvey survey = survey_with_answers(100, 60'000, 500);
-  Report& coordinator = daemon_of(survey, 1, "coordinator");
   Report paused = Report::array();
-  for (Report replica : coordinator.find("replicas")->elements())
+  for (Report replica : elements_at(*survey.members[0].status, {"coordinator", "replicas"}))
     paused.append(replica.set("mean_us", 70'000));
-  coordinator.set("replicas", std::move(paused));
+  daemon_of(survey, 1, "coordinator")->set("replicas", std::move(paused));
   EXPECT_EQ(slow_members(survey).size(), 1u);
 }
 

@@ -57,8 +57,8 @@ struct Cluster {
       if (lost.contains(info.number)) continue;
       member.cluster = view;
       member.status = sample_status();
-      (*member.status)["node"].set("disk_is_full", full.contains(info.number));
-      (*member.status)["node"].set("disk_free_bytes", 1'000'000'000);
+      edit(member.status, "node")->set("disk_is_full", full.contains(info.number));
+      edit(member.status, "node")->set("disk_free_bytes", 1'000'000'000);
     }
     return found;
   }
@@ -232,7 +232,7 @@ TEST(Remedies, AFullDiskBlocksWaitingCommands) {
 TEST(Remedies, NoChangeOfMembersIsAdvisedForAFullDiskWithoutTheVoters) {
   ClusterSurvey survey = Cluster{.map = map_with(3, {.n = 3}), .full = {2}}.survey();
   for (const size_t index : {0u, 1u})
-    (*survey.members[index].status)["gossip"].set("voter", false).set("epoch", 0);
+    edit(survey.members[index].status, "gossip")->set("voter", false).set("epoch", 0);
   EXPECT_EQ(remedy_for_full_disk(survey, 2), recipe("The voters have lost their majority"));
 }
 
@@ -240,13 +240,13 @@ TEST(Remedies, ALeavingMemberNeedsSpaceForItsRefillBeforeALossIsAccepted) {
   Cluster cluster{.map = map_with(2, {.n = 1}), .full = {2}};
   ASSERT_TRUE(cluster.run("kv-member remove 2"));
   ClusterSurvey survey = cluster.survey();
-  Report& node = (*survey.members[1].status)["node"];
+  const auto node = [&] { return edit(survey.members[1].status, "node"); };
   for (PartitionId id = 0; id < cluster.map.partitions(); ++id)
-    node["copies_refilling"].append(
+    node()["copies_refilling"].append(
         Report::object().set("placement", cluster.map.placements[0].id).set("partition", id));
-  node.set("refilling", cluster.map.partitions());
+  node()->set("refilling", cluster.map.partitions());
   EXPECT_TRUE(text_at(status_of(survey), {"verdict", "next"}).starts_with("df -h"));
-  node.set("disk_is_full", false);
+  node()->set("disk_is_full", false);
   EXPECT_EQ(text_at(status_of(survey), {"verdict", "next"}), "kv-member accept-loss");
 }
 
@@ -254,7 +254,7 @@ TEST(Remedies, DataIsNotSentToDisksThatCannotHoldIt) {
   ::unsetenv("KV_CLUSTER_DIR");
   ClusterSurvey survey = Cluster{.map = map_with(4, {.n = 3}), .full = {4}}.survey();
   EXPECT_EQ(remedy_for_full_disk(survey, 4), "kv-member remove 4");
-  (*survey.members[3].status)["node"].set("disk_bytes", 4'000'000'000);
+  edit(survey.members[3].status, "node")->set("disk_bytes", 4'000'000'000);
   EXPECT_EQ(remedy_for_full_disk(survey, 4), "kv-member add");
 }
 
@@ -272,7 +272,7 @@ TEST(Remedies, VotersAreStartedBeforeAMemberIsDeclaredDead) {
             "kv-cluster start 2, or, if it is lost, kv-cluster start 3, or, if it is lost, recipe "
             "\"The voters have lost their majority\" in operations.md");
   ClusterSurvey survey = Cluster{.map = map_with(3, {.n = 3}), .lost = {2}}.survey();
-  (*survey.members[2].status)["gossip"].set("store_failed", true);
+  edit(survey.members[2].status, "gossip")->set("store_failed", true);
   EXPECT_EQ(text_at(status_of(survey), {"verdict", "next"}), "kv-cluster restart 3 kv-gossip");
   ::unsetenv("KV_CLUSTER_DIR");
 }
@@ -281,10 +281,10 @@ TEST(Remedies, AMemberThatAnotherRefillsFromHasLastCopies) {
   ClusterSurvey survey = Cluster{.map = map_with(3, {.n = 3}), .lost = {3}}.survey();
   EXPECT_EQ(remedy_for_loss(survey, 3), "kv-member dead 3");
   const Report copy = Report::object().set("placement", 1).set("partition", 0);
-  (*survey.members[0].status)["node"].set("copies_refilling", Report::array().append(copy));
+  edit(survey.members[0].status, "node")->set("copies_refilling", Report::array().append(copy));
   EXPECT_EQ(remedy_for_loss(survey, 3), "kv-member dead 3 --last-copies");
-  (*survey.members[0].status)["node"].set("copies_refilling",
-                                          Report::array().append(Report(copy).set("silent", true)));
+  edit(survey.members[0].status, "node")
+      ->set("copies_refilling", Report::array().append(Report(copy).set("silent", true)));
   EXPECT_EQ(remedy_for_loss(survey, 3), "kv-member dead 3 --last-copies");
 }
 
@@ -292,14 +292,14 @@ TEST(Remedies, WritesThatFindNoSpaceAreTreatedAsAFullDisk) {
   for (const char* error :
        {"7.log: write: No space left on device", "7.log: write: Disk quota exceeded"}) {
     ClusterSurvey survey = Cluster{map_with(4, {.n = 3})}.survey();
-    Report& node = (*survey.members[3].status)["node"];
-    node["storage"].set("refusing", error);
+    const auto node = [&] { return edit(survey.members[3].status, "node"); };
+    node()["storage"].set("refusing", error);
     EXPECT_EQ(
         text_at(status_of(survey), {"verdict", "next"}),
         "df -h, df -i and quota, as the writes of member 4 find no disk space; then recipe "
         "\"A disk is full\" in operations.md, or, if no space can be freed, kv-member remove 4");
     EXPECT_EQ(blockers(survey).size(), 1u);
-    node.set("log_failed", true);
+    node()->set("log_failed", true);
     EXPECT_NE(text_at(status_of(survey), {"verdict", "next"}).find("restart"), std::string::npos);
   }
 }

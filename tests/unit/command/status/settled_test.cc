@@ -27,7 +27,7 @@ TEST(Settled, ReadyNeedsEveryMembersAnswer) {
 
 TEST(Settled, ReadyNeedsEveryDaemon) {
   ClusterSurvey survey = sample_survey();
-  survey.members[1].status->set("repair", Report::object().set("error", "unavailable"));
+  edit(survey.members[1].status)->set("repair", Report::object().set("error", "unavailable"));
   EXPECT_EQ(missing_for_ready(survey), Texts({"member 2's kv-repair does not answer"}));
 }
 
@@ -39,23 +39,23 @@ TEST(Settled, ReadyNeedsEveryMemberAliveToEveryOne) {
 
 TEST(Settled, ReadyNeedsOneEpoch) {
   ClusterSurvey survey = sample_survey();
-  (*survey.members[0].status)["node"].set("epoch", 3);
+  edit(survey.members[0].status, "node")->set("epoch", 3);
   EXPECT_EQ(missing_for_ready(survey),
             Texts({"member 1's kv-node is at epoch 3, the newest is 4"}));
 }
 
 TEST(Settled, ReadyNeedsTheVotersWordOnEveryStart) {
   ClusterSurvey survey = sample_survey();
-  (*survey.members[1].status)["node"].set("start_judged", false);
+  edit(survey.members[1].status, "node")->set("start_judged", false);
   EXPECT_EQ(missing_for_ready(survey),
             Texts({"member 2's kv-node has not yet heard from the voters about its start"}));
-  (*survey.members[1].status)["node"].set("start_judged", true);
+  edit(survey.members[1].status, "node")->set("start_judged", true);
   EXPECT_EQ(missing_for_ready(survey), Texts());
 }
 
 TEST(Settled, AVoterWithANewDiskMustHaveItsVoteBack) {
   ClusterSurvey survey = sample_survey();
-  (*survey.members[1].status)["gossip"].set("voter", false);
+  edit(survey.members[1].status, "gossip")->set("voter", false);
   EXPECT_EQ(missing_for_ready(survey), Texts());
   EXPECT_EQ(missing_for_settled(survey),
             Texts({"member 2 has lost its vote, and has not got it back yet"}));
@@ -63,15 +63,15 @@ TEST(Settled, AVoterWithANewDiskMustHaveItsVoteBack) {
 
 TEST(Settled, ReadyDoesNotLookAtWhatIsOwed) {
   ClusterSurvey survey = sample_survey();
-  (*survey.members[0].status)["node"].set("hints", 7);
+  edit(survey.members[0].status, "node")->set("hints", 7);
   EXPECT_EQ(missing_for_ready(survey), Texts());
 }
 
 TEST(Settled, EveryDebtIsNamed) {
   ClusterSurvey survey = sample_survey();
-  Report& node = (*survey.members[1].status)["node"];
-  node.set("hints", 7).set("owed", 2).set("refilling", 1).set("trees_building", 3);
-  node.set("trees_unreadable", 4);
+  const auto node = [&] { return edit(survey.members[1].status, "node"); };
+  node()->set("hints", 7).set("owed", 2).set("refilling", 1).set("trees_building", 3);
+  node()->set("trees_unreadable", 4);
   EXPECT_EQ(missing_for_settled(survey),
             Texts({"member 2 has 7 hints", "member 2 has 2 owed repairs",
                    "member 2 has 1 partitions refilling", "member 2 has 3 trees being built",
@@ -88,13 +88,13 @@ TEST(Settled, WhileClientsWriteItCountsThatAllWasFoundEqualSince) {
   ClusterSurvey survey = sample_survey();
   set_roots(survey, 3, Report::array().append(sample_root(0, 11)).append(sample_root(1, 23)));
   for (MemberSurvey& member : survey.members)
-    (*member.status)["repair"]
-        .set("partitions_proven", 2)
+    edit(member.status, "repair")
+        ->set("partitions_proven", 2)
         .set("partitions_to_prove", 2)
         .set("seconds_since_proven_equal", 3.0);
   EXPECT_EQ(missing_for_settled(survey, 2900ms), Texts({"1 partitions have copies that differ"}));
   EXPECT_EQ(missing_for_settled(survey, 3100ms), Texts());
-  (*survey.members[1].status)["repair"].set("partitions_proven", 1);
+  edit(survey.members[1].status, "repair")->set("partitions_proven", 1);
   EXPECT_EQ(missing_for_settled(survey, 3100ms), Texts({"1 partitions have copies that differ"}));
 }
 
@@ -158,8 +158,8 @@ TEST(Settled, NewCopiesAreToBeSpreadWhereThereAreMembersForThem) {
 TEST(Settled, IdleNamesEachDaemonsPendingWork) {
   ClusterSurvey survey = sample_survey();
   EXPECT_EQ(missing_for_idle(survey), Texts());
-  (*survey.members[0].status)["repair"]["pending_work"].append("purge");
-  (*survey.members[1].status)["node"]["pending_work"].append("flush").append("polishing");
+  edit(survey.members[0].status, "repair")["pending_work"].append("purge");
+  edit(survey.members[1].status, "node")["pending_work"].append("flush").append("polishing");
   EXPECT_EQ(missing_for_settled(survey), Texts());
   EXPECT_EQ(missing_for_idle(survey), Texts({"member 1's kv-repair has a purge running or due",
                                              "member 2's kv-node is flushing a memtable",
@@ -168,7 +168,7 @@ TEST(Settled, IdleNamesEachDaemonsPendingWork) {
 
 TEST(Settled, IdleNamesFirstTheMemberThatAPurgeWaitsFor) {
   ClusterSurvey survey = sample_survey();
-  (*survey.members[0].status)["repair"].set("purges_wait_for", Report::array().append(3));
+  edit(survey.members[0].status, "repair")->set("purges_wait_for", Report::array().append(3));
   EXPECT_EQ(missing_for_idle(survey), Texts()) << "the list is outdated";
   silence(survey, 3);
   EXPECT_EQ(missing_for_idle(survey).at(0), "a purge waits for member 3");
@@ -176,7 +176,7 @@ TEST(Settled, IdleNamesFirstTheMemberThatAPurgeWaitsFor) {
 
 TEST(Settled, ADaemonThatDoesNotAnswerIsNotTakenForAnOlderOne) {
   ClusterSurvey survey = sample_survey();
-  survey.members[1].status->set("node", Report::object().set("error", "unavailable"));
+  edit(survey.members[1].status)->set("node", Report::object().set("error", "unavailable"));
   EXPECT_TRUE(check_reports_pending_work(survey));
   EXPECT_EQ(missing_for_idle(survey).at(0), "member 2's kv-node does not answer");
 }

@@ -7,6 +7,30 @@
 
 namespace kv {
 
+/// Gives access to a copy of a reply, and decodes the changed copy when it is destroyed.
+template <typename Fields>
+class ReportEdit {
+ public:
+  ReportEdit(DecodedReport<Fields>& reply, const char* daemon)
+      : reply_(reply), copy_(*reply), part_(daemon != nullptr ? copy_[daemon] : copy_) {}
+  ReportEdit(const ReportEdit&) = delete;
+  ~ReportEdit() { reply_ = std::move(copy_); }
+
+  Report* operator->() { return &part_; }
+  Report& operator[](std::string_view name) { return part_[name]; }
+
+ private:
+  DecodedReport<Fields>& reply_;
+  Report copy_;
+  Report& part_;
+};
+
+/// Changes a reply, or one daemon's part of it: `edit(member.status, "node")->set("hints", 3)`.
+template <typename Fields>
+ReportEdit<Fields> edit(DecodedReport<Fields>& reply, const char* daemon = nullptr) {
+  return {reply, daemon};
+}
+
 inline Report sample_daemons() {
   return Report::object()
       .set("kv-node", true)
@@ -89,15 +113,15 @@ inline ClusterSurvey sample_survey() {
 /// The row about `subject` (from 1) in what `observer` (from 1) says.
 inline void set_liveness(ClusterSurvey& survey, size_t observer, size_t subject,
                          const char* liveness) {
-  Report& cluster = *survey.members[observer - 1].cluster;
+  auto& cluster = survey.members[observer - 1].cluster;
   Report members = Report::array();
-  const std::vector<Report> rows = cluster.find("members")->elements();
+  const std::vector<Report> rows = cluster->find("members")->elements();
   for (size_t i = 0; i < rows.size(); ++i) {
     Report row = rows[i];
     if (i + 1 == subject) row.set("liveness", liveness);
     members.append(std::move(row));
   }
-  cluster.set("members", std::move(members));
+  edit(cluster)->set("members", std::move(members));
 }
 
 inline void silence(ClusterSurvey& survey, size_t member) {

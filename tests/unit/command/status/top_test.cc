@@ -11,7 +11,7 @@ constexpr Instant kNow{std::chrono::seconds(100)};
 
 ClusterSurvey survey_with_gets(uint64_t gets) {
   ClusterSurvey survey = sample_survey();
-  (*survey.members[0].status)["coordinator"].set("gets", gets).set("get_us_p99", 2500);
+  edit(survey.members[0].status, "coordinator")->set("gets", gets).set("get_us_p99", 2500);
   return survey;
 }
 const Report& rate_in(const Report& members) {
@@ -33,7 +33,7 @@ TEST(Top, LatenciesAreThoseOfTheLastInterval) {
     ClusterSurvey survey = sample_survey();
     Report counts = Report::array().append(Report::array().append(100).append(fast));
     counts.append(Report::array().append(90'000).append(slow));
-    (*survey.members[0].status)["coordinator"].set("put_us_counts", std::move(counts));
+    edit(survey.members[0].status, "coordinator")->set("put_us_counts", std::move(counts));
     return number_at(table.look(survey, kNow).elements()[0], {"put_us_p99"});
   };
   EXPECT_EQ(p99_with(10, 500), 90'000u);
@@ -43,8 +43,8 @@ TEST(Top, LatenciesAreThoseOfTheLastInterval) {
 
 TEST(Top, AnIdleMemberKeepsTheLatenciesOfItsLatestRequestsInJsonOnly) {
   ClusterSurvey survey = survey_with_gets(20);
-  (*survey.members[0].status)["coordinator"].set(
-      "get_us_counts", Report::array().append(Report::array().append(2500).append(20)));
+  edit(survey.members[0].status, "coordinator")
+      ->set("get_us_counts", Report::array().append(Report::array().append(2500).append(20)));
   TopTable table;
   EXPECT_EQ(number_at(table.look(survey, kNow).elements()[0], {"gets_measured"}), 20u);
   const Report idle = table.look(survey, kNow + 2s);

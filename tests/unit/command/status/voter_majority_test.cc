@@ -11,7 +11,7 @@ namespace {
 class VoterMajorityTest : public ::testing::Test {
  protected:
   VoterMajorityTest() {
-    for (MemberSurvey& member : survey_.members) (*member.status)["gossip"].set("voter", true);
+    for (MemberSurvey& member : survey_.members) edit(member.status, "gossip")->set("voter", true);
   }
   bool is_refused(uint64_t member) const {
     const auto lost = majority_lost_without(survey_, member);
@@ -31,7 +31,7 @@ TEST_F(VoterMajorityTest, TheSecondOfThreeVotersMustNotStop) {
 }
 
 TEST_F(VoterMajorityTest, AVoterThatHasLostItsVoteDoesNotCount) {
-  (*survey_.members[2].status)["gossip"].set("voter", false);
+  edit(survey_.members[2].status, "gossip")->set("voter", false);
   EXPECT_TRUE(is_refused(1));
   EXPECT_FALSE(is_refused(3));
 }
@@ -44,7 +44,8 @@ TEST_F(VoterMajorityTest, ASoleVoterMayStopWithAWarning) {
 }
 
 TEST_F(VoterMajorityTest, UnconfirmedStartsFailALocalQuorumOnlyIfItIsStrict) {
-  for (MemberSurvey& member : survey_.members) (*member.status)["node"].set("start_judged", false);
+  for (MemberSurvey& member : survey_.members)
+    edit(member.status, "node")->set("start_judged", false);
   for (const bool strict : {false, true}) {
     Report keyspace = Report::object().set("name", "local").set("strict", strict);
     keyspace.set("r_quorum", "local-quorum").set("w_quorum", "local-quorum");
@@ -58,7 +59,7 @@ TEST_F(VoterMajorityTest, ALocalQuorumOfAGetCountsNoReplicaThatRefills) {
   Report keyspace = Report::object().set("name", "local").set("r_quorum", "local-quorum");
   survey_.ring.set("keyspaces", Report::array().append(std::move(keyspace)));
   for (const size_t index : {0, 1})
-    (*survey_.members[index].status)["node"]["copies_refilling"].append(
+    edit(survey_.members[index].status, "node")["copies_refilling"].append(
         Report::object().set("placement", 1).set("partition", 0).set("silent", false));
   EXPECT_EQ(number_at(status_of(survey_), {"verdict", "reads_fail"}), 1U);
 }

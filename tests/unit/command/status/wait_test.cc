@@ -36,7 +36,7 @@ class WaitTest : public ::testing::Test {
   }
   static ClusterSurvey at_an_older_epoch() {
     ClusterSurvey survey = sample_survey();
-    (*survey.members[0].status)["node"].set("epoch", 3);
+    edit(survey.members[0].status, "node")->set("epoch", 3);
     return survey;
   }
   HandClock clock;
@@ -61,7 +61,7 @@ TEST_F(WaitTest, ASilentMemberThatHadItsTimeIsNamed) {
 TEST_F(WaitTest, AFullDiskIsReportedWhileTheWaitLasts) {
   wait(25s, [](int) -> Result<ClusterSurvey> {
     ClusterSurvey survey = with_three_silent();
-    (*survey.members[1].status)["node"].set("disk_is_full", true);
+    edit(survey.members[1].status, "node")->set("disk_is_full", true);
     return survey;
   });
   ASSERT_EQ(blocked_by.size(), 2u);
@@ -128,7 +128,7 @@ TEST_F(WaitTest, IdleNeedsTwoIdleSurveysInARow) {
   goal = WaitGoal::idle;
   const Waited waited = wait(60s, [](int number) -> Result<ClusterSurvey> {
     ClusterSurvey survey = sample_survey();
-    if (number == 2) (*survey.members[0].status)["repair"]["pending_work"].append("purge");
+    if (number == 2) edit(survey.members[0].status, "repair")["pending_work"].append("purge");
     return survey;
   });
   EXPECT_EQ(waited.missing, Texts());
@@ -141,10 +141,10 @@ TEST_F(WaitTest, AChangeOfTheMapBetweenTwoIdleSurveysMayHaveBeenAPurge) {
     ClusterSurvey survey = sample_survey();
     for (MemberSurvey& member : survey.members) {
       const int epoch = number == 1 ? 4 : 6;
-      member.cluster->set("epoch", epoch);
-      member.status->set("epoch", epoch);
+      edit(member.cluster)->set("epoch", epoch);
+      edit(member.status)->set("epoch", epoch);
       for (const char* daemon : {"coordinator", "node", "gossip", "repair"})
-        (*member.status)[daemon].set("epoch", epoch);
+        edit(member.status, daemon)->set("epoch", epoch);
     }
     return survey;
   });
@@ -155,7 +155,7 @@ TEST_F(WaitTest, AChangeOfTheMapBetweenTwoIdleSurveysMayHaveBeenAPurge) {
 TEST_F(WaitTest, AnOlderMemberEndsTheWaitForIdleAtOnce) {
   const auto with_older_node = [](int) -> Result<ClusterSurvey> {
     ClusterSurvey survey = sample_survey();
-    survey.members[1].status->set("node", Report::object().set("epoch", 4));
+    edit(survey.members[1].status)->set("node", Report::object().set("epoch", 4));
     return survey;
   };
   goal = WaitGoal::idle;
