@@ -21,7 +21,8 @@ ANSWER is the mean time in which the member's kv-node has answered the coordinat
 mean time of its log syncs in the last interval. Use these two columns to find a slow member, because P50 and P99 rise at every
 coordinator that waits for it.
 
-A column has *-* if nothing was measured. A member that does not answer has *-* everywhere.
+A column has *-* if nothing was measured. A member that does not answer has *-* everywhere. Rates, latencies and SYNC need two answers of a daemon,
+and cover the time between them.
 
 # CLIENTS, KEYS AND SLOW REQUESTS
 

@@ -23,16 +23,41 @@ namespace {
 
 constexpr const char* kToTopOfScreen = "\x1b[H\x1b[J";
 
-/// Counters of a member's status, and what their rates are called.
-struct Counter {
-  const char* name;
-  const char* daemon;
-  const char* counter;
-};
-constexpr Counter kCounters[] = {{"gets", "coordinator", "gets"},
-                                 {"puts", "coordinator", "puts"},
-                                 {"scans", "coordinator", "scans"},
-                                 {"stalls", "node", "write_stalls"}};
+/// Returns nothing if either reading is missing, or a restart has reset the counter.
+ReportedNumber counter_increase(ReportedNumber before, ReportedNumber after) {
+  if (!before || !after || *after < *before) return std::nullopt;
+  return *after - *before;
+}
+
+std::optional<double> counter_rate(ReportedNumber before, ReportedNumber after, Duration time) {
+  const ReportedNumber increase = counter_increase(before, after);
+  if (!increase || time <= Duration::zero()) return std::nullopt;
+  return static_cast<double>(*increase) / seconds_of(time);
+}
+
+ReportedNumber mean_sync_us(const NodeReport& before, const NodeReport& after) {
+  const ReportedNumber syncs = counter_increase(before.syncs, after.syncs);
+  const ReportedNumber total = counter_increase(before.sync_us_total, after.sync_us_total);
+  if (!syncs || !total || *syncs == 0) return std::nullopt;
+  return *total / *syncs;
+}
+
+/// `kind` is get or put. If no such request was measured in the interval, or an older coordinator
+/// has no histogram, the percentiles are those of the coordinator's latest requests.
+void add_percentiles(const std::string& kind, const RequestReport& before,
+                     const RequestReport& after, Report* row) {
+  BucketCounts recent;
+  if (before.histogram && after.histogram)
+    recent = counts_since(*before.histogram, *after.histogram);
+  uint64_t measured = 0;
+  for (const auto& [edge, count] : recent) measured += count;
+  const auto percentile = [&](uint64_t percent, ReportedNumber latest) {
+    return measured == 0 && latest > 0U ? latest : bucket_percentile(recent, percent);
+  };
+  row->set(kind + "_us_p50", percentile(50, after.p50_us));
+  row->set(kind + "_us_p99", percentile(99, after.p99_us));
+  row->set(kind + "s_measured", after.histogram ? Report(measured) : Report());
+}
 
 std::string rate_text(const Report& row, const char* name) {
   const Report* rate = row.find(name);
@@ -70,70 +95,29 @@ void pause_until(Instant next, Clock& clock) {
 
 }  // namespace
 
-/// `kind`: get or put. If the interval had no such request, or an older coordinator has no
-/// histogram, the percentiles are those of the coordinator's latest requests.
-void TopTable::add_latencies(const Report& status, const std::string& kind, Report* row) {
-  const Report* buckets = find_at(status, {"coordinator", kind + "_us_counts"});
-  Histogram recent;
-  if (buckets != nullptr) {
-    Histogram all = latency_buckets(status, kind);
-    Histogram& before = histograms_[{number_at(*row, {"member"}), kind}];
-    recent = counts_since(before, all);
-    before = std::move(all);
-  }
-  uint64_t measured = 0;
-  for (const auto& [edge, count] : recent) measured += count;
-  for (const uint64_t percent : {50, 99}) {
-    const std::string name = kind + "_us_p" + std::to_string(percent);
-    const uint64_t latest = number_at(status, {"coordinator", name});
-    row->set(name, measured == 0 && latest != 0 ? Report(latest)
-                                                : Report(bucket_percentile(recent, percent)));
-  }
-  row->set(kind + "s_measured", buckets != nullptr ? Report(measured) : Report());
-}
-
-void TopTable::add_sync_time(const Report& status, Report* row) {
-  const auto rise = [&](const char* counter) {
-    const uint64_t count = number_at(status, {"node", counter});
-    const uint64_t before = std::exchange(counts_[{number_at(*row, {"member"}), counter}], count);
-    return count - std::min(count, before);
-  };
-  const bool is_known = find_at(status, {"node", "sync_us_total"}) != nullptr;
-  const uint64_t syncs = is_known ? rise("syncs") : 0;
-  const uint64_t total = is_known ? rise("sync_us_total") : 0;
-  row->set("sync_us", syncs != 0 ? Report(total / syncs) : Report());
-}
-
 Report TopTable::look(const ClusterSurvey& survey, Instant now) {
   Report members = Report::array();
   for (const MemberSurvey& member : survey.members) {
     Report row = Report::object().set("member", member.member).set("answers", !!member.status);
-    const Report none = Report::object();
-    const Report& status = member.status ? *member.status : none;
-    const auto [looked, is_first] = looked_at_.try_emplace(member.member, now);
-    const double seconds = seconds_of(now - looked->second);
-    if (member.status) looked->second = now;
-    for (const Counter& counter : kCounters) {
-      Report rate;
-      const ReportPath at = {counter.daemon, counter.counter};
-      if (find_at(status, at) != nullptr) {
-        const uint64_t count = number_at(status, at);
-        const auto [last, is_new] = counts_.try_emplace({member.member, counter.name}, count);
-        if (!is_new && count >= last->second && seconds > 0)
-          rate = static_cast<double>(count - last->second) / seconds;
-        last->second = count;
-      }
-      row.set(std::string(counter.name) + "_per_second", std::move(rate));
-    }
-    add_latencies(status, "get", &row);
-    add_latencies(status, "put", &row);
-    add_sync_time(status, &row);
+    const CoordinatorReport& coordinator = member.coordinator();
+    const NodeReport& node = member.node();
+    auto& last = coordinators_[member.member];
+    auto& last_node = nodes_[member.member];
+    row.set("gets_per_second", counter_rate(last.fields.gets, coordinator.gets, now - last.at));
+    row.set("puts_per_second", counter_rate(last.fields.puts, coordinator.puts, now - last.at));
+    row.set("scans_per_second", counter_rate(last.fields.scans, coordinator.scans, now - last.at));
+    row.set("stalls_per_second",
+            counter_rate(last_node.fields.write_stalls, node.write_stalls, now - last_node.at));
+    add_percentiles("get", last.fields.get, coordinator.get, &row);
+    add_percentiles("put", last.fields.put, coordinator.put, &row);
+    row.set("sync_us", mean_sync_us(last_node.fields, node));
     const uint64_t answer = answer_microseconds(survey, member.member);
     row.set("answer_us", answer != 0 ? Report(answer) : Report());
-    row.set("operations", copy_at(status, {"coordinator", "operations"}));
-    for (const char* name : {"hints", "owed", "refilling", "keys", "disk_bytes"})
-      row.set(name, copy_at(status, {"node", name}));
+    row.set("operations", coordinator.operations).set("hints", node.hints).set("owed", node.owed);
+    row.set("refilling", node.refilling).set("keys", node.keys).set("disk_bytes", node.disk_bytes);
     members.append(std::move(row));
+    if (coordinator.answered) last = {now, coordinator};
+    if (node.answered) last_node = {now, node};
   }
   return members;
 }

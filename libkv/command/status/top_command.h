@@ -23,14 +23,14 @@ class TopTable {
   Report look(const ClusterSurvey& survey, Instant now);
 
  private:
-  /// Requests by the upper edge of their latency's bucket, in microseconds.
-  using Histogram = std::map<uint64_t, uint64_t>;
-  void add_latencies(const Report& status, const std::string& kind, Report* row);
-  void add_sync_time(const Report& status, Report* row);
-
-  std::map<std::pair<uint64_t, std::string>, Histogram> histograms_;
-  std::map<std::pair<uint64_t, std::string>, uint64_t> counts_;
-  std::map<uint64_t, Instant> looked_at_;
+  /// A daemon's last answer. Each daemon has its own time, because it can miss a survey alone.
+  template <typename Fields>
+  struct Reading {
+    Instant at{};
+    Fields fields;
+  };
+  std::map<MemberNumber, Reading<CoordinatorReport>> coordinators_;
+  std::map<MemberNumber, Reading<NodeReport>> nodes_;
 };
 /// A table with a row for each member.
 std::string top_text(const Report& members);

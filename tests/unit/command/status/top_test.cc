@@ -36,6 +36,7 @@ TEST(Top, LatenciesAreThoseOfTheLastInterval) {
     edit(survey.members[0].status, "coordinator")->set("put_us_counts", std::move(counts));
     return number_at(table.look(survey, kNow).elements()[0], {"put_us_p99"});
   };
+  EXPECT_EQ(p99_with(5, 5), 0u) << "these puts may be of any age";
   EXPECT_EQ(p99_with(10, 500), 90'000u);
   EXPECT_EQ(p99_with(20, 500), 100u);
   EXPECT_EQ(p99_with(20, 500), 0u) << "there was no put";
@@ -46,6 +47,9 @@ TEST(Top, AnIdleMemberKeepsTheLatenciesOfItsLatestRequestsInJsonOnly) {
   edit(survey.members[0].status, "coordinator")
       ->set("get_us_counts", Report::array().append(Report::array().append(2500).append(20)));
   TopTable table;
+  ClusterSurvey earlier = survey;
+  edit(earlier.members[0].status, "coordinator")->set("get_us_counts", Report::array());
+  table.look(earlier, kNow - 2s);
   EXPECT_EQ(number_at(table.look(survey, kNow).elements()[0], {"gets_measured"}), 20u);
   const Report idle = table.look(survey, kNow + 2s);
   EXPECT_EQ(number_at(idle.elements()[0], {"get_us_p99"}), 2500u);
@@ -68,6 +72,32 @@ TEST(Top, AMemberThatDoesNotAnswerHasARowWithoutFigures) {
   ASSERT_EQ(members.elements().size(), 3u);
   EXPECT_EQ(members.elements()[1].find("answers")->as_boolean(), false);
   EXPECT_TRUE(members.elements()[1].find("keys")->is_null());
+}
+
+Report row_with_node(TopTable& table, const Report& node, Instant now) {
+  ClusterSurvey survey = sample_survey();
+  edit(survey.members[0].status)->set("node", node);
+  return table.look(survey, now).elements()[0];
+}
+
+TEST(Top, ARateIncludesTheTimeInWhichOnlyTheNodeWasSilent) {
+  TopTable table;
+  row_with_node(table, Report().set("write_stalls", 0), kNow);
+  Report silent = row_with_node(table, Report().set("error", "unavailable"), kNow + 8s);
+  EXPECT_TRUE(silent["stalls_per_second"].is_null());
+  Report back = row_with_node(table, Report().set("write_stalls", 10), kNow + 10s);
+  EXPECT_EQ(back["stalls_per_second"].as_real(), 1.0);
+}
+
+TEST(Top, TheSyncTimeNeedsTwoReadingsOfTheSameProcess) {
+  TopTable table;
+  const auto sync_us = [&table](uint64_t syncs, uint64_t total) {
+    const Report node = Report().set("syncs", syncs).set("sync_us_total", total);
+    return row_with_node(table, node, kNow)["sync_us"].as_unsigned();
+  };
+  EXPECT_EQ(sync_us(10, 9000), std::nullopt);
+  EXPECT_EQ(sync_us(20, 10'000), 100U);
+  EXPECT_EQ(sync_us(30, 3000), std::nullopt) << "the kv-node has restarted";
 }
 
 }  // namespace
