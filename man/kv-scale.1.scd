@@ -39,7 +39,7 @@ _/usr/share/doc/kv/operations.md_ has the recipe "Scale with the load".
 
 The real load can be higher than these measures, so the cluster does not shrink if any of the following happened during the window:
 
-- The kv-coordinator or kv-node of an active member did not answer, or a restart reset a coordinator's counters.
+- The kv-coordinator or kv-node of an active member did not answer or report its load, or a restart reset a coordinator's counters.
 - A request was refused as busy, or over 1 % of a sample's requests failed.
 - A coordinator with fewer than 64 requests exceeded *--latency*.
 

@@ -141,12 +141,9 @@ class Scaling {
     if (held.map.epoch < changed_) return {};  // That coordinator has not heard of the last change.
     const bool is_first = !meter_.has_reading();
     const Instant now = session_.clock().now();
-    const auto statuses = ask_members(held.map);
-    const ScaleSample sample = meter_.measure(held.map, statuses, now);
+    const ScaleSample sample = meter_.measure(held.map, ask_members(held.map), now);
     // In a newer map, the member whose machine would go may be active again.
-    const bool is_outdated = std::ranges::any_of(statuses, [&](const Result<Report>& status) {
-      return status && number_at(*status, {"coordinator", "epoch"}) > held.map.epoch;
-    });
+    const bool is_outdated = meter_.newest_epoch() > held.map.epoch;
     std::set<MemberNumber> serving = present_members(held.map);
     std::erase_if(serving, [this](MemberNumber member) { return !meter_.is_serving(member); });
     machines_.observe(held.map, present_members(held.map), serving, is_outdated);

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "libkv/command/admin/scale_policy.h"
-#include "libkv/model/report.h"
+#include "libkv/command/status/member_report.h"
 
 namespace kv {
 
@@ -22,14 +22,17 @@ class ScaleMeter {
   bool has_reading() const { return !readings_.empty(); }
   /// True if the member's kv-coordinator and kv-node both answered in the last sample.
   bool is_serving(MemberNumber member) const { return serving_.contains(member); }
+  /// Returns the highest epoch that a coordinator reported in the last sample.
+  Epoch newest_epoch() const { return newest_epoch_; }
 
  private:
   struct Reading {
     Instant at;
-    Report status;
+    MemberReport status;
   };
   std::map<MemberNumber, Reading> readings_;
   std::set<MemberNumber> serving_;
+  Epoch newest_epoch_ = 0;
   bool has_gap_ = false;
 };
 

@@ -11,7 +11,11 @@ namespace {
 class ScaleMeterTest : public ::testing::Test {
  protected:
   ScaleMeterTest() {
-    idle_["node"].set("reads", 0).set("disk_free_bytes", 1);
+    idle_["node"].set("reads", 0).set("disk_bytes", 0).set("disk_free_bytes", 1);
+    idle_["node"]["storage"]["reads"].set("gets", 0);
+    for (const char* counter : {"gets", "puts", "scans", "busy", "unavailable", "unknown"})
+      idle_["coordinator"].set(counter, 0);
+    idle_["coordinator"].set("transaction_us_counts", Report::array());
     status_ = idle_;
     measure();
   }
@@ -79,6 +83,27 @@ TEST_F(ScaleMeterTest, ARestartOrAGapMakesOneSampleIncomplete) {
   meter_.note_gap();
   EXPECT_TRUE(measure().is_incomplete);
   EXPECT_FALSE(measure().is_incomplete);
+}
+
+TEST_F(ScaleMeterTest, AnUnreportedLoadIsNeitherIdleNorAPeak) {
+  status_["coordinator"].set("gets", Report());
+  EXPECT_TRUE(measure().is_incomplete);
+  status_["coordinator"].set("gets", 1'000'000);
+  const ScaleSample sample = measure();
+  EXPECT_TRUE(sample.is_incomplete);
+  EXPECT_EQ(sample.rate, 0);
+  EXPECT_FALSE(measure().is_incomplete);
+}
+
+TEST_F(ScaleMeterTest, ACounterOfOnlyOneSampleHasNoRate) {
+  status_["node"].set("merges", 1'000'000);
+  EXPECT_EQ(measure().members.at(0).rate, 0);
+}
+
+TEST_F(ScaleMeterTest, ADiskOfUnreportedSizeIsNotEmpty) {
+  EXPECT_FALSE(measure().is_untold);
+  status_["node"].set("disk_bytes", Report());
+  EXPECT_TRUE(measure().is_untold);
 }
 
 }  // namespace
