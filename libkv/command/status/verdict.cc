@@ -289,7 +289,9 @@ std::vector<uint64_t> lost_without(const ClusterSurvey& survey, const Report& me
                                    uint64_t member) {
   Members up = up_of(members), takers = takers_of(survey, members);
   const NodeReport& node = surveyed(survey, member).node();
-  const bool owes = node.owed > 0U || node.hints > 0U;
+  // A kv-node that runs but cannot be asked may have hints or owe repairs.
+  const bool owes = node.answered ? node.owed != 0U || node.hints != 0U
+                                  : is_heard(survey, static_cast<MemberNumber>(member), "kv-node");
   // Others take a few seconds to notice that one is gone: who does not answer now may be.
   for (const Report& row : members.elements()) {
     const uint64_t number = number_at(row, {"member"});

@@ -462,5 +462,18 @@ TEST(ClusterStatus, VotersWithoutAMajorityAreNamed) {
                   "cannot change; start them, or, if they are lost, use kv-recover"});
 }
 
+TEST(ClusterStatus, ARunningNodeThatCannotBeAskedMayOweRepairs) {
+  ClusterSurvey survey = sample_survey();
+  survey.ring.set("placements", Report::array());  // No quorum depends on member 3.
+  edit(survey.members[0].status, "node")["copies_refilling"].append(
+      Report().set("placement", 1).set("partition", 1));
+  const auto lost = [&survey] { return lost_without(survey, status_of(survey)["members"], 3); };
+  EXPECT_TRUE(lost().empty());
+  silence(survey, 3);
+  EXPECT_EQ(lost(), std::vector<uint64_t>{1});
+  for (const size_t observer : {1, 2}) set_liveness(survey, observer, 3, "down");
+  EXPECT_TRUE(lost().empty()) << "it has stopped already";
+}
+
 }  // namespace
 }  // namespace kv
