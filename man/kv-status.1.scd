@@ -13,7 +13,8 @@ kv-status - show every member's state, and where members disagree
 *kv-status* gets the cluster map from one coordinator. It then asks all members at once how they see the cluster, and for the state of their daemons. A member that does
 not answer within two seconds still gets a row, and is no error.
 
-The verdict comes first, on stderr. It says whether reads and writes succeed with each keyspace's R and W, or in how many partitions they fail. If the network is split,
+The verdict comes first, on stderr. It says whether reads and writes succeed with each keyspace's R and W, or in how many partitions they fail.
+If all partitions have their quorums but the cluster is overloaded, it says that requests are delayed or refused. If the network is split,
 it applies to the coordinators in your settings. If there is something to do, the advice follows _next:_. It is a command, or the
 name of a recipe in _/usr/share/doc/kv/operations.md_. Follow it, and run *kv-status* again until there is no more advice.
 
@@ -109,7 +110,7 @@ reads in cp keyspaces with a ttl.
 
 *--json*
 	Print one JSON object with the same facts: _cluster_, _epoch_, _partitions_, _verdict_
-	(_partitions_, _reads\_fail_, _writes\_fail_, _next_), _voters_, _members_ (an array),
+	(_partitions_, _reads\_fail_, _writes\_fail_, _next_, and during an overload _overloaded_), _voters_, _members_ (an array),
 	_disagreements_ and _troubles_ (arrays of text), and _proofs_: for each partition with several copies
 	its _placement_, _partition_ and _seconds\_since\_proven\_equal_.
 
@@ -120,7 +121,7 @@ reads in cp keyspaces with a ttl.
 	its log syncs. Both are in microseconds, cover the last five to ten seconds, and are null if nothing was measured.
 
 *--check*
-	Print one line for monitoring, with the first trouble and the verdict. It begins with _healthy:_ (exit 0), _degraded:_
+	Print one line for monitoring, with the first trouble, the members and daemons that do not answer, and the verdict. It begins with _healthy:_ (exit 0), _degraded:_
 	(exit 1) or _failing:_ (exit 3). The cluster is failing if reads or writes fail in any partition, or if no coordinator answers.
 	It is degraded if there is any other trouble or advice, even if that is only to wait for hints. A short pause of a member also leaves hints
 	and owed repairs, so these count only once a member has had some for 15 seconds, or if a kv-node has started in that time. Use

@@ -121,6 +121,26 @@ std::string bytes_text(const Report& row, ReportPath path) {
   return size_text(*at->as_unsigned());
 }
 
+/// Returns `no answer from member 2's kv-node, member 3; `, or nothing if all daemons answer.
+std::string silent_daemons_text(const Report& status) {
+  std::string text;
+  const auto add = [&text](const std::string& name) {
+    text.append(text.empty() ? "no answer from " : ", ").append(name);
+  };
+  for (const Report& row : elements_at(status, {"members"})) {
+    if (text_at(row, {"state"}) == "dead") continue;
+    const std::string member = "member " + shown_at(row, {"member"});
+    const auto runs = [&row](const char* daemon) { return flag_at(row, {"daemons", daemon}); };
+    if (std::ranges::none_of(kDaemons, runs)) {
+      add(member);
+      continue;
+    }
+    for (const char* daemon : kDaemons)
+      if (!runs(daemon)) add(member + "'s " + daemon);
+  }
+  return text.empty() ? text : text + "; ";
+}
+
 Report list_of(std::vector<std::string> texts) {
   Report list = Report::array();
   for (std::string& text : texts) list.append(std::move(text));
@@ -154,6 +174,7 @@ Health health_of(const Report& status) {
     return {ExitCode::done, "healthy: " + verdict_text(status)};
   std::string line = fails ? "failing: " : "degraded: ";
   if (!found.empty()) line.append(found.front().as_text().value_or("")).append("; ");
+  line += silent_daemons_text(status);
   return {fails ? ExitCode::unavailable : ExitCode::no, line + verdict_text(status)};
 }
 

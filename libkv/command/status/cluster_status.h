@@ -3,7 +3,7 @@
 //
 // The report:
 //   cluster, epoch, partitions, voters
-//   verdict: {partitions, keyspaces, reads_fail, writes_fail, next}
+//   verdict: {partitions, keyspaces, reads_fail, writes_fail, next, overloaded (only if true)}
 //            in how many partitions of all keyspaces reads and writes cannot succeed at the
 //            keyspace's own R and W, and in which keyspaces, if not in all; the next command to
 //            run, empty if there is none

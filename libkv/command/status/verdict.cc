@@ -10,6 +10,7 @@
 
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/cluster_status.h"
+#include "libkv/command/status/cluster_traffic.h"
 #include "libkv/command/status/gossip_obstacles.h"
 #include "libkv/command/status/known_losses.h"
 #include "libkv/model/keyspace.h"
@@ -253,6 +254,8 @@ std::string verdict_text(const Report& status) {
   const uint64_t reads = number_at(status, {"verdict", "reads_fail"});
   const uint64_t writes = number_at(status, {"verdict", "writes_fail"});
   std::string text = "reads and writes succeed in all " + all;
+  if (flag_at(status, {"verdict", "overloaded"}))
+    text = "all " + all + " have their quorums, but the overload delays or refuses requests";
   if (reads + writes > 0) {
     text = "reads fail in " + std::to_string(reads) + " and writes in " + std::to_string(writes) +
            " of " + all;
@@ -277,12 +280,11 @@ Report verdict_of(const ClusterSurvey& survey, const Report& members) {
   Report keyspaces = Report::array();
   if (failing.keyspaces.size() < elements_at(survey.ring, {"keyspaces"}).size())
     for (const std::string& name : failing.keyspaces) keyspaces.append(name);
-  return Report::object()
-      .set("partitions", failing.partitions)
-      .set("keyspaces", std::move(keyspaces))
-      .set("reads_fail", failing.reads.size())
-      .set("writes_fail", failing.writes.size())
-      .set("next", next_command(survey, members));
+  Report verdict = Report::object().set("partitions", failing.partitions);
+  verdict.set("keyspaces", std::move(keyspaces)).set("reads_fail", failing.reads.size());
+  verdict.set("writes_fail", failing.writes.size()).set("next", next_command(survey, members));
+  if (overload_text(survey)) verdict.set("overloaded", true);
+  return verdict;
 }
 
 std::vector<uint64_t> lost_without(const ClusterSurvey& survey, const Report& members,

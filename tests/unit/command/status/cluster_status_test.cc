@@ -475,5 +475,24 @@ TEST(ClusterStatus, ARunningNodeThatCannotBeAskedMayOweRepairs) {
   EXPECT_TRUE(lost().empty()) << "it has stopped already";
 }
 
+TEST(ClusterStatus, TheCheckNamesDaemonsThatDoNotAnswer) {
+  ClusterSurvey survey = sample_survey();
+  edit(survey.members[1].status)->set("repair", Report().set("error", "unavailable"));
+  silence(survey, 3);
+  for (const size_t observer : {1, 2}) set_liveness(survey, observer, 3, "down");
+  const std::string line = health_of(status_of(survey)).line;
+  EXPECT_TRUE(line.starts_with("degraded: no answer from member 2's kv-repair, member 3; reads"))
+      << line;
+}
+
+TEST(ClusterStatus, TheVerdictDoesNotClaimSuccessInAnOverload) {
+  ClusterSurvey survey = sample_survey();
+  const Report clients = Report::array().append(Report().set("client", "export"));
+  edit(survey.members[0].status, "coordinator")->set("overloaded", true).set("clients", clients);
+  const Report status = status_of(survey);
+  EXPECT_TRUE(verdict_text(status).starts_with("all 2 partitions have their quorums, but"));
+  EXPECT_EQ(health_of(status).code, ExitCode::no);
+}
+
 }  // namespace
 }  // namespace kv
