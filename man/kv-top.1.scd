@@ -40,7 +40,7 @@ counted. No values are shown, and a client that is limited to some keyspaces see
 |  REFUSED/S
 :  Requests that a coordinator refused as _busy_. Those that the client has never sent are not known.
 |  KEY
-:  For a scan the start of its range, and for a transaction one of its keys. Unprintable bytes appear as \\xNN, and a key is cut after 200 bytes, also in JSON.
+:  For a scan the start of its range, and for a transaction one of its keys. Unprintable bytes appear as \\xNN, a backslash is doubled, and a key is cut after 200 bytes, also in JSON.
 |  WAITED-FOR
 :  Where most of the time went: _client-queue_, _coordinator-queue_, _replica-N_, or, if no single one is known, _replicas_ or _locks-or-replicas_.
 |  MEMBER
@@ -63,7 +63,7 @@ A request is slow from 100 ms on. A coordinator keeps its last 64, and at most t
 	_client\_queue\_us_, _coordinator\_queue\_us_, _replica_ and _waited\_for_.
 
 *--interval* _DURATION_
-	The time between two updates. Default: 2s.
+	The time between two updates. Default: 2s. It must be above 0 with *--clients*, *--keys* and *--slow*.
 
 *--count* _N_
 	Exit after _N_ updates.

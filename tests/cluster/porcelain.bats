@@ -100,6 +100,8 @@ load commands
   assert_equal "$(jq -c '[.[].member]' out)" '[1,2,3]'
   assert_exit 2 kv-top --count -1
   assert_exit 2 kv-top --count 0
+  assert_exit 0 kv-top --interval 0 --count 1
+  assert_exit 2 kv-top --interval 0 --count 1 --keys
 }
 
 @test "kv-ring --svg: a picture that any viewer takes" {

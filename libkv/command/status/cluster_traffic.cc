@@ -13,6 +13,7 @@ namespace kv {
 namespace {
 
 constexpr size_t kTrafficRowsMax = 20;
+constexpr size_t kTrafficKeyBytesMax = 200;
 constexpr const char* kUnnamedClient = "(unnamed)";
 
 // Decoding.
@@ -103,8 +104,19 @@ std::string load_text(double share) {
   return std::to_string(std::llround(100 * share)) + "%";
 }
 
+/// Works like printable(), but doubles each backslash, so that it cannot be read as an escape.
+std::string printable_key(std::string_view key) {
+  std::string text;
+  std::string_view rest = key.substr(0, kTrafficKeyBytesMax);
+  for (size_t at = rest.find('\\'); at != std::string_view::npos; at = rest.find('\\')) {
+    text.append(printable(rest.substr(0, at))).append(2, '\\');
+    rest.remove_prefix(at + 1);
+  }
+  return text + printable(rest) + (key.size() > kTrafficKeyBytesMax ? "..." : "");
+}
+
 std::string key_cell(const RequestSubject& subject) {
-  return subject.key.empty() ? "-" : printable(subject.key);
+  return subject.key.empty() ? "-" : printable_key(subject.key);
 }
 
 uint64_t total_us(const SlowRequest& slow) {
@@ -120,7 +132,7 @@ std::string cause_of(const SlowRequest& slow) {
 
 Report subject_report(const RequestSubject& subject) {
   Report row = Report::object().set("client", subject.client).set("kind", subject.kind);
-  return row.set("keyspace", subject.keyspace).set("key", printable(subject.key));
+  return row.set("keyspace", subject.keyspace).set("key", printable_key(subject.key));
 }
 
 Report traffic_row(const ClientTraffic& client) {

@@ -16,7 +16,7 @@ struct ClientTraffic {
   double share = 0;  ///< Its part of the estimated work, from 0 to 1.
 };
 
-/// Who has asked for what. For a scan, `key` is the start of its range.
+/// Identifies a request's client and target. For a scan, `key` is the start of its range.
 struct RequestSubject {
   std::string client, kind, keyspace, key;
   friend auto operator<=>(const RequestSubject&, const RequestSubject&) = default;

@@ -146,6 +146,9 @@ ExitCode run_top(const TopOptions& options, const ClientFlags& flags, const Mess
   const int views = int{options.clients} + int{options.keys} + int{options.slow};
   if (views > 1) return tell_usage(messages, "--clients, --keys and --slow exclude each other");
   const bool shows_traffic = views == 1;
+  // The table of members accepts 0, as it did in earlier releases.
+  if (shows_traffic && options.interval <= Duration::zero())
+    return tell_usage(messages, "--interval must be above 0 with --clients, --keys and --slow");
   auto session = Session::open(flags);
   if (!session) return tell_failure(messages, session.error());
   const bool is_screen = ::isatty(STDOUT_FILENO) != 0 && !options.json;

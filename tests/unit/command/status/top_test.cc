@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include "libkv/command/report_path.h"
+#include "libkv/command/status/cluster_traffic.h"
 #include "libkv/command/status/top_command.h"
 #include "tests/unit/command/status/survey_sample.h"
 
@@ -98,6 +99,17 @@ TEST(Top, TheSyncTimeNeedsTwoReadingsOfTheSameProcess) {
   EXPECT_EQ(sync_us(10, 9000), std::nullopt);
   EXPECT_EQ(sync_us(20, 10'000), 100U);
   EXPECT_EQ(sync_us(30, 3000), std::nullopt) << "the kv-node has restarted";
+}
+
+TEST(Top, ABackslashInAKeyDiffersFromAnEscape) {
+  const auto shows = [](const std::string& key, const std::string& cell) {
+    ClusterTraffic traffic;
+    traffic.keys.emplace_back().subject.key = key;
+    return traffic_text(traffic, TrafficView::keys).ends_with(" " + cell + "\n");
+  };
+  EXPECT_TRUE(shows("é\x01", R"(é\x01)"));
+  EXPECT_TRUE(shows(R"(é\x01)", R"(é\\x01)"));
+  EXPECT_TRUE(shows(std::string(201, '\\'), std::string(400, '\\') + "..."));
 }
 
 }  // namespace
