@@ -85,6 +85,31 @@ load commands
   assert_exit 1 kv-repair-now --partition 64
 }
 
+# A healthy cluster does not report the fields that describe faults, so their names are looked up in the code that writes them.
+decoded_fields_exist() {
+  local field source
+  echo value | kv-put key || return
+  "${KV_BIN:-$project/build}/tests/cluster/kv_unreported_fields" >fields || return
+  while read -r field; do
+    case $field in
+      *.displaced | *.has_clone | *.misrouted* | *.strangers | *.other_key) source=service/identity.cc ;;
+      gossip.store_error | gossip.store_is_retried | gossip.silent_seeds | gossip.unreachable) source=gossip/gossip_service.cc ;;
+      node.copies_refilling.*) source=node/node_service.cc ;;
+      *.copies_*.*) source=ring/ring_report.h ;;
+      node.oldest_intents.*) source=node/maintenance/intent_search.cc ;;
+      time_is_disputed | members.settings_differ) source=coordinator/admin_desk.cc ;;
+      keyspaces.group_by) source=coordinator/keyspace_report.cc ;;
+      *) fail "no daemon reports $field" || return ;;
+    esac
+    grep -qF "\"${field##*.}\"" "$project/libkv/$source" || fail "$source does not write $field" || return
+  done <fields
+}
+
+@test "kv-status: the daemons report each field that is decoded" {
+  use_shared_cluster
+  await 20 decoded_fields_exist
+}
+
 @test "kv-top: rates and latencies of each member" {
   use_shared_cluster
   kv-bench --workload load --records 200 >out
