@@ -22,7 +22,7 @@ void say_who_does_not_count(const kv::Messages& messages, const kv::Report& memb
         kv::flag_at(row, {"daemons", "kv-node"}) && !kv::flag_at(row, {"elsewhere"});
     if (other != member && serves && !kv::flag_at(row, {"answers"}))
       messages.say("the copies of member " + std::to_string(other) +
-                   " do not count, as they may refill: start its kv-coordinator, which tells");
+                   " do not count, as they may refill: start its kv-coordinator to find out");
   }
 }
 

@@ -75,8 +75,10 @@ three quarters of its time in a socket is refused with _late_, if its client is 
 The commands, gateways and C++ client keep such a window, too, so most of their excess waits there. A request that has waited for three fifths of its timeout fails as _unavailable_
 with the reason "not sent". Prompt retries at an overloaded coordinator are limited to a tenth of the requests, and so are the extra reads for late gets.
 
-Clients before 0.5.0 have no window. Their reads wait here for up to three fifths of their timeout instead. If most requests of a connection wait in vain, and hundreds
-each second, its excess is discarded unread, because refusing it would use up the coordinator. Those requests time out, and their client reports writes as _unknown_.
+Clients before 0.5.0 have no window. Their reads wait here for up to three fifths of their timeout instead.
+
+If hundreds of a connection's requests expire each second, and fewer are served, refusing them would use up the coordinator. It then discards that connection's excess frames unread,
+whatever they contain. Their requests time out, and writes are reported as _unknown_. A window normally prevents this, but all users of a gateway before 0.5.0 share one such connection.
 
 Transactions that share a key run in the order of their arrival at a coordinator, but wait for each other for at most half a second.
 

@@ -234,7 +234,7 @@ kv-redis closes a connection that breaks the protocol, exceeds the limits of a r
 passwords, has not authenticated after ten seconds, stops reading its replies while it keeps sending, or is idle for _redis.idle\_timeout_. If all
 connections together hold more than _redis.memory_, it closes the one that holds the most. Commands that are under way take at most half of that
 memory, also after their connection has closed: three eighths for their arguments, and one eighth for the stored values that they rewrite.
-Further commands wait for their turn, for at most _client.timeout_, and one that is larger runs alone.
+Further commands wait for their turn, for at most _client.timeout_, and one that is larger runs alone. A small reserve lets one short command of each connection pass them.
 
 The requests in flight have a window for each keyspace; see OVERLOAD in *kv-coordinator*(8). If commands on unavailable keys use up that
 window or the memory, commands on other keys wait, too.

@@ -63,7 +63,7 @@ a new one comes at the end.
 
 A column has *-* if the member has not reported it.
 
-A line beginning with *disagree:* reports that members differ on their cluster, on an epoch, or on who is alive. That is normal for a moment after a change.
+A line beginning with *disagree:* reports that members differ on their cluster, on an epoch, or on who is alive, or that one has lost its kv-gossip. That is normal for a moment after a change.
 If such lines stay, some members cannot reach others.
 
 A line beginning with *trouble:* reports something that needs an admin:
@@ -110,9 +110,9 @@ reads in cp keyspaces with a ttl.
 
 *--json*
 	Print one JSON object with the same facts: _cluster_, _epoch_, _partitions_, _verdict_
-	(_partitions_, _reads\_fail_, _writes\_fail_, _next_, and during an overload _overloaded_), _voters_, _members_ (an array),
+	(_partitions_, _reads\_fail_, _writes\_fail_, _keyspaces_, _next_, and during an overload _overloaded_), _voters_, _members_ (an array),
 	_disagreements_ and _troubles_ (arrays of text), and _proofs_: for each partition with several copies
-	its _placement_, _partition_ and _seconds\_since\_proven\_equal_.
+	its _placement_, _partition_ and _seconds\_since\_proven\_equal_. A daemon that is down is not among the _troubles_, so monitor with *--check*.
 
 	A member's _trees\_building_ counts the partitions whose Merkle trees are not ready, and which cannot be compared yet. _hints\_unreadable_ counts damaged hints, and
 	_trees\_unreadable_ partitions with damaged blocks. For _storage_, see *STORAGE*.

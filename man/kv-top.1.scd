@@ -41,6 +41,8 @@ counted. No values are shown, and a client that is limited to some keyspaces see
 :  Requests that a coordinator refused as _busy_. Those that the client has never sent are not known.
 |  KEY
 :  For a scan the start of its range, and for a transaction one of its keys. Unprintable bytes appear as \\xNN, a backslash is doubled, and a key is cut after 200 bytes, also in JSON.
+|  ANSWER
+:  With *--slow*, the outcome of the request, such as _ok_, _busy_, _unavailable_ or _unknown_ (*kv-protocol*(7)).
 |  WAITED-FOR
 :  Where most of the time went: _client-queue_, _coordinator-queue_, _replica-N_, or, if no single one is known, _replicas_ or _locks-or-replicas_.
 |  MEMBER

@@ -70,8 +70,8 @@ void Client::start(ClientMessage message, std::function<void(ClientReply)> done)
   start_in_flow(0, std::move(message), std::move(done));
 }
 
-bool Client::has_waiting(std::string_view keyspace) const {
-  return waiting() > 0 && admission_.has_waiting(hash64(keyspace));
+bool Client::has_waiting(std::string_view keyspace, uint64_t flow) const {
+  return waiting() > 0 && admission_.has_waiting({hash64(keyspace), 0, flow});
 }
 
 size_t Client::held_bytes() const {
@@ -113,7 +113,7 @@ void Client::launch_waiting() {
     const Duration waited = std::max(now - transfer_time_ - next.since, Duration());
     std::visit(
         [waited](auto& each) {
-          each.queued = waited;
+          each.queued += waited;
           each.time_left -= waited;
         },
         next.message);

@@ -94,7 +94,7 @@ class Client {
   size_t in_flight() const { return requests_.size() + waiting(); }
   /// Returns how many of them have not been sent yet. A producer should pause while there are any.
   size_t waiting() const { return waiting_.size(); }
-  bool has_waiting(std::string_view keyspace) const;
+  bool has_waiting(std::string_view keyspace, uint64_t flow) const;
   Instant now() const { return clock_.now(); }
   /// Sends what was started, takes what has come, and waits for more, at most `limit`, or until
   /// `also`, a descriptor, can be read.

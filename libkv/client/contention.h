@@ -34,10 +34,10 @@ class WriteStreak {
   /// Call it after a conflict, which shows that another client has had its turn.
   void end() { began_ = Instant::max(); }
   /// Call it after a write that another one is to follow. The result is mostly zero.
-  Duration next_pause(Instant now) {
+  Duration next_pause(Instant now, Duration pause_max = kLongest) {
     if (now - kLongest < began_) return {};
     end();
-    return std::clamp<Duration>(2 * (now - try_began_), 3ms, kLongest);
+    return std::min(std::max<Duration>(2 * (now - try_began_), 3ms), pause_max);
   }
 
  private:

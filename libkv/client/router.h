@@ -15,8 +15,7 @@
 //   means the coordinator's data centre. If the home still serves other keyspaces, only that
 //   request's keyspace moves (keyspace_places.h).
 // - While a put is in flight, later requests for its key follow it, and so stay in order. A put
-// also
-//   follows the latest get. Gets do not follow each other, or a hot key would never leave a
+//   also follows the latest get. Gets do not follow each other, or a hot key would never leave a
 //   coordinator that is slow.
 // - A coordinator that is slow to answer is probed. If the probe stays unanswered, too, it gets no
 //   new requests until it speaks again.

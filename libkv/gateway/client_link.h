@@ -47,7 +47,9 @@ class ClientLink final : public ClusterLink {
                                     });
   }
   bool has_waiting(std::string_view keyspace) override {
-    return session_.client().has_waiting(keyspace);
+    for (uint64_t flow = 0; flow < kLargeFlow; ++flow)
+      if (session_.client().has_waiting(keyspace, flow)) return true;
+    return false;
   }
   Instant now() override { return session_.clock().now(); }
   Duration processor_time() override {
@@ -77,12 +79,14 @@ class ClientLink final : public ClusterLink {
   }
 
  private:
-  /// The kinds of requests take turns, and so do small and large ones.
+  static constexpr uint64_t kLargeFlow = std::variant_size_v<ClientMessage>;
+
+  /// The kinds of small requests take turns with each other, and with the large writes.
   static uint64_t flow_of(const ClientMessage& request) {
     constexpr size_t kLargeBytes = 32U << 10;
     const size_t bytes =
         std::visit([](const auto& each) { return demand_of(each).bytes; }, request);
-    return 2 * request.index() + (bytes > kLargeBytes ? 1 : 0);
+    return bytes > kLargeBytes ? kLargeFlow : request.index();
   }
 
   Session& session_;

@@ -14,7 +14,7 @@ class ClusterLink {
   /// Sets a put's id, and the request's time unless it has one. `done` is called later, exactly
   /// once.
   virtual void send(ClientMessage request, std::function<void(ClientReply)> done) = 0;
-  /// Returns true if a further request for the keyspace would have to wait for its turn.
+  /// Returns true if small requests for the keyspace are waiting for their turn.
   virtual bool has_waiting(std::string_view /*keyspace*/) { return false; }
   virtual Instant now() = 0;
   /// The processor time that this thread has used. A pause of the process adds nothing to it.

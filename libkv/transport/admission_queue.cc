@@ -281,9 +281,13 @@ void AdmissionQueue::forget_idle(Instant now) {
   std::erase_if(lanes_, [](const auto& each) { return each.second->accounts.empty(); });
 }
 
-bool AdmissionQueue::has_waiting(uint64_t keyspace) const {
-  const auto found = lanes_.find(keyspace);
-  return found != lanes_.end() && !found->second->turns.empty();
+bool AdmissionQueue::has_waiting(const Sender& sender) const {
+  const auto lane = lanes_.find(sender.keyspace);
+  if (lane == lanes_.end()) return false;
+  const auto account = lane->second->accounts.find(sender.client);
+  if (account == lane->second->accounts.end()) return false;
+  const auto flow = account->second.flows.find(sender.connection);
+  return flow != account->second.flows.end() && flow->second.waiting > 0;
 }
 
 std::optional<Duration> AdmissionQueue::latency_of(uint64_t keyspace, Instant now) const {

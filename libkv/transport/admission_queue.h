@@ -80,7 +80,7 @@ class AdmissionQueue {
   void set_held_bytes(size_t bytes) { held_bytes_ = bytes; }
   void set_cost_max(size_t cost) { settings_.cost_max = cost; }
 
-  bool has_waiting(uint64_t keyspace) const;
+  bool has_waiting(const Sender& sender) const;
   size_t waiting() const { return waiting_; }
   size_t waiting_bytes() const { return waiting_bytes_; }
   /// Returns the usual latency of a busy keyspace, or nothing if none of its requests was served in

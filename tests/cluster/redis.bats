@@ -204,6 +204,14 @@ first_info_has_counts() {
   (($(peak_mib redis) <= 8 + 32)) || fail "it took $(peak_mib redis) MiB"
 }
 
+# bats test_tags=floods, heavy
+@test "short commands succeed beside a flood of large ones, which kv-status reports" {
+  use_redis 3
+  in_background redis-benchmark -p "$port" -t set -r 200 -n 99999999 -c 150 -d 500000 -q >/dev/null 2>&1
+  await 60 eval 'kv-status --check | grep overloaded:'
+  assert_equal "$(redis-cli -p "$port" -r 50 incr count | tail -n 1)" 50
+}
+
 @test "an address beyond the loopback, an open password file and an unfit keyspace are refused" {
   start_cluster 1 --partitions 4
   local socket=$KV_CLUSTER_DIR/redis.sock

@@ -265,13 +265,13 @@ class OverloadTrial {
   void burst() {
     const double served = offer(5, 4s);
     expect(light_results_.failed == 0, "a burst has made a light client fail");
+    expect(served >= 0.5, "less than half of the peak was served in a burst");
+    expect(results_.fallbacks == 0, "a burst has made requests count fallbacks");
     if (!has_windows_) {
       offer(kSteadyShare, kLoadTimeout);  // The retries of the burst go on for so long.
       return;
     }
-    expect(served >= 0.5, "less than half of the peak was served in a burst");
     expect(light_results_.slowest < 1s, "a burst has held up a light client");
-    expect(results_.fallbacks == 0, "a burst has made requests count fallbacks");
   }
   void pause(DaemonKind kind) {
     for (size_t i = 0; i < 2; ++i) cluster_.members()[i]->stall(kind, 3s);

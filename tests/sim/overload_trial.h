@@ -3,8 +3,8 @@
 // request may fail, and the backlog must be gone. The burst of clients without windows ends with
 // their last retry, one timeout later.
 //
-// A burst from clients with windows must also leave half of the peak, fail no request of a light
-// client, and make no request count a fallback.
+// A burst must also leave half of the peak, fail no request of a light client, and make no request
+// count a fallback.
 //
 // It stops the checkers that observe the network, so it must be the last part of a run.
 #pragma once

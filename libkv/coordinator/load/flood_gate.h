@@ -36,6 +36,11 @@ class FloodGate {
     if (is_overloaded && ++own.expired > own.started + kExpiredMin) own.floods_until = now + kCalm;
   }
 
+  bool has_backlog(PeerId connection) const {
+    const auto found = connections_.find(connection);
+    return found != connections_.end() &&
+           (found->second.waiting >= kWaitingMin || found->second.expired > kExpiredMin);
+  }
   /// Call it for each frame that arrives.
   bool discards(PeerId connection, Instant now) {
     advance(now);
@@ -44,7 +49,8 @@ class FloodGate {
     Connection& own = found->second;
     if (now >= own.floods_until || own.waiting < std::max(own.started_before, kWaitingMin))
       return false;
-    own.floods_until = now + kCalm;
+    // Requests that wait for silent replicas must not keep the gate shut.
+    if (own.started_before >= kWaitingMin) own.floods_until = now + kCalm;
     return true;
   }
 

@@ -68,9 +68,10 @@ bool RequestAdmission::admit(const Origin& origin, KeyspaceId keyspace, Request&
   const Duration time = time_left_of(request) / (is_read ? 3 : 1);
   const bool may_wait_longer = is_read && request.takes_word && request.until == Duration();
   const Duration needed = 2 * queue_.latency_of(keyspace, now).value_or(Duration());
-  // The last, short tries of a request would only waste their turns. A long one waits even if the
-  // latency is high, because a transfer over a slow link is given more time.
-  const Duration least = time >= 500ms ? time / 4 : Duration();
+  // A short try behind a backlog would only waste its turn. Others wait even if the latency is
+  // high, because that may come from a flood's large requests, or from a slow link.
+  const bool is_hopeless = time < 500ms && floods_.has_backlog(origin.connection);
+  const Duration least = is_hopeless ? Duration() : time / 4;
   const Instant expiry = now + std::clamp(time - needed, least, time / 2);
   floods_.on_queued(origin.connection, now);
   queue_.wait(sender, demand, next_number_, expiry);

@@ -96,6 +96,16 @@ void Conversation::leave_line() {
   in_line_since_.reset();
 }
 
+/// A connection may have one small command in the reserve, so a pipeline cannot use that up.
+std::shared_ptr<void> Conversation::take_memory(size_t bytes) {
+  constexpr size_t kSmallCommandBytes = 32u << 10;
+  std::shared_ptr<void> share = shared_.work.take(id_, bytes);
+  if (share || !slots_.empty() || bytes > kSmallCommandBytes || !shared_.reserve.fits(bytes))
+    return share;
+  shared_.work.withdraw(id_);
+  return shared_.reserve.take_now(bytes);
+}
+
 bool Conversation::advance() {
   const Instant end = shared_.link.now() + kTurnTimeMax;
   while (!has_stopped_ && parse_next()) {
@@ -112,7 +122,7 @@ bool Conversation::advance() {
       leave_line();
       if (!shared_.work.can_spare(work_bytes)) return false;
     }
-    std::shared_ptr<void> share = work_bytes > 0 ? shared_.work.take(id_, work_bytes) : nullptr;
+    std::shared_ptr<void> share = work_bytes > 0 ? take_memory(work_bytes) : nullptr;
     const bool lacks_memory = work_bytes > 0 && !share;
     if (lacks_memory && !has_waited_too_long()) return false;
     const Duration waited = in_line_since_ ? shared_.link.now() - *in_line_since_ : Duration();

@@ -67,6 +67,7 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
   bool parse_next();
   bool has_waited_too_long();
   void leave_line();
+  std::shared_ptr<void> take_memory(size_t bytes);
   bool may_begin(Overlap overlap) const;
   Respond add_slot(size_t request_bytes, Overlap overlap, std::shared_ptr<void> share = {});
   void on_reply(uint64_t number, Reply reply);

@@ -12,6 +12,8 @@ namespace {
 
 /// After a conflict, a key is read before each write for so long.
 constexpr Duration kContendedTime = 100ms;
+/// The pause for other gateways is short, because the key's reads wait, too.
+constexpr Duration kYieldTime = 3ms;
 
 bool begins_by_overwriting(const KeyOperation& operation) {
   if (!operation.watched.empty() || operation.steps.empty()) return false;
@@ -119,6 +121,7 @@ void KeyQueues::begin(Reservation& reservation) {
     go_on(reservation, pause);
   };
   reservation.transaction.begin_round(
+      task.waited,
       {[this, &task](const WriteSize& size) { return tasks_.start_write(task, size); }, on_end});
 }
 
@@ -139,6 +142,7 @@ template <typename Request>
 Request KeyQueues::request_for(const Queue& queue) {
   Request request;
   request.time_left = limit_.for_request(queue.waiting.front().deadline, link_.now());
+  request.queued = queue.task.waited;
   request.keyspace = queue.keyspace();
   request.key = SharedBytes::copy_of(queue.key());
   return request;
@@ -305,7 +309,7 @@ void KeyQueues::on_put(Queue& queue, const msg::PutDone& done) {
   } else {
     if (queue.known) queue.known->version = version.value_or(Version());
     finish_batch(queue, version.value_or(Version()));
-    if (const Duration pause = queue.streak.next_pause(now); pause > Duration()) {
+    if (const Duration pause = queue.streak.next_pause(now, kYieldTime); pause > Duration()) {
       queue.known.reset();
       return go_on(queue, pause);
     }

@@ -15,11 +15,12 @@ void KeyTransaction::fail_overdue(Instant now, bool lacks_memory) {
                         : cluster_error(Answer::busy, "others kept changing its keys")});
 }
 
-void KeyTransaction::begin_round(RoundCallbacks callbacks) {
+void KeyTransaction::begin_round(Duration waited, RoundCallbacks callbacks) {
   round_ = std::move(callbacks);
   round_began_ = link_.now();
   msg::ClientTxn request;
   request.time_left = limit_.for_request(deadline(), round_began_);
+  request.queued = waited;
   request.keyspace = keyspace_;
   for (const std::string& key : declared_) request.keys.push_back({SharedBytes::copy_of(key)});
   for (const std::string& key : undeclared_) request.keys.push_back({SharedBytes::copy_of(key)});

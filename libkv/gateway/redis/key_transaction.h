@@ -48,7 +48,7 @@ class KeyTransaction {
     std::function<void(Duration pause)> on_end;
   };
   /// REQUIRES: !is_finished().
-  void begin_round(RoundCallbacks callbacks);
+  void begin_round(Duration waited, RoundCallbacks callbacks);
   /// Fails the operations whose deadline has come. REQUIRES: no round is under way.
   void fail_overdue(Instant now, bool lacks_memory);
   /// Returns the undeclared keys that the next round is likely to write, each after its keyspace

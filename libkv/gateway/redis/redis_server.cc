@@ -213,7 +213,7 @@ void RedisServer::drop(uint64_t id, const std::string& why) {
 }
 
 void RedisServer::enforce_memory_limit() {
-  while (held_bytes_ + shared_.work.used() + shared_.queues.held_bytes() >
+  while (held_bytes_ + shared_.work.used() + shared_.reserve.used() + shared_.queues.held_bytes() >
          shared_.settings.gateway.memory_bytes_max) {
     const auto largest = std::ranges::max_element(
         connections_, {}, [](const auto& each) { return each.second.held_bytes; });

@@ -51,6 +51,8 @@ struct SharedState {
   const std::shared_ptr<size_t> unfinished_reply_bytes = std::make_shared<size_t>();
   /// This and the queues have half of redis.memory. The rest is left for the connections' buffers.
   WorkBudget work{settings.gateway.memory_bytes_max / 8 * 3};
+  /// For small commands that would otherwise wait for `work` behind a flood.
+  WorkBudget reserve{settings.gateway.memory_bytes_max / 64};
   Random random;
   KeyQueues queues;
   RecentTexts scripts{16u << 20};

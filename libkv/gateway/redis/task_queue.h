@@ -1,12 +1,11 @@
 // Decides when a task may use the cluster. A task is a key's next batch or a transaction's next
 // round. Tasks that wait for the same thing start in the order of their deadlines.
 //
-// A task starts only while no request for its keyspace waits in the client, whose window is thus
-// the only bound on the requests in flight. Until then, commands can still join a batch.
+// A task starts only while no small request for its keyspace waits in the client, whose window is
+// thus the only bound on the requests in flight. Until then, commands can still join a batch.
 //
-// The memory of writes is bounded here. A task learns the
-// size of its write only after its read. If that does not fit, it forgets what it has read, and
-// starts again once the memory is set aside for it.
+// The memory of writes is bounded here. A task learns the size of its write only after its read. If
+// that does not fit, it forgets what it has read, and starts again once the memory is set aside.
 //
 // Pure. Not thread-safe.
 #pragma once
@@ -33,7 +32,9 @@ class TaskQueue {
     Owner owner = {};
     std::string_view keyspace;  ///< It points into the owner.
     Instant deadline{};
-    bool has_run = false;     ///< Since it was last added.
+    Instant added{};
+    Duration waited{};     ///< From then until its start. Coordinators recognize an overload by it.
+    bool has_run = false;  ///< Since it was last added.
     size_t wanted_bytes = 0;  ///< Of the write that did not fit.
     std::shared_ptr<void> share = {};
     std::optional<typename Tasks::iterator> pause = {};
@@ -44,6 +45,7 @@ class TaskQueue {
   /// The task starts as soon as the bounds allow.
   void add(Task& task, Instant deadline) {
     set_deadline(task, deadline);
+    task.added = link_.now();
     Tasks& tasks = task.wanted_bytes > 0 ? lacking_memory_ : ready_[std::string(task.keyspace)];
     tasks.emplace_hint(tasks.end(), deadline, &task);
   }
@@ -116,7 +118,9 @@ class TaskQueue {
   Task* take_first(Tasks& tasks, Instant now) {
     if (tasks.empty() || (first_time(tasks) > now && !try_to_start(*tasks.begin()->second)))
       return nullptr;
-    return tasks.extract(tasks.begin()).mapped();
+    Task* const task = tasks.extract(tasks.begin()).mapped();
+    task->waited = std::max(now - task->added, Duration());
+    return task;
   }
   /// Tasks of all keyspaces wait in one line for memory, so only that may hold them up.
   bool try_to_start(Task& task) {

@@ -75,6 +75,17 @@ TEST_F(RequestAdmissionTest, AReadWithADeadlineIsRefusedWithinItsTry) {
   EXPECT_EQ(admission_.waiting(), 0U);
 }
 
+TEST_F(RequestAdmissionTest, ALightClientWithAShortTimeoutGetsItsTurn) {
+  send<msg::ClientPut>(1000);
+  pass(400ms);
+  msg::ClientGet get;
+  get.id = 5000;
+  get.time_left = 600ms;
+  ASSERT_FALSE(admission_.admit({PeerId{2}}, 1, get, now_));
+  pass(50ms);
+  EXPECT_EQ(std::ranges::count(running_, 5000U), 1);
+}
+
 TEST_F(RequestAdmissionTest, OnlyTheFramesOfAFloodAreDiscardedAndOnlyWhileItLasts) {
   send<msg::ClientPut>(1000);
   EXPECT_FALSE(admission_.discards_frame(kSender, now_)) << "a burst may wait";

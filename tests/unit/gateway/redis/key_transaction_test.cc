@@ -352,6 +352,8 @@ class OverloadTest : public KeyTransactionTest {
   }
 
   std::vector<std::shared_ptr<Conversation>> clients_;
+  /// Without the reserve, small commands show how any command waits for memory.
+  std::shared_ptr<void> reserve_ = shared_.reserve.take_now(1u << 30);
 };
 
 TEST_F(OverloadTest, RewritesOfLargeValuesTakeTurnsAndEachTakesEffectOnce) {
@@ -431,6 +433,27 @@ TEST_F(OverloadTest, ACommandDoesNotInheritTheWaitOfARefusedOne) {
   send("set a " + std::string(10'000, 'x') + "\nget b");
   cluster_.time += 5s;
   EXPECT_EQ(finish(), "-UNAVAILABLE $-1");
+}
+
+TEST_F(OverloadTest, OneSmallCommandOfEachConnectionPassesTheLineForMemory) {
+  reserve_.reset();
+  const std::shared_ptr<void> all = shared_.work.take_now(1u << 30);
+  start("set large " + std::string(50'000, 'x'));
+  EXPECT_TRUE(cluster_.sent.empty());
+  start("get a\nget b");
+  start("get c");
+  EXPECT_EQ(cluster_.sent.size(), 2u);
+}
+
+TEST_F(OverloadTest, ARequestSaysHowLongItsCommandHasWaitedForTheWindow) {
+  cluster_.window = 1;
+  for (const char* line : {"get a", "get b", "rename c d"}) start(line);
+  for (const Duration waited : {1s, 2s}) {
+    pass(1s);
+    answer_oldest();
+    EXPECT_EQ(std::visit([](const auto& each) { return each.queued; }, cluster_.sent.at(0).first),
+              waited);
+  }
 }
 
 TEST_F(OverloadTest, AWatchWaitsForMemoryAndItsRefusalAbortsTheTransaction) {
