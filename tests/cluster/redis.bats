@@ -207,7 +207,8 @@ first_info_has_counts() {
 # bats test_tags=floods, heavy
 @test "short commands succeed beside a flood of large ones, which kv-status reports" {
   use_redis 3
-  in_background redis-benchmark -p "$port" -t set -r 200 -n 99999999 -c 150 -d 500000 -q >/dev/null 2>&1
+  redis-benchmark -p "$port" -t set -r 200 -n 99999999 -c 150 -d 500000 -q >/dev/null 2>&1 3>&- &
+  started+=($!)
   await 60 eval 'kv-status --check | grep overloaded:'
   assert_equal "$(redis-cli -p "$port" -r 50 incr count | tail -n 1)" 50
 }

@@ -10,7 +10,7 @@ namespace kv {
 namespace {
 
 constexpr size_t kDelayedRefusalsMax = 4096;
-constexpr Duration kRefusalDelayMax = 2s;
+constexpr Duration kRefusalDelayMax = 1s;
 
 using RequestKind = TrafficStats::Kind;
 

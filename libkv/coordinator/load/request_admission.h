@@ -6,7 +6,7 @@
 // the sender with the most bytes are dropped.
 //
 // Clients before 0.5.0 have no window, and retry each refusal at once at the next coordinator. That
-// would multiply an overload. So a refusal is sent only near the end of its try, and such a client
+// would multiply an overload. So a refusal is held back for up to a second, and such a client
 // is told to keep waiting for a read (msg::Underway).
 //
 // Pure. Not thread-safe.

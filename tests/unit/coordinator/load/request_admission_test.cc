@@ -10,7 +10,7 @@ namespace {
 /// The replicas serve one request every 10 ms.
 class RequestAdmissionTest : public ::testing::Test {
  protected:
-  static constexpr PeerId kSender{1};
+  static constexpr PeerId kSender{1}, kReplica{9};
 
   template <typename Request>
   void send(size_t count, Duration until = {}) {
@@ -29,6 +29,7 @@ class RequestAdmissionTest : public ::testing::Test {
         msg::PutDone done;
         done.id = running_.front();
         running_.pop_front();
+        EXPECT_FALSE(admission_.discards_frame(kReplica, now_));
         admission_.on_reply(kSender, done, now_);
       }
       while (const auto turn = admission_.next(now_))
