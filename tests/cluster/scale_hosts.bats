@@ -28,8 +28,12 @@ END
 for unit in "$@"; do
   case $1:$unit in
     enable:*@*)
-      "${unit%@*}" --config "/etc/kv/member-${unit#*@}.toml" </dev/null &>"/var/lib/kv/$unit.log" 3>&- &
+      # The units have Type=notify, so systemctl returns only when their daemons listen.
+      mkfifo "/var/lib/kv/$unit.ready"
+      "${unit%@*}" --config "/etc/kv/member-${unit#*@}.toml" --ready-fd 3 </dev/null &>"/var/lib/kv/$unit.log" \
+        3>"/var/lib/kv/$unit.ready" &
       echo $! >"/var/lib/kv/$unit.pid"
+      read -r <"/var/lib/kv/$unit.ready" || exit 1
       ;;
     disable:*@*)
       pid=$(<"/var/lib/kv/$unit.pid")
