@@ -32,19 +32,24 @@ setup_slow_member() { # COUNT: the last member is behind a link of 2 Mbit/s with
   setup_slow_member 2
   kv-keyspace create cp --kind cp
   kv-wait --settled
-  set_link 2e6 150
-  kv-put "${near[@]}" --timeout 2500ms --w all --strict first --file value
-  kv-wait --settled
-  # Anti-entropy may send a value that is still on its way, so it must not be counted.
+  # Anti-entropy may send a value that is still on its way, and the kernel goes on with that after kv-repair has ended.
   kv-cluster stop 1 kv-repair
   kv-cluster stop 2 kv-repair
+  set_link 2e6 150
+  # The first value may be sent again before the link is known to be slow. The small put waits behind that copy.
+  kv-put "${near[@]}" --timeout 2500ms --w all --strict first --file value
+  kv-put "${near[@]}" --timeout 30s --w all --strict small value
   for options in '--w all --strict' '--keyspace cp'; do
     before=$(carried_to_member)
     # shellcheck disable=SC2086 # Several words.
     kv-put "${near[@]}" --timeout 2500ms $options key --file value
-    assert [ $(($(carried_to_member) - before)) -lt $((2 * 700 * 1024)) ]
+    assert [ $(($(carried_to_member) - before)) -lt $((1000 * 1024)) ]
   done
   kv-get "${near[@]}" --timeout 2500ms --keyspace cp key | cmp - value
+  kv-cluster start 1 kv-repair
+  kv-cluster start 2 kv-repair
+  kv-put "${near[@]}" --timeout 2500ms --w all --strict beside-repairs --file value
+  kv-wait --settled
 }
 
 @test "the only replica is behind a slow link: puts, gets and scans of a large value succeed" {
