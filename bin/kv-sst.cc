@@ -6,21 +6,19 @@ int main(int argc, char** argv) {
   kv::SstOptions options;
   const kv::Program program{
       .name = "kv-sst",
-      .summary = "Show what is in SSTables, and verify them",
+      .summary = "Inspect and verify SSTables",
       .arguments = {{"FILE", "an SSTable, such as 000012.sst, or a stopped kv-node's directory",
                      &options.paths, 1}},
-      .options = {{"--blocks", "", "a line for each block instead of the properties",
-                   &options.blocks},
-                  {"--entries", "", "a line for each entry", &options.entries},
-                  {"--values", "", "with --entries: the values, too", &options.values},
-                  {"--verify", "", "verify everything, and tell only what is wrong",
-                   &options.verify},
+      .options = {{"--blocks", "", "print a line for each block", &options.blocks},
+                  {"--entries", "", "print a line for each entry", &options.entries},
+                  {"--values", "", "with --entries, also print the values", &options.values},
+                  {"--verify", "", "print only the findings and a summary", &options.verify},
                   {"--json", "", "print JSON Lines", &options.json}},
-      .examples = {{"kv-sst /var/lib/kv/member-1/node", "which tables it has, level by level"},
-                   {"kv-sst 000012.sst", "its footer, filter and properties"},
-                   {"kv-sst --entries --json 000012.sst | jq -r .key", "its keys"},
-                   {"kv-sst --verify *.sst", "which are damaged, and where?"}},
-      .notes = "It writes nothing. See kv-format(5) for the bytes.",
+      .examples = {{"kv-sst /var/lib/kv/member-1/node", "list the tables by level"},
+                   {"kv-sst 000012.sst", "print a table's footer, filter size and properties"},
+                   {"kv-sst --entries 000012.sst | cut -f 3", "list its keys"},
+                   {"kv-sst --verify *.sst", "find damaged tables and blocks"}},
+      .notes = "kv-sst writes nothing. kv-format(5) describes the file format.",
   };
   if (const auto code = kv::parse_command_line(program, argc, argv)) return kv::to_int(*code);
   return kv::to_int(kv::run_sst(options, kv::Messages(program.name)));

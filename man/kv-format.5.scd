@@ -2,78 +2,77 @@ kv-format(5)
 
 # NAME
 
-kv-format - every byte that kv keeps on disk
+kv-format - the formats of kv's files
 
 # DESCRIPTION
 
-What stands in the data directories of *kv-node*(8) and *kv-gossip*(8), exactly enough to read them with
-another program; one of kv's tests does so by this page alone (of SSTables: versions 3 and 4). The same is
-written, for readers of C++, at the head of the files that write it: in libkv/storage, libkv/meta and
-libkv/node/formats.
+This page describes the data directories of *kv-node*(8) and *kv-gossip*(8) in enough detail to read them with
+another program. One of kv's tests does so from this page alone. It covers SSTables of versions 3 and 4. The C++ headers in libkv/storage, libkv/meta and
+libkv/node/formats describe the same formats.
 
-*kv-fsck*(1) verifies it, but for what its page excepts; *kv-sst*(1) and *kv-log*(1) show single files.
+To check a directory for damage, use *kv-fsck*(1). To inspect single files, use *kv-sst*(1) and *kv-log*(1).
 
 *DUMP* describes what *kv-dump*(1) writes, *BACKUPS* what *kv-backup*(1) writes, and *RECOVERY FILES* what *kv-recover*(1) writes.
 *REDIS VALUES* describes the values that *kv-redis*(8) stores.
 
 # CONVENTIONS
 
-[[ *Written*
+[[ *Notation*
 :[ *Meaning*
 |  u8 u16 u32 u64 i64
-:  integers of so many bits, little-endian
+:  integers of that many bits, little-endian
 |  be16 be32
-:  unsigned integers, big-endian: in keys, so that their order is that of the numbers
+:  unsigned integers, big-endian, so that keys sort in numeric order
 |  varint
 :  unsigned LEB128: seven bits a byte, the lowest first; the highest bit says that more follow
 |  sized
-:  a varint, then so many bytes
+:  a varint length, then that many bytes
 |  decimal
 :  a number as ASCII digits
 |  hash(BYTES, SEED)
-:  XXH3-64 with a seed, as XXH3\_64bits\_withSeed of xxHash gives it. Without SEED: 0
+:  XXH3-64 with a seed, as computed by xxHash's XXH3\_64bits\_withSeed. The default SEED is 0
 |  a | b, a\*
 :  a, then b; a any number of times
 
-Additions of salts and offsets are modulo 2^64. A _sequence_ counts the operations of a directory, from 1,
-without gaps, below 2^62. What is not zero where zero is written is a newer version's, or damage.
+Salts and offsets are added modulo 2^64. Each operation in a directory has a _sequence_ number. These numbers start at 1, have no
+gaps, and stay below 2^62. If a field that is specified as zero has another value, it is damaged or a newer version wrote it.
 
-Formats have version numbers. A program that meets a greater one than it knows refuses it with exit code 2.
-Numbers never get a second meaning; fields are only added at the end of msgpack arrays.
+Formats have version numbers. A program refuses a version that is newer than it knows, and exits with 2.
+A number is never reused with another meaning, and new fields are only added at the end of msgpack arrays.
 
 # DIRECTORIES
 
-A member's _directory_ (*kv.toml*(5)) has one directory for each daemon that keeps something.
+A member's _directory_ (*kv.toml*(5)) has a subdirectory for each daemon that stores data.
 
 [[ *File*
 :[ *What it is*
 |  node/reserve
-:  zeros: room for deletes on a full disk
+:  Zeros: disk space for deletes on a full disk
 |  node/N.reserve, node/reserve.new
-:  Zeros: a short segment that the *COMMIT LOG* uses if the disk is full, and one that is being made
+:  Zeros: a short segment that the *COMMIT LOG* uses if the disk is full, and one that is being created
 |  node/LOCK, gossip/LOCK
-:  Empty. The daemon holds it by *flock*(2), exclusively, while it runs; who only reads may hold it shared
+:  Empty. A running daemon holds an exclusive *flock*(2) on it. Programs that only read may take a shared lock
 |  node/meta.sqlite, gossip/meta.sqlite
 :  *METADATA*
 |  node/meta.sqlite-journal, gossip/...
-:  SQLite's rollback journal. It stays; its header is zeros but during a commit and after a crash in one
+:  SQLite's rollback journal. It is never removed. Its header is zeros, except during a commit or after a crash in one
 |  node/NNNNNN.log
-:  A segment of the *COMMIT LOG*, or one that was released and waits for its next life under its old name
+:  A segment of the *COMMIT LOG*, or a released segment, which keeps its name until it is reused
 |  node/N.spare
-:  Zeros (or a part of them) for a segment to come
+:  Zeros: a file that is prepared as a future segment. It may be incomplete
 |  node/NNNNNN.sst
 :  An *SSTABLE*
 
-NNNNNN is a decimal number, with zeros before it up to six digits. Logs and tables are counted apart. A
-table that the manifest does not name is a leftover, and so is every spare at a start; both are removed.
+NNNNNN is a decimal number, padded with zeros to six digits. Segments and tables are numbered separately. At its
+start, kv-node removes all spares, and all tables that the manifest does not list.
 
-Caches are not on disk, nor are the upper nodes of Merkle trees: a start makes them anew.
+Caches and the inner nodes of Merkle trees are not stored. kv-node rebuilds them after each start.
 
 # METADATA
 
-A SQLite 3 database, in rollback mode (journal\_mode PERSIST, synchronous FULL). _application\_id_ is
-0x6b766d74 ("kvmt"), _user\_version_ 1. SQLite keeps the text that made a table, and kv takes any other text
-for damage: that below, in one line, with one space at each break. Every table but *kv_totals* is
+The metadata is a SQLite 3 database in rollback mode (journal\_mode PERSIST, synchronous FULL). Its _application\_id_ is
+0x6b766d74 ("kvmt"), and its _user\_version_ is 1. SQLite stores the statement that created each table. kv treats the file as damaged unless that is exactly
+the text below, on one line, with one space in place of each line break. Every table except *kv_totals* has this form:
 
 ```
 CREATE TABLE "NAME"(key BLOB PRIMARY KEY NOT NULL, value BLOB NOT NULL,
@@ -83,17 +82,17 @@ checksum   hash(counted(NAME) counted(key) counted(value)), as a signed 64-bit i
 counted    u64 length, then the bytes
 ```
 
-and there is
+The remaining table is:
 
 ```
 CREATE TABLE kv_totals(id INTEGER PRIMARY KEY, sum INTEGER NOT NULL, row_count INTEGER NOT NULL)
 ```
 
-with one row of _id_ 0: the sum of all other tables' checksums modulo 2^64, and the number of their rows. It
-is changed in the transaction that changes them. The file may be read with *sqlite3*(1) while the daemon
-runs; to write into it by other means than kv is to damage it.
+It has one row, with _id_ 0, which holds the sum of the checksums in all other tables modulo 2^64, and the number of their rows. Each
+transaction that changes those rows updates it. You may read the file with *sqlite3*(1) while the daemon
+runs. Never write to it: kv treats that as damage.
 
-Numbers in values are decimal unless another form is named. A row that is not there has no value yet.
+Numbers in values are decimal unless stated otherwise. A row is absent until it first gets a value.
 
 [[ *Table*
 :[ *Key*
@@ -109,37 +108,39 @@ Numbers in values are decimal unless another form is named. A row that is not th
 :  the member's number
 |  identity
 :  store
-:  64 bits in hexadecimal without leading zeros, drawn when the directory was made. *kv-recover*(1) replaces a kv-gossip's when it gives the cluster a new id
+:  64 bits in hexadecimal without leading zeros, chosen at random when the directory was created. *kv-recover*(1) replaces a kv-gossip's when it gives the cluster a new id
 |  identity
 :  cluster
 :  the cluster's id, 32 hexadecimal digits
 |  engine
 :  format
-:  1; 2 from the first row of _range\_drop_ on
+:  1, or 2 once a row of _range\_drop_ has been written
 |  engine
 :  log\_secret
-:  64 random bits, from which the log's salts are made
+:  64 random bits, from which the log's salts are derived
 |  engine
 :  flushed
-:  all up to this sequence is in SSTables
+:  all operations up to this sequence are in SSTables
 |  engine
 :  durable
-:  up to here all was on the disk, in the log or in tables, at the last change of the manifest, or at the last start or renewal of a start that wrote
+:  all operations up to this sequence were on disk, in the log or in tables. It is updated with each change of the manifest, before the first write
+   after a start, and when a start is renewed (*kv-node*(8))
 |  engine
 :  clean
-:  from a clean stop until the next write: the last sequence, which was durable
+:  the last sequence at a clean stop, which was durable. The next write removes the row
 |  engine
 :  log\_cuts
-:  where starts that wrote had found the log to end: SEGMENT:OFFSET for each segment, one blank between. Durable records of it were damaged where _!_ and _flushed_ as of then follow: each start tells so until more is flushed
+:  where earlier starts found the log to end, as SEGMENT:OFFSET for each segment, separated by one space. If durable records of the segment were damaged,
+   _!_ and the value of _flushed_ at that time follow. Each start reports that damage again until _flushed_ rises
 |  sstable
 :  table number, 16 hexadecimal digits
 :  *MANIFEST ROW*
 |  range\_drop
 :  sequence, 16 hexadecimal digits
-:  varint version: 1, then a *KEY RANGE*: a drop that may mask something in a table
+:  varint version: 1, then a *KEY RANGE*. The row is a range drop that may still mask entries in a table
 |  incarnation
 :  incarnation
-:  64 random bits: under which this node mints
+:  64 random bits: the incarnation under which this node mints
 |  incarnation
 :  start\_number
 :  how often the kv-node has started here
@@ -159,7 +160,7 @@ Numbers in values are decimal unless another form is named. A row that is not th
 :  microseconds since 1970: every ballot for a linearizable key that was promised or accepted here has an earlier time
 |  map
 :  newest
-:  a cluster map: *kv-protocol*(7). While N rises, it has the target N, counts, R and W, too
+:  a cluster map: *kv-protocol*(7). While a keyspace's N is being raised, it also has the target N, replica counts, R and W
 |  gossip
 :  start
 :  how often the kv-gossip has started here
@@ -174,23 +175,23 @@ Numbers in values are decimal unless another form is named. A row that is not th
 :  msgpack: [member, bits, ...], the capabilities that each member last reported (*kv-protocol*(7))
 |  history
 :  epoch, 20 decimal digits
-:  msgpack: [microseconds since 1970, reason as bin]; of the last 256 epochs
+:  msgpack: [microseconds since 1970, reason as bin]. The last 256 epochs are kept
 |  starts
 :  member, 5 decimal digits
-:  msgpack: [incarnation, start number, [retired incarnation, ...], run, knew, behind, named], the last three booleans; older
-   rows end behind the third or the sixth. This is the last start of the member's kv-node; _run_ is its name
+:  msgpack: [incarnation, start number, [retired incarnation, ...], run, knew, behind, named]. The last three are booleans. Older
+   rows end after the third or the sixth field. This is the last start of the member's kv-node; _run_ is its name
 |  store\_starts
 :  member, 5 decimal digits
 :  the same for the member's kv-gossip
 
-The tables _engine_, _sstable_, _range\_drop_, _incarnation_, _registers_ and _map_ are kv-node's, _gossip_, _history_, _starts_ and
-_store\_starts_ kv-gossip's. Both have _own\_starts_. A table is made with its first row.
+The tables _engine_, _sstable_, _range\_drop_, _incarnation_, _registers_ and _map_ belong to kv-node. The tables _gossip_, _history_, _starts_ and
+_store\_starts_ belong to kv-gossip. Both have _identity_ and _own\_starts_. A table is created when its first row is written.
 
-*MANIFEST ROW*: what is known of a table.
+A *MANIFEST ROW* describes one SSTable:
 
 ```
 varint  version: 1 (2 must not be used again)
-varint  number: of the file's name
+varint  number in the file's name
 varint  level: 0 to 6
 varint  bytes of the file
 u64     salt
@@ -204,30 +205,29 @@ sized   first key
 sized   last key
 ```
 
-*KEY RANGE*: _from_ up to, and without, _to_.
+A *KEY RANGE* includes _from_ and excludes _to_:
 
 ```
 sized   from
 sized   to; empty: there is no end
 ```
 
-An entry of a table is *masked*, as if it were not there, if its key is in the range of a drop, of the
-manifest or of the log, and its sequence is below that of the drop.
+An entry of a table is *masked* if its key is in the range of a drop, and its sequence is lower than the drop's. The drop may be in the
+manifest or in the log. Readers must ignore masked entries.
 
-Of all entries of a key, in tables and in the log, the one with the highest sequence counts that is not masked;
-a removal says that there is no such key. The tables of a copied partition enter level 6 with sequence 0, beneath everything else.
-At level 0 tables may overlap; at every other level no two tables
-have a key in common.
+The current entry of a key is the unmasked one with the highest sequence, in the tables or in the log. If that is
+a removal, the key does not exist. The tables of a copied partition enter level 6 with sequence 0, so all other entries take precedence.
+Tables at level 0 may overlap. At every other level, the key ranges of the tables are disjoint.
 
 # COMMIT LOG
 
-A segment is 4 MiB long, or longer if one record needs it. A fresh one is written through with zeros where many
-writes are synced, so that a sync writes data alone; else it only gets its room, which reads as zeros. One
-that was used before keeps its earlier life. Synced records are mostly written by whole pages of 4,096 bytes:
-what stands in their first page already again, zeros behind the last.
+A segment is 4 MiB long, or longer if one record needs that. The reserved segments for a full disk have 256 KiB. If writes are synced often, a new segment is
+first filled with zeros, so that later syncs need not write file metadata. Otherwise its space is only allocated, and reads as zeros. A
+reused segment keeps its old data until that is overwritten. Synced records are usually written as whole pages of 4,096 bytes:
+the earlier records in the first page are written again unchanged, and zeros fill the last page.
 
 ```
-segment  := record* | what an earlier life, or the filling with zeros, left
+segment  := record* | zeros, or old data from an earlier use of the file
 record   := header (40 bytes) | payload | zeros up to a multiple of 8 bytes
 
  0  u32  check: the low 32 bits of hash(bytes 4 to 39, salt + offset)
@@ -243,45 +243,51 @@ salt     hash(segment's number as u64, log_secret)
 offset   of the record in its segment
 ```
 
-The header alone has no operations, and no other kind than 1 to 3 and no first sequence of 0 is valid. Behind the
-last whole record a crash may have left an earlier life's bytes in the place of the padding.
+A record is valid only if its kind is 1 to 3 and its first sequence is not 0. Every record except the segment's header has at least one operation.
+After a crash, the padding of the last complete record may hold old data instead of zeros.
 
-So neither an earlier life of the segment nor a value that looks like a record passes for one.
+Both checksums depend on the salt and the offset. So neither old data in a reused segment nor a value that looks like a record is mistaken for one.
 
-The first record, at offset 0, is the segment's header. It has no operations; its sequence is the first that
-the segment may hold, and everything below that was durable when the segment was begun. Its payload:
+The first record, at offset 0, is the segment's header. Its sequence is the first that
+the segment may hold, and all lower sequences were durable when the segment was started. Its payload is:
 
 ```
  0  u32  version: 2 (1: it has no drops)
- 4  u32  flags: 1: the file had an earlier life
+ 4  u32  flags: 1: the file is reused
  8  u64  number
 16  u64  salt
 24  u64  length of the segment
 ```
 
-The payload of a batch is its operations, which are numbered one by one. Small batches that were written
-together may share a record: whoever reads cannot tell, and after a crash all of a record is there or none.
+The payload of a batch is its operations, which have consecutive sequences. Small batches that were written
+together may share a record, and a reader cannot tell them apart. A record survives a crash completely or not at all.
 
 ```
 operation := 0 (u8) | sized key                   removes the key, or
              1 (u8) | sized key | sized value     puts the value
 ```
 
-The drop of a range is one operation, and its payload a *KEY RANGE*: every key in it is removed.
+A range drop is one operation. Its payload is a *KEY RANGE*, and it removes every key in that range.
 
-*Where it ends.* Segments are read in the order of their numbers, records one behind the other. Reading may
-begin at the newest segment whose header's sequence is at most _flushed_ + 1: nothing counts in those before it.
-Of a segment that _log\_cuts_ names nothing counts from its offset on. A record that fails a check ends the
-segment, unless valid records of the same salt follow it (at a multiple of
-8). Then sequences are missing between. They are *damaged*, and what follows counts, if one of those records says
-that they had been durable, or the header of the segment of the next number does, or, of the newest segment and of
-those that were cut, the larger of _clean_ and _durable_; or if the disk does not give what stands between. Else all
-that is missing, and all that follows in the segment, counts for nothing: a *torn tail*, which was never
-acknowledged. A start that finds one changes no segment; before it writes anything it notes in _log\_cuts_ where the
-newest one ends. A header whose sequence
-is above the one that is expected makes all between damaged: a segment is gone, or its end. Where the log ends
-before the larger of _clean_ and _durable_, all up to that is damaged, and the next record has a sequence above
-it. What is up to _flushed_ is in tables already.
+*Finding the end of the log.* Read the segments in the order of their numbers, and their records in order. Operations up to _flushed_ are
+already in tables, so start at the newest segment whose header's sequence is at most _flushed_ + 1, and ignore older segments.
+If _log\_cuts_ has an offset for a segment, ignore everything from that offset on. Below, the _known durable sequence_ is the larger of _clean_ and _durable_.
+
+A record that fails a check ends the segment, unless valid records with the same salt follow it, at offsets that are multiples of 8. In that case there is a gap
+in the sequences. The missing records are *damaged*, and the records after them still count, if any of these holds:
+
+- A later record of the segment shows that they were durable.
+- The header of the segment with the next number shows that.
+- The segment is the newest one or is in _log\_cuts_, and the known durable sequence shows that.
+- The disk cannot read the bytes in the gap.
+
+Otherwise the gap and the rest of the segment are a *torn tail*, which was never acknowledged and is ignored. A start does not erase a torn tail. Before its first
+write, it records the end of the log in _log\_cuts_.
+
+Records also count as damaged in two other cases:
+
+- A segment's header has a higher sequence than expected. An earlier segment or its end is missing, and all sequences in between are damaged.
+- The log ends before the known durable sequence. All sequences up to that one are damaged, and the next record gets a higher one.
 
 # SSTABLE
 
@@ -300,7 +306,7 @@ footer:
 72  8 bytes  "kvtable1"
 ```
 
-Blocks lie one behind the other from offset 0 to the footer. Each is stored so:
+Blocks follow each other without gaps, from offset 0 to the footer. Each is stored as:
 
 ```
 stored   := payload | trailer (16 bytes)
@@ -312,13 +318,13 @@ trailer:
  8  u64      hash(payload and bytes 0 to 7 of the trailer, salt + offset of the block)
 ```
 
-A section block, when not compressed, is
+An uncompressed section block has this form:
 
 ```
 section block := length of the filter (u32) | filter | index
 ```
 
-An index, and every other block, is, when not compressed,
+An index, and every other uncompressed block, has this form:
 
 ```
 block    := entry* | restart (u32)* | buckets | number of restarts + flags * 2^24 (u32)
@@ -329,25 +335,25 @@ restart  := offset of an entry that shares nothing with the one before; the firs
 buckets  := if flags = 1: bucket (u8)* | number of buckets (u16); if flags = 0: nothing
 ```
 
-The key is the first _shared_ bytes of the entry's before, then the unshared bytes. Entries ascend by key,
-those of one key from the highest sequence down. Kind 0 is a removal, 1 a value. A block of more than 254
+An entry's key is the first _shared_ bytes of the previous key, followed by the unshared bytes. Entries are sorted by ascending key, and
+then by descending sequence. Kind 0 is a removal, and kind 1 is a value. A block with more than 254
 restarts has no buckets.
 
-*Data blocks* hold the entries. A bucket says where the newest version of a key stands in the block:
+*Data blocks* hold the entries. The buckets are a hash index that locates the newest version of a key in the block:
 
 ```
 key hash := hash(key, 0xb100f)
 bucket   := number (low 32 bits of key hash) * (number of buckets) / 2^32
-value    := 255: no key of this block falls here; 254: keys of several restarts do;
-            else the number of the restart at or behind which the keys of this bucket stand
+value    := 255: the bucket has no key; 254: it has keys of several restarts;
+            otherwise the number of the restart at which to search for its keys
 ```
 
-*The index* of a section has one entry for each of its data blocks: the block's last key and sequence, and as
-value its offset and the length of its payload (two varints). *The top index* has the same of each section
-block, with the last key and sequence of the section. The versions of a key may lie in several blocks and
+*The index* of a section has one entry for each data block. The entry has the block's last key and sequence, and its
+value is the block's offset and payload length (two varints). *The top index* has such an entry for each section
+block, with the last key and sequence of the section. The versions of a key may span several blocks and
 sections.
 
-*The filter* of a section is a Bloom filter of its keys, whose bits of one key all lie in one line of 64 bytes:
+*The filter* of a section is a Bloom filter of its keys. All bits of one key are in the same line of 64 bytes:
 
 ```
  0  u8   kind: 1
@@ -361,9 +367,9 @@ bits of a key    x = low 32 bits of key hash; for each probe: the bit x / 2^23 o
                  (bit b is b mod 8 of byte b / 8), then x = x * 0x9e3779b9 modulo 2^32
 ```
 
-A key one of whose bits is 0 is not in the section. A filter of another kind says nothing.
+If any of a key's bits is 0, the key is not in the section. Readers must ignore a filter of an unknown kind.
 
-*The properties* are entries of sequence 0, with a name as key; unknown ones are passed over. Numbers are
+*The properties* are entries with sequence 0, whose keys are the names below. Readers must skip unknown names. Numbers are
 decimal.
 
 [[ *Name*
@@ -379,64 +385,64 @@ decimal.
 |  index
 :  _two-level_
 |  large\_alone
-:  a value of so many bytes has a data block to itself; missing: it may share one with smaller ones
+:  a value of at least this many bytes has its own data block. Without this property, it may share a block with smaller values
 |  sequence\_max, sequence\_min
 :  as in the manifest row
 
 # KEYS AND VALUES OF A KV-NODE
 
-The keys in batches and tables begin with a space:
+Each key in a batch or table begins with a u8, its _space_, which says what kind of row it is:
 
 [[ *Key*
 :[ *Value*
 |  0, be16 placement, be32 partition, be32 leaf
-:  *MERKLE LEAF*: u64 sum, u16 of how many keys (modulo 2^16). Not there: of none
+:  *MERKLE LEAF*: u64 sum, u16 number of keys (modulo 2^16). A leaf without keys has no row
 |  0, be16 placement, be32 partition, 0xffffffff
-:  u64, the mark: the partition's leaves are all there, and are those of its data as of this sequence
+:  u64, the leaf mark: the partition's leaves are complete, and match its data as of this sequence
 |  0, be16 placement, be32 partition
-:  empty: the first release's mark, where nothing has been written since
+:  empty: the leaf mark of the first release. It remains until the partition is next written
 |  1, be16 placement, be32 partition, be32 keyspace, the user's key
 :  *STORED RECORD*: the member's own data
 |  2, be16 placement, be32 partition, be32 keyspace, the user's key
-:  *STORED HINT*: kept for others
+:  *STORED HINT*: data that is kept for other members
 |  3, be16 placement, be32 partition, be16 member
-:  u64 mark: a repair is owed to the member's copy of the partition. A mark rises when it is owed anew
+:  u64 mark: a repair is owed to that member's replica. The mark rises each time the repair becomes owed again
 |  4, be16 placement, be32 partition
-:  empty: the partition is refilling. A decimal number: it is level, and takes part in rounds for linearizable keys again
-   once its row of the cluster map has changed after this epoch
+:  empty: the partition is refilling. A decimal epoch: the replica is in sync, but takes no part in rounds for linearizable keys.
+   When its row of the cluster map changes after this epoch, the value becomes 0, and the replica takes part again after one more comparison
 |  4
-:  empty: everything is refilling, and it is not yet known which partitions that is
+:  empty: all replicas are refilling, but their partitions have not yet been determined from the cluster map
 |  4, 1
-:  empty: hints were lost, and the repairs for them are not yet owed
+:  empty: hints were lost, and the owed repairs that replace them are not yet recorded
 |  5, be16 placement, be32 partition
-:  u64: the purge round up to which the copy has kept up, if not 0
+:  u64: the last purge round that the replica has kept up with. There is no row for round 0
 
-Rows of leaves are in no batch. Each flush writes those that have changed since the last one, and the marks: but none of a
-partition whose tree is not ready yet, and none where a full disk made it leave out values. A start
-believes them if the mark names the last sequence that was flushed, and adds what the log has besides; else it reads
-the partition's data. The first release wrote the row of a leaf with each record: its mark goes with the first write
-to the partition. A start that finds damage drops the whole space.
+Leaves are not written to the commit log. Each flush writes the leaves that have changed since the previous flush, and the leaf marks. It skips a
+partition whose Merkle tree is not ready, and writes no marks if a full disk forced it to leave out values. If a partition's mark equals the last flushed
+sequence, a start uses the stored leaves and applies the newer writes from the log. Otherwise it computes the leaves from
+the partition's data. A start that finds damage drops all of space 0. The first release wrote a leaf with each record, so its mark is valid until the first write
+to the partition removes it.
 
-The space is a u8. The partition of a user's key: *kv-protocol*(7), THE CLUSTER MAP.
+*kv-protocol*(7), THE CLUSTER MAP, explains how a user's key is assigned to a partition.
 
 A cluster map has format 1, or format 2 while a keyspace has key groups. That applies to the maps in the metadata, in backups and in the files of
 *kv-recover*(1). Versions before 0.3.0 refuse format 2, because they would look for the keys in the wrong partitions. The map returns to format 1
 when the last such keyspace is dropped. The map has format 3 while a keyspace has transactions. A record has format 2 while it has an intent. Versions
 before 0.4.0 refuse both.
 
-*MERKLE LEAF*: the keys of a partition fall into leaves by the bits of their token that follow the
-partition's, so many that partition and leaf together have 20. The sum, modulo 2^64, is that of _hash_ over
-four u64 for each key: its token, its keyspace, and the high and the low half of its record's digest
+*MERKLE LEAF*: the first 20 bits of a key's token select its leaf. The leaf's number consists of those that follow the
+partition bits. The sum adds one _hash_ for each key, modulo 2^64. That hash covers
+four u64: the key's token, its keyspace, and the high and the low half of its record's digest
 (*kv-protocol*(7)). The token is that of the whole key, also with key groups, so a large group spreads over all leaves.
 
-*STORED RECORD*, in msgpack, where _record_ is that of *kv-protocol*(7):
+A *STORED RECORD* is a msgpack array. *kv-protocol*(7) defines _record_.
 
 ```
 [1, record, birth, incarnation, round]
 
 birth        the birth mark, 0 to 2^48-1, under which this node mints for the record; nil: none
 incarnation  of this node when it set that mark; 0 without one
-round        0; in a hint the lowest purge round of what it was merged from
+round        0; in a hint, the lowest purge round of the records merged into it
 ```
 
 *STORED HINT*
@@ -460,10 +466,10 @@ block     u32 length  u32 length check  body  u64 checksum
   length        of the body: 1 to 80 MiB and 256 KiB
   length check  the low 32 bits of hash(the four bytes of length, chain)
   checksum      hash(body, chain)
-  chain         the checksum of the block before; of the first block, the header's check
+  chain         the previous block's checksum; for the first block, the header's check
 
 body      u8 1, keys up to the body's end
-          u8 2, varint keys, varint siblings: the last block, with how many there were
+          u8 2, varint keys, varint siblings: the last block, with the totals
 
 key       sized key  varint siblings, at least 1  siblings
 sibling   varint expiry  sized value
@@ -489,7 +495,7 @@ DIR/.kv-backup-partial/                    a backup that is being written or rem
 ```
 
 _cluster.map_ is the encoded cluster map (*kv-protocol*(7)), which has the keyspaces' settings and the access list. _NAME.dump_ and _NAME.base_ have the
-format in *DUMP*. So has a delta, but its version is 2, and a key in it with no siblings is deleted. For each key, the last file that has it counts. A backup is written and synced in _.kv-backup-partial_, and then renamed. Readers ignore _.kv-backup-partial_.
+format in *DUMP*. A delta has that format too, but its version is 2, and a key in it with no siblings is deleted. For each key, the last file that has it counts. A backup is written and synced in _.kv-backup-partial_, and then renamed. Readers ignore _.kv-backup-partial_.
 
 _MANIFEST_ is text. Each line ends in a newline, and all numbers are decimal.
 
@@ -512,7 +518,7 @@ rank of its backups is their time.
 # RECOVERY FILES
 
 A member's state and a recovery (*kv-recover*(1)) are text. The first line has the kind, _kv-recover-state_ or
-_kv-recover-recovery_, a blank, and the version, 1. The rest is base64 in lines of 76 characters. A reader ignores a byte order mark
+_kv-recover-recovery_, a space, and the version, 1. The rest is base64 in lines of 76 characters. A reader ignores a byte order mark
 and extra white space. The decoded bytes are a msgpack array, followed by its hash as a u64.
 
 ```
@@ -571,7 +577,7 @@ its last field is incomplete. *kv-put*(1) does not escape what it stores.
 
 # EXAMPLE
 
-The commit log of a directory, in Python, with XXH3 from its C library:
+This Python code reads a segment of the commit log. It uses XXH3 from the xxHash C library:
 
 ```
 import ctypes, struct
@@ -595,7 +601,7 @@ def records(segment, salt):
         offset += (40 + length + 7) // 8 * 8
 ```
 
-A dump, with the same hash function:
+This code reads a dump, with the same hash function:
 
 ```
 def varint(data, at):

@@ -2,7 +2,7 @@ kv-log(1)
 
 # NAME
 
-kv-log - show what is in a commit log and where it ends, and verify it
+kv-log - inspect and verify a commit log
 
 # SYNOPSIS
 
@@ -10,93 +10,102 @@ kv-log - show what is in a commit log and where it ends, and verify it
 
 # DESCRIPTION
 
-Reads the commit log of a stopped *kv-node*(8), and writes nothing. _DIR_ is the kv-node's directory or a
-copy of it: then all segments are read, oldest first, and judged together by what the metadata beside them
-knows. A directory whose kv-node runs is refused, and so is one that is not a kv-node's (a member's
-directory has it below, as node). _FILE_ is one segment, NNNNNN.log (its name must be kept,
-for its number is in its checksums): judged by itself alone.
+Use *kv-log* after a crash, or after a finding of *kv-fsck*(1), to see whether the commit log of a stopped *kv-node*(8) has lost synced writes, and
+what was written last. It writes nothing. *kv-format*(5) describes the format.
 
-The checksums of a segment are salted with a number that comes from the directory's metadata. With _DIR_ it
-is taken from there. For a _FILE_ the salt is taken from the segment's own header, which proves itself by
-its checksum; if the header is damaged, *--meta* brings the directory's metadata to read the rest by.
+_DIR_ is the kv-node's directory (the _node_ subdirectory of a member), or a copy of it. *kv-log* reads all segments, oldest first, and checks
+them against each other and against the metadata. It refuses the directory if the kv-node is running.
 
-A segment of which only an earlier life is there has no records. The bytes are described in *kv-format*(5).
+_FILE_ is one segment, _NNNNNN.log_. Do not rename it, because its checksums depend on its number. It is checked alone, so a missing segment or
+a truncated end goes unnoticed. The salt of the checksums then comes from the segment's header, which has its own checksum. If the header is damaged, use *--meta* to read
+the remaining records. With _DIR_, the salt comes from the metadata.
 
-# WHERE IT ENDS
+# WHAT TO DO
 
-[[ *End*
-:[ *What it means*
-|  clean
-:  Behind the last record are zeros, or an earlier life of the segment.
-|  torn
-:  Behind it is a part of what was being written in a crash. Nobody was promised it, and a start cuts
-   it off. A note on stderr, or by *--verify*. Of what is in tables already it may be damage, which does no
-   harm; the note says so.
-|  damaged
-:  There is a finding, on stderr or by *--verify*: records are damaged or missing which, as a later
-   record, the next segment, the manifest or a clean stop says, had been synced; or the segment's header is, or
-   another part of it; or a sector cannot be read. The records behind the damage count.
+By default, *kv-log* prints a line for each segment, whose last field is one of these:
+
+*clean*
+	No action is needed. Only zeros follow the last record, or old data if the file is reused. A file that holds only old data has no records.
+
+*torn*
+	No action is needed. An incomplete write follows the last record, and the next start skips it. A note gives the details:
+
+	- "a torn tail, which nobody was promised": a crash interrupted the write, and it was never acknowledged.
+	- "a torn tail, or damage to what is flushed and not read again": the end may be damaged, but its operations are already in SSTables.
+
+	Damage to the very last writes can look like a torn tail; see *LIMITS* in *kv-fsck*(1).
+
+*damaged*
+	Records are damaged or missing although they were synced, as a later record, the next segment, the manifest or a clean stop shows. Or the
+	header or another part of the segment is damaged, or a sector cannot be read. A finding says which. The valid records after the damage still count.
+
+	Check the disk, and follow *WHAT TO DO* in *kv-fsck*(1). Do not delete the segment.
+
+A note that ends in "torn, or damaged" reports a bad header or bad padding that is not known to have been synced. It does not count as corruption.
+Findings and notes go to stderr, except with *--verify*.
 
 # OUTPUT
 
-Fields with tabs between. In file names, keys and values, bytes that are not printable ASCII are written
-\\xNN, and a backslash twice. Nothing is cut.
+Fields are separated by tabs, and are never truncated. In file names, keys and values, bytes that are not printable ASCII are printed as
+\\xNN, and a backslash is doubled.
 
-Without an option, a line for each segment: FILE, BYTES, RECORDS, OPERATIONS, the FIRST and LAST sequence of
-these, the OFFSET at which the records end, END.
+A segment's line has FILE, BYTES, RECORDS, OPERATIONS, the FIRST and LAST sequence number of the operations, the OFFSET at which the records end, and END
+(*clean*, *torn* or *damaged*).
 
 # OPTIONS
 
-*--records*
-	A line for each record: FILE, OFFSET, KIND (_header_, _batch_ or _drop_), FIRST sequence, OPERATIONS, the
-	sequence that was DURABLE when it was written, BYTES of its payload.
-
-*--operations*
-	A line for each operation: FILE, OFFSET of its record, SEQUENCE, _put_ or _remove_, KEY, BYTES of
-	its value. Of a range that was dropped: _drop_, its first KEY, the BYTES of the key where it ends,
-	and that key; empty if there is no end.
-
-*--values*
-	With *--operations*: one more field, the value.
+*--verify*, *--records* and *--operations* exclude each other.
 
 *--verify*
-	Print only what is wrong, a line for each finding, and then one for the log:
+	Print only the findings and notes, on stdout, and then a summary. The summary of a damaged log has *findings* _N_ in place of *sound*.
 	```
-	FILE: offset N: what is wrong
-	note: FILE: offset N: what a crash left
+	FILE: offset N: what is corrupt
+	note: FILE: offset N: what a crash left behind
 	DIR: sound; segments N, records N, last sequence N
 	```
 
+*--records*
+	Print a line for each record: FILE, OFFSET, KIND (_header_, _batch_ or _drop_), FIRST sequence number, OPERATIONS, the highest sequence number that was
+	DURABLE when the record was written, BYTES of its payload.
+
+*--operations*
+	Print a line for each operation: FILE, OFFSET of its record, SEQUENCE, _put_ or _remove_, KEY, BYTES of its value. For a range drop, the fields after
+	SEQUENCE are _drop_, the first KEY, the BYTES of the end key, and the end key, which is exclusive. It is empty if the range has no end.
+
+*--values*
+	With *--operations*, add the value as the last field.
+
 *--meta* _FILE_
-	The meta.sqlite of the directory that the segments are from.
+	Take the salt, and the position up to which the log was synced, from this _meta.sqlite_. It must be from the same directory as the segments.
 
 *--json*
-	Print JSON Lines: an object for each line above. Members: _file_; of a segment _bytes_, _records_,
-	_operations_, _first_, _last_, _end\_offset_, _end_, and of its header _version_, _salt_ (as text),
-	_recycled_; of a record _offset_, _kind_, _first_, _operations_, _durable_, _bytes_; of an operation
-	_offset_, _sequence_, _operation_, _key_, _value\_bytes_, _value_, or _key_ and _to_; of a finding _finding_
-	("corrupt" or "note"), _file_, _offset_, _what_, and at last _log_, _findings_, _segments_,
-	_records_, _last\_sequence_. Bytes that are not UTF-8 are given in base64, with *\_b64* behind the
-	name.
+	Print JSON Lines, with an object in place of each line. Every object but the summary has _file_. The other fields are:
+
+	- Segment: _bytes_, _records_, _operations_, _first_, _last_, _end\_offset_, _end_, and if it has a valid header, _version_, _salt_ (a string) and _recycled_.
+	- Record: _offset_, _kind_, _first_, _operations_, _durable_, _bytes_.
+	- Operation: _offset_, _sequence_, _operation_, _key_, _value\_bytes_, and with *--values* also _value_. A range drop has _to_ in place of the last two.
+	- Finding of *--verify*: _finding_ ("corrupt" or "note"), _offset_, _what_.
+	- Summary of *--verify*: _log_, _findings_, _segments_, _records_, _last\_sequence_.
+
+	Bytes that are not UTF-8 are printed in base64, and the field's name then ends in *\_b64*.
 
 ; include help
 
 # EXIT STATUS
 
 *0*
-	The log is sound; it may have a torn end.
+	No corruption was found. The log may have a torn tail.
 
 *2*
-	Usage; the directory is not a kv-node's, or its kv-node runs; a file is not named as a segment; or a
-	newer version wrote it.
+	Bad usage, _DIR_ does not belong to a kv-node, its kv-node is running, _FILE_ is not named like a segment, or a newer version wrote the log.
 
 *6*
-	Something is corrupt.
+	The log is corrupt, or the metadata that describes it is corrupt or missing. If the metadata is at fault, pass the segments as _FILE_ arguments.
 
 *8*
-	A file is missing or could not be read (it may be another user's), or stdout not be written.
+	A file is missing or cannot be opened (check its owner), or stdout cannot be written.
 
-Of several, the first of 8 2 6.
+If several apply, 8 takes precedence over 2, and 2 over 6.
 
 # EXAMPLES
 
@@ -105,7 +114,7 @@ $ kv-log /var/lib/kv/member-1/node
 /var/lib/kv/member-1/node/000017.log	4194304	1671	1670	9066	10735	4193208	clean
 ```
 
-What was written last?
+Print the last operation:
 
 ```
 $ kv-log --operations --json DIR | tail -n 1 | jq .

@@ -2,7 +2,7 @@ kv-sst(1)
 
 # NAME
 
-kv-sst - show what is in SSTables, and verify them
+kv-sst - inspect and verify SSTables
 
 # SYNOPSIS
 
@@ -12,123 +12,132 @@ kv-sst - show what is in SSTables, and verify them
 
 # DESCRIPTION
 
-Reads SSTables, the files NNNNNN.sst of a *kv-node*(8), wherever they lie: no kv-node is needed, nor the
-rest of its directory, and nothing is written. A table never changes, so those of a running kv-node may be
-read too, as long as they are there.
+Use *kv-sst* to look inside an SSTable, or to verify tables when *kv-fsck*(1) cannot, because the kv-node is running or its metadata is
+damaged. It writes nothing. If a table is damaged, follow *WHAT TO DO* in *kv-fsck*(1). Do not delete the file.
 
-It always reads and verifies the whole file: each block's checksum, and that no byte lies outside of them;
-the order of the entries; that each key is found by its block's hash index and by the filter; the
-properties. What is wrong is told on stderr, with file and offset of the block, and the rest is shown all
-the same. *kv-fsck*(1) verifies tables against their manifest, too. The bytes are described in
-*kv-format*(5).
+_FILE_ is a table of a *kv-node*(8), named _NNNNNN.sst_. It may be anywhere, because no other file is needed. Tables never change, so it is safe to
+read those of a running kv-node, although a compaction may remove one at any time.
 
-Of the directory of a kv-node that is stopped it lists the tables that the manifest there names, and opens
-none.
+*kv-sst* always reads and verifies the whole file. It checks that:
+
+- each block has a valid checksum, and every byte belongs to a block or the footer;
+- the entries are in order;
+- the block's hash index and the Bloom filter find each key;
+- the properties match the entries.
+
+It reports each finding on stderr with the file and the block's offset, and still prints what it can read. Only *kv-fsck*(1) compares tables with
+the manifest. *kv-format*(5) describes the format.
+
+_DIRECTORY_ is the directory of a stopped kv-node. *kv-sst* lists the tables in its manifest, and does not open or verify them.
 
 # OUTPUT
 
-Fields with tabs between. In file names, keys and values, bytes that are not printable ASCII are written
-\\xNN, and a backslash twice. Nothing is cut.
+Fields are separated by tabs, and are never truncated. In file names, keys and values, bytes that are not printable ASCII are printed as
+\\xNN, and a backslash is doubled. Keys are storage keys: in a record's key, 11 bytes for the space, placement, partition and keyspace precede the
+user's key.
 
-Without an option, a line for each fact:
+For a _FILE_, the default output has a line for each of the names below:
 
 ```
 FILE  NAME  VALUE
 ```
 
 [[ *Name*
-:[ *What it is*
+:[ *Value*
 |  version, salt
-:  of the footer
+:  The format version and the checksum salt, from the footer.
 |  index\_offset, index\_bytes
-:  where the top index block lies, and its length without its trailer
+:  The offset of the top index block, and its length without the trailer.
 |  properties\_offset, properties\_bytes
-:  the same of the properties
-|  sections
-:  how many there are, with a filter and an index each; 0 where the top index is damaged
-|  filter\_probes, filter\_lines
-:  the filters' shape: bits a key, and lines of 64 bytes, of all together. 0: of an unknown kind;
-   absent where no filter could be read
+:  The same for the properties block.
 |  property\_NAME
-:  each property that the table has
+:  The value of each property of the table.
+|  sections
+:  The number of sections, each of which has a filter and an index. It is 0 if the top index is damaged.
+|  filter\_probes, filter\_lines
+:  The number of filter bits that each key sets, and the number of 64-byte lines in all filters. They are 0 for an unknown filter type, and
+   absent if no filter could be read.
 |  data\_entries
-:  the number of entries found
+:  The number of entries that were found.
 
-Of a directory, a line for each table, in the order in which a get looks into them:
+For a _DIRECTORY_, there is a line for each table, in the order in which a get searches them:
 
 ```
 FILE  LEVEL  BYTES  ENTRIES  REMOVALS  FIRST SEQUENCE  LAST SEQUENCE  FIRST KEY  LAST KEY
 ```
 
-Keys are those of the engine: a space, placement, partition and keyspace stand before the user's.
-
 # OPTIONS
 
-*--blocks*
-	A line for each block whose checksum holds:
-	FILE, OFFSET, PART (_data_, _section_, _filter_, _index_ or _properties_), BYTES in the file without the
-	trailer of 16, BYTES uncompressed, COMPRESSION (_none_, _lz4_ or _zstd_), ENTRIES.
-
-*--entries*
-	A line for each entry: FILE, OFFSET of its block, KEY, SEQUENCE, KIND (_value_ or _removal_), BYTES
-	of its value.
-
-*--values*
-	With *--entries*: one more field, the value.
+*--verify*, *--blocks* and *--entries* exclude each other, and cannot be used with a _DIRECTORY_.
 
 *--verify*
-	Print only what is wrong, a line for each finding, and then one for the table:
+	Print only the findings, on stdout, and then a summary for each table. The summary of a damaged table has *findings* _N_ in place of *sound*.
 	```
-	FILE: offset N: what is wrong
+	FILE: offset N: what is corrupt
 	FILE: sound; blocks N, entries N
 	```
 
+*--blocks*
+	Print a line for each block that has a valid checksum: FILE, OFFSET, PART (_data_, _section_, _index_ or _properties_), stored BYTES without the
+	16-byte trailer, uncompressed BYTES, COMPRESSION (_none_, _lz4_ or _zstd_), ENTRIES.
+
+*--entries*
+	Print a line for each entry: FILE, OFFSET of its block, KEY, SEQUENCE, KIND (_value_ or _removal_), BYTES of its value. Entries are
+	sorted by key, with the newest version first.
+
+*--values*
+	With *--entries*, add the value as the last field.
+
 *--json*
-	Print JSON Lines: an object for each line above (without an option, one for the whole table, with
-	a member for each NAME). Members: _file_; of a block _offset_, _part_, _bytes_, _raw\_bytes_,
-	_compression_, _entries_; of an entry _offset_, _key_, _sequence_, _kind_, _value\_bytes_,
-	_value_; of a directory's table _file_, _level_, _bytes_, _entries_, _removals_, _first\_sequence_,
-	_last\_sequence_, _first\_key_, _last\_key_; of a finding _file_, _offset_, _what_, and at last _findings_, _blocks_, _entries_. Bytes
-	that are not UTF-8 are given in base64, with *\_b64* behind the name. The salt is text, for it is
-	larger than many readers' integers.
+	Print JSON Lines, with an object in place of each line. The default output for a _FILE_ is a single object, with a field for each NAME.
+	Every object has _file_. The other fields are:
+
+	- Block: _offset_, _part_, _bytes_, _raw\_bytes_, _compression_, _entries_.
+	- Entry: _offset_, _key_, _sequence_, _kind_, _value\_bytes_, and with *--values* also _value_.
+	- Table of a _DIRECTORY_: _level_, _bytes_, _entries_, _removals_, _first\_sequence_, _last\_sequence_, _first\_key_, _last\_key_.
+	- Finding of *--verify*: _offset_, _what_.
+	- Summary of *--verify*: _findings_, _blocks_, _entries_.
+
+	Bytes that are not UTF-8 are printed in base64, and the field's name then ends in *\_b64*. The salt is a string, because it is too large for
+	the integers of many JSON parsers.
 
 ; include help
 
 # EXIT STATUS
 
 *0*
-	All tables are sound.
+	No corruption was found.
 
 *2*
-	Usage; a newer version wrote a table; a directory is not a kv-node's, or its kv-node runs.
+	Bad usage, a newer version wrote a table, _DIRECTORY_ does not belong to a kv-node, or its kv-node is running.
 
 *6*
-	A table is corrupt, or a directory's metadata.
+	A table, or the metadata in _DIRECTORY_, is corrupt. That includes a bad sector in a table.
 
 *8*
-	A file is missing or could not be read (it may be another user's), or stdout not be written.
+	A file is missing or cannot be opened (check its owner), or stdout cannot be written.
 
-Of several, the first of 8 2 6.
+If several apply, 8 takes precedence over 2, and 2 over 6.
 
 # EXAMPLES
 
-Which tables has a kv-node, and how large is each level?
+List the damaged tables:
+
+```
+$ kv-sst --verify --json *.sst | jq -r 'select(.findings > 0) | .file'
+```
+
+Print the size of each level:
 
 ```
 $ kv-sst /var/lib/kv/member-1/node | awk -F '\\t' '{ bytes[$2] += $3 } END { for (l in bytes) print l, bytes[l] }'
 ```
 
-Keys, newest version first, with the user's key behind eleven bytes:
+Find the entries of the key _cart:7_:
 
 ```
-$ kv-sst --entries 000012.sst | head -n 1
+$ kv-sst --entries 000012.sst | grep -F cart:7
 000012.sst	0	\\x01\\x00\\x01\\x00\\x00\\x00\\x00\\x00\\x00\\x00\\x01cart:7	3068	value	116
-```
-
-Which of many are damaged?
-
-```
-$ kv-sst --verify --json *.sst | jq -r 'select(.findings > 0) | .file'
 ```
 
 # SEE ALSO
