@@ -3,6 +3,7 @@
 #include <string>
 
 #include "libkv/cli/options.h"
+#include "libkv/cli/units.h"
 #include "libkv/command/admin/keyspaces.h"
 #include "libkv/command/admin/map_proposal.h"
 #include "libkv/command/outcome.h"
@@ -15,7 +16,7 @@ namespace {
 struct Words {
   std::string action;
   std::optional<std::string> name;
-  std::optional<std::string> kind, placement, group_by;
+  std::optional<std::string> kind, placement, group_by, bytes_max;
   std::optional<uint64_t> group_fields;
   kv::WantedKeyspace keyspace;
   kv::Replicas r, w;
@@ -52,6 +53,8 @@ kv::Status check(const Words& words) {
                  separator);
   if (action != "create" && action != "alter" && words.placement)
     return usage("--placement is for create and alter");
+  if (action != "create" && action != "alter" && words.bytes_max)
+    return usage("--bytes-max works only with create and alter");
   if (action != "create" && action != "alter" && for_both)
     return usage("--n, --r, --w, --strict and --ttl are for create and alter");
   if (words.sloppy && (action != "alter" || wanted.strict))
@@ -80,6 +83,7 @@ kv::Result<kv::Report> alter(kv::Session& session, const Words& words,
   change.r = words.keyspace.r;
   change.w = words.keyspace.w;
   change.ttl = words.ttl;
+  if (words.bytes_max) change.bytes_max = words.keyspace.bytes_max;
   if (words.placement) {
     KV_ASSIGN(change.counts, kv::parse_copies_by_dc(*words.placement));
   }
@@ -91,7 +95,7 @@ kv::Result<kv::Report> alter(kv::Session& session, const Words& words,
   if (change.is_empty())
     return kv::fail(kv::ErrorKind::invalid,
                     "alter: nothing to change; there are --n, --placement, --r, --w, --strict, "
-                    "--sloppy, --ttl, --transactions, --no-transactions, --read-only, "
+                    "--sloppy, --ttl, --bytes-max, --transactions, --no-transactions, --read-only, "
                     "--read-write, --protect and --unprotect");
   KV_ASSIGN(const kv::HeldMap before, kv::held_map(session));
   KV_ASSIGN(kv::Report changed, kv::change_keyspace(session, *words.name, change, messages));
@@ -209,6 +213,10 @@ int main(int argc, char** argv) {
             &words.keyspace.last_write_wins},
            {"--ttl", "DURATION",
             "create, alter: values expire after this time, unless a put says another", &words.ttl},
+           {"--bytes-max", "SIZE",
+            "create, alter: refuse writes that add data once one replica of all records has this "
+            "size, such as 10GiB; 0 removes the limit",
+            &words.bytes_max},
            {"--group-by", "SEPARATOR",
             "create: keys that are equal up to SEPARATOR share a partition, and are scanned "
             "quickly",
@@ -233,6 +241,7 @@ int main(int argc, char** argv) {
                    {"kv-keyspace create bills --placement dc1=2,dc2=1",
                     "two copies in one data centre, and one in another"},
                    {"kv-keyspace create events --group-by /", "ann/1 and ann/2 lie together"},
+                   {"kv-keyspace alter logs --bytes-max 10GiB", "logs cannot fill the disks"},
                    {"kv-keyspace list", "all of them"}},
   };
   kv::add_client_options(program, flags, false);
@@ -245,6 +254,10 @@ int main(int argc, char** argv) {
   const kv::Messages messages(program.name);
   if (const kv::Status fine = check(words); !fine)
     return kv::to_int(kv::tell_usage(messages, fine.error().what));
+  const kv::Result<uint64_t> bytes_max = kv::parse_size(words.bytes_max.value_or("0"));
+  if (!bytes_max)
+    return kv::to_int(kv::tell_usage(messages, "--bytes-max: " + bytes_max.error().what));
+  words.keyspace.bytes_max = *bytes_max;
   auto session = kv::Session::open(flags);
   if (!session) return kv::to_int(kv::tell_failure(messages, session.error()));
   if (words.action == "drop" || words.action == "empty")

@@ -1,4 +1,4 @@
-// kv-repair-now: has copies compared at once.
+// kv-repair-now: compares replicas, or reclaims disk space, at once.
 #include "libkv/cli/options.h"
 #include "libkv/command/admin/repair_command.h"
 
@@ -7,29 +7,31 @@ int main(int argc, char** argv) {
   kv::ClientFlags flags;
   kv::Program program{
       .name = "kv-repair-now",
-      .summary = "Compare the copies of partitions at once, and wait until all are equal",
-      .options = {{"--member", "N", "only copies of this member", &options.member},
+      .summary = "Compare the replicas of partitions now, or reclaim disk space now",
+      .options = {{"--member", "N", "only the replicas of this member", &options.member},
                   {"--partition", "P", "only this partition", &options.partition},
-                  {"--keyspace", "NAME", "only partitions of this keyspace", &options.keyspace},
+                  {"--keyspace", "NAME", "only the partitions of this keyspace", &options.keyspace},
                   {"--verify", "",
-                   "first read the copies from the disks, and have damaged blocks mended",
+                   "first read the replicas from the disks, and repair damaged blocks",
                    &options.verify},
-                  {"--show", "", "begin nothing: show when each copy was last proven equal",
+                  {"--show", "", "only show when each replica was last proven equal to the others",
                    &options.show},
+                  {"--reclaim", "", "only purge deleted and expired keys, and compact the tables",
+                   &options.reclaim},
                   {"--json", "", "print JSON", &options.json}},
-      .examples = {{"kv-repair-now", "everything, now"},
-                   {"kv-repair-now --verify --member 3", "after errors of its disk"},
-                   {"kv-repair-now --show", "when each copy was proven equal last"}},
+      .examples = {{"kv-repair-now", "return when all replicas are equal"},
+                   {"kv-repair-now --verify --member 3", "check member 3 after errors of its disk"},
+                   {"kv-repair-now --reclaim", "free disk space, also on a full disk"}},
       .notes =
-          "kv-repair does the same by itself all the time. Exit: 0 all are equal; 1 there is no "
-          "such\n"
-          "member, partition or keyspace; 3 a member with a copy is away, or does not answer;\n"
-          "6 --verify has found damage where N is 1.",
+          "The daemons do all this by themselves, at a slower pace. The exit code is 0 if it is "
+          "done,\n"
+          "1 if there is no such member, partition or keyspace, 3 if a member is down or a purge\n"
+          "has to wait, and 6 if --verify has found damage where N is 1.",
   };
   kv::add_client_options(program, flags, false);
   for (kv::Option& option : program.options)
     if (option.names == "--timeout")
-      option.help = "how long to wait; else as long as more is proven equal";
+      option.help = "give up after this time (default: wait while it makes progress)";
   if (const auto code = kv::parse_command_line(program, argc, argv)) return kv::to_int(*code);
   return kv::to_int(kv::run_repair(options, flags, kv::Messages(program.name)));
 }

@@ -458,14 +458,41 @@ handed off yet. The missed value then stays. If a delete must remove every earli
 A *purge* removes tombstones and expired values from the disks. It waits until all replicas have the same record, and until no older value can
 come back from a hint, a repair or a member that was away. There is no grace period, so a purge does not depend on how long a member was away.
 
-- If at least an eighth of a partition's records, and at least 16, are deleted or expired, they are purged in about half a minute. Otherwise it
-  takes up to a day. A kv-node that was restarted searches for such records at a thousand records a second.
-- The value of a deleted key needs no purge; the next compaction removes it. An expired value keeps its disk space until it is purged.
-- Files shrink once a fifth of their bytes has been purged, or when writes stop.
-- A member that is down delays the purges of its partitions until it returns or is declared dead (*kv-member*(1)). *kv-status*(1) names it once a
-  purge is due.
+- A keyspace's dead records in a partition are purged in about half a minute once they are an eighth of its records there, and at least 16, or an eighth
+  of its bytes, and at least 64 KiB. If the disk is full, or the keyspace has used three quarters of its size limit, 1 % of its bytes is enough. Fewer
+  wait for up to a day, or for *kv-repair-now --reclaim*. An expired value counts as dead after at most a further eighth of its ttl.
+- The value of a deleted key needs no purge. An expired value keeps its bytes until it is purged, or replaced by a tombstone. In a cp keyspace a
+  round does that before the purge.
+- Files shrink once a fifth of their bytes is garbage, also while clients write (*kv-node*(8), *DISK SPACE*).
+- After a restart, a kv-node counts its records again. It begins after half a minute, and reads for a fifth of the time. Until it has read a
+  partition, the records from before the restart make no purge due there.
 - A replica that missed a purge, because its directory was rolled back, serves nothing. It is dropped and refilled once another member has a whole
   replica. Until then it is kept.
+
+A member that is down holds up a part of the purges until it returns or is declared dead (*kv-member*(1)). It may have an old value that a tombstone must
+still replace, or hints with acknowledged writes, which would be refused after a purge. *kv-status*(1) names it once a purge is due. In each partition, what
+goes on depends on the member's role there:
+
+[[ *The member is*
+:[ *Bytes of expired values*
+:[ *Tombstones in cp keyspaces*
+:[ *Tombstones in ap keyspaces*
+|  none of these
+:  freed
+:  purged
+:  purged
+|  a fallback, or leaving
+:  freed
+:  purged
+:  stay
+|  a replica
+:  freed, if a majority runs
+:  stay
+:  stay
+
+A partition has up to four fallbacks, so with N = 3 each of up to seven members has a role in every partition. A tombstone takes its key and about 50 bytes.
+A member with hints that it cannot deliver counts as in the second row, and a replica that refills as in the third. The first two columns need
+version 0.5.0 on all members. With older ones, only the first row holds.
 
 A key's context gains an entry with each crash or move of a member that mints for it. Within a day, a purge trims a context of more than 32 entries
 to those that its values need. The purge skips a key that was written in the last five seconds, so a key that is written constantly keeps its entries.

@@ -348,6 +348,9 @@ The body of an error is a line of text that gives the reason.
 	The write may or may not have been stored. Read the key before you repeat a write that must not apply twice. Do the same if the connection
 	breaks before the response.
 
+*507*
+	The keyspace has reached its size limit (*kv-keyspace*(1)), and the write would add data. Nothing was stored.
+
 # LIMITS
 
 [[ *What*

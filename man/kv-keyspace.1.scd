@@ -34,7 +34,7 @@ wait for. Every cluster starts with the keyspace *default*.
 
 *list*, *show*
 	Print a row for each keyspace, or for one. *create* and *alter* also print the row. The columns TTL, LWW, PLACEMENT, GROUP-BY (the separator, in
-	quotes), FIELDS, READ-ONLY, PROTECTED and TRANSACTIONS appear only if a keyspace has that setting. *show* warns on stderr if deleted and expired
+	quotes), FIELDS, READ-ONLY, PROTECTED, TRANSACTIONS and BYTES-MAX appear only if a keyspace has that setting. With a size limit, *show* adds USED. It warns on stderr if deleted and expired
 	records cannot be purged because a member is down.
 
 On a terminal, *empty* and *drop* ask for confirmation. If somebody else empties or recreates the keyspace before you answer, nothing is removed. Each
@@ -54,6 +54,8 @@ A change is refused if a member's version would misread it, and the message name
 :  0.3.0
 |  *--read-only*, *--protect*, *--transactions*
 :  0.4.0
+|  *--bytes-max*
+:  0.5.0
 
 # CHANGING THE REPLICAS
 
@@ -103,6 +105,23 @@ deletes of keys, such as *kv-del --prefix*. *kv-redis* refuses FLUSHDB and FLUSH
 
 Versions before 0.4.0 ignore both flags, so clear them before you downgrade a member. *--json* shows them as _read\_only_ and _protected_, if
 they are set.
+
+# SIZE LIMITS
+
+*--bytes-max* keeps one keyspace from filling the disks. At the limit, a write that would create a key or make its value longer is refused, and nothing is stored. Commands
+exit 7, kv-http answers 507, and kv-redis _OOM_. Gets, deletes and other overwrites go on. To check it, a write that grows a cp key always takes two round trips. A transaction is refused whole if one of its keys would grow.
+
+The limit is on one replica of all records before compression: their keys and values, and about 60 bytes each. Expired and deleted records count until they are purged, which takes
+some seconds near the limit. The disks need N times that, and room for garbage (*kv-node*(8), *DISK SPACE*).
+
+Each member enforces its own share, in proportion to the partitions that it holds. USED is the part of its share that the fullest member has used. The alert
+_KvKeyspaceNearLimit_ fires at 80 %, and *kv-status*(1) reports a keyspace at its limit. The limit has this slack:
+
+- If the data is uneven, as with large key groups or a few large values, some keys are refused before the whole keyspace has reached the limit, while others are still accepted.
+- Writes in flight may exceed it.
+- A member that lacks an ap key, such as a fallback, takes an overwrite for a new key, and refuses it.
+- A member still accepts records that another replica has accepted, including hints and repairs.
+- A kv-node that has restarted counts the keyspace again, at the speed of its disk. Until then it counts too little.
 
 # KEY GROUPS
 
@@ -193,6 +212,9 @@ Older clients can still get, put and scan the keys.
 *--ttl* _DURATION_
 	*create*, *alter*: make values expire after this time, unless a put gives another one. With _0s_, they do not expire.
 
+*--bytes-max* _SIZE_
+	*create*, *alter*: limit the size of the keyspace, as in _10GiB_. _0_ removes the limit. See *SIZE LIMITS*.
+
 *--transactions*, *--no-transactions*
 	*create*, *alter*: allow transactions in a cp keyspace. *alter*: refuse them again. See *TRANSACTIONS*.
 
@@ -213,11 +235,10 @@ Older clients can still get, put and scan the keys.
 
 *--json*
 	Print an array for *list*, and an object for *create*, *alter* and *show*. While N is being raised, _now_ has the current _n_, _r_ and _w_.
-	_group\_by_, _group\_fields_, _transactions_ and _transactions\_ending_ are present only where they apply.
+	_group\_by_, _group\_fields_, _bytes\_max_, _transactions_ and _transactions\_ending_ are present only where they apply.
 
-	*show* adds two members. _dead\_records_ estimates how many deleted and expired records wait to be purged from the keyspaces that share these partitions. A
-	kv-node counts only those written since its start, and a small number can wait for up to a day (*kv-consistency*(7)). _purges\_wait\_for_ lists the
-	members that hold up a purge.
+	*show* adds _dead\_records_, which estimates how many deleted and expired records wait to be purged from the keyspaces that share these partitions. A
+	small number can wait for up to a day (*kv-consistency*(7)). _purges\_wait\_for_ lists the members that hold up a purge, and _limit\_used\_ratio_ is USED as a fraction.
 
 ; include endpoint
 

@@ -40,16 +40,31 @@ In an incident, run *kv-status*(1) first. It names the member and the problem, a
 
 ; include help
 
+# DISK SPACE
+
+Values that were replaced, deleted, purged or dropped stay in the files as garbage until a compaction removes them. kv-node knows how much that is, and *kv-status*(1) shows
+it as RECLAIMABLE, together with the records that wait for a purge. RECLAIMABLE is an estimate, because kv-node counts bytes before compression. Once garbage is a fifth of its data, and of a memtable's size, kv-node flushes the memtable and merges all tables into
+the deepest level. That goes on beside the clients' writes, and takes at most a fifth of the time unless half of the data is garbage. Garbage from before a restart counts
+once kv-node has read its partitions again.
+
+On a full disk, 1 % of garbage is enough. A merge needs free space for its output, so kv-node then first rewrites one table at a time.
+
+A dropped or emptied keyspace is removed key by key if it has less than an eighth of the member's data. A larger one is dropped by ranges, which rewrites the tables around it and
+reads the remaining data once.
+
+After five seconds with almost no writes, kv-node flushes a log of several segments, and removes spare segments. Without any write, it also merges small tables. *kv-wait --idle*
+waits until that is done.
+
 # FULL DISK
 
-When less than 16 MiB are free, kv-node refuses new values, and *kv-status*(1) reports that the member takes no writes. Gets and
+When the free space is less than 16 MiB, plus the memtables and a thousandth of its data, kv-node refuses new values, and *kv-status*(1) reports that the member takes no writes. Gets and
 deletes still work: the file _reserve_ keeps space for deletes. Nothing is lost, and a kv-node that starts on a full disk serves gets and deletes.
 
 kv-node releases _reserve_ when the disk is nearly full, and a program that keeps writing may take that space, too. So it also keeps 16
 log segments of 256 KiB, which it never releases. On a disk that stays full, each start uses one of them, and so do about every thousand deletes.
 Meanwhile it refuses writes of more than 128 KiB. When all segments are used, deletes fail until 4 MiB are free. kv-node replaces them as soon as 8 MiB are free.
 
-*What to do:* free space on the file system, delete keys, or drop or empty a keyspace. Writes resume without a restart. Never delete files in the
+*What to do:* run *kv-repair-now --reclaim*, free space on the file system, delete keys, or drop or empty a keyspace. Writes resume without a restart. Never delete files in the
 member's directory.
 
 On a copy-on-write file system such as btrfs, a full disk can also fail a write whose space was allocated before. kv-node treats
@@ -116,9 +131,6 @@ for a second.
 
 For the same reason, large tables that a compaction has replaced are removed with pauses between them, so their space returns a little later. There are no
 pauses if disk space is short, after a storage error, or if more than 1 GiB is waiting for removal.
-
-After five seconds without writes, kv-node flushes the memtable, removes spare log segments, and merges tables where that frees space.
-*kv-wait --idle* waits until that is done.
 
 Gets that miss the memory read through io\_uring. Threads read blocks above 64 KiB and blocks for scans. They read all blocks if
 the kernel forbids io\_uring (_/proc/sys/kernel/io\_uring\_disabled_, or a system call filter) or kv was built without liburing.

@@ -128,6 +128,12 @@ A struct is an array of its fields. Encode a non-negative integer in one of msgp
 |  64
 :  0.4.0
 :  Transactions, and format 3 of the map.
+|  128
+:  0.5.0
+:  Size limits of keyspaces.
+|  256
+:  0.5.0
+:  Purges of cp records alone, with the _ap floor_ of a row.
 
 Version 0.2.0 does not announce capability 2, and is recognised by _software_. A map that needs a capability is refused until every member that is not dead has reported it.
 
@@ -206,7 +212,7 @@ different hosts use it for repair.
 :  The key's bytes fail their checksum. Such a key is never reported as absent.
 |  7
 :  denied
-:  The client's role forbids the request, or the keyspace is read-only.
+:  The client's role forbids the request, the keyspace is read-only, or the write would exceed its size limit. In the last case the detail contains "has reached its size limit".
 |  8
 :  io
 :  A kv-node's disk has failed, and it refuses writes until it restarts.
@@ -516,6 +522,9 @@ Every daemon answers *Ask*, but a client asks only coordinators. _arguments_ is 
 	if the daemon is idle. A kv-node's names are _flush_, _compaction_, _tidying_ (what it flushes and merges once writes have stopped),
 	_table\_removal_, _purge_, _drop_ (of moved partitions and dropped keyspaces) and _check_; a kv-repair's is _purge_.
 
+	Since version 0.5.0, node has _dead\_bytes_, _reclaimable\_bytes_ and _size\_limits_ (maps with the _keyspace_, its _bytes_ and the member's _share_ of the limit). repair has
+	_purge\_obstacles_: maps with a _member_ and a _kind_, which is _away_, _hints_, _refilling_ or _voters_.
+
 	node also has the number of its _intents_, and _oldest\_intents_ (maps with _keyspace_ and _age\_us_). They are incomplete while _searches\_intents_ is true.
 
 	Three optional arguments add details. Only their presence matters, not their value.
@@ -554,6 +563,11 @@ Every daemon answers *Ask*, but a client asks only coordinators. _arguments_ is 
 	Returns when each of this member's replicas was last found equal to all others, and which
 	of their members are down. *repair* returns the same, and starts a comparison of all replicas.
 
+*purge*, *compact*
+	With the argument begin, this member's kv-repair purges all dead records of the partitions that it leads, or its kv-node removes its garbage. Both answer with _begun_, which is
+	false if the request must be repeated, and _left_, which is 0 once the work has ended. If _process_ changes, a restart has cancelled it. *purge* also has _leads_ and
+	_obstacles_, and *compact* has _disk\_bytes_ and _failure_.
+
 *accept-loss*
 	The argument is an array of maps with placement and partition. The refills of these replicas at this member's kv-node may
 	end without a whole source, and their damaged blocks are dropped. A restart cancels the request. A map may also have
@@ -565,8 +579,8 @@ Every daemon answers *Ask*, but a client asks only coordinators. _arguments_ is 
 	Makes this member's kv-node and kv-gossip count without the voters' verdict. The report has the answer of each, as _node_ and
 	_gossip_.
 
-A kv-node knows _status_, _explain_, _roots_, _verify_, _accept-loss_ and _vouch_; a kv-gossip _status_, _members_, _vouch_ and
-_map-history_; a kv-repair _status_, _proofs_ and _repair_. An unknown verb is answered _invalid_. New names may
+A kv-node knows _status_, _explain_, _roots_, _verify_, _compact_, _accept-loss_ and _vouch_; a kv-gossip _status_, _members_, _vouch_ and
+_map-history_; a kv-repair _status_, _proofs_, _repair_ and _purge_. An unknown verb is answered _invalid_. New names may
 appear in any of these maps.
 
 # MESSAGES BETWEEN DAEMONS
@@ -630,7 +644,7 @@ These messages go to and from a kv-node:
 44 RegisterStep   id, epoch u64, time_left duration, keyspace u32, key bytes, verb u8,
                   ballot, record {, parent ballot, oldest_in_doubt ballot, settles bool}
 45 RegisterTold   id, answer, epoch u64, time u64, record, round u64
-                  {, ancestors list of ballot}
+                  {, ancestors list of ballot, is_at_limit bool}
 46 PollChanges    id, watcher u64, wait duration, keyspace u32, keys list of bytes,
                   from bytes, to bytes, run u64, position u64
 47 ChangesPolled  id, answer, run u64, position u64, lost bool, overflowed bool,
@@ -689,7 +703,8 @@ A kv-repair also exchanges these messages with kv-nodes:
                   more bool {, to_agree list of [keyspace u32, key], compared bool,
                   lacked list of u32, unlike list of [keyspace u32, key, newest time],
                   clients u32, gaps list of [from bytes, to bytes, is_damaged bool],
-                  silent bool, in_doubt bool, end [keyspace u32, key]}
+                  silent bool, in_doubt bool, end [keyspace u32, key],
+                  to_agree_bytes list of u32}
 73 Fetch          id, epoch u64, keys list of [keyspace u32, key]
 74 Fetched        id, answer, epoch u64, records list of
                   [answer, record, round u64 {, silent bool}] {, clients u32}
@@ -705,11 +720,14 @@ A kv-repair also exchanges these messages with kv-nodes:
                   hints list of partition
                   {, silent list of partition, returning list of partition}
 80 PurgeStatus    id, epoch u64
-81 PurgeStatusTold id, answer, epoch u64, dead list of [partition, records u64],
+81 PurgeStatusTold id, answer, epoch u64, dead list of [partition, records u64
+                  {, is_whole_due bool, keyspaces list of u32, expired list of u32}],
                   behind list of partition, begun list of partition
-                  {, old_intents list of [keyspace u32, key]}
+                  {, old_intents list of [keyspace u32, key], purges_in_part bool,
+                  lagging list of partition, is_urgent bool}
 82 DeadKeys       id, epoch u64, partition, keys_max u32
-                  {, after [keyspace u32, key], walk_bytes_max u64}
+                  {, after [keyspace u32, key], walk_bytes_max u64,
+                  keyspaces list of u32, expired_only list of u32}
 83 Purge          id, epoch u64, partition,
                   keys list of [keyspace u32, key, digest hash]
 84 Mend           id, epoch u64, partition
@@ -764,7 +782,10 @@ Unless _walk\_bytes\_max_ is 0, a listing stops once it has read so many bytes. 
 
 *LeafKeysTold* answers *DeadKeys*, too, and *Done* answers *Purge*, *Mend* and *DropCopy*. _clients_ is the number of clients'
 requests that the kv-node had in the last second, for which a kv-repair slows down. It settles _old\_intents_ with gets of all replicas. In a purge, a _digest_ with its high
-word inverted names a live record, whose context loses the pairs that no sibling needs.
+word inverted names a live record, whose context loses the pairs that no sibling needs. One with its low word inverted names an expired record, whose values become tombstones with the same dots.
+*DeadKeys* lists only _keyspaces_ unless that is empty, and of those in _expired\_only_ only expired values. A kv-node with _purges\_in\_part_ knows these fields.
+
+A kv-node that has used up its share of a size limit answers a *Mint* that adds data with _denied_, and sets _is\_at\_limit_ in *RegisterTold*.
 
 These messages go to and from a kv-gossip. A _member_ is as in the map, but its texts are bin. Here a _ballot_ is
 an array of counter u64 and member u16:
@@ -831,23 +852,25 @@ placement  [id, n, counts, table, grows, target n, target counts]
              or true while members have two slots of a row, as N was raised; target n: the N that was
              asked for, present only while N rises; target counts: the counts for that N, present
              only while N rises and if there are any; counts are then those of the present step
-row        [changed, owners, fallbacks, leaving, moves, purge round, floor]
+row        [changed, owners, fallbacks, leaving, moves, purge round, floor, ap floor]
              moves: flat array, slot index, successor, stage, ...
-             the last two: missing if nothing was ever purged there
+             purge round and floor: missing if nothing was ever purged there; ap floor: present only
+             while it is below the floor
 keyspace   [id, name, kind, placement, r, w, flags, ttl in nanoseconds, created,
-            r quorum, w quorum, target r, target w, separator (bin), fields]
+            r quorum, w quorum, target r, target w, separator (bin), fields, bytes max]
              kind: 0 AP, 1 CP; flags: 1 strict, 2 last write wins, 4 read-only, 8 protected,
              16 may have intents, 32 transactions are ending;
              the quorums: missing, or 0,
              or, in place of r and w, 253 local-quorum and 252 each-quorum; the targets: R and W
              after the last step while N rises, otherwise missing or 0; separator and fields:
-             present only with key groups
+             present only with key groups or a size limit, and the separator is empty without groups;
+             bytes max: present only with a size limit
 client     [name, public key (bin 32), role, names of keyspaces]
              role: 0 read, 1 write, 2 admin; no keyspaces: all
 ```
 
 Records that are read from a partition carry its _purge round_. A slot refuses a record of a round below the _floor_,
-and a fallback a hint of one below the round.
+and a fallback a hint of one below the round. If the row has an _ap floor_, that replaces the floor for records of ap keyspaces: the purges since have dropped only cp records.
 
 Texts in a map are str. A key's token is XXH3-64 of the key with the keyspace's id as the seed;
 its partition is the token's highest _partition bits_ bits. With key groups, the partition is taken in the same way from the token of the key's

@@ -188,10 +188,14 @@ Besides Redis's usual errors, a client can get these:
 *NOPERM*
 	The role or the keyspaces of the gateway's client do not allow the command (*kv-access*(1)).
 
+*OOM*
+	The keyspace has reached its size limit (*kv-keyspace*(1)), and the command would create a key or make a value longer. Nothing was stored. Commands that wait for
+	the same key share one put, so a delete that is sent together with such a command can get this error, too.
+
 *CROSSSLOT*
 	Several keys would have to be used atomically, but the keyspace has no transactions, or they are in different databases.
 
-In a MULTI that is atomic only for each key, TRYAGAIN, UNKNOWN and NOPERM appear among the replies of EXEC, each for its own command.
+In a MULTI that is atomic only for each key, TRYAGAIN, UNKNOWN, NOPERM and OOM appear among the replies of EXEC, each for its own command.
 
 Without a majority, a command fails only after _client.timeout_, which is 5 seconds by default. A command that has not got its turn by then fails with TRYAGAIN.
 Even under overload, a command ends within 1.5 times _client.timeout_. A write that is in doubt may wait one more second for its result, and a value over 1 MiB or

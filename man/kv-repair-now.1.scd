@@ -2,53 +2,63 @@ kv-repair-now(1)
 
 # NAME
 
-kv-repair-now - compare the copies of partitions at once, and wait until all are equal
+kv-repair-now - compare the replicas of partitions now, or reclaim disk space now
 
 # SYNOPSIS
 
-*kv-repair-now* [options]
+*kv-repair-now* [*--verify* | *--show*] [options]++
+*kv-repair-now* *--reclaim* [options]
 
 # DESCRIPTION
 
-*kv-repair*(8) compares the copies of all partitions every few seconds, and makes them equal. This command has it do so now,
-and returns when each copy was proven equal to all others since. That is of use before a member is stopped for long, or after
-files were restored.
+*kv-repair*(8) compares the replicas of all partitions every few seconds, and repairs those that differ. This command starts a comparison at once, and returns when each replica has been
+proven equal to the others. Use it before you stop a member for a long time, or after you have restored files.
 
-Writes go on. A copy that lacks what is written meanwhile is compared again.
+Clients can keep writing. If a replica lacks a write that was made meanwhile, it is compared again.
 
-A comparison looks at Merkle trees, and reads no records where they are equal. So it misses a block that has rotted unread.
-*--verify* finds that.
+A comparison uses Merkle trees, and reads no records where they are equal. It therefore misses a damaged block that nobody has read. *--verify* finds such blocks.
+
+# RECLAIMING SPACE
+
+*--reclaim* compares nothing. It purges all keys that are deleted or expired by now, and then has each kv-node flush its log and compact its tables. It prints each member's disk use
+before and after. Use it when a disk is full, or when RECLAIMABLE in *kv-status*(1) is more than you want to wait for. kv does the same by itself, but only once much is dead.
+
+It works on a full disk, and while clients write. It reads all data twice, and rewrites it on each member where more than 1 % is garbage, so requests may be slower meanwhile.
+If a member is down, it frees what can be freed (*kv-consistency*(7), *Purges*), says what the rest waits for, and exits 3.
 
 # OPTIONS
 
 *--member* _N_
-	Only the copies of this member.
+	Compare only the replicas of this member. With *--reclaim*, compact only this member; the purge still covers all.
 
 *--partition* _P_
-	Only this partition. *kv-explain*(1) says in which one a key lies.
+	Compare only this partition. *kv-explain*(1) shows the partition of a key.
 
 *--keyspace* _NAME_
-	Only partitions of this keyspace.
+	Compare only the partitions of this keyspace.
 
 *--verify*
-	First have each kv-node read its copies from the disk. Members with damaged blocks are named. The command then waits
-	until those copies are mended and equal; that needs another copy that can read the damaged keys. The reading does not give way to
-	clients. It empties the block cache, and drops the tables from the page cache. With *--member*, only one member bears that.
-	It takes as long as the disks need, unless *--timeout* is given. A kv-node that is restarted begins anew.
+	First have each kv-node read its replicas from the disk, and name the members with damaged blocks. The command then waits until those replicas are repaired and equal, which needs
+	another replica that can read the damaged keys.
+
+	The reading does not slow down for clients. It empties the block cache, and drops the tables from the page cache; with *--member*, only one member is affected. It takes as
+	long as the disks need, unless *--timeout* is given. A kv-node that restarts begins again.
 
 *--show*
-	Begin nothing: print when each copy was last proven equal to all others. *-* means not since its kv-repair started.
-	The copies of a member that does not answer are left out. PLACEMENT is the number of the table of partitions;
-	keyspaces with the same N and data centres share one.
+	Start nothing, and print how long ago each replica was proven equal to all others. *-* means that it has not been since its kv-repair started. The replicas of a member that does not
+	answer are left out. PLACEMENT numbers the tables of partitions; keyspaces with the same N and data centres share one.
+
+*--reclaim*
+	See *RECLAIMING SPACE*.
 
 *--json*
-	Print JSON: an object with _copies_, _seconds_ and, with *--verify*, the number of _damaged_ copies; with *--show* an array, with an object for each copy.
+	Print an object with the number of _copies_, the _seconds_ and, with *--verify*, the number of _damaged_ replicas. With *--show*, print an array with an object for each replica.
+	With *--reclaim*, print an array of objects with _member_, _bytes\_before_ and _bytes\_after_.
 
 ; include endpoint
 
 *--timeout* _DURATION_
-	Give up after this time. Without it the command goes on while more is proven equal, and waits
-	for each answer as long as *KV_TIMEOUT* and the file say (5s).
+	Give up after this time. Without it, the command waits as long as it makes progress (with *--reclaim*: as long as the members are at work), and for each answer as long as *KV_TIMEOUT* or the settings file say (5s).
 
 ; include config
 
@@ -57,19 +67,19 @@ A comparison looks at Merkle trees, and reads no records where they are equal. S
 # EXIT STATUS
 
 *0*
-	All copies are equal.
+	All replicas are equal, or all space was reclaimed.
 
 *1*
-	There is no such member, partition or keyspace, or no other copy to compare with.
+	There is no such member, partition or keyspace, or no other replica to compare with.
 
 *2*
 	Bad usage or settings.
 
 *3*
-	No coordinator answered; or a member with a copy is away; or nothing more was proven equal for a minute.
+	No coordinator has answered, a member with a replica is down, or no further replica was proven equal for a minute. With *--reclaim*, some space could not be reclaimed; stderr says why.
 
 *6*
-	*--verify* has found damage where N is 1, so no other copy can repair it. *kv-member accept-loss* gives up those keys.
+	*--verify* has found damage where N is 1, so no other replica can repair it. *kv-member accept-loss* gives up those keys.
 
 ; include exit-denied
 
@@ -83,6 +93,7 @@ $ kv-repair-now
 $ kv-repair-now --keyspace carts --json
 $ kv-repair-now --verify --member 3
 $ kv-repair-now --show | awk '$4 == "-" || $4 + 0 > 60'
+$ kv-repair-now --reclaim
 ```
 
 # SEE ALSO

@@ -73,9 +73,14 @@ replicas have lost the range or are damaged in it, nothing is dropped until *kv-
 When members join or leave (*kv-member*(1)), the next owner of each partition copies it. The kv-repair of the lowest running member asks all kv-nodes for their
 progress, and proposes the next steps to the voters. It raises N in the same way, one replica at a time (*kv-keyspace*(1)).
 
-The same kv-repair purges deleted and expired records once all replicas agree on them (*kv-consistency*(7)), and trims long contexts. It looks for work every ten
-seconds, and goes through a large partition in parts. Beside clients it works for a fifth of the time, unless it falls behind. Its report has _records\_purged_ and
-_purges\_wait\_for_, and that of each kv-node has _clocks\_trimmed_.
+The same kv-repair purges deleted and expired records once all replicas agree on them (*kv-consistency*(7)), and trims long contexts. In a cluster of 16 or more
+members, the lowest ones share the partitions: there is one leader for every eight members, and at most eight. A leader looks for work every ten seconds, reads only the
+keyspaces in which much is dead, and goes through a large partition in parts. All members list and drop records at the same time. An expired cp value first gets a round
+from the coordinator beside its first replica; the clients' requests do not delay these rounds.
+
+Beside clients, purges work for a fifth of the time. They stop resting if they fall behind, if a third of a member's data is dead, if its disk is full, or if a keyspace nears its
+size limit. They then take processor time from the clients, so the dead data stays bounded at any rate of writes. The report has _records\_purged_, _rounds\_waiting_,
+_purges\_wait\_for_ and _purge\_obstacles_, and that of each kv-node has _clocks\_trimmed_ and _values\_stripped_.
 
 # OPTIONS
 

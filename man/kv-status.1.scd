@@ -60,11 +60,15 @@ a new one comes at the end.
 |  PROVEN
 :  The time since all its partitions were last found equal to their other replicas. Until then, *12/64* counts those that were compared since its
    kv-repair started. *kv-repair-now --show* has a row for each partition.
+|  RECLAIMABLE
+:  An estimate of the part of DISK that deleted, expired and replaced values take. It returns by itself once it is much, or now with *kv-repair-now --reclaim*.
 
 A column has *-* if the member has not reported it.
 
 A line beginning with *disagree:* reports that members differ on their cluster, on an epoch, or on who is alive, or that one has lost its kv-gossip. That is normal for a moment after a change.
 If such lines stay, some members cannot reach others.
+
+A line beginning with *purge:* says what the purge of some deleted or expired keys waits for: a member, its hints, its refill, the voters, or a kv-repair (*kv-consistency*(7)).
 
 A line beginning with *trouble:* reports something that needs an admin:
 
@@ -90,6 +94,7 @@ A line beginning with *trouble:* reports something that needs an admin:
 - A member is slow. In the last eight seconds its kv-node has given at least 50 answers, spread over at least three seconds. For three quarters of
   that time they took at least 20 ms on average, and ten times as long as those of the fastest member in its data centre. Short pauses therefore
   raise no alarm. The line also gives the time of its syncs.
+- A keyspace has reached its size limit (*kv-keyspace*(1)).
 - A refill waits for a member that is down, moves are paused or wait for a kv-repair, or a member holds up a purge.
 - A clock differs from the others by more than a second. With three or more members it is outvoted; correct it before a second
   clock goes wrong.
@@ -111,10 +116,10 @@ reads in cp keyspaces with a ttl.
 *--json*
 	Print one JSON object with the same facts: _cluster_, _epoch_, _partitions_, _verdict_
 	(_partitions_, _reads\_fail_, _writes\_fail_, _keyspaces_, _next_, and during an overload _overloaded_), _voters_, _members_ (an array),
-	_disagreements_ and _troubles_ (arrays of text), and _proofs_: for each partition with several copies
+	_disagreements_, _purge\_waits_ and _troubles_ (arrays of text), and _proofs_: for each partition with several copies
 	its _placement_, _partition_ and _seconds\_since\_proven\_equal_. A daemon that is down is not among the _troubles_, so monitor with *--check*.
 
-	A member's _trees\_building_ counts the partitions whose Merkle trees are not ready, and which cannot be compared yet. _hints\_unreadable_ counts damaged hints, and
+	A member's _reclaimable\_bytes_ is RECLAIMABLE. Its _trees\_building_ counts the partitions whose Merkle trees are not ready, and which cannot be compared yet. _hints\_unreadable_ counts damaged hints, and
 	_trees\_unreadable_ partitions with damaged blocks. For _storage_, see *STORAGE*.
 
 	A member's _answer\_us_ is the mean time in which its kv-node has answered the coordinators, and _sync\_us_ is the mean time of
@@ -144,6 +149,8 @@ With *--json*, each member's _storage_ has these fields. Counters begin at the s
    cache has given up to the rest of the process. _used_ is the sum of _memtables_, _cache_, _filters_ and _indexes_.
 |  levels
 :  The number of _tables_ and their _bytes_ for each level, from level 0 on.
+|  reclaims
+:  How often it has merged its tables to remove garbage.
 |  tables\_open, tables\_opened
 :  How many tables are open, and how often one was opened. If the second keeps rising under reads, not all tables can stay open.
 |  sections\_read

@@ -65,7 +65,7 @@ Only daemons need the settings that are marked as required.
 	This setting is meant for tests. It makes background work run sooner, by dividing the following times by a number from 1 to 100.
 
 	In kv-node, it shortens the idle time before a flush and a compaction, the age at which a deleted record can be purged, and the
-	sweep for dead records after a restart. It also shortens the intervals between the checks that follow damage, and between
+	count of the records after a restart. It also shortens the intervals between the checks that follow damage, and between
 	the counts of each keyspace's keys.
 
 	In kv-repair, it shortens the intervals of anti-entropy, hint replay, moves and purges, but not below 100 ms.

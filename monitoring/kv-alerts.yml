@@ -94,6 +94,15 @@ groups:
           summary: At this rate the disk of member {{ $labels.member }} is full within a day.
           runbook_url: file:///usr/share/doc/kv/operations.md#a-disk-is-full
 
+      - alert: KvKeyspaceNearLimit
+        expr: max by (job, keyspace) (kv_keyspace_limit_used_ratio) >= 0.8
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: Keyspace {{ $labels.keyspace }} has used 80 % or more of its size limit.
+          runbook_url: file:///usr/share/doc/kv/operations.md#a-keyspace-reaches-its-size-limit
+
       - alert: KvDiskFailed
         expr: max by (job, member) (kv_node_log_failed + kv_gossip_store_failed) > 0
         for: 1m

@@ -128,7 +128,7 @@ void decode_moves(MsgpackReader& reader, PartitionRow* row) {
 }
 
 void encode_row(const PartitionRow& row, MsgpackWriter& writer) {
-  writer.array(kRowFields + (row.round > 0 ? kPurgeFields : 0));
+  writer.array(kRowFields + (row.round > 0 ? kPurgeFields : 0) + (row.ap_floor ? 1 : 0));
   writer.unsigned_integer(row.changed);
   writer.array(row.slots.size());
   for (const Slot& slot : row.slots) writer.unsigned_integer(slot.owner);
@@ -138,6 +138,7 @@ void encode_row(const PartitionRow& row, MsgpackWriter& writer) {
   if (row.round == 0) return;
   writer.unsigned_integer(row.round);
   writer.unsigned_integer(row.floor);
+  if (row.ap_floor) writer.unsigned_integer(*row.ap_floor);
 }
 
 PartitionRow decode_row(MsgpackReader& reader) {
@@ -154,6 +155,10 @@ PartitionRow decode_row(MsgpackReader& reader) {
     extra -= kPurgeFields;
     row.round = reader.unsigned_integer();
     row.floor = reader.unsigned_integer();
+    if (extra > 0) {
+      --extra;
+      row.ap_floor = reader.unsigned_integer();
+    }
   }
   reader.skip(extra);
   return row;
@@ -220,11 +225,13 @@ Placement decode_placement(MsgpackReader& reader) {
 }
 
 void encode_keyspace(const Keyspace& keyspace, MsgpackWriter& writer) {
-  const bool has_targets =
-      keyspace.target_r != 0 || keyspace.target_w != 0 || keyspace.groups.any();
+  const bool has_limit = keyspace.bytes_max != 0;
+  const bool has_groups = keyspace.groups.any() || has_limit;
+  const bool has_targets = keyspace.target_r != 0 || keyspace.target_w != 0 || has_groups;
   const bool has_quorums = keyspace.r_quorum || keyspace.w_quorum || has_targets;
   writer.array(kKeyspaceFields + (has_quorums ? kQuorumFields : 0) +
-               (has_targets ? kTargetFields : 0) + (keyspace.groups.any() ? kGroupFields : 0));
+               (has_targets ? kTargetFields : 0) + (has_groups ? kGroupFields : 0) +
+               (has_limit ? 1 : 0));
   writer.unsigned_integer(keyspace.id);
   writer.text(keyspace.name);
   writer.unsigned_integer(static_cast<uint64_t>(keyspace.kind));
@@ -244,9 +251,10 @@ void encode_keyspace(const Keyspace& keyspace, MsgpackWriter& writer) {
   if (!has_targets) return;
   writer.unsigned_integer(keyspace.target_r);
   writer.unsigned_integer(keyspace.target_w);
-  if (!keyspace.groups.any()) return;
+  if (!has_groups) return;
   writer.bytes(keyspace.groups.separator);
   writer.unsigned_integer(keyspace.groups.fields);
+  if (has_limit) writer.unsigned_integer(keyspace.bytes_max);
 }
 
 Keyspace decode_keyspace(MsgpackReader& reader) {
@@ -286,6 +294,10 @@ Keyspace decode_keyspace(MsgpackReader& reader) {
     extra -= kGroupFields;
     keyspace.groups.separator = reader.bytes(KeyGroups::kSeparatorBytesMax);
     keyspace.groups.fields = reader.unsigned_integer(KeyGroups::kFieldsMax);
+    if (extra > 0) {
+      --extra;
+      keyspace.bytes_max = reader.unsigned_integer();
+    }
   }
   reader.skip(extra);
   return keyspace;

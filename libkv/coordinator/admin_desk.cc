@@ -64,6 +64,8 @@ const AdminDesk::Verb& AdminDesk::verb_named(std::string_view name) {
       {"keyspace-create", admin, Needs::serving, &AdminDesk::create_keyspace},
       {"explain", admin, Needs::serving, &AdminDesk::gather_explain},
       {"verify", admin, Needs::serving, &AdminDesk::forward_to_node},
+      {"compact", admin, Needs::serving, &AdminDesk::forward_to_node},
+      {"purge", admin, Needs::serving, &AdminDesk::forward_to_repair},
       {"accept-loss", admin, Needs::serving, &AdminDesk::forward_to_node, true},
       {"repair", admin, Needs::serving, &AdminDesk::forward_to_repair},
       {"vouch", admin, Needs::serving, &AdminDesk::vouch, true},

@@ -32,6 +32,7 @@ WantedKeyspace wanted_keyspace(const Report& arguments) {
     wanted.groups.separator = separator->as_text().value_or("");
   wanted.groups.fields = number(arguments, "group_fields").value_or(1);
   wanted.has_transactions = flag(arguments, "transactions");
+  wanted.bytes_max = number(arguments, "bytes_max").value_or(0);
   wanted.strict = flag(arguments, "strict");
   wanted.last_write_wins = flag(arguments, "lww");
   wanted.ttl =
@@ -54,6 +55,7 @@ Report report_of(const ClusterMap& map, const Keyspace& keyspace) {
   if (keyspace.w_quorum) report.set("w_quorum", to_string(*keyspace.w_quorum));
   report.set("lww", keyspace.last_write_wins).set("created_epoch", keyspace.created);
   report.set("ttl_seconds", seconds_of(keyspace.ttl));
+  if (keyspace.bytes_max != 0) report.set("bytes_max", keyspace.bytes_max);
   if (keyspace.is_read_only) report.set("read_only", true);
   if (keyspace.is_protected) report.set("protected", true);
   if (keyspace.transactions == TransactionMode::on) report.set("transactions", true);

@@ -43,7 +43,13 @@ LinearizableKeys::Next LinearizableKeys::get(PeerId client, msg::ClientGet&& req
     return Refuse<msg::GetDone>{client, request.id, Answer::invalid,
                                 "R cannot be set in a cp keyspace: reads always need a majority"};
   }
-  return begin_read(client, RegisterRequest(std::move(request), now), keyspace, now);
+  RegisterRequest read(std::move(request), now);
+  // kv-repair knows that this get needs a round, so a read would only fetch the value once more.
+  if (read.handed_on && read.everywhere) {
+    read.keyspace_id = keyspace.id;
+    return join_rounds(client, std::move(read), keyspace, now);
+  }
+  return begin_read(client, std::move(read), keyspace, now);
 }
 
 LinearizableKeys::Next LinearizableKeys::transaction(PeerId client, msg::ClientTxn&& request,

@@ -621,6 +621,8 @@ void GossipService::vet(WaitingProposal proposal, Instant now, GossipActions& ac
   }
   // The proposer reports whether it was decided, or another one.
   if (asked.map->epoch <= held->epoch) return propose(asked, proposal.asker, now, actions);
+  if ((asked.capabilities & kKnowsSizeLimits) == 0)
+    asked.map = std::make_shared<const ClusterMap>(with_skipped_limits(*held, *asked.map));
   if ((asked.capabilities & kKnowsKeyspaceGuards) == 0)
     asked.map = std::make_shared<const ClusterMap>(with_skipped_guards(*held, *asked.map));
   if ((asked.capabilities & kRaisesInSteps) == 0 && !KV_PLANTED(take_maps_as_they_come)) {

@@ -24,14 +24,18 @@ inline constexpr Capabilities kKnowsKeyGroups = 1u << 4;
 inline constexpr Capabilities kKnowsKeyspaceGuards = 1u << 5;
 /// Since 0.4.0: transactions, and with them the map's format 3.
 inline constexpr Capabilities kKnowsTransactions = 1u << 6;
+/// Since 0.5.0: size limits of keyspaces.
+inline constexpr Capabilities kKnowsSizeLimits = 1U << 7;
+/// Since 0.5.0: purges that drop only cp records, and so need no fallback (PartitionRow::ap_floor).
+inline constexpr Capabilities kKnowsCpPurges = 1U << 8;
 
 /// A program without one of these bits reads a map that uses it, but drops fields of that map.
 inline constexpr Capabilities kBitsOfSkippedFields =
-    kRaisesInSteps | kKnowsKeyspaceGuards | kKnowsTransactions;
+    kRaisesInSteps | kKnowsKeyspaceGuards | kKnowsTransactions | kKnowsSizeLimits | kKnowsCpPurges;
 
-inline constexpr Capabilities kOwnCapabilities = kKnowsMapChanges | kRaisesInSteps | kJudgesStores |
-                                                 kKnowsKeyGroups | kKnowsKeyspaceGuards |
-                                                 kKnowsTransactions;
+inline constexpr Capabilities kOwnCapabilities =
+    kKnowsMapChanges | kRaisesInSteps | kJudgesStores | kKnowsKeyGroups | kKnowsKeyspaceGuards |
+    kKnowsTransactions | kKnowsSizeLimits | kKnowsCpPurges;
 
 /// Returns the bits of a daemon from its answer to Hello. Version 0.2.0 announces none, and is
 /// recognised by its `software` string.

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "libkv/base/time.h"
 #include "libkv/model/ids.h"
@@ -46,6 +47,9 @@ struct Keyspace {
   bool is_read_only = false;  ///< Coordinators refuse its writes, and it cannot be emptied.
   bool is_protected = false;  ///< It cannot be dropped or emptied.
   TransactionMode transactions = TransactionMode::off;
+  /// The limit on the size of one replica of all its records, or 0. Each kv-node enforces its
+  /// share.
+  uint64_t bytes_max = 0;
 
   bool may_have_intents() const { return transactions != TransactionMode::off; }
   bool has_guard() const { return is_read_only || is_protected; }
@@ -66,6 +70,19 @@ bool is_keyspace_name(const std::string& name);
 inline std::string read_only_text(const std::string& name) {
   return "keyspace " + name + " is read-only: kv-keyspace alter " + name +
          " --read-write allows writes again";
+}
+
+/// A write that would exceed a keyspace's `bytes_max` is answered *denied*, which no released
+/// client retries. This phrase tells it from other denials. On the wire: never change.
+inline constexpr std::string_view kSizeLimitReached = " has reached its size limit";
+/// Returns the message for such a write.
+inline std::string size_limit_text(const Keyspace& keyspace) {
+  return "keyspace " + keyspace.name + std::string(kSizeLimitReached) + " of " +
+         std::to_string(keyspace.bytes_max) + " bytes: delete keys, or raise it with kv-keyspace " +
+         "alter " + keyspace.name + " --bytes-max SIZE";
+}
+inline bool is_size_limit_text(std::string_view detail) {
+  return detail.find(kSizeLimitReached) != std::string_view::npos;
 }
 
 }  // namespace kv

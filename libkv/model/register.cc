@@ -124,6 +124,13 @@ bool RegisterDraft::make(const RegisterChange& change) {
   return true;
 }
 
+bool RegisterDraft::would_grow(const RegisterChange& change) const {
+  const bool stores = change.verb == ChangeVerb::put || change.verb == ChangeVerb::lock;
+  const Sibling* value = live_value();
+  return stores && change.put != PutId() && !change.tombstone && is_met(change, value, version()) &&
+         (value == nullptr || change.value.size() > value->value.size());
+}
+
 void RegisterDraft::set_intent(SharedIntent intent) {
   intent_ = std::move(intent);
   has_changed_intent_ = true;

@@ -86,6 +86,9 @@ class RegisterDraft {
   /// intent is not there in the state that the step needs.
   bool resolve(const RegisterChange& step);
 
+  /// Returns true if the change would create the key, or make its value longer.
+  bool would_grow(const RegisterChange& change) const;
+
   const SharedIntent& intent() const { return intent_; }
   bool has_changed() const { return changed_ || has_changed_intent_; }
   /// True if the put has made one of the versions.

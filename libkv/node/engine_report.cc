@@ -64,6 +64,7 @@ Report engine_report(const EngineStats& stats, const ProcessMemory& process) {
   return Report::object()
       .set("memory", memory_of(stats, process))
       .set("levels", levels_of(stats))
+      .set("reclaims", stats.reclaims)
       .set("tables_open", stats.tables_open)
       .set("tables_opened", stats.tables_opened)
       .set("sections_read", stats.sections_read)

@@ -33,6 +33,12 @@ Report pending_work(const EngineStats& engine, const Replica& replica) {
   return names;
 }
 
+/// The room for flushing the memtables, and for rewriting one table: those of a large store have a
+/// 1,024th of it.
+uint64_t room_for_tables(const EngineStats& engine) {
+  return engine.memtable_bytes + engine.disk_bytes / 1024;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<NodeService>> NodeService::open(Environment& environment,
@@ -71,7 +77,7 @@ NodeService::NodeService(Environment& environment, Transport& transport, DataDir
       memory_(settings.memory_bytes_max),
       reserve_(environment, {.directory = directory.path(),
                              .bytes = settings.disk_reserve_bytes,
-                             .unflushed = [&engine] { return engine.stats().memtable_bytes; }}),
+                             .unflushed = [&engine] { return room_for_tables(engine.stats()); }}),
 
       tasks_(environment.executor) {}
 
@@ -289,11 +295,9 @@ void NodeService::on_ask(PeerId from, const msg::Ask& ask) {
     bool needs_serving = false;  ///< Refused while this kv-node is displaced or declared dead.
   };
   static constexpr Verb kVerbs[] = {
-      {"status", &NodeService::tell_status},
-      {"explain", &NodeService::explain},
-      {"roots", &NodeService::tell_roots},
-      {"verify", &NodeService::on_verify},
-      {"accept-loss", &NodeService::on_accept_loss, true},
+      {"status", &NodeService::tell_status},   {"explain", &NodeService::explain},
+      {"roots", &NodeService::tell_roots},     {"verify", &NodeService::on_verify},
+      {"compact", &NodeService::on_compact},   {"accept-loss", &NodeService::on_accept_loss, true},
       {"vouch", &NodeService::on_vouch, true},
   };
   const Verb* verb = find_verb(kVerbs, ask.verb);
@@ -324,6 +328,35 @@ void NodeService::tell_status(PeerId from, const msg::Ask& ask) {
 
 void NodeService::on_verify(PeerId from, const msg::Ask& ask) {
   outbox_.add(from, msg::Told{ask.id, Answer::ok, "", verify(ask.arguments)});
+}
+
+/// The engine can tell its garbage only once the records are counted.
+void NodeService::on_compact(PeerId from, const msg::Ask& ask) {
+  Recount& recount = replica_->recount();
+  recount.hurry();
+  const bool is_ready = !recount.is_pending() && !replica_->is_drop_running();
+  const bool begins = is_ready && ask.arguments.find("begin") != nullptr;
+  if (begins) {
+    engine_.note_live_bytes(replica_->live_bytes());
+    engine_.reclaim_now();
+  }
+  const EngineStats stats = engine_.stats();
+  Report report = Report::object().set("process", replica_->life()).set("begun", begins);
+  report.set("left", stats.asked_reclaim_pending ? 1 : 0).set("failure", stats.reclaim_failure);
+  report.set("disk_bytes", stats.disk_bytes);
+  outbox_.add(from, msg::Told{ask.id, Answer::ok, "", std::move(report)});
+}
+
+Report NodeService::size_limits() const {
+  Report all = Report::array();
+  if (!watch_.map()) return all;
+  for (const Keyspace& keyspace : watch_.map()->keyspaces) {
+    const auto [bytes, share] = replica_->use_of_limit(keyspace);
+    if (share != 0)
+      all.append(
+          Report::object().set("keyspace", keyspace.name).set("bytes", bytes).set("share", share));
+  }
+  return all;
 }
 
 void NodeService::on_accept_loss(PeerId from, const msg::Ask& ask) {
@@ -474,9 +507,17 @@ Report NodeService::status() const {
   report.set("copies_outdated", report_of_partitions(replica_->outdated()));
   report.set("copies_not_mended", report_of_partitions(replica_->not_mended()));
   Report dead = Report::array();
-  for (const auto& [placement, records] : replica_->dead_records())
-    dead.append(Report::object().set("placement", placement).set("records", records));
-  report.set("dead", std::move(dead));
+  uint64_t dead_bytes = 0;
+  for (const auto& [placement, amount] : replica_->dead_records()) {
+    dead.append(Report::object()
+                    .set("placement", placement)
+                    .set("records", static_cast<uint64_t>(amount.records)));
+    dead_bytes += static_cast<uint64_t>(amount.bytes);
+  }
+  report.set("dead", std::move(dead)).set("values_stripped", counters.values_stripped);
+  report.set("dead_bytes", engine.on_disk(dead_bytes));
+  report.set("reclaimable_bytes", engine.on_disk(dead_bytes + engine.garbage_bytes));
+  report.set("size_limits", size_limits());
   replica_->intents().report(&report);
   report.set("pending_work", pending_work(engine, *replica_));
   report.set("trees_ready", counters.trees_ready).set("trees_building", counters.trees_building);

@@ -91,6 +91,8 @@ class NodeService final : public LoopHandler, private ReplicaAnswers, private Re
   void on_frame_of_another_cluster(PeerId from, const Frame& frame);
   void on_ask(PeerId from, const msg::Ask& ask);
   void tell_status(PeerId from, const msg::Ask& ask);
+  void on_compact(PeerId from, const msg::Ask& ask);
+  Report size_limits() const;
   void on_verify(PeerId from, const msg::Ask& ask);
   void on_accept_loss(PeerId from, const msg::Ask& ask);
   void on_vouch(PeerId from, const msg::Ask& ask);

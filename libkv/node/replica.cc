@@ -1,6 +1,7 @@
 #include "libkv/node/replica.h"
 
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
 #include "libkv/base/assert.h"
@@ -71,7 +72,8 @@ void Replica::set_map(MapPointer map) {
   serve_gathered();
   KV_ASSERT(!core_.partitions.map || core_.partitions.map->partition_bits == map->partition_bits);
   core_.partitions.note_new_standings(*map, core_.now());
-  const MapPointer before = std::exchange(core_.partitions.map, std::move(map));
+  const MapPointer before = core_.partitions.map;
+  core_.partitions.set_map(std::move(map));
   damage_.settle_pending();
   purges_.keep_up(before);
   core_.store.leaves.set_partitions(core_.partitions.map->partition_bits, core_.partitions.held());
@@ -80,6 +82,7 @@ void Replica::set_map(MapPointer map) {
   owed_.forgive_who_left();
   moved_.look();
   dropped_.look();
+  recount_.look();
   promotion_.look();
   if (!before) intents_.begin();
   gate_.reached(core_.epoch());
@@ -122,6 +125,10 @@ void Replica::on_tick() {
   moved_.on_time(now);
   if (core_.partitions.map) dropped_.on_time(now);
   if (core_.partitions.map) purges_.on_time();
+  if (core_.partitions.map) {
+    recount_.on_time();
+    core_.store.engine.note_live_bytes(live_bytes());
+  }
   (void)core_.store.note_damage();
   if (core_.partitions.map) damage_.settle_pending();
   core_.store.leaves.check_doubted();
@@ -212,8 +219,32 @@ ReplicaCounters Replica::counters() const {
   return counters;
 }
 
-std::map<PlacementId, uint64_t> Replica::dead_records() {
-  return core_.partitions.dead.dead(core_.expiry_time());
+std::map<PlacementId, RecordAmount> Replica::dead_records() {
+  std::map<PlacementId, RecordAmount> all;
+  const WallTime now = core_.expiry_time();
+  for (const PartitionKey& partition : held())
+    for (const auto& [keyspace, tally] : core_.partitions.tally.of(partition))
+      if (const RecordAmount dead = tally.dead_by(now); dead.records > 0)
+        all[partition.placement].add(dead);
+  return all;
+}
+
+uint64_t Replica::live_bytes() const {
+  constexpr uint64_t kHintKeyBytes = 48, kLeafRowBytes = 24, kPartitionRowsBytes = 64;
+  const PartitionStates& states = core_.partitions;
+  const uint64_t hints = states.hint_tally.bytes() + states.hint_tally.count() * kHintKeyBytes;
+  // A leaf has a row if some key hashes to it.
+  const auto partitions = static_cast<double>(core_.store.leaves.ready() + 1);
+  const double leaves =
+      std::ldexp(partitions, static_cast<int>(MerkleTree::kLeafBits - states.map->partition_bits));
+  const double used =
+      -leaves * std::expm1(-static_cast<double>(core_.store.leaves.keys()) / leaves);
+  const auto rows = static_cast<uint64_t>(used * kLeafRowBytes + partitions * kPartitionRowsBytes);
+  if (!recount_.is_pending() && states.hint_tally.is_counted())
+    return states.tally.bytes() + hints + rows;
+  // Until the records are counted again, all that the start found is taken for live.
+  const int64_t records = static_cast<int64_t>(bytes_at_start_) + states.tally.growth();
+  return static_cast<uint64_t>(std::max<int64_t>(records, 0)) + hints + rows;
 }
 
 void Replica::stop(std::function<void(const Status&)> stopped) {

@@ -42,6 +42,7 @@
 #include "libkv/node/maintenance/owed_answers.h"
 #include "libkv/node/maintenance/partition_checks.h"
 #include "libkv/node/maintenance/purges.h"
+#include "libkv/node/maintenance/recount.h"
 #include "libkv/node/maintenance/stream_pages.h"
 #include "libkv/node/maintenance/tree_answers.h"
 #include "libkv/node/map_gate.h"
@@ -174,11 +175,21 @@ class Replica {
   /// The copies that have missed a purge, and serve nothing until they are dropped or adopted.
   const std::set<PartitionKey>& outdated() const { return core_.partitions.outdated; }
   const std::set<PartitionKey>& not_mended() const { return mending_.not_mended(); }
-  /// About how many records are deleted or have expired, by placement.
-  std::map<PlacementId, uint64_t> dead_records();
+  /// Returns what is deleted or has expired, by placement.
+  std::map<PlacementId, RecordAmount> dead_records();
+  /// Returns the bytes that the keyspace has here, and this member's share of its size limit.
+  std::pair<uint64_t, uint64_t> use_of_limit(const Keyspace& keyspace) const {
+    return {core_.partitions.tally.bytes_of(keyspace.id),
+            core_.partitions.share_of_limit(keyspace)};
+  }
+  Recount& recount() { return recount_; }
+  /// Returns about how many bytes of the engine's keys and values are not garbage.
+  uint64_t live_bytes() const;
   // Background work that runs, or will run without a further request.
   bool is_purge_pending() const { return purges_.is_pending(); }
   bool is_drop_pending() const { return moved_.is_pending() || dropped_.is_pending(); }
+  /// Unlike is_drop_pending(), it is false while a drop that has failed waits for its retry.
+  bool is_drop_running() const { return moved_.is_running() || dropped_.is_running(); }
   bool is_check_pending() const { return checks_.is_pending(); }
 
   /// Takes no more writes, and leaves the clean flag when the log has everything (but not where
@@ -224,6 +235,8 @@ class Replica {
   Mending mending_;
   PartitionChecks checks_;
   KeyspaceCensus census_{core_};
+  Recount recount_{core_};
+  const uint64_t bytes_at_start_ = core_.store.engine.stats().raw_bytes;
   IntentSearch intents_{core_};
   CopySource copy_source_{core_};
   CopyTarget copy_target_{core_};

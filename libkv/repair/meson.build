@@ -7,8 +7,10 @@ room_sources += files(
   'machines/partition_exchange.cc',
   'machines/partition_peers.cc',
   'machines/partition_stream.cc',
+  'machines/purge_choice.cc',
   'machines/purger.cc',
   'machines/refills.cc',
   'machines/repair_debts.cc',
+  'machines/round_queue.cc',
   'machines/table_copy.cc',
 )

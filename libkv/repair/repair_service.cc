@@ -13,9 +13,13 @@ constexpr uint16_t kHintMachine = 1;
 constexpr uint16_t kAntiEntropyMachine = 2;
 constexpr uint16_t kMover = 3;
 constexpr uint16_t kPurger = 4;
-// Linearizable keys that a round is to agree on: in the queue, and at the same time.
-constexpr size_t kToAgreeMax = 4096, kAgreeAtOnce = 32;
-constexpr Duration kAgreeTime = 5s;
+
+Report report_of(const std::set<PurgeObstacle>& obstacles) {
+  Report all = Report::array();
+  for (const PurgeObstacle& each : obstacles)
+    all.append(Report::object().set("kind", to_string(each.kind)).set("member", each.member));
+  return all;
+}
 }  // namespace
 
 RepairSettings repair_settings(uint32_t timer_speedup) {
@@ -27,6 +31,7 @@ RepairSettings repair_settings(uint32_t timer_speedup) {
         &settings.anti_entropy.owed_interval, &settings.moves.interval, &settings.moves.rest,
         &settings.moves.pause_min, &settings.moves.pause_max, &settings.purges.interval})
     *interval = std::max<Duration>(*interval / timer_speedup, kIntervalMin);
+  settings.purges.record_age /= timer_speedup;
   return settings;
 }
 
@@ -42,7 +47,9 @@ RepairService::RepairService(Environment& environment, Transport& transport, con
       anti_entropy_(self.number, RepairRequestIds(kAntiEntropyMachine), settings.anti_entropy,
                     environment.entropy()),
       mover_(self.number, RepairRequestIds(kMover), settings.moves),
-      purger_(self.number, RepairRequestIds(kPurger), settings.purges) {}
+      purger_(self.number, RepairRequestIds(kPurger), settings.purges),
+      rounds_(self.number),
+      process_(environment.entropy()) {}
 
 /// Takes the messages of one frame.
 struct RepairService::Receiver {
@@ -118,10 +125,7 @@ struct RepairService::Receiver {
     service.anti_entropy_.on_done(done, now);
     act([&](RepairActions* actions) { service.purger_.on_done(done, now, actions); });
   }
-  void on(msg::GetDone&& done) {
-    service.agreeing_.erase(done.id);
-    service.agree_more(now);
-  }
+  void on(msg::GetDone&& done) { service.rounds_.on_done(done); }
   void on(msg::Proposed&& proposed) {
     service.mover_.on_proposed(proposed, now);
     service.purger_.on_proposed(proposed, now);
@@ -137,22 +141,32 @@ struct RepairService::Receiver {
   void on(msg::Ask&& ask) {
     struct Verb {
       std::string_view name;
-      Report (Receiver::*handler)();
+      Report (Receiver::*handler)(const Report& arguments);
     };
     static constexpr Verb kVerbs[] = {
         {"status", &Receiver::status},
         {"proofs", &Receiver::proofs},
         {"repair", &Receiver::compare_now},
+        {"purge", &Receiver::purge_now},
     };
     const Verb* verb = find_verb(kVerbs, ask.verb);
     if (verb == nullptr) return service.outbox_.add(from, unknown_verb("kv-repair", ask));
-    service.outbox_.add(from, msg::Told{ask.id, Answer::ok, "", (this->*verb->handler)()});
+    service.outbox_.add(from,
+                        msg::Told{ask.id, Answer::ok, "", (this->*verb->handler)(ask.arguments)});
   }
-  Report status() { return service.status(now); }
-  Report proofs() { return service.proofs(now); }
-  Report compare_now() {
+  Report status(const Report&) { return service.status(now); }
+  Report proofs(const Report&) { return service.proofs(now); }
+  Report purge_now(const Report& arguments) {
+    Purger& purger = service.purger_;
+    const bool begins = arguments.find("begin") != nullptr && service.watch_.map();
+    if (begins) purger.purge_now(now);
+    Report report = Report::object().set("process", service.process_).set("begun", begins);
+    report.set("leads", purger.own_share().any()).set("left", purger.asked_left());
+    return report.set("obstacles", report_of(purger.asked_obstacles()));
+  }
+  Report compare_now(const Report&) {
     act([&](RepairActions* actions) { service.anti_entropy_.compare_now(now, actions); });
-    return proofs();
+    return service.proofs(now);
   }
 };
 
@@ -173,7 +187,7 @@ void RepairService::on_view(Instant now) {
 
 Instant RepairService::next_wake() const {
   return std::min({watch_.next_wake(), hints_.next_wake(), anti_entropy_.next_wake(),
-                   mover_.next_wake(), purger_.next_wake()});
+                   mover_.next_wake(), purger_.next_wake(), rounds_.next_wake()});
 }
 
 void RepairService::on_tick(Instant now) {
@@ -192,7 +206,10 @@ void RepairService::on_tick(Instant now) {
   perform(std::move(actions));
 }
 
-void RepairService::end_of_turn(Instant) {
+void RepairService::end_of_turn(Instant now) {
+  for (const RoundQueue::Get& get : rounds_.take_gets(watch_.view(), now, purger_.hurries()))
+    outbox_.add(watch_.coordinator(get.coordinator), get.message);
+  purger_.note_rounds(rounds_.size());
   outbox_.flush();
 }
 
@@ -219,40 +236,7 @@ void RepairService::perform(RepairActions actions) {
     propose.capabilities = kOwnCapabilities;
     outbox_.add(watch_.gossip(), propose);
   }
-  for (msg::KeyName& key : actions.to_agree)
-    if (to_agree_.size() < kToAgreeMax) to_agree_.push_back(std::move(key));
-  agree_more(environment_.clock.now());
-}
-
-/// Few at a time: the coordinator has clients, too. What does not fit is found again.
-void RepairService::agree_more(Instant now) {
-  std::erase_if(agreeing_, [now](const auto& entry) { return entry.second <= now; });
-  while (!to_agree_.empty() && agreeing_.size() < kAgreeAtOnce) {
-    const msg::KeyName key = to_agree_.front();
-    to_agree_.pop_front();
-    const auto& keyspaces = watch_.map()->keyspaces;
-    const auto keyspace = std::find_if(keyspaces.begin(), keyspaces.end(),
-                                       [&key](const Keyspace& k) { return k.id == key.keyspace; });
-    if (keyspace == keyspaces.end()) continue;
-
-    msg::ClientGet get;
-    get.id = ++last_get_;
-    get.time_left = kAgreeTime;
-    get.keyspace = keyspace->name;
-    get.key = key.key;
-    get.r = static_cast<uint8_t>(msg::Quorum::all);
-    outbox_.add(watch_.coordinator(live_coordinator()), get);
-    agreeing_[get.id] = now + kAgreeTime;
-  }
-}
-
-/// Prefers this member's. If that has died, its transactions are the ones that need settling.
-MemberNumber RepairService::live_coordinator() const {
-  const View& view = watch_.view();
-  if (view.is_up(self_.number, DaemonKind::coordinator)) return self_.number;
-  for (const MemberInfo& member : view.map->members)
-    if (view.is_up(member.number, DaemonKind::coordinator)) return member.number;
-  return self_.number;
+  rounds_.add(watch_.view(), &actions);
 }
 
 /// How long ago each shared partition was last found equal, and who is away that has one, too.
@@ -293,10 +277,13 @@ Report RepairService::status(Instant now) const {
   report.set("bytes_moved", trees.bytes_moved).set("debts_paid", trees.debts_paid);
   report.set("leads_moves", mover_.leads()).set("map_changes", mover_.changes());
   Report waits_for = Report::array();
-  for (const MemberNumber member : purger_.waits_for()) waits_for.append(member);
+  for (const PurgeObstacle& obstacle : purger_.obstacles())
+    if (obstacle.kind == PurgeObstacle::Kind::away) waits_for.append(obstacle.member);
+  report.set("purge_obstacles", report_of(purger_.obstacles()))
+      .set("rounds_waiting", rounds_.size());
   report.set("records_purged", purger_.purged()).set("purges_wait_for", std::move(waits_for));
   Report pending = Report::array();
-  if (purger_.is_purging()) pending.append("purge");
+  if (purger_.is_purging() || rounds_.size() > 0) pending.append("purge");
   report.set("pending_work", std::move(pending));
   report.set("copies_beyond_repair", report_of_partitions(anti_entropy_.beyond_repair()));
   // The oldest proof of equality over all partitions: absent while one has none yet.

@@ -5,14 +5,12 @@
 // the simulator drive it alike.
 #pragma once
 
-#include <deque>
-#include <map>
-
 #include "libkv/base/environment.h"
 #include "libkv/repair/machines/anti_entropy.h"
 #include "libkv/repair/machines/hint_replay.h"
 #include "libkv/repair/machines/mover.h"
 #include "libkv/repair/machines/purger.h"
+#include "libkv/repair/machines/round_queue.h"
 #include "libkv/service/dispatch.h"
 #include "libkv/service/map_watch.h"
 #include "libkv/service/outbox.h"
@@ -47,8 +45,6 @@ class RepairService final : public LoopHandler {
 
   void perform(RepairActions actions);
   bool is_beyond_host(MemberNumber member) const;
-  void agree_more(Instant now);
-  MemberNumber live_coordinator() const;
   void on_view(Instant now);
   Report status(Instant now) const;
   Report proofs(Instant now) const;
@@ -63,9 +59,8 @@ class RepairService final : public LoopHandler {
   AntiEntropy anti_entropy_;
   Mover mover_;
   Purger purger_;
-  std::deque<msg::KeyName> to_agree_;
-  std::map<msg::RequestId, Instant> agreeing_;  ///< Until when each get may take.
-  msg::RequestId last_get_ = 0;
+  RoundQueue rounds_;
+  const uint64_t process_;  // A random number, by which an admin notices a restart.
   DispatchCounters counters_;
 };
 

@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -77,6 +78,13 @@ struct PartitionRow {
   /// Records travel with the round of the map by which they were read. Slots refuse those below the
   /// floor, and fallbacks refuse hints below the round (repair/machines/purger.h).
   Round round = 0, floor = 0;
+  /// If set, the purges since this round have dropped only cp records, and have not waited for
+  /// hints. Records of ap keyspaces are then accepted down to this round.
+  std::optional<Round> ap_floor = {};
+
+  Round floor_for(RecordKind kind) const {
+    return kind == RecordKind::linearizable ? floor : ap_floor.value_or(floor);
+  }
   friend bool operator==(const PartitionRow&, const PartitionRow&) = default;
 };
 

@@ -149,6 +149,7 @@ Status check_row(const ClusterMap& map, const Placement& placement, const Partit
   }
   if (row.changed > map.epoch) return breach("changed at a later epoch than the map's");
   if (row.floor > row.round) return breach("a purge is over that has not begun");
+  if (row.ap_floor && *row.ap_floor >= row.floor) return breach("ap_floor is not below the floor");
   KV_TRY(check_slots(map, row, placement.grows));
   return check_stand_ins(map, row);
 }

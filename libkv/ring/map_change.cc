@@ -296,6 +296,7 @@ Status add_keyspace(const WantedKeyspace& wanted, ClusterMap* map,
   keyspace.strict = wanted.strict;
   keyspace.last_write_wins = wanted.last_write_wins;
   keyspace.ttl = wanted.ttl;
+  keyspace.bytes_max = wanted.bytes_max;
   keyspace.created = map->epoch;
   map->keyspaces.push_back(std::move(keyspace));
   return {};
@@ -340,6 +341,7 @@ Result<ClusterMap> with_changed_keyspace(const ClusterMap& map, const std::strin
   if (change.ttl) KV_TRY(check_ttl(*change.ttl));
   keyspace->strict = change.strict.value_or(keyspace->strict);
   keyspace->ttl = change.ttl.value_or(keyspace->ttl);
+  keyspace->bytes_max = change.bytes_max.value_or(keyspace->bytes_max);
   keyspace->is_read_only = change.is_read_only.value_or(keyspace->is_read_only);
   keyspace->is_protected = change.is_protected.value_or(keyspace->is_protected);
   if (change.transactions == TransactionMode::on && keyspace->kind != KeyspaceKind::cp)
@@ -476,11 +478,20 @@ ClusterMap without_unused_placements(ClusterMap map) {
 }
 
 ClusterMap with_purges(const ClusterMap& map, const PurgeStep& step) {
-  ClusterMap next =
-      successor_of(map, "purges: " + std::to_string(step.begun.size()) + " partitions begun, " +
-                            std::to_string(step.closed.size()) + " closed");
+  ClusterMap next = successor_of(
+      map, "purges: " + std::to_string(step.begun.size()) + " partitions begun, " +
+               std::to_string(step.closed.size() + step.closed_for_cp.size()) + " closed");
   for (const PartitionKey& key : step.begun) ++row_of(&next, key).round;
-  for (const PartitionKey& key : step.closed) row_of(&next, key).floor = row_of(&next, key).round;
+  for (const PartitionKey& key : step.closed) {
+    PartitionRow& row = row_of(&next, key);
+    row.floor = row.round;
+    row.ap_floor.reset();
+  }
+  for (const PartitionKey& key : step.closed_for_cp) {
+    PartitionRow& row = row_of(&next, key);
+    if (row.floor < row.round) row.ap_floor = row.ap_floor.value_or(row.floor);
+    row.floor = row.round;
+  }
   return next;
 }
 

@@ -33,6 +33,7 @@ struct WantedKeyspace {
   std::vector<DataCentreCount> counts = {};
   KeyGroups groups = {};
   bool has_transactions = false;
+  uint64_t bytes_max = 0;
 };
 
 /// Adds it to a map that is being made. Keyspaces of one N and the same counts share a table.
@@ -57,9 +58,10 @@ struct KeyspaceChange {
   std::optional<bool> is_read_only = {}, is_protected = {};
   /// change_keyspace() reaches `off` through `ending`, and waits for the last intent in between.
   std::optional<TransactionMode> transactions = {};
+  std::optional<uint64_t> bytes_max = {};  ///< Zero removes the limit.
   bool is_empty() const {
     return !n && !r && !w && !strict && !ttl && counts.empty() && !is_read_only && !is_protected &&
-           !transactions;
+           !transactions && !bytes_max;
   }
   /// Returns the N that it asks for, or `present`.
   uint64_t copies(uint64_t present) const;
@@ -104,9 +106,10 @@ ClusterMap without_unused_placements(ClusterMap map);
 
 /// A purge's change of the partitions' rounds.
 struct PurgeStep {
-  std::vector<PartitionKey> begun;   ///< Their round rises.
-  std::vector<PartitionKey> closed;  ///< Their floor is their round.
-  bool is_empty() const { return begun.empty() && closed.empty(); }
+  std::vector<PartitionKey> begun;               ///< Their round rises.
+  std::vector<PartitionKey> closed;              ///< Their floor is their round.
+  std::vector<PartitionKey> closed_for_cp = {};  ///< The same, but only for cp records.
+  bool is_empty() const { return begun.empty() && closed.empty() && closed_for_cp.empty(); }
 };
 /// REQUIRES: there are such partitions.
 ClusterMap with_purges(const ClusterMap& map, const PurgeStep& step);

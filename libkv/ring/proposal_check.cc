@@ -87,6 +87,24 @@ bool changes_shares(const ClusterMap& held, const ClusterMap& next) {
   return joins && !leaves;
 }
 
+bool has_ap_floor(const ClusterMap& map) {
+  return std::ranges::any_of(map.placements, [](const Placement& placement) {
+    return std::ranges::any_of(placement.table,
+                               [](const PartitionRow& row) { return row.ap_floor.has_value(); });
+  });
+}
+
+bool closes_for_cp(const ClusterMap& held, const ClusterMap& next) {
+  for (const Placement& placement : next.placements) {
+    for (PartitionId id = 0; id < placement.table.size(); ++id) {
+      const PartitionRow& row = placement.table[id];
+      const PartitionRow* before = row.ap_floor ? held.row({placement.id, id}) : nullptr;
+      if (before != nullptr && row.floor > before->floor) return true;
+    }
+  }
+  return false;
+}
+
 Status guard_refusal(const std::string& name, const char* state, const char* option) {
   return fail(ErrorKind::invalid, "keyspace " + name + " is " + state +
                                       ": to remove its keys, first run kv-keyspace alter " + name +
@@ -119,6 +137,20 @@ ClusterMap with_skipped_guards(const ClusterMap& held, ClusterMap proposed) {
     if (before == nullptr) continue;
     keyspace.is_read_only = before->is_read_only;
     keyspace.is_protected = before->is_protected;
+  }
+  return proposed;
+}
+
+ClusterMap with_skipped_limits(const ClusterMap& held, ClusterMap proposed) {
+  for (Keyspace& keyspace : proposed.keyspaces)
+    if (const Keyspace* named = held.keyspace(keyspace.name)) keyspace.bytes_max = named->bytes_max;
+  for (Placement& placement : proposed.placements) {
+    for (PartitionId id = 0; id < placement.table.size(); ++id) {
+      // A floor that such a program raises is that of a purge which has waited for the hints.
+      const PartitionRow* before = held.row({placement.id, id});
+      if (before != nullptr && before->floor == placement.table[id].floor)
+        placement.table[id].ap_floor = before->ap_floor;
+    }
   }
   return proposed;
 }
@@ -159,9 +191,12 @@ std::vector<Requirement> requirements_of(const ClusterMap& held, const ClusterMa
       found.push_back({kKnowsKeyspaceGuards, "a read-only keyspace"});
     if (keyspace.is_protected && (before == nullptr || !before->is_protected))
       found.push_back({kKnowsKeyspaceGuards, "a protected keyspace"});
+    if (keyspace.bytes_max != 0 && (before == nullptr || before->bytes_max == 0))
+      found.push_back({kKnowsSizeLimits, "a size limit"});
     if (has_quorum_by_dc(keyspace) && (before == nullptr || !has_quorum_by_dc(*before)))
       found.push_back({kKnowsMapChanges, "a quorum by data centre"});
   }
+  if (closes_for_cp(held, next)) found.push_back({kKnowsCpPurges, "a purge without the fallbacks"});
   if (next.dropped != held.dropped)
     found.push_back({kKnowsMapChanges, "dropping or emptying a keyspace"});
   if (next.clients.size() > held.clients.size())
@@ -174,9 +209,11 @@ std::vector<Requirement> requirements_of(const ClusterMap& held, const ClusterMa
 Capabilities capabilities_in_use(const ClusterMap& map) {
   const bool rises = std::ranges::any_of(
       map.placements, [](const Placement& placement) { return placement.target_n != 0; });
+  const bool has_limit =
+      std::ranges::any_of(map.keyspaces, [](const Keyspace& each) { return each.bytes_max != 0; });
   // Every new member takes part in moves.
-  return kKnowsMapChanges | (rises ? kRaisesInSteps : 0) |
-         (map.has_key_groups() ? kKnowsKeyGroups : 0) |
+  return kKnowsMapChanges | (rises ? kRaisesInSteps : 0) | (has_limit ? kKnowsSizeLimits : 0) |
+         (has_ap_floor(map) ? kKnowsCpPurges : 0) | (map.has_key_groups() ? kKnowsKeyGroups : 0) |
          (map.may_have_intents() ? kKnowsTransactions : 0) |
          (std::ranges::any_of(map.keyspaces, &Keyspace::has_guard) ? kKnowsKeyspaceGuards : 0);
 }

@@ -20,6 +20,9 @@ Result<ClusterMap> with_skipped_fields(const ClusterMap& held, ClusterMap propos
 /// protected and transactions.
 ClusterMap with_skipped_guards(const ClusterMap& held, ClusterMap proposed);
 
+/// Returns the proposal of a program before 0.5.0 with the size limits and the ap floors of `held`.
+ClusterMap with_skipped_limits(const ClusterMap& held, ClusterMap proposed);
+
 /// Errors: invalid (`next` drops or empties a protected keyspace, or empties a read-only one).
 Status check_keyspace_guards(const ClusterMap& held, const ClusterMap& next);
 

@@ -124,9 +124,13 @@ class Engine {
   virtual void want_room(bool /*wants*/) {}
   /// True if no new log segment fits on the disk, so that writes use up the reserved ones.
   virtual bool uses_reserved_segments() const { return false; }
-  /// The caller has removed a pair of so many bytes. Where many were, on_tick() has them leave the
-  /// disk, also while writes go on.
-  virtual void note_removed(uint64_t /*bytes*/) {}
+  /// Tells how many bytes of keys and values are live, which the engine cannot know without reading
+  /// them. All else that it holds is garbage, and on_tick() reclaims it once there is much
+  /// (engines/reclaimer.h). Call it now and then.
+  virtual void note_live_bytes(uint64_t /*bytes*/) {}
+  /// Flushes the log, and reclaims the garbage unless there is very little. EngineStats tells when
+  /// that has ended.
+  virtual void reclaim_now() {}
 
   virtual EngineStats stats() const = 0;
   virtual const RecoveryReport& recovery() const = 0;

@@ -17,6 +17,12 @@ struct LevelStats {
 
 struct EngineStats {
   uint64_t disk_bytes = 0, memtable_bytes = 0, log_bytes = 0;
+  /// The keys and values in tables and memtables before compression, and the garbage among them.
+  uint64_t raw_bytes = 0, garbage_bytes = 0;
+  double compression = 1;  ///< The tables' bytes on disk for each raw byte.
+  uint64_t reclaims = 0;
+  bool asked_reclaim_pending = false;  ///< The work of reclaim_now() has not ended.
+  std::string reclaim_failure;         ///< Why the last reclaim has stopped early, if it has.
   uint64_t sstables = 0, levels = 0;
   uint64_t range_drops = 0;          ///< That still mask something, or may.
   std::vector<LevelStats> by_level;  ///< Down to the lowest that has any.
@@ -61,6 +67,10 @@ struct EngineStats {
   uint64_t damaged_in_jobs = 0;   ///< Compactions that have met a broken block.
   uint64_t write_rate = 0;  ///< Bytes a second to which writers are slowed now; 0: they are not.
 
+  /// Returns about how much disk space so many raw bytes take.
+  uint64_t on_disk(uint64_t raw) const {
+    return static_cast<uint64_t>(static_cast<double>(raw) * compression);
+  }
   uint64_t memory_used() const {
     return memory_memtables + memory_cache + memory_filters + memory_indexes;
   }

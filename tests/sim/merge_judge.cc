@@ -18,8 +18,9 @@ void MergeJudge::saw_arrive(SimHost asker, MemberNumber member, Epoch held,
                             const msg::Merge& merge) {
   const PartitionRow* row = maps_.row(held, merge.keyspace, merge.key.view());
   const bool is_outdated =
-      row != nullptr && (merge.epoch < row->changed ||
-                         merge.round < (merge.hint_for.empty() ? row->floor : row->round));
+      row != nullptr &&
+      (merge.epoch < row->changed ||
+       merge.round < (merge.hint_for.empty() ? row->floor_for(merge.record.kind) : row->round));
   const Sent sent{asker, merge.key.view(), digest_of(merge.record).low};
   Arrived& arrived = arrived_[{asker, member, merge.id}];
   // A merge may arrive twice, and the answer may belong to its first arrival.

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "libkv/base/contains.h"
+#include "libkv/model/value_strip.h"
+
 namespace kv {
 
 namespace {
@@ -18,6 +21,7 @@ void PurgeJudge::saw_asked(SimHost asker, MemberNumber member, const msg::DeadKe
   Sequence& least = asked_.try_emplace({asker, member, ask.id}, written).first->second;
   least = std::min(least, written);
   last_lister_[ask.partition] = asker;
+  if (!ask.expired_only.empty()) stripping_[{asker, member, ask.id}] = ask.expired_only;
 }
 
 void PurgeJudge::saw_asked(SimHost asker, MemberNumber member, const msg::LeafKeys& ask) {
@@ -28,6 +32,11 @@ void PurgeJudge::saw_listed(SimHost asker, MemberNumber member, const msg::LeafK
                             Sequence durable) {
   for (const msg::KeyDigest& key : told.keys)
     listed_.try_emplace({member, key.digest.low}, told.epoch);
+  if (const auto strips = stripping_.find({asker, member, told.id}); strips != stripping_.end()) {
+    for (const msg::KeyDigest& key : told.keys)
+      if (contains(strips->second, key.keyspace) && !records_.contains(key.digest.low))
+        to_strip_.insert(key.digest.low);
+  }
   const auto asked = asked_.find({asker, member, told.id});
   if (asked == asked_.end() || told.keys.empty() || durable >= asked->second) return;
   history_.stale(member_name(member) + ": unsynced: it lists dead records after write " +
@@ -43,9 +52,12 @@ void PurgeJudge::judge_listed(MemberNumber member, const msg::Purge& purge,
     return history_.stale(name + ": unagreed: " + member_name(member) + " has not listed it");
   const PartitionRow* then = maps_.row(listed->second, purge.partition);
   const PartitionRow* now = maps_.row(purge.epoch, purge.partition);
-  if (then != nullptr && now != nullptr && now->floor <= then->round)
+  if (then == nullptr || now == nullptr || to_strip_.contains(key.digest.low)) return;
+  const Keyspace* keyspace = maps_.of(purge.epoch)->keyspace(key.keyspace);
+  const Round floor = keyspace != nullptr ? now->floor_for(keyspace->record_kind()) : now->floor;
+  if (floor <= then->round)
     history_.stale(name + ": early: listed in round " + std::to_string(then->round) +
-                   ", and purged with the floor at " + std::to_string(now->floor));
+                   ", and purged with the floor at " + std::to_string(floor));
 }
 
 void PurgeJudge::saw_purge(SimHost leader, MemberNumber member, const msg::Purge& purge) {
@@ -54,6 +66,10 @@ void PurgeJudge::saw_purge(SimHost leader, MemberNumber member, const msg::Purge
   for (const msg::KeyDigest& key : purge.keys) {
     const std::string name(key.key.view());
     judge_listed(member, purge, key);
+    const auto stripped = records_.find(strip_digest(key.digest).low);
+    if (stripped != records_.end() &&
+        std::ranges::any_of(stripped->second.second.siblings, lives_for_ever))
+      history_.stale(name + ": alive: " + member_name(member) + " is to strip a value");
     const auto found = records_.find(key.digest.low);
     if (row == nullptr || found == records_.end()) continue;
     const auto& [whole_digest, record] = found->second;

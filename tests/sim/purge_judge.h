@@ -4,15 +4,17 @@
 //   unsynced   a member lists dead records before its log is durable
 //   unagreed   a member is to purge a record that it has not listed
 //   early      a member is to purge a record before the floor is above the round of its list
-//   alive      a member is to drop a record with a value that does not expire
+//   alive      a member is to drop or strip a record with a value that does not expire
 //   revived    a value that a purged record had covered travels with that purge's round or a later
 //              one, so that no slot would refuse it
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <tuple>
 #include <utility>
+#include <vector>
 
 #include "libkv/storage/sequence.h"
 #include "tests/sim/history.h"
@@ -42,6 +44,9 @@ class PurgeJudge {
   const MapLog& maps_;
   History& history_;
   std::map<std::tuple<SimHost, MemberNumber, msg::RequestId>, Sequence> asked_;
+  /// The keyspaces in which a question lists values to strip, and the digests that were so listed.
+  std::map<std::tuple<SimHost, MemberNumber, msg::RequestId>, std::vector<KeyspaceId>> stripping_;
+  std::set<uint64_t> to_strip_;
   std::map<PartitionKey, SimHost> last_lister_;
   // Actors are drawn for each key, so digests and dots need no key beside them.
   std::map<std::pair<MemberNumber, uint64_t>, Epoch> listed_;  // First by which map.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "libkv/base/contains.h"
+#include "libkv/ring/slot_members.h"
 
 namespace kv {
 
@@ -125,7 +126,10 @@ void RingJudge::judge_listed(const PartitionKey& partition, const PartitionRow& 
     if (held == nullptr || is_off) continue;
     if (!listed.contains(member) && contains(held->fallbacks, member))
       say(partition, "unlisted: " + member_name(member));
-    if (row.floor > before.floor && held->round < row.floor)
+    // Only the replicas matter for cp records, which have no hints.
+    const bool is_replica = contains(holders_of(before.slots), member);
+    const RecordKind kind = is_replica ? RecordKind::linearizable : RecordKind::causal;
+    if (row.floor_for(kind) > before.floor_for(kind) && held->round < row.floor_for(kind))
       say(partition, "undrained: " + member_name(member));
   }
 }

@@ -204,6 +204,21 @@ SimWorld leaders() {
   return world;
 }
 
+/// Members stay away while keys of both kinds expire. Their partitions are then purged only of cp
+/// records, or expired values are only stripped.
+SimWorld absences() {
+  SimWorld world = steps();
+  world.name = "absences";
+  world.faults = "straggling,partition,member_kill,roll_back,member_change";
+  world.strike_pause_max = 5s;
+  world.between_two_share = 0;
+  world.members_min = 5;
+  world.outsiders = 1;
+  world.registers = true;
+  world.expiries = 0.5;
+  return world;
+}
+
 /// Disks are set back to before a purge, or lost.
 SimWorld graves() {
   SimWorld world = steps();
@@ -607,15 +622,15 @@ SimWorld watched_intents() {
   return world;
 }
 
-const std::array<SimWorld, 40>& worlds() {
-  static const std::array<SimWorld, 40> all = {
+const std::array<SimWorld, 41>& worlds() {
+  static const std::array<SimWorld, 41> all = {
       any(),          hints(),        amnesia(),         strict(),    retries(),    halves(),
       moves(),        purges(),       registers(),       rot(),       deaths(),     repair(),
       lone(),         steps(),        graves(),          trials(),    verdicts(),   rounds(),
       leaders(),      fills(),        layers(),          mistakes(),  restores(),   raises(),
       clocks(),       slow_links(),   damage(),          addresses(), recoveries(), watches(),
       groups(),       group_repair(), mishaps(),         pauses(),    dark(),       copies(),
-      transactions(), intents(),      watched_intents(), overload()};
+      transactions(), intents(),      watched_intents(), overload(),  absences()};
   return all;
 }
 

@@ -14,6 +14,7 @@
 #include "libkv/command/ask_coordinators.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/cluster_status.h"
+#include "libkv/command/status/space.h"
 #include "libkv/command/text_table.h"
 #include "libkv/model/capabilities.h"
 
@@ -30,6 +31,7 @@ Report arguments_of(const WantedKeyspace& keyspace) {
   if (keyspace.w) arguments.set("w", *keyspace.w);
   if (keyspace.kind == KeyspaceKind::cp) arguments.set("kind", "cp");
   if (keyspace.has_transactions) arguments.set("transactions", true);
+  if (keyspace.bytes_max != 0) arguments.set("bytes_max", keyspace.bytes_max);
   if (keyspace.strict) arguments.set("strict", true);
   if (!keyspace.counts.empty()) {
     Report counts = Report::object();
@@ -88,13 +90,17 @@ Status check_all_members_run(const Report& cluster, const MapFeature& feature) {
   return {};
 }
 
+/// An older member would create the keyspace without the feature.
+Status check_knows(const Informed& first, Capabilities bit, const char* feature) {
+  if ((number_at(first.report, {"capabilities"}) & bit) != 0) return {};
+  return fail(ErrorKind::invalid, "the member at " + first.endpoint +
+                                      " runs an older version, which has no " + feature +
+                                      ": upgrade all members first");
+}
+
 Status check_can_use(const MapFeature& feature, Client& client, Clock& clock, const Informed& first,
                      Duration timeout) {
-  // An older member would make the keyspace without it.
-  if ((number_at(first.report, {"capabilities"}) & feature.bit) == 0)
-    return fail(ErrorKind::invalid, "the member at " + first.endpoint +
-                                        " runs an older version, which has no " + feature.name +
-                                        ": upgrade all members first");
+  KV_TRY(check_knows(first, feature.bit, feature.name));
   // A member that has just started, or is slow for a moment, gets half of the time.
   const Instant deadline = clock.now() + timeout / 2;
   Status all_run = check_all_members_run(first.report, feature);
@@ -124,6 +130,7 @@ Result<Report> create_keyspace(Client& client, Clock& clock, const WantedKeyspac
   KV_ASSIGN(const Informed first, ask_first(client, clock, "cluster", Report(), timeout));
   if (keyspace.groups.any())
     KV_TRY(check_can_use(kKeyGroupsFeature, client, clock, first, timeout));
+  if (keyspace.bytes_max != 0) KV_TRY(check_knows(first, kKnowsSizeLimits, "size limits"));
   if (keyspace.has_transactions)
     KV_TRY(check_can_use(kTransactionsFeature, client, clock, first, timeout));
   const Duration left = std::max<Duration>(deadline - clock.now(), 1ms) +
@@ -364,6 +371,11 @@ void add_what_waits(Session& session, Report* keyspace) {
       for (const Report& other : elements_at(*member.status, {"repair", "purges_wait_for"}))
         members.insert(other.as_unsigned().value_or(0));
     }
+  if (found) {
+    const auto uses = size_limit_uses(*found);
+    if (const auto use = uses.find(text_at(*keyspace, {"name"})); use != uses.end())
+      keyspace->set("limit_used_ratio", use->second.ratio);
+  }
   Report waits_for = Report::array();
   if (records > 0)
     for (const uint64_t member : members) waits_for.append(member);
@@ -462,6 +474,14 @@ std::string keyspaces_text(const Report& keyspaces) {
   add_column("TRANSACTIONS", [](const Report& keyspace) {
     return flag_at(keyspace, {"transactions_ending"}) ? "ending"
                                                       : flag_cell("transactions")(keyspace);
+  });
+  add_column("BYTES-MAX", [](const Report& keyspace) {
+    const uint64_t limit = number_at(keyspace, {"bytes_max"});
+    return limit == 0 ? "-" : format_size(limit);
+  });
+  add_column("USED", [](const Report& keyspace) {
+    const auto ratio = copy_at(keyspace, {"limit_used_ratio"}).as_real();
+    return ratio ? std::to_string(static_cast<uint64_t>(*ratio * 100)) + "%" : "-";
   });
   TextTable table(std::move(rows[0]));
   for (size_t i = 1; i < rows.size(); ++i) table.add(std::move(rows[i]));

@@ -47,7 +47,8 @@ inline bool has_ttl(const Report& keyspace) {
 }
 
 /// Adds dead_records, about how many deleted and expired records of its partitions are on the
-/// disks, and purges_wait_for, the members that hold their purge up.
+/// disks, and purges_wait_for, the members that hold their purge up. With a size limit, it also
+/// adds limit_used_ratio.
 void add_what_waits(Session& session, Report* keyspace);
 /// Says so in a sentence; empty if no member holds a purge up.
 std::string what_waits_text(const Report& keyspace);

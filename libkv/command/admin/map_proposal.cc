@@ -51,8 +51,10 @@ Result<MapChanged> propose_change(Session& session, HeldMap held, const ChangeMa
     KV_TRY(check_can_pass_on(held, next));
     const Duration left = std::max<Duration>(deadline - session.clock().now(), 1ms) +
                           allowance_for_map(next.partitions());
-    // The map of an older member lacks the keyspaces' guards, so the voters must restore them.
-    const Capabilities known = kOwnCapabilities & (held.capabilities | ~kKnowsKeyspaceGuards);
+    // The map of an older member lacks the keyspaces' guards and limits, so the voters must restore
+    // them.
+    const Capabilities known =
+        kOwnCapabilities & (held.capabilities | ~(kKnowsKeyspaceGuards | kKnowsSizeLimits));
     const Result<msg::Told> told = session.client().ask(
         held.endpoint, "propose",
         Report::object().set("map", encode_map(next)).set("capabilities", known), left);

@@ -8,6 +8,7 @@
 
 #include "libkv/command/admin/keyspaces.h"
 #include "libkv/command/admin/long_wait.h"
+#include "libkv/command/admin/reclaim_command.h"
 #include "libkv/command/admin/verify_copies.h"
 #include "libkv/command/ask_coordinators.h"
 #include "libkv/command/outcome.h"
@@ -251,11 +252,19 @@ ExitCode run_repair(const RepairOptions& options, const ClientFlags& flags,
                     const Messages& messages) {
   if (options.show && options.verify)
     return tell_usage(messages, "--show begins nothing, so it does not go with --verify");
+  if (options.reclaim && (options.show || options.verify || options.partition || options.keyspace))
+    return tell_usage(messages,
+                      "--reclaim compares nothing, and covers all partitions: it goes only with "
+                      "--member, --json and --timeout");
   auto session = Session::open(flags);
   if (!session) return tell_failure(messages, session.error());
   std::optional<Duration> gives_up_after;
   if (flags.timeout) gives_up_after = session->settings().timeout;
-  const Result<ExitCode> code = RepairNow(*session, options, messages, gives_up_after).run();
+  ReclaimOptions reclaim{.member = options.member, .json = options.json};
+  if (gives_up_after) reclaim.deadline = session->clock().now() + *gives_up_after;
+  const Result<ExitCode> code = options.reclaim
+                                    ? reclaim_space(*session, reclaim, messages)
+                                    : RepairNow(*session, options, messages, gives_up_after).run();
   return code ? *code : tell_failure(messages, code.error());
 }
 

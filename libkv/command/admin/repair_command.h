@@ -17,6 +17,7 @@ struct RepairOptions {
   std::optional<std::string> keyspace;        ///< Its partitions only.
   bool show = false;                          ///< Begin nothing: show when each was proven equal.
   bool verify = false;                        ///< First read the copies from the disks.
+  bool reclaim = false;                       ///< Compare nothing: reclaim disk space.
   bool json = false;
 };
 

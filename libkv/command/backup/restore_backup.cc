@@ -3,6 +3,7 @@
 #include <cstdio>
 
 #include "libkv/base/contains.h"
+#include "libkv/cli/units.h"
 #include "libkv/command/admin/keyspaces.h"
 #include "libkv/command/admin/map_proposal.h"
 #include "libkv/command/backup/backup_chain.h"
@@ -46,6 +47,14 @@ Result<std::vector<KeyspaceStep>> plan_keyspaces(Session& session, const Backup&
     step.protects = keyspace.is_protected &&
                     (there == nullptr || is_empty || (!keeps_existing && !there->is_protected));
     if (step.protects) step.text += "; it becomes protected";
+    const uint64_t present_limit = there != nullptr ? there->bytes_max : 0;
+    if (keyspace.bytes_max != present_limit && (there == nullptr || is_empty || !keeps_existing))
+      step.bytes_max = keyspace.bytes_max;
+    if (step.action == KeyspaceStep::Action::replace) step.wanted.bytes_max = present_limit;
+    if (step.bytes_max == 0 && keyspace.bytes_max != 0 && present_limit == 0)
+      step.text +=
+          "; it does not get the backup's size limit of " + format_size(keyspace.bytes_max);
+    if (step.bytes_max != 0) step.text += "; its size limit becomes " + format_size(step.bytes_max);
     steps.push_back(std::move(step));
   }
   return steps;
@@ -73,6 +82,17 @@ Status take_step(Session& session, const KeyspaceStep& step, const ClusterMap& p
   // Members before 0.4.0 refuse the flag, which must not keep the data from them.
   if (!changed)
     messages.say("warning: keyspace " + name + " is not protected: " + changed.error().what);
+  return {};
+}
+
+Status set_size_limit(Session& session, const KeyspaceStep& step, const Messages& messages) {
+  const std::string& name = step.wanted.name;
+  const Result<Report> changed =
+      change_keyspace(session, name, {.bytes_max = step.bytes_max}, messages);
+  if (!changed && changed.error().kind != ErrorKind::invalid) return fail(changed.error());
+  // Members before 0.5.0 refuse it.
+  if (!changed)
+    messages.say("warning: keyspace " + name + " has no size limit: " + changed.error().what);
   return {};
 }
 
@@ -149,6 +169,8 @@ Result<ExitCode> restore_backup(Session& session, const RestoreOptions& options,
     }
     KV_ASSIGN(const auto keys, open_chain(backup, name));
     code = combine(code, restore_keys(session, *keys, own, messages));
+    if (step.bytes_max != 0 && code == ExitCode::done)
+      KV_TRY(set_size_limit(session, step, messages));
   }
   // Clients come last, so that none takes a keyspace that is half restored for the truth.
   if (code == ExitCode::done) KV_TRY(add_clients(session, clients.added, messages));

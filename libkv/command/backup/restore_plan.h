@@ -20,7 +20,9 @@ struct KeyspaceStep {
   WantedKeyspace wanted;
   KeyspaceChange change;
   bool protects = false;  ///< The keyspace gets the protection that it had.
-  std::string text;       ///< What happens, and what will differ from the backup.
+  /// The size limit that it gets after its keys, which may exceed it a little. 0: no change.
+  uint64_t bytes_max = 0;
+  std::string text;  ///< What happens, and what will differ from the backup.
 };
 
 /// `is_empty`: `present` has the keyspace, without any key.

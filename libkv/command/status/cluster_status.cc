@@ -6,6 +6,7 @@
 #include "libkv/cli/units.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/slow_members.h"
+#include "libkv/command/status/space.h"
 #include "libkv/command/text_table.h"
 
 namespace kv {
@@ -58,8 +59,9 @@ Report member_row(const ClusterSurvey& survey, const MemberSurvey& member, const
   if (is_too_old(survey, member)) row.set("too_old", true);
   row.set("seen", seen(survey, member.member)).set("daemons", daemons(survey, member));
   row.set("elsewhere", is_elsewhere(survey, member)).set("epoch", copy_at(member, {"epoch"}));
-  for (const char* name : {"keys", "disk_bytes", "hints", "hints_unreadable", "owed", "refilling",
-                           "trees_building", "trees_unreadable", "disk_is_full", "storage"})
+  for (const char* name :
+       {"keys", "disk_bytes", "hints", "hints_unreadable", "owed", "refilling", "trees_building",
+        "trees_unreadable", "disk_is_full", "storage", "reclaimable_bytes"})
     row.set(name, copy_at(member, {"node", name}));
   for (const char* name :
        {"partitions_to_prove", "partitions_proven", "seconds_since_proven_equal"})
@@ -162,6 +164,7 @@ Report status_of(const ClusterSurvey& survey) {
   status.set("verdict", verdict_of(survey, members));
   status.set("members", std::move(members));
   status.set("disagreements", list_of(disagreements(survey)));
+  status.set("purge_waits", list_of(purge_waits(survey)));
   return status.set("troubles", list_of(troubles(survey)));
 }
 
@@ -184,18 +187,20 @@ std::string status_text(const Report& status) {
                     shown_at(status, {"partitions"}) + " members " +
                     std::to_string(status.find("members")->elements().size()) + "\n";
   TextTable table({"MEMBER", "DC", "HOST", "SEEN", "DAEMONS", "EPOCH", "SLOTS", "KEYS", "DISK",
-                   "HINTS", "OWED", "REFILLING", "PROVEN"});
+                   "HINTS", "OWED", "REFILLING", "PROVEN", "RECLAIMABLE"});
   for (const Report& row : status.find("members")->elements())
     table.add({shown_at(row, {"member"}), shown_at(row, {"dc"}), shown_at(row, {"host"}),
                seen_text(row), daemons_text(row), shown_at(row, {"epoch"}),
                shown_at(row, {"slots"}), shown_at(row, {"keys"}), bytes_text(row, {"disk_bytes"}),
                shown_at(row, {"hints"}), shown_at(row, {"owed"}), shown_at(row, {"refilling"}),
-               proven_text(row)});
+               proven_text(row), bytes_text(row, {"reclaimable_bytes"})});
   out += table.text();
   for (const Report& text : status.find("disagreements")->elements())
     out.append("disagree: ").append(text.as_text().value_or("")).append("\n");
   for (const Report& text : status.find("troubles")->elements())
     out.append("trouble: ").append(text.as_text().value_or("")).append("\n");
+  for (const Report& text : elements_at(status, {"purge_waits"}))
+    out.append("purge: waits for ").append(text.as_text().value_or("")).append("\n");
   return out;
 }
 

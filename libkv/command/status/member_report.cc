@@ -110,6 +110,12 @@ void read_fields(const FieldReader& in, NodeReport::Intent* intent) {
   in["age_us"].read(&intent->age_us);
 }
 
+void read_fields(const FieldReader& in, NodeReport::SizeLimit* limit) {
+  in["keyspace"].read(&limit->keyspace);
+  in["bytes"].read(&limit->bytes);
+  in["share"].read(&limit->share);
+}
+
 void read_fields(const FieldReader& in, NodeReport* node) {
   read_common_fields(in, node);
   in["cluster"].read(&node->cluster);
@@ -120,6 +126,8 @@ void read_fields(const FieldReader& in, NodeReport* node) {
   in["keys"].read(&node->keys);
   in["disk_bytes"].read(&node->disk_bytes);
   in["disk_free_bytes"].read(&node->disk_free_bytes);
+  in["dead_bytes"].read(&node->dead_bytes);
+  in["size_limits"].read(&node->size_limits);
   in["disk_is_full"].read(&node->disk_is_full);
   in["log_failed"].read(&node->log_failed);
   in["trees_unreadable"].read(&node->trees_unreadable);
@@ -161,11 +169,17 @@ void read_fields(const FieldReader& in, GossipReport* gossip) {
   in["unreachable"].read(&gossip->unreachable);
 }
 
+void read_fields(const FieldReader& in, RepairReport::PurgeObstacle* obstacle) {
+  in["kind"].read(&obstacle->kind);
+  in["member"].read(&obstacle->member);
+}
+
 void read_fields(const FieldReader& in, RepairReport* repair) {
   read_common_fields(in, repair);
   in["partitions_proven"].read(&repair->partitions_proven);
   in["partitions_to_prove"].read(&repair->partitions_to_prove);
   in["seconds_since_proven_equal"].read(&repair->seconds_since_proven_equal);
+  in["purge_obstacles"].read(&repair->purge_obstacles);
   in["purges_wait_for"].read(&repair->purges_wait_for);
   in["copies_beyond_repair"].read(&repair->copies_beyond_repair);
   in["pending_work"].read(&repair->pending_work);

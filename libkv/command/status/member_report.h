@@ -45,12 +45,17 @@ struct NodeReport : DaemonReport {
   struct Intent {
     uint64_t age_us = 0;
   };
+  struct SizeLimit {
+    std::string keyspace;
+    uint64_t bytes = 0, share = 0;  ///< What the member has, and may have.
+  };
   std::string cluster;
   ReportedNumber life, uptime_seconds;
   std::optional<bool> start_judged;
   bool verdict_is_overdue = false;
 
-  ReportedNumber keys, disk_bytes, disk_free_bytes;
+  ReportedNumber keys, disk_bytes, disk_free_bytes, dead_bytes;
+  std::vector<SizeLimit> size_limits;
   bool disk_is_full = false, log_failed = false;
   std::string refusing;  ///< The reason, if the storage engine refuses writes.
   ReportedNumber damaged_at_open, trees_unreadable, hints_unreadable;
@@ -77,6 +82,11 @@ struct GossipReport : DaemonReport {
 };
 
 struct RepairReport : DaemonReport {
+  struct PurgeObstacle {
+    std::string kind;
+    MemberNumber member = 0;
+  };
+  std::vector<PurgeObstacle> purge_obstacles;
   ReportedNumber partitions_proven, partitions_to_prove;
   std::optional<double> seconds_since_proven_equal;
   std::vector<MemberNumber> purges_wait_for;

@@ -40,6 +40,12 @@ constexpr Metric kClusterMetrics[] = {
      "The size of the keys that have a value, and of their values, in one replica and before "
      "compression.",
      "keyspace"},
+    {"kv_keyspace_bytes_max", kGauge, "bytes", "The keyspace's size limit, if it has one.",
+     "keyspace"},
+    {"kv_keyspace_limit_used_ratio", kGauge, "ratio",
+     "How much of its share of the size limit the fullest member has used. From 1 on, writes that "
+     "add data are refused there.",
+     "keyspace"},
 };
 
 constexpr Metric kMemberMetrics[] = {
@@ -153,6 +159,12 @@ constexpr Metric kNodeMetrics[] = {
      "An estimate of the deleted and expired records in one placement.", "index"},
     {"kv_node_dead_placement", kGauge, "none",
      "The id of the placement that kv_node_dead_records counts under the same index.", "index"},
+    {"kv_node_dead_bytes", kGauge, "bytes",
+     "An estimate of the disk space that deleted and expired records take until they are purged."},
+    {"kv_node_reclaimable_bytes", kGauge, "bytes",
+     "The same together with replaced, purged and dropped records that are still in its files."},
+    {"kv_node_values_stripped", kCounter, "records",
+     "Expired values that it has replaced with tombstones while their purge had to wait."},
     {"kv_node_mints", kCounter, "writes", "Puts and deletes for which it made the new version."},
     {"kv_node_merges", kCounter, "writes", "Records that it merged into its replicas."},
     {"kv_node_reads", kCounter, "reads", "Keys that it was asked to read."},
@@ -231,6 +243,8 @@ constexpr Metric kStorageMetrics[] = {
      "index"},
     {"kv_node_storage_levels_bytes", kGauge, "bytes",
      "The size of the tables on the level that the index names.", "index"},
+    {"kv_node_storage_reclaims", kCounter, "runs",
+     "Times that it has merged its tables to remove garbage."},
     {"kv_node_storage_tables_open", kGauge, "tables", "Tables that are open."},
     {"kv_node_storage_tables_opened", kCounter, "tables", "Times that a table was opened."},
     {"kv_node_storage_sections_read", kCounter, "reads",
@@ -353,6 +367,8 @@ constexpr Metric kRepairMetrics[] = {
     {"kv_repair_records_purged", kCounter, "records", "Deleted keys that its purges have removed."},
     {"kv_repair_purges_wait_for", kGauge, "none", "The number of each member that purges wait for.",
      "index"},
+    {"kv_repair_rounds_waiting", kGauge, "keys",
+     "Linearizable keys that wait for a round, mostly because their values have expired."},
     {"kv_repair_partitions_to_prove", kGauge, "replicas",
      "Its member's replicas of partitions that other members hold, too."},
     {"kv_repair_partitions_proven", kGauge, "replicas",

@@ -5,6 +5,7 @@
 #include "libkv/base/contains.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/cluster_status.h"
+#include "libkv/command/status/space.h"
 
 namespace kv {
 
@@ -88,6 +89,12 @@ void add_cluster_metrics(const ClusterSurvey& survey, MetricsPage* page) {
     page->add("kv_keyspace_keys", metric_label("keyspace", name), size.keys);
     page->add("kv_keyspace_bytes", metric_label("keyspace", name), size.bytes);
   }
+  for (const auto& [name, use] : size_limit_uses(survey))
+    page->add("kv_keyspace_limit_used_ratio", metric_label("keyspace", name), use.ratio);
+  for (const Report& keyspace : elements_at(survey.ring, {"keyspaces"}))
+    if (const uint64_t limit = number_at(keyspace, {"bytes_max"}); limit != 0)
+      page->add("kv_keyspace_bytes_max", metric_label("keyspace", text_at(keyspace, {"name"})),
+                limit);
   for (const Report& row : elements_at(status, {"members"})) add_row_metrics(row, page);
   for (const MemberSurvey& each : survey.members) {
     if (!each.status) continue;

@@ -8,6 +8,7 @@
 #include "libkv/command/status/obstacles.h"
 #include "libkv/command/status/remedies.h"
 #include "libkv/command/status/slow_members.h"
+#include "libkv/command/status/space.h"
 
 namespace kv {
 
@@ -171,6 +172,10 @@ std::string next_command(const ClusterSurvey& survey, const Report& members) {
   if (!found.empty()) return found.front().next;
   // A member that leaves may need no free space, so its disk must not hide the advice above.
   if (!full.empty()) return advice_for_full_disk(survey, *full.front());
+  for (const auto& [keyspace, use] : size_limit_uses(survey))
+    if (!use.full.empty())
+      return "kv-keyspace show " + keyspace + ", and " +
+             recipe("A keyspace reaches its size limit");
   if (overload_text(survey))
     return "kv-top --clients, kv-top --keys, and " + recipe("The cluster is overloaded");
   if (!slow_members(survey).empty()) return recipe("A member is slow");

@@ -12,6 +12,7 @@
 #include "libkv/command/status/obstacles.h"
 #include "libkv/command/status/remedies.h"
 #include "libkv/command/status/slow_members.h"
+#include "libkv/command/status/space.h"
 
 namespace kv {
 
@@ -264,6 +265,10 @@ std::vector<std::string> troubles(const ClusterSurvey& survey) {
     if (!is_split) look_at_ways(survey, member, &found);
   }
   look_at_voters(survey, &found);
+  for (const auto& [keyspace, use] : size_limit_uses(survey))
+    if (!use.full.empty())
+      found.push_back("keyspace " + keyspace + " has reached its size limit at member " +
+                      listed(use.full) + ", so writes that add data are refused");
   if (auto overload = overload_text(survey)) found.push_back(std::move(*overload));
   return found;
 }

@@ -74,6 +74,11 @@ RegisterMachine::Outcome try_lock(RegisterMachine::Asked& asked, RegisterDraft* 
   return outcome(Answer::ok);
 }
 
+bool may_grow(const Record& record, const RegisterChange& change) {
+  return change.value.size() > record.value_bytes() ||
+         std::ranges::all_of(record.siblings, &Sibling::tombstone);
+}
+
 bool may_have_expired(const Record& record, WallTime latest) {
   const bool has_change = record.intent && record.intent->change;
   return has_expired(record, latest) || (has_change && record.intent->change->expiry);
@@ -146,8 +151,13 @@ void RegisterMachine::begin_round(const Step& step) {
 bool RegisterMachine::may_lead() const {
   const bool stands =
       lead_ && lead_->record.ballot.epoch == row().changed && lead_->map_round == row().round;
-  return stands && std::none_of(asked_.begin(), asked_.end(),
-                                [](const Asked& asked) { return asked.request.in_doubt; });
+  // Only the answers to a prepare tell whether the keyspace has reached its size limit.
+  const auto must_prepare = [this](const Asked& asked) {
+    const RegisterRequest& request = asked.request;
+    return request.in_doubt || (plan_->keyspace->bytes_max != 0 && request.change &&
+                                may_grow(lead_->record, *request.change));
+  };
+  return stands && std::ranges::none_of(asked_, must_prepare);
 }
 
 void RegisterMachine::bid(const Step& step) {
@@ -268,8 +278,10 @@ void RegisterMachine::decide(const Record& held, Round round, bool is_sure, cons
   RegisterDraft draft(held, round, judged_at_, &random_);
   bool was_in_doubt = false, adds_value = false, has_steps = false;
   size_t taken = 0;
-  std::vector<Asked> unknown, too_large;
+  std::vector<Asked> unknown, too_large, over_limit;
   const bool has_room = this->has_room();
+  const bool is_at_limit =
+      !is_leading_ && plan_->keyspace->bytes_max != 0 && answers_.is_at_limit();
   for (auto asked = asked_.begin(); asked != asked_.end() && taken < settings_.changes_max;) {
     RegisterRequest& request = asked->request;
     ++taken;
@@ -297,6 +309,12 @@ void RegisterMachine::decide(const Record& held, Round round, bool is_sure, cons
       asked = asked_.erase(asked);
       continue;
     }
+    // Beneath an intent the value may be outdated, so the change waits for that first.
+    if (is_at_limit && !request.in_doubt && !draft.intent() && draft.would_grow(*request.change)) {
+      over_limit.push_back(std::move(*asked));
+      asked = asked_.erase(asked);
+      continue;
+    }
     was_in_doubt = was_in_doubt || request.in_doubt;
     asked->outcome = make(*asked, held, round, &draft);
     adds_value |= asked->outcome->answer == Answer::ok && !request.change->value.empty();
@@ -306,6 +324,8 @@ void RegisterMachine::decide(const Record& held, Round round, bool is_sure, cons
     fail(asked, Answer::unknown, "whether an earlier try has made the change cannot be told", step);
   for (const Asked& asked : too_large)
     fail(asked, Answer::unavailable, "the disks of most of the key's replicas are full", step);
+  for (const Asked& asked : over_limit)
+    fail(asked, Answer::denied, size_limit_text(*plan_->keyspace), step);
   // A read takes effect at the end of the round, or just before a lock that this round has made.
   if (held.intent && draft.intent().is_of(held.intent->attempt)) {
     for (Asked& asked : asked_)

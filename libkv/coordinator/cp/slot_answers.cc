@@ -149,6 +149,10 @@ bool SlotAnswers::all_outbid() const {
   });
 }
 
+bool SlotAnswers::is_at_limit() const {
+  return std::ranges::any_of(parts_, [](const Part& part) { return part.told.is_at_limit; });
+}
+
 const msg::RegisterTold* SlotAnswers::newest() const {
   const msg::RegisterTold* newest = nullptr;
   // Of two copies that hold nothing, the one of the later purge knows what version that is.

@@ -50,6 +50,8 @@ class SlotAnswers {
   size_t bytes() const;  ///< Of the values that were told.
   /// True if a member has refused, other than because it refills or is full.
   bool has_refusal() const;
+  /// True if a member has used up its share of the keyspace's size limit.
+  bool is_at_limit() const;
   /// True if somebody has promised a higher ballot to another.
   bool is_outbid() const;
   /// True if none holds what it was to accept, nor ever will: all have done so, or never got it.

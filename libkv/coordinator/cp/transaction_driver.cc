@@ -173,6 +173,8 @@ void TransactionDriver::on_locks(const StepAnswers& answers, const Moment& at,
       if (locking_ == std::vector{primary_}) held_ = {};
       return refuse(locking_[i], actions);
     }
+    if (answers[i].answer == Answer::denied)
+      return abandon(Answer::denied, answers[i].detail, actions);
     if (answers[i].answer != Answer::ok) failed = i;
     found_[locking_[i]] = found_by(answers[i]);
   }

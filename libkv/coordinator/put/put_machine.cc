@@ -255,6 +255,7 @@ void PutMachine::refused(MintAttempt& attempt, Answer answer, Epoch epoch, const
   if (answer == Answer::invalid && request_.value.size() > limits::value_bytes_max_default)
     last_refusal_ += "; is its value_bytes_max less than the value's " +
                      std::to_string(request_.value.size()) + " bytes?";
+  if (answer == Answer::denied) last_refusal_ = size_limit_text(*plan_.keyspace);
   if (is_final(answer)) return fail(answer, last_refusal_, step);
   const bool newer_map =
       epoch > plan_.epoch() && (answer == Answer::stale_epoch || answer == Answer::not_replica);

@@ -121,7 +121,7 @@ HttpResponse error_response(const Error& error) {
     case ErrorKind::invalid:
       return with(400);
     case ErrorKind::denied:
-      return with(403);
+      return with(is_size_limit_text(error.what) ? 507 : 403);
     case ErrorKind::not_found:
       return with(404);
     case ErrorKind::conflict:

@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "libkv/base/limits.h"
+#include "libkv/model/keyspace.h"
 
 namespace kv::redis {
 
@@ -87,7 +88,8 @@ void append_reply(std::string& out, const Reply& reply, bool resp3) {
 
 Reply cluster_error(Answer answer, const std::string& detail) {
   const std::string why = detail.empty() ? in_words(answer) : detail;
-  if (answer == Answer::denied) return Reply::error("NOPERM " + why);
+  if (answer == Answer::denied)
+    return Reply::error((is_size_limit_text(why) ? "OOM " : "NOPERM ") + why);
   if (answer == Answer::invalid || answer == Answer::not_found || answer == Answer::corrupt)
     return Reply::error("ERR " + why);
   if (!is_refusal(answer))

@@ -5,6 +5,7 @@
 
 #include "libkv/base/assert.h"
 #include "libkv/base/planted.h"
+#include "libkv/codec/record_codec.h"
 #include "libkv/model/token.h"
 #include "libkv/node/formats/key_layout.h"
 
@@ -25,8 +26,9 @@ ReplicaCore::ReplicaCore(Environment& the_environment, Engine& the_engine, MetaS
       turns(the_engine, the_settings.parked_steps_max),
       puts(the_environment.clock, {limits::dropped_puts_max, limits::refused_puts_max}),
       // A first start sees every record arrive, also those that were deleted before it.
-      partitions(the_member,
-                 incarnation.start_number() <= 1 ? WallTime{} : the_environment.clock.wall()),
+      partitions(the_member, incarnation.start_number() <= 1
+                                 ? std::nullopt
+                                 : std::optional(the_environment.clock.wall())),
       store(the_environment, the_engine, the_meta, the_settings.durability, leaves_hooks()) {}
 
 // Leaves are few, bounded and not waited for by anybody: they do not queue for room.
@@ -64,7 +66,35 @@ Status ReplicaCore::drop(const std::vector<KeyRange>& ranges) {
 
 Status ReplicaCore::drop_copy(const PartitionKey& partition) {
   KV_TRY(drop({partition_range(Space::leaf, partition), partition_range(Space::own, partition)}));
-  partitions.dead.forget(partition);
+  partitions.tally.dropped(partition);
+  return {};
+}
+
+Status ReplicaCore::replace_record(const std::string& engine_key, const StoredRecord& before,
+                                   size_t before_bytes, const StoredRecord* after) {
+  const std::optional<ParsedRecordKey> key = parse_record_key(engine_key);
+  if (!key) return fail(ErrorKind::corrupt, "malformed storage key of a record");
+  WriteBatch batch;
+  std::optional<Hash128> digest;
+  TalliedRecord tallied;
+  if (after != nullptr) {
+    const std::string encoded = encode_stored_record(*after);
+    batch.put(engine_key, encoded);
+    digest = digest_of(after->record);
+    tallied = {after->record, engine_key.size() + encoded.size()};
+  } else {
+    batch.remove(engine_key);
+  }
+  const Leaves::Change leaf = store.leaves.plan(
+      key->partition, key->keyspace, token_of(key->keyspace, key->name),
+      before.record.is_empty() ? std::nullopt : std::optional(digest_of(before.record)), digest,
+      &batch);
+  KV_TRY(store.apply(batch));
+  store.leaves.changed(leaf);
+  partitions.tally.changed(key->partition, key->keyspace,
+                           {before.record, engine_key.size() + before_bytes}, tallied);
+  static const Record kNone;
+  note_intent(engine_key, before.record, after != nullptr ? after->record : kNone);
   return {};
 }
 

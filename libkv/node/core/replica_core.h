@@ -45,11 +45,11 @@ struct ReplicaSettings {
   /// An asker that leaves so much untaken gets no page of a scan.
   size_t untaken_bytes_max = limits::untaken_bytes_max;
   size_t change_ring_keys = limits::change_ring_keys;
-  /// A table of a copied partition ends at about so many keys. Each needs 24 bytes of memory until
+  /// A table of a copied partition ends at about so many keys. Each needs 64 bytes of memory until
   /// then.
   size_t copied_table_keys = 100'000;
-  /// Divides purge_age, and the pauses of the sweep after a restart, of the checks after damage and
-  /// of the census. The daily sweep and the routine checks begin at random places, so it leaves
+  /// Divides purge_age, and the pauses of the recount after a restart, of the checks after damage
+  /// and of the census. The daily sweep and the routine checks begin at random places, so it leaves
   /// them alone: tests would meet them by chance.
   uint32_t timer_speedup = 1;
 };
@@ -61,7 +61,7 @@ struct ReplicaCounters {
   uint64_t refused_stale_round = 0;
   uint64_t writes_shed = 0, puts_near_sibling_limit = 0;
   uint64_t hints_refused = 0, hints_struck = 0, hints_grown = 0, hints_promoted = 0;
-  uint64_t purged = 0, clocks_trimmed = 0;
+  uint64_t purged = 0, clocks_trimmed = 0, values_stripped = 0;
   uint64_t leaves_differing = 0;
   uint64_t records_ingested = 0;
   // Of this moment.
@@ -111,6 +111,11 @@ struct ReplicaCore {
     if (after.intent && !before.intent.is_of(after.intent->attempt)) intents[engine_key] = now();
     if (before.intent && !after.intent) intents.erase(engine_key);
   }
+  /// Replaces a record of own data, or removes it if `after` is null, and updates the leaves, the
+  /// tally and `intents`. `before_bytes` is the size of the value that `before` was decoded from.
+  /// REQUIRES: it is the key's turn. Errors: the engine's.
+  Status replace_record(const std::string& engine_key, const StoredRecord& before,
+                        size_t before_bytes, const StoredRecord* after);
   /// Drops ranges of own data and leaves, one after the other. Errors: the engine's.
   Status drop(const std::vector<KeyRange>& ranges);
   /// Drops the own data of a partition, its leaves first: without their data they would be

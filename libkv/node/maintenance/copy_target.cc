@@ -30,7 +30,8 @@ struct CopyTarget::Table {
   struct Added {
     Token token;
     uint64_t leaf_hash;
-    WallTime death;  ///< 1970 if it is not counted as dead.
+    KeyspaceId keyspace;
+    TalliedRecord tallied;
   };
 
   /// Appends the request's records, and finishes the table if it is full. Runs off the loop.
@@ -77,7 +78,7 @@ Status CopyTarget::Table::append(const ClusterMap& map, const ReplicaCore& core)
     if (!is_added) continue;
     if (stored.record.intent) keys_with_intents.push_back(key);
     added.push_back(
-        {token, hash, core.partitions.dead.death_of(stored.record).value_or(WallTime())});
+        {token, hash, request.keyspace, {stored.record, key.size() + encoded.written().size()}});
     has_long_clock |= kv::has_long_clock(stored.record, core.settings.clock_pairs_max);
   }
   request.ends |= added.size() >= core.settings.copied_table_keys ||
@@ -95,8 +96,9 @@ Answer CopyTarget::admit(const msg::CopyWrite& request) const {
     return states.in_doubt && !states.doubt_is_overdue ? Answer::busy : Answer::not_replica;
   if (core_.store.stopping) return Answer::busy;
   if (core_.store.refuses_values()) return Answer::no_space;
-  return request.round < states.floor_of(request.partition, false) ? Answer::stale_round
-                                                                   : Answer::ok;
+  // A table may hold records of both kinds, so the higher floor counts.
+  const Round floor = states.floor_of(request.partition, false, RecordKind::linearizable);
+  return request.round < floor ? Answer::stale_round : Answer::ok;
 }
 
 Result<CopyTarget::TablePointer> CopyTarget::open_table(const PartitionKey& partition) {
@@ -194,17 +196,20 @@ void CopyTarget::count_records(const Table& table) {
   core_.counters.records_ingested += table.added.size();
   for (const std::string& key : table.keys_with_intents)
     core_.intents.try_emplace(key, core_.now());
-  if (table.ingest->met_drop()) return leaves.rebuild(partition);
+  if (table.ingest->met_drop()) {
+    core_.partitions.tally.invalidate(partition);
+    return leaves.rebuild(partition);
+  }
   const auto& written = leaves.written_during_ingest(partition);
   const unsigned bits = core_.partitions.map->partition_bits;
   for (const Table::Added& each : table.added) {
     if (!written.empty() && written.contains(each.token) && !KV_PLANTED(count_hidden_records))
       continue;
     leaves.add_ingested({partition, MerkleTree::leaf_of(each.token, bits), {each.leaf_hash, 1}});
-    if (each.death != WallTime()) core_.partitions.dead.add(partition, each.death, 1);
+    core_.partitions.tally.changed(partition, each.keyspace, {}, each.tallied);
   }
   if (table.has_long_clock)
-    core_.partitions.dead.note_long_clock(partition, core_.environment.clock.wall());
+    core_.partitions.tally.note_long_clock(partition, core_.environment.clock.wall());
 }
 
 void CopyTarget::give_up(Table& table, const Error& why) {

@@ -3,13 +3,18 @@
 #include <algorithm>
 #include <iterator>
 
+#include "libkv/base/contains.h"
 #include "libkv/base/planted.h"
+#include "libkv/codec/record_codec.h"
 #include "libkv/node/formats/key_layout.h"
 #include "libkv/node/store/range_walk.h"
 
 namespace kv {
 
 namespace {
+
+constexpr uint64_t kRangeDropOneIn = 8;
+constexpr size_t kRemovalPageKeys = 256;
 
 /// Returns the partition's ranges between the keyspaces that exist, up to the highest dropped id.
 /// They also cover keyspaces that the map's bounded list has forgotten.
@@ -131,15 +136,103 @@ void DroppedKeyspaces::find_records(std::vector<PartitionKey> partitions) {
       // The snapshot is held here too, so that what it keeps ends on the loop.
       [this, snapshot, partitions, found, searched] {
         if (core_.store.stopping) return;
-        const Status removed = remove_records(*found);
-        if (removed && *searched) cleared_.insert(partitions.begin(), partitions.end());
-        finish(removed ? *searched : removed);
+        begin_removal(std::move(*found), [this, partitions, searched](const Status& removed) {
+          if (removed && *searched) cleared_.insert(partitions.begin(), partitions.end());
+          finish(removed ? *searched : removed);
+        });
       });
 }
 
-Status DroppedKeyspaces::remove_records(const Records& found) {
-  if (found.empty()) return {};
+struct DroppedKeyspaces::Removal {
+  Records left;
+  std::function<void(const Status&)> done;
+  size_t partitions = 0;
+  int64_t budget_bytes = 0;  ///< Once it is used up, or a key fails, the ranges left are dropped.
+  size_t open_steps = 0;
+  std::string resumes_at = {};  ///< Within the first range; empty: at its beginning.
+  bool has_failed = false;
+};
+
+void DroppedKeyspaces::begin_removal(Records found, std::function<void(const Status&)> done) {
+  if (found.empty()) return done({});
+  const auto budget = static_cast<int64_t>(core_.store.engine.stats().raw_bytes / kRangeDropOneIn);
+  int64_t known = 0;
+  for (const auto& [partition, ranges] : found)
+    for (const auto& [keyspace, tally] : core_.partitions.tally.of(partition))
+      if (core_.partitions.map->keyspace(keyspace) == nullptr) known += tally.all().bytes;
+  const size_t partitions = found.size();
+  list_page(std::make_shared<Removal>(
+      Removal{std::move(found), std::move(done), partitions, known < budget ? budget : 0}));
+}
+
+void DroppedKeyspaces::list_page(const RemovalPointer& removal) {
+  if (core_.store.stopping) return;
+  if (removal->left.empty() || removal->has_failed || removal->budget_bytes <= 0) {
+    const Status dropped = drop_ranges(std::move(removal->left));
+    if (dropped)
+      core_.environment.log.info("dropped_keyspaces_removed",
+                                 {{"partitions", removal->partitions}});
+    return removal->done(dropped);
+  }
+  const auto keys = std::make_shared<std::vector<std::string>>();
+  RangeWalk walk;
+  walk.range = removal->left.begin()->second.front();
+  if (!removal->resumes_at.empty()) walk.range.from = removal->resumes_at;
+  walk.slice_keys = kRemovalPageKeys;
+  walk.visit = [keys](BytesView key, BytesView) -> Result<bool> {
+    keys->emplace_back(key);
+    return keys->size() < kRemovalPageKeys;
+  };
+  walk.paused = [this, removal, keys](bool ended, const Status& walked) {
+    removal->has_failed |= !walked;
+    if (ended) remove_page(removal, *keys);
+    return true;
+  };
+  begin_walk(core_.store.engine, core_.store.tasks, std::move(walk));
+}
+
+void DroppedKeyspaces::remove_page(const RemovalPointer& removal,
+                                   const std::vector<std::string>& keys) {
+  removal->resumes_at = keys.size() == kRemovalPageKeys ? key_after(keys.back()) : "";
+  removal->open_steps = keys.size() + 1;  // One is for this loop, so that the page ends only once.
+  for (const std::string& key : keys) {
+    const auto step = [this, removal, key](const Result<Lookup>& found) {
+      removal->has_failed |= !remove_key(removal.get(), key, found);
+      end_step(removal);
+    };
+    if (!core_.turns.run(key, step)) step(fail(ErrorKind::busy, "too many keys wait for the disk"));
+  }
+  end_step(removal);
+}
+
+Status DroppedKeyspaces::remove_key(Removal* removal, const std::string& key,
+                                    const Result<Lookup>& found) {
+  if (!found) return fail(found.error());
+  if (!found->value) return {};
+  KV_ASSIGN(const StoredRecord stored, decode_stored_record(*found->value));
+  removal->budget_bytes -= static_cast<int64_t>(key.size() + found->value->size());
+  return core_.replace_record(key, stored, found->value->size(), nullptr);
+}
+
+/// The next page waits for the log and for room, as a client's write would.
+void DroppedKeyspaces::end_step(const RemovalPointer& removal) {
+  if (--removal->open_steps > 0) return;
+  if (removal->resumes_at.empty() && !removal->has_failed) {
+    std::vector<KeyRange>& ranges = removal->left.begin()->second;
+    ranges.erase(ranges.begin());
+    if (ranges.empty()) removal->left.erase(removal->left.begin());
+  }
+  core_.store.durable.when_all_durable([this, removal](const Status&) {
+    const auto next = [this, removal] { list_page(removal); };
+    WriteGate& gate = core_.store.write_gate;
+    if (gate.is_open() || !gate.wait(core_.now() + limits::repair_request_time, next)) next();
+  });
+}
+
+Status DroppedKeyspaces::drop_ranges(Records found) {
   const std::vector<PartitionKey> held = core_.partitions.held();
+  std::erase_if(found, [&held](const auto& each) { return !contains(held, each.first); });
+  if (found.empty()) return {};
   std::vector<PartitionKey> rest;
   std::copy_if(held.begin(), held.end(), std::back_inserter(rest),
                [&found](const PartitionKey& partition) { return found.count(partition) == 0; });
@@ -148,16 +241,19 @@ Status DroppedKeyspaces::remove_records(const Records& found) {
   for (const auto& [partition, ranges] : found)
     if (removed) removed = remove_from(partition, ranges);
   core_.store.leaves.set_partitions(core_.partitions.map->partition_bits, held);
-  KV_TRY(removed);
-  core_.environment.log.info("dropped_keyspaces_removed", {{"partitions", found.size()}});
-  return {};
+  return removed;
 }
 
 /// The leaves first: without their data they would be believed.
 Status DroppedKeyspaces::remove_from(const PartitionKey& partition, std::vector<KeyRange> ranges) {
   ranges.insert(ranges.begin(), partition_range(Space::leaf, partition));
   KV_TRY(core_.drop(ranges));
-  core_.partitions.dead.forget(partition);
+  core_.partitions.tally.dropped(partition, [&](KeyspaceId keyspace) {
+    const std::string first = keyspace_range(Space::own, partition, keyspace).from;
+    return std::ranges::any_of(ranges, [&first](const KeyRange& range) {
+      return range.from <= first && first < range.to;
+    });
+  });
   return {};
 }
 

@@ -7,6 +7,7 @@
 #include "libkv/base/planted.h"
 #include "libkv/codec/record_codec.h"
 #include "libkv/model/clock_trim.h"
+#include "libkv/model/value_strip.h"
 #include "libkv/node/store/range_walk.h"
 
 namespace kv {
@@ -22,12 +23,15 @@ struct Listed {
   std::vector<msg::Gap> gaps = {};
   uint64_t walked_bytes = 0;
   msg::KeyName end = {};
+  std::vector<uint32_t> to_agree_bytes = {};
+  bool is_last_to_agree = false;
+  size_t ranges_begun = 0;
 
   Result<bool> visit(BytesView bytes, BytesView value) {
     const auto parsed = parse_record_key(bytes);
     if (!parsed) return fail(ErrorKind::corrupt, "a key of own data does not parse");
     if (!listing.takes_key || listing.takes_key(*parsed)) {
-      KV_ASSIGN(const bool has_room, take(&*parsed, value));
+      KV_ASSIGN(const bool has_room, add(&*parsed, value));
       if (!has_room) return false;
     }
     walked_bytes += bytes.size() + value.size();
@@ -37,25 +41,30 @@ struct Listed {
     return false;
   }
 
-  Result<bool> take(const ParsedRecordKey* parsed, BytesView value) {
+  Result<bool> add(const ParsedRecordKey* parsed, BytesView value) {
     KV_ASSIGN(const StoredRecord stored, decode_stored_record(SharedBytes(nullptr, value)));
-    if (listing.is_to_agree && listing.is_to_agree(stored.record)) {
-      if (to_agree.size() < limits::repair_keys_per_page)
-        to_agree.push_back({parsed->keyspace, SharedBytes::copy_of(parsed->name)});
-      return true;
-    }
-    const bool is_taken = !listing.takes_record || listing.takes_record(stored.record);
-    const bool trim = !is_taken && listing.is_to_trim && listing.is_to_trim(stored.record);
-    if (!is_taken && !trim) return true;
-    const Hash128 digest = digest_of(stored.record);
+    using enum KeyListing::Verdict;
+    const auto verdict = listing.judge ? listing.judge(parsed->keyspace, stored.record) : take;
+    if (verdict == skip) return true;
+    const Hash128 digest = verdict == agree ? Hash128() : digest_of(stored.record);
     if (listing.held && listing.held->meet(parsed->keyspace, parsed->name, digest)) return true;
-    more = keys.size() + unlike.size() == listing.keys_max;
-    if (more) return false;
+    more = keys.size() + unlike.size() + to_agree.size() == listing.keys_max;
+    if (more) {
+      if (is_last_to_agree) end = to_agree.back();
+      return false;
+    }
+    is_last_to_agree = verdict == agree;
     SharedBytes key = SharedBytes::copy_of(parsed->name);
-    if (listing.held) {
+    if (verdict == agree) {
+      to_agree.push_back({parsed->keyspace, std::move(key)});
+      to_agree_bytes.push_back(static_cast<uint32_t>(value.size()));
+    } else if (listing.held) {
       unlike.push_back({parsed->keyspace, std::move(key), stored.record.newest_timestamp()});
     } else {
-      keys.push_back({parsed->keyspace, std::move(key), trim ? trim_digest(digest) : digest});
+      keys.push_back({parsed->keyspace, std::move(key),
+                      verdict == trim    ? trim_digest(digest)
+                      : verdict == strip ? strip_digest(digest)
+                                         : digest});
     }
     return true;
   }
@@ -78,12 +87,9 @@ void describe_copy(const PartitionStates& states, const PartitionKey& partition,
   told->in_doubt = states.in_doubt;
 }
 
-}  // namespace
-
-void list_keys(ReplicaCore& core, KeyListing listing) {
-  const auto listed = std::make_shared<Listed>(Listed{std::move(listing), {}, {}, {}, false});
+void walk_next_range(ReplicaCore& core, const std::shared_ptr<Listed>& listed, Epoch epoch) {
   RangeWalk walk;
-  walk.range = listed->listing.range;
+  walk.range = listed->listing.ranges[listed->ranges_begun++];
   walk.slice_keys = limits::walk_slice_keys;
   walk.visit = [listed](BytesView key, BytesView value) { return listed->visit(key, value); };
   if (listed->listing.salvages) {
@@ -93,14 +99,18 @@ void list_keys(ReplicaCore& core, KeyListing listing) {
     };
   }
   ++core.walks;
-  walk.paused = [&core, listed, epoch = core.epoch()](bool ended, const Status& status) {
+  walk.paused = [&core, listed, epoch](bool ended, const Status& status) {
     const KeyListing& asked = listed->listing;
     const bool is_late = core.now() >= asked.deadline;
     if (!ended && !is_late) return true;
     --core.walks;
+    if (status && !is_late && !listed->more && listed->ranges_begun < asked.ranges.size()) {
+      walk_next_range(core, listed, epoch);
+      return false;
+    }
     msg::LeafKeysTold told = empty(asked.id, Answer::ok, epoch);
     if (!status) {
-      if (const auto partition = partition_of_key(asked.range.from))
+      if (const auto partition = partition_of_key(asked.ranges.front().from))
         core.note_unread(*partition, status.error());
       told.answer = answer_of(status.error());
     } else if (is_late) {
@@ -110,6 +120,7 @@ void list_keys(ReplicaCore& core, KeyListing listing) {
       told.more = listed->more;
       told.end = listed->end;
       told.to_agree = std::move(listed->to_agree);
+      told.to_agree_bytes = std::move(listed->to_agree_bytes);
       told.compared = asked.held.has_value();
       if (asked.held) told.lacked = asked.held->not_met();
       told.unlike = std::move(listed->unlike);
@@ -121,7 +132,7 @@ void list_keys(ReplicaCore& core, KeyListing listing) {
       }
       if (!told.more && asked.ended) asked.ended();
     }
-    if (asked.takes_record && KV_PLANTED(list_before_sync)) {
+    if (asked.judge && KV_PLANTED(list_before_sync)) {
       core.answers.answer(asked.asker, told);
       return false;
     }
@@ -132,6 +143,13 @@ void list_keys(ReplicaCore& core, KeyListing listing) {
     return false;
   };
   begin_walk(core.store.engine, core.store.tasks, std::move(walk));
+}
+
+}  // namespace
+
+void list_keys(ReplicaCore& core, KeyListing listing) {
+  walk_next_range(core, std::make_shared<Listed>(Listed{std::move(listing), {}, {}, {}, false}),
+                  core.epoch());
 }
 
 }  // namespace kv

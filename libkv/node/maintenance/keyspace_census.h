@@ -1,6 +1,7 @@
 // Counts the live keys of each keyspace, and their bytes, for metrics.
 //
-// Nothing on the write path keeps these numbers, so the census reads the data. It runs only while
+// The tally counts stored records, and knows only roughly when they expire, so this reads the data.
+// It runs only while
 // somebody asks for its results, and at a bounded rate. It reads a keyspace partition by partition,
 // and stops after the partition in which it has seen enough records. A small keyspace is thus
 // counted exactly, and a large one by a sample of partitions that changes with each round.

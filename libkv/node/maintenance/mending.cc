@@ -167,7 +167,7 @@ Status Mending::drop(const PartitionKey& wanted, const std::vector<KeyRange>& da
     accepted_.erase(partition);
     asked_at_.erase(partition);
     waits_for_.erase(partition);
-    core_.partitions.dead.forget(partition);
+    core_.partitions.tally.invalidate(partition);
     core_.environment.log.info("partition_mended", {{"placement", partition.placement},
                                                     {"partition", partition.partition}});
   }

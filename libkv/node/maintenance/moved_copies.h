@@ -21,6 +21,7 @@ class MovedCopies {
   /// Takes up again what failed.
   void on_time(Instant now);
   bool is_pending() const { return due_ || running_; }
+  bool is_running() const { return running_; }
 
  private:
   void begin();

@@ -4,10 +4,12 @@
 #include <memory>
 #include <utility>
 
+#include "libkv/base/contains.h"
 #include "libkv/base/planted.h"
 #include "libkv/codec/record_codec.h"
 #include "libkv/model/clock_trim.h"
 #include "libkv/model/register.h"
+#include "libkv/model/value_strip.h"
 #include "libkv/node/maintenance/intent_search.h"
 #include "libkv/node/maintenance/key_listing.h"
 #include "libkv/protocol/messages/answer_to.h"
@@ -16,9 +18,6 @@
 namespace kv {
 
 namespace {
-
-/// A partition is worth a walk if one in so many of its records is dead.
-constexpr uint64_t kDeadOneIn = 8;
 
 bool has_expired_unagreed(const Record& record, WallTime now) {
   return record.kind == RecordKind::linearizable && has_expired(record, now);
@@ -38,91 +37,36 @@ bool is_long_dead(const Record& record, WallTime then) {
          is_unchanged_since(record, then);
 }
 
+/// Returns the ranges that a listing is to walk over, in order.
+std::vector<KeyRange> ranges_to_list(const msg::DeadKeys& request) {
+  const KeyRange rest =
+      records_between(request.partition, {request.after.keyspace, request.after.key.view()}, {});
+  if (request.keyspaces.empty()) return {rest};
+  std::vector<KeyRange> ranges;
+  for (const KeyspaceId keyspace : std::set(request.keyspaces.begin(), request.keyspaces.end())) {
+    KeyRange range = keyspace_range(Space::own, request.partition, keyspace);
+    range.from = std::min(std::max(range.from, rest.from), range.to);
+    ranges.push_back(std::move(range));
+  }
+  return ranges;
+}
+
 }  // namespace
 
 // Looking.
-
-/// Records that died before the start are not counted, so now and then a partition is walked over.
-bool Purges::is_sweep_due(const PartitionKey& partition, Instant now) {
-  const auto [at, is_new] = sweep_at_.try_emplace(partition);
-  if (is_new) {
-    const auto interval = static_cast<uint64_t>(core_.settings.purge_sweep_interval.count());
-    at->second = now + Duration(static_cast<int64_t>(core_.random.below(interval)));
-  }
-  return now >= at->second;
-}
-
-/// A restart has lost the count of the dead. So all partitions are walked over soon after it, at a
-/// thousand records a second. Returns the share of them that is due by now.
-double Purges::share_to_sweep(Instant now) const {
-  constexpr Duration kFirstAfter = 30s;
-  constexpr double kRecordsPerSecond = 1'000;
-  if (core_.incarnation.start_number() <= 1 || core_.store.leaves.building() > 0) return 0;
-  const Duration running = (now - core_.began) * core_.settings.timer_speedup;
-  return seconds_of(running - kFirstAfter) * kRecordsPerSecond /
-         static_cast<double>(core_.store.leaves.keys() + 1);
-}
-
-/// A purge leaves newer records alone, because the other replicas may not have them yet. Safety
-/// does not depend on this age: purge rounds and the memory of put ids provide it.
-WallTime Purges::old_enough() const {
-  return core_.environment.clock.wall() -
-         std::chrono::duration_cast<std::chrono::microseconds>(purge_age());
-}
-
-bool Purges::is_worth_purging(const PartitionKey& partition, uint64_t dead) const {
-  const MerkleTree* tree = core_.store.leaves.tree(partition);
-  return dead >= core_.settings.purge_dead_min && tree != nullptr &&
-         dead * kDeadOneIn >= tree->keys();
-}
-
-/// A long clock was written since the last walk. One key is worth few walks over its partition.
-bool Purges::is_trim_due(const PartitionKey& partition, WallTime then) const {
-  constexpr int kWalksPerSweep = 24;
-  const auto found = listed_until_.find(partition);
-  const WallTime listed = found == listed_until_.end() ? WallTime{} : found->second;
-  const WallTime written = core_.partitions.dead.long_clock_at(partition);
-  return listed < written && written <= then &&
-         then - listed >= core_.settings.purge_sweep_interval / kWalksPerSweep;
-}
-
-/// The tally counts a delete from the next whole second on, and the member that stamped it may be a
-/// little ahead. This includes those that it does not count yet.
-uint64_t Purges::dead_soon(const PartitionKey& partition) const {
-  return core_.partitions.dead.dead_by(partition, core_.environment.clock.wall() + 2s);
-}
-
-/// The last purge has left records that were too young, or that another replica did not have yet,
-/// and they are too few for a purge of their own.
-bool Purges::is_rest_due(const PartitionKey& partition, uint64_t dead, Instant now) const {
-  const auto found = rest_at_.find(partition);
-  return found != rest_at_.end() && now >= found->second && dead > 0 &&
-         dead < core_.settings.purge_dead_min;
-}
-
-/// Returns true if a PurgeStatus will list the partition once its latest writes are old enough.
-bool Purges::is_pending(const PartitionKey& partition) const {
-  if (core_.incarnation.start_number() > 1 && !listed_until_.contains(partition)) return true;
-  const auto sweep = sweep_at_.find(partition);
-  if (sweep != sweep_at_.end() && core_.now() >= sweep->second) return true;
-  const uint64_t dead = dead_soon(partition);
-  return is_worth_purging(partition, dead) || is_rest_due(partition, dead, Instant::max()) ||
-         is_trim_due(partition, core_.environment.clock.wall());
-}
 
 bool Purges::is_pending() const {
   if (!core_.partitions.map) return false;
   return std::ranges::any_of(core_.partitions.held(), [this](const PartitionKey& partition) {
     const PartitionRow& row = *core_.partitions.map->row(partition);
-    return standing_of(row, core_.partitions.member).slot && is_pending(partition);
+    return standing_of(row, core_.partitions.member).slot && schedule_.is_pending(partition);
   });
 }
 
 void Purges::on(Asker asker, const msg::PurgeStatus& request, Instant) {
   msg::PurgeStatusTold told = answer_to(request, Answer::ok, core_.epoch());
-  const WallTime wall = core_.environment.clock.wall();
-  const Instant now = core_.now();
-  const double to_sweep = share_to_sweep(now) * core_.partitions.map->partitions();
+  told.purges_in_part = true;
+  told.is_urgent = schedule_.is_urgent();
   for (const Placement& placement : core_.partitions.map->placements) {
     for (PartitionId id = 0; id < placement.table.size(); ++id) {
       const PartitionKey partition{placement.id, id};
@@ -135,14 +79,11 @@ void Purges::on(Asker asker, const msg::PurgeStatus& request, Instant) {
       const bool waits_for_hints =
           standing.any() && may_have_hints && !KV_PLANTED(close_over_hints);
       if (is_behind || waits_for_hints) told.behind.push_back(partition);
-      if (standing.any() && row.round > row.floor) told.begun.push_back(partition);
+      if (is_behind) told.lagging.push_back(partition);
+      if (standing.any() && row.round > row.floor_for(RecordKind::causal))
+        told.begun.push_back(partition);
       if (!standing.slot) continue;
-      const uint64_t dead = core_.partitions.dead.dead(partition, wall);
-      if (dead_soon(partition) == 0) rest_at_.erase(partition);
-      const bool is_uncounted = id < to_sweep && !listed_until_.contains(partition);
-      if (is_worth_purging(partition, dead) || is_sweep_due(partition, now) ||
-          is_trim_due(partition, old_enough()) || is_uncounted || is_rest_due(partition, dead, now))
-        told.dead.push_back({partition, std::max<uint64_t>(dead, 1)});
+      if (auto due = schedule_.due(partition)) told.dead.push_back(std::move(*due));
     }
   }
   told.old_intents = keys_with_old_intents(core_);
@@ -164,32 +105,27 @@ void Purges::on(Asker asker, const msg::DeadKeys& request, Instant deadline) {
   if (answer == Answer::ok && core_.walks >= limits::range_walks_max / 2) answer = Answer::busy;
   if (answer != Answer::ok)
     return core_.answers.answer(asker, answer_to(request, answer, core_.epoch()));
-  const WallTime then = old_enough();
+  const WallTime then = schedule_.old_enough();
   KeyListing listing;
   listing.asker = asker;
   listing.id = request.id;
-  listing.range =
-      records_between(request.partition, {request.after.keyspace, request.after.key.view()}, {});
+  listing.ranges = ranges_to_list(request);
   listing.walk_bytes_max = request.walk_bytes_max;
   listing.keys_max = std::min<size_t>(request.keys_max, limits::purge_keys_max);
   listing.deadline = deadline;
-  listing.takes_record = [then](const Record& record) { return is_long_dead(record, then); };
-  listing.is_to_agree = [then](const Record& record) { return has_expired_unagreed(record, then); };
-  listing.is_to_trim = [then, pairs_max = core_.settings.clock_pairs_max](const Record& record) {
-    return has_long_clock(record, pairs_max) && is_unchanged_since(record, then);
+  listing.judge = [then, pairs_max = core_.settings.clock_pairs_max,
+                   expired_only = request.expired_only](KeyspaceId keyspace, const Record& record) {
+    using enum KeyListing::Verdict;
+    if (has_expired_unagreed(record, then)) return agree;
+    const bool is_dead = is_long_dead(record, then);
+    if (contains(expired_only, keyspace)) return is_dead && record.value_bytes() > 0 ? strip : skip;
+    if (is_dead) return take;
+    return has_long_clock(record, pairs_max) && is_unchanged_since(record, then) ? trim : skip;
   };
-  if (request.after.key.empty()) first_part_until_[request.partition] = then;
-  listing.ended = [this, partition = request.partition] {
-    // A walk in parts covers only what was old enough for its first part.
-    const auto first_part = first_part_until_.find(partition);
-    if (first_part == first_part_until_.end()) return;
-    // A walk for a few records leads to no further one, or rare deletes would keep it walking.
-    rest_at_.erase(partition);
-    if (dead_soon(partition) >= core_.settings.purge_dead_min)
-      rest_at_[partition] = core_.now() + purge_age();
-    listed_until_[partition] = first_part->second;
-    sweep_at_[partition] = core_.now() + core_.settings.purge_sweep_interval;
-  };
+  schedule_.on_listing(request, then);
+  msg::DeadKeys listed = request;
+  listed.after = {};  // It would keep the request's frame alive.
+  listing.ended = [this, listed = std::move(listed)] { schedule_.on_listed(listed); };
   list_keys(core_, std::move(listing));
 }
 
@@ -244,9 +180,16 @@ Answer Purges::purge_one(const PartitionKey& partition, const msg::KeyDigest& ke
   if (!stored) return answer_of(stored.error());
   const Hash128 digest = digest_of(stored->record);
   const bool trims = key.digest == trim_digest(digest);
-  if (!trims && key.digest != digest && !KV_PLANTED(purge_changed_records)) return Answer::ok;
+  const bool is_register = stored->record.kind == RecordKind::linearizable;
+  const bool strips = key.digest == strip_digest(digest) && !is_register;
+  const bool drops = !trims && !strips;
+  if (drops && key.digest != digest && !KV_PLANTED(purge_changed_records)) return Answer::ok;
   if (trims && KV_PLANTED(never_trim)) return Answer::ok;
-  if (!trims && KV_PLANTED(never_drop)) return Answer::ok;
+  if (drops && KV_PLANTED(never_drop)) return Answer::ok;
+  // A leader of 0.4.0 cannot see that another one has closed its round only for cp records.
+  if (!strips && !is_register && core_.partitions.map->row(partition)->ap_floor &&
+      !KV_PLANTED(purge_ap_without_fallbacks))
+    return Answer::ok;
   // A promise outlives its record: else an accept that is long on its way would bring one back.
   const Ballot& ballot = stored->record.ballot;
   if (!ballot.is_none() && !KV_PLANTED(purge_promises)) {
@@ -256,26 +199,15 @@ Answer Purges::purge_one(const PartitionKey& partition, const msg::KeyDigest& ke
       return Answer::busy;
     }
   }
-  WriteBatch batch;
-  StoredRecord left;
-  std::optional<Hash128> digest_left;
-  if (trims) {
-    left = *stored;
-    trim_clock(&left, core_.partitions.member);
-    digest_left = digest_of(left.record);
-    batch.put(engine_key, encode_stored_record(left));
-  } else {
-    batch.remove(engine_key);
-  }
-  const Leaves::Change leaf = core_.store.leaves.plan(
-      partition, key.keyspace, token_of(key.keyspace, key.key.view()), digest, digest_left, &batch);
-  const auto applied = core_.store.apply(batch);
-  if (!applied) return answer_of(applied.error());
+  StoredRecord left = drops ? StoredRecord() : *stored;
+  if (trims) trim_clock(&left, core_.partitions.member);
+  if (strips) strip_values(&left.record);
+  const Status written =
+      core_.replace_record(engine_key, *stored, found->value->size(), drops ? nullptr : &left);
+  if (!written) return answer_of(written.error());
   core_.note_dropped(key.keyspace, key.key.view(), stored->record, left.record);
-  core_.partitions.dead.changed(partition, stored->record, left.record);
-  core_.store.leaves.changed(leaf);
-  if (!trims) core_.store.engine.note_removed(engine_key.size() + found->value->size());
-  ++(trims ? core_.counters.clocks_trimmed : core_.counters.purged);
+  ReplicaCounters& counters = core_.counters;
+  ++(drops ? counters.purged : trims ? counters.clocks_trimmed : counters.values_stripped);
   return Answer::ok;
 }
 
@@ -383,6 +315,10 @@ std::vector<PartitionKey> Purges::drop_stale(const std::vector<PartitionKey>& st
 }
 
 void Purges::on_time() {
+  if (!core_.time_is_disputed && core_.now() >= settle_at_) {
+    settle_at_ = core_.now() + 1s;
+    core_.partitions.tally.settle(schedule_.old_enough());
+  }
   if (waits_ || drops_wait_) keep_up(core_.partitions.map);
 }
 

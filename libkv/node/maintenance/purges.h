@@ -1,5 +1,6 @@
 // A kv-node's part in a purge (repair/machines/purger.h): it tells how much is dead, lists dead
-// records, and drops those that all copies have agreed on. Long clocks are trimmed the same way.
+// records, and drops those that all copies have agreed on. Long clocks are trimmed, and expired
+// values stripped, in the same way.
 //
 // Records that were read before a purge are refused after it. A copy itself may be older, too:
 // where a disk was set back, or a partition comes back to a member that still had its old copy.
@@ -10,10 +11,10 @@
 // Lives on the loop's thread; walks run on Lane::read.
 #pragma once
 
-#include <map>
 #include <optional>
 
 #include "libkv/node/core/replica_core.h"
+#include "libkv/node/maintenance/purge_schedule.h"
 
 namespace kv {
 
@@ -29,10 +30,9 @@ class Purges {
   /// The map has changed from `before`, or (null) it is known now whether this disk is behind.
   /// REQUIRES: there is a map.
   void keep_up(const MapPointer& before);
-  /// Takes up what has to wait until a partition has refilled.
+  /// Takes up what has to wait until a partition has refilled. Call it every 100 ms or so.
   void on_time();
-  /// Returns true if a partition is worth a purge, or will be without further deletes or expiries.
-  /// That includes the sweep after a restart, but not a daily sweep that is still to come.
+  /// Returns true if some partition is pending (purge_schedule.h).
   bool is_pending() const;
 
  private:
@@ -41,15 +41,6 @@ class Purges {
   bool is_new_here(const PartitionKey& partition, const MapPointer& before) const;
   std::vector<PartitionKey> drop_stale(const std::vector<PartitionKey>& stale);
   void catch_up(const std::vector<PartitionKey>& partitions);
-  bool is_sweep_due(const PartitionKey& partition, Instant now);
-  double share_to_sweep(Instant now) const;
-  bool is_worth_purging(const PartitionKey& partition, uint64_t dead) const;
-  bool is_trim_due(const PartitionKey& partition, WallTime then) const;
-  bool is_pending(const PartitionKey& partition) const;
-  uint64_t dead_soon(const PartitionKey& partition) const;
-  bool is_rest_due(const PartitionKey& partition, uint64_t dead, Instant now) const;
-  Duration purge_age() const { return core_.settings.purge_age / core_.settings.timer_speedup; }
-  WallTime old_enough() const;
   void finish_one(const std::shared_ptr<Purging>& purging, Answer answer);
   void purge_in_turn(const std::shared_ptr<Purging>& purging, const msg::KeyDigest& key);
   Answer purge_one(const PartitionKey& partition, const msg::KeyDigest& key,
@@ -57,12 +48,10 @@ class Purges {
                    std::optional<uint64_t>* uncovered);
 
   ReplicaCore& core_;
-  std::map<PartitionKey, Instant> sweep_at_;
-  std::map<PartitionKey, WallTime> listed_until_;  // Older records were in the last whole list.
-  std::map<PartitionKey, WallTime> first_part_until_;
-  std::map<PartitionKey, Instant> rest_at_;  // When what a purge has left is due.
-  bool waits_ = false;                       // For partitions to refill.
-  bool drops_wait_ = false;                  // A drop has failed, and is retried.
+  PurgeSchedule schedule_{core_};
+  Instant settle_at_{};
+  bool waits_ = false;       // For partitions to refill.
+  bool drops_wait_ = false;  // A drop has failed, and is retried.
 };
 
 }  // namespace kv

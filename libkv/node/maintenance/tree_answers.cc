@@ -84,8 +84,8 @@ void TreeAnswers::on(Asker asker, const msg::LeafKeys& request, Instant deadline
   KeyListing listing;
   listing.asker = asker;
   listing.id = request.id;
-  listing.range = records_between(request.partition, {request.after_keyspace, request.after},
-                                  {request.last_keyspace, request.last});
+  listing.ranges = {records_between(request.partition, {request.after_keyspace, request.after},
+                                    {request.last_keyspace, request.last})};
   if (!request.held.empty()) listing.held.emplace(request.held, request.salt);
   listing.keys_max = limits::repair_keys_per_page;
   if (request.keys_max > 0) listing.keys_max = std::min<size_t>(listing.keys_max, request.keys_max);

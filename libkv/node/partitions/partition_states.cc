@@ -67,6 +67,29 @@ void PartitionStates::note_new_standings(const ClusterMap& next, Instant now) {
   }
 }
 
+void PartitionStates::set_map(MapPointer next) {
+  map = std::move(next);
+  held_counts_.clear();
+  for (const PartitionKey& partition : held()) ++held_counts_[partition.placement];
+  has_limits_ =
+      std::ranges::any_of(map->keyspaces, [](const Keyspace& each) { return each.bytes_max != 0; });
+}
+
+uint64_t PartitionStates::share_of_limit(const Keyspace& keyspace) const {
+  const auto held = held_counts_.find(keyspace.placement);
+  if (held == held_counts_.end() || keyspace.bytes_max == 0) return 0;
+  // The limit may be too large to be multiplied first.
+  const uint64_t each = keyspace.bytes_max / map->partitions();
+  const uint64_t rest = keyspace.bytes_max % map->partitions();
+  return std::max<uint64_t>(each * held->second + rest * held->second / map->partitions(), 1);
+}
+
+bool PartitionStates::is_at_limit(KeyspaceId keyspace) const {
+  const Keyspace* found = has_limits_ ? map->keyspace(keyspace) : nullptr;
+  const uint64_t share = found != nullptr ? share_of_limit(*found) : 0;
+  return share != 0 && tally.bytes_of(keyspace) >= share;
+}
+
 std::vector<PartitionKey> PartitionStates::held() const {
   std::vector<PartitionKey> held;
   if (!map) return held;
@@ -98,10 +121,11 @@ Round PartitionStates::round_of(const PartitionKey& partition) const {
   return may_be_old ? std::min(rounds.of(partition), row->round) : row->round;
 }
 
-Round PartitionStates::floor_of(const PartitionKey& partition, bool as_hint) const {
+Round PartitionStates::floor_of(const PartitionKey& partition, bool as_hint,
+                                RecordKind kind) const {
   const PartitionRow* row = map ? map->row(partition) : nullptr;
   if (row == nullptr || KV_PLANTED(take_earlier_rounds)) return 0;
-  return as_hint && !KV_PLANTED(take_earlier_hints) ? row->round : row->floor;
+  return as_hint && !KV_PLANTED(take_earlier_hints) ? row->round : row->floor_for(kind);
 }
 
 Instant PartitionStates::stands_since(const PartitionKey& partition, Instant start) const {

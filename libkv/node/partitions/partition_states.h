@@ -8,10 +8,10 @@
 
 #include "libkv/model/token.h"
 #include "libkv/node/formats/stored_hint.h"
-#include "libkv/node/partitions/dead_tally.h"
 #include "libkv/node/partitions/filling.h"
 #include "libkv/node/partitions/hint_tally.h"
 #include "libkv/node/partitions/owed.h"
+#include "libkv/node/partitions/record_tally.h"
 #include "libkv/node/partitions/refilling.h"
 #include "libkv/node/partitions/rounds.h"
 #include "libkv/node/partitions/standing.h"
@@ -29,7 +29,9 @@ struct Placed {
 };
 
 struct PartitionStates {
-  PartitionStates(MemberNumber the_member, WallTime wall) : member(the_member), dead(wall) {}
+  /// `restarted` is as in RecordTally.
+  PartitionStates(MemberNumber the_member, std::optional<WallTime> restarted)
+      : member(the_member), tally(restarted) {}
 
   Epoch epoch() const { return map ? map->epoch : 0; }
 
@@ -45,6 +47,13 @@ struct PartitionStates {
   /// The members of a partition's slots, but for this one.
   std::vector<MemberNumber> others(const PartitionRow& row) const;
 
+  /// Returns the part of the keyspace's size limit that falls to the partitions of this member.
+  uint64_t share_of_limit(const Keyspace& keyspace) const;
+  /// Returns true if the keyspace has a size limit, and this member has used up its share.
+  bool is_at_limit(KeyspaceId keyspace) const;
+
+  /// Takes the next map.
+  void set_map(MapPointer next);
   /// Takes note of the partitions that this member comes to stand in by the next map. Before it is
   /// taken.
   void note_new_standings(const ClusterMap& next, Instant now);
@@ -55,7 +64,8 @@ struct PartitionStates {
   /// be older than the map.
   Round round_of(const PartitionKey& partition) const;
   /// Below it a record that comes is refused: it was read before a purge that has happened here.
-  Round floor_of(const PartitionKey& partition, bool as_hint) const;
+  Round floor_of(const PartitionKey& partition, bool as_hint,
+                 RecordKind kind = RecordKind::causal) const;
   /// The hint was delivered before a purge, and is back as this disk was set back.
   bool is_stale(const PartitionKey& partition, const StoredHint& hint) const {
     return hint.stored.round < floor_of(partition, false);
@@ -80,7 +90,7 @@ struct PartitionStates {
   const MemberNumber member;
   MapPointer map;
   Rounds rounds;
-  DeadTally dead;
+  RecordTally tally;
   Refilling refilling;
   Filling filling;
   bool in_doubt = false;  ///< Whether it has lost anything is not known yet: as if it refilled.
@@ -96,6 +106,8 @@ struct PartitionStates {
 
  private:
   std::map<PartitionKey, Instant> stands_since_;  // Where that is later than the start.
+  std::map<PlacementId, uint64_t> held_counts_;
+  bool has_limits_ = false;
 };
 
 }  // namespace kv

@@ -125,11 +125,15 @@ void Registers::run(const AskedPointer& asked, const Result<Lookup>& found) {
   const bool is_outbid = request.ballot < highest || request.ballot.time < promises.floor();
   if (is_outbid && !KV_PLANTED(forget_promises)) return refuse(*asked, Answer::conflict);
   promises.bind(partition, request.keyspace, request.key.view(), request.ballot);
-  if (request.verb == msg::RegisterVerb::accept) return accept(asked, held);
+  if (request.verb == msg::RegisterVerb::accept) {
+    StoredRecord before;
+    before.record = std::move(held);
+    return accept(asked, before, found->value ? found->value->size() : 0);
+  }
   tell(asked, std::move(held));
 }
 
-void Registers::accept(const AskedPointer& asked, const Record& held) {
+void Registers::accept(const AskedPointer& asked, const StoredRecord& held, size_t held_bytes) {
   const msg::RegisterStep& request = asked->request();
   const bool is_sound = request.record.kind == RecordKind::linearizable &&
                         request.record.siblings.size() <= 1 &&
@@ -139,19 +143,9 @@ void Registers::accept(const AskedPointer& asked, const Record& held) {
   stored.record = request.record;
   const std::string key =
       record_key(Space::own, asked->partition, request.keyspace, request.key.view());
-  WriteBatch batch;
-  batch.put(key, encode_stored_record(stored));
-  const std::optional<Hash128> before =
-      held.is_empty() ? std::nullopt : std::optional(digest_of(held));
-  const Leaves::Change leaf = core_.store.leaves.plan(
-      asked->partition, request.keyspace, token_of(request.keyspace, request.key.view()), before,
-      digest_of(stored.record), &batch);
-  const auto applied = core_.store.apply(batch);
-  if (!applied) return refuse(*asked, answer_of(applied.error()));
-  core_.partitions.dead.changed(asked->partition, held, stored.record);
-  core_.note_intent(key, held, stored.record);
-  core_.store.leaves.changed(leaf);
-  core_.note_written(request.keyspace, request.key.view(), held, stored.record);
+  const Status written = core_.replace_record(key, held, held_bytes, &stored);
+  if (!written) return refuse(*asked, answer_of(written.error()));
+  core_.note_written(request.keyspace, request.key.view(), held.record, stored.record);
   tell(asked, {});
 }
 
@@ -163,6 +157,7 @@ void Registers::tell(const AskedPointer& asked, Record record) {
   if (const Ballot& oldest = asked->request().oldest_in_doubt; !oldest.is_none())
     told.ancestors = ancestry_.ancestors(record.ballot, oldest);
   told.record = std::move(record);
+  told.is_at_limit = core_.partitions.is_at_limit(asked->request().keyspace);
   told.round = core_.partitions.round_of(asked->partition);
   const std::string key = record_key(Space::own, asked->partition, asked->request().keyspace,
                                      asked->request().key.view());

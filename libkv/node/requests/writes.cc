@@ -22,6 +22,12 @@ bool needs_time(const msg::Mint& request, RecordKind kind) {
          (request.ttl > Duration::zero() && request.expires_at == WallTime());
 }
 
+/// Returns true if a put has created the key, or made its values longer.
+bool grows(const Record& before, const Record& after) {
+  return std::ranges::all_of(before.siblings, &Sibling::tombstone) ||
+         after.value_bytes() > before.value_bytes();
+}
+
 }  // namespace
 
 // Admission. Everything that can be refused without knowing what lies there.
@@ -60,7 +66,7 @@ Answer Writes::admit_content(const msg::Merge& request, const Placed& placed) co
     return core_.partitions.doubt_is_overdue ? Answer::refilling : Answer::busy;
   // It was read before a purge that has happened here.
   const bool as_hint = !request.hint_for.empty();
-  if (request.round < core_.partitions.floor_of(placed.partition, as_hint))
+  if (request.round < core_.partitions.floor_of(placed.partition, as_hint, placed.kind))
     return Answer::stale_round;
   return Answer::ok;
 }
@@ -215,6 +221,9 @@ void Writes::run_mint(const Step<msg::Mint>& step, const Result<Lookup>& found) 
   const Answer minted = mint_into(&after.stored, step.place, request, &repeated);
   if (minted != Answer::ok) return refuse(step.asker, request, minted);
   if (repeated) return tell_repeated(step, held->hint.stored);
+  if (!request.tombstone && core_.partitions.is_at_limit(request.keyspace) &&
+      grows(held->hint.stored.record, after.stored.record))
+    return refuse(step.asker, request, Answer::denied);
   if (step.place.space == Space::hint) {
     const Round here = core_.partitions.round_of(step.place.partition);
     after.stored.round = held->digest ? std::min(held->hint.stored.round, here) : here;
@@ -441,6 +450,7 @@ Result<Writes::Written> Writes::write(const Place& place, const Held& before,
   } else {
     encode_stored_record(after.stored, encoded_);
     batch.put(place.engine_key, encoded_.written());
+    stored_bytes = encoded_.written().size();
     encoded_.clear();
   }
   incur(place.partition, owed, &batch);
@@ -455,10 +465,13 @@ Result<Writes::Written> Writes::write(const Place& place, const Held& before,
                                                       before.digest, digest, &batch);
   KV_ASSIGN(const Sequence sequence, core_.store.apply(batch));
   note_dropped(place, before, after);
-  core_.partitions.dead.changed(place.partition, before.hint.stored.record, after.stored.record);
+  const size_t key_bytes = place.engine_key.size();
+  core_.partitions.tally.changed(place.partition, place.keyspace,
+                                 {before.hint.stored.record, key_bytes + before.stored_bytes},
+                                 {after.stored.record, key_bytes + stored_bytes});
   core_.note_intent(place.engine_key, before.hint.stored.record, after.stored.record);
   if (has_long_clock(after.stored.record, core_.settings.clock_pairs_max))
-    core_.partitions.dead.note_long_clock(place.partition, core_.environment.clock.wall());
+    core_.partitions.tally.note_long_clock(place.partition, core_.environment.clock.wall());
   core_.store.leaves.changed(leaf);
   return Written{sequence, digest};
 }

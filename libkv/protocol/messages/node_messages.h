@@ -280,9 +280,10 @@ struct RegisterTold {
   Record record;      ///< As it is now.
   Round round = 0;
   std::vector<kv::Ballot>
-      ancestors;  ///< Of `record`, its own ballot first, if they were asked for.
-  KV_FIELDS(a, b, c, d, e, f, g)
-  static constexpr size_t kLaterFields = 1;
+      ancestors;             ///< Of `record`, its own ballot first, if they were asked for.
+  bool is_at_limit = false;  ///< The kv-node has used up its share of the keyspace's bytes_max.
+  KV_FIELDS(a, b, c, d, e, f, g, h)
+  static constexpr size_t kLaterFields = 2;
 };
 
 /// Which of these keys have changed since a position of the node's ring? Answered by ChangesPolled.

@@ -176,8 +176,9 @@ struct LeafKeysTold {
   /// With `more`: the page reaches up to this key. If it is empty, the page ends at the last listed
   /// key.
   KeyName end;
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o)
-  static constexpr size_t kLaterFields = 9;
+  std::vector<uint32_t> to_agree_bytes;  ///< The size of each record of `to_agree`.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p)
+  static constexpr size_t kLaterFields = 10;
 };
 
 /// Whole records by key. Answered by Fetched, in the order asked for (absent ones empty).
@@ -368,8 +369,12 @@ struct PurgeStatus {
 };
 struct DeadRecords {
   PartitionKey partition;
-  uint64_t records = 0;  ///< About so many.
-  KV_FIELDS(a, b)
+  uint64_t records = 0;                    ///< About so many.
+  bool is_whole_due = true;                ///< All keyspaces are to be listed.
+  std::vector<KeyspaceId> keyspaces = {};  ///< Those that are worth a purge of their own. Sorted.
+  std::vector<KeyspaceId> expired = {};  ///< Those in which expired values alone are worth a walk.
+  KV_FIELDS(a, b, c, d, e)
+  static constexpr size_t kLaterFields = 3;
 };
 struct PurgeStatusTold {
   RequestId id = 0;
@@ -381,8 +386,12 @@ struct PurgeStatusTold {
   /// out of the maps that it passes on.
   std::vector<PartitionKey> begun;
   std::vector<KeyName> old_intents = {};  ///< Keys that a get should settle.
-  KV_FIELDS(a, b, c, d, e, f, g)
-  static constexpr size_t kLaterFields = 1;
+  /// The kv-node knows the later fields of DeadKeys, strip_digest() and PartitionRow::ap_floor.
+  bool purges_in_part = false;
+  std::vector<PartitionKey> lagging = {};  ///< Those of `behind` whose replica has not kept up.
+  bool is_urgent = false;  ///< Space is short, or much of it is dead: purges must not rest.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j)
+  static constexpr size_t kLaterFields = 4;
 };
 
 /// The keys of a partition whose records are dead, and their digests; with trim_digest() those that
@@ -391,16 +400,19 @@ struct DeadKeys {
   using Told = struct LeafKeysTold;
   RequestId id = 0;
   Epoch epoch = 0;
-  PartitionKey partition;
+  PartitionKey partition = {};
   uint32_t keys_max = 0;
-  KeyName after = {};           ///< Exclusive; 0 and empty: from the start.
-  uint64_t walk_bytes_max = 0;  ///< As in LeafKeys.
-  KV_FIELDS(a, b, c, d, e, f)
-  static constexpr size_t kLaterFields = 2;
+  KeyName after = {};                      ///< Exclusive; 0 and empty: from the start.
+  uint64_t walk_bytes_max = 0;             ///< As in LeafKeys.
+  std::vector<KeyspaceId> keyspaces = {};  ///< Only these are listed. Sorted; empty: all.
+  /// Of these, only expired values are listed: in ap keyspaces with strip_digest(). Sorted.
+  std::vector<KeyspaceId> expired_only = {};
+  KV_FIELDS(a, b, c, d, e, f, g, h)
+  static constexpr size_t kLaterFields = 4;
 };
 
-/// Drops or trims these records where they are still the same. `epoch`: of the map that closed the
-/// purge. Answered by Done, when durable.
+/// Drops, trims or strips these records where they are still the same. `epoch`: of the map that
+/// closed the purge. Answered by Done, when durable.
 struct Purge {
   using Told = struct Done;
   RequestId id = 0;

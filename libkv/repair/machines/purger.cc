@@ -8,7 +8,6 @@
 #include "libkv/base/contains.h"
 #include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
-#include "libkv/repair/machines/map_leader.h"
 #include "libkv/repair/machines/pace.h"
 #include "libkv/ring/slot_members.h"
 
@@ -16,11 +15,12 @@ namespace kv {
 
 namespace {
 
-std::vector<MemberNumber> listed_in(const PartitionRow& row) {
-  std::vector<MemberNumber> listed = holders_of(row.slots);
-  listed.insert(listed.end(), row.fallbacks.begin(), row.fallbacks.end());
-  listed.insert(listed.end(), row.leaving.begin(), row.leaving.end());
-  return listed;
+constexpr Duration kRoundsPoll = 20ms;
+
+void unite(std::vector<KeyspaceId>* into, const std::vector<KeyspaceId>& more) {
+  into->insert(into->end(), more.begin(), more.end());
+  std::ranges::sort(*into);
+  into->erase(std::unique(into->begin(), into->end()), into->end());
 }
 
 /// The keys that both lists have with the same digest. Both are in key order.
@@ -44,7 +44,7 @@ void Purger::rest(Instant now, Duration pause) {
   runs_.clear();
   to_list_.clear();
   to_drop_.clear();
-  wake_ = now + pause;
+  wake_ = now + (passes_left_ > 0 ? std::min(pause, settings_.retry_interval) : pause);
 }
 
 void Purger::on_view(const View& view, Instant now, RepairActions* actions) {
@@ -54,18 +54,20 @@ void Purger::on_view(const View& view, Instant now, RepairActions* actions) {
     const PartitionRow* row = view_.map->row(entry.first);
     // A list counts only if it was made before the round was raised: later, a record could be made
     // and deleted within the round, and come back.
+    const bool has_proposed = phase_ != Phase::listing && phase_ != Phase::stripping;
     const bool is_raised =
-        row != nullptr && row->round >= entry.second.round + (phase_ == Phase::listing ? 0 : 1);
+        row != nullptr && row->round >= entry.second.round + (has_proposed ? 1 : 0);
     return row == nullptr || is_raised ||
            (row->changed != entry.second.changed && !KV_PLANTED(purge_changed_rows));
   });
-  if (runs_.empty()) return rest(now, settings_.interval);
+  if (runs_.empty() && phase_ != Phase::stripping) return rest(now, settings_.interval);
   go_on(now, actions);
 }
 
 void Purger::on_tick(Instant now, RepairActions* actions) {
   if (now < wake_) return;
-  const bool may_give_up = phase_ != Phase::resting && phase_ != Phase::dropping;
+  const bool may_give_up =
+      phase_ != Phase::resting && phase_ != Phase::stripping && phase_ != Phase::dropping;
   if (may_give_up && now >= run_until_) return rest(now, settings_.interval);
   switch (phase_) {
     case Phase::resting:
@@ -73,12 +75,13 @@ void Purger::on_tick(Instant now, RepairActions* actions) {
     case Phase::looking:
       return choose(now, actions);
     case Phase::listing:  // Members that are silent so long are left out.
-      return asked_.empty() ? list_more(now, actions) : begin_step(Phase::raising, now, actions);
+      return asked_.empty() ? list_more(now, actions) : end_listing(now, actions);
     case Phase::raising:
     case Phase::closing:
       return propose(now, actions);
     case Phase::draining:  // Silent members are asked again with the others.
       return asked_.empty() ? ask_all(now, actions) : judge_drained(now, actions);
+    case Phase::stripping:
     case Phase::dropping:
       skip_pages_of_the_silent();
       return drop_more(now, actions);
@@ -97,12 +100,60 @@ void Purger::on_transfers(const Transfers& transfers) {
 
 void Purger::look(Instant now, RepairActions* actions) {
   wake_ = now + settings_.interval;
-  const bool leads =
-      settings_.always_leads ? view_.map != nullptr : leads_map_changes(view_, self_);
-  if (!leads) return waits_for_.clear();
+  share_ = own_share();
+  if (!share_.any()) {
+    obstacles_.clear();
+    passes_left_ = 0;
+    falls_behind_ = is_urgent_ = false;
+    return;
+  }
+  // The keys that wait for their rounds would be listed again.
+  if (rounds_ > 0 && now < rounds_until_) {
+    wake_ = now + kRoundsPoll;
+    return;
+  }
+  advance_asked_pass(now);
   phase_ = Phase::looking;
   run_until_ = now + settings_.run_max;
   ask_all(now, actions);
+}
+
+PurgeShare Purger::own_share() const {
+  if (settings_.always_leads && view_.map) return PurgeShare::whole();
+  const PurgeShare share = PurgeShare::of(view_, self_, settings_.members_per_leader);
+  // A member of an earlier version leads nothing unless it is the first.
+  const bool are_all_new = std::ranges::all_of(
+      earlier_words_, [](const auto& each) { return each.second.purges_in_part; });
+  return share.is_first() && !are_all_new ? PurgeShare::whole() : share;
+}
+
+void Purger::purge_now(Instant now) {
+  if (!own_share().any()) return;
+  passes_left_ = 2;
+  pass_.clear();
+  pass_at_ = now;
+  asked_obstacles_.clear();
+  if (phase_ == Phase::resting) wake_ = now;
+}
+
+size_t Purger::asked_left() const {
+  return passes_left_ > 0 ? std::max<size_t>(pass_.size(), 1) : 0;
+}
+
+void Purger::advance_asked_pass(Instant now) {
+  if (passes_left_ == 0) return;
+  std::erase_if(pass_, [this](const PartitionKey& each) {
+    return !share_.has(each) || view_.map->row(each) == nullptr;
+  });
+  if (!pass_.empty()) return;
+  if (!pass_at_ && --passes_left_ > 0) pass_at_ = now + settings_.record_age * 11 / 10;
+  if (!pass_at_ || now < *pass_at_) return;
+  pass_at_.reset();
+  cursors_.clear();
+  asked_obstacles_.clear();
+  for (const Placement& placement : view_.map->placements)
+    for (PartitionId id = 0; id < placement.table.size(); ++id)
+      if (share_.has({placement.id, id})) pass_.insert({placement.id, id});
 }
 
 void Purger::ask_all(Instant now, RepairActions* actions) {
@@ -130,82 +181,146 @@ void Purger::on_status(const msg::PurgeStatusTold& told, Instant now, RepairActi
   if (phase_ == Phase::draining) judge_drained(now, actions);
 }
 
-/// A purge needs the answers of all members that the row lists.
-bool Purger::is_whole(const PartitionRow& row) {
-  bool whole = true;
-  for (const MemberNumber member : listed_in(row)) {
-    if (words_.count(member) != 0 || KV_PLANTED(purge_without_the_absent)) continue;
-    waits_for_.insert(member);
-    whole = false;
+/// Returns them with the most dead records first.
+std::vector<msg::DeadRecords> Purger::partitions_due() const {
+  std::map<PartitionKey, msg::DeadRecords> due;
+  for (const auto& [member, word] : words_) {
+    for (const msg::DeadRecords& told : word.dead) {
+      msg::DeadRecords& all = due.try_emplace(told.partition, told).first->second;
+      all.records = std::max(all.records, told.records);
+      all.is_whole_due |= told.is_whole_due;
+      unite(&all.keyspaces, told.keyspaces);
+      unite(&all.expired, told.expired);
+    }
   }
-  return whole;
+  std::map<PlacementId, std::vector<KeyspaceId>> placed;
+  for (const Keyspace& keyspace : view_.map->keyspaces)
+    placed[keyspace.placement].push_back(keyspace.id);
+  for (auto& [placement, keyspaces] : placed) std::ranges::sort(keyspaces);
+  for (const PartitionKey& partition : pass_) {
+    msg::DeadRecords& all = due[partition] = {partition, 1};
+    all.expired = all.keyspaces = placed[partition.placement];
+  }
+  for (const auto& [partition, cursor] : cursors_) {
+    const uint64_t records = due.contains(partition) ? due[partition].records : 1;
+    (due[partition] = cursor.due).records = records;
+  }
+  std::vector<msg::DeadRecords> most;
+  for (auto& [partition, all] : due)
+    if (share_.has(partition) && view_.map->row(partition) != nullptr)
+      most.push_back(std::move(all));
+  std::ranges::sort(most, [](const msg::DeadRecords& a, const msg::DeadRecords& b) {
+    return std::tie(a.records, a.partition) > std::tie(b.records, b.partition);
+  });
+  // Clients that keep writing must not keep an admin waiting.
+  std::ranges::stable_partition(
+      most, [this](const msg::DeadRecords& each) { return pass_.contains(each.partition); });
+  return most;
 }
 
 void Purger::choose(Instant now, RepairActions* actions) {
-  waits_for_.clear();
+  obstacles_.clear();
   // A kv-node that is up and silent is of the first release, and would lose the rounds.
-  for (const auto& [id, question] : asked_) waits_for_.insert(question.member);
+  for (const auto& [id, question] : asked_)
+    obstacles_.insert({PurgeObstacle::Kind::away, question.member});
   asked_.clear();
-  if (!waits_for_.empty()) return rest(now, settings_.interval);
+  if (!obstacles_.empty()) return give_up_pass(now);
   std::erase_if(cursors_,
                 [this](const auto& each) { return view_.map->row(each.first) == nullptr; });
-  std::map<PartitionKey, uint64_t> dead;
-  for (const auto& [partition, cursor] : cursors_) dead[partition] = 1;
-  for (const auto& [member, word] : words_)
-    for (const msg::DeadRecords& told : word.dead)
-      dead[told.partition] = std::max(dead[told.partition], told.records);
-  std::vector<std::pair<uint64_t, PartitionKey>> most;
-  for (const auto& [partition, records] : dead) most.emplace_back(records, partition);
-  std::sort(most.begin(), most.end(), std::greater<>());
+  const PurgeStatuses earlier = std::exchange(earlier_words_, words_);
+  const PurgeFacts facts{*view_.map, words_, earlier, now >= cp_refused_until_};
   uint64_t total = 0, all = 0;
-  for (const auto& [records, partition] : most) {
-    const PartitionRow* row = view_.map->row(partition);
-    if (row == nullptr || !is_whole(*row)) continue;
-    all += records;
+  for (msg::DeadRecords& due : partitions_due()) {
+    const PartitionKey partition = due.partition;
+    std::optional<PurgeChoice> choice = choose_purge(facts, due, &obstacles_);
+    if (!choice) {
+      pass_.erase(partition);
+      cursors_.erase(partition);
+      continue;
+    }
+    all += due.records;
     if (runs_.size() >= settings_.partitions_max || total >= settings_.records_max) continue;
-    total += std::min<uint64_t>(records, limits::purge_keys_max);
-    runs_[partition] = {row->changed, row->round + 1, 0, std::nullopt};
+    total += std::min<uint64_t>(due.records, limits::purge_keys_max);
+    const PartitionRow& row = *view_.map->row(partition);
+    runs_[partition] = {.changed = row.changed,
+                        .round = row.round + 1,
+                        .choice = std::move(*choice),
+                        .due = std::move(due),
+                        .is_of_pass = pass_.contains(partition)};
     to_list_.push_back(partition);
   }
+  is_unagreed_ &= !runs_.empty();
+  if (is_unagreed_) obstacles_.insert({PurgeObstacle::Kind::voters});
+  if (passes_left_ > 0) asked_obstacles_.insert(obstacles_.begin(), obstacles_.end());
   // It hurries from when the backlog grows until it is gone.
-  const uint64_t earlier = std::exchange(backlog_, all - total);
-  falls_behind_ = earlier > 0 && backlog_ > 0 && (falls_behind_ || backlog_ > earlier);
+  const uint64_t backlog_before = std::exchange(backlog_, all - total);
+  falls_behind_ =
+      backlog_before > 0 && backlog_ > 0 && (falls_behind_ || backlog_ > backlog_before);
+  is_urgent_ = !runs_.empty() &&
+               std::ranges::any_of(words_, [](const auto& each) { return each.second.is_urgent; });
   clients_ = 0;
   if (runs_.empty()) return rest(now, settings_.interval);
   phase_ = Phase::listing;
   list_more(now, actions);
 }
 
+/// Ends the run, and with it a purge that an admin has asked for.
+void Purger::give_up_pass(Instant now) {
+  if (passes_left_ > 0) asked_obstacles_.insert(obstacles_.begin(), obstacles_.end());
+  passes_left_ = 0;
+  pass_.clear();
+  rest(now, settings_.interval);
+}
+
 // Listing them.
+
+size_t Purger::steps_at_once() const {
+  return hurries() ? settings_.steps_in_a_hurry : 1;
+}
 
 void Purger::list_more(Instant now, RepairActions* actions) {
   wake_ = now + settings_.answer_timeout;
   step_began_ = now;
   // The next run takes the partitions that are left.
   if (now + settings_.run_max / 2 >= run_until_) backlog_ += std::exchange(to_list_, {}).size();
-  size_t walked = 0;
-  while (walked < settings_.lists_at_once && !to_list_.empty()) {
-    const PartitionKey partition = to_list_.front();
-    to_list_.pop_front();
-    const auto run = runs_.find(partition);
-    if (run == runs_.end()) continue;
-    ++walked;
-    msg::KeyName after;
-    if (const auto cursor = cursors_.find(partition); cursor != cursors_.end())
-      after = {cursor->second.first, SharedBytes::copy_of(cursor->second.second)};
-    for (const MemberNumber member : holders_of(view_.map->row(partition)->slots)) {
-      if (KV_PLANTED(list_without_successors) &&
-          std::ranges::count(view_.map->row(partition)->slots, member, &Slot::owner) == 0)
-        continue;
-      const msg::RequestId id = ids_.next();
-      asked_[id] = {member, partition, view_.epoch()};
-      ++run->second.lists_missing;
-      actions->sends.push_back(
-          {member, msg::DeadKeys{id, view_.epoch(), partition, limits::purge_keys_max, after,
-                                 settings_.walk_bytes_max}});
-    }
+  if (!to_list_.empty() && rounds_ >= settings_.rounds_waiting_max) {
+    wake_ = now + kRoundsPoll;
+    return;
   }
-  if (asked_.empty()) begin_step(Phase::raising, now, actions);
+  std::map<MemberNumber, size_t> walks;
+  const auto is_busy = [&, most = settings_.lists_at_once * steps_at_once()](MemberNumber member) {
+    return walks[member] >= most;
+  };
+  for (auto next = to_list_.begin(); next != to_list_.end();) {
+    const auto run = runs_.find(*next);
+    if (run != runs_.end() && std::ranges::any_of(run->second.choice.listers, is_busy)) {
+      ++next;
+      continue;
+    }
+    next = to_list_.erase(next);
+    if (run == runs_.end()) continue;
+    for (const MemberNumber member : run->second.choice.listers) ++walks[member];
+    ask_for_lists(run->first, &run->second, actions);
+  }
+  if (asked_.empty()) end_listing(now, actions);
+}
+
+void Purger::ask_for_lists(const PartitionKey& partition, Run* run, RepairActions* actions) {
+  msg::DeadKeys ask{0, view_.epoch(), partition, limits::purge_keys_max};
+  if (const auto cursor = cursors_.find(partition); cursor != cursors_.end())
+    ask.after = {cursor->second.after.first, SharedBytes::copy_of(cursor->second.after.second)};
+  ask.walk_bytes_max = settings_.walk_bytes_max;
+  ask.keyspaces = run->choice.keyspaces;
+  ask.expired_only = run->choice.expired_only;
+  for (const MemberNumber member : run->choice.listers) {
+    if (KV_PLANTED(list_without_successors) &&
+        std::ranges::count(view_.map->row(partition)->slots, member, &Slot::owner) == 0)
+      continue;
+    ask.id = ids_.next();
+    asked_[ask.id] = {member, partition, view_.epoch()};
+    ++run->lists_missing;
+    actions->sends.push_back({member, ask});
+  }
 }
 
 void Purger::on_keys(msg::LeafKeysTold told, Instant now, RepairActions* actions) {
@@ -213,12 +328,16 @@ void Purger::on_keys(msg::LeafKeysTold told, Instant now, RepairActions* actions
   if (asked == asked_.end()) return;
   const Question question = asked->second;
   asked_.erase(asked);
-  if (told.more && backlog_ == 0) backlog_ = 1;  // No tally knows what died before a start.
+  if (told.more && backlog_ == 0) backlog_ = 1;  // The walk goes on in the next run.
   clients_ = std::max(clients_, told.clients);
   const auto run = runs_.find(question.partition);
   if (run != runs_.end()) {
     // Listed by another map it could be by another row.
     if (told.answer != Answer::ok || told.epoch != question.epoch) {
+      // A replica that cannot be listed, as a damaged one, must not keep an admin waiting for ever.
+      if (told.epoch == question.epoch && told.answer != Answer::busy &&
+          pass_.erase(run->first) > 0)
+        asked_obstacles_.insert({PurgeObstacle::Kind::refilling, question.member});
       runs_.erase(run);
     } else {
       Run& listed = run->second;
@@ -227,9 +346,12 @@ void Purger::on_keys(msg::LeafKeysTold told, Instant now, RepairActions* actions
       if (const Name end(told.end.keyspace, told.end.key.view()); told.more)
         listed.end = std::min(listed.end.value_or(end), end);
       const bool is_first = !listed.agreed;  // The others list the same.
-      if (is_first)
-        std::move(told.to_agree.begin(), told.to_agree.end(),
-                  std::back_inserter(actions->to_agree));
+      for (size_t i = 0; is_first && i < told.to_agree.size(); ++i) {
+        const uint32_t bytes = i < told.to_agree_bytes.size() ? told.to_agree_bytes[i] : 0;
+        actions->to_expire.push_back({std::move(told.to_agree[i]), bytes});
+        ++rounds_;
+        rounds_until_ = now + settings_.run_max;
+      }
       listed.agreed = listed.agreed && !KV_PLANTED(purge_unagreed)
                           ? common(*listed.agreed, told.keys)
                           : std::move(told.keys);
@@ -242,18 +364,41 @@ void Purger::on_keys(msg::LeafKeysTold told, Instant now, RepairActions* actions
 void Purger::move_cursor(const PartitionKey& partition, const Run& run) {
   // A kv-node of an earlier version always lists from the start, so its list may end before the
   // cursor.
-  if (run.end && *run.end > cursors_[partition]) {
-    cursors_[partition] = *run.end;
+  if (run.end && *run.end > cursors_[partition].after) {
+    cursors_[partition] = {*run.end, run.due};
   } else {
     cursors_.erase(partition);
+    if (run.is_of_pass) pass_.erase(partition);
   }
+}
+
+/// Strips the expired values that were listed, which needs no change of the map.
+void Purger::end_listing(Instant now, RepairActions* actions) {
+  asked_.clear();
+  for (auto& [partition, run] : runs_) {
+    if (run.lists_missing > 0 || !run.agreed || run.agreed->empty()) continue;
+    std::vector<msg::KeyDigest> to_strip, to_purge;
+    for (msg::KeyDigest& key : *run.agreed)
+      (contains(run.choice.expired_only, key.keyspace) ? to_strip : to_purge)
+          .push_back(std::move(key));
+    add_pages(partition, to_strip, run.choice.listers);
+    run.agreed = std::move(to_purge);
+    if (run.agreed->empty()) move_cursor(partition, run);
+  }
+  phase_ = Phase::stripping;
+  drop_more(now, actions);
+}
+
+Duration Purger::pause_after_run() const {
+  if (backlog_ > 0) return settings_.retry_interval;
+  return is_urgent_ ? settings_.interval / 5 : settings_.interval;
 }
 
 /// True if a rest follows the step that has ended.
 bool Purger::gives_way(Instant now) {
   // Records go on dying, so lists and drops rest only in the first quarter of their time.
   const bool is_late = now + settings_.run_max * 3 / 4 >= run_until_;
-  wake_ = now + rest_after(now - step_began_, falls_behind_ || is_late ? 0 : clients_);
+  wake_ = now + rest_after(now - step_began_, hurries() || is_late ? 0 : clients_);
   return wake_ > now;
 }
 
@@ -263,10 +408,14 @@ void Purger::begin_step(Phase phase, Instant now, RepairActions* actions) {
   phase_ = phase;
   run_until_ = now + settings_.run_max;
   asked_.clear();
-  std::erase_if(runs_, [](const auto& entry) {
-    return entry.second.lists_missing > 0 || !entry.second.agreed || entry.second.agreed->empty();
+  std::erase_if(runs_, [this](const auto& entry) {
+    const Run& run = entry.second;
+    // Closing a round for all records also removes `ap_floor`, which older members do not know.
+    const bool ends_ap_floor =
+        run.choice.scope == PurgeScope::all && view_.map->row(entry.first)->ap_floor;
+    return run.lists_missing > 0 || !run.agreed || (run.agreed->empty() && !ends_ap_floor);
   });
-  if (runs_.empty()) return rest(now, settings_.interval);
+  if (runs_.empty()) return rest(now, pause_after_run());
   propose(now, actions);
 }
 
@@ -276,7 +425,10 @@ PurgeStep Purger::step_left() const {
   for (const auto& [partition, run] : runs_) {
     const PartitionRow& row = *view_.map->row(partition);
     if (phase_ == Phase::raising && row.round < run.round) step.begun.push_back(partition);
-    if (phase_ == Phase::closing && row.floor < run.round) step.closed.push_back(partition);
+    const bool is_of_all = run.choice.scope == PurgeScope::all;
+    const Round floor = row.floor_for(is_of_all ? RecordKind::causal : RecordKind::linearizable);
+    if (phase_ == Phase::closing && floor < run.round)
+      (is_of_all ? step.closed : step.closed_for_cp).push_back(partition);
   }
   return step;
 }
@@ -284,6 +436,7 @@ PurgeStep Purger::step_left() const {
 void Purger::propose(Instant now, RepairActions* actions) {
   wake_ = now + settings_.answer_timeout;
   const PurgeStep step = step_left();
+  if (runs_.empty()) return rest(now, settings_.interval);
   if (step.is_empty()) return go_on(now, actions);
   proposal_ = ids_.next();
   actions->proposals.push_back({proposal_, settings_.answer_timeout,
@@ -292,88 +445,109 @@ void Purger::propose(Instant now, RepairActions* actions) {
 
 // The next map tells whether the change was agreed on.
 void Purger::on_proposed(const msg::Proposed& proposed, Instant now) {
-  if (proposed.id == proposal_) wake_ = std::min(wake_, now + settings_.retry_interval);
+  if (proposed.id != proposal_ || (phase_ != Phase::raising && phase_ != Phase::closing)) return;
+  wake_ = std::min(wake_, now + settings_.retry_interval);
+  if (proposed.answer == Answer::ok || proposed.answer == Answer::conflict) return;
+  const auto is_of_cp = [](const auto& entry) {
+    return entry.second.choice.scope == PurgeScope::cp;
+  };
+  if (proposed.answer == Answer::invalid && std::erase_if(runs_, is_of_cp) > 0) {
+    cp_refused_until_ = now + 5 * settings_.run_max;
+  } else if (std::exchange(is_unagreed_, true)) {
+    obstacles_.insert({PurgeObstacle::Kind::voters});
+    if (passes_left_ > 0) give_up_pass(now);
+  }
 }
 
 void Purger::go_on(Instant now, RepairActions* actions) {
   const bool is_changing = phase_ == Phase::raising || phase_ == Phase::closing;
   if (!is_changing || !step_left().is_empty()) return;
+  is_unagreed_ = false;
+  obstacles_.erase({PurgeObstacle::Kind::voters});
   if (phase_ == Phase::closing) return drop(now, actions);
   phase_ = Phase::draining;
   ask_all(now, actions);
 }
 
 /// Records of earlier rounds that are still on their way are refused once the floor is raised.
-/// Hints must have been delivered before.
-bool Purger::is_drained(const PartitionKey& partition, const PartitionRow& row) const {
+/// Hints must have been delivered before, unless it is raised only for cp records.
+bool Purger::is_drained(const PartitionKey& partition, const Run& run) const {
   if (KV_PLANTED(purge_undrained)) return true;
-  const std::vector<MemberNumber> listed = listed_in(row);
+  const bool is_of_all = run.choice.scope == PurgeScope::all;
+  const PartitionRow& row = *view_.map->row(partition);
+  const std::vector<MemberNumber> listed = is_of_all ? members_of(row) : holders_of(row.slots);
   return std::all_of(listed.begin(), listed.end(), [&](MemberNumber member) {
     const auto word = words_.find(member);
     if (word == words_.end()) return KV_PLANTED(purge_without_the_absent);
-    const auto& [behind, begun] = std::tie(word->second.behind, word->second.begun);
-    return std::find(behind.begin(), behind.end(), partition) == behind.end() &&
-           std::find(begun.begin(), begun.end(), partition) != begun.end();
+    const msg::PurgeStatusTold& told = word->second;
+    return (is_of_all || told.purges_in_part) && contains(told.begun, partition) &&
+           !contains(is_of_all ? told.behind : told.lagging, partition);
   });
 }
 
 void Purger::judge_drained(Instant now, RepairActions* actions) {
-  const bool all = std::all_of(runs_.begin(), runs_.end(), [this](const auto& entry) {
-    return is_drained(entry.first, *view_.map->row(entry.first));
-  });
+  const auto waits = [this](const auto& entry) { return !is_drained(entry.first, entry.second); };
+  const auto waiting = static_cast<size_t>(std::ranges::count_if(runs_, waits));
   asked_.clear();
-  const bool is_patient = now + settings_.run_max / 2 < run_until_;
-  if (!all && is_patient) {
+  // Hints usually go within a second or two. A few partitions must not hold up the others for
+  // longer.
+  const Duration patience =
+      waiting == runs_.size() && !hurries() ? settings_.run_max / 2 : settings_.run_max / 24;
+  if (waiting > 0 && now + settings_.run_max - patience < run_until_) {
     wake_ = now + settings_.retry_interval;
     return;
   }
-  std::erase_if(runs_, [this](const auto& entry) {
-    return !is_drained(entry.first, *view_.map->row(entry.first));
-  });
+  std::erase_if(runs_, waits);
   if (KV_PLANTED(drop_before_the_floor)) return drop(now, actions);
   begin_step(Phase::closing, now, actions);
 }
 
 // Dropping.
 
+void Purger::add_pages(const PartitionKey& partition, const std::vector<msg::KeyDigest>& keys,
+                       const std::vector<MemberNumber>& holders) {
+  for (size_t from = 0; from < keys.size(); from += settings_.keys_per_page) {
+    const size_t to = std::min(keys.size(), from + settings_.keys_per_page);
+    msg::Purge purge;
+    purge.epoch = view_.epoch();
+    purge.partition = partition;
+    purge.keys.assign(keys.begin() + static_cast<std::ptrdiff_t>(from),
+                      keys.begin() + static_cast<std::ptrdiff_t>(to));
+    to_drop_.push_back({std::move(purge), holders});
+  }
+}
+
 void Purger::drop(Instant now, RepairActions* actions) {
   phase_ = Phase::dropping;
-  for (auto& [partition, run] : runs_) {
+  for (const auto& [partition, run] : runs_) {
+    if (!run.agreed || run.agreed->empty()) continue;
     move_cursor(partition, run);
-    const std::vector<msg::KeyDigest>& agreed = *run.agreed;
-    for (size_t from = 0; from < agreed.size(); from += settings_.keys_per_page) {
-      const size_t to = std::min(agreed.size(), from + settings_.keys_per_page);
-      msg::Purge purge;
-      purge.epoch = view_.epoch();
-      purge.partition = partition;
-      purge.keys.assign(agreed.begin() + static_cast<std::ptrdiff_t>(from),
-                        agreed.begin() + static_cast<std::ptrdiff_t>(to));
-      to_drop_.push_back({std::move(purge), holders_of(view_.map->row(partition)->slots)});
-    }
+    add_pages(partition, *run.agreed, holders_of(view_.map->row(partition)->slots));
   }
   runs_.clear();
   drop_more(now, actions);
 }
 
 /// All copies drop a page at the same time, or anti-entropy would bring it back from the slowest.
-/// No member gets two pages at once.
 void Purger::drop_more(Instant now, RepairActions* actions) {
-  // One run may not have taken all dead records.
-  if (to_drop_.empty())
-    return rest(now, backlog_ > 0 ? settings_.retry_interval : settings_.interval);
+  if (to_drop_.empty() && phase_ == Phase::stripping)
+    return begin_step(Phase::raising, now, actions);
+  if (to_drop_.empty()) return rest(now, pause_after_run());
   wake_ = now + settings_.answer_timeout;
   step_began_ = now;
-  std::set<MemberNumber> busy;
-  const auto is_busy = [&busy](MemberNumber member) { return busy.contains(member); };
+  std::map<MemberNumber, size_t> pages;
+  const auto is_busy = [&, most = steps_at_once()](MemberNumber member) {
+    return pages[member] >= most;
+  };
   for (auto page = to_drop_.begin(); page != to_drop_.end();) {
     if (std::ranges::any_of(page->holders, is_busy)) {
       ++page;
       continue;
     }
     msg::Purge& purge = page->purge;
-    purged_ += purge.keys.size();
+    if (phase_ == Phase::dropping) purged_ += purge.keys.size();
     for (const MemberNumber member : page->holders) {
-      busy.insert(member);
+      ++pages[member];
       purge.id = ids_.next();
       asked_[purge.id] = {member, purge.partition, purge.epoch};
       actions->sends.push_back({member, purge});

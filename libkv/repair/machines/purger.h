@@ -4,6 +4,7 @@
 //   looking     each kv-node says where much is dead
 //   listing     all slots list their dead records, after their logs are synced; those that all have
 //               with the same digest are agreed
+//   stripping   only if a purge of all must wait: expired values become tombstones (purge_choice.h)
 //   raising     a map change raises the rounds of these partitions: records that are read from now
 //               on carry the new round
 //   draining    until all slots, successors, fallbacks and leaving members hold that map, and no
@@ -13,13 +14,17 @@
 //
 // Long clocks are listed, agreed and trimmed alike (model/clock_trim.h).
 //
-// Walks and drops give way to clients (pace.h), unless records die faster than they are purged.
+// An expired cp value needs a round first (round_queue.h), and a later run purges its tombstone.
+//
+// Walks and drops give way to clients (pace.h), unless records die faster than they are purged, or
+// a kv-node is short of space. Each member gets its own share of them at a time.
 //
 // Two map changes serve many partitions. A partition whose row has changed since its records were
 // listed begins anew another time, and so does all where the leader dies: members keep no state of
-// a purge, and the map has all that must last. A member that is down holds it up.
+// a purge, and the map has all that must last.
 //
-// The kv-repair that leads moves leads this (repair/machines/mover.h); two would do no harm. Pure.
+// The first kv-repairs that run share the partitions (PurgeShare). Two leaders of one partition
+// would do no harm. Pure.
 #pragma once
 
 #include <cstdint>
@@ -29,7 +34,9 @@
 #include <set>
 #include <vector>
 
+#include "libkv/base/limits.h"
 #include "libkv/model/transfers.h"
+#include "libkv/repair/machines/purge_choice.h"
 #include "libkv/repair/machines/repair_actions.h"
 #include "libkv/ring/map_change.h"
 #include "libkv/ring/view.h"
@@ -41,13 +48,18 @@ class Purger {
   struct Settings {
     Duration interval = 10s;  ///< Between looks.
     Duration answer_timeout = 30s;
-    Duration retry_interval = 500ms;       ///< While it waits for members, or a map.
-    Duration run_max = 2min;               ///< Then partitions that are not ready are left.
-    size_t partitions_max = 256;           ///< At a time.
-    size_t records_max = 400'000;          ///< The same, about.
-    size_t lists_at_once = 2;              ///< Partitions that are walked over.
-    size_t keys_per_page = 250;            ///< A kv-node serves no client while it drops them.
-    uint64_t walk_bytes_max = 256u << 20;  ///< Of one partition in one run.
+    Duration retry_interval = 500ms;  ///< While it waits for members, or a map.
+    Duration run_max = 2min;          ///< Then partitions that are not ready are left.
+    size_t partitions_max = 256;      ///< At a time.
+    size_t records_max = 400'000;     ///< The same, about.
+    size_t lists_at_once = 2;         ///< Partitions that one member walks over.
+    size_t steps_in_a_hurry =
+        4;  ///< Multiplies that, and the one page that a member drops at a time.
+    size_t rounds_waiting_max = 32'768;  ///< Then listing waits for the rounds of expired keys.
+    size_t members_per_leader = 8;
+    Duration record_age = limits::purge_age;  ///< Younger records are not listed.
+    size_t keys_per_page = 250;               ///< A kv-node serves no client while it drops them.
+    uint64_t walk_bytes_max = 256u << 20;     ///< Of one partition in one run.
     bool always_leads = false;  ///< For the simulator, which shows that several leaders do no harm.
   };
   Purger(MemberNumber self, RepairRequestIds ids, const Settings& settings)
@@ -61,24 +73,43 @@ class Purger {
   void on_proposed(const msg::Proposed& proposed, Instant now);
   void on_done(const msg::Done& done, Instant now, RepairActions* actions);
   Instant next_wake() const { return wake_; }
+  /// Tells how many keys are in the RoundQueue.
+  void note_rounds(size_t keys) { rounds_ = keys; }
+
+  PurgeShare own_share() const;
+  /// Purges all that is dead now, however little, in the partitions that this member leads.
+  void purge_now(Instant now);
+  /// Returns how many partitions that has still to go through.
+  size_t asked_left() const;
+  /// Returns what has kept it from purging all.
+  const std::set<PurgeObstacle>& asked_obstacles() const { return asked_obstacles_; }
+  /// Returns true if its work must not give way to clients.
+  bool hurries() const { return falls_behind_ || is_urgent_ || passes_left_ > 0; }
 
   /// Returns true from the choice of partitions until their records are dropped.
   bool is_purging() const { return phase_ != Phase::resting && phase_ != Phase::looking; }
   /// Records that every slot was asked to drop or trim.
   uint64_t purged() const { return purged_; }
-  /// Members without which some of what is dead could not be purged.
-  const std::set<MemberNumber>& waits_for() const { return waits_for_; }
+  /// Returns what keeps some dead records from being purged.
+  const std::set<PurgeObstacle>& obstacles() const { return obstacles_; }
 
  private:
-  enum class Phase { resting, looking, listing, raising, draining, closing, dropping };
+  enum class Phase { resting, looking, listing, stripping, raising, draining, closing, dropping };
   using Name = std::pair<KeyspaceId, std::string>;
   struct Run {
     Epoch changed = 0;  ///< Its row, when it was listed.
     Round round = 0;    ///< That this purge raises it to.
+    PurgeChoice choice;
     size_t lists_missing = 0;
-    std::optional<std::vector<msg::KeyDigest>> agreed;  ///< By all who have listed so far.
+    std::optional<std::vector<msg::KeyDigest>> agreed = {};  ///< By all who have listed so far.
     /// Where the shortest list ends, unless all have reached the partition's end.
     std::optional<Name> end = {};
+    msg::DeadRecords due = {};
+    bool is_of_pass = false;
+  };
+  struct Cursor {
+    Name after;
+    msg::DeadRecords due;  ///< The walk goes on over the same keyspaces.
   };
   struct Page {
     msg::Purge purge;
@@ -93,14 +124,22 @@ class Purger {
   void look(Instant now, RepairActions* actions);
   void ask_all(Instant now, RepairActions* actions);
   void choose(Instant now, RepairActions* actions);
-  bool is_whole(const PartitionRow& row);
+  std::vector<msg::DeadRecords> partitions_due() const;
+  void advance_asked_pass(Instant now);
+  void give_up_pass(Instant now);
+  Duration pause_after_run() const;
+  size_t steps_at_once() const;
   void list_more(Instant now, RepairActions* actions);
+  void ask_for_lists(const PartitionKey& partition, Run* run, RepairActions* actions);
+  void end_listing(Instant now, RepairActions* actions);
+  void add_pages(const PartitionKey& partition, const std::vector<msg::KeyDigest>& keys,
+                 const std::vector<MemberNumber>& holders);
   void begin_step(Phase phase, Instant now, RepairActions* actions);
   void propose(Instant now, RepairActions* actions);
   PurgeStep step_left() const;
   void go_on(Instant now, RepairActions* actions);
   void judge_drained(Instant now, RepairActions* actions);
-  bool is_drained(const PartitionKey& partition, const PartitionRow& row) const;
+  bool is_drained(const PartitionKey& partition, const Run& run) const;
   void move_cursor(const PartitionKey& partition, const Run& run);
   void drop(Instant now, RepairActions* actions);
   void drop_more(Instant now, RepairActions* actions);
@@ -116,17 +155,29 @@ class Purger {
   Instant wake_{};
   Instant run_until_{};
   std::map<msg::RequestId, Question> asked_;
-  std::map<MemberNumber, msg::PurgeStatusTold> words_;
+  PurgeShare share_;
+  PurgeStatuses words_, earlier_words_;  // The latter are those of the last look.
   std::map<PartitionKey, Run> runs_;
   std::deque<PartitionKey> to_list_;
-  std::map<PartitionKey, Name> cursors_;  // Where the next run goes on in a large partition.
+  std::map<PartitionKey, Cursor> cursors_;  // Where the next run goes on in a large partition.
   msg::RequestId proposal_ = 0;
   std::deque<Page> to_drop_;
   Instant step_began_{};  // The walks or drops that are under way.
   uint32_t clients_ = 0;  // The most that a kv-node has told of in this run.
   uint64_t backlog_ = 0;  // Dead records that this run leaves to later ones.
-  bool falls_behind_ = false;
-  std::set<MemberNumber> waits_for_;
+  bool falls_behind_ = false, is_urgent_ = false;
+  size_t rounds_ = 0;
+  Instant rounds_until_{};  // Until then a look waits for the rounds of the last run.
+  std::set<PurgeObstacle> obstacles_;
+  bool is_unagreed_ = false;    // The last change of the map was not agreed.
+  Instant cp_refused_until_{};  // An older member would misread a purge of the scope `cp`.
+
+  // purge_now() goes through all partitions twice. The second pass takes the records that were too
+  // young for the first, and the tombstones that it made.
+  int passes_left_ = 0;
+  std::set<PartitionKey> pass_;
+  std::optional<Instant> pass_at_;  // When the next pass begins.
+  std::set<PurgeObstacle> asked_obstacles_;
   uint64_t purged_ = 0;
 };
 

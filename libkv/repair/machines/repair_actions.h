@@ -24,9 +24,15 @@ struct RepairActions {
   };
   std::vector<Send> sends;
   std::vector<msg::Propose> proposals;  ///< To the own member's kv-gossip.
-  /// Linearizable keys whose copies differ: a round is to make them equal, by the own member's
-  /// kv-coordinator.
+  /// Linearizable keys whose copies differ, or that have an old intent: a round is to make them
+  /// equal (round_queue.h).
   std::vector<msg::KeyName> to_agree;
+  /// Linearizable keys whose values have expired: a round is to replace each with a tombstone.
+  struct Expired {
+    msg::KeyName key;
+    uint32_t bytes = 0;
+  };
+  std::vector<Expired> to_expire;
 };
 
 /// Hands out the ids of one machine: the service gives each machine its own top 16 bits and routes

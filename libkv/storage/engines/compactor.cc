@@ -35,33 +35,73 @@ bool Compactor::start_idle(const VersionPtr& version, MergeGain wanted) {
   return true;
 }
 
-void Compactor::start_level0(const VersionPtr& version) {
-  if (auto plan = picker_.pick_level0(*version)) begin(std::move(*plan), version);
+void Compactor::begin_sweep(Sequence through, bool disk_is_full) {
+  sweep_ = Sweep{through, disk_is_full || no_room_.has_value()};
+  settled_.reset();
 }
 
-bool Compactor::start_freeing(const VersionPtr& version) {
-  if (auto plan = picker_.pick_freeing(*version, MergeGain::much); plan && !must_wait(*plan))
-    begin(std::move(*plan), version);
-  return is_running();
+std::optional<CompactionPlan> Compactor::choose_due(const Version& version) {
+  // A try that does not ask for room takes all of level 0, whose removals may make the merge fit.
+  const bool is_small = merges_in_parts_ && (!no_room_ || asks_for_room());
+  auto plan = is_small ? picker_.pick_small(version) : picker_.pick(version);
+  merges_in_parts_ &= plan.has_value();
+  return plan;
+}
+
+/// The deepest tables come first, because they have the most garbage.
+std::optional<CompactionPlan> Compactor::choose_prune(const Version& version) {
+  if (!sweep_ || !sweep_->lacks_room) return std::nullopt;
+  std::optional<std::vector<uint64_t>>& numbers = sweep_->to_prune;
+  if (!numbers) {
+    numbers.emplace();
+    for (size_t level = 0; level < kLevels; ++level)
+      for (const TablePtr& table : version.level(level)) numbers->push_back(table->info().number);
+  }
+  if (numbers->empty() && std::exchange(sweep_->has_pruned, false))
+    *numbers = std::exchange(sweep_->did_not_fit, {});
+  while (!numbers->empty()) {
+    const uint64_t number = numbers->back();
+    numbers->pop_back();
+    if (auto plan = picker_.pick_prune(version, number)) return plan;
+  }
+  return std::nullopt;
+}
+
+std::optional<CompactionPlan> Compactor::choose_sweep(const Version& version) {
+  if (!sweep_) return std::nullopt;
+  auto plan = picker_.pick_sweep(version, sweep_->through);
+  if (!plan) {
+    if (picker_.has_unreadable(version)) sweep_failure_ = "some tables are damaged: see kv-status";
+    sweep_.reset();
+  }
+  if (!plan || (!sweep_->lacks_room && must_wait(*plan))) return std::nullopt;
+  plan->is_of_sweep = true;
+  return plan;
 }
 
 /// What drops of ranges free costs nothing, and what they leave to tidy comes last.
-std::optional<CompactionPlan> Compactor::choose(const Version& version) const {
+std::optional<CompactionPlan> Compactor::choose(const Version& version) {
   if (auto plan = plan_discard(version)) return plan;
-  if (auto plan = picker_.pick(version)) return plan;
+  // Writers wait for the merges that are due, so those take turns with the prunes.
+  if (sweep_ && std::exchange(sweep_->is_turn_of_merge, false))
+    if (auto plan = choose_due(version)) return plan;
+  if (auto plan = choose_prune(version)) return plan;
+  if (auto plan = choose_due(version)) return plan;
   const auto has_stayed = [this](uint64_t number) { return picker_.has_stayed(number); };
   if (is_level0_masked(version, has_stayed))
     if (auto plan = picker_.pick_level0(version)) return plan;
   if (auto plan =
           plan_rewrite(version, [this](uint64_t number) { return picker_.is_readable(number); }))
     return plan;
+  if (auto plan = choose_sweep(version)) return plan;
   if (expects_ingestions()) return std::nullopt;
   return picker_.pick_towards_last_level(version);
 }
 
 void Compactor::begin(CompactionPlan plan, const VersionPtr& version) {
   if (is_last_level_locked_ && reaches_last_level(plan)) return;
-  plan.asks_for_room = asks_for_room();
+  plan.asks_for_room = plan.kind != CompactionKind::prune &&
+                       (asks_for_room() || plan.is_of_sweep || (sweep_ && is_pruning()));
   compaction_ = std::make_shared<Compaction>(std::move(plan), version, cache_, directory_,
                                              manifest_, options_, environment_.entropy());
   step();
@@ -138,6 +178,11 @@ void Compactor::on_tick(Instant now) {
 
 void Compactor::note_success(const Compaction& ended) {
   pause_ = {};
+  if (ended.plan().kind == CompactionKind::prune) {
+    sweep_->has_pruned = sweep_->is_turn_of_merge = true;
+    sweep_->failures_in_a_row = 0;
+    return;
+  }
   no_room_.reset();
   if (ended.is_move()) return;
   for (const TableInfo& info : ended.added())
@@ -148,7 +193,9 @@ void Compactor::note_failure(const Compaction& ended) {
   const Error& error = ended.status().error();
   for (const uint64_t number : ended.unreadable()) picker_.leave_out(number);
   if (error.kind == ErrorKind::no_space) {
-    note_no_room(error, ended);
+    if (!ended.plan().is_of_sweep && ended.plan().kind != CompactionKind::prune)
+      note_no_room(error, ended);
+    note_sweep_without_room(ended);
   } else {
     no_room_.reset();
   }
@@ -158,11 +205,28 @@ void Compactor::note_failure(const Compaction& ended) {
   paused_until_ = environment_.clock.now() + pause_;
 }
 
+/// A sweep ends if a merge does not fit although all tables were pruned, or if no prune fits.
+void Compactor::note_sweep_without_room(const Compaction& ended) {
+  if (!sweep_) return;
+  constexpr size_t kFailuresMax = 32;
+  const bool is_prune = ended.plan().kind == CompactionKind::prune;
+  if (is_prune) sweep_->did_not_fit.push_back(ended.plan().upper.front()->info().number);
+  if (is_prune ? ++sweep_->failures_in_a_row == kFailuresMax : sweep_->to_prune && !is_pruning()) {
+    if (!sweep_->did_not_fit.empty())
+      sweep_failure_ =
+          "the disk has no room to rewrite a table: free some space on its file system";
+    return sweep_.reset();
+  }
+  sweep_->lacks_room = true;
+  paused_until_ = environment_.clock.now() + limits::tidy_interval;
+}
+
 /// It says nothing of a flush, which needs less.
 void Compactor::note_no_room(const Error& error, const Compaction& ended) {
   const Instant now = environment_.clock.now();
   paused_until_ = now + limits::disk_full_retry_interval;
-  if (ended.asked_in_vain() && !KV_PLANTED(always_ask_for_room)) {
+  merges_in_parts_ = true;
+  if (no_room_ && ended.asked_in_vain() && !KV_PLANTED(always_ask_for_room)) {
     no_room_->error = error;
     return;
   }

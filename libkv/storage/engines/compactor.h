@@ -9,6 +9,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "libkv/base/lane_tasks.h"
 #include "libkv/storage/engines/compaction_pace.h"
@@ -41,10 +42,14 @@ class Compactor {
   void start(const VersionPtr& version);
   /// The same for what is worth merging when nothing is written. False: nothing is.
   bool start_idle(const VersionPtr& version, MergeGain wanted);
-  /// Merges level 0, however little it holds. REQUIRES: none runs.
-  void start_level0(const VersionPtr& version);
-  /// Sinks a lower table that frees much. False: there is none. REQUIRES: none runs.
-  bool start_freeing(const VersionPtr& version);
+  /// From now on, and whenever nothing more urgent is due, merges all tables that have a sequence
+  /// up to `through` into the deepest level, which leaves none of their garbage. A merge needs room
+  /// for its output beside its input. So if the disk is full, each table is first pruned on its
+  /// own.
+  void begin_sweep(Sequence through, bool disk_is_full);
+  bool is_sweeping() const { return sweep_.has_value(); }
+  /// Returns why the last sweep has left garbage, or an empty string, and forgets it.
+  std::string take_sweep_failure() { return std::exchange(sweep_failure_, {}); }
   bool is_running() const { return compaction_ != nullptr; }
   /// The next step comes now, if it waits for the end of a rest.
   void hurry();
@@ -88,7 +93,23 @@ class Compactor {
   const CompactionPace& pace() const { return pace_; }
 
  private:
-  std::optional<CompactionPlan> choose(const Version& version) const;
+  struct Sweep {
+    Sequence through = 0;
+    bool lacks_room = false;
+    std::optional<std::vector<uint64_t>> to_prune = {};  // The last one comes first.
+    std::vector<uint64_t> did_not_fit = {};              // Tried again if `has_pruned` since.
+    size_t failures_in_a_row = 0;
+    bool has_pruned = false, is_turn_of_merge = false;
+  };
+  /// REQUIRES: is_sweeping().
+  bool is_pruning() const {
+    return sweep_->to_prune &&
+           (!sweep_->to_prune->empty() || (sweep_->has_pruned && !sweep_->did_not_fit.empty()));
+  }
+  std::optional<CompactionPlan> choose_sweep(const Version& version);
+  std::optional<CompactionPlan> choose(const Version& version);
+  std::optional<CompactionPlan> choose_due(const Version& version);
+  std::optional<CompactionPlan> choose_prune(const Version& version);
   void begin(CompactionPlan plan, const VersionPtr& version);
   static bool reaches_last_level(const CompactionPlan& plan) {
     return plan.level + 1 == kLastLevel;
@@ -102,6 +123,7 @@ class Compactor {
   bool rests();
   void note_success(const Compaction& ended);
   void note_failure(const Compaction& ended);
+  void note_sweep_without_room(const Compaction& ended);
   void note_no_room(const Error& error, const Compaction& ended);
 
   Environment& environment_;
@@ -113,6 +135,8 @@ class Compactor {
   const Hooks hooks_;
 
   CompactionPicker picker_;
+  std::optional<Sweep> sweep_;
+  std::string sweep_failure_;
   std::weak_ptr<const Version> settled_;  // Of which there is nothing to compact.
   std::shared_ptr<Compaction> compaction_;
   CompactionPace pace_;
@@ -120,6 +144,7 @@ class Compactor {
   uint64_t bytes_before_step_ = 0;
   std::optional<Instant> step_at_;  // The next step, until when it rests.
   bool stopped_ = false;
+  bool merges_in_parts_ = false;  // From a merge that did not fit until none is due.
   bool is_last_level_locked_ = false;
   Instant ingestions_end_ = environment_.clock.now() + options_.ingestion_pause;
   bool awaits_end_of_ingestions_ = false;

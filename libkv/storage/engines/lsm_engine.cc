@@ -81,7 +81,15 @@ LsmEngine::LsmEngine(Environment& environment, Parts parts)
                    [this] {
                      if (!view_->active->empty()) rotate_memtable();
                      start_work();
-                   }}),
+                   },
+               .written_bytes = [this] { return counted_.bytes_written_user; }}),
+      reclaimer_(options_, view_, log_, compactor_,
+                 {.rotate =
+                      [this] {
+                        if (!view_->active->empty()) rotate_memtable();
+                      },
+                  .start_work = [this] { start_work(); },
+                  .written_bytes = [this] { return counted_.bytes_written_user; }}),
       tasks_(environment.executor) {}
 
 Status LsmEngine::start(Sequence flushed) {
@@ -330,7 +338,8 @@ void LsmEngine::compaction_over(std::shared_ptr<Compaction> ended) {
 
 void LsmEngine::compaction_failed(std::shared_ptr<Compaction> ended) {
   const Error& error = ended->status().error();
-  job_failed("compaction", error, ended->is_in_doubt());
+  if (!ended->plan().is_of_sweep || !ended->asked_in_vain())
+    job_failed("compaction", error, ended->is_in_doubt());
   if (error.kind != ErrorKind::no_space) rest_if_undone(error);
   // What it wrote goes with it, which takes a file system its time.
   tasks_.run(
@@ -510,8 +519,9 @@ EngineStats LsmEngine::stats() const {
 void LsmEngine::report_pending_work(EngineStats& stats) const {
   stats.flush_pending = flush_running_ || !view_->waiting.empty() || drop_frees_tables_;
   stats.compaction_pending =
-      compactor_.is_running() || compactor_.is_paused() || tidier_.is_reclaim_pending();
+      compactor_.is_running() || compactor_.is_paused() || reclaimer_.is_pending();
   stats.removal_pending = remover_.is_pending();
+  reclaimer_.report(&stats);
   stats.tidying_pending = tidier_.is_tidying_pending();
 }
 

@@ -12,7 +12,8 @@
 //   lsm_reads.cc       reads by key
 //   lsm_pace.cc        who may write when
 //
-// Compactor, Tidier, Ingestions and TableRemover own the state of the other background work.
+// Compactor, Tidier, Reclaimer, Ingestions and TableRemover own the state of the other background
+// work.
 #pragma once
 
 #include <atomic>
@@ -28,6 +29,7 @@
 #include "libkv/storage/engines/flush.h"
 #include "libkv/storage/engines/ingestions.h"
 #include "libkv/storage/engines/read_view.h"
+#include "libkv/storage/engines/reclaimer.h"
 #include "libkv/storage/engines/table_remover.h"
 #include "libkv/storage/engines/tidier.h"
 #include "libkv/storage/engines/write_pace.h"
@@ -82,9 +84,13 @@ class LsmEngine final : public Engine {
   void limit_cache_growth(uint64_t bytes) override { cache_->limit_block_growth(bytes); }
   void trim_memory() override;
   void empty_cache() override;
-  void want_room(bool wants) override { tidier_.want_room(wants); }
+  void want_room(bool wants) override {
+    tidier_.want_room(wants);
+    reclaimer_.want_room(wants);
+  }
   bool uses_reserved_segments() const override { return log_.uses_reserved_segments(); }
-  void note_removed(uint64_t bytes) override { tidier_.note_removed(bytes); }
+  void note_live_bytes(uint64_t bytes) override { reclaimer_.note_live_bytes(bytes); }
+  void reclaim_now() override { reclaimer_.reclaim_now(); }
   EngineStats stats() const override;
   const RecoveryReport& recovery() const override { return report_; }
   Status close() override;
@@ -202,6 +208,7 @@ class LsmEngine final : public Engine {
   BlockReads block_reads_;
   Compactor compactor_;
   Tidier tidier_;
+  Reclaimer reclaimer_;
   Ingestions ingestions_{tasks_, manifest_};
   LaneTasks tasks_;  // Last: nothing runs any more when the rest is destroyed.
 };

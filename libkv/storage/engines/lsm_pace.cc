@@ -66,6 +66,7 @@ void LsmEngine::on_tick(Instant now) {
   retry_if_due();
   compactor_.on_tick(now);
   if (flush_at_ && now >= *flush_at_) release_held_flush();
+  if (!flush_at_) reclaimer_.on_tick(now);
   tidier_.on_tick(now);
 }
 
@@ -161,9 +162,7 @@ void LsmEngine::note_debt() {
 /// of new tables grow until all indexes take about an eighth of the budget.
 void LsmEngine::choose_block_size() {
   constexpr uint64_t kIndexEntryBytes = 48, kIndexShare = 8, kPageBytes = 4096;
-  uint64_t raw_bytes = 0;
-  for (size_t level = 0; level < kLevels; ++level)
-    for (const TablePtr& table : view_->version->level(level)) raw_bytes += table->info().raw_bytes;
+  const uint64_t raw_bytes = view_->version->raw_bytes();
   const uint64_t wanted = raw_bytes / (options_.memory_bytes / kIndexShare / kIndexEntryBytes + 1);
   table_directory_->block_bytes_min =
       static_cast<uint32_t>(std::min<uint64_t>(wanted / kPageBytes * kPageBytes, kLargeValueBytes));

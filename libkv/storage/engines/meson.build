@@ -16,6 +16,7 @@ room_sources += files(
   'multi_lookup.cc',
   'point_lookup.cc',
   'read_view.cc',
+  'reclaimer.cc',
   'table_remover.cc',
   'tidier.cc',
   'view_iterator.cc',

@@ -8,47 +8,21 @@
 
 namespace kv {
 
-namespace {
-
-constexpr uint64_t kRemovedOneIn = 5;
-/// Removals come in bursts, and one merge is to take a whole burst.
-constexpr Duration kBurstPause = 500ms;
-
-}  // namespace
-
-void Tidier::note_removed(uint64_t bytes) {
-  removed_bytes_ += bytes;
-  removed_at_ = clock_.now();
-}
-
-bool Tidier::is_reclaim_due(Instant now) const {
-  const uint64_t enough =
-      std::max(view_->version->bytes(), options_.memtable_bytes) / kRemovedOneIn;
-  return removed_bytes_ >= (now - removed_at_ >= kBurstPause ? enough : 2 * enough);
-}
-
-/// Returns true if a reclaim is due once the present burst of removals has ended.
-bool Tidier::will_reclaim() const {
-  return is_reclaim_due(removed_at_ + kBurstPause);
-}
-
-void Tidier::reclaim_on_tick(Instant now) {
-  if (removed_bytes_ == 0 && reclaim_ == Reclaim::none) return;
-  const bool works = engine_.is_flushing() || !view_->waiting.empty() || compactor_.is_running();
-  if (works || engine_.is_resting() || compactor_.is_paused() || !log_.is_sound()) return;
-  switch (reclaim_) {
-    case Reclaim::none:
-      if (!is_reclaim_due(now)) return;
-      removed_bytes_ = 0;
-      reclaim_ = Reclaim::level0;
-      return engine_.flush();
-    case Reclaim::level0:
-      reclaim_ = Reclaim::below;
-      log_.remove_spares(1);  // The merge needs the room, for its output beside its input.
-      return compactor_.start_level0(view_->version);
-    case Reclaim::below:
-      if (!compactor_.start_freeing(view_->version)) reclaim_ = Reclaim::none;
-  }
+void Tidier::tidy_beside_trickle(Instant now) {
+  constexpr uint64_t kTrickleBytesMax = 64U << 10;
+  if (now - trickle_checked_at_ < options_.idle_after) return;
+  trickle_checked_at_ = now;
+  const uint64_t total = engine_.written_bytes();
+  const uint64_t written = total - std::exchange(written_at_check_, total);
+  const bool is_trickle =
+      written > 0 && written <= std::min(kTrickleBytesMax, options_.memtable_bytes / 256);
+  if (!is_trickle || KV_PLANTED(never_tidy)) return;
+  if (engine_.is_flushing() || engine_.is_resting() || !view_->waiting.empty() || !log_.is_sound())
+    return;
+  if (log_.segment_count() > 1) return engine_.flush();
+  log_.remove_spares(1);  // The log would create the last one again at once.
+  blocks_.clear();
+  log_.free_buffers();
 }
 
 void Tidier::want_room(bool wants) {
@@ -92,11 +66,12 @@ bool Tidier::tidy_one_thing() {
 
 void Tidier::start() {
   tidied_at_ = log_.last_sequence();
+  trickle_checked_at_ = clock_.now();
   tidy_at_ = clock_.now() + options_.idle_after;
 }
 
 void Tidier::on_tick(Instant now) {
-  reclaim_on_tick(now);
+  tidy_beside_trickle(now);
   tidy_on_tick(now);
 }
 

@@ -11,12 +11,8 @@
 // One step at a time, and none while other work runs. A write ends it, unless the disk is full:
 // then it goes on beside them, and less is worth a merge.
 //
-// Removed values also leave the disk while writes go on. A removal is small, so the
-// sizes of levels say nothing of what it frees. Once removed values take a fifth of the tables:
-//
-//   flush the removals ─▶ merge level 0 ─▶ sink the tables that have many removals
-//
-// That rewrites about four bytes for each one that it frees. Lives on the loop's thread.
+// A trickle of writes, such as those of a health check, does not keep the log and the memory from
+// being tidied. Garbage in the tables is then left to reclaimer.h. Lives on the loop's thread.
 #pragma once
 
 #include <functional>
@@ -38,6 +34,7 @@ class Tidier {
     std::function<bool()> is_resting;  ///< Its jobs wait for room or for the manifest.
     std::function<bool()> is_flush_due;
     std::function<void()> flush;
+    std::function<uint64_t()> written_bytes;  ///< Since the engine was opened.
   };
 
   /// All that is passed by reference must outlive it. `view` always points to the newest view.
@@ -54,20 +51,14 @@ class Tidier {
   void start();
   void on_tick(Instant now);
   Instant next_wake() const;
-  // These two are as in Engine.
-  void want_room(bool wants);
-  void note_removed(uint64_t bytes);
+  void want_room(bool wants);  ///< As in Engine.
 
   bool wants_room() const { return wants_room_; }
   MergeGain gain_wanted() const;
-  bool is_reclaim_pending() const { return reclaim_ != Reclaim::none || will_reclaim(); }
   bool is_tidying_pending() const { return tidy_at_ || tidied_at_ != log_.last_sequence(); }
 
  private:
-  enum class Reclaim : uint8_t { none, level0, below };  ///< What is merged next.
-  void reclaim_on_tick(Instant now);
-  bool is_reclaim_due(Instant now) const;
-  bool will_reclaim() const;
+  void tidy_beside_trickle(Instant now);
   void tidy_on_tick(Instant now);
   bool tidy_one_thing();
 
@@ -81,9 +72,8 @@ class Tidier {
   bool wants_room_ = false;         // Values are refused until there is more.
   Sequence tidied_at_ = 0;          // What had been written when last looked.
   std::optional<Instant> tidy_at_;  // Absent: all is tidy.
-  Reclaim reclaim_ = Reclaim::none;
-  uint64_t removed_bytes_ = 0;  // Since the last reclaim began.
-  Instant removed_at_{};
+  Instant trickle_checked_at_{};
+  uint64_t written_at_check_ = 0;
 };
 
 }  // namespace kv

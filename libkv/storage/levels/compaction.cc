@@ -21,11 +21,16 @@ bool is_bottom(const Version& version, size_t level) {
   return level + 1 >= kLastLevel || version.level(level + 1).empty();
 }
 
+/// Returns true if tables of level 0 are written again as tables of level 0.
+bool stays_on_level0(const CompactionPlan& plan) {
+  return output_level(plan) == 0;
+}
+
 /// Tables grow with the store, so that their number grows more slowly than its size.
 uint64_t table_bytes_max(const CompactionPlan& plan, const Version& version,
                          const CompactionOptions& options) {
   constexpr uint64_t kTablesWanted = 1024, kGrowthMax = 16;
-  if (plan.kind == CompactionKind::gather) return options.staying_file_bytes_max;
+  if (stays_on_level0(plan)) return options.staying_file_bytes_max;
   return std::clamp(version.level_bytes(output_level(plan)) / kTablesWanted, options.file_bytes_max,
                     kGrowthMax * options.file_bytes_max);
 }
@@ -62,25 +67,30 @@ bool Compaction::is_move() const {
          !is_compressed_anew(plan_, *version_, *output_.directory()) && !moves_too_wide_a_table();
 }
 
-// Ingested tables can make the last level any number of times as large as the one above it. A table
-// that enters that one is cut, so that its next merge is bounded (LevelDB's limit on the overlap
-// with grandparents).
-bool Compaction::moves_too_wide_a_table() const {
-  if (output_level(plan_) + 1 != kLastLevel) return false;
-  return std::ranges::any_of(plan_.upper, [this](const TablePtr& table) {
-    return version_->overlapping(kLastLevel, table->info().first_key, table->info().last_key)
-               .size() > options_.level_ratio;
-  });
+// A small table, such as one of removals, can span all of the level beneath it. It is cut, so that
+// its next merge is bounded in time and space (LevelDB's limit on the overlap with grandparents).
+// An average table spans `level_ratio` tables, except above ingested ones.
+size_t Compaction::grandparents_max() const {
+  return (output_level(plan_) + 1 == kLastLevel ? 1 : 2) * options_.level_ratio;
 }
 
-Status Compaction::cut_above_last_level(BytesView key) {
-  if (output_level(plan_) + 1 != kLastLevel) return {};
-  const std::vector<TablePtr>& last = version_->level(kLastLevel);
-  while (last_level_passed_ < last.size() &&
-         BytesView(last[last_level_passed_]->info().last_key) < key)
-    ++last_level_passed_;
-  if (last_level_passed_ - last_level_passed_at_cut_ < options_.level_ratio) return {};
-  last_level_passed_at_cut_ = last_level_passed_;
+bool Compaction::moves_too_wide_a_table() const {
+  const size_t below = output_level(plan_) + 1;
+  return below < kLevels && std::ranges::any_of(plan_.upper, [&](const TablePtr& table) {
+           const TableInfo& info = table->info();
+           return version_->overlapping(below, info.first_key, info.last_key).size() >
+                  grandparents_max();
+         });
+}
+
+Status Compaction::cut_above_grandparents(BytesView key) {
+  if (output_level(plan_) == kLastLevel) return {};
+  const std::vector<TablePtr>& below = version_->level(output_level(plan_) + 1);
+  while (grandparents_passed_ < below.size() &&
+         BytesView(below[grandparents_passed_]->info().last_key) < key)
+    ++grandparents_passed_;
+  if (grandparents_passed_ - grandparents_passed_at_cut_ < grandparents_max()) return {};
+  grandparents_passed_at_cut_ = grandparents_passed_;
   return output_.cut();
 }
 
@@ -133,6 +143,13 @@ void Compaction::start() {
   sources.push_back(iterate_level(*cache_, plan_.lower, ReadMode::bypass_cache, masks_.get()));
   inputs_ = merge_iterators(std::move(sources));
   inputs_->seek_to_first();
+  if (plan_.above.empty()) return;
+  std::vector<std::unique_ptr<EntryIterator>> newer;
+  newer.reserve(plan_.above.size());
+  for (const std::vector<TablePtr>& run : plan_.above)
+    newer.push_back(iterate_level(*cache_, run, ReadMode::bypass_cache, masks_.get()));
+  above_ = merge_iterators(std::move(newer));
+  above_->seek(plan_.upper.front()->info().first_key, kNewest);
 }
 
 Status Compaction::advance() {
@@ -179,15 +196,15 @@ Status Compaction::take(const Entry& entry) {
   if (pass_around(entry.key)) KV_TRY(output_.cut());
   const bool stays_above = stays(entry.key);
   if (entry.kind == EntryKind::removal && hides_nothing(entry.key, stays_above)) return {};
-  if (is_masked(entry)) return {};
+  if (is_masked(entry) || is_replaced(entry.key)) return {};
   if (!stays_above) return take_down(entry);
   return KV_PLANTED(drop_what_stays) ? Status{} : staying_.add(entry);
 }
 
 Status Compaction::take_down(const Entry& entry) {
-  if (plan_.kind == CompactionKind::gather) return output_.add(entry);
+  if (stays_on_level0(plan_)) return output_.add(entry);
   KV_TRY(cut_at_drops(entry.key));
-  KV_TRY(cut_above_last_level(entry.key));
+  KV_TRY(cut_above_grandparents(entry.key));
   // On the last level, a table that spans a missing group would keep that group from being
   // ingested.
   if (std::exchange(group_ended_, false) &&
@@ -221,12 +238,19 @@ bool Compaction::stays(BytesView key) const {
 bool Compaction::hides_nothing(BytesView key, bool stays) const {
   if (KV_PLANTED(drop_live_tombstone)) return true;
   // Older tables of level 0 that are not among the inputs may have the key.
-  if (plan_.kind == CompactionKind::gather) return false;
+  if (stays_on_level0(plan_)) return false;
   return !version_->may_be_below(stays ? 0 : output_level(plan_), key);
 }
 
 bool Compaction::is_masked(const Entry& entry) const {
   return masks_ != nullptr && masks_->masks(entry.key, entry.sequence);
+}
+
+/// Returns true if a newer table has the key. Once those cannot be read, every entry stays.
+bool Compaction::is_replaced(BytesView key) {
+  if (above_ == nullptr) return false;
+  while (above_->valid() && above_->entry().key < key) above_->next();
+  return above_->valid() && (above_->entry().key == key || KV_PLANTED(prune_live_entries));
 }
 
 /// No table holds keys from inside and outside of a drop: it would keep the drop from going.

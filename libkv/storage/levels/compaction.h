@@ -68,8 +68,10 @@ class Compaction {
   bool stays(BytesView key) const;
   bool hides_nothing(BytesView key, bool stays) const;
   bool is_masked(const Entry& entry) const;
+  bool is_replaced(BytesView key);
   Status cut_at_drops(BytesView key);
-  Status cut_above_last_level(BytesView key);
+  size_t grandparents_max() const;
+  Status cut_above_grandparents(BytesView key);
   bool moves_too_wide_a_table() const;
   Status commit(std::vector<TableInfo> added);
   bool find_unreadable();
@@ -80,12 +82,12 @@ class Compaction {
   const CompactionOptions options_;
   Manifest manifest_;
   TableOutput output_;
-  TableOutput staying_;                                          // On level 0.
-  size_t last_level_passed_ = 0, last_level_passed_at_cut_ = 0;  // In tables.
+  TableOutput staying_;                                              // On level 0.
+  size_t grandparents_passed_ = 0, grandparents_passed_at_cut_ = 0;  // In tables.
   size_t next_around_ = 0;  // Of the plan's: the first that does not lie before the last key.
   const RangeDrops::Ptr masks_;
   size_t place_ = 0;  // Of the last key among them.
-  std::unique_ptr<EntryIterator> inputs_;
+  std::unique_ptr<EntryIterator> inputs_, above_;
   std::string last_key_;
   bool any_key_ = false;
   bool group_ended_ = false;  // Since the last entry that was written.

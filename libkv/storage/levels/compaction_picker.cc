@@ -91,6 +91,17 @@ std::optional<CompactionPlan> CompactionPicker::pick(const Version& version) con
   return std::nullopt;
 }
 
+std::optional<CompactionPlan> CompactionPicker::pick_small(const Version& version) const {
+  for (size_t level = 1; level + 1 < kLevels; ++level) {
+    if (score(version, level) < 1) continue;
+    if (auto found = plan_cheapest(version, level)) return found;
+  }
+  auto all = pick(version);
+  if (!all || all->level != 0 || all->kind != CompactionKind::merge || !all->around.empty())
+    return all;
+  return plan_of(version, 0, {all->upper.back()});
+}
+
 std::optional<CompactionPlan> CompactionPicker::plan(const Version& version, size_t level) const {
   if (level == 0) {
     auto sink = plan_sink(version);
@@ -191,6 +202,13 @@ bool CompactionPicker::is_readable(const CompactionPlan& plan) const {
          std::all_of(plan.lower.begin(), plan.lower.end(), readable);
 }
 
+bool CompactionPicker::has_unreadable(const Version& version) const {
+  for (size_t level = 0; level < kLevels; ++level)
+    for (const TablePtr& table : version.level(level))
+      if (!is_readable(table->info().number)) return true;
+  return false;
+}
+
 /// Whether a merge of level 0 would write more of level 1 again than half of what it brings.
 bool CompactionPicker::rewrites_much(const Version& version) const {
   const auto all = plan(version, 0);
@@ -213,9 +231,8 @@ bool CompactionPicker::may_free_below(const Version& version, size_t level, cons
     if (lower.empty()) continue;
     if (info.removals * kRemovalsOneIn < info.entries)
       return may_free({info.file_bytes, info.entries}, weight(lower), wanted);
-    // A few removals are no reason to rewrite all ingested tables.
-    return below < kLastLevel ||
-           info.removals * kRemovalsOneIn * static_cast<uint64_t>(wanted) >= weight(lower).entries;
+    // A few removals are no reason to rewrite all the tables that they span.
+    return info.removals * kRemovalsOneIn * static_cast<uint64_t>(wanted) >= weight(lower).entries;
   }
   return false;
 }
@@ -253,6 +270,45 @@ std::optional<CompactionPlan> CompactionPicker::pick_towards_last_level(
     }
   }
   return pick_freeing(version, MergeGain::much, kLastLevel - 1);
+}
+
+std::optional<CompactionPlan> CompactionPicker::pick_sweep(const Version& version,
+                                                           Sequence through) const {
+  const auto is_old = [through](const TablePtr& table) {
+    return table->info().sequence_min <= through;
+  };
+  if (auto top = plan_sink(version); top && std::ranges::any_of(top->upper, is_old)) return top;
+  for (size_t level = 1; !version.is_deepest(level); ++level) {
+    for (const TablePtr& table : version.level(level)) {
+      if (!is_old(table)) continue;
+      CompactionPlan one = plan_of(version, level, {table});
+      if (is_readable(one)) return one;
+    }
+  }
+  return std::nullopt;
+}
+
+std::optional<CompactionPlan> CompactionPicker::pick_prune(const Version& version,
+                                                           uint64_t number) const {
+  for (size_t level = 0; level < kLevels; ++level) {
+    const std::vector<TablePtr>& tables = version.level(level);
+    const auto found = std::ranges::find_if(
+        tables, [number](const TablePtr& table) { return table->info().number == number; });
+    if (found == tables.end()) continue;
+    CompactionPlan plan{level, {*found}, {}, CompactionKind::prune, {}};
+    const TableInfo& info = (*found)->info();
+    // Level 0 has the newest table first.
+    for (const TablePtr& newer : version.level(0)) {
+      if (newer == *found) break;
+      if (newer->info().first_key <= info.last_key && info.first_key <= newer->info().last_key)
+        plan.above.push_back({newer});
+    }
+    for (size_t upper = 1; upper < level; ++upper)
+      if (auto run = version.overlapping(upper, info.first_key, info.last_key); !run.empty())
+        plan.above.push_back(std::move(run));
+    return !plan.above.empty() && is_readable(number) ? std::optional(plan) : std::nullopt;
+  }
+  return std::nullopt;
 }
 
 std::optional<CompactionPlan> CompactionPicker::pick_freeing(const Version& version,

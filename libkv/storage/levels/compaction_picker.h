@@ -53,6 +53,14 @@ class CompactionPicker {
   /// would stay there. This sinks, one level at a time, tables that have about the size of those
   /// beneath them.
   std::optional<CompactionPlan> pick_towards_last_level(const Version& version) const;
+  /// Like pick(), for a disk on which a merge of all of level 0 does not fit. The lower levels come
+  /// first, and then the oldest table of level 0 sinks alone.
+  std::optional<CompactionPlan> pick_small(const Version& version) const;
+  /// The next step of merging all tables that have a sequence up to `through` into the deepest
+  /// level.
+  std::optional<CompactionPlan> pick_sweep(const Version& version, Sequence through) const;
+  /// Prunes the table of this number. Returns nothing if it has gone, or nothing newer overlaps it.
+  std::optional<CompactionPlan> pick_prune(const Version& version, uint64_t number) const;
   /// Returns true if a merge of the two frees as much as is wanted, were each entry of `upper` a
   /// newer version of one below. Only much shorter ones can: those of deleted records are.
   static bool may_free(const Weight& upper, const Weight& lower, MergeGain wanted);
@@ -69,6 +77,7 @@ class CompactionPicker {
   void note_stayed(uint64_t number) { stayed_.insert(number); }
   bool has_stayed(uint64_t number) const { return stayed_.count(number) != 0; }
   bool is_readable(uint64_t number) const { return unreadable_.count(number) == 0; }
+  bool has_unreadable(const Version& version) const;
 
  private:
   double score(const Version& version, size_t level) const;

@@ -34,6 +34,7 @@ enum class CompactionKind {
   gather,   ///< `upper`, of level 0, into larger tables of level 0: they cannot sink.
   discard,  ///< `upper`, of any level, leaves unread: dropped ranges mask it. It may be empty.
   rewrite,  ///< `upper`, one table below level 0, into its own level, without what is masked.
+  prune,    ///< `upper`, one table, into its own level, without what the tables `above` replace.
 };
 
 struct CompactionPlan {
@@ -45,6 +46,9 @@ struct CompactionPlan {
   std::vector<TablePtr> around;
   /// The last one found no room: nothing is written unless there is as much as the inputs take.
   bool asks_for_room = false;
+  /// For `prune`: the newer tables that overlap `upper`, as sorted runs. They are only read.
+  std::vector<std::vector<TablePtr>> above = {};
+  bool is_of_sweep = false;  ///< Nobody waits for it, so the disk is not full if it does not fit.
 
   /// All that it takes.
   std::vector<TablePtr> inputs() const {

@@ -66,6 +66,7 @@ void Version::insert(Level& level, const TablePtr& table) {
   const auto at =
       tables.insert(std::upper_bound(tables.begin(), tables.end(), table, stands_before), table);
   level.file_bytes += table->info().file_bytes;
+  level.raw_bytes += table->info().raw_bytes;
   if (table->info().level == 0) return;
   KV_ASSERT(at == tables.begin() || at[-1]->info().last_key < table->info().first_key);
   KV_ASSERT(at + 1 == tables.end() || table->info().last_key < at[1]->info().first_key);
@@ -92,6 +93,12 @@ Version::Tables Version::overlapping(size_t level, BytesView first, BytesView la
 uint64_t Version::bytes() const {
   uint64_t bytes = 0;
   for (size_t level = 0; level < kLevels; ++level) bytes += level_bytes(level);
+  return bytes;
+}
+
+uint64_t Version::raw_bytes() const {
+  uint64_t bytes = 0;
+  for (const auto& level : levels_) bytes += level->raw_bytes;
   return bytes;
 }
 
@@ -122,7 +129,10 @@ std::shared_ptr<const Version> Version::changed(const Tables& added, Tables remo
     return *levels[number];
   };
   std::sort(removed.begin(), removed.end());
-  for (const TablePtr& table : removed) level_of(table).file_bytes -= table->info().file_bytes;
+  for (const TablePtr& table : removed) {
+    level_of(table).file_bytes -= table->info().file_bytes;
+    level_of(table).raw_bytes -= table->info().raw_bytes;
+  }
   for (const auto& level : levels) {
     if (level == nullptr) continue;
     std::erase_if(level->tables, [&](const TablePtr& table) {

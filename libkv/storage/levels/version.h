@@ -42,8 +42,9 @@ class Version {
   const RangeDrops::Ptr& masks() const { return masks_; }
   const Tables& level(size_t level) const { return levels_[level]->tables; }
   uint64_t level_bytes(size_t level) const { return levels_[level]->file_bytes; }
-  uint64_t bytes() const;    ///< Of all levels.
-  uint64_t entries() const;  ///< The same. It looks at each table.
+  uint64_t bytes() const;      ///< Of all levels.
+  uint64_t raw_bytes() const;  ///< Of all keys and values, before compression.
+  uint64_t entries() const;    ///< Of all levels. It looks at each table.
 
   /// Calls `visit(table, level)` for each table that may hold `key`, newest first, until it
   /// returns false.
@@ -66,7 +67,7 @@ class Version {
  private:
   struct Level {
     Tables tables;
-    uint64_t file_bytes = 0;
+    uint64_t file_bytes = 0, raw_bytes = 0;
   };
   static void insert(Level& level, const TablePtr& table);
   /// The table of a sorted level that may hold `key`, or null.

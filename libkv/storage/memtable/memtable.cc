@@ -127,6 +127,7 @@ void Memtable::add(const Entry& entry) {
   entries_.insert(entry);
   last_sequence_ = entry.sequence;
   ++count_;
+  raw_bytes_ += entry.key.size() + entry.value.size();
   removals_ += entry.kind == EntryKind::removal ? 1 : 0;
 }
 
@@ -135,6 +136,7 @@ void Memtable::add_sorted(std::span<const Entry* const> entries) {
   for (const Entry* entry : entries) {
     KV_ASSERT(entry->sequence > last_sequence_ && entry->sequence <= kSequenceMax);
     last = std::max(last, entry->sequence);
+    raw_bytes_ += entry->key.size() + entry->value.size();
     removals_ += entry->kind == EntryKind::removal ? 1 : 0;
   }
   entries_.insert_sorted(entries);

@@ -49,7 +49,8 @@ class Memtable : public std::enable_shared_from_this<Memtable> {
   const FlushRows* flush_rows() const { return flush_rows_.get(); }
   /// Versions added. REQUIRES: as last_sequence().
   uint64_t entries() const { return count_; }
-  uint64_t removals() const { return removals_; }  ///< Among those versions.
+  uint64_t raw_bytes() const { return raw_bytes_; }  ///< Of their keys and values.
+  uint64_t removals() const { return removals_; }    ///< Among those versions.
   /// Of the last entry or drop added; 0: none. REQUIRES: the writer, or nothing is added any
   /// more.
   Sequence last_sequence() const { return last_sequence_; }
@@ -60,6 +61,7 @@ class Memtable : public std::enable_shared_from_this<Memtable> {
   Sequence last_sequence_ = 0;
   uint64_t count_ = 0;
   uint64_t removals_ = 0;
+  uint64_t raw_bytes_ = 0;
   std::vector<RangeDrop> drops_;
   size_t drop_bytes_ = 0;
   std::shared_ptr<const FlushRows> flush_rows_;

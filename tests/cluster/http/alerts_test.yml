@@ -118,6 +118,20 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'kv_keyspace_limit_used_ratio{job="kv",keyspace="logs"}', values: '0.5+0.05x9'}
+      - {series: 'kv_keyspace_limit_used_ratio{job="kv",keyspace="carts"}', values: '0.7x9'}
+    alert_rule_test:
+      - {alertname: KvKeyspaceNearLimit, eval_time: 5m}
+      - alertname: KvKeyspaceNearLimit
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: {job: kv, severity: warning, keyspace: logs}
+            exp_annotations:
+              summary: Keyspace logs has used 80 % or more of its size limit.
+              runbook_url: file:///usr/share/doc/kv/operations.md#a-keyspace-reaches-its-size-limit
+
+  - interval: 1m
+    input_series:
       - {series: 'kv_node_disk_free_bytes{job="kv",member="1"}', values: '9000-1x90'}
       - {series: 'kv_node_disk_free_bytes{job="kv",member="2"}', values: '9000-50x90'}
     alert_rule_test:

@@ -90,6 +90,17 @@ TEST(MapCodec, QuorumsByDataCentreAreThereOnlyWhereTheyAreUsed) {
   EXPECT_EQ(decode_map(encode_map(map)), map);
 }
 
+TEST(MapCodec, ASizeLimitAndAnApFloorFollowTheOlderFields) {
+  ClusterMap map = sample_map();
+  map.keyspaces[0].bytes_max = uint64_t{5} << 40;
+  PartitionRow& row = map.placements[0].table[1];
+  row.round = row.floor = 3;
+  row.ap_floor = 0;
+  EXPECT_EQ(decode_map(encode_map(map)), map);
+  row.ap_floor = 3;
+  EXPECT_FALSE(decode_map(encode_map(map)));
+}
+
 TEST(MapCodec, ARowThatWasNeverPurgedIsAsItWas) {
   ClusterMap map = sample_map();
   const size_t without = encode_map(map).size();

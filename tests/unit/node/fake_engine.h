@@ -153,7 +153,11 @@ class FakeEngine final : public Engine {
   std::shared_ptr<const EngineSnapshot> snapshot() override {
     return std::make_shared<Snapshot>(*this);
   }
-  EngineStats stats() const override { return {}; }
+  EngineStats stats() const override {
+    EngineStats stats;
+    for (const auto& [key, value] : rows_) stats.raw_bytes += key.size() + value.size();
+    return stats;
+  }
   const RecoveryReport& recovery() const override { return report_; }
   Status close() override {
     sync_now();

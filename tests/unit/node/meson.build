@@ -16,7 +16,7 @@ unit_tests += {'node': files(
   'maintenance/purges_test.cc',
   'maintenance/stream_pages_test.cc',
   'maintenance/table_copy_test.cc',
-  'partitions/dead_tally_test.cc',
+  'partitions/record_tally_test.cc',
   'requests/change_polls_test.cc',
   'requests/find_put_test.cc',
   'requests/merge_test.cc',

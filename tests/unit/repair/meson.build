@@ -7,4 +7,5 @@ unit_tests += {'repair': files(
   'machines/partition_exchange_test.cc',
   'machines/partition_stream_test.cc',
   'machines/purger_test.cc',
+  'machines/round_queue_test.cc',
 )}

@@ -46,6 +46,26 @@ TEST(ProposalCheckTest, AnOlderCommandNeitherClearsNorBypassesAGuard) {
   }
 }
 
+TEST(ProposalCheckTest, SizeLimitsAndApFloorsNeedAllMembersAndSurviveOlderPrograms) {
+  const ClusterMap plain = with_purges(map_with(5, {.n = 3}), {.begun = {{1, 0}}, .closed = {}});
+  const ClusterMap limited = *with_changed_keyspace(plain, "default", {.bytes_max = 1000});
+  const ClusterMap held = with_purges(limited, {{}, {}, {{1, 0}}});
+  EXPECT_EQ(required(plain, limited), kKnowsSizeLimits);
+  EXPECT_EQ(required(limited, held), kKnowsCpPurges);
+  const ClusterMap raised = with_purges(held, {.begun = {{1, 0}}, .closed = {}});
+  EXPECT_EQ(required(raised, with_purges(raised, {{}, {}, {{1, 0}}})), kKnowsCpPurges);
+  EXPECT_EQ(held.row({1, 0})->floor_for(RecordKind::causal), 0U);
+  EXPECT_EQ(held.row({1, 0})->floor_for(RecordKind::linearizable), 1U);
+
+  ClusterMap seen = held;
+  seen.keyspaces[0].bytes_max = 0;
+  seen.placements[0].table[0].ap_floor.reset();
+  EXPECT_EQ(with_skipped_limits(held, *with_emptied_keyspace(seen, "default")),
+            *with_emptied_keyspace(held, "default"));
+  const ClusterMap purged = with_purges(seen, {{{1, 0}}, {{1, 0}}});
+  EXPECT_FALSE(with_skipped_limits(held, purged).row({1, 0})->ap_floor);
+}
+
 TEST(ProposalCheckTest, ARaiseInOneStepBecomesOneInSeveral) {
   const ClusterMap held = map_with(5, {.n = 3});
   ClusterMap at_once = held;

@@ -25,13 +25,13 @@ TEST(ClusterStatus, ShowsARowForEachMember) {
       status_text(status_of(sample_survey())),
       "cluster c0ffee epoch 4 partitions 2 members 3\n"
       "MEMBER  DC   HOST  SEEN   DAEMONS  EPOCH  SLOTS  KEYS  DISK    HINTS  OWED  REFILLING"
-      "  PROVEN\n"
+      "  PROVEN  RECLAIMABLE\n"
       "1       dc1  h1    alive  4/4      4      2      100   1.9MiB  0      0     0          "
-      "3s\n"
+      "3s      -\n"
       "2       dc1  h2    alive  4/4      4      2      100   1.9MiB  0      0     0          "
-      "3s\n"
+      "3s      -\n"
       "3       dc1  h3    alive  4/4      4      2      100   1.9MiB  0      0     0          "
-      "3s\n");
+      "3s      -\n");
 }
 
 TEST(ClusterStatus, NobodyIsToStartAMemberThatIsDeclaredDead) {
@@ -403,7 +403,7 @@ TEST(ClusterStatus, AMemberDoesNotCountAmongThoseWhoSeeIt) {
 TEST(ClusterStatus, PartitionsThatWereNeverProvenEqualAreCounted) {
   ClusterSurvey survey = sample_survey();
   edit(survey.members[0].status, "repair")->set("partitions_proven", 1);
-  EXPECT_NE(status_text(status_of(survey)).find("1/2\n"), std::string::npos);
+  EXPECT_NE(status_text(status_of(survey)).find("1/2 "), std::string::npos);
 }
 
 TEST(Disagreements, LivenessSeenDifferently) {

@@ -104,6 +104,32 @@ TEST_F(MovesTest, TheDataOfADroppedKeyspaceIsRemovedWithItsShareOfTheTrees) {
   EXPECT_EQ(told_leaves(), computed_leaves());
 }
 
+TEST_F(MovesTest, ASmallDroppedKeyspaceGoesKeyByKeyAndLeavesTheOthersAlone) {
+  open();
+  for (int i = 0; i < 8; ++i) mint("large" + std::to_string(i), std::string(500'000, 'v'));
+  msg::Mint remove = mint_of("gone", "");
+  remove.tombstone = true;
+  mint(remove);
+  for (int i = 0; i < 1'500; ++i) {
+    msg::Merge other = merge_of("k" + std::to_string(i), foreign(2, 1, "w"));
+    other.keyspace = kOtherKeyspace;
+    merge(other);
+  }
+  ClusterMap map = make_map(6);
+  std::erase_if(map.keyspaces, [](const Keyspace& each) { return each.id == kOtherKeyspace; });
+  map.dropped = {kOtherKeyspace};
+  replica->set_map(share(map));
+  for (int i = 0; i < 1'000 && replica->is_drop_pending(); ++i) {
+    if (!scheduler.run_one()) engine->sync_now();
+    ASSERT_EQ(replica->counters().trees_building, 0U);
+  }
+  EXPECT_FALSE(replica->is_drop_pending());
+  EXPECT_EQ(replica->counters().keys, 9U);
+  EXPECT_EQ(told_leaves(), computed_leaves());
+  pass(2s);
+  EXPECT_EQ(replica->dead_records()[kPlacement].records, 1);
+}
+
 TEST_F(MovesTest, AndAlsoWhereTheLastProcessDidNotComeToIt) {
   open(3);
   merge("k", foreign(2, 1, "w"));

@@ -37,8 +37,8 @@ class PurgesTest : public ReplicaTest {
     engine->sync_now();
     run();
   }
-  msg::LeafKeysTold dead_keys(const std::string& key, uint32_t keys_max = 100) {
-    msg::DeadKeys request;
+  msg::LeafKeysTold dead_keys(const std::string& key, uint32_t keys_max = 100,
+                              msg::DeadKeys request = {}) {
     request.id = ++requests;
     request.epoch = replica->epoch();
     request.partition = partition(key);
@@ -84,6 +84,16 @@ class PurgesTest : public ReplicaTest {
     request.partitions = {partition(key)};
     replica->on({1}, request);
     run();
+  }
+  void put_expiring(const std::string& key, size_t value_bytes, Duration ttl) {
+    msg::Mint request = mint_of(key, std::string(value_bytes, 'v'));
+    request.ttl = ttl;
+    EXPECT_EQ(mint(request).answer, Answer::ok);
+  }
+  static MapPointer limited(Epoch epoch, uint64_t bytes_max) {
+    ClusterMap map = make_map(epoch);
+    map.keyspaces[0].bytes_max = bytes_max;
+    return share(std::move(map));
   }
   bool holds(const std::string& key) const { return engine->rows().count(own_key(key)) != 0; }
 
@@ -152,10 +162,12 @@ TEST_F(PurgesTest, MuchThatIsDeadIsTold) {
   open();
   EXPECT_TRUE(status().dead.empty());
   remove("k");
-  pass(2s);
+  pass(7s);
   EXPECT_TRUE(status().dead.empty()) << "one is not much";
   for (int i = 0; i < 20; ++i) remove("k" + std::to_string(i));
   pass(2s);
+  EXPECT_TRUE(status().dead.empty()) << "a walk would not list them yet";
+  pass(5s);
   uint64_t dead = 0;
   for (const msg::DeadRecords& told : status().dead) dead += told.records;
   EXPECT_EQ(dead, 21u);
@@ -228,7 +240,8 @@ TEST_F(PurgesTest, TheSweepAfterARestartIsPendingBeforeItIsDue) {
   open();
   stop_and_open();
   EXPECT_TRUE(replica->is_purge_pending());
-  for (int i = 0; i < 30; ++i) dead_keys("k" + std::to_string(i));
+  pass(31s);
+  run();
   EXPECT_FALSE(replica->is_purge_pending());
 }
 
@@ -243,7 +256,7 @@ TEST_F(PurgesTest, ANewMemberCountsTheDeletesThatAreOlderThanItself) {
   EXPECT_EQ(status().dead.size(), 1u);
 }
 
-TEST_F(PurgesTest, EachPartitionIsWalkedOverOnceAfterARestart) {
+TEST_F(PurgesTest, APartitionWithDeadRecordsIsListedOnceAfterARestart) {
   open();
   remove("k");
   pass(31s);
@@ -251,22 +264,123 @@ TEST_F(PurgesTest, EachPartitionIsWalkedOverOnceAfterARestart) {
   stop_and_open();
   EXPECT_TRUE(status().dead.empty());
   pass(31s);
-  EXPECT_EQ(status().dead.size(), 4u);
+  run();
+  EXPECT_EQ(status().dead.size(), 1U);
   EXPECT_EQ(dead_keys("k").keys.size(), 1u);
-  EXPECT_EQ(status().dead.size(), 3u);
+  EXPECT_TRUE(status().dead.empty());
 }
 
 TEST_F(PurgesTest, TheTimerSpeedupShortensTheAgeAndTheSweepAfterARestart) {
   settings.timer_speedup = 10;
   open();
   remove("k");
-  stop_and_open();
   EXPECT_TRUE(dead_keys("k").keys.empty());
   pass(1s);
   EXPECT_EQ(dead_keys("k").keys.size(), 1u);
+  stop_and_open();
+  pass(1s);
   EXPECT_TRUE(status().dead.empty());
   pass(3s);
-  EXPECT_EQ(status().dead.size(), 3u) << "the partitions that were not listed yet";
+  run();
+  EXPECT_EQ(status().dead.size(), 1U);
+}
+
+TEST_F(PurgesTest, OneLargeExpiredValueAmongManySmallKeysIsWorthAPurge) {
+  open();
+  for (int i = 0; i < 400; ++i) mint("small" + std::to_string(i), "v");
+  put_expiring("page", 100'000, 1s);
+  pass(8s);
+  const std::vector<msg::DeadRecords> due = status().dead;
+  ASSERT_EQ(due.size(), 1U);
+  EXPECT_FALSE(due[0].is_whole_due);
+  EXPECT_EQ(due[0].keyspaces, std::vector<KeyspaceId>{kKeyspace});
+  EXPECT_EQ(due[0].expired, std::vector<KeyspaceId>{kKeyspace});
+}
+
+TEST_F(PurgesTest, OnAFullDiskLittleIsWorthAPurgeAndItIsUrgent) {
+  open();
+  put_expiring("page", 1'000, 1s);
+  pass(8s);
+  EXPECT_TRUE(status().dead.empty());
+  EXPECT_FALSE(status().is_urgent);
+  replica->note_full_disk(true);
+  EXPECT_EQ(status().dead.size(), 1U);
+  EXPECT_TRUE(status().is_urgent);
+}
+
+TEST_F(PurgesTest, AValueThatExpiresLongAfterARestartIsWorthAPurgeThen) {
+  open();
+  put_expiring("page", 100'000, 10min);
+  pass(1s);
+  stop_and_open();
+  pass(31s);
+  run();
+  EXPECT_TRUE(dead_keys("page").keys.empty());
+  EXPECT_TRUE(status().dead.empty());
+  pass(11min);
+  EXPECT_EQ(status().dead.size(), 1U);
+}
+
+TEST_F(PurgesTest, OnlyTheKeyspacesThatAreAskedForAreListed) {
+  open();
+  remove("k");
+  pass(7s);
+  EXPECT_TRUE(dead_keys("k", 100, {.keyspaces = {kCpKeyspace, kOtherKeyspace}}).keys.empty());
+  EXPECT_EQ(dead_keys("k", 100, {.keyspaces = {kKeyspace - 1, kKeyspace}}).keys.size(), 1U);
+}
+
+TEST_F(PurgesTest, AStrippedValueLosesItsBytesAndDoesNotComeBackByAMerge) {
+  open();
+  put_expiring("k", 1'000, 1s);
+  remove_beside("k", 1);
+  const Record whole = read("k").record;
+  pass(8s);
+  const auto keys =
+      dead_keys("k", 100, {.keyspaces = {kKeyspace}, .expired_only = {kKeyspace}}).keys;
+  ASSERT_EQ(keys.size(), 1U) << "a tombstone has nothing to strip";
+  EXPECT_EQ(purge("k", keys), Answer::ok);
+  merge("k", whole);
+  const Record stripped = read("k").record;
+  EXPECT_EQ(stripped.value_bytes(), 0U);
+  EXPECT_EQ(stripped.context, whole.context) << "it still covers what the value has replaced";
+  EXPECT_TRUE(stripped.is_dead(WallTime()));
+  EXPECT_EQ(told_leaves(), computed_leaves());
+}
+
+TEST_F(PurgesTest, APurgeOfCpRecordsLeavesOldHintsValidAndApRecordsInPlace) {
+  open();
+  remove("gone");
+  pass(7s);
+  const auto keys = dead_keys("gone").keys;
+  replica->set_map(purging(6, 1, 0));
+  ClusterMap map = *purging(7, 1, 1);
+  for (PartitionRow& row : map.placements[0].table) row.ap_floor = 0;
+  replica->set_map(share(map));
+  merge("k", foreign(2, 1, "of round 0"));
+  EXPECT_EQ(answers.last<msg::Merged>().answer, Answer::ok);
+  msg::Merge copy = merge_of("k", {});
+  copy.keyspace = kCpKeyspace;
+  merge(copy);
+  EXPECT_EQ(answers.last<msg::Merged>().answer, Answer::stale_round);
+  EXPECT_EQ(purge("gone", keys), Answer::ok);
+  EXPECT_TRUE(holds("gone"));
+}
+
+TEST_F(PurgesTest, AtItsSizeLimitAKeyspaceTakesOnlyWritesThatAddNothing) {
+  open(1, limited(5, 1'000));
+  EXPECT_EQ(mint("a", std::string(2'000, 'v')).answer, Answer::ok);
+  EXPECT_EQ(mint("b", "").answer, Answer::denied);
+  EXPECT_EQ(mint("a", std::string(2'001, 'v')).answer, Answer::denied);
+  EXPECT_EQ(mint("a", std::string(1'999, 'v')).answer, Answer::ok);
+  merge("c", foreign(2, 1, "another replica has accepted it"));
+  EXPECT_TRUE(holds("c"));
+  pass(1s);
+  stop_and_open(limited(6, 1'000));
+  replica->on_start_judged(true);
+  run();
+  EXPECT_EQ(mint("b", "").answer, Answer::denied) << "the restart has counted it again";
+  remove("a");
+  EXPECT_EQ(mint("b", "").answer, Answer::ok);
 }
 
 TEST_F(PurgesTest, WhatWasReadBeforeAPurgeIsRefusedAfterIt) {

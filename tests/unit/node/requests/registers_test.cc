@@ -113,7 +113,7 @@ TEST_F(IntentsTest, WhatALockLeavesOfAMissingKeyCountsAsDead) {
   step.record.siblings.clear();
   step.record.intent = {};
   ask(step);
-  EXPECT_EQ(replica->dead_records()[kPlacement], 1u);
+  EXPECT_EQ(replica->dead_records()[kPlacement].records, 1);
 }
 
 TEST_F(IntentsTest, ANewIntentWakesWatchersOnce) {

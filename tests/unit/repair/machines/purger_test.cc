@@ -1,5 +1,7 @@
 #include "libkv/repair/machines/purger.h"
 
+#include "libkv/base/contains.h"
+#include "libkv/model/value_strip.h"
 #include "tests/unit/repair/machines/leader_test.h"
 
 namespace kv {
@@ -14,6 +16,26 @@ class PurgerTest : public LeaderTest<Purger> {
     for (const Slot& slot : map_.row(kPartition)->slots) slots_.push_back(slot.owner);
   }
 
+  std::set<MemberNumber> waits_for() const {
+    std::set<MemberNumber> members;
+    for (const PurgeObstacle& obstacle : machine_.obstacles()) members.insert(obstacle.member);
+    return members;
+  }
+  /// Every replica has a dead key in an ap keyspace, whose value has expired, and one in a cp one.
+  void kill_keys_of_both_kinds() {
+    Keyspace keyspace = map_.keyspaces.at(0);
+    keyspace.id = 7;
+    map_.keyspaces = {keyspace};
+    keyspace.id = 8;
+    keyspace.kind = KeyspaceKind::cp;
+    map_.keyspaces.push_back(keyspace);
+    for (const MemberNumber slot : slots_) {
+      dead_[slot] = {key("ap"), key("cp")};
+      dead_[slot][1].keyspace = 8;
+    }
+    purges_in_part_ = true;
+  }
+  void stop_node(MemberNumber member) { up_[member] = {Liveness::alive, 0x8}; }
   static msg::KeyDigest key(const std::string& name, uint64_t digest = 1) {
     return {7, SharedBytes::copy_of(name), {digest, digest}};
   }
@@ -21,6 +43,8 @@ class PurgerTest : public LeaderTest<Purger> {
     std::visit([&](const auto& ask) { tell(asked.to, ask, actions); }, asked.message);
   }
   void take(const msg::Propose& propose, RepairActions* actions) override {
+    if (refuses_cp_ && propose.map->row(kPartition)->ap_floor)
+      return machine_.on_proposed({propose.id, Answer::invalid, map_.epoch, ""}, now_);
     map_ = *propose.map;
     machine_.on_proposed({propose.id, Answer::ok, propose.map->epoch, ""}, now_);
     machine_.on_view(view(), now_, actions);
@@ -35,17 +59,28 @@ class PurgerTest : public LeaderTest<Purger> {
     msg::PurgeStatusTold told;
     told.id = ask.id;
     told.epoch = map_.epoch;
-    if (!dead_[member].empty()) told.dead.push_back({kPartition, dead_[member].size() + unlisted_});
+    told.purges_in_part = purges_in_part_;
+    if (!dead_[member].empty() && !are_few_)
+      told.dead.push_back({kPartition, dead_[member].size() + unlisted_, false, {7, 8}, {7}});
     if (hints_.count(member) != 0) told.behind.push_back(kPartition);
     const PartitionRow& row = *map_.row(kPartition);
-    if (row.round > row.floor && old_gossip_ != member) told.begun.push_back(kPartition);
+    if (row.round > row.floor_for(RecordKind::causal) && old_gossip_ != member)
+      told.begun.push_back(kPartition);
     machine_.on_status(told, now_, actions);
   }
   void tell(MemberNumber member, const msg::DeadKeys& ask, RepairActions* actions) {
     msg::LeafKeysTold told;
     told.id = ask.id;
     told.epoch = ask.epoch + (member == listed_by_later_map_ ? 1 : 0);
-    told.keys = dead_[member];
+    if (ask.partition == kPartition) told.keys = dead_[member];
+    for (msg::KeyDigest& each : told.keys)
+      if (contains(ask.expired_only, each.keyspace)) each.digest = strip_digest(each.digest);
+    // Of a cp keyspace, such a list has only the keys that need a round.
+    std::erase_if(told.keys, [&ask](const msg::KeyDigest& each) {
+      return each.keyspace == 8 &&
+             (!contains(ask.keyspaces, 8U) || contains(ask.expired_only, 8U)) &&
+             !ask.keyspaces.empty();
+    });
     told.clients = clients_;
     if (other_leads_ && member == slots_[0]) {
       for (PartitionRow& row : map_.placements[0].table) ++row.round;
@@ -55,9 +90,13 @@ class PurgerTest : public LeaderTest<Purger> {
     machine_.on_keys(told, now_, actions);
   }
   void tell(MemberNumber member, const msg::Purge& ask, RepairActions* actions) {
-    EXPECT_EQ(map_.row(kPartition)->floor, map_.row(kPartition)->round);
-    for (const msg::KeyDigest& dropped : ask.keys)
-      dropped_[member].emplace_back(dropped.key.view());
+    const PartitionRow& row = *map_.row(kPartition);
+    for (const msg::KeyDigest& each : ask.keys) {
+      const bool strips = each.digest == strip_digest({1, 1});
+      (strips ? stripped_ : dropped_)[member].emplace_back(each.key.view());
+      const RecordKind kind = each.keyspace == 8 ? RecordKind::linearizable : RecordKind::causal;
+      EXPECT_TRUE(strips || (row.round > 0 && row.floor_for(kind) == row.round));
+    }
     if (member == silent_at_drops_) return;
     now_ += drop_time_;
     machine_.on_done({ask.id, Answer::ok, map_.epoch, ""}, now_, actions);
@@ -74,7 +113,9 @@ class PurgerTest : public LeaderTest<Purger> {
   MemberNumber old_gossip_ = 0;
   bool other_leads_ = false;  ///< Another purger raises the rounds while this one lists.
   MemberNumber listed_by_later_map_ = 0;
-  std::map<MemberNumber, std::vector<std::string>> dropped_;
+  std::map<MemberNumber, std::vector<std::string>> dropped_, stripped_;
+  bool purges_in_part_ = false, refuses_cp_ = false;
+  bool are_few_ = false;  ///< No kv-node finds them worth a purge.
 };
 
 TEST_F(PurgerTest, WhatAllSlotsListAlikeIsDropped) {
@@ -89,7 +130,7 @@ TEST_F(PurgerTest, WhatAllSlotsListAlikeIsDropped) {
   for (const MemberNumber slot : slots_)
     EXPECT_EQ(dropped_[slot], (std::vector<std::string>{"a", "c"}));
   EXPECT_EQ(machine_.purged(), 2u);
-  EXPECT_TRUE(machine_.waits_for().empty());
+  EXPECT_TRUE(waits_for().empty());
 }
 
 TEST_F(PurgerTest, WhereNothingIsAgreedNoMapIsMade) {
@@ -121,12 +162,12 @@ TEST_F(PurgerTest, AMemberThatIsDownHoldsItUp) {
   look();
   pass(10s);
   EXPECT_TRUE(reasons_.empty());
-  EXPECT_EQ(machine_.waits_for(), std::set<MemberNumber>{slots_[2]});
+  EXPECT_EQ(waits_for(), std::set<MemberNumber>{slots_[2]});
   up_[slots_[2]] = {Liveness::alive, 0xf};
   look();
   pass(10s);
   EXPECT_EQ(reasons_.size(), 2u);
-  EXPECT_TRUE(machine_.waits_for().empty());
+  EXPECT_TRUE(waits_for().empty());
 }
 
 // A kv-node of the first release passes the question over. Its member would lose the rounds,
@@ -139,7 +180,7 @@ TEST_F(PurgerTest, AMemberThatIsUpAndSilentHoldsItUp) {
   pass(10s);
   pass(30s);
   EXPECT_TRUE(reasons_.empty());
-  EXPECT_EQ(machine_.waits_for(), std::set<MemberNumber>{silent_});
+  EXPECT_EQ(waits_for(), std::set<MemberNumber>{silent_});
 }
 
 // Else a record that was made in the new round, deleted and purged could come back by a late merge.
@@ -236,6 +277,107 @@ TEST_F(PurgerTest, ItGivesWayToClientsUntilItFallsBehind) {
   unlisted_ *= 2;
   pass(1s);
   EXPECT_EQ(dropped_[slots_[0]].size(), 1'000u);
+}
+
+using Names = std::vector<std::string>;
+
+TEST_F(PurgerTest, WithoutAFallbackCpRecordsAreDroppedAndExpiredValuesStripped) {
+  kill_keys_of_both_kinds();
+  const MemberNumber fallback = map_.row(kPartition)->fallbacks.at(0);
+  stop_node(fallback);
+  look();
+  pass(10s);
+  for (const MemberNumber slot : slots_) {
+    EXPECT_EQ(dropped_[slot], Names{"cp"});
+    EXPECT_EQ(stripped_[slot], Names{"ap"});
+  }
+  EXPECT_EQ(map_.row(kPartition)->ap_floor, 0U) << "the fallback's hints stay valid";
+  EXPECT_EQ(waits_for(), std::set<MemberNumber>{fallback});
+  up_[fallback] = {Liveness::alive, 0xf};
+  look();
+  pass(10s);
+  EXPECT_EQ(dropped_[slots_[0]], (Names{"cp", "ap", "cp"}));
+  EXPECT_FALSE(map_.row(kPartition)->ap_floor);
+}
+
+TEST_F(PurgerTest, AnAdminsPurgeEndsAnApFloorEvenIfNothingIsDead) {
+  kill_keys_of_both_kinds();
+  const MemberNumber fallback = map_.row(kPartition)->fallbacks.at(0);
+  stop_node(fallback);
+  look();
+  pass(10s);
+  ASSERT_TRUE(map_.row(kPartition)->ap_floor);
+  dead_.clear();
+  up_[fallback] = {Liveness::alive, 0xf};
+  look();
+  machine_.purge_now(now_);
+  for (int i = 0; i < 100 && machine_.asked_left() > 0; ++i) pass(100ms);
+  EXPECT_FALSE(map_.row(kPartition)->ap_floor);
+}
+
+TEST_F(PurgerTest, WithoutAReplicaOnlyValuesAreStrippedAndWithoutAMajorityNothing) {
+  kill_keys_of_both_kinds();
+  stop_node(slots_[2]);
+  look();
+  pass(10s);
+  EXPECT_EQ(stripped_, (decltype(stripped_){{slots_[0], {"ap"}}, {slots_[1], {"ap"}}}));
+  stripped_.clear();
+  stop_node(slots_[1]);
+  look();
+  pass(10s);
+  EXPECT_TRUE(stripped_.empty());
+  EXPECT_TRUE(dropped_.empty());
+  EXPECT_TRUE(reasons_.empty());
+}
+
+TEST_F(PurgerTest, IfAnOlderMemberRefusesAPurgeOfCpRecordsNoneIsDropped) {
+  kill_keys_of_both_kinds();
+  refuses_cp_ = true;
+  stop_node(map_.row(kPartition)->fallbacks.at(0));
+  look();
+  for (int i = 0; i < 5; ++i) pass(10s);
+  EXPECT_TRUE(dropped_.empty());
+  EXPECT_EQ(reasons_.size(), 2U) << "it is not tried again at once";
+  EXPECT_GT(stripped_[slots_[0]].size(), 1U);
+}
+
+// A replica with a full disk refuses the hints for it, so they would keep its disk full for ever.
+TEST_F(PurgerTest, HintsThatStayDoNotKeepExpiredValuesOnTheDisk) {
+  kill_keys_of_both_kinds();
+  const MemberNumber fallback = map_.row(kPartition)->fallbacks.at(0);
+  hints_ = {fallback};
+  look();
+  for (int i = 0; i < 200 && stripped_.empty(); ++i) pass(500ms);
+  EXPECT_EQ(stripped_[slots_[0]], Names{"ap"});
+  EXPECT_EQ(dropped_[slots_[0]], Names{"cp"});
+  EXPECT_EQ(machine_.obstacles(),
+            (std::set<PurgeObstacle>{{PurgeObstacle::Kind::hints, fallback}}));
+}
+
+TEST_F(PurgerTest, AnAdminsPurgeTakesEvenAFewRecordsAndEnds) {
+  for (const MemberNumber slot : slots_) dead_[slot] = {key("a")};
+  are_few_ = true;
+  look();
+  pass(10s);
+  EXPECT_TRUE(dropped_.empty());
+  machine_.purge_now(now_);
+  const Instant began = now_;
+  for (int i = 0; i < 100 && machine_.asked_left() > 0; ++i) pass(100ms);
+  EXPECT_EQ(machine_.asked_left(), 0U);
+  EXPECT_GT(now_ - began, limits::purge_age) << "the latest deletes were too young at first";
+  EXPECT_EQ(dropped_[slots_[0]], (Names{"a", "a"}));
+  EXPECT_TRUE(machine_.asked_obstacles().empty());
+}
+
+TEST_F(PurgerTest, ALargeClusterHasALeaderForEachShareOfThePartitions) {
+  stop_node(1);
+  up_[2] = {Liveness::down, 0};
+  for (PartitionId id = 0; id < map_.partitions(); ++id) {
+    std::vector<MemberNumber> leaders;
+    for (MemberNumber member = 1; member <= 4; ++member)
+      if (PurgeShare::of(view(), member, 2).has({1, id})) leaders.push_back(member);
+    EXPECT_EQ(leaders, std::vector<MemberNumber>{id % 2 == 0 ? MemberNumber{1} : MemberNumber{3}});
+  }
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 // When nothing is written the engine tidies: logs go, levels are merged, removals are dropped;
 // once, and not for little.
 #include <algorithm>
+#include <map>
 
 #include <gtest/gtest.h>
 
@@ -282,37 +283,127 @@ TEST_F(EngineTidyTest, TablesEndWhereGroupsDo) {
   EXPECT_LT(mixed[1] * 2, mixed[0]) << "groups that lie in two tables of a level";
 }
 
-TEST_F(EngineTidyTest, RemovedValuesLeaveWhileWritesGoOn) {
-  Random random(1);
-  const auto apply = [this](const std::string& key, const std::optional<std::string>& value) {
+/// A client keeps writing one small key, and the engine is told how much is live.
+class EngineReclaimTest : public EngineTidyTest {
+ public:
+  void apply(const std::string& key, std::optional<size_t> value_bytes) {
+    std::string value;
+    while (value.size() < value_bytes.value_or(0)) append_word<uint64_t>(value, random.next());
     WriteBatch batch;
-    value ? batch.put(key, *value) : batch.remove(key);
+    value_bytes ? batch.put(key, value) : batch.remove(key);
     history.add(engine().apply(batch, Durability::always).value(), batch);
+    live[key] = value_bytes ? key.size() + value.size() : 0;
     world.run_until_idle();
-  };
-  const auto bytes_after_writes = [&] {
-    for (int i = 0; i < 60; ++i) {
-      if (i % 10 == 0) apply("z", "v");
+  }
+  void apply_each(const std::string& prefix, int count, int step, std::optional<size_t> bytes) {
+    for (int i = 0; i < count; i += step) apply(prefix + std::to_string(i), bytes);
+  }
+  uint64_t live_bytes() const {
+    uint64_t bytes = 0;
+    for (const auto& [key, size] : live) bytes += size;
+    return bytes;
+  }
+  /// Returns the size of the tables afterwards.
+  uint64_t serve(Duration time, std::optional<uint64_t> told_live = {}) {
+    for (int i = 0; i < time / 100ms; ++i) {
+      if (i % 20 == 0) apply("z", 1);
+      engine().note_live_bytes(told_live.value_or(live_bytes()));
       tick_at(now() + 100ms);
     }
     uint64_t bytes = 0;
     for (const TableInfo& table : tables()) bytes += table.file_bytes;
     return bytes;
-  };
-  // Small pairs keep the removals a small share of all entries.
-  for (int i = 0; i < 200; ++i) apply("a" + std::to_string(i), "v");
-  constexpr uint64_t kValues = 12, kValueBytes = 4'000;
-  for (uint64_t i = 0; i < kValues; ++i) {
-    std::string value;
-    while (value.size() < kValueBytes) append_word<uint64_t>(value, random.next());
-    apply("k" + std::to_string(i), value);
   }
-  for (uint64_t i = 0; i < kValues; ++i) apply("k" + std::to_string(i), std::nullopt);
-  engine().note_removed(kValueBytes);
-  const uint64_t before = bytes_after_writes();
-  ASSERT_GT(before, kValues * kValueBytes / 2) << "one value is not worth a merge";
-  engine().note_removed((kValues - 1) * kValueBytes);
-  EXPECT_LT(bytes_after_writes(), before / 3);
+  uint64_t used_disk() {
+    FileSystem& files = world.environment->environment().files;
+    world.disk.set_capacity(uint64_t{1} << 30);
+    return (uint64_t{1} << 30) - files.free_bytes("data").value();
+  }
+
+  Random random{1};
+  std::map<std::string, uint64_t> live;
+};
+
+TEST_F(EngineReclaimTest, RemovedAndShortenedValuesLeaveWhileWritesGoOn) {
+  // Small pairs keep the removals a small share of all entries.
+  apply_each("a", 400, 1, 1);
+  apply_each("k", 24, 1, 4'000);
+  const uint64_t before = serve(10s);
+  apply("k0", std::nullopt);
+  EXPECT_GE(serve(10s), before * 9 / 10);
+  EXPECT_EQ(engine().stats().reclaims, 0U) << "one value is not worth a merge";
+  apply_each("k", 24, 2, std::nullopt);
+  EXPECT_LT(serve(10s), before * 2 / 3);
+  apply_each("k", 24, 1, 8);
+  EXPECT_LT(serve(10s), before / 4);
+  check();
+}
+
+TEST_F(EngineReclaimTest, GarbageFromBeforeARestartLeavesToo) {
+  apply_each("a", 400, 1, 1);
+  apply_each("k", 24, 1, 4'000);
+  const uint64_t before = serve(10s);
+  apply_each("k", 24, 1, 8);
+  ASSERT_TRUE(world.open());
+  EXPECT_LT(serve(4s), before / 4);
+}
+
+TEST_F(EngineReclaimTest, AWrongEstimateCostsOneSweep) {
+  apply_each("k", 24, 1, 4'000);
+  serve(5min, 100);
+  EXPECT_EQ(engine().stats().reclaims, 1U);
+  check();
+}
+
+TEST_F(EngineReclaimTest, AnAdminGetsEvenALittleReclaimed) {
+  apply_each("k", 24, 1, 4'000);
+  const uint64_t before = serve(10s);
+  apply_each("k", 2, 1, 8);
+  engine().reclaim_now();
+  EXPECT_TRUE(engine().stats().asked_reclaim_pending);
+  EXPECT_LT(serve(2s), before - 6'000);
+  EXPECT_FALSE(engine().stats().asked_reclaim_pending);
+  check();
+}
+
+TEST_F(EngineReclaimTest, WhereNoMergeFitsEachTableIsPrunedOnItsOwn) {
+  world.options.memtable_bytes = 128 << 10;
+  ASSERT_TRUE(world.open());
+  apply_each("k", 400, 1, 1'000);
+  engine().reclaim_now();
+  const uint64_t before = serve(5s, 0);
+  apply_each("k", 400, 2, std::nullopt);
+  // A merge of the live half would need five times as much.
+  world.disk.set_capacity(used_disk() + before / 10);
+  engine().want_room(true);
+  EXPECT_LT(serve(10s), before * 6 / 10);
+  world.disk.set_capacity(std::nullopt);
+  check();
+}
+
+TEST_F(EngineReclaimTest, ASweepThatDoesNotFitNeitherFillsTheDiskNorFails) {
+  world.options.memtable_bytes = 128 << 10;
+  ASSERT_TRUE(world.open());
+  apply_each("k", 400, 1, 1'000);
+  engine().reclaim_now();
+  const uint64_t before = serve(5s, 0);
+  serve(1s);
+  apply_each("k", 400, 2, std::nullopt);
+  world.disk.set_capacity(used_disk() + before / 10);
+  EXPECT_LT(serve(10s), before * 6 / 10);
+  EXPECT_FALSE(engine().stats().merges_lack_room);
+  EXPECT_EQ(engine().stats().reclaim_failure, "");
+  world.disk.set_capacity(std::nullopt);
+  check();
+}
+
+TEST_F(EngineReclaimTest, ATrickleOfWritesDoesNotKeepTheLog) {
+  world.options.memtable_bytes = 1 << 20;
+  ASSERT_TRUE(world.open());
+  apply_each("k", 100, 1, 1'000);
+  ASSERT_GT(files_of_the_log(), 10U);
+  serve(20s);
+  EXPECT_LE(files_of_the_log(), 3U);
   check();
 }
 
