@@ -50,12 +50,12 @@ use_small_disk() {
   kv-wait --settled --timeout 60s
 }
 
-# fill OPTION…: stores pages until the disk of member 1 is full.
+# Stores pages until the disk of member 1 is full.
 fill() {
   local batch=0
   until kv-status --json | jq -e '.members[0].disk_is_full' >/dev/null; do
     ((++batch < 200)) || fail 'the disk does not fill'
-    pages 20 "page:$batch:" | kv-put --tsv --timeout 2s "$@" 2>/dev/null || true
+    pages 20 "page:$batch:" | kv-put --tsv --timeout 2s 2>/dev/null || true
   done
 }
 

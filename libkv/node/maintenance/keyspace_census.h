@@ -1,10 +1,10 @@
 // Counts the live keys of each keyspace, and their bytes, for metrics.
 //
 // The tally counts stored records, and knows only roughly when they expire, so this reads the data.
-// It runs only while
-// somebody asks for its results, and at a bounded rate. It reads a keyspace partition by partition,
-// and stops after the partition in which it has seen enough records. A small keyspace is thus
-// counted exactly, and a large one by a sample of partitions that changes with each round.
+// It runs only while somebody asks for its results, and at a bounded rate. It reads a keyspace
+// partition by partition, and stops after the partition in which it has seen enough records. A
+// small keyspace is thus counted exactly, and a large one by a sample of partitions that changes
+// with each round.
 //
 // Lives on the loop's thread; reads on Lane::read.
 #pragma once

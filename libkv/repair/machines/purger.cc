@@ -256,6 +256,8 @@ void Purger::choose(Instant now, RepairActions* actions) {
   const uint64_t backlog_before = std::exchange(backlog_, all - total);
   falls_behind_ =
       backlog_before > 0 && backlog_ > 0 && (falls_behind_ || backlog_ > backlog_before);
+  const uint64_t taken_before = std::exchange(taken_, total);
+  keep_dying_ = taken_before > 0 && all > backlog_before + taken_before / 4;
   is_urgent_ = !runs_.empty() &&
                std::ranges::any_of(words_, [](const auto& each) { return each.second.is_urgent; });
   clients_ = 0;
@@ -396,8 +398,9 @@ Duration Purger::pause_after_run() const {
 
 /// True if a rest follows the step that has ended.
 bool Purger::gives_way(Instant now) {
-  // Records go on dying, so lists and drops rest only in the first quarter of their time.
-  const bool is_late = now + settings_.run_max * 3 / 4 >= run_until_;
+  // Lists and drops rest only in the first part of their time, since the next run waits for them.
+  const Duration resting_time = settings_.run_max / (keep_dying_ ? 40 : 4);
+  const bool is_late = now + settings_.run_max - resting_time >= run_until_;
   wake_ = now + rest_after(now - step_began_, hurries() || is_late ? 0 : clients_);
   return wake_ > now;
 }

@@ -166,6 +166,8 @@ class Purger {
   uint32_t clients_ = 0;  // The most that a kv-node has told of in this run.
   uint64_t backlog_ = 0;  // Dead records that this run leaves to later ones.
   bool falls_behind_ = false, is_urgent_ = false;
+  uint64_t taken_ = 0;       // The records of the last run.
+  bool keep_dying_ = false;  // Many more have died during it.
   size_t rounds_ = 0;
   Instant rounds_until_{};  // Until then a look waits for the rounds of the last run.
   std::set<PurgeObstacle> obstacles_;
