@@ -26,7 +26,7 @@ note: FILE: what was found
 DIR: VERDICT; rows of metadata R, tables T, blocks B, entries E, log segments S, log records L
 ```
 
-The verdict has these forms. The last two can appear together.
+The verdict has one of the following forms, or both of the last two.
 
 *nothing corrupt*
 	No action is needed, even if there are notes (see *NOTES*).

@@ -114,7 +114,7 @@ ended it. Like *timeout*(1), it reports its own failures with codes that command
 	The lock could not be renewed, and the command was stopped. Its work may be incomplete.
 
 *125*
-	*kv-lock* failed, and the command was not run. The causes include bad usage, a keyspace that is missing or not cp, denied
+	*kv-lock* failed, and the command was not run. The causes include bad usage, a keyspace that is missing, not cp or at its size limit, denied
 	access, and a cluster that was unavailable at the last attempt.
 
 *126*

@@ -37,7 +37,7 @@ By default, *kv-log* prints a line for each segment, whose last field is one of 
 
 *damaged*
 	Records are damaged or missing although they were synced, as a later record, the next segment, the manifest or a clean stop shows. Or the
-	header or another part of the segment is damaged, or a sector cannot be read. A finding says which. The valid records after the damage still count.
+	header or another part of the segment is damaged, or a sector cannot be read. A finding says which. kv-node still replays the valid records after the damage.
 
 	Check the disk, and follow *WHAT TO DO* in *kv-fsck*(1). Do not delete the segment.
 

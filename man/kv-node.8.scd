@@ -43,7 +43,7 @@ In an incident, run *kv-status*(1) first. It names the member and the problem, a
 # DISK SPACE
 
 Values that were replaced, deleted, purged or dropped stay in the files as garbage until a compaction removes them. kv-node knows how much that is, and *kv-status*(1) shows
-it as RECLAIMABLE, together with the records that wait for a purge. RECLAIMABLE is an estimate, because kv-node counts bytes before compression. Once garbage is a fifth of its data, and of a memtable's size, kv-node flushes the memtable and merges all tables into
+it as RECLAIMABLE, together with the records that wait for a purge. RECLAIMABLE is an estimate, because kv-node counts bytes before compression. Once garbage is a fifth of its data, and at least a fifth of a memtable's size, kv-node flushes the memtable and merges all tables into
 the deepest level. That goes on beside the clients' writes, and takes at most a fifth of the time unless half of the data is garbage. Garbage from before a restart counts
 once kv-node has read its partitions again.
 

@@ -189,8 +189,8 @@ Besides Redis's usual errors, a client can get these:
 	The role or the keyspaces of the gateway's client do not allow the command (*kv-access*(1)).
 
 *OOM*
-	The keyspace has reached its size limit (*kv-keyspace*(1)), and the command would create a key or make a value longer. Nothing was stored. Commands that wait for
-	the same key share one put, so a delete that is sent together with such a command can get this error, too.
+	The keyspace has reached its size limit (*kv-keyspace*(1)), and the command would create a key or make a value longer. Nothing was stored. An MSET that is
+	atomic only for each key answers UNKNOWN if only some of its keys were refused.
 
 *CROSSSLOT*
 	Several keys would have to be used atomically, but the keyspace has no transactions, or they are in different databases.

@@ -20,8 +20,9 @@ A comparison uses Merkle trees, and reads no records where they are equal. It th
 
 # RECLAIMING SPACE
 
-*--reclaim* compares nothing. It purges all keys that are deleted or expired by now, and then has each kv-node flush its log and compact its tables. It prints each member's disk use
-before and after. Use it when a disk is full, or when RECLAIMABLE in *kv-status*(1) is more than you want to wait for. kv does the same by itself, but only once much is dead.
+*--reclaim* frees disk space instead of comparing replicas. It purges all keys that are deleted or expired by now, and then has each kv-node flush its log and compact its tables. It prints each member's disk use
+before and after. Use it when a disk is full, or when RECLAIMABLE in *kv-status*(1) is more than you want to wait for. kv does the same by itself, but only once about a fifth of the
+data is garbage. It always takes all keyspaces, so *--keyspace* and *--partition* are refused.
 
 It works on a full disk, and while clients write. It reads all data twice, and rewrites it on each member where more than 1 % is garbage, so requests may be slower meanwhile.
 If a member is down, it frees what can be freed (*kv-consistency*(7), *Purges*), says what the rest waits for, and exits 3.
@@ -46,7 +47,7 @@ If a member is down, it frees what can be freed (*kv-consistency*(7), *Purges*),
 
 *--show*
 	Start nothing, and print how long ago each replica was proven equal to all others. *-* means that it has not been since its kv-repair started. The replicas of a member that does not
-	answer are left out. PLACEMENT numbers the tables of partitions; keyspaces with the same N and data centres share one.
+	answer are left out. The columns are MEMBER, PLACEMENT, PARTITION and PROVEN. PLACEMENT numbers the tables of partitions; keyspaces with the same N and data centres share one.
 
 *--reclaim*
 	See *RECLAIMING SPACE*.

@@ -75,7 +75,7 @@ progress, and proposes the next steps to the voters. It raises N in the same way
 
 The same kv-repair purges deleted and expired records once all replicas agree on them (*kv-consistency*(7)), and trims long contexts. In a cluster of 16 or more
 members, the lowest ones share the partitions: there is one leader for every eight members, and at most eight. A leader looks for work every ten seconds, reads only the
-keyspaces in which much is dead, and goes through a large partition in parts. All members list and drop records at the same time. An expired cp value first gets a round
+keyspaces of which an eighth is dead, and goes through a large partition in parts. All members list and drop records at the same time. An expired cp value first gets a round
 from the coordinator beside its first replica; the clients' requests do not delay these rounds.
 
 Beside clients, purges work for a fifth of the time. They stop resting if they fall behind, if a third of a member's data is dead, if its disk is full, or if a keyspace nears its

@@ -61,7 +61,7 @@ a new one comes at the end.
 :  The time since all its partitions were last found equal to their other replicas. Until then, *12/64* counts those that were compared since its
    kv-repair started. *kv-repair-now --show* has a row for each partition.
 |  RECLAIMABLE
-:  An estimate of the part of DISK that deleted, expired and replaced values take. It returns by itself once it is much, or now with *kv-repair-now --reclaim*.
+:  An estimate of the part of DISK that deleted, expired and replaced values take. kv frees it once it is about a fifth of the data, and *kv-repair-now --reclaim* frees it now.
 
 A column has *-* if the member has not reported it.
 

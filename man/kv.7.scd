@@ -276,7 +276,7 @@ The codes are the same in all programs except *kv-lock*(1), which exits with the
 :  Corrupt data was found.
 :  no
 |  7
-:  Denied by the client's role, for missing credentials, or by the permissions of a socket or key file.
+:  Denied by the client's role, for missing credentials, by the permissions of a socket or key file, or because the keyspace is read-only or at its size limit.
 :  no
 |  8
 :  A local operation failed: on a file, stdout or the disk, or for lack of permissions on this host.

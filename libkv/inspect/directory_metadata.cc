@@ -20,10 +20,12 @@ Result<std::optional<MetaSurvey>> survey_directory_metadata(Environment& environ
   if (survey) return std::optional<MetaSurvey>(std::move(*survey));
   if (survey.error().kind != ErrorKind::not_found) return fail(survey.error());
   KV_ASSIGN(const bool has_data, has_engine_files(environment.files, directory));
-  if (!has_data)
-    return fail(ErrorKind::invalid,
-                directory + ": not a data directory of kv: it has no meta.sqlite");
-  return std::optional<MetaSurvey>();
+  if (has_data) return std::optional<MetaSurvey>();
+  const std::string node = directory + "/node";
+  const bool has_node = environment.files.exists(metadata_path(node)).value_or(false);
+  return fail(ErrorKind::invalid, directory +
+                                      ": not a data directory of kv: it has no meta.sqlite" +
+                                      (has_node ? "; the data of kv-node is in " + node : ""));
 }
 
 }  // namespace kv

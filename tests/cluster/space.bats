@@ -230,6 +230,10 @@ is_removed() { kv-cluster log 1 kv-node | grep -q dropped_keyspaces_removed; }
   assert_equal "$(redis-cli -p "$redis" lpop list)" a
   assert_equal "$(redis-cli -p "$redis" expire list 1000)" 1
   assert_equal "$(redis-cli -p "$redis" del list)" 1
+  # Pipelined commands for one key would share a put.
+  printf '%s\r\n' 'SET ann 123456' 'DEL ann' 'SET ann 123456' | redis-cli -p "$redis" --pipe >replies 2>&1 || true
+  grep -q 'errors: 2, replies: 3' replies
+  assert_exit 1 kv-get ann
 }
 
 @test "a backup keeps the size limit, and its restore is not stopped by it" {
@@ -244,4 +248,12 @@ is_removed() { kv-cluster log 1 kv-node | grep -q dropped_keyspaces_removed; }
   kv-restore --from backups
   assert_equal "$(kv-scan --count --keyspace logs)" 20
   kv-keyspace show logs --json | jq -e '.bytes_max == 1048576'
+
+  kv-keyspace empty logs --yes
+  assert_exit 7 kv-restore --from backups
+  grep -q 'raise it with kv-keyspace alter' <(tail -n 1 err)
+  kv-keyspace alter logs --bytes-max 1GiB
+  kv-restore --from backups
+  assert_equal "$(kv-scan --count --keyspace logs)" 20
+  kv-keyspace show logs --json | jq -e '.bytes_max == 1073741824'
 }

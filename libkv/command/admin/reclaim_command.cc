@@ -147,7 +147,8 @@ class Reclaim {
     for (const ReclaimTask& task : compactions) {
       const std::string why = task.failure.empty() ? text_at(task.last, {"failure"}) : task.failure;
       if (!why.empty())
-        problems.insert("member " + std::to_string(task.member) + " has not compacted all: " + why);
+        problems.insert("member " + std::to_string(task.member) +
+                        " has not finished its compaction: " + why);
     }
     return problems;
   }

@@ -48,12 +48,14 @@ Result<std::vector<KeyspaceStep>> plan_keyspaces(Session& session, const Backup&
                     (there == nullptr || is_empty || (!keeps_existing && !there->is_protected));
     if (step.protects) step.text += "; it becomes protected";
     const uint64_t present_limit = there != nullptr ? there->bytes_max : 0;
-    if (keyspace.bytes_max != present_limit && (there == nullptr || is_empty || !keeps_existing))
+    if (keyspace.bytes_max > present_limit && (there == nullptr || is_empty || !keeps_existing))
       step.bytes_max = keyspace.bytes_max;
     if (step.action == KeyspaceStep::Action::replace) step.wanted.bytes_max = present_limit;
     if (step.bytes_max == 0 && keyspace.bytes_max != 0 && present_limit == 0)
       step.text +=
           "; it does not get the backup's size limit of " + format_size(keyspace.bytes_max);
+    if (present_limit != 0)
+      step.text += "; its size limit of " + format_size(present_limit) + " applies to the restore";
     if (step.bytes_max != 0) step.text += "; its size limit becomes " + format_size(step.bytes_max);
     steps.push_back(std::move(step));
   }
@@ -178,7 +180,7 @@ Result<ExitCode> restore_backup(Session& session, const RestoreOptions& options,
     for (const char* suffix : {".keys", ".keys.sum"})
       if (code == ExitCode::done && options.resume)
         static_cast<void>(std::remove((*options.resume + "." + step.wanted.name + suffix).c_str()));
-  if (code != ExitCode::done) messages.say(kRestoreIsIncomplete);
+  if (code != ExitCode::done) messages.say(incomplete_restore_text(code));
   return only ? code : combine(code, report_failed_keyspaces(backup, messages));
 }
 

@@ -38,9 +38,13 @@ struct RestoreOptions {
   bool is_range() const { return prefix || exact; }  ///< See restore_range.h.
 };
 
-inline constexpr const char* kRestoreIsIncomplete =
-    "the restore is incomplete: if the cluster has failed, see kv-status; then run the same "
-    "command again";
+inline const char* incomplete_restore_text(ExitCode code) {
+  return code == ExitCode::denied
+             ? "the restore is incomplete: if a size limit has refused keys, raise it with "
+               "kv-keyspace alter; otherwise see the errors above; then run the same command again"
+             : "the restore is incomplete: if the cluster has failed, see kv-status; then run the "
+               "same command again";
+}
 
 /// Removes the siblings that have expired by the cluster's time. Errors: unavailable.
 Status drop_expired(Session& session, DumpedKey* key);

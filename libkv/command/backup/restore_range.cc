@@ -116,7 +116,7 @@ Result<ExitCode> restore_range(Session& session, const RestoreOptions& options,
   const ExitCode code =
       options.dry_run ? ExitCode::done : restore_keys(session, changes, options, messages);
   if (code != ExitCode::done) {
-    messages.say(kRestoreIsIncomplete);
+    messages.say(incomplete_restore_text(code));
     return code;
   }
   if (options.prefix && !changes.has_found_keys())

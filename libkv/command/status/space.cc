@@ -10,7 +10,7 @@ std::string purge_obstacle_text(const std::string& kind, MemberNumber member) {
   if (kind == "voters") return "a majority of the voters, to change the cluster map";
   if (kind == "hints") return name + " to deliver its hints";
   if (kind == "refilling") return name + " to refill or repair its replicas";
-  return name + " to answer, with its start confirmed and its time undisputed";
+  return name + ", which is down, has just started, or has a wrong clock";
 }
 
 std::vector<std::string> purge_waits(const ClusterSurvey& survey) {

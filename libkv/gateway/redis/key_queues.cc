@@ -5,6 +5,7 @@
 #include <set>
 
 #include "libkv/base/planted.h"
+#include "libkv/model/keyspace.h"
 
 namespace kv::redis {
 
@@ -253,6 +254,7 @@ void KeyQueues::run_batch(Queue& queue, size_t most, const std::optional<Version
                           KeyState& state) {
   const Instant end = link_.now() + kBatchTimeMax;
   size_t reply_bytes = 0;
+  if (link_.now() < queue.unbatched_until) most = std::min<size_t>(most, 1);
   for (queue.batch = 0; queue.batch < most && reply_bytes < kBatchReplyBytesMax;) {
     Waiting& next = queue.waiting[queue.batch];
     if (next.reservation != nullptr) break;
@@ -302,6 +304,8 @@ void KeyQueues::on_put(Queue& queue, const msg::PutDone& done) {
     ++counters_.conflicts;
     queue.contended_until = now + kContendedTime;
     queue.streak.end();
+  } else if (done.answer == Answer::denied && queue.batch > 1 && is_size_limit_text(done.detail)) {
+    queue.unbatched_until = now + limit_.timeout;
   } else if (done.answer != Answer::ok) {
     shorten_batch(queue, count_failed(queue, queue.batch, done.answer));
     if (!KV_PLANTED(repeat_unknown_puts))

@@ -96,6 +96,7 @@ class KeyQueues {
     Tasks::Task task;
     WriteStreak streak;
     Instant contended_until{};
+    Instant unbatched_until{};  ///< A batch was denied, perhaps for only one of its operations.
 
     std::string keyspace() const { return name.substr(0, name.find('\0')); }
     BytesView key() const { return BytesView(name).substr(name.find('\0') + 1); }
