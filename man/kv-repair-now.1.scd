@@ -21,7 +21,7 @@ A comparison uses Merkle trees, and reads no records where they are equal. It th
 # RECLAIMING SPACE
 
 *--reclaim* frees disk space instead of comparing replicas. It purges all keys that are deleted or expired by now, and then has each kv-node flush its log and compact its tables. It prints each member's disk use
-before and after. Use it when a disk is full, or when RECLAIMABLE in *kv-status*(1) is more than you want to wait for. kv does the same by itself, but only once about a fifth of the
+before and after, which includes at least one log segment of 4 MiB. Use it when a disk is full, or when RECLAIMABLE in *kv-status*(1) is more than you want to wait for. kv does the same by itself, but only once about a fifth of the
 data is garbage. It always takes all keyspaces, so *--keyspace* and *--partition* are refused.
 
 It works on a full disk, and while clients write. It reads all data twice, and rewrites it on each member where more than 1 % is garbage, so requests may be slower meanwhile.

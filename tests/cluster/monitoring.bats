@@ -70,6 +70,7 @@ END
 # Leaves the metrics of a cluster that has served requests in the file `page`.
 fetch_metrics() {
   use_http 3
+  kv-keyspace alter "$ap" --bytes-max 1GiB
   kv-put a 1
   kv-del b
   curl -fsS "$url/health"

@@ -94,7 +94,8 @@ decoded_fields_exist() {
     case $field in
       *.displaced | *.has_clone | *.misrouted* | *.strangers | *.other_key) source=service/identity.cc ;;
       gossip.store_error | gossip.store_is_retried | gossip.silent_seeds | gossip.unreachable) source=gossip/gossip_service.cc ;;
-      node.copies_refilling.*) source=node/node_service.cc ;;
+      node.copies_refilling.* | node.size_limits.*) source=node/node_service.cc ;;
+      repair.purge_obstacles.*) source=repair/repair_service.cc ;;
       *.copies_*.*) source=ring/ring_report.h ;;
       node.oldest_intents.*) source=node/maintenance/intent_search.cc ;;
       time_is_disputed | members.settings_differ) source=coordinator/admin_desk.cc ;;

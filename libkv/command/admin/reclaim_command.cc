@@ -52,6 +52,13 @@ class Reclaim {
     KV_TRY(poll("compact", false, &before));
     KV_TRY(wait_for("purge", "purging deleted and expired keys", &purges));
     KV_TRY(wait_for("compact", "compacting", &compactions));
+    // A member that was removed meanwhile has nothing left to do.
+    if (const auto remaining = members()) {
+      for (std::vector<ReclaimTask>* tasks : {&purges, &compactions})
+        for (ReclaimTask& task : *tasks)
+          if (std::ranges::count(*remaining, task.member, &ReclaimTask::member) == 0)
+            task.failure.clear();
+    }
     const std::set<std::string> problems = problems_of(purges, compactions);
     for (const std::string& problem : problems) messages_.say(problem);
     return combine(print_sizes(before, compactions),
@@ -120,7 +127,9 @@ class Reclaim {
       for (const ReclaimTask& task : *tasks)
         if (!task.is_over) working.push_back(static_cast<MemberNumber>(task.member));
       if (working.empty()) return {};
-      const std::string progress = "member " + listed(working) + " is still " + activity;
+      const std::string progress = working.size() == 1
+                                       ? "member " + listed(working) + " is still " + activity
+                                       : "members " + listed(working) + " are still " + activity;
       if (session_.clock().now() >= options_.deadline)
         return fail(ErrorKind::unavailable, "the time is over: " + progress);
       if (wait.is_due()) messages_.say(progress);
@@ -132,8 +141,9 @@ class Reclaim {
     std::set<std::string> problems;
     for (const ReclaimTask& task : purges) {
       if (task.leads && !task.failure.empty())
-        problems.insert("member " + std::to_string(task.member) +
-                        " has not finished its purge: " + task.failure);
+        problems.insert("the kv-repair of member " + std::to_string(task.member) +
+                        " has not finished its purge (" + task.failure +
+                        "): see kv-status, and run this again");
       for (const Report& each : elements_at(task.last, {"obstacles"}))
         problems.insert(
             "some dead records stay: their purge waits for " +

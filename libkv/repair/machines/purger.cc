@@ -23,6 +23,10 @@ void unite(std::vector<KeyspaceId>* into, const std::vector<KeyspaceId>& more) {
   into->erase(std::unique(into->begin(), into->end()), into->end());
 }
 
+bool contains_kind(const std::set<PurgeObstacle>& obstacles, PurgeObstacle::Kind kind) {
+  return std::ranges::count(obstacles, kind, &PurgeObstacle::kind) > 0;
+}
+
 /// The keys that both lists have with the same digest. Both are in key order.
 std::vector<msg::KeyDigest> common(const std::vector<msg::KeyDigest>& a,
                                    const std::vector<msg::KeyDigest>& b) {
@@ -49,6 +53,13 @@ void Purger::rest(Instant now, Duration pause) {
 
 void Purger::on_view(const View& view, Instant now, RepairActions* actions) {
   view_ = view;
+  // The answer of a member that has gone down is not worth waiting for.
+  const auto is_down = [this](const auto& each) {
+    return !view_.is_up(each.second.member, DaemonKind::node);
+  };
+  if (phase_ == Phase::looking ? std::erase_if(asked_, is_down) > 0 && asked_.empty()
+                               : std::ranges::any_of(asked_, is_down))
+    wake_ = now;
   if (runs_.empty()) return;
   std::erase_if(runs_, [this](const auto& entry) {
     const PartitionRow* row = view_.map->row(entry.first);
@@ -249,6 +260,10 @@ void Purger::choose(Instant now, RepairActions* actions) {
                         .is_of_pass = pass_.contains(partition)};
     to_list_.push_back(partition);
   }
+  // Hints wait for the member that is away, so that one is the obstacle.
+  if (contains_kind(obstacles_, PurgeObstacle::Kind::away))
+    std::erase_if(obstacles_,
+                  [](const auto& each) { return each.kind == PurgeObstacle::Kind::hints; });
   is_unagreed_ &= !runs_.empty();
   if (is_unagreed_) obstacles_.insert({PurgeObstacle::Kind::voters});
   if (passes_left_ > 0) asked_obstacles_.insert(obstacles_.begin(), obstacles_.end());

@@ -35,8 +35,8 @@ bool Compactor::start_idle(const VersionPtr& version, MergeGain wanted) {
   return true;
 }
 
-void Compactor::begin_sweep(Sequence through, bool disk_is_full) {
-  sweep_ = Sweep{through, disk_is_full || no_room_.has_value()};
+void Compactor::begin_sweep(Sequence through, bool disk_is_full, bool is_asked) {
+  sweep_ = Sweep{through, disk_is_full || no_room_.has_value(), is_asked};
   settled_.reset();
 }
 
@@ -74,7 +74,7 @@ std::optional<CompactionPlan> Compactor::choose_sweep(const Version& version) {
     if (picker_.has_unreadable(version)) sweep_failure_ = "some tables are damaged: see kv-status";
     sweep_.reset();
   }
-  if (!plan || (!sweep_->lacks_room && must_wait(*plan))) return std::nullopt;
+  if (!plan || (!sweep_->lacks_room && !sweep_->is_asked && must_wait(*plan))) return std::nullopt;
   plan->is_of_sweep = true;
   return plan;
 }

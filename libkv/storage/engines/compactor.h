@@ -46,7 +46,8 @@ class Compactor {
   /// up to `through` into the deepest level, which leaves none of their garbage. A merge needs room
   /// for its output beside its input. So if the disk is full, each table is first pruned on its
   /// own.
-  void begin_sweep(Sequence through, bool disk_is_full);
+  /// One that an admin has asked for does not wait for the tables that a move may still bring.
+  void begin_sweep(Sequence through, bool disk_is_full, bool is_asked);
   bool is_sweeping() const { return sweep_.has_value(); }
   /// Returns why the last sweep has left garbage, or an empty string, and forgets it.
   std::string take_sweep_failure() { return std::exchange(sweep_failure_, {}); }
@@ -95,7 +96,7 @@ class Compactor {
  private:
   struct Sweep {
     Sequence through = 0;
-    bool lacks_room = false;
+    bool lacks_room = false, is_asked = false;
     std::optional<std::vector<uint64_t>> to_prune = {};  // The last one comes first.
     std::vector<uint64_t> did_not_fit = {};              // Tried again if `has_pruned` since.
     size_t failures_in_a_row = 0;

@@ -92,7 +92,7 @@ void Reclaimer::on_tick(Instant now) {
   if (phase_ == Phase::flushing && std::ranges::none_of(view_->waiting, is_unflushed)) {
     phase_ = Phase::sweeping;
     log_.remove_spares(1);  // The merges need the room.
-    if (sweeps_) compactor_.begin_sweep(through_, wants_room_);
+    if (sweeps_) compactor_.begin_sweep(through_, wants_room_, runs_as_asked_);
     engine_.start_work();
   }
   if (phase_ == Phase::sweeping && !compactor_.is_sweeping()) end(now);

@@ -369,6 +369,18 @@ TEST_F(PurgerTest, AnAdminsPurgeTakesEvenAFewRecordsAndEnds) {
   EXPECT_TRUE(machine_.asked_obstacles().empty());
 }
 
+TEST_F(PurgerTest, AnAdminsPurgeGoesOnWithoutAMemberThatDiesDuringIt) {
+  kill_keys_of_both_kinds();
+  silent_ = slots_[2];
+  look();
+  machine_.purge_now(now_);
+  stop_node(silent_);
+  machine_.on_view(view(), now_, nullptr);
+  pass(2s);
+  EXPECT_FALSE(stripped_[slots_[0]].empty());
+  EXPECT_GT(machine_.asked_left(), 0U);
+}
+
 TEST_F(PurgerTest, ALargeClusterHasALeaderForEachShareOfThePartitions) {
   stop_node(1);
   up_[2] = {Liveness::down, 0};
