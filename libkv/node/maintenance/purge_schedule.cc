@@ -65,10 +65,11 @@ std::optional<msg::DeadRecords> PurgeSchedule::due_at(const PartitionKey& partit
     all.add(tally.all());
     if (dead.records == 0) continue;
     all_dead.add(dead);
-    const auto is_much = [&, is_short = is_short_of_space(*keyspace)](int64_t bytes) {
-      if (is_short) return bytes > 0 && bytes * kDeadOneInWhenShort >= tally.all().bytes;
+    const auto is_much = [stored = tally.all().bytes,
+                          is_short = is_short_of_space(*keyspace)](int64_t bytes) {
+      if (is_short) return bytes > 0 && bytes * kDeadOneInWhenShort >= stored;
       return bytes >= static_cast<int64_t>(limits::purge_dead_bytes_min) &&
-             bytes * kDeadOneIn >= tally.all().bytes;
+             bytes * kDeadOneIn >= stored;
     };
     const bool is_worth = are_many(dead, tally.all()) || is_much(dead.bytes);
     if (is_worth || is_rest_due({partition, id}, dead, at.now)) due.keyspaces.push_back(id);

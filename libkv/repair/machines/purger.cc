@@ -224,8 +224,9 @@ std::vector<msg::DeadRecords> Purger::partitions_due() const {
     return std::tie(a.records, a.partition) > std::tie(b.records, b.partition);
   });
   // Clients that keep writing must not keep an admin waiting.
-  std::ranges::stable_partition(
-      most, [this](const msg::DeadRecords& each) { return pass_.contains(each.partition); });
+  std::stable_partition(most.begin(), most.end(), [this](const msg::DeadRecords& each) {
+    return pass_.contains(each.partition);
+  });
   return most;
 }
 
