@@ -17,6 +17,9 @@ finish() {
 }
 trap finish EXIT
 
+# rest [SECONDS]: lets the load run, for 20 seconds by default.
+rest() { read -r -t "${1:-20}" <> <(:) || true; }
+
 # deploy MEMBERS [OPTION…]: starts a cluster like an installed one, and sets the environment for it. Each member has a
 # network namespace, connections are TCP with keys, and clients learn the ring. It needs root.
 deploy() {

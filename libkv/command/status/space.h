@@ -1,5 +1,4 @@
-// What a survey says about disk space: what purges wait for, and how full the keyspaces with a size
-// limit are. Pure.
+// Extracts two reports from a survey: the obstacles to purges, and the use of size limits. Pure.
 #pragma once
 
 #include <map>

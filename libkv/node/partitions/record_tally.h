@@ -35,7 +35,7 @@ struct RecordAmount {
   friend bool operator==(const RecordAmount&, const RecordAmount&) = default;
 };
 
-/// What one stored record adds to a tally. The default is a key without a record.
+/// The contribution of one stored record to a tally. The default is a key without a record.
 struct TalliedRecord {
   TalliedRecord() = default;
   /// `stored_bytes` is the size of its key and value in the engine. Any thread may call this.

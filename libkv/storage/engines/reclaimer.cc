@@ -103,7 +103,7 @@ void Reclaimer::report(EngineStats* stats) const {
   stats->raw_bytes = raw_bytes();
   stats->garbage_bytes = garbage();
   if (version.raw_bytes() > 0) {
-    // What is not flushed yet lies uncompressed in the log.
+    // The log stores unflushed data without compression.
     const uint64_t stored = version.bytes() + stats->raw_bytes - version.raw_bytes();
     stats->compression = static_cast<double>(stored) / static_cast<double>(stats->raw_bytes);
   }

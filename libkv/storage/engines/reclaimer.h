@@ -74,8 +74,7 @@ class Reclaimer {
 
   std::optional<uint64_t> live_bytes_;
   uint64_t written_at_note_ = 0;  // Later writes count as live.
-  /// What the last sweep has left of its garbage, because of damage, a full disk or a wrong
-  /// estimate.
+  /// The garbage that the last sweep has left, because of damage, a full disk or a wrong estimate.
   uint64_t stuck_bytes_ = 0;
   Instant stuck_until_{};
 

@@ -75,7 +75,7 @@ class PurgerTest : public LeaderTest<Purger> {
     if (ask.partition == kPartition) told.keys = dead_[member];
     for (msg::KeyDigest& each : told.keys)
       if (contains(ask.expired_only, each.keyspace)) each.digest = strip_digest(each.digest);
-    // Of a cp keyspace, such a list has only the keys that need a round.
+    // A list of expired values has no cp keys, because those need a round instead.
     std::erase_if(told.keys, [&ask](const msg::KeyDigest& each) {
       return each.keyspace == 8 &&
              (!contains(ask.keyspaces, 8U) || contains(ask.expired_only, 8U)) &&
@@ -370,13 +370,15 @@ TEST_F(PurgerTest, AnAdminsPurgeTakesEvenAFewRecordsAndEnds) {
 }
 
 TEST_F(PurgerTest, AnAdminsPurgeGoesOnWithoutAMemberThatDiesDuringIt) {
+  look();
   kill_keys_of_both_kinds();
   silent_ = slots_[2];
-  look();
   machine_.purge_now(now_);
+  pass(100ms);
+  ASSERT_TRUE(stripped_.empty()) << "it waits for the member's status";
   stop_node(silent_);
   machine_.on_view(view(), now_, nullptr);
-  pass(2s);
+  pass(100ms);
   EXPECT_FALSE(stripped_[slots_[0]].empty());
   EXPECT_GT(machine_.asked_left(), 0U);
 }

@@ -283,7 +283,7 @@ TEST_F(EngineTidyTest, TablesEndWhereGroupsDo) {
   EXPECT_LT(mixed[1] * 2, mixed[0]) << "groups that lie in two tables of a level";
 }
 
-/// A client keeps writing one small key, and the engine is told how much is live.
+/// A client keeps writing one small key, and the fixture reports the live bytes to the engine.
 class EngineReclaimTest : public EngineTidyTest {
  public:
   void apply(const std::string& key, std::optional<size_t> value_bytes) {
