@@ -255,8 +255,10 @@ put_next() {
   assert_message "no member is in the data centre 'mars': choose one of dc1, dc2"
   assert_equal "$(cat out)$(kv-access --json | jq -j '.[].name')" bcd
   kv-member standby 1 --yes
-  kv-wait --settled --timeout 60s # The rotation follows the map's epoch, which each move raises.
   add_client e
+  # Other changes of the map, such as these and the moves, do not disturb the rotation.
+  kv-keyspace create between
+  kv-keyspace alter between --ttl 1h
   add_client f
   assert_equal "$(lists e.toml f.toml)" '3124 3142'
 }

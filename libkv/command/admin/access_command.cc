@@ -1,6 +1,8 @@
 #include "libkv/command/admin/access_command.h"
 
 #include <algorithm>
+#include <bitset>
+#include <tuple>
 
 #include <sys/stat.h>
 
@@ -83,17 +85,45 @@ Result<std::vector<std::string>> ordered_data_centres(const ClusterMap& map,
   return dcs;
 }
 
-/// Returns a data centre's coordinators for the next client. A single command uses the first one
-/// that answers, so each client begins at another active member. The others may soon be gone.
-std::vector<Endpoint> rotated_coordinators(const ClusterMap& map, const std::string& dc) {
+/// A single command uses the first coordinator that answers, so each new client begins at the next
+/// member. The map has no field for a client's turn in this rotation, and older members would
+/// refuse one. The turn is therefore the first byte of the client's public key.
+uint8_t turn_of(BytesView public_key) {
+  return static_cast<uint8_t>(public_key[0]);
+}
+
+/// Returns the turn after that of the newest client, which is where the longest gap between the
+/// turns in use begins.
+uint8_t next_turn(const ClusterMap& map) {
+  std::bitset<256> is_used;
+  for (const ClientAccess& client : map.clients) is_used.set(turn_of(client.key));
+  if (is_used.all()) return static_cast<uint8_t>(map.clients.size());
+  size_t next = 0, longest = 0;
+  for (size_t turn = 0; turn < is_used.size(); ++turn) {
+    if (!is_used[turn]) continue;
+    size_t gap = 0;
+    while (!is_used[(turn + 1 + gap) % is_used.size()]) ++gap;
+    if (gap > longest) std::tie(next, longest) = std::pair(turn + 1, gap);
+  }
+  return static_cast<uint8_t>(next);
+}
+
+/// Draws 256 pairs on average, which takes some milliseconds.
+KeyPair new_key_pair_with_turn(uint8_t turn) {
+  KeyPair keys = new_key_pair();
+  while (turn_of(keys.public_key) != turn) keys = new_key_pair();
+  return keys;
+}
+
+/// Returns a data centre's coordinators for a client. Members that are not active come last,
+/// because they may soon be gone.
+std::vector<Endpoint> rotated_coordinators(const ClusterMap& map, const std::string& dc,
+                                           uint8_t turn) {
   std::vector<Endpoint> active, others;
   for (const MemberInfo& member : map.members)
     if (serves_tcp(member) && member.labels.dc == dc)
       (member.state == MemberState::active ? active : others)
           .push_back(member.endpoint(DaemonKind::coordinator));
-  // Adding a client raises this by one, and removing one leaves it as it is. By the number of
-  // clients alone, all clients whose keys are replaced in turn would get the same member.
-  const uint64_t turn = (map.epoch + map.clients.size()) / 2;
   if (!active.empty())
     std::rotate(active.begin(), active.begin() + static_cast<ptrdiff_t>(turn % active.size()),
                 active.end());
@@ -106,7 +136,7 @@ std::string settings_text(const ClusterMap& map, const std::vector<std::string>&
                           const ClientAccess& client, const CurveKeys& keys, const KeyPair& own) {
   std::string endpoints;
   for (const std::string& dc : dcs)
-    for (const Endpoint& endpoint : rotated_coordinators(map, dc))
+    for (const Endpoint& endpoint : rotated_coordinators(map, dc, turn_of(client.key)))
       endpoints += (endpoints.empty() ? "\"" : ", \"") + endpoint + "\"";
   return "# What client " + client.name +
          " needs to connect. It holds a secret: keep its mode 600, and name it in KV_CONFIG.\n"
@@ -131,9 +161,9 @@ Result<ExitCode> add(Session& session, const AccessOptions& options, const Messa
   client.keyspaces = options.keyspaces;
   KV_ASSIGN(client.role, role_of(options.role));
   KV_TRY(need_cluster_key(session));
-  const KeyPair own = new_key_pair();
-  client.key = own.public_key;
   KV_ASSIGN(const HeldMap held, held_map(session));
+  const KeyPair own = new_key_pair_with_turn(next_turn(held.map));
+  client.key = own.public_key;
   std::string text;
   const auto change = [&](const ClusterMap& map) -> Result<ClusterMap> {
     KV_ASSIGN(const auto dcs, ordered_data_centres(map, options.dc));
