@@ -111,8 +111,8 @@ they are set.
 *--bytes-max* keeps one keyspace from filling the disks. At the limit, a write that would create a key or make its value longer is refused, and nothing is stored. Commands
 exit 7, kv-http answers 507, and kv-redis _OOM_. Gets, deletes and other overwrites go on. In a cp keyspace with a limit, a write that makes a value longer takes two round trips, even on a busy key. A transaction is refused whole if one of its keys would grow.
 
-The limit counts each record once, before compression: its key, its value, and about 60 bytes. A limit of 1 GB holds about 930,000 values of 1,000 bytes. Expired and deleted records count until they are purged, which takes
-some seconds near the limit, or until *kv-repair-now --reclaim*. The disks need N times that, and room for garbage (*kv-node*(8), *DISK SPACE*).
+The limit counts each record once, before compression: its key, its value, and about 60 bytes. A limit of 1 GB holds about 930,000 values of 1,000 bytes. A delete makes room at once, and an expired value some seconds
+later. Each leaves a small tombstone until its purge, which may wait for a member that is down. Tombstones are not counted, except that a keyspace is also at its limit when all its records take twice as much. The disks need N times that, and room for garbage (*kv-node*(8), *DISK SPACE*).
 
 Each member enforces its own share: one that holds half of the partitions accepts half of the limit. USED is the percentage for the member that is nearest to its share.
 The metric _kv\_keyspace\_bytes_ has the live size of every keyspace, also without a limit. The alert
@@ -120,8 +120,8 @@ _KvKeyspaceNearLimit_ fires at 80 %, and *kv-status*(1) reports a keyspace at it
 
 - If the data is uneven, as with large key groups or a few large values, some keys are refused before the whole keyspace has reached the limit, while others are still accepted.
 - Writes in flight may exceed it.
-- A member that lacks an ap key, such as a fallback, treats an overwrite as a new key, and refuses it.
-- Deletes are always accepted, and each leaves a small tombstone until its purge, also if the key did not exist. While a member is down, purges may wait for it.
+- Deletes are always accepted, also of keys that do not exist.
+- While all replicas of an ap key are down, fallbacks accept its puts as hints, up to 1 GiB each.
 - A member still accepts records that another replica has accepted, including hints and repairs.
 - A kv-node that has restarted counts the keyspace again, at the speed of its disk. Until then it counts too little.
 

@@ -617,7 +617,7 @@ These messages go to and from a kv-node:
 32 Mint           id, epoch u64, time_left duration, keyspace u32, key bytes, mode u8,
                   context, put putid, attempt u32, tombstone bool, value bytes,
                   ttl duration, hint_for list of u16, owed list of u16 {, until moment,
-                  expires_at time, last_resort bool}
+                  expires_at time, last_resort bool, must_not_grow bool}
 33 MintMade       id, answer, epoch u64, record, round u64, repeated bool
                   {, now moment, stops bool, provisional bool}
 34 MintDurable    id, answer

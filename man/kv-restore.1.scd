@@ -70,8 +70,8 @@ A keyspace that was protected (*kv-keyspace*(1)) becomes protected again; with m
 instead. A restore never removes protection. *The read-only flag is not restored.* If a keyspace to restore is read-only now,
 *kv-restore* changes nothing and exits 7.
 
-A keyspace gets the size limit of the backup once all its keys are restored. A limit that it has now applies during the restore, and is never lowered or removed. Keys that
-*--exact* deletes count until they are purged, so raise the limit before you restore a full keyspace.
+A keyspace gets the size limit of the backup once all its keys are restored. A limit that it has now applies during the restore, and is never lowered or removed. Under a limit,
+*--exact* and *--prefix* compare the keys twice, and make the changes that free room first.
 
 If *kv-backup* could not read a keyspace, *kv-restore* restores the others, names the missing one, and exits 1. Restore it from
 an earlier backup with *--keyspace*. A keyspace that was left out on purpose, or dropped during the backup, is only listed in

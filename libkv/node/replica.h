@@ -177,9 +177,9 @@ class Replica {
   const std::set<PartitionKey>& not_mended() const { return mending_.not_mended(); }
   /// Returns what is deleted or has expired, by placement.
   std::map<PlacementId, RecordAmount> dead_records();
-  /// Returns the bytes that the keyspace has here, and this member's share of its size limit.
+  /// Returns the bytes that count against the keyspace's size limit here, and this member's share.
   std::pair<uint64_t, uint64_t> use_of_limit(const Keyspace& keyspace) const {
-    return {core_.partitions.tally.bytes_of(keyspace.id),
+    return {core_.partitions.tally.limited_bytes_of(keyspace.id),
             core_.partitions.share_of_limit(keyspace)};
   }
   Recount& recount() { return recount_; }

@@ -257,3 +257,24 @@ is_removed() { kv-cluster log 1 kv-node | grep -q dropped_keyspaces_removed; }
   assert_equal "$(kv-scan --count --keyspace logs)" 20
   kv-keyspace show logs --json | jq -e '.bytes_max == 1073741824'
 }
+
+@test "at a size limit, a delete makes room although a member is down, and so does that of a restore" {
+  start_cluster 4 --partitions 4 --encrypted
+  export KV_KEYSPACE=small KV_TIMEOUT=60s
+  kv-keyspace create small
+  # The records are so small that their tombstones take nearly as much.
+  seq -f $'z%04g\tv' 2000 | kv-put --tsv --w 3
+  kv-keyspace alter small --bytes-max 100kB
+  kv-cluster kill 4
+  assert_exit 7 kv-put a0 v
+  seq -f 'z%04g' 2000 | kv-del
+  seq -f $'a%04g\tv' 300 | kv-put --tsv
+  KV_KEYSPACE='' kv-backup backups
+
+  seq -f 'a%04g' 300 | kv-del
+  local stored=0
+  while pages 1 | cut -f 2 | kv-put "page:$stored" 2>err; do ((++stored < 40)) || fail 'there is no limit'; done
+  grep -q 'size limit' err
+  kv-restore --from backups --keyspace small --exact | grep -q "300 restored, $stored deleted, 0 unchanged"
+  assert_equal "$(kv-scan --count)" 300
+}

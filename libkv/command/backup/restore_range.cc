@@ -24,12 +24,16 @@ DumpedKey own_copy(DumpedKey key) {
   return key;
 }
 
+/// Selects the changes of one pass over the range.
+enum class Pass { all, shrinking };
+
 /// Yields the keys that a restore must write. A key without siblings must be deleted.
 class RangeChanges final : public KeySource {
  public:
-  RangeChanges(Session& session, KeySource& saved, const RestoreOptions& options)
+  RangeChanges(Session& session, KeySource& saved, const RestoreOptions& options, Pass pass)
       : session_(session),
         options_(options),
+        pass_(pass),
         live_(session, {.prefix = options.prefix, .shows_progress = false}),
         comparison_(saved, live_) {}
 
@@ -40,7 +44,10 @@ class RangeChanges final : public KeySource {
       KV_TRY(drop_expired(session_, &key->saved));
       uint64_t& count = count_for(*key);
       ++count;
-      if (&count == &to_restore_ || &count == &to_delete_) return own_copy(std::move(key->saved));
+      if (&count != &to_restore_ && &count != &to_delete_) continue;
+      const bool shrinks = &count == &to_delete_ ||
+                           (!key->live.siblings.empty() && key->saved.bytes() < key->live.bytes());
+      if (pass_ == Pass::all || shrinks) return own_copy(std::move(key->saved));
     }
   }
 
@@ -75,25 +82,27 @@ class RangeChanges final : public KeySource {
 
   Session& session_;
   const RestoreOptions& options_;
+  const Pass pass_;
   LiveKeys live_;
   KeyComparison comparison_;
   uint64_t to_restore_ = 0, to_delete_ = 0, unchanged_ = 0, expired_ = 0, kept_ = 0;
 };
 
-Status check_range_target(Session& session, const RestoreOptions& options,
-                          const Messages& messages) {
+/// Returns the keyspace, if it can be restored into.
+Result<Report> range_target(Session& session, const RestoreOptions& options,
+                            const Messages& messages) {
   const std::string& name = session.settings().keyspace;
   KV_ASSIGN(const Report all,
             list_keyspaces(session.client(), session.clock(), session.settings().timeout));
-  const Result<Report> keyspace = keyspace_of(all, name);
+  Result<Report> keyspace = keyspace_of(all, name);
   if (!keyspace)
     return fail(ErrorKind::invalid,
                 "no keyspace " + printable(name) +
                     ": create it, or restore all of it without --prefix and --exact");
-  if (!flag_at(*keyspace, {"read_only"})) return {};
+  if (!flag_at(*keyspace, {"read_only"})) return keyspace;
   if (!options.dry_run) return fail(ErrorKind::denied, read_only_text(name));
   messages.say(read_only_text(name));
-  return {};
+  return keyspace;
 }
 
 }  // namespace
@@ -102,19 +111,26 @@ Result<ExitCode> restore_range(Session& session, const RestoreOptions& options,
                                const Messages& messages) {
   const std::string& name = session.settings().keyspace;
   KV_ASSIGN(const Backup backup, find_backup({*options.from, options.as_of, name}));
-  KV_TRY(check_range_target(session, options, messages));
+  KV_ASSIGN(const Report keyspace, range_target(session, options, messages));
   KV_TRY(ChainVerifier().verify(backup, name));
   KV_ASSIGN(const auto saved, open_chain(backup, name, options.prefix.value_or("")));
   Output output;
   KV_TRY(output.write(backup_title(backup) + ":\n"));
   KV_TRY(output.flush());
-  RangeChanges changes(session, *saved, options);
+  // Under a size limit, the keys that make room must go before those that need it.
+  const bool makes_room_first = !options.dry_run && number_at(keyspace, {"bytes_max"}) != 0;
+  RangeChanges changes(session, *saved, options, makes_room_first ? Pass::shrinking : Pass::all);
   for (bool has_more = options.dry_run; has_more;) {
     KV_ASSIGN(const auto key, changes.next());
     has_more = key.has_value();
   }
-  const ExitCode code =
+  ExitCode code =
       options.dry_run ? ExitCode::done : restore_keys(session, changes, options, messages);
+  if (makes_room_first && code == ExitCode::done) {
+    KV_ASSIGN(const auto again, open_chain(backup, name, options.prefix.value_or("")));
+    RangeChanges rest(session, *again, options, Pass::all);
+    code = restore_keys(session, rest, options, messages);
+  }
   if (code != ExitCode::done) {
     messages.say(incomplete_restore_text(code));
     return code;

@@ -13,8 +13,8 @@ namespace {
 
 // A refusal that every replica would repeat: the request itself is at fault.
 bool is_final(Answer answer) {
-  return answer == Answer::invalid || answer == Answer::denied ||
-         answer == Answer::too_many_siblings || answer == Answer::conflict;
+  return answer == Answer::invalid || answer == Answer::too_many_siblings ||
+         answer == Answer::conflict;
 }
 
 /// A plain put covers what is older than itself, wherever it is found. The context covers it
@@ -174,7 +174,9 @@ void PutMachine::mint_next(const Step& step) {
   const auto site = mints_ < settings_.attempts_max ? choose_site() : std::nullopt;
   if (site) return send_mint(*site, step);
   // What was asked and not answered may still be; else there is nothing to wait for.
-  if (!may_be_stored()) fail_short(step);
+  if (may_be_stored()) return;
+  if (is_at_limit_) return fail(Answer::denied, size_limit_text(*plan_.keyspace), step);
+  fail_short(step);
 }
 
 void PutMachine::send_mint(const MintSite& site, const Step& step) {
@@ -195,6 +197,7 @@ void PutMachine::send_mint(const MintSite& site, const Step& step) {
   mint.id = attempt.ask(step);
   mint.attempt = attempt.number;
   mint.last_resort = is_last_resort_;
+  mint.must_not_grow = is_at_limit_;
   mint.owed = layout_for(site).owed();
   if (KV_PLANTED(mint_at_two_slots) && sites_.size() > 1) {
     step.send(sites_[next_site_ % sites_.size()].member, mint);
@@ -255,7 +258,13 @@ void PutMachine::refused(MintAttempt& attempt, Answer answer, Epoch epoch, const
   if (answer == Answer::invalid && request_.value.size() > limits::value_bytes_max_default)
     last_refusal_ += "; is its value_bytes_max less than the value's " +
                      std::to_string(request_.value.size()) + " bytes?";
-  if (answer == Answer::denied) last_refusal_ = size_limit_text(*plan_.keyspace);
+  if (answer == Answer::denied) {
+    // This replica may have missed the key's last write, and taken an overwrite for growth. So the
+    // other replicas are asked whether it adds data to what they hold.
+    is_at_limit_ = true;
+    last_refusal_ = size_limit_text(*plan_.keyspace);
+    if (!is_any_slot_left()) return fail(answer, last_refusal_, step);
+  }
   if (is_final(answer)) return fail(answer, last_refusal_, step);
   const bool newer_map =
       epoch > plan_.epoch() && (answer == Answer::stale_epoch || answer == Answer::not_replica);

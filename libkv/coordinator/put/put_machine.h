@@ -161,6 +161,7 @@ class PutMachine {
   bool strict_ = false;
   bool hints_count_ = false;  ///< Towards W.
   bool is_last_resort_ = false;
+  bool is_at_limit_ = false;  ///< A replica has denied the put for the keyspace's size limit.
   Patience patience_;
   Instant deadline_{};  ///< The client's try: nothing is minted or covered after it.
   Instant reply_by_{};  ///< Later than that if a slow link still carries the value.

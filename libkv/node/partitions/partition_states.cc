@@ -87,7 +87,7 @@ uint64_t PartitionStates::share_of_limit(const Keyspace& keyspace) const {
 bool PartitionStates::is_at_limit(KeyspaceId keyspace) const {
   const Keyspace* found = has_limits_ ? map->keyspace(keyspace) : nullptr;
   const uint64_t share = found != nullptr ? share_of_limit(*found) : 0;
-  return share != 0 && tally.bytes_of(keyspace) >= share;
+  return share != 0 && tally.limited_bytes_of(keyspace) >= share;
 }
 
 std::vector<PartitionKey> PartitionStates::held() const {

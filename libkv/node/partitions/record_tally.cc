@@ -24,6 +24,8 @@ WallTime death_of(const Sibling& sibling) {
 TalliedRecord::TalliedRecord(const Record& record, size_t stored_bytes) {
   if (record.is_empty()) return;
   amount = {1, static_cast<int64_t>(stored_bytes), static_cast<int64_t>(record.value_bytes())};
+  if (std::ranges::all_of(record.siblings, &Sibling::tombstone))
+    amount.deleted_bytes = amount.bytes;
   if (record.siblings.empty()) {
     // A round on a missing key, such as a transaction's lock, leaves a record with only a ballot.
     made = wall_time_of(static_cast<int64_t>(record.ballot.time));
@@ -93,10 +95,11 @@ void RecordTally::changed(const PartitionKey& partition, KeyspaceId keyspace,
   KeyspaceTally& tally = held.keyspaces[keyspace];
   const bool counts_all = held.has_old_records || contains(held.counted_alone, keyspace);
   const WallTime since = counts_all ? WallTime::min() : restarted_.value_or(WallTime::min());
-  const int64_t bytes = tally.all().bytes;
+  RecordAmount& total = totals_[keyspace];
+  total.add(tally.all(), -1);
   if (before.made >= since) tally.add(before, -1);
   if (after.made >= since) tally.add(after);
-  keyspace_bytes_[keyspace] += tally.all().bytes - bytes;
+  total.add(tally.all());
   if (tally.all() == RecordAmount() && counts_all && !held.is_invalid)
     held.keyspaces.erase(keyspace);
   if (count_ && count_->partition == partition && count_->keyspace.value_or(keyspace) == keyspace) {
@@ -110,11 +113,11 @@ int64_t RecordTally::erase(Partition* partition, const KeyspaceFilter& is_erased
   int64_t bytes = 0;
   for (const auto& [keyspace, tally] : partition->keyspaces) {
     if (!is_erased(keyspace)) continue;
-    keyspace_bytes_[keyspace] -= tally.all().bytes;
+    totals_[keyspace].add(tally.all(), -1);
     bytes += tally.all().bytes;
   }
   std::erase_if(partition->keyspaces, [&](const auto& entry) { return is_erased(entry.first); });
-  std::erase_if(keyspace_bytes_, [](const auto& entry) { return entry.second == 0; });
+  std::erase_if(totals_, [](const auto& entry) { return entry.second == RecordAmount(); });
   return bytes;
 }
 
@@ -156,7 +159,7 @@ void RecordTally::end_count(const Keyspaces& walked) {
   Partition& held = at(count.partition);
   erase(&held, [&count](KeyspaceId each) { return count.keyspace.value_or(each) == each; });
   for (auto& [keyspace, tally] : count.written) {
-    keyspace_bytes_[keyspace] += tally.all().bytes;
+    totals_[keyspace].add(tally.all());
     if (tally.all() != RecordAmount()) held.keyspaces[keyspace] = std::move(tally);
   }
   if (count.keyspace) return held.counted_alone.push_back(*count.keyspace);
@@ -182,15 +185,22 @@ const RecordTally::Keyspaces& RecordTally::of(const PartitionKey& partition) con
 }
 
 uint64_t RecordTally::bytes_of(KeyspaceId keyspace) const {
-  const auto found = keyspace_bytes_.find(keyspace);
-  return found == keyspace_bytes_.end()
-             ? 0
-             : static_cast<uint64_t>(std::max<int64_t>(found->second, 0));
+  const auto found = totals_.find(keyspace);
+  return found == totals_.end() ? 0
+                                : static_cast<uint64_t>(std::max<int64_t>(found->second.bytes, 0));
+}
+
+uint64_t RecordTally::limited_bytes_of(KeyspaceId keyspace) const {
+  const auto found = totals_.find(keyspace);
+  if (found == totals_.end()) return 0;
+  const RecordAmount& total = found->second;
+  return static_cast<uint64_t>(
+      std::max<int64_t>({total.bytes - total.deleted_bytes, total.bytes / 2, 0}));
 }
 
 uint64_t RecordTally::bytes() const {
   uint64_t sum = 0;
-  for (const auto& [keyspace, each] : keyspace_bytes_) sum += bytes_of(keyspace);
+  for (const auto& [keyspace, each] : totals_) sum += bytes_of(keyspace);
   return sum;
 }
 

@@ -24,13 +24,15 @@ namespace kv {
 
 struct RecordAmount {
   int64_t records = 0;
-  int64_t bytes = 0;        ///< Of their keys and values in the engine, before compression.
-  int64_t value_bytes = 0;  ///< The part of `bytes` that clients' values take.
+  int64_t bytes = 0;          ///< Of their keys and values in the engine, before compression.
+  int64_t value_bytes = 0;    ///< The part of `bytes` that clients' values take.
+  int64_t deleted_bytes = 0;  ///< The part of `bytes` in records that have only tombstones.
 
   void add(const RecordAmount& other, int sign = 1) {
     records += sign * other.records;
     bytes += sign * other.bytes;
     value_bytes += sign * other.value_bytes;
+    deleted_bytes += sign * other.deleted_bytes;
   }
   friend bool operator==(const RecordAmount&, const RecordAmount&) = default;
 };
@@ -99,6 +101,10 @@ class RecordTally {
   const Keyspaces& of(const PartitionKey& partition) const;
   /// Returns the keyspace's bytes in all partitions. It is too low while some are not counted.
   uint64_t bytes_of(KeyspaceId keyspace) const;
+  /// Returns the part of bytes_of() that counts against the keyspace's size limit. A delete makes
+  /// room at once, although its purge may have to wait. Tombstones count only once they outweigh
+  /// the other records, so that they cannot fill the disk either.
+  uint64_t limited_bytes_of(KeyspaceId keyspace) const;
   uint64_t bytes() const;
   /// Returns by how many bytes the records have grown since the start, counted or not.
   int64_t growth() const { return growth_; }
@@ -129,7 +135,7 @@ class RecordTally {
 
   const std::optional<WallTime> restarted_;
   std::map<PlacementId, std::vector<Partition>> partitions_;
-  std::map<KeyspaceId, int64_t> keyspace_bytes_;
+  std::map<KeyspaceId, RecordAmount> totals_;
   std::optional<Count> count_;
   int64_t growth_ = 0;
 };

@@ -221,8 +221,10 @@ void Writes::run_mint(const Step<msg::Mint>& step, const Result<Lookup>& found) 
   const Answer minted = mint_into(&after.stored, step.place, request, &repeated);
   if (minted != Answer::ok) return refuse(step.asker, request, minted);
   if (repeated) return tell_repeated(step, held->hint.stored);
-  if (!request.tombstone && core_.partitions.is_at_limit(request.keyspace) &&
-      grows(held->hint.stored.record, after.stored.record))
+  // A fallback cannot know whether the key exists. The budget for hints bounds what it accepts.
+  const bool is_limited = request.must_not_grow || (step.place.space == Space::own &&
+                                                    core_.partitions.is_at_limit(request.keyspace));
+  if (is_limited && !request.tombstone && grows(held->hint.stored.record, after.stored.record))
     return refuse(step.asker, request, Answer::denied);
   if (step.place.space == Space::hint) {
     const Round here = core_.partitions.round_of(step.place.partition);

@@ -69,8 +69,10 @@ struct Mint {
   WallTime expires_at{};  ///< In place of `ttl`, which older nodes go by. 1970: not set.
   /// The put is sloppy, and no whole copy can mint it: one that refills or has no verdict may.
   bool last_resort = false;
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, r)
-  static constexpr size_t kLaterFields = 3;
+  /// Another replica is at the keyspace's size limit, so the put is denied here if it adds data.
+  bool must_not_grow = false;
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, r, s)
+  static constexpr size_t kLaterFields = 4;
 };
 
 struct MintMade {

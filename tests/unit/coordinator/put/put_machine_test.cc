@@ -130,6 +130,31 @@ TEST_F(PutMachineTest, ANodeThatRefusesAsItStopsIsToldToRouting) {
   take<msg::Mint>();  // At the next site: the first was never made.
 }
 
+TEST_F(PutMachineTest, AtASizeLimitAReplicaThatHasTheKeyMayStillOverwriteIt) {
+  EXPECT_FALSE(take<msg::Mint>().must_not_grow);
+  msg::MintMade denied;
+  denied.id = take<msg::Mint>().id;
+  denied.answer = Answer::denied;
+  machine_->on_answer(denied, at_, &next());
+  ASSERT_FALSE(actions_.reply);
+  const msg::Mint second = take<msg::Mint>();
+  EXPECT_TRUE(second.must_not_grow);
+  machine_->on_answer(made(second.id), at_, &next());
+  take<msg::Merge>();
+}
+
+TEST_F(PutMachineTest, APutThatAllReplicasDenyIsDenied) {
+  for (int replica = 0; replica < 3; ++replica) {
+    ASSERT_FALSE(actions_.reply);
+    msg::MintMade denied;
+    denied.id = take<msg::Mint>().id;
+    denied.answer = Answer::denied;
+    machine_->on_answer(denied, at_, &next());
+  }
+  ASSERT_TRUE(actions_.reply);
+  EXPECT_EQ(std::get<msg::PutDone>(*actions_.reply).answer, Answer::denied);
+}
+
 // Else it was sent again before it could be answered, and again.
 TEST_F(PutMachineTest, ALargeValueIsWaitedForAsLongAsItTakes) {
   const Duration small = *actions_.wake_at - at_.now;

@@ -32,12 +32,22 @@ TEST(RecordTallyTest, ADeleteCountsUntilAnotherValueTakesItsPlace) {
   tally.changed(kPartition, kFirst, {}, value);
   EXPECT_EQ(dead_in(tally, kBegan + 5s).records, 0);
   tally.changed(kPartition, kFirst, value, gone);
-  EXPECT_EQ(dead_in(tally, kBegan + 5s), (RecordAmount{1, 30, 0}));
+  EXPECT_EQ(dead_in(tally, kBegan + 5s), (RecordAmount{1, 30, 0, 30}));
   EXPECT_EQ(tally.bytes_of(kFirst), 30U);
   EXPECT_TRUE(tally.of({1, 3}).empty());
   tally.changed(kPartition, kFirst, gone, value);
   EXPECT_EQ(dead_in(tally, kBegan + 6s).records, 0);
   EXPECT_EQ(tally.growth(), 100);
+}
+
+TEST(RecordTallyTest, TombstonesCountAgainstALimitOnlyIfTheyOutweighTheValues) {
+  RecordTally tally(kBegan);
+  const TalliedRecord gone = record_of(kBegan + 2s, true, {}, 60);
+  tally.changed(kPartition, kFirst, {}, record_of(kBegan + 1s, false));
+  tally.changed(kPartition, kFirst, {}, gone);
+  EXPECT_EQ(tally.limited_bytes_of(kFirst), 100U);
+  tally.changed(kPartition, kFirst, {}, gone);
+  EXPECT_EQ(tally.limited_bytes_of(kFirst), 110U);
 }
 
 TEST(RecordTallyTest, AValueCountsOnceItsTimeIsOver) {

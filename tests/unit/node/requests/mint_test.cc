@@ -229,6 +229,19 @@ TEST_F(MintTest, WhatIsParkedDoesNotKeepItsFrame) {
   EXPECT_EQ(values(answers.last<msg::MintMade>().record), std::vector<std::string>{"a"});
 }
 
+TEST_F(MintTest, APutThatMustNotGrowOnlyReplacesAValueThatIsAsLong) {
+  open();
+  mint("k", "long");
+  const auto answer_to_put = [this](const char* key, const char* value) {
+    msg::Mint request = mint_of(key, value);
+    request.must_not_grow = true;
+    return mint(request).answer;
+  };
+  EXPECT_EQ(answer_to_put("new", "v"), Answer::denied);
+  EXPECT_EQ(answer_to_put("k", "longer"), Answer::denied);
+  EXPECT_EQ(answer_to_put("k", "same"), Answer::ok);
+}
+
 TEST_F(MintTest, AMessageTwiceIsOneMint) {
   open();
   const msg::Mint request = mint_of("k", "a");
