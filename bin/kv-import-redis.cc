@@ -1,6 +1,6 @@
 // kv-import-redis: the way from a running Redis to kv-redis.
 #include "libkv/cli/options.h"
-#include "libkv/gateway/redis/redis_import.h"
+#include "libkv/gateway/redis/import/redis_import.h"
 
 int main(int argc, char** argv) {
   kv::redis::ImportOptions options;

@@ -1,7 +1,7 @@
 // Arbitrary bytes as a Redis client's connection: the parser, and the commands that it finds.
 #include "libkv/base/assert.h"
-#include "libkv/gateway/redis/key_set.h"
-#include "libkv/gateway/redis/request_parser.h"
+#include "libkv/gateway/redis/connection/request_parser.h"
+#include "libkv/gateway/redis/execution/key_set.h"
 #include "tests/fuzz/fuzz_target.h"
 
 namespace {

@@ -8,9 +8,9 @@
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/metrics_text.h"
 #include "libkv/gateway/client_link.h"
+#include "libkv/gateway/redis/connection/redis_server.h"
 #include "libkv/gateway/redis/fit_keyspace.h"
 #include "libkv/gateway/redis/redis_metrics.h"
-#include "libkv/gateway/redis/redis_server.h"
 #include "libkv/gateway/refreshed.h"
 
 namespace kv::redis {

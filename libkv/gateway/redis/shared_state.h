@@ -8,11 +8,11 @@
 #include <string>
 #include <unordered_map>
 
-#include "libkv/gateway/redis/key_counts.h"
-#include "libkv/gateway/redis/key_queues.h"
+#include "libkv/gateway/redis/connection/key_counts.h"
+#include "libkv/gateway/redis/execution/key_queues.h"
+#include "libkv/gateway/redis/execution/work_budget.h"
 #include "libkv/gateway/redis/recent_texts.h"
 #include "libkv/gateway/redis/redis_settings.h"
-#include "libkv/gateway/redis/work_budget.h"
 
 namespace kv::redis {
 

@@ -1,13 +1,13 @@
 // tests/cluster/redis/differential.py compares these commands with Redis at large. Here are what it
 // cannot show: exact times, limits, and what is stored.
-#include "libkv/gateway/redis/key_commands.h"
+#include "libkv/gateway/redis/commands/key_commands.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
-#include "libkv/gateway/redis/lua_sandbox.h"
-#include "libkv/gateway/redis/pattern.h"
-#include "libkv/gateway/redis/script_keys.h"
+#include "libkv/gateway/redis/commands/pattern.h"
+#include "libkv/gateway/redis/scripts/lua_sandbox.h"
+#include "libkv/gateway/redis/scripts/script_keys.h"
 
 namespace kv::redis {
 namespace {

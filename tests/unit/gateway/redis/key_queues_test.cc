@@ -1,4 +1,4 @@
-#include "libkv/gateway/redis/key_queues.h"
+#include "libkv/gateway/redis/execution/key_queues.h"
 
 #include <gtest/gtest.h>
 

@@ -1,10 +1,10 @@
-#include "libkv/gateway/redis/key_transaction.h"
+#include "libkv/gateway/redis/execution/key_transaction.h"
 
 #include <sstream>
 
 #include <gtest/gtest.h>
 
-#include "libkv/gateway/redis/conversation.h"
+#include "libkv/gateway/redis/connection/conversation.h"
 #include "libkv/protocol/messages/transaction_request.h"
 
 namespace kv::redis {

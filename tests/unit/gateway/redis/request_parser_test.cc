@@ -1,4 +1,4 @@
-#include "libkv/gateway/redis/request_parser.h"
+#include "libkv/gateway/redis/connection/request_parser.h"
 
 #include <gtest/gtest.h>
 

@@ -1,0 +1,116 @@
+#include "libkv/gateway/redis/commands/key_commands.h"
+
+#include <algorithm>
+#include <iterator>
+#include <set>
+#include <unordered_map>
+
+#include "libkv/base/limits.h"
+
+namespace kv::redis {
+
+std::vector<const KeyCommand*> all_key_commands() {
+  std::vector<const KeyCommand*> all;
+  for (const auto group : {string_commands(), generic_commands(), hash_commands(), set_commands(),
+                           sorted_set_commands(), sorted_set_algebra_commands(), list_commands()})
+    for (const KeyCommand& command : group) all.push_back(&command);
+  return all;
+}
+
+const KeyCommand* find_key_command(std::string_view name) {
+  static const auto by_name = [] {
+    std::unordered_map<std::string_view, const KeyCommand*> all;
+    for (const KeyCommand* command : all_key_commands()) all[command->name] = command;
+    return all;
+  }();
+  const auto found = by_name.find(name);
+  return found == by_name.end() ? nullptr : found->second;
+}
+
+KeyPlaces places_of(const KeyCommand& command) {
+  if (command.spread == KeySpread::together) return command.places;
+  return {command.spread == KeySpread::one ? 1 : -1, command.spread == KeySpread::pairs ? 2 : 1};
+}
+
+std::vector<size_t> key_positions(const KeyCommand& command, const Arguments& arguments) {
+  const KeyPlaces places = places_of(command);
+  const size_t end = places.last < 0 ? arguments.size() : static_cast<size_t>(places.last) + 1;
+  std::vector<size_t> positions;
+  for (size_t i = 1; i < end; i += static_cast<size_t>(places.step)) positions.push_back(i);
+  if (!places.is_counted) return positions;
+  const auto count = static_cast<size_t>(parse_integer(arguments[end]).value_or(0));
+  if (count == 0 || count >= arguments.size() - end) return {};
+  for (size_t i = 1; i <= count; ++i) positions.push_back(end + i);
+  return positions;
+}
+
+std::vector<std::string> distinct_keys(const KeyCommand& command, const Arguments& arguments) {
+  std::set<BytesView> keys;
+  for (const size_t position : key_positions(command, arguments)) keys.insert(arguments[position]);
+  return {keys.begin(), keys.end()};
+}
+
+bool has_arity(int arity, size_t arguments) {
+  return arity > 0 ? std::cmp_equal(arguments, arity) : std::cmp_greater_equal(arguments, -arity);
+}
+
+std::optional<Reply> check_key(BytesView key) {
+  if (!key.empty() && key.size() <= limits::key_bytes_max) return std::nullopt;
+  return Reply::error("ERR a key must have 1 to " + std::to_string(limits::key_bytes_max) +
+                      " bytes, and this one has " + std::to_string(key.size()));
+}
+
+std::optional<Reply> check_arguments(const KeyCommand& command, const Arguments& arguments) {
+  if (!has_arity(command.arity, arguments.size())) return arity_error(command.name);
+  if (command.spread == KeySpread::one) return check_key(arguments[1]);
+  const std::vector<size_t> positions = key_positions(command, arguments);
+  if (command.spread == KeySpread::together && positions.size() > limits::transaction_keys_max)
+    return too_many_keys_error();
+  for (const size_t position : positions)
+    if (auto error = check_key(arguments[position])) return error;
+  return std::nullopt;
+}
+
+std::optional<Reply> check_pairs(const KeyCommand& command, const Arguments& arguments,
+                                 const KeyState& any_key) {
+  if (places_of(command).step != 2) return std::nullopt;
+  if (arguments.size() % 2 == 0) return arity_error(command.name);
+  for (size_t i = 2; i < arguments.size(); i += 2)
+    if (auto error = any_key.check_size(stored_bytes_of_string(arguments[i]))) return error;
+  return std::nullopt;
+}
+
+std::vector<Arguments> split_by_key(const KeyCommand& command, Arguments arguments) {
+  std::vector<Arguments> parts;
+  if (command.spread == KeySpread::one || command.spread == KeySpread::together) {
+    parts.push_back(std::move(arguments));
+    return parts;
+  }
+  const size_t stride = command.spread == KeySpread::pairs ? 2 : 1;
+  for (size_t i = 1; i < arguments.size(); ++i) {
+    if ((i - 1) % stride == 0) parts.push_back({arguments[0]});
+    parts.back().push_back(std::move(arguments[i]));
+  }
+  return parts;
+}
+
+Reply join_replies(KeySpread spread, std::span<Reply> replies) {
+  if (spread == KeySpread::one || spread == KeySpread::together) return std::move(replies[0]);
+  const auto failed = std::ranges::find_if(replies, &Reply::is_error);
+  if (failed != replies.end()) return std::move(*failed);
+  if (spread == KeySpread::pairs) return Reply::ok();
+  if (spread == KeySpread::list)
+    return Reply::array({std::move_iterator(replies.begin()), std::move_iterator(replies.end())});
+  int64_t sum = 0;
+  for (const Reply& reply : replies) sum += reply.number;
+  return Reply::integer(sum);
+}
+
+bool overwrites(const KeyCommand& command, const Arguments& arguments) {
+  if (command.name != "set")
+    return command.name == "setex" || command.name == "psetex" || command.name == "mset";
+  return arguments.size() == 3 ||
+         (arguments.size() == 5 && (is_word(arguments[3], "ex") || is_word(arguments[3], "px")));
+}
+
+}  // namespace kv::redis

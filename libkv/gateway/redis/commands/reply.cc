@@ -1,0 +1,154 @@
+#include "libkv/gateway/redis/commands/reply.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+
+#include "libkv/base/limits.h"
+#include "libkv/model/keyspace.h"
+
+namespace kv::redis {
+
+namespace {
+
+void append_head(std::string& out, char type, int64_t number) {
+  out.append(1, type).append(std::to_string(number)).append("\r\n");
+}
+
+void append_length(std::string& out, char type, size_t length) {
+  append_head(out, type, static_cast<int64_t>(length));
+}
+
+/// A line may quote a client's bytes, which must not end it.
+void append_line(std::string& out, char type, std::string text) {
+  std::ranges::replace_if(
+      text, [](char c) { return c == '\r' || c == '\n'; }, ' ');
+  out.append(1, type).append(text).append("\r\n");
+}
+
+void append_items(std::string& out, const Reply& reply, bool resp3) {
+  const bool is_paired =
+      resp3 && reply.kind != Reply::Kind::array && reply.kind != Reply::Kind::set;
+  const char type = reply.kind == Reply::Kind::map   ? '%'
+                    : reply.kind == Reply::Kind::set ? '~'
+                                                     : '*';
+  append_length(out, resp3 ? type : '*', reply.items.size() / (is_paired ? 2 : 1));
+  for (size_t i = 0; i < reply.items.size(); ++i) {
+    if (resp3 && reply.kind == Reply::Kind::pairs && i % 2 == 0) out += "*2\r\n";
+    append_reply(out, reply.items[i], resp3);
+  }
+}
+
+}  // namespace
+
+Reply Reply::real(double value) {
+  std::array<char, 32> digits{};
+  // Adding zero turns -0 into 0, as a small sorted set of Redis does.
+  const auto written =
+      std::to_chars(digits.begin(), digits.end(), value + 0.0, std::chars_format::general, 17);
+  return {Kind::real, 0, std::string(digits.data(), written.ptr)};
+}
+
+size_t Reply::bytes() const {
+  size_t sum = sizeof(Reply) + text.size();
+  for (const Reply& item : items) sum += item.bytes();
+  return sum;
+}
+
+void append_reply(std::string& out, const Reply& reply, bool resp3) {
+  using enum Reply::Kind;
+  switch (reply.kind) {
+    case null:
+    case null_array:
+      out += resp3 ? "_\r\n" : reply.kind == null ? "$-1\r\n" : "*-1\r\n";
+      return;
+    case status:
+    case error:
+      return append_line(out, reply.kind == status ? '+' : '-', reply.text);
+    case integer:
+      return append_head(out, ':', reply.number);
+    case real:
+    case big_number:
+      if (resp3) return append_line(out, reply.kind == real ? ',' : '(', reply.text);
+      [[fallthrough]];
+    case bulk:
+    case verbatim: {
+      const BytesView format = resp3 && reply.kind == verbatim ? "txt:" : "";
+      append_length(out, format.empty() ? '$' : '=', format.size() + reply.text.size());
+      out.append(format).append(reply.text).append("\r\n");
+      return;
+    }
+    case array:
+    case set:
+    case map:
+    case pairs:
+      return append_items(out, reply, resp3);
+  }
+}
+
+Reply cluster_error(Answer answer, const std::string& detail) {
+  const std::string why = detail.empty() ? in_words(answer) : detail;
+  if (answer == Answer::denied)
+    return Reply::error((is_size_limit_text(why) ? "OOM " : "NOPERM ") + why);
+  if (answer == Answer::invalid || answer == Answer::not_found || answer == Answer::corrupt)
+    return Reply::error("ERR " + why);
+  if (!is_refusal(answer))
+    return Reply::error("UNKNOWN the write may or may not have been stored: " + why);
+  return Reply::error("TRYAGAIN the command was not carried out: " + why);
+}
+
+Reply disputed_time_error() {
+  return cluster_error(Answer::unavailable,
+                       "it needs the cluster's time, which is disputed: see kv-status");
+}
+
+Reply time_reply(WallTime now) {
+  if (now == WallTime()) return disputed_time_error();
+  return Reply::array({Reply::bulk(std::to_string(microseconds_of(now) / 1'000'000)),
+                       Reply::bulk(std::to_string(microseconds_of(now) % 1'000'000))});
+}
+
+Reply syntax_error() {
+  return Reply::error("ERR syntax error");
+}
+
+Reply wrong_type_error() {
+  return Reply::error("WRONGTYPE Operation against a key holding the wrong kind of value");
+}
+
+Reply not_an_integer_error() {
+  return Reply::error("ERR value is not an integer or out of range");
+}
+
+Reply arity_error(BytesView command) {
+  return Reply::error("ERR wrong number of arguments for '" + std::string(command) + "' command");
+}
+
+Reply unknown_subcommand_error(BytesView command, BytesView subcommand) {
+  return Reply::error("ERR unknown subcommand '" + std::string(subcommand.substr(0, 128)) +
+                      "' of " + std::string(command) +
+                      ": kv-redis(8) lists those that kv-redis has");
+}
+
+Reply reply_too_large_error() {
+  return Reply::error("ERR the reply is over the limit of 32MiB: ask for less at a time");
+}
+
+Reply too_many_keys_error() {
+  return Reply::error("ERR at most " + std::to_string(limits::transaction_keys_max) +
+                      " keys can be used atomically: use fewer at a time");
+}
+
+bool is_size_error(const Reply& reply) {
+  const auto has = [&reply](BytesView part) { return reply.text.find(part) != std::string::npos; };
+  return reply.is_error() && (has("(value_bytes_max is ") || has("ERR a key must have 1 to ") ||
+                              has("ERR the command's arguments are too large"));
+}
+
+Reply needs_transactions_error(const std::string& start) {
+  return Reply::error(start +
+                      ": this keyspace changes one key at a time; allow several with kv-keyspace "
+                      "alter KEYSPACE --transactions");
+}
+
+}  // namespace kv::redis

@@ -1,0 +1,248 @@
+#include "libkv/gateway/redis/connection/redis_server.h"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <utility>
+
+#include <sys/epoll.h>
+#include <sys/socket.h>
+
+#include "libkv/base/assert.h"
+#include "libkv/base/process_memory.h"
+
+namespace kv::redis {
+
+namespace {
+
+/// Connections count from 1, and listeners down from kSignalsId.
+constexpr uint64_t kMetricsId = 0;
+constexpr uint64_t kSignalsId = UINT64_MAX;
+/// Of one connection. More than one reply of the largest size.
+constexpr size_t kHeldBytesMax = 3 * kReplyBytesMax;
+/// A client is given this long to authenticate, and to read some of the replies that block it.
+constexpr Duration kPatience = 10s;
+
+bool would_block() {
+  return errno == EAGAIN || errno == EINTR;
+}
+
+}  // namespace
+
+RedisServer::RedisServer(SharedState& shared, std::vector<Listener> listeners, int stop_signals,
+                         Log& log)
+    : shared_(shared),
+      log_(log),
+      listeners_(std::move(listeners)),
+      stop_signals_(stop_signals),
+      poller_(::epoll_create1(EPOLL_CLOEXEC)),
+      buffer_(64u << 10) {
+  KV_ASSERT(poller_.valid());
+  poll_for(stop_signals_, kSignalsId, 0, EPOLLIN);
+  for (size_t i = 0; i < listeners_.size(); ++i)
+    poll_for(listeners_[i].socket.get(), kSignalsId - 1 - i, 0, EPOLLIN);
+}
+
+void RedisServer::serve_too(std::unique_ptr<HttpServer> metrics) {
+  metrics_ = std::move(metrics);
+  poll_for(metrics_->descriptor(), kMetricsId, 0, EPOLLIN);
+}
+
+/// A socket without events leaves the poller, which would otherwise keep reporting its hang-up.
+void RedisServer::poll_for(int socket, uint64_t id, uint32_t before, uint32_t events) const {
+  if (events == before) return;
+  epoll_event event{events, {.u64 = id}};
+  const int action = before == 0 ? EPOLL_CTL_ADD : events == 0 ? EPOLL_CTL_DEL : EPOLL_CTL_MOD;
+  ::epoll_ctl(poller_.get(), action, socket, &event);
+}
+
+void RedisServer::serve() {
+  std::array<epoll_event, 256> events;  // NOLINT(*-member-init): the call fills it.
+  const int count = ::epoll_wait(poller_.get(), events.data(), events.size(), 0);
+  for (const epoll_event& event :
+       std::span(events).first(static_cast<size_t>(std::max(count, 0)))) {
+    const uint64_t id = event.data.u64;
+    if (id == kSignalsId) {
+      begin_stop();
+    } else if (id == kMetricsId) {
+      metrics_->serve();
+    } else if (kSignalsId - 1 - id < listeners_.size()) {
+      accept_all(listeners_[kSignalsId - 1 - id]);
+    } else if (const auto found = connections_.find(id); found != connections_.end()) {
+      if (event.events != EPOLLOUT) read(found->second);
+      wake(id);
+    }
+  }
+  for (const uint64_t id : std::exchange(woken_, {})) advance(id);
+  if (const auto id = shared_.work.next_in_turn()) advance(*id);
+  enforce_memory_limit();
+  const Instant now = shared_.link.now();
+  if (metrics_ && (now >= next_sweep_ || metrics_->has_work())) metrics_->serve();
+  if (now >= next_sweep_) close_idle(now);
+  warn_of_missing_transactions(now);
+}
+
+/// Some libraries hide these errors, or report them as a busy lock.
+void RedisServer::warn_of_missing_transactions(Instant now) {
+  if (shared_.counters.lacking_transactions == 0 || now < next_transactions_warning_) return;
+  next_transactions_warning_ = now + 60s;
+  std::string keyspaces;
+  for (const std::string& each : shared_.settings.databases)
+    if (!shared_.has_transactions(each) && !shared_.check_keyspace(each))
+      keyspaces.append(keyspaces.empty() ? "" : ",").append(each);
+  const uint64_t refused = std::exchange(shared_.counters.lacking_transactions, 0);
+  if (keyspaces.empty()) return;  // The flag has been set meanwhile.
+  log_.warning("transactions_needed",
+               {{"refused_commands", refused}, {"keyspaces_without", keyspaces}});
+}
+
+void RedisServer::accept_all(const Listener& listener) {
+  constexpr int kAcceptedAtOnce = 64;
+  for (int i = 0; i < kAcceptedAtOnce; ++i) {
+    Descriptor socket = accept_from(listener);
+    if (!socket.valid()) return;
+    if (connections_.size() >= shared_.settings.gateway.connections_max) {
+      constexpr BytesView kRefusal = "-ERR max number of clients reached\r\n";
+      ::send(socket.get(), kRefusal.data(), kRefusal.size(), MSG_NOSIGNAL);
+      ++shared_.counters.rejected;
+      continue;
+    }
+    const uint64_t id = ++shared_.counters.accepted;
+    const Instant now = shared_.link.now();
+    auto conversation = std::make_shared<Conversation>(shared_, id, [this, id] { wake(id); });
+    connections_[id] = {std::move(socket), std::move(conversation), now, now};
+    shared_.counters.connections = connections_.size();
+    wake(id);
+  }
+}
+
+void RedisServer::begin_stop() {
+  log_.info("stopping", {{"connections", connections_.size()}});
+  poll_for(stop_signals_, kSignalsId, EPOLLIN, 0);
+  listeners_.clear();
+  stop_at_ = shared_.link.now() + shared_.settings.timeout + 1s;
+  for (auto& [id, connection] : connections_) {
+    connection.conversation->stop();
+    wake(id);
+  }
+}
+
+bool RedisServer::has_stopped() const {
+  return stop_at_ &&
+         ((connections_.empty() && shared_.queues.is_idle()) || shared_.link.now() >= *stop_at_);
+}
+
+void RedisServer::wake(uint64_t id) {
+  if (!std::exchange(connections_.at(id).is_woken, true)) woken_.push_back(id);
+}
+
+void RedisServer::read(Connection& connection) {
+  if (!connection.conversation->wants_input()) return;
+  const ssize_t count = ::recv(connection.socket.get(), buffer_.data(), buffer_.size(), 0);
+  if (count < 0 && would_block()) return;
+  if (count <= 0) return connection.conversation->end_input();
+  connection.active_at = shared_.link.now();
+  connection.conversation->receive({buffer_.data(), static_cast<size_t>(count)});
+}
+
+void RedisServer::write(Connection& connection) {
+  const BytesView output = connection.conversation->output();
+  if (output.empty()) return;
+  const ssize_t count = connection.is_broken ? -1
+                                             : ::send(connection.socket.get(), output.data(),
+                                                      output.size(), MSG_NOSIGNAL);
+  if (count < 0 && !connection.is_broken && would_block()) return;
+  // A client may send commands and leave without reading. They are still carried out.
+  connection.is_broken = count < 0;
+  connection.active_at = shared_.link.now();
+  connection.conversation->take_output(count < 0 ? output.size() : static_cast<size_t>(count));
+}
+
+void RedisServer::advance(uint64_t id) {
+  const auto found = connections_.find(id);
+  if (found == connections_.end()) return;
+  Connection& connection = found->second;
+  Conversation& conversation = *connection.conversation;
+  const bool has_more = conversation.advance();
+  const bool was_blocked = conversation.is_blocked_by_output();
+  write(connection);
+  connection.is_woken = false;
+  if (has_more || (was_blocked && !conversation.is_blocked_by_output())) wake(id);
+  if (conversation.is_over() && stop_at_ && lingers(id, connection)) return;
+  if (conversation.is_over())
+    return conversation.protocol_error().empty() ? close(id)
+                                                 : drop(id, conversation.protocol_error());
+  const size_t held = conversation.held_bytes();
+  held_bytes_ += held - std::exchange(connection.held_bytes, held);
+  if (held > kHeldBytesMax + 2 * shared_.settings.request_bytes_max())
+    return drop(id, "it does not read its replies");
+  const uint32_t events = (conversation.wants_input() ? uint32_t{EPOLLIN} : 0) |
+                          (conversation.output().empty() ? 0 : uint32_t{EPOLLOUT});
+  poll_for(connection.socket.get(), id, std::exchange(connection.events, events), events);
+}
+
+/// Closing a socket with unread input resets it, and that discards the replies still on their way.
+/// So such input is read and dropped, until the client closes or the time is over.
+bool RedisServer::lingers(uint64_t id, Connection& connection) {
+  const int socket = connection.socket.get();
+  const ssize_t count = ::recv(socket, buffer_.data(), buffer_.size(), 0);
+  if (count == 0 || (count < 0 && !(connection.lingers && would_block()))) return false;
+  if (!std::exchange(connection.lingers, true)) ::shutdown(socket, SHUT_WR);
+  poll_for(socket, id, std::exchange(connection.events, EPOLLIN), EPOLLIN);
+  return true;
+}
+
+void RedisServer::close(uint64_t id) {
+  const auto closed = connections_.extract(id);
+  const Connection& connection = closed.mapped();
+  // A child process that looks up a name may hold the descriptor for a moment.
+  poll_for(connection.socket.get(), id, connection.events, 0);
+  held_bytes_ -= connection.held_bytes;
+  shared_.work.withdraw(id);
+  shared_.counters.connections = connections_.size();
+}
+
+void RedisServer::drop(uint64_t id, const std::string& why) {
+  ++shared_.counters.dropped;
+  if (const Instant now = shared_.link.now(); now >= next_warning_) {
+    next_warning_ = now + 1s;
+    log_.warning("connection_dropped",
+                 {{"id", id}, {"why", why}, {"so_far", shared_.counters.dropped}});
+  }
+  close(id);
+}
+
+void RedisServer::enforce_memory_limit() {
+  while (held_bytes_ + shared_.work.used() + shared_.reserve.used() + shared_.queues.held_bytes() >
+         shared_.settings.gateway.memory_bytes_max) {
+    const auto largest = std::ranges::max_element(
+        connections_, {}, [](const auto& each) { return each.second.held_bytes; });
+    untrimmed_bytes_ += largest->second.held_bytes;
+    drop(largest->first, "all connections together are over redis.memory, and it holds the most");
+  }
+  // Their pages would stay resident, as the unfilled and uncounted parts of new requests.
+  if (untrimmed_bytes_ < shared_.settings.gateway.memory_bytes_max / 8) return;
+  untrimmed_bytes_ = 0;
+  trim_memory();
+}
+
+void RedisServer::close_idle(Instant now) {
+  next_sweep_ = now + 500ms;
+  for (auto next = connections_.begin(); next != connections_.end();) {
+    const auto& [id, connection] = *next++;
+    const Conversation& conversation = *connection.conversation;
+    const Duration idle = now - connection.active_at;
+    if (conversation.waits_for_memory()) wake(id);
+    if (!conversation.is_authenticated() && now - connection.opened_at > kPatience) {
+      drop(id, "it has not authenticated");
+    } else if (conversation.is_blocked_by_output() && !conversation.wants_input() &&
+               idle > kPatience) {
+      drop(id, "it does not read its replies");
+    } else if (idle > shared_.settings.gateway.idle_timeout &&
+               !conversation.has_commands_in_flight()) {
+      close(id);
+    }
+  }
+}
+
+}  // namespace kv::redis

@@ -1,0 +1,80 @@
+// The sockets of kv-redis: accepts connections, moves their bytes, and closes those that pass a
+// limit. One thread; nothing blocks.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "libkv/base/log.h"
+#include "libkv/gateway/http_server.h"
+#include "libkv/gateway/listeners.h"
+#include "libkv/gateway/redis/connection/conversation.h"
+
+namespace kv::redis {
+
+class RedisServer {
+ public:
+  /// `shared` and `log` must outlive it. It stops once `stop_signals` can be read.
+  RedisServer(SharedState& shared, std::vector<Listener> listeners, int stop_signals, Log& log);
+
+  /// From now on serve() drives this server, too.
+  void serve_too(std::unique_ptr<HttpServer> metrics);
+
+  /// Becomes readable when serve() has something to do.
+  int descriptor() const { return poller_.get(); }
+  /// Reads what has arrived, begins commands, and sends the replies that are ready.
+  void serve();
+  /// True if serve() is due without new input.
+  bool has_work() const {
+    return !woken_.empty() || shared_.work.next_in_turn() || (metrics_ && metrics_->has_work());
+  }
+  /// True once it was told to stop, and has sent all replies or has waited long enough.
+  bool has_stopped() const;
+
+ private:
+  struct Connection {
+    Descriptor socket;
+    std::shared_ptr<Conversation> conversation;
+    Instant active_at{};  ///< When bytes last moved.
+    Instant opened_at{};
+
+    uint32_t events = 0;  ///< That the poller waits for.
+    size_t held_bytes = 0;
+    bool is_woken = false;
+    bool lingers = false;
+    bool is_broken = false;  ///< Its replies are discarded.
+  };
+
+  void poll_for(int socket, uint64_t id, uint32_t before, uint32_t events) const;
+  void accept_all(const Listener& listener);
+  void begin_stop();
+  void wake(uint64_t id);
+  void read(Connection& connection);
+  void write(Connection& connection);
+  void advance(uint64_t id);
+  bool lingers(uint64_t id, Connection& connection);
+  void close(uint64_t id);
+  void drop(uint64_t id, const std::string& why);
+  void enforce_memory_limit();
+  void close_idle(Instant now);
+  void warn_of_missing_transactions(Instant now);
+
+  SharedState& shared_;
+  Log& log_;
+  std::vector<Listener> listeners_;
+  const int stop_signals_;
+  Descriptor poller_;
+  std::unique_ptr<HttpServer> metrics_;
+  std::unordered_map<uint64_t, Connection> connections_;
+  std::vector<uint64_t> woken_;
+  std::vector<char> buffer_;
+  size_t held_bytes_ = 0;
+  size_t untrimmed_bytes_ = 0;  // Of the connections that were dropped at the limit.
+  Instant next_sweep_{};
+  Instant next_warning_{}, next_transactions_warning_{};
+  std::optional<Instant> stop_at_;
+};
+
+}  // namespace kv::redis

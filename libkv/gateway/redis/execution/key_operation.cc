@@ -1,0 +1,70 @@
+#include "libkv/gateway/redis/execution/key_operation.h"
+
+#include <algorithm>
+
+namespace kv::redis {
+
+namespace {
+
+Reply run_step(const KeyStep& step, KeySet& keys) {
+  if (step.script) return step.script(keys);
+  Reply reply = keys.run(*step.command, step.arguments);
+  // A step of MGET has one key, and the job makes the array.
+  return std::move(step.command->spread == KeySpread::list ? reply.items[0] : reply);
+}
+
+}  // namespace
+
+std::vector<std::string> KeyStep::keys() const {
+  return script ? arguments : distinct_keys(*command, arguments);
+}
+
+KeyOutcome run_steps(const std::vector<KeyStep>& steps, KeySet& keys, ClusterLink& link,
+                     size_t* reply_bytes) {
+  constexpr Duration kOperationTimeMax = 500ms;
+  KeyOutcome outcome;
+  const uint64_t writes = keys.writes();
+  const bool has_several = steps.size() > 1;
+  const Instant began = has_several ? link.now() : Instant();
+  const Duration used_before = has_several ? link.processor_time() : Duration();
+  size_t bytes = 0;
+  for (const KeyStep& step : steps) {
+    // The clock is cheaper to read than the processor time, and never advances less.
+    if (has_several && link.now() - began >= kOperationTimeMax &&
+        link.processor_time() - used_before >= kOperationTimeMax)
+      return {.failure = Reply::error("ERR the commands have taken over 500 ms, and were undone: "
+                                      "send fewer at a time")};
+    if (bytes > kReplyBytesMax && !step.script && !step.command->writes) {
+      outcome.replies.push_back(reply_too_large_error());
+      continue;
+    }
+    Reply reply = run_step(step, keys);
+    if (keys.has_overflowed()) return {.failure = too_many_keys_error()};
+    if (bytes > kReplyBytesMax && reply.has_data()) reply = reply_too_large_error();
+    bytes += reply.bytes();
+    outcome.replies.push_back(std::move(reply));
+  }
+  // A MULTI on one key reports the error among its replies, as release 0.3.0 does.
+  const auto too_large = std::ranges::find_if(outcome.replies, is_size_error);
+  if (has_several && too_large != outcome.replies.end() &&
+      (keys.size() > 1 || std::ranges::any_of(steps, &KeyStep::may_use_undeclared_keys)))
+    return {.failure = *too_large};
+  outcome.has_written = keys.writes() != writes;
+  *reply_bytes += bytes;
+  return outcome;
+}
+
+void load_state(const Record& record, KeyState* state) {
+  for (const Sibling& sibling : record.siblings) {
+    state->value = decode_value(sibling.value.view());
+    if (sibling.expiry) state->expiry = Expiry{*sibling.expiry};
+  }
+}
+
+Reply waited_too_long_error(bool for_memory) {
+  return cluster_error(Answer::busy, for_memory
+                                         ? "it has waited too long for a share of redis.memory"
+                                         : "it has waited too long for its turn");
+}
+
+}  // namespace kv::redis

@@ -1,0 +1,141 @@
+#include "libkv/gateway/redis/execution/key_walks.h"
+
+#include <algorithm>
+
+#include "libkv/command/bulk/key_scan.h"
+#include "libkv/gateway/redis/commands/pattern.h"
+#include "libkv/gateway/redis/execution/key_jobs.h"
+
+namespace kv::redis {
+
+namespace {
+
+using OnPage = std::function<void(const msg::ScanDone&)>;
+
+/// Covers the keys that can match the pattern.
+msg::ClientScan scan_for(const Walk& walk, const std::string& pattern) {
+  msg::ClientScan request;
+  request.keyspace = walk.keyspace;
+  request.from = literal_prefix(pattern);
+  request.to = after_prefix(request.from);
+  request.keys_only = true;
+  request.records_max = limits::scan_page_records_max;
+  return request;
+}
+
+void read_page(const Walk& walk, msg::ClientScan request, OnPage on_page) {
+  walk.shared.link.send(std::move(request), [respond = walk.respond, on_page = std::move(on_page)](
+                                                const ClientReply& reply) {
+    const auto& page = std::get<msg::ScanDone>(reply);
+    if (page.answer != Answer::ok) return respond(cluster_error(page.answer, page.detail));
+    on_page(page);
+  });
+}
+
+/// `take` returns the walk's reply once it has one. It must have one after the last page.
+void read_pages(const Walk& walk, const msg::ClientScan& request,
+                const std::function<std::optional<Reply>(const msg::ScanDone&)>& take) {
+  read_page(walk, request, [=](const msg::ScanDone& page) {
+    if (std::optional<Reply> reply = take(page)) return walk.respond(std::move(*reply));
+    msg::ClientScan next = request;
+    next.from = page.next;
+    if (!walk.asker.expired()) read_pages(walk, next, take);
+  });
+}
+
+std::string make_cursor(const Walk& walk, const std::string& position) {
+  constexpr uint64_t kCursorsEnd = uint64_t{1} << 53;  // JavaScript's numbers are exact below it.
+  std::string cursor;
+  while (cursor.empty() || walk.shared.cursors.find(cursor))
+    cursor = std::to_string(1 + walk.shared.random.below(kCursorsEnd - 1));
+  walk.shared.cursors.add(cursor, walk.keyspace + '\0' + position);
+  return cursor;
+}
+
+bool is_wanted(const msg::KeyRecord& found, const Pattern& pattern, const ScanOptions& options) {
+  if (!pattern.matches(found.key.view())) return false;
+  return !options.type ||
+         *options.type == type_name(decode_value(found.record.siblings.at(0).value.view()));
+}
+
+void delete_from(Walk walk, const std::string& from, std::vector<std::string> others) {
+  msg::ClientScan request = scan_for(walk, "");
+  request.from = from;
+  read_page(walk, request, [walk, others = std::move(others)](const msg::ScanDone& page) {
+    const auto go_on = [walk, others, more = page.more, next = page.next](const Reply& deleted) {
+      if (deleted.is_error())
+        return walk.respond(Reply::error("UNKNOWN only some keys were deleted: " + deleted.text));
+      if (more) return delete_from(walk, next, others);
+      if (others.empty()) return walk.respond(Reply::ok());
+      Walk further = walk;
+      further.keyspace = others.back();
+      delete_from(further, "", {others.begin(), others.end() - 1});
+    };
+    Arguments arguments{"del"};
+    for (const msg::KeyRecord& found : page.records) arguments.emplace_back(found.key.view());
+    KeyJob job{walk.connection, walk.keyspace};
+    job.parts.push_back(part_of(*find_key_command("del"), std::move(arguments), walk.shared));
+    run_job(std::move(job), walk.shared, go_on);
+  });
+}
+
+}  // namespace
+
+void scan_page(const Walk& walk, const Arguments& arguments) {
+  const std::optional<uint64_t> cursor = parse_cursor(arguments[1]);
+  if (!cursor) return walk.respond(Reply::error("ERR invalid cursor"));
+  ScanOptions options;
+  if (auto error = parse_scan_options(arguments, 2, true, &options)) return walk.respond(*error);
+  msg::ClientScan request = scan_for(walk, options.pattern);
+  if (*cursor != 0) {
+    const RecentTexts::Text position = walk.shared.cursors.find(std::to_string(*cursor));
+    if (!position || !position->starts_with(walk.keyspace + '\0'))
+      return walk.respond(Reply::error(
+          "ERR invalid cursor: it is old, or of another gateway or database; begin again with 0"));
+    request.from = std::max(request.from, position->substr(walk.keyspace.size() + 1));
+  }
+  if (!request.to.empty() && request.from >= request.to)
+    return walk.respond(Reply::array({Reply::bulk("0"), Reply::array()}));
+  // COUNT is a hint, and a page costs about the same whether it has 10 keys or 100.
+  request.records_max =
+      static_cast<uint32_t>(std::clamp<int64_t>(options.count, 100, request.records_max));
+  request.keys_only = !options.type;
+  read_page(walk, std::move(request), [walk, options](const msg::ScanDone& page) {
+    Reply reply =
+        Reply::array({Reply::bulk(page.more ? make_cursor(walk, page.next) : "0"), Reply::array()});
+    const Pattern pattern(options.pattern);
+    for (const msg::KeyRecord& found : page.records)
+      if (is_wanted(found, pattern, options))
+        reply.items[1].items.push_back(Reply::bulk(found.key.view()));
+    walk.respond(std::move(reply));
+  });
+}
+
+void list_keys(const Walk& walk, const std::string& pattern) {
+  if (pattern.size() > Pattern::kBytesMax)
+    return walk.respond(Reply::error("ERR a pattern has at most 1024 bytes"));
+  const Pattern compiled(pattern);
+  const auto keys = std::make_shared<Reply>(Reply::array());
+  const auto bytes = std::make_shared<size_t>(0);
+  read_pages(walk, scan_for(walk, pattern), [=](const msg::ScanDone& page) -> std::optional<Reply> {
+    for (const msg::KeyRecord& found : page.records)
+      if (compiled.matches(found.key.view()))
+        *bytes += keys->items.emplace_back(Reply::bulk(found.key.view())).bytes();
+    if (*bytes > kReplyBytesMax) return Reply::error("ERR too many keys match: use SCAN");
+    return page.more ? std::nullopt : std::optional(std::move(*keys));
+  });
+}
+
+void count_keys(const Walk& walk) {
+  const auto count = std::make_shared<size_t>(0);
+  read_pages(walk, scan_for(walk, ""), [count](const msg::ScanDone& page) {
+    *count += page.records.size();
+    return page.more ? std::nullopt : std::optional(Reply::count(*count));
+  });
+}
+
+void delete_all_keys(const Walk& walk, std::vector<std::string> others) {
+  delete_from(walk, "", std::move(others));
+}
+
+}  // namespace kv::redis

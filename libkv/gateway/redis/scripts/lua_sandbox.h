@@ -1,0 +1,32 @@
+// Runs one Lua script, in an interpreter of its own that is then thrown away.
+//
+// A script has no files, processes, modules, coroutines, bytecode or debug library. It is stopped
+// at a bound on its instructions, its memory, or its processor time; the last covers library
+// functions, such as a pattern match, in which no instructions are counted. What a script has
+// written before it was stopped is undone. So are the writes of one that fails for a key that it
+// may not use, or for the size of a key or value.
+//
+// Only one thread of a process may run scripts, since the time bound uses a signal.
+#pragma once
+
+#include <string>
+
+#include "libkv/gateway/redis/execution/key_set.h"
+
+namespace kv::redis {
+
+struct ScriptCall {
+  BytesView source;
+  Arguments keys;
+  Arguments values;
+  bool is_read_only = false;
+};
+
+Reply run_script(const ScriptCall& call, KeySet& keys);
+/// Returns an error if the source does not compile.
+std::optional<Reply> check_script(BytesView source);
+
+/// Forty hexadecimal digits, by which clients name scripts.
+std::string sha1_hex(BytesView bytes);
+
+}  // namespace kv::redis

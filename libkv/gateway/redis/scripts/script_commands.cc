@@ -1,0 +1,119 @@
+#include "libkv/gateway/redis/scripts/script_commands.h"
+
+#include <set>
+
+#include "libkv/base/hash.h"
+#include "libkv/gateway/redis/scripts/lua_sandbox.h"
+#include "libkv/gateway/redis/scripts/script_keys.h"
+
+namespace kv::redis {
+
+namespace {
+
+constexpr size_t kScriptBytesMax = 1u << 20;
+constexpr Duration kTransactionScriptTimeMax = 1s;
+
+Reply scripts_are_off() {
+  return Reply::error("ERR scripts are turned off: see scripts in [redis] of kv.toml");
+}
+
+/// Returns the script's hash, or an error.
+Reply load_script(const std::string& source, SharedState& shared) {
+  if (source.size() > kScriptBytesMax) return Reply::error("ERR a script has at most 1MiB");
+  const std::string hash = sha1_hex(source);
+  if (!shared.scripts.find(hash)) {
+    if (auto error = check_script(source)) return *error;
+    shared.scripts.add(hash, source);
+  }
+  return Reply::bulk(hash);
+}
+
+std::optional<Reply> take_keys(const Arguments& arguments, ScriptCall* call) {
+  const std::optional<int64_t> count = parse_integer(arguments[2]);
+  if (!count) return not_an_integer_error();
+  if (*count < 0) return Reply::error("ERR Number of keys can't be negative");
+  if (*count > std::ssize(arguments) - 3)
+    return Reply::error("ERR Number of keys can't be greater than number of args");
+  call->keys.assign(arguments.begin() + 3, arguments.begin() + 3 + *count);
+  call->values.assign(arguments.begin() + 3 + *count, arguments.end());
+  for (const std::string& key : call->keys)
+    if (auto error = check_key(key)) return error;
+  return std::nullopt;
+}
+
+}  // namespace
+
+bool may_use_undeclared_keys(const Arguments& arguments, SharedState& shared) {
+  constexpr size_t kExaminedScriptsMax = 65'536;
+  const BytesView name = arguments[0];
+  if (arguments.size() < 3 || !is_word(name.substr(0, 4), "eval")) return false;
+  const bool is_by_hash = is_word(name.substr(4, 3), "sha");
+  const RecentTexts::Text loaded =
+      is_by_hash ? shared.scripts.find(lower_case(arguments[1])) : nullptr;
+  if ((is_by_hash && !loaded) || arguments[1].size() > kScriptBytesMax) return true;
+  const std::string& source = loaded ? *loaded : arguments[1];
+  if (shared.examined_scripts.size() == kExaminedScriptsMax) shared.examined_scripts.clear();
+  const auto [entry, is_new] = shared.examined_scripts.try_emplace(hash64(source));
+  if (is_new) entry->second = uses_only_declared_keys(source);
+  return !entry->second;
+}
+
+JobPart script_part(const Arguments& arguments, SharedState& shared, bool has_transactions,
+                    const std::shared_ptr<Duration>& spent) {
+  if (!shared.settings.has_scripts) return {.reply = scripts_are_off()};
+  const std::string name = lower_case(arguments[0]);
+  ScriptCall call{{}, {}, {}, name.ends_with("_ro")};
+  if (auto error = take_keys(arguments, &call)) return {.reply = *error};
+  const std::set<std::string> declared(call.keys.begin(), call.keys.end());
+  if (declared.size() > 1 && !has_transactions)
+    return {.reply = needs_transactions_error("CROSSSLOT a script may use only one key")};
+  const Reply hash = name.starts_with("evalsha") ? Reply::bulk(lower_case(arguments[1]))
+                                                 : load_script(arguments[1], shared);
+  if (hash.is_error()) return {.reply = hash};
+  const RecentTexts::Text source = shared.scripts.find(hash.text);
+  if (!source) return {.reply = Reply::error("NOSCRIPT No matching script. Please use EVAL.")};
+  call.source = *source;
+  // Only the first run counts: after a conflict the transaction must do what it did before.
+  const auto run = [source, call, spent, has_run = std::make_shared<bool>(),
+                    &link = shared.link](KeySet& keys) {
+    if (*has_run || !spent) return run_script(call, keys);
+    if (*spent > kTransactionScriptTimeMax)
+      return Reply::error("ERR the script was not run: those of this transaction have taken 1 s");
+    const Duration used_before = link.processor_time();
+    Reply reply = run_script(call, keys);
+    *has_run = true;
+    *spent += link.processor_time() - used_before;
+    return reply;
+  };
+  const bool may_use_others = has_transactions && may_use_undeclared_keys(arguments, shared);
+  JobPart part;
+  if (declared.empty() && !may_use_others) {
+    KeySet none(shared.queues.empty_state(), false);
+    part.reply = run(none);
+  } else {
+    part.steps.push_back({.arguments = {declared.begin(), declared.end()},
+                          .script = run,
+                          .may_use_undeclared_keys = may_use_others});
+  }
+  return part;
+}
+
+Reply script_command(const Arguments& arguments, SharedState& shared) {
+  if (!shared.settings.has_scripts) return scripts_are_off();
+  const std::string action = lower_case(arguments[1]);
+  if (action == "load")
+    return arguments.size() == 3 ? load_script(arguments[2], shared) : arity_error("script|load");
+  if (action == "kill") return Reply::error("NOTBUSY No scripts in execution right now.");
+  if (action == "flush") {
+    shared.scripts.clear();
+    return Reply::ok();
+  }
+  if (action != "exists") return unknown_subcommand_error(arguments[0], arguments[1]);
+  if (arguments.size() < 3) return arity_error("script|exists");
+  Reply known = Reply::array();
+  for (size_t i = 2; i < arguments.size(); ++i)
+    known.items.push_back(Reply::integer(shared.scripts.find(lower_case(arguments[i])) ? 1 : 0));
+  return known;
+}
+
+}  // namespace kv::redis

@@ -1,0 +1,20 @@
+// EVAL, EVALSHA and SCRIPT: their arguments, and the scripts that the gateway remembers.
+#pragma once
+
+#include <memory>
+
+#include "libkv/gateway/redis/execution/key_jobs.h"
+
+namespace kv::redis {
+
+/// For EVAL, EVALSHA and their _RO forms. A script that can use no key is run at once.
+/// `spent` adds up the time of one transaction's scripts, which is bounded.
+JobPart script_part(const Arguments& arguments, SharedState& shared, bool has_transactions,
+                    const std::shared_ptr<Duration>& spent);
+
+/// Returns true for a call of a script, unless script_keys.h finds that it uses only declared keys.
+bool may_use_undeclared_keys(const Arguments& arguments, SharedState& shared);
+
+Reply script_command(const Arguments& arguments, SharedState& shared);
+
+}  // namespace kv::redis
