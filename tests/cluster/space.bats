@@ -267,11 +267,11 @@ is_removed() { kv-cluster log 1 kv-node | grep -q dropped_keyspaces_removed; }
   kv-keyspace alter small --bytes-max 100kB
   kv-cluster kill 4
   assert_exit 7 kv-put a0 v
-  seq -f 'z%04g' 2000 | kv-del
+  seq -f 'z%04g' 2000 | kv-del -
   seq -f $'a%04g\tv' 300 | kv-put --tsv
   KV_KEYSPACE='' kv-backup backups
 
-  seq -f 'a%04g' 300 | kv-del
+  seq -f 'a%04g' 300 | kv-del -
   local stored=0
   while pages 1 | cut -f 2 | kv-put "page:$stored" 2>err; do ((++stored < 40)) || fail 'there is no limit'; done
   grep -q 'size limit' err
