@@ -403,9 +403,10 @@ A transaction needs a majority of the replicas of each of its keys. After exit 4
 repeats it. An application can repeat it safely if it has a condition that fails the second time.
 
 *Locks.* A transaction locks its keys with _intents_ for a few round trips, and other requests for those keys wait. If its coordinator dies or
-pauses, they wait until the transaction is as old as _coordinator.patience_ (one second, plus a third of a second for each MiB of the transaction), and then abort or complete it.
+pauses, they wait until the transaction is as old as _coordinator.patience_ (one second, plus a third of a second for each MiB of the transaction, and 2 ms for each key beyond 128), and then abort or complete it.
 A transaction that was aborted in this way is retried by its coordinator with twice the patience. *kv-repair*(8) settles the intents that no request
-meets. A lock is not a change: it leaves the key's context as it is. A locked value does not expire until the lock is gone.
+meets. A lock is not a change: it leaves the key's context as it is. A locked value does not expire until the lock is gone. A transaction or snapshot still sees
+either all or none of the values that expire at the same moment, as far as the members' clocks agree.
 
 The guarantee has these limits:
 

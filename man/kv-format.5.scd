@@ -428,7 +428,7 @@ to the partition removes it.
 A cluster map has format 1, or format 2 while a keyspace has key groups. That applies to the maps in the metadata, in backups and in the files of
 *kv-recover*(1). Versions before 0.3.0 refuse format 2, because they would look for the keys in the wrong partitions. The map returns to format 1
 when the last such keyspace is dropped. The map has format 3 while a keyspace has transactions. A record has format 2 while it has an intent. Versions
-before 0.4.0 refuse both.
+before 0.4.0 refuse both. The map has format 4 while a keyspace has large transactions, whose intents can list more than 127 other keys. Versions before 0.5.0 refuse it.
 
 *MERKLE LEAF*: the first 20 bits of a key's token select its leaf. The leaf's number consists of those that follow the
 partition bits. The sum adds one _hash_ for each key, modulo 2^64. That hash covers
@@ -574,6 +574,8 @@ exactly the form of one of these types is read as that type.
 
 A value that begins with the prefix is read as a plain string if fewer than two bytes follow the prefix, if the next byte is neither _s_ nor _h_, or if
 its last field is incomplete. *kv-put*(1) does not escape what it stores.
+
+In a database that is declared a cache, an expiry whose fraction of a second is 0.999999 was not set by a client. Redis commands do not see it.
 
 # EXAMPLE
 

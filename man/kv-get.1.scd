@@ -67,7 +67,7 @@ printed, the output marks it as missing (see *kv-scan*(1)), so that the next com
 
 *--snapshot*
 	Read all keys as of one moment, so that the output has all changes of a transaction (*kv-txn*(1)) or none. It needs a keyspace with
-	transactions, and takes up to 128 different keys with 4 MiB of values. The default format is *--tsv*, even for one key. If it fails, the output has only a record that marks it as incomplete, which *kv-put* and *kv-txn* refuse.
+	transactions, and has the limits of *kv-txn*(1): 1,024 different keys, with 4 MiB of values by default. The default format is *--tsv*, even for one key. If it fails, the output has only a record that marks it as incomplete, which *kv-put* and *kv-txn* refuse.
 
 *--to* _DIR_
 	Write each value to the file _DIR_/_KEY_. This is the reverse of *kv-put --files*. Missing directories are created, and

@@ -87,6 +87,9 @@ transactions. *kv-wait --settled* waits for that.
 
 All members must be up when the first keyspace gets the flag. From then on, daemons before 0.4.0 refuse the cluster map.
 
+A transaction has up to 1,024 keys if all members ran 0.5.0 when *--transactions* was last given. *--json* then shows _large\_transactions_, and daemons of 0.4.0 refuse the cluster map, too. Otherwise the limit
+is 128 keys, and the command warns. After an upgrade, run *alter --transactions* once more for each keyspace that has the flag, while all members are up.
+
 *alter --no-transactions* first refuses new transactions, which *show* prints as _ending_. It then waits until no member has a lock left, and clears
 the flag. If a member is down, it exits 3; run it again when the member is back. *You cannot downgrade a member until no keyspace has the flag.*
 
@@ -237,7 +240,7 @@ Older clients can still get, put and scan the keys.
 
 *--json*
 	Print an array for *list*, and an object for *create*, *alter* and *show*. While N is being raised, _now_ has the current _n_, _r_ and _w_.
-	_group\_by_, _group\_fields_, _bytes\_max_, _transactions_ and _transactions\_ending_ are present only where they apply.
+	_group\_by_, _group\_fields_, _bytes\_max_, _transactions_, _large\_transactions_ and _transactions\_ending_ are present only where they apply.
 
 	*show* adds _dead\_records_, which estimates how many deleted and expired records wait to be purged from the keyspaces that share these partitions. A
 	small number can wait for up to a day (*kv-consistency*(7)). _purges\_wait\_for_ lists the members that hold up a purge, and _limit\_used\_ratio_ is USED as a fraction.

@@ -134,6 +134,9 @@ A struct is an array of its fields. Encode a non-negative integer in one of msgp
 |  256
 :  0.5.0
 :  Purges of cp records alone, with the _ap floor_ of a row.
+|  512
+:  0.5.0
+:  Large transactions, holds and probes, and format 4 of the map.
 
 Version 0.2.0 does not announce capability 2, and is recognised by _software_. A map that needs a capability is refused until every member that is not dead has reported it.
 
@@ -331,7 +334,7 @@ The times count from the arrival of the client's request, and _answered_ is 0 if
 ```
 24 ClientTxn    id u64, time_left duration, keyspace text, put putid,
                 keys list of txn_key, takes_word bool, until duration, clock u64
-                {, queued duration}
+                {, queued duration, holds bool, continues putid}
 
 txn_key  [key bytes, action u8, value bytes, ttl duration, expires_at time,
           condition u8, version putid, expected bytes]
@@ -349,6 +352,13 @@ first half must not be 0. Send unused fields as 0, as empty bytes, or as [0, 0].
 
 *PutDone* answers it. After _ok_, _records_ has the keys in the request's order. Each has its version as the context, and a sibling if it was read and exists.
 After _conflict_, _records_ has only the key whose condition failed. A coordinator before 0.4.0 does not respond.
+
+In a keyspace with large transactions, a client also has these means:
+
+- _action_ 4 is a _probe_: a read whose sibling has an empty value.
+- With _holds_, a transaction that changes nothing keeps its keys locked after the reply. The context of that reply has one put id, which names the hold. A transaction with
+  that id in _continues_ takes over the locks, at any coordinator. It must name the same keys with the same first one, and should write that one. If it changes nothing, it only ends the hold. Only the first such transaction gets the locks. Other requests
+  break a hold after their patience, so the second transaction still needs its conditions. Both need the role _write_.
 
 *Never resend a transaction that may have been stored*, because it could be applied twice. So give each try all the remaining time. A transaction without changes can
 be retried like a get.
@@ -450,10 +460,13 @@ Between daemons and on disk, a record that a transaction has locked has format 2
 ```
 record     [2, kind, context, siblings, ballot, intent]
   intent   [client u64, number u64, primary bytes, others list of bytes,
-            committed bool, change, began time, patience duration]
+            committed bool, change, began time, patience duration
+            {, client u64, number u64}]
              client, number     the id of the attempt
              others, committed  set only at the primary
              change             a sibling; nil at the primary and at a key that is only read
+             the last two       "continued by": the put id of the transaction that has
+                                continued this hold
 ```
 
 Commands keep a context in a file as text: *kv1:* followed by base64url (RFC 4648, section 5,
@@ -495,7 +508,7 @@ Every daemon answers *Ask*, but a client asks only coordinators. _arguments_ is 
 
 *map*
 	Returns the encoded cluster _map_, this _member_, and the _capabilities_ that its coordinator and kv-gossip share. If the map has format 3, it is in
-	_whole\_map_, and _map_ lacks the flags of transactions, so that older commands can read it.
+	_whole\_map_, and _map_ lacks the flags of transactions, so that older commands can read it. A map of format 4 is in _map\_4_, and _whole\_map_ then lacks the flags of large transactions.
 
 *propose*
 	Proposes the argument _map_ as the next cluster map. _capabilities_ are those of the program that made it: fields that
@@ -608,7 +621,7 @@ transaction with this message, which *PutDone* answers. A coordinator ignores it
 ```
 
 _verb_ is 1 to read the value, 2 to read the intent, 3 to lock, 4 to commit, 5 to drop a pending intent, 6 to apply one, and 7 to clear a committed one. The
-answer _conflict_ means that the condition failed, or that the attempt's intent is not there. For a lock, _busy_ means that the attempt must be given up.
+answer _conflict_ means that the condition failed, or that the attempt's intent is not there. For a lock, _busy_ means that the attempt must be given up. A lock whose intent has _continued by_ only adds its change to the intent of that hold.
 
 These messages go to and from a kv-node:
 
@@ -840,7 +853,8 @@ of a kv-gossip, and *StartVoted* answers it. *StartRecords* passes a voter's sta
 ```
 map        [format, cluster id (bin 16), epoch, partition bits, members, voters, placements,
             keyspaces, reason, clients, dropped, moves paused]
-             format: 3 while a keyspace may have intents, else 2 while one has key groups, otherwise 1
+             format: 4 while a keyspace has large transactions, else 3 while one may have intents,
+             else 2 while one has key groups, otherwise 1
              dropped: the ids of the keyspaces that were dropped
              the last three: left out from the end if they are empty or false
 member     [number, dc, rack, host, endpoints, weight, state, store id]
@@ -859,7 +873,7 @@ row        [changed, owners, fallbacks, leaving, moves, purge round, floor, ap f
 keyspace   [id, name, kind, placement, r, w, flags, ttl in nanoseconds, created,
             r quorum, w quorum, target r, target w, separator (bin), fields, bytes max]
              kind: 0 AP, 1 CP; flags: 1 strict, 2 last write wins, 4 read-only, 8 protected,
-             16 may have intents, 32 transactions are ending;
+             16 may have intents, 32 transactions are ending, 64 large transactions;
              the quorums: missing, or 0,
              or, in place of r and w, 253 local-quorum and 252 each-quorum; the targets: R and W
              after the last step while N rises, otherwise missing or 0; separator and fields:
@@ -888,7 +902,7 @@ found from the left, and do not overlap. No client needs this.
 |  siblings of a key
 :  100, and 4 MiB together; refuses client puts only
 |  transaction
-:  128 keys; 4 MiB of keys and values in the request, and 4 MiB of values in the response
+:  1,024 keys (128 without large transactions); 4 MiB of keys and values in the request, and of values in the response, or four times _value\_bytes\_max_ up to 68 MiB
 |  entries of a context
 :  100,000
 |  keyspace name

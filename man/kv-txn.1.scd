@@ -24,8 +24,9 @@ ann	95
 bob	105
 ```
 
-A transaction has up to 128 keys, and names each once. Its keys and values, including the expected ones, can have 4 MiB together, and so
-can the values that it reads. *kv-consistency*(7), TRANSACTIONS, states the guarantee and its limits.
+A transaction has up to 1,024 keys, and names each once. Its keys and values, including the expected ones, can have 4 MiB together, and so
+can the values that it reads; or four times _value\_bytes\_max_ if that is more, up to 68 MiB. The input has at most 28 MiB. A keyspace that got its transactions from version 0.4.0
+allows only 128 keys (*kv-keyspace*(1)). *kv-consistency*(7), TRANSACTIONS, states the guarantee and its limits.
 
 # FILTERS
 

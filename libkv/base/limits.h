@@ -20,9 +20,17 @@ inline constexpr size_t keyspace_name_bytes_max = 64;
 inline constexpr Duration timestamp_ahead_max = 60s;
 
 // Transactions.
-inline constexpr size_t transaction_keys_max = 128;
-/// Of the keys and values in a request, and of the values in its reply.
+inline constexpr size_t transaction_keys_max = 1024;
+/// The limit in a keyspace that members of 0.4.0 may serve, since they decode no longer list of
+/// keys.
+inline constexpr size_t small_transaction_keys_max = 128;
+/// Of the keys and values in a request, and of the values in its reply, with the default settings.
 inline constexpr size_t transaction_bytes_max = 4u << 20;
+/// The same for any value_bytes_max. The largest value always fits, and so does a frame.
+constexpr size_t transaction_bytes_for(size_t value_bytes_max) {
+  return std::max(transaction_bytes_max,
+                  std::min(value_bytes_max, value_bytes_max_ceiling / 4 + (1U << 20)) * 4);
+}
 /// kv-repair settles an intent that is this old.
 inline constexpr Duration abandoned_intent_age = 2s;
 

@@ -86,8 +86,8 @@ void Client::start_in_flow(uint64_t flow, ClientMessage message,
   if (is_watch(message)) return launch(std::move(message), std::move(done), std::nullopt, now);
   const auto [sender, demand, time] = std::visit(
       [flow](const auto& each) {
-        return std::tuple(AdmissionQueue::Sender{hash64(each.keyspace), 0, flow}, demand_of(each),
-                          std::min(each.time_left, limits::request_timeout_max));
+        return std::tuple(AdmissionQueue::Sender{window_of(each, hash64(each.keyspace)), 0, flow},
+                          demand_of(each), std::min(each.time_left, limits::request_timeout_max));
       },
       message);
   if (const auto ticket = admission_.try_start(sender, demand, now))

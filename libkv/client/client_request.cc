@@ -95,7 +95,7 @@ ClientRequest::ClientRequest(const ClientRequestSettings& settings, Setting sett
 
 bool ClientRequest::is_write() const {
   const auto* txn = std::get_if<msg::ClientTxn>(&message_);
-  return txn != nullptr ? writes(*txn) : std::holds_alternative<msg::ClientPut>(message_);
+  return txn != nullptr ? changes_keys(*txn) : std::holds_alternative<msg::ClientPut>(message_);
 }
 
 void ClientRequest::start(Instant now, ClientActions* actions) {

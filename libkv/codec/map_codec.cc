@@ -8,7 +8,8 @@ namespace kv {
 
 namespace {
 
-constexpr uint64_t kMapFormat = 1, kMapFormatWithGroups = 2, kMapFormatWithIntents = 3;
+constexpr uint64_t kMapFormat = 1, kMapFormatWithGroups = 2, kMapFormatWithIntents = 3,
+                   kMapFormatWithLargeIntents = 4;
 constexpr size_t kMapFields = 9;  ///< In the first release.
 constexpr size_t kClientFields = 4;
 constexpr size_t kMemberFields = 8;
@@ -28,6 +29,7 @@ constexpr uint64_t kReadOnlyFlag = 4;
 constexpr uint64_t kProtectedFlag = 8;
 constexpr uint64_t kIntentsFlag = 16;
 constexpr uint64_t kTransactionsEndFlag = 32;
+constexpr uint64_t kLargeIntentsFlag = 64;
 constexpr uint64_t kMemberMax = UINT16_MAX;
 
 void encode_cluster_id(const ClusterId& id, MsgpackWriter& writer) {
@@ -242,6 +244,7 @@ void encode_keyspace(const Keyspace& keyspace, MsgpackWriter& writer) {
       (keyspace.strict ? kStrictFlag : 0) | (keyspace.last_write_wins ? kLastWriteWinsFlag : 0) |
       (keyspace.is_read_only ? kReadOnlyFlag : 0) | (keyspace.is_protected ? kProtectedFlag : 0) |
       (keyspace.may_have_intents() ? kIntentsFlag : 0) |
+      (keyspace.has_large_transactions ? kLargeIntentsFlag : 0) |
       (keyspace.transactions == TransactionMode::ending ? kTransactionsEndFlag : 0));
   writer.integer(keyspace.ttl.count());
   writer.unsigned_integer(keyspace.created);
@@ -275,6 +278,7 @@ Keyspace decode_keyspace(MsgpackReader& reader) {
   if ((flags & kIntentsFlag) != 0)
     keyspace.transactions =
         (flags & kTransactionsEndFlag) != 0 ? TransactionMode::ending : TransactionMode::on;
+  keyspace.has_large_transactions = keyspace.may_have_intents() && (flags & kLargeIntentsFlag) != 0;
   keyspace.ttl = Duration(reader.integer());
   keyspace.created = reader.unsigned_integer();
   if (extra >= kQuorumFields) {
@@ -350,9 +354,10 @@ std::string encode_map(const ClusterMap& map) {
   const bool has_clients = !map.clients.empty() || has_dropped;
   writer.array(kMapFields + (has_clients ? 1 : 0) + (has_dropped ? 1 : 0) +
                (map.moves_paused ? 1 : 0));
-  writer.unsigned_integer(map.may_have_intents() ? kMapFormatWithIntents
-                          : map.has_key_groups() ? kMapFormatWithGroups
-                                                 : kMapFormat);
+  writer.unsigned_integer(map.has_large_transactions() ? kMapFormatWithLargeIntents
+                          : map.may_have_intents()     ? kMapFormatWithIntents
+                          : map.has_key_groups()       ? kMapFormatWithGroups
+                                                       : kMapFormat);
   encode_cluster_id(map.cluster, writer);
   writer.unsigned_integer(map.epoch);
   writer.unsigned_integer(map.partition_bits);
@@ -373,7 +378,7 @@ Result<ClusterMap> decode_map(BytesView bytes) {
   MsgpackReader reader(bytes);
   ClusterMap map;
   size_t extra = reader.fields(kMapFields);
-  reader.format(kMapFormatWithIntents);
+  reader.format(kMapFormatWithLargeIntents);
   map.cluster = decode_cluster_id(reader);
   map.epoch = reader.unsigned_integer();
   map.partition_bits = static_cast<uint8_t>(reader.unsigned_integer(limits::partition_bits_max));

@@ -4,9 +4,10 @@
 // On disk and on the wire: never change; fields are only added at the end, and a decoder passes
 // over those it does not know. A greater format number is refused. A map has the format 2 only
 // while a keyspace has key groups: an older version would seek its keys in the wrong partitions. It
-// has the format 3 only while a keyspace may have intents, which an older version cannot read.
+// has the format 3 only while a keyspace may have intents, which an older version cannot read,
+// and the format 4 while those may list more keys than version 0.4.0 decodes.
 //
-//   map        [1 to 3, cluster id (16 bytes), epoch, partition bits, members, voters, placements,
+//   map        [1 to 4, cluster id (16 bytes), epoch, partition bits, members, voters, placements,
 //               keyspaces, reason, clients]      the last is missing where there are none
 //   member     [number, dc, rack, host, endpoints by daemon, weight, state, store id]
 //   placement  [id, n, counts, table]       counts: flat array, dc, copies, …; table: Q rows
@@ -17,7 +18,7 @@
 //                listed)
 //   keyspace   [id, name, kind, placement, r, w, flags, ttl in nanoseconds, created]
 //                flags  1: strict, 2: last write wins, 4: read-only, 8: protected,
-//                       16: may have intents, 32: transactions are ending
+//                       16: may have intents, 32: transactions are ending, 64: large transactions
 //                then the quorums of R and W, the target R and W, and the separator and the fields
 //                of key groups, as far as one is set
 //   client     [name, public key (32 bytes), role, names of keyspaces]

@@ -75,7 +75,8 @@ Ballot decode_ballot(MsgpackReader& reader) {
 
 void encode_intent(const SharedIntent& intent, MsgpackWriter& writer) {
   if (!intent) return writer.nil();
-  writer.array(kIntentFields);
+  const bool is_continued = intent->continued_by != PutId();
+  writer.array(kIntentFields + (is_continued ? 2 : 0));
   writer.unsigned_integer(intent->attempt.client);
   writer.unsigned_integer(intent->attempt.number);
   writer.bytes(intent->primary);
@@ -85,12 +86,15 @@ void encode_intent(const SharedIntent& intent, MsgpackWriter& writer) {
   intent->change ? encode_sibling(*intent->change, writer) : writer.nil();
   writer.integer(microseconds_of(intent->began));
   writer.unsigned_integer(static_cast<uint64_t>(microseconds_of(intent->patience)));
+  if (!is_continued) return;
+  writer.unsigned_integer(intent->continued_by.client);
+  writer.unsigned_integer(intent->continued_by.number);
 }
 
 SharedIntent decode_intent(MsgpackReader& reader, const SharedBytes& owner) {
   if (reader.try_nil()) return {};
   Intent intent;
-  const size_t extra = reader.fields(kIntentFields);
+  size_t extra = reader.fields(kIntentFields);
   intent.attempt.client = reader.unsigned_integer();
   intent.attempt.number = reader.unsigned_integer();
   intent.primary = reader.bytes();
@@ -105,6 +109,11 @@ SharedIntent decode_intent(MsgpackReader& reader, const SharedBytes& owner) {
   }
   intent.began = wall_time_of(reader.integer());
   intent.patience = std::chrono::microseconds(reader.unsigned_integer(UINT32_MAX));
+  if (extra >= 2) {
+    extra -= 2;
+    intent.continued_by.client = reader.unsigned_integer();
+    intent.continued_by.number = reader.unsigned_integer();
+  }
   reader.skip(extra);
   return SharedIntent(std::move(intent));
 }

@@ -64,7 +64,9 @@ std::vector<Result<Report>> ask_each(const Client& client, const std::vector<Que
 }
 
 Result<ClusterMap> map_in(const Report& answer) {
-  return decode_map(text_at(answer, {answer.find("whole_map") != nullptr ? "whole_map" : "map"}));
+  for (const char* field : {"map_4", "whole_map"})
+    if (answer.find(field) != nullptr) return decode_map(text_at(answer, {field}));
+  return decode_map(text_at(answer, {"map"}));
 }
 
 Result<Informed> ask_first(Client& client, Clock& clock, const std::string& verb,

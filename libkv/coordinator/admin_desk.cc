@@ -411,11 +411,14 @@ Report AdminDesk::cluster() const {
 Report AdminDesk::encoded_map() const {
   Report report = Report::object().set("map", encode_map(*watch_.map()));
   if (watch_.map()->may_have_intents()) {
-    // Commands before 0.4.0 read "map", and refuse format 3. The voters restore the flags in what
-    // they propose.
+    // Commands of 0.4.0 read "whole_map", and refuse format 4. Older ones read "map", and refuse
+    // format 3. The voters restore the flags in what such commands propose.
     ClusterMap for_older = *watch_.map();
+    if (for_older.has_large_transactions()) report.set("map_4", encode_map(for_older));
+    for (Keyspace& keyspace : for_older.keyspaces) keyspace.has_large_transactions = false;
+    report.set("whole_map", encode_map(for_older));
     for (Keyspace& keyspace : for_older.keyspaces) keyspace.transactions = TransactionMode::off;
-    report.set("map", encode_map(for_older)).set("whole_map", encode_map(*watch_.map()));
+    report.set("map", encode_map(for_older));
   }
   report.set("member", self_.number).set("capabilities", watch_.capabilities());
   return report;

@@ -32,6 +32,7 @@ WantedKeyspace wanted_keyspace(const Report& arguments) {
     wanted.groups.separator = separator->as_text().value_or("");
   wanted.groups.fields = number(arguments, "group_fields").value_or(1);
   wanted.has_transactions = flag(arguments, "transactions");
+  wanted.has_large_transactions = flag(arguments, "large_transactions");
   wanted.bytes_max = number(arguments, "bytes_max").value_or(0);
   wanted.strict = flag(arguments, "strict");
   wanted.last_write_wins = flag(arguments, "lww");
@@ -60,6 +61,7 @@ Report report_of(const ClusterMap& map, const Keyspace& keyspace) {
   if (keyspace.is_protected) report.set("protected", true);
   if (keyspace.transactions == TransactionMode::on) report.set("transactions", true);
   if (keyspace.transactions == TransactionMode::ending) report.set("transactions_ending", true);
+  if (keyspace.has_large_transactions) report.set("large_transactions", true);
   if (keyspace.groups.any())
     report.set("group_by", keyspace.groups.separator).set("group_fields", keyspace.groups.fields);
   if (placement == nullptr) return report;

@@ -66,6 +66,11 @@ LinearizableKeys::Next LinearizableKeys::transaction(PeerId client, msg::ClientT
                        : "use one made with kv-keyspace create NAME --kind cp --transactions"));
   if (const Status valid = check_transaction(request, value_bytes_max); !valid)
     return no(Answer::invalid, valid.error().what);
+  if (const Status small =
+          keyspace.has_large_transactions ? Status() : check_small_transaction(request);
+      !small)
+    return no(Answer::invalid, small.error().what + " until kv-keyspace alter " + keyspace.name +
+                                   " --transactions is run with all members upgraded");
   if (writes(request) && keyspace.is_read_only)
     return no(Answer::denied, read_only_text(keyspace.name));
   if (writes(request) && request.put.client == 0)

@@ -8,12 +8,17 @@
 
 namespace kv {
 
+namespace {
+constexpr size_t kStepsAtOnceMax = 128;
+}  // namespace
+
 Transactions::Transactions(uint64_t seed, Duration patience, size_t value_bytes_max)
     : seed_(seed),
       patience_(patience),
+      bytes_max_(limits::transaction_bytes_for(value_bytes_max)),
       steps_at_once_(std::clamp<size_t>(
           limits::operations_bytes_max / 2 / std::max<size_t>(value_bytes_max, 1), 1,
-          limits::transaction_keys_max)) {}
+          kStepsAtOnceMax)) {}
 
 // Machines.
 
@@ -37,8 +42,10 @@ void Transactions::begin(PeerId client, msg::ClientTxn request, const Keyspace& 
   for (msg::TxnKey& each : request.keys)
     if (each.ttl == Duration::zero()) each.ttl = keyspace.ttl;
   const size_t bytes = transaction_bytes(request);
-  const bool has_turn = !writes(request) || turns_.add(next_number_, keyspace.id, request);
-  TransactionDriver driver(std::move(request), seed_ + next_number_, patience_);
+  // Those that have their turn may be waiting for the locks that this one continues.
+  const bool has_turn = !writes(request) || request.continues != PutId() ||
+                        turns_.add(next_number_, keyspace.id, request);
+  TransactionDriver driver(std::move(request), seed_ + next_number_, patience_, bytes_max_);
   if (!has_turn) driver.wait_for_turn();
   start({std::move(driver), keyspace.id, client, bytes}, at);
 }
@@ -95,7 +102,7 @@ void Transactions::perform(uint64_t number, StepActions actions, const Moment& a
 void Transactions::send_steps(Running& running) {
   while (running.sent < running.steps.size() && running.sent - running.answered < steps_at_once_) {
     Request step{kStepClient, running.steps[running.sent++]};
-    if (running.answer_bytes <= limits::transaction_bytes_max) {
+    if (running.answer_bytes <= bytes_max_) {
       output_.requests.push_back(std::move(step));
     } else {
       fail(step, "the values that were read are too large");
@@ -140,7 +147,9 @@ void Transactions::on_reply(msg::PutDone answer, const Moment& at) {
       !std::exchange(running.is_doomed, true))
     cancel_doomed_locks();
   answer.records.resize(1);
-  for (const Sibling& value : found_by(answer).siblings) {
+  for (Sibling& value : answer.records[0].record.siblings) {
+    if (const auto& change = running.steps.at(index).change; change && change->omits_value)
+      value.value = {};
     running.answer_bytes += value.value.size();
     bytes_ += value.value.size();
   }

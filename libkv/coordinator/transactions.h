@@ -119,6 +119,7 @@ class Transactions {
 
   const uint64_t seed_;
   const Duration patience_;
+  const size_t bytes_max_;      ///< Of the values that a transaction reads.
   const size_t steps_at_once_;  ///< Of one machine, since each can bring the largest value.
   uint64_t next_number_ = 1;
   std::map<uint64_t, Running> running_;

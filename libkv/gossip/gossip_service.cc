@@ -625,6 +625,10 @@ void GossipService::vet(WaitingProposal proposal, Instant now, GossipActions& ac
     asked.map = std::make_shared<const ClusterMap>(with_skipped_limits(*held, *asked.map));
   if ((asked.capabilities & kKnowsKeyspaceGuards) == 0)
     asked.map = std::make_shared<const ClusterMap>(with_skipped_guards(*held, *asked.map));
+  const auto keep_transaction_sizes = [&] {
+    asked.map = std::make_shared<const ClusterMap>(with_held_transaction_sizes(*held, *asked.map));
+  };
+  if ((asked.capabilities & kKnowsLargeTransactions) == 0) keep_transaction_sizes();
   if ((asked.capabilities & kRaisesInSteps) == 0 && !KV_PLANTED(take_maps_as_they_come)) {
     Result<ClusterMap> whole = with_skipped_fields(*held, *asked.map);
     if (!whole) return refuse(Answer::invalid, whole.error().what);
@@ -633,7 +637,12 @@ void GossipService::vet(WaitingProposal proposal, Instant now, GossipActions& ac
   }
   if (const Status allowed = check_keyspace_guards(*held, *asked.map); !allowed)
     return refuse(Answer::invalid, allowed.error().what);
-  const auto objection = capabilities_.objection(*held, *asked.map);
+  auto objection = capabilities_.objection(*held, *asked.map);
+  if (objection && (objection->is_known || !may_wait)) {
+    // Beside a member of 0.4.0, a keyspace gets the transactions of that version.
+    keep_transaction_sizes();
+    objection = capabilities_.objection(*held, *asked.map);
+  }
   if (!objection) {
     asked.time_left = std::max<Duration>(asked.time_left - waited, 1ms);
     return propose(asked, proposal.asker, now, actions);

@@ -28,14 +28,17 @@ inline constexpr Capabilities kKnowsTransactions = 1u << 6;
 inline constexpr Capabilities kKnowsSizeLimits = 1U << 7;
 /// Since 0.5.0: purges that drop only cp records, and so need no fallback (PartitionRow::ap_floor).
 inline constexpr Capabilities kKnowsCpPurges = 1U << 8;
+/// Since 0.5.0: large transactions (Keyspace::has_large_transactions), and the map's format 4.
+inline constexpr Capabilities kKnowsLargeTransactions = 1U << 9;
 
 /// A program without one of these bits reads a map that uses it, but drops fields of that map.
-inline constexpr Capabilities kBitsOfSkippedFields =
-    kRaisesInSteps | kKnowsKeyspaceGuards | kKnowsTransactions | kKnowsSizeLimits | kKnowsCpPurges;
+inline constexpr Capabilities kBitsOfSkippedFields = kRaisesInSteps | kKnowsKeyspaceGuards |
+                                                     kKnowsTransactions | kKnowsSizeLimits |
+                                                     kKnowsCpPurges | kKnowsLargeTransactions;
 
 inline constexpr Capabilities kOwnCapabilities =
     kKnowsMapChanges | kRaisesInSteps | kJudgesStores | kKnowsKeyGroups | kKnowsKeyspaceGuards |
-    kKnowsTransactions | kKnowsSizeLimits | kKnowsCpPurges;
+    kKnowsTransactions | kKnowsSizeLimits | kKnowsCpPurges | kKnowsLargeTransactions;
 
 /// Returns the bits of a daemon from its answer to Hello. Version 0.2.0 announces none, and is
 /// recognised by its `software` string.

@@ -50,6 +50,9 @@ struct Keyspace {
   /// The limit on the size of one replica of all its records, or 0. Each kv-node enforces its
   /// share.
   uint64_t bytes_max = 0;
+  /// Transactions may have more keys than version 0.4.0 can decode, and may use holds and probes
+  /// (ClientTxn). It is cleared together with `transactions`.
+  bool has_large_transactions = false;
 
   bool may_have_intents() const { return transactions != TransactionMode::off; }
   bool has_guard() const { return is_read_only || is_protected; }

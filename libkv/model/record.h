@@ -56,6 +56,8 @@ struct Intent {
   // These two decide who waits for whom, and for how long. Safety depends on neither.
   WallTime began{};
   Duration patience{};
+  /// The put id of the transaction that has continued this hold. No other may do so after it.
+  PutId continued_by = {};
 
   size_t key_bytes() const;
   friend bool operator==(const Intent&, const Intent&) = default;

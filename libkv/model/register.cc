@@ -14,6 +14,9 @@ namespace {
 constexpr Attempt kRoundsKept = 4;
 /// A version's attempt is its round among those, and its place in that round.
 constexpr unsigned kPlaceBits = 16;
+/// The number of a version that an expiry has made has this bit, which no client's counter reaches.
+/// The other bits are the time of that expiry.
+constexpr uint64_t kExpiryMark = uint64_t{1} << 63;
 
 std::vector<CausalContext::PutEntry> versions_of(const Record& record, Round round) {
   if (record.siblings.empty())
@@ -45,6 +48,12 @@ CausalContext context_of(const Version& version) {
 std::optional<Version> version_in(const CausalContext& context) {
   if (!context.actors().empty() || context.puts().size() != 1) return std::nullopt;
   return context.puts().begin()->put;
+}
+
+std::optional<WallTime> expiry_behind(const Version& version) {
+  // Version 0.4.0 sets all bits.
+  if ((version.number & kExpiryMark) == 0 || version.number == UINT64_MAX) return std::nullopt;
+  return wall_time_of(static_cast<int64_t>(version.number & ~kExpiryMark));
 }
 
 bool has_expired(const Record& record, WallTime now) {
@@ -80,7 +89,8 @@ const Sibling* RegisterDraft::live_value() const {
 void RegisterDraft::expire() {
   if (intent_.is_pending() || !sibling_ || sibling_->tombstone || !sibling_->is_dead(now_)) return;
   Sibling tombstone;
-  tombstone.put = {random_->next() | 1, ~uint64_t{0}};  // No client counts so far.
+  tombstone.put = {random_->next() | 1,
+                   kExpiryMark | static_cast<uint64_t>(microseconds_of(*sibling_->expiry))};
   tombstone.tombstone = true;
   replace(std::move(tombstone));
 }
@@ -137,11 +147,15 @@ void RegisterDraft::set_intent(SharedIntent intent) {
 }
 
 bool RegisterDraft::lock(const RegisterChange& change, BytesView key) {
-  KV_ASSERT(!intent_);
+  KV_ASSERT(!intent_ || change.continues());
   expire();
-  if (!is_met(change, live_value(), version())) return false;
-  Intent intent = *change.intent;
-  if (change.put != PutId() && key != intent.primary) {
+  // After that, a value whose time is over can only be one that a lock keeps.
+  const Sibling* value = sibling_ && !sibling_->tombstone ? &*sibling_ : nullptr;
+  if (!is_met(change, value, version())) return false;
+  Intent intent = intent_ ? *intent_ : *change.intent;
+  intent.continued_by = change.intent->continued_by;
+  if (change.put != PutId() && key != intent.primary &&
+      !(intent_ && KV_PLANTED(txn_continue_without_changes))) {
     intent.change = sibling_for(change);
     intent.change->value = SharedBytes::copy_of(intent.change->value.view());
   }

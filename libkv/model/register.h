@@ -52,7 +52,10 @@ struct RegisterChange {
   /// primary. The other steps use only its attempt.
   SharedIntent intent = {};
   bool returns_value = false;
+  bool omits_value = false;  ///< The driver needs only the expiry of the value that is returned.
 
+  /// Returns true for a lock that only adds its change to the intent of a hold.
+  bool continues() const { return verb == ChangeVerb::lock && intent->continued_by != PutId(); }
   bool only_reads() const { return verb == ChangeVerb::read || verb == ChangeVerb::look; }
 };
 
@@ -68,6 +71,8 @@ std::optional<Version> version_in(const CausalContext& context);
 /// Returns true if the change's condition holds. `value` is null if the key does not exist.
 bool is_met(const RegisterChange& change, const Sibling* value, const Version& version);
 
+/// Returns the expiry of the value that this version has removed, if an expiry has made it.
+std::optional<WallTime> expiry_behind(const Version& version);
 /// True if the value's time is over.
 bool has_expired(const Record& record, WallTime now);
 
@@ -80,7 +85,8 @@ class RegisterDraft {
 
   /// False: its condition is not met. A delete of nothing is done, and changes nothing.
   bool make(const RegisterChange& change);
-  /// Returns false if the condition is not met. REQUIRES: there is no intent.
+  /// Returns false if the condition is not met. REQUIRES: there is no intent, or the change
+  /// continues it.
   bool lock(const RegisterChange& change, BytesView key);
   /// Performs a commit, drop, apply or clear. Returns false, and changes nothing, if the attempt's
   /// intent is not there in the state that the step needs.
@@ -89,6 +95,7 @@ class RegisterDraft {
   /// Returns true if the change would create the key, or make its value longer.
   bool would_grow(const RegisterChange& change) const;
 
+  size_t value_bytes() const { return sibling_ ? sibling_->value.size() : 0; }
   const SharedIntent& intent() const { return intent_; }
   bool has_changed() const { return changed_ || has_changed_intent_; }
   /// True if the put has made one of the versions.

@@ -151,6 +151,9 @@ struct ClusterMap {
   const ClientAccess* client(const std::string& key) const;  ///< Null if there is none.
   const Keyspace* keyspace(const std::string& name) const;   ///< Null if there is none.
   const Keyspace* keyspace(KeyspaceId id) const;             ///< Null if there is none.
+  bool has_large_transactions() const {
+    return std::ranges::any_of(keyspaces, &Keyspace::has_large_transactions);
+  }
   bool may_have_intents() const {
     return std::ranges::any_of(keyspaces, &Keyspace::may_have_intents);
   }

@@ -286,6 +286,7 @@ Status add_keyspace(const WantedKeyspace& wanted, ClusterMap* map,
   Keyspace keyspace;
   keyspace.groups = wanted.groups;
   if (wanted.has_transactions) keyspace.transactions = TransactionMode::on;
+  keyspace.has_large_transactions = wanted.has_transactions && wanted.has_large_transactions;
   KV_TRY(set_replicas(wanted.r.value_or(majority_of_copies(n)),
                       wanted.w.value_or(majority_of_copies(n)), n, &keyspace));
   keyspace.id = new_keyspace_id(*map);
@@ -350,6 +351,9 @@ Result<ClusterMap> with_changed_keyspace(const ClusterMap& map, const std::strin
     return refusal("transactions in keyspace " + name + " were allowed again meanwhile");
   if (change.transactions == TransactionMode::on || keyspace->may_have_intents())
     keyspace->transactions = change.transactions.value_or(keyspace->transactions);
+  keyspace->has_large_transactions =
+      keyspace->may_have_intents() &&
+      (keyspace->has_large_transactions || change.allows_large_transactions);
   KV_TRY(check(next));
   return next;
 }

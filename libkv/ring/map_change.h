@@ -34,6 +34,7 @@ struct WantedKeyspace {
   KeyGroups groups = {};
   bool has_transactions = false;
   uint64_t bytes_max = 0;
+  bool has_large_transactions = false;  ///< Only together with `has_transactions`.
 };
 
 /// Adds it to a map that is being made. Keyspaces of one N and the same counts share a table.
@@ -59,6 +60,7 @@ struct KeyspaceChange {
   /// change_keyspace() reaches `off` through `ending`, and waits for the last intent in between.
   std::optional<TransactionMode> transactions = {};
   std::optional<uint64_t> bytes_max = {};  ///< Zero removes the limit.
+  bool allows_large_transactions = false;  ///< Only together with TransactionMode::on.
   bool is_empty() const {
     return !n && !r && !w && !strict && !ttl && counts.empty() && !is_read_only && !is_protected &&
            !transactions && !bytes_max;

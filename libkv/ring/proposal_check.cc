@@ -155,6 +155,15 @@ ClusterMap with_skipped_limits(const ClusterMap& held, ClusterMap proposed) {
   return proposed;
 }
 
+ClusterMap with_held_transaction_sizes(const ClusterMap& held, ClusterMap proposed) {
+  for (Keyspace& keyspace : proposed.keyspaces) {
+    const Keyspace* named = held.keyspace(keyspace.name);
+    keyspace.has_large_transactions =
+        named != nullptr && named->has_large_transactions && keyspace.may_have_intents();
+  }
+  return proposed;
+}
+
 Status check_keyspace_guards(const ClusterMap& held, const ClusterMap& next) {
   for (const Keyspace& keyspace : held.keyspaces) {
     // An emptied keyspace keeps its name, and gets a new id.
@@ -187,6 +196,8 @@ std::vector<Requirement> requirements_of(const ClusterMap& held, const ClusterMa
       found.push_back({kKnowsKeyGroups, "a keyspace with key groups"});
     if (keyspace.may_have_intents() && (before == nullptr || !before->may_have_intents()))
       found.push_back({kKnowsTransactions, "a keyspace with transactions"});
+    if (keyspace.has_large_transactions && (before == nullptr || !before->has_large_transactions))
+      found.push_back({kKnowsLargeTransactions, "large transactions"});
     if (keyspace.is_read_only && (before == nullptr || !before->is_read_only))
       found.push_back({kKnowsKeyspaceGuards, "a read-only keyspace"});
     if (keyspace.is_protected && (before == nullptr || !before->is_protected))
@@ -215,6 +226,7 @@ Capabilities capabilities_in_use(const ClusterMap& map) {
   return kKnowsMapChanges | (rises ? kRaisesInSteps : 0) | (has_limit ? kKnowsSizeLimits : 0) |
          (has_ap_floor(map) ? kKnowsCpPurges : 0) | (map.has_key_groups() ? kKnowsKeyGroups : 0) |
          (map.may_have_intents() ? kKnowsTransactions : 0) |
+         (map.has_large_transactions() ? kKnowsLargeTransactions : 0) |
          (std::ranges::any_of(map.keyspaces, &Keyspace::has_guard) ? kKnowsKeyspaceGuards : 0);
 }
 

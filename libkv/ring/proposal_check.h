@@ -23,6 +23,9 @@ ClusterMap with_skipped_guards(const ClusterMap& held, ClusterMap proposed);
 /// Returns the proposal of a program before 0.5.0 with the size limits and the ap floors of `held`.
 ClusterMap with_skipped_limits(const ClusterMap& held, ClusterMap proposed);
 
+/// Returns the proposal with large transactions in just those keyspaces that have them in `held`.
+ClusterMap with_held_transaction_sizes(const ClusterMap& held, ClusterMap proposed);
+
 /// Errors: invalid (`next` drops or empties a protected keyspace, or empties a read-only one).
 Status check_keyspace_guards(const ClusterMap& held, const ClusterMap& next);
 

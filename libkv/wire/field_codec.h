@@ -204,7 +204,7 @@ class FieldReader {
     return static_cast<uint64_t>(ChangeVerb::clear);
   }
   static constexpr uint64_t enum_max(msg::TxnAction) {
-    return static_cast<uint64_t>(msg::TxnAction::remove);
+    return static_cast<uint64_t>(msg::TxnAction::probe);
   }
   static constexpr uint64_t enum_max(msg::TimeSource) { return 0xff; }
   static constexpr uint64_t enum_max(DaemonKind) { return kDaemonKinds - 1; }

@@ -16,6 +16,15 @@ AdmissionQueue::Demand demand_of(const msg::ClientPut& put);
 AdmissionQueue::Demand demand_of(const msg::ClientScan& scan);
 AdmissionQueue::Demand demand_of(const msg::ClientTxn& txn);
 
+/// Returns the window of the request, given that of its keyspace. The transactions that continue
+/// holds have their own, because the other may be full of requests that wait for their locks.
+template <typename Request>
+uint64_t window_of(const Request& request, uint64_t keyspace) {
+  if constexpr (requires { request.continues; })
+    return request.continues != PutId() ? ~keyspace : keyspace;
+  return keyspace;
+}
+
 /// The part of Demand::bytes that is neither key nor value.
 inline constexpr size_t kWaitingRequestBytes = 1024;
 

@@ -95,17 +95,17 @@ END
   assert_keys ann=100 bob=100
 }
 
-@test "a transaction has up to 128 keys and 4 MiB" {
+@test "a transaction has up to 1,024 keys and 4 MiB" {
   use_bank
-  seq -f '{"key":"k%g","value":"v"}' 129 >many
+  seq -f '{"key":"k%g","value":"v"}' 1025 >many
   assert_exit 2 kv-txn --jsonl <many
-  assert_message 'limit of 128'
+  assert_message 'limit of 1024'
   jq -nc 'range(5) | {key: "large\(.)", value: ("x" * 1000000)}' >large
   assert_exit 2 kv-txn --jsonl <large
   assert_message 'limit of 4194304'
   assert_keys ann=100 bob=100
-  head -n 128 many | kv-txn --jsonl
-  assert_equal "$(seq -f k%g 128 | kv-get --snapshot - | wc -l)" 128
+  head -n 1024 many | kv-txn --jsonl
+  assert_equal "$(seq -f k%g 1024 | kv-get --snapshot - | wc -l)" 1024
   head -n 4 large | kv-txn --jsonl
   tail -n 1 large | kv-txn --jsonl
   assert_exit 2 txn '{"key":"ann","value":"0"}' '{"key":"large'{0..4}'"}'
@@ -113,11 +113,15 @@ END
   assert_equal "$(kv-get ann)" 100
 }
 
-@test "a coordinator reads only a few of the largest values at a time" {
+@test "a coordinator reads only a few of the largest values at a time, and its limit in bytes grows with them" {
+  local key
   start_cluster 1 --partitions 4 --set value_bytes_max=64MiB
   create_bank
   jq -nc 'range(20) | {key: "large\(.)", value: ("x" * 1000000)}' | kv-put --jsonl
-  assert_exit 2 kv-get --snapshot large{0..19}
+  assert_equal "$(kv-get --snapshot large{0..19} | wc -l)" 20
+  head -c 30000000 /dev/zero >huge
+  for key in huge{1..3}; do KV_VALUE_BYTES_MAX=64MiB kv-put "$key" <huge; done
+  assert_exit 2 kv-get --snapshot huge{1..3}
   assert_message 'read fewer keys'
   kv-txn large{0..3} ann bob --with 'jq "map_values(1)"'
   assert_equal "$(kv-get --snapshot large{0..3} ann bob | cut -f 2 | uniq)" 1

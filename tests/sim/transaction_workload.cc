@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "libkv/protocol/messages/transaction_request.h"
+
 namespace kv {
 
 namespace {
@@ -97,11 +99,28 @@ ClientMessage TransactionWorkload::begin_any(Instant now, size_t* number) {
   }
   auto txn = workload_request<msg::ClientTxn>(time);
   txn.put = {kWorkloadClient, *number};
+  if (!holds_.empty()) return continue_hold(std::move(txn), now);
+  txn.holds = kind < 0.6 && random_.chance(0.4);
+  if (txn.holds) holding_.insert(*number);
   for (size_t i = 0; i < keys; ++i) {
     if (i > 0 && random_.chance(0.3)) continue;
     const bool writes = kind >= 0.6 && (i == 0 || random_.chance(0.6));
     txn.keys.push_back(draw_access((first + i) % keys, writes, ConditionKind::value, now));
   }
+  return txn;
+}
+
+/// Any client continues the oldest hold, which may have been broken long ago.
+msg::ClientTxn TransactionWorkload::continue_hold(msg::ClientTxn txn, Instant now) {
+  const std::vector<size_t> keys = std::move(holds_.front().second);
+  txn.continues = holds_.front().first;
+  holds_.erase(holds_.begin());
+  for (const size_t key : keys) {
+    const bool writes = random_.chance(key == keys.front() ? 0.85 : 0.6);
+    txn.keys.push_back(draw_access(key, writes, ConditionKind::value, now));
+  }
+  // It then only ends the hold.
+  if (!changes_keys(txn)) operations_.back().accesses.clear();
   return txn;
 }
 
@@ -130,6 +149,10 @@ void TransactionWorkload::end(size_t number, const ClientReply& reply, Instant n
     operation.result = SerialResult::done;
     for (size_t i = 0; i < done.records.size(); ++i)
       note_read(done.records[i].record, &operation.accesses.at(i));
+    if (holding_.contains(number)) {
+      holds_.emplace_back(version_in(done.context).value(), std::vector<size_t>());
+      for (const KeyAccess& each : operation.accesses) holds_.back().second.push_back(each.key);
+    }
     if (done.records.size() > 1) history_.note_transaction();
     has_just_committed_ = std::ranges::count(operation.accesses, true, &KeyAccess::writes) > 1;
   } else if (done.answer == Answer::conflict) {

@@ -1,5 +1,5 @@
-// Makes the simulated clients' transactions, snapshots, gets, puts and scans on a few keys of the
-// keyspace `cp`, and checks their results.
+// Makes the simulated clients' transactions, snapshots, holds, gets, puts and scans on a few keys
+// of the keyspace `cp`, and checks their results.
 //
 // All but the scans must be strictly serializable. A value with a ttl may disappear at any moment,
 // but only once. A scan must not show a value that was replaced before the scan began.
@@ -32,6 +32,7 @@ class TransactionWorkload {
 
  private:
   msg::TxnKey draw_access(size_t key, bool writes, ConditionKind condition_max, Instant now);
+  msg::ClientTxn continue_hold(msg::ClientTxn txn, Instant now);
   void note_read(const Record& record, KeyAccess* access);
   void check_scan(Instant begun, const msg::ScanDone& page);
 
@@ -39,7 +40,9 @@ class TransactionWorkload {
   const double expiries_;
   Random random_;
   bool has_just_committed_ = false;
-  std::vector<Version> last_seen_;           ///< By key.
+  std::set<size_t> holding_;                                  ///< The operations that are holds.
+  std::vector<std::pair<PutId, std::vector<size_t>>> holds_;  ///< Each with its keys.
+  std::vector<Version> last_seen_;                            ///< By key.
   std::vector<SerialOperation> operations_;  ///< An operation's index is the number of its put id.
   std::vector<SerialOperation> possible_expiries_;
   std::set<Version> proposed_;

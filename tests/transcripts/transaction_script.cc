@@ -1,12 +1,15 @@
 // The scripts of a transaction's driver, and of an intent's settler:
 //
 //   begin KEY[=VALUE]…                  a driver; a key without a value is read
+//   hold KEY…                           a driver of a hold
+//   continue KEY[=VALUE]…               a driver that continues the hold with the attempt 7
 //   settle KEY [age=MS]                 a settler that has met an intent there, whose primary is a
 //   release                             a settler for the attempt that the driver has released last
-//   answers ANSWER[:FOUND]…             one for each step of the batch. FOUND is a version's
-//   number,
-//                                       or the primary's intent: pending or committed
+//   answers ANSWER[:FOUND]…             one for each step of the batch
 //   tick [MS]                           the time that it asked for has come, or so much has passed
+//
+// FOUND is a version's number, `overdue` for a value whose time has ended, `expired` for one that
+// has gone at that time, or the primary's intent: `pending` or `committed`.
 #include <sstream>
 #include <variant>
 
@@ -22,7 +25,7 @@ class TransactionScript final : public Script {
  public:
   std::string run(const std::string& line) override {
     const Words words(line);
-    if (words[0] == "begin") make_driver(words);
+    if (words[0] == "begin" || words[0] == "hold" || words[0] == "continue") make_driver(words);
     if (words[0] == "settle") make_settler(words[1]);
     if (words[0] == "release")
       machine_ = std::make_unique<Machine>(IntentSettler(released_, IntentSettler::Driver::ended));
@@ -46,6 +49,8 @@ class TransactionScript final : public Script {
     msg::ClientTxn txn;
     txn.put = {9, 9};
     txn.time_left = 5s;
+    txn.holds = words[0] == "hold";
+    if (words[0] == "continue") txn.continues = {3, 7};
     for (size_t i = 1; i < words.words.size(); ++i) {
       const std::vector<std::string> parts = split(words[i], '=');
       txn.keys.push_back({.key = SharedBytes::copy_of(parts[0]),
@@ -76,6 +81,14 @@ class TransactionScript final : public Script {
       at_primary_.is_committed = parts[1] == "committed";
       if (at_primary_.is_committed || parts[1] == "pending") {
         found.intent = SharedIntent(at_primary_);
+      } else if (parts[1] == "overdue") {
+        found.siblings.emplace_back().expiry = WallTime(1s);
+      } else if (parts[1] == "expired") {
+        Record held;
+        held.siblings.emplace_back().expiry = WallTime(1s);
+        held.context = context_of({5, 1});
+        Random random(1);
+        found.context = context_of(RegisterDraft(held, 0, WallTime(2s), &random).version());
       } else {
         found.context = context_of({5, std::stoul(parts[1])});
       }
@@ -93,6 +106,7 @@ class TransactionScript final : public Script {
       at_primary_ = *intent;
       out << " attempt=" << intent->attempt.number << " patience=" << intent->patience / 1s << "s";
     }
+    if (step.change && step.change->continues()) out << " continued";
     if (step.in_doubt) out << " in doubt over=" << step.made_over.value_or(Version()).number;
     return out.str();
   }

@@ -72,6 +72,8 @@ struct MapFeature {
 };
 constexpr MapFeature kKeyGroupsFeature{kKnowsKeyGroups, "key groups", "group_by"};
 constexpr MapFeature kTransactionsFeature{kKnowsTransactions, "transactions", "transactions"};
+constexpr MapFeature kLargeTransactionsFeature{kKnowsLargeTransactions, "large transactions",
+                                               "large_transactions"};
 
 /// An older version refuses to start on a stored map with key groups or transactions. A member that
 /// missed that map could be downgraded, and would then serve by an outdated one.
@@ -112,6 +114,22 @@ Status check_can_use(const MapFeature& feature, Client& client, Clock& clock, co
   return all_run;
 }
 
+/// A keyspace gets large transactions whenever that is possible. The voters check the versions of
+/// the other members.
+bool may_have_large_transactions(Client& client, Clock& clock, const Informed& first,
+                                 Duration timeout) {
+  return check_can_use(kLargeTransactionsFeature, client, clock, first, timeout / 2).has_value();
+}
+
+void warn_of_small_transactions(const Report& keyspace, const Messages& messages) {
+  if (!flag_at(keyspace, {"transactions"}) || flag_at(keyspace, {"large_transactions"})) return;
+  messages.say("warning: transactions are limited to " +
+               std::to_string(limits::small_transaction_keys_max) +
+               " keys, because a member is down or runs an older version: once all run this one, "
+               "repeat kv-keyspace alter " +
+               text_at(keyspace, {"name"}) + " --transactions");
+}
+
 /// Asks the coordinator that has made the change first, because another may be paused or lag.
 Result<Report> keyspace_after_change(Client& client, Clock& clock, const Endpoint& proposer,
                                      const std::string& name, Duration timeout) {
@@ -133,10 +151,12 @@ Result<Report> create_keyspace(Client& client, Clock& clock, const WantedKeyspac
   if (keyspace.bytes_max != 0) KV_TRY(check_knows(first, kKnowsSizeLimits, "size limits"));
   if (keyspace.has_transactions)
     KV_TRY(check_can_use(kTransactionsFeature, client, clock, first, timeout));
+  Report arguments = arguments_of(keyspace);
+  if (keyspace.has_transactions && may_have_large_transactions(client, clock, first, timeout))
+    arguments.set("large_transactions", true);
   const Duration left = std::max<Duration>(deadline - clock.now(), 1ms) +
                         allowance_for_map(number_at(first.report, {"partitions"}));
-  const Result<msg::Told> told =
-      client.ask(first.endpoint, "keyspace-create", arguments_of(keyspace), left);
+  const Result<msg::Told> told = client.ask(first.endpoint, "keyspace-create", arguments, left);
   if (!told)
     return fail(ErrorKind::unknown, "the keyspace may have been made: " + told.error().what);
   if (told->answer != Answer::ok) return fail(error_of_change(told->answer, told->detail));
@@ -145,6 +165,7 @@ Result<Report> create_keyspace(Client& client, Clock& clock, const WantedKeyspac
   KV_ASSIGN(Report made,
             keyspace_after_change(client, clock, first.endpoint, keyspace.name, timeout));
   KV_TRY(check_made(made, keyspace));
+  warn_of_small_transactions(made, messages);
   return made;
 }
 
@@ -284,7 +305,8 @@ Result<MapChanged> try_change(Session& session, const std::string& name,
 }  // namespace
 
 Result<Report> change_keyspace(Session& session, const std::string& name,
-                               const KeyspaceChange& change, const Messages& messages) {
+                               const KeyspaceChange& wanted, const Messages& messages) {
+  KeyspaceChange change = wanted;
   if (change.transactions == TransactionMode::off)
     KV_TRY(end_transactions(session, name, change, messages));
   if (change.transactions == TransactionMode::on) {
@@ -292,6 +314,8 @@ Result<Report> change_keyspace(Session& session, const std::string& name,
     KV_ASSIGN(const Informed first,
               ask_first(session.client(), session.clock(), "cluster", Report(), timeout));
     KV_TRY(check_can_use(kTransactionsFeature, session.client(), session.clock(), first, timeout));
+    change.allows_large_transactions =
+        may_have_large_transactions(session.client(), session.clock(), first, timeout);
   }
   constexpr unsigned kProofsMax = 5;
   for (unsigned proofs = 1;; ++proofs) {
@@ -303,9 +327,13 @@ Result<Report> change_keyspace(Session& session, const std::string& name,
           "keyspace " + name + " is read-only now, but the coordinator of member " +
               listed(changed->confirmations.missing) +
               " has not confirmed it, and may still accept writes: run this again when it answers");
-    if (changed)
-      return keyspace_after_change(session.client(), session.clock(), changed->proposer, name,
-                                   session.settings().timeout);
+    if (changed) {
+      KV_ASSIGN(Report keyspace,
+                keyspace_after_change(session.client(), session.clock(), changed->proposer, name,
+                                      session.settings().timeout));
+      if (change.transactions) warn_of_small_transactions(keyspace, messages);
+      return keyspace;
+    }
     if (!proof_is_outdated || proofs == kProofsMax) return fail(changed.error());
   }
 }

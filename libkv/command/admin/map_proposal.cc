@@ -54,7 +54,8 @@ Result<MapChanged> propose_change(Session& session, HeldMap held, const ChangeMa
     // The map of an older member lacks the keyspaces' guards and limits, so the voters must restore
     // them.
     const Capabilities known =
-        kOwnCapabilities & (held.capabilities | ~(kKnowsKeyspaceGuards | kKnowsSizeLimits));
+        kOwnCapabilities &
+        (held.capabilities | ~(kKnowsKeyspaceGuards | kKnowsSizeLimits | kKnowsLargeTransactions));
     const Result<msg::Told> told = session.client().ask(
         held.endpoint, "propose",
         Report::object().set("map", encode_map(next)).set("capabilities", known), left);

@@ -52,8 +52,10 @@ void IntentSettler::enter(Phase phase, const Moment& at, StepActions* actions) {
   phase_ = phase;
   const RegisterChange step = step_of(kVerbs[static_cast<size_t>(phase)], attempt());
   const Instant deadline = at.now + kSettleStepTime;
+  batch_.clear();
   if (phase == Phase::dropping || phase == Phase::applying) {
-    for (const std::string& key : others_) actions->add(key, step, deadline);
+    batch_.assign(others_.begin(), others_.end());
+    for (const std::string& key : batch_) actions->add(key, step, deadline);
   } else {
     actions->add(intent_->primary, step, deadline);
   }
@@ -67,6 +69,10 @@ void IntentSettler::on_answers(StepAnswers answers, const Moment& at, StepAction
     removed_ +=
         static_cast<unsigned>(std::ranges::count(answers, Answer::ok, &msg::PutDone::answer));
   if (const auto failed = std::ranges::find_if_not(answers, is_decided); failed != answers.end()) {
+    // Many keys may need more than the time of one batch, so the next one leaves out those that are
+    // done.
+    for (size_t i = 0; i < batch_.size(); ++i)
+      if (is_decided(answers[i]) && others_.erase(batch_[i]) > 0) failures_ = 0;
     if (++failures_ == kSettleFailuresMax) return abandon(failed->answer, failed->detail, actions);
     actions->wake_at = at.now + kSettleRetryPause * failures_;
   } else if (phase_ == Phase::looking || phase_ == Phase::aborting) {

@@ -55,6 +55,7 @@ class IntentSettler {
   const SharedIntent intent_;
   const Driver driver_;
   std::set<std::string> others_;
+  std::vector<std::string> batch_;  ///< Those of them that the present batch drops or applies.
   Phase phase_ = Phase::looking;
   Instant patient_until_{};
   Duration poll_interval_ = 1ms;

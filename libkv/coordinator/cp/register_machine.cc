@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "libkv/base/assert.h"
+#include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
 #include "libkv/model/register_ancestry.h"
 
@@ -65,7 +66,22 @@ RegisterMachine::Outcome try_lock(RegisterMachine::Asked& asked, RegisterDraft* 
     return RegisterMachine::Outcome{answer, draft->version(), draft->record()};
   };
   const SharedIntent& held = draft->intent();
-  if (held.is_of(request.change->intent->attempt)) return outcome(Answer::ok);
+  const Intent& own = *request.change->intent;
+  // A record holds the new value beside the old one.
+  constexpr size_t kBothBytesMax = limits::value_bytes_max_ceiling + limits::transaction_bytes_max;
+  if (request.key.view() != own.primary &&
+      draft->value_bytes() + request.change->value.size() > kBothBytesMax)
+    return outcome(Answer::invalid);
+  if (request.change->continues()) {
+    if (!held.is_of(own.attempt) || held->is_committed || held->primary != own.primary)
+      return outcome(Answer::busy);
+    // The first transaction that continues a hold may have committed already.
+    if (held->continued_by != PutId() && !KV_PLANTED(txn_continue_twice))
+      return outcome(held->continued_by == own.continued_by ? Answer::ok : Answer::busy);
+    return outcome(draft->lock(*request.change, request.key.view()) ? Answer::ok
+                                                                    : Answer::conflict);
+  }
+  if (held.is_of(own.attempt)) return outcome(Answer::ok);
   // Somebody may have seen the lock and aborted it, which leaves no trace.
   if (request.in_doubt && !KV_PLANTED(txn_remake_locks_in_doubt)) return outcome(Answer::busy);
   if (held) return {Answer::busy, {}, {}, may_wait_for(*held, request) ? held : SharedIntent()};
@@ -310,7 +326,8 @@ void RegisterMachine::decide(const Record& held, Round round, bool is_sure, cons
       continue;
     }
     // Beneath an intent the value may be outdated, so the change waits for that first.
-    if (is_at_limit && !request.in_doubt && !draft.intent() && draft.would_grow(*request.change)) {
+    const bool is_current = !draft.intent() || request.change->continues();
+    if (is_at_limit && !request.in_doubt && is_current && draft.would_grow(*request.change)) {
       over_limit.push_back(std::move(*asked));
       asked = asked_.erase(asked);
       continue;

@@ -1,6 +1,7 @@
 #include "libkv/coordinator/cp/transaction_driver.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "libkv/base/planted.h"
@@ -19,25 +20,40 @@ constexpr Duration kTurnWaitMax = 500ms;
 /// The driver's time ends a little after that of its steps, so that it can pass on their reasons.
 constexpr Duration kStepMargin = 5ms;
 
+/// Many keys are locked in several waves, which takes longer.
+Duration patience_for_keys(size_t keys) {
+  const size_t further = keys - std::min(keys, limits::small_transaction_keys_max);
+  return Duration(2ms) * static_cast<Duration::rep>(further);
+}
+
+bool returns_sibling(const msg::TxnKey& key) {
+  return key.action == msg::TxnAction::read || key.action == msg::TxnAction::probe;
+}
+
 }  // namespace
 
-TransactionDriver::TransactionDriver(msg::ClientTxn request, uint64_t seed, Duration patience)
+TransactionDriver::TransactionDriver(msg::ClientTxn request, uint64_t seed, Duration patience,
+                                     size_t bytes_max)
     : request_(std::move(request)),
-      writes_(writes(request_)),
+      writes_(changes_keys(request_)),
+      seed_(seed),
+      bytes_max_(bytes_max),
       random_(seed),
       found_(request_.keys.size()) {
   const auto primary = std::ranges::min_element(request_.keys, {}, [](const msg::TxnKey& each) {
     return std::pair(!writes(each), each.key.view());
   });
-  primary_ = static_cast<size_t>(primary - request_.keys.begin());
+  const bool is_first = request_.holds || (uses_hold(request_) && writes(request_.keys[0]));
+  primary_ = is_first ? 0 : static_cast<size_t>(primary - request_.keys.begin());
   intent_.attempt = {seed, 0};
   intent_.primary = key(primary_);
-  intent_.patience = patience + patience_for(transaction_bytes(request_));
+  intent_.patience = patience + patience_for(transaction_bytes(request_)) +
+                     patience_for_keys(request_.keys.size());
 }
 
 void TransactionDriver::start(const Moment& at, StepActions* actions) {
   const Duration time =
-      writes_ ? time_for_put(request_.time_left) : time_for_get(request_.time_left);
+      writes(request_) ? time_for_put(request_.time_left) : time_for_get(request_.time_left);
   commit_deadline_ = deadline_of(time, at.now);
   // A commit that begins at the last moment would end as unknown.
   lock_deadline_ = commit_deadline_ - (commit_deadline_ - at.now) / 8;
@@ -51,7 +67,8 @@ void TransactionDriver::start(const Moment& at, StepActions* actions) {
     return;
   }
   actions->wake_at = commit_deadline_ + kStepMargin;
-  writes_ ? begin_attempt(actions) : read_all(actions);
+  if (request_.continues != PutId()) return continue_hold(actions);
+  writes(request_) ? begin_attempt(actions) : read_all(actions);
 }
 
 void TransactionDriver::extend(Instant end) {
@@ -72,7 +89,8 @@ RegisterChange TransactionDriver::change_at(size_t index, ChangeVerb verb) const
   change.condition = asked.condition;
   change.version = asked.version;
   change.expected = asked.expected;
-  change.returns_value = asked.action == msg::TxnAction::read;
+  change.returns_value = returns_sibling(asked) || asked.condition != ConditionKind::none;
+  change.omits_value = asked.action != msg::TxnAction::read;
   return change;
 }
 
@@ -138,12 +156,38 @@ std::vector<size_t> TransactionDriver::other_keys() const {
   return indices;
 }
 
+SharedIntent TransactionDriver::intent_at_primary() const {
+  Intent intent = intent_;
+  for (const msg::TxnKey& each : request_.keys)
+    if (each.key.view() != intent.primary) intent.others.emplace_back(each.key.view());
+  return SharedIntent(std::move(intent));
+}
+
+void TransactionDriver::continue_hold(StepActions* actions) {
+  intent_.continued_by = request_.put;
+  intent_.attempt = request_.continues;
+  intent_.primary = key(0);
+  held_ = intent_at_primary();
+  if (!writes_) return finish({}, actions);
+  // A commit makes a new version of the primary, so that must be a key which is written.
+  if (!writes(request_.keys[0])) {
+    actions->release = std::exchange(held_, {});
+    return begin_attempt(actions);
+  }
+  phase_ = Phase::locking_others;
+  std::vector<size_t> all = other_keys();
+  all.push_back(primary_);
+  lock(std::move(all), actions);
+}
+
 void TransactionDriver::begin_attempt(StepActions* actions) {
+  if (std::exchange(intent_.continued_by, {}) != PutId()) {
+    intent_.attempt = {seed_, 0};
+    intent_.primary = key(primary_);
+  }
   if (intent_.attempt.number == 0 || !KV_PLANTED(txn_send_locks_again)) ++intent_.attempt.number;
   std::vector<size_t> others = other_keys();
-  Intent at_primary = intent_;
-  for (const size_t i : others) at_primary.others.emplace_back(key(i));
-  held_ = SharedIntent(std::move(at_primary));
+  held_ = intent_at_primary();
   if (!others.empty() && !KV_PLANTED(txn_lock_all_at_once)) {
     phase_ = Phase::locking_primary;
     return lock({primary_}, actions);
@@ -170,11 +214,16 @@ void TransactionDriver::on_locks(const StepAnswers& answers, const Moment& at,
   std::optional<size_t> failed;
   for (size_t i = 0; i < answers.size(); ++i) {
     if (answers[i].answer == Answer::conflict) {
-      if (locking_ == std::vector{primary_}) held_ = {};
+      if (locking_ == std::vector{primary_} && intent_.continued_by == PutId()) held_ = {};
       return refuse(locking_[i], actions);
     }
     if (answers[i].answer == Answer::denied)
       return abandon(Answer::denied, answers[i].detail, actions);
+    if (answers[i].answer == Answer::invalid)
+      return abandon(Answer::invalid,
+                     "the old and the new value of a key are over the limit of 71303168 bytes for "
+                     "a transaction",
+                     actions);
     if (answers[i].answer != Answer::ok) failed = i;
     found_[locking_[i]] = found_by(answers[i]);
   }
@@ -195,9 +244,27 @@ void TransactionDriver::on_locks(const StepAnswers& answers, const Moment& at,
     phase_ = Phase::locking_others;
     return lock(other_keys(), actions);
   }
+  if (has_seen_half_of_an_expiry() && !KV_PLANTED(txn_show_half_of_an_expiry)) {
+    obstacle_ = "its values kept expiring while it locked them";
+    actions->release = std::exchange(held_, {});
+    return pause(at, actions);
+  }
   if (writes_) return commit(actions);
   phase_ = Phase::verifying;
   actions->add(key(primary_), step_of(ChangeVerb::look), commit_deadline_);
+}
+
+/// A locked value does not expire, so one that was locked later may have expired without it.
+/// Releasing the lock lets the first one expire, too.
+bool TransactionDriver::has_seen_half_of_an_expiry() const {
+  std::set<WallTime> past;
+  for (const Record& record : found_)
+    if (const auto expiry = expiry_behind(version_in(record.context).value_or(Version())))
+      past.insert(*expiry);
+  return std::ranges::any_of(found_, [&past](const Record& record) {
+    return !record.siblings.empty() &&
+           past.contains(record.siblings[0].expiry.value_or(WallTime::max()));
+  });
 }
 
 void TransactionDriver::pause(const Moment& at, StepActions* actions) {
@@ -252,10 +319,9 @@ void TransactionDriver::on_aborted(const Moment& at, StepActions* actions) {
 bool TransactionDriver::refuses_size(StepActions* actions) {
   size_t bytes = 0;
   for (const Record& record : found_) bytes += record.value_bytes();
-  if (bytes <= limits::transaction_bytes_max) return false;
+  if (bytes <= bytes_max_) return false;
   abandon(Answer::invalid,
-          "the values to be read are over the limit of " +
-              std::to_string(limits::transaction_bytes_max) +
+          "the values to be read are over the limit of " + std::to_string(bytes_max_) +
               " bytes for a transaction: read fewer keys",
           actions);
   return true;
@@ -265,8 +331,10 @@ void TransactionDriver::succeed(StepActions* actions) {
   msg::PutDone reply;
   for (size_t i = 0; i < found_.size(); ++i) {
     if (writes(request_.keys[i])) found_[i].context = context_of(request_.put);
+    if (!returns_sibling(request_.keys[i])) found_[i].siblings.clear();
     reply.records.push_back({request_.keys[i].key, std::move(found_[i])});
   }
+  if (request_.holds) reply.context = context_of(std::exchange(held_, {})->attempt);
   finish(std::move(reply), actions);
 }
 

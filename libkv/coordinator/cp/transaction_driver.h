@@ -17,9 +17,14 @@
 // find the same versions. If writers keep that from happening, it locks the keys, and then checks
 // that the primary is still locked.
 //
+// A *hold* (msg::ClientTxn) is such a read with locks, which it leaves in place. The transaction
+// that continues it, at any coordinator, is the same attempt: it adds its changes to the intents,
+// and commits. If an intent is gone, it begins a new attempt.
+//
 // Pure; deterministic from `seed`. Not thread-safe. After `finished`, no call.
 #pragma once
 
+#include "libkv/base/limits.h"
 #include "libkv/base/random.h"
 #include "libkv/coordinator/cp/key_steps.h"
 
@@ -29,7 +34,8 @@ class TransactionDriver {
  public:
   /// The ids of its attempts are {seed, 1}, {seed, 2} and so on, so `seed` must never repeat.
   /// REQUIRES: check_transaction() accepts the request.
-  TransactionDriver(msg::ClientTxn request, uint64_t seed, Duration patience);
+  TransactionDriver(msg::ClientTxn request, uint64_t seed, Duration patience,
+                    size_t bytes_max = limits::transaction_bytes_max);
 
   /// Call it before start(). The first attempt then begins with on_tick(), which the driver asks
   /// for after a while, and which may come earlier.
@@ -45,7 +51,7 @@ class TransactionDriver {
 
   const msg::ClientTxn& request() const { return request_; }
   /// Returns true if it is running this attempt, and will release it.
-  bool runs(const PutId& attempt) const { return held_.is_of(attempt); }
+  bool runs(const PutId& attempt) const { return !request_.holds && held_.is_of(attempt); }
   /// Returns how many attempts were given up because of other requests.
   unsigned conflicts() const { return conflicts_; }
 
@@ -66,6 +72,9 @@ class TransactionDriver {
   void read_all(StepActions* actions);
   void on_reads(const StepAnswers& answers, StepActions* actions);
   void begin_attempt(StepActions* actions);
+  void continue_hold(StepActions* actions);
+  SharedIntent intent_at_primary() const;
+  bool has_seen_half_of_an_expiry() const;
   void lock(std::vector<size_t> indices, StepActions* actions);
   std::vector<size_t> other_keys() const;
   void on_locks(const StepAnswers& answers, const Moment& at, StepActions* actions);
@@ -81,6 +90,8 @@ class TransactionDriver {
 
   msg::ClientTxn request_;
   const bool writes_;
+  const uint64_t seed_;
+  const size_t bytes_max_;
   bool waits_for_turn_ = false;
   Random random_;
   size_t primary_ = 0;  ///< Its index in the request.

@@ -33,8 +33,8 @@ class TransactionTurns {
     const auto keys = keys_.extract(number);
     if (!keys) return next;
     for (const uint64_t key : keys.mapped()) queues_.erase({key, number});
-    for (const uint64_t key : keys.mapped())
-      if (const uint64_t first = first_of(key); first != 0 && has_turn(first)) next.insert(first);
+    for (const uint64_t key : keys.mapped()) next.insert(first_of(key));
+    std::erase_if(next, [this](uint64_t first) { return first == 0 || !has_turn(first); });
     return next;
   }
 

@@ -46,7 +46,7 @@ Duration time_left_of(const Request& request) {
 template <typename Request>
 bool RequestAdmission::admit(const Origin& origin, KeyspaceId keyspace, Request& request,
                              Instant now) {
-  const AdmissionQueue::Sender sender{keyspace, origin.client,
+  const AdmissionQueue::Sender sender{window_of(request, keyspace), origin.client,
                                       static_cast<uint64_t>(origin.connection)};
   const AdmissionQueue::Demand demand = demand_of(request);
   auto [kind, key] = subject_of(request);

@@ -11,7 +11,8 @@ namespace kv::http {
 
 namespace {
 
-/// The largest transaction fits as base64. Parsing takes a multiple of this.
+/// The largest transaction of the default settings fits as base64. Parsing takes a multiple of
+/// this.
 constexpr size_t kTransactionBodyMax = limits::transaction_bytes_max * 3 / 2;
 
 Result<msg::ClientTxn> transaction_for(const Route& route, HttpRequest& request) {

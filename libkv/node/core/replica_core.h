@@ -94,12 +94,12 @@ struct ReplicaCore {
   void note_dropped(KeyspaceId keyspace, BytesView key, const Record& before, const Record& after);
 
   /// Tells watchers of a write. A round that only accepts a linearizable value again is no change;
-  /// otherwise a watcher's own gets would wake it. A new intent counts, because it may be committed
-  /// without another write here.
+  /// otherwise a watcher's own gets would wake it. A new change in an intent counts, because it may
+  /// be committed without another write here.
   void note_written(KeyspaceId keyspace, BytesView key, const Record& before, const Record& after) {
     if (changes.run() == 0) return;
     const bool is_locked = after.intent && after.intent->change &&
-                           !before.intent.is_of(after.intent->attempt) &&
+                           !(before.intent.is_of(after.intent->attempt) && before.intent->change) &&
                            !KV_PLANTED(txn_intent_wakes_nobody);
     if (after.kind != RecordKind::linearizable || is_locked ||
         version_of(before, 0) != version_of(after, 0))

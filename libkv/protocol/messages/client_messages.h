@@ -127,7 +127,13 @@ struct PutDone {
 };
 
 /// What a transaction does with a key. On the wire: never change.
-enum class TxnAction : uint8_t { read = 0, check = 1, put = 2, remove = 3 };
+enum class TxnAction : uint8_t {
+  read = 0,
+  check = 1,
+  put = 2,
+  remove = 3,
+  probe = 4,  ///< A read that returns an empty value in place of the real one.
+};
 
 struct TxnKey {
   SharedBytes key = {};
@@ -153,8 +159,15 @@ struct ClientTxn {
   Duration until{};         ///< As in ClientPut.
   uint64_t clock = 0;       ///< As in ClientPut.
   Duration queued{};        ///< As in ClientPut.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i)
-  static constexpr size_t kLaterFields = 1;
+  /// A *hold*: it changes nothing, and its keys stay locked after the reply, whose context names
+  /// the hold. So the client can compute a change that meets no conflict. The first key must be one
+  /// that it expects to write. Others may break the hold after their patience.
+  bool holds = false;
+  /// The hold whose locks this transaction takes over. It must name the same keys, with the same
+  /// first one. If it changes nothing, it only ends the hold.
+  PutId continues = {};
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k)
+  static constexpr size_t kLaterFields = 3;
 };
 
 /// A step of a transaction that one coordinator hands to another, because its key is contended.

@@ -23,8 +23,11 @@ Status check_transaction(const msg::ClientTxn& txn, size_t value_bytes_max) {
   if (txn.keys.empty()) return fail(ErrorKind::invalid, "a transaction needs at least one key");
   if (txn.keys.size() > limits::transaction_keys_max)
     return over("transaction", txn.keys.size(), "keys", limits::transaction_keys_max);
-  if (const size_t bytes = transaction_bytes(txn); bytes > limits::transaction_bytes_max)
-    return over("transaction", bytes, "bytes", limits::transaction_bytes_max);
+  const size_t bytes_max = limits::transaction_bytes_for(value_bytes_max);
+  if (const size_t bytes = transaction_bytes(txn); bytes > bytes_max)
+    return over("transaction", bytes, "bytes", bytes_max);
+  if (txn.holds && (changes_keys(txn) || txn.continues != PutId()))
+    return fail(ErrorKind::invalid, "a hold cannot change keys, or continue another hold");
   std::set<BytesView> named;
   for (const msg::TxnKey& each : txn.keys) {
     if (each.key.empty()) return fail(ErrorKind::invalid, "a key must not be empty");
@@ -41,6 +44,17 @@ Status check_transaction(const msg::ClientTxn& txn, size_t value_bytes_max) {
     return fail(ErrorKind::invalid,
                 text + " is named twice: name it once, with both its condition and its change");
   }
+  return {};
+}
+
+Status check_small_transaction(const msg::ClientTxn& txn) {
+  if (txn.keys.size() > limits::small_transaction_keys_max)
+    return fail(ErrorKind::invalid, "a transaction of " + std::to_string(txn.keys.size()) +
+                                        " keys is over the limit of " +
+                                        std::to_string(limits::small_transaction_keys_max));
+  if (uses_hold(txn) ||
+      std::ranges::count(txn.keys, msg::TxnAction::probe, &msg::TxnKey::action) > 0)
+    return fail(ErrorKind::invalid, "holds and probes are not allowed");
   return {};
 }
 

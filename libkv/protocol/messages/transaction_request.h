@@ -12,8 +12,17 @@ inline bool writes(const msg::TxnKey& key) {
   return key.action == msg::TxnAction::put || key.action == msg::TxnAction::remove;
 }
 
-inline bool writes(const msg::ClientTxn& txn) {
+inline bool changes_keys(const msg::ClientTxn& txn) {
   return std::ranges::any_of(txn.keys, [](const msg::TxnKey& key) { return writes(key); });
+}
+
+inline bool uses_hold(const msg::ClientTxn& txn) {
+  return txn.holds || txn.continues != PutId();
+}
+
+/// A hold stops other clients, so it needs the same rights as a change.
+inline bool writes(const msg::ClientTxn& txn) {
+  return uses_hold(txn) || changes_keys(txn);
 }
 
 /// Returns the size of its keys, values and expected values.
@@ -21,5 +30,8 @@ size_t transaction_bytes(const msg::ClientTxn& txn);
 
 /// Errors: invalid (it has no key, names a key twice, or is over a limit).
 Status check_transaction(const msg::ClientTxn& txn, size_t value_bytes_max);
+
+/// Errors: invalid (it needs Keyspace::has_large_transactions).
+Status check_small_transaction(const msg::ClientTxn& txn);
 
 }  // namespace kv

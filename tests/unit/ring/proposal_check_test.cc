@@ -46,6 +46,24 @@ TEST(ProposalCheckTest, AnOlderCommandNeitherClearsNorBypassesAGuard) {
   }
 }
 
+TEST(ProposalCheckTest, LargeTransactionsNeedAllMembersAndSurviveOlderPrograms) {
+  const ClusterMap small = *with_keyspace(
+      map_with(3, {.n = 3}), {.name = "cp", .kind = KeyspaceKind::cp, .has_transactions = true});
+  const ClusterMap large = *with_changed_keyspace(
+      small, "cp", {.transactions = TransactionMode::on, .allows_large_transactions = true});
+  EXPECT_EQ(required(small, large), kKnowsLargeTransactions);
+  EXPECT_NE(capabilities_in_use(large) & kKnowsLargeTransactions, 0U);
+  EXPECT_FALSE(with_held_transaction_sizes(small, large).has_large_transactions());
+  EXPECT_TRUE(with_held_transaction_sizes(large, *with_emptied_keyspace(small, "cp"))
+                  .has_large_transactions());
+  // Large intents may exist until the transactions have ended.
+  const ClusterMap ending =
+      *with_changed_keyspace(large, "cp", {.transactions = TransactionMode::ending});
+  EXPECT_TRUE(ending.has_large_transactions());
+  EXPECT_FALSE(with_changed_keyspace(ending, "cp", {.transactions = TransactionMode::off})
+                   ->has_large_transactions());
+}
+
 TEST(ProposalCheckTest, SizeLimitsAndApFloorsNeedAllMembersAndSurviveOlderPrograms) {
   const ClusterMap plain = with_purges(map_with(5, {.n = 3}), {.begun = {{1, 0}}, .closed = {}});
   const ClusterMap limited = *with_changed_keyspace(plain, "default", {.bytes_max = 1000});

@@ -203,6 +203,27 @@ TEST_F(IntentRoundsTest, ACommittedPrimaryServesGetsAndPutsAndCannotBeAborted) {
   EXPECT_EQ(run(step(ChangeVerb::lock, 6)), std::nullopt);
 }
 
+TEST_F(IntentRoundsTest, AHoldIsContinuedOnlyWhileItLastsAndOnlyByOneTransaction) {
+  const auto continued = [](uint64_t put_number) {
+    RegisterRequest request = put(put_number);
+    Intent intent = *step(ChangeVerb::lock, 5).change->intent;
+    intent.continued_by = {9, put_number};
+    request.change->verb = ChangeVerb::lock;
+    request.change->intent = SharedIntent(intent);
+    return request;
+  };
+  EXPECT_EQ(run(continued(6)), Answer::busy);
+  EXPECT_FALSE(held_[2].intent);
+  RegisterRequest hold = step(ChangeVerb::lock, 5);
+  hold.change->put = {};
+  EXPECT_EQ(run(hold), Answer::ok);
+  EXPECT_EQ(run(continued(6)), Answer::ok);
+  EXPECT_EQ(run(continued(6)), Answer::ok);
+  EXPECT_EQ(run(continued(7)), Answer::busy);
+  EXPECT_EQ(run(step(ChangeVerb::apply, 5)), Answer::ok);
+  EXPECT_EQ(held_[2].siblings.at(0).value.view(), "v6");
+}
+
 TEST_F(IntentRoundsTest, ALockInDoubtIsNeverMadeAgain) {
   begin(step(ChangeVerb::lock, 5, "k"));
   for (const MemberNumber member : msg::Members{1, 2, 1}) answer(member);

@@ -130,6 +130,24 @@ TEST_F(IntentsTest, ANewIntentWakesWatchersOnce) {
   EXPECT_EQ(changes(), 0u);
 }
 
+TEST_F(IntentsTest, AHoldWakesWatchersWhenItGetsItsChange) {
+  accept(20, true);
+  msg::ChangesPolled last;
+  const auto changes = [&] {
+    last = answer_of(msg::PollChanges{1, 1, {}, kCpKeyspace, {}, "", "", last.run, last.position});
+    return last.keys.size();
+  };
+  changes();
+  msg::RegisterStep hold = lock(21);
+  Intent intent = *hold.record.intent;
+  intent.change.reset();
+  hold.record.intent = SharedIntent(intent);
+  ask(hold);
+  EXPECT_EQ(changes(), 0U);
+  ask(lock(22));
+  EXPECT_EQ(changes(), 1U);
+}
+
 TEST_F(IntentsTest, AFullDiskRefusesANewValueButNotSettling) {
   replica->note_full_disk(true);
   msg::RegisterStep step = lock(21);
