@@ -17,7 +17,7 @@ It is made for sessions, caches, locks and rate limits. It is no job queue or me
 It keeps no data, so any number of gateways may serve the same keys. Run one on each host of the application. It spreads its requests over the
 members (ROUTING in *kv-network*(7)). When a coordinator fails, the gateway switches to another, and the application's connections stay open.
 
-Each Redis database is a cp keyspace without a default time to live. Every command on one key is therefore linearizable, also across
+Each Redis database is a cp keyspace, which has no default time to live unless it is a cache (see *CACHES*). Every command on one key is therefore linearizable, also across
 gateways, and a write is acknowledged only when a majority of the key's replicas has synced it. *kv-get*(1) and *kv-put*(1) see the same
 strings and expiry times; *kv-format*(5), REDIS VALUES, describes how the other types are stored.
 
@@ -74,8 +74,8 @@ effect. Any other command gets an error, and the connection stays open. In parti
 pub/sub or keyspace notifications, no bit operations, HyperLogLogs, geo commands, expiry of fields, functions, ACLs or client-side caching, and no MOVE, SORT, LCS, RANDOMKEY,
 OBJECT, DUMP or WAIT.
 
-A hash, set, sorted set or list is stored as one value. Each command reads all of it, and each change rewrites all of it, so keep it to a few thousand elements. A command that would
-make it exceed the limit of a value fails, and changes nothing. HSCAN, SSCAN and ZSCAN return all matches in one page. Sets are listed in the order of their members' bytes. A score of -0 is returned as 0.
+A hash, set, sorted set or list is stored as one value. Each command reads all of it, and each change rewrites all of it, so its commands get slower as it grows. A command that would
+make it exceed the limit of a value fails, and changes nothing. The gateway keeps large collections decoded while they do not change, in up to an eighth of _redis.memory_. HSCAN, SSCAN and ZSCAN return all matches in one page. Sets are listed in the order of their members' bytes. A score of -0 is returned as 0.
 
 # ATOMICITY
 
@@ -85,29 +85,29 @@ A command, a MULTI or a script on one key is always atomic. For several keys, th
 kv-keyspace alter redis --transactions
 ```
 
-These are then atomic and strictly serializable, on up to 128 keys:
+These are then atomic and strictly serializable, on up to 1,024 keys:
 
+- MULTI and MSET;
 - RENAME, RENAMENX, COPY, MSETNX, and the commands on several sets, sorted sets or lists;
-- scripts;
-- a MULTI that follows a WATCH, or has a command or script on several keys;
-- a MULTI with a script that may use undeclared keys (see *ORDER*).
+- scripts.
 
-With more keys they fail, except for the last kind of MULTI, which is then atomic only for each key.
-
-The gateway runs them on a snapshot, and commits only if none of the keys that they have used has changed. Otherwise it runs them again, for at most _client.timeout_.
+The gateway runs them on a snapshot, and commits only if none of the keys that they have used has changed. Otherwise it runs them again, for at most _client.timeout_, and now locks
+the keys first, so that busy keys cannot starve them. Other connections' reads do not wait for a transaction at the gateway, and their writes wait at most a quarter of a second for each one before them.
+A keyspace that got its transactions from version 0.4.0 has a limit of 128 keys, no such locks, and writes that wait, until the command above is repeated.
 A backup that runs meanwhile is no snapshot, and may have only a part of a transaction (*kv-consistency*(7)).
 
-Without transactions, WATCH and scripts on several keys get CROSSSLOT, and the other commands _ERR unknown command_, which lets some libraries do without them. A script that fails on an undeclared key changes nothing.
+Without transactions, WATCH and scripts on several keys get CROSSSLOT, and the other commands _ERR unknown command_, which lets some libraries do without them. A script that fails on an undeclared key, SCAN or KEYS gets LIMIT, and changes nothing.
 These errors name the flag, and the gateway logs the warning _transactions\_needed_ at most once a minute.
 
-MGET, MSET, DEL, UNLINK, EXISTS, TOUCH and any other MULTI *are atomic only for each key*, because libraries use them for bulk work on any number of keys. Another client
-can see some keys changed before the others, and a failure can leave only some of them changed.
-The setting _redis.always\_atomic_ makes all of these atomic, too, or refuses them.
+If an MSET or MULTI exceeds a limit of a transaction, or its keyspace has no transactions, it *is atomic only for each key*. Another client can then see some keys changed before the others, and a failure can
+leave only some of them changed. The gateway counts this, and logs the warning _not\_atomic_ at most once a minute. _redis.atomic\_multi = false_ always runs them in this way, which is faster.
+A MULTI that follows a WATCH, or has a script on several keys or a command such as RENAME, is never split: it is atomic, or fails.
 
-If commands that are atomic together take over 500 ms of processor time, they are undone as a whole, with an error.
+MGET, DEL, UNLINK, EXISTS and TOUCH are atomic only for each key, because libraries use them for bulk work on any number of keys. The setting _redis.always\_atomic_ makes them
+and every MSET and MULTI atomic, or refuses them.
 
 Redis has no comparable limits on the size of keys and values, so applications do not expect a command to fail on them. A script that ends with such an error therefore changes
-nothing. Neither does a MULTI that is atomic on several keys: EXEC replies with that error, or with EXECABORT if the command was refused when it was queued. Any other MULTI
+nothing. Neither does a MULTI that is atomic on several keys: EXEC replies with that error for each command, or with EXECABORT if the command was refused when it was queued. Any other MULTI
 can have the error among its replies, and its remaining commands have then taken effect.
 
 A write that changes nothing, such as an LTRIM that keeps all elements, may not abort a WATCH. SELECT, AUTH, HELLO and the commands on whole
@@ -117,7 +117,7 @@ databases are not allowed between MULTI and EXEC.
 
 Replies always come in the order of the commands. *A pipeline keeps its order for each key, but not across keys*: after _SET a 1_ and
 _SET b 1_ in one pipeline, another client may see _b_ before _a_. If the order matters, wait for the first reply. WATCH, SCAN, KEYS, DBSIZE,
-FLUSHDB, FLUSHALL, HELLO and RESET wait for all earlier commands of their connection, and later commands wait for them.
+FLUSHDB, FLUSHALL, HELLO, RESET, and a command or MULTI with over 1,024 arguments wait for all earlier commands of their connection, and later commands wait for them.
 
 In a keyspace with transactions, a script that *may use undeclared keys* also runs alone on its connection. The gateway judges that from the script's text. To let a script overlap with other commands, write
 each command's name as a literal, and each key as _KEYS[i]_ or as a variable that is set to nothing else.
@@ -133,26 +133,48 @@ that is older, or that comes from another gateway or from before a restart, gets
 KEYS, DBSIZE, FLUSHDB and FLUSHALL go through the keys page by page, so they are slow in a large database and are not atomic. ASYNC
 has no effect.
 
+# CACHES
+
+kv never evicts keys, and frameworks such as Rails store entries without an expiry. To bound such a database, give its keyspace a default time to live, and name it in _redis.caches_ at every gateway:
+
+```
+kv-keyspace create cache --kind cp --transactions --ttl 7d
+```
+
+Each key then expires within that time after its last write, and a later expiry of its own is cut. TTL still returns -1 for a key to which no client has given an expiry. Keys that were stored before the
+declaration keep their expiry until they are written, so run FLUSHDB once. Keep sessions, locks and rate limits that must last longer in another database.
+
+To make a cache of a database that is in use, first name it in _redis.caches_ and restart all gateways, and then set the time to live. Leave caches out of backups (*kv-backup --exclude*), because a restore can leave
+entries that their tags do not list.
+
+A tag must outlive its entries. So sets and sorted sets get the whole time, and the other types fifteen sixteenths of it. Adding a member that a set already has renews the set, too, and a set or sorted set whose own expiry is later
+is treated as having none, also by TTL. A write to an entry does not renew its tags: add the entry to them again, or it may outlive them.
+
+In a cache, a script outside a MULTI may delete more keys than a transaction has. The keys that it only deletes then go first, one by one, and its DEL counts each of them as existing. Its other changes commit last and together, so that a retry
+still finds the tag. After such a commit the keys are deleted once more, because an entry may have been stored again in between. Other clients can see these steps, and a failure among them is UNKNOWN. If the gateway dies after the commit, such an entry may remain without its tag; FLUSHDB removes it.
+Such a script takes as long as DEL of all these keys, so raise the library's timeout for flushes.
+
 # SCRIPTS
 
-A script can call all commands that name their keys, and PING, ECHO and TIME. It cannot call SCAN or KEYS. If another gateway changes one of its keys at
+A script can call all commands that name their keys, and PING, ECHO and TIME. With transactions it can also call SCAN and KEYS. *Their result is no snapshot*: it has the script's own changes and
+every key that exists throughout, but a key that another client adds meanwhile may be missing. If another gateway changes one of its keys at
 the same time, the script runs again on the new values; only the last run takes effect.
 
 Without transactions, a script can use only the one key that it declares. With them, it may also use keys that it has not declared: the gateway reads those, and runs the script
 again. Declared keys are faster. An unread key looks absent, so a script that fails on absent keys needs one run for each.
-A script that needs more than 128 keys or 4 MiB fails, and changes nothing. The exception is a call of the form
+A script that exceeds the limits of a transaction fails, and changes nothing; but see *CACHES*. Values that it deletes or replaces unread do not count. The other exception is a call of the form
 _pcall(redis.call, ...)_ on an undeclared key: if that does not fit, only this call fails, as one for another node's key does in a Redis Cluster. Symfony's cache tags rely on that.
 
 In a script, PUBLISH and SPUBLISH do nothing and return 0, because Redisson publishes a message when it releases a lock. Outside scripts they are refused, so that an
 application which relies on its messages finds out.
 
-The language is Lua 5.4, where Redis has 5.1. Scripts have the libraries _string_, _table_, _math_, _cjson_, _cmsgpack_ and _bit_, which are adapted to give the results of
+The language is Lua 5.4, where Redis has 5.1. Scripts have the libraries _string_, _table_, _math_, _cjson_, _cmsgpack_, _struct_ and _bit_, which are adapted to give the results of
 Redis, and these functions of _redis_: _call_, _pcall_, _error\_reply_, _status\_reply_, _sha1hex_, and _log_ and _replicate\_commands_, which do
 nothing. These differences are known:
 
 - Integers are exact in 64 bits and wrap around beyond that, and _n % 0_ is an error. Redis rounds numbers above 2^53, so a hash that a script computes
   can differ. Redis also writes only 14 digits of a number as text; _string.format('%d', n)_ writes all of them on both servers.
-- Division, powers, functions such as _math.sqrt_ and numbers with a decimal point or an exponent give floats. So does a _for_ loop whose start or step is a string, such as _ARGV[1]_.
+- Division, powers, functions such as _math.sqrt_ and numbers with a decimal point or an exponent give floats. So does a _for_ loop whose step is a string.
   The operator _.._, and most functions that expect a string, write a whole float as _3.0_ where Redis writes _3_. A key, field or value that is built from it
   then differs. *tostring*, _table.concat_ and *redis.call* write _3_. Use _'page:' .. tostring(n / 10)_ to get the same text on both servers.
 - Only _string.format_, _string.sub_, _string.rep_ and _math.random_ take a fraction in place of an integer.
@@ -160,11 +182,11 @@ nothing. These differences are known:
 - An unknown escape in a string and a variable named _goto_ do not compile. _table.insert_ and _table.remove_ refuse a position outside the list.
 - The flags in a line _#!lua flags=..._ are ignored, except _no-writes_.
 - The order of _pairs_ changes from run to run. _cjson_ and _cmsgpack_ sort a table's keys. Their settings last for one run. Their work counts towards the limits below,
-  which allow a script to decode and encode roughly 100 kB of small JSON objects.
-- There is no _struct_, _coroutine_, _loadstring_, _setfenv_, _collectgarbage_, _table.foreach_, implicit _arg_, _redis.acl\_check\_cmd_,
-  _redis.setresp_, _redis.set\_repl_ or _redis.REDIS\_VERSION_. _string.pack_ replaces _struct_.
+  which by default allow a script to decode and encode roughly 300 kB of small JSON objects.
+- There is no _coroutine_, _loadstring_, _setfenv_, _collectgarbage_, _table.foreach_, implicit _arg_, _redis.acl\_check\_cmd_,
+  _redis.setresp_, _redis.set\_repl_ or _redis.REDIS\_VERSION_.
 
-A script is stopped after 6 million instructions, at 16 MiB of memory, or after 100 ms of processor time, and its writes are then undone. A
+A script that reaches one of its *LIMITS* is stopped, and its writes are undone. A
 script that raises an error keeps its earlier writes, as in Redis, except as *ATOMICITY* says. Once the scripts of a transaction have taken one second, its remaining
 scripts fail.
 
@@ -192,15 +214,23 @@ Besides Redis's usual errors, a client can get these:
 	The keyspace has reached its size limit (*kv-keyspace*(1)), and the command would create a key or make a value longer. Nothing was stored. An MSET that is
 	atomic only for each key answers UNKNOWN if only some of its keys were refused.
 
+*LIMIT*
+	The command has met a limit that Redis does not have, and a retry would meet it again. Nothing was stored, unless only the reply was too large. The code is not ERR, because phpredis returns
+	_false_ for that, which frameworks take for a miss or for success. See *LIMITS*. phpredis 5.3.7 still returns _false_ for a command whose reply is an array, such as MGET or SCAN.
+
+*MISCONF*
+	The command was not carried out, because its database is missing or unfit, a SELECT has failed, or scripts are turned off. The gateway logs the warning _misconfigured_ at most once a minute.
+
 *CROSSSLOT*
 	Several keys would have to be used atomically, but the keyspace has no transactions, or they are in different databases.
 
-In a MULTI that is atomic only for each key, TRYAGAIN, UNKNOWN, NOPERM and OOM appear among the replies of EXEC, each for its own command.
+LIMIT appears among the replies of EXEC, because phpredis does not report an error in their place. So do TRYAGAIN, UNKNOWN, NOPERM and OOM, in a MULTI on several keys without WATCH,
+scripts or commands such as RENAME. If that MULTI is atomic, all of its commands have the same error.
 
 Without a majority, a command fails only after _client.timeout_, which is 5 seconds by default. A command that has not got its turn by then fails with TRYAGAIN.
 Even under overload, a command ends within 1.5 times _client.timeout_. A write that is in doubt may wait one more second for its result, and a value over 1 MiB or
 a slow link gets the time that it needs. In a pipeline, this time starts when the gateway takes up the command, which may be after the previous reply.
-Commands on whole databases have it for each page. Commands on one key share a write, and all get UNKNOWN if it is in doubt when the oldest runs out of time.
+Commands on whole databases have it for each page, and a command on over 1,024 keys for each key, until the first TRYAGAIN or UNKNOWN; the remaining keys then share it. Commands on one key share a write, and all get UNKNOWN if it is in doubt when the oldest runs out of time.
 
 Give the Redis library a socket timeout of at least 10 seconds, or of twice _client.timeout_ if that is more.
 Otherwise it gives up before it learns whether the write was stored. go-redis, redis-py, ioredis and Lettuce can also resend commands by themselves
@@ -213,26 +243,43 @@ another key before. Any other transaction runs, because libraries reuse such a c
 
 # LIMITS
 
-[[ *What*
+[[ *Name*
 :[ *Limit*
-|  a key
-:  1 to 1,024 bytes
-|  a string, or all elements of a key
-:  _value\_bytes\_max_, by default 1 MiB
-|  a request
-:  65,536 arguments and 16 MiB (or twice _value\_bytes\_max_, if that is more)
-|  a MULTI
-:  as many bytes as a request
-|  keys that are used atomically
-:  128, with 4 MiB before and 4 MiB after the change
-|  a reply
-:  32 MiB, and one more value
-|  a script's source
-:  1 MiB
-|  an expiry
-:  a later time is cut to the start of the year 2200
+:[ *Raised by*
+|  key\_bytes
+:  a key has 1 to 1,024 bytes
+:  nothing
+|  value\_bytes
+:  a string, or all elements of a key, have 1 MiB
+:  _value\_bytes\_max_
+|  transaction\_keys
+:  1,024 keys are used atomically
+:  see *CACHES*
+|  transaction\_bytes
+:  a transaction reads 4 MiB, and writes 4 MiB
+:  _value\_bytes\_max_, times four
+|  transaction\_time
+:  the commands of a MULTI take 500 ms of processor time, and its scripts 1 s
+:  nothing
+|  script\_time
+:  a run of a script takes 2 s of processor time, or 20 million instructions
+:  _redis.script\_time_
+|  memory
+:  a script has 64 MiB, and all scripts together list or delete 32 MiB of keys
+:  _redis.memory_, of which these are a quarter and an eighth
+|  request
+:  a command or MULTI has 16 MiB, with 32 bytes more for each argument, a script's source 1 MiB, and a pattern 1,024 bytes
+:  _value\_bytes\_max_, times two, for the 16 MiB
+|  reply
+:  a reply has 32 MiB, and one more value
+:  nothing
+|  cursor
+:  see *SCANS*
+:  nothing
 
-To store larger values, raise _value\_bytes\_max_ on all members and in the gateway's file. Its maximum is 64 MiB. Keys are never evicted.
+Each refusal has the code LIMIT. The metric _kv\_redis\_limit\_refusals\_total_ counts it by the name above, which raises the alert _KvRedisLimitReached_. The warning _limit\_reached_ names the cure, at most once a minute for each limit.
+
+Raise _value\_bytes\_max_ on all members first, and then in the gateway's file. Its maximum is 64 MiB. An expiry after the start of the year 2200 is cut to that.
 
 kv-redis closes a connection that breaks the protocol, exceeds the limits of a request, or sends HTTP. It also closes one that gives five wrong
 passwords, has not authenticated after ten seconds, stops reading its replies while it keeps sending, or is idle for _redis.idle\_timeout_. If all
@@ -240,13 +287,12 @@ connections together hold more than _redis.memory_, it closes the one that holds
 memory, also after their connection has closed: three eighths for their arguments, and one eighth for the stored values that they rewrite.
 Further commands wait for their turn, for at most _client.timeout_, and one that is larger runs alone. A small reserve lets one short command of each connection pass them.
 
-The requests in flight have a window for each keyspace; see OVERLOAD in *kv-coordinator*(8). If commands on unavailable keys use up that
-window or the memory, commands on other keys wait, too.
+The requests in flight have a window for each keyspace; see OVERLOAD in *kv-coordinator*(8). A small request leaves it as soon as a coordinator reports that the key's replicas are down, so commands on other keys go on.
 
 Replies that wait for other keys of their command or transaction also count against _redis.memory_. A reply that does not fit is replaced by an error, although
 its command was carried out.
 
-_redis.memory_ counts these bytes, and not the overhead of the program and its allocator. In a container, allow 1.5 times _redis.memory_, and 64 MiB more.
+_redis.memory_ counts these bytes. It does not count the running script, decoded collections, listed keys, or the overhead of the program and its allocator. In a container, allow 1.5 times _redis.memory_, and 64 MiB more.
 
 # OPERATION
 
@@ -284,7 +330,7 @@ password. _/usr/share/doc/kv/metrics.md_ lists them.
 
 *2*
 	The usage or a setting is wrong. An endpoint is in use, or it is beyond the loopback without _password\_file_ and _plaintext_. A database's
-	keyspace is not cp, or has a default time to live. The password's file cannot be read.
+	keyspace is not cp, or has a default time to live and is not in _redis.caches_. The password's file cannot be read.
 
 *3*
 	An endpoint's address is on no interface, or its name is not known.
@@ -335,6 +381,7 @@ A section for two databases, on a Unix socket and with metrics:
 [redis]
 listen = "ipc:///run/kv-redis-shop/socket"
 databases = ["sessions", "cache"]
+caches = ["cache"]
 metrics = "tcp://127.0.0.1:9708"
 ```
 

@@ -152,7 +152,7 @@ These settings belong in the section _[redis]_. *kv-redis*(8) also uses _log\_le
 	_password\_file_ and _plaintext_.
 
 *redis.databases* = a name or a list of names; default *redis*
-	The keyspaces that are served as the databases 0, 1, and so on. Each must be of the kind cp and have no default time to live.
+	The keyspaces that are served as the databases 0, 1, and so on. Each must be of the kind cp, and have no default time to live unless it is in _redis.caches_.
 	No keyspace may be named twice. *kv-import-redis*(1) uses this list, too.
 
 *redis.password_file* = text
@@ -166,8 +166,17 @@ These settings belong in the section _[redis]_. *kv-redis*(8) also uses _log\_le
 	Whether clients may run Lua scripts. Most libraries for locks and rate limits need them.
 
 *redis.always\_atomic* = true or false; default *false*
-	Whether MGET, MSET, DEL, UNLINK, EXISTS, TOUCH and MULTI without WATCH are atomic over all their keys. They are then slower, take at most 128 keys, and need a
-	keyspace with transactions for more than one. See ATOMICITY in *kv-redis*(8).
+	Whether MGET, MSET, DEL, UNLINK, EXISTS, TOUCH and every MULTI are atomic over all their keys, or else refused. They then have the limits of a transaction, and need a
+	keyspace with transactions for more than one key. See ATOMICITY in *kv-redis*(8).
+
+*redis.atomic\_multi* = true or false; default *true*
+	Whether MULTI and MSET are atomic over all their keys where they can be. With _false_ they are faster, but a MULTI without WATCH can release a lock before its other writes are stored.
+
+*redis.caches* = a name or a list of names
+	Those keyspaces in _redis.databases_ that are caches. All keys of each expire within its default time to live, which must be at least 2s. Without one, it is served as an ordinary database, with a warning. See CACHES in *kv-redis*(8).
+
+*redis.script\_time* = a duration such as "5s"; default *2s*
+	The processor time after which one run of a script is stopped, from 10ms to 60s. It also allows 10 million instructions for each second. The gateway serves nobody else during a run.
 
 *redis.metrics* = an endpoint such as "ipc:///run/kv/node" or "tcp://127.0.0.1:7001"
 	The endpoint on which kv-redis serves Prometheus metrics over HTTP, at _/metrics_ and without a password. By default it does not serve them.

@@ -163,6 +163,15 @@ groups:
           summary: The gateway or exporter at {{ $labels.instance }} does not answer.
           runbook_url: file:///usr/share/doc/kv/operations.md#a-gateway-is-down
 
+      - alert: KvRedisLimitReached
+        expr: sum by (job, instance, limit) (increase(kv_redis_limit_refusals_total[15m])) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: The kv-redis at {{ $labels.instance }} refuses commands at its limit {{ $labels.limit }}.
+          runbook_url: file:///usr/share/doc/kv/operations.md#kv-redis-reaches-a-limit
+
       # The count stays the same if one replica starts to move as another finishes, so a completed stream
       # is also progress. Other copied records are not: anti-entropy copies them while a move is stuck, too.
       - alert: KvMoveStuck

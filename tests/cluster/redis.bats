@@ -2,40 +2,7 @@
 # kv-redis with real clients, beside a real Redis, and under faults.
 
 load gateways
-
-# start_redis_cluster MEMBERS [OPTION…]: sets `port`.
-start_redis_cluster() {
-  port=$(free_port)
-  start_cluster "$@" --partitions 4 --redis "$port"
-}
-
-# start_redis NAME TIMEOUT [SETTING…]: starts a kv-redis for the keyspace $database, with these lines in
-# [redis]. Sets `port`.
-start_redis() {
-  port=$(free_port)
-  printf '%s\n' '[redis]' "databases = \"$database\"" "${@:3}" >"$1.toml"
-  KV_TIMEOUT=$2 start_gateway "$1" kv-redis --config "$1.toml" --listen "tcp://127.0.0.1:$port"
-}
-
-# use_redis MEMBERS [SETTING…]: starts the test's own gateway `redis` on a shared cluster. Its keyspace has
-# transactions if the variable `transactions` is set.
-use_redis() {
-  use_shared_cluster "$1" --partitions 4
-  database=$KV_KEYSPACE-redis
-  kv-keyspace create "$database" --kind cp ${transactions:+--transactions} --timeout 30s >/dev/null
-  start_redis redis 30s "${@:2}"
-}
-
-# assert_ttl KEY SECONDS SINCE: the key got this ttl after $SECONDS was SINCE.
-assert_ttl() {
-  local ttl
-  ttl=$(cli ttl "$1")
-  ((ttl <= $2 && ttl >= $2 - (SECONDS - $3) - 2)) || fail "$1 has the ttl $ttl"
-}
-
-cli() {
-  redis-cli -p "$port" "$@"
-}
+load redis_gateway
 
 # A real Redis, on the Unix socket $real.
 start_real_redis() {
@@ -56,7 +23,7 @@ start_real_redis() {
   seq -f $'SET key:%g value\r' 5000 | cli --pipe | grep -q 'errors: 0, replies: 5000'
   cli --scan --pattern 'key:*' | sort | diff - <(seq -f 'key:%g' 5000 | sort)
   assert_equal "$(cli dbsize)" 5002
-  cli scan 12345 | grep -q 'ERR invalid cursor'
+  cli scan 12345 | grep -q 'LIMIT invalid cursor'
   cli set brief value px 200
   await 60 eval '[[ $(cli exists brief) == 0 ]]'
   printf '%s\n' 'RENAME a b' 'BLPOP a 0' 'WATCH a b' 'EVAL return 2 a b' 'SELECT 1' PING |
@@ -109,8 +76,8 @@ start_real_redis() {
   run_script redis/differential.py "$port" "$real" 7 3000 --transactions
 }
 
-@test "bulk commands are transactions only with redis.always_atomic, and then have their limits" {
-  transactions=1 use_redis 1
+@test "redis.atomic_multi and redis.always_atomic choose the bulk commands that are transactions" {
+  transactions=1 use_redis 1 'atomic_multi = false'
   assert_equal "$(seq 400 | xargs redis-cli -p "$port" mset)" OK
   printf '%s\n' MULTI 'INCR a' 'INCR b' EXEC | cli
   [[ $(cli info stats) == *kv_transactions:0* ]]
@@ -118,8 +85,8 @@ start_real_redis() {
   cli mset a 5 b 6
   printf '%s\n' MULTI 'INCR a' 'INCR b' EXEC | cli
   assert_equal "$(cli mget a b | xargs) $(cli del a b)" '6 7 2'
-  [[ $(cli info stats) == *kv_snapshots:4*kv_transactions:3* ]]
-  seq 400 | xargs redis-cli -p "$port" del | grep 'at most 128 keys'
+  [[ $(cli info stats) == *kv_snapshots:3*kv_transactions:3* ]]
+  seq 1025 | xargs redis-cli -p "$port" del | grep '^LIMIT at most 1024 keys'
   assert_equal "$(cli dbsize) $(cli flushdb) $(cli dbsize)" '200 OK 0'
   kv-keyspace alter "$database" --no-transactions
   cli mset a 1 b 2 | grep -e --transactions

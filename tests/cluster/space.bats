@@ -127,7 +127,7 @@ is_removed() { kv-cluster log 1 kv-node | grep -q dropped_keyspaces_removed; }
   seq -f $'session:%g\tv' 2000 | kv-put --tsv --keyspace sessions --timeout 60s
   pages 400 | kv-put --tsv --ttl 1s --timeout 60s
   seq -f 'session:%g' 2000 | kv-del --keyspace sessions --timeout 60s -
-  has_freed() { (($(metric_sum kv_node_values_stripped) >= 800 && $(metric_sum kv_node_purged) >= 1000)); }
+  has_freed() { (($(metric_sum kv_node_values_stripped_total) >= 800 && $(metric_sum kv_node_purged) >= 1000)); }
   await 120 has_freed
   await 60 status_has 'purge: waits for member 5'
   kv-put late hinted
@@ -264,7 +264,7 @@ is_removed() { kv-cluster log 1 kv-node | grep -q dropped_keyspaces_removed; }
   kv-keyspace create small
   # The records are so small that their tombstones take nearly as much.
   seq -f $'z%04g\tv' 2000 | kv-put --tsv --w 3
-  kv-keyspace alter small --bytes-max 100kB
+  kv-keyspace alter small --bytes-max 130kB
   kv-cluster kill 4
   assert_exit 7 kv-put a0 v
   seq -f 'z%04g' 2000 | kv-del -

@@ -65,7 +65,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* bytes, size_t size) {
   kv::Random random(1);
   const KeyState absent{
       .now = kv::wall_time_of(1'800'000'000'000'000), .stored_bytes_max = 8192, .random = &random};
-  KeySet keys(absent, true);
+  KeySet keys(absent, {.may_guess = true});
   keys.add("k", absent, true);
   for (const Arguments& arguments : commands) run_command(arguments, keys);
   static_cast<void>(decode_value(input));

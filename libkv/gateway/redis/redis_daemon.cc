@@ -26,20 +26,26 @@ struct ClusterFacts {
   std::optional<std::chrono::microseconds> clock_offset = 0us;
   std::vector<std::string> guarded = {};  ///< The keyspaces that are protected or read-only.
   std::vector<std::string> with_transactions = {};
+  std::map<std::string, DatabaseFacts, std::less<>> databases = {};
 };
 
-ClusterFacts ask_cluster(Client& client, Clock& clock, ClusterFacts before) {
+ClusterFacts ask_cluster(Client& client, Clock& clock, const RedisSettings& settings,
+                         ClusterFacts before) {
   const WallTime asked = clock.wall();
   const Result<Informed> told = ask_first(client, clock, "cluster", Report(), 2s);
   if (!told && before.unknown_because) before.unknown_because = told.error();
   if (!told) return before;
   ClusterFacts facts{std::nullopt, {}};
   for (const Report& keyspace : elements_at(told->report, {"keyspaces"})) {
-    facts.objections[text_at(keyspace, {"name"})] = unfit_for_redis(keyspace);
+    const std::string name = text_at(keyspace, {"name"});
+    const bool is_cache = std::ranges::count(settings.caches, name) > 0;
+    facts.objections[name] = unfit_for_redis(keyspace, is_cache);
+    if (std::ranges::count(settings.databases, name) > 0)
+      facts.databases[name] = {flag_at(keyspace, {"large_transactions"}),
+                               is_cache ? ttl_of(keyspace) : Duration()};
     if (flag_at(keyspace, {"protected"}) || flag_at(keyspace, {"read_only"}))
-      facts.guarded.push_back(text_at(keyspace, {"name"}));
-    if (flag_at(keyspace, {"transactions"}))
-      facts.with_transactions.push_back(text_at(keyspace, {"name"}));
+      facts.guarded.push_back(name);
+    if (flag_at(keyspace, {"transactions"})) facts.with_transactions.push_back(name);
   }
   const bool is_disputed = number_at(told->report, {"cluster_time"}, 1) == 0;
   if (!is_disputed) {
@@ -84,6 +90,16 @@ Result<RedisSettings> redis_settings(const GatewayProcess& process) {
     if (std::ranges::count(settings.databases, keyspace) > 1)
       return fail(ErrorKind::invalid, "redis.databases names " + keyspace +
                                           " twice: each database needs its own keyspace");
+  if (process.settings.has("redis.caches"))
+    settings.caches = process.settings.names("redis.caches");
+  for (const std::string& keyspace : settings.caches)
+    if (std::ranges::count(settings.databases, keyspace) == 0)
+      return fail(ErrorKind::invalid, "redis.caches names " + keyspace +
+                                          ", which is not served: add it to redis.databases");
+  settings.script_time = process.settings.duration("redis.script_time");
+  if (settings.script_time < 10ms || settings.script_time > 60s)
+    return fail(ErrorKind::invalid, "redis.script_time must be from 10ms to 60s");
+  settings.has_atomic_multi = process.settings.flag("redis.atomic_multi");
   settings.has_scripts = process.settings.flag("redis.scripts");
   settings.is_always_atomic = process.settings.flag("redis.always_atomic");
   settings.value_bytes_max = process.session.settings().value_bytes_max;
@@ -100,8 +116,8 @@ std::optional<Reply> objection_to(const ClusterFacts& facts, const std::string& 
         facts.unknown_because->kind == ErrorKind::denied ? Answer::denied : Answer::unavailable,
         facts.unknown_because->what);
   const auto known = facts.objections.find(keyspace);
-  if (known == facts.objections.end()) return Reply::error("ERR " + no_redis_keyspace(keyspace));
-  return known->second.empty() ? std::nullopt : std::optional(Reply::error("ERR " + known->second));
+  if (known == facts.objections.end()) return misconfigured_error(no_redis_keyspace(keyspace));
+  return known->second.empty() ? std::nullopt : std::optional(misconfigured_error(known->second));
 }
 
 /// A cluster that does not answer, or a keyspace that is missing, may be there later.
@@ -112,6 +128,13 @@ Status check_databases(const ClusterFacts& facts, const RedisSettings& settings,
       return fail(ErrorKind::invalid, facts.objections.at(keyspace));
     if (objection)
       log.warning("database_not_served", {{"keyspace", keyspace}, {"why", objection->text}});
+    if (objection || std::ranges::count(settings.caches, keyspace) == 0) continue;
+    // This is allowed, so that a database can become a cache without an outage.
+    if (facts.databases.at(keyspace).cache_ttl == Duration())
+      log.warning("cache_without_ttl", {{"cure", "kv-keyspace alter " + keyspace + " --ttl 7d"}});
+    if (std::ranges::count(facts.with_transactions, keyspace) == 0)
+      log.warning("cache_without_transactions",
+                  {{"cure", "kv-keyspace alter " + keyspace + " --transactions"}});
   }
   return {};
 }
@@ -128,8 +151,10 @@ Status serve_redis(GatewayProcess& process) {
                           ? ""
                           : "reaches beyond this host, and kv-redis does not encrypt: that needs "
                             "password_file and plaintext = true in [redis]; see kv-redis(8)"));
-  const auto ask = [client = process.make_client(), &clock = process.session.clock()](
-                       const ClusterFacts& before) { return ask_cluster(*client, clock, before); };
+  const auto ask = [client = process.make_client(), &clock = process.session.clock(),
+                    &settings](const ClusterFacts& before) {
+    return ask_cluster(*client, clock, settings, before);
+  };
   Refreshed<ClusterFacts> refreshed(ask({}), ask, 2s, 100ms);
   std::shared_ptr<const ClusterFacts> facts = refreshed.get();
   KV_TRY(check_databases(*facts, settings, process.log));
@@ -146,6 +171,10 @@ Status serve_redis(GatewayProcess& process) {
   };
   shared.has_transactions = [&](const std::string& keyspace) {
     return std::ranges::count(facts->with_transactions, keyspace) > 0;
+  };
+  shared.queues.facts_of = [&](std::string_view keyspace) {
+    const auto found = facts->databases.find(keyspace);
+    return found != facts->databases.end() ? found->second : DatabaseFacts();
   };
   const auto count = [client = process.make_client(), &clock = process.session.clock(),
                       &settings](const KeyCounts& before) {

@@ -15,11 +15,19 @@ HttpResponse metrics_response(const SharedState& shared) {
   page.add("kv_redis_errors_total", "", counters.errors);
   page.add("kv_redis_unavailable_total", "", counters.unavailable);
   page.add("kv_redis_unknown_total", "", counters.unknown);
+  for (size_t i = 0; i < kLimits.size(); ++i)
+    page.add("kv_redis_limit_refusals_total", metric_label("limit", kLimits[i].name),
+             counters.limit_refusals[i]);
+  page.add("kv_redis_not_atomic_total", metric_label("reason", "too_large"),
+           counters.not_atomic_too_large);
+  page.add("kv_redis_not_atomic_total", metric_label("reason", "no_transactions"),
+           counters.not_atomic_without_transactions);
   page.add("kv_redis_gets_total", "", requests.gets);
   page.add("kv_redis_puts_total", "", requests.puts);
   page.add("kv_redis_snapshots_total", "", requests.snapshots);
   page.add("kv_redis_transactions_total", "", requests.transactions);
   page.add("kv_redis_conflicts_total", "", requests.conflicts);
+  page.add("kv_redis_holds_total", "", requests.holds);
   page.add("kv_redis_connections", "", counters.connections);
   page.add("kv_redis_connections_accepted_total", "", counters.accepted);
   page.add("kv_redis_connections_rejected_total", "", counters.rejected);

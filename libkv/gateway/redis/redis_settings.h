@@ -13,11 +13,17 @@ namespace kv::redis {
 struct RedisSettings {
   GatewaySettings gateway = {};
   std::vector<std::string> databases = {};  ///< Keyspaces, by the number that SELECT takes.
+  std::vector<std::string> caches = {};     ///< Those of them whose keys all expire.
   bool has_scripts = true;
+  bool has_atomic_multi = true;  ///< MULTI and MSET are transactions where they can be.
+  Duration script_time = 2s;
   bool is_always_atomic = false;  ///< Also MGET, MSET, DEL, EXISTS, and MULTI without WATCH.
   size_t value_bytes_max = limits::value_bytes_max_default;
   Duration timeout = 5s;
 
+  size_t script_bytes_max() const {
+    return std::max<size_t>(16U << 20, gateway.memory_bytes_max / 4);
+  }
   /// Of one command or transaction. A value that is somewhat too large gets an ordinary error.
   size_t request_bytes_max() const { return std::max<size_t>(16u << 20, 2 * value_bytes_max); }
 };

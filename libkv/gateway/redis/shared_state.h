@@ -1,6 +1,7 @@
 // What all connections of one kv-redis share. Not thread-safe.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -25,7 +26,12 @@ struct RedisCounters {
   uint64_t dropped = 0;  ///< Connections that were closed for a protocol error or at a limit.
   uint64_t commands = 0, errors = 0;
   uint64_t unavailable = 0, unknown = 0;  ///< Of the errors.
-  uint64_t lacking_transactions = 0;      ///< Such errors since the last warning about them.
+  uint64_t lacking_transactions = 0;      ///< Errors that name the flag for transactions.
+  uint64_t misconfigured = 0;             ///< Errors with the code MISCONF.
+  std::string last_misconfigured;
+  std::array<uint64_t, kLimits.size()> limit_refusals{};  ///< By Limit.
+  /// MULTI and MSET on several keys that have run for each key on its own.
+  uint64_t not_atomic_too_large = 0, not_atomic_without_transactions = 0;
 };
 
 struct SharedState {
@@ -58,7 +64,6 @@ struct SharedState {
   RecentTexts scripts{16u << 20};
   /// The results of uses_only_declared_keys(), by a hash of the source.
   std::unordered_map<uint64_t, bool> examined_scripts;
-  RecentTexts cursors{16u << 20};
   KeyCountCache key_counts;
   RedisCounters counters;
   const Instant began;

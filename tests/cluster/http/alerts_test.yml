@@ -118,6 +118,21 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'kv_redis_limit_refusals_total{job="kv-redis",instance="web:9708",limit="value_bytes"}', values: '0x4 1x25'}
+      - {series: 'kv_redis_limit_refusals_total{job="kv-redis",instance="web:9708",limit="reply"}', values: '3x30'}
+    alert_rule_test:
+      - {alertname: KvRedisLimitReached, eval_time: 4m}
+      - alertname: KvRedisLimitReached
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {job: kv-redis, severity: warning, instance: "web:9708", limit: value_bytes}
+            exp_annotations:
+              summary: The kv-redis at web:9708 refuses commands at its limit value_bytes.
+              runbook_url: file:///usr/share/doc/kv/operations.md#kv-redis-reaches-a-limit
+      - {alertname: KvRedisLimitReached, eval_time: 25m}
+
+  - interval: 1m
+    input_series:
       - {series: 'kv_keyspace_limit_used_ratio{job="kv",keyspace="logs"}', values: '0.5+0.05x9'}
       - {series: 'kv_keyspace_limit_used_ratio{job="kv",keyspace="carts"}', values: '0.7x9'}
     alert_rule_test:

@@ -40,6 +40,14 @@ cmsgpack.unpack(cmsgpack.pack(-129, 2^40, {1, 'a', {false}}, ('x'):rep(70000), {
 {cmsgpack.unpack_one('\1\2\3', 1)}, {cmsgpack.unpack_limit('\1\2', 2)}, cmsgpack.unpack('\129\161a\7').a
 pcall(cmsgpack.unpack, '\146\1'), pcall(cmsgpack.unpack, '\205\1'), (pcall(cmsgpack.unpack, '\193'))
 redis.call('publish', 'channel', 'released')
+(function() local s = '' for c = ARGV[1], 1, -2 do s = s .. ':' .. c end return s end)(), [[for i = a, b]]
+(function() for i --[[ for j = 1, ]] = ({'7', 8})[math.min(1, 2)], 9 do return 'n' .. i end end)()
+'for i = a, b', 1
+struct.pack('dLc0', 1798595864123, 2, 'ab'), struct.pack('>bBhHi3I', -1, 300, -2, 65535, -3, 7.9)
+struct.pack('!4bxic2sf<l', 1, 2, 'abc', 'text', 0.5, -2^40), struct.size('!bd'), struct.size('bi2 c3')
+struct.unpack('dLc0', struct.pack('dLc0', 1798595864123, 2, 'ab'))
+{struct.unpack('Bc0I', '\1a\2\0\0\0')}, {struct.unpack('>hsxc2', '-\255\254a\0-bc', 2)}
+'' .. struct.unpack('d', struct.pack('d', 3)), pcall(struct.unpack, 'i', 'a'), (pcall(struct.pack, '?'))
 """.strip().split("\n")
 MATCHES = """
 local all = {}

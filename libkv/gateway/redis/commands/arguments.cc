@@ -114,8 +114,7 @@ std::optional<Reply> parse_scan_options(const Arguments& arguments, size_t first
       if (*count < 1) return syntax_error();
       options->count = *count;
     } else if (is_word(name, "match")) {
-      if (arguments[i].size() > Pattern::kBytesMax)
-        return Reply::error("ERR a pattern has at most 1024 bytes");
+      if (arguments[i].size() > Pattern::kBytesMax) return pattern_too_long_error();
       options->pattern = arguments[i];
     } else if (is_of_keys && is_word(name, "type")) {
       options->type = lower_case(arguments[i]);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "libkv/base/bytes.h"
+#include "libkv/gateway/redis/commands/limit_errors.h"
 #include "libkv/gateway/redis/commands/reply.h"
 
 namespace kv::redis {

@@ -56,8 +56,8 @@ bool has_arity(int arity, size_t arguments) {
 
 std::optional<Reply> check_key(BytesView key) {
   if (!key.empty() && key.size() <= limits::key_bytes_max) return std::nullopt;
-  return Reply::error("ERR a key must have 1 to " + std::to_string(limits::key_bytes_max) +
-                      " bytes, and this one has " + std::to_string(key.size()));
+  return limit_error("a key must have 1 to " + std::to_string(limits::key_bytes_max) +
+                     " bytes, and this one has " + std::to_string(key.size()));
 }
 
 std::optional<Reply> check_arguments(const KeyCommand& command, const Arguments& arguments) {
@@ -65,7 +65,7 @@ std::optional<Reply> check_arguments(const KeyCommand& command, const Arguments&
   if (command.spread == KeySpread::one) return check_key(arguments[1]);
   const std::vector<size_t> positions = key_positions(command, arguments);
   if (command.spread == KeySpread::together && positions.size() > limits::transaction_keys_max)
-    return too_many_keys_error();
+    return too_many_keys_error(limits::transaction_keys_max);
   for (const size_t position : positions)
     if (auto error = check_key(arguments[position])) return error;
   return std::nullopt;
@@ -104,6 +104,17 @@ Reply join_replies(KeySpread spread, std::span<Reply> replies) {
   int64_t sum = 0;
   for (const Reply& reply : replies) sum += reply.number;
   return Reply::integer(sum);
+}
+
+bool deletes(const KeyCommand& command) {
+  return command.name == "del" || command.name == "unlink";
+}
+
+bool needs_value(const KeyCommand& command, const Arguments& arguments) {
+  constexpr std::string_view kOthers[] = {"exists", "touch",      "ttl",
+                                          "pttl",   "expiretime", "pexpiretime"};
+  return !deletes(command) && !overwrites(command, arguments) &&
+         std::ranges::count(kOthers, command.name) == 0;
 }
 
 bool overwrites(const KeyCommand& command, const Arguments& arguments) {

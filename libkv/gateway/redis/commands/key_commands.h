@@ -78,6 +78,9 @@ std::optional<Reply> check_pairs(const KeyCommand& command, const Arguments& arg
 std::vector<Arguments> split_by_key(const KeyCommand& command, Arguments arguments);
 /// Makes one reply of those for each key. Any error wins.
 Reply join_replies(KeySpread spread, std::span<Reply> replies);
+bool deletes(const KeyCommand& command);
+/// Returns false if the command only needs to know whether its keys exist, and when they expire.
+bool needs_value(const KeyCommand& command, const Arguments& arguments);
 /// True if it replaces the value and the expiry, whatever they were, unless it fails.
 bool overwrites(const KeyCommand& command, const Arguments& arguments);
 

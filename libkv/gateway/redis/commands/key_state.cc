@@ -14,13 +14,13 @@ void KeyState::expire_at(int64_t milliseconds, bool is_relative) {
 
 std::optional<Reply> KeyState::check_size(size_t stored_bytes) const {
   if (stored_bytes <= stored_bytes_max) return std::nullopt;
-  return Reply::error("ERR string exceeds maximum allowed size (value_bytes_max is " +
-                      std::to_string(stored_bytes_max) + " bytes)");
+  return limit_error("string exceeds maximum allowed size (value_bytes_max is " +
+                     std::to_string(stored_bytes_max) + " bytes)");
 }
 
 Reply KeyState::too_large_error() const {
-  return Reply::error(
-      "ERR the elements of this key would exceed the maximum allowed size (value_bytes_max is " +
+  return limit_error(
+      "the elements of this key would exceed the maximum allowed size (value_bytes_max is " +
       std::to_string(stored_bytes_max) + " bytes): spread them over several keys");
 }
 

@@ -33,6 +33,10 @@ struct KeyState {
   size_t stored_bytes_max = 0;
   Random* random = nullptr;
 
+  /// Zero unless the database is a cache (execution/cache_expiry.h).
+  Duration cache_ttl{};
+  WallTime cache_expiry{};  ///< When a key without `expiry` leaves the cache. 1970: never.
+
   bool exists() const { return value.index() != 0; }
   /// Null if the value is of another type, or does not exist.
   std::string* string() { return std::get_if<std::string>(&value); }

@@ -4,7 +4,7 @@
 #include <array>
 #include <charconv>
 
-#include "libkv/base/limits.h"
+#include "libkv/gateway/redis/commands/limit_errors.h"
 #include "libkv/model/keyspace.h"
 
 namespace kv::redis {
@@ -90,11 +90,18 @@ Reply cluster_error(Answer answer, const std::string& detail) {
   const std::string why = detail.empty() ? in_words(answer) : detail;
   if (answer == Answer::denied)
     return Reply::error((is_size_limit_text(why) ? "OOM " : "NOPERM ") + why);
-  if (answer == Answer::invalid || answer == Answer::not_found || answer == Answer::corrupt)
-    return Reply::error("ERR " + why);
+  if (answer == Answer::invalid && limit_named_in(why)) return limit_error(why);
+  if (answer == Answer::invalid && why.find(" has no transactions: ") != std::string::npos)
+    return Reply::error("CROSSSLOT " + why);
+  if (answer == Answer::not_found) return misconfigured_error(why);
+  if (answer == Answer::invalid || answer == Answer::corrupt) return Reply::error("ERR " + why);
   if (!is_refusal(answer))
     return Reply::error("UNKNOWN the write may or may not have been stored: " + why);
   return Reply::error("TRYAGAIN the command was not carried out: " + why);
+}
+
+Reply misconfigured_error(const std::string& why) {
+  return Reply::error("MISCONF " + why);
 }
 
 Reply disputed_time_error() {
@@ -128,21 +135,6 @@ Reply unknown_subcommand_error(BytesView command, BytesView subcommand) {
   return Reply::error("ERR unknown subcommand '" + std::string(subcommand.substr(0, 128)) +
                       "' of " + std::string(command) +
                       ": kv-redis(8) lists those that kv-redis has");
-}
-
-Reply reply_too_large_error() {
-  return Reply::error("ERR the reply is over the limit of 32MiB: ask for less at a time");
-}
-
-Reply too_many_keys_error() {
-  return Reply::error("ERR at most " + std::to_string(limits::transaction_keys_max) +
-                      " keys can be used atomically: use fewer at a time");
-}
-
-bool is_size_error(const Reply& reply) {
-  const auto has = [&reply](BytesView part) { return reply.text.find(part) != std::string::npos; };
-  return reply.is_error() && (has("(value_bytes_max is ") || has("ERR a key must have 1 to ") ||
-                              has("ERR the command's arguments are too large"));
 }
 
 Reply needs_transactions_error(const std::string& start) {

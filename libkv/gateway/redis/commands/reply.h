@@ -57,6 +57,9 @@ void append_reply(std::string& out, const Reply& reply, bool resp3);
 /// nothing was stored, and UNKNOWN if a write may have been.
 Reply cluster_error(Answer answer, const std::string& detail);
 
+/// Returns the error for settings with which a database cannot be served. Its code is not ERR, so
+/// that phpredis throws.
+Reply misconfigured_error(const std::string& why);
 Reply disputed_time_error();
 /// The reply of TIME. `now` is 1970 while the time is disputed.
 Reply time_reply(WallTime now);
@@ -66,13 +69,8 @@ Reply wrong_type_error();
 Reply not_an_integer_error();
 Reply arity_error(BytesView command);
 Reply unknown_subcommand_error(BytesView command, BytesView subcommand);
-Reply reply_too_large_error();
-Reply too_many_keys_error();
 /// Returns the refusal of a keyspace without transactions. `start` has the code and what is
 /// refused.
 Reply needs_transactions_error(const std::string& start);
-/// True for the errors about the size of a key or a value, which Redis would not give. It goes by
-/// the text, because a script may catch such an error and raise it again.
-bool is_size_error(const Reply& reply);
 
 }  // namespace kv::redis

@@ -48,7 +48,7 @@ class Combination {
       operands_.push_back({key});
     }
     if (is_too_much_work())
-      return Reply::error("ERR the sets are too large together: name each key only once");
+      return limit_error("the sets are too large together: name each key only once");
     for (Words options = Words(arguments).subspan(2 + keys.size()); !options.empty();)
       if (auto error = take_option(&options)) return *error;
     // Redis adds in this order, which decides how sums are rounded.
@@ -68,7 +68,8 @@ class Combination {
     size_t bytes = 0;
     for (const auto& [key, weight] : operands_)
       bytes += std::max(key->read<Set>().stored_bytes(), key->read<SortedSet>().stored_bytes());
-    return bytes > limits::transaction_bytes_max + operands_[0].key->stored_bytes_max;
+    const size_t value_bytes_max = operands_[0].key->stored_bytes_max;
+    return bytes > limits::transaction_bytes_for(value_bytes_max) + value_bytes_max;
   }
 
   static const std::string& take_word(Words* words) {

@@ -18,6 +18,10 @@ namespace kv::redis {
 /// monostate stands for a key that does not exist.
 using Value = std::variant<std::monostate, std::string, Hash, Set, SortedSet, List>;
 
+inline bool is_collection(const Value& value) {
+  return value.index() > 1;
+}
+
 /// REQUIRES: the value exists.
 std::string encode_value(const Value& value);
 /// Bytes that encode_value() has not made, as kv-put may store them, are a string.

@@ -14,7 +14,7 @@ constexpr size_t kInFlightBytes = 8u << 20;
 constexpr size_t kSmallReplyBytes = 4096;
 constexpr size_t kUnreadBytesMax = 1u << 20;
 constexpr size_t kReadAheadBytes = 64u << 10;
-constexpr size_t kArgumentsMax = 65'536;
+constexpr size_t kArgumentsMax = 1U << 20;
 constexpr RequestLimits kLimitsBeforeAuthentication{16u << 10, 10};
 constexpr Duration kTurnTimeMax = 2ms;
 
@@ -24,6 +24,14 @@ void drop_taken(std::string& buffer, size_t& taken) {
   if (2 * taken < buffer.size()) return;
   buffer.erase(0, std::exchange(taken, 0));
   if (buffer.empty() && buffer.capacity() > kKeptBytes) std::string().swap(buffer);
+}
+
+/// A MULTI counts once, however many of its commands were refused.
+void count_limit_refusal(const Reply& reply, RedisCounters* counters) {
+  std::optional<Limit> limit = limit_of(reply);
+  for (auto each = reply.items.begin(); !limit && each != reply.items.end(); ++each)
+    limit = limit_of(*each);
+  if (limit) ++counters->limit_refusals.at(static_cast<size_t>(*limit));
 }
 
 }  // namespace
@@ -158,11 +166,16 @@ Respond Conversation::add_slot(size_t request_bytes, Overlap overlap, std::share
 }
 
 void Conversation::on_reply(uint64_t number, Reply reply) {
+  count_limit_refusal(reply, &shared_.counters);
   if (reply.is_error()) {
     ++shared_.counters.errors;
     shared_.counters.unknown += reply.text.starts_with("UNKNOWN") ? 1 : 0;
     shared_.counters.unavailable += reply.text.starts_with("TRYAGAIN") ? 1 : 0;
     shared_.counters.lacking_transactions += reply.text.ends_with("--transactions") ? 1 : 0;
+    if (reply.text.starts_with("MISCONF ")) {
+      ++shared_.counters.misconfigured;
+      shared_.counters.last_misconfigured = reply.text.substr(0, 512);
+    }
     // go-redis resends a whole pipeline whose first reply is TRYAGAIN, also the commands that
     // succeeded.
     const bool has_followers = number + 1 < first_slot_ + slots_.size() || has_unbegun_input();

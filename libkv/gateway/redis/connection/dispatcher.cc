@@ -60,10 +60,12 @@ void drop_database_option(size_t selected, Arguments* copy) {
 
 /// A value is held as an argument, in the key's state, in the put, and in its frame.
 size_t estimate_work(const KeyCommand* command, const Arguments& arguments) {
-  constexpr size_t kCopies = 4, kBytesForKey = 1536;
+  constexpr size_t kCopies = 4, kBytesForKey = 1536, kBytesForUnstartedKey = 512;
   const size_t keys =
       command == nullptr || command->spread == KeySpread::one ? 1 : arguments.size();
-  return kCopies * bytes_of(arguments) + keys * kBytesForKey;
+  const size_t started = std::min(keys, kBulkArguments);
+  return kCopies * bytes_of(arguments) + started * kBytesForKey +
+         (keys - started) * kBytesForUnstartedKey;
 }
 
 Reply command_entry(std::string_view name, int arity, const KeyCommand* command) {
@@ -135,6 +137,10 @@ const Dispatcher::Command* Dispatcher::find_command(const std::string& name) {
 
 Overlap Dispatcher::overlap_of(const Arguments& arguments) const {
   const Command* command = find_command(lower_case(arguments[0]));
+  const size_t count = !transaction_                   ? arguments.size()
+                       : is_word(arguments[0], "exec") ? transaction_->arguments
+                                                       : 0;
+  if (count > kBulkArguments) return Overlap::never;
   if (command == nullptr) return arguments.size() > 64 ? Overlap::costly : Overlap::freely;
   const bool runs = !transaction_ || command->in_transaction == InTransaction::runs;
   if (!runs) return Overlap::freely;
@@ -167,8 +173,8 @@ void Dispatcher::note_refusal(const Arguments& arguments) {
 
 std::optional<Reply> Dispatcher::check_database(const std::string& keyspace) const {
   if (!select_has_failed_) return shared_.check_keyspace(keyspace);
-  return Reply::error(
-      "ERR no database is selected, because SELECT has failed: select another, or add a keyspace "
+  return misconfigured_error(
+      "no database is selected, because SELECT has failed: select another, or add a keyspace "
       "to redis.databases in kv.toml");
 }
 
@@ -220,6 +226,7 @@ void Dispatcher::execute(Arguments arguments, Respond respond, Duration waited) 
   if (command != nullptr && command->later != nullptr)
     return (this->*command->later)(arguments, respond);
   KeyJob job{id_, keyspace()};
+  job.should_be_atomic = name == "mset";
   job.parts.push_back(plan(std::move(arguments), nullptr));
   if (job.parts[0].steps.empty()) return respond(std::move(job.parts[0].reply));
   run(std::move(job), std::move(respond));
@@ -244,6 +251,8 @@ void Dispatcher::run(KeyJob job, Respond respond) {
   if (auto error = check_database(job.keyspace)) return respond(std::move(*error));
   job.waited = waited_;
   job.must_be_atomic = shared_.settings.is_always_atomic;
+  job.should_be_atomic =
+      (job.should_be_atomic || job.is_transaction) && shared_.settings.has_atomic_multi;
   run_job(std::move(job), shared_, std::move(respond));
 }
 
@@ -259,9 +268,10 @@ Reply Dispatcher::enqueue(Arguments arguments) {
   const size_t bytes = transaction_->bytes + sizeof(Arguments) + bytes_of(arguments);
   if (bytes > shared_.settings.request_bytes_max()) {
     transaction_->is_broken = true;
-    return Reply::error("ERR the transaction is too large: split it");
+    return limit_error("the transaction is too large: split it");
   }
   transaction_->bytes = bytes;
+  transaction_->arguments += arguments.size();
   transaction_->work_bytes += estimate_work(find_key_command(lower_case(arguments[0])), arguments);
   transaction_->commands.push_back(std::move(arguments));
   return Reply::status("QUEUED");
@@ -296,7 +306,8 @@ std::optional<Reply> Dispatcher::check_watch(const std::set<std::string>& added)
   if (watch_ && watch_->keyspace != keyspace()) return other_database_error();
   const size_t count = added.size() + (watch_ ? watch_->versions.size() : 0);
   if (count > 1 && !shared_.has_transactions(keyspace())) return one_watched_key_error();
-  if (count > limits::transaction_keys_max) return too_many_keys_error();
+  const size_t keys_max = shared_.queues.facts_of(keyspace()).keys_max();
+  if (count > keys_max) return too_many_keys_error(keys_max);
   return std::nullopt;
 }
 
@@ -337,13 +348,16 @@ void Dispatcher::on_exec(const Arguments& /*arguments*/, const Respond& respond)
   if (std::exchange(failed_watch_is_unseen_, false) || transaction->is_broken ||
       (watch && watch->is_incomplete))
     return respond(aborted_error());
+  const auto respond_to_all = [respond, count = transaction->commands.size()](Reply reply) {
+    respond(limit_of(reply) && count > 0 ? error_for_each(reply, count) : std::move(reply));
+  };
   KeyJob job{id_, keyspace(), {}, true};
   const auto script_time = std::make_shared<Duration>();
   size_t reply_bytes = 0;
   for (Arguments& arguments : transaction->commands) {
     JobPart& part = job.parts.emplace_back(plan(std::move(arguments), script_time));
     reply_bytes += part.reply.bytes();
-    if (reply_bytes > kReplyBytesMax) return respond(reply_too_large_error());
+    if (reply_bytes > kReplyBytesMax) return respond_to_all(reply_too_large_error());
     if (!unwatched.empty() && names_any_of(part, unwatched)) return respond(aborted_error());
     if (watch && watch->keyspace != keyspace() && !part.steps.empty())
       return respond(other_database_error());
@@ -352,7 +366,7 @@ void Dispatcher::on_exec(const Arguments& /*arguments*/, const Respond& respond)
     job.keyspace = watch->keyspace;
     job.watched = watch->versions;
   }
-  run(std::move(job), respond);
+  run(std::move(job), respond_to_all);
 }
 
 void Dispatcher::on_walk(const Arguments& arguments, const Respond& respond) {

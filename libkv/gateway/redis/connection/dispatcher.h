@@ -50,7 +50,7 @@ class Dispatcher : public std::enable_shared_from_this<Dispatcher> {
   struct Command;
   struct Transaction {
     std::vector<Arguments> commands;
-    size_t bytes = 0, work_bytes = 0;
+    size_t bytes = 0, work_bytes = 0, arguments = 0;
     bool is_broken = false;  ///< A command was refused, so EXEC must fail.
   };
   struct Watch {

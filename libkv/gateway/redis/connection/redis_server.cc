@@ -33,6 +33,7 @@ RedisServer::RedisServer(SharedState& shared, std::vector<Listener> listeners, i
                          Log& log)
     : shared_(shared),
       log_(log),
+      warnings_(shared, log),
       listeners_(std::move(listeners)),
       stop_signals_(stop_signals),
       poller_(::epoll_create1(EPOLL_CLOEXEC)),
@@ -79,21 +80,7 @@ void RedisServer::serve() {
   const Instant now = shared_.link.now();
   if (metrics_ && (now >= next_sweep_ || metrics_->has_work())) metrics_->serve();
   if (now >= next_sweep_) close_idle(now);
-  warn_of_missing_transactions(now);
-}
-
-/// Some libraries hide these errors, or report them as a busy lock.
-void RedisServer::warn_of_missing_transactions(Instant now) {
-  if (shared_.counters.lacking_transactions == 0 || now < next_transactions_warning_) return;
-  next_transactions_warning_ = now + 60s;
-  std::string keyspaces;
-  for (const std::string& each : shared_.settings.databases)
-    if (!shared_.has_transactions(each) && !shared_.check_keyspace(each))
-      keyspaces.append(keyspaces.empty() ? "" : ",").append(each);
-  const uint64_t refused = std::exchange(shared_.counters.lacking_transactions, 0);
-  if (keyspaces.empty()) return;  // The flag has been set meanwhile.
-  log_.warning("transactions_needed",
-               {{"refused_commands", refused}, {"keyspaces_without", keyspaces}});
+  warnings_.log_new(now);
 }
 
 void RedisServer::accept_all(const Listener& listener) {
@@ -168,7 +155,12 @@ void RedisServer::advance(uint64_t id) {
   write(connection);
   connection.is_woken = false;
   if (has_more || (was_blocked && !conversation.is_blocked_by_output())) wake(id);
-  if (conversation.is_over() && stop_at_ && lingers(id, connection)) return;
+  // A client reads the refusal of an oversized request only when it has sent all of that.
+  const bool awaits_refusal =
+      conversation.is_authenticated() && conversation.protocol_error().starts_with("LIMIT");
+  if (conversation.is_over() && (stop_at_ || awaits_refusal) &&
+      lingers(id, connection, awaits_refusal))
+    return;
   if (conversation.is_over())
     return conversation.protocol_error().empty() ? close(id)
                                                  : drop(id, conversation.protocol_error());
@@ -183,10 +175,11 @@ void RedisServer::advance(uint64_t id) {
 
 /// Closing a socket with unread input resets it, and that discards the replies still on their way.
 /// So such input is read and dropped, until the client closes or the time is over.
-bool RedisServer::lingers(uint64_t id, Connection& connection) {
+bool RedisServer::lingers(uint64_t id, Connection& connection, bool expects_input) {
   const int socket = connection.socket.get();
   const ssize_t count = ::recv(socket, buffer_.data(), buffer_.size(), 0);
-  if (count == 0 || (count < 0 && !(connection.lingers && would_block()))) return false;
+  if (count == 0 || (count < 0 && !((connection.lingers || expects_input) && would_block())))
+    return false;
   if (!std::exchange(connection.lingers, true)) ::shutdown(socket, SHUT_WR);
   poll_for(socket, id, std::exchange(connection.events, EPOLLIN), EPOLLIN);
   return true;
@@ -235,6 +228,8 @@ void RedisServer::close_idle(Instant now) {
     if (conversation.waits_for_memory()) wake(id);
     if (!conversation.is_authenticated() && now - connection.opened_at > kPatience) {
       drop(id, "it has not authenticated");
+    } else if (connection.lingers && !stop_at_ && idle > kPatience) {
+      drop(id, conversation.protocol_error());
     } else if (conversation.is_blocked_by_output() && !conversation.wants_input() &&
                idle > kPatience) {
       drop(id, "it does not read its replies");

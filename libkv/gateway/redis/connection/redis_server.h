@@ -11,6 +11,7 @@
 #include "libkv/gateway/http_server.h"
 #include "libkv/gateway/listeners.h"
 #include "libkv/gateway/redis/connection/conversation.h"
+#include "libkv/gateway/redis/connection/hidden_error_log.h"
 
 namespace kv::redis {
 
@@ -54,15 +55,15 @@ class RedisServer {
   void read(Connection& connection);
   void write(Connection& connection);
   void advance(uint64_t id);
-  bool lingers(uint64_t id, Connection& connection);
+  bool lingers(uint64_t id, Connection& connection, bool expects_input);
   void close(uint64_t id);
   void drop(uint64_t id, const std::string& why);
   void enforce_memory_limit();
   void close_idle(Instant now);
-  void warn_of_missing_transactions(Instant now);
 
   SharedState& shared_;
   Log& log_;
+  HiddenErrorLog warnings_;
   std::vector<Listener> listeners_;
   const int stop_signals_;
   Descriptor poller_;
@@ -73,7 +74,7 @@ class RedisServer {
   size_t held_bytes_ = 0;
   size_t untrimmed_bytes_ = 0;  // Of the connections that were dropped at the limit.
   Instant next_sweep_{};
-  Instant next_warning_{}, next_transactions_warning_{};
+  Instant next_warning_{};
   std::optional<Instant> stop_at_;
 };
 

@@ -16,6 +16,12 @@ tl::unexpected<Error> protocol_error(const std::string& what) {
   return fail(ErrorKind::invalid, "ERR Protocol error: " + what);
 }
 
+/// Redis refuses only much larger requests, and then with the code ERR.
+tl::unexpected<Error> oversized_error(const std::string& what, bool is_allowed_by_redis) {
+  if (!is_allowed_by_redis) return protocol_error(what);
+  return fail(ErrorKind::invalid, limit_error("Protocol error: " + what).text);
+}
+
 /// Takes what follows a backslash within double quotes.
 char take_escape(BytesView* line) {
   const char c = line->front();
@@ -98,8 +104,9 @@ Status RequestParser::on_first_line(BytesView line, const RequestLimits& limits)
   if (!count) return protocol_error("invalid multibulk length");
   if (*count <= 0) return {};
   if (static_cast<uint64_t>(*count) > limits.arguments_max)
-    return protocol_error("invalid multibulk length: a command has at most " +
-                          std::to_string(limits.arguments_max) + " arguments");
+    return oversized_error("invalid multibulk length: a command has at most " +
+                               std::to_string(limits.arguments_max) + " arguments",
+                           *count <= INT32_MAX);
   arguments_left_ = static_cast<size_t>(*count);
   arguments_.reserve(std::min<size_t>(arguments_left_, 16));
   state_ = State::length_line;
@@ -111,8 +118,9 @@ Status RequestParser::on_length_line(BytesView line, const RequestLimits& limits
   if (!length || *length < 0) return protocol_error("invalid bulk length");
   bytes_left_ = static_cast<size_t>(*length);
   if (bytes_left_ + bytes_ > limits.bytes_max)
-    return protocol_error("invalid bulk length: a command has at most " +
-                          std::to_string(limits.bytes_max) + " bytes");
+    return oversized_error(
+        "invalid bulk length: a command has at most " + std::to_string(limits.bytes_max) + " bytes",
+        *length <= (512 << 20));
   // A string that grew by doubling would hold up to twice the memory that is counted for it.
   arguments_.emplace_back().reserve(std::min<size_t>(bytes_left_, 1u << 20));
   bytes_ += sizeof(std::string);

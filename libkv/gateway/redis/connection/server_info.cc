@@ -1,6 +1,7 @@
 #include "libkv/gateway/redis/connection/server_info.h"
 
 #include <algorithm>
+#include <numeric>
 
 #include <unistd.h>
 
@@ -58,11 +59,17 @@ std::vector<std::pair<std::string, Facts>> info_sections(SharedState& shared) {
             {"kv_dropped_connections", to_string(counters.dropped)},
             {"kv_unavailable_replies", to_string(counters.unavailable)},
             {"kv_unknown_replies", to_string(counters.unknown)},
+            {"kv_limit_replies", to_string(std::reduce(counters.limit_refusals.begin(),
+                                                       counters.limit_refusals.end()))},
+            {"kv_not_atomic",
+             to_string(counters.not_atomic_too_large + counters.not_atomic_without_transactions)},
             {"kv_gets", to_string(requests.gets)},
             {"kv_puts", to_string(requests.puts)},
             {"kv_snapshots", to_string(requests.snapshots)},
             {"kv_transactions", to_string(requests.transactions)},
-            {"kv_conflicts", to_string(requests.conflicts)}}},
+            {"kv_conflicts", to_string(requests.conflicts)},
+            {"kv_holds", to_string(requests.holds)},
+            {"kv_decodes", to_string(requests.decodes)}}},
           {"Replication", {{"role", "master"}, {"connected_slaves", "0"}}},
           {"Cluster", {{"cluster_enabled", "0"}}},
           {"Keyspace", database_sizes(shared)}};
@@ -133,7 +140,7 @@ Reply config_command(const Arguments& arguments, SharedState& shared) {
   std::vector<Pattern> patterns;
   for (size_t i = 2; i < arguments.size(); ++i) {
     if (arguments[i].size() > Pattern::kBytesMax || patterns.size() == kPatternsMax)
-      return Reply::error("ERR CONFIG GET takes at most 256 patterns of 1024 bytes");
+      return limit_error("CONFIG GET takes at most 256 patterns of 1024 bytes");
     patterns.emplace_back(lower_case(arguments[i]));
   }
   Reply found = Reply::map();

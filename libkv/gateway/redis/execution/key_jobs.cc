@@ -19,9 +19,11 @@ struct RunningJob {
   std::vector<Part> parts;
   std::vector<Reply> replies;
   size_t reply_bytes = 0;
-  size_t operations_left = 0;
+  std::vector<size_t> places;  ///< For each step, the index of its reply.
+  size_t operations_left = 1;
   bool is_transaction = false;
-  bool is_one_operation = false;
+  bool is_one_operation = true;
+  bool fails_each_part = false;  ///< As it would if it ran for each key.
   Respond respond;
   std::shared_ptr<size_t> bytes_of_all_jobs;
   size_t bytes_of_all_jobs_max = 0;
@@ -54,7 +56,9 @@ void finish_job(RunningJob& job) {
 /// `places` says where in the job's replies those of the operation belong.
 void take_outcome(RunningJob& job, const std::vector<size_t>& places, KeyOutcome outcome) {
   if (outcome.is_aborted) return job.respond({Reply::Kind::null_array});
-  if (outcome.failure && job.is_one_operation) return job.respond(std::move(*outcome.failure));
+  if (outcome.failure && job.is_one_operation)
+    return job.respond(job.fails_each_part ? error_for_each(*outcome.failure, job.parts.size())
+                                           : *outcome.failure);
   for (size_t i = 0; i < places.size(); ++i) {
     Reply& reply = job.replies[places[i]];
     reply = outcome.failure ? *outcome.failure : std::move(outcome.replies[i]);
@@ -62,8 +66,8 @@ void take_outcome(RunningJob& job, const std::vector<size_t>& places, KeyOutcome
     if (reply.has_data() && job.reply_bytes > kReplyBytesMax) {
       reply = reply_too_large_error();
     } else if (reply.has_data() && *job.bytes_of_all_jobs + bytes > job.bytes_of_all_jobs_max) {
-      reply = Reply::error(
-          "ERR the command was carried out, but its reply does not fit into redis.memory");
+      reply =
+          limit_error("the command was carried out, but its reply does not fit into redis.memory");
     } else {
       job.reply_bytes += bytes;
       *job.bytes_of_all_jobs += bytes;
@@ -82,32 +86,34 @@ void run_plain_step(KeyJob job, SharedState& shared, Respond respond) {
   shared.queues.add(job.keyspace, key, std::move(operation), job.waited);
 }
 
-/// Returns the job's keys if it is to run as one operation.
-std::optional<std::vector<std::string>> keys_if_atomic(const KeyJob& job) {
-  bool is_needed = job.must_be_atomic || !job.watched.empty(), has_unknown_keys = false;
+/// How a job's steps depend on each other.
+struct JobShape {
+  std::vector<std::string> keys;  ///< Sorted, and each once. Empty unless it may be atomic.
+  bool must_be_atomic = false;
+  bool has_unknown_keys =
+      false;  ///< A script may use the other steps' keys without declaring them.
+};
+
+JobShape shape_of(const KeyJob& job) {
+  JobShape shape{{}, job.must_be_atomic || !job.watched.empty()};
   for (const JobPart& part : job.parts)
     for (const KeyStep& step : part.steps) {
-      is_needed = is_needed || (!step.is_plain() && step.keys().size() != 1);
-      has_unknown_keys = has_unknown_keys || step.may_use_undeclared_keys;
+      shape.must_be_atomic = shape.must_be_atomic || (!step.is_plain() && step.keys().size() != 1);
+      shape.has_unknown_keys = shape.has_unknown_keys || step.may_use_undeclared_keys;
     }
-  // A script may use the keys of the other commands without declaring them.
-  if (!is_needed && !has_unknown_keys) return std::nullopt;
+  if (!shape.must_be_atomic && !shape.has_unknown_keys && !job.should_be_atomic) return shape;
   std::set<std::string> keys;
   for (const auto& [key, version] : job.watched) keys.insert(key);
   for (const JobPart& part : job.parts)
     for (const KeyStep& step : part.steps)
       for (std::string& key : step.keys()) keys.insert(std::move(key));
-  if (!is_needed && keys.size() > limits::transaction_keys_max) return std::nullopt;
-  return std::vector(keys.begin(), keys.end());
+  shape.keys.assign(keys.begin(), keys.end());
+  return shape;
 }
 
-/// Operations by their keys, each with the places of its replies in the job's.
-using JobOperations = std::map<std::string, std::pair<KeyOperation, std::vector<size_t>>>;
-
-/// The one operation of an atomic job gets the empty key.
-JobOperations split_job(KeyJob& job, bool is_atomic, RunningJob* running) {
-  JobOperations by_key;
-  if (is_atomic) by_key[""].first.watched = std::move(job.watched);
+/// Returns all steps of the job, and notes in `running` where their replies belong.
+std::vector<KeyStep> take_steps(KeyJob& job, RunningJob* running) {
+  std::vector<KeyStep> steps;
   for (JobPart& part : job.parts) {
     if (part.steps.empty()) {
       running->parts.push_back({running->replies.size(), 1});
@@ -118,21 +124,61 @@ JobOperations split_job(KeyJob& job, bool is_atomic, RunningJob* running) {
     running->parts.push_back({running->replies.size(), part.steps.size(), part.spread,
                               command != nullptr && command->writes});
     for (KeyStep& step : part.steps) {
-      auto& [operation, places] = by_key[is_atomic         ? ""
-                                         : step.is_plain() ? step.arguments[1]
-                                                           : step.keys()[0]];
-      operation.steps.push_back(std::move(step));
-      places.push_back(running->replies.size());
+      steps.push_back(std::move(step));
+      running->places.push_back(running->replies.size());
       running->replies.emplace_back();
     }
   }
-  return by_key;
+  return steps;
+}
+
+/// Makes an operation for each key. REQUIRES: these are all steps of the job, each on one key.
+KeyOperations split_by_keys(std::vector<KeyStep> steps, uint64_t connection,
+                            const std::shared_ptr<RunningJob>& running) {
+  std::map<std::string, std::vector<size_t>> by_key;
+  for (size_t i = 0; i < steps.size(); ++i)
+    by_key[steps[i].is_plain() ? steps[i].arguments[1] : steps[i].keys()[0]].push_back(i);
+  KeyOperations operations;
+  operations.reserve(by_key.size());
+  for (auto& [key, indices] : by_key) {
+    KeyOperation& operation = operations.emplace_back(key, KeyOperation{connection}).second;
+    for (size_t& index : indices) {
+      operation.steps.push_back(std::move(steps[index]));
+      index = running->places[index];
+    }
+    operation.done = [running, places = std::move(indices)](KeyOutcome outcome) {
+      take_outcome(*running, places, std::move(outcome));
+    };
+  }
+  running->operations_left = operations.size();
+  running->is_one_operation = operations.size() == 1;
+  return operations;
+}
+
+void run_for_each_key(const KeyJob& job, std::vector<KeyStep> steps,
+                      const std::shared_ptr<RunningJob>& running, SharedState& shared) {
+  KeyOperations operations = split_by_keys(std::move(steps), job.connection, running);
+  if (operations.size() > kBulkArguments)
+    return shared.queues.add_bulk(job.keyspace, std::move(operations));
+  for (auto& [key, operation] : operations)
+    shared.queues.add(job.keyspace, key, std::move(operation), job.waited);
+}
+
+/// Returns an error if the job must be atomic, and cannot.
+std::optional<Reply> check_atomic(const KeyJob& job, const JobShape& shape, size_t keys_max,
+                                  bool has_transactions) {
+  if (shape.keys.size() > 1 && !has_transactions)
+    return job.watched.empty()
+               ? needs_transactions_error("CROSSSLOT these keys would have to be used atomically")
+               : one_watched_key_error();
+  if (shape.keys.size() > keys_max) return too_many_keys_error(keys_max);
+  return std::nullopt;
 }
 
 }  // namespace
 
 JobPart part_of(const KeyCommand& command, Arguments arguments, SharedState& shared) {
-  if (auto error = check_pairs(command, arguments, shared.queues.empty_state()))
+  if (auto error = check_pairs(command, arguments, shared.queues.empty_state({})))
     return {.reply = *error};
   if (command.spread == KeySpread::together && key_positions(command, arguments).empty())
     return {.reply = command.run_together({}, arguments)};
@@ -146,38 +192,58 @@ void run_job(KeyJob job, SharedState& shared, Respond respond) {
   if (!job.is_transaction && job.parts[0].spread == KeySpread::one && !job.parts[0].steps.empty() &&
       job.parts[0].steps[0].is_plain())
     return run_plain_step(std::move(job), shared, std::move(respond));
-  const std::optional<std::vector<std::string>> keys = keys_if_atomic(job);
-  if (keys && keys->size() > 1 && !shared.has_transactions(job.keyspace))
-    return respond(
-        job.watched.empty()
-            ? needs_transactions_error("CROSSSLOT these keys would have to be used atomically")
-            : one_watched_key_error());
-  if (keys && keys->size() > limits::transaction_keys_max) return respond(too_many_keys_error());
-  // A part that was refused has no steps, so `keys` lacks its keys.
-  if (job.is_transaction && shared.has_transactions(job.keyspace))
+  JobShape shape = shape_of(job);
+  const DatabaseFacts facts = shared.queues.facts_of(job.keyspace);
+  const bool has_transactions = shared.has_transactions(job.keyspace);
+  const bool may_delete_in_parts = facts.cache_ttl > Duration() && has_transactions &&
+                                   !job.is_transaction && !job.parts[0].steps.empty() &&
+                                   job.parts[0].steps[0].script;
+  if (may_delete_in_parts && shape.keys.size() > kBulkArguments) shape.keys.clear();
+  const std::optional<Reply> obstacle =
+      check_atomic(job, shape, facts.keys_max(), has_transactions);
+  if (obstacle && shape.must_be_atomic) return respond(*obstacle);
+  // A part that was refused has no steps, so `shape` lacks its keys.
+  if (job.is_transaction && has_transactions)
     for (const JobPart& part : job.parts)
       if (is_size_error(part.reply)) return respond(part.reply);
   const auto running = std::make_shared<RunningJob>();
   running->bytes_of_all_jobs = shared.unfinished_reply_bytes;
   running->bytes_of_all_jobs_max = shared.settings.gateway.memory_bytes_max;
-  JobOperations by_key = split_job(job, keys.has_value(), running.get());
-  running->operations_left = by_key.size();
-  running->is_one_operation = by_key.size() == 1;
   running->is_transaction = job.is_transaction;
   running->respond = std::move(respond);
-  if (by_key.empty()) return finish_job(*running);
-  for (auto& [key, each] : by_key) {
-    KeyOperation& operation = each.first;
-    operation.connection = job.connection;
-    operation.done = [running, places = std::move(each.second)](KeyOutcome outcome) {
-      take_outcome(*running, places, std::move(outcome));
-    };
-    if (keys && keys->size() != 1) {
-      shared.queues.add_transaction(job.keyspace, *keys, std::move(operation), job.waited);
-    } else {
-      shared.queues.add(job.keyspace, keys ? keys->front() : key, std::move(operation), job.waited);
-    }
+  std::vector<KeyStep> steps = take_steps(job, running.get());
+  if (steps.empty() && job.watched.empty()) return finish_job(*running);
+  // Version 0.4.0 has split a larger MULTI even if it had a script with unknown keys.
+  const bool may_split =
+      !shape.must_be_atomic &&
+      (!shape.has_unknown_keys || shape.keys.size() > limits::small_transaction_keys_max);
+  if (obstacle || (may_split && (shape.keys.size() <= 1 || !job.should_be_atomic))) {
+    if (obstacle && job.should_be_atomic)
+      ++(has_transactions ? shared.counters.not_atomic_too_large
+                          : shared.counters.not_atomic_without_transactions);
+    return run_for_each_key(job, std::move(steps), running, shared);
   }
+  KeyOperation operation{job.connection, std::move(steps), std::move(job.watched)};
+  operation.may_delete_in_parts = may_delete_in_parts;
+  operation.done = [running](KeyOutcome outcome) {
+    take_outcome(*running, running->places, std::move(outcome));
+  };
+  if (may_split) {
+    running->fails_each_part = job.is_transaction;
+    operation.split = [running, connection = job.connection, &counters = shared.counters](
+                          std::vector<KeyStep> all, const Reply& refusal) {
+      ++(limit_of(refusal) ? counters.not_atomic_too_large
+                           : counters.not_atomic_without_transactions);
+      return split_by_keys(std::move(all), connection, running);
+    };
+  }
+  if (shape.keys.size() == 1)
+    return shared.queues.add(job.keyspace, shape.keys[0], std::move(operation), job.waited);
+  shared.queues.add_transaction(job.keyspace, shape.keys, std::move(operation), job.waited);
+}
+
+Reply error_for_each(const Reply& error, size_t commands) {
+  return Reply::array(std::vector<Reply>(commands, error));
 }
 
 Reply one_watched_key_error() {

@@ -1,5 +1,6 @@
 // Turns a command or a MULTI into operations, and their outcomes into one reply. A job becomes one
-// operation if it must be atomic. Otherwise each key gets its own, which is much cheaper.
+// operation if it must be atomic, or if it is a MULTI or MSET that fits into a transaction.
+// Otherwise each key gets its own.
 #pragma once
 
 #include <optional>
@@ -10,6 +11,10 @@
 #include "libkv/gateway/redis/shared_state.h"
 
 namespace kv::redis {
+
+/// A command or MULTI with more arguments runs alone on its connection, and its keys may be started
+/// bit by bit.
+inline constexpr size_t kBulkArguments = 1024;
 
 /// One command of a job.
 struct JobPart {
@@ -24,14 +29,18 @@ struct KeyJob {
   std::vector<JobPart> parts = {};
   bool is_transaction = false;  ///< Then the reply is an array of the parts' replies.
   KeyVersions watched = {};
-  bool must_be_atomic = false;  ///< Even if none of its commands needs that.
-  Duration waited{};            ///< For its share of the memory.
+  bool must_be_atomic = false;    ///< Even if none of its commands needs that.
+  bool should_be_atomic = false;  ///< The same, as far as the keyspace and its limits allow.
+  Duration waited{};              ///< For its share of the memory.
 };
 
 /// REQUIRES: check_arguments().
 JobPart part_of(const KeyCommand& command, Arguments arguments, SharedState& shared);
 void run_job(KeyJob job, SharedState& shared, Respond respond);
 
+/// Returns the reply of an EXEC whose commands have all failed. phpredis does not report an error
+/// in place of that array: it returns false, or waits for further replies.
+Reply error_for_each(const Reply& error, size_t commands);
 Reply one_watched_key_error();
 
 }  // namespace kv::redis

@@ -32,14 +32,14 @@ KeyOutcome run_steps(const std::vector<KeyStep>& steps, KeySet& keys, ClusterLin
     // The clock is cheaper to read than the processor time, and never advances less.
     if (has_several && link.now() - began >= kOperationTimeMax &&
         link.processor_time() - used_before >= kOperationTimeMax)
-      return {.failure = Reply::error("ERR the commands have taken over 500 ms, and were undone: "
-                                      "send fewer at a time")};
+      return {.failure = limit_error("the commands have taken over 500 ms, and were undone: "
+                                     "send fewer at a time")};
     if (bytes > kReplyBytesMax && !step.script && !step.command->writes) {
       outcome.replies.push_back(reply_too_large_error());
       continue;
     }
     Reply reply = run_step(step, keys);
-    if (keys.has_overflowed()) return {.failure = too_many_keys_error()};
+    if (keys.has_overflowed()) return {.failure = too_many_keys_error(keys.keys_max())};
     if (bytes > kReplyBytesMax && reply.has_data()) reply = reply_too_large_error();
     bytes += reply.bytes();
     outcome.replies.push_back(std::move(reply));
@@ -54,10 +54,15 @@ KeyOutcome run_steps(const std::vector<KeyStep>& steps, KeySet& keys, ClusterLin
   return outcome;
 }
 
-void load_state(const Record& record, KeyState* state) {
-  for (const Sibling& sibling : record.siblings) {
-    state->value = decode_value(sibling.value.view());
-    if (sibling.expiry) state->expiry = Expiry{*sibling.expiry};
+void load_state(const Record& record, KeyState* state, std::optional<Value> decoded) {
+  if (record.siblings.empty()) return;
+  const Sibling& sibling = record.siblings.back();
+  state->value = decoded ? std::move(*decoded) : decode_value(sibling.value.view());
+  if (!sibling.expiry) return;
+  if (state->cache_ttl > Duration() && is_cache_expiry(*sibling.expiry)) {
+    state->cache_expiry = *sibling.expiry;
+  } else {
+    state->expiry = Expiry{*sibling.expiry};
   }
 }
 

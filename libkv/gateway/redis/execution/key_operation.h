@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "libkv/gateway/cluster_link.h"
+#include "libkv/gateway/redis/execution/cache_expiry.h"
 #include "libkv/gateway/redis/execution/key_set.h"
 #include "libkv/model/ttl.h"
 
@@ -39,16 +40,37 @@ struct KeyOutcome {
 
 using KeyVersions = std::map<std::string, Version>;
 
+struct KeyOperation;
+/// Operations on single keys, each after its key.
+using KeyOperations = std::vector<std::pair<std::string, KeyOperation>>;
+
 struct KeyOperation {
   uint64_t connection = 0;
   std::vector<KeyStep> steps = {};
   KeyVersions watched = {};
   std::function<void(KeyOutcome)> done = {};  ///< It must not call the queues.
   bool has_waited_for_memory = false;         ///< For most of its time, before it was queued.
+  /// If it is set and the steps do not fit into a transaction, this is called in place of `done`.
+  /// The operations that it returns then run.
+  std::function<KeyOperations(std::vector<KeyStep>, const Reply& refusal)> split = {};
+  /// It is a lone script in a cache. If it needs too many keys, its unread deletes may go first.
+  bool may_delete_in_parts = false;
+};
+
+/// A keyspace's settings, as far as operations depend on them.
+struct DatabaseFacts {
+  bool has_large_transactions = false;
+  Duration cache_ttl{};  ///< Zero unless it is declared a cache.
+
+  size_t keys_max() const {
+    return has_large_transactions ? limits::transaction_keys_max
+                                  : limits::small_transaction_keys_max;
+  }
 };
 
 struct RequestCounters {
-  uint64_t gets = 0, puts = 0, snapshots = 0, transactions = 0, conflicts = 0;
+  uint64_t gets = 0, puts = 0, snapshots = 0, transactions = 0, conflicts = 0, holds = 0;
+  uint64_t decodes = 0;  ///< Of collections that were read with a get.
 };
 
 /// Other keys wait while a batch of operations runs, so it ends at these bounds.
@@ -95,26 +117,37 @@ class WriteSize {
 KeyOutcome run_steps(const std::vector<KeyStep>& steps, KeySet& keys, ClusterLink& link,
                      size_t* reply_bytes);
 
-/// Takes the value and the expiry of a record that was read.
-void load_state(const Record& record, KeyState* state);
+/// Takes the value and the expiry of a record that was read. `decoded` is its value, if known.
+void load_state(const Record& record, KeyState* state, std::optional<Value> decoded = {});
 
-/// True if the key has an expiry, and the cluster's time is disputed.
+/// True if the key has an expiry or is to get one, and the cluster's time is disputed.
 inline bool lacks_time(const KeyState& state) {
-  return state.expiry && state.now == WallTime();
+  const bool gets_expiry = state.cache_ttl > Duration() && state.writes > 0 && state.exists();
+  return (state.expiry || gets_expiry) && state.now == WallTime();
 }
 
 /// Sets the value and the expiry of a ClientPut or a TxnKey. Returns false if the expiry goes out
 /// as a time to live, so that only the cluster will know its exact moment.
 template <typename Write>
-bool store_state(const KeyState& state, Write* write) {
-  if (state.exists()) write->value = SharedBytes(encode_value(state.value));
-  if (!state.expiry) return true;
+bool store_state(KeyState& state, Write* write) {
+  if (!state.exists()) return true;
+  write->value = SharedBytes(encode_value(state.value));
+  apply_cache_ttl(&state);
+  if (!state.expiry) {
+    if (state.cache_ttl > Duration()) write->expires_at = state.cache_expiry;
+    return true;
+  }
   const std::chrono::microseconds left = state.expiry->at - state.now;
   write->ttl = std::clamp<std::chrono::microseconds>(
       left, 1us, std::chrono::duration_cast<std::chrono::microseconds>(kTtlMax));
   if (state.expiry->is_relative && write->ttl == left) return false;
   write->expires_at = state.expiry->at;
   return true;
+}
+
+/// Returns true if the step replaces its key, so that its reply does not depend on the key's state.
+inline bool overwrites(const KeyStep& step) {
+  return step.command != nullptr && overwrites(*step.command, step.arguments);
 }
 
 Reply waited_too_long_error(bool for_memory);

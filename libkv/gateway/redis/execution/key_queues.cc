@@ -15,24 +15,33 @@ namespace {
 constexpr Duration kContendedTime = 100ms;
 /// The pause for other gateways is short, because the key's reads wait, too.
 constexpr Duration kYieldTime = 3ms;
+/// Other connections' writes wait so long for a transaction. It may be waiting for an unavailable
+/// key.
+constexpr Duration kStallTime = 250ms;
 
 bool begins_by_overwriting(const KeyOperation& operation) {
-  if (!operation.watched.empty() || operation.steps.empty()) return false;
-  const KeyStep& first = operation.steps.front();
-  return first.command != nullptr && overwrites(*first.command, first.arguments);
+  return operation.watched.empty() && !operation.steps.empty() &&
+         overwrites(operation.steps.front());
+}
+
+bool may_write(const KeyOperation& operation) {
+  const auto writes = [](const KeyStep& step) { return step.script || step.command->writes; };
+  return std::ranges::any_of(operation.steps, writes);
 }
 
 /// Returns true if it may write a value that it must read first. Only such an operation takes over
 /// the place of a failed one in the line for memory.
 bool may_rewrite(const KeyOperation& operation) {
-  const auto writes = [](const KeyStep& step) { return step.script || step.command->writes; };
-  return std::ranges::any_of(operation.steps, writes) && !begins_by_overwriting(operation);
+  return may_write(operation) && !begins_by_overwriting(operation);
 }
 
 }  // namespace
 
-KeyState KeyQueues::empty_state() {
-  return {.now = link_.wall(), .stored_bytes_max = stored_bytes_max_, .random = &random_};
+KeyState KeyQueues::empty_state(std::string_view keyspace) {
+  return {.now = link_.wall(),
+          .stored_bytes_max = stored_bytes_max_,
+          .random = &random_,
+          .cache_ttl = facts_of(keyspace).cache_ttl};
 }
 
 KeyQueues::Queue& KeyQueues::queue_of(const std::string& keyspace, const std::string& key) {
@@ -50,48 +59,139 @@ void KeyQueues::append(Queue& queue, Waiting&& waiting) {
   if (queue.waiting.size() == 1) go_on(queue);
 }
 
+/// Adds an operation on one key. It passes the line if it can.
+void KeyQueues::line_up(Queue& queue, Waiting&& waiting) {
+  if (queue.line.empty()) return append(queue, std::move(waiting));
+  const uint64_t connection = waiting.operation.connection;
+  const auto is_own = [connection](const Place& place) {
+    const Reservation* reservation = place.waiting.reservation;
+    return reservation != nullptr ? reservation->connections.contains(connection)
+                                  : place.waiting.operation.connection == connection;
+  };
+  if (may_write(waiting.operation) || std::ranges::any_of(queue.line, is_own)) {
+    queue.line.push_back({std::move(waiting)});
+    return advance_line(queue);
+  }
+  if (queue.line.back().stalls_at) queue.line.back().waiting.reservation->is_passed = true;
+  append(queue, std::move(waiting));
+}
+
+/// Lets the line go on up to the first reservation that may not be passed yet.
+void KeyQueues::advance_line(Queue& queue) {
+  const Instant now = link_.now();
+  std::set<uint64_t> held_up;  // The connections that have an earlier place.
+  const auto is_held_up = [&held_up](uint64_t connection) { return held_up.contains(connection); };
+  for (auto next = queue.line.begin(); next != queue.line.end();) {
+    const auto place = next++;
+    Reservation* reservation = place->waiting.reservation;
+    if (reservation == nullptr) {
+      if (is_held_up(place->waiting.operation.connection) &&
+          !KV_PLANTED(redis_pass_own_transactions))
+        continue;
+      append(queue, std::move(place->waiting));
+      queue.line.erase(place);
+      continue;
+    }
+    if (!place->stalls_at && std::ranges::none_of(reservation->connections, is_held_up)) {
+      // Without holds, the writes that pass a transaction could starve it.
+      const bool may_stall = facts_of(queue.keyspace()).has_large_transactions;
+      place->stalls_at = may_stall ? now + kStallTime : Instant::max();
+      reservation->is_passed = reservation->is_passed || place != queue.line.begin();
+      append(queue, {.operation = {}, .reservation = reservation});
+    }
+    if (place->stalls_at > now) {
+      if (next != queue.line.end() && place->stalls_at != Instant::max() &&
+          !std::exchange(place->is_timed, true))
+        stalls_.emplace(*place->stalls_at, queue.name);
+      return;
+    }
+    reservation->is_passed = true;
+    held_up.insert(reservation->connections.begin(), reservation->connections.end());
+  }
+}
+
 void KeyQueues::add(const std::string& keyspace, const std::string& key, KeyOperation operation,
                     Duration waited) {
   operation.has_waited_for_memory = 2 * waited > limit_.timeout;
-  append(queue_of(keyspace, key), {std::move(operation), link_.now() + limit_.timeout - waited});
+  line_up(queue_of(keyspace, key), {std::move(operation), link_.now() + limit_.timeout - waited});
 }
 
-KeyQueues::Reservation* KeyQueues::reserve(const std::string& keyspace,
-                                           const std::vector<std::string>& keys) {
-  Reservation& reservation = reservations_.emplace_front(
-      Reservation{{keyspace, keys, empty_state(), limit_, link_, counters_}});
-  reservation.place = reservations_.begin();
-  reservation.task.owner = &reservation;
-  reservation.task.keyspace = reservation.transaction.keyspace();
-  for (const std::string& key : keys) reservation.queues.push_back(&queue_of(keyspace, key));
-  return &reservation;
+void KeyQueues::add_bulk(const std::string& keyspace, KeyOperations operations) {
+  const auto all = std::make_shared<KeyOperations>(std::move(operations));
+  const auto start = [this, keyspace](const std::string& key, KeyOperation operation,
+                                      Duration waited) {
+    line_up(queue_of(keyspace, key), {std::move(operation), link_.now() + limit_.timeout - waited});
+  };
+  bulks_.add({all->size(), [all](size_t i) { return std::move((*all)[i]); }, start});
+}
+
+/// The deletes pass the lines, in which their own transaction may stand.
+void KeyQueues::delete_keys(const std::string& keyspace, const KeyTransaction::KeyList& all,
+                            KeyTransaction::OnDeleted done) {
+  const auto make = [all, command = find_key_command("del")](size_t i) {
+    return std::pair((*all)[i], KeyOperation{.steps = {{command, {"del", (*all)[i]}}}});
+  };
+  const auto start = [this, keyspace](const std::string& key, KeyOperation operation,
+                                      Duration waited) {
+    append(queue_of(keyspace, key), {std::move(operation), link_.now() + limit_.timeout - waited});
+  };
+  bulks_.add({all->size(), make, start, std::move(done)});
+}
+
+/// Returns the last transaction of these keys, if it has no others and has not begun.
+KeyQueues::Reservation* KeyQueues::joinable(const std::string& keyspace,
+                                            const std::vector<std::string>& keys) {
+  const auto last_at = [&](const std::string& key) {
+    const Queue& queue = queue_of(keyspace, key);
+    return queue.line.empty() ? nullptr : queue.line.back().waiting.reservation;
+  };
+  Reservation* last = keys.empty() ? nullptr : last_at(keys[0]);
+  if (last == nullptr || last->is_passed || last->queues.size() != keys.size()) return nullptr;
+  if (last->turns == keys.size() && !KV_PLANTED(redis_join_running_transactions)) return nullptr;
+  return std::ranges::count(keys, last, last_at) == std::ssize(keys) ? last : nullptr;
 }
 
 void KeyQueues::add_transaction(const std::string& keyspace, const std::vector<std::string>& keys,
                                 KeyOperation operation, Duration waited) {
-  const auto last_at = [&](const std::string& key) {
-    const Queue& queue = queue_of(keyspace, key);
-    return queue.waiting.empty() ? nullptr : queue.waiting.back().reservation;
-  };
-  Reservation* reservation = keys.empty() ? nullptr : last_at(keys[0]);
-  // It joins the transaction before it, if that has the same keys and has not begun.
-  if (reservation == nullptr || reservation->queues.size() != keys.size() ||
-      (reservation->turns == keys.size() && !KV_PLANTED(redis_join_running_transactions)) ||
-      std::ranges::count(keys, reservation, last_at) != std::ssize(keys)) {
-    reservation = reserve(keyspace, keys);
-    for (Queue* queue : reservation->queues)
-      append(*queue, {.operation = {}, .reservation = reservation});
-  }
   operation.has_waited_for_memory = 2 * waited > limit_.timeout;
-  reservation->transaction.add(std::move(operation), link_.now() + limit_.timeout - waited);
-  if (keys.empty()) go_on(*reservation);
+  add_transaction(keyspace, keys, std::move(operation), link_.now() + limit_.timeout - waited);
+}
+
+void KeyQueues::add_transaction(const std::string& keyspace, const std::vector<std::string>& keys,
+                                KeyOperation operation, Instant deadline) {
+  Reservation* reservation = joinable(keyspace, keys);
+  const bool is_new = reservation == nullptr;
+  if (is_new) {
+    const KeyTransaction::Context context{limit_,   link_,    counters_,
+                                          cursors_, decoded_, list_memory_};
+    reservation = &reservations_.emplace_front(
+        Reservation{{keyspace, keys, empty_state(keyspace), facts_of(keyspace), context}});
+    reservation->place = reservations_.begin();
+    reservation->task.owner = reservation;
+    reservation->task.keyspace = reservation->transaction.keyspace();
+  }
+  reservation->connections.insert(operation.connection);
+  reservation->transaction.add(std::move(operation), deadline);
+  if (keys.empty()) return go_on(*reservation);
+  if (!is_new) return;
+  for (const std::string& key : keys) {
+    Queue& queue = *reservation->queues.emplace_back(&queue_of(keyspace, key));
+    queue.line.push_back({{.operation = {}, .reservation = reservation}});
+    advance_line(queue);
+  }
 }
 
 void KeyQueues::advance() {
-  for (Instant now = link_.now(); const auto* task = tasks_.next(now); now = link_.now())
-    std::visit(
-        [&](auto* owner) { task->deadline <= now ? on_deadline(*owner, now) : begin(*owner); },
-        task->owner);
+  while (!stalls_.empty() && stalls_.begin()->first <= link_.now()) {
+    const auto queue = queues_.find(stalls_.extract(stalls_.begin()).mapped());
+    if (queue != queues_.end()) advance_line(queue->second);
+  }
+  do {
+    for (Instant now = link_.now(); const auto* task = tasks_.next(now); now = link_.now())
+      std::visit(
+          [&](auto* owner) { task->deadline <= now ? on_deadline(*owner, now) : begin(*owner); },
+          task->owner);
+  } while (!bulks_.is_idle() && bulks_.feed(link_.now()));
 }
 
 void KeyQueues::on_deadline(Reservation& reservation, Instant now) {
@@ -121,20 +221,41 @@ void KeyQueues::begin(Reservation& reservation) {
     }
     go_on(reservation, pause);
   };
-  reservation.transaction.begin_round(
-      task.waited,
-      {[this, &task](const WriteSize& size) { return tasks_.start_write(task, size); }, on_end});
+  const auto may_commit = [this, &task](const WriteSize& size) {
+    return tasks_.start_write(task, size);
+  };
+  const auto delete_in_parts = [this, &reservation](const KeyTransaction::KeyList& keys,
+                                                    KeyTransaction::OnDeleted done) {
+    delete_keys(reservation.transaction.keyspace(), keys, std::move(done));
+  };
+  reservation.transaction.begin_round(task.waited, {may_commit, delete_in_parts, on_end});
 }
 
 /// Schedules the transaction's next round, or destroys it if it is finished.
 void KeyQueues::go_on(Reservation& reservation, Duration pause) {
   tasks_.release(reservation.task);
-  if (!reservation.transaction.is_finished())
-    return tasks_.add_paused(reservation.task, reservation.transaction.deadline(),
-                             link_.now() + pause);
+  KeyTransaction& transaction = reservation.transaction;
+  KeyOperations split = transaction.take_split();
+  for (auto& [key, operation] : split)
+    append(queue_of(transaction.keyspace(), key),
+           {std::move(operation), link_.now() + limit_.timeout});
+  if (!transaction.is_finished()) {
+    if (split.empty())
+      return tasks_.add_paused(reservation.task, transaction.deadline(), link_.now() + pause);
+    // Its other operations wait for those that were split.
+    reservation.turns = 0;
+    reservation.is_passed = true;
+    for (Queue* queue : reservation.queues)
+      append(*queue, {.operation = {}, .reservation = &reservation});
+    return;
+  }
+  const auto is_its = [&reservation](const Place& place) {
+    return place.waiting.reservation == &reservation;
+  };
   for (Queue* queue : reservation.queues) {
-    queue->waiting.pop_front();
-    go_on(*queue);
+    queue->line.erase(std::ranges::find_if(queue->line, is_its));
+    advance_line(*queue);
+    if (queue->waiting.empty()) go_on(*queue);
   }
   reservations_.erase(reservation.place);
 }
@@ -153,8 +274,10 @@ Request KeyQueues::request_for(const Queue& queue) {
 /// so go_on() gives it a deadline in the past.
 void KeyQueues::on_deadline(Queue& queue, Instant now) {
   if (Reservation* reservation = queue.waiting.front().reservation) {
-    queue.known.reset();
+    forget_known(queue);
     queue.task.wanted_bytes = 0;
+    queue.waiting.pop_front();
+    go_on(queue);
     if (++reservation->turns == reservation->queues.size()) go_on(*reservation);
     return;
   }
@@ -172,10 +295,11 @@ void KeyQueues::begin(Queue& queue) {
   std::optional<Known> known = std::exchange(queue.known, std::nullopt);
   if (known) known->share.reset();
   if (begins_by_overwriting(queue.waiting.front().operation)) {
-    KeyState state = empty_state();
+    KeyState state = empty_state(queue.keyspace());
     run_batch(queue, queue.waiting.size(), std::nullopt, state);
     const KeyOutcome& first = queue.waiting.front().outcome;
-    if (queue.batch > 0 && !first.failure && !first.replies.front().is_error())
+    // It has no replies if it has failed, or has become a transaction.
+    if (queue.batch > 0 && !first.replies.empty() && !first.replies.front().is_error())
       return put(queue, std::move(state), std::nullopt);
   } else if (known) {
     known->state.now = link_.wall();
@@ -185,6 +309,7 @@ void KeyQueues::begin(Queue& queue) {
       finish_batch(queue, known->version);
       return go_on(queue);
     }
+    decoded_.keep(queue.name, known->version, std::move(known->state.value));
   }
   queue.has_own_turn() ? get(queue) : go_on(queue);
 }
@@ -204,20 +329,24 @@ void KeyQueues::on_get(Queue& queue, size_t arrived, const msg::GetDone& done) {
       done.answer == Answer::ok || (done.answer == Answer::not_found && done.detail.empty());
   const std::optional<Version> version = version_in(done.record.context);
   if (!is_read || !version || done.record.kind != RecordKind::linearizable) {
-    const Reply error = is_read ? Reply::error("ERR the keyspace is no longer of the kind cp")
+    const Reply error = is_read ? misconfigured_error("the keyspace is no longer of the kind cp")
                                 : cluster_error(done.answer, done.detail);
     arrived = count_failed(queue, arrived, done.answer);
     for (; arrived > 0 && queue.has_own_turn(); --arrived) fail_first(queue, error);
     return go_on(queue);
   }
-  KeyState state = empty_state();
-  load_state(done.record, &state);
+  KeyState state = empty_state(queue.keyspace());
+  std::optional<Value> decoded = decoded_.take(queue.name, *version);
+  const bool was_decoded = decoded.has_value();
+  load_state(done.record, &state, std::move(decoded));
+  counters_.decodes += !was_decoded && is_collection(state.value) ? 1 : 0;
   if (lacks_time(state)) {
     for (; arrived > 0 && queue.has_own_turn(); --arrived) fail_first(queue, disputed_time_error());
     return go_on(queue);
   }
   run_batch(queue, queue.waiting.size(), version, state);
   if (state.writes > 0) return put(queue, std::move(state), version);
+  decoded_.keep(queue.name, version, std::move(state.value));
   // Later operations may know of a write that this get has not seen.
   if (!KV_PLANTED(answer_late_reads_from_an_earlier_get)) shorten_batch(queue, arrived);
   finish_batch(queue, *version);
@@ -230,6 +359,7 @@ void KeyQueues::run_operation(Queue& queue, Waiting& waiting, KeyState& state,
   const std::vector<KeyStep>& steps = waiting.operation.steps;
   if (steps.size() == 1 && steps[0].is_plain()) {
     const uint64_t writes = state.writes;
+    if (steps[0].command->writes) renew_tag(&state);
     Reply reply = steps[0].command->run(state, steps[0].arguments);
     *reply_bytes += reply.bytes();
     waiting.outcome.replies.push_back(std::move(reply));
@@ -237,8 +367,10 @@ void KeyQueues::run_operation(Queue& queue, Waiting& waiting, KeyState& state,
     return;
   }
   const std::string key(queue.key());
-  KeySet keys({.now = state.now, .stored_bytes_max = stored_bytes_max_, .random = &random_},
-              std::ranges::any_of(steps, &KeyStep::may_use_undeclared_keys));
+  KeyState absent = empty_state(queue.keyspace());
+  absent.now = state.now;
+  KeySet keys(std::move(absent), {std::ranges::any_of(steps, &KeyStep::may_use_undeclared_keys),
+                                  facts_of(queue.keyspace()).keys_max()});
   keys.add(key, std::exchange(state, {}), true);
   keys.begin_undo();
   waiting.outcome = run_steps(steps, keys, link_, reply_bytes);
@@ -246,8 +378,10 @@ void KeyQueues::run_operation(Queue& queue, Waiting& waiting, KeyState& state,
   state = std::move(keys.use(key));
   if (!keys.has_guessed()) return;
   waiting.outcome = {};
-  waiting.reservation = reserve(queue.keyspace(), {key});
-  waiting.reservation->transaction.add(std::move(waiting.operation), waiting.deadline);
+  // It can go to the end of the line, because its connection has nothing else under way. An empty
+  // operation keeps its place in the batch.
+  KeyOperation moved = std::exchange(waiting.operation, {.done = [](const KeyOutcome&) {}});
+  add_transaction(std::string(queue.keyspace()), {key}, std::move(moved), waiting.deadline);
 }
 
 void KeyQueues::run_batch(Queue& queue, size_t most, const std::optional<Version>& version,
@@ -265,7 +399,6 @@ void KeyQueues::run_batch(Queue& queue, size_t most, const std::optional<Version
                         !operation.watched.empty() &&
                         (state.writes > 0 || operation.watched.begin()->second != version)};
     if (!next.outcome.is_aborted) run_operation(queue, next, state, &reply_bytes);
-    if (next.reservation != nullptr) break;
     ++queue.batch;
     // Only the batch's last state gets a version.
     if (operation.steps.empty() || (queue.batch < most && link_.now() >= end)) break;
@@ -288,8 +421,12 @@ void KeyQueues::put(Queue& queue, KeyState state, const std::optional<Version>& 
     size.add(queue.waiting[i].operation, queue.waiting[i].outcome);
   if (!tasks_.start_write(queue.task, size)) return go_on(queue);
   std::shared_ptr<void> share;
-  if (is_known_exactly && tasks_.take_spare_memory(decoded_bytes(state.value), &share))
+  if (is_known_exactly && tasks_.take_spare_memory(decoded_bytes(state.value), &share)) {
+    decoded_.forget(queue.name);
     queue.known = Known{std::move(state), {}, std::move(share)};
+  } else {
+    decoded_.keep(queue.name, std::nullopt, std::move(state.value));
+  }
   ++counters_.puts;
   link_.send(std::move(request), [this, &queue](const ClientReply& reply) {
     on_put(queue, std::get<msg::PutDone>(reply));
@@ -312,9 +449,10 @@ void KeyQueues::on_put(Queue& queue, const msg::PutDone& done) {
       fail_batch(queue, cluster_error(done.answer, done.detail));
   } else {
     if (queue.known) queue.known->version = version.value_or(Version());
+    if (version) decoded_.set_version(queue.name, *version);
     finish_batch(queue, version.value_or(Version()));
     if (const Duration pause = queue.streak.next_pause(now, kYieldTime); pause > Duration()) {
-      queue.known.reset();
+      forget_known(queue);
       return go_on(queue, pause);
     }
   }
@@ -370,12 +508,20 @@ void KeyQueues::fail_batch(Queue& queue, const Reply& error) {
   std::ranges::move(again, std::front_inserter(queue.waiting));
 }
 
-/// Schedules the queue's next batch, or destroys the queue if it is empty.
+/// The next batch begins with a get, but need not decode the value again.
+void KeyQueues::forget_known(Queue& queue) {
+  if (queue.known)
+    decoded_.keep(queue.name, queue.known->version, std::move(queue.known->state.value));
+  queue.known.reset();
+}
+
+/// Schedules the queue's next batch, or destroys the queue if nothing is left in it.
 void KeyQueues::go_on(Queue& queue, Duration pause) {
   tasks_.release(queue.task);
   shorten_batch(queue, 0);
   if (queue.waiting.empty()) {
-    queues_.erase(std::string(std::move(queue.name)));
+    forget_known(queue);
+    if (queue.line.empty()) queues_.erase(std::string(std::move(queue.name)));
     return;
   }
   const Instant deadline = queue.has_own_turn() ? queue.waiting.front().deadline : Instant::min();

@@ -11,8 +11,10 @@
 // - A put that may have been stored is reported as that, and never made again.
 // - A gateway that keeps writing a key pauses now and then, so that other gateways get their turn.
 //
-// An operation on several keys takes a place in the queue of each, and runs as a KeyTransaction
+// An operation on several keys takes a place in the line of each, and runs as a KeyTransaction
 // once it is the first in all of them. It takes all places at once, so no two wait for each other.
+// Only its own connection must wait for it. The others' reads pass it at once. Their writes wait
+// for a moment, which saves conflicts, and then pass it, too.
 // Scripts take turns to write an undeclared key, but only for one round each.
 //
 // Pure but for the link. Not thread-safe.
@@ -24,12 +26,15 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <utility>
 #include <variant>
 #include <vector>
 
+#include "libkv/gateway/redis/execution/bulk_feeder.h"
+#include "libkv/gateway/redis/execution/decoded_values.h"
 #include "libkv/gateway/redis/execution/key_transaction.h"
 #include "libkv/gateway/redis/execution/task_queue.h"
 
@@ -38,30 +43,44 @@ namespace kv::redis {
 class KeyQueues {
  public:
   /// The link must outlive it, and must not call back once it has gone. `memory_bytes` bounds
-  /// the values that are being rewritten.
+  /// the values that are being rewritten, the decoded values, and the keys that scripts list, each
+  /// on its own.
   KeyQueues(ClusterLink& link, size_t stored_bytes_max, size_t memory_bytes, Duration timeout,
             uint64_t seed)
       : link_(link),
         stored_bytes_max_(stored_bytes_max),
         limit_{timeout},
         random_(seed),
-        tasks_(link, memory_bytes) {}
+        tasks_(link, memory_bytes),
+        decoded_(memory_bytes),
+        list_memory_(memory_bytes),
+        cursors_(~seed) {}
+
+  std::function<DatabaseFacts(std::string_view keyspace)> facts_of = [](std::string_view) {
+    return DatabaseFacts();
+  };
 
   /// `waited` is the part of the timeout that has already passed.
   void add(const std::string& keyspace, const std::string& key, KeyOperation operation,
            Duration waited = {});
-  /// `keys` has all that the operation names or watches, each once, and may be empty.
+  /// `keys` has all that the operation names or watches, sorted and each once, and may be empty.
   void add_transaction(const std::string& keyspace, const std::vector<std::string>& keys,
                        KeyOperation operation, Duration waited);
+  /// Starts the operations bit by bit (bulk_feeder.h). Their connection must send nothing
+  /// meanwhile.
+  void add_bulk(const std::string& keyspace, KeyOperations operations);
   /// Begins the batches of all that was added. Call it after each round of input and replies.
   void advance();
-  Instant next_wake() const { return tasks_.next_wake(); }
+  Instant next_wake() const {
+    return std::min(tasks_.next_wake(), stalls_.empty() ? Instant::max() : stalls_.begin()->first);
+  }
 
-  bool is_idle() const { return queues_.empty() && reservations_.empty(); }
+  bool is_idle() const { return queues_.empty() && reservations_.empty() && bulks_.is_idle(); }
   size_t held_bytes() const { return tasks_.held_bytes(); }
   const RequestCounters& counters() const { return counters_; }
   /// The state of a key that does not exist.
-  KeyState empty_state();
+  KeyState empty_state(std::string_view keyspace);
+  ScanCursors& cursors() { return cursors_; }
 
  private:
   struct Queue;
@@ -72,7 +91,9 @@ class KeyQueues {
   struct Reservation {
     KeyTransaction transaction;
     std::vector<Queue*> queues = {};
-    size_t turns = 0;  ///< So many of the queues have reached it, and wait for its end.
+    std::set<uint64_t> connections = {};  ///< Of its operations.
+    size_t turns = 0;        ///< So many of the queues have finished the operations before it.
+    bool is_passed = false;  ///< No operation may join it, since it would overtake earlier ones.
     Tasks::Task task = {};
     std::string awaited_claim = {};
     std::list<Reservation>::iterator place = {};  ///< In reservations_.
@@ -83,22 +104,30 @@ class KeyQueues {
     KeyOutcome outcome = {};
     Reservation* reservation = nullptr;  ///< In place of the fields above.
   };
+  /// A reservation in a key's line, or an operation that waits behind one.
+  struct Place {
+    Waiting waiting;
+    /// A reservation gets it when it enters Queue::waiting. It may be passed from then on.
+    std::optional<Instant> stalls_at = {};
+    bool is_timed = false;  ///< It has an entry in stalls_.
+  };
   struct Known {
     KeyState state;
     Version version;
     std::shared_ptr<void> share;  ///< Of the memory for writes.
   };
   struct Queue {
-    std::string name;  ///< The keyspace, a NUL, and the key.
-    std::deque<Waiting> waiting;
-    size_t batch = 0;  ///< So many of them have run, and wait for the put.
+    std::string name;             ///< The keyspace, a NUL, and the key.
+    std::list<Place> line;        ///< A reservation stays here until it is finished.
+    std::deque<Waiting> waiting;  ///< A reservation stays here until it has its turn.
+    size_t batch = 0;             ///< So many of them have run, and wait for the put.
     std::optional<Known> known;
     Tasks::Task task;
     WriteStreak streak;
     Instant contended_until{};
     Instant unbatched_until{};  ///< A batch was denied, perhaps for only one of its operations.
 
-    std::string keyspace() const { return name.substr(0, name.find('\0')); }
+    BytesView keyspace() const { return task.keyspace; }
     BytesView key() const { return BytesView(name).substr(name.find('\0') + 1); }
     /// True if an operation on this key alone comes first.
     bool has_own_turn() const { return !waiting.empty() && waiting.front().reservation == nullptr; }
@@ -108,7 +137,14 @@ class KeyQueues {
   Request request_for(const Queue& queue);
   Queue& queue_of(const std::string& keyspace, const std::string& key);
   void append(Queue& queue, Waiting&& waiting);
-  Reservation* reserve(const std::string& keyspace, const std::vector<std::string>& keys);
+  void line_up(Queue& queue, Waiting&& waiting);
+  void advance_line(Queue& queue);
+  Reservation* joinable(const std::string& keyspace, const std::vector<std::string>& keys);
+  void add_transaction(const std::string& keyspace, const std::vector<std::string>& keys,
+                       KeyOperation operation, Instant deadline);
+  void delete_keys(const std::string& keyspace, const KeyTransaction::KeyList& all,
+                   KeyTransaction::OnDeleted done);
+  void forget_known(Queue& queue);
   void on_deadline(Reservation& reservation, Instant now);
   void begin(Reservation& reservation);
   void go_on(Reservation& reservation, Duration pause = {});
@@ -131,12 +167,18 @@ class KeyQueues {
   const size_t stored_bytes_max_;
   const TimeLimit limit_;
   Random random_;
-  /// A queue always waits for exactly one of these: its turn, the cluster or a transaction.
+  /// A queue with waiting operations waits either for its turn, or for the cluster.
   std::unordered_map<std::string, Queue> queues_;
   std::list<Reservation> reservations_;
   Tasks tasks_;
   /// The claims of the rounds in flight, each with the transactions that wait for it.
   std::map<std::string, std::vector<Reservation*>> claims_;
+  /// The names of the queues whose first reservation may be passed at that time.
+  std::multimap<Instant, std::string> stalls_;
+  BulkFeeder bulks_;
+  DecodedValues decoded_;
+  WorkBudget list_memory_;
+  ScanCursors cursors_;
   RequestCounters counters_;
 };
 

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 
-#include "libkv/base/limits.h"
+#include "libkv/gateway/redis/execution/cache_expiry.h"
 
 namespace kv::redis {
 
-void KeySet::add(const std::string& key, KeyState state, bool is_declared) {
-  entries_.emplace(key, Entry{std::move(state), is_declared});
+void KeySet::add(const std::string& key, KeyState state, bool is_declared, bool is_probed) {
+  entries_.emplace(key, Entry{std::move(state), is_declared, is_probed});
   if (is_declared) ++declared_;
 }
 
@@ -24,24 +24,39 @@ uint64_t KeySet::writes() const {
 }
 
 /// Returns null if the key cannot be used.
-KeyState* KeySet::find(const std::string& key, Need need) {
+KeySet::Entry* KeySet::find(const std::string& key, Need need) {
   auto found = entries_.find(key);
   if (found == entries_.end()) {
-    if (!may_guess_ || (need == Need::optional && !takes_optional_keys_)) return nullptr;
+    if (!options_.may_guess || (need == Need::optional && !options_.takes_optional_keys))
+      return nullptr;
     const size_t taken =
         need == Need::required ? declared_ + required_keys_.size() : entries_.size();
-    if (taken >= limits::transaction_keys_max) {
+    if (taken >= options_.keys_max) {
       has_overflowed_ = has_overflowed_ || need == Need::required;
       return nullptr;
     }
     has_guessed_ = true;
     found = entries_.emplace(key, Entry{absent_}).first;
+    unread_deletes_.erase(key);
   }
   Entry& entry = found->second;
   if (!entry.is_declared && need == Need::required && entry.need != need)
     required_keys_.push_back(key);
   entry.need = std::max(entry.need, need);
-  return &entry.state;
+  return &entry;
+}
+
+void KeySet::need_value(Entry* entry) {
+  if (entry->state.writes > 0) return;
+  entry->needs_value = true;
+  if (!std::exchange(entry->is_probed, false) || !entry->state.exists()) return;
+  has_guessed_ = true;
+  entry->state.value = Value();
+}
+
+void KeySet::note_needed_values(std::set<std::string>* keys) const {
+  for (const auto& [key, entry] : entries_)
+    if (entry.needs_value) keys->insert(key);
 }
 
 std::vector<std::string> KeySet::wanted_keys(bool with_unused) const {
@@ -50,21 +65,51 @@ std::vector<std::string> KeySet::wanted_keys(bool with_unused) const {
     for (const auto& [key, entry] : entries_)
       if (!entry.is_declared && entry.need == need && (with_unused || need != Need::none))
         keys.push_back(key);
-  keys.resize(std::min(keys.size(), limits::transaction_keys_max - declared_));
+  keys.resize(std::min(keys.size(), options_.keys_max - std::min(declared_, options_.keys_max)));
   return keys;
+}
+
+Reply KeySet::refusal() {
+  ++refusals_;
+  if (options_.may_guess) return too_many_keys_error(options_.keys_max);
+  return needs_transactions_error("LIMIT Script attempted to access a key that is not its KEYS[1]");
 }
 
 Reply KeySet::run(const KeyCommand& command, const Arguments& arguments, Need need) {
   if (auto error = check_pairs(command, arguments, absent_)) return *error;
+  if (options_.deletes_unread && deletes(command)) return delete_keys(command, arguments);
+  return run_on_entries(command, arguments, need);
+}
+
+Reply KeySet::delete_keys(const KeyCommand& command, const Arguments& arguments) {
+  int64_t count = 0;
+  for (const std::string& key : std::span(arguments).subspan(1)) {
+    if (entries_.contains(key)) {
+      Reply deleted = run_on_entries(command, {arguments[0], key}, Need::required);
+      count += deleted.number;
+    } else if (unread_bytes_ > options_.unread_bytes_max) {
+      return list_too_large_error();
+    } else if (unread_deletes_.insert(key).second) {
+      unread_bytes_ += sizeof(std::string) + key.size();
+      ++count;
+    }
+  }
+  return Reply::integer(count);
+}
+
+Reply KeySet::run_on_entries(const KeyCommand& command, const Arguments& arguments, Need need) {
+  const bool reads_values = needs_value(command, arguments);
   std::vector<KeyState*> states;
   for (const size_t position : key_positions(command, arguments)) {
-    if (states.emplace_back(find(arguments[position], need)) != nullptr) continue;
-    ++refusals_;
-    if (may_guess_) return too_many_keys_error();
-    return needs_transactions_error("ERR Script attempted to access a key that is not its KEYS[1]");
+    Entry* entry = find(arguments[position], need);
+    if (entry == nullptr) return refusal();
+    if (reads_values) need_value(entry);
+    states.push_back(&entry->state);
   }
-  if (command.writes)
+  if (command.writes) {
     for (KeyState* state : states) save(state);
+    if (command.spread == KeySpread::one) renew_tag(states[0]);
+  }
   if (command.spread == KeySpread::together) return command.run_together(states, arguments);
   if (command.spread == KeySpread::one) return command.run(*states[0], arguments);
   std::vector<Reply> replies;
@@ -74,6 +119,26 @@ Reply KeySet::run(const KeyCommand& command, const Arguments& arguments, Need ne
     bytes += replies.emplace_back(command.run(*states[replies.size()], part)).bytes();
   }
   return join_replies(command.spread, replies);
+}
+
+Reply KeySet::list(const Arguments& arguments) {
+  if (!options_.may_guess) {
+    ++refusals_;
+    return needs_transactions_error("LIMIT Script attempted to list keys");
+  }
+  KeyListings::Writes writes{[this](const std::string& key) {
+    const auto found = entries_.find(key);
+    return found != entries_.end() ? found->second.state.writes > 0 : unread_deletes_.contains(key);
+  }};
+  for (const auto& [key, entry] : entries_)
+    if (entry.state.writes > 0 && entry.state.exists())
+      writes.existing.emplace_back(key, &entry.state);
+  if (options_.listings != nullptr)
+    if (std::optional<Reply> reply = options_.listings->run(arguments, writes))
+      return std::move(*reply);
+  has_guessed_ = true;
+  return is_word(arguments[0], "keys") ? Reply::array()
+                                       : Reply::array({Reply::bulk("0"), Reply::array()});
 }
 
 void KeySet::save(KeyState* state) {
@@ -89,6 +154,7 @@ void KeySet::end_undo(bool restores) {
     if (!undo_.empty()) undo_.back().merge(level);
     return;
   }
+  unread_deletes_.clear();  // Only a single script has any.
   for (const auto& [state, saved] : level) {
     state->value = saved.value ? decode_value(*saved.value) : Value();
     state->expiry = saved.expiry;

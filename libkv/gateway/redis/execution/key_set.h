@@ -2,16 +2,20 @@
 //
 // A script may use a key that it has not declared, and that was therefore not read. The set then
 // *guesses* that the key does not exist, so that one run finds many such keys. The result of that
-// run is worthless: the caller reads wanted_keys(), and runs the script again.
+// run is worthless: the caller reads wanted_keys(), and runs the script again. The same happens if
+// it needs the value of a key that was only probed, or lists keys (key_listings.h).
 #pragma once
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "libkv/base/limits.h"
 #include "libkv/gateway/redis/commands/key_commands.h"
+#include "libkv/gateway/redis/execution/key_listings.h"
 
 namespace kv::redis {
 
@@ -24,22 +28,38 @@ enum class Need : uint8_t {
 
 class KeySet {
  public:
-  /// `absent` is the state of a key that does not exist. Unless `may_guess`, a key that was not
-  /// added gets an error.
-  KeySet(KeyState absent, bool may_guess) : absent_(std::move(absent)), may_guess_(may_guess) {}
+  struct Options {
+    bool may_guess = false;  ///< If not, a key that was not added gets an error.
+    size_t keys_max = limits::transaction_keys_max;
+    bool takes_optional_keys = true;
+    /// DEL only notes a key that was not added, in unread_deletes(), and counts it as existing.
+    bool deletes_unread = false;
+    size_t unread_bytes_max = 0;
+    KeyListings* listings = nullptr;
+  };
+  /// `absent` is the state of a key that does not exist.
+  KeySet(KeyState absent, const Options& options) : absent_(std::move(absent)), options_(options) {}
 
-  void add(const std::string& key, KeyState state, bool is_declared);
+  /// If the key was only probed, its value is an empty string in place of the real one.
+  void add(const std::string& key, KeyState state, bool is_declared, bool is_probed = false);
   /// REQUIRES for these three: the key was added or guessed.
   KeyState& use(const std::string& key);
   bool is_used(const std::string& key) const { return entries_.at(key).need != Need::none; }
   bool is_written(const std::string& key) const { return entries_.at(key).state.writes > 0; }
+  /// Returns the key's value if the run has not changed it. Afterwards it must not be used.
+  Value take_unchanged(const std::string& key) {
+    return is_written(key) ? Value() : std::move(entries_.at(key).state.value);
+  }
   const KeyState& absent() const { return absent_; }
   size_t size() const { return entries_.size(); }
   uint64_t writes() const;
-  void refuse_optional_keys() { takes_optional_keys_ = false; }
+  size_t keys_max() const { return options_.keys_max; }
+  const std::set<std::string>& unread_deletes() const { return unread_deletes_; }
 
   /// Runs a command on all of its keys. REQUIRES: check_arguments().
   Reply run(const KeyCommand& command, const Arguments& arguments, Need need = Need::required);
+  /// Runs SCAN or KEYS. REQUIRES: it has the right number of arguments.
+  Reply list(const Arguments& arguments);
 
   /// Remembers the keys as they are now, until end_undo() restores or forgets them. Calls may be
   /// nested.
@@ -55,11 +75,15 @@ class KeySet {
   /// them.
   /// A run that ends early, on a wrong guess, leaves keys unused that a later run may need.
   std::vector<std::string> wanted_keys(bool with_unused) const;
+  /// Adds the keys whose values the run has needed.
+  void note_needed_values(std::set<std::string>* keys) const;
 
  private:
   struct Entry {
     KeyState state;
     bool is_declared = false;
+    bool is_probed = false;
+    bool needs_value = false;
     Need need = Need::none;
   };
   struct Saved {
@@ -68,17 +92,22 @@ class KeySet {
     uint64_t writes = 0;
   };
 
-  KeyState* find(const std::string& key, Need need);
+  Entry* find(const std::string& key, Need need);
+  void need_value(Entry* entry);
+  Reply refusal();
+  Reply delete_keys(const KeyCommand& command, const Arguments& arguments);
+  Reply run_on_entries(const KeyCommand& command, const Arguments& arguments, Need need);
   void save(KeyState* state);
 
   const KeyState absent_;
-  const bool may_guess_;
+  const Options options_;
   std::map<std::string, Entry> entries_;
-  size_t declared_ = 0;
+  size_t declared_ = 0, unread_bytes_ = 0;
   std::vector<std::string> required_keys_;  // Undeclared ones, in the order of their first use.
+  std::set<std::string> unread_deletes_;
   std::vector<std::map<KeyState*, Saved>> undo_;
   uint64_t refusals_ = 0;
-  bool has_guessed_ = false, has_overflowed_ = false, takes_optional_keys_ = true;
+  bool has_guessed_ = false, has_overflowed_ = false;
 };
 
 }  // namespace kv::redis

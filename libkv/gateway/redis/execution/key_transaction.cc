@@ -1,11 +1,23 @@
 #include "libkv/gateway/redis/execution/key_transaction.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "libkv/base/planted.h"
 #include "libkv/protocol/messages/transaction_request.h"
 
 namespace kv::redis {
+
+namespace {
+
+constexpr unsigned kSecondDeleteTries = 3;
+
+/// Returns true if the failure has stored nothing, and concerns the transaction, not one command.
+bool allows_split(const Reply& failure) {
+  return (limit_of(failure) && !is_size_error(failure)) || failure.text.starts_with("CROSSSLOT ");
+}
+
+}  // namespace
 
 void KeyTransaction::fail_overdue(Instant now, bool lacks_memory) {
   while (!is_finished() && deadline() <= now)
@@ -15,28 +27,86 @@ void KeyTransaction::fail_overdue(Instant now, bool lacks_memory) {
                         : cluster_error(Answer::busy, "others kept changing its keys")});
 }
 
+bool KeyTransaction::only_overwrites() const {
+  return std::ranges::all_of(waiting_, [](const Waiting& each) {
+    const auto replaces = [](const KeyStep& step) { return overwrites(step); };
+    return each.operation.watched.empty() && std::ranges::all_of(each.operation.steps, replaces);
+  });
+}
+
+/// A script that deletes unread has no declared keys, since most of them need not be read.
+bool KeyTransaction::is_declared(const std::string& key) const {
+  return !first_.deletes_unread && std::ranges::binary_search(declared_, key);
+}
+
+bool KeyTransaction::is_probed(const std::string& key) const {
+  return first_.probes && !first_.needed_values.contains(key);
+}
+
+bool KeyTransaction::take_list_memory(size_t bytes) {
+  if (context_.list_memory.used() + bytes > context_.list_memory.bytes_max()) return false;
+  first_.shares.push_back(context_.list_memory.take_now(bytes));
+  return true;
+}
+
 void KeyTransaction::begin_round(Duration waited, RoundCallbacks callbacks) {
   round_ = std::move(callbacks);
-  round_began_ = link_.now();
+  round_began_ = context_.link.now();
+  if (first_.listings)
+    if (auto request = first_.listings->next_request()) return list_keys(std::move(*request));
+  keys_ = first_.deletes_unread ? std::vector<std::string>() : declared_;
+  keys_.insert(keys_.end(), first_.undeclared.begin(), first_.undeclared.end());
+  has_snapshot_ = !keys_.empty() && !only_overwrites();
+  has_snapshot_ ? read_snapshot(waited) : run_on(std::vector<msg::KeyRecord>(keys_.size()));
+}
+
+/// As in a command on a whole database, each page has its own time.
+void KeyTransaction::list_keys(msg::ClientScan request) {
+  context_.link.send(std::move(request), [this](const ClientReply& reply) {
+    const auto& page = std::get<msg::ScanDone>(reply);
+    if (page.answer != Answer::ok) return refuse(cluster_error(page.answer, page.detail));
+    if (!take_list_memory(first_.listings->take(page))) return refuse(list_too_large_error());
+    waiting_.front().deadline += context_.link.now() - round_began_;
+    end_round();
+  });
+}
+
+void KeyTransaction::read_snapshot(Duration waited) {
   msg::ClientTxn request;
-  request.time_left = limit_.for_request(deadline(), round_began_);
+  request.time_left = context_.limit.for_request(deadline(), round_began_);
   request.queued = waited;
   request.keyspace = keyspace_;
-  for (const std::string& key : declared_) request.keys.push_back({SharedBytes::copy_of(key)});
-  for (const std::string& key : undeclared_) request.keys.push_back({SharedBytes::copy_of(key)});
-  if (request.keys.empty()) return on_snapshot({});
-  ++counters_.snapshots;
-  link_.send(std::move(request),
-             [this](const ClientReply& reply) { on_snapshot(std::get<msg::PutDone>(reply)); });
+  // After a conflict, an operation that watches keys is most likely aborted.
+  const auto written = std::ranges::find(keys_, first_.conflicting_write);
+  request.holds = written != keys_.end() && facts_.has_large_transactions &&
+                  first().watched.empty() && !KV_PLANTED(redis_never_hold);
+  if (request.holds) std::iter_swap(keys_.begin(), written);
+  for (const std::string& key : keys_)
+    request.keys.push_back(
+        {SharedBytes::copy_of(key), is_probed(key) ? msg::TxnAction::probe : msg::TxnAction::read});
+  ++context_.counters.snapshots;
+  context_.counters.holds += request.holds ? 1 : 0;
+  const auto on_reply = [this, holds = request.holds](const ClientReply& reply) {
+    const auto& snapshot = std::get<msg::PutDone>(reply);
+    if (holds && snapshot.answer == Answer::ok)
+      hold_ = version_in(snapshot.context).value_or(PutId());
+    on_snapshot(snapshot);
+  };
+  context_.link.send(std::move(request), on_reply);
+}
+
+/// The values are too large together. Returns false if there is no way left to read fewer.
+bool KeyTransaction::reads_less() {
+  if (facts_.has_large_transactions && !std::exchange(first_.probes, true)) return true;
+  if (first_.undeclared.empty() || !(std::exchange(first_.keeps_unused_keys, false) ||
+                                     std::exchange(first_.takes_optional_keys, false)))
+    return false;
+  first_.undeclared.clear();
+  return true;
 }
 
 void KeyTransaction::on_snapshot(const msg::PutDone& snapshot) {
-  if (snapshot.answer == Answer::invalid && !undeclared_.empty() &&
-      (std::exchange(keeps_unused_keys_, false) || std::exchange(takes_optional_keys_, false))) {
-    // The values are too large together, but the script may be able to do without some.
-    undeclared_.clear();
-    return end_round();
-  }
+  if (snapshot.answer == Answer::invalid && reads_less()) return end_round();
   if (snapshot.answer != Answer::ok) {
     const Answer answer =
         snapshot.answer == Answer::unknown ? Answer::unavailable : snapshot.answer;
@@ -45,52 +115,86 @@ void KeyTransaction::on_snapshot(const msg::PutDone& snapshot) {
     keep_for_retry(answer);
     return finish_batch();
   }
-  if (snapshot.records.size() != declared_.size() + undeclared_.size())
+  if (snapshot.records.size() != keys_.size())
     return refuse(Reply::error("ERR the cluster's snapshot lacks a key"));
+  run_on(snapshot.records);
+}
+
+/// Returns an error, or nothing.
+std::optional<Reply> KeyTransaction::load_keys(const std::vector<msg::KeyRecord>& records,
+                                               KeySet* keys, KeyVersions* versions) {
+  for (size_t i = 0; i < keys_.size(); ++i) {
+    const std::string& key = keys_[i];
+    const Record& record = records[i].record;
+    const Version version = (*versions)[key] = version_in(record.context).value_or(Version());
+    KeyState state = keys->absent();
+    load_state(record, &state,
+               record.value_bytes() > 0 ? context_.decoded.take(keyspace_ + '\0' + key, version)
+                                        : std::nullopt);
+    if (lacks_time(state)) return disputed_time_error();
+    keys->add(key, std::move(state), is_declared(key), is_probed(key));
+  }
+  return std::nullopt;
+}
+
+void KeyTransaction::run_on(const std::vector<msg::KeyRecord>& records) {
   // A script may make the name of a key from the time or by chance. It must find the same again.
-  if (!std::exchange(repeats_run_, false)) {
-    absent_.now = link_.wall();
+  if (!std::exchange(first_.repeats_run, false) && !first_.deletes_unread) {
+    absent_.now = context_.link.wall();
     seed_ = absent_.random->next();
   }
   Random random(seed_);
-  KeySet keys({.now = absent_.now, .stored_bytes_max = absent_.stored_bytes_max, .random = &random},
-              true);
-  if (!takes_optional_keys_) keys.refuse_optional_keys();
+  KeyState absent = absent_;
+  absent.random = &random;
+  if (!first_.listings)
+    first_.listings = std::make_unique<KeyListings>(keyspace_, context_.cursors);
+  KeySet keys(std::move(absent),
+              {true, facts_.keys_max(), first_.takes_optional_keys, first_.deletes_unread,
+               context_.list_memory.bytes_max(), first_.listings.get()});
   KeyVersions versions;
-  for (size_t i = 0; i < snapshot.records.size(); ++i) {
-    const bool is_declared = i < declared_.size();
-    const std::string& key = is_declared ? declared_[i] : undeclared_[i - declared_.size()];
-    KeyState state = keys.absent();
-    load_state(snapshot.records[i].record, &state);
-    if (lacks_time(state)) return refuse(disputed_time_error());
-    keys.add(key, std::move(state), is_declared);
-    versions[key] = version_in(snapshot.records[i].record.context).value_or(Version());
-  }
+  if (const auto error = load_keys(records, &keys, &versions)) return refuse(*error);
   run_batch(keys, versions);
+  for (const auto& [key, version] : versions)
+    if (Value value = keys.take_unchanged(key); is_collection(value))
+      context_.decoded.keep(keyspace_ + '\0' + key, version, std::move(value));
   const bool runs_again = needs_other_keys(keys);
-  claims_.clear();
-  for (const std::string& key : undeclared_)
-    if (keys.is_written(key)) claims_.push_back(keyspace_ + '\0' + key);
+  first_.claims.clear();
+  // A round that deletes in parts is too long for other scripts to wait for it.
+  for (const std::string& key : first_.undeclared)
+    if (keys.is_written(key) && !first_.deletes_unread)
+      first_.claims.push_back(keyspace_ + '\0' + key);
   if (runs_again) return end_round();
+  if (keys.has_overflowed() && batch_.size() == 1 && first().may_delete_in_parts &&
+      !std::exchange(first_.deletes_unread, true)) {
+    runs_singly_ = true;
+    first_.undeclared.clear();
+    first_.claims.clear();
+    return end_round();
+  }
   if (const std::optional<Reply> failure = batch_.back().failure) return refuse(*failure);
-  keys.writes() > 0 ? commit(keys, versions) : finish_batch();
+  commit(keys, versions);
 }
 
 /// If so, it chooses the keys of the next round.
 bool KeyTransaction::needs_other_keys(const KeySet& keys) {
   const auto is_used = [&keys](const std::string& key) { return keys.is_used(key); };
   // The keys of a wrong guess must not take the room of those that are needed.
-  const bool is_crowded = keys.refusals() > 0 && !std::ranges::all_of(undeclared_, is_used);
+  const bool is_crowded = keys.refusals() > 0 && !std::ranges::all_of(first_.undeclared, is_used);
   if (!is_crowded && (!keys.has_guessed() || KV_PLANTED(redis_trust_guessed_keys))) return false;
-  if (is_crowded) keeps_unused_keys_ = false;
+  if (is_crowded) first_.keeps_unused_keys = false;
   runs_singly_ = true;
-  repeats_run_ = batch_.size() == 1;
-  if (repeats_run_) undeclared_ = keys.wanted_keys(keeps_unused_keys_);
+  first_.repeats_run = batch_.size() == 1;
+  if (!first_.repeats_run) {
+    first_.listings.reset();
+    return true;
+  }
+  first_.undeclared = keys.wanted_keys(first_.keeps_unused_keys);
+  keys.note_needed_values(&first_.needed_values);
   return true;
 }
 
 void KeyTransaction::run_batch(KeySet& keys, const KeyVersions& versions) {
-  const Instant end = link_.now() + kBatchTimeMax;
+  const Instant end = context_.link.now() + kBatchTimeMax;
   const auto has_changed = [&](const KeyVersions::value_type& watched) {
     return keys.use(watched.first).writes > 0 || versions.at(watched.first) != watched.second;
   };
@@ -99,46 +203,111 @@ void KeyTransaction::run_batch(KeySet& keys, const KeyVersions& versions) {
     const KeyOperation& operation = each.operation;
     batch_.push_back(std::ranges::any_of(operation.watched, has_changed)
                          ? KeyOutcome{.is_aborted = true}
-                         : run_steps(operation.steps, keys, link_, &reply_bytes));
+                         : run_steps(operation.steps, keys, context_.link, &reply_bytes));
     if (runs_singly_ || keys.has_guessed() || batch_.back().failure ||
-        reply_bytes >= kBatchReplyBytesMax || link_.now() >= end)
+        reply_bytes >= kBatchReplyBytesMax || context_.link.now() >= end)
       break;
   }
 }
 
+/// Leaves the request without keys if nothing is written. Returns an error, or nothing.
+std::optional<Reply> KeyTransaction::describe_commit(KeySet& keys, const KeyVersions& versions,
+                                                     msg::ClientTxn* request) const {
+  if (keys.writes() == 0) return std::nullopt;
+  request->keyspace = keyspace_;
+  for (const std::string& key : keys_) {
+    const bool is_checked =
+        has_snapshot_ && keys.is_used(key) && !KV_PLANTED(redis_check_only_written_keys);
+    // The commit also ends the hold of the keys that the run has not used.
+    if (!keys.is_written(key) && !is_checked && hold_ == PutId()) continue;
+    msg::TxnKey& each = request->keys.emplace_back();
+    each.key = SharedBytes::copy_of(key);
+    each.action = msg::TxnAction::check;
+    each.version = versions.at(key);
+    if (has_snapshot_ && keys.is_used(key)) each.condition = ConditionKind::version;
+    if (!keys.is_written(key)) continue;
+    KeyState& state = keys.use(key);
+    if (lacks_time(state)) return disputed_time_error();
+    each.action = state.exists() ? msg::TxnAction::put : msg::TxnAction::remove;
+    store_state(state, &each);
+  }
+  const Status fits = check_transaction(*request, absent_.stored_bytes_max);
+  if (fits) return std::nullopt;
+  return cluster_error(Answer::invalid, "nothing was changed, because " + fits.error().what);
+}
+
 void KeyTransaction::commit(KeySet& keys, const KeyVersions& versions) {
   msg::ClientTxn request;
-  request.keyspace = keyspace_;
-  for (const auto& [key, version] : versions) {
-    if (!keys.is_used(key)) continue;
-    const KeyState& state = keys.use(key);
-    if (state.writes == 0 && KV_PLANTED(redis_check_only_written_keys)) continue;
-    request.keys.push_back({.key = SharedBytes::copy_of(key),
-                            .action = msg::TxnAction::check,
-                            .condition = ConditionKind::version,
-                            .version = version});
-    if (state.writes == 0) continue;
-    if (lacks_time(state)) return refuse(disputed_time_error());
-    request.keys.back().action = state.exists() ? msg::TxnAction::put : msg::TxnAction::remove;
-    store_state(state, &request.keys.back());
+  if (const auto error = describe_commit(keys, versions, &request)) return refuse(*error);
+  if (!request.keys.empty()) {
+    WriteSize size(transaction_bytes(request));
+    for (size_t i = 0; i < batch_.size(); ++i) size.add(waiting_[i].operation, batch_[i]);
+    if (!round_.may_commit(size)) return end_round();
   }
-  if (const Status fits = check_transaction(request, absent_.stored_bytes_max); !fits)
-    return refuse(Reply::error("ERR nothing was changed, because " + fits.error().what));
-  WriteSize size(transaction_bytes(request));
-  for (size_t i = 0; i < batch_.size(); ++i) size.add(waiting_[i].operation, batch_[i]);
-  if (!round_.may_commit(size)) return end_round();
-  request.time_left = limit_.for_request(deadline(), link_.now());
-  ++counters_.transactions;
-  link_.send(std::move(request),
-             [this](const ClientReply& reply) { on_commit(std::get<msg::PutDone>(reply)); });
+  if (keys.unread_deletes().empty() && !first_.deleted) return send_commit(std::move(request));
+  using Keys = std::vector<std::string>;
+  const auto all =
+      std::make_shared<const Keys>(keys.unread_deletes().begin(), keys.unread_deletes().end());
+  size_t bytes = 0;
+  for (const std::string& key : *all) bytes += sizeof(std::string) + key.size();
+  if (bytes > first_.deleted_bytes &&
+      !take_list_memory(bytes - std::exchange(first_.deleted_bytes, bytes)))
+    return refuse(list_too_large_error());
+  KeyList added = all;
+  if (const KeyList before = std::exchange(first_.deleted, all)) {
+    Keys difference;
+    std::ranges::set_difference(*all, *before, std::back_inserter(difference));
+    added = std::make_shared<const Keys>(std::move(difference));
+  }
+  delete_keys(added, [this, request = std::move(request)] { send_commit(request); });
+}
+
+/// The deletes have their own time.
+void KeyTransaction::delete_keys(const KeyList& keys, std::function<void()> then) {
+  round_.delete_keys(keys, [this, began = context_.link.now(),
+                            then = std::move(then)](const std::optional<Reply>& failure) {
+    if (failure) return refuse(*failure);
+    waiting_.front().deadline += context_.link.now() - began;
+    then();
+  });
+}
+
+/// The tag has gone, so no retry by the client could find what this misses.
+void KeyTransaction::delete_again(unsigned tries) {
+  round_.delete_keys(first_.deleted, [this, tries](const std::optional<Reply>& failure) {
+    if (!failure) return finish_batch();
+    if (tries > 1) return delete_again(tries - 1);
+    refuse(
+        Reply::error("it has committed, but entries that were stored meanwhile may have lost their "
+                     "tag, so run FLUSHDB: " +
+                     failure->text));
+  });
+}
+
+void KeyTransaction::send_commit(msg::ClientTxn request) {
+  if (request.keys.empty()) return finish_batch();
+  request.time_left = context_.limit.for_request(deadline(), context_.link.now());
+  request.continues = std::exchange(hold_, {});
+  const auto written =
+      std::ranges::find_if(request.keys, [](const msg::TxnKey& key) { return writes(key); });
+  std::string key(written->key.view());
+  ++context_.counters.transactions;
+  context_.link.send(std::move(request), [this, key = std::move(key)](const ClientReply& reply) {
+    const auto& done = std::get<msg::PutDone>(reply);
+    if (done.answer == Answer::conflict) first_.conflicting_write = key;
+    on_commit(done);
+  });
 }
 
 void KeyTransaction::on_commit(const msg::PutDone& done) {
-  if (done.answer == Answer::ok) return finish_batch();
+  if (done.answer == Answer::ok) {
+    if (!first_.deleted || KV_PLANTED(redis_delete_only_once)) return finish_batch();
+    return delete_again(kSecondDeleteTries);
+  }
   if (done.answer == Answer::conflict || KV_PLANTED(redis_repeat_unknown_commits)) {
-    ++counters_.conflicts;
+    ++context_.counters.conflicts;
     // Other commands wait for these keys, so the pause is no longer than a round.
-    const Duration round = link_.now() - round_began_;
+    const Duration round = context_.link.now() - round_began_;
     const Duration pause =
         backoff_.next_pause(round, std::min<Duration>(round, 100ms), *absent_.random);
     return end_round(++conflicts_ > 1 ? pause : Duration());
@@ -155,11 +324,12 @@ void KeyTransaction::on_commit(const msg::PutDone& done) {
 
 /// Takes those operations out of a failed batch that have time for another round.
 void KeyTransaction::keep_for_retry(Answer answer) {
-  while (limit_.allows_retry(answer, deadline(), waiting_[batch_.size() - 1].deadline))
+  while (batch_.size() > 1 &&
+         context_.limit.allows_retry(answer, deadline(), waiting_[batch_.size() - 1].deadline))
     batch_.pop_back();
 }
 
-/// Nothing was stored. Only the operation that causes the error may get it.
+/// The commit was not made. Only the operation that causes the error may get it.
 void KeyTransaction::refuse(const Reply& error) {
   if (batch_.size() <= 1) finish_first({.failure = error});
   runs_singly_ = true;
@@ -173,16 +343,34 @@ void KeyTransaction::finish_batch() {
 }
 
 void KeyTransaction::finish_first(KeyOutcome outcome) {
-  waiting_.front().operation.done(std::move(outcome));
+  KeyOperation& operation = waiting_.front().operation;
+  // The error of a limit says that the script has changed nothing.
+  if (first_.deleted && !outcome.replies.empty() && limit_of(outcome.replies[0]))
+    outcome.failure = outcome.replies[0];
+  if (outcome.failure && first_.deleted)
+    outcome.failure = Reply::error(
+        "UNKNOWN only some of the script's keys may have been deleted: " + outcome.failure->text);
+  if (outcome.failure && operation.split && allows_split(*outcome.failure)) {
+    for (auto& part : operation.split(std::move(operation.steps), *outcome.failure))
+      split_.push_back(std::move(part));
+  } else {
+    operation.done(std::move(outcome));
+  }
   waiting_.pop_front();
-  undeclared_.clear();
-  repeats_run_ = false;
-  keeps_unused_keys_ = takes_optional_keys_ = true;
-  claims_.clear();
+  first_ = {};
 }
 
 void KeyTransaction::end_round(Duration pause) {
   batch_.clear();
+  if (hold_ != PutId()) {
+    msg::ClientTxn release;
+    release.keyspace = keyspace_;
+    release.continues = std::exchange(hold_, {});
+    for (const std::string& key : keys_)
+      release.keys.push_back({SharedBytes::copy_of(key), msg::TxnAction::check});
+    // If this fails, the hold ends with its patience.
+    context_.link.send(std::move(release), [](const ClientReply&) {});
+  }
   std::exchange(round_.on_end, nullptr)(pause);
 }
 

@@ -9,40 +9,62 @@
 // - A commit that may have been stored is reported as that, and never made again.
 // - If an operation needs other keys or passes a limit, the batch is given up, and its operations
 //   run one at a time.
+// - Operations that only overwrite keys need no snapshot.
+// - After a conflict the snapshot is a hold (msg::ClientTxn), so busy keys cannot starve a script.
+// - If the values are too large together, only those that a run has needed are read.
+//
+// In a cache, a script may delete more keys than a transaction has. Those that it has not read are
+// deleted before the commit, so that a retry after a failure still finds their tag. They are
+// deleted again afterwards: an entry that was stored anew in between would be left without its tag.
 //
 // Pure but for the link. Not thread-safe.
 #pragma once
 
 #include <deque>
 #include <functional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "libkv/client/contention.h"
+#include "libkv/gateway/redis/execution/decoded_values.h"
 #include "libkv/gateway/redis/execution/key_operation.h"
+#include "libkv/gateway/redis/execution/work_budget.h"
 
 namespace kv::redis {
 
 class KeyTransaction {
  public:
-  /// `keys` has all that its operations name or watch, each once. `absent` is the state of a key
-  /// that does not exist. The link and the counters must outlive it.
+  /// The things that all transactions share. They must outlive it.
+  struct Context {
+    TimeLimit limit;
+    ClusterLink& link;
+    RequestCounters& counters;
+    ScanCursors& cursors;
+    DecodedValues& decoded;
+    WorkBudget& list_memory;  ///< For the keys that scripts list, or delete unread.
+  };
+  /// `keys` has all that its operations name or watch, sorted and each once. `absent` is the state
+  /// of a key that does not exist.
   KeyTransaction(std::string keyspace, std::vector<std::string> keys, KeyState absent,
-                 TimeLimit limit, ClusterLink& link, RequestCounters& counters)
+                 const DatabaseFacts& facts, const Context& context)
       : keyspace_(std::move(keyspace)),
         declared_(std::move(keys)),
         absent_(std::move(absent)),
-        limit_(limit),
-        link_(link),
-        counters_(counters) {}
+        facts_(facts),
+        context_(context) {}
 
   /// REQUIRES: no round has begun, since a snapshot must not be older than its operations.
   void add(KeyOperation operation, Instant deadline) {
     waiting_.push_back({std::move(operation), deadline});
   }
+  using KeyList = std::shared_ptr<const std::vector<std::string>>;
+  using OnDeleted = std::function<void(const std::optional<Reply>& failure)>;
   struct RoundCallbacks {
     std::function<bool(const WriteSize&)> may_commit;  ///< If not, the round ends.
+    /// Deletes each key on its own, and calls back later.
+    std::function<void(const KeyList& keys, OnDeleted)> delete_keys;
     /// It is called now or later, with the time to pause before the next round. It may destroy this
     /// object.
     std::function<void(Duration pause)> on_end;
@@ -51,9 +73,12 @@ class KeyTransaction {
   void begin_round(Duration waited, RoundCallbacks callbacks);
   /// Fails the operations whose deadline has come. REQUIRES: no round is under way.
   void fail_overdue(Instant now, bool lacks_memory);
+  /// Returns the operations on single keys into which the last round has split larger ones. They
+  /// must run before the next round.
+  KeyOperations take_split() { return std::exchange(split_, {}); }
   /// Returns the undeclared keys that the next round is likely to write, each after its keyspace
   /// and a NUL.
-  const std::vector<std::string>& claims() const { return claims_; }
+  const std::vector<std::string>& claims() const { return first_.claims; }
   /// REQUIRES: !is_finished().
   Instant deadline() const { return waiting_.front().deadline; }
   /// REQUIRES: !is_finished().
@@ -66,11 +91,40 @@ class KeyTransaction {
     KeyOperation operation;
     Instant deadline{};
   };
+  /// The findings of the earlier rounds of the first operation.
+  struct Progress {
+    std::vector<std::string> undeclared, claims;
+    bool repeats_run = false, keeps_unused_keys = true, takes_optional_keys = true;
+    bool probes = false;  ///< Only the keys in `needed_values` are read.
+    std::set<std::string> needed_values;
+    bool deletes_unread = false;
+    KeyList deleted;  ///< Those of the last run, sorted. Null until the first of them goes.
+    size_t deleted_bytes = 0;  ///< The memory that was taken for them.
+    std::unique_ptr<KeyListings> listings;
+    std::vector<std::shared_ptr<void>> shares;  ///< Of Context::list_memory.
+    std::string
+        conflicting_write;  ///< A key that a commit which met a conflict would have written.
+  };
 
+  bool only_overwrites() const;
+  bool is_declared(const std::string& key) const;
+  bool is_probed(const std::string& key) const;
+  bool take_list_memory(size_t bytes);
+  void list_keys(msg::ClientScan request);
+  void read_snapshot(Duration waited);
+  bool reads_less();
   void on_snapshot(const msg::PutDone& snapshot);
+  void run_on(const std::vector<msg::KeyRecord>& records);
+  std::optional<Reply> load_keys(const std::vector<msg::KeyRecord>& records, KeySet* keys,
+                                 KeyVersions* versions);
   void run_batch(KeySet& keys, const KeyVersions& versions);
   bool needs_other_keys(const KeySet& keys);
+  std::optional<Reply> describe_commit(KeySet& keys, const KeyVersions& versions,
+                                       msg::ClientTxn* request) const;
   void commit(KeySet& keys, const KeyVersions& versions);
+  void delete_keys(const KeyList& keys, std::function<void()> then);
+  void delete_again(unsigned tries);
+  void send_commit(msg::ClientTxn request);
   void on_commit(const msg::PutDone& done);
   void keep_for_retry(Answer answer);
   void refuse(const Reply& error);
@@ -81,21 +135,23 @@ class KeyTransaction {
   const std::string keyspace_;
   const std::vector<std::string> declared_;
   KeyState absent_;
-  const TimeLimit limit_;
-  ClusterLink& link_;
-  RequestCounters& counters_;
+  const DatabaseFacts facts_;
+  const Context context_;
   std::deque<Waiting> waiting_;
-  std::vector<KeyOutcome> batch_;  // The outcomes of the first operations.
-  RoundCallbacks round_;
+  KeyOperations split_;
   bool runs_singly_ = false;
-
-  // These concern the first operation.
-  std::vector<std::string> undeclared_, claims_;
-  bool repeats_run_ = false, keeps_unused_keys_ = true, takes_optional_keys_ = true;
+  Progress first_;
   uint64_t seed_ = 0;
   unsigned conflicts_ = 0;
   ConflictBackoff backoff_;
+
+  // These concern the present round.
+  RoundCallbacks round_;
   Instant round_began_{};
+  std::vector<std::string> keys_;  // Of its snapshot.
+  bool has_snapshot_ = false;
+  PutId hold_;                     // Unset unless the keys are locked.
+  std::vector<KeyOutcome> batch_;  // The outcomes of the first operations.
 };
 
 }  // namespace kv::redis

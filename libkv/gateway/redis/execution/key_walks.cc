@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "libkv/command/bulk/key_scan.h"
 #include "libkv/gateway/redis/commands/pattern.h"
 #include "libkv/gateway/redis/execution/key_jobs.h"
 
@@ -11,17 +10,6 @@ namespace kv::redis {
 namespace {
 
 using OnPage = std::function<void(const msg::ScanDone&)>;
-
-/// Covers the keys that can match the pattern.
-msg::ClientScan scan_for(const Walk& walk, const std::string& pattern) {
-  msg::ClientScan request;
-  request.keyspace = walk.keyspace;
-  request.from = literal_prefix(pattern);
-  request.to = after_prefix(request.from);
-  request.keys_only = true;
-  request.records_max = limits::scan_page_records_max;
-  return request;
-}
 
 void read_page(const Walk& walk, msg::ClientScan request, OnPage on_page) {
   walk.shared.link.send(std::move(request), [respond = walk.respond, on_page = std::move(on_page)](
@@ -43,23 +31,8 @@ void read_pages(const Walk& walk, const msg::ClientScan& request,
   });
 }
 
-std::string make_cursor(const Walk& walk, const std::string& position) {
-  constexpr uint64_t kCursorsEnd = uint64_t{1} << 53;  // JavaScript's numbers are exact below it.
-  std::string cursor;
-  while (cursor.empty() || walk.shared.cursors.find(cursor))
-    cursor = std::to_string(1 + walk.shared.random.below(kCursorsEnd - 1));
-  walk.shared.cursors.add(cursor, walk.keyspace + '\0' + position);
-  return cursor;
-}
-
-bool is_wanted(const msg::KeyRecord& found, const Pattern& pattern, const ScanOptions& options) {
-  if (!pattern.matches(found.key.view())) return false;
-  return !options.type ||
-         *options.type == type_name(decode_value(found.record.siblings.at(0).value.view()));
-}
-
 void delete_from(Walk walk, const std::string& from, std::vector<std::string> others) {
-  msg::ClientScan request = scan_for(walk, "");
+  msg::ClientScan request = scan_request(walk.keyspace, {});
   request.from = from;
   read_page(walk, request, [walk, others = std::move(others)](const msg::ScanDone& page) {
     const auto go_on = [walk, others, more = page.more, next = page.next](const Reply& deleted) {
@@ -82,27 +55,20 @@ void delete_from(Walk walk, const std::string& from, std::vector<std::string> ot
 }  // namespace
 
 void scan_page(const Walk& walk, const Arguments& arguments) {
-  const std::optional<uint64_t> cursor = parse_cursor(arguments[1]);
-  if (!cursor) return walk.respond(Reply::error("ERR invalid cursor"));
   ScanOptions options;
-  if (auto error = parse_scan_options(arguments, 2, true, &options)) return walk.respond(*error);
-  msg::ClientScan request = scan_for(walk, options.pattern);
-  if (*cursor != 0) {
-    const RecentTexts::Text position = walk.shared.cursors.find(std::to_string(*cursor));
-    if (!position || !position->starts_with(walk.keyspace + '\0'))
-      return walk.respond(Reply::error(
-          "ERR invalid cursor: it is old, or of another gateway or database; begin again with 0"));
-    request.from = std::max(request.from, position->substr(walk.keyspace.size() + 1));
-  }
+  std::string from;
+  if (auto error = walk.shared.queues.cursors().parse(walk.keyspace, arguments, &options, &from))
+    return walk.respond(*error);
+  msg::ClientScan request = scan_request(walk.keyspace, options);
+  request.from = std::move(from);
   if (!request.to.empty() && request.from >= request.to)
     return walk.respond(Reply::array({Reply::bulk("0"), Reply::array()}));
-  // COUNT is a hint, and a page costs about the same whether it has 10 keys or 100.
-  request.records_max =
-      static_cast<uint32_t>(std::clamp<int64_t>(options.count, 100, request.records_max));
-  request.keys_only = !options.type;
+  request.records_max = static_cast<uint32_t>(
+      std::clamp<int64_t>(options.count, kScanPageKeysMin, request.records_max));
   read_page(walk, std::move(request), [walk, options](const msg::ScanDone& page) {
-    Reply reply =
-        Reply::array({Reply::bulk(page.more ? make_cursor(walk, page.next) : "0"), Reply::array()});
+    const std::string cursor =
+        page.more ? walk.shared.queues.cursors().make(walk.keyspace, page.next) : "0";
+    Reply reply = Reply::array({Reply::bulk(cursor), Reply::array()});
     const Pattern pattern(options.pattern);
     for (const msg::KeyRecord& found : page.records)
       if (is_wanted(found, pattern, options))
@@ -112,23 +78,23 @@ void scan_page(const Walk& walk, const Arguments& arguments) {
 }
 
 void list_keys(const Walk& walk, const std::string& pattern) {
-  if (pattern.size() > Pattern::kBytesMax)
-    return walk.respond(Reply::error("ERR a pattern has at most 1024 bytes"));
+  if (pattern.size() > Pattern::kBytesMax) return walk.respond(pattern_too_long_error());
   const Pattern compiled(pattern);
   const auto keys = std::make_shared<Reply>(Reply::array());
   const auto bytes = std::make_shared<size_t>(0);
-  read_pages(walk, scan_for(walk, pattern), [=](const msg::ScanDone& page) -> std::optional<Reply> {
-    for (const msg::KeyRecord& found : page.records)
-      if (compiled.matches(found.key.view()))
-        *bytes += keys->items.emplace_back(Reply::bulk(found.key.view())).bytes();
-    if (*bytes > kReplyBytesMax) return Reply::error("ERR too many keys match: use SCAN");
-    return page.more ? std::nullopt : std::optional(std::move(*keys));
-  });
+  read_pages(walk, scan_request(walk.keyspace, {pattern}),
+             [=](const msg::ScanDone& page) -> std::optional<Reply> {
+               for (const msg::KeyRecord& found : page.records)
+                 if (compiled.matches(found.key.view()))
+                   *bytes += keys->items.emplace_back(Reply::bulk(found.key.view())).bytes();
+               if (*bytes > kReplyBytesMax) return limit_error("too many keys match: use SCAN");
+               return page.more ? std::nullopt : std::optional(std::move(*keys));
+             });
 }
 
 void count_keys(const Walk& walk) {
   const auto count = std::make_shared<size_t>(0);
-  read_pages(walk, scan_for(walk, ""), [count](const msg::ScanDone& page) {
+  read_pages(walk, scan_request(walk.keyspace, {}), [count](const msg::ScanDone& page) {
     *count += page.records.size();
     return page.more ? std::nullopt : std::optional(Reply::count(*count));
   });

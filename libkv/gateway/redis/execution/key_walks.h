@@ -18,8 +18,6 @@ struct Walk {
   Respond respond;
 };
 
-/// A cursor is a random number below 2^53 that names a position in SharedState::cursors. So it is
-/// valid on every connection, and one of another gateway or an earlier run is an error.
 void scan_page(const Walk& walk, const Arguments& arguments);
 void list_keys(const Walk& walk, const std::string& pattern);
 void count_keys(const Walk& walk);

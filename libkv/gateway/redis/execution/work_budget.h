@@ -50,6 +50,7 @@ class WorkBudget {
     return waiting_.front().connection;
   }
 
+  size_t bytes_max() const { return bytes_max_; }
   size_t used() const { return std::min(*used_, bytes_max_); }
 
  private:

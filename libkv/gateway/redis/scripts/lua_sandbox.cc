@@ -24,10 +24,24 @@ namespace kv::redis {
 
 namespace {
 
-constexpr int kInstructionsMax = 6'000'000;
-constexpr size_t kScriptMemoryMax = 16u << 20;
-constexpr Duration kScriptTimeMax = 100ms;
+/// Plain Lua runs these in a small part of a millisecond. So a loop that never ends is stopped
+/// early.
+constexpr int kInstructionsPerMillisecond = 10'000;
 constexpr int kReplyDepthMax = 32;
+
+enum class Bound : uint8_t { none, time, instructions, memory, reply };
+
+int instructions_max(const ScriptBounds& bounds) {
+  return static_cast<int>(bounds.time / 1ms) * kInstructionsPerMillisecond;
+}
+
+std::string bound_text(Bound bound, const ScriptBounds& bounds) {
+  if (bound == Bound::time) return std::to_string(bounds.time / 1ms) + " ms of processor time";
+  if (bound == Bound::instructions)
+    return std::to_string(instructions_max(bounds)) + " instructions";
+  if (bound == Bound::memory) return std::to_string(bounds.bytes >> 20) + "MiB of memory";
+  return "32 levels or 32MiB in its reply";
+}
 
 /// Precedes each of Lua's allocations, so that all can be freed without running Lua again.
 struct alignas(16) Block {
@@ -47,7 +61,7 @@ struct ScriptRun {
   Block blocks{&blocks, &blocks};
   size_t memory = 0;
   sigjmp_buf escape{};
-  const char* exceeded = nullptr;  ///< The bound at which it was stopped.
+  Bound exceeded = Bound::none;  ///< The bound at which it was stopped.
 
   Arguments arguments;  ///< Of the present redis.call().
   Reply called;         ///< Its reply.
@@ -62,9 +76,8 @@ ScriptRun* running = nullptr;
 volatile std::sig_atomic_t may_escape = 0;
 
 volatile std::sig_atomic_t time_is_over = 0;
-constexpr const char* kTimeBound = "100 ms of processor time";
 
-[[noreturn]] void stop_script(const char* bound) {
+[[noreturn]] void stop_script(Bound bound) {
   may_escape = 0;
   running->exceeded = bound;
   siglongjmp(running->escape, 1);  // NOLINT(cert-err52-cpp): Lua is C, and has no other way out.
@@ -79,7 +92,7 @@ void uninterrupted_by_timer(Work work) {
   work();
   std::atomic_signal_fence(std::memory_order_seq_cst);
   may_escape = before;
-  if (before != 0 && time_is_over != 0) stop_script(kTimeBound);
+  if (before != 0 && time_is_over != 0) stop_script(Bound::time);
 }
 
 /// The timer repeats, in case its first signal comes at a moment when the script cannot be left.
@@ -88,7 +101,7 @@ void set_timer(Duration time) {
     struct sigaction action {};
     action.sa_handler = [](int) {
       time_is_over = 1;
-      if (may_escape != 0) stop_script(kTimeBound);
+      if (may_escape != 0) stop_script(Bound::time);
     };
     action.sa_flags = SA_RESTART | SA_NODEFER;
     sigevent event{};
@@ -111,8 +124,8 @@ void link_block(Block* block) {
 
 void* allocate(void* /*unused*/, void* old, size_t old_size, size_t size) {
   const size_t held = old != nullptr ? old_size + sizeof(Block) : 0;
-  if (size > 0 && (size > kScriptMemoryMax || running->memory - held + size > kScriptMemoryMax))
-    return nullptr;
+  const size_t bytes_max = running->call->bounds.bytes;
+  if (size > 0 && (size > bytes_max || running->memory - held + size > bytes_max)) return nullptr;
   Block* block = old != nullptr ? static_cast<Block*>(old) - 1 : nullptr;
   uninterrupted_by_timer([&] {
     if (block != nullptr) {
@@ -144,6 +157,9 @@ Reply call_command(ScriptRun& run) {
   // Redisson announces that it has released a lock. Nobody can subscribe, so nobody receives that.
   if (name == "publish" || name == "spublish")
     return run.arguments.size() == 3 ? Reply::integer(0) : arity_error(name);
+  if (name == "scan" || name == "keys")
+    return has_arity(name == "scan" ? -2 : 2, run.arguments.size()) ? run.keys->list(run.arguments)
+                                                                    : arity_error(name);
   const KeyCommand* command = find_key_command(name);
   if (command == nullptr)
     return Reply::error("ERR Unknown Redis command called from script: kv-redis does not have '" +
@@ -159,8 +175,9 @@ Reply call_command(ScriptRun& run) {
 /// Calls only those of Lua's functions that cannot fail.
 Reply call_with_stack(lua_State* lua, ScriptRun& run) {
   run.arguments.clear();
+  const size_t bytes_max = run.call->bounds.bytes;
   size_t bytes = 0;
-  for (int i = 1; i <= lua_gettop(lua) && bytes <= kScriptMemoryMax; ++i) {
+  for (int i = 1; i <= lua_gettop(lua) && bytes <= bytes_max; ++i) {
     std::array<char, 32> digits{};
     size_t size = 0;
     if (lua_type(lua, i) == LUA_TSTRING) {
@@ -176,7 +193,7 @@ Reply call_with_stack(lua_State* lua, ScriptRun& run) {
     }
     bytes += sizeof(std::string) + size;
   }
-  if (bytes > kScriptMemoryMax) return Reply::error("ERR the command's arguments are too large");
+  if (bytes > bytes_max) return limit_error("the command's arguments are too large");
   if (run.arguments.empty())
     return Reply::error("ERR Please specify at least one argument for this redis lib call");
   return call_command(run);
@@ -211,13 +228,13 @@ bool is_called_by_pcall(lua_State* lua) {
 
 template <bool kRaises>
 int redis_call(lua_State* lua) {
+  // The collector does not run within a finalizer. A call from there could replace the reply that
+  // is being pushed.
+  if (lua_gc(lua, LUA_GCISRUNNING) != 1) return luaL_error(lua, "a finalizer cannot call commands");
   running->catches_errors = is_called_by_pcall(lua);
   uninterrupted_by_timer([lua] { running->called = call_with_stack(lua, *running); });
-  // A finalizer may run during an allocation, and call again while this reply is being read.
-  lua_gc(lua, LUA_GCSTOP);
   const bool fails = running->called.is_error();
   push_reply(lua, running->called);
-  lua_gc(lua, LUA_GCRESTART);
   return kRaises && fails ? lua_error(lua) : 1;
 }
 
@@ -309,8 +326,7 @@ bool take_typed_table(lua_State* lua, int depth, Reply* reply) {
 
 void take_result(lua_State* lua, int depth, Reply* reply) {
   running->result_bytes += sizeof(Reply);
-  if (depth > kReplyDepthMax || running->result_bytes > kReplyBytesMax)
-    stop_script("32 levels or 32MiB in its reply");
+  if (depth > kReplyDepthMax || running->result_bytes > kReplyBytesMax) stop_script(Bound::reply);
   luaL_checkstack(lua, 5, nullptr);
   const int type = lua_type(lua, -1);
   if (type == LUA_TSTRING) return take_text(lua, Reply::Kind::bulk, reply);
@@ -429,8 +445,8 @@ int run_protected(lua_State* lua) {
   const bool is_compiled = status == LUA_OK;
   if (is_compiled && running->only_compiles) return 0;
   lua_sethook(
-      lua, [](lua_State*, lua_Debug*) { stop_script("6,000,000 instructions"); }, LUA_MASKCOUNT,
-      kInstructionsMax);
+      lua, [](lua_State*, lua_Debug*) { stop_script(Bound::instructions); }, LUA_MASKCOUNT,
+      instructions_max(running->call->bounds));
   if (is_compiled) status = lua_pcall(lua, 0, 1, 0);
   if (status == LUA_ERRMEM) return lua_error(lua);
   lua_gc(lua, LUA_GCSTOP);
@@ -445,7 +461,7 @@ void run_within_bounds() {
   lua_State* lua = lua_newstate(allocate, nullptr);
   may_escape = 1;
   lua_pushcfunction(lua, run_protected);
-  if (lua_pcall(lua, 0, 0, 0) != LUA_OK) running->exceeded = "16MiB of memory";
+  if (lua_pcall(lua, 0, 0, 0) != LUA_OK) running->exceeded = Bound::memory;
   may_escape = 0;
 }
 
@@ -462,18 +478,22 @@ Reply run_in_sandbox(const ScriptCall& call, KeySet* keys) {
   const uint64_t refusals = keys != nullptr ? keys->refusals() : 0;
   running = run.get();
   time_is_over = 0;
-  set_timer(kScriptTimeMax);
+  set_timer(call.bounds.time);
   run_within_bounds();
   set_timer(Duration::zero());
   running = nullptr;
   for (Block* block = run->blocks.next; block != &run->blocks;)
     std::free(std::exchange(block, block->next));
   if (keys != nullptr)
-    keys->end_undo(run->exceeded != nullptr || is_size_error(run->result) ||
+    keys->end_undo(run->exceeded != Bound::none || limit_of(run->result).has_value() ||
                    (run->result.is_error() && keys->refusals() > refusals));
-  if (run->exceeded == nullptr) return std::move(run->result);
-  return Reply::error(std::string("ERR the script was stopped at its limit of ") + run->exceeded +
-                      ", and has changed nothing");
+  if (run->exceeded != Bound::none)
+    return limit_error("the script was stopped at its limit of " +
+                       bound_text(run->exceeded, call.bounds) + ", and has changed nothing");
+  // A script may have caught a refusal, and raised its text again.
+  if (limit_of(run->result) && run->result.text.starts_with("ERR "))
+    return limit_error(run->result.text.substr(4));
+  return std::move(run->result);
 }
 
 }  // namespace

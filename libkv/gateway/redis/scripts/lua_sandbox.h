@@ -3,8 +3,8 @@
 // A script has no files, processes, modules, coroutines, bytecode or debug library. It is stopped
 // at a bound on its instructions, its memory, or its processor time; the last covers library
 // functions, such as a pattern match, in which no instructions are counted. What a script has
-// written before it was stopped is undone. So are the writes of one that fails for a key that it
-// may not use, or for the size of a key or value.
+// written before it was stopped is undone. So are the writes of one that fails for any other
+// limit that Redis does not have.
 //
 // Only one thread of a process may run scripts, since the time bound uses a signal.
 #pragma once
@@ -15,11 +15,17 @@
 
 namespace kv::redis {
 
+struct ScriptBounds {
+  Duration time = 2s;  ///< Of the processor. It also sets the number of instructions.
+  size_t bytes = 16U << 20;
+};
+
 struct ScriptCall {
   BytesView source;
   Arguments keys;
   Arguments values;
   bool is_read_only = false;
+  ScriptBounds bounds = {};
 };
 
 Reply run_script(const ScriptCall& call, KeySet& keys);

@@ -140,7 +140,7 @@ dofile, loadfile, load, print, warn, collectgarbage, string.dump = nil
 server = redis
 setmetatable(_G, {
   __index = function(globals, name)
-    if name == "cjson" or name == "cmsgpack" or name == "bit" then
+    if name == "cjson" or name == "cmsgpack" or name == "bit" or name == "struct" then
       return rawset(globals, name, load_chunk(name)(null, tonumber54, format, gsub, concat))[name]
     end
     error("Script attempted to access nonexistent global variable '" .. tostring(name) .. "'", 2)

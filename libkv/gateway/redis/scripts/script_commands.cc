@@ -4,6 +4,7 @@
 
 #include "libkv/base/hash.h"
 #include "libkv/gateway/redis/scripts/lua_sandbox.h"
+#include "libkv/gateway/redis/scripts/lua_text.h"
 #include "libkv/gateway/redis/scripts/script_keys.h"
 
 namespace kv::redis {
@@ -14,16 +15,16 @@ constexpr size_t kScriptBytesMax = 1u << 20;
 constexpr Duration kTransactionScriptTimeMax = 1s;
 
 Reply scripts_are_off() {
-  return Reply::error("ERR scripts are turned off: see scripts in [redis] of kv.toml");
+  return misconfigured_error("scripts are turned off: see scripts in [redis] of kv.toml");
 }
 
 /// Returns the script's hash, or an error.
 Reply load_script(const std::string& source, SharedState& shared) {
-  if (source.size() > kScriptBytesMax) return Reply::error("ERR a script has at most 1MiB");
+  if (source.size() > kScriptBytesMax) return limit_error("a script has at most 1MiB");
   const std::string hash = sha1_hex(source);
   if (!shared.scripts.find(hash)) {
     if (auto error = check_script(source)) return *error;
-    shared.scripts.add(hash, source);
+    shared.scripts.add(hash, with_numeric_loops(source));
   }
   return Reply::bulk(hash);
 }
@@ -62,7 +63,11 @@ JobPart script_part(const Arguments& arguments, SharedState& shared, bool has_tr
                     const std::shared_ptr<Duration>& spent) {
   if (!shared.settings.has_scripts) return {.reply = scripts_are_off()};
   const std::string name = lower_case(arguments[0]);
-  ScriptCall call{{}, {}, {}, name.ends_with("_ro")};
+  ScriptCall call{{},
+                  {},
+                  {},
+                  name.ends_with("_ro"),
+                  {shared.settings.script_time, shared.settings.script_bytes_max()}};
   if (auto error = take_keys(arguments, &call)) return {.reply = *error};
   const std::set<std::string> declared(call.keys.begin(), call.keys.end());
   if (declared.size() > 1 && !has_transactions)
@@ -78,7 +83,7 @@ JobPart script_part(const Arguments& arguments, SharedState& shared, bool has_tr
                     &link = shared.link](KeySet& keys) {
     if (*has_run || !spent) return run_script(call, keys);
     if (*spent > kTransactionScriptTimeMax)
-      return Reply::error("ERR the script was not run: those of this transaction have taken 1 s");
+      return limit_error("the script was not run: those of this transaction have taken 1 s");
     const Duration used_before = link.processor_time();
     Reply reply = run_script(call, keys);
     *has_run = true;
@@ -88,7 +93,7 @@ JobPart script_part(const Arguments& arguments, SharedState& shared, bool has_tr
   const bool may_use_others = has_transactions && may_use_undeclared_keys(arguments, shared);
   JobPart part;
   if (declared.empty() && !may_use_others) {
-    KeySet none(shared.queues.empty_state(), false);
+    KeySet none(shared.queues.empty_state({}), {});
     part.reply = run(none);
   } else {
     part.steps.push_back({.arguments = {declared.begin(), declared.end()},

@@ -1,43 +1,19 @@
 #include "libkv/gateway/redis/scripts/script_keys.h"
 
 #include <algorithm>
-#include <cctype>
 #include <map>
 #include <vector>
 
 #include "libkv/gateway/redis/commands/key_commands.h"
+#include "libkv/gateway/redis/scripts/lua_text.h"
 
 namespace kv::redis {
 
 namespace {
 
-bool is_name_byte(char c) {
-  return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_';
-}
-
-/// Returns the length of the word, string, comment or sign at the start.
-size_t lua_token_length(BytesView text) {
-  if (text.starts_with("--")) return text.find_first_of("\r\n");
-  size_t end = 1;
-  if (text[0] == '"' || text[0] == '\'') {
-    while (end < text.size() && text[end] != text[0]) end += text[end] == '\\' ? 2 : 1;
-    return end + 1;
-  }
-  while (is_name_byte(text[0]) && end < text.size() && is_name_byte(text[end])) ++end;
-  const bool is_comparison =
-      BytesView("=~<>").find(text[0]) != BytesView::npos && text.substr(1, 1) == "=";
-  return is_comparison ? 2 : end;
-}
-
 class ScriptText {
  public:
-  explicit ScriptText(BytesView source) {
-    while (!source.empty()) {
-      const BytesView token = source.substr(0, lua_token_length(source));
-      if (!token.starts_with("--") && std::isspace(static_cast<unsigned char>(token[0])) == 0)
-        tokens_.push_back(token);
-      source.remove_prefix(token.size());
-    }
+  explicit ScriptText(BytesView source) : tokens_(lua_tokens(source)) {
     for (size_t i = 0; i < tokens_.size(); ++i) note_bindings(i);
   }
 
@@ -92,7 +68,9 @@ class ScriptText {
     const BytesView name = at(i + 1);
     if (at(i) != "(" || name.size() < 3 || is_name(i + 1) || name.find('\\') != BytesView::npos)
       return false;
-    const KeyCommand* command = find_key_command(lower_case(name.substr(1, name.size() - 2)));
+    const std::string word = lower_case(name.substr(1, name.size() - 2));
+    if (word == "scan" || word == "keys") return false;
+    const KeyCommand* command = find_key_command(word);
     for (i += 2; command != nullptr && at(i) == ",";) {
       const auto variable = holds_key_.find(at(++i));
       const bool is_variable = variable != holds_key_.end() && variable->second;
@@ -110,7 +88,7 @@ class ScriptText {
 }  // namespace
 
 bool uses_only_declared_keys(BytesView source) {
-  // Long strings and comments are rare, and could hide a call from the simple tokens above.
+  // A long string could be the name of a command. They are rare.
   return source.find("[[") == BytesView::npos && source.find("[=") == BytesView::npos &&
          ScriptText(source).uses_only_declared_keys();
 }

@@ -24,7 +24,7 @@ class KeyCommandsTest : public ::testing::Test {
   }
   std::string run(const Arguments& arguments) { return text_of(reply_to(arguments)); }
   std::string eval(const std::string& source) {
-    KeySet keys({.now = key_.now, .random = &random_}, false);
+    KeySet keys({.now = key_.now, .random = &random_}, {});
     keys.add("k", key_, true);
     const Reply reply = run_script({source, {"k"}, {}}, keys);
     key_ = std::move(keys.use("k"));
@@ -148,7 +148,7 @@ TEST_F(KeyCommandsTest, RandomFieldsRepeatOnlyForANegativeCount) {
 TEST_F(KeyCommandsTest, AScriptKeepsItsWritesAfterAnErrorButNotAfterALimit) {
   EXPECT_EQ(eval("redis.call('set', KEYS[1], 4 / 2) error('no')"), "-ERR user_script:1: no\r\n");
   EXPECT_TRUE(eval("redis.call('del', KEYS[1]) while true do end")
-                  .starts_with("-ERR the script was stopped"));
+                  .starts_with("-LIMIT the script was stopped"));
   EXPECT_EQ(run({"get", "k"}), "$1\r\n2\r\n");
   EXPECT_EQ(key_.writes, 1u);
 }

@@ -1,129 +1,9 @@
 #include "libkv/gateway/redis/execution/key_transaction.h"
 
-#include <sstream>
-
-#include <gtest/gtest.h>
-
-#include "libkv/gateway/redis/connection/conversation.h"
-#include "libkv/protocol/messages/transaction_request.h"
+#include "tests/unit/gateway/redis/transactional_cluster.h"
 
 namespace kv::redis {
 namespace {
-
-/// A keyspace with transactions, whose requests the test carries out one at a time.
-class TransactionalCluster final : public ClusterLink {
- public:
-  void send(ClientMessage request, std::function<void(ClientReply)> done) override {
-    sent.emplace_back(std::move(request), std::move(done));
-  }
-  bool has_waiting(std::string_view keyspace) override {
-    return keyspace == "redis" && sent.size() >= window;
-  }
-  Instant now() override { return time; }
-  Duration processor_time() override { return {}; }
-  WallTime wall() override { return wall_time_of(time.time_since_epoch() / 1us); }
-
-  void store(const std::string& key, BytesView value) {
-    values[key] = value;
-    versions_[key] = {1, ++writes_};
-  }
-  ClientReply carry_out(const ClientMessage& request) {
-    if (const auto* txn = std::get_if<msg::ClientTxn>(&request)) {
-      EXPECT_TRUE(check_transaction(*txn, SIZE_MAX));
-      return apply(txn->keys);
-    }
-    if (const auto* put = std::get_if<msg::ClientPut>(&request)) {
-      const auto action = put->tombstone ? msg::TxnAction::remove : msg::TxnAction::put;
-      return apply({{put->key, action, put->value, {}, {}, put->condition, put->version}});
-    }
-    msg::GetDone done;
-    done.record = apply({{std::get<msg::ClientGet>(request).key}}).records[0].record;
-    return done;
-  }
-
-  std::vector<std::pair<ClientMessage, std::function<void(ClientReply)>>> sent;
-  std::map<std::string, std::string> values;
-  size_t window = 1024;
-  Instant time{1h};
-
- private:
-  msg::PutDone apply(const std::vector<msg::TxnKey>& keys) {
-    msg::PutDone done;
-    for (const msg::TxnKey& each : keys)
-      if (each.condition == ConditionKind::version &&
-          each.version != versions_[std::string(each.key.view())])
-        done.answer = Answer::conflict;
-    if (done.answer != Answer::ok) return done;
-    size_t bytes = 0;
-    for (const msg::TxnKey& each : keys) {
-      const std::string key(each.key.view());
-      if (writes(each)) store(key, each.value.view());
-      if (each.action == msg::TxnAction::remove) values.erase(key);
-      done.context = context_of(versions_[key]);
-      Record record{RecordKind::linearizable, done.context, {}};
-      if (values.contains(key))
-        record.siblings.emplace_back().value = SharedBytes::copy_of(values[key]);
-      done.records.push_back({each.key, record});
-      if (each.action == msg::TxnAction::read) bytes += record.value_bytes();
-    }
-    if (bytes > limits::transaction_bytes_max) done.answer = Answer::invalid;
-    return done;
-  }
-
-  KeyVersions versions_;
-  uint64_t writes_ = 0;
-};
-
-class KeyTransactionTest : public ::testing::Test {
- protected:
-  KeyTransactionTest() {
-    shared_.check_keyspace = [](const std::string&) { return std::nullopt; };
-    shared_.has_transactions = [](const std::string&) { return true; };
-  }
-
-  void send(const std::string& lines) {
-    client_->receive(lines + "\n");
-    advance();
-  }
-  void advance() {
-    cluster_.time += 1ms;
-    client_->advance();
-    shared_.queues.advance();
-  }
-  /// Carries out the newest request first, which brings out faults of order.
-  void step(const std::function<void(ClientReply&)>& before_delivery = [](auto&) {}) {
-    if (!cluster_.sent.empty()) {
-      const auto [request, done] = std::move(cluster_.sent.back());
-      cluster_.sent.pop_back();
-      ClientReply reply = cluster_.carry_out(request);
-      before_delivery(reply);
-      done(reply);
-    }
-    advance();
-  }
-  /// Returns the first word of each line of the replies, without the lengths of strings.
-  std::string finish() {
-    for (int i = 0; i < 10'000 && client_->has_commands_in_flight(); ++i) step();
-    EXPECT_TRUE(shared_.queues.is_idle());
-    std::istringstream lines{std::string(client_->output())};
-    client_->take_output(client_->output().size());
-    std::string words;
-    for (std::string line; std::getline(lines, line);)
-      if (line[0] != '$' || line[1] == '-')
-        words.append(words.empty() ? "" : " ").append(line, 0, line.find_first_of(" \r"));
-    return words;
-  }
-  std::string run(const std::string& lines) {
-    send(lines);
-    return finish();
-  }
-
-  using Values = std::map<std::string, std::string>;
-  const RedisSettings settings_{.gateway = {{}, {}, 1, 64u << 20}, .databases = {"redis"}};
-  TransactionalCluster cluster_;
-  SharedState shared_{settings_, cluster_, 1};
-  std::shared_ptr<Conversation> client_ = std::make_shared<Conversation>(shared_, 1, [] {});
-};
 
 TEST_F(KeyTransactionTest, APipelineKeepsItsOrderOnEachKey) {
   EXPECT_EQ(run("set a 1\nrename a b\nincr b\nrename b c\nrename c a\nget a\nget b"),
@@ -164,7 +44,7 @@ TEST_F(KeyTransactionTest, AScriptMayReadUndeclaredKeysInAnotherOrderEachTime) {
 
 TEST_F(KeyTransactionTest, WithoutTransactionsAScriptThatFailsForAnotherKeyChangesNothing) {
   shared_.has_transactions = [](const std::string&) { return false; };
-  EXPECT_EQ(run("eval \"redis.call('decr', KEYS[1]) redis.call('incr', 'to')\" 1 from"), "-ERR");
+  EXPECT_EQ(run("eval \"redis.call('decr', KEYS[1]) redis.call('incr', 'to')\" 1 from"), "-LIMIT");
   EXPECT_TRUE(cluster_.values.empty());
 }
 
@@ -230,8 +110,8 @@ TEST_F(KeyTransactionTest, AScriptMayNameAKeyByTheTimeAndByChance) {
 
 TEST_F(KeyTransactionTest, AScriptWithTooManyKeysChangesNothing) {
   const std::string script = "eval \"for i = 1, ARGV[1] + 0 do redis.call('incr', i) end\" 0 ";
-  EXPECT_EQ(run(script + "129"), "-ERR");
-  EXPECT_EQ(run("eval \"for i = 1, 129 do redis.pcall('incr', i) end\" 0"), "-ERR");
+  EXPECT_EQ(run(script + "129"), "-LIMIT");
+  EXPECT_EQ(run("eval \"for i = 1, 129 do redis.pcall('incr', i) end\" 0"), "-LIMIT");
   EXPECT_TRUE(cluster_.values.empty());
   run(script + "128");
   EXPECT_EQ(cluster_.values.size(), 128u);
@@ -270,17 +150,17 @@ TEST_F(KeyTransactionTest, AScriptOrTransactionThatMeetsASizeLimitIsUndone) {
       "'rpush', 'to', unpack(setmetatable({}, {__index = function() return e end}), 1, 900))\" 0";
   for (const char* rest : {"'rpush', 'to', e)\" 2 from to", "'rpush', 'to', e)\" 1 from",
                            "'set', 'from', e:rep(60))\" 1 from", "'set', e, 1)\" 0", many_copies}) {
-    EXPECT_EQ(run(script + rest), "-ERR") << rest;
+    EXPECT_EQ(run(script + rest), "-LIMIT") << rest;
     EXPECT_TRUE(std::exchange(cluster_.values, before) == before) << rest;
   }
   for (const std::string& second : {"rpush to " + element, "eval return 1 " + element,
                                     "eval \"redis.call('set', ARGV[1], 1)\" 0 " + element}) {
-    EXPECT_EQ(run("watch from\nmulti\nlpop from\n" + second + "\nexec").substr(0, 28),
-              "+OK +OK +QUEUED +QUEUED -ERR");
+    EXPECT_EQ(run("watch from\nmulti\nlpop from\n" + second + "\nexec").substr(0, 40),
+              "+OK +OK +QUEUED +QUEUED *2 -LIMIT -LIMIT");
     EXPECT_TRUE(std::exchange(cluster_.values, before) == before);
   }
   EXPECT_EQ(run("watch to\nmulti\nllen to\nrpush to " + element + "\nexec"),
-            "+OK +OK +QUEUED +QUEUED *2 :1 -ERR");
+            "+OK +OK +QUEUED +QUEUED *2 :1 -LIMIT");
 }
 
 TEST_F(KeyTransactionTest, AResultOverALimitChangesNoKey) {
@@ -293,9 +173,9 @@ TEST_F(KeyTransactionTest, AResultOverALimitChangesNoKey) {
                 "eval \"redis.call('smove', 'a', 'b', ('a'):rep(600000))\" 0\n"
                 "eval \"for i = 1, 8 do redis.call('copy', 'a', i) end\" 0\n"
                 "eval \"redis.call('del', 'a', 'b') while true do end\" 2 a b"),
-            "-ERR -ERR -ERR -ERR -ERR -ERR");
+            "-LIMIT -LIMIT -LIMIT -LIMIT -LIMIT -LIMIT");
   EXPECT_TRUE(cluster_.values == before);
-  EXPECT_EQ(run("zintercard 9 a a a a a a a a a"), "-ERR");
+  EXPECT_EQ(run("zintercard 9 a a a a a a a a a"), "-LIMIT");
 }
 
 /// Each command comes from a connection of its own.

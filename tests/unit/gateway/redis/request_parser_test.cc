@@ -28,7 +28,11 @@ TEST(RequestParser, TakesArraysAndInlineCommandsInPiecesOfAnySize) {
 }
 
 TEST(RequestParser, RefusesALengthBeforeItsBytesHaveCome) {
-  for (const BytesView bytes : {"*5\r\n", "*1\r\n$201\r\n", "*1\r\n$-1\r\n", "*x\r\n"})
+  for (const BytesView bytes : {"*5\r\n", "*1\r\n$201\r\n"})
+    EXPECT_TRUE(parse_in_pieces(bytes, 3).at(0).at(0).starts_with("LIMIT Protocol error: invalid"))
+        << bytes;
+  for (const BytesView bytes :
+       {"*3000000000\r\n", "*1\r\n$600000000\r\n", "*1\r\n$-1\r\n", "*x\r\n"})
     EXPECT_TRUE(parse_in_pieces(bytes, 3).at(0).at(0).starts_with("ERR Protocol error: invalid"))
         << bytes;
   EXPECT_EQ(parse_in_pieces(std::string(201, 'x'), 7).at(0).at(0),

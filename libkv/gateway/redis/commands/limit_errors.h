@@ -1,0 +1,65 @@
+// The refusals for limits that Redis does not have. Pure.
+//
+// They have the code LIMIT. phpredis turns the code ERR into `false`, which frameworks take for a
+// cache miss or for success. It throws for a code that it does not know, and no library retries
+// one.
+#pragma once
+
+#include <array>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "libkv/gateway/redis/commands/reply.h"
+
+namespace kv::redis {
+
+enum class Limit : uint8_t {
+  key_bytes,
+  value_bytes,
+  transaction_keys,
+  transaction_bytes,
+  transaction_time,
+  script_time,
+  memory,
+  request,
+  reply,
+  cursor,
+};
+
+struct LimitDescription {
+  std::string_view name;  ///< In the log and in metrics.
+  std::string_view cure;
+};
+/// In the order of Limit.
+inline constexpr std::array<LimitDescription, 10> kLimits = {{
+    {"key_bytes", "no setting lifts it: use a hash of a long key, and no empty one"},
+    {"value_bytes", "raise value_bytes_max on all members and in the gateway's file"},
+    {"transaction_keys",
+     "give the keyspace --transactions if the error says so; a script may delete more keys only in "
+     "a cache (CACHES in kv-redis(8))"},
+    {"transaction_bytes", "raise value_bytes_max on all members and in the gateway's file"},
+    {"transaction_time", "no setting lifts it: send fewer commands in one MULTI"},
+    {"script_time", "raise redis.script_time"},
+    {"memory", "raise redis.memory"},
+    {"request", "split the command, MULTI or script; see LIMITS in kv-redis(8)"},
+    {"reply", "no setting lifts it: ask for less at a time"},
+    {"cursor", "no setting lifts it: finish a scan soon, and at the gateway that began it"},
+}};
+
+/// REQUIRES: `text` has one of the phrases in limit_errors.cc.
+Reply limit_error(const std::string& text);
+/// Returns the limit that a text names. It goes by phrases, because the cluster's refusals have no
+/// code for the limit, and a script may catch an error and raise it again.
+std::optional<Limit> limit_named_in(std::string_view text);
+/// Returns nothing for other replies, among them a script's own error with the code LIMIT.
+std::optional<Limit> limit_of(const Reply& reply);
+/// Returns true for the errors about the size of a key or a value.
+bool is_size_error(const Reply& reply);
+
+Reply reply_too_large_error();
+Reply too_many_keys_error(size_t keys_max);
+Reply pattern_too_long_error();
+Reply list_too_large_error();
+
+}  // namespace kv::redis

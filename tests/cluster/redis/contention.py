@@ -1,0 +1,65 @@
+"""Clients of two gateways compete for keys.
+
+usage: contention.py SCENARIO FIRST_ADDRESS SECOND_ADDRESS
+"""
+
+import concurrent.futures
+import sys
+import threading
+
+from resp import Connection
+
+ADDRESSES = sys.argv[2:4]
+stop = threading.Event()
+
+
+def repeat(address, *commands):
+    """Sends the commands until `stop`, and returns how often."""
+    connection, rounds = Connection(address, timeout=120), 0
+    while not stop.is_set():
+        connection.send(*commands)
+        replies = [connection.receive() for _ in commands]
+        assert all(kind != "-" for kind, _ in replies), replies
+        rounds += 1
+    return rounds
+
+
+def update_under_lock(address):
+    connection, done = Connection(address, timeout=120), 0
+    while done < 60:
+        if connection.call("SET", "lock", 1, "NX") != ("+", b"OK"):
+            continue
+        items = max(int(connection.call("HGET", "session", "items")[1]), 0)
+        connection.send(["MULTI"], ["HSET", "session", "items", items + 1], ["DEL", "lock"], ["EXEC"])
+        assert [connection.receive() for _ in range(4)][-1][0] == "*"
+        done += 1
+    return done
+
+
+def unlock_in_multi(pool):
+    """The renewals delay the HSET, so that a DEL which ran on its own would overtake it."""
+    others = [pool.submit(repeat, address, ["EXPIRE", "session", 3600]) for address in ADDRESSES]
+    done = sum(pool.map(update_under_lock, ADDRESSES * 2))
+    assert Connection(ADDRESSES[0]).call("HGET", "session", "items") == ("$", b"%d" % done)
+    return others
+
+
+def script_on_busy_keys(pool):
+    keys = [f"n:{i}" for i in range(40)]
+    others = [pool.submit(repeat, ADDRESSES[1], *[["INCR", key] for key in keys]) for _ in range(4)]
+    connection = Connection(ADDRESSES[0], timeout=120)
+    script = "for i = 1, #KEYS do redis.call('incr', KEYS[i]) end return 1"
+    for _ in range(10):
+        assert connection.call("EVAL", script, len(keys), *keys) == (":", b"1")
+    stop.set()
+    total = b"%d" % (10 + sum(each.result() for each in others))
+    assert connection.call("MGET", *keys)[1] == [("$", total)] * len(keys)
+    return others
+
+
+with concurrent.futures.ThreadPoolExecutor(8) as threads:
+    try:
+        background = globals()[sys.argv[1]](threads)
+    finally:
+        stop.set()
+    assert all(each.result() > 0 for each in background)

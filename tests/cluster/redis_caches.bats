@@ -1,0 +1,101 @@
+#!/usr/bin/env bats
+# kv-redis under the patterns of web frameworks: atomic MULTI, limits, large tags, and caches.
+
+load gateways
+load redis_gateway
+
+@test "an update that a MULTI stores together with its unlock is never lost" {
+  transactions=1 use_redis 3
+  local first=$port
+  start_redis second 30s
+  run_script redis/contention.py unlock_in_multi "$first" "$port"
+}
+
+@test "a script gets its turn at keys that another gateway writes all the time" {
+  transactions=1 use_redis 3
+  local first=$port
+  start_redis second 30s
+  run_script redis/contention.py script_on_busy_keys "$first" "$port"
+}
+
+@test "refusals for limits, and a MULTI that is not atomic, are logged with their cures and counted" {
+  local metrics
+  metrics=$(free_port)
+  use_redis 1 "metrics = \"tcp://127.0.0.1:$metrics\""
+  cli setrange page 2000000 x | grep '^LIMIT string exceeds maximum allowed size'
+  head -c 30000000 /dev/zero | cli -x set page | grep '^LIMIT Protocol error: invalid bulk length'
+  assert_equal "$(cli mset a 1 b 2)" OK
+  await 20 grep 'limit_reached.* limit=value_bytes .*raise value_bytes_max' redis.log
+  await 20 grep "not_atomic.* keyspaces_without=$database .*--transactions" redis.log
+  curl -fsS "http://127.0.0.1:$metrics/metrics" >page
+  grep -qx 'kv_redis_limit_refusals_total{limit="value_bytes"} 1' page
+  grep -qx 'kv_redis_limit_refusals_total{limit="request"} 1' page
+  grep -qx 'kv_redis_not_atomic_total{reason="no_transactions"} 1' page
+}
+
+# bats test_tags=libraries
+@test "phpredis throws for every limit" {
+  transactions=1 use_redis 1
+  php "$BATS_TEST_DIRNAME/redis/limits.php" "$port"
+}
+
+@test "one script deletes a thousand entries that are too large to be read together, and updates their tag" {
+  transactions=1 use_redis 3
+  local keys
+  mapfile -t keys < <(seq -f entry:%g 1000)
+  printf "%s\t$(printf %06000d 0)\n" "${keys[@]}" | kv-put --tsv --keyspace "$database" --timeout 60s
+  cli sadd tag "${keys[@]}" other
+  assert_equal "$(cli eval "for _, key in ipairs(KEYS) do redis.call('del', key) redis.call('srem', 'tag', key) end
+    return 1" 1000 "${keys[@]}")" 1
+  assert_equal "$(cli keys '*') $(cli smembers tag)" 'tag other'
+}
+
+@test "a cache expires keys that have no expiry, and lets a script flush any number of them" {
+  transactions=1 use_redis 3
+  local flush="for _, key in ipairs(redis.call('keys', 'page:*')) do redis.call('del', key) end return 1"
+  seq -f $'SET page:%g old\r' 1500 | cli --pipe
+  cli eval "$flush" 0 | grep '^LIMIT at most 1024 keys.*redis.caches'
+  await 20 grep 'limit_reached.*CACHES' redis.log
+  assert_equal "$(cli dbsize)" 1500
+
+  local undeclared=$port
+  start_redis cache 30s "caches = \"$database\""
+  grep -q "cache_without_ttl.*kv-keyspace alter $database --ttl" cache.log
+  kv-keyspace alter "$database" --ttl 1h
+  await 30 eval "redis-cli -p $undeclared get page:1 | grep '^MISCONF .*redis.caches'"
+  await 20 grep 'misconfigured.*has a ttl' redis.log
+  await 30 eval 'cli set probe 1 ex 99999 >/dev/null && (($(cli ttl probe) <= 3600))'
+  cli del probe
+  assert_equal "$(cli eval "$flush" 0) $(cli dbsize)" '1 0'
+  assert_equal "$(cli set page forever) $(cli ttl page)" 'OK -1'
+
+  kv-keyspace alter "$database" --ttl 2s
+  start_redis brief 30s "caches = \"$database\""
+  assert_equal "$(cli set page forever) $(cli set long x ex 99999) $(cli sadd tag page)" 'OK OK 1'
+  await 30 eval '[[ $(cli exists page long tag) == 0 ]]'
+}
+
+@test "a flood of commands on unavailable keys does not make those on healthy keys wait for its timeout" {
+  start_cluster 5 --partitions 16 --tcp
+  database=redis
+  kv-keyspace create redis --kind cp --group-by :
+  local group healthy unavailable client
+  for group in {1..40}; do
+    if kv-explain --keyspace redis --json "$group:" | jq -e '.slots | contains([4, 5])' >/dev/null; then
+      unavailable=$group
+    else
+      healthy=$group
+    fi
+  done
+  start_redis redis 10m
+  assert_equal "$(cli set "$healthy:a" 1)" OK
+  kv-cluster kill 4
+  kv-cluster kill 5
+  for client in 1 2 3 4; do
+    # shellcheck disable=SC2046 # Each key is an argument.
+    redis-cli -p "$port" mget $(seq -f "$unavailable:$client:%g" 1000) >/dev/null 3>&- &
+    started+=($!)
+  done
+  await 60 eval '[[ $(cli info stats) =~ kv_gets:([0-9]+) ]] && ((BASH_REMATCH[1] >= 4000))'
+  assert_equal "$(timeout 60 redis-cli -p "$port" incr "$healthy:a")" 2
+}

@@ -1,0 +1,343 @@
+// The patterns that web frameworks send, and their behaviour beside other clients.
+#include <iterator>
+
+#include "tests/unit/gateway/redis/transactional_cluster.h"
+
+namespace kv::redis {
+namespace {
+
+class FrameworkTest : public KeyTransactionTest {
+ protected:
+  FrameworkTest() {
+    shared_.queues.facts_of = [this](std::string_view) { return facts_; };
+  }
+  std::shared_ptr<Conversation> start_other(const std::string& lines) {
+    auto other = std::make_shared<Conversation>(shared_, ++connections_, [] {});
+    other->receive(lines + "\n");
+    other->advance();
+    shared_.queues.advance();
+    return other;
+  }
+  void store_entries(int count, const std::string& value = "old") {
+    for (int i = 1; i <= count; ++i) cluster_.store("entry:" + std::to_string(i), value);
+  }
+  static std::string entry_names(int count, const std::string& after_each = "") {
+    std::string names;
+    for (int i = 1; i <= count; ++i)
+      names.append(" entry:").append(std::to_string(i)).append(after_each);
+    return names;
+  }
+  /// Runs a command that is too long for the inline form.
+  std::string run_long(const std::string& line) {
+    std::istringstream words(line);
+    const Arguments arguments{std::istream_iterator<std::string>(words), {}};
+    std::string bytes = "*" + std::to_string(arguments.size()) + "\r\n";
+    for (const std::string& each : arguments)
+      bytes.append("$")
+          .append(std::to_string(each.size()))
+          .append("\r\n")
+          .append(each)
+          .append("\r\n");
+    return run(bytes);
+  }
+  /// Returns false if all requests are answered before the condition holds.
+  bool step_until(const std::function<bool()>& condition) {
+    while (!cluster_.sent.empty() && !condition()) step();
+    return !cluster_.sent.empty();
+  }
+  bool is_put_next() const {
+    return std::holds_alternative<msg::ClientPut>(cluster_.sent.back().first);
+  }
+  /// Replies widen the connection's window, so that commands can overlap with a transaction.
+  void widen_window() {
+    for (int i = 0; i < 200; ++i) run("ping");
+  }
+
+  DatabaseFacts facts_{.has_large_transactions = true};
+  uint64_t connections_ = 1;
+};
+
+constexpr const char* kFlushByPrefix =
+    "eval \"local cursor, count = 0, 0 repeat local page = redis.call('scan', cursor, 'match', "
+    "'entry:*') "
+    "cursor = tonumber(page[1]) for _, key in ipairs(page[2]) do redis.call('del', key) count = "
+    "count + 1 end "
+    "until cursor == 0 return count\" 0";
+constexpr const char* kFlushTag =
+    "eval \"redis.call('del', unpack(redis.call('smembers', KEYS[1]))) return redis.call('del', "
+    "KEYS[1])\" 1 tag";
+
+TEST_F(FrameworkTest, AMultiIsStoredByOneRequest) {
+  cluster_.store("lock", "1");
+  send("multi\nhset session items 1\ndel lock\nexec");
+  while (client_->has_commands_in_flight()) {
+    step();
+    EXPECT_NE(cluster_.values.contains("lock"), cluster_.values.contains("session"));
+  }
+  EXPECT_EQ(finish(), "+OK +QUEUED +QUEUED *2 :1 :1");
+}
+
+TEST_F(FrameworkTest, AMultiThatFailsHasTheErrorForEachCommand) {
+  send("multi\nincr a\nincr b\nexec");
+  step([](ClientReply& reply) { std::get<msg::PutDone>(reply).answer = Answer::unavailable; });
+  EXPECT_EQ(finish(), "+OK +QUEUED +QUEUED *2 -TRYAGAIN -TRYAGAIN");
+}
+
+TEST_F(FrameworkTest, AnMsetIsOneTransactionWithoutASnapshot) {
+  EXPECT_EQ(run_long("mset" + entry_names(1024, " v")), "+OK");
+  EXPECT_EQ(cluster_.values.size(), 1024U);
+  EXPECT_EQ(shared_.queues.counters().transactions, 1U);
+  EXPECT_EQ(shared_.queues.counters().snapshots, 0U);
+}
+
+TEST_F(FrameworkTest, AnMsetThatCannotBeAtomicStillWorksAndIsCounted) {
+  EXPECT_EQ(run_long("mset" + entry_names(1025, " v")), "+OK");
+  EXPECT_EQ(cluster_.values.size(), 1025U);
+  EXPECT_EQ(shared_.counters.not_atomic_too_large, 1U);
+  shared_.has_transactions = [](const std::string&) { return false; };
+  EXPECT_EQ(run("mset a 1 b 2\nmset a 3"), "+OK +OK");
+  EXPECT_EQ(shared_.counters.not_atomic_without_transactions, 1U);
+  shared_.has_transactions = [](const std::string&) { return true; };
+  settings_.has_atomic_multi = false;
+  EXPECT_EQ(run("mset a 1 b 2"), "+OK");
+  EXPECT_EQ(shared_.queues.counters().transactions, 0U);
+  EXPECT_EQ(shared_.counters.not_atomic_too_large, 1U);
+}
+
+TEST_F(FrameworkTest, AMultiWithTooManyBytesIsSplitAndKeepsItsPlaceInThePipeline) {
+  widen_window();
+  store_entries(5, std::string(1'000'000, 'x'));
+  std::string appends;
+  for (int i = 1; i <= 5; ++i) appends += "append entry:" + std::to_string(i) + " y\n";
+  const std::string replies =
+      run("multi\n" + appends + "exec\nmset" + entry_names(5, " z") + "\nget entry:1");
+  EXPECT_TRUE(replies.ends_with("*5 :1000001 :1000001 :1000001 :1000001 :1000001 +OK z"))
+      << replies;
+  EXPECT_EQ(cluster_.values["entry:5"], "z");
+  EXPECT_EQ(shared_.counters.not_atomic_too_large, 1U);
+}
+
+TEST_F(FrameworkTest, AMultiThatOverwritesItsOneKeyMayRunAScriptOnOthers) {
+  cluster_.store("other", "value");
+  EXPECT_EQ(run("multi\nset k v\neval \"return redis.call('get', 'other')\" 1 k\nexec"),
+            "+OK +QUEUED +QUEUED *2 +OK value");
+  EXPECT_EQ(cluster_.values["k"], "v");
+}
+
+TEST_F(FrameworkTest, AScriptThatFailsForAnyLimitChangesNothing) {
+  cluster_.store("a", "kept");
+  for (const std::string call :
+       {"'scan', 7", "'keys', ('x'):rep(1025)", "'sunion', ('x'):rep(1025):byte(1, 1025)"})
+    EXPECT_EQ(run("eval \"redis.call('del', 'a') redis.call(" + call + ")\" 0"), "-LIMIT") << call;
+  facts_.cache_ttl = 1h;
+  EXPECT_EQ(run("eval \"redis.call('del', 'a') for i = 1, 1e5 do redis.call('del', ('x'):rep(900) "
+                ".. i) end\" 0"),
+            "-LIMIT");
+  EXPECT_EQ(cluster_.values["a"], "kept");
+}
+
+TEST_F(FrameworkTest, RefusalsForLimitsHaveTheirCodeAndAreCounted) {
+  const std::string long_key(1025, 'k');
+  EXPECT_EQ(run("incr " + long_key + "\nsetrange a 2000000 x\nkeys " + long_key + "\nscan 7"),
+            "-LIMIT -LIMIT -LIMIT -LIMIT");
+  EXPECT_EQ(
+      run("eval \"local _, text = pcall(redis.call, 'get', ARGV[1]) error(text)\" 0 " + long_key),
+      "-LIMIT");
+  EXPECT_EQ(run("multi\nsetrange a 2000000 x\nexec"), "+OK +QUEUED *1 -LIMIT");
+  EXPECT_EQ(run("eval \"for i = 1, 1025 do redis.call('incr', i) end\" 0"), "-LIMIT");
+  EXPECT_EQ(run("eval \"while true do end\" 0\nnonsense"), "-LIMIT -ERR");
+  run("eval \"return redis.error_reply('LIMIT of this application')\" 0");
+  const std::array<uint64_t, kLimits.size()> expected{2, 2, 1, 0, 0, 1, 0, 1, 0, 1};
+  EXPECT_EQ(shared_.counters.limit_refusals, expected);
+  EXPECT_TRUE(cluster_.values.empty());
+}
+
+TEST_F(FrameworkTest, AScriptDeletesAThousandLargeValuesWithoutReadingThem) {
+  store_entries(1000, std::string(10'000, 'x'));
+  run("set count 5");
+  EXPECT_EQ(run("eval \"return redis.call('incrby', 'count', redis.call('del', unpack(KEYS)) + "
+                "#(redis.call('get', KEYS[1]) or ''))\" 1001 missing" +
+                entry_names(1000)),
+            ":1005");
+  EXPECT_EQ(cluster_.values, (Values{{"count", "1005"}}));
+  store_entries(1000, std::string(10'000, 'x'));
+  EXPECT_EQ(run("eval \"return redis.call('strlen', KEYS[7])\" 1000" + entry_names(1000)),
+            ":10000");
+}
+
+TEST_F(FrameworkTest, AScriptListsKeysAndSeesItsOwnWrites) {
+  store_entries(3);
+  run("sadd entry:set x\nset other 1");
+  EXPECT_EQ(run("eval \"redis.call('del', 'entry:2') redis.call('set', 'entry:new', 1) "
+                "return redis.call('keys', 'entry:*')\" 0"),
+            "*4 entry:1 entry:3 entry:set entry:new");
+  EXPECT_EQ(run("eval \"return redis.call('scan', 0, 'type', 'set')\" 1 other"),
+            "*2 0 *1 entry:set");
+  shared_.has_transactions = [](const std::string&) { return false; };
+  EXPECT_EQ(run("eval \"return redis.call('keys', '*')\" 0"), "-LIMIT");
+}
+
+TEST_F(FrameworkTest, AScriptsCursorIsValidInTheNextCall) {
+  store_entries(2500);
+  std::string cursor = "0";
+  int calls = 0;
+  do {
+    cursor =
+        run("eval \"local page = redis.call('scan', ARGV[1], 'count', 500) "
+            "redis.call('del', unpack(page[2])) return page[1]\" 0 " +
+            cursor);
+  } while (cursor != "0" && ++calls < 10);
+  EXPECT_EQ(calls, 4);
+  EXPECT_TRUE(cluster_.values.empty());
+}
+
+TEST_F(FrameworkTest, OnlyInACacheMayAScriptDeleteMoreKeysThanATransactionHas) {
+  store_entries(5000);
+  cluster_.store("other", "kept");
+  EXPECT_EQ(run(kFlushByPrefix), "-LIMIT");
+  EXPECT_EQ(cluster_.values.size(), 5001U);
+  facts_.cache_ttl = 1h;
+  EXPECT_EQ(run("eval \"for i = 1, 2000 do redis.call('getdel', 'entry:' .. i) end\" 0"), "-LIMIT");
+  EXPECT_EQ(
+      run("eval \"for i = 1, 2000 do redis.call('del', 'entry:' .. i) end while true do end\" 0"),
+      "-LIMIT");
+  EXPECT_EQ(cluster_.values.size(), 5001U);
+  EXPECT_EQ(run(kFlushByPrefix), ":5000");
+  store_entries(2000);
+  EXPECT_EQ(run("eval \"return redis.call('del', unpack(KEYS))\" 2000" + entry_names(2000)),
+            ":2000");
+  EXPECT_EQ(cluster_.values, (Values{{"other", "kept"}}));
+}
+
+TEST_F(FrameworkTest, AfterAFailureAmongTheDeletesARetryStillFindsTheTag) {
+  facts_.cache_ttl = 1h;
+  store_entries(2000);
+  run("sadd tag" + entry_names(2000));
+  send(kFlushTag);
+  ASSERT_TRUE(step_until([this] { return cluster_.values.size() <= 1500 && is_put_next(); }));
+  step([](ClientReply& reply) { std::get<msg::PutDone>(reply).answer = Answer::unknown; });
+  EXPECT_EQ(finish(), "-UNKNOWN");
+  EXPECT_EQ(run("scard tag"), ":2000");
+  EXPECT_EQ(run(kFlushTag), ":1");
+  EXPECT_TRUE(cluster_.values.empty());
+}
+
+TEST_F(FrameworkTest, AnEntryThatIsStoredAgainDuringTheDeletesDoesNotOutliveItsTag) {
+  facts_.cache_ttl = 1h;
+  store_entries(2000);
+  run("sadd tag" + entry_names(2000));
+  send(kFlushTag);
+  ASSERT_TRUE(step_until([this] { return cluster_.values.size() == 1; }));
+  cluster_.store("entry:1", "recomputed");
+  // A failure does not end the second pass.
+  ASSERT_TRUE(step_until([this] { return !cluster_.values.contains("tag") && is_put_next(); }));
+  step([this](ClientReply& reply) {
+    std::get<msg::PutDone>(reply).answer = Answer::unknown;
+    cluster_.store("entry:1", "recomputed");
+  });
+  EXPECT_EQ(finish(), ":1");
+  EXPECT_TRUE(cluster_.values.empty());
+}
+
+TEST_F(FrameworkTest, ACacheExpiresAllKeysButShowsOnlyTheClientsExpiries) {
+  facts_.cache_ttl = 1600s;
+  const auto life_of = [this](const char* key) {
+    return std::chrono::ceil<std::chrono::seconds>(cluster_.expiries[key] - cluster_.wall());
+  };
+  run("set page x\nsadd tag page\nincr rate\nset long x ex 99999\nmset a 1 b 2");
+  for (const char* key : {"page", "long", "b"}) EXPECT_EQ(life_of(key), 1500s) << key;
+  EXPECT_EQ(life_of("tag"), 1600s);
+  EXPECT_EQ(run("ttl page\nttl long\nexpire rate 60 nx\nttl rate"), ":-1 :1500 :1 :60");
+  cluster_.time += 30s;
+  EXPECT_EQ(run("incr rate\nttl rate\npersist long\nttl long"), ":2 :30 :1 :-1");
+  cluster_.time += 1000s;
+  EXPECT_EQ(run("set page y\nsadd tag page"), "+OK :0");
+  EXPECT_GT(life_of("tag"), life_of("page"));
+  run("expire tag 99999");
+  cluster_.time += 1000s;
+  run("set page z\nsadd tag page");
+  facts_.cache_ttl = 16s;
+  run("sadd tag other");
+  EXPECT_GT(life_of("tag"), life_of("page"));
+}
+
+TEST_F(FrameworkTest, AScriptOnBusyKeysHoldsThemAndCommits) {
+  send("eval \"return redis.call('incr', KEYS[1]) + redis.call('incr', KEYS[2])\" 2 a b");
+  for (int i = 0; i < 20 && client_->has_commands_in_flight(); ++i) {
+    if (!cluster_.held.contains("a")) cluster_.store("a", "10");
+    step();
+  }
+  EXPECT_EQ(client_->output(), ":12\r\n");
+  EXPECT_TRUE(cluster_.held.empty());
+}
+
+TEST_F(FrameworkTest, AHoldEndsIfTheScriptThenChangesNothing) {
+  send("renamenx a b");
+  cluster_.store("a", "1");
+  step();
+  cluster_.store("b", "theirs");
+  EXPECT_EQ(finish(), ":0");
+  EXPECT_EQ(cluster_.held.size(), 2U);
+  step();
+  EXPECT_TRUE(cluster_.held.empty());
+}
+
+TEST_F(FrameworkTest, OtherConnectionsPassATransactionThatWaits) {
+  widen_window();
+  cluster_.store("a", "old");
+  send("rename a unavailable\nget a");
+  const auto stuck = std::exchange(cluster_.sent, {});
+  const auto reader = start_other("get a");
+  step();
+  EXPECT_EQ(reader->output(), "$3\r\nold\r\n");
+  const auto writer = start_other("append a +"), copier = start_other("copy a b");
+  EXPECT_TRUE(cluster_.sent.empty());
+  cluster_.time = shared_.queues.next_wake();
+  for (int i = 0; i < 10; ++i) step();
+  EXPECT_EQ(writer->output(), ":4\r\n");
+  EXPECT_EQ(copier->output(), ":1\r\n");
+  cluster_.sent = stuck;
+  EXPECT_EQ(finish(), "+OK $-1");
+  EXPECT_EQ(cluster_.values, (Values{{"b", "old+"}, {"unavailable", "old+"}}));
+}
+
+TEST_F(FrameworkTest, AVeryLargeDeleteTakesItsTimeAndLetsOthersIn) {
+  store_entries(3000);
+  send("del" + entry_names(3000));
+  EXPECT_LE(cluster_.sent.size(), 256U);
+  const auto reader = start_other("exists other");
+  step();
+  EXPECT_EQ(reader->output(), ":0\r\n");
+  const Instant began = cluster_.time;
+  for (; !cluster_.sent.empty(); step())
+    std::rotate(cluster_.sent.begin(), cluster_.sent.begin() + 1, cluster_.sent.end());
+  EXPECT_GT(cluster_.time - began, settings_.timeout);
+  EXPECT_EQ(finish(), ":3000");
+}
+
+TEST_F(FrameworkTest, ALargeCollectionIsDecodedOnlyWhenAnotherGatewayHasChangedIt) {
+  run("sadd tag" + entry_names(2000));
+  const std::string before = cluster_.values["tag"];
+  for (const char* line : {"sismember tag new", "sadd tag new", "sscan tag 0 match new",
+                           "pexpire tag 99999", "scard tag"})
+    run(line);
+  EXPECT_EQ(run("sismember tag new"), ":1");
+  EXPECT_EQ(shared_.queues.counters().decodes, 0U);
+  cluster_.store("tag", before);
+  EXPECT_EQ(run("sismember tag new"), ":0");
+  EXPECT_EQ(shared_.queues.counters().decodes, 1U);
+}
+
+TEST_F(FrameworkTest, AValueWhosePutHasFailedIsNotRemembered) {
+  run("sadd tag" + entry_names(2000));
+  send("sadd tag new");
+  step();
+  msg::PutDone refused;
+  refused.answer = Answer::unavailable;
+  std::exchange(cluster_.sent, {}).at(0).second(refused);
+  EXPECT_EQ(finish(), "-TRYAGAIN");
+  EXPECT_EQ(run("sismember tag new"), ":0");
+}
+
+}  // namespace
+}  // namespace kv::redis
