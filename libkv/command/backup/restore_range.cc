@@ -24,7 +24,7 @@ DumpedKey own_copy(DumpedKey key) {
   return key;
 }
 
-/// Selects the changes of one pass over the range.
+/// A restore writes either all changed keys, or only those that it deletes or makes smaller.
 enum class Pass { all, shrinking };
 
 /// Yields the keys that a restore must write. A key without siblings must be deleted.
