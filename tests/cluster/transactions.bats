@@ -116,6 +116,8 @@ END
 @test "a coordinator reads only a few of the largest values at a time, and its limit in bytes grows with them" {
   local key
   start_cluster 1 --partitions 4 --set value_bytes_max=64MiB
+  # The default timeout is too short to read 90 MB on a busy machine.
+  export KV_TIMEOUT=2m
   create_bank
   jq -nc 'range(20) | {key: "large\(.)", value: ("x" * 1000000)}' | kv-put --jsonl
   assert_equal "$(kv-get --snapshot large{0..19} | wc -l)" 20
