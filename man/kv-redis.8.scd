@@ -141,18 +141,21 @@ kv never evicts keys, and frameworks such as Rails store entries without an expi
 kv-keyspace create cache --kind cp --transactions --ttl 7d
 ```
 
-Each key then expires within that time after its last write, and a later expiry of its own is cut. TTL still returns -1 for a key to which no client has given an expiry. Keys that were stored before the
-declaration keep their expiry until they are written, so run FLUSHDB once. Keep sessions, locks and rate limits that must last longer in another database.
+Each key then expires within that time, and a later expiry of its own is cut. TTL still returns -1 for a key to which no client has given an expiry. Keys that were stored before the
+declaration may expire earlier or later, so run FLUSHDB once. Keep sessions, locks and rate limits that must last longer in another database.
 
-To make a cache of a database that is in use, first name it in _redis.caches_ and restart all gateways, and then set the time to live. Leave caches out of backups (*kv-backup --exclude*), because a restore can leave
-entries that their tags do not list.
+To make a cache of a database that is in use, first name it in _redis.caches_ and restart all gateways, and then set the time to live. Leave caches out of backups (*kv-backup --exclude*), because a restored
+cache lacks all later invalidations.
 
-A tag must outlive its entries. So sets and sorted sets get the whole time, and the other types fifteen sixteenths of it. Adding a member that a set already has renews the set, too, and a set or sorted set whose own expiry is later
-is treated as having none, also by TTL. A write to an entry does not renew its tags: add the entry to them again, or it may outlive them.
+A tag must outlive its entries. So a set or sorted set gets the whole time at each write, also if it already has the added member. One whose own expiry is later is treated as having none, also by TTL.
+A key of another type gets about fifteen sixteenths of the time when it is created, and neither SET nor EXPIRE extends that. For this, SET in a cache reads the key first.
 
 In a cache, a script outside a MULTI may delete more keys than a transaction has. The keys that it only deletes then go first, one by one, and its DEL counts each of them as existing. Its other changes commit last and together, so that a retry
-still finds the tag. After such a commit the keys are deleted once more, because an entry may have been stored again in between. Other clients can see these steps, and a failure among them is UNKNOWN. If the gateway dies after the commit, such an entry may remain without its tag; FLUSHDB removes it.
-Such a script takes as long as DEL of all these keys, so raise the library's timeout for flushes.
+still finds the tag. After such a commit the keys are deleted once more, because an entry may have been stored again in between. Other clients can see these steps, and a failure among them is UNKNOWN.
+Such a script takes twice as long as DEL of all these keys, so raise the library's timeout for flushes.
+
+The gateway keeps the list of these keys in the cache until it has finished. If it dies, any gateway of the cache takes over after about five seconds. The list's keys begin with the byte 0xFF and _kv-redis:flush:_.
+SCAN, KEYS and DBSIZE leave them out.
 
 # SCRIPTS
 
@@ -224,8 +227,8 @@ Besides Redis's usual errors, a client can get these:
 *CROSSSLOT*
 	Several keys would have to be used atomically, but the keyspace has no transactions, or they are in different databases.
 
-LIMIT appears among the replies of EXEC, because phpredis does not report an error in their place. So do TRYAGAIN, UNKNOWN, NOPERM and OOM, in a MULTI on several keys without WATCH,
-scripts or commands such as RENAME. If that MULTI is atomic, all of its commands have the same error.
+If a MULTI fails as a whole, EXEC repeats the error for each command, because phpredis does not report an error in place of the replies. EXECABORT and CROSSSLOT are EXEC's only reply.
+After WATCH, so are TRYAGAIN, NOPERM, OOM and MISCONF: nothing was changed then, which is how applications read phpredis's _false_.
 
 Without a majority, a command fails only after _client.timeout_, which is 5 seconds by default. A command that has not got its turn by then fails with TRYAGAIN.
 Even under overload, a command ends within 1.5 times _client.timeout_. A write that is in doubt may wait one more second for its result, and a value over 1 MiB or

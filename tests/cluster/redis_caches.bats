@@ -5,14 +5,14 @@ load gateways
 load redis_gateway
 
 @test "an update that a MULTI stores together with its unlock is never lost" {
-  transactions=1 use_redis 3
+  encrypted=1 transactions=1 use_redis 5
   local first=$port
   start_redis second 30s
   run_script redis/contention.py unlock_in_multi "$first" "$port"
 }
 
 @test "a script gets its turn at keys that another gateway writes all the time" {
-  transactions=1 use_redis 3
+  encrypted=1 transactions=1 use_redis 5
   local first=$port
   start_redis second 30s
   run_script redis/contention.py script_on_busy_keys "$first" "$port"
@@ -40,7 +40,7 @@ load redis_gateway
 }
 
 @test "one script deletes a thousand entries that are too large to be read together, and updates their tag" {
-  transactions=1 use_redis 3
+  encrypted=1 transactions=1 use_redis 5
   local keys
   mapfile -t keys < <(seq -f entry:%g 1000)
   printf "%s\t$(printf %06000d 0)\n" "${keys[@]}" | kv-put --tsv --keyspace "$database" --timeout 60s
@@ -51,7 +51,7 @@ load redis_gateway
 }
 
 @test "a cache expires keys that have no expiry, and lets a script flush any number of them" {
-  transactions=1 use_redis 3
+  encrypted=1 transactions=1 use_redis 5
   local flush="for _, key in ipairs(redis.call('keys', 'page:*')) do redis.call('del', key) end return 1"
   seq -f $'SET page:%g old\r' 1500 | cli --pipe
   cli eval "$flush" 0 | grep '^LIMIT at most 1024 keys.*redis.caches'
@@ -73,6 +73,16 @@ load redis_gateway
   start_redis brief 30s "caches = \"$database\""
   assert_equal "$(cli set page forever) $(cli set long x ex 99999) $(cli sadd tag page)" 'OK OK 1'
   await 30 eval '[[ $(cli exists page long tag) == 0 ]]'
+}
+
+@test "an entry that is stored during a flush does not outlive its tag, even if the gateway dies after the commit" {
+  encrypted=1 transactions=1 use_redis 5
+  kv-keyspace alter "$database" --ttl 1h
+  start_redis doomed 30s "caches = \"$database\""
+  local doomed=$port
+  start_redis survivor 30s "caches = \"$database\""
+  run_script redis/contention.py kill_after_flush_commit "$doomed" "$port" "$(<doomed.pid)"
+  await 60 eval "[[ -z \$(kv-scan --keyspace $database --keys) ]]"
 }
 
 @test "a flood of commands on unavailable keys does not make those on healthy keys wait for its timeout" {

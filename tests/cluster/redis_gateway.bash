@@ -11,16 +11,17 @@ start_redis_cluster() {
 # [redis]. Sets `port`.
 start_redis() {
   port=$(free_port)
-  printf '%s\n' '[redis]' "databases = \"$database\"" "${@:3}" >"$1.toml"
-  KV_TIMEOUT=$2 start_gateway "$1" kv-redis --config "$1.toml" --listen "tcp://127.0.0.1:$port"
+  (umask 077 && printf '%s\n' "${client_settings-}" '[redis]' "databases = \"$database\"" "${@:3}" >"$1.toml")
+  KV_TIMEOUT=$2 start_gateway "$1" env -u KV_KEY_FILE kv-redis --config "$1.toml" --listen "tcp://127.0.0.1:$port"
 }
 
 # use_redis MEMBERS [SETTING…]: starts the test's own gateway `redis` on a shared cluster. Its keyspace has
-# transactions if the variable `transactions` is set.
+# transactions if the variable `transactions` is set, and the cluster uses TCP with keys if `encrypted` is.
 use_redis() {
-  use_shared_cluster "$1" --partitions 4
+  use_shared_cluster "$1" --partitions 4 ${encrypted:+--encrypted}
   database=$KV_KEYSPACE-redis
   kv-keyspace create "$database" --kind cp ${transactions:+--transactions} --timeout 30s >/dev/null
+  [[ -z ${encrypted-} ]] || client_settings=$(kv-access add "$database" --role write --timeout 30s)
   start_redis redis 30s "${@:2}"
 }
 

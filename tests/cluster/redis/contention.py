@@ -1,9 +1,11 @@
 """Clients of two gateways compete for keys.
 
-usage: contention.py SCENARIO FIRST_ADDRESS SECOND_ADDRESS
+usage: contention.py SCENARIO FIRST_ADDRESS SECOND_ADDRESS [FIRST_PID]
 """
 
 import concurrent.futures
+import os
+import signal
 import sys
 import threading
 
@@ -55,6 +57,36 @@ def script_on_busy_keys(pool):
     total = b"%d" % (10 + sum(each.result() for each in others))
     assert connection.call("MGET", *keys)[1] == [("$", total)] * len(keys)
     return others
+
+
+def stop_after_flush_commit(pid):
+    """Returns false if the flush has ended before the first gateway could be stopped."""
+    entries = [f"entry:{i:04}" for i in range(3000)]
+    flusher, other = (Connection(address, timeout=120) for address in ADDRESSES)
+    assert other.call("SADD", "tag", *entries) == (":", b"3000")
+    assert other.call("SET", entries[0], "old") == ("+", b"OK")
+    flusher.send(["EVAL", "redis.call('del', unpack(redis.call('smembers', 'tag'))) redis.call('del', 'tag')", 0])
+    while other.call("EXISTS", entries[0]) == (":", b"1"):
+        pass
+    os.kill(pid, signal.SIGSTOP)
+    assert other.call("SET", entries[0], "recomputed") == ("+", b"OK")
+    is_in_time = other.call("EXISTS", "tag") == (":", b"1")
+    while other.call("EXISTS", "tag") == (":", b"1"):
+        os.kill(pid, signal.SIGCONT)
+        other.call("EXISTS", entries[0])
+        os.kill(pid, signal.SIGSTOP)
+    if is_in_time and other.call("KEYS", "*")[1] == [("$", entries[0].encode())]:
+        return True
+    os.kill(pid, signal.SIGCONT)
+    flusher.receive()
+    return False
+
+
+def kill_after_flush_commit(_pool):
+    pid = int(sys.argv[4])
+    assert any(stop_after_flush_commit(pid) for _ in range(10))
+    os.kill(pid, signal.SIGKILL)
+    return []
 
 
 with concurrent.futures.ThreadPoolExecutor(8) as threads:

@@ -35,7 +35,7 @@ struct KeyState {
 
   /// Zero unless the database is a cache (execution/cache_expiry.h).
   Duration cache_ttl{};
-  WallTime cache_expiry{};  ///< When a key without `expiry` leaves the cache. 1970: never.
+  WallTime cache_expiry{};  ///< When the key leaves the cache at the latest. 1970: not set yet.
 
   bool exists() const { return value.index() != 0; }
   /// Null if the value is of another type, or does not exist.
@@ -74,6 +74,7 @@ struct KeyState {
   void remove() {
     set({});
     expiry.reset();
+    cache_expiry = {};
   }
   /// A moment that has passed removes the key. One after the year 2200 is taken for that.
   void expire_at(int64_t milliseconds, bool is_relative);

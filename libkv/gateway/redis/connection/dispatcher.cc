@@ -348,8 +348,9 @@ void Dispatcher::on_exec(const Arguments& /*arguments*/, const Respond& respond)
   if (std::exchange(failed_watch_is_unseen_, false) || transaction->is_broken ||
       (watch && watch->is_incomplete))
     return respond(aborted_error());
-  const auto respond_to_all = [respond, count = transaction->commands.size()](Reply reply) {
-    respond(limit_of(reply) && count > 0 ? error_for_each(reply, count) : std::move(reply));
+  const auto respond_to_all = [respond, count = transaction->commands.size(),
+                               has_watch = watch.has_value()](Reply reply) {
+    respond(reply_to_exec(std::move(reply), count, has_watch));
   };
   KeyJob job{id_, keyspace(), {}, true};
   const auto script_time = std::make_shared<Duration>();

@@ -23,7 +23,6 @@ struct RunningJob {
   size_t operations_left = 1;
   bool is_transaction = false;
   bool is_one_operation = true;
-  bool fails_each_part = false;  ///< As it would if it ran for each key.
   Respond respond;
   std::shared_ptr<size_t> bytes_of_all_jobs;
   size_t bytes_of_all_jobs_max = 0;
@@ -56,9 +55,7 @@ void finish_job(RunningJob& job) {
 /// `places` says where in the job's replies those of the operation belong.
 void take_outcome(RunningJob& job, const std::vector<size_t>& places, KeyOutcome outcome) {
   if (outcome.is_aborted) return job.respond({Reply::Kind::null_array});
-  if (outcome.failure && job.is_one_operation)
-    return job.respond(job.fails_each_part ? error_for_each(*outcome.failure, job.parts.size())
-                                           : *outcome.failure);
+  if (outcome.failure && job.is_one_operation) return job.respond(*outcome.failure);
   for (size_t i = 0; i < places.size(); ++i) {
     Reply& reply = job.replies[places[i]];
     reply = outcome.failure ? *outcome.failure : std::move(outcome.replies[i]);
@@ -229,7 +226,6 @@ void run_job(KeyJob job, SharedState& shared, Respond respond) {
     take_outcome(*running, running->places, std::move(outcome));
   };
   if (may_split) {
-    running->fails_each_part = job.is_transaction;
     operation.split = [running, connection = job.connection, &counters = shared.counters](
                           std::vector<KeyStep> all, const Reply& refusal) {
       ++(limit_of(refusal) ? counters.not_atomic_too_large
@@ -242,8 +238,12 @@ void run_job(KeyJob job, SharedState& shared, Respond respond) {
   shared.queues.add_transaction(job.keyspace, shape.keys, std::move(operation), job.waited);
 }
 
-Reply error_for_each(const Reply& error, size_t commands) {
-  return Reply::array(std::vector<Reply>(commands, error));
+Reply reply_to_exec(Reply reply, size_t commands, bool has_watch) {
+  if (!reply.is_error() || commands == 0) return reply;
+  // After WATCH, an application takes phpredis's false to mean that nothing was changed.
+  const bool is_repeated = limit_of(reply) || reply.text.starts_with("UNKNOWN ") ||
+                           (!has_watch && !reply.text.starts_with("CROSSSLOT "));
+  return is_repeated ? Reply::array(std::vector<Reply>(commands, reply)) : reply;
 }
 
 Reply one_watched_key_error() {

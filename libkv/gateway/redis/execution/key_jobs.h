@@ -38,9 +38,9 @@ struct KeyJob {
 JobPart part_of(const KeyCommand& command, Arguments arguments, SharedState& shared);
 void run_job(KeyJob job, SharedState& shared, Respond respond);
 
-/// Returns the reply of an EXEC whose commands have all failed. phpredis does not report an error
-/// in place of that array: it returns false, or waits for further replies.
-Reply error_for_each(const Reply& error, size_t commands);
+/// Repeats the error of a whole MULTI for each of its commands, where phpredis would hide it. In
+/// place of that array, it returns false or waits for further replies.
+Reply reply_to_exec(Reply reply, size_t commands, bool has_watch);
 Reply one_watched_key_error();
 
 }  // namespace kv::redis

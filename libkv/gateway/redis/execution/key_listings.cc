@@ -25,7 +25,7 @@ msg::ClientScan scan_request(const std::string& keyspace, const ScanOptions& opt
 }
 
 bool is_wanted(const msg::KeyRecord& found, const Pattern& pattern, const ScanOptions& options) {
-  if (!pattern.matches(found.key.view())) return false;
+  if (is_hidden(found) || !pattern.matches(found.key.view())) return false;
   return !options.type ||
          *options.type == type_name(decode_value(found.record.siblings.at(0).value.view()));
 }

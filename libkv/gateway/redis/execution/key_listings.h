@@ -20,6 +20,13 @@
 
 namespace kv::redis {
 
+/// The gateway's own keys begin with this (parted_flush.h), and listings leave them out. On disk:
+/// never change.
+inline constexpr BytesView kFlushKeyPrefix = "\xffkv-redis:flush:";
+inline bool is_hidden(const msg::KeyRecord& found) {
+  return found.key.view().starts_with(kFlushKeyPrefix);
+}
+
 /// Returns a request for the keys that can match, without their values unless a type is asked for.
 msg::ClientScan scan_request(const std::string& keyspace, const ScanOptions& options);
 bool is_wanted(const msg::KeyRecord& found, const Pattern& pattern, const ScanOptions& options);

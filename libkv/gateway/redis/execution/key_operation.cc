@@ -58,12 +58,7 @@ void load_state(const Record& record, KeyState* state, std::optional<Value> deco
   if (record.siblings.empty()) return;
   const Sibling& sibling = record.siblings.back();
   state->value = decoded ? std::move(*decoded) : decode_value(sibling.value.view());
-  if (!sibling.expiry) return;
-  if (state->cache_ttl > Duration() && is_cache_expiry(*sibling.expiry)) {
-    state->cache_expiry = *sibling.expiry;
-  } else {
-    state->expiry = Expiry{*sibling.expiry};
-  }
+  if (sibling.expiry) load_expiry(*sibling.expiry, state);
 }
 
 Reply waited_too_long_error(bool for_memory) {

@@ -145,9 +145,11 @@ bool store_state(KeyState& state, Write* write) {
   return true;
 }
 
-/// Returns true if the step replaces its key, so that its reply does not depend on the key's state.
-inline bool overwrites(const KeyStep& step) {
-  return step.command != nullptr && overwrites(*step.command, step.arguments);
+/// Returns true if the step replaces its key, so that it does not depend on the key's state. In a
+/// cache it does, because the new value keeps the key's cache expiry.
+inline bool overwrites(const KeyStep& step, const KeyState& absent) {
+  return absent.cache_ttl == Duration() && step.command != nullptr &&
+         overwrites(*step.command, step.arguments);
 }
 
 Reply waited_too_long_error(bool for_memory);

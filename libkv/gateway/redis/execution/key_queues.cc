@@ -19,9 +19,9 @@ constexpr Duration kYieldTime = 3ms;
 /// key.
 constexpr Duration kStallTime = 250ms;
 
-bool begins_by_overwriting(const KeyOperation& operation) {
+bool begins_by_overwriting(const KeyOperation& operation, const KeyState& absent) {
   return operation.watched.empty() && !operation.steps.empty() &&
-         overwrites(operation.steps.front());
+         overwrites(operation.steps.front(), absent);
 }
 
 bool may_write(const KeyOperation& operation) {
@@ -31,8 +31,8 @@ bool may_write(const KeyOperation& operation) {
 
 /// Returns true if it may write a value that it must read first. Only such an operation takes over
 /// the place of a failed one in the line for memory.
-bool may_rewrite(const KeyOperation& operation) {
-  return may_write(operation) && !begins_by_overwriting(operation);
+bool may_rewrite(const KeyOperation& operation, const KeyState& absent) {
+  return may_write(operation) && !begins_by_overwriting(operation, absent);
 }
 
 }  // namespace
@@ -125,17 +125,12 @@ void KeyQueues::add_bulk(const std::string& keyspace, KeyOperations operations) 
   bulks_.add({all->size(), [all](size_t i) { return std::move((*all)[i]); }, start});
 }
 
-/// The deletes pass the lines, in which their own transaction may stand.
-void KeyQueues::delete_keys(const std::string& keyspace, const KeyTransaction::KeyList& all,
-                            KeyTransaction::OnDeleted done) {
-  const auto make = [all, command = find_key_command("del")](size_t i) {
-    return std::pair((*all)[i], KeyOperation{.steps = {{command, {"del", (*all)[i]}}}});
-  };
-  const auto start = [this, keyspace](const std::string& key, KeyOperation operation,
-                                      Duration waited) {
+/// The operations of a flush pass the lines, in which their own transaction may stand.
+void KeyQueues::run_past_lines(const std::string& keyspace, BulkFeeder::Bulk bulk) {
+  bulk.start = [this, keyspace](const std::string& key, KeyOperation operation, Duration waited) {
     append(queue_of(keyspace, key), {std::move(operation), link_.now() + limit_.timeout - waited});
   };
-  bulks_.add({all->size(), make, start, std::move(done)});
+  bulks_.add(std::move(bulk));
 }
 
 /// Returns the last transaction of these keys, if it has no others and has not begun.
@@ -162,8 +157,8 @@ void KeyQueues::add_transaction(const std::string& keyspace, const std::vector<s
   Reservation* reservation = joinable(keyspace, keys);
   const bool is_new = reservation == nullptr;
   if (is_new) {
-    const KeyTransaction::Context context{limit_,   link_,    counters_,
-                                          cursors_, decoded_, list_memory_};
+    const KeyTransaction::Context context{limit_,   link_,        counters_, cursors_,
+                                          decoded_, list_memory_, flushes_};
     reservation = &reservations_.emplace_front(
         Reservation{{keyspace, keys, empty_state(keyspace), facts_of(keyspace), context}});
     reservation->place = reservations_.begin();
@@ -198,7 +193,8 @@ void KeyQueues::on_deadline(Reservation& reservation, Instant now) {
   if (const auto claim = claims_.find(reservation.awaited_claim); claim != claims_.end())
     std::erase(claim->second, &reservation);
   reservation.transaction.fail_overdue(now, reservation.task.wanted_bytes > 0);
-  if (!reservation.transaction.is_finished() && !may_rewrite(reservation.transaction.first()))
+  if (!reservation.transaction.is_finished() &&
+      !may_rewrite(reservation.transaction.first(), empty_state(reservation.task.keyspace)))
     reservation.task.wanted_bytes = 0;
   go_on(reservation);
 }
@@ -224,11 +220,7 @@ void KeyQueues::begin(Reservation& reservation) {
   const auto may_commit = [this, &task](const WriteSize& size) {
     return tasks_.start_write(task, size);
   };
-  const auto delete_in_parts = [this, &reservation](const KeyTransaction::KeyList& keys,
-                                                    KeyTransaction::OnDeleted done) {
-    delete_keys(reservation.transaction.keyspace(), keys, std::move(done));
-  };
-  reservation.transaction.begin_round(task.waited, {may_commit, delete_in_parts, on_end});
+  reservation.transaction.begin_round(task.waited, {may_commit, on_end});
 }
 
 /// Schedules the transaction's next round, or destroys it if it is finished.
@@ -284,7 +276,8 @@ void KeyQueues::on_deadline(Queue& queue, Instant now) {
   while (queue.has_own_turn() && queue.waiting.front().deadline <= now)
     fail_first(queue, waited_too_long_error(queue.task.wanted_bytes > 0 ||
                                             queue.waiting.front().operation.has_waited_for_memory));
-  if (queue.has_own_turn() && !may_rewrite(queue.waiting.front().operation))
+  if (queue.has_own_turn() &&
+      !may_rewrite(queue.waiting.front().operation, empty_state(queue.keyspace())))
     queue.task.wanted_bytes = 0;
   go_on(queue);
 }
@@ -294,8 +287,8 @@ void KeyQueues::begin(Queue& queue) {
   queue.streak.begin_try(link_.now());
   std::optional<Known> known = std::exchange(queue.known, std::nullopt);
   if (known) known->share.reset();
-  if (begins_by_overwriting(queue.waiting.front().operation)) {
-    KeyState state = empty_state(queue.keyspace());
+  if (KeyState state = empty_state(queue.keyspace());
+      begins_by_overwriting(queue.waiting.front().operation, state)) {
     run_batch(queue, queue.waiting.size(), std::nullopt, state);
     const KeyOutcome& first = queue.waiting.front().outcome;
     // It has no replies if it has failed, or has become a transaction.

@@ -7,7 +7,7 @@
 //
 // - After a put, the next batch runs on the value just stored, without a get. If that batch changes
 //   nothing, no put has checked the value, so it is run again after a get.
-// - A batch that begins by overwriting the key needs no get, and its put has no condition.
+// - Outside a cache, a batch that begins by overwriting the key needs no get and no condition.
 // - A put that may have been stored is reported as that, and never made again.
 // - A gateway that keeps writing a key pauses now and then, so that other gateways get their turn.
 //
@@ -81,6 +81,7 @@ class KeyQueues {
   /// The state of a key that does not exist.
   KeyState empty_state(std::string_view keyspace);
   ScanCursors& cursors() { return cursors_; }
+  PartedFlushes& flushes() { return flushes_; }
 
  private:
   struct Queue;
@@ -142,8 +143,7 @@ class KeyQueues {
   Reservation* joinable(const std::string& keyspace, const std::vector<std::string>& keys);
   void add_transaction(const std::string& keyspace, const std::vector<std::string>& keys,
                        KeyOperation operation, Instant deadline);
-  void delete_keys(const std::string& keyspace, const KeyTransaction::KeyList& all,
-                   KeyTransaction::OnDeleted done);
+  void run_past_lines(const std::string& keyspace, BulkFeeder::Bulk bulk);
   void forget_known(Queue& queue);
   void on_deadline(Reservation& reservation, Instant now);
   void begin(Reservation& reservation);
@@ -176,6 +176,8 @@ class KeyQueues {
   /// The names of the queues whose first reservation may be passed at that time.
   std::multimap<Instant, std::string> stalls_;
   BulkFeeder bulks_;
+  PartedFlushes flushes_{link_, stored_bytes_max_,
+                         std::bind_front(&KeyQueues::run_past_lines, this)};
   DecodedValues decoded_;
   WorkBudget list_memory_;
   ScanCursors cursors_;

@@ -143,7 +143,7 @@ Reply KeySet::list(const Arguments& arguments) {
 
 void KeySet::save(KeyState* state) {
   if (undo_.empty() || undo_.back().contains(state)) return;
-  Saved& saved = undo_.back()[state] = {{}, state->expiry, state->writes};
+  Saved& saved = undo_.back()[state] = {{}, state->expiry, state->cache_expiry, state->writes};
   if (state->exists()) saved.value = encode_value(state->value);
 }
 
@@ -158,6 +158,7 @@ void KeySet::end_undo(bool restores) {
   for (const auto& [state, saved] : level) {
     state->value = saved.value ? decode_value(*saved.value) : Value();
     state->expiry = saved.expiry;
+    state->cache_expiry = saved.cache_expiry;
     state->writes = saved.writes;
   }
 }

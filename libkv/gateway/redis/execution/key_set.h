@@ -89,6 +89,7 @@ class KeySet {
   struct Saved {
     std::optional<std::string> value;  ///< Encoded, which is cheaper than a copy.
     std::optional<Expiry> expiry;
+    WallTime cache_expiry;
     uint64_t writes = 0;
   };
 

@@ -10,8 +10,6 @@ namespace kv::redis {
 
 namespace {
 
-constexpr unsigned kSecondDeleteTries = 3;
-
 /// Returns true if the failure has stored nothing, and concerns the transaction, not one command.
 bool allows_split(const Reply& failure) {
   return (limit_of(failure) && !is_size_error(failure)) || failure.text.starts_with("CROSSSLOT ");
@@ -28,8 +26,8 @@ void KeyTransaction::fail_overdue(Instant now, bool lacks_memory) {
 }
 
 bool KeyTransaction::only_overwrites() const {
-  return std::ranges::all_of(waiting_, [](const Waiting& each) {
-    const auto replaces = [](const KeyStep& step) { return overwrites(step); };
+  return std::ranges::all_of(waiting_, [this](const Waiting& each) {
+    const auto replaces = [this](const KeyStep& step) { return overwrites(step, absent_); };
     return each.operation.watched.empty() && std::ranges::all_of(each.operation.steps, replaces);
   });
 }
@@ -148,9 +146,10 @@ void KeyTransaction::run_on(const std::vector<msg::KeyRecord>& records) {
   absent.random = &random;
   if (!first_.listings)
     first_.listings = std::make_unique<KeyListings>(keyspace_, context_.cursors);
-  KeySet keys(std::move(absent),
-              {true, facts_.keys_max(), first_.takes_optional_keys, first_.deletes_unread,
-               context_.list_memory.bytes_max(), first_.listings.get()});
+  // The commit of a flush in parts needs room for its mark.
+  const size_t keys_max = facts_.keys_max() - (first_.deletes_unread ? 1 : 0);
+  KeySet keys(std::move(absent), {true, keys_max, first_.takes_optional_keys, first_.deletes_unread,
+                                  context_.list_memory.bytes_max(), first_.listings.get()});
   KeyVersions versions;
   if (const auto error = load_keys(records, &keys, &versions)) return refuse(*error);
   run_batch(keys, versions);
@@ -167,6 +166,7 @@ void KeyTransaction::run_on(const std::vector<msg::KeyRecord>& records) {
   if (keys.has_overflowed() && batch_.size() == 1 && first().may_delete_in_parts &&
       !std::exchange(first_.deletes_unread, true)) {
     runs_singly_ = true;
+    first_.flush_list = PartedFlushes::new_list(*absent_.random);
     first_.undeclared.clear();
     first_.claims.clear();
     return end_round();
@@ -214,6 +214,7 @@ void KeyTransaction::run_batch(KeySet& keys, const KeyVersions& versions) {
 std::optional<Reply> KeyTransaction::describe_commit(KeySet& keys, const KeyVersions& versions,
                                                      msg::ClientTxn* request) const {
   if (keys.writes() == 0) return std::nullopt;
+  if (first_.deletes_unread && absent_.now == WallTime()) return disputed_time_error();
   request->keyspace = keyspace_;
   for (const std::string& key : keys_) {
     const bool is_checked =
@@ -231,9 +232,17 @@ std::optional<Reply> KeyTransaction::describe_commit(KeySet& keys, const KeyVers
     each.action = state.exists() ? msg::TxnAction::put : msg::TxnAction::remove;
     store_state(state, &each);
   }
+  if (first_.deleted || !keys.unread_deletes().empty()) add_flush_mark(request);
   const Status fits = check_transaction(*request, absent_.stored_bytes_max);
   if (fits) return std::nullopt;
   return cluster_error(Answer::invalid, "nothing was changed, because " + fits.error().what);
+}
+
+void KeyTransaction::add_flush_mark(msg::ClientTxn* request) const {
+  KeyState mark = absent_;
+  mark.set(std::string());
+  request->keys.push_back({SharedBytes::copy_of(first_.flush_list.mark), msg::TxnAction::put});
+  store_state(mark, &request->keys.back());
 }
 
 void KeyTransaction::commit(KeySet& keys, const KeyVersions& versions) {
@@ -245,6 +254,11 @@ void KeyTransaction::commit(KeySet& keys, const KeyVersions& versions) {
     if (!round_.may_commit(size)) return end_round();
   }
   if (keys.unread_deletes().empty() && !first_.deleted) return send_commit(std::move(request));
+  delete_unread(keys, std::move(request));
+}
+
+/// Deletes the keys that no earlier round has deleted, and then commits.
+void KeyTransaction::delete_unread(const KeySet& keys, msg::ClientTxn request) {
   using Keys = std::vector<std::string>;
   const auto all =
       std::make_shared<const Keys>(keys.unread_deletes().begin(), keys.unread_deletes().end());
@@ -253,35 +267,21 @@ void KeyTransaction::commit(KeySet& keys, const KeyVersions& versions) {
   if (bytes > first_.deleted_bytes &&
       !take_list_memory(bytes - std::exchange(first_.deleted_bytes, bytes)))
     return refuse(list_too_large_error());
-  KeyList added = all;
-  if (const KeyList before = std::exchange(first_.deleted, all)) {
+  PartedFlushes::Keys added = all;
+  if (const auto before = std::exchange(first_.deleted, all)) {
     Keys difference;
     std::ranges::set_difference(*all, *before, std::back_inserter(difference));
     added = std::make_shared<const Keys>(std::move(difference));
   }
-  delete_keys(added, [this, request = std::move(request)] { send_commit(request); });
-}
-
-/// The deletes have their own time.
-void KeyTransaction::delete_keys(const KeyList& keys, std::function<void()> then) {
-  round_.delete_keys(keys, [this, began = context_.link.now(),
-                            then = std::move(then)](const std::optional<Reply>& failure) {
+  // Without a commit no tag changes, so the keys need no list.
+  FlushList* list = request.keys.empty() ? nullptr : &first_.flush_list;
+  const auto on_deleted = [this, began = context_.link.now(),
+                           request = std::move(request)](const std::optional<Reply>& failure) {
     if (failure) return refuse(*failure);
-    waiting_.front().deadline += context_.link.now() - began;
-    then();
-  });
-}
-
-/// The tag has gone, so no retry by the client could find what this misses.
-void KeyTransaction::delete_again(unsigned tries) {
-  round_.delete_keys(first_.deleted, [this, tries](const std::optional<Reply>& failure) {
-    if (!failure) return finish_batch();
-    if (tries > 1) return delete_again(tries - 1);
-    refuse(
-        Reply::error("it has committed, but entries that were stored meanwhile may have lost their "
-                     "tag, so run FLUSHDB: " +
-                     failure->text));
-  });
+    waiting_.front().deadline += context_.link.now() - began;  // The deletes have their own time.
+    send_commit(request);
+  };
+  context_.flushes.delete_first(keyspace_, added, list, on_deleted);
 }
 
 void KeyTransaction::send_commit(msg::ClientTxn request) {
@@ -302,7 +302,10 @@ void KeyTransaction::send_commit(msg::ClientTxn request) {
 void KeyTransaction::on_commit(const msg::PutDone& done) {
   if (done.answer == Answer::ok) {
     if (!first_.deleted || KV_PLANTED(redis_delete_only_once)) return finish_batch();
-    return delete_again(kSecondDeleteTries);
+    return context_.flushes.finish(keyspace_, first_.flush_list,
+                                   [this](const std::optional<Reply>& failure) {
+                                     failure ? refuse(*failure) : finish_batch();
+                                   });
   }
   if (done.answer == Answer::conflict || KV_PLANTED(redis_repeat_unknown_commits)) {
     ++context_.counters.conflicts;

@@ -12,10 +12,7 @@
 // - Operations that only overwrite keys need no snapshot.
 // - After a conflict the snapshot is a hold (msg::ClientTxn), so busy keys cannot starve a script.
 // - If the values are too large together, only those that a run has needed are read.
-//
-// In a cache, a script may delete more keys than a transaction has. Those that it has not read are
-// deleted before the commit, so that a retry after a failure still finds their tag. They are
-// deleted again afterwards: an entry that was stored anew in between would be left without its tag.
+// - In a cache, a script may delete more keys than a transaction has (parted_flush.h).
 //
 // Pure but for the link. Not thread-safe.
 #pragma once
@@ -30,6 +27,7 @@
 #include "libkv/client/contention.h"
 #include "libkv/gateway/redis/execution/decoded_values.h"
 #include "libkv/gateway/redis/execution/key_operation.h"
+#include "libkv/gateway/redis/execution/parted_flush.h"
 #include "libkv/gateway/redis/execution/work_budget.h"
 
 namespace kv::redis {
@@ -44,6 +42,7 @@ class KeyTransaction {
     ScanCursors& cursors;
     DecodedValues& decoded;
     WorkBudget& list_memory;  ///< For the keys that scripts list, or delete unread.
+    PartedFlushes& flushes;
   };
   /// `keys` has all that its operations name or watch, sorted and each once. `absent` is the state
   /// of a key that does not exist.
@@ -59,12 +58,8 @@ class KeyTransaction {
   void add(KeyOperation operation, Instant deadline) {
     waiting_.push_back({std::move(operation), deadline});
   }
-  using KeyList = std::shared_ptr<const std::vector<std::string>>;
-  using OnDeleted = std::function<void(const std::optional<Reply>& failure)>;
   struct RoundCallbacks {
     std::function<bool(const WriteSize&)> may_commit;  ///< If not, the round ends.
-    /// Deletes each key on its own, and calls back later.
-    std::function<void(const KeyList& keys, OnDeleted)> delete_keys;
     /// It is called now or later, with the time to pause before the next round. It may destroy this
     /// object.
     std::function<void(Duration pause)> on_end;
@@ -98,7 +93,9 @@ class KeyTransaction {
     bool probes = false;  ///< Only the keys in `needed_values` are read.
     std::set<std::string> needed_values;
     bool deletes_unread = false;
-    KeyList deleted;  ///< Those of the last run, sorted. Null until the first of them goes.
+    FlushList flush_list;
+    PartedFlushes::Keys
+        deleted;  ///< Those of the last run, sorted. Null until the first of them goes.
     size_t deleted_bytes = 0;  ///< The memory that was taken for them.
     std::unique_ptr<KeyListings> listings;
     std::vector<std::shared_ptr<void>> shares;  ///< Of Context::list_memory.
@@ -122,8 +119,8 @@ class KeyTransaction {
   std::optional<Reply> describe_commit(KeySet& keys, const KeyVersions& versions,
                                        msg::ClientTxn* request) const;
   void commit(KeySet& keys, const KeyVersions& versions);
-  void delete_keys(const KeyList& keys, std::function<void()> then);
-  void delete_again(unsigned tries);
+  void delete_unread(const KeySet& keys, msg::ClientTxn request);
+  void add_flush_mark(msg::ClientTxn* request) const;
   void send_commit(msg::ClientTxn request);
   void on_commit(const msg::PutDone& done);
   void keep_for_retry(Answer answer);

@@ -85,7 +85,7 @@ void list_keys(const Walk& walk, const std::string& pattern) {
   read_pages(walk, scan_request(walk.keyspace, {pattern}),
              [=](const msg::ScanDone& page) -> std::optional<Reply> {
                for (const msg::KeyRecord& found : page.records)
-                 if (compiled.matches(found.key.view()))
+                 if (is_wanted(found, compiled, {}))
                    *bytes += keys->items.emplace_back(Reply::bulk(found.key.view())).bytes();
                if (*bytes > kReplyBytesMax) return limit_error("too many keys match: use SCAN");
                return page.more ? std::nullopt : std::optional(std::move(*keys));
@@ -95,7 +95,7 @@ void list_keys(const Walk& walk, const std::string& pattern) {
 void count_keys(const Walk& walk) {
   const auto count = std::make_shared<size_t>(0);
   read_pages(walk, scan_request(walk.keyspace, {}), [count](const msg::ScanDone& page) {
-    *count += page.records.size();
+    *count += page.records.size() - std::ranges::count_if(page.records, is_hidden);
     return page.more ? std::nullopt : std::optional(Reply::count(*count));
   });
 }

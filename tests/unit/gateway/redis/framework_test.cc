@@ -6,6 +6,16 @@
 namespace kv::redis {
 namespace {
 
+constexpr const char* kFlushByPrefix =
+    "eval \"local cursor, count = 0, 0 repeat local page = redis.call('scan', cursor, 'match', "
+    "'entry:*') "
+    "cursor = tonumber(page[1]) for _, key in ipairs(page[2]) do redis.call('del', key) count = "
+    "count + 1 end "
+    "until cursor == 0 return count\" 0";
+constexpr const char* kFlushTag =
+    "eval \"redis.call('del', unpack(redis.call('smembers', KEYS[1]))) return redis.call('del', "
+    "KEYS[1])\" 1 tag";
+
 class FrameworkTest : public KeyTransactionTest {
  protected:
   FrameworkTest() {
@@ -45,8 +55,29 @@ class FrameworkTest : public KeyTransactionTest {
     while (!cluster_.sent.empty() && !condition()) step();
     return !cluster_.sent.empty();
   }
-  bool is_put_next() const {
-    return std::holds_alternative<msg::ClientPut>(cluster_.sent.back().first);
+  template <typename Request>
+  bool is_next() const {
+    return std::holds_alternative<Request>(cluster_.sent.back().first);
+  }
+  /// Flushes a tag of 2,000 entries, up to the moment at which all of them have gone.
+  void begin_flush() {
+    facts_.cache_ttl = 1h;
+    store_entries(2000);
+    run("sadd tag" + entry_names(2000));
+    send(kFlushTag);
+    ASSERT_TRUE(step_until([this] { return cluster_.values.size() == 1; }));
+  }
+  /// Lets a gateway look for abandoned flushes.
+  void search_for(Duration time, SharedState& gateway) {
+    for (const Instant end = cluster_.time + time; cluster_.time < end; cluster_.time += 500ms) {
+      gateway.queues.flushes().finish_abandoned("redis");
+      while (!cluster_.sent.empty()) {
+        const auto [request, done] = std::move(cluster_.sent.back());
+        cluster_.sent.pop_back();
+        done(cluster_.carry_out(request));
+        gateway.queues.advance();
+      }
+    }
   }
   /// Replies widen the connection's window, so that commands can overlap with a transaction.
   void widen_window() {
@@ -56,16 +87,6 @@ class FrameworkTest : public KeyTransactionTest {
   DatabaseFacts facts_{.has_large_transactions = true};
   uint64_t connections_ = 1;
 };
-
-constexpr const char* kFlushByPrefix =
-    "eval \"local cursor, count = 0, 0 repeat local page = redis.call('scan', cursor, 'match', "
-    "'entry:*') "
-    "cursor = tonumber(page[1]) for _, key in ipairs(page[2]) do redis.call('del', key) count = "
-    "count + 1 end "
-    "until cursor == 0 return count\" 0";
-constexpr const char* kFlushTag =
-    "eval \"redis.call('del', unpack(redis.call('smembers', KEYS[1]))) return redis.call('del', "
-    "KEYS[1])\" 1 tag";
 
 TEST_F(FrameworkTest, AMultiIsStoredByOneRequest) {
   cluster_.store("lock", "1");
@@ -214,7 +235,8 @@ TEST_F(FrameworkTest, AfterAFailureAmongTheDeletesARetryStillFindsTheTag) {
   store_entries(2000);
   run("sadd tag" + entry_names(2000));
   send(kFlushTag);
-  ASSERT_TRUE(step_until([this] { return cluster_.values.size() <= 1500 && is_put_next(); }));
+  ASSERT_TRUE(
+      step_until([this] { return cluster_.values.size() <= 1500 && is_next<msg::ClientPut>(); }));
   step([](ClientReply& reply) { std::get<msg::PutDone>(reply).answer = Answer::unknown; });
   EXPECT_EQ(finish(), "-UNKNOWN");
   EXPECT_EQ(run("scard tag"), ":2000");
@@ -223,20 +245,79 @@ TEST_F(FrameworkTest, AfterAFailureAmongTheDeletesARetryStillFindsTheTag) {
 }
 
 TEST_F(FrameworkTest, AnEntryThatIsStoredAgainDuringTheDeletesDoesNotOutliveItsTag) {
-  facts_.cache_ttl = 1h;
-  store_entries(2000);
-  run("sadd tag" + entry_names(2000));
-  send(kFlushTag);
-  ASSERT_TRUE(step_until([this] { return cluster_.values.size() == 1; }));
+  begin_flush();
   cluster_.store("entry:1", "recomputed");
-  // A failure does not end the second pass.
-  ASSERT_TRUE(step_until([this] { return !cluster_.values.contains("tag") && is_put_next(); }));
-  step([this](ClientReply& reply) {
-    std::get<msg::PutDone>(reply).answer = Answer::unknown;
-    cluster_.store("entry:1", "recomputed");
-  });
   EXPECT_EQ(finish(), ":1");
   EXPECT_TRUE(cluster_.values.empty());
+}
+
+TEST_F(FrameworkTest, AnotherGatewayFinishesAFlushWhoseGatewayDiesAfterTheCommit) {
+  begin_flush();
+  cluster_.store("entry:1", "recomputed");
+  ASSERT_TRUE(step_until([this] { return !cluster_.values.contains("tag"); }));
+  cluster_.sent.clear();
+  SharedState other(settings_, cluster_, 2);
+  other.queues.facts_of = shared_.queues.facts_of;
+  search_for(2s, other);
+  EXPECT_TRUE(cluster_.values.contains("entry:1")) << "its own gateway may still be at work";
+  search_for(3s, other);
+  EXPECT_TRUE(cluster_.values.empty());
+}
+
+TEST_F(FrameworkTest, AFlushWhoseCommitIsInDoubtIsFinishedLaterAndItsListIsHidden) {
+  begin_flush();
+  cluster_.store("entry:1", "recomputed");
+  ASSERT_TRUE(step_until([this] { return is_next<msg::ClientTxn>(); }));
+  step([](ClientReply& reply) { std::get<msg::PutDone>(reply).answer = Answer::unknown; });
+  EXPECT_EQ(finish(), "-UNKNOWN");
+  EXPECT_EQ(cluster_.values.size(), 6U);
+  EXPECT_EQ(run("dbsize\nkeys *\nscan 0"), ":1 *1 entry:1 *2 0 *1 entry:1");
+  search_for(5s, shared_);
+  EXPECT_TRUE(cluster_.values.empty());
+}
+
+TEST_F(FrameworkTest, TheListOfAFlushThatHasNotCommittedGoesOnlyAfterMinutes) {
+  begin_flush();
+  ASSERT_TRUE(step_until([this] { return is_next<msg::ClientTxn>(); }));
+  cluster_.sent.clear();
+  search_for(9min, shared_);
+  EXPECT_EQ(cluster_.values.size(), 5U);
+  search_for(2min, shared_);
+  EXPECT_EQ(cluster_.values.size(), 1U);
+}
+
+TEST_F(FrameworkTest, NoWriteToAnEntryLetsItOutliveItsTag) {
+  facts_.cache_ttl = 1600s;
+  for (const std::string write :
+       {"set k 2", "setex k 200 2", "mset k 2 other 2", "incr k", "expire k 200", "persist k",
+        "getex k ex 99999", "eval \"redis.call('set', 'k', 2, 'px', 200001)\" 0"}) {
+    run("del k tag\nsetex k 200 1\nsadd tag k");
+    const WallTime tag_expiry = cluster_.expiries["tag"];
+    while (cluster_.wall() + 100s < cluster_.expiries["k"]) {
+      cluster_.time += 90s;
+      run(write);
+      ASSERT_LT(cluster_.expiries["k"], tag_expiry) << write;
+    }
+    if (write != "incr k") {
+      EXPECT_GT(cluster_.expiries["k"], tag_expiry - 250s) << write;
+    }
+  }
+  run("multi\ndel k\nset k 3 ex 1000\nexec");
+  EXPECT_EQ(run("ttl k"), ":1000");
+}
+
+TEST_F(FrameworkTest, ExecRepeatsAFailureForEachCommandUnlessFalseIsTrueToIt) {
+  const auto exec_that_gets = [this](Answer answer, const std::string& before) {
+    run(before + "multi\nincr k");
+    send("exec");
+    EXPECT_TRUE(step_until([this] { return is_next<msg::ClientPut>(); }));
+    step([answer](ClientReply& reply) { std::get<msg::PutDone>(reply).answer = answer; });
+    return finish();
+  };
+  EXPECT_EQ(exec_that_gets(Answer::unavailable, ""), "*1 -TRYAGAIN");
+  EXPECT_EQ(exec_that_gets(Answer::unknown, ""), "*1 -UNKNOWN");
+  EXPECT_EQ(exec_that_gets(Answer::unknown, "watch k\n"), "*1 -UNKNOWN");
+  EXPECT_EQ(exec_that_gets(Answer::unavailable, "watch k\n"), "-TRYAGAIN");
 }
 
 TEST_F(FrameworkTest, ACacheExpiresAllKeysButShowsOnlyTheClientsExpiries) {
