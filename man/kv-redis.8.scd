@@ -94,7 +94,7 @@ These are then atomic and strictly serializable, on up to 1,024 keys:
 The gateway runs them on a snapshot, and commits only if none of the keys that they have used has changed. Otherwise it runs them again, for at most _client.timeout_, and now locks
 the keys first, so that busy keys cannot starve them. Other connections' reads do not wait for a transaction at the gateway, and their writes wait at most a quarter of a second for each one before them.
 A keyspace that got its transactions from version 0.4.0 has a limit of 128 keys, no such locks, and writes that wait, until the command above is repeated.
-A backup that runs meanwhile is no snapshot, and may have only a part of a transaction (*kv-consistency*(7)).
+*kv-backup*(1) saves each transaction wholly or not at all.
 
 Without transactions, WATCH and scripts on several keys get CROSSSLOT, and the other commands _ERR unknown command_, which lets some libraries do without them. A script that fails on an undeclared key, SCAN or KEYS gets LIMIT, and changes nothing.
 These errors name the flag, and the gateway logs the warning _transactions\_needed_ at most once a minute.
@@ -149,13 +149,14 @@ cache lacks all later invalidations.
 
 A tag must outlive its entries. So a set or sorted set gets the whole time at each write, also if it already has the added member. One whose own expiry is later is treated as having none, also by TTL.
 A key of another type gets about fifteen sixteenths of the time when it is created, and neither SET nor EXPIRE extends that. For this, SET in a cache reads the key first.
+Such a key may thus go before entries that were stored later, so keep a key whose absence would make old entries valid, such as a version counter, in another database.
 
 In a cache, a script outside a MULTI may delete more keys than a transaction has. The keys that it only deletes then go first, one by one, and its DEL counts each of them as existing. Its other changes commit last and together, so that a retry
 still finds the tag. After such a commit the keys are deleted once more, because an entry may have been stored again in between. Other clients can see these steps, and a failure among them is UNKNOWN.
 Such a script takes twice as long as DEL of all these keys, so raise the library's timeout for flushes.
 
 The gateway keeps the list of these keys in the cache until it has finished. If it dies, any gateway of the cache takes over after about five seconds. The list's keys begin with the byte 0xFF and _kv-redis:flush:_.
-SCAN, KEYS and DBSIZE leave them out.
+SCAN, KEYS and DBSIZE leave them out. A cache that is still at its size limit after the first deletes is flushed without a list.
 
 # SCRIPTS
 
@@ -227,8 +228,8 @@ Besides Redis's usual errors, a client can get these:
 *CROSSSLOT*
 	Several keys would have to be used atomically, but the keyspace has no transactions, or they are in different databases.
 
-If a MULTI fails as a whole, EXEC repeats the error for each command, because phpredis does not report an error in place of the replies. EXECABORT and CROSSSLOT are EXEC's only reply.
-After WATCH, so are TRYAGAIN, NOPERM, OOM and MISCONF: nothing was changed then, which is how applications read phpredis's _false_.
+If a MULTI fails as a whole, EXEC repeats the error for each command, because phpredis does not report an error in place of the replies. EXECABORT, CROSSSLOT and MISCONF are EXEC's only reply.
+After WATCH, so are TRYAGAIN, NOPERM and OOM: nothing was changed then, which is how applications read phpredis's _false_.
 
 Without a majority, a command fails only after _client.timeout_, which is 5 seconds by default. A command that has not got its turn by then fails with TRYAGAIN.
 Even under overload, a command ends within 1.5 times _client.timeout_. A write that is in doubt may wait one more second for its result, and a value over 1 MiB or

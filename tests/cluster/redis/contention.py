@@ -65,7 +65,8 @@ def stop_after_flush_commit(pid):
     flusher, other = (Connection(address, timeout=120) for address in ADDRESSES)
     assert other.call("SADD", "tag", *entries) == (":", b"3000")
     assert other.call("SET", entries[0], "old") == ("+", b"OK")
-    flusher.send(["EVAL", "redis.call('del', unpack(redis.call('smembers', 'tag'))) redis.call('del', 'tag')", 0])
+    script = "redis.call('del', unpack(redis.call('smembers', 'tag'))) redis.call('del', 'tag')"
+    flusher.send(["EVAL", script, 0])
     while other.call("EXISTS", entries[0]) == (":", b"1"):
         pass
     os.kill(pid, signal.SIGSTOP)

@@ -27,11 +27,24 @@ void drop_taken(std::string& buffer, size_t& taken) {
 }
 
 /// A MULTI counts once, however many of its commands were refused.
-void count_limit_refusal(const Reply& reply, RedisCounters* counters) {
+void count_errors(const Reply& reply, RedisCounters* counters) {
   std::optional<Limit> limit = limit_of(reply);
   for (auto each = reply.items.begin(); !limit && each != reply.items.end(); ++each)
     limit = limit_of(*each);
   if (limit) ++counters->limit_refusals.at(static_cast<size_t>(*limit));
+  // A MULTI that has failed as a whole repeats its error.
+  const bool is_repeated =
+      !reply.items.empty() && std::ranges::all_of(reply.items, &Reply::is_error);
+  const Reply& error = is_repeated ? reply.items[0] : reply;
+  if (!error.is_error()) return;
+  ++counters->errors;
+  counters->unknown += error.text.starts_with("UNKNOWN") ? 1 : 0;
+  counters->unavailable += error.text.starts_with("TRYAGAIN") ? 1 : 0;
+  counters->lacking_transactions += error.text.ends_with("--transactions") ? 1 : 0;
+  if (error.text.starts_with("MISCONF ")) {
+    ++counters->misconfigured;
+    counters->last_misconfigured = error.text.substr(0, 512);
+  }
 }
 
 }  // namespace
@@ -166,16 +179,8 @@ Respond Conversation::add_slot(size_t request_bytes, Overlap overlap, std::share
 }
 
 void Conversation::on_reply(uint64_t number, Reply reply) {
-  count_limit_refusal(reply, &shared_.counters);
+  count_errors(reply, &shared_.counters);
   if (reply.is_error()) {
-    ++shared_.counters.errors;
-    shared_.counters.unknown += reply.text.starts_with("UNKNOWN") ? 1 : 0;
-    shared_.counters.unavailable += reply.text.starts_with("TRYAGAIN") ? 1 : 0;
-    shared_.counters.lacking_transactions += reply.text.ends_with("--transactions") ? 1 : 0;
-    if (reply.text.starts_with("MISCONF ")) {
-      ++shared_.counters.misconfigured;
-      shared_.counters.last_misconfigured = reply.text.substr(0, 512);
-    }
     // go-redis resends a whole pipeline whose first reply is TRYAGAIN, also the commands that
     // succeeded.
     const bool has_followers = number + 1 < first_slot_ + slots_.size() || has_unbegun_input();

@@ -241,8 +241,9 @@ void run_job(KeyJob job, SharedState& shared, Respond respond) {
 Reply reply_to_exec(Reply reply, size_t commands, bool has_watch) {
   if (!reply.is_error() || commands == 0) return reply;
   // After WATCH, an application takes phpredis's false to mean that nothing was changed.
-  const bool is_repeated = limit_of(reply) || reply.text.starts_with("UNKNOWN ") ||
-                           (!has_watch && !reply.text.starts_with("CROSSSLOT "));
+  const auto is = [&reply](BytesView code) { return reply.text.starts_with(code); };
+  const bool is_repeated = limit_of(reply) || is("UNKNOWN ") ||
+                           (!has_watch && (is("TRYAGAIN ") || is("NOPERM ") || is("OOM ")));
   return is_repeated ? Reply::array(std::vector<Reply>(commands, reply)) : reply;
 }
 

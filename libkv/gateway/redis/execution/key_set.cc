@@ -31,7 +31,7 @@ KeySet::Entry* KeySet::find(const std::string& key, Need need) {
       return nullptr;
     const size_t taken =
         need == Need::required ? declared_ + required_keys_.size() : entries_.size();
-    if (taken >= options_.keys_max) {
+    if (taken >= room()) {
       has_overflowed_ = has_overflowed_ || need == Need::required;
       return nullptr;
     }
@@ -65,7 +65,7 @@ std::vector<std::string> KeySet::wanted_keys(bool with_unused) const {
     for (const auto& [key, entry] : entries_)
       if (!entry.is_declared && entry.need == need && (with_unused || need != Need::none))
         keys.push_back(key);
-  keys.resize(std::min(keys.size(), options_.keys_max - std::min(declared_, options_.keys_max)));
+  keys.resize(std::min(keys.size(), room() - std::min(declared_, room())));
   return keys;
 }
 

@@ -93,6 +93,8 @@ class KeySet {
     uint64_t writes = 0;
   };
 
+  /// The commit of a flush in parts needs one key for its mark.
+  size_t room() const { return options_.keys_max - (options_.deletes_unread ? 1 : 0); }
   Entry* find(const std::string& key, Need need);
   void need_value(Entry* entry);
   Reply refusal();

@@ -146,10 +146,9 @@ void KeyTransaction::run_on(const std::vector<msg::KeyRecord>& records) {
   absent.random = &random;
   if (!first_.listings)
     first_.listings = std::make_unique<KeyListings>(keyspace_, context_.cursors);
-  // The commit of a flush in parts needs room for its mark.
-  const size_t keys_max = facts_.keys_max() - (first_.deletes_unread ? 1 : 0);
-  KeySet keys(std::move(absent), {true, keys_max, first_.takes_optional_keys, first_.deletes_unread,
-                                  context_.list_memory.bytes_max(), first_.listings.get()});
+  KeySet keys(std::move(absent),
+              {true, facts_.keys_max(), first_.takes_optional_keys, first_.deletes_unread,
+               context_.list_memory.bytes_max(), first_.listings.get()});
   KeyVersions versions;
   if (const auto error = load_keys(records, &keys, &versions)) return refuse(*error);
   run_batch(keys, versions);
@@ -232,7 +231,8 @@ std::optional<Reply> KeyTransaction::describe_commit(KeySet& keys, const KeyVers
     each.action = state.exists() ? msg::TxnAction::put : msg::TxnAction::remove;
     store_state(state, &each);
   }
-  if (first_.deleted || !keys.unread_deletes().empty()) add_flush_mark(request);
+  if (first_.flush_list && (first_.deleted || !keys.unread_deletes().empty()))
+    add_flush_mark(request);
   const Status fits = check_transaction(*request, absent_.stored_bytes_max);
   if (fits) return std::nullopt;
   return cluster_error(Answer::invalid, "nothing was changed, because " + fits.error().what);
@@ -241,7 +241,7 @@ std::optional<Reply> KeyTransaction::describe_commit(KeySet& keys, const KeyVers
 void KeyTransaction::add_flush_mark(msg::ClientTxn* request) const {
   KeyState mark = absent_;
   mark.set(std::string());
-  request->keys.push_back({SharedBytes::copy_of(first_.flush_list.mark), msg::TxnAction::put});
+  request->keys.push_back({SharedBytes::copy_of(first_.flush_list->mark), msg::TxnAction::put});
   store_state(mark, &request->keys.back());
 }
 
@@ -260,28 +260,49 @@ void KeyTransaction::commit(KeySet& keys, const KeyVersions& versions) {
 /// Deletes the keys that no earlier round has deleted, and then commits.
 void KeyTransaction::delete_unread(const KeySet& keys, msg::ClientTxn request) {
   using Keys = std::vector<std::string>;
-  const auto all =
-      std::make_shared<const Keys>(keys.unread_deletes().begin(), keys.unread_deletes().end());
-  size_t bytes = 0;
-  for (const std::string& key : *all) bytes += sizeof(std::string) + key.size();
-  if (bytes > first_.deleted_bytes &&
-      !take_list_memory(bytes - std::exchange(first_.deleted_bytes, bytes)))
-    return refuse(list_too_large_error());
-  PartedFlushes::Keys added = all;
-  if (const auto before = std::exchange(first_.deleted, all)) {
-    Keys difference;
-    std::ranges::set_difference(*all, *before, std::back_inserter(difference));
-    added = std::make_shared<const Keys>(std::move(difference));
+  const auto was_deleted = [this](const msg::TxnKey& key) {
+    return key.action == msg::TxnAction::put &&
+           std::ranges::binary_search(*first_.deleted, key.key.view());
+  };
+  // The second pass must not delete a key that this run stores, so the list begins anew.
+  if (first_.deleted && std::ranges::any_of(request.keys, was_deleted)) {
+    first_.deleted = std::make_shared<const Keys>();
+    if (first_.flush_list) first_.flush_list = PartedFlushes::new_list(*absent_.random);
+    return end_round();
   }
+  const PartedFlushes::Keys before =
+      first_.deleted ? first_.deleted : std::make_shared<const Keys>();
+  Keys added, all;
+  std::ranges::set_difference(keys.unread_deletes(), *before, std::back_inserter(added));
+  size_t bytes = 0;
+  for (const std::string& key : added) bytes += sizeof(std::string) + key.size();
+  if (!take_list_memory(bytes)) return refuse(list_too_large_error());
+  std::ranges::merge(*before, added, std::back_inserter(all));
+  first_.deleted = std::make_shared<const Keys>(std::move(all));
   // Without a commit no tag changes, so the keys need no list.
-  FlushList* list = request.keys.empty() ? nullptr : &first_.flush_list;
+  FlushList* list = request.keys.empty() || !first_.flush_list ? nullptr : &*first_.flush_list;
   const auto on_deleted = [this, began = context_.link.now(),
                            request = std::move(request)](const std::optional<Reply>& failure) {
-    if (failure) return refuse(*failure);
     waiting_.front().deadline += context_.link.now() - began;  // The deletes have their own time.
-    send_commit(request);
+    failure ? refuse_unless_full(*failure) : send_commit(request);
   };
-  context_.flushes.delete_first(keyspace_, added, list, on_deleted);
+  context_.flushes.delete_first(keyspace_, std::make_shared<const Keys>(std::move(added)), list,
+                                on_deleted);
+}
+
+/// A full cache must remain flushable. Its flush goes on without a stored list.
+void KeyTransaction::refuse_unless_full(const Reply& error) {
+  if (!first_.flush_list || !error.text.starts_with("OOM ")) return refuse(error);
+  first_.flush_list.reset();
+  end_round();
+}
+
+void KeyTransaction::delete_again() {
+  const auto on_end = [this](const std::optional<Reply>& failure) {
+    failure ? refuse(*failure) : finish_batch();
+  };
+  first_.flush_list ? context_.flushes.finish(keyspace_, *first_.flush_list, on_end)
+                    : context_.flushes.delete_first(keyspace_, first_.deleted, nullptr, on_end);
 }
 
 void KeyTransaction::send_commit(msg::ClientTxn request) {
@@ -302,10 +323,7 @@ void KeyTransaction::send_commit(msg::ClientTxn request) {
 void KeyTransaction::on_commit(const msg::PutDone& done) {
   if (done.answer == Answer::ok) {
     if (!first_.deleted || KV_PLANTED(redis_delete_only_once)) return finish_batch();
-    return context_.flushes.finish(keyspace_, first_.flush_list,
-                                   [this](const std::optional<Reply>& failure) {
-                                     failure ? refuse(*failure) : finish_batch();
-                                   });
+    return delete_again();
   }
   if (done.answer == Answer::conflict || KV_PLANTED(redis_repeat_unknown_commits)) {
     ++context_.counters.conflicts;
@@ -316,7 +334,8 @@ void KeyTransaction::on_commit(const msg::PutDone& done) {
     return end_round(++conflicts_ > 1 ? pause : Duration());
   }
   const Reply error = cluster_error(done.answer, done.detail);
-  if (done.answer == Answer::denied || done.answer == Answer::invalid) return refuse(error);
+  if (done.answer == Answer::denied || done.answer == Answer::invalid)
+    return refuse_unless_full(error);
   keep_for_retry(done.answer);
   for (KeyOutcome& outcome : batch_)
     outcome = {.failure = outcome.has_written ? error

@@ -93,10 +93,8 @@ class KeyTransaction {
     bool probes = false;  ///< Only the keys in `needed_values` are read.
     std::set<std::string> needed_values;
     bool deletes_unread = false;
-    FlushList flush_list;
-    PartedFlushes::Keys
-        deleted;  ///< Those of the last run, sorted. Null until the first of them goes.
-    size_t deleted_bytes = 0;  ///< The memory that was taken for them.
+    std::optional<FlushList> flush_list;
+    PartedFlushes::Keys deleted;  ///< Sorted. Null until the first of them goes.
     std::unique_ptr<KeyListings> listings;
     std::vector<std::shared_ptr<void>> shares;  ///< Of Context::list_memory.
     std::string
@@ -120,6 +118,8 @@ class KeyTransaction {
                                        msg::ClientTxn* request) const;
   void commit(KeySet& keys, const KeyVersions& versions);
   void delete_unread(const KeySet& keys, msg::ClientTxn request);
+  void delete_again();
+  void refuse_unless_full(const Reply& error);
   void add_flush_mark(msg::ClientTxn* request) const;
   void send_commit(msg::ClientTxn request);
   void on_commit(const msg::PutDone& done);

@@ -15,7 +15,7 @@ constexpr size_t kPartKeysMax = 500;
 constexpr Duration kSearchPause = 1s;
 constexpr Duration kMarkedPatience = 3s;
 /// A list without a mark belongs to a flush that has failed, or is about to commit.
-constexpr Duration kUnmarkedPatience = 10min;
+constexpr Duration kUnmarkedPatience = 1h;
 
 KeyOperations::value_type operation_for(Arguments arguments) {
   std::string key = arguments[1];
@@ -130,7 +130,7 @@ void PartedFlushes::read_lists(const std::string& keyspace, const std::string& f
 void PartedFlushes::on_lists(const std::string& keyspace, Sightings found) {
   Search& search = searches_[keyspace];
   const Instant now = link_.now();
-  std::optional<FlushList> abandoned;
+  std::optional<Sighting> abandoned;
   for (auto& [mark, sighting] : found) {
     const auto before = search.found.find(mark);
     const bool is_same = before != search.found.end() &&
@@ -138,13 +138,16 @@ void PartedFlushes::on_lists(const std::string& keyspace, Sightings found) {
                          before->second.list.parts == sighting.list.parts;
     sighting.since = is_same ? before->second.since : now;
     if (now - sighting.since >= (sighting.is_marked ? kMarkedPatience : kUnmarkedPatience))
-      abandoned = sighting.list;
+      abandoned = sighting;
   }
   search.found = std::move(found);
   const auto search_again = [this, &search](const std::optional<Reply>&) {
     search.next = link_.now() + kSearchPause;
   };
-  abandoned ? finish(keyspace, *abandoned, search_again) : search_again(std::nullopt);
+  if (!abandoned) return search_again(std::nullopt);
+  if (abandoned->is_marked) return finish(keyspace, abandoned->list, search_again);
+  delete_keys(keyspace, std::make_shared<const std::vector<std::string>>(abandoned->list.parts),
+              search_again);
 }
 
 }  // namespace kv::redis

@@ -5,7 +5,7 @@
 // The entries go before the commit, so that a retry after a failure still finds their tag. They go
 // again afterwards, because an entry that was stored anew in between has lost its tag. No retry
 // could find such an entry, so the list is kept in the cache, and the commit adds a mark to it. Any
-// gateway finishes a marked list that makes no progress. Doing that twice only evicts entries.
+// gateway finishes a marked list that makes no progress.
 //
 // On disk: the mark is the key kFlushKeyPrefix + ID, and each part is a Redis list in the key
 // kFlushKeyPrefix + ID + ":" + NUMBER. The ID is 16 hexadecimal digits.

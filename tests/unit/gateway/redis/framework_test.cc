@@ -276,14 +276,36 @@ TEST_F(FrameworkTest, AFlushWhoseCommitIsInDoubtIsFinishedLaterAndItsListIsHidde
   EXPECT_TRUE(cluster_.values.empty());
 }
 
-TEST_F(FrameworkTest, TheListOfAFlushThatHasNotCommittedGoesOnlyAfterMinutes) {
+TEST_F(FrameworkTest, TheListOfAFlushThatHasNotCommittedGoesAfterAnHourAndAlone) {
   begin_flush();
   ASSERT_TRUE(step_until([this] { return is_next<msg::ClientTxn>(); }));
   cluster_.sent.clear();
-  search_for(9min, shared_);
-  EXPECT_EQ(cluster_.values.size(), 5U);
+  cluster_.store("entry:1", "recomputed");
+  search_for(59min, shared_);
+  EXPECT_EQ(cluster_.values.size(), 6U);
   search_for(2min, shared_);
-  EXPECT_EQ(cluster_.values.size(), 1U);
+  EXPECT_EQ(cluster_.values.size(), 2U);
+}
+
+TEST_F(FrameworkTest, TheSecondPassSparesAKeyThatOnlyAnEarlierRunHasDeleted) {
+  facts_.cache_ttl = 1h;
+  store_entries(2000);
+  send(
+      "eval \"for i = 1, 2000 do redis.call('del', 'entry:' .. i) end redis.call('set', 'done', 1) "
+      "if redis.call('get', 'flag') then redis.call('set', 'k', 1) else redis.call('del', 'k') "
+      "end\" 0");
+  ASSERT_TRUE(step_until([this] { return cluster_.values.empty(); }));
+  cluster_.store("flag", "1");
+  EXPECT_EQ(finish(), "$-1");
+  EXPECT_EQ(cluster_.values["k"], "1");
+}
+
+TEST_F(FrameworkTest, AFullCacheIsFlushedWithoutAList) {
+  begin_flush();
+  cluster_.is_full = true;
+  cluster_.store("entry:1", "recomputed");
+  EXPECT_EQ(finish(), ":1");
+  EXPECT_TRUE(cluster_.values.empty());
 }
 
 TEST_F(FrameworkTest, NoWriteToAnEntryLetsItOutliveItsTag) {
@@ -318,6 +340,8 @@ TEST_F(FrameworkTest, ExecRepeatsAFailureForEachCommandUnlessFalseIsTrueToIt) {
   EXPECT_EQ(exec_that_gets(Answer::unknown, ""), "*1 -UNKNOWN");
   EXPECT_EQ(exec_that_gets(Answer::unknown, "watch k\n"), "*1 -UNKNOWN");
   EXPECT_EQ(exec_that_gets(Answer::unavailable, "watch k\n"), "-TRYAGAIN");
+  EXPECT_EQ(shared_.counters.unavailable, 2U);
+  EXPECT_EQ(shared_.counters.unknown, 2U);
 }
 
 TEST_F(FrameworkTest, ACacheExpiresAllKeysButShowsOnlyTheClientsExpiries) {

@@ -53,6 +53,7 @@ class TransactionalCluster final : public ClusterLink {
   std::map<std::string, WallTime> expiries;  ///< Only those that were given as moments.
   std::set<std::string> held;                ///< The keys of the present hold.
   size_t window = 1024;
+  bool is_full = false;  ///< No key can be created.
   Instant time{1h};
 
  private:
@@ -74,6 +75,12 @@ class TransactionalCluster final : public ClusterLink {
       if (each.condition == ConditionKind::version &&
           each.version != versions_[std::string(each.key.view())])
         done.answer = Answer::conflict;
+    for (const msg::TxnKey& each : keys)
+      if (is_full && each.action == msg::TxnAction::put &&
+          !values.contains(std::string(each.key.view()))) {
+        done.answer = Answer::denied;
+        done.detail = size_limit_text(Keyspace());
+      }
     if (done.answer != Answer::ok) return done;
     size_t bytes = 0;
     for (const msg::TxnKey& each : keys) {
