@@ -83,6 +83,9 @@ out when many large values suddenly follow small ones. In that case, raise *--ti
 	With *--csv*: the input is _utf-8_ (the default), _windows-1252_ or _iso-8859-1_. It is stored as UTF-8. A byte-order mark
 	overrides this option.
 
+*--short-rows*
+	With *--csv*: take the cells that a row lacks at its end as empty.
+
 *--verbatim*
 	With *--csv*: keep all spaces, and do not take a row of several cells for a title or a further header.
 
@@ -181,6 +184,9 @@ ignored. UTF-16 with a byte-order mark is converted. The apostrophe that *kv-sca
 With two columns, one is the key and the other the value. With more, you need *--value-column* or *--header*. Without
 *--value-column*, the value is then a JSON object that has each column except the key as a string, under the column's name.
 
+A row may lack cells at its end if it has those of the key and of *--value-column*. The first such row causes a warning. A row that becomes a JSON object needs all cells, and so does a last row without a line end, because the file may be cut.
+*--short-rows* accepts these, too. The key column needs no name, so the index that pandas writes can be the key. If a column's name is a number, the name wins over the number, with a warning.
+
 If rows have the same key, the last one wins. This often means that *--key-column* is wrong, so *kv-put* warns of the first
 repeat, and prints a count at the end if there were more. The check covers about the last million keys.
 
@@ -212,7 +218,7 @@ These are guesses. In a table without numbers, a title or a second header can go
 Ambiguous input is refused before anything is stored (exit 2). For example, the separator cannot be determined, the start of
 the input is not UTF-8, or a column of the JSON object has a missing or duplicate name.
 
-A single row is rejected if it has the wrong number of cells, is not UTF-8, or has text after a closing quote. Unless spaces
+A single row is rejected if it has too many or too few cells, is not UTF-8, or has text after a closing quote. Unless spaces
 are being dropped, a space before an opening quote is also an error.
 
 # TEXT INPUT
@@ -222,12 +228,25 @@ the end of a value must be escaped. Blank lines and a leading byte-order mark ar
 is converted. With *-0*, every byte is taken literally.
 
 Use *--csv* for a spreadsheet's file, even if it is tab-separated. *--tsv* keeps the quotes around cells, reads backslashes
-as escapes, and converts no other encodings. It warns once for each sign of such a file: doubled quotes, a Windows path, and
+as escapes, and converts no other encodings. It warns once for each sign of such a file: doubled quotes, a drive letter, \\b, \\f or \\v before a letter, and
 text that is not UTF-8.
 
 These inputs are refused before anything is stored (exit 2): compressed files, .xlsx files, dumps from *kv-dump*(1), UTF-16
 without a byte-order mark, a JSON array (convert it with *jq -c '.[]'*), and lines that end in CR alone. *--tsv* also refuses
 input that has commas or semicolons and no tabs.
+
+# CONSUL AND ETCD
+
+Their exports have base64 in the field _value_, and etcd's also in _key_. *kv-put* refuses them as they are, and warns if it gets their records unconverted. These commands load them. Leases,
+flags and revisions are not kept.
+
+```
+$ consul kv export | jq -c '.[] | {key, value_b64: .value}' | kv-put --jsonl
+$ curl -fsS "$CONSUL/v1/kv/?recurse" |
+    jq -c '.[] | {key: .Key, value_b64: (.Value // "")}' | kv-put --jsonl
+$ etcdctl get --prefix '' -w json |
+    jq -c '.kvs[]? | {key_b64: .key, value_b64: (.value // "")}' | kv-put --jsonl
+```
 
 # EXIT STATUS
 

@@ -130,7 +130,9 @@ class CsvReader final : public RecordReader {
     if (!has_ended_) return {};
     const Result<bool> has_last = parser_->finish();
     if (!has_last) end_ = fail(has_last.error());
-    if (has_last.value_or(false)) keep(parser_->row());
+    if (!has_last.value_or(false)) return {};
+    unterminated_line_ = parser_->row().line;
+    keep(parser_->row());
     return {};
   }
 
@@ -258,16 +260,22 @@ class CsvReader final : public RecordReader {
     const std::string prefix = std::string(option) + " " + printable(given) + ": ";
     const auto matches = std::ranges::count(names_, given);
     if (matches > 1) return fail(ErrorKind::invalid, prefix + "several columns have that name");
-    if (matches == 1) return static_cast<size_t>(std::ranges::find(names_, given) - names_.begin());
+    const auto named = static_cast<size_t>(std::ranges::find(names_, given) - names_.begin());
     const uint64_t number = parse_number(given).value_or(0);
-    if (number >= 1 && number <= width_) return number - 1;
+    const bool is_number = number >= 1 && number <= width_;
+    if (matches == 1 && is_number && named + 1 != number)
+      warn(prefix + "is taken as the name of column " + std::to_string(named + 1) +
+           ", and not as a column's number");
+    if (matches == 1) return named;
+    if (is_number) return number - 1;
     std::string known = "the columns are 1 to " + std::to_string(width_);
     for (const std::string& name : names_) known += (&name == names_.data() ? ": " : ", ") + name;
     return fail(ErrorKind::invalid,
                 prefix + known + (names_.empty() ? "; names need --header" : ""));
   }
 
-  /// Without a header, the width is the one that most rows have.
+  /// Without a header, the width is the one that most rows have. With --short-rows it is the
+  /// largest.
   size_t usual_width() const {
     std::vector<size_t> counts;
     for (const CsvRow& row : rows_) counts.push_back(row.cells.size());
@@ -276,7 +284,8 @@ class CsvReader final : public RecordReader {
     const size_t cells = counts[(counts.size() - 1) / 2];
     size_t width = 0;
     for (const CsvRow& row : rows_)
-      if (row.cells.size() == cells) width = std::max(width, row.width());
+      if (row.cells.size() == cells || options_.csv.short_rows)
+        width = std::max(width, row.width());
     return width;
   }
 
@@ -295,6 +304,11 @@ class CsvReader final : public RecordReader {
                       " columns: use --header to store the others as a JSON object, or name one "
                       "with --value-column");
     }
+    if (!value_column_ && key_column_ != 0 && names_[0].empty())
+      return fail(
+          ErrorKind::invalid,
+          "column 1 has no name in the header, like the index that pandas writes: make it "
+          "the key by leaving --key-column out, export with index=False, or use --value-column");
     std::set<std::string> seen;
     for (size_t i = 0; !value_column_ && i < width_; ++i)
       if (i != key_column_ && (names_[i].empty() || !seen.insert(names_[i]).second))
@@ -303,6 +317,19 @@ class CsvReader final : public RecordReader {
             "column " + std::to_string(i + 1) +
                 " has no name of its own in the header: give it one, or use --value-column");
     return {};
+  }
+
+  size_t needed_cells() const {
+    if (options_.csv.short_rows) return 0;
+    // A short row without a line end may have been cut within a cell.
+    if (!value_column_ || row_.line == unterminated_line_) return width_;
+    return std::max(key_column_, *value_column_) + 1;
+  }
+
+  const char* advice_for_short_row() const {
+    if (row_.raw.starts_with('#')) return "; if it is a comment, remove those with grep -v '^#'";
+    if (row_.line == unterminated_line_) return ", and no line end: the file may be cut";
+    return "; --short-rows takes the missing ones as empty";
   }
 
   Status check_row() const {
@@ -314,16 +341,21 @@ class CsvReader final : public RecordReader {
     if (row_.is_malformed)
       return refuse("text follows a closing quote: a quote within quotes is written twice");
     if (row_.has_late_quote) return refuse("a space stands before an opening quote: remove it");
-    if (row_.cells.size() < width_ || row_.width() > width_)
+    const bool is_short = row_.cells.size() < needed_cells();
+    if (is_short || row_.width() > width_)
       return refuse("the row has " + std::to_string(row_.cells.size()) +
                     (row_.cells.size() == 1 ? " cell, and not " : " cells, and not ") +
-                    std::to_string(width_));
+                    std::to_string(width_) + (is_short ? advice_for_short_row() : ""));
     const auto is_text = [](const std::string& cell) { return is_utf8(cell); };
     return std::ranges::all_of(row_.cells, is_text) ? Status() : refuse(kNotUtf8);
   }
 
   Result<KeyValue> record_of_row() {
     KV_TRY(check_row());
+    if (row_.cells.size() < width_ && !options_.csv.short_rows &&
+        !std::exchange(has_short_row_, true))
+      warn(row_, "lacks cells at its end; such rows are loaded if they have the key and the value");
+    row_.cells.resize(width_);
     object_.clear();
     for (size_t i = 0; !value_column_ && i < width_; ++i) {
       if (i == key_column_) continue;
@@ -353,8 +385,8 @@ class CsvReader final : public RecordReader {
   CsvRow row_;
   std::string key_, object_;
   RecentKeys recent_keys_;
-  uint64_t repeated_keys_ = 0, second_header_line_ = 0;
-  bool has_skipped_header_ = false, has_padded_key_ = false;
+  uint64_t repeated_keys_ = 0, second_header_line_ = 0, unterminated_line_ = 0;
+  bool has_skipped_header_ = false, has_padded_key_ = false, has_short_row_ = false;
   std::vector<std::string> names_;
   size_t width_ = 2, key_column_ = 0;
   std::optional<size_t> value_column_;  ///< None: a JSON object of all but the key.

@@ -4,10 +4,12 @@
 #include <utility>
 
 #include "libkv/base/assert.h"
+#include "libkv/base/base64.h"
 #include "libkv/base/json_text.h"
 #include "libkv/base/utf8.h"
 #include "libkv/cli/csv_reader.h"
 #include "libkv/cli/field_scanner.h"
+#include "libkv/cli/foreign_exports.h"
 #include "libkv/cli/json_record.h"
 #include "libkv/cli/text_source.h"
 #include "libkv/cli/tsv_text.h"
@@ -231,6 +233,16 @@ class TsvReader final : public LineReader {
     return text.find_first_of(",;") != BytesView::npos;
   }
 
+  /// Returns true for text such as `src\vendor`, which is more likely a path than an escape.
+  static bool has_control_before_letter(BytesView text) {
+    for (size_t at = text.find('\\'); at != BytesView::npos && at + 2 < text.size();
+         at = text.find('\\', at + 2))
+      if (BytesView("bfv").find(text[at + 1]) != BytesView::npos && text[at + 2] >= 'a' &&
+          text[at + 2] <= 'z')
+        return true;
+    return false;
+  }
+
   void warn_of_spreadsheet(BytesView cell) {
     const auto warn_once = [this](bool* has_warned, const char* what) {
       if (!std::exchange(*has_warned, true)) options_.warn(place_text(place_) + ": " + what);
@@ -241,6 +253,10 @@ class TsvReader final : public LineReader {
     if (cell.size() > 3 && cell.substr(1, 2) == ":\\" && cell[3] != '\\')
       warn_once(&has_warned_[1],
                 "a drive letter is followed by escapes such as \\n; --csv keeps backslashes");
+    if (!has_warned_[1] && has_control_before_letter(cell))
+      warn_once(&has_warned_[1],
+                "\\b, \\f or \\v before a letter is stored as a control character; --csv keeps "
+                "backslashes");
     if (!has_warned_[2] && !is_utf8(key_))
       warn_once(&has_warned_[2],
                 "the key is not UTF-8, and is stored as it is; --csv --encoding converts text");
@@ -275,7 +291,15 @@ class JsonLinesReader final : public LineReader {
     const size_t first = line.find_first_not_of(" \t\r");
     const size_t second = line.find_first_not_of(" \t\r", first + 1);
     const bool ends = second == BytesView::npos;
-    if (line[first] == '[' && (ends || line[second] == '{'))
+    const bool is_array = line[first] == '[' && (ends || line[second] == '{');
+    const BytesView ahead = scanner_.ahead();
+    const auto advice = advice_for_export(ends ? ahead : line);
+    const bool is_of_etcd =
+        line.find("\"kvs\":[") != BytesView::npos && !parse_json_record(line, false);
+    if (advice && (is_array || ends || is_of_etcd))
+      return fail(ErrorKind::invalid,
+                  "the input is not one record per line, and looks like an export; " + *advice);
+    if (is_array)
       return fail(ErrorKind::invalid,
                   "the input is a JSON array, not one object per line: convert it with jq -c "
                   "'.[]', or with jq -c '.[] | {key: .id, value: .}' to choose the keys");
@@ -288,13 +312,17 @@ class JsonLinesReader final : public LineReader {
 
   ReadRecord parse(BytesView line) override {
     auto parsed = parse_json_record(line, !options_.keys_only);
-    if (!parsed) return bad(parsed.error().what, line);
+    if (!parsed) {
+      const auto advice = advice_for_export(line);
+      return bad(parsed.error().what + (advice ? "; " + *advice : ""), line);
+    }
     parsed_ = std::move(*parsed);
     if (parsed_.has_condition && options_.refuses_conditions)
       return bad("only a transaction (?txn) checks if_absent, if_present and if_value", line);
     if (parsed_.has_condition && options_.warn && !std::exchange(has_warned_, true))
       options_.warn(place_text(place_) +
                     ": if_absent, if_present and if_value are ignored; kv-txn checks them");
+    if (options_.warn && !std::exchange(has_seen_record_, true)) warn_of_export(line);
     KeyValue record{.key = parsed_.key, .value = parsed_.value};
     if (parsed_.context) record.context = *parsed_.context;
     if (parsed_.ttl) record.ttl = *parsed_.ttl;
@@ -303,8 +331,17 @@ class JsonLinesReader final : public LineReader {
   }
 
  private:
+  /// Other data may have such members, so it is stored all the same.
+  void warn_of_export(BytesView line) const {
+    const auto advice = advice_for_export(line);
+    if (advice && decode_base64(parsed_.value))
+      options_.warn(place_text(place_) +
+                    ": the value is stored undecoded, but looks like a part of an export; " +
+                    *advice);
+  }
+
   JsonRecord parsed_;
-  bool has_warned_ = false;
+  bool has_warned_ = false, has_seen_record_ = false;
 };
 
 std::string start_of_reject(uint64_t place, const std::string& reason) {

@@ -20,8 +20,10 @@ struct CsvOptions {
   std::optional<std::string> key_prefix = {};
   bool verbatim =
       false;  ///< Spaces stay, and no row of several cells is taken for a title or header.
+  bool short_rows = false;  ///< The cells that are missing at the end of a row count as empty.
   bool any() const {
-    return header || separator || encoding || key_column || value_column || key_prefix || verbatim;
+    return header || separator || encoding || key_column || value_column || key_prefix ||
+           verbatim || short_rows;
   }
 };
 

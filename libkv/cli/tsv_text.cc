@@ -16,7 +16,10 @@ bool append_unescaped(std::string& out, char letter) {
   for (const auto& escape : kEscapes) {
     if (escape[1] == letter) return out += escape[0], true;
   }
-  return false;
+  // PostgreSQL's COPY also writes these.
+  const size_t control = BytesView("bfv").find(letter);
+  if (control != BytesView::npos) out += "\b\f\v"[control];
+  return control != BytesView::npos;
 }
 
 }  // namespace
@@ -55,8 +58,9 @@ Status unescape_tsv(BytesView text, std::string& out) {
       continue;
     }
     if (plain + 1 == text.size() || !append_unescaped(out, text[plain + 1])) {
-      return fail(ErrorKind::invalid,
-                  "a backslash that begins none of \\t \\n \\r \\\\ \\0: write it as \\\\");
+      return fail(
+          ErrorKind::invalid,
+          "a backslash that begins none of \\t \\n \\r \\\\ \\0 \\b \\f \\v: write it as \\\\");
     }
     text.remove_prefix(plain + 2);
   }

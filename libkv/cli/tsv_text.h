@@ -1,5 +1,5 @@
 // The escapes of TSV: \t \n \r \\ \0, and \ufeff for a byte-order mark that begins a key, as one
-// that begins a line is dropped. Pure.
+// that begins a line is dropped. \b, \f and \v are read, but never written. Pure.
 #pragma once
 
 #include <string>

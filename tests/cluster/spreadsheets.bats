@@ -148,3 +148,42 @@ expiry_of() {
   KV_CONFIG=reader.toml assert_exit 0 kv-put key value
   assert_message 'KV_KEY_FILE is set'
 }
+
+# follow_advice FILE: loads a file that kv-put refuses, with the jq filter that the refusal names.
+follow_advice() {
+  assert_exit 2 kv-put --jsonl <"$1"
+  assert_message base64
+  local filter
+  filter=$(sed -n "s/.*jq -c '\(.*\)'$/\1/p" err)
+  grep -qF -- "$filter" "$BATS_TEST_DIRNAME/../../man/kv-put.1.scd"
+  kv-del app/port app/empty
+  jq -c "$filter" "$1" | kv-put --jsonl
+  assert_equal "$(kv-scan)" $'app/empty\t\napp/port\t8080'
+}
+
+@test "the exports of Consul and etcd are refused with a recipe that decodes them" {
+  use_shared_cluster 1 --partitions 4
+  echo '[{"key":"app/port","flags":0,"value":"ODA4MA=="},{"key":"app/empty","flags":0,"value":""}]' >consul
+  echo '[{"LockIndex":0,"Key":"app/port","Flags":0,"Value":"ODA4MA=="},{"Key":"app/empty","Flags":0,"Value":null}]' >api
+  echo '{"header":{"revision":3},"kvs":[{"key":"YXBwL2VtcHR5","create_revision":3,"mod_revision":3,"version":1},
+    {"key":"YXBwL3BvcnQ=","create_revision":2,"mod_revision":2,"version":1,"value":"ODA4MA=="}],"count":2}' | jq -c . >etcd
+  local file
+  for file in consul api etcd; do
+    follow_advice "$file"
+    jq --tab . "$file" >indented
+    follow_advice indented
+    jq -Sc . "$file" >sorted
+    follow_advice sorted
+  done
+  jq -c '.[]' consul >lines
+  assert_exit 0 kv-put --jsonl <lines
+  grep 'warning: .*stored undecoded' err
+}
+
+@test "--tsv reads the escapes of PostgreSQL, and a zero after a backslash stays NUL" {
+  use_shared_cluster 1 --partitions 4
+  printf '%s\t%s\n' key '\b\f\v\012' | kv-put --tsv
+  kv-get key | cmp - <(printf '\b\f\v\0%s' 12)
+  printf '%s\t%s\n' path 'src\vendor' | kv-put --tsv 2>err
+  grep 'warning: .*control character' err
+}

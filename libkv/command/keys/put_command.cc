@@ -193,9 +193,8 @@ Status check_format(const PutOptions& options, int formats) {
   if (formats > 1) return usage("-0, --jsonl, --tsv and --csv exclude each other");
   if (options.csv.any() && !options.is_csv)
     return usage(
-        "--header, --verbatim, --separator, --key-column, --key-prefix, --value-column and "
-        "--encoding need "
-        "--csv");
+        "--header, --verbatim, --short-rows, --separator, --key-column, --key-prefix, "
+        "--value-column and --encoding need --csv");
   if (options.is_csv && options.files) return usage("--files and --csv exclude each other");
   if (options.keep_expiry && !options.json_lines) return usage("--keep-expiry needs --jsonl");
   return check_csv_options(options.csv);

@@ -178,5 +178,31 @@ TEST(Durations, MayHaveSeveralUnits) {
   for (const char* text : {"1h30", "h30m", "1h 30m"}) EXPECT_FALSE(parse_duration(text)) << text;
 }
 
+TEST(Csv, AShortRowLoadsIfItHasTheCellsThatAreUsed) {
+  const std::string input = "id,name,joined,left\n1,Ann,2020,2024\n2,Bob,2021\n3,Cy\n4,Di,20";
+  EXPECT_EQ(read_csv(input, {.header = true, .value_column = "joined"}),
+            (Lines{"1=2020", "2=2021", "!4", "!5"}));
+  EXPECT_EQ(read_csv(input, {.header = true, .value_column = "joined", .short_rows = true}),
+            (Lines{"1=2020", "2=2021", "3=", "4=20"}));
+  EXPECT_EQ(read_csv(input, {.header = true})[1], "!3");
+  EXPECT_EQ(read_csv(input, {.header = true, .short_rows = true})[1],
+            R"(2={"name":"Bob","joined":"2021","left":""})");
+  EXPECT_EQ(read_csv("a\t1\tx\nb\t2\nc\t3\n", {.value_column = "2", .short_rows = true}),
+            (Lines{"a=1", "b=2", "c=3"}));
+}
+
+TEST(Csv, TheUnnamedIndexOfPandasCanBeTheKey) {
+  const std::string input = ",city,size\n0,Rome,3\n1,Oslo,1\n";
+  for (const char* column : {"", "1"})
+    EXPECT_EQ(read_csv(input, {.header = true, .key_column = column, .value_column = "city"}),
+              (Lines{"0=Rome", "1=Oslo"}));
+  EXPECT_EQ(read_csv(input, {.header = true})[0], R"(0={"city":"Rome","size":"3"})");
+  std::string warnings;
+  EXPECT_EQ(read_csv(",0,1\n7,a,b\n8,c,d\n", {.header = true, .value_column = "1"}, &warnings),
+            (Lines{"7=b", "8=d"}));
+  EXPECT_NE(warnings.find("name of column 3"), std::string::npos);
+  EXPECT_TRUE(csv_is_refused(input, "index=False", {.header = true, .key_column = "city"}));
+}
+
 }  // namespace
 }  // namespace kv
