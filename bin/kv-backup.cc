@@ -4,7 +4,7 @@
 
 int main(int argc, char** argv) {
   kv::BackupOptions options;
-  kv::ClientFlags flags;
+  kv::ClientFlags flags{.prefers_routing = true};
   kv::Program program{
       .name = "kv-backup",
       .summary = "Save every keyspace with its settings, and the access list",
@@ -16,6 +16,9 @@ int main(int argc, char** argv) {
             &options.keep},
            {"--keyspace", "NAME", "save only this keyspace; may be repeated", &options.keyspaces},
            {"--exclude", "NAME", "leave this keyspace out; may be repeated", &options.excluded},
+           {"--whole-transactions", "",
+            "fail, and not only warn, if a keyspace may have a part of a transaction",
+            &options.needs_whole_transactions},
            {"--quiet", "", "print only warnings and errors", &options.quiet},
            {"--list", "", "only list the backups in DIR; needs no cluster", &options.list},
            {"--verify", "", "only read a backup, or the newest in DIR; needs no cluster",

@@ -27,16 +27,32 @@ A backup is written to _DIR/.kv-backup-partial_, and gets its name only when all
 or is killed leaves the earlier backups whole, and the next run removes what is left of it. Only one *kv-backup* at a time can write
 to a directory.
 
-The cluster serves during a backup, so a backup is not a snapshot: a write that happens meanwhile may be in it or not. For an exact
+The cluster serves during a backup. A write of a single key that happens meanwhile may be in it or not. For an exact
 backup, make the keyspace read-only first (*kv-keyspace*(1)).
+
+*kv-backup* reads the partitions side by side, through the coordinators of their replicas, unless _client.routing_ is false. It needs up to about 250 MiB of memory, or more for
+values of many MiB, however large the cluster is. _DIR_ may be on a network file system; see _/usr/share/doc/kv/backups.md_.
 
 *kv-backup* needs the role _admin_ (*kv-access*(1)) or the cluster's key. If root runs it in a directory that belongs to another user, that
 user gets the new files, so that a run by hand does not break the nightly runs.
 
+## Transactions
+
+A backup contains each transaction wholly or not at all. For that, *kv-backup* reads the keys again that transactions have touched during its scan. To catch up with them, it lets the
+coordinators delay new transactions of the keyspace, usually for some tens of milliseconds. No transaction fails, and other requests go on. A pause ends by itself after 500 ms, also if *kv-backup* is killed,
+and takes at most a third of a transaction's timeout. All pauses together take at most a tenth of the time.
+
+The keys that were read again are merged into the keyspace's file, which needs room for a second copy of that file. A minority of a partition's replicas may be down or restart meanwhile. If more
+restart, or the partition moves, it is compared once more.
+
+Transactions cannot be kept whole if most replicas of a partition, or the coordinator, run a version before 0.5.0. *kv-backup* also gives up if it has not caught up after a minute plus three times
+the duration of its scan, as can happen if transactions that take half a second follow each other. It then still makes the backup, and warns with the reason. The _MANIFEST_ records that, and *--list*, *--verify*, *kv-restore*(1) and *kv-dump*(1) warn of it. They also warn of
+keyspaces with transactions in backups of version 0.4.0.
+
 ## Incremental backups
 
 With *--incremental*, *kv-backup* compares each keyspace with its last backup in _DIR_, and writes only the keys that were changed, added or
-deleted. It still reads the whole keyspace, so it saves disk space, but not load on the cluster. Its memory does not grow with the number of keys.
+deleted. The members still read all of their data, but send only hashes of the unchanged values.
 
 The new backup has hard links to the earlier files that it needs. Every backup's directory is therefore whole by itself, and you can copy or
 remove any of them. Copy all of _DIR_ with *rsync -aH* or *cp -a*, which keep the links. One damaged file spoils all backups that share it, so keep
@@ -98,10 +114,11 @@ ReadWritePaths=/srv/backups/kv
 	- The newest _N_ whole backups. They are verified; a damaged one causes a warning, and does not count.
 	- The newest _N_ backups of each keyspace, however many later runs have failed to read it or have not selected it. Of an excluded keyspace, the last one stays.
 	  The backups of a dropped keyspace are gone after _N_ more runs.
+	- The last backup of a keyspace with whole transactions, if all later ones lack that.
 	- Backups that are being restored or read, those of other clusters, and those whose _MANIFEST_ or _cluster.map_ cannot be read.
 
 	If the disk is full, *kv-backup* first removes the backups that the new one would replace, warns of each, and tries once more. It never removes
-	the last whole backup for that, or one whose data newer backups still link to. Incremental backups need room for at least two full ones and their changes.
+	the last whole backup for that, or one whose data newer backups still link to. Incremental backups need room for at least two full ones and their changes, and beside transactions for three.
 
 *--keyspace* _NAME_
 	Save only this keyspace. The option may be repeated. *KV_KEYSPACE* and kv.toml do not limit a backup.
@@ -109,19 +126,22 @@ ReadWritePaths=/srv/backups/kv
 *--exclude* _NAME_
 	Leave this keyspace out. The option may be repeated.
 
+*--whole-transactions*
+	Treat a keyspace whose transactions cannot be kept whole as one that cannot be read, so that the exit code is 3. With *--verify*, exit 1 if the backup has such a keyspace.
+
 *--quiet*
 	Print only warnings and errors, and the output of *--json*.
 
 *--list*
 	List the backups in _DIR_, oldest first, instead of making one. NEW is the size of the data that a backup has written itself, and LACKS names the keyspaces that
-	it lacks, with the reasons. This needs no cluster, and does not verify the data.
+	it lacks, with the reasons. _NAME:whole-transactions_ means that it has the keyspace, but could not keep its transactions whole. This needs no cluster, and does not verify the data.
 
 *--verify*
 	Read an existing backup and check all its checksums, instead of making a new one. This needs no cluster.
 
 *--json*
 	Print one JSON object in place of the path. It has _path_, _time_ (when the backup began), _cluster_ (the id), _clients_ (their
-	number) and _keyspaces_, an array of objects with _name_ and _keys_. It also has _lacks_, an array of objects with _name_ and _reason_,
+	number) and _keyspaces_, an array of objects with _name_ and _keys_, and with the boolean _whole\_transactions_ if the keyspace has transactions. It also has _lacks_, an array of objects with _name_ and _reason_,
 	_incremental_, and _new\_bytes_. With *--list*, print an array of these objects; that of an unreadable backup has only _path_ and _error_.
 
 ; include endpoint
@@ -136,17 +156,17 @@ ReadWritePaths=/srv/backups/kv
 # EXIT STATUS
 
 *0*
-	The backup is complete, or *--verify* found it whole.
+	The backup is complete, or *--verify* found its files undamaged.
 
 *1*
-	With *--verify*: the files are sound, but the backup lacks a keyspace that could not be read.
+	With *--verify*: the files are sound, but the backup lacks a keyspace that could not be read, or fails *--whole-transactions*.
 
 *2*
 	The usage or a setting is wrong, a keyspace of *--keyspace* does not exist, _DIR_ is itself a backup, or another *kv-backup* is writing there. With *--verify*: _DIR_ has no
 	backup, the newest is uncertain, or a newer version wrote the backup.
 
 *3*
-	Too few replicas answered, or a keyspace was emptied or recreated meanwhile. The other keyspaces were saved, if they could be read.
+	Too few replicas answered, a keyspace was emptied or recreated meanwhile, or *--whole-transactions* could not be met. The other keyspaces were saved, if they could be read.
 
 *6*
 	Too many replicas found their data corrupt. With *--verify*: a file of the backup is damaged or missing. With *--list*: a _MANIFEST_ or _cluster.map_ is.

@@ -411,8 +411,8 @@ either all or none of the values that expire at the same moment, as far as the m
 The guarantee has these limits:
 
 - A transaction has the keys of one keyspace, and must name them all. It cannot lock a range.
-- A scan, dump or backup is not a snapshot, and can have some changes of a concurrent transaction without the others. It has every
-  transaction that was acknowledged before it began, and never an intent. For a consistent backup, make the keyspace read-only first.
+- A scan or dump is not a snapshot, and can have some changes of a concurrent transaction without the others. It has every
+  transaction that was acknowledged before it began, and never an intent. *kv-backup*(1) keeps each transaction whole.
 - A watch reports each key separately.
 - An intent can be settled only while the transaction's _primary_ key, the smallest that it writes, is available. If that key loses its majority during the
   transaction, the other keys are unavailable, too. If another key loses it after the commit, the primary serves gets and puts, but no further transaction.

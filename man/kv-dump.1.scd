@@ -25,7 +25,7 @@ The format is binary and checksummed (*kv-format*(5)), and *kv-dump* refuses to 
 cluster, the time or the keyspace's name, so equal contents give identical dumps.
 
 A dump is not a snapshot: it may or may not include writes and deletes that happen while it runs. A key that exists the whole
-time is included exactly once. The keyspace is read page by page, in bounded memory.
+time is included exactly once. Unlike a backup, a dump may have only a part of a transaction. The partitions are read side by side, in about 100 MiB of memory.
 
 A final line on stderr counts the keys and bytes; on a terminal, it also shows progress. Always check the exit code: a failed
 run leaves a truncated dump, which *kv-restore* reports as an error.

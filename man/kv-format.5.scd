@@ -492,6 +492,7 @@ DIR/000012-20261226T020000Z/MANIFEST
                             NAME.I.delta   the changes since then, with I from 1
 DIR/LOCK                                   kv-backup locks it with flock(2)
 DIR/.kv-backup-partial/                    a backup that is being written or removed
+DIR/.kv-backup-leftover-N/                 removed files that were still open
 ```
 
 _cluster.map_ is the encoded cluster map (*kv-protocol*(7)), which has the keyspaces' settings and the access list. _NAME.dump_ and _NAME.base_ have the
@@ -508,6 +509,7 @@ series ID rank RANK   ID: that of the newest backup in DIR, or random
                       RANK: TIME in microseconds, but above all ranks in DIR
 file NAME FILE HASH   for each dump, base and delta of keyspace NAME, in order;
                       HASH is its last block's checksum, which covers the whole file
+transactions NAME S   since 0.5.0, if it has transactions; S is whole or torn
 lacks NAME REASON     failed, dropped, excluded or unselected
 check HASH            hash(all bytes before this line)
 ```

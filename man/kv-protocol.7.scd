@@ -282,11 +282,12 @@ _unknown_ for a write.
 20 ClientScan   id u64, time_left duration, keyspace text, from bytes, to bytes,
                 reverse bool, keys_only bool, records_max u32, r u8, strict bool
                 {, takes_word bool, outlined bool, everywhere bool, traced u64, salvage bool,
-                watch watch_ask, span span, until duration, clock u64, queued duration}
+                watch watch_ask, span span, until duration, clock u64, queued duration,
+                intents u8, reads_values_once bool}
 21 ScanDone     id u64, answer, detail text, epoch u64,
                 records list of [key bytes, record record, round u64],
                 more bool, next bytes {, outlined bool, keyspace u32, doubtful u32,
-                watch watch_news, partitions u32, span span}
+                watch watch_news, partitions u32, span span, intents intent_news}
 
 22 Underway  id u64, time duration
 23 Traced    id u64, took duration,
@@ -384,7 +385,7 @@ To read a keyspace without order, first ask with the empty span [1, 1], which re
 _span_ into smaller ones, and page through each. Check _partitions_ in every answer, because an older coordinator would repeat the keys of other spans.
 
 With _outlined_, each value is replaced by its size (u64) and its hash (two u64, the high half first), all little-endian. If the response does not set _outlined_,
-it has the values themselves.
+it has the values themselves. With _reads\_values\_once_ and a span of one partition, the coordinator asks one replica for values and the others for outlines. The answer is the same.
 
 ## Watches
 
@@ -406,6 +407,23 @@ coordinator is older than 0.3.0 and has answered with a plain page.
 If _lost_ is not empty, it says why changes may be missing. The first answer always has it. The client must then forget its state, list the keys
 again, and get each of them. Otherwise it gets each key in the answer's _keys_. It must take values only from gets that it starts after the
 poll's answer, have at most one get in flight for a key, and repeat a get or page whose _epoch_ is lower than that of the answer with _lost_. *kv-watch*(1) states what this guarantees.
+
+## Polls for intents
+
+With _intents_ 1, a watch's poll is answered at once, and names the keys that have an intent at a member, or have lost one since the cursors. *kv-backup*(1) reads those keys again. With 2,
+all coordinators also delay the keyspace's new transactions for up to 500 ms, and for at most a tenth of the time. 3 ends that pause.
+
+```
+intent_news [is_known bool, answered list of u16, reset list of u16, outdated list of u16,
+             partitions list of [version u64, majority u8, owners list of u16,
+             successors list of u16], has_more bool]
+```
+
+_is\_known_ is false or missing before 0.5.0. The members in _answered_ have told their keys, those in _reset_ have lost their earlier changes, and those in _outdated_ are older than 0.5.0.
+With _has\_more_, poll again at once. _partitions_ is empty unless _ring_ has changed. It lists each slot's owner, and its successor or else the owner again.
+
+A copy has whole transactions once a poll that began after its last read names no key. For each partition, _version_ must be unchanged since the partition was read, and both members of a _majority_ of its slots must have
+answered that poll, and must not have been reset since.
 
 ## Routes
 
@@ -618,10 +636,13 @@ transaction with this message, which *PutDone* answers. A coordinator ignores it
 ```
 25 TxnStep        id, keyspace u32, verb u8, intent, expected bytes, returns_value bool,
                   put [the fields of ClientPut]
+28 PauseTransactions  keyspace u32, resumes bool
 ```
 
 _verb_ is 1 to read the value, 2 to read the intent, 3 to lock, 4 to commit, 5 to drop a pending intent, 6 to apply one, and 7 to clear a committed one. The
 answer _conflict_ means that the condition failed, or that the attempt's intent is not there. For a lock, _busy_ means that the attempt must be given up. A lock whose intent has _continued by_ only adds its change to the intent of that hold.
+
+*PauseTransactions* passes the pause of a poll for intents on to the other coordinators. It has no answer.
 
 These messages go to and from a kv-node:
 
@@ -659,9 +680,9 @@ These messages go to and from a kv-node:
 45 RegisterTold   id, answer, epoch u64, time u64, record, round u64
                   {, ancestors list of ballot, is_at_limit bool}
 46 PollChanges    id, watcher u64, wait duration, keyspace u32, keys list of bytes,
-                  from bytes, to bytes, run u64, position u64
+                  from bytes, to bytes, run u64, position u64 {, of_intents bool}
 47 ChangesPolled  id, answer, run u64, position u64, lost bool, overflowed bool,
-                  keys list of bytes
+                  keys list of bytes {, of_intents bool, knows_intents bool, epoch u64}
 ```
 
 With _last\_resort_, a replica that refills or has no verdict may mint a sloppy put. A kv-node without a verdict takes only
@@ -686,6 +707,7 @@ leaves out earlier steps of the same ballot, and ends early if the kv-node does 
 _run_ is a random number that identifies that list, and is 0 if the coordinator has no position yet. With _wait_, the poll is answered only if there is a
 change within that time, or if the position should advance. It replaces an earlier poll of the same _watcher_, which gets no answer. In
 *ChangesPolled*, _lost_ means that the changes since the given position are unknown, and _overflowed_ that the cause was their number.
+With _of\_intents_, it asks for the keys that have an intent or have lost one, from a list of its own. _knows\_intents_ is false until the kv-node has found the intents from before its start.
 
 A *moment* is a time on a kv-node's own clock. It is an array of _run_ u64, a random number of the kv-node's
 process, and _at_ duration, the time since that process began. _run_ 0 means no moment. A kv-node refuses a

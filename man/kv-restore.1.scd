@@ -31,6 +31,9 @@ A restore is not atomic, and can overwrite or delete a concurrent write. If the 
 becomes another sibling. A last-write-wins keyspace keeps only one of a key's siblings, and a linearizable keyspace refuses
 such a key. If the keyspace is emptied meanwhile, the restore exits 3.
 
+If the backup may have only a part of some transactions (*kv-backup*(1)), *kv-restore* warns, and restores it all the same. Transactions are whole once all keys
+are restored into an empty keyspace, or with *--exact*.
+
 Restoring also sets back counters and the locks of *kv-lock*(1), which stops the commands that hold those locks. Their fences
 keep rising.
 

@@ -125,7 +125,7 @@ These settings belong in the section _[client]_.
 
 *client.routing* = true or false; environment *KV_ROUTING*
 	Whether clients learn the ring, and spread their requests over the members of their data centre. If it is not set, they do so
-	when _client.endpoint_ comes from a file. See ROUTING in *kv-network*(7).
+	when _client.endpoint_ comes from a file, and *kv-backup*(1) always does. See ROUTING in *kv-network*(7).
 
 *client.keyspace* = text; default *default*; environment *KV_KEYSPACE*
 	The keyspace that commands use.

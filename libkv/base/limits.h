@@ -32,6 +32,8 @@ constexpr size_t transaction_bytes_for(size_t value_bytes_max) {
 }
 /// kv-repair settles an intent that is this old.
 inline constexpr Duration abandoned_intent_age = 2s;
+/// A backup delays new transactions for at most this long at a time.
+inline constexpr Duration transaction_pause_max = 500ms;
 
 // The cluster.
 inline constexpr size_t members_max = 4096;

@@ -71,7 +71,8 @@ Result<ClientSettings> load_client_settings(const ClientFlags& flags) {
   // With the flag or the variable, a script chooses its coordinator.
   const bool is_from_file =
       settings.file() && settings.find("client.endpoint")->origin.starts_with(client.file + ":");
-  client.routing = settings.has("client.routing") ? settings.flag("client.routing") : is_from_file;
+  client.routing = settings.has("client.routing") ? settings.flag("client.routing")
+                                                  : is_from_file || flags.prefers_routing;
   return client;
 }
 

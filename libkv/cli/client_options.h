@@ -19,6 +19,7 @@ struct ClientFlags {
   std::optional<std::string> keyspace = std::nullopt;
   std::optional<std::string> timeout = std::nullopt;
   bool trace = false;
+  bool prefers_routing = false;  ///< Only the setting client.routing turns routing off.
 };
 
 /// --config, --endpoint, --timeout and, where a command works in a keyspace, --keyspace, to be put

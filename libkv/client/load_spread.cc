@@ -46,9 +46,7 @@ std::optional<size_t> LoadSpread::choose(const Route& route) {
   const Target* target = best_replica(route);
   if (target == nullptr) target = best_other(route);
   if (target == nullptr) return std::nullopt;
-  // The page of a scan is a batch by itself.
-  const bool is_page = route.replicas.empty() && route.kind == Route::Kind::any;
-  count(target->member, is_page ? kStepRequests : 1);
+  count(target->member, route.is_page ? kStepRequests : 1);
   return target->member;
 }
 

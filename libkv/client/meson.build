@@ -7,6 +7,7 @@ room_sources += files(
   'load_spread.cc',
   'route_table.cc',
   'router.cc',
+  'transaction_chase.cc',
   'watched_state.cc',
   'watcher.cc',
 )

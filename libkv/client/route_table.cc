@@ -67,7 +67,11 @@ std::optional<Route> RouteTable::route(const ClientMessage& request) const {
 void RouteTable::find_replicas(const msg::RouteKeyspace& keyspace, BytesView key,
                                Route* route) const {
   const Token token = token_of(keyspace.id, groups_of(keyspace).group_of(key));
-  const size_t partition = partition_of(token, ring_.partition_bits);
+  find_replicas(keyspace, partition_of(token, ring_.partition_bits), route);
+}
+
+void RouteTable::find_replicas(const msg::RouteKeyspace& keyspace, size_t partition,
+                               Route* route) const {
   const msg::RoutePlacement& placement = ring_.placements[keyspace.placement];
   route->affinity = partition;
   for (size_t slot = 0; slot < placement.n; ++slot) {
@@ -99,6 +103,10 @@ void RouteTable::describe(const msg::RouteKeyspace& keyspace, const msg::ClientS
     route->affinity = scan.watch.watcher;
   } else if (const auto group = groups_of(keyspace).group_of_range(scan.from, scan.to)) {
     find_replicas(keyspace, *group, route);
+  } else {
+    route->is_page = true;
+    if (scan.span.size() == 1 && scan.span.first >> ring_.partition_bits == 0)
+      find_replicas(keyspace, scan.span.first, route);
   }
 }
 

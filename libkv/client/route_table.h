@@ -27,6 +27,7 @@ struct Route {
   /// partitions.
   InlineVector<uint16_t, 8> replicas;
   uint64_t affinity = 0;  ///< Equal for requests that should share a coordinator.
+  bool is_page = false;   ///< It is a page of a scan over many keys, and so a batch by itself.
   Epoch created = 0;      ///< A coordinator with an older map does not know the keyspace.
 };
 
@@ -45,6 +46,7 @@ class RouteTable {
 
  private:
   void find_replicas(const msg::RouteKeyspace& keyspace, BytesView key, Route* route) const;
+  void find_replicas(const msg::RouteKeyspace& keyspace, size_t partition, Route* route) const;
   void describe(const msg::RouteKeyspace& keyspace, const msg::ClientPut& put, Route* route) const;
   void describe(const msg::RouteKeyspace& keyspace, const msg::ClientGet& get, Route* route) const;
   void describe(const msg::RouteKeyspace& keyspace, const msg::ClientScan& scan,

@@ -136,6 +136,7 @@ struct CoordinatorService::Receiver {
   void on(msg::ClientTxn&& request) const { service.arrive({from, client}, request, now); }
   void on(msg::GetRoutes&& request) const { service.send_routes(from, request, nullptr, now); }
   void on(msg::TxnStep&& step) const { service.begin_step(from, std::move(step), now); }
+  void on(msg::PauseTransactions&& pause) const { service.pause_transactions(pause, now, true); }
   void on(msg::MintMade&& answer) const { service.route(std::move(answer), now); }
   void on(msg::MintDurable&& answer) const { service.route(answer, now); }
   void on(msg::Merged&& answer) const { service.route(std::move(answer), now); }
@@ -503,6 +504,18 @@ void CoordinatorService::begin_step(PeerId coordinator, msg::TxnStep&& step, Ins
     take(cp_.step(coordinator, std::move(step), now), now);
 }
 
+void CoordinatorService::pause_transactions(const msg::PauseTransactions& request, Instant now,
+                                            bool is_passed_on) {
+  const Keyspace* keyspace = watch_.map() ? watch_.map()->keyspace(request.keyspace) : nullptr;
+  if (keyspace == nullptr || !keyspace->may_have_intents()) return;
+  if (!transactions_.pause(request, now, is_passed_on) || is_passed_on) return;
+  for (const MemberInfo& member : watch_.map()->members) {
+    if (member.number == self_.number) continue;
+    const Addressee to = watch_.coordinator(member.number);
+    if (to.peer != PeerId::none && !transport_.is_away(to.peer)) outbox_.add(to, request);
+  }
+}
+
 void CoordinatorService::serve_transactions() {
   while (transactions_.has_output()) {
     const Instant now = environment_.clock.now();
@@ -523,6 +536,9 @@ void CoordinatorService::start(PeerId client, msg::ClientScan& request, const Ke
                                Instant now) {
   if (refuses_read<msg::ScanDone>(client, request.id)) return;
   if (request.watch.watcher != 0) {
+    if (const bool resumes = request.intents == msg::IntentPoll::resume;
+        resumes || request.intents == msg::IntentPoll::pause)
+      pause_transactions({keyspace.id, resumes}, now, false);
     WatchDeskActions actions;
     const ClientAccess* access = watch_.map()->client(transport_.key_of(client));
     watchers_.begin(client, TrafficStats::number_of(access), std::move(request), *watch_.map(),

@@ -152,6 +152,7 @@ class CoordinatorService final : public LoopHandler {
   void begin_step(PeerId coordinator, msg::TxnStep&& step, Instant now);
   template <typename Request>
   bool is_in_time(PeerId client, Request* request, Instant now);
+  void pause_transactions(const msg::PauseTransactions& request, Instant now, bool is_passed_on);
   void serve_transactions();
   void take(LinearizableKeys::Next next, Instant now);
   template <typename M>

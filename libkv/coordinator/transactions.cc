@@ -25,7 +25,10 @@ Transactions::Transactions(uint64_t seed, Duration patience, size_t value_bytes_
 template <typename Event>
 void Transactions::drive(uint64_t number, const Moment& at, const Event& event) {
   StepActions actions;
-  std::visit([&](auto& machine) { event(machine, &actions); }, running_.at(number).machine);
+  Running& running = running_.at(number);
+  if (auto* driver = std::get_if<TransactionDriver>(&running.machine))
+    driver->set_pause(pauses_.end_of(running.keyspace));
+  std::visit([&](auto& machine) { event(machine, &actions); }, running.machine);
   perform(number, std::move(actions), at);
 }
 
@@ -48,6 +51,20 @@ void Transactions::begin(PeerId client, msg::ClientTxn request, const Keyspace& 
   TransactionDriver driver(std::move(request), seed_ + next_number_, patience_, bytes_max_);
   if (!has_turn) driver.wait_for_turn();
   start({std::move(driver), keyspace.id, client, bytes}, at);
+}
+
+bool Transactions::pause(const msg::PauseTransactions& request, Instant now, bool is_passed_on) {
+  if (!request.resumes) {
+    const bool begins = pauses_.begin(request.keyspace, now, is_passed_on);
+    begun_pauses_ += begins ? 1 : 0;
+    return begins;
+  }
+  if (!pauses_.resume(request.keyspace, now)) return false;
+  for (auto& [number, running] : running_) {
+    const auto* driver = std::get_if<TransactionDriver>(&running.machine);
+    if (driver != nullptr && driver->is_delayed()) wakes_.set(number, &running.wake, now);
+  }
+  return true;
 }
 
 bool Transactions::is_driven_here(const PutId& attempt) const {
@@ -290,7 +307,7 @@ bool Transactions::finishes_refused_work(const ClusterMap& map) const {
 
 void Transactions::report(Report* status) const {
   status->set("transaction_commits", commits_).set("transaction_conflicts", conflicts_);
-  status->set("intents_settled", settled_for_drivers_);
+  status->set("intents_settled", settled_for_drivers_).set("transaction_pauses", begun_pauses_);
 }
 
 }  // namespace kv

@@ -20,6 +20,7 @@
 #include "libkv/coordinator/cp/intent_settler.h"
 #include "libkv/coordinator/cp/page_settler.h"
 #include "libkv/coordinator/cp/transaction_driver.h"
+#include "libkv/coordinator/cp/transaction_pauses.h"
 #include "libkv/coordinator/cp/transaction_turns.h"
 #include "libkv/coordinator/wake_queue.h"
 #include "libkv/model/report.h"
@@ -59,6 +60,9 @@ class Transactions {
   void wait(Request blocked, const SharedIntent& intent, const Moment& at);
   /// Lets the requests go on that a commit, drop, apply or clear unblocks. Other steps do nothing.
   void resume_behind(const RegisterRequest& step);
+
+  /// Begins or ends a pause for a backup. Returns false if that changes nothing.
+  bool pause(const msg::PauseTransactions& request, Instant now, bool is_passed_on);
 
   /// These take what the coordinator would send to kStepClient.
   void on_reply(msg::PutDone answer, const Moment& at);
@@ -125,11 +129,12 @@ class Transactions {
   std::map<uint64_t, Running> running_;
   std::map<PutId, Settling> settling_;  ///< By attempt.
   TransactionTurns turns_;
+  TransactionPauses pauses_;
   WakeQueue wakes_;
   Instant next_timeout_ = Instant::max();  ///< No waiting request's time ends before it.
   size_t waiting_count_ = 0, bytes_ = 0;
   Output output_;
-  uint64_t commits_ = 0, conflicts_ = 0, settled_for_drivers_ = 0;
+  uint64_t commits_ = 0, conflicts_ = 0, settled_for_drivers_ = 0, begun_pauses_ = 0;
 };
 
 }  // namespace kv

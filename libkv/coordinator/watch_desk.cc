@@ -36,6 +36,26 @@ std::string loss_text(MemberNumber member, const msg::ChangeCursor& cursor,
   return name + " has restarted, has lost data, or was not polled for a minute";
 }
 
+size_t key_bytes_of(const std::vector<std::string>& keys) {
+  size_t bytes = 0;
+  for (const std::string& key : keys) bytes += key.size();
+  return bytes;
+}
+
+std::vector<msg::PartitionReplicas> replicas_of_partitions(const Placement& placement) {
+  std::vector<msg::PartitionReplicas> partitions;
+  for (const PartitionRow& row : placement.table) {
+    msg::PartitionReplicas& replicas = partitions.emplace_back();
+    replicas.version = hash64(std::to_string(placement.id), row.changed);
+    replicas.majority = static_cast<uint8_t>(majority_of(row.slots));
+    for (const Slot& slot : row.slots) {
+      replicas.owners.push_back(slot.owner);
+      replicas.successors.push_back(slot.successor != 0 ? slot.successor : slot.owner);
+    }
+  }
+  return partitions;
+}
+
 }  // namespace
 
 std::optional<std::pair<Answer, std::string>> WatchDesk::objection(const msg::ClientScan& request,
@@ -118,6 +138,10 @@ void WatchDesk::begin(PeerId client, uint64_t owner, msg::ClientScan request, co
   if (watch.ring != holders.ring) reply.watch.lost = "partitions have moved";
   if (watch.keyspace != keyspace.id) reply.watch.lost = "the keyspace was emptied or made anew";
   if (watch.cursors.empty()) reply.watch.lost = "the watch begins";
+  const bool is_of_intents = request.intents != msg::IntentPoll::none;
+  reply.intents.is_known = is_of_intents;
+  if (is_of_intents && watch.ring != holders.ring)
+    reply.intents.partitions = replicas_of_partitions(*map.placement(keyspace.placement));
 
   const uint64_t number = next_id_++;
   Poll& poll = polls_[number];
@@ -134,9 +158,10 @@ void WatchDesk::begin(PeerId client, uint64_t owner, msg::ClientScan request, co
     source.cursor = known != watch.cursors.end() ? *known : msg::ChangeCursor{member};
     // A member that has never answered may be of a version that has no watches.
     const Candidate candidate = routing_.candidate(member, now);
-    source.is_awaited = candidate.live && (watch.cursors.empty() || source.cursor.run != 0);
+    const bool needs_all = watch.cursors.empty() || is_of_intents;
+    source.is_awaited = candidate.live && (needs_all || source.cursor.run != 0);
     const Duration patience =
-        std::max(candidate.patience, watch.cursors.empty() ? routing_.patience() : Duration());
+        std::max(candidate.patience, needs_all ? routing_.patience() : Duration());
     if (source.is_awaited) poll.patient_until = std::max(poll.patient_until, now + patience);
   }
   poll.owner = owner;
@@ -156,7 +181,19 @@ void WatchDesk::ask(uint64_t number, Source& source, Duration wait, WatchDeskAct
       source.cursor.member,
       msg::PollChanges{source.asked, poll.request.watch.watcher, wait, poll.reply.keyspace,
                        poll.request.watch.keys, poll.request.from, poll.request.to,
-                       source.cursor.run, source.cursor.position});
+                       source.cursor.run, source.cursor.position, poll.is_of_intents()});
+}
+
+void WatchDesk::take_intents(MemberNumber member, const msg::ChangesPolled& told, Poll* poll) {
+  msg::IntentNews& news = poll->reply.intents;
+  if (!told.of_intents) return news.outdated.push_back(member);
+  news.has_more = news.has_more || told.keys.size() >= limits::changes_page_keys ||
+                  key_bytes_of(told.keys) >= limits::changes_page_bytes;
+  if (told.lost) news.reset.push_back(member);
+  // A newer map may have moved the member's partitions away.
+  if (told.knows_intents && told.epoch <= poll->reply.epoch) news.answered.push_back(member);
+  poll->sources.at(member).cursor = {member, told.run, told.position};
+  poll->keys.insert(told.keys.begin(), told.keys.end());
 }
 
 void WatchDesk::on_answer(const msg::ChangesPolled& told, Instant now, WatchDeskActions* actions) {
@@ -168,7 +205,9 @@ void WatchDesk::on_answer(const msg::ChangesPolled& told, Instant now, WatchDesk
   source.is_awaited = false;
   // What finds no room keeps its cursor, and comes with a later poll.
   const bool has_room = poll.keys.size() < limits::changes_reply_keys;
-  if (told.answer == Answer::ok && has_room) {
+  if (told.answer == Answer::ok && has_room && poll.is_of_intents()) {
+    take_intents(member, told, &poll);
+  } else if (told.answer == Answer::ok && has_room) {
     source.has_answered = true;
     if (told.lost && poll.reply.watch.lost.empty())
       poll.reply.watch.lost = loss_text(member, source.cursor, told);
@@ -194,7 +233,8 @@ void WatchDesk::go_on(uint64_t number, Instant now, WatchDeskActions* actions) {
     poll.patient_until += pause;
   }
   const bool has_news =
-      (!poll.keys.empty() || !poll.reply.watch.lost.empty()) && any_source(&Source::has_answered);
+      poll.is_of_intents() ||
+      ((!poll.keys.empty() || !poll.reply.watch.lost.empty()) && any_source(&Source::has_answered));
   Instant wake = poll.until;
   if (has_news) wake = any_source(&Source::is_awaited) ? std::min(wake, poll.patient_until) : now;
   if (wake <= now) return finish(number, actions);
@@ -218,7 +258,8 @@ void WatchDesk::finish(uint64_t number, WatchDeskActions* actions) {
   }
   reply.watch.keys.assign(poll.keys.begin(), poll.keys.end());
   // Silence means little at a coordinator that is cut off from most members.
-  const bool has_news = answered > 0 && (!poll.keys.empty() || !reply.watch.lost.empty());
+  const bool has_news =
+      poll.is_of_intents() || (answered > 0 && (!poll.keys.empty() || !reply.watch.lost.empty()));
   if (reply.answer == Answer::ok && !has_news && 2 * answered < poll.sources.size()) {
     reply.answer = Answer::unavailable;
     reply.detail = std::to_string(answered) + " of " + std::to_string(poll.sources.size()) +

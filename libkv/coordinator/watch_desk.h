@@ -10,6 +10,8 @@
 // Cursors belong to the client, so any coordinator can serve its next poll. A silent member's
 // cursor is returned unchanged.
 //
+// A backup's poll (msg::IntentPoll) asks each member once, and its reply names those that answered.
+//
 // When the desk is full, a client with less than its share takes the place of one with more.
 //
 // Pure; deterministic. Not thread-safe.
@@ -75,6 +77,8 @@ class WatchDesk {
     Instant until{};
     Instant wake{};
     Duration paused_before{};  ///< The pauses of this process that these times allow for.
+
+    bool is_of_intents() const { return request.intents != msg::IntentPoll::none; }
   };
 
   static std::optional<std::pair<Answer, std::string>> objection(const msg::ClientScan& request,
@@ -83,6 +87,7 @@ class WatchDesk {
   Holders holders_of_keys(const ClusterMap& map, const Keyspace& keyspace,
                           const msg::ClientScan& request);
   void ask(uint64_t number, Source& source, Duration wait, WatchDeskActions* actions);
+  static void take_intents(MemberNumber member, const msg::ChangesPolled& told, Poll* poll);
   void go_on(uint64_t number, Instant now, WatchDeskActions* actions);
   void finish(uint64_t number, WatchDeskActions* actions);
 

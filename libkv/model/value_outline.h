@@ -12,9 +12,13 @@
 
 namespace kv {
 
+SharedBytes outline_of(BytesView value);
+
 /// Replaces each value by its outline. The record then keeps no buffer of the values alive.
 void outline_values(Record* record);
 
+/// Returns the size of the value that an outline stands for.
+uint64_t outlined_bytes(BytesView outline);
 /// The sum of the values' sizes.
 uint64_t outlined_bytes(const Record& outlined);
 

@@ -48,7 +48,7 @@ Replica::Replica(Environment& environment, Engine& engine, MetaStore& meta, Memb
       writes_(core_),
       reads_(core_),
       scans_(core_),
-      polls_(core_),
+      polls_(core_, [this] { return !intents_.is_walking(); }),
       trees_(core_),
       streams_(core_),
       hints_(core_),

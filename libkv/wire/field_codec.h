@@ -203,6 +203,9 @@ class FieldReader {
   static constexpr uint64_t enum_max(ChangeVerb) {
     return static_cast<uint64_t>(ChangeVerb::clear);
   }
+  static constexpr uint64_t enum_max(msg::IntentPoll) {
+    return static_cast<uint64_t>(msg::IntentPoll::resume);
+  }
   static constexpr uint64_t enum_max(msg::TxnAction) {
     return static_cast<uint64_t>(msg::TxnAction::probe);
   }

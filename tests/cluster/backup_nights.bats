@@ -248,3 +248,38 @@ print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss)' 'kv-backup --incr
   done
   (($(<peak-600000) < $(<peak-60000) + 8192))
 }
+
+@test "backups that read each partition on its own equal an ordered scan, however many keys have changed" {
+  start_cluster 4 --partitions 32 --encrypted
+  export KV_KEYSPACE=default
+  local step
+  # pairs STEP: with values of up to 2,000 bytes.
+  pairs() { seq 1 "$1" 12000 | awk -v step="$1" '{ printf "k%d\t%0" 1 + $1 * step % 2000 "d\n", $1, step }'; }
+  for step in 1 97 3; do
+    pairs "$step" | kv-put --tsv 2>/dev/null
+    seq -f k%g 5 "$((step + 100))" 12000 | kv-del -
+    back_up
+    kv-dump --from backups --jsonl | cmp - <(kv-scan --jsonl)
+  done
+  assert_equal "$(kinds)" 'full incremental incremental'
+  kv-dump --prefix k1 | cmp - <(kv-dump --from backups --prefix k1)
+  # Only kv-backup has used other coordinators than the first.
+  (($(kv-metrics | awk '/^kv_coordinator_scans/ && $2 > 0' | wc -l) > 1))
+}
+
+# bats test_tags=faults
+@test "--keep works on a file system that keeps open files under hidden names" {
+  use_shared_cluster 1 --partitions 4
+  mkdir server backups
+  bindfs server backups || skip 'FUSE cannot be mounted'
+  (
+    trap 'umount backups' EXIT
+    back_up
+    for _ in 1 2 3; do back_up --keep 1; done
+    # Such a reader may be on another host, where the lock does not reach.
+    { back_up --keep 1 && back_up --keep 1; } 4<"$(echo backups/0*/cluster.map)"
+    await 30 eval '[[ -z $(find server -name ".fuse_hidden*") ]]'
+    back_up --keep 1
+    assert_equal "$(find server -mindepth 1 -maxdepth 1 -type d | wc -l)" 1
+  )
+}

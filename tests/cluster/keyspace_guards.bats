@@ -70,7 +70,7 @@ teardown() {
 
 # Prints the commands of the recipe, one on each line.
 recipe() {
-  sed -n '/^## Move to a new cluster/,/^## [^M]/s/^       //p' "$BATS_TEST_DIRNAME/../../docs/operations.md"
+  sed -n '/^## Move to a new cluster/,/^## [^M]/s/^       //p' "$BATS_TEST_DIRNAME/../../docs/backups.md"
 }
 
 @test "the recipe for a move copies the changes and deletes that follow the first copy" {

@@ -39,6 +39,9 @@ kv_sim = executable('kv_sim', files(
     'sim_operator.cc',
     'sim_routing.cc',
     'sim_run.cc',
+    'sim_backup.cc',
+    'sim_bank.cc',
+    'sim_requester.cc',
     'sim_watcher.cc',
     'sim_world.cc',
     'transaction_faults.cc',
@@ -61,7 +64,8 @@ foreach row : [
     ['raises', 1, 3, 3, 30], ['clocks', 1, 3, 3, 30], ['slow_links', 1, 3, 3, 30], ['damage', 1, 8, 8, 8],
     ['addresses', 1, 8, 8, 8], ['group_repair', 1, 8, 8, 8], ['mishaps', 1, 25, 300, 10],
     ['dark', 1, 8, 60, 8], ['transactions', 1, 10, 200, 10], ['intents', 1, 10, 200, 10],
-    ['watched_intents', 1, 3, 30, 8], ['overload', 24, 6, 30, 1], ['absences', 1, 4, 40, 30]]
+    ['watched_intents', 1, 3, 30, 8], ['overload', 24, 6, 30, 1], ['absences', 1, 4, 40, 30],
+    ['backups', 1, 6, 100, 10], ['backup_races', 1, 4, 60, 10]]
   runs += [row + [['--world', row[0]]]]
 endforeach
 # The other worlds move partitions by themselves.

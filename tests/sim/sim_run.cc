@@ -13,6 +13,8 @@
 #include "tests/sim/overload_trial.h"
 #include "tests/sim/recovery_trials.h"
 #include "tests/sim/repair_trials.h"
+#include "tests/sim/sim_backup.h"
+#include "tests/sim/sim_bank.h"
 #include "tests/sim/sim_client.h"
 #include "tests/sim/sim_watcher.h"
 #include "tests/sim/transaction_faults.h"
@@ -27,6 +29,7 @@ constexpr Duration kSettleLimit = 180s;
 constexpr Duration kPassingFaultMax = 13s;
 constexpr SimHost kFirstClientHost = 200'000;
 constexpr SimHost kFirstWatcherHost = 300'000;
+constexpr SimHost kBackupHost = 400'000;
 
 const SimWorld& world_for(const SimRunOptions& options) {
   if (options.world != nullptr) return *options.world;
@@ -71,6 +74,8 @@ class SimRun {
   void make_watchers();
   void check_mirrors();
   void try_watches();
+  void begin_backups();
+  void finish_backups();
 
   const SimRunOptions options_;
   const SimWorld& world_;
@@ -83,6 +88,8 @@ class SimRun {
   TransactionFaults step_faults_{cluster_, options_.seed};
   std::vector<std::unique_ptr<SimClient>> clients_;
   std::vector<std::unique_ptr<SimWatcher>> watchers_;
+  std::vector<std::unique_ptr<SimTeller>> tellers_;
+  std::unique_ptr<SimBackup> backup_;
   std::unique_ptr<Nemesis> nemesis_;
   unsigned keys_ = 0;
 };
@@ -387,6 +394,23 @@ void SimRun::try_watches() {
   }
 }
 
+void SimRun::begin_backups() {
+  backup_ = std::make_unique<SimBackup>(cluster_, kBackupHost, random_.next());
+  for (SimHost i = between(2, 6); i > 0; --i)
+    tellers_.push_back(std::make_unique<SimTeller>(cluster_, kBackupHost + i, random_.next()));
+}
+
+/// In a healed cluster, a backup must become whole while the transfers go on.
+void SimRun::finish_backups() {
+  const uint64_t before = backup_->whole();
+  for (int i = 0; i < 600 && backup_->whole() == before; ++i) cluster_.run_for(100ms);
+  if (backup_->whole() == before) cluster_.history().stale("no backup becomes whole");
+  backup_->finish();
+  for (const auto& teller : tellers_) teller->finish();
+  // This outlasts a teller's last read and write.
+  cluster_.run_for(5s);
+}
+
 SimRunResult SimRun::run() {
   if (const Status formed = cluster_.form(); !formed) {
     cluster_.history().violation("the cluster did not form: " + formed.error().what);
@@ -394,6 +418,7 @@ SimRunResult SimRun::run() {
   }
   make_clients();
   if (world_.watched) make_watchers();
+  if (world_.backed_up) begin_backups();
   nemesis_ = std::make_unique<Nemesis>(cluster_, random_.next(), world_, faults_);
   if (options_.faults && !world_.has_mishaps && !world_.goes_dark) {
     if (nemesis_->destroys()) cluster_.history().set_copies_lost(1);
@@ -411,6 +436,7 @@ SimRunResult SimRun::run() {
   }
   if (world_.tries_recovery && !try_recovery()) return result();
   finish_clients();
+  if (backup_) finish_backups();
   if (settle() && world_.watched) {
     check_mirrors();
     try_watches();

@@ -622,15 +622,40 @@ SimWorld watched_intents() {
   return world;
 }
 
-const std::array<SimWorld, 41>& worlds() {
-  static const std::array<SimWorld, 41> all = {
+/// Backups run beside transfers, through kills, lost disks, moves and purges.
+SimWorld backups() {
+  SimWorld world = transactions();
+  world.name = "backups";
+  world.faults =
+      "loss,straggling,partition,one_way,stall,daemon_kill,power_loss,wipe,member_change";
+  world.backed_up = true;
+  world.clients_min = world.clients_max = 1;
+  return world;
+}
+
+/// The same with frames that are late or lost, and members that the backup cannot poll.
+SimWorld backup_races() {
+  SimWorld world = backups();
+  world.name = "backup_races";
+  world.faults = "loss,straggling,one_way,stall";
+  world.network_share = 0.05;
+  world.step_faults = 0.01;
+  world.outsiders = 0;
+  world.members_max = 4;
+  world.memory_engine = 1;
+  return world;
+}
+
+const std::array<SimWorld, 43>& worlds() {
+  static const std::array<SimWorld, 43> all = {
       any(),          hints(),        amnesia(),         strict(),    retries(),    halves(),
       moves(),        purges(),       registers(),       rot(),       deaths(),     repair(),
       lone(),         steps(),        graves(),          trials(),    verdicts(),   rounds(),
       leaders(),      fills(),        layers(),          mistakes(),  restores(),   raises(),
       clocks(),       slow_links(),   damage(),          addresses(), recoveries(), watches(),
       groups(),       group_repair(), mishaps(),         pauses(),    dark(),       copies(),
-      transactions(), intents(),      watched_intents(), overload(),  absences()};
+      transactions(), intents(),      watched_intents(), overload(),  absences(),   backups(),
+      backup_races()};
   return all;
 }
 

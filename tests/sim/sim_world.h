@@ -42,6 +42,7 @@ struct SimWorld {
   bool goes_dark = false;    ///< Some hosts fall silent at once, and no request may wait long.
   bool grouped = false;      ///< In each keyspace the first ten keys are a key group.
   bool watched = false;      ///< Watchers mirror each keyspace (sim_watcher.h).
+  bool backed_up = false;    ///< Backups are made beside a bank in `cp` (sim_backup.h).
   unsigned outsiders = 0;    ///< Members that may join later.
   double memory_engine = 0.4;  ///< The share of seeds that have it.
   unsigned clients_min = 2, clients_max = 5;

@@ -172,6 +172,7 @@ void TransactionWorkload::end(size_t number, const ClientReply& reply, Instant n
 void TransactionWorkload::check_scan(Instant begun, const msg::ScanDone& page) {
   if (page.answer == Answer::ok) history_.checked_scan();
   for (const msg::KeyRecord& row : page.records) {
+    if (!row.key.view().starts_with("cp/")) continue;
     KeyAccess shown{.key = index_of_key(row.key.view())};
     note_read(row.record, &shown);
     const SerialOperation& writer = operations_.at(row.record.siblings.at(0).put.number);

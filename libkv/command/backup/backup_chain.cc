@@ -36,19 +36,16 @@ struct ChainFile {
   std::optional<DumpedKey> head;  ///< Empty at the end of the file.
 };
 
-Result<std::unique_ptr<ChainFile>> open_chain_file(const Backup& backup,
-                                                   const std::string& keyspace, size_t index) {
-  const std::string path = backup.file_path(keyspace, index);
+Result<std::unique_ptr<ChainFile>> open_chain_file(const std::string& path, DumpKind kind) {
   Descriptor descriptor(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!descriptor.valid() && errno == ENOENT) return fail(ErrorKind::corrupt, path + " is missing");
   if (!descriptor.valid()) return fail(local_failure(posix_error(path, "open", errno)));
-  return std::make_unique<ChainFile>(std::move(descriptor), path,
-                                     index == 0 ? DumpKind::full : DumpKind::delta);
+  return std::make_unique<ChainFile>(std::move(descriptor), path, kind);
 }
 
 class ChainKeys final : public KeySource {
  public:
-  explicit ChainKeys(std::string prefix) : prefix_(std::move(prefix)) {}
+  ChainKeys(DumpKind kind, std::string prefix) : kind_(kind), prefix_(std::move(prefix)) {}
 
   /// The file overrides those that were added before it.
   Status add(std::unique_ptr<ChainFile> file) {
@@ -65,7 +62,7 @@ class ChainKeys final : public KeySource {
         key = std::move(*files_[index]->head);
         KV_TRY(advance(index));
       } while (!heads_.empty() && heads_.begin()->first == key.key.view());
-      if (key.siblings.empty() || key.key.view() < prefix_) continue;
+      if ((key.siblings.empty() && kind_ == DumpKind::full) || key.key.view() < prefix_) continue;
       if (key.key.view().starts_with(prefix_)) return key;
       heads_.clear();
     }
@@ -80,6 +77,7 @@ class ChainKeys final : public KeySource {
     return {};
   }
 
+  const DumpKind kind_;
   const std::string prefix_;
   std::vector<std::unique_ptr<ChainFile>> files_;
   std::set<std::pair<BytesView, size_t>> heads_;  ///< Each file's next key, and the file's index.
@@ -89,9 +87,14 @@ class ChainKeys final : public KeySource {
 
 Result<std::unique_ptr<KeySource>> open_chain(const Backup& backup, const std::string& keyspace,
                                               std::string prefix) {
-  auto keys = std::make_unique<ChainKeys>(std::move(prefix));
-  for (size_t index = 0; index < backup.saved.at(keyspace).files.size(); ++index) {
-    KV_ASSIGN(auto file, open_chain_file(backup, keyspace, index));
+  return open_chain(backup.file_paths(keyspace), DumpKind::full, std::move(prefix));
+}
+
+Result<std::unique_ptr<KeySource>> open_chain(const std::vector<std::string>& paths, DumpKind kind,
+                                              std::string prefix) {
+  auto keys = std::make_unique<ChainKeys>(kind, std::move(prefix));
+  for (size_t index = 0; index < paths.size(); ++index) {
+    KV_ASSIGN(auto file, open_chain_file(paths[index], index == 0 ? kind : DumpKind::delta));
     KV_TRY(keys->add(std::move(file)));
   }
   return std::unique_ptr<KeySource>(std::move(keys));
@@ -99,7 +102,8 @@ Result<std::unique_ptr<KeySource>> open_chain(const Backup& backup, const std::s
 
 Result<ChainVerifier::File> ChainVerifier::verify_file(const Backup& backup,
                                                        const std::string& keyspace, size_t index) {
-  KV_ASSIGN(const auto file, open_chain_file(backup, keyspace, index));
+  KV_ASSIGN(const auto file, open_chain_file(backup.file_path(keyspace, index),
+                                             index == 0 ? DumpKind::full : DumpKind::delta));
   struct stat status {};
   if (::fstat(file->descriptor.get(), &status) != 0)
     return fail(local_failure(posix_error(file->path, "stat", errno)));

@@ -21,6 +21,11 @@ namespace kv {
 Result<std::unique_ptr<KeySource>> open_chain(const Backup& backup, const std::string& keyspace,
                                               std::string prefix = "");
 
+/// The same for files of which each overrides the earlier ones. `kind` is that of the first file,
+/// and of the result: a delta keeps the deleted keys.
+Result<std::unique_ptr<KeySource>> open_chain(const std::vector<std::string>& paths, DumpKind kind,
+                                              std::string prefix = "");
+
 /// Reads each file once, however many backups have a link to it.
 class ChainVerifier {
  public:

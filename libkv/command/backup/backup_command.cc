@@ -29,8 +29,12 @@ uint64_t new_bytes_of(const Backup& backup) {
 
 Report backup_report(const Backup& backup) {
   Report keyspaces = Report::array(), lacks = Report::array();
-  for (const auto& [name, saved] : backup.saved)
-    keyspaces.append(Report::object().set("name", name).set("keys", saved.keys));
+  for (const auto& [name, saved] : backup.saved) {
+    Report keyspace = Report::object().set("name", name).set("keys", saved.keys);
+    if (backup.may_be_torn(name) || saved.transactions == SavedTransactions::whole)
+      keyspace.set("whole_transactions", !backup.may_be_torn(name));
+    keyspaces.append(std::move(keyspace));
+  }
   for (const auto& [name, why] : backup.omitted)
     lacks.append(Report::object().set("name", name).set("reason", to_string(why)));
   Report report = Report::object().set("path", backup.path).set("time", time_text(backup.time));
@@ -48,6 +52,9 @@ std::vector<std::string> backup_row(const ListedBackup& listed) {
   std::string lacks;
   for (const auto& [name, why] : backup.omitted)
     lacks.append(lacks.empty() ? "" : ",").append(name).append(":").append(to_string(why));
+  for (const auto& [name, saved] : backup.saved)
+    if (saved.transactions == SavedTransactions::torn)
+      lacks.append(lacks.empty() ? "" : ",").append(name).append(":whole-transactions");
   return {listed.path,
           time,
           backup.is_incremental() ? "incremental" : "full",
@@ -66,6 +73,7 @@ Result<ExitCode> print_backup_list(const BackupOptions& options, const Messages&
     table.add(backup_row(*each));
     if (each->backup) {
       reports.append(backup_report(*each->backup));
+      warn_if_torn(*each->backup, messages);
     } else {
       reports.append(
           Report::object().set("path", each->path).set("error", each->backup.error().what));
@@ -80,9 +88,11 @@ Result<MadeBackup> verify_backup(const BackupOptions& options, const Messages& m
   for (const auto& [name, saved] : backup.saved) {
     KV_TRY(ChainVerifier().verify(backup, name));
     if (!options.quiet)
-      messages.say("keyspace " + name + " is whole, with " + std::to_string(saved.keys) + " keys");
+      messages.say("keyspace " + name + (backup.may_be_torn(name) ? " is undamaged" : " is whole") +
+                   ", with " + std::to_string(saved.keys) + " keys");
   }
-  ExitCode code = ExitCode::done;
+  const bool is_torn = warn_if_torn(backup, messages);
+  ExitCode code = is_torn && options.needs_whole_transactions ? ExitCode::no : ExitCode::done;
   for (const auto& [name, why] : backup.omitted) {
     if (why == Omission::failed) code = ExitCode::no;
     if (why == Omission::failed || !options.quiet) messages.say(omission_text(name, why));
@@ -96,6 +106,8 @@ Status check_backup_options(const BackupOptions& options) {
   if (options.keep == 0u) return usage("--keep 0 would remove the new backup, too");
   if (options.verify && options.list) return usage("--verify and --list exclude each other");
   if (options.quiet && options.list) return usage("--quiet and --list exclude each other");
+  if (options.needs_whole_transactions && options.list)
+    return usage("--whole-transactions and --list exclude each other");
   if (!options.keyspaces.empty() && !options.excluded.empty())
     return usage("--keyspace and --exclude exclude each other");
   if ((options.verify || options.list) &&

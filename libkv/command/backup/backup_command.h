@@ -16,6 +16,7 @@ struct BackupOptions {
   std::optional<uint64_t> keep;
   std::vector<std::string> keyspaces, excluded;
   bool incremental = false, verify = false, list = false, json = false, quiet = false;
+  bool needs_whole_transactions = false;
 
   bool chooses_keyspaces() const { return !keyspaces.empty() || !excluded.empty(); }
 };

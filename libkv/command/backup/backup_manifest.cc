@@ -43,6 +43,9 @@ bool parse_manifest_line(const std::string& line, Backup* backup, uint64_t* map_
     backup->rank = wall_time_of(static_cast<int64_t>(number));
   } else if (label == "file" && words >> name >> word >> number) {
     backup->saved[name].files.emplace_back(number);
+  } else if (label == "transactions" && words >> name >> word) {
+    backup->saved[name].transactions =
+        word == "whole" ? SavedTransactions::whole : SavedTransactions::torn;
   } else if (label == "lacks" && words >> name >> word) {
     const auto* known = std::ranges::find(kOmissionNames, word);
     if (known == kOmissionNames.end()) return false;
@@ -69,6 +72,34 @@ std::string backup_title(const Backup& backup) {
          time_text(backup.time);
 }
 
+bool warn_if_torn(const Backup& backup, const Messages& messages,
+                  const std::optional<std::string>& only) {
+  bool is_any = false;
+  for (const auto& [name, saved] : backup.saved) {
+    if (only.value_or(name) != name || !backup.may_be_torn(name)) continue;
+    is_any = true;
+    messages.say("warning: keyspace " + name + " in " + backup.path +
+                 " may contain only a part of some transactions" +
+                 (saved.transactions == SavedTransactions::unrecorded
+                      ? ", because a version before 0.5.0 has saved it"
+                      : ""));
+  }
+  return is_any;
+}
+
+bool Backup::may_be_torn(const std::string& keyspace) const {
+  const SavedTransactions transactions = saved.at(keyspace).transactions;
+  return transactions == SavedTransactions::unrecorded ? map.keyspace(keyspace)->may_have_intents()
+                                                       : transactions == SavedTransactions::torn;
+}
+
+std::vector<std::string> Backup::file_paths(const std::string& keyspace) const {
+  std::vector<std::string> paths;
+  for (size_t i = 0; i < saved.at(keyspace).files.size(); ++i)
+    paths.push_back(file_path(keyspace, i));
+  return paths;
+}
+
 bool Backup::is_incremental() const {
   return std::ranges::any_of(saved, [](const auto& each) { return each.second.files.size() > 1; });
 }
@@ -91,6 +122,10 @@ std::string manifest_text(const Backup& backup, BytesView map_bytes) {
     for (size_t i = 0; i < saved.files.size(); ++i)
       text << "file " << name << ' ' << backup.file_name(name, i) << ' ' << saved.files[i].value()
            << '\n';
+  for (const auto& [name, saved] : backup.saved)
+    if (saved.transactions != SavedTransactions::unrecorded)
+      text << "transactions " << name
+           << (saved.transactions == SavedTransactions::whole ? " whole\n" : " torn\n");
   for (const auto& [name, why] : backup.omitted)
     text << "lacks " << name << ' ' << to_string(why) << '\n';
   return text.str() + check_line(text.str());

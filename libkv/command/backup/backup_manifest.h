@@ -14,14 +14,23 @@
 #include <vector>
 
 #include "libkv/base/descriptor.h"
+#include "libkv/cli/message.h"
 #include "libkv/ring/cluster_map.h"
 
 namespace kv {
+
+/// Whether a keyspace's files contain each transaction wholly or not at all.
+enum class SavedTransactions : uint8_t {
+  unrecorded,  ///< It had none, or a version before 0.5.0 has saved it.
+  whole,
+  torn,
+};
 
 struct SavedKeyspace {
   uint64_t keys = 0;
   /// The checksum of the full dump, and then of each delta. Version 0.3.0 recorded none.
   std::vector<std::optional<uint64_t>> files;
+  SavedTransactions transactions = SavedTransactions::unrecorded;
 };
 
 /// Why a backup lacks a keyspace of its cluster map.
@@ -54,7 +63,14 @@ struct Backup {
   std::string file_path(const std::string& keyspace, size_t index) const {
     return path + "/" + file_name(keyspace, index);
   }
+  std::vector<std::string> file_paths(const std::string& keyspace) const;
+  /// Returns true if it may contain a part of a transaction. REQUIRES: it has saved the keyspace.
+  bool may_be_torn(const std::string& keyspace) const;
 };
+
+/// Warns of each keyspace that may be torn, or of `only` that one. Returns true if there is any.
+bool warn_if_torn(const Backup& backup, const Messages& messages,
+                  const std::optional<std::string>& only = {});
 
 /// Names the backup, its cluster and its time.
 std::string backup_title(const Backup& backup);

@@ -28,6 +28,18 @@ bool is_replaced(const std::string& keyspace, const std::vector<KeptBackup>& new
   return copies + since_drop + (copies > 0 ? exclusions : 0) >= count;
 }
 
+bool is_last_with_whole_transactions(const Backup& backup, const std::string& keyspace,
+                                     const std::vector<KeptBackup>& newer) {
+  if (backup.saved.at(keyspace).transactions != SavedTransactions::whole) return false;
+  bool has_torn = false;
+  for (const KeptBackup& kept : newer) {
+    if (!kept.sound.contains(keyspace)) continue;
+    if (!kept.backup->may_be_torn(keyspace)) return false;
+    has_torn = true;
+  }
+  return has_torn;
+}
+
 std::set<ino_t> data_files_of(const ListedBackup& listed) {
   std::set<ino_t> files;
   if (!listed.backup) return files;
@@ -57,7 +69,8 @@ std::vector<std::string> surplus_backups(const std::vector<ListedBackup>& all,
     const Backup& backup = *listed.backup;
     if (backup.map.cluster != map.cluster) continue;
     if (whole >= count && std::ranges::all_of(backup.saved, [&](const auto& each) {
-          return is_replaced(each.first, kept, count);
+          return is_replaced(each.first, kept, count) &&
+                 !is_last_with_whole_transactions(backup, each.first, kept);
         })) {
       surplus.insert(surplus.begin(), backup.path);
       continue;

@@ -1,8 +1,10 @@
 #include "libkv/command/backup/backup_store.h"
 
+#include <algorithm>
 #include <filesystem>
 
 #include <fcntl.h>
+#include <strings.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -27,6 +29,27 @@ Result<Descriptor> lock_out_readers(const std::string& path) {
     return fail(ErrorKind::locked, path + " is being read, and stays until the next run");
   return manifest;
 }
+
+/// Starts the write-back of a file early. A long sync at its end would keep the backup from
+/// polling.
+class WriteBehind final : public ByteSink {
+ public:
+  WriteBehind(ByteSink& sink, int descriptor) : sink_(sink), descriptor_(descriptor) {}
+  Status write(BytesView bytes) override {
+    constexpr size_t kStepBytes = 16U << 20;
+    if ((bytes_ += bytes.size()) >= kStepBytes) {
+      bytes_ = 0;
+      // The final sync reports any error.
+      ::sync_file_range(descriptor_, 0, 0, SYNC_FILE_RANGE_WRITE);
+    }
+    return sink_.write(bytes);
+  }
+
+ private:
+  ByteSink& sink_;
+  const int descriptor_;
+  size_t bytes_ = 0;
+};
 
 std::string backup_name(uint64_t number, WallTime began) {
   std::string name = std::to_string(number);
@@ -81,12 +104,53 @@ void BackupStore::give_to_owner(const std::string& path) const {
     give_to_owner(file.get());
 }
 
-Status BackupStore::remove_partial() const {
+/// Files that another host has open may stay for a while. They are moved out of the way, and a
+/// later run removes them.
+Status BackupStore::remove_partial() {
+  constexpr BytesView kLeftover = ".kv-backup-leftover-";
+  std::error_code error;
+  for (const std::string& name : files_.list(directory_).value_or(std::vector<std::string>()))
+    if (name.starts_with(kLeftover)) std::filesystem::remove_all(directory_ + "/" + name, error);
   // A killed run as root may leave an empty directory that this user cannot list.
   ::rmdir(partial().c_str());
-  std::error_code error;
   std::filesystem::remove_all(partial(), error);
+  if (error == std::errc::directory_not_empty || error == std::errc::device_or_resource_busy)
+    return rename(partial(),
+                  directory_ + "/" + std::string(kLeftover) + std::to_string(system_entropy()));
   return error ? fail(ErrorKind::io, partial() + ": remove: " + error.message()) : Status();
+}
+
+Status BackupStore::rename(const std::string& from, const std::string& to) {
+  const Status renamed = files_.rename(from, to);
+  if (renamed || (::access(from.c_str(), F_OK) != 0 && ::access(to.c_str(), F_OK) == 0)) return {};
+  return fail(store_error(renamed.error()));
+}
+
+Status BackupStore::link(const std::string& from, const std::string& to) {
+  if (::linkat(AT_FDCWD, from.c_str(), AT_FDCWD, to.c_str(), AT_SYMLINK_FOLLOW) == 0) return {};
+  const Error error = posix_error(from, "link", errno);
+  std::error_code ignored;
+  return std::filesystem::equivalent(from, to, ignored) ? Status() : fail(error);
+}
+
+/// Some network file systems cannot sync a directory, because their server does that for each
+/// change.
+Status BackupStore::sync_directory(const std::string& path) {
+  const Descriptor directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (directory.valid() && (::fsync(directory.get()) == 0 || errno == EINVAL || errno == ENOTSUP))
+    return {};
+  return fail(store_error(posix_error(path, "sync directory", errno)));
+}
+
+Status BackupStore::check_name(const std::string& keyspace, const Backup& backup) const {
+  const auto other = std::ranges::find_if(backup.saved, [&keyspace](const auto& each) {
+    return ::strcasecmp(each.first.c_str(), keyspace.c_str()) == 0;
+  });
+  // The file LOCK is found under this name only if case is ignored.
+  if (other == backup.saved.end() || ::access((directory_ + "/lock").c_str(), F_OK) != 0) return {};
+  return fail(ErrorKind::io, directory_ + " ignores the case of file names, so keyspaces " +
+                                 other->first + " and " + keyspace +
+                                 " would share their files: save one of them elsewhere");
 }
 
 Result<Backup> BackupStore::begin(ClusterMap map, WallTime now,
@@ -113,7 +177,8 @@ Status BackupStore::write_file(const std::string& path,
   if (!file.valid()) return fail(store_error(posix_error(path, "create", errno)));
   give_to_owner(file.get());
   Output output(file.get(), path);
-  KV_TRY(write(output));
+  WriteBehind sink(output, file.get());
+  KV_TRY(write(sink));
   KV_TRY(output.flush());
   if (::fsync(file.get()) != 0) return fail(store_error(posix_error(path, "sync", errno)));
   file.release();
@@ -129,10 +194,10 @@ Status BackupStore::commit(Backup* backup) {
   };
   KV_TRY(write_text("/cluster.map", map_bytes));
   KV_TRY(write_text("/MANIFEST", manifest_text(*backup, map_bytes)));
-  KV_TRY(files_.sync_directory(partial()).map_error(store_error));
+  KV_TRY(sync_directory(partial()));
   backup->path = std::filesystem::path(directory_) / backup_name(next_number_, backup->time);
-  KV_TRY(files_.rename(partial(), backup->path).map_error(store_error));
-  return files_.sync_directory(directory_).map_error(store_error);
+  KV_TRY(rename(partial(), backup->path));
+  return sync_directory(directory_);
 }
 
 bool BackupStore::is_being_read(const std::string& path) {
@@ -143,10 +208,13 @@ Status BackupStore::remove(const std::string& path) {
   // Files that cannot be removed would block the name under which the next backup is written.
   if (::access(path.c_str(), R_OK | W_OK | X_OK) != 0)
     return fail(store_error(posix_error(path, "remove", errno)));
-  KV_ASSIGN(const Descriptor lock, lock_out_readers(path));
+  KV_ASSIGN(std::optional<Descriptor> lock, lock_out_readers(path));
   KV_TRY(remove_partial());
-  KV_TRY(files_.rename(path, partial()).map_error(store_error));
-  KV_TRY(files_.sync_directory(directory_).map_error(store_error));
+  const Status renamed = rename(path, partial());
+  lock.reset();
+  // An SMB server does not rename a directory in which a file is open.
+  if (!renamed) KV_TRY(rename(path, partial()));
+  KV_TRY(sync_directory(directory_));
   return remove_partial();
 }
 

@@ -6,6 +6,9 @@
 // Files that root creates are given to the owner of the directory, whose own runs would otherwise
 // be unable to lock the directory, or to link and remove those files.
 //
+// The directory may be on NFS, SMB or FUSE. These keep or refuse to remove a file that is open, and
+// NFS may report a failure for a rename or link that has taken place (rename(2), BUGS).
+//
 // Errors of all functions: no_space, io.
 #pragma once
 
@@ -33,6 +36,14 @@ class BackupStore {
 
   /// Returns a new backup without keyspaces. `others` are the backups in the directory.
   Result<Backup> begin(ClusterMap map, WallTime now, const std::vector<ListedBackup>& others);
+  /// Fails if the file system ignores case, and `backup` has saved a keyspace of a similar name.
+  Status check_name(const std::string& keyspace, const Backup& backup) const;
+  /// Returns an unused path in the new backup. The caller must remove that file.
+  std::string temporary_path() {
+    return partial() + "/.temporary-" + std::to_string(++temporaries_);
+  }
+  Status rename(const std::string& from, const std::string& to);
+  static Status link(const std::string& from, const std::string& to);
   /// Creates and syncs a file of the new backup.
   Status write_file(const std::string& path, const std::function<Status(ByteSink&)>& write) const;
   /// Writes the MANIFEST, and gives the backup its final path.
@@ -46,7 +57,8 @@ class BackupStore {
  private:
   explicit BackupStore(std::string directory) : directory_(std::move(directory)) {}
   std::string partial() const { return directory_ + "/.kv-backup-partial"; }
-  Status remove_partial() const;
+  Status remove_partial();
+  Status sync_directory(const std::string& path);
   void give_to_owner(int descriptor) const;
   void give_to_owner(const std::string& path) const;
 
@@ -54,7 +66,7 @@ class BackupStore {
   PosixFileSystem files_;
   std::unique_ptr<DirectoryLock> lock_;
   std::optional<std::pair<uid_t, gid_t>> owner_;  ///< Set if root writes for another user.
-  uint64_t next_number_ = 1;
+  uint64_t next_number_ = 1, temporaries_ = 0;
 };
 
 }  // namespace kv

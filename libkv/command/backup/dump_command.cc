@@ -17,7 +17,7 @@ Result<ExitCode> dump_cluster(const DumpOptions& options, const ClientFlags& fla
   LiveKeys keys(session, options.scan);
   Output output;
   KV_TRY(DumpWriter(output).write_all(keys));
-  keys.warn_if_doubtful(messages);
+  keys.scan().warn_if_doubtful(messages);
   KV_TRY(output.finish());
   messages.say(keys.summary());
   return ExitCode::done;
@@ -54,11 +54,13 @@ struct OpenedBackup {
   std::shared_ptr<Descriptor> read_lock;
 };
 
-Result<OpenedBackup> open_verified(const DumpOptions& options, const ClientFlags& flags) {
+Result<OpenedBackup> open_verified(const DumpOptions& options, const ClientFlags& flags,
+                                   const Messages& messages) {
   KV_ASSIGN(const Settings settings, load_settings(setting_sources(flags)));
   const std::string keyspace(settings.text("client.keyspace"));
   KV_ASSIGN(const Backup backup, find_backup({*options.from, options.as_of, keyspace}));
   KV_TRY(ChainVerifier().verify(backup, keyspace));
+  warn_if_torn(backup, messages, keyspace);
   KV_ASSIGN(auto keys, open_chain(backup, keyspace, options.scan.prefix.value_or("")));
   return OpenedBackup{std::move(keys), "keyspace " + keyspace + " of backup " + backup.path,
                       backup.read_lock};
@@ -66,7 +68,7 @@ Result<OpenedBackup> open_verified(const DumpOptions& options, const ClientFlags
 
 Result<ExitCode> dump_backup(const DumpOptions& options, const ClientFlags& flags,
                              const Messages& messages) {
-  KV_ASSIGN(const OpenedBackup backup, open_verified(options, flags));
+  KV_ASSIGN(const OpenedBackup backup, open_verified(options, flags, messages));
   Output output;
   DumpWriter writer(output);
   KV_TRY(writer.write_all(*backup.keys));
@@ -77,7 +79,7 @@ Result<ExitCode> dump_backup(const DumpOptions& options, const ClientFlags& flag
 
 Result<ExitCode> print_backup(const DumpOptions& options, const ClientFlags& flags,
                               const Messages& messages) {
-  const Result<OpenedBackup> backup = open_verified(options, flags);
+  const Result<OpenedBackup> backup = open_verified(options, flags, messages);
   if (backup) messages.say("reading " + backup->name);
   Output output;
   RecordWriter writer(output, RecordFormat::json_lines);

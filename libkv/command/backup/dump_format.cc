@@ -8,6 +8,7 @@
 #include "libkv/base/assert.h"
 #include "libkv/base/hash.h"
 #include "libkv/base/limits.h"
+#include "libkv/model/value_outline.h"
 
 namespace kv {
 
@@ -44,8 +45,24 @@ Error no_dump(BytesView start) {
 
 size_t DumpedKey::bytes() const {
   size_t bytes = key.size();
-  for (const DumpedSibling& sibling : siblings) bytes += sibling.value.size();
+  for (const DumpedSibling& sibling : siblings)
+    bytes += is_outlined ? outlined_bytes(sibling.value.view()) : sibling.value.size();
   return bytes;
+}
+
+DumpedKey dumped_key_of(const SharedBytes& key, const Record& record, bool is_outlined) {
+  DumpedKey dumped{key, {}, is_outlined};
+  for (const Sibling& sibling : record.siblings)
+    dumped.siblings.push_back({sibling.value, sibling.expiry});
+  dumped.sort_siblings();
+  return dumped;
+}
+
+DumpedKey own_copy(DumpedKey key) {
+  key.key = SharedBytes::copy_of(key.key.view());
+  for (DumpedSibling& sibling : key.siblings)
+    sibling.value = SharedBytes::copy_of(sibling.value.view());
+  return key;
 }
 
 void DumpedKey::sort_siblings() {
@@ -65,7 +82,7 @@ Status DumpWriter::begin() {
 }
 
 Status DumpWriter::write(DumpedKey key) {
-  KV_ASSERT(!key.siblings.empty() || kind_ == DumpKind::delta);
+  KV_ASSERT(!key.is_outlined && (!key.siblings.empty() || kind_ == DumpKind::delta));
   if (!has_begun_) KV_TRY(begin());
   key.sort_siblings();
   if (body_.empty()) body_.push_back(static_cast<char>(BodyKind::keys));

@@ -32,6 +32,7 @@
 #include "libkv/base/time.h"
 #include "libkv/cli/byte_source.h"
 #include "libkv/cli/output.h"
+#include "libkv/model/record.h"
 
 namespace kv {
 
@@ -44,10 +45,16 @@ struct DumpedSibling {
 struct DumpedKey {
   SharedBytes key;
   std::vector<DumpedSibling> siblings;  ///< Sorted by value, then expiry. None: deleted.
-  size_t bytes() const;                 ///< Of the key and its values.
+  bool is_outlined = false;             ///< Outlines replace the values (model/value_outline.h).
+  size_t bytes() const;                 ///< Of the key and its values, even if they are outlined.
   void sort_siblings();
   friend bool operator==(const DumpedKey&, const DumpedKey&) = default;
 };
+
+/// Returns a key of a scan or a get in the form that a dump has.
+DumpedKey dumped_key_of(const SharedBytes& key, const Record& record, bool is_outlined = false);
+/// Returns a copy that does not keep the buffer of a whole block or page alive.
+DumpedKey own_copy(DumpedKey key);
 
 struct DumpCounts {
   uint64_t keys = 0, siblings = 0;
@@ -68,7 +75,8 @@ class DumpWriter {
  public:
   explicit DumpWriter(ByteSink& sink, DumpKind kind = DumpKind::full) : sink_(sink), kind_(kind) {}
 
-  /// Sorts the siblings. Errors: the sink's. REQUIRES: the key has siblings, except in a delta.
+  /// Sorts the siblings. Errors: the sink's. REQUIRES: the key is not outlined, and has siblings
+  /// except in a delta.
   Status write(DumpedKey key);
   /// The end, without which a reader takes the dump for cut. The last call.
   Status finish();

@@ -4,8 +4,6 @@
 
 namespace kv {
 
-namespace {
-
 msg::ClientScan dump_request(const Session& session, const LiveScanOptions& options) {
   auto request = session.request<msg::ClientScan>();
   request.r = options.r.count;
@@ -15,32 +13,25 @@ msg::ClientScan dump_request(const Session& session, const LiveScanOptions& opti
   return request;
 }
 
-}  // namespace
-
 LiveKeys::LiveKeys(Session& session, const LiveScanOptions& options)
     : session_(session),
-      scan_(session, {.prefix = options.prefix, .from = {}, .to = {}},
-            dump_request(session, options)),
+      scan_(session, dump_request(session, options),
+            {{.prefix = options.prefix, .from = {}, .to = {}},
+             options.partitions,
+             options.meanwhile}),
       began_(session.clock().now()),
       shows_progress_(options.shows_progress) {}
 
 Result<std::optional<DumpedKey>> LiveKeys::next() {
-  if (position_ == page_.size()) {
-    page_.clear();
-    position_ = 0;
-    KV_ASSIGN(page_, scan_.next());
-    if (page_.empty()) {
-      progress_.clear();
-      return std::nullopt;
-    }
-    const Instant now = session_.clock().now();
-    if (shows_progress_ && progress_.is_due(now)) progress_.show(summary(), now);
+  KV_ASSIGN(const auto row, scan_.next());
+  if (!row) {
+    progress_.clear();
+    return std::nullopt;
   }
-  const msg::KeyRecord& found = page_[position_++];
-  DumpedKey key{found.key, {}};
-  for (const Sibling& sibling : found.record.siblings)
-    key.siblings.push_back({sibling.value, sibling.expiry});
-  key.sort_siblings();
+  if (shows_progress_ && counts_.keys % 64 == 0)
+    if (const Instant now = session_.clock().now(); progress_.is_due(now))
+      progress_.show(summary(), now);
+  DumpedKey key = dumped_key_of(row->found.key, row->found.record, row->is_outlined);
   ++counts_.keys;
   counts_.siblings += key.siblings.size();
   bytes_ += key.bytes();

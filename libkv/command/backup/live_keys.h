@@ -11,7 +11,7 @@
 #include "libkv/cli/program.h"
 #include "libkv/cli/progress.h"
 #include "libkv/command/backup/dump_format.h"
-#include "libkv/command/bulk/key_scan.h"
+#include "libkv/command/bulk/merged_scan.h"
 
 namespace kv {
 
@@ -19,8 +19,13 @@ struct LiveScanOptions {
   std::optional<std::string> prefix = {};
   Replicas r = {};
   bool sloppy = false;
-  bool shows_progress = true;  ///< On a terminal.
+  bool shows_progress = true;                ///< On a terminal.
+  std::vector<PartitionId> partitions = {};  ///< As in MergedScan::Options.
+  std::function<Status()> meanwhile = {};    ///< The same.
 };
+
+/// Returns the request with which LiveKeys scans.
+msg::ClientScan dump_request(const Session& session, const LiveScanOptions& options);
 
 class LiveKeys final : public KeySource {
  public:
@@ -29,16 +34,14 @@ class LiveKeys final : public KeySource {
 
   Result<std::optional<DumpedKey>> next() override;
 
+  MergedScan& scan() { return scan_; }
   uint64_t keys() const { return counts_.keys; }
   /// Returns a text such as `dumped 3 keys, 40 bytes in 0.01 s from keyspace default`.
   std::string summary() const;
-  void warn_if_doubtful(const Messages& messages) const { scan_.warn_if_doubtful(messages); }
 
  private:
   Session& session_;
-  KeyScan scan_;
-  std::vector<msg::KeyRecord> page_;
-  size_t position_ = 0;
+  MergedScan scan_;
   DumpCounts counts_;
   uint64_t bytes_ = 0;
   const Instant began_;

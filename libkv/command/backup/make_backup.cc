@@ -2,17 +2,14 @@
 
 #include <algorithm>
 
-#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "libkv/base/contains.h"
-#include "libkv/base/posix_error.h"
 #include "libkv/command/admin/map_proposal.h"
 #include "libkv/command/backup/backup_retention.h"
 #include "libkv/command/backup/backup_store.h"
-#include "libkv/command/backup/key_comparison.h"
-#include "libkv/command/backup/live_keys.h"
+#include "libkv/command/backup/save_keyspace.h"
 #include "libkv/command/outcome.h"
 
 namespace kv {
@@ -28,14 +25,6 @@ bool is_long_chain(const std::vector<ChainVerifier::File>& files) {
   uint64_t delta_bytes = 0;
   for (size_t i = 1; i < files.size(); ++i) delta_bytes += files[i].bytes;
   return files.size() > kDeltasMax || delta_bytes > std::max(files[0].bytes, kSmallBytes);
-}
-
-Status write_delta(KeySource& saved, KeySource& live, DumpWriter& writer) {
-  for (KeyComparison comparison(saved, live);;) {
-    KV_ASSIGN(auto key, comparison.next());
-    if (!key) return writer.finish();
-    if (key->live != key->saved) KV_TRY(writer.write(std::move(key->live)));
-  }
 }
 
 class BackupRun {
@@ -111,6 +100,7 @@ class BackupRun {
       } else if (!options_.keyspaces.empty() && !contains(options_.keyspaces, name)) {
         omit(name, Omission::unselected);
       } else {
+        KV_TRY(store_.check_name(name, backup_));
         KV_TRY(save_or_omit(keyspace));
       }
     }
@@ -125,11 +115,13 @@ class BackupRun {
   /// Fails only for what would also prevent the backup of the other keyspaces.
   Status save_or_omit(const Keyspace& keyspace) {
     const std::string& name = keyspace.name;
-    Status saved = save(name);
+    Status saved = save(keyspace);
     const ExitCode code = saved ? ExitCode::done : exit_code_of(saved.error().kind);
     if (code == ExitCode::local || code == ExitCode::denied) return saved;
     const Result<HeldMap> after = held_map(session_);
     const Keyspace* now = after ? after->map.keyspace(name) : &keyspace;
+    if (saved && now != nullptr && now->may_have_intents() && !keyspace.may_have_intents())
+      saved = note_torn(name, "transactions were turned on meanwhile");
     if (now != nullptr && now->id != keyspace.id) {
       note_failure(name, {ErrorKind::unavailable, "it was emptied or recreated meanwhile"});
     } else if (now == nullptr && !saved) {
@@ -157,50 +149,56 @@ class BackupRun {
     backup_.saved.erase(name);
   }
 
-  Status save(const std::string& name) {
-    std::unique_ptr<KeySource> last;
-    if (auto linked = options_.incremental ? link_last_chain(name) : nullptr) {
-      last = std::move(*linked);
-    } else {
+  Status save(const Keyspace& keyspace) {
+    const std::string& name = keyspace.name;
+    if (const Status linked = options_.incremental ? link_last_chain(name) : Status(); !linked) {
       discard_files(name);
       messages_.say("warning: keyspace " + name + " is saved in full: " + linked.error().what);
     }
     SavedKeyspace& saved = backup_.saved[name];
-    if (!last) saved.files.resize(1);
+    if (saved.files.empty()) saved.files.resize(1);
+    std::vector<std::string> earlier = backup_.file_paths(name);
+    const std::string path = earlier.back();
+    earlier.pop_back();
     session_.use_keyspace(name);
-    LiveKeys live(session_, {.shows_progress = !options_.quiet});
-    const auto write = [&](ByteSink& sink) -> Status {
-      DumpWriter writer(sink, last ? DumpKind::delta : DumpKind::full);
-      KV_TRY(last ? write_delta(*last, live, writer) : writer.write_all(live));
-      saved.keys = live.keys();
-      saved.files.back() = writer.checksum();
-      inform(live.summary() +
-             (last ? "; " + std::to_string(writer.counts().keys) + " changed" : ""));
-      return {};
-    };
-    return store_.write_file(backup_.file_path(name, saved.files.size() - 1), write);
+    KV_ASSIGN(const SavedFile file, save_keyspace(session_, store_,
+                                                  {keyspace, backup_.map.partition_bits, earlier,
+                                                   path, !options_.quiet}));
+    saved.keys = file.keys;
+    saved.files.back() = file.checksum;
+    inform(file.summary);
+    if (keyspace.may_have_intents()) saved.transactions = SavedTransactions::whole;
+    return file.why_torn.empty() ? Status() : note_torn(name, file.why_torn);
   }
 
-  /// Links the files of the keyspace's last backup, leaves a place for a delta after them, and
-  /// returns their keys. Returns null if there is no such backup, or if its chain is long enough.
-  Result<std::unique_ptr<KeySource>> link_last_chain(const std::string& name) {
+  /// Returns an error if the keyspace must not be saved like that.
+  Status note_torn(const std::string& name, const std::string& why) {
+    if (options_.needs_whole_transactions)
+      return fail(ErrorKind::unavailable, "its transactions cannot be kept whole, because " + why);
+    backup_.saved.at(name).transactions = SavedTransactions::torn;
+    messages_.say("warning: the backup of keyspace " + name +
+                  " may contain only a part of some transactions, because " + why);
+    return {};
+  }
+
+  /// Links the files of the keyspace's last backup, and leaves a place for a delta after them. Does
+  /// nothing if there is no such backup, or if its chain is long enough.
+  Status link_last_chain(const std::string& name) {
     const auto found = std::ranges::find_if(earlier_, [&](const ListedBackup& each) {
       return !each.backup ||
              (each.backup->map.cluster == backup_.map.cluster && each.backup->saved.contains(name));
     });
-    if (found == earlier_.end()) return nullptr;
+    if (found == earlier_.end()) return {};
     if (!found->backup) return fail(found->backup.error());
     const Backup& last = *found->backup;
     KV_ASSIGN(const auto files, verifier_.verify(last, name));
-    if (is_long_chain(files)) return nullptr;
+    if (is_long_chain(files)) return {};
     backup_.saved[name].files.resize(files.size() + 1);
     for (size_t i = 0; i < files.size(); ++i) {
       backup_.saved[name].files[i] = files[i].checksum;
-      const std::string from = last.file_path(name, i), to = backup_.file_path(name, i);
-      if (::linkat(AT_FDCWD, from.c_str(), AT_FDCWD, to.c_str(), AT_SYMLINK_FOLLOW) != 0)
-        return fail(posix_error(from, "link", errno));
+      KV_TRY(BackupStore::link(last.file_path(name, i), backup_.file_path(name, i)));
     }
-    return open_chain(last, name);
+    return {};
   }
 
   Session& session_;

@@ -1,8 +1,7 @@
 // Saves the keyspaces of a cluster as a new backup, and removes the backups that it replaces.
 //
-// An incremental backup scans a keyspace like a full one, compares it with the last backup, and
-// writes the differences as a delta. It has hard links to the files before that delta, so every
-// backup is whole by itself. Asking the cluster what has changed would miss purged deletes.
+// An incremental backup writes a keyspace's differences from the last backup as a delta. It has
+// hard links to the files before that delta, so every backup is whole by itself.
 #pragma once
 
 #include "libkv/command/backup/backup_command.h"

@@ -146,6 +146,7 @@ Result<ExitCode> restore_backup(Session& session, const RestoreOptions& options,
   Output output;
   KV_TRY(output.write(plan));
   KV_TRY(output.flush());
+  warn_if_torn(backup, messages, only);
   for (const KeyspaceStep& step : steps) {
     const Keyspace* there = held.map.keyspace(step.wanted.name);
     if (there == nullptr || !there->is_read_only) continue;
@@ -163,11 +164,13 @@ Result<ExitCode> restore_backup(Session& session, const RestoreOptions& options,
     const std::string& name = step.wanted.name;
     session.use_keyspace(name);
     RestoreOptions own = options;
+    const Result<bool> is_empty = has_no_keys(session);
+    own.is_into_empty = is_empty.value_or(false);
     if (own.resume) {
       *own.resume += "." + name + ".keys";
       // What an earlier run has restored may have been dropped since.
-      KV_ASSIGN(const bool is_empty, has_no_keys(session));
-      if (is_empty) static_cast<void>(std::remove(own.resume->c_str()));
+      KV_TRY(is_empty);
+      if (*is_empty) static_cast<void>(std::remove(own.resume->c_str()));
     }
     KV_ASSIGN(const auto keys, open_chain(backup, name));
     code = combine(code, restore_keys(session, *keys, own, messages));

@@ -2,7 +2,7 @@
 // does nothing if it is done already, so an interrupted restore can be run again.
 #pragma once
 
-#include "libkv/command/backup/restore_command.h"
+#include "libkv/command/backup/restore_keys.h"
 
 namespace kv {
 

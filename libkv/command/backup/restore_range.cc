@@ -15,15 +15,6 @@ namespace kv {
 
 namespace {
 
-/// A key shares the buffer of its block or page. Scattered keys that wait for their puts would
-/// otherwise keep one such buffer each.
-DumpedKey own_copy(DumpedKey key) {
-  key.key = SharedBytes::copy_of(key.key.view());
-  for (DumpedSibling& sibling : key.siblings)
-    sibling.value = SharedBytes::copy_of(sibling.value.view());
-  return key;
-}
-
 /// A restore writes either all changed keys, or only those that it deletes or makes smaller.
 enum class Pass { all, shrinking };
 
@@ -117,6 +108,7 @@ Result<ExitCode> restore_range(Session& session, const RestoreOptions& options,
   Output output;
   KV_TRY(output.write(backup_title(backup) + ":\n"));
   KV_TRY(output.flush());
+  warn_if_torn(backup, messages, name);
   // Under a size limit, the keys that make room must go before those that need it.
   const bool makes_room_first = !options.dry_run && number_at(keyspace, {"bytes_max"}) != 0;
   RangeChanges changes(session, *saved, options, makes_room_first ? Pass::shrinking : Pass::all);

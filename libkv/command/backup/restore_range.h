@@ -3,7 +3,7 @@
 // one.
 #pragma once
 
-#include "libkv/command/backup/restore_command.h"
+#include "libkv/command/backup/restore_keys.h"
 
 namespace kv {
 

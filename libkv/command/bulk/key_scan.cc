@@ -64,6 +64,13 @@ ScanCursor ScanCursor::within(PartitionSpan span) const {
   return part;
 }
 
+ScanCursor ScanCursor::from(std::string key) const {
+  ScanCursor rest = *this;
+  rest.request_.from = std::move(key);
+  if (!request_.to.empty() && rest.request_.from >= request_.to) rest.left_ = 0;
+  return rest;
+}
+
 PendingPage::PendingPage(Session& session, msg::ClientScan request)
     : session_(&session), request_(std::move(request)) {
   ask();
@@ -71,18 +78,26 @@ PendingPage::PendingPage(Session& session, msg::ClientScan request)
 
 void PendingPage::ask() {
   page_ = std::make_shared<std::optional<msg::ScanDone>>();
-  asked_at_ = session_->clock().now();
+  looked_at_ = session_->clock().now();
   session_->client().start(request_, [page = page_](ClientReply got) {
     *page = std::get<msg::ScanDone>(std::move(got));
   });
 }
 
-msg::ScanDone PendingPage::wait() {
-  for (bool was_busy = session_->clock().now() - asked_at_ > kBusy;; was_busy = false) {
-    while (!*page_) session_->client().turn(1s);
-    if ((*page_)->answer == Answer::ok || !was_busy) return std::move(**page_);
+bool PendingPage::is_ready() {
+  const Instant now = session_->clock().now();
+  // A request that is asked anew must not be so again, or a slow caller would never see a failure.
+  if (now - std::exchange(looked_at_, now) > kBusy && !is_repeated_) was_busy_ = true;
+  if (*page_ && (*page_)->answer != Answer::ok && std::exchange(was_busy_, false)) {
+    is_repeated_ = true;
     ask();
   }
+  return page_->has_value();
+}
+
+msg::ScanDone PendingPage::wait() {
+  while (!is_ready()) session_->client().turn(kBusy / 2);
+  return std::move(**page_);
 }
 
 KeyScan::KeyScan(Session& session, const ScanRange& range, msg::ClientScan request,

@@ -44,6 +44,8 @@ class ScanCursor {
 
   /// Returns a copy that reads only these partitions.
   ScanCursor within(PartitionSpan span) const;
+  /// Returns a copy that continues at this key. REQUIRES: it does not read in reverse.
+  ScanCursor from(std::string key) const;
   /// Pages fail from now on unless the keyspace has this id.
   void expect_keyspace(KeyspaceId id) { keyspace_ = id; }
 
@@ -59,6 +61,8 @@ class PendingPage {
  public:
   /// The session must outlive it.
   PendingPage(Session& session, msg::ClientScan request);
+  /// Returns true if wait() would return at once.
+  bool is_ready();
   /// Other requests of the session go on meanwhile. Call it once.
   msg::ScanDone wait();
 
@@ -68,8 +72,9 @@ class PendingPage {
   Session* session_;
   msg::ClientScan request_;
   std::shared_ptr<std::optional<msg::ScanDone>>
-      page_;  // The client shares it until it is answered.
-  Instant asked_at_{};
+      page_;             // The client shares it until it is answered.
+  Instant looked_at_{};  // When it was asked for, or last found to be under way.
+  bool was_busy_ = false, is_repeated_ = false;
 };
 
 class RecordPages {

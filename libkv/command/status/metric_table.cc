@@ -124,6 +124,9 @@ constexpr Metric kCoordinatorMetrics[] = {
     {"kv_coordinator_transaction_conflicts_total", kCounter, "attempts",
      "Attempts that it gave up, because another request held a lock or aborted them.", "",
      "kv_coordinator_transaction_conflicts"},
+    {"kv_coordinator_transaction_pauses_total", kCounter, "pauses",
+     "Times that it has delayed new transactions for a backup.", "",
+     "kv_coordinator_transaction_pauses"},
     {"kv_coordinator_intents_settled_total", kCounter, "intents",
      "Intents that it removed for other requests, because their transaction was slow or had lost "
      "its coordinator.",

@@ -68,7 +68,7 @@ void TransactionDriver::start(const Moment& at, StepActions* actions) {
   }
   actions->wake_at = commit_deadline_ + kStepMargin;
   if (request_.continues != PutId()) return continue_hold(actions);
-  writes(request_) ? begin_attempt(actions) : read_all(actions);
+  writes(request_) ? begin_unless_paused(at, actions) : read_all(actions);
 }
 
 void TransactionDriver::extend(Instant end) {
@@ -119,9 +119,10 @@ void TransactionDriver::on_tick(const Moment& at, StepActions* actions) {
   actions->wake_at = commit_deadline_ + kStepMargin;
   if (at.now >= commit_deadline_) return abandon(Answer::unavailable, obstacle_, actions);
   if (phase_ != Phase::pausing) return;
-  if (std::exchange(waits_for_turn_, false)) intent_.began = at.best_guess();
+  if (std::exchange(waits_for_turn_, false) || (is_delayed_ && intent_.attempt.number == 0))
+    intent_.began = at.best_guess();
   if (commits_in_doubt_ > 0) return commit(actions);
-  at.now < lock_deadline_ ? begin_attempt(actions)
+  at.now < lock_deadline_ ? begin_unless_paused(at, actions)
                           : abandon(Answer::unavailable, obstacle_, actions);
 }
 
@@ -178,6 +179,14 @@ void TransactionDriver::continue_hold(StepActions* actions) {
   std::vector<size_t> all = other_keys();
   all.push_back(primary_);
   lock(std::move(all), actions);
+}
+
+void TransactionDriver::begin_unless_paused(const Moment& at, StepActions* actions) {
+  if (at.now < paused_until_ && !delay_limit_)
+    delay_limit_ = at.now + std::min(limits::transaction_pause_max, (lock_deadline_ - at.now) / 3);
+  is_delayed_ = writes(request_) && at.now < paused_until_ && at.now < delay_limit_;
+  if (!is_delayed_) return begin_attempt(actions);
+  actions->wake_at = std::min(paused_until_, *delay_limit_);
 }
 
 void TransactionDriver::begin_attempt(StepActions* actions) {

@@ -41,6 +41,10 @@ class TransactionDriver {
   /// for after a while, and which may come earlier.
   void wait_for_turn() { waits_for_turn_ = true; }
   bool waits_for_turn() const { return waits_for_turn_; }
+  /// No attempt to write begins before `end`, unless the transaction has little time left.
+  void set_pause(Instant end) { paused_until_ = end; }
+  /// Returns true if it waits for the end of a pause. on_tick() may then come early.
+  bool is_delayed() const { return is_delayed_; }
   void start(const Moment& at, StepActions* actions);
   void on_answers(StepAnswers answers, const Moment& at, StepActions* actions);
   void on_tick(const Moment& at, StepActions* actions);
@@ -71,6 +75,7 @@ class TransactionDriver {
 
   void read_all(StepActions* actions);
   void on_reads(const StepAnswers& answers, StepActions* actions);
+  void begin_unless_paused(const Moment& at, StepActions* actions);
   void begin_attempt(StepActions* actions);
   void continue_hold(StepActions* actions);
   SharedIntent intent_at_primary() const;
@@ -92,7 +97,9 @@ class TransactionDriver {
   const bool writes_;
   const uint64_t seed_;
   const size_t bytes_max_;
-  bool waits_for_turn_ = false;
+  bool waits_for_turn_ = false, is_delayed_ = false;
+  Instant paused_until_ = Instant::min();
+  std::optional<Instant> delay_limit_;  ///< Set when it first meets a pause.
   Random random_;
   size_t primary_ = 0;  ///< Its index in the request.
   Intent intent_;       ///< Of the latest attempt, as the other keys get it.

@@ -46,7 +46,22 @@ void ScanMachine::begin_plan(const Step& step) {
   corrupt_.clear();
   set_aside_.clear();
   with_spares_ = request_.everywhere;
+  value_source_ = choose_value_source();
   ask_members(step);
+}
+
+/// Returns the nearest of the replicas that are asked, or 0 if all of them must send values.
+MemberNumber ScanMachine::choose_value_source() const {
+  if (!request_.reads_values_once || plan_.span.size() != 1 || request_.keys_only ||
+      request_.outlined)
+    return 0;
+  std::vector<Candidate> replicas;
+  for (const MemberNumber member : members_to_ask(plan_, quorum()))
+    if (plan_.candidates.at(member).live && speaks_for(plan_, member, plan_.span.first, false))
+      replicas.push_back(plan_.candidates.at(member));
+  sort_for_reading(&replicas);
+  const auto own = std::ranges::find(replicas, 0, &Candidate::distance);
+  return replicas.empty() ? 0 : own != replicas.end() ? own->member : replicas.front().member;
 }
 
 // Opens a stream at every member that is wanted and has none, from the frontier on.
@@ -92,7 +107,8 @@ void ScanMachine::send_page(MemberNumber member, Stream& stream, const Step& ste
   // A member that is given up has only the time of a get, so it is asked for one record at first.
   const Candidate& candidate = plan_.candidates.at(member);
   page.records_max = candidate.up ? records_per_page(stream) : 1;
-  page.outlined = request_.keys_only || request_.outlined;
+  page.outlined =
+      request_.keys_only || request_.outlined || (value_source_ != 0 && member != value_source_);
   if (stream.record_bytes == 0) page.record_bytes_max = limits::large_record_bytes;
   stream.waiting = true;
   // A page is much more work than a get.
@@ -222,7 +238,7 @@ bool ScanMachine::take_page(MemberNumber member, Stream& stream, msg::ScanPageDo
     return !speaks_for(plan_, member, partition, hints_count_);
   });
   // A kv-node of the first release sends values all the same.
-  if (request_.outlined && !done.outlined)
+  if ((request_.outlined || (value_source_ != 0 && member != value_source_)) && !done.outlined)
     for (msg::KeyRecord& record : stream.page) outline_values(&record.record);
   return true;
 }
@@ -452,6 +468,7 @@ bool ScanMachine::may_be_purged(const SharedBytes& key) const {
   for (const auto& [member, stream] : streams_) {
     const msg::KeyRecord* head = stream.head();
     if (head != nullptr && head->key == key) {
+      // A value differs from its outline, so this may be a false alarm, which only costs time.
       if (previous != nullptr && *previous != head->record) return true;
       previous = &head->record;
     } else if (speaks_for(plan_, member, partition, false) &&
@@ -469,15 +486,39 @@ void ScanMachine::read_again(const Step& step) {
   ask_members(step);
 }
 
-void ScanMachine::take_key(const SharedBytes& key, const Step& step) {
-  const bool is_suspect = may_be_purged(key);
-  Record merged;
+/// Takes the key's records out of the streams. Returns nothing if the result has a value of which
+/// only the outline is known.
+std::optional<Record> ScanMachine::merge_heads(const SharedBytes& key) {
+  Record merged, with_values;
   for (auto& [member, stream] : streams_) {
     const msg::KeyRecord* head = stream.head();
     if (head == nullptr || head->key != key) continue;
-    const Record told = stream.take_head();
-    if (!(told == merged)) merged = merge(merged, told);
+    Record told = stream.take_head();
+    if (member == value_source_) {
+      with_values = std::move(told);
+    } else if (!(told == merged)) {
+      merged = merged.is_empty() ? std::move(told) : merge(merged, told);
+    }
   }
+  if (value_source_ == 0) return merged;
+  Record outlined = with_values;
+  outline_values(&outlined);
+  if (merged == outlined || KV_PLANTED(scan_trusts_the_value_source)) return with_values;
+  merged = merge(outlined, merged);
+  if (merged == outlined) return with_values;
+  const bool is_deleted =
+      !merged.intent && std::ranges::all_of(merged.siblings, &Sibling::tombstone);
+  return is_deleted ? std::optional(std::move(merged)) : std::nullopt;
+}
+
+void ScanMachine::take_key(const SharedBytes& key, const Step& step) {
+  const bool is_suspect = may_be_purged(key);
+  std::optional<Record> heads = merge_heads(key);
+  if (!heads) {
+    value_source_ = 0;
+    return read_again(step);
+  }
+  Record& merged = *heads;
   // A value that was purged during one read is not in the next one.
   if (is_suspect && (key != suspect_.key || merged != suspect_.record)) {
     suspect_ = {key, std::move(merged), 0};

@@ -19,6 +19,9 @@
 //   count as refilling. If that does not suffice, the member is left out like one that failed.
 // - A page is bounded in records, bytes and in keys looked at (deleted keys are looked at, not
 //   shown), so it may be short, or empty, and still have more to come.
+// - With `reads_values_once`, one member sends values and the others outlines. Where it lacks a
+// value
+//   that they have, the rest of the page is read with values from all.
 // - A record with an intent stays in the page as it is. Such a page must go through a PageSettler
 //   (coordinator/cp/page_settler.h) before a client sees it.
 // - A strict scan sees every put that strict quorums acknowledged before it began (R + W > N). It
@@ -117,6 +120,8 @@ class ScanMachine {
   std::optional<SharedBytes> next_key() const;
   bool may_be_purged(const SharedBytes& key) const;
   void read_again(const Step& step);
+  MemberNumber choose_value_source() const;
+  std::optional<Record> merge_heads(const SharedBytes& key);
   void take_key(const SharedBytes& key, const Step& step);
   bool page_is_full() const;
   bool ids_run_short() const;
@@ -142,6 +147,7 @@ class ScanMachine {
   Instant deadline_{};
 
   std::map<MemberNumber, Stream> streams_;
+  MemberNumber value_source_ = 0;  ///< If set, the other members send outlines.
   std::set<MemberNumber> gone_;
   std::set<MemberNumber> corrupt_;    ///< Of those.
   std::set<MemberNumber> set_aside_;  ///< Of those: they were late, and are not given up.

@@ -70,6 +70,15 @@ Status ReplicaCore::drop_copy(const PartitionKey& partition) {
   return {};
 }
 
+void ReplicaCore::note_intent(const std::string& engine_key, const Record& before,
+                              const Record& after) {
+  if (after.intent && !before.intent.is_of(after.intent->attempt)) intents[engine_key] = now();
+  if (!before.intent || after.intent) return;
+  intents.erase(engine_key);
+  if (ended_intents.run() == 0 || KV_PLANTED(backup_forget_ended_intents)) return;
+  if (const auto key = parse_record_key(engine_key)) ended_intents.add(key->keyspace, key->name);
+}
+
 Status ReplicaCore::replace_record(const std::string& engine_key, const StoredRecord& before,
                                    size_t before_bytes, const StoredRecord* after) {
   const std::optional<ParsedRecordKey> key = parse_record_key(engine_key);

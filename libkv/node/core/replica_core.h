@@ -106,10 +106,12 @@ struct ReplicaCore {
       changes.add(keyspace, key);
   }
 
-  /// Keeps `intents` up to date with a write of own data.
-  void note_intent(const std::string& engine_key, const Record& before, const Record& after) {
-    if (after.intent && !before.intent.is_of(after.intent->attempt)) intents[engine_key] = now();
-    if (before.intent && !after.intent) intents.erase(engine_key);
+  /// Keeps `intents` and `ended_intents` up to date with a write of own data.
+  void note_intent(const std::string& engine_key, const Record& before, const Record& after);
+  /// Call it when data is lost, so that watchers and backups read their keys again.
+  void forget_changes() {
+    changes.switch_off();
+    ended_intents.switch_off();
   }
   /// Replaces a record of own data, or removes it if `after` is null, and updates the leaves, the
   /// tally and `intents`. `before_bytes` is the size of the value that `before` was decoded from.
@@ -158,8 +160,9 @@ struct ReplicaCore {
   ClientLoad clients;
   /// The engine keys of own records that may have an intent, and since when (intent_search.h).
   std::map<std::string, Instant> intents;
-  /// Switch it off when data is lost, so that watchers list their keys again.
-  ChangeRing changes{settings.change_ring_keys, limits::change_ring_bytes};
+  ChangeRing changes{settings.change_ring_keys, limits::change_ring_bytes};  ///< For watchers.
+  /// The keys whose intent was removed, for backups. Plain writes cannot overflow it.
+  ChangeRing ended_intents{settings.change_ring_keys, limits::change_ring_bytes};
   bool time_is_disputed = false;   ///< See protocol/cluster_time.h.
   bool damage_met = false;         ///< A copy that was thought whole is not.
   size_t checks_after_damage = 0;  ///< So many partitions remain to be checked because of that.

@@ -158,7 +158,7 @@ Status Mending::drop(const PartitionKey& wanted, const std::vector<KeyRange>& da
   for (const PartitionKey& partition : without_leaves)
     ranges.push_back(partition_range(Space::leaf, partition));
   ranges.insert(ranges.end(), damaged.begin(), damaged.end());
-  core_.changes.switch_off();
+  core_.forget_changes();
   const Status dropped = core_.drop(ranges);
   core_.store.leaves.set_partitions(core_.partitions.map->partition_bits, held);
   KV_TRY(dropped);

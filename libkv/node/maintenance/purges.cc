@@ -300,7 +300,7 @@ std::vector<PartitionKey> Purges::drop_stale(const std::vector<PartitionKey>& st
   std::set_difference(held.begin(), held.end(), stale.begin(), stale.end(),
                       std::back_inserter(rest));
   core_.store.leaves.set_partitions(core_.partitions.map->partition_bits, rest);
-  core_.changes.switch_off();
+  core_.forget_changes();
   for (const PartitionKey& partition : stale) {
     const Status done = core_.drop_copy(partition);
     if (done) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "libkv/node/formats/key_layout.h"
 #include "libkv/protocol/messages/answer_to.h"
 
 namespace kv {
@@ -40,8 +41,7 @@ bool ChangePolls::covers(const Ranges& ranges, const ChangeRing::Change& change)
 }
 
 /// Reads a page of the poll's keys from the ring, and moves its position past them.
-msg::ChangesPolled ChangePolls::collect(Poll* poll) const {
-  const ChangeRing& ring = core_.changes;
+msg::ChangesPolled ChangePolls::collect(const ChangeRing& ring, Poll* poll) {
   msg::ChangesPolled told;
   told.id = poll->id;
   told.run = ring.run();
@@ -59,6 +59,34 @@ msg::ChangesPolled ChangePolls::collect(Poll* poll) const {
   return told;
 }
 
+bool ChangePolls::has_silent_copy(KeyspaceId id) const {
+  const PartitionStates& states = core_.partitions;
+  const Keyspace* keyspace = states.map ? states.map->keyspace(id) : nullptr;
+  return keyspace == nullptr || std::ranges::any_of(states.held(), [&](const PartitionKey& each) {
+           return each.placement == keyspace->placement && states.is_silent(each);
+         });
+}
+
+void ChangePolls::poll_intents(Poll poll, KeyspaceId keyspace) {
+  intents_off_at_ = core_.now() + limits::change_ring_idle_time;
+  if (core_.ended_intents.run() == 0) core_.ended_intents.switch_on(core_.random.next() | 1);
+  msg::ChangesPolled told = collect(core_.ended_intents, &poll);
+  // A copy that has lost data lacks locks that it has acknowledged, and cannot settle its old ones.
+  const bool has_lost_data = has_silent_copy(keyspace);
+  told.lost = told.lost || has_lost_data;
+  for (const auto& [engine_key, since] : core_.intents) {
+    if (has_lost_data || told.keys.size() >= limits::changes_page_keys ||
+        KV_PLANTED(backup_ignore_present_intents))
+      break;
+    if (const auto key = parse_record_key(engine_key); key && key->keyspace == keyspace)
+      told.keys.emplace_back(key->name);
+  }
+  told.of_intents = true;
+  told.knows_intents = !has_lost_data && knows_intents_();
+  told.epoch = core_.epoch();
+  core_.answers.answer(poll.asker, told);
+}
+
 void ChangePolls::remove(uint64_t watcher) {
   if (const auto poll = waiting_.extract(watcher)) waiting_bytes_ -= poll.mapped().bytes;
 }
@@ -66,13 +94,14 @@ void ChangePolls::remove(uint64_t watcher) {
 void ChangePolls::on(Asker asker, const msg::PollChanges& request, Instant /*deadline*/) {
   if (request.keys.size() > limits::watched_keys_max)
     return core_.answers.answer(asker, answer_to(request, Answer::invalid, 0));
+  Poll poll{asker, request.id, ranges_of(request), request.run, request.position, request.position};
+  if (request.of_intents) return poll_intents(std::move(poll), request.keyspace);
   const Instant now = core_.now();
   off_at_ = now + limits::change_ring_idle_time;
   if (core_.changes.run() == 0) core_.changes.switch_on(core_.random.next() | 1);
   remove(request.watcher);
 
-  Poll poll{asker, request.id, ranges_of(request), request.run, request.position, request.position};
-  const msg::ChangesPolled told = collect(&poll);
+  const msg::ChangesPolled told = collect(core_.changes, &poll);
   if (told.lost || !told.keys.empty() || request.wait <= Duration::zero())
     return core_.answers.answer(asker, told);
   poll.until = now + std::min(request.wait, limits::watch_wait_max);
@@ -110,7 +139,7 @@ void ChangePolls::answer_waiting() {
     for (auto next = waiting_.begin(); next != waiting_.end();) {
       auto& [watcher, poll] = *next++;
       if (is_same_run) poll.position = std::max(poll.position, checked_);
-      const msg::ChangesPolled told = collect(&poll);
+      const msg::ChangesPolled told = collect(ring, &poll);
       if (!told.lost && told.keys.empty() && !ring.is_far_behind(poll.told)) {
         oldest_told_ = std::min(oldest_told_, poll.told);
         continue;
@@ -129,6 +158,7 @@ void ChangePolls::on_time(Instant now) {
     const auto& [watcher, poll] = *next++;
     if (now >= poll.until) remove(watcher);
   }
+  if (core_.ended_intents.run() != 0 && now >= intents_off_at_) core_.ended_intents.switch_off();
   if (core_.changes.run() == 0 || now < off_at_) return;
   core_.changes.switch_off();
   watched_ = {};

@@ -4,12 +4,17 @@
 // The ring is on from the first poll until a minute after the last. Waiting polls cost a write one
 // binary search, however many there are.
 //
+// A backup's poll is answered in the same way from the ring of ended intents, and also gets the
+// keys that have an intent now.
+//
 // Lives on the loop's thread.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <string>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "libkv/node/core/replica_core.h"
@@ -18,7 +23,9 @@ namespace kv {
 
 class ChangePolls {
  public:
-  explicit ChangePolls(ReplicaCore& core) : core_(core) {}
+  /// `knows_intents` returns false while intents from before the start may be missing.
+  ChangePolls(ReplicaCore& core, std::function<bool()> knows_intents)
+      : core_(core), knows_intents_(std::move(knows_intents)) {}
 
   void on(Asker asker, const msg::PollChanges& request, Instant deadline);
   /// Answers the polls whose keys have changed. Call it at the end of each turn.
@@ -50,11 +57,14 @@ class ChangePolls {
   static Ranges ranges_of(const msg::PollChanges& request);
   static Ranges joined(Ranges ranges);
   static bool covers(const Ranges& ranges, const ChangeRing::Change& change);
-  msg::ChangesPolled collect(Poll* poll) const;
+  static msg::ChangesPolled collect(const ChangeRing& ring, Poll* poll);
+  bool has_silent_copy(KeyspaceId id) const;
+  void poll_intents(Poll poll, KeyspaceId keyspace);
   bool is_anybody_concerned();
   void remove(uint64_t watcher);
 
   ReplicaCore& core_;
+  const std::function<bool()> knows_intents_;
   std::map<uint64_t, Poll> waiting_;  // By watcher.
   size_t waiting_bytes_ = 0;
   Ranges watched_;  // Covers at least the ranges of all waiting polls, unless it is stale.
@@ -62,7 +72,7 @@ class ChangePolls {
   uint64_t checked_run_ = 0;
   uint64_t checked_ = 0;      // No waiting poll has a key in the ring before this position.
   uint64_t oldest_told_ = 0;  // No waiting poll has a lower `told`.
-  Instant off_at_{};
+  Instant off_at_{}, intents_off_at_{};
 };
 
 }  // namespace kv

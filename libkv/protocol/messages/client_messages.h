@@ -271,6 +271,41 @@ struct WatchNews {
   KV_FIELDS(a, b, c, d, e)
 };
 
+/// Makes a watch's poll one for the keys that transactions touch (client/transaction_chase.h). On
+/// the wire: never change.
+enum class IntentPoll : uint8_t {
+  none = 0,
+  plain = 1,
+  pause = 2,   ///< All coordinators are also asked to delay new transactions for a moment.
+  resume = 3,  ///< It ends such a pause.
+};
+
+/// The members that store one partition.
+struct PartitionReplicas {
+  uint64_t version = 0;  ///< Changes whenever the partition moves.
+  uint8_t majority = 0;  ///< Of the slots.
+  Members owners;        ///< By slot.
+  Members successors;    ///< By slot: the member to which it moves, or else the owner.
+  KV_FIELDS(a, b, c, d)
+};
+
+struct IntentNews {
+  bool is_known = false;  ///< A coordinator before 0.5.0 ignores the IntentPoll.
+  Members answered;       ///< They have reported all of their keys, unless the reply is full.
+  Members reset;          ///< Their earlier changes are lost.
+  Members outdated;       ///< Their version has no such polls.
+  std::vector<PartitionReplicas> partitions;  ///< Empty if the poll has named the present ring.
+  bool has_more = false;  ///< A member has further keys, so the next poll should follow at once.
+  KV_FIELDS(a, b, c, d, e, f)
+};
+
+/// Passes IntentPoll::pause or resume on to another coordinator. It has no answer.
+struct PauseTransactions {
+  KeyspaceId keyspace = 0;
+  bool resumes = false;
+  KV_FIELDS(a, b)
+};
+
 /// One page of a scan, in key order. Answered by ScanDone.
 struct ClientScan {
   RequestId id = 0;
@@ -295,8 +330,11 @@ struct ClientScan {
   Duration until{};         ///< As in ClientPut.
   uint64_t clock = 0;       ///< As in ClientPut.
   Duration queued{};        ///< As in ClientPut.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, s, t, u, v)
-  static constexpr size_t kLaterFields = 10;
+  IntentPoll intents = IntentPoll::none;
+  /// In a span of one partition, only one replica sends values, and the others their outlines.
+  bool reads_values_once = false;
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, s, t, u, v, w, x)
+  static constexpr size_t kLaterFields = 12;
 };
 
 struct ScanDone {
@@ -315,8 +353,9 @@ struct ScanDone {
   /// The cluster's number of partitions. 0 from an older coordinator, which ignores the span.
   uint32_t partitions = 0;
   PartitionSpan span = {};  ///< Those that may have keys of the range, whichever were asked for.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n)
-  static constexpr size_t kLaterFields = 6;
+  IntentNews intents = {};
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o)
+  static constexpr size_t kLaterFields = 7;
 };
 
 }  // namespace kv::msg

@@ -302,7 +302,11 @@ struct PollChanges {
   std::string to;                 ///< Exclusive; empty: no end.
   uint64_t run = 0;               ///< 0: the asker has no position yet.
   uint64_t position = 0;
-  KV_FIELDS(a, b, c, d, e, f, g, h, i)
+  /// Asks for the keys that have an intent, or have lost one since the position. Such a poll has
+  /// positions of its own, and does not wait.
+  bool of_intents = false;
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j)
+  static constexpr size_t kLaterFields = 1;
 };
 
 struct ChangesPolled {
@@ -313,7 +317,11 @@ struct ChangesPolled {
   bool lost = false;        ///< The changes since the given position are unknown.
   bool overflowed = false;  ///< They are lost because there were too many.
   std::vector<std::string> keys;
-  KV_FIELDS(a, b, c, d, e, f, g)
+  bool of_intents = false;     ///< A kv-node before 0.5.0 ignores that field of the poll.
+  bool knows_intents = false;  ///< It has found all intents from before its start.
+  Epoch epoch = 0;
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j)
+  static constexpr size_t kLaterFields = 3;
 };
 
 /// Keep a repair owed to `members` for these partitions. Answered by Done, when durable.

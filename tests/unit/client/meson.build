@@ -3,5 +3,6 @@ unit_tests += {'client': files(
   'client_test.cc',
   'numbered_table_test.cc',
   'router_test.cc',
+  'transaction_chase_test.cc',
   'watched_state_test.cc',
 )}

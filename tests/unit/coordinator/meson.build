@@ -10,6 +10,7 @@ unit_tests += {'coordinator': files(
   'watch_desk_test.cc',
   'cp/register_machine_test.cc',
   'cp/register_world_test.cc',
+  'cp/transaction_pauses_test.cc',
   'plan/member_silence_test.cc',
   'plan/node_clock_test.cc',
   'plan/routing_test.cc',

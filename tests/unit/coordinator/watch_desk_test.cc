@@ -124,5 +124,28 @@ TEST_F(WatchDeskTest, WatchersAreBounded) {
   EXPECT_EQ(reply().answer, Answer::busy);
 }
 
+TEST_F(WatchDeskTest, APollForIntentsCountsOnlyMembersThatCanHaveToldAllOfThem) {
+  request_.intents = msg::IntentPoll::plain;
+  const auto poll_with = [this](const std::function<void(msg::ChangesPolled*)>& change_third) {
+    actions_ = {};
+    begin();
+    for (const auto& [member, poll] : std::exchange(actions_.to_nodes, {})) {
+      msg::ChangesPolled told{poll.id, Answer::ok, 7, 1, false, false, {}, true, true, map_.epoch};
+      if (member == 3) change_third(&told);
+      desk_.on_answer(told, now_, &actions_);
+    }
+    return reply().intents;
+  };
+  EXPECT_EQ(poll_with([](auto*) {}).answered, (msg::Members{1, 2, 3}));
+  EXPECT_EQ(poll_with([](auto* told) { ++told->epoch; }).answered, (msg::Members{1, 2}));
+  EXPECT_EQ(poll_with([](auto* told) { told->knows_intents = false; }).answered,
+            (msg::Members{1, 2}));
+  EXPECT_EQ(poll_with([](auto* told) { told->of_intents = false; }).outdated, msg::Members{3});
+  EXPECT_EQ(poll_with([](auto* told) { told->lost = true; }).reset, msg::Members{3});
+  EXPECT_TRUE(reply().intents.partitions.empty());
+  request_.watch.ring = 0;
+  EXPECT_EQ(poll_with([](auto*) {}).partitions.size(), map_.partitions());
+}
+
 }  // namespace
 }  // namespace kv

@@ -20,6 +20,8 @@ class BackupDirectory : public ::testing::Test {
  protected:
   using Paths = std::vector<std::string>;
 
+  SavedTransactions transactions_ = SavedTransactions::unrecorded;
+
   void SetUp() override { ASSERT_NE(::mkdtemp(root_.data()), nullptr); }
   void TearDown() override { std::filesystem::remove_all(root_); }
 
@@ -34,6 +36,7 @@ class BackupDirectory : public ::testing::Test {
       DumpWriter writer(dump);
       EXPECT_TRUE(writer.finish());
       backup.saved[keyspace.name].files = {writer.checksum()};
+      backup.saved[keyspace.name].transactions = transactions_;
       std::ofstream(backup.file_path(keyspace.name, 0)) << dump.text;
     }
     EXPECT_TRUE(store->commit(&backup));
@@ -144,6 +147,19 @@ TEST_F(BackupDirectory, ADamagedBackupDoesNotCount) {
   EXPECT_EQ(surplus(2), Paths{made[0]});
   EXPECT_NE(warnings_.find(made[2]), std::string::npos);
   EXPECT_EQ(surplus(1).size(), 3u);
+}
+
+TEST_F(BackupDirectory, TornBackupsWarnAndDoNotDisplaceTheLastWholeOne) {
+  transactions_ = SavedTransactions::whole;
+  const std::string oldest = save(1);
+  const std::string whole = save(2);
+  transactions_ = SavedTransactions::torn;
+  const std::string torn = save(3);
+  save(4);
+  EXPECT_EQ(surplus(1), (Paths{oldest, torn}));
+  const Messages messages("", &warnings_);
+  EXPECT_FALSE(warn_if_torn(read_backup(whole).value(), messages));
+  EXPECT_TRUE(warn_if_torn(read_backup(torn).value(), messages, "cache"));
 }
 
 }  // namespace

@@ -24,6 +24,7 @@ class ScanWorld {
   std::map<MemberNumber, int> silent_after;     ///< Pages that it still answers.
   std::map<MemberNumber, std::string> damaged;  ///< It cannot read this key's partition.
   std::set<MemberNumber> asked;
+  int pages_with_values = 0;
   std::map<std::string, uint64_t> large;  ///< Keys, and the bytes that they are said to have.
   std::vector<msg::Underway> underway;
   ScanSettings settings;
@@ -130,6 +131,7 @@ class ScanWorld {
       found.resize(i);
     }
     done.records = found;
+    pages_with_values += page.outlined ? 0 : 1;
     // Member 1 is of the first release, and sends values in any case.
     if (page.outlined && member != 1) {
       done.outlined = true;
@@ -507,6 +509,25 @@ TEST(ScanDamageTest, APartitionThatIsDamagedEverywhereIsNeverReadAsEmpty) {
   put_everywhere(&world);
   world.damaged = {{1, "a"}, {2, "a"}, {3, "a"}};
   EXPECT_EQ(world.page({}).answer, Answer::corrupt);
+}
+
+TEST(ScanValuesOnceTest, OneReplicaSendsValuesUnlessItIsBehindOrFails) {
+  const auto scan_key = [](const std::function<void(ScanWorld&)>& change) {
+    ScanWorld world(3, 2, true);
+    for (MemberNumber member = 1; member <= 3; ++member) world.put(member, "k", 1);
+    change(world);
+    msg::ClientScan scan;
+    scan.everywhere = scan.reads_values_once = true;
+    scan.span = {world.partition("k"), world.partition("k") + 1U};
+    const std::string result = world.all(scan);
+    return result + std::to_string(world.pages_with_values);
+  };
+  EXPECT_EQ(scan_key([](ScanWorld&) {}), "k=k1 1");
+  EXPECT_EQ(scan_key([](ScanWorld& world) { world.put(1, "k", 2); }), "k=k2 1");
+  EXPECT_EQ(scan_key([](ScanWorld& world) { world.put(3, "k", 2, true); }), "1");
+  EXPECT_EQ(scan_key([](ScanWorld& world) { world.put(3, "k", 2); }), "k=k2 4");
+  EXPECT_EQ(scan_key([](ScanWorld& world) { world.held[1].clear(); }), "k=k1 4");
+  EXPECT_EQ(scan_key([](ScanWorld& world) { world.silent_after[1] = 0; }), "k=k1 2");
 }
 
 }  // namespace

@@ -130,6 +130,25 @@ TEST_F(IntentsTest, ANewIntentWakesWatchersOnce) {
   EXPECT_EQ(changes(), 0u);
 }
 
+TEST_F(IntentsTest, ABackupHearsOfAnIntentWhileItStandsAndOnceAfterItsEndButOfNoPut) {
+  msg::ChangesPolled last;
+  const auto reported = [&] {
+    last = answer_of(
+        msg::PollChanges{1, 1, {}, kCpKeyspace, {}, "", "", last.run, last.position, true});
+    return last.keys.size();
+  };
+  reported();
+  accept(20, true);
+  EXPECT_EQ(reported(), 0U);
+  ask(lock(21));
+  EXPECT_EQ(reported(), 1U);
+  EXPECT_EQ(reported(), 1U);
+  accept(22, true);
+  accept(23, true);
+  EXPECT_EQ(reported(), 1U);
+  EXPECT_EQ(reported(), 0U);
+}
+
 TEST_F(IntentsTest, AHoldWakesWatchersWhenItGetsItsChange) {
   accept(20, true);
   msg::ChangesPolled last;

@@ -1,0 +1,35 @@
+// Writes one keyspace's file of a new backup: a full dump, or a delta on top of earlier files.
+//
+// If the keyspace has transactions, the scan runs beside a TransactionChase. The keys and
+// partitions that are read again go to temporary deltas, which are merged into the file in the end.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "libkv/command/backup/backup_store.h"
+#include "libkv/command/session.h"
+
+namespace kv {
+
+struct SaveRequest {
+  const Keyspace& keyspace;
+  unsigned partition_bits = 0;
+  std::vector<std::string> earlier_files;  ///< If there are any, the new file is a delta.
+  std::string path;
+  bool shows_progress = true;
+};
+
+struct SavedFile {
+  uint64_t checksum = 0;
+  uint64_t keys = 0;  ///< Of the keyspace.
+  std::string summary;
+  /// Why the file may contain a part of a transaction. Empty if it does not.
+  std::string why_torn;
+};
+
+/// REQUIRES: the session uses the keyspace, and the store has begun a backup.
+/// Errors: the scan's, and the store's.
+Result<SavedFile> save_keyspace(Session& session, BackupStore& store, const SaveRequest& request);
+
+}  // namespace kv
