@@ -7,7 +7,7 @@ int main(int argc, char** argv) {
   kv::InitOptions options;
   kv::Program program{
       .name = "kv-init",
-      .summary = "Make a cluster: its id and its first map",
+      .summary = "Create a cluster from members that belong to none",
       .options =
           {
               {"--member", "NUMBER=ENDPOINT",
@@ -15,7 +15,9 @@ int main(int argc, char** argv) {
               {"--partitions", "Q",
                "equal partitions of the key space, a power of two; for the cluster's life",
                &options.partitions},
-              {"--timeout", "DURATION", "give up after this time (10s)", &options.timeout},
+              {"--timeout", "DURATION", "wait this long for the members (10s)", &options.timeout},
+              {"--if-absent", "", "succeed if the cluster exists already with these members",
+               &options.if_absent},
               {"--json", "", "print JSON", &options.json},
           },
       .examples = {{"kv-init --member 1=ipc:///run/kv/1/gossip --member 2=ipc:///run/kv/2/gossip "
@@ -23,8 +25,8 @@ int main(int argc, char** argv) {
                     "a cluster of three"}},
       .notes =
           "Labels, weights and the other daemons' endpoints come from each member's kv.toml.\n"
-          "Exit: 0 agreed, 2 bad input or a member of a cluster already, 3 a member did not\n"
-          "answer, 4 unknown: it may have been agreed on (kv-status tells).",
+          "Exit: 0 created, 2 bad input or a member is in a cluster, 3 a member did not\n"
+          "answer, 4 unknown: the cluster may have been created (see kv-status).",
   };
   if (const auto code = kv::parse_command_line(program, argc, argv)) return kv::to_int(*code);
   return kv::to_int(kv::run_init(options, kv::Messages(program.name)));

@@ -2,7 +2,7 @@ kv-init(1)
 
 # NAME
 
-kv-init - make a cluster: its id and its first map
+kv-init - create a cluster from members that belong to none
 
 # SYNOPSIS
 
@@ -10,25 +10,19 @@ kv-init - make a cluster: its id and its first map
 
 # DESCRIPTION
 
-Makes one cluster of members whose daemons run and belong to no cluster yet. It
+*kv-init* creates a cluster, and prints its id, its numbers of members and partitions, its voters and its keyspaces. It does the following:
 
-. asks each member's kv-gossip who it is: its labels, weight and endpoints come from its
-  *kv.toml*(5);
-. draws the cluster's id, 128 random bits;
-. computes the first map: the partitions and their slots, the voters (up to seven of the
-  members, an odd number, spread over data centres, racks and hosts), and the keyspace _default_
-  with N = min(3, members) and R = W = a majority of N;
-. has it agreed on by the voters;
-. waits until all daemons that run have it, and names on stderr those that lack it after *--timeout*.
+. It waits until the kv-gossip of every member answers. Each member's labels, weight and endpoints come from its *kv.toml*(5).
+. It draws a random id of 128 bits for the cluster.
+. It computes the first cluster map. That assigns the partitions to members, and chooses an odd number of up to seven voters, spread over data centres, racks and hosts.
+  It has the keyspace _default_, with N = min(3, members), and with a majority of N as R and W.
+. It proposes the map to the voters.
+. It waits until all running daemons have the map, and names on stderr those that lack it after *--timeout*.
 
-From then on every data directory belongs to this cluster for
-good. Where the labels make a rule of the table impossible, it says which: on stderr if the
-table still comes close, by refusing if there can be none, as with fewer hosts than N.
+From then on, each member's data directory belongs to this cluster permanently. If the labels do not allow replicas to be spread evenly, *kv-init* warns. If they
+do not allow them to be placed at all, as with fewer hosts than N, it fails.
 
-If any member belongs to a cluster already, or does not answer, nothing is done. Two kv-inits
-at the same time make one cluster.
-
-Prints the cluster's id, the counts, the voters and the keyspaces.
+Nothing is created if a member belongs to a cluster already, or does not answer in time. Two runs at the same time create one cluster.
 
 # OPTIONS
 
@@ -36,13 +30,17 @@ Prints the cluster's id, the counts, the voters and the keyspaces.
 	A member's number, and the endpoint of its kv-gossip. Once for each member.
 
 *--partitions* _Q_
-	Into how many equal partitions the keys are divided: a power of two up to 16,384; _256_
+	The number of equal partitions of the keys: a power of two up to 16,384; _256_
 	if it is not given. It cannot be changed later. More partitions spread more evenly over
 	many members, but slow down ordered scans that are not within one key group (*kv-keyspace*(1)).
 	The default suits up to 100 members; see _/usr/share/doc/kv/sizing.md_.
 
 *--timeout* _DURATION_
-	Give up after this time; _10s_ if it is not given.
+	Wait this long for the members to start, and then as long for the voters. The default is _10s_.
+
+*--if-absent*
+	Succeed, and print the cluster as it is now, if it exists with all of these members and this number of partitions. It may have gained members, and some may be down or
+	have lost their disks. Any other cluster is an error that names the difference. So every host may run the same command, at the same time and repeatedly.
 
 *--json*
 	Print one line of JSON: _cluster_, _epoch_, _members_, _partitions_.
@@ -52,23 +50,19 @@ Prints the cluster's id, the counts, the voters and the keyspaces.
 # EXIT STATUS
 
 *0*
-	Agreed on.
+	The cluster was created, or with *--if-absent* it exists.
 
 *2*
-	Usage; a member's number is not the one given, or it belongs to a cluster already; the
-	number of partitions is no power of two, or too large; the members cannot satisfy the
-	table's rules.
+	The usage is wrong, a member has another number than was given or belongs to a cluster already, or the replicas cannot be placed on these members.
 
 *3*
 	A member did not answer.
 
 *4*
-	Unknown: the voters did not answer in time; it may have been agreed on. *kv-status*(1)
-	tells.
+	The voters did not answer in time, so the cluster may have been created. Run it again with *--if-absent*.
 
 *7*
-	Denied: a member cannot be reached from here, as its socket is another user's, or its
-	endpoint is on another host and there is no key for it. Nothing was waited for.
+	Access to a member was denied, because its socket belongs to another user, or it is on another host and there is no key.
 
 *8*
 	stdout could not be written.

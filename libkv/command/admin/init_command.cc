@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 #include <map>
+#include <thread>
 
 #include "libkv/base/limits.h"
 #include "libkv/base/posix_environment.h"
@@ -16,6 +17,10 @@
 namespace kv {
 
 namespace {
+
+constexpr Duration kInitPause = 100ms;
+/// With --if-absent, a silent member must not keep it from asking the others.
+constexpr Duration kLookTime = 2s, kVoteTime = 5s;
 
 Result<std::map<MemberNumber, Endpoint>> parse_members(const std::vector<std::string>& texts) {
   std::map<MemberNumber, Endpoint> members;
@@ -52,8 +57,43 @@ class Init {
     if (has_tcp) {
       KV_ASSIGN(keys_, member_keys());
     }
-    deadline_ = clock_.now() + options_.timeout;
-    KV_ASSIGN(const std::vector<msg::Introduced> introduced, introduce_all(members));
+    const Instant deadline = clock_.now() + options_.timeout;
+    for (;;) {
+      Result<FirstMap> made = try_once(members, deadline, messages);
+      if (!made && may_pass(made.error().kind) && clock_.now() + kInitPause < deadline) {
+        std::this_thread::sleep_for(kInitPause);
+        continue;
+      }
+      if (!made && made.error().kind == ErrorKind::conflict) made.error().kind = ErrorKind::invalid;
+      return made;
+    }
+  }
+
+ private:
+  using Members = std::map<MemberNumber, Endpoint>;
+
+  /// Another kv-init can make a try end in a conflict, or without an answer.
+  bool may_pass(ErrorKind kind) const {
+    return kind == ErrorKind::unavailable ||
+           (options_.if_absent && (kind == ErrorKind::conflict || kind == ErrorKind::unknown));
+  }
+
+  Result<FirstMap> try_once(const Members& members, Instant deadline, const Messages& messages) {
+    if (const MapPointer map = options_.if_absent ? find_cluster(members, deadline) : nullptr) {
+      KV_TRY(check_is_the_same(members, *map));
+      return FirstMap{*map, {}};
+    }
+    std::vector<msg::Introduced> introduced;
+    for (const auto& [number, endpoint] : members) {
+      const Instant until =
+          options_.if_absent ? std::min(deadline, clock_.now() + kLookTime) : deadline;
+      Result<msg::Introduced> answer = introduce(keys_, number, endpoint, clock_, until);
+      // Another kv-init may have succeeded since the search.
+      if (!answer && options_.if_absent && find_cluster({{number, endpoint}}, deadline))
+        answer.error().kind = ErrorKind::conflict;
+      KV_TRY(answer);
+      introduced.push_back(std::move(*answer));
+    }
     FirstMapOptions first;
     first.cluster = {system_entropy(), system_entropy()};
     first.partitions = static_cast<uint32_t>(options_.partitions);
@@ -63,36 +103,67 @@ class Init {
     return made;
   }
 
- private:
-  Result<std::vector<msg::Introduced>> introduce_all(
-      const std::map<MemberNumber, Endpoint>& members) {
-    std::vector<msg::Introduced> introduced;
-    for (const auto& [number, endpoint] : members) {
-      KV_ASSIGN(msg::Introduced answer, introduce(keys_, number, endpoint, clock_, deadline_));
-      introduced.push_back(std::move(answer));
-    }
-    return introduced;
+  Result<msg::Introduced> look_at(const Endpoint& endpoint, Instant deadline) {
+    return ask_gossip<msg::Introduced>(keys_, endpoint, msg::Introduce{1}, {}, clock_,
+                                       std::min(deadline, clock_.now() + kLookTime));
   }
 
-  Status propose(const std::map<MemberNumber, Endpoint>& members, const ClusterMap& map) {
+  /// Returns the map of the first member that answers with one, or null.
+  MapPointer find_cluster(const Members& members, Instant deadline) {
+    for (const auto& [number, endpoint] : members) {
+      const Result<msg::Introduced> answer = look_at(endpoint, deadline);
+      if (!answer || answer->epoch == 0) continue;
+      const auto pushed = ask_gossip<msg::MapPush>(keys_, endpoint, msg::MapPull{}, answer->cluster,
+                                                   clock_, clock_.now() + kLookTime);
+      if (pushed && pushed->map) return pushed->map;
+    }
+    return nullptr;
+  }
+
+  /// A member that is silent, or has lost its disk, is no difference.
+  Status check_is_the_same(const Members& members, const ClusterMap& map) {
+    const auto differs = [&map](const std::string& how) {
+      return fail(ErrorKind::invalid, "cluster " + map.cluster.to_hex() + " exists, but " + how);
+    };
+    if (map.partitions() != options_.partitions)
+      return differs("has " + std::to_string(map.partitions()) + " partitions, not " +
+                     std::to_string(options_.partitions));
+    for (const auto& [number, endpoint] : members) {
+      const std::string name = "member " + std::to_string(number);
+      const Result<msg::Introduced> answer = look_at(endpoint, Instant::max());
+      if (answer && answer->member.number != number)
+        return differs(endpoint + " is member " + std::to_string(answer->member.number) + ", not " +
+                       std::to_string(number));
+      if (answer && answer->epoch != 0 && answer->cluster != map.cluster)
+        return differs(name + " belongs to cluster " + answer->cluster.to_hex());
+      if (map.member(number) == nullptr || map.is_dead(number))
+        return differs(name + " is not in it: see kv-member");
+    }
+    return {};
+  }
+
+  Status propose(const Members& members, const ClusterMap& map) {
+    // The wait for the members must not use up the time of the vote.
+    const Duration time =
+        options_.if_absent ? std::min(options_.timeout, kVoteTime) : options_.timeout;
+    const Instant deadline = clock_.now() + time;
     msg::Propose propose;
     propose.id = system_entropy();
-    propose.time_left = deadline_ - clock_.now();
+    propose.time_left = time;
     propose.map = std::make_shared<const ClusterMap>(map);
     KV_ASSIGN(const msg::Proposed proposed,
               (ask_gossip<msg::Proposed>(keys_, members.begin()->second, propose, map.cluster,
-                                         clock_, deadline_, ErrorKind::unknown)));
+                                         clock_, deadline, ErrorKind::unknown)));
     if (proposed.answer == Answer::ok) return {};
-    if (proposed.answer == Answer::conflict)
-      return fail(ErrorKind::invalid,
-                  "another first map was agreed on at the same time: " + proposed.detail);
+    if (proposed.answer == Answer::conflict || proposed.answer == Answer::wrong_cluster)
+      return fail(ErrorKind::conflict,
+                  "another kv-init has created the cluster at the same time: " + proposed.detail);
     return fail(error_of_change(proposed.answer, proposed.detail));
   }
 
   const InitOptions& options_;
   CurveKeys keys_;
   SystemClock clock_;
-  Instant deadline_{};
 };
 
 std::string shown(const ClusterMap& map) {

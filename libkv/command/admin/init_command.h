@@ -1,5 +1,5 @@
-// What kv-init does: asks each kv-gossip who it is, makes the first map of all of them, and has it
-// agreed on.
+// kv-init waits for each member's kv-gossip, makes the first cluster map from their answers, and
+// proposes it to the voters.
 #pragma once
 
 #include <cstdint>
@@ -17,6 +17,7 @@ struct InitOptions {
   uint64_t partitions = 256;
   Duration timeout = 10s;
   bool json = false;
+  bool if_absent = false;  ///< A cluster that has these members already is no error.
 };
 
 ExitCode run_init(const InitOptions& options, const Messages& messages);
