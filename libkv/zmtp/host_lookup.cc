@@ -55,9 +55,9 @@ pid_t spawn_getent(const std::string& host, int output) {
   ::posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO);
   for (const int stream : {STDIN_FILENO, STDERR_FILENO})
     ::posix_spawn_file_actions_addopen(&actions, stream, "/dev/null", O_RDWR, 0);
-  std::array<std::string, 4> words = {"getent", "ahosts", "--", host};
-  const std::array<char*, 5> arguments = {words[0].data(), words[1].data(), words[2].data(),
-                                          words[3].data(), nullptr};
+  std::array<std::string, 3> words = {"getent", "ahosts", host};
+  const std::array<char*, 4> arguments = {words[0].data(), words[1].data(), words[2].data(),
+                                          nullptr};
   pid_t child = 0;
   const int code =
       ::posix_spawnp(&child, arguments[0], &actions, nullptr, arguments.data(), environ);
@@ -78,11 +78,13 @@ std::shared_ptr<HostLookup> HostLookup::of(const std::string& host) {
 
 HostLookup::HostLookup(const std::string& host) {
   std::array<int, 2> ends{};
-  if (::pipe2(ends.data(), O_CLOEXEC) == 0) {
+  // The getent of musl does not know "--", so a name must not look like an option.
+  if (!host.starts_with('-') && ::pipe2(ends.data(), O_CLOEXEC) == 0) {
     output_ = Descriptor(ends[0]);
     const Descriptor input(ends[1]);
     ::fcntl(output_.get(), F_SETFL, O_NONBLOCK);
     child_ = spawn_getent(host, input.get());
+    lacks_getent_ = child_ == 0;
   }
   if (child_ == 0) finish();
 }

@@ -35,6 +35,8 @@ class HostLookup {
   /// Returns nothing while the lookup runs, and an empty list if the name is not known. The order
   /// is random within each address family.
   std::optional<std::vector<std::string>> addresses();
+  /// Returns true if the list is empty because getent could not be run.
+  bool lacks_getent() const { return lacks_getent_; }
   /// Puts an address that has answered first in the list.
   void prefer(const std::string& address);
 
@@ -47,6 +49,7 @@ class HostLookup {
   std::mutex mutex_;
   Descriptor output_;
   pid_t child_ = 0;
+  bool lacks_getent_ = false;
   std::string text_;
   std::optional<std::vector<std::string>> addresses_;
   Steady::time_point begun_ = Steady::now();

@@ -77,7 +77,9 @@ Status check_secret_file(const std::string& path) {
   if (::access(path.c_str(), R_OK) != 0 || ::stat(path.c_str(), &found) != 0)
     return fail(errno == EACCES ? ErrorKind::denied : ErrorKind::io,
                 path + ": " + std::strerror(errno));
-  const mode_t others = is_credential(path) ? S_IRWXO : S_IRWXG | S_IRWXO;
+  // Kubernetes mounts a secret as root's, and lets the service read it through a group.
+  const mode_t group = found.st_uid == 0 ? S_IWGRP : S_IRWXG;
+  const mode_t others = is_credential(path) ? S_IRWXO : group | S_IRWXO;
   if ((found.st_mode & others) == 0) return {};
   return fail(ErrorKind::denied, path + ": it holds a secret, and others may read it: chmod 600");
 }

@@ -24,7 +24,13 @@ NameDialer::NameDialer(Endpoint endpoint, const ParsedEndpoint& parsed, std::str
       lookup_(HostLookup::of(host_)),
       events_(::epoll_create1(EPOLL_CLOEXEC)),
       timer_(::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK)),
-      failure_{ErrorKind::unavailable, endpoint_ + ": no address is known for the name " + host_} {
+      failure_{
+          ErrorKind::unavailable,
+          endpoint_ +
+              (lookup_->lacks_getent()
+                   ? ": getent cannot be run: install it, or use an address in place of the name "
+                   : ": no address is known for the name ") +
+              host_} {
   watch(timer_.get(), EPOLLIN);
   watch(lookup_->fd(), EPOLLIN);
 }

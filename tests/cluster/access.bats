@@ -154,6 +154,13 @@ put_is_refused() {
   chmod 644 open.key
   assert_exit 7 env KV_KEY_FILE="$PWD/open.key" kv-get greeting
   assert_message 'chmod 600'
+  # A group may read a key only if root owns it.
+  chmod 440 open.key
+  if [[ $(id -u) == 0 ]]; then
+    assert_equal "$(KV_KEY_FILE=$PWD/open.key kv-get greeting)" hello
+    chown 54321 open.key
+  fi
+  assert_exit 7 env KV_KEY_FILE="$PWD/open.key" kv-get greeting
   assert_equal "$(kv-get greeting)" hello
 }
 

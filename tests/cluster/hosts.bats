@@ -117,7 +117,7 @@ load networks
   start_cluster 1 --encrypted --partitions 4
   kv-put key value
   mkdir slow
-  printf '%s\n' '#!/bin/bash' 'read -r -t 3 <> <(:)' 'echo "127.0.0.1 STREAM $3"' >slow/getent
+  printf '%s\n' '#!/bin/bash' 'read -r -t 3 <> <(:)' 'echo "127.0.0.1 STREAM $2"' >slow/getent
   chmod +x slow/getent
   sed -i "s|^PATH=\"|&$PWD/slow:|" shims/kv-get shims/kv-status
   endpoint=tcp://slow.test:$(port_of 1 coordinator)
@@ -127,6 +127,19 @@ load networks
   printf '%s\n' '#!/bin/bash' 'read -r -t 200 <> <(:)' >slow/getent
   assert_exit 3 timeout 100 kv-get --endpoint "$endpoint" --timeout 1s key
   assert_message 'the resolver has not answered in time'
+}
+
+@test "a command finds a name with a getent that knows no options, and says so if there is none" {
+  start_cluster 1 --encrypted --partitions 4
+  kv-put key value
+  mkdir musl none
+  # shellcheck disable=SC2016 # It is the text of a script.
+  printf '%s\n' '#!/bin/sh' '[ "$2" = small.test ] && echo "127.0.0.1 STREAM $2"' >musl/getent
+  chmod +x musl/getent
+  local get=("$(type -P kv-get)" --endpoint "tcp://small.test:$(port_of 1 coordinator)" key)
+  assert_equal "$(PATH=$PWD/musl "${get[@]}")" value
+  assert_exit 3 env PATH="$PWD/none" "${get[@]}" --timeout 1s
+  assert_message 'getent cannot be run'
 }
 
 @test "a daemon whose address is not there yet ends so that its unit starts it again" {
