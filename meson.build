@@ -27,6 +27,8 @@ add_project_arguments(
     '-fno-semantic-interposition',
     # On x86, g++ clears and copies a message with `rep stos` and `rep movs`, which start slowly.
     '-mstringop-strategy=libcall',
+    # A folder is one object file. With these, a static command gets only the functions that it uses.
+    '-ffunction-sections', '-fdata-sections',
     # A false alarm of g++ 12 in optimised std::string code, and one where a unity build includes a
     # .cc whose class has members of types that are its own.
     '-Wno-restrict', '-Wno-subobject-linkage',

@@ -7,14 +7,15 @@ clients = ['kv-access', 'kv-backup', 'kv-bench', 'kv-can-stop', 'kv-config', 'kv
 # These open a member's files themselves, and so link what its engine does; all but the C library
 # statically (SQLite names dlopen, which a static C library has only in part).
 file_tools = ['kv-fsck', 'kv-log', 'kv-recover', 'kv-sst']
-engine_libraries = [dependency('sqlite3', static: true), dependency('liblz4', static: true),
-                    dependency('libzstd', static: true), compiler.find_library('m')]
+engine_libraries = [dependency('sqlite3', static: has_static_libraries),
+                    dependency('liblz4', static: has_static_libraries),
+                    dependency('libzstd', static: has_static_libraries), compiler.find_library('m')]
 if uring.found()
-  engine_libraries += dependency('liburing', static: true)
+  engine_libraries += dependency('liburing', static: has_static_libraries)
 endif
 
 # A sanitizer's runtime is a shared library.
-is_static = get_option('b_sanitize') == 'none'
+is_static = get_option('b_sanitize') == 'none' and has_static_libraries
 foreach group : [
     ['clients', clients, [libkv_plumbing_dep], is_static ? ['-static'] : []],
     ['file_tools', file_tools, [libkv_plumbing_dep, engine_libraries],
@@ -29,7 +30,7 @@ foreach group : [
     endforeach
     mains = static_library('kv_mains_of_' + group[0],
       configure_file(input: 'mains.cc.in', output: group[0] + '.cc', configuration: {'mains': text}),
-      cpp_args: ['-ffunction-sections', '-fdata-sections'], override_options: cold_options + ['unity=off'],
+      override_options: cold_options + ['unity=off'],
       include_directories: root, dependencies: libkv_headers, link_with: libkv, build_by_default: ships)
   endif
   foreach name : group[1]

@@ -71,7 +71,10 @@ libkv = [libkv_rooms['coordinator'], libkv_rooms['recover'], libkv_rooms['repair
 # What a daemon or a test links.
 libkv_dep = declare_dependency(link_with: libkv, include_directories: root,
   dependencies: libkv_libraries)
-# What a plumbing command links, statically: neither libzmq nor spdlog nor fmt.
+# Some systems have no static libraries. Their commands are linked dynamically, and start more slowly.
+has_static_libraries = compiler.links('int main() {}', args: ['-static', '-lxxhash', '-lsodium'],
+  name: 'static xxhash and sodium')
+# What a plumbing command links: neither libzmq nor spdlog nor fmt.
 libkv_plumbing_dep = declare_dependency(link_with: libkv, include_directories: root,
-  dependencies: [threads, dependency('libxxhash', static: true),
-    dependency('libsodium', static: true), json])
+  dependencies: [threads, dependency('libxxhash', static: has_static_libraries),
+    dependency('libsodium', static: has_static_libraries), json])
