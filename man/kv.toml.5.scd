@@ -59,7 +59,7 @@ Only daemons need the settings that are marked as required.
 *key_file* = text; environment *KV_KEY_FILE*
 	The file that contains the cluster's key, which *kv-access*(1) creates. All members need the same key, and commands on a
 	member's host use it too. With a key, all TCP traffic of the cluster is encrypted, and daemons may listen on addresses other than
-	the loopback. The file must be readable only by its owner. If that is root, its group may read it, too, which is how Kubernetes mounts a secret.
+	the loopback. The file must be readable only by its owner. If that is root, the service's group may read it, too, which is how Kubernetes mounts a secret.
 
 *timer_speedup* = a whole number; default *1*; environment *KV_TIMER_SPEEDUP*
 	This setting is meant for tests. It makes background work run sooner, by dividing the following times by a number from 1 to 100.

@@ -77,8 +77,10 @@ Status check_secret_file(const std::string& path) {
   if (::access(path.c_str(), R_OK) != 0 || ::stat(path.c_str(), &found) != 0)
     return fail(errno == EACCES ? ErrorKind::denied : ErrorKind::io,
                 path + ": " + std::strerror(errno));
-  // Kubernetes mounts a secret as root's, and lets the service read it through a group.
-  const mode_t group = found.st_uid == 0 ? S_IWGRP : S_IRWXG;
+  // Kubernetes mounts a secret as root's, and lets the service read it through a group. Root
+  // itself needs no access through its own group.
+  const bool is_shared_by_root = found.st_uid == 0 && (::geteuid() != 0 || found.st_gid != 0);
+  const mode_t group = is_shared_by_root ? S_IWGRP : S_IRWXG;
   const mode_t others = is_credential(path) ? S_IRWXO : group | S_IRWXO;
   if ((found.st_mode & others) == 0) return {};
   return fail(ErrorKind::denied, path + ": it holds a secret, and others may read it: chmod 600");

@@ -157,6 +157,7 @@ put_is_refused() {
   # A group may read a key only if root owns it.
   chmod 440 open.key
   if [[ $(id -u) == 0 ]]; then
+    chgrp 54321 open.key
     assert_equal "$(KV_KEY_FILE=$PWD/open.key kv-get greeting)" hello
     chown 54321 open.key
   fi
