@@ -14,15 +14,27 @@ start_bank() {
   # The gateway's coordinators stay up, so that no transfer is in doubt.
   database=bank client_settings=$(kv-access add tellers --role write) \
     KV_ENDPOINT=$(cut -d , -f 1,2 <<<"$KV_ENDPOINT") start_redis redis 60s
+  start_transfers
+  await 60 eval '(($(kv-scan --keyspace bank --prefix account: --count) > 100))'
+}
+
+start_transfers() {
+  rm -f stop
   run_script redis/transfers.py "$port" 3>&- &
   tellers=$!
   started+=("$tellers")
-  await 60 eval '(($(kv-scan --keyspace bank --prefix account: --count) > 100))'
 }
 
 stop_transfers() {
   touch stop
   wait "$tellers"
+}
+
+# The kill itself may leave a transfer in doubt, so none runs at that moment.
+lose_member() {
+  stop_transfers
+  kv-cluster kill 5
+  start_transfers
 }
 
 # assert_restores_total: restores the accounts of the newest backup into a keyspace of their own.
@@ -49,7 +61,7 @@ back_up_times() {
 @test "full and incremental backups beside transfers have the right total, also with a member down" {
   start_bank 5000
   back_up_times 3
-  kv-cluster kill 5
+  lose_member
   back_up_times 2
   stop_transfers
   kv-backup --verify --whole-transactions backups
@@ -59,7 +71,7 @@ back_up_times() {
 @test "fifty backups beside twenty clients, ten of them with a member down" {
   start_bank 20000
   back_up_times 40
-  kv-cluster kill 5
+  lose_member
   back_up_times 10
   stop_transfers
 }
