@@ -12,7 +12,7 @@ namespace {
 constexpr Duration kChasePollInterval = 100ms;
 /// The same when all keys have been read, and transactions may be waiting.
 constexpr Duration kFinalPollInterval = 2ms;
-/// So many keys can be read within a pause.
+/// The chase can read this many keys within one pause.
 constexpr size_t kFewKeys = 500;
 constexpr size_t kChaseGetsMax = 128;
 constexpr uint64_t kChaseGetBytesMax = 16U << 20;

@@ -19,7 +19,7 @@
 
 namespace kv {
 
-/// Whether a keyspace's files contain each transaction wholly or not at all.
+/// The MANIFEST records whether a keyspace's files keep each transaction whole.
 enum class SavedTransactions : uint8_t {
   unrecorded,  ///< It had none, or a version before 0.5.0 has saved it.
   whole,
