@@ -155,8 +155,9 @@ In a cache, a script outside a MULTI may delete more keys than a transaction has
 still finds the tag. After such a commit the keys are deleted once more, because an entry may have been stored again in between. Other clients can see these steps, and a failure among them is UNKNOWN.
 Such a script takes twice as long as DEL of all these keys, so raise the library's timeout for flushes.
 
-The gateway keeps the list of these keys in the cache until it has finished. If it dies, any gateway of the cache takes over after about five seconds. The list's keys begin with the byte 0xFF and _kv-redis:flush:_.
-SCAN, KEYS and DBSIZE leave them out. A cache that is still at its size limit after the first deletes is flushed without a list.
+The gateway keeps the list of these keys in the cache until it has finished. If it dies, any gateway of the cache takes over after about five seconds. A command or script that lists the members of
+a set or sorted set first finishes the flushes of that key, which costs one more read. The list's keys begin with the byte 0xFF and _kv-redis:flush:_, and SCAN, KEYS and DBSIZE leave them out.
+If the cache is still at its size limit after the first deletes, the list does not fit. The script then ends with UNKNOWN, and its tags remain for a retry.
 
 # SCRIPTS
 

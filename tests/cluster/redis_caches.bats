@@ -81,8 +81,13 @@ load redis_gateway
   start_redis doomed 30s "caches = \"$database\""
   local doomed=$port
   start_redis survivor 30s "caches = \"$database\""
-  run_script redis/contention.py kill_after_flush_commit "$doomed" "$port" "$(<doomed.pid)"
+  local survivor=$port
+  run_script redis/contention.py kill_after_flush_commit "$doomed" "$survivor" "$(<doomed.pid)"
   await 60 eval "[[ -z \$(kv-scan --keyspace $database --keys) ]]"
+
+  # A second flush must not succeed while an entry of the first is left.
+  start_redis second 30s "caches = \"$database\""
+  run_script redis/contention.py list_tag_after_kill "$port" "$survivor" "$(<second.pid)"
 }
 
 @test "a flood of commands on unavailable keys does not make those on healthy keys wait for its timeout" {

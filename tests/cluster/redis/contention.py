@@ -90,6 +90,14 @@ def kill_after_flush_commit(_pool):
     return []
 
 
+def list_tag_after_kill(pool):
+    kill_after_flush_commit(pool)
+    survivor = Connection(ADDRESSES[1], timeout=120)
+    assert survivor.call("SMEMBERS", "tag") == ("*", [])
+    assert survivor.call("KEYS", "*") == ("*", [])
+    return []
+
+
 with concurrent.futures.ThreadPoolExecutor(8) as threads:
     try:
         background = globals()[sys.argv[1]](threads)

@@ -110,6 +110,14 @@ bool deletes(const KeyCommand& command) {
   return command.name == "del" || command.name == "unlink";
 }
 
+bool lists_members(const KeyCommand& command) {
+  constexpr std::string_view kPrefixes[] = {"smembers", "sscan",  "sunion",   "sinter", "sdiff",
+                                            "spop",     "zscan",  "zunion",   "zinter", "zdiff",
+                                            "zpop",     "zrange", "zrevrange"};
+  return std::ranges::any_of(
+      kPrefixes, [&command](std::string_view prefix) { return command.name.starts_with(prefix); });
+}
+
 bool needs_value(const KeyCommand& command, const Arguments& arguments) {
   constexpr std::string_view kOthers[] = {"exists", "touch",      "ttl",
                                           "pttl",   "expiretime", "pexpiretime"};

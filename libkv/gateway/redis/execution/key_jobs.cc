@@ -5,6 +5,8 @@
 #include <memory>
 #include <set>
 
+#include "libkv/base/planted.h"
+
 namespace kv::redis {
 
 namespace {
@@ -23,7 +25,11 @@ struct RunningJob {
   size_t operations_left = 1;
   bool is_transaction = false;
   bool is_one_operation = true;
+  bool has_written = false;
   Respond respond;
+  std::string keyspace;
+  PartedFlushes* flushes = nullptr;  ///< Null unless scripts can flush the keyspace in parts.
+  std::vector<std::string> listed_tags;
   std::shared_ptr<size_t> bytes_of_all_jobs;
   size_t bytes_of_all_jobs_max = 0;
 
@@ -52,8 +58,23 @@ void finish_job(RunningJob& job) {
   job.respond(std::move(job.is_transaction ? all : all.items.front()));
 }
 
+/// A tag that looks flushed must have no entries left when the client learns of it.
+void finish_after_flushes(const std::shared_ptr<RunningJob>& job) {
+  if (job->flushes == nullptr || job->listed_tags.empty() || KV_PLANTED(redis_pass_flushes))
+    return finish_job(*job);
+  job->flushes->finish_for(
+      job->keyspace, job->listed_tags, [job](const std::optional<Reply>& failure) {
+        if (!failure) return finish_job(*job);
+        job->respond(
+            Reply::error(std::string(job->has_written ? "UNKNOWN" : "TRYAGAIN") +
+                         " an earlier flush of this tag may be unfinished: " + failure->text));
+      });
+}
+
 /// `places` says where in the job's replies those of the operation belong.
-void take_outcome(RunningJob& job, const std::vector<size_t>& places, KeyOutcome outcome) {
+void take_outcome(const std::shared_ptr<RunningJob>& running, const std::vector<size_t>& places,
+                  KeyOutcome outcome) {
+  RunningJob& job = *running;
   if (outcome.is_aborted) return job.respond({Reply::Kind::null_array});
   if (outcome.failure && job.is_one_operation) return job.respond(*outcome.failure);
   for (size_t i = 0; i < places.size(); ++i) {
@@ -70,7 +91,18 @@ void take_outcome(RunningJob& job, const std::vector<size_t>& places, KeyOutcome
       *job.bytes_of_all_jobs += bytes;
     }
   }
-  if (--job.operations_left == 0) finish_job(job);
+  job.has_written = job.has_written || outcome.has_written || outcome.failure;
+  job.listed_tags.insert(job.listed_tags.end(), outcome.listed_tags.begin(),
+                         outcome.listed_tags.end());
+  if (--job.operations_left == 0) finish_after_flushes(running);
+}
+
+bool is_plain_step(const KeyJob& job, const SharedState& shared) {
+  if (job.is_transaction || job.parts[0].spread != KeySpread::one || job.parts[0].steps.empty())
+    return false;
+  const KeyStep& step = job.parts[0].steps[0];
+  return step.is_plain() && (shared.queues.facts_of(job.keyspace).cache_ttl == Duration() ||
+                             !lists_members(*step.command));
 }
 
 /// The usual case, which needs no bookkeeping.
@@ -144,7 +176,7 @@ KeyOperations split_by_keys(std::vector<KeyStep> steps, uint64_t connection,
       index = running->places[index];
     }
     operation.done = [running, places = std::move(indices)](KeyOutcome outcome) {
-      take_outcome(*running, places, std::move(outcome));
+      take_outcome(running, places, std::move(outcome));
     };
   }
   running->operations_left = operations.size();
@@ -186,15 +218,13 @@ JobPart part_of(const KeyCommand& command, Arguments arguments, SharedState& sha
 }
 
 void run_job(KeyJob job, SharedState& shared, Respond respond) {
-  if (!job.is_transaction && job.parts[0].spread == KeySpread::one && !job.parts[0].steps.empty() &&
-      job.parts[0].steps[0].is_plain())
-    return run_plain_step(std::move(job), shared, std::move(respond));
+  if (is_plain_step(job, shared)) return run_plain_step(std::move(job), shared, std::move(respond));
   JobShape shape = shape_of(job);
   const DatabaseFacts facts = shared.queues.facts_of(job.keyspace);
   const bool has_transactions = shared.has_transactions(job.keyspace);
-  const bool may_delete_in_parts = facts.cache_ttl > Duration() && has_transactions &&
-                                   !job.is_transaction && !job.parts[0].steps.empty() &&
-                                   job.parts[0].steps[0].script;
+  const bool has_parted_flushes = facts.cache_ttl > Duration() && has_transactions;
+  const bool may_delete_in_parts = has_parted_flushes && !job.is_transaction &&
+                                   !job.parts[0].steps.empty() && job.parts[0].steps[0].script;
   if (may_delete_in_parts && shape.keys.size() > kBulkArguments) shape.keys.clear();
   const std::optional<Reply> obstacle =
       check_atomic(job, shape, facts.keys_max(), has_transactions);
@@ -208,6 +238,10 @@ void run_job(KeyJob job, SharedState& shared, Respond respond) {
   running->bytes_of_all_jobs_max = shared.settings.gateway.memory_bytes_max;
   running->is_transaction = job.is_transaction;
   running->respond = std::move(respond);
+  if (has_parted_flushes) {
+    running->keyspace = job.keyspace;
+    running->flushes = &shared.queues.flushes();
+  }
   std::vector<KeyStep> steps = take_steps(job, running.get());
   if (steps.empty() && job.watched.empty()) return finish_job(*running);
   // Version 0.4.0 has split a larger MULTI even if it had a script with unknown keys.
@@ -223,7 +257,7 @@ void run_job(KeyJob job, SharedState& shared, Respond respond) {
   KeyOperation operation{job.connection, std::move(steps), std::move(job.watched)};
   operation.may_delete_in_parts = may_delete_in_parts;
   operation.done = [running](KeyOutcome outcome) {
-    take_outcome(*running, running->places, std::move(outcome));
+    take_outcome(running, running->places, std::move(outcome));
   };
   if (may_split) {
     operation.split = [running, connection = job.connection, &counters = shared.counters](

@@ -50,6 +50,7 @@ KeyOutcome run_steps(const std::vector<KeyStep>& steps, KeySet& keys, ClusterLin
       (keys.size() > 1 || std::ranges::any_of(steps, &KeyStep::may_use_undeclared_keys)))
     return {.failure = *too_large};
   outcome.has_written = keys.writes() != writes;
+  outcome.listed_tags = keys.take_listed_tags();
   *reply_bytes += bytes;
   return outcome;
 }

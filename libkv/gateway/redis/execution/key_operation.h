@@ -36,6 +36,8 @@ struct KeyOutcome {
   bool is_aborted = false;  ///< A watched key has another version.
   bool has_written = false;
   Version version = {};  ///< For an operation without steps: the key's.
+  /// The keys of a cache whose members it has listed.
+  std::vector<std::string> listed_tags = {};
 };
 
 using KeyVersions = std::map<std::string, Version>;

@@ -99,11 +99,13 @@ Reply KeySet::delete_keys(const KeyCommand& command, const Arguments& arguments)
 
 Reply KeySet::run_on_entries(const KeyCommand& command, const Arguments& arguments, Need need) {
   const bool reads_values = needs_value(command, arguments);
+  const bool lists_tags = absent_.cache_ttl > Duration() && lists_members(command);
   std::vector<KeyState*> states;
   for (const size_t position : key_positions(command, arguments)) {
     Entry* entry = find(arguments[position], need);
     if (entry == nullptr) return refusal();
     if (reads_values) need_value(entry);
+    if (lists_tags) listed_tags_.insert(arguments[position]);
     states.push_back(&entry->state);
   }
   if (command.writes) {

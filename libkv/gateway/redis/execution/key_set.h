@@ -55,6 +55,11 @@ class KeySet {
   uint64_t writes() const;
   size_t keys_max() const { return options_.keys_max; }
   const std::set<std::string>& unread_deletes() const { return unread_deletes_; }
+  /// Returns the keys of a cache whose members were listed since the last call.
+  std::vector<std::string> take_listed_tags() {
+    const std::set<std::string> tags = std::exchange(listed_tags_, {});
+    return {tags.begin(), tags.end()};
+  }
 
   /// Runs a command on all of its keys. REQUIRES: check_arguments().
   Reply run(const KeyCommand& command, const Arguments& arguments, Need need = Need::required);
@@ -107,7 +112,7 @@ class KeySet {
   std::map<std::string, Entry> entries_;
   size_t declared_ = 0, unread_bytes_ = 0;
   std::vector<std::string> required_keys_;  // Undeclared ones, in the order of their first use.
-  std::set<std::string> unread_deletes_;
+  std::set<std::string> unread_deletes_, listed_tags_;
   std::vector<std::map<KeyState*, Saved>> undo_;
   uint64_t refusals_ = 0;
   bool has_guessed_ = false, has_overflowed_ = false;

@@ -231,8 +231,7 @@ std::optional<Reply> KeyTransaction::describe_commit(KeySet& keys, const KeyVers
     each.action = state.exists() ? msg::TxnAction::put : msg::TxnAction::remove;
     store_state(state, &each);
   }
-  if (first_.flush_list && (first_.deleted || !keys.unread_deletes().empty()))
-    add_flush_mark(request);
+  if (first_.deleted || !keys.unread_deletes().empty()) add_flush_mark(request);
   const Status fits = check_transaction(*request, absent_.stored_bytes_max);
   if (fits) return std::nullopt;
   return cluster_error(Answer::invalid, "nothing was changed, because " + fits.error().what);
@@ -240,8 +239,8 @@ std::optional<Reply> KeyTransaction::describe_commit(KeySet& keys, const KeyVers
 
 void KeyTransaction::add_flush_mark(msg::ClientTxn* request) const {
   KeyState mark = absent_;
-  mark.set(std::string());
-  request->keys.push_back({SharedBytes::copy_of(first_.flush_list->mark), msg::TxnAction::put});
+  mark.set(std::to_string(first_.flush_list.parts.size()));
+  request->keys.push_back({SharedBytes::copy_of(first_.flush_list.mark), msg::TxnAction::put});
   store_state(mark, &request->keys.back());
 }
 
@@ -267,7 +266,7 @@ void KeyTransaction::delete_unread(const KeySet& keys, msg::ClientTxn request) {
   // The second pass must not delete a key that this run stores, so the list begins anew.
   if (first_.deleted && std::ranges::any_of(request.keys, was_deleted)) {
     first_.deleted = std::make_shared<const Keys>();
-    if (first_.flush_list) first_.flush_list = PartedFlushes::new_list(*absent_.random);
+    first_.flush_list = PartedFlushes::new_list(*absent_.random);
     return end_round();
   }
   const PartedFlushes::Keys before =
@@ -280,29 +279,29 @@ void KeyTransaction::delete_unread(const KeySet& keys, msg::ClientTxn request) {
   std::ranges::merge(*before, added, std::back_inserter(all));
   first_.deleted = std::make_shared<const Keys>(std::move(all));
   // Without a commit no tag changes, so the keys need no list.
-  FlushList* list = request.keys.empty() || !first_.flush_list ? nullptr : &*first_.flush_list;
-  const auto on_deleted = [this, began = context_.link.now(),
+  FlushList* list = request.keys.empty() ? nullptr : &first_.flush_list;
+  if (list != nullptr) {
+    request.keys.pop_back();  // The mark needs the final number of parts.
+    list->tags.clear();
+    for (const msg::TxnKey& key : request.keys)
+      if (writes(key)) list->tags.emplace_back(key.key.view());
+  }
+  const auto on_deleted = [this, list, began = context_.link.now(),
                            request = std::move(request)](const std::optional<Reply>& failure) {
     waiting_.front().deadline += context_.link.now() - began;  // The deletes have their own time.
-    failure ? refuse_unless_full(*failure) : send_commit(request);
+    if (failure) return refuse(*failure);
+    msg::ClientTxn marked = request;
+    if (list != nullptr) add_flush_mark(&marked);
+    send_commit(std::move(marked));
   };
   context_.flushes.delete_first(keyspace_, std::make_shared<const Keys>(std::move(added)), list,
                                 on_deleted);
 }
 
-/// A full cache must remain flushable. Its flush goes on without a stored list.
-void KeyTransaction::refuse_unless_full(const Reply& error) {
-  if (!first_.flush_list || !error.text.starts_with("OOM ")) return refuse(error);
-  first_.flush_list.reset();
-  end_round();
-}
-
 void KeyTransaction::delete_again() {
-  const auto on_end = [this](const std::optional<Reply>& failure) {
-    failure ? refuse(*failure) : finish_batch();
-  };
-  first_.flush_list ? context_.flushes.finish(keyspace_, *first_.flush_list, on_end)
-                    : context_.flushes.delete_first(keyspace_, first_.deleted, nullptr, on_end);
+  context_.flushes.finish(
+      keyspace_, first_.flush_list,
+      [this](const std::optional<Reply>& failure) { failure ? refuse(*failure) : finish_batch(); });
 }
 
 void KeyTransaction::send_commit(msg::ClientTxn request) {
@@ -334,8 +333,7 @@ void KeyTransaction::on_commit(const msg::PutDone& done) {
     return end_round(++conflicts_ > 1 ? pause : Duration());
   }
   const Reply error = cluster_error(done.answer, done.detail);
-  if (done.answer == Answer::denied || done.answer == Answer::invalid)
-    return refuse_unless_full(error);
+  if (done.answer == Answer::denied || done.answer == Answer::invalid) return refuse(error);
   keep_for_retry(done.answer);
   for (KeyOutcome& outcome : batch_)
     outcome = {.failure = outcome.has_written ? error

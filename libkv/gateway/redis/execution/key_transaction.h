@@ -93,7 +93,7 @@ class KeyTransaction {
     bool probes = false;  ///< Only the keys in `needed_values` are read.
     std::set<std::string> needed_values;
     bool deletes_unread = false;
-    std::optional<FlushList> flush_list;
+    FlushList flush_list;
     PartedFlushes::Keys deleted;  ///< Sorted. Null until the first of them goes.
     std::unique_ptr<KeyListings> listings;
     std::vector<std::shared_ptr<void>> shares;  ///< Of Context::list_memory.
@@ -119,7 +119,6 @@ class KeyTransaction {
   void commit(KeySet& keys, const KeyVersions& versions);
   void delete_unread(const KeySet& keys, msg::ClientTxn request);
   void delete_again();
-  void refuse_unless_full(const Reply& error);
   void add_flush_mark(msg::ClientTxn* request) const;
   void send_commit(msg::ClientTxn request);
   void on_commit(const msg::PutDone& done);

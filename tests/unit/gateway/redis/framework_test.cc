@@ -67,6 +67,14 @@ class FrameworkTest : public KeyTransactionTest {
     send(kFlushTag);
     ASSERT_TRUE(step_until([this] { return cluster_.values.size() == 1; }));
   }
+  /// Leaves a flush whose gateway has done nothing after the commit. "entry:1" has lost its tag.
+  void leave_flush_after_commit() {
+    begin_flush();
+    cluster_.store("entry:1", "recomputed");
+    ASSERT_TRUE(step_until([this] { return is_next<msg::ClientTxn>(); }));
+    step([](ClientReply& reply) { std::get<msg::PutDone>(reply).answer = Answer::unknown; });
+    ASSERT_EQ(finish(), "-UNKNOWN");
+  }
   /// Lets a gateway look for abandoned flushes.
   void search_for(Duration time, SharedState& gateway) {
     for (const Instant end = cluster_.time + time; cluster_.time < end; cluster_.time += 500ms) {
@@ -264,13 +272,31 @@ TEST_F(FrameworkTest, AnotherGatewayFinishesAFlushWhoseGatewayDiesAfterTheCommit
   EXPECT_TRUE(cluster_.values.empty());
 }
 
+TEST_F(FrameworkTest, WhoeverListsATagFirstFinishesItsCommittedFlush) {
+  for (const auto& [command, reply] :
+       {std::pair{"eval \"return redis.call('smembers', 'tag')\" 0", "*0"},
+        {"smembers tag", "*0"},
+        {"sunion other tag", "*0"},
+        {"multi\nsscan tag 0\nexec", "+OK +QUEUED *1 *2 0 *0"}}) {
+    leave_flush_after_commit();
+    EXPECT_EQ(run("smembers other\nscard tag"), "*0 :0");
+    EXPECT_TRUE(cluster_.values.contains("entry:1")) << "other commands do not wait for the flush";
+    EXPECT_EQ(run(command), reply);
+    EXPECT_TRUE(cluster_.values.empty()) << command;
+  }
+}
+
+TEST_F(FrameworkTest, ATagIsNotListedIfItsFlushCannotBeFinished) {
+  leave_flush_after_commit();
+  send("smembers tag");
+  ASSERT_TRUE(step_until([this] { return is_next<msg::ClientPut>(); }));
+  step([](ClientReply& reply) { std::get<msg::PutDone>(reply).answer = Answer::unavailable; });
+  EXPECT_EQ(finish(), "-TRYAGAIN");
+}
+
 TEST_F(FrameworkTest, AFlushWhoseCommitIsInDoubtIsFinishedLaterAndItsListIsHidden) {
-  begin_flush();
-  cluster_.store("entry:1", "recomputed");
-  ASSERT_TRUE(step_until([this] { return is_next<msg::ClientTxn>(); }));
-  step([](ClientReply& reply) { std::get<msg::PutDone>(reply).answer = Answer::unknown; });
-  EXPECT_EQ(finish(), "-UNKNOWN");
-  EXPECT_EQ(cluster_.values.size(), 6U);
+  leave_flush_after_commit();
+  EXPECT_EQ(cluster_.values.size(), 7U) << "the entry, four parts, the mark and the index";
   EXPECT_EQ(run("dbsize\nkeys *\nscan 0"), ":1 *1 entry:1 *2 0 *1 entry:1");
   search_for(5s, shared_);
   EXPECT_TRUE(cluster_.values.empty());
@@ -282,7 +308,7 @@ TEST_F(FrameworkTest, TheListOfAFlushThatHasNotCommittedGoesAfterAnHourAndAlone)
   cluster_.sent.clear();
   cluster_.store("entry:1", "recomputed");
   search_for(59min, shared_);
-  EXPECT_EQ(cluster_.values.size(), 6U);
+  EXPECT_EQ(cluster_.values.size(), 7U) << "the entry, its tag, four parts and the index";
   search_for(2min, shared_);
   EXPECT_EQ(cluster_.values.size(), 2U);
 }
@@ -300,11 +326,14 @@ TEST_F(FrameworkTest, TheSecondPassSparesAKeyThatOnlyAnEarlierRunHasDeleted) {
   EXPECT_EQ(cluster_.values["k"], "1");
 }
 
-TEST_F(FrameworkTest, AFullCacheIsFlushedWithoutAList) {
+TEST_F(FrameworkTest, AFlushThatHasNoRoomForItsListFreesTheEntriesAndKeepsTheTag) {
   begin_flush();
   cluster_.is_full = true;
   cluster_.store("entry:1", "recomputed");
-  EXPECT_EQ(finish(), ":1");
+  EXPECT_EQ(finish(), "-UNKNOWN");
+  EXPECT_EQ(run("dbsize\nscard tag"), ":2 :2000");
+  cluster_.is_full = false;
+  EXPECT_EQ(run(kFlushTag), ":1");
   EXPECT_TRUE(cluster_.values.empty());
 }
 
