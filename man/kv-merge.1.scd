@@ -2,7 +2,7 @@ kv-merge(1)
 
 # NAME
 
-kv-merge - merge the siblings of a key by a Unix filter
+kv-merge - merge the siblings of a key with a Unix filter
 
 # SYNOPSIS
 
@@ -10,43 +10,38 @@ kv-merge - merge the siblings of a key by a Unix filter
 
 # DESCRIPTION
 
-A key whose writers did not know of each other has *siblings*. kv-merge gives them all to _CMD_, a command for
-*sh*(1), and stores the output of _CMD_, byte for byte, in their place. It replaces these siblings and nothing
-else. Without siblings _CMD_ does not run.
+Concurrent writes can leave a key with several values, called *siblings*. *kv-merge* passes them to the shell command _CMD_, and
+replaces exactly those siblings with its output, byte for byte. Empty output is stored as an empty value. _CMD_ does not run if the
+key has only one value.
 
-_CMD_ reads the values on its stdin, one after the other. A value that does not end in a newline gets one, so that
-filters that read lines or JSON, such as *jq -s* and *sort -u*, can tell the values apart. For binary values use
-*--files*.
+_CMD_ reads the values from stdin. A missing final newline is added to each, so that filters such as *jq -s* and *sort -u* can tell
+them apart. Use *--files* for binary values.
 
-If _CMD_ fails, nothing is stored. An empty output with exit code 0 is an empty value.
+If another client writes the key meanwhile, *kv-merge* merges again, up to ten times in all. _CMD_ should therefore give the same
+result whether it merges values in steps or all at once.
 
-If others write the key at the same time, there are siblings again: the merged value and theirs. These are
-merged in turn, up to ten times. So _CMD_ should give the same for *merge(merge(a, b), c)* as for all at once.
-
-The merged value expires when the last of the siblings would have, or never if one of them does not.
+The merged value gets the latest expiry time of the siblings. It never expires if one of them has none.
 
 # OPTIONS
 
 *--with* _CMD_
-	The filter. Its stderr is that of kv-merge.
+	Run this filter with *sh*(1). Its stderr is passed through.
 
 *--files*
-	Give the values to _CMD_ as files, which *"$@"* names, and nothing on its stdin. The files are in a directory of
-	their own in *$TMPDIR*, and are removed when _CMD_ has ended.
+	Pass the values as temporary files, named in *"$@"*, and leave stdin empty. The files are removed when _CMD_ exits.
 
 ; include r
 
 ; include w
 
-*--strict*
-	Count only the key's own slots, no hints.
+; include strict
 
 ; include keyspace
 
 ; include endpoint
 
 ; include timeout
-	Each get and put has that time.
+	The timeout applies to each get and put separately.
 
 ; include config
 
@@ -57,43 +52,40 @@ The merged value expires when the last of the siblings would have, or never if o
 # EXIT STATUS
 
 *0*
-	The key has one value: the merged one, or the one it had.
+	The siblings were merged, or the key had only one value.
 
 *1*
-	No such key.
+	The key does not exist.
 
 *2*
-	Usage, a malformed setting, no such keyspace, R or W above N; _CMD_ wrote more than a value may have. Nothing was
-	stored.
+	The usage or a setting is invalid, the keyspace does not exist, R or W exceeds N, or the output of _CMD_ is too large.
 
 *3*
-	Unavailable: nothing was stored, or, after others had written, not the last merge. Try again.
+	Unavailable: the last merge was not stored. Retry.
 
 *4*
-	Unknown: the merged value may have been stored. Try again.
+	Unknown: the merged value may have been stored. It is safe to retry.
 
 *5*
-	There were siblings again after ten merges: others keep writing the key.
+	The key still has siblings after ten merges, because other clients keep writing it.
 
-*6*
-	Too many replicas found the key's data corrupt: the others are too few, and trying
-	again does not help.
+; include exit-corrupt
 
 ; include exit-denied
 
 *8*
-	_CMD_ failed; the message has its exit code, or the signal that ended it. Nothing was stored.
+	_CMD_ failed or was killed, or the temporary files could not be written. That merge was not stored.
 
 # ENVIRONMENT
 
 ; include client-environment
 
 *TMPDIR*
-	Where *--files* puts the values; _/tmp_ if it is not set.
+	*--files* creates a private directory here. Default: _/tmp_.
 
 # EXAMPLES
 
-JSON arrays, whose common items are kept once, and sorted; JSON objects; sets of lines:
+Merge JSON arrays, JSON objects, and sets of lines:
 
 ```
 $ kv-merge cart:7 --with 'jq -s "add | unique"'
@@ -101,13 +93,13 @@ $ kv-merge profile:7 --with 'jq -s add'
 $ kv-merge tags:7 --with 'sort -u'
 ```
 
-The largest of several binary values:
+Keep the largest binary value:
 
 ```
 $ kv-merge photo:7 --files --with 'cat "$(ls -S "$@" | head -n 1)"'
 ```
 
-All keys that have siblings:
+Merge every key that has siblings:
 
 ```
 $ kv-scan --jsonl --siblings | jq -r .key | uniq -d | while read -r key; do kv-merge "$key" --with 'sort -u'; done
