@@ -2,7 +2,7 @@ kv-rolling-restart(8)
 
 # NAME
 
-kv-rolling-restart - restart the members one after the other, and then the gateways
+kv-rolling-restart - restart members and gateways one at a time
 
 # SYNOPSIS
 
@@ -11,27 +11,27 @@ kv-rolling-restart - restart the members one after the other, and then the gatew
 
 # DESCRIPTION
 
-Before each restart it waits until all copies are equal (*kv-wait*(1)), and asks *kv-can-stop*(1) whether reads and
-writes go on without the member. If they would not, it ends.
-Without *--with* it restarts only members of this host: those that have a file _/etc/kv/member-N.toml_ and whose units are
-enabled or running. Without a _MEMBER_ it restarts all of those, and with *--with* all members of the cluster.
+*kv-rolling-restart* restarts members while the cluster keeps serving. Before each member, it waits until the cluster has settled
+(*kv-wait*(1)), and exits if *kv-can-stop*(1) reports that the member cannot be stopped safely.
 
-Without *--with* and _MEMBER_, it then restarts the units _kv-redis@NAME_, _kv-http@NAME_ and _kv-scale_ that run on this host, one
-after the other. This also works on a host that has only gateways, and needs no settings there. A gateway finishes the requests that it
-has begun, and its clients must connect again. kv-scale is restarted only when the cluster is settled. The units _kv-backup_ and
-_kv-metrics_ need no restart, because each run starts the installed program.
+By default it restarts this host's members: those with a file _/etc/kv/member-N.toml_ and an enabled or running kv-node unit. It
+then restarts the host's running _kv-redis@NAME_, _kv-http@NAME_ and _kv-scale_ units, unless you give _MEMBER_ or *--with*. A host
+with only gateways needs no settings.
+
+A gateway finishes its current requests, and its clients must reconnect. kv-scale is restarted only when the cluster has settled.
+The units _kv-backup_ and _kv-metrics_ need no restart.
 
 # OPTIONS
 
 *--with* _COMMAND_
-	What restarts a member; it is given the member's number. If it is not given, the units on this host are
-	restarted.
+	Restart each member by running _COMMAND_ with its number as the last argument. Without _MEMBER_, this restarts all members of
+	the cluster.
 
 *--gateways*
-	Restart only this host's gateways and kv-scale. Use it when the members have been restarted by number or with *--with*.
+	Restart only this host's gateways and kv-scale.
 
 *--timeout* _SECONDS_
-	How long the cluster may take to settle before each restart; _600_ if it is not given.
+	Wait at most this long each time for the cluster to settle. Default: _600_.
 
 *--help*
 	Print a summary with examples.
@@ -39,17 +39,17 @@ _kv-metrics_ need no restart, because each run starts the installed program.
 # EXIT STATUS
 
 *0*
-	All were restarted, and the cluster has settled.
+	Everything was restarted. If that included members, the cluster has settled.
 
 *1*
-	A member, a gateway or kv-scale was not restarted: the reason is on stderr.
+	A restart failed or was unsafe, or the cluster did not settle in time.
 
 *2*
-	Bad usage; a named member has no units on this host, or this host has nothing to restart. Nothing was restarted.
+	Nothing was restarted: the usage is invalid, a named member has no units on this host, or there is nothing to restart.
 
 # EXAMPLES
 
-After an upgrade, members that run on hosts of their own:
+Restart members and gateways on several hosts after an upgrade:
 
 ```
 $ cat restart
