@@ -19,31 +19,23 @@ $ kv-del greeting
 $ kv-del --prefix tmp:
 ```
 
-A delete writes a tombstone, from which replicas that missed the delete learn of it later. Without *--context*, it removes
-every value that the replicas report, whatever its timestamp, so it may also remove a concurrent put.
+Without *--context*, a delete removes every value that the replicas report, so it may also remove a concurrent put.
 
 ## Keys from stdin
 
 With *-* or a format option, *kv-del* deletes the keys on stdin. Without a format, each line is one literal key.
 
 *kv-scan --keys* writes each of these formats. *Do not forget --keys*: with *-0*, each value would be read as another key to
-delete. Without a format, *kv-del* warns of the first line that looks like a key with a value.
+delete.
 
-The keys are sent in parallel batches, and a key that fails does not stop the others. Two records with the same key may be
-applied in either order. *Streams* in *kv-put*(1) describes the error reports, the summary line, and why deleting large
-values may need a longer *--timeout*.
+The keys are processed as *Streams* in *kv-put*(1) describes, but two records with the same key may be applied in either order.
 
 # OPTIONS
 
 *--prefix* _P_
-	Delete all keys that begin with _P_, which must not be empty. *kv-del* first counts the keys and asks for confirmation.
-	Answer *y* or *yes* to delete them.
-
-	The keys are deleted in batches, in bounded memory, and not atomically: a key that is written meanwhile may or may not be
-	deleted. After a failure or interruption, run the command again.
-
-	If _P_ includes a key group's name and its last separator (*kv-keyspace*(1)), only one partition is searched. A reader can
-	still see the group partly deleted.
+	Delete all keys that begin with _P_, which must not be empty. *kv-del* first counts them and asks for confirmation. The
+	delete is not atomic, even within a key group: a key that is written meanwhile may or may not be deleted. Memory is bounded.
+	After a failure or interruption, run the command again.
 
 *--yes*
 	With *--prefix*: delete without counting or asking. This is required if there is no terminal.
@@ -76,8 +68,7 @@ values may need a longer *--timeout*.
 ; include strict
 
 *--rejects* _FILE_
-	With keys from stdin or *--prefix*: write each key that failed to _FILE_, with its context and the reason. *kv-put*(1)
-	describes the format. *kv-del --jsonl* <_FILE_ retries the keys.
+	With keys from stdin or *--prefix*: write the failed keys to _FILE_, as *kv-put*(1) does. *kv-del --jsonl* can retry them.
 
 ; include resume
 

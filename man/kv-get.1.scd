@@ -23,18 +23,17 @@ hello
 The value is printed byte for byte. Only on a terminal is a missing final newline added. If _KEY_ is *-*, the key is read
 from stdin, as one line.
 
-Concurrent writes can leave a key with several values, called *siblings*. *kv-get* does not choose between them: it names
-the key on stderr and exits 5. Use *--siblings* to see them. *kv-consistency*(7) explains how many replicas are read, and
-what that guarantees.
+Concurrent writes can leave a key with several values, called *siblings* (*kv-consistency*(7)). *kv-get* does not choose
+between them, and exits 5 unless you give *--siblings*.
 
 ## Several keys
 
 To print several keys, choose a format: *-0*, *--tsv* or *--jsonl*. The keys are fetched in parallel and printed in the
 order given. A key that does not exist is reported on stderr and skipped.
 
-With *-*, the keys are read from stdin in the same format, as *kv-scan --keys* writes them. If you give *--meta*,
-*--siblings* or *--to* without a format, each line is one literal key. If the value of a key from stdin cannot be read or
-printed, the output marks it as missing (see *kv-scan*(1)), so that the next command in a pipeline notices.
+With *-*, the keys are read from stdin in the same format, as *kv-scan --keys* writes them. With *--meta*, *--siblings* or
+*--to* and no format, each line is one literal key. If the value of a key from stdin cannot be read or printed, the output marks
+it as missing (*kv-scan*(1)).
 
 # OPTIONS
 
@@ -66,13 +65,13 @@ printed, the output marks it as missing (see *kv-scan*(1)), so that the next com
 ; include strict
 
 *--snapshot*
-	Read all keys as of one moment, so that the output has all changes of a transaction (*kv-txn*(1)) or none. It needs a keyspace with
-	transactions, and has the limits of *kv-txn*(1): 1,024 different keys, with 4 MiB of values by default. The default format is *--tsv*, even for one key. If it fails, the output has only a record that marks it as incomplete, which *kv-put* and *kv-txn* refuse.
+	Read all keys as of one moment, so that the output has all changes of a transaction or none. This needs a keyspace with
+	transactions, and has the limits of *kv-txn*(1). The default format is *--tsv*, even for one key. After a failure, the
+	output has only a record that marks it as incomplete, which *kv-put* and *kv-txn* refuse.
 
 *--to* _DIR_
-	Write each value to the file _DIR_/_KEY_. This is the reverse of *kv-put --files*. Missing directories are created, and
-	existing files are replaced. A key that could lead outside _DIR_ is refused (exit 2): it must not begin with a slash,
-	and no component of it may be _.._ or a symbolic link.
+	Write each value to the file _DIR_/_KEY_, as the reverse of *kv-put --files*. Directories are created, and existing files
+	are replaced. A key is refused (exit 2) if it begins with a slash, or if a component is _.._ or a symbolic link.
 
 ; include keyspace
 
@@ -84,13 +83,12 @@ printed, the output marks it as missing (see *kv-scan*(1)), so that the next com
 ; include config
 
 *--trace*
-	Print on stderr how long each request took, including retries, and how long its coordinator took. The lines after that
-	show what the coordinator asked of each replica, in microseconds since it began the request.
+	Print on stderr how long each request took, including retries, and how long its coordinator took. Further lines show what
+	the coordinator asked of each replica, in microseconds since it began the request.
 
-	One replica creates the new version for a put (_mint_), which is then copied to the others (_merge_, _store a hint_). A
-	linearizable put has two rounds (_prepare_, _accept_). _no answer yet_ means that the quorum was reached without that
-	replica. A coordinator reports no details if it runs an older version, or if it forwards a contended linearizable key to
-	another coordinator.
+	One replica creates a put's new version (_mint_), which is copied to the others (_merge_, _store a hint_). A linearizable
+	put has two rounds (_prepare_, _accept_). _no answer yet_ means that the quorum was reached without that replica. An older
+	coordinator reports no details, and neither does one that forwards a contended linearizable key.
 
 ; include help
 
@@ -116,8 +114,7 @@ printed, the output marks it as missing (see *kv-scan*(1)), so that the next com
 	Invalid usage or setting, no such keyspace, a limit exceeded, R above N, or a value that the format cannot represent.
 
 *3*
-	Unavailable: no coordinator, or too few replicas, answered in time. The message lists the endpoints that were tried,
-	with the error from each.
+	Unavailable: no coordinator, or too few replicas, answered in time.
 
 *5*
 	A key has siblings, and *--siblings* was not given.
@@ -135,7 +132,8 @@ printed, the output marks it as missing (see *kv-scan*(1)), so that the next com
 
 # EXAMPLES
 
-Change a value without losing a concurrent write:
+Change a value without losing a concurrent write. Use *&&*: at the end of a pipe, *kv-put* would store an empty value if *jq*
+failed.
 
 ```
 $ kv-get --context-to ctx cart:7 >old &&
@@ -147,12 +145,6 @@ Read many keys:
 
 ```
 $ kv-scan --prefix cart: --keys -0 | kv-get -0 - >carts
-```
-
-Extract a directory tree that *kv-put --files* stored:
-
-```
-$ kv-scan --keys -0 --prefix site/ | kv-get -0 --to back -
 ```
 
 Test whether a key exists:

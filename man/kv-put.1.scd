@@ -23,32 +23,23 @@ $ kv-put photo:7 <photo.jpg
 The value comes from _VALUE_, *--value* or *--file*. Without these, or if _VALUE_ is *-*, it is all of stdin. A terminal is
 read only with *-*. The value is stored byte for byte, and may be empty.
 
-A plain put replaces the key's values. With *--context*, it replaces only the values that an earlier *kv-get* returned, and
-any value written since then remains as a sibling (*kv-consistency*(7)). In a linearizable keyspace, a put can have a
-condition, such as *--if-absent*.
+A plain put replaces the key's values. To keep a concurrent write, use *--context* or a condition (*kv-consistency*(7)).
 
-In scripts, use *--value*, which avoids two mistakes:
-
-- If _v_ is empty, *kv-put k $v* has no _VALUE_ and reads stdin. In a *while read* loop, it stores the rest of the loop's
-  input. *kv-put* can warn of this only if that input is a file. Give *-* if you do want the rest.
-- Under cron, stdin is empty, so *kv-put --ttl 1h* _KEY_ stores an empty value, with a warning. To keep a value and renew
-  its time to live, use *kv-update --ttl*.
+In scripts, use *--value*. If _v_ is empty, *kv-put k $v* reads stdin, which in a *while read* loop is the rest of the loop's
+input. Under cron, stdin is empty, so a put without a value stores an empty one, with a warning. To renew only the time to
+live, use *kv-update --ttl*.
 
 ## Streams
 
 With *-0*, *--tsv*, *--jsonl* or *--csv*, *kv-put* stores all records on stdin, in parallel batches and in bounded memory.
 Records with the same key are stored in input order, so the last one wins.
 
-A record that fails does not stop the others. The first ten failures are reported on stderr by line number (record number
-with *-0*), and *--rejects* saves all of them. If the keyspace does not exist, *kv-put* reports that once and stops reading;
-with *--rejects*, it copies the whole input to that file.
+A record that fails does not stop the others. The first ten failures are reported on stderr by line number, and *--rejects*
+saves all of them. If the keyspace does not exist, *kv-put* stops, and *--rejects* gets the whole input. A final line on stderr
+counts the records that were read, stored and rejected.
 
-A final line on stderr shows how many records were read, stored and rejected, the time taken, and the rate. On a terminal,
-the line also shows progress.
-
-A stream starts with about 60 small records in flight. This window grows to 2,048 records or 8 MiB while replies are fast,
-and shrinks when replies slow down. Replicas must read each value that is replaced or deleted, so records can time
-out when many large values suddenly follow small ones. In that case, raise *--timeout*.
+Up to 2,048 records or 8 MiB are in flight. Replicas must read each value that is replaced or deleted, so records can time out
+when many large values suddenly follow small ones. In that case, raise *--timeout*.
 
 # OPTIONS
 
@@ -62,45 +53,43 @@ out when many large values suddenly follow small ones. In that case, raise *--ti
 	Read records from stdin in this format. See *FORMATS*.
 
 *--csv*
-	Read a spreadsheet's rows from stdin. See *CSV*.
+	Read a spreadsheet's rows from stdin. See *CSV*. The next eight options need *--csv*.
 
 *--header*
-	With *--csv*: the first row names the columns, and is not stored.
+	The first row names the columns, and is not stored.
 
 *--separator* _CHAR_
-	With *--csv*: the separator, as one character or as _comma_, _semicolon_ or _tab_. By default it is detected.
+	The separator: one character, _comma_, _semicolon_ or _tab_. By default it is detected.
 
 *--key-column* _COLUMN_
-	With *--csv*: take the keys from this column. Give its number, from 1, or with *--header* its name. Default: _1_.
+	Take the keys from this column. Give its number, from 1, or with *--header* its name. Default: _1_.
 
 *--key-prefix* _P_
-	With *--csv*: put _P_ in front of each key. A row whose key cell is empty is still rejected.
+	Put _P_ in front of each key. A row whose key cell is empty is still rejected.
 
 *--value-column* _COLUMN_
-	With *--csv*: take the values from this column, and ignore the remaining columns.
+	Take the values from this column, and ignore the remaining columns.
 
 *--encoding* _NAME_
-	With *--csv*: the input is _utf-8_ (the default), _windows-1252_ or _iso-8859-1_. It is stored as UTF-8. A byte-order mark
-	overrides this option.
+	The input is _utf-8_ (the default), _windows-1252_ or _iso-8859-1_, unless it has a byte-order mark. It is stored as UTF-8.
 
 *--short-rows*
-	With *--csv*: take the cells that a row lacks at its end as empty.
+	Treat the cells that a row lacks at its end as empty.
 
 *--verbatim*
-	With *--csv*: keep all spaces, and do not take a row of several cells for a title or a further header.
+	Keep all spaces, and do not take a row of several cells for a title or a further header.
 
 *--ttl* _DURATION_
-	Make each value expire after this time, such as _30m_ or _7d_. The maximum is _36500d_. By default a value gets the
-	keyspace's time to live, if there is one. It never inherits the expiry of the value that it replaces.
+	Make each value expire after this time, such as _30m_ or _7d_, up to _36500d_. The default is the keyspace's time to live,
+	if any. A value never inherits the expiry of the one that it replaces.
 
 *--keep-expiry*
-	With *--jsonl*: make each value expire at its record's _expiry_, which overrides _ttl_ and *--ttl*. This is a UTC time such
-	as _"2027-01-31T12:00:00Z"_, as *kv-scan --expiry* prints it. Without this option _expiry_ is ignored, with a warning at
-	the first record that has an _expiry_ and no _ttl_.
+	With *--jsonl*: make each value expire at its record's _expiry_, a UTC time such as _"2027-01-31T12:00:00Z"_ that overrides
+	_ttl_ and *--ttl*. Without this option, _expiry_ is ignored, with a warning.
 
 *--context* _FILE_
-	Replace only the values that were read when *kv-get --context-to* saved _FILE_. In a linearizable keyspace, this is the
-	same as *--if-context*.
+	Replace only the values that were read when *kv-get --context-to* saved _FILE_. Values written since then remain as siblings.
+	In a linearizable keyspace, this is the same as *--if-context*.
 
 *--context-to* _FILE_
 	For a single key: save the new context in _FILE_, so that a later put with *--context* replaces this value. If the put
@@ -124,12 +113,11 @@ out when many large values suddenly follow small ones. In that case, raise *--ti
 ; include strict
 
 *--rejects* _FILE_
-	Write each record of a stream that failed to _FILE_, as JSON Lines. Each line has _record_ (the line number, or the
-	record number with *-0*, from 1) and _reason_. A well-formed record keeps its key, value, context, ttl and expiry, so
-	*kv-put --jsonl* <_FILE_ retries it. A malformed record is in _raw_ or _raw\_b64_; if it was too long, only its start is
-	saved, and _cut_ is true.
+	Write the failed records of a stream to _FILE_ as JSON Lines, which *kv-put --jsonl* can retry. Each has _record_ (the line
+	number, or with *-0* the record number, from 1), _reason_, and its key, value, context, ttl and expiry. A malformed record
+	is in _raw_ or _raw\_b64_; _cut_ is true if only its start was saved.
 
-	_FILE_ must be a regular file, and must not be the input. It is overwritten, but a resumed run appends to it.
+	_FILE_ must be a regular file other than the input. It is overwritten, but a resumed run appends to it.
 
 ; include resume
 
@@ -154,14 +142,11 @@ out when many large values suddenly follow small ones. In that case, raise *--ti
 
 # FILES
 
-*--files* stores each file with its path, as given, as the key. *kv-get --to* writes the files back below a directory, so
-the key omits a leading slash and everything up to the last _.._ component.
+*--files* stores each file under its path, without a leading slash and everything up to the last _.._ component.
+*kv-get --to* writes the files back. Directories are stored recursively, and an empty one becomes a key that ends in a slash,
+with an empty value. Names may contain any bytes. Symbolic links are followed. Modes, owners and times are not stored.
 
-Directories are stored recursively. An empty directory becomes a key that ends in a slash, with an empty value. Names may
-contain any bytes. Symbolic links are followed. Modes, owners and times are not stored.
-
-The *LIMITS* apply to each path, including its prefix, and to each file. A file that cannot be read or stored is reported on
-stderr and skipped, and the exit code is not 0. A final line on stderr counts the stored files.
+A file that cannot be read or stored, for example because of the *LIMITS*, is reported and skipped, and the exit code is not 0.
 
 # FORMATS
 
@@ -177,59 +162,48 @@ A record whose value is marked as missing (*\\N* in *--tsv*, null in *--jsonl*) 
 
 # CSV
 
-*--csv* reads RFC 4180 as spreadsheets write it. A cell in double quotes may contain separators, line breaks and doubled
-quotes. Backslashes are ordinary characters. Lines may end in LF, CR LF or CR. Blank rows and empty trailing columns are
+*--csv* reads RFC 4180 as spreadsheets write it. Lines may end in LF, CR LF or CR. Blank rows and empty trailing columns are
 ignored. UTF-16 with a byte-order mark is converted. The apostrophe that *kv-scan --csv* puts in front of a formula is removed.
 
-With two columns, one is the key and the other the value. With more, you need *--value-column* or *--header*. Without
-*--value-column*, the value is then a JSON object that has each column except the key as a string, under the column's name.
+With two columns, one is the key and the other the value. With more, you need *--value-column* or *--header*. With *--header*
+alone, the value is a JSON object that has the other columns as strings. The key column needs no name. If a column's name is a
+number, the name wins over the position.
 
-A row may lack cells at its end if it has those of the key and of *--value-column*. The first such row causes a warning. A row that becomes a JSON object needs all cells, and so does a last row without a line end, because the file may be cut.
-*--short-rows* accepts these, too. The key column needs no name, so the index that pandas writes can be the key. If a column's name is a number, the name wins over the number, with a warning.
-
-If rows have the same key, the last one wins. This often means that *--key-column* is wrong, so *kv-put* warns of the first
-repeat, and prints a count at the end if there were more. The check covers about the last million keys.
+A repeated key often means that *--key-column* is wrong, so *kv-put* warns of repeats among about the last million keys.
 
 ## Separators and spaces
 
-The separator (comma, semicolon, tab or *|*) and the number of columns are detected from the first 64 KiB. As in Excel, a
-first line such as _sep=;_ names the separator. If a second character fits every row, too, you get a warning or an error.
-
-If a space follows every separator in that sample, as in _7, Ada, London_, the spaces around cells are dropped, with a
-warning. Quotes or *--verbatim* keep them. In other files, and in all tab-separated ones, spaces are kept, and the first key that
-begins or ends with one causes a warning. Column names are always trimmed.
+The separator (comma, semicolon, tab or *|*) and the number of columns are detected from the first 64 KiB. A first line such as
+_sep=;_ names the separator. If a space follows every separator in that sample, as in _7, Ada, London_, the spaces around
+unquoted cells are dropped, with a warning. Other files, and all tab-separated ones, keep them. Column names are always trimmed.
 
 ## Titles and headers
 
-Without *--header*, every row is a record; *kv-put* only warns if the first looks like a title or a header. With *--header*,
-these rules apply, and each is reported on stderr:
+Without *--header*, every row is a record. With *--header*, *kv-put* makes these guesses, and reports each on stderr:
 
-- Rows with a single cell above the header are skipped as titles.
-- A first row that is spaced like a sentence, such as _Sales, March_, is skipped as a title if the next row is wider. If it is
-  only likely to be a title, the input is refused.
-- Rows that repeat the header, as in concatenated files, are skipped.
-- The row after the header is rejected if it looks like a second header. That is a row of dashes, or a row without numbers that names
-  the key column again, or that has words above a numeric key column or above several numeric columns.
+- It skips titles above the header: rows with a single cell, and a first row such as _Sales, March_ if the next row is wider.
+  If that row is only likely to be a title, the input is refused.
+- It skips rows that repeat the header, as in concatenated files.
+- It rejects the row after the header if that looks like a second header, such as dashes, or words above numeric columns.
 
-These are guesses. In a table without numbers, a title or a second header can go unnoticed. If a guess is wrong, use *--verbatim*.
+In a table without numbers, a title or a second header can go unnoticed. If a guess is wrong, use *--verbatim*.
 
 ## Errors
 
 Ambiguous input is refused before anything is stored (exit 2). For example, the separator cannot be determined, the start of
 the input is not UTF-8, or a column of the JSON object has a missing or duplicate name.
 
-A single row is rejected if it has too many or too few cells, is not UTF-8, or has text after a closing quote. Unless spaces
-are being dropped, a space before an opening quote is also an error.
+A row is rejected if it has too many cells, is not UTF-8, or has text after a closing quote. So is one with a space before an
+opening quote, unless spaces are being dropped. Without *--short-rows*, a row must have its key and value cells. It needs all
+cells if it becomes a JSON object, or if it is the last and has no line end.
 
 # TEXT INPUT
 
-*--tsv* and *--jsonl* accept text as Windows, Excel and PowerShell save it. Lines may end in CR LF, so a carriage return at
-the end of a value must be escaped. Blank lines and a leading byte-order mark are ignored, and UTF-16 with a byte-order mark
-is converted. With *-0*, every byte is taken literally.
+With *--tsv* and *--jsonl*, lines may end in CR LF, so a carriage return at the end of a value must be escaped. Blank lines and
+a leading byte-order mark are ignored, and UTF-16 with a byte-order mark is converted. With *-0*, every byte is taken literally.
 
-Use *--csv* for a spreadsheet's file, even if it is tab-separated. *--tsv* keeps the quotes around cells, reads backslashes
-as escapes, and converts no other encodings. It warns once for each sign of such a file: doubled quotes, a drive letter, \\b, \\f or \\v before a letter, and
-text that is not UTF-8.
+Use *--csv* for a spreadsheet's file, even if it is tab-separated: *--tsv* keeps the quotes around cells, and reads backslashes
+as escapes.
 
 These inputs are refused before anything is stored (exit 2): compressed files, .xlsx files, dumps from *kv-dump*(1), UTF-16
 without a byte-order mark, a JSON array (convert it with *jq -c '.[]'*), and lines that end in CR alone. *--tsv* also refuses
@@ -237,8 +211,7 @@ input that has commas or semicolons and no tabs.
 
 # CONSUL AND ETCD
 
-Their exports have base64 in the field _value_, and etcd's also in _key_. *kv-put* refuses them as they are, and warns if it gets their records unconverted. These commands load them. Leases,
-flags and revisions are not kept.
+*kv-put* refuses their exports, which are in base64, until you convert them. Leases, flags and revisions are not kept.
 
 ```
 $ consul kv export | jq -c '.[] | {key, value_b64: .value}' | kv-put --jsonl
@@ -295,13 +268,6 @@ Store a value that expires:
 $ kv-put --ttl 30m --value "$token" session:9
 ```
 
-Store a list of keys in a loop or, faster, as one stream:
-
-```
-$ while read -r k; do kv-put --value "" "seen:$k"; done <keys
-$ sed 's/.*/seen:&\\t/' keys | kv-put --tsv
-```
-
 Load a file, show why any records failed, and retry them:
 
 ```
@@ -324,16 +290,6 @@ Claim a unique name in a linearizable keyspace. For a lock, use *kv-lock*(1).
 $ kv-put --if-absent user:ada "$id"; [ $? = 5 ] && echo "the name is taken"
 ```
 
-Merge siblings that are JSON arrays, with *kv-merge*(1) or by hand. Use *&&* here: at the end of a pipe, *kv-put* would store
-an empty value if *jq* failed.
-
-```
-$ kv-merge cart:7 --with 'jq -s "add | unique"'
-$ kv-get --siblings --context-to ctx cart:7 >all &&
-    jq -s 'map(.value | fromjson) | add | unique' all >new &&
-    kv-put --context ctx cart:7 <new
-```
-
 Store a directory tree, and extract it again:
 
 ```
@@ -342,12 +298,6 @@ $ kv-scan --keys -0 --prefix site/ | kv-get -0 --to back -
 $ diff -r site back/site
 ```
 
-Copy a keyspace to another cluster, without the expiry times:
-
-```
-$ kv-scan --jsonl >all && KV_ENDPOINT=tcp://127.0.0.1:8003 kv-put --jsonl <all
-```
-
 # SEE ALSO
 
-*kv*(7), *kv-get*(1), *kv-del*(1), *kv-scan*(1), *kv-update*(1), *kv-lock*(1), *kv-consistency*(7)
+*kv*(7), *kv-get*(1), *kv-del*(1), *kv-scan*(1), *kv-update*(1), *kv-merge*(1), *kv-consistency*(7)

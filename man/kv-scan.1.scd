@@ -18,25 +18,23 @@ user:1  Ada
 user:2  Grace
 ```
 
-The default format is *--tsv*. *kv-put*(1) can read each of the *FORMATS*. Records are fetched and printed one page at a
-time, so memory is bounded, and *head*(1) can stop the scan early.
+The default format is *--tsv*, and *kv-put*(1) can read all *FORMATS*. Records are fetched one page at a time, so memory is
+bounded.
 
-A scan is not a snapshot: it may or may not show writes and deletes that happen while it runs. It does include every key that
-exists for the whole scan. To guarantee that, it needs one replica of each partition that has lost no data, and otherwise
-exits 3. It also fails if the keyspace is emptied or recreated meanwhile.
+A scan is not a snapshot: it may or may not show concurrent writes and deletes. It does include every key that exists for the
+whole scan. For that it needs one replica of each partition that has lost no data, and otherwise exits 3.
 
-As a last resort, a sloppy scan reads from restarted members whose data the voters have not yet confirmed, and from
-partitions whose replicas have all lost data. It then warns on stderr that keys may be missing or old; the exit code does
-not change. With *--strict* it fails instead.
+As a last resort, a sloppy scan reads from restarted members that the voters have not yet confirmed, and from partitions whose
+replicas have all lost data. It then warns that keys may be missing or old; the exit code does not change. With *--strict* it
+fails instead.
 
 ## Incomplete output
 
 A value is not printed if the format cannot represent it (exit 2), or if the key has siblings and *--siblings* is not given
-(exit 5). The first ten such keys are named on stderr, and the rest are counted. If a page cannot be read, the scan fails
-after printing the records before it.
+(exit 5). The first ten such keys are named on stderr. If a page cannot be read, the scan fails after the records before it.
 
-A pipeline returns only its last command's exit code, so the output itself also marks what is missing. *kv-put*, *kv-del* and
-*kv-get* exit 2 if a key or value that they need has such a mark. *--keys* without a format has no marks.
+A pipeline returns only its last command's exit code, so the output also marks what is missing. *kv-put*, *kv-del* and *kv-get*
+exit 2 if a key or value that they need has such a mark. *--keys* without a format has no marks.
 
 [[ *Format*
 :[ *Missing value*
@@ -56,24 +54,11 @@ A pipeline returns only its last command's exit code, so the output itself also 
 
 ## Which partitions a scan reads
 
-Each page of an ordered scan searches every partition, so its cost grows with the number of partitions. There are two ways
-to avoid that.
+Each page of an ordered scan searches every partition, so its cost grows with their number. There are two ways to avoid that:
 
-In a keyspace with key groups (*kv-keyspace*(1)), a range within one group is read from R replicas of one partition. *The
-prefix must include the group's last separator.* With *--group-by /*:
-
-```
---prefix ann/                    one partition
---prefix ann/2027-               one partition
---prefix ann/ --from ann/2027    one partition
---from ann/2026 --to ann/2027    one partition
---prefix ann                     all partitions: anna/1 matches, too
---from ann/2027                  all partitions: the range has no end
-```
-
-In any keyspace, *--unordered*, *--segment* and *--count* read partition by partition, so they need no merge. Use them for a
-large range whose order does not matter. *--unordered* and *--segment* need members of version 0.3.0 or newer. With an older
-member, *--count* reads in key order.
+- A range within one key group (*kv-keyspace*(1)) is read from one partition. With *--group-by /*, that holds for
+  *--prefix ann/* and *--from ann/2026 --to ann/2027*, but not for *--prefix ann*, which also matches _anna/1_.
+- *--unordered*, *--segment* and *--count* read partition by partition. The first two need members of version 0.3.0 or newer.
 
 # OPTIONS
 
@@ -98,13 +83,12 @@ member, *--count* reads in key order.
 
 *--segment* _I_/_N_
 	Read only part _I_ of _N_, so that _N_ processes can share a scan. _I_ is from 1 to _N_, and _N_ is at most 65,536. This
-	implies *--unordered*. Each key is in exactly one part. A part consists of whole partitions, so a key group is never
-	divided, and some parts are empty if _N_ exceeds the number of partitions.
+	implies *--unordered*. Each key is in exactly one part. Parts consist of whole partitions, so a key group is never divided,
+	and a part may be empty.
 
 *--keys*
-	Print only the keys. Without a format, each line is one literal key, and a key that could not be read back is skipped
-	(exit 2): one that contains a newline, ends in a carriage return, or begins with a byte-order mark. *--tsv* and *--jsonl*
-	can represent any key; give the same option to *kv-get* or *kv-del*.
+	Print only the keys. Without a format, each line is one literal key, and a key is skipped (exit 2) if it contains a newline,
+	ends in a carriage return, or begins with a byte-order mark. *--tsv* and *--jsonl* can represent any key.
 
 *--count*
 	Print only the number of keys. Nothing is printed if a page cannot be read.
@@ -163,13 +147,11 @@ member, *--count* reads in key order.
 ; include formats
 
 *--csv*
-	RFC 4180, with commas and CR LF. Keys and values must be UTF-8 without NUL. So that *kv-put --csv* reads it back
-	unchanged, a cell is quoted if it contains a double quote, comma, semicolon, *|*, tab or line break, or begins with a
-	space, a byte-order mark or _sep=_.
+	RFC 4180, with commas and CR LF. Keys and values must be UTF-8 without NUL. Cells are quoted where *kv-put --csv* needs that
+	to read them back unchanged.
 
-	A spreadsheet would run a cell as a formula if it begins with =, +, -, @, a tab or a carriage return. Such a cell gets an
-	apostrophe in front, unless it is a plain negative number. *kv-put --csv* removes the apostrophe; other programs see it as
-	part of the cell.
+	So that a spreadsheet does not run it as a formula, a cell that begins with =, +, -, @, a tab or a carriage return gets an
+	apostrophe in front, unless it is a plain negative number. Only *kv-put --csv* removes the apostrophe.
 
 # EXIT STATUS
 
@@ -182,8 +164,8 @@ member, *--count* reads in key order.
 	Invalid usage or setting, no such keyspace, R above N, or a record that the format cannot represent.
 
 *3*
-	Unavailable: too few replicas of a partition answered in time, or the keyspace was emptied. *--unordered* and *--segment*
-	also exit 3 if the coordinator is older than 0.3.0, but exit 2 if only a kv-node is.
+	Unavailable: too few replicas of a partition answered in time, or the keyspace was emptied or recreated. *--unordered* and
+	*--segment* also exit 3 if the coordinator is older than 0.3.0, but exit 2 if only a kv-node is.
 
 *5*
 	A key has siblings, and *--siblings* was not given.
@@ -208,17 +190,10 @@ $ kv-scan --count --prefix user:
 $ kv-scan --prefix user: --csv --column name --column city >users.csv
 ```
 
-Copy a keyspace with its expiry times. Without the two expiry options, all values would get the time to live from
-*kv-put --ttl* or from the target keyspace, if any.
+Copy a keyspace with its expiry times, which are lost without the two expiry options:
 
 ```
 $ kv-scan --jsonl --expiry | kv-put --jsonl --keep-expiry --keyspace copy
-```
-
-Print one user's last 50 events, in a keyspace with *--group-by /*:
-
-```
-$ kv-scan --keyspace events --prefix ann/ --reverse --limit 50
 ```
 
 Export a keyspace with four processes:
@@ -227,10 +202,9 @@ Export a keyspace with four processes:
 $ seq 4 | xargs -P 4 -I % sh -c 'kv-scan --segment %/4 --jsonl >part%.jsonl'
 ```
 
-List the ten largest values. Then delete those over a megabyte that were written before October 2026:
+Delete the values over a megabyte that were written before October 2026:
 
 ```
-$ kv-scan --meta | sort -t "$(printf '\\t')" -k 2,2nr | head
 $ kv-scan --meta | awk -F '\\t' '$4 < "2026-10" && $2 > 1e6 { print $1 }' | kv-del --tsv
 ```
 

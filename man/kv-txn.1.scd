@@ -11,8 +11,8 @@ kv-txn - change several keys together, or none of them
 
 # DESCRIPTION
 
-*kv-txn* reads, checks and changes several keys of one keyspace in one step. No get and no other transaction sees only a part of its changes.
-It needs a keyspace that allows transactions:
+*kv-txn* reads, checks and changes several keys of one keyspace in one step. No get and no other transaction sees only a part of
+its changes. *kv-consistency*(7), TRANSACTIONS, states the exact guarantee. The keyspace must allow transactions:
 
 ```
 $ kv-keyspace create bank --kind cp --transactions
@@ -24,26 +24,26 @@ ann	95
 bob	105
 ```
 
-A transaction has up to 1,024 keys, and names each once. Its keys and values, including the expected ones, can have 4 MiB together, and so
-can the values that it reads; or four times _value\_bytes\_max_ if that is more, up to 68 MiB. The input has at most 28 MiB. A keyspace that got its transactions from version 0.4.0
-allows only 128 keys (*kv-keyspace*(1)). *kv-consistency*(7), TRANSACTIONS, states the guarantee and its limits.
+A transaction has up to 1,024 keys, or 128 if the keyspace got its transactions from version 0.4.0 (*kv-keyspace*(1)). It can
+send 4 MiB of keys and values, including the expected ones, and read 4 MiB. If four times _value\_bytes\_max_ is more, that
+applies, up to 68 MiB. The input has at most 28 MiB.
 
 # FILTERS
 
-With *--with*, *kv-txn* reads all the keys as of one moment, and runs _CMD_ with *sh*(1). The filter's stdin is one JSON object, which has each
-key's value as a string, or null if the key does not exist. So the keys and values must be UTF-8.
+With *--with*, *kv-txn* reads the keys as of one moment, and runs _CMD_ with *sh*(1). Its stdin is one JSON object with each
+key's value as a string, or null for a missing key. Keys and values must be UTF-8.
 
-The filter prints an object with exactly the same keys. A string is stored as its text, null deletes the key, and any other JSON value is stored as
-compact JSON. A key whose value stays the same is not written, and keeps its context and its expiry time. A changed value gets *--ttl*, or
-else the keyspace's time to live.
+The filter prints an object with exactly the same keys. A string is stored as its text, null deletes the key, and any other
+value is stored as compact JSON. An unchanged key is not written, and keeps its context and expiry. A changed one gets *--ttl*,
+or else the keyspace's time to live.
 
-The changes are stored only if none of the keys has changed meanwhile. Otherwise *kv-txn* reads them again and reruns the filter, until
-*--timeout* is over. A filter that changes nothing is not run again. No key is locked while the filter runs. If the filter fails, nothing is stored.
+No key is locked while the filter runs. If one has changed meanwhile, *kv-txn* stores nothing and starts again, until
+*--timeout* is over. A filter that changes nothing is not run again.
 
 # LINES
 
-With *--jsonl*, each line of stdin is a JSON object with a _key_, at most one condition, and at most one change. The changes are made only if all
-conditions hold.
+With *--jsonl*, each line of stdin is a JSON object with a _key_, at most one condition, and at most one change. The changes are
+made only if all conditions hold.
 
 [[ *Member*
 :[ *Meaning*
@@ -60,12 +60,13 @@ conditions hold.
 |  "delete":true
 :  Change: delete the key.
 
-A key or value that is not a string stands for its compact JSON. For bytes that are not UTF-8, use _key\_b64_, _value\_b64_ and _if\_value\_b64_. The members
-_timestamp_ and _size_ are ignored. Any other member is an error, and so is a value or condition that is null, or a flag that is false.
+A key or value that is not a string stands for its compact JSON. For bytes that are not UTF-8, use _key\_b64_, _value\_b64_ and
+_if\_value\_b64_. The members _timestamp_ and _size_ are ignored. Any other member is an error, and so is a null value or
+condition, or a false flag.
 
-A line with only a key reads that key. For each such line, *kv-txn* prints one with _key_, _value_ and _context_. The value is null if the key does not exist.
+A line with only a key reads it: *kv-txn* prints a line with _key_, _value_ (null for a missing key) and _context_.
 
-The transaction is whatever stdin contains when it ends. If the command that produces the lines can fail halfway, let it write a file first.
+*kv-txn* cannot detect that lines are missing at the end. If their producer can fail halfway, let it write a file first.
 
 # OPTIONS
 
@@ -105,8 +106,8 @@ The transaction is whatever stdin contains when it ends. If the command that pro
 	Unavailable: too few replicas of a key could be reached, or a key stayed locked. Nothing was stored.
 
 *4*
-	Unknown outcome: either all changes are stored, now or later, or none. Repeating the transaction may apply it twice, unless it has a condition
-	that prevents this. See *EXAMPLES*.
+	Unknown outcome: either all changes are stored, now or later, or none. Repeating the transaction may apply it twice, unless it
+	has a condition that prevents this. See *EXAMPLES*.
 
 *5*
 	A condition failed, and the message names its key. With *--with*: other clients kept changing the keys. Nothing was stored.
@@ -115,7 +116,8 @@ The transaction is whatever stdin contains when it ends. If the command that pro
 ; include exit-read-only
 
 *8*
-	_CMD_ failed, or stdin could not be read, and nothing was stored. If stdout could not be written, the message says that the transaction has taken effect.
+	_CMD_ failed, or stdin could not be read, and nothing was stored. If stdout could not be written, the message says that the
+	transaction has taken effect.
 
 # ENVIRONMENT
 
@@ -136,12 +138,6 @@ $ kv-txn --jsonl <<END
 {"key":"user/7","if_absent":true,"value":{"mail":"ann@example.org"}}
 {"key":"mail/ann@example.org","if_absent":true,"value":"7"}
 END
-```
-
-Change values that are JSON documents:
-
-```
-$ kv-txn order stock --with 'jq "map_values(fromjson) | .order.count += 1 | .stock.count -= 1"'
 ```
 
 Make a transfer that is safe to repeat after exit 4, because it stores a receipt:

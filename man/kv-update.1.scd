@@ -19,28 +19,22 @@ $ kv-update hits --add 1
 $ kv-update account:7 --with 'jq -c ".balance -= 5"'
 ```
 
-The result is stored only if the key has not changed since it was read. Otherwise *kv-update* retries with the new value, so
-no concurrent update is lost. Under heavy contention, it may not succeed within *--timeout*, and then exits 5.
-
-*--add* and *--with* need a linearizable keyspace (*kv-keyspace create --kind cp*). To merge siblings in other keyspaces, use
-*kv-merge*(1).
+If the key has changed since it was read, *kv-update* retries with the new value until *--timeout* is over, so no concurrent
+update is lost. *--add* and *--with* need a cp keyspace (*kv-keyspace*(1)). To merge siblings in others, use *kv-merge*(1).
 
 # OPTIONS
 
 *--add* _N_
-	Add _N_ to the value. A missing key counts as 0, but an empty value is an error. Both numbers must be plain decimals such
-	as _12_, _-3_ or _+0.25_, of any length. The sum is exact, and has as many decimal places as the operand that has more:
-	1.50 plus 1 is 2.50.
-
-	Leading spaces and tabs in the value are dropped. Trailing white space, such as a newline, is kept.
+	Add _N_ to the value. A missing key counts as 0, but an empty value is an error. Both numbers must be plain decimals such as
+	_12_, _-3_ or _+0.25_, of any length. The sum is exact and keeps the decimal places: 1.50 plus 1 is 2.50. Leading spaces and
+	tabs in the value are dropped, and trailing white space is kept.
 
 *--with* _CMD_
-	Run _CMD_ with *sh*(1), with the value on its stdin, and store its output byte for byte. Its stderr is passed through. If
-	it fails, nothing is stored. _CMD_ has no time limit. It runs again on each retry, so its side effects can be repeated.
+	Run _CMD_ with *sh*(1), with the value on its stdin, and store its output byte for byte, even if that is empty. _CMD_ has no
+	time limit. It runs again on each retry, so its side effects can be repeated.
 
-	If the key does not exist, _CMD_ gets empty input, and its output becomes the first value. If that output is also empty,
-	as it is with *jq*, *kv-update* stores nothing, says so on stderr, and exits 0. For an existing key, empty output is
-	stored as an empty value.
+	For a missing key, _CMD_ gets empty input. If it then prints nothing, as *jq* does, *kv-update* stores nothing, says so on
+	stderr, and exits 0.
 
 *--if-present*
 	If the key does not exist, exit 1 without creating it or running _CMD_.
@@ -69,9 +63,9 @@ no concurrent update is lost. Under heavy contention, it may not succeed within 
 Without *--ttl*, *--add* keeps the value's expiry time, but *--with* discards it. A value that is left without an expiry time
 gets the keyspace's time to live, if there is one.
 
-With *--ttl* alone, *kv-update* renews an existing key: it stores the same value with a new time to live. This also works in
-an ap keyspace, where a concurrent write becomes a sibling of the renewed value. A key that has siblings cannot be renewed.
-Nor can a key in a last-write-wins keyspace, because the renewal could undo another write.
+With *--ttl* alone, *kv-update* stores the same value with a new time to live. This also works in an ap keyspace, where a
+concurrent write becomes a sibling. It is refused for a key with siblings, and in an lww keyspace, where it could undo another
+write.
 
 # EXIT STATUS
 
