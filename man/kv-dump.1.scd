@@ -18,27 +18,20 @@ cluster or another one. This replaces the previous dump only if the new one is c
 $ kv-dump --keyspace shop >shop.new && mv shop.new shop.dump
 ```
 
-A dump holds the keys in byte order, with all their siblings and expiry times. It does not hold deleted keys, or the
-keyspace's settings, such as its key groups. To save all keyspaces with their settings, use *kv-backup*(1).
+A dump holds the keys in byte order, with their siblings and expiry times. It does not hold deleted keys, the keyspace's name or
+settings, or the time, so equal contents give identical dumps. To save the settings, too, use *kv-backup*(1). The format is
+binary and checksummed (*kv-format*(5)), and is never written to a terminal.
 
-The format is binary and checksummed (*kv-format*(5)), and *kv-dump* refuses to write it to a terminal. It does not record the
-cluster, the time or the keyspace's name, so equal contents give identical dumps.
+A dump is not a snapshot: it may or may not include concurrent writes and deletes, and may have only a part of a transaction.
+A key that exists the whole time is included exactly once. *kv-dump* needs about 100 MiB of memory.
 
-A dump is not a snapshot: it may or may not include writes and deletes that happen while it runs. A key that exists the whole
-time is included exactly once. Unlike a backup, a dump may have only a part of a transaction. The partitions are read side by side, in about 100 MiB of memory.
-
-A final line on stderr counts the keys and bytes; on a terminal, it also shows progress. Always check the exit code: a failed
-run leaves a truncated dump, which *kv-restore* reports as an error.
+Always check the exit code: a failed run leaves a truncated dump, which *kv-restore* reports as an error.
 
 ## Which replicas are read
 
 *kv-dump* merges all replicas that it can reach. Unlike *kv-scan*(1), it is *strict* by default: R of each key's own replicas
-must answer, and must have all their data. In a sloppy read, only one of the R replicas must be complete; another may be one that was wiped
-and is still refilling. If another member is down at that time, the newest keys could be missing without any sign. A strict
-dump exits 3 instead, so you learn of the problem before you need the dump.
-
-A strict dump also fails if all replicas of a partition have lost data (see *kv-member accept-loss*), or if it needs restarted
-members whose data the voters have not yet confirmed. Two options rescue data from a cluster that cannot be repaired:
+must answer, have all their data, and be on members whose start the voters have confirmed. Otherwise it exits 3, because the
+newest keys could be missing without any sign. Two options rescue data from a cluster that cannot be repaired:
 
 - *--r 1* reads an unconfirmed replica if no other answers.
 - *--sloppy* reads what is left of a partition whose replicas have all lost data. It still needs R replicas, so add *--r 1*.
@@ -52,21 +45,20 @@ with that dump.
 	Dump only keys that begin with _P_.
 
 *--from* _DIR_
-	Read the keyspace from the backup _DIR_, or from the newest backup in _DIR_ (see *CHOOSING A BACKUP* in *kv-backup*(1)).
-	This needs no cluster, and cannot be combined with *--r* or *--sloppy*. The keyspace's files are verified first. An
-	incremental backup also gives a full dump. Values that have expired since the backup are included.
+	Verify and read the keyspace in a backup (*CHOOSING A BACKUP* in *kv-backup*(1)). This needs no cluster, and cannot be
+	combined with *--r* or *--sloppy*. The dump is always a full one, and includes values that have expired since the backup.
 
 ; include as-of
 
 *--jsonl*
-	With *--from*: print JSON Lines as *kv-scan --jsonl* does, without expiry times or a summary line. A key that has siblings
-	is printed with a null value (exit 5); to see its values, restore the dump into a scratch keyspace. If the backup cannot be
-	read, the last line has a null key.
+	With *--from*: print JSON Lines as *kv-scan --jsonl* does, with its marks for incomplete output, and without expiry times.
+	To see the values of a key with siblings, restore the dump into a scratch keyspace.
 
 ; include r
 
 *--sloppy*
-	Also count fallbacks with their hints, and replicas that are refilling, towards R.
+	Also count fallbacks and refilling replicas towards R. If a member is down, the newest keys may then be missing without a
+	warning.
 
 ; include keyspace
 

@@ -19,63 +19,53 @@ stopped members without a vote. It changes no keys or values. While a majority o
 Stop all daemons of all members, and give each member's kv.toml the endpoints that it is to have. Then take three steps:
 
 *state*
-	Prints one member's state: its endpoints, its newest map, its votes, and its record of starts. Run it for each surviving
-	member. It also checks for two seconds whether any member still answers at its address in the map. A missing
-	kv-gossip directory is created.
+	Prints one member's endpoints, newest map, votes and record of starts. Run it for each surviving member. It also checks for
+	two seconds whether any member still answers. A missing kv-gossip directory is created.
 
 *plan*
-	Makes one recovery from the newest map in the states. It prints what it will do and what may be lost, asks for
-	confirmation, and writes the recovery file. A _STATE_ whose name ends in _.toml_ is read as the kv.toml of a member on this
-	host. Except with *--new-cluster*, *plan* refuses if a member was running when the states were read.
+	Makes a recovery from the newest map in the states. It prints what it will do and what may be lost, asks for confirmation,
+	and writes the recovery file. A _STATE_ that ends in _.toml_ is the kv.toml of a member on this host. Except with
+	*--new-cluster*, *plan* refuses if a member was running when the states were read.
 
 *apply*
-	Writes the recovery into the directories of this host's members. Apply the same file to every member whose state was in the
-	plan, and then start them. It is safe to repeat, and must be repeated if it was interrupted. It refuses a member that the
-	recovery leaves out, that has a newer map than the plan had, or whose directory or endpoints are not those in its state.
+	Writes the recovery into the directories of this host's members. Apply the same file to every member whose state was given,
+	and then start them. It is safe to repeat, and must be repeated after an interruption. It refuses a member that the recovery
+	leaves out, that has a newer map, or whose directory or endpoints differ from its state.
 
-Without a _KV.TOML_, *state* and *apply* use _/etc/kv/member-\*.toml_; for *state* there must be only one. Run them as root or as
-the owner of the member's directory. Both kinds of file are text, and hold no secret keys (*kv-format*(5), *RECOVERY FILES*).
+The default _KV.TOML_ is _/etc/kv/member-\*.toml_; for *state* there must be only one. Run *state* and *apply* as root or as the
+owner of the member's directory. The files are text, and hold no secret keys (*kv-format*(5), *RECOVERY FILES*).
 
 # KINDS OF RECOVERY
 
-*plan* chooses the kind from the states and the options.
+*plan* chooses the kind from the states and the options. Each member whose state is given gets the endpoints of its kv.toml.
+The package's _operations.md_ has a full recipe for each kind.
 
 ## New addresses
 
-This kind applies if the states include a majority of the voters with their original directories. Each member that is given gets
-the endpoints of its kv.toml. The cluster keeps its id, its voters, all its members and all its data. The voters confirm the new
-addresses within seconds of their start. If the cluster has agreed on a newer map since the plan was made, that map prevails, and
-you must plan again.
-
-
-A member that was not given keeps its old address. If it has moved, too, run *kv-member endpoint* afterwards.
+This kind applies if the states include a majority of the voters with their original directories. The cluster keeps its id,
+voters, members and data. If it has agreed on a newer map since the plan was made, that map prevails, and you must plan again.
+If a member that was not given has moved, too, run *kv-member endpoint* afterwards.
 
 ## New voters
 
-This kind applies if the states include no such majority. Every member that is not dead must either be given or be named in
-*--lost*. A member with a new, empty disk can be given, and then refills from the others. The voters are chosen from the members
-that are given, and those members get the endpoints of their kv.toml.
+This kind applies if there is no such majority. Every member that is not dead must be given or be named in *--lost*. A member
+with an empty disk can be given, and then refills. The voters are chosen from the given members.
 
-The cluster keeps its keyspaces, its clients, its keys for encryption, and all data that the survivors hold. It gets a new id, so
-the members in *--lost* can never rejoin it. They are declared dead, and must stay off: together they could still serve clients
-as the old cluster.
+The cluster keeps its keyspaces, clients and encryption keys, and all data that the survivors hold. It gets a new id, so the
+members in *--lost* can never rejoin it. They are declared dead, and must stay off, or they could serve clients as the old
+cluster. The following is lost, and *plan* names the affected keyspaces:
 
-The following is lost, and *plan* names the keyspaces and counts the partitions:
-
-- All keys of a partition whose replicas were all on lost members or lost disks.
-- Acknowledged writes that had reached no survivor. Keys may then be missing, have old values, or return after a delete. This
-  also applies to cp keyspaces.
+- All keys of a partition whose replicas were all lost.
+- Acknowledged writes that had reached no survivor, also in cp keyspaces. Keys may be missing, have old values, or return after
+  a delete.
 - Changes of members, keyspaces and clients that no survivor had received.
 
-After the start, follow *kv-status*(1). Requests that need more replicas than are left fail until you add members or lower N
-(*kv-keyspace*(1)). Where a write quorum has lost its data, run *kv-member accept-loss*.
+After the start, follow *kv-status*(1). You may have to add members, lower N, or run *kv-member accept-loss*.
 
 ## A copy
 
-With *--new-cluster*, copies of the members' directories become a cluster of their own, with a new id. The original cluster may
-keep running, and is not changed. Do not start the copies before *apply*. Name members that were not copied in *--lost*; the
-losses above then apply to the new cluster.
-
+With *--new-cluster*, copies of the members' directories become a cluster with a new id. The original may keep running, and is
+not changed. Do not start the copies before *apply*. Name members that were not copied in *--lost*; the losses above then apply.
 The new cluster accepts the original's cluster key and client keys until you change them (*kv-access*(1)).
 
 # OPTIONS
@@ -142,8 +132,6 @@ All members are on this host, and their kv.toml files have new endpoints:
 # kv-recover plan /etc/kv/member-*.toml --output recovery
 # kv-recover apply recovery
 ```
-
-The package's _operations.md_ has a full recipe for each kind.
 
 # SEE ALSO
 
