@@ -2,7 +2,7 @@ kv-bench(1)
 
 # NAME
 
-kv-bench - measure operations a second and how long each takes
+kv-bench - measure throughput and latency
 
 # SYNOPSIS
 
@@ -10,93 +10,81 @@ kv-bench - measure operations a second and how long each takes
 
 # DESCRIPTION
 
-Runs logical clients in one process, each with one operation in flight, and
-prints how many operations were done, how many a second, and the
-mean, median, 99th and 99.9th percentile and maximum of their latencies in microseconds:
-in all, and by kind of operation. Failed operations are counted apart, by the exit code
-that a command would have ended with; they are in no latency.
+*kv-bench* runs logical clients in one process, each with one operation in flight. It prints the number and rate of operations,
+and the mean, p50, p99, p99.9 and maximum of their latencies in microseconds, in total and for each kind. Failed operations have
+no latency, and are counted by the exit code that a command would give.
 
-Without *--rate* each client begins its next operation when the one before is done. With it,
-operations are due at even intervals whether the cluster keeps up or not; each latency counts
-from when the operation was due, so that the time spent queueing is seen, and what was
-due and could not be begun because all clients were busy is told at the end.
+Run the workload *load* first, with the same number of records, because reading a missing record is an error (code 1). Keys are
+*bench:* and twelve digits, and values are random bytes. Nothing is removed afterwards, so use a separate keyspace.
 
-SIGINT or SIGTERM ends the run early. *kv-bench* waits for the operations in flight, prints the
-figures, and then dies of that signal. The same signal again ends it at once.
+After SIGINT or SIGTERM, *kv-bench* waits for the operations in flight, prints the results, and dies of that signal. A second
+such signal ends it at once.
 
-These are the workloads; *a* to *f* are those of YCSB:
+The workloads *a* to *f* are those of YCSB. Their keys have a zipfian distribution (0.99), except in *d*. The workloads after
+them choose keys uniformly.
 
 |[ *load*
-:< Insert every record once, in order.
+:< Inserts of every record, in order.
 |  *a*
-:  Half reads, half updates; some records far more often than others (zipfian, 0.99).
+:  Half reads, half updates.
 |  *b*
-:  95 % reads, 5 % updates, zipfian.
+:  95 % reads, 5 % updates.
 |  *c*
-:  Reads, zipfian.
+:  Reads.
 |  *d*
-:  95 % reads, the newest records most often, and 5 % inserts.
+:  95 % reads, mostly of the newest records, and 5 % inserts.
 |  *e*
-:  95 % scans of 1 to 100 records, zipfian, and 5 % inserts.
+:  95 % scans of 1 to 100 records, and 5 % inserts.
 |  *f*
-:  Half reads, half read-modify-writes (a get, then a put with its context), zipfian.
+:  Half reads, half read-modify-writes (a get, then a put with its context).
 |  *g*
-:  Scans of one key group, every group as often as another. It needs *--group-size*.
+:  Scans of one key group. It needs *--group-size*.
 |  *put*
-:  Updates, every record as often as another.
+:  Updates.
 |  *get*
-:  Reads, every record as often as another.
+:  Reads.
 |  *pair*
-:  Transactions that update two random records. The keyspace needs *--transactions*.
+:  Transactions that update two records. The keyspace needs *--transactions*.
 |  *transfer*
-:  A snapshot of two random records, and then a transaction that swaps their values. It is repeated after a conflict.
+:  A snapshot of two records, then a transaction that swaps their values. It is retried after a conflict.
 |  *change*
-:  Read-modify-writes, every record as often as another; with *--records 1* all of one key. In a linearizable
-   keyspace one that lost a race begins anew, and its latency counts from its first try.
-
-Run *load* first, with the same number of records: a read of a record that is not there
-counts as an error of exit code 1. Keys are *bench:* and twelve digits; values are random
-bytes, which do not compress. Nothing is removed at the end: use a keyspace of its own.
+:  Read-modify-writes. In a cp keyspace, one is retried after a conflict, and its latency includes the retries.
 
 # OPTIONS
 
 *--workload* _NAME_
-	What to do (a).
+	The workload. Default: _a_.
 
 *--records* _N_
-	How many records there are, or *load* shall make (10000).
+	The number of records. Default: 10000.
 
 *--value-bytes* _V_
-	The size of a value (1000).
+	The size of a value. Default: 1000.
 
 *--group-size* _G_
-	Name the records *bench:*_GROUP_/_RECORD_, with _G_ records in each group; _G_ is at most 4,000. Give *load* and the later runs the same _G_.
-	The records of a group share a partition only in a keyspace that was created with *--group-by /*.
+	Name the records *bench:*_GROUP_/_RECORD_, with _G_ records, at most 4,000, in each group. Use the same _G_ for *load* and
+	later runs. A group shares a partition only in a keyspace with *--group-by /*.
 
 *--clients* _C_
-	Logical clients (1).
+	The number of logical clients. Default: 1.
 
 *--threads* _T_
-	Threads that share the clients (1). Without routing (*kv-network*(7)), the first
-	prefers the first endpoint, the second the second, and so on.
+	The number of threads that share the clients. Without routing (*kv-network*(7)), each prefers another endpoint, in order.
+	Default: 1.
 
 *--connections* _N_
-	Connections of each thread (1), up to 1000 and at most one a client. *ulimit -Hn* must allow
-	them all. With routing, each stands for one connection to every member that it uses. Clients that share a connection send their requests
-	together, which is much cheaper. With one connection a client, each is like a program of
-	its own.
+	The connections of each thread, at most 1000 and one for each client; *ulimit -Hn* must allow them all. With routing, each
+	stands for one to every member. Clients that share a connection batch their requests, which is much cheaper. Default: 1.
 
 *--seconds* _S_
-	How long to begin new operations (10; *load*: until all is loaded).
+	How long to start new operations. Default: 10, and no limit for *load*.
 
 *--rate* _OPS_
-	Begin so many operations a second, of all clients together.
+	Schedule _OPS_ operations a second in total, whether the cluster keeps up or not. Each latency counts from the scheduled
+	time, and operations that found no free client are reported as missed. By default, each client runs as fast as it can.
 
-*--r* _R_
-	Replicas a read waits for, instead of the keyspace's number.
-
-*--w* _W_
-	Replicas a write waits for, instead of the keyspace's number.
+*--r* _R_, *--w* _W_
+	Override the keyspace's R or W.
 
 *--json*
 	Print one JSON object: the settings, _seconds_, _operations_,
@@ -116,14 +104,14 @@ bytes, which do not compress. Nothing is removed at the end: use a keyspace of i
 # EXIT STATUS
 
 *0*
-	Every operation was done.
+	All operations succeeded.
 
 *2*
-	Bad usage or settings, no such keyspace, R or W above N: the run was ended early.
+	Bad usage or settings, no such keyspace, or R or W above N. The run ends early.
 
 *1*, *3*, *4*, *6*, *7*
-	Some operations failed in this way, the figures are printed all the same; of several
-	the first of 7 2 6 4 3 1. 3 without figures: no coordinator answered.
+	Some operations failed with this code; of several, the first of 7, 2, 6, 4, 3, 1 applies. The results are still printed,
+	unless no coordinator answered (3).
 
 *8*
 	stdout cannot be written.
@@ -135,9 +123,6 @@ $ kv-keyspace create bench
 $ kv-bench --keyspace bench --workload load --records 100000 --clients 64
 $ kv-bench --keyspace bench --workload a --records 100000 --clients 64 --seconds 30
 $ kv-bench --keyspace bench --workload get --records 100000 --clients 64 --rate 5000
-$ kv-keyspace create groups --group-by /
-$ kv-bench --keyspace groups --workload load --group-size 50 --clients 64
-$ kv-bench --keyspace groups --workload g --group-size 50
 ```
 
 # SEE ALSO

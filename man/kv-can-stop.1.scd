@@ -10,22 +10,16 @@ kv-can-stop - check whether reads and writes succeed without a member
 
 # DESCRIPTION
 
-*kv-can-stop* checks whether reads and writes would still succeed in all partitions if _MEMBER_ were stopped. It uses each keyspace's R and W, and the members that
-are running and can reach each other. If not, it names the partitions on stderr. A network path that was
-cut less than 20 seconds ago may still count as working.
+*kv-can-stop* checks whether the cluster can do without _MEMBER_. *kv-rolling-restart*(8) uses it. The answer is no in these cases:
 
-The answer is also no if _MEMBER_ may hold the only copy of an acknowledged put. That can happen while another copy of the
-partition refills, or belongs to a member whose start the voters have not judged. *kv-wait --settled* waits until that is over.
-A running kv-node that cannot be asked is assumed to hold such a copy. Members that were declared dead do not count.
+- Reads or writes would fail in some partitions, with each keyspace's R and W and the members that run and reach each other.
+  The partitions are named on stderr. A network path that was cut less than 20 seconds ago may still count as working.
+- _MEMBER_ may hold the only copy of an acknowledged put, because another replica is refilling or its start is unconfirmed.
+  A running kv-node that cannot be asked is assumed to hold such a copy. *kv-wait --settled* waits until that is over.
+- The voters would lose their majority, so the cluster map could not change, and a restarted member would serve no strict or cp
+  request. A cluster with fewer than three voters can never spare one, so there *kv-can-stop* only warns.
 
-The answer is also no if the voters would have no majority without _MEMBER_, even if it holds no data. Members and keyspaces could
-then not change, and a member that restarts would serve no strict or cp request. A cluster with fewer than three voters can never spare
-one, so there *kv-can-stop* only warns.
-
-A member whose kv-coordinator does not answer counts as stopped, even if its kv-node runs, because it cannot report whether its
-replicas are complete. *kv-can-stop* names it on stderr.
-
-*kv-rolling-restart*(8) uses it to restart all members one after the other.
+Dead members do not count. A member whose kv-coordinator does not answer counts as stopped, and is named on stderr.
 
 # OPTIONS
 

@@ -2,7 +2,7 @@ kv-explain(1)
 
 # NAME
 
-kv-explain - show where a key lies, and what each of its replicas has
+kv-explain - show where a key is stored, and what each of its replicas has
 
 # SYNOPSIS
 
@@ -10,46 +10,41 @@ kv-explain - show where a key lies, and what each of its replicas has
 
 # DESCRIPTION
 
-Answers "why did I read this?": prints the key's token (its hash), the partition that the
-token falls into, the members that own the partition's slots, and its fallbacks. Then it
-asks each of these for its own copy, without merging or repairing anything. With encryption that needs the role _admin_
-(*kv-access*(1)).
+*kv-explain* prints the key's token (its hash), its partition, and that partition's replicas and fallbacks. With key groups
+(*kv-keyspace*(1)), it also prints the key's group, whose token chooses the partition. It then reads the key from each of these
+members, without merging or repairing anything. With encryption, this needs the role _admin_ (*kv-access*(1)).
 
-In a keyspace with key groups (*kv-keyspace*(1)), a line _group_ shows the key's group and the group's token. That token chooses the
-partition, and the key's own token chooses only the Merkle leaf.
+Each member gets a row:
 
-A row for each slot and fallback shows: the member; its ROLE, *slot-0* being the first; where its
-copy was FOUND (*memtable*, *cache* or *disk* with the level of the table, *nowhere*; *unavailable*: the member
-did not answer), the
-LEAF of the partition's Merkle tree that covers the key, the DIGEST of the record, how many
-SIBLINGS it has, and its causal CONTEXT. NOTE says *DIFFERS* where a slot's record is not
-the one most slots have (on a tie, the one of the earliest slot), *refilling* where the
-member lost data of this partition and is fetching it, or has restarted and waits for the voters to confirm its data, *hint* where it holds a record for
-a member that was away.
+[[ ROLE
+:[ Its place in the preference list, such as *slot-0* or *fallback-0*.
+|  FOUND
+:  *memtable*, *cache*, *disk* with the table's level, *nowhere*, or *unavailable* if the member did not answer.
+|  LEAF
+:  The leaf of the partition's Merkle tree that covers the key.
+|  DIGEST, SIBLINGS, CONTEXT
+:  The record's hash, number of siblings, and causal context.
+|  NOTE
+:  *DIFFERS* if the record is not the one that most slots have, or on a tie the earliest. *refilling* if the member is fetching
+   lost data, or its start is unconfirmed. *hint* if it holds the record for another member. *intent* if a transaction has
+   locked the key.
 
-Below, each sibling of each copy: its dot, its size or *deleted*, and when it was written,
-in the cluster's time; of one that was put with *--ttl* also when it
-*expires*, or *expired*. Reads take a value that has
-expired for a deleted one.
+Replicas may differ briefly after a write, and for longer after a member was down. Reads merge them, so a difference does not
+mean that a read was wrong.
 
-Of a linearizable key its *version* stands there in place of a dot, and the *ballot* of the round that made it:
-epoch, time and step. Copies with one ballot are one record.
+Below the table, each sibling has a line with its dot, its size or *deleted*, and when it was written and expires, in the
+cluster's time. A cp key has a *version* in place of the dot, and the *ballot* (epoch, time and step) of the round that wrote
+it. Replicas with the same ballot have the same record.
 
-If a transaction has locked the key, NOTE says *intent*. A further line has the attempt's id, when the transaction began, its primary key, and
-the planned change. The primary's intent lists the other keys instead, and is the only one that turns from *pending* to *committed*. With
-*--json*, the replica's record has _intent_.
-
-Slots may differ for a moment after a write, and for longer after a member was down; reads
-merge what they find, so a difference here is not a wrong read. A key that nobody has is
-explained all the same.
+An intent has a line with the attempt's id, the transaction's start time and primary key, and the planned change. The primary's
+intent lists the other keys instead, and is the only one that turns from *pending* to *committed*.
 
 # OPTIONS
 
 *--json*
-	Print one JSON object: _key_ (or _key_b64_), _token_, _partition_, _slots_,
-	_fallbacks_, _replicas_ by member, _slots_differ_, and _seconds\_since\_proven\_equal_ of the
-	partition's copies (null if that is not known). With key groups it also has _group_ (or _group_b64_) and _group\_token_. Tokens are
-	64-bit numbers, which jq 1.6 and JavaScript round.
+	Print one JSON object with _key_ (or _key_b64_), _token_, _partition_, _slots_, _fallbacks_, _replicas_ by member,
+	_slots_differ_, and _seconds\_since\_proven\_equal_ (or null). With key groups it also has _group_ (or _group_b64_) and
+	_group\_token_. A locked record has _intent_. Tokens are 64-bit numbers, which jq 1.6 and JavaScript round.
 
 ; include keyspace
 
@@ -64,13 +59,13 @@ explained all the same.
 # EXIT STATUS
 
 *0*
-	Done, whether the key exists or not.
+	The key was explained, whether it exists or not.
 
 *2*
 	Bad usage or settings, an empty or too long key, or no such keyspace.
 
 *3*
-	No coordinator answered; the message names those that were tried, and why.
+	No coordinator answered.
 
 ; include exit-denied
 

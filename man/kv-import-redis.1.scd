@@ -10,29 +10,30 @@ kv-import-redis - copy the keys of a running Redis, with their expiry
 
 # DESCRIPTION
 
-Copies one database of a Redis into a keyspace, in the form that *kv-redis*(8) serves. To copy several databases, run it once for each.
-_SOURCE_ is _HOST_[:_PORT_], with 6379 as the default port, or
-the absolute path of a Unix socket. URLs and TLS are not supported. The command warns if other databases have keys, or if _SOURCE_ is a replica that has lost its master.
+*kv-import-redis* copies one database of a Redis into a keyspace, in the form that *kv-redis*(8) serves. It changes nothing in
+Redis, works even if Redis's memory is full, and needs no gateway. The keyspace must be a cp keyspace without a default time to
+live.
 
-If _SOURCE_ is a node of a Redis Cluster, all shards are copied, each from its master at the address that the cluster announces, with the same password. That needs the
-commands CLUSTER SLOTS and CLUSTER NODES. The import exits 3 if a shard cannot be reached, or if slots move meanwhile.
+_SOURCE_ is _HOST_[:_PORT_], with 6379 as the default port, or the absolute path of a Unix socket. URLs and TLS are not
+supported. The command warns if other databases have keys, or if _SOURCE_ is a replica that has lost its master.
 
-The command changes nothing in Redis, and writes directly to the cluster, so no gateway needs to run. The keyspace must exist, be of the kind cp,
-and have no default time to live. The import fails if the keyspace is emptied or dropped meanwhile.
+If _SOURCE_ is a node of a Redis Cluster, each shard is copied from its master's announced address, with the same password. That
+needs CLUSTER SLOTS and CLUSTER NODES. The import exits 3 if a shard cannot be reached, or if slots move meanwhile.
 
-It uses no MULTI, so it also works on a Redis whose memory is full. A key's value and its expiry are read by two commands, and the copy
-is not a snapshot. Stop the application's writes first if you need an exact
-copy. A second run overwrites the keys again; it does not delete keys that have disappeared from Redis. A time to live is cut to 36,500 days.
+The copy is not a snapshot, so stop the application's writes if you need an exact one. A second run overwrites the keys, but does
+not delete those that have disappeared from Redis. A time to live is cut to 36,500 days.
 
-It copies strings, hashes, sets, sorted sets and lists. Redis keeps HyperLogLogs, bitmaps and geo indexes in these types, so they are copied, although kv-redis has no commands for them.
-Keys of other types, such as streams, are left behind. So are the empty key, keys of more than 1,024 bytes, and values over _value\_bytes\_max_ (*kv.toml*(5)).
+Strings, hashes, sets, sorted sets and lists are copied. That includes HyperLogLogs, bitmaps and geo indexes, although kv-redis
+has no commands for them. Other types, such as streams, are left behind.
 
 # OUTPUT
 
-At the end it prints how many keys it has copied, by type, and how many it has left behind, by Redis type or by one of these reasons:
+The command prints how many keys it has copied, by type, and how many it has left behind, by Redis type or by one of the reasons
+below. A key that Redis lists twice is counted twice.
 
 *over a limit*
-	The key or the value does not fit. The first ten such keys are named on stderr.
+	The key is empty or longer than 1,024 bytes, or the value exceeds _value\_bytes\_max_ (*kv.toml*(5)). The first ten such keys
+	are named on stderr.
 
 *changed its type*, *changed its expiry*
 	The key got another type, or got or lost its expiry, while it was being read.
@@ -45,16 +46,14 @@ At the end it prints how many keys it has copied, by type, and how many it has l
 
 If the import ends early, the last line begins with "the import is incomplete". With *--json*, _incomplete_ is then true.
 
-Redis may list a key twice during a scan, and the key is then counted twice.
-
 # OPTIONS
 
 *--database* _N_
 	The Redis database to copy. Default: 0.
 
 *--keyspace* _NAME_
-	The keyspace to write to. Default: the one that _redis.databases_ in kv.toml names for database _N_, which is _redis_ for database 0 if
-	that is not set. *KV_KEYSPACE* and _client.keyspace_ do not apply.
+	The keyspace to write to. Default: the one that _redis.databases_ in kv.toml names for database _N_, which is _redis_ for
+	database 0 if that is not set. *KV_KEYSPACE* and _client.keyspace_ do not apply.
 
 *--match* _PATTERN_
 	Copy only the keys that match this pattern of Redis's SCAN.
@@ -69,7 +68,8 @@ Redis may list a key twice during a scan, and the key is then counted twice.
 	Do not overwrite keys that the keyspace already has. They are counted as _there already_, not as left behind.
 
 *--one-node*
-	Of a Redis Cluster, copy only the master that _SOURCE_ names. Run this for each master if the announced addresses cannot be reached, as through a tunnel.
+	Of a Redis Cluster, copy only the master that _SOURCE_ names. Run this for each master if the announced addresses cannot be
+	reached, as through a tunnel.
 
 *--json*
 	Print one JSON object with _keyspace_, _copied_, _kept_ and _left\_behind_.
@@ -91,16 +91,19 @@ Redis may list a key twice during a scan, and the key is then counted twice.
 	The copy is finished, but some keys were left behind for their type or size.
 
 *2*
-	The usage or a setting is wrong, the password's file cannot be read, the keyspace is missing or unsuitable, or Redis refused a command.
+	The usage or a setting is wrong, the password's file cannot be read, the keyspace is missing or unsuitable, or Redis refused a
+	command.
 
 *3*
-	Redis or the cluster did not answer, or the keyspace was emptied or dropped meanwhile. Some keys may have been copied; run the command again.
+	Redis or the cluster did not answer, or the keyspace was emptied or dropped meanwhile. Some keys may have been copied; run the
+	command again.
 
 *4*
 	A put got no answer in time, and may have been stored. Run the command again.
 
 *7*
-	Redis needs a password or refused it, kv denied the writes (*kv-access*(1)), or other users may read a file with a password or key.
+	Redis needs a password or refused it, kv denied the writes (*kv-access*(1)), or other users may read a file with a password or
+	key.
 
 *8*
 	Another file cannot be read, or stdout cannot be written.

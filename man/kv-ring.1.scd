@@ -10,12 +10,11 @@ kv-ring - show which members own which partitions
 
 # DESCRIPTION
 
-Keys are hashed into a fixed number of partitions. Each partition has N _slots_, one for each replica, and each slot is owned by a member.
-For each placement that a keyspace uses, kv-ring prints a table of the members' shares, and then the partitions. Every format leaves out
-placements whose keyspaces have all been dropped.
+Each partition has N _slots_, one for each replica, and each slot is owned by a member. For each placement that a keyspace uses,
+kv-ring prints a table of the members' shares, and then the partitions.
 
-In the table, SLOTS is the number of slots that the member owns, and SHARE is its percentage of all slots. FIRST is the number of partitions
-in which it owns the first slot. That owner normally creates (mints) the new versions of the partition's keys.
+SLOTS is the number of slots that a member owns, and SHARE is its percentage of all slots. FIRST is the number of partitions in
+which it owns the first slot, whose owner normally mints the puts.
 
 Each row of partitions begins with the number of its first partition. A partition is shown as the owners of its slots, in order:
 
@@ -34,12 +33,12 @@ Each row of partitions begins with the number of its first partition. A partitio
 # OPTIONS
 
 *--svg*
-	Print a picture to open in a browser. It shows a ring with one band for each slot, and the first slot is outermost. Each slot has its owner's
-	colour. The inner half of a moving slot has the colour of its next owner. The slots of a member that is down are pale, with a red edge.
+	Print a picture of the ring, with one band for each slot, the first outermost. Each slot has its owner's colour, and the inner
+	half of a moving slot that of its next owner. The slots of a member that is down are pale, with a red edge.
 
 *--json*
-	Print one JSON object with the members, the keyspaces and the _placements_. A placement has a row for each partition, which lists its slots and its
-	fallbacks. A fallback is a member that takes the place of an owner that is down. This option cannot be combined with *--svg*.
+	Print one JSON object with the members, the keyspaces and the _placements_. A placement has a row for each partition, with its
+	slots and fallbacks. This option cannot be combined with *--svg*.
 
 ; include endpoint
 
@@ -58,7 +57,7 @@ Each row of partitions begins with the number of its first partition. A partitio
 	The usage or a setting is wrong.
 
 *3*
-	No coordinator answered. The message names those that were tried, and why each failed.
+	No coordinator answered.
 
 ; include exit-denied
 

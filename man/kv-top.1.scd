@@ -10,59 +10,57 @@ kv-top - show live what each member does
 
 # DESCRIPTION
 
-Asks all members every two seconds, and prints a row for each. On a terminal each update replaces the last one.
+*kv-top* prints a row for each member every two seconds. On a terminal, each update replaces the last one.
 
-GETS/S, PUTS/S and SCANS/S are requests that clients have sent to the member's coordinator. The columns P50 and P99 after
-them are the median and the 99th percentile of their latencies in the last interval; linearizable keys are not included. OPEN requests are being served.
-STALLS/S says how often writes had to wait for flushes or compactions. HINTS, OWED, REFILLING, KEYS and DISK are as in
-*kv-status*(1).
+GETS/S, PUTS/S and SCANS/S count the requests to the member's coordinator, and OPEN those that it is serving. P50 and P99 are
+their latencies in the last interval, without cp keys. STALLS/S counts the writes' waits for flushes or compactions. HINTS, OWED,
+REFILLING, KEYS and DISK are as in *kv-status*(1). A column has *-* if nothing was measured.
 
-ANSWER is the mean time in which the member's kv-node has answered the coordinators in the last five to ten seconds. SYNC is the
-mean time of its log syncs in the last interval. Use these two columns to find a slow member, because P50 and P99 rise at every
-coordinator that waits for it.
-
-A column has *-* if nothing was measured. A member that does not answer has *-* everywhere. Rates, latencies and SYNC need two answers of a daemon,
-and cover the time between them.
+ANSWER is the mean response time of the member's kv-node in the last five to ten seconds, and SYNC the mean time of its log
+syncs in the last interval. Use these two to find a slow member, because P50 and P99 rise at every coordinator that waits for it.
 
 # CLIENTS, KEYS AND SLOW REQUESTS
 
-*--clients*, *--keys* and *--slow* show where the load of the whole cluster comes from. Rates are the means of the last five seconds, and count each retry. The polls of watches are not
-counted. No values are shown, and a client that is limited to some keyspaces sees only their keys. Members that do not answer, or are older than version 0.5.0, are named on stderr.
+*--clients*, *--keys* and *--slow* show where the cluster's load comes from. Rates cover the last five seconds, and count
+retries, but not the polls of watches. No values are shown, and a client that is limited to some keyspaces sees only their keys.
+Members that do not answer, or are older than 0.5.0, are named on stderr.
 
 [[ CLIENT
-:[ Its name (*kv-access*(1)), or _(unnamed)_ for all that have the cluster's key or use a Unix socket. It is _(removed)_ after *kv-access remove*.
+:[ Its name (*kv-access*(1)), _(removed)_, or _(unnamed)_ for all that have the cluster's key or use a Unix socket.
 |  LOAD
-:  The share of all work that was requested, estimated from the kinds of the requests and their bytes.
+:  The share of all requested work, estimated from the kinds and sizes of the requests.
 |  IN/S, OUT/S
-:  The bytes of keys and values that it has sent, and received.
+:  The bytes of keys and values that it has sent and received.
 |  DELAYED/S
-:  Requests that waited for 250 ms or more in the queues of the client and the coordinator.
+:  Requests that were queued for 250 ms or more at the client and the coordinator.
 |  REFUSED/S
-:  Requests that a coordinator refused as _busy_. Those that the client has never sent are not known.
+:  Requests that a coordinator refused as _busy_. Those that the client never sent are not counted.
 |  KEY
-:  For a scan the start of its range, and for a transaction one of its keys. Unprintable bytes appear as \\xNN, a backslash is doubled, and a key is cut after 200 bytes, also in JSON.
+:  For a scan the start of its range, and for a transaction one of its keys. It is cut after 200 bytes, unprintable bytes appear
+   as \\xNN, and a backslash is doubled, also in JSON.
 |  ANSWER
-:  With *--slow*, the outcome of the request, such as _ok_, _busy_, _unavailable_ or _unknown_ (*kv-protocol*(7)).
+:  The outcome of a slow request, such as _ok_, _busy_ or _unknown_ (*kv-protocol*(7)).
 |  WAITED-FOR
-:  Where most of the time went: _client-queue_, _coordinator-queue_, _replica-N_, or, if no single one is known, _replicas_ or _locks-or-replicas_.
+:  Where most of the time went: _client-queue_, _coordinator-queue_, _replica-N_, _replicas_ or _locks-or-replicas_.
 |  MEMBER
 :  The member that coordinated the slow request.
 
-Each coordinator samples 128 requests a second. So a key appears once it has about half a percent of a coordinator's requests, and an even load on many keys shows none.
-A request is slow from 100 ms on. A coordinator keeps its last 64, and at most ten a second for each client and keyspace.
+Each coordinator samples 128 requests a second, so a key appears only if it has about half a percent of that coordinator's
+requests. A request is slow from 100 ms on. A coordinator keeps the last 64, and at most ten a second for each client and keyspace.
 
 # OPTIONS
 
 *--clients*
-	Show a row for each client, the largest load first. The JSON fields are _client_, _load_ (0 to 1), and _requests_, _bytes\_in_, _bytes\_out_, _delayed_ and
-	_refused_, each with the suffix _\_per\_second_.
+	Show a row for each client, the largest load first. The JSON fields are _client_, _load_ (0 to 1), and _requests_,
+	_bytes\_in_, _bytes\_out_, _delayed_ and _refused_, each with the suffix _\_per\_second_.
 
 *--keys*
-	Show up to 20 keys with the largest load. The JSON fields are _client_, _kind_, _keyspace_, _key_, _load_, _requests\_per\_second_ and _bytes\_per\_second_.
+	Show up to 20 keys with the largest load. The JSON fields are _client_, _kind_, _keyspace_, _key_, _load_,
+	_requests\_per\_second_ and _bytes\_per\_second_.
 
 *--slow*
-	Show about 20 slow requests, the newest first. The JSON fields are _client_, _kind_, _keyspace_, _key_, _member_, _answer_, _age\_us_, _took\_us_,
-	_client\_queue\_us_, _coordinator\_queue\_us_, _replica_ and _waited\_for_.
+	Show about 20 slow requests, the newest first. The JSON fields are _client_, _kind_, _keyspace_, _key_, _member_, _answer_,
+	_age\_us_, _took\_us_, _client\_queue\_us_, _coordinator\_queue\_us_, _replica_ and _waited\_for_.
 
 *--interval* _DURATION_
 	The time between two updates. Default: 2s. It must be above 0 with *--clients*, *--keys* and *--slow*.
@@ -71,11 +69,10 @@ A request is slow from 100 ms on. A coordinator keeps its last 64, and at most t
 	Exit after _N_ updates.
 
 *--json*
-	Print a JSON array for each update, with an object for each row. ANSWER and SYNC are _answer\_us_ and _sync\_us_.
-
-	P50 and P99 are _get\_us\_p50_, _get\_us\_p99_, _put\_us\_p50_ and _put\_us\_p99_, in microseconds. _gets\_measured_ and _puts\_measured_
-	count the requests of the last interval that they were computed from. If there were none, the latencies are those of the coordinator's latest requests,
-	however long ago; they are null until it has served 16 of that kind.
+	Print a JSON array for each update, with an object for each row. The times are in microseconds: _answer\_us_, _sync\_us_,
+	_get\_us\_p50_, _get\_us\_p99_, _put\_us\_p50_ and _put\_us\_p99_. _gets\_measured_ and _puts\_measured_ count the requests
+	of the last interval. If there were none, the latencies are those of the coordinator's latest requests, however old, or null
+	until it has served 16 of that kind.
 
 ; include endpoint
 
