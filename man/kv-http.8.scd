@@ -10,19 +10,15 @@ kv-http - serve a kv cluster over HTTP, with a console and metrics
 
 # DESCRIPTION
 
-kv-http is a *gateway*: it accepts HTTP/1.1, and carries out each request as a client of a kv cluster. It reads, writes, scans and
-watches keys in ap and cp keyspaces. It also serves a health check, metrics for Prometheus, and a read-only console for browsers.
-
-It keeps no data, so any number of gateways may serve the same keys. It spreads its requests over the members, and leaves a coordinator
-that fails (ROUTING in *kv-network*(7)).
-
-_/usr/share/doc/kv/applications.md_ has a shopping cart in curl and in Python, and a configuration for nginx.
+kv-http is a *gateway*: it accepts HTTP/1.1, and carries out each request as a client of a kv cluster. It also serves a health
+check, metrics for Prometheus, and a read-only console. It keeps no data, so any number of gateways may serve the same keys.
+_/usr/share/doc/kv/applications.md_ has the set-up, example programs, and a configuration for nginx.
 
 # SETTINGS
 
-kv-http reads the sections _[client]_ and _[http]_ of one file (*kv.toml*(5)). Start with the file that *kv-access add* prints: the role
-and keyspaces of that client apply to everyone who uses the gateway. Without a section _[http]_, it listens on 127.0.0.1:7080, without
-TLS, and asks for no token. _client.timeout_ must be at least 10ms.
+kv-http reads the sections _[client]_ and _[http]_ of one file (*kv.toml*(5)). Start with the file that *kv-access add* prints;
+that client's role and keyspaces apply to all users of the gateway. By default it listens on 127.0.0.1:7080, without TLS or a
+token.
 
 # ROUTES
 
@@ -62,85 +58,71 @@ TLS, and asks for no token. _client.timeout_ must be at least 10ms.
 
 HEAD works wherever GET does.
 
-_KEY_ is the rest of the path, including any slashes. Percent-encoding can express every byte. Most clients remove the segments _._ and _.._ from
-a path before they send it, so pass such a key, or any key that comes from a user, as a parameter: _/v1/default/?key=.._ names the key _.._ with
-every method. A plus sign means a space in a parameter, and itself in the path.
+_KEY_ is the rest of the path, including slashes, and may be percent-encoded. Most clients remove the segments _._ and _.._ from
+a path, so pass a key that comes from a user as a parameter, with any method: _/v1/default/?key=.._ names the key _.._. A plus
+sign means a space in a parameter, and itself in the path.
 
-Below _/v1/_, a parameter that is unknown, repeated or meant for another kind of request gets status 400. A parameter that is shown without a value
-is a flag; it may also be set to _true_, _1_, _false_ or _0_. In an ap keyspace, these parameters set the quorum:
-
-*?r=*_N_, *?w=*_N_
-	The number of replicas for a read or a write, in place of the keyspace's R or W. The names *one*, *quorum*, *all*, *local-quorum* and
-	*each-quorum* work as in *kv-get*(1) and *kv-put*(1). A cp keyspace refuses both parameters.
-
-*?strict*
-	Counts only the key's own replicas, and no fallbacks.
+Below _/v1/_, a parameter that is unknown, repeated or meant for another kind of request gets 400. A flag may also be set to
+_true_, _1_, _false_ or _0_. In an ap keyspace, *?r=*_N_, *?w=*_N_ and *?strict* set the quorum, as *--r*, *--w* and *--strict*
+do in *kv-get*(1) and *kv-put*(1). A cp keyspace refuses *?r* and *?w*.
 
 # READING A KEY
 
 *200*
-	The body is the value. Its type is always _application/octet-stream_, because kv does not store types. _ETag_ identifies the value. If the
-	value expires, _Kv-Expiry_ has the time in UTC, as in _2027-01-31T12:00:00.000000Z_. In a 304 it may be empty, which means that the value does not expire.
+	The body is the value, always as _application/octet-stream_, and _ETag_ identifies it. If it expires, _Kv-Expiry_ has the
+	time, such as _2027-01-31T12:00:00.000000Z_. In a 304, an empty _Kv-Expiry_ means that it does not expire.
 
 *300*
-	The key has siblings. The body is JSON Lines (_application/x-ndjson_) with one line for each sibling: _key_, _value_, _context_ and _dot_.
-	Bytes that are not UTF-8 are given in base64, as _key\_b64_ or _value\_b64_.
+	The key has siblings. The body is JSON Lines (_application/x-ndjson_) with _key_, _value_, _context_ and _dot_ for each.
+	Bytes that are not UTF-8 are in _key\_b64_ or _value\_b64_, in base64.
 
 *404*
 	The key has no value.
 
-All three responses have the header _Kv-Context_, which is the causal context of the read. Treat it and the entity tag as opaque.
+All three have the causal context in the header _Kv-Context_. Treat it and the entity tag as opaque.
 
-With *?siblings*, a key with any number of values gets status 200 and the lines of status 300. Otherwise, a key with one value gets 304 if
-_If-None-Match_ lists its tag, and 412 if _If-Match_ does not.
+With *?siblings*, a key with any number of values gets status 200 and the lines of status 300. Otherwise, a key with one value
+gets 304 if _If-None-Match_ lists its tag, and 412 if _If-Match_ does not.
 
 # WRITING A KEY
 
-PUT and DELETE answer 204, with the new context in _Kv-Context_. PUT also returns the new _ETag_. Deleting a key that has no value succeeds.
+PUT and DELETE answer 204, with the new _Kv-Context_, and PUT with the new _ETag_. Deleting a missing key succeeds.
 
-PUT stores the body unchanged, and ignores _Content-Type_. With curl, use *--data-binary*: *-d* removes the newlines of a file. A write with
-_Content-Encoding_, _Content-Range_ or _If-Unmodified-Since_ gets 400.
+PUT stores the body unchanged, and ignores _Content-Type_. With curl, use *--data-binary*, because *-d* removes a file's
+newlines. A write with _Content-Encoding_, _Content-Range_ or _If-Unmodified-Since_ gets 400. *?ttl=*_DURATION_, such as _30m_,
+overrides the keyspace's time to live.
 
-*?ttl=*_DURATION_
-	PUT: the value expires after this time, such as _30m_ or _7d_. Without it, the keyspace's default applies.
-
-A write without any of the following replaces the key's value, as a plain *kv-put*(1) does. It may have at most one of them:
+A write replaces the key's value, as a plain *kv-put*(1) does, unless it has one of these. They cannot be combined.
 
 *Kv-Context:* _CONTEXT_
-	In an ap keyspace, the write replaces exactly the values that the response with this context had. A value that was written in the meantime
-	stays as a sibling. In a cp keyspace, the write gets 412 if the key has changed since that response.
+	In an ap keyspace, the write replaces exactly the values of the response with this context, and a newer value stays as a
+	sibling. In a cp keyspace, it gets 412 if the key has changed since.
 
 *?sibling*
-	PUT, in an ap keyspace: keeps the present values, and stores the body as another sibling.
+	In an ap keyspace, PUT keeps the present values, and adds a sibling.
 
-*If-Match:* _TAG_
-	In a cp keyspace: writes only if the key still has this version. Give one tag; its quotes are optional.
-
-*If-Match: \**
-	In a cp keyspace: writes only if the key has a value.
-
-*If-None-Match: \**
-	In a cp keyspace: writes only if the key has no value.
-
-If a condition does not hold, the status is 412 and nothing changes. An ap keyspace cannot check conditions, and answers 400.
+*If-Match:* _TAG_, *If-Match: \**, *If-None-Match: \**
+	Write only if the key still has this version, has a value, or has none; otherwise the status is 412. Give one tag; its quotes
+	are optional. These need a cp keyspace, and get 400 in others.
 
 # COUNTERS
 
-In a cp keyspace, a POST with *?add=*_N_ and no body adds a decimal number such as _1_, _-5_ or _0.25_ to the key's value, as *kv-update --add* does.
-The response is 200, with the sum as its body. A missing key counts as 0, or gets 412 with _If-Match: \*_. A value that is not a number gets 400.
-The key keeps its expiry, unless *?ttl* gives a new one.
+In a cp keyspace, a POST with *?add=*_N_ and no body atomically adds a decimal number such as _-5_ or _0.25_, as
+*kv-update --add* does. The response is 200, with the sum as its body. A missing key counts as 0, or gets 412 with
+_If-Match: \*_. A value that is not a number gets 400. The key keeps its expiry, unless *?ttl* gives a new one.
 
-Each addition is atomic. Those that wait for one key in one gateway are stored together, so a busy counter causes no conflicts between them.
-After a 504 the addition may have been made; kv-http never repeats it.
+Concurrent additions to one key in one gateway are stored together, so they do not conflict. kv-http never repeats an addition
+that ends with 504.
 
 # BULK LOADS
 
-A POST without a key stores a body of JSON Lines, as *kv-put --jsonl* does. Each line has _key_ and _value_, or their base64 forms, and may have _ttl_
-and _context_. Each line succeeds or fails by itself. The lines of one key are written in their order. Nothing is stored before the whole body has
-arrived, and a client that disconnects after that must assume that any of the lines were stored.
+A POST without a key stores a body of JSON Lines, as *kv-put --jsonl* does. Each line succeeds or fails by itself, and the lines
+of one key are written in order. Nothing is stored before the whole body has arrived. A client that disconnects after that must
+assume that any line may be stored.
 
-*?ttl*, *?w*, *?strict*, *?sibling*, _If-Match: \*_ and _If-None-Match: \*_ apply to every line. *?keep-expiry* stores the _expiry_ that a scan with
-*?expiry* has written; without it, _Kv-Warning_ says that the expiry was dropped. The headers _Kv-Stored_ and _Kv-Rejected_ count the lines, and the status is one of these:
+*?ttl*, *?w*, *?strict*, *?sibling*, _If-Match: \*_ and _If-None-Match: \*_ apply to every line. *?keep-expiry* stores each
+line's _expiry_; without it, _Kv-Warning_ says that the expiry was dropped. _Kv-Stored_ and _Kv-Rejected_ count the lines, and
+the status is one of these:
 
 *204*
 	All lines were stored.
@@ -154,161 +136,113 @@ arrived, and a client that disconnects after that must assume that any of the li
 *504*
 	Some lines could not be stored, or their outcome is unknown. The others were stored.
 
-If _Kv-Rejected_ is not 0, the body has the rejected lines as *kv-put --rejects* writes them: _record_ is the line's number, and _reason_ begins with
-_unknown_ if it may have been stored. Post that body to try them again, in parts if it is over the limit. Note that a line then overwrites any later line of its key. A malformed
-line is quoted in _raw_; correct it in the original file. If all writes fail for _client.timeout_, or the gateway stops, the remaining lines
-are rejected without being sent. An error of the whole request, such as a missing keyspace or an empty body, is reported as for a PUT.
+The body has the rejected lines as *kv-put --rejects* writes them, and _reason_ begins with _unknown_ if a line may have been
+stored. Post that body to retry them, in parts if it is too large; a retried line overwrites any later line of its key. Correct a
+malformed line in the original file. If all writes fail for _client.timeout_, or the gateway stops, the remaining lines are
+rejected without being sent. An error of the whole request, such as an empty body, is reported as for a PUT.
 
 # TRANSACTIONS
 
-In a keyspace with *--transactions*, a POST with *?txn* runs its body as one transaction. The body has the lines of *kv-txn --jsonl*, and up to 6 MiB.
-*?ttl* applies to the values that have none of their own. Conditions belong in the lines, so _If-Match_, _If-None-Match_ and _Kv-Context_ are refused.
+In a keyspace with transactions, a POST with *?txn* runs a body of up to 6 MiB as *kv-txn --jsonl* does. *?ttl* applies to values
+that have none of their own. Conditions belong in the lines, so _If-Match_, _If-None-Match_ and _Kv-Context_ are refused. If you
+forget *?txn*, the request is a bulk load, which rejects lines with _if\_absent_, _if\_present_ or _if\_value_.
 
-The status is 204, or 200 if keys were read; the body then has a line for each of those. After 412, the body names the key whose condition failed. After
-504, either all changes are stored or none, so do not let a proxy repeat the request. After any other error, nothing is stored. A bulk load, which lacks *?txn*, rejects each line that has _if\_absent_,
-_if\_present_ or _if\_value_.
-
-```
-$ curl --data-binary @changes.jsonl 'localhost:7080/v1/bank/?txn'
-```
+The status is 204, or 200 with a line for each key that was read. After 412, the body names the key whose condition failed. After
+504, either all changes are stored or none, so do not let a proxy repeat the request. After any other error, nothing is stored.
 
 # SCANS
 
-A GET without a key streams the keyspace in key order, as the lines of *kv-scan --jsonl*. A scan is not a snapshot. A key with siblings gets one
-line in which _value_ is null and _siblings_ is their number.
+A GET without a key streams the keyspace in key order, as *kv-scan --jsonl* does. The parameters *?prefix=*_P_, *?from=*_A_,
+*?to=*_B_, *?limit=*_N_, *?reverse*, *?keys*, *?expiry* and *?siblings* work like the options of *kv-scan*(1). Without
+*?siblings*, a key with siblings gets one line in which _value_ is null and _siblings_ is their number.
 
-*?prefix=*_P_, *?from=*_A_, *?to=*_B_
-	Only keys that begin with _P_, that are not before _A_, and that are before _B_.
-
-*?limit=*_N_
-	At most _N_ keys.
-
-*?reverse*
-	From the last key to the first.
-
-*?keys*
-	Leaves the values out.
-
-*?expiry*
-	Adds _expiry_, _timestamp_ and _size_ to each value's line.
-
-*?siblings*
-	Returns a line for each sibling, with its _dot_ and _context_.
-
-A range within one key group reads only one partition, as in *kv-scan*(1).
-
-The header _Kv-Warning_ says that the scan reads replicas that may lack keys. If only a later page needs such replicas, it is too late for the header, so
-the stream breaks with the error line below. A retry then gets the header, if those replicas are still needed. Use *?strict* to rule them out.
-
-If a scan fails before its first page, the status reports the error. If it fails later, status 200 has already been sent. kv-http then writes
-a last line, and closes the connection without the final chunk:
+If a scan fails after status 200 was sent, kv-http writes a last line, and closes the connection without the final chunk:
 
 ```
 {"key":null,"value":null,"error":"REASON"}
 ```
 
-An HTTP/1.1 client reports that as an incomplete body, and curl exits 18. To continue, scan again from the last key that arrived, with *?from=*, or with *?to=* in a reverse scan.
+An HTTP/1.1 client reports an incomplete body, and curl exits 18. Continue from the last key that arrived, with *?from=*, or with
+*?to=* in a reverse scan.
+
+The header _Kv-Warning_ says that the scan reads replicas that may lack keys. If only a later page needs them, the scan fails
+there instead, and a retry gets the header. *?strict* rules such replicas out.
 
 # WATCHES
 
-With *?watch*, a GET of a key or of a keyspace streams the present state and then each change. *kv-watch*(1) describes the events _put_, _delete_,
-_synced_ and _reset_, and what a watch promises. A watch of a keyspace takes *?prefix*, *?from* and *?to*, and *?keys* leaves the values out. With curl,
-use *-N* to see each line at once.
+With *?watch*, a GET of a key or keyspace streams the JSON Lines of *kv-watch*(1). It takes *?keys* and, for a keyspace,
+*?prefix*, *?from* and *?to*. With curl, use *-N* to see each line at once.
 
-The body is JSON Lines. If _Accept_ names _text/event-stream_, each line is sent as the data of a server-sent event, and a comment every 15 seconds
-keeps proxies from closing the connection. A browser's EventSource cannot send a token; use fetch for a gateway that has one.
+If _Accept_ names _text/event-stream_, each line is a server-sent event, and a comment every 15 seconds keeps proxies from
+closing the connection. A browser's EventSource cannot send a token; use fetch for that.
 
-A watch that has begun waits out an unavailable cluster without any notice. If it cannot continue, for example because the gateway stops, it
-writes a last line and closes the connection as a broken scan does:
+A watch that has begun waits silently while the cluster is unavailable. If it cannot continue, it ends as a failed scan does,
+with the line below. A new watch begins with the whole state, so treat every reconnection as a _reset_.
 
 ```
 {"event":"error","reason":"kv-http is stopping"}
 ```
 
-A new watch begins with the whole state again, so treat every reconnection as a _reset_.
-
 # HEALTH AND METRICS
 
-_/health_ returns the line of *kv-status --check*. The status is 200 if the cluster is _healthy_ or _degraded_, and 503 if it is _failing_: some reads or
-writes fail, or no coordinator answers. If the gateway has a token and the request lacks it, the body is only that one word.
+_/health_ returns the line of *kv-status --check*, with status 200 if the cluster is _healthy_ or _degraded_, and 503 if it is
+_failing_. If the request lacks a required token, the body is only that one word.
 
-A member that is known to be down does not delay _/health_. If a survey still takes over 0.7 seconds, as it does until a failure has been noticed,
-_/health_ gives the previous survey's result, and its age in seconds in _Age_. A probe may thus see a failure one interval late. It waits only if there has been no survey in the last 70 seconds. If all members
-freeze at once, the status becomes 503 about two seconds after _client.timeout_.
+If a survey of the members takes over 0.7 seconds, as it does until a failure has been noticed, _/health_ returns the previous
+result, with its age in _Age_. A probe may thus see a failure one interval late. It waits only if there is no result from the
+last 70 seconds. If all members freeze at once, the status becomes 503 about two seconds after _client.timeout_.
 
-_/metrics_ returns the metrics of the whole cluster, as *kv-metrics*(1) does, and the gateway's own, whose names begin with _kv\_http\__. If no coordinator
-answers, the status is still 200, and _kv\_cluster\_reachable_ is 0. _/usr/share/doc/kv/metrics.md_ lists the metrics.
+_/metrics_ returns the cluster's metrics, as *kv-metrics*(1) does, and the gateway's own. If no coordinator answers, the status
+is still 200, and _kv\_cluster\_reachable_ is 0.
 
-These routes and the console share one survey of the members, which is reused for 0.8 seconds. They need only the role _read_.
+These routes and the console need only the role _read_. They share one survey, which is reused for 0.8 seconds.
 
 # THE CONSOLE
 
-The page at _/_ shows the verdict of *kv-status*(1) with its next step, the ring, the members, charts of request rates and latency, and the keyspaces
-with their sizes. It refreshes about once a second, and shows a warning if a refresh fails or its data is more than seven seconds old. It loads nothing
-from other hosts, and has no controls that change the cluster.
+The page at _/_ shows the verdict, advice and members of *kv-status*(1), the ring, charts of request rates and latency, and the
+keyspaces. It refreshes about once a second, and warns if that fails or its data is over seven seconds old. It loads nothing from
+other hosts, and cannot change the cluster. If the gateway has a token, the page asks for it and keeps it until the tab is
+closed. The routes below _/console/_ are meant only for this page.
 
-In the ring, the partitions run clockwise. Each band is one replica, in the colour of its member, and the first replica is outermost. Hatched replicas
-are on members that are down, and a mark on the rim shows a partition that is moving. Click a member in the legend to highlight its replicas.
+In the ring, the partitions run clockwise. Each band is one replica in its member's colour, the first outermost. Hatched replicas
+are on members that are down, and a mark on the rim shows a move. A keyspace's keys and size count one replica, before
+compression, and are estimates in a large keyspace.
 
-The table of members has these figures:
-
-[[ *Column*
-:[ *Meaning*
-|  Version
-:  the version of its kv-node
-|  Replicas
-:  the number of partition replicas that the member holds
-|  Keys
-:  its keys, including deleted ones that are not yet purged
-|  Disk
-:  the size of its tables and commit log
-|  Free
-:  the free space of its file system
-|  Answers in
-:  its kv-node's mean response time, if it was asked in the last seconds
-|  Hints, Owed
-:  the writes that it keeps for other members, and the repairs that it owes them
-|  Refilling
-:  its replicas that are fetching lost data
-|  Proven equal
-:  the age of its oldest proof that replicas agree
-
-A keyspace's keys and size count one replica, before compression. They are estimates in a large keyspace.
-
-"Look up a key" shows the first 4 KiB of a key's value, and its replicas as *kv-explain*(1) does. The replicas are shown only if the gateway's client has
-the role _admin_. "List keys" shows the keys that begin with the text, 100 at a time; click one to look it up.
-
-If the gateway has a token, the page asks for it and keeps it until the tab is closed. The page gets its data from _/console/status_ and
-_/console/explain?keyspace=KEYSPACE&key=KEY_. These two routes are meant only for the console.
+"List keys" shows the keys with a prefix. "Look up a key" shows the first 4 KiB of a value and, if the gateway's client has the
+role _admin_, its replicas as *kv-explain*(1) does.
 
 # ACCESS
 
 *Token*
-	If _http.token\_file_ is set, a request needs the header _Authorization: Bearer TOKEN_, or it gets 401. Only _/health_, the console's static
+	If _http.token\_file_ is set, a request needs the header _Authorization: Bearer TOKEN_. Only _/health_, the console's static
 	files and CORS preflight requests are exempt.
 
 *TLS*
-	If _http.certificate\_file_ and _http.private\_key\_file_ are set, all endpoints speak only HTTPS, with TLS 1.2 or newer. kv-http listens beyond the
-	loopback only if it has both TLS and a token. While the certificate is expired or not yet valid, it logs _certificate\_invalid_ once an hour.
+	If _http.certificate\_file_ and _http.private\_key\_file_ are set, all endpoints speak only HTTPS, with TLS 1.2 or newer.
+	kv-http listens beyond the loopback only with both TLS and a token. It logs _certificate\_invalid_ once an hour while the
+	certificate is expired or not yet valid.
 
 *Reloading*
-	On SIGHUP, which *systemctl reload* sends, kv-http reads the files of the token, the certificate and its key again, but not its settings. New connections
-	get the new certificate. A new token applies to the next request, and ends all watches. If a file is faulty, the key does not match or the new
-	certificate has expired, kv-http logs _reload\_failed_ with the reason, and keeps the previous token or certificate.
+	On SIGHUP (*systemctl reload*), kv-http rereads the token, the certificate and its key, but not its settings. A new token
+	applies at once, and ends all watches. A new certificate applies to new connections. If a file is faulty or the certificate
+	has expired, kv-http logs _reload\_failed_, and keeps the previous one.
 
 *Host*
-	Without a token, a request over TCP gets 403 if its _Host_ is anything but _localhost_, _[::1]_ or an address that begins with 127. A reverse proxy
-	that passes on its public name therefore needs a gateway with a token, or one on a Unix socket.
+	Without a token, the _Host_ of a request over TCP must be _localhost_, _[::1]_ or an address that begins with 127. A reverse
+	proxy that passes on its public name therefore needs a token or a Unix socket.
 
 *Origin*
-	With or without a token, a request gets 403 if it has an _Origin_ that is neither the gateway's own nor listed in _http.origins_. The console's own files, which hold no data, are exempt.
+	Even with a token, an _Origin_ must be the gateway's own or be listed in _http.origins_, except for the console's files.
+	There is no wildcard.
 
 *CORS*
-	For an origin in _http.origins_, kv-http answers OPTIONS with 204 and allows GET, HEAD, PUT, POST and DELETE. The page may send _Authorization_,
-	_Content-Type_, _If-Match_, _If-None-Match_ and _Kv-Context_, and read _ETag_, _Kv-Context_, _Kv-Expiry_, _Kv-Stored_, _Kv-Rejected_, _Kv-Warning_ and _Retry-After_. There is no wildcard.
+	A listed origin gets 204 for OPTIONS, and may use GET, HEAD, PUT, POST and DELETE. It may send _Authorization_,
+	_Content-Type_, _If-Match_, _If-None-Match_ and _Kv-Context_, and read _ETag_, _Kv-Context_, _Kv-Expiry_, _Kv-Stored_,
+	_Kv-Rejected_, _Kv-Warning_ and _Retry-After_.
 
-Responses have _X-Content-Type-Options: nosniff_ and _Cross-Origin-Resource-Policy: same-origin_. Reads of a key have _Cache-Control: no-cache_, and
-streams and status pages have _no-store_. A Unix socket has mode 0660. See *kv-security*(7), GATEWAYS.
+Responses have _X-Content-Type-Options: nosniff_ and _Cross-Origin-Resource-Policy: same-origin_. Reads of a key have
+_Cache-Control: no-cache_, and streams and status pages have _no-store_. A Unix socket has mode 0660. See *kv-security*(7),
+GATEWAYS.
 
 # ERRORS
 
@@ -342,11 +276,12 @@ The body of an error is a line of text that gives the reason.
 	The data is corrupt, or another unexpected error occurred.
 
 *503*
-	Too few replicas answered, or the cluster or the gateway is overloaded. Nothing was stored, and it is safe to retry after the time in _Retry-After_.
+	Too few replicas answered, or the cluster or the gateway is overloaded. Nothing was stored, and it is safe to retry after the
+	time in _Retry-After_.
 
 *504*
-	The write may or may not have been stored. Read the key before you repeat a write that must not apply twice. Do the same if the connection
-	breaks before the response.
+	The write may or may not have been stored. Read the key before you repeat a write that must not apply twice. Do the same if
+	the connection breaks before the response.
 
 *507*
 	The keyspace has reached its size limit (*kv-keyspace*(1)), and the write would add data. Nothing was stored.
@@ -374,16 +309,19 @@ The body of an error is a line of text that gives the reason.
 |  waiting lookups of replicas
 :  8
 
-To store larger values, raise _value\_bytes\_max_ on all members and in the gateway's file. A body needs either _Content-Length_ or chunked encoding.
-If a chunked body is more than 8 MiB over the limit, the connection is closed without a 413.
+To store larger values, raise _value\_bytes\_max_ on all members and in the gateway's file. A body needs _Content-Length_ or
+chunked encoding. If a request is too slow, or a chunked body is over 8 MiB too large, the connection is closed.
 
-kv-http closes a connection whose request is too slow. At the limit of connections, a new one displaces one that has no request in progress. If there is
-none, the new one gets 503, or is just closed under TLS. Each watch occupies a connection.
+At the limit of connections, a new one displaces an idle one. If there is none, it gets 503, or is closed under TLS. Each watch
+occupies a connection, and each connection needs up to 32 KiB beyond _http.memory_.
 
-Above _http.memory_, kv-http answers the largest unfinished upload with 503, or closes the connection that holds the most. A PUT gets 503 if unfinished writes use three quarters of that amount, and a bulk load
-if requests and responses use half, or the buffers of other loads an eighth. A write that is under way is never cut off. Each open connection needs up to 32 KiB
-in addition, so a request also gets 503 while more than 128 requests, plus 8 for each MiB of _http.memory_, wait for their response. Some room is reserved for _/health_ and _/metrics_.
-Scans and watches pause while their client does not read.
+Above _http.memory_, kv-http answers the largest unfinished upload with 503, or closes the connection that holds the most. A
+write that is under way is never cut off. Scans and watches pause while their client does not read. Some memory is reserved for
+_/health_ and _/metrics_, and new requests get 503 earlier:
+
+- a PUT, if unfinished writes use three quarters of the memory;
+- a bulk load, if requests and responses use half, or other loads an eighth;
+- any request, if more than 128, plus 8 for each MiB of _http.memory_, wait for their response.
 
 # OPERATION
 
@@ -391,14 +329,15 @@ Scans and watches pause while their client does not read.
 
 It also starts if the cluster does not answer. Requests then fail until it does.
 
-HTTP/1.0, which nginx speaks to its backends by default, has no chunks. kv-http therefore resets the TCP connection of a scan or watch that breaks
-off. A Unix socket cannot be reset, so use _proxy\_http\_version 1.1_ with one. A client may close its sending side after a request, except for a watch.
+HTTP/1.0, nginx's default for backends, has no chunks, so kv-http resets the TCP connection of a failed scan or watch. A Unix
+socket cannot be reset, so use _proxy\_http\_version 1.1_ with one. A client may close its sending side after a request, except
+for a watch.
 
-On SIGTERM or SIGINT it stops accepting connections, closes the idle ones, ends all watches and bulk loads, finishes the other requests that have begun, and exits. It
-waits for them at most one second longer than _client.timeout_, so a long scan may be cut off. Additions get a second timeout.
+On SIGTERM or SIGINT, kv-http stops accepting connections, ends all watches and bulk loads, and finishes the other requests. It
+waits at most _client.timeout_ plus one second, so a long scan may be cut off. Additions get the timeout twice.
 
-The log goes to stderr in the format of *kv-node*(8). Requests are not logged. The warning _connection\_dropped_ says why a client was disconnected, at most
-once a second.
+The log goes to stderr in the format of *kv-node*(8). Requests are not logged. The warning _connection\_dropped_ says why a
+client was disconnected, at most once a second.
 
 # OPTIONS
 
@@ -417,8 +356,8 @@ once a second.
 	It stopped cleanly after SIGTERM or SIGINT.
 
 *2*
-	The usage or a setting is wrong. The file of the token, the certificate or its key cannot be read or is invalid. An endpoint is in use, or it is
-	beyond the loopback without a token and TLS.
+	The usage or a setting is wrong. The file of the token, the certificate or its key cannot be read or is invalid. An endpoint
+	is in use, or it is beyond the loopback without a token and TLS.
 
 *3*
 	An endpoint's address is on no interface, or its name is not known.
@@ -437,8 +376,7 @@ The systemd unit restarts the daemon after every exit status except 0, 2 and 7.
 	They override the file; see *kv.toml*(5).
 
 *KV_KEY_FILE*
-	A gateway never uses the cluster's key. It ignores this variable and the setting _key\_file_ if its file has a client's key, and
-	otherwise exits 2. See GATEWAYS in *kv-security*(7).
+	A gateway never uses the cluster's key; see GATEWAYS in *kv-security*(7).
 
 ; include daemon-environment
 
@@ -452,18 +390,6 @@ _/run/kv-http-NAME/_
 
 # EXAMPLES
 
-A gateway for the client _shop_, on a member's host:
-
-```
-# (umask 077; kv-access add shop --role write >shop.toml)
-# install -o kv -m 600 shop.toml /etc/kv/http-shop.toml
-# systemctl enable --now kv-http@shop
-$ curl -X PUT --data-binary hello 'localhost:7080/v1/default/greeting?ttl=1h'
-$ curl 'localhost:7080/v1/default/?prefix=greet'
-{"key":"greeting","value":"hello"}
-$ curl -N 'localhost:7080/v1/default/greeting?watch'
-```
-
 Claiming a key in the cp keyspace _accounts_. A second caller gets 412:
 
 ```
@@ -471,27 +397,17 @@ $ curl -X PUT -H 'If-None-Match: *' --data-binary alice \\
     localhost:7080/v1/accounts/ticket:17
 ```
 
-Counting, and copying a range of keys:
+Copying a range of keys with their expiry:
 
 ```
-$ curl -X POST 'localhost:7080/v1/accounts/visits?add=1'
 $ curl -f 'localhost:7080/v1/default/?prefix=greet&expiry' >keys.jsonl
 $ curl --fail-with-body --data-binary @keys.jsonl \\
     'localhost:7080/v1/accounts/?keep-expiry' >rejects.jsonl
-```
-
-A section for a gateway that other hosts can reach:
-
-```
-[http]
-listen = "tcp://0.0.0.0:7080"
-token_file = "/etc/kv/http-shop.token"
-certificate_file = "/etc/kv/http-shop.crt"
-private_key_file = "/etc/kv/http-shop.key"
 ```
 
 *kv-cluster up 3 --http 7080* starts a throwaway cluster with a gateway.
 
 # SEE ALSO
 
-*kv*(7), *kv-access*(1), *kv-metrics*(1), *kv-redis*(8), *kv-scan*(1), *kv-watch*(1), *kv.toml*(5), *kv-security*(7), *kv-consistency*(7)
+*kv*(7), *kv-access*(1), *kv-metrics*(1), *kv-redis*(8), *kv-scan*(1), *kv-watch*(1), *kv.toml*(5), *kv-security*(7),
+*kv-consistency*(7)
