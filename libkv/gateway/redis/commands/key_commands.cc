@@ -111,9 +111,10 @@ bool deletes(const KeyCommand& command) {
 }
 
 bool lists_members(const KeyCommand& command) {
-  constexpr std::string_view kPrefixes[] = {"smembers", "sscan",  "sunion",   "sinter", "sdiff",
-                                            "spop",     "zscan",  "zunion",   "zinter", "zdiff",
-                                            "zpop",     "zrange", "zrevrange"};
+  constexpr std::string_view kPrefixes[] = {
+      "smembers", "sscan",  "scard", "srandmember", "spop",        "sunion", "sinter",
+      "sdiff",    "rename", "zscan", "zcard",       "zrandmember", "zpop",   "zmpop",
+      "zunion",   "zinter", "zdiff", "zrange",      "zrevrange"};
   return std::ranges::any_of(
       kPrefixes, [&command](std::string_view prefix) { return command.name.starts_with(prefix); });
 }

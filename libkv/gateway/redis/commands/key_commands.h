@@ -79,7 +79,7 @@ std::vector<Arguments> split_by_key(const KeyCommand& command, Arguments argumen
 /// Makes one reply of those for each key. Any error wins.
 Reply join_replies(KeySpread spread, std::span<Reply> replies);
 bool deletes(const KeyCommand& command);
-/// True if it returns, or stores elsewhere, members of a set or sorted set that the caller has not
+/// True if it returns, counts or moves members of a set or sorted set that the caller has not
 /// named.
 bool lists_members(const KeyCommand& command);
 /// Returns false if the command only needs to know whether its keys exist, and when they expire.

@@ -136,11 +136,11 @@ void PartedFlushes::finish(const std::string& keyspace, FlushList list, OnEnd do
   std::vector<OnEnd>& waiting = finishing_[list.mark];
   waiting.push_back(std::move(done));
   if (waiting.size() > 1) return;
-  const auto tell_all = [this, mark = list.mark](const std::optional<Reply>& failure) {
+  const auto notify_waiters = [this, mark = list.mark](const std::optional<Reply>& failure) {
     const auto ended = finishing_.extract(mark);
     for (const OnEnd& each : ended.mapped()) each(failure);
   };
-  finish_parts(keyspace, std::move(list), tell_all);
+  finish_parts(keyspace, std::move(list), notify_waiters);
 }
 
 /// Each part is removed after its keys, which shows the progress to other gateways.
