@@ -53,6 +53,7 @@ struct NameResolver::Shared {
   struct Host {
     std::vector<std::string> addresses;  ///< As they were told last.
     Steady::time_point due;              ///< Never, while it is being looked up.
+    Steady::time_point away_until;
   };
   std::map<std::string, Host> hosts;
   News news;
@@ -90,6 +91,19 @@ void NameResolver::watch(const std::string& host) {
   }
 }
 
+void NameResolver::note_away(const std::string& host) {
+  const std::lock_guard lock(shared_->mutex);
+  const auto found = shared_->hosts.find(host);
+  if (found == shared_->hosts.end()) return;
+  const Steady::time_point now = Steady::now();
+  const Steady::time_point soon = now + shared_->settings.retry_interval;
+  Shared::Host& known = found->second;
+  known.away_until = now + shared_->settings.interval;
+  if (known.due <= soon || known.due == Steady::time_point::max()) return;
+  known.due = soon;
+  shared_->changed.notify_all();
+}
+
 int NameResolver::fd() const {
   return shared_->event.get();
 }
@@ -123,7 +137,8 @@ void NameResolver::run(const std::shared_ptr<Shared>& shared) {
     lock.lock();
     Shared::Host& host = shared->hosts[name];
     const Settings& settings = shared->settings;
-    host.due = Steady::now() + (addresses.empty() ? settings.retry_interval : settings.interval);
+    const bool is_in_doubt = addresses.empty() || Steady::now() < host.away_until;
+    host.due = Steady::now() + (is_in_doubt ? settings.retry_interval : settings.interval);
     // Name servers rotate the addresses; their order is no news.
     if (addresses.empty() || std::ranges::is_permutation(addresses, host.addresses)) continue;
     host.addresses = addresses;

@@ -1,6 +1,7 @@
 // The addresses of hosts that endpoints name, looked up on other threads, since the system's
 // resolver may take seconds. Each name is looked up again every few seconds: a container, or a
-// machine in a cloud, comes back with another address.
+// machine in a cloud, comes back with another address. That happens every second while the host
+// cannot be reached.
 //
 // Threading: all calls on one thread, the loop's. A lookup that is under way when this is destroyed
 // ends by itself.
@@ -30,7 +31,7 @@ class NameResolver {
   using Lookup = std::function<std::vector<std::string>(const std::string& host)>;
   struct Settings {
     Duration interval = 10s;
-    Duration retry_interval = 1s;  ///< While the name is not known.
+    Duration retry_interval = 1s;  ///< While the name is not known, or its host is away.
     Lookup lookup = look_up_host;
   };
   explicit NameResolver(Settings settings);
@@ -40,6 +41,8 @@ class NameResolver {
 
   /// From now on its addresses are told, and each change of them.
   void watch(const std::string& host);
+  /// Reports that the host cannot be reached. It is then looked up more often for one interval.
+  void note_away(const std::string& host);
   /// Readable when there is something to take.
   int fd() const;
   /// Hosts with their addresses, of which each has at least one.

@@ -277,6 +277,7 @@ size_t ZmqTransport::receive(FrameHandler& handler, Instant now, const ReceiveBu
       serve_dealer(socket, delivery);
     } else if (ZmqDealer* const dealer = dealer_of(PeerId(socket->token & ~kMonitorBit))) {
       dealer->take_events(now);
+      if (names_ && dealer->is_away()) names_->note_away(dealer->host());
       note_wake(*dealer);
     }
   }

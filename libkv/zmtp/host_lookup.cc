@@ -100,7 +100,8 @@ void HostLookup::finish() {
   if (child_ != 0) ::waitpid(std::exchange(child_, 0), nullptr, 0);
   addresses_ = addresses_in(text_);
   shuffle_within_families(&*addresses_);
-  known_until_ = Steady::now() + (addresses_->empty() ? kUnknownFor : kKnownFor);
+  ended_ = Steady::now();
+  is_unreachable_ = addresses_->empty();
 }
 
 void HostLookup::read_output() {
@@ -119,13 +120,19 @@ void HostLookup::read_output() {
 bool HostLookup::is_outdated() {
   const std::lock_guard lock(mutex_);
   read_output();
-  return Steady::now() >= (addresses_ ? known_until_ : begun_ + kHungAfter);
+  if (!addresses_) return Steady::now() >= begun_ + kHungAfter;
+  return Steady::now() >= ended_ + (is_unreachable_ ? kUnknownFor : kKnownFor);
 }
 
 std::optional<std::vector<std::string>> HostLookup::addresses() {
   const std::lock_guard lock(mutex_);
   read_output();
   return addresses_;
+}
+
+void HostLookup::note_unreachable() {
+  const std::lock_guard lock(mutex_);
+  is_unreachable_ = true;
 }
 
 void HostLookup::prefer(const std::string& address) {

@@ -4,7 +4,8 @@
 // the name services that the system is configured with (NSS). Daemons use net/name_resolver.h.
 //
 // A lookup takes as long as the resolver needs. It is shared within the process, so it goes on when
-// a caller gives up, and its result is kept for ten seconds. Thread-safe.
+// a caller gives up, and its result is kept for ten seconds, or for one if no address was
+// reachable. Thread-safe.
 #pragma once
 
 #include <chrono>
@@ -39,6 +40,8 @@ class HostLookup {
   bool lacks_getent() const { return lacks_getent_; }
   /// Puts an address that has answered first in the list.
   void prefer(const std::string& address);
+  /// Reports that none of the addresses has answered.
+  void note_unreachable();
 
  private:
   using Steady = std::chrono::steady_clock;
@@ -53,7 +56,8 @@ class HostLookup {
   std::string text_;
   std::optional<std::vector<std::string>> addresses_;
   Steady::time_point begun_ = Steady::now();
-  Steady::time_point known_until_;
+  Steady::time_point ended_;
+  bool is_unreachable_ = false;
 };
 
 }  // namespace kv

@@ -35,6 +35,10 @@ NameDialer::NameDialer(Endpoint endpoint, const ParsedEndpoint& parsed, std::str
   watch(lookup_->fd(), EPOLLIN);
 }
 
+NameDialer::~NameDialer() {
+  if (untried_ && !has_connected_) lookup_->note_unreachable();
+}
+
 void NameDialer::watch(int descriptor, uint32_t events) {
   epoll_event wanted{};
   wanted.events = events;
@@ -91,6 +95,7 @@ Result<std::optional<StreamSocket>> NameDialer::advance() {
     if (connected && *connected) {
       if (awaits_greeting_) chosen_ = attempt->address;
       lookup_->prefer(attempt->address);
+      has_connected_ = true;
       return std::move(attempt->socket);
     }
     if (connected) {

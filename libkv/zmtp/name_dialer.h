@@ -26,6 +26,9 @@ class NameDialer {
  public:
   /// The address `avoided` is tried last. REQUIRES: has_host_name(parsed).
   NameDialer(Endpoint endpoint, const ParsedEndpoint& parsed, std::string avoided);
+  NameDialer(const NameDialer&) = delete;
+  NameDialer& operator=(const NameDialer&) = delete;
+  ~NameDialer();
 
   /// Becomes readable when advance() should be called.
   int fd() const { return events_.get(); }
@@ -55,6 +58,7 @@ class NameDialer {
   const Descriptor timer_;
   std::optional<std::deque<std::string>> untried_;
   bool awaits_greeting_ = false;  // With one address, that round trip would gain nothing.
+  bool has_connected_ = false;
   std::vector<Attempt> attempts_;
   Error failure_;  // Of the attempt that failed last.
 };

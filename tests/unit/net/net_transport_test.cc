@@ -948,7 +948,8 @@ TEST(Names, APeerIsFollowedToItsHostsNewAddress) {
   std::mutex mutex;
   std::string address = "127.0.0.3";
   EventLoopOptions options;
-  options.net.names.interval = options.net.names.retry_interval = 10ms;
+  options.net.names.interval = 1h;  // Only the loss of the peer makes it look again.
+  options.net.names.retry_interval = 10ms;
   options.net.names.lookup = [&](const std::string& host) {
     const std::lock_guard lock(mutex);
     // Nobody listens at the first address.
