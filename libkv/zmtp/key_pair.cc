@@ -42,6 +42,11 @@ Result<std::string> parse_key(BytesView text) {
       sodium_hex2bin(raw(key), key.size(), text.data(), text.size(), nullptr, &length, &end);
   if (parsed != 0 || length != kKeyBytes || end != text.data() + text.size())
     return fail(ErrorKind::invalid, "a key has 64 hexadecimal digits");
+  // libsodium refuses to encrypt for a point of small order, such as zero.
+  const std::string scalar(kKeyBytes, '\1');
+  std::string product(kKeyBytes, '\0');
+  if (crypto_scalarmult(raw(product), raw(scalar), raw(key)) != 0)
+    return fail(ErrorKind::invalid, "this is not a valid Curve25519 key: make one with kv-access");
   return key;
 }
 
@@ -99,7 +104,8 @@ Result<std::vector<KeyPair>> read_key_file(const std::string& path) {
     all.push_back(std::move(*keys));
   }
   if (!all.empty()) return all;
-  return fail(ErrorKind::invalid, path + ": no line secret = \"…\"");
+  return fail(ErrorKind::invalid,
+              path + ": no line secret = \"…\": make a key file with kv-access new-cluster-key");
 }
 
 }  // namespace kv

@@ -2,7 +2,7 @@
 # samples, what libFuzzer once found (corpus/) and seeded mutations, as a smoke in every build.
 corpus_driver = static_library('kv_corpus_driver', 'corpus_driver.cc', include_directories: root,
   dependencies: libkv_headers)
-foreach target : ['block', 'frame', 'log_segment', 'log_survey', 'manifest', 'resp', 'table', 'table_walk']
+foreach target : ['block', 'curve', 'frame', 'log_segment', 'log_survey', 'manifest', 'resp', 'table', 'table_walk']
   source = files(target + '_fuzz.cc')
   kept = meson.current_source_dir() / 'corpus' / target + '.hex'
   test('fuzz-smoke-' + target,
