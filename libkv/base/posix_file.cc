@@ -111,9 +111,18 @@ Result<bool> PosixFile::reserve(uint64_t size_bytes) {
   const auto call = [&] {
     return ::fallocate(descriptor_.get(), 0, 0, static_cast<off_t>(size_bytes));
   };
-  if (uninterrupted(call) == 0) return true;
-  if (errno == EOPNOTSUPP || errno == ENOSYS) return false;
-  return fail(posix_error(path_, "reserve", errno));
+  KV_ASSIGN(const uint64_t size_before, size());
+  if (uninterrupted(call) != 0) {
+    if (errno == EOPNOTSUPP || errno == ENOSYS) return false;
+    return fail(posix_error(path_, "reserve", errno));
+  }
+  // ZFS reports success, but only makes the file longer (OpenZFS pull request 10408).
+  constexpr uint64_t kBlockBytes = 512;
+  struct stat status {};
+  if (::fstat(descriptor_.get(), &status) != 0) return fail(posix_error(path_, "stat", errno));
+  if (static_cast<uint64_t>(status.st_blocks) * kBlockBytes >= size_bytes) return true;
+  KV_TRY(truncate(size_before));
+  return false;
 }
 
 Result<uint64_t> PosixFile::size() {

@@ -1,9 +1,11 @@
 #include "libkv/node/disk_reserve.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
 #include "libkv/base/planted.h"
+#include "libkv/base/random.h"
 
 namespace kv {
 
@@ -14,15 +16,36 @@ constexpr uint64_t kReservedSegmentBytes = 256u << 10;
 /// True if an earlier run has left the file.
 bool has_file(FileSystem& files, const std::string& path, uint64_t bytes) {
   if (!files.exists(path).value_or(false)) return false;
-  const auto file = files.open(path, OpenMode::read);
-  return file && (*file)->size().value_or(0) >= bytes;
+  const auto file = files.open(path, OpenMode::write);
+  if (!file || (*file)->size().value_or(0) < bytes) return false;
+  std::string first(std::min<uint64_t>(bytes, 8), '\0');
+  if (!(*file)->read_at(0, first) || first.find_first_not_of('\0') != std::string::npos)
+    return true;
+  // A file of zeros has no space if the file system only pretends to reserve.
+  return (*file)->reserve(bytes).value_or(true);
 }
 
-/// True if the file has its room now. Where a file system sets none aside, there is nothing to
-/// keep.
+/// Returns false if the file system cannot reserve space.
 Result<bool> make_file(FileSystem& files, const std::string& path, uint64_t bytes) {
   KV_ASSIGN(const std::unique_ptr<File> file, files.open(path, OpenMode::write));
   return file->reserve(bytes);
+}
+
+/// Takes the space by writing. The bytes are random, so that neither compression nor deduplication
+/// can save any of it.
+Status fill_file(FileSystem& files, const std::string& path, uint64_t bytes, uint64_t seed) {
+  constexpr uint64_t kPieceBytes = 1u << 20;
+  KV_ASSIGN(const std::unique_ptr<File> file, files.open(path, OpenMode::write));
+  Random random(seed);
+  for (uint64_t offset = 0; offset < bytes; offset += kPieceBytes) {
+    std::string piece(std::min(kPieceBytes, bytes - offset), '\0');
+    for (char& byte : piece) byte = static_cast<char>(random.next());
+    if (Status written = file->write_at(offset, piece); !written) {
+      (void)file->truncate(0);  // A part of the file would never be given up.
+      return written;
+    }
+  }
+  return file->sync();
 }
 
 Status give_up_file(FileSystem& files, const std::string& path) {
@@ -84,7 +107,8 @@ DiskReserve::Look DiskReserve::look(FileSystem& files, const std::string& path,
   } else if (found.free >= 3 * settings.bytes && !found.is_whole) {
     const Result<bool> made = make_file(files, path, settings.bytes);
     if (!made) found.status = fail(made.error());
-    found.is_whole = made.has_value();
+    if (made && !*made) found.status = fill_file(files, path, settings.bytes, found.free);
+    found.is_whole = found.status.has_value();
     measure();
   }
   if (found.free >= settings.bytes / 2) {

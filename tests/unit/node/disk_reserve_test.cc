@@ -1,10 +1,18 @@
 #include "libkv/node/disk_reserve.h"
 
+#include <filesystem>
 #include <optional>
+#include <thread>
 
 #include <gtest/gtest.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
 
 #include "libkv/base/log.h"
+#include "libkv/base/posix_file_system.h"
 #include "tests/sim/sim_disk.h"
 #include "tests/sim/sim_environment.h"
 
@@ -84,6 +92,40 @@ TEST_F(DiskReserveTest, TurnsAPartOfTheReleasedFileIntoLogSegments) {
   ASSERT_TRUE(files.remove("/data/2.reserve"));
   EXPECT_TRUE(is_full_with(kLarge / 2));
   EXPECT_TRUE(*files.exists("/data/2.reserve"));
+}
+
+/// From now on, fallocate() in this thread does nothing, and returns `error` or success.
+bool disable_fallocate(uint32_t error) {
+  sock_filter steps[] = {{BPF_LD | BPF_W | BPF_ABS, 0, 0, offsetof(seccomp_data, nr)},
+                         {BPF_JMP | BPF_JEQ | BPF_K, 0, 1, SYS_fallocate},
+                         {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ERRNO | error},
+                         {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ALLOW}};
+  const sock_fprog program{std::size(steps), steps};
+  return ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
+         ::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) == 0;
+}
+
+TEST_F(DiskReserveTest, WritesTheFileWhereTheFileSystemReservesNothing) {
+  constexpr uint64_t kLarge = 3u << 19;
+  for (const uint32_t error : {0, EOPNOTSUPP}) {
+    std::string directory = std::filesystem::temp_directory_path() / "kv-reserve-XXXXXX";
+    ASSERT_NE(::mkdtemp(directory.data()), nullptr);
+    const std::string path = directory + "/reserve";
+    PosixFileSystem files;
+    ASSERT_TRUE((*files.open(path, OpenMode::write))->truncate(kLarge)) << "as ZFS leaves it";
+    std::thread([&] {
+      ASSERT_TRUE(disable_fallocate(error));
+      const Environment& simulated = environment_.environment();
+      Environment environment{files, simulated.clock, simulated.executor, log_, simulated.entropy};
+      DiskReserve reserve(environment, {directory, kLarge});
+      reserve.on_time(scheduler_.now());
+      scheduler_.run_until(scheduler_.now() + 1s);
+    }).join();
+    struct stat status {};
+    ASSERT_EQ(::stat(path.c_str(), &status), 0);
+    EXPECT_GE(static_cast<uint64_t>(status.st_blocks) * 512, kLarge) << "errno " << error;
+    std::filesystem::remove_all(directory);
+  }
 }
 
 }  // namespace
