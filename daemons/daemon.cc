@@ -12,6 +12,7 @@
 #include "libkv/base/stderr_log.h"
 #include "libkv/base/thread_executor.h"
 #include "libkv/cli/daemon_options.h"
+#include "libkv/cli/memory_fit.h"
 #include "libkv/cli/message.h"
 #include "libkv/cli/options.h"
 #include "libkv/transport/endpoint.h"
@@ -49,8 +50,12 @@ void bound_queues(DaemonKind kind, const MemberSettings& settings, NetOptions* n
   // kv-gossip and kv-repair are asked for little, and kv-repair sends records.
   const size_t memory = kind == DaemonKind::node ? settings.node_memory_bytes : 0;
   net->inbox_bytes_max = std::clamp(memory / 16, kInboxLeast, net->inbox_bytes_max);
-  if (kind != DaemonKind::repair)
+  if (kind != DaemonKind::repair) {
     net->queued_bytes_max = std::clamp(memory / 4, kQueuedLeast, net->queued_bytes_max);
+  } else if (const std::optional<MemoryLimit> limit = find_memory_limit()) {
+    net->queued_bytes_max =
+        std::clamp<size_t>(limit->bytes / 8, kQueuedLeast, net->queued_bytes_max);
+  }
 }
 
 /// No number of connections may keep the storage from opening a file.
@@ -86,14 +91,23 @@ Result<std::optional<ListenPlan>> check_endpoint(const Endpoint& endpoint, bool 
   return plan;
 }
 
-Status serve(const MemberSettings& settings, const DaemonFlags& flags, const DaemonKindInfo& info,
+Result<MemberSettings> load_fitted_settings(const DaemonFlags& flags, DaemonKind kind, Log& log) {
+  KV_ASSIGN(Settings settings, load_daemon_settings(flags));
+  KV_ASSIGN(const MemberSettings as_given, member_settings_of(settings));
+  log.set_level(as_given.log_level);
+  if (kind == DaemonKind::node) apply_memory_limit("node.memory", &settings, log);
+  if (kind == DaemonKind::coordinator) apply_memory_limit("coordinator.memory", &settings, log);
+  return member_settings_of(settings);
+}
+
+Status serve(const DaemonFlags& flags, const DaemonKindInfo& info,
              const std::function<Result<std::unique_ptr<Daemon>>(const DaemonWorld&)>& open) {
   // What is stored is its owner's alone, as the sockets are.
   ::umask(0077);
   // The daemon goes on if the reader of its log ends.
   std::signal(SIGPIPE, SIG_IGN);
   StderrLog log;
-  log.set_level(settings.log_level);
+  KV_ASSIGN(const MemberSettings settings, load_fitted_settings(flags, info.kind, log));
   PosixEnvironment posix;
   const MemberInfo self = member_of(settings);
   const Endpoint& endpoint = self.endpoint(info.kind);
@@ -171,12 +185,7 @@ int run_daemon(int argc, char** argv, const DaemonKindInfo& info,
   add_daemon_options(program, flags);
   if (const auto code = parse_command_line(program, argc, argv)) return to_int(*code);
   const Messages messages(program.name);
-  const auto settings = load_member_settings(flags);
-  if (!settings) {
-    messages.say(settings.error().what);
-    return to_int(exit_code_of(settings.error().kind));
-  }
-  if (const Status served = serve(*settings, flags, info, open); !served) {
+  if (const Status served = serve(flags, info, open); !served) {
     messages.say(served.error().what);
     return to_int(exit_code_of(served.error().kind));
   }

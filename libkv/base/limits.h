@@ -1,4 +1,4 @@
-// All bounds stand here: every queue, message, retry and wait has one.
+// The bounds that several parts of kv must agree on. Others stand beside the code that they limit.
 #pragma once
 
 #include <algorithm>

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "libkv/base/limits.h"
+#include "libkv/cli/memory_fit.h"
 
 namespace kv {
 namespace {
@@ -61,9 +62,9 @@ Status check_range(const Settings& settings, const char* name, uint64_t max) {
 }
 
 Result<uint64_t> coordinator_memory_of(const Settings& settings, uint64_t value_bytes_max) {
-  constexpr uint64_t kLeast = 128U << 20, kLargestValues = 16;
+  constexpr uint64_t kLargestValues = 16;
   const uint64_t bytes = settings.size("coordinator.memory");
-  if (bytes >= kLeast) return std::max(bytes, kLargestValues * value_bytes_max);
+  if (bytes >= kCoordinatorMemoryBytesMin) return std::max(bytes, kLargestValues * value_bytes_max);
   return fail(ErrorKind::invalid, settings.find("coordinator.memory")->origin +
                                       ": coordinator.memory must be at least 128MiB");
 }
@@ -101,10 +102,13 @@ void add_daemon_options(Program& program, DaemonFlags& flags, const std::string&
                              .target = &flags.ready_fd});
 }
 
-Result<MemberSettings> load_member_settings(const DaemonFlags& flags) {
+Result<Settings> load_daemon_settings(const DaemonFlags& flags) {
   SettingSources sources{.file = flags.config};
   if (flags.log_level) sources.flags.push_back({"log_level", "--log-level", *flags.log_level});
-  KV_ASSIGN(const Settings settings, load_settings(sources));
+  return load_settings(sources);
+}
+
+Result<MemberSettings> member_settings_of(const Settings& settings) {
   MemberSettings member;
   KV_TRY(settings.required("member"));
   member.member = settings.number("member");

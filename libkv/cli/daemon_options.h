@@ -47,8 +47,12 @@ struct MemberSettings {
   std::string repair_endpoint;
 };
 
+Result<Settings> load_daemon_settings(const DaemonFlags& flags);
 /// invalid, naming file and setting, if anything is missing or malformed.
-Result<MemberSettings> load_member_settings(const DaemonFlags& flags);
+Result<MemberSettings> member_settings_of(const Settings& settings);
+inline Result<MemberSettings> load_member_settings(const DaemonFlags& flags) {
+  return load_daemon_settings(flags).and_then(member_settings_of);
+}
 
 /// Tells whoever started the daemon that it listens: a newline to --ready-fd (then closed; the
 /// protocol of s6). No error if nobody asked. Call once.

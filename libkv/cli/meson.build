@@ -20,6 +20,7 @@ room_sources += files(
   'units.cc',
 )
 cold_sources += files(
+  'action_help.cc',
   'daemon_options.cc',
   'options.cc',
   'program.cc',
@@ -27,6 +28,7 @@ cold_sources += files(
 # kv::Db reads the settings. It must not bring CLI11 into a program, which may have another version of it.
 separate_sources += files(
   'client_options.cc',
+  'memory_fit.cc',
   'setting_text.cc',
   'settings.cc',
   'settings_file.cc',

@@ -265,6 +265,12 @@ Result<ParseOutcome> parse_words(const Program& program, const std::vector<std::
 
 std::optional<ExitCode> parse_command_line(const Program& program, int argc,
                                            const char* const* argv) {
+  return parse_command_line(program, argc, argv, [&program] { return help_text(program); });
+}
+
+std::optional<ExitCode> parse_command_line(const Program& program, int argc,
+                                           const char* const* argv,
+                                           const std::function<std::string()>& help) {
   occupy_standard_descriptors();
   Messages messages(program.name);
   const auto outcome = parse_words(program, std::vector<std::string>(argv + 1, argv + argc));
@@ -274,7 +280,7 @@ std::optional<ExitCode> parse_command_line(const Program& program, int argc,
   }
   if (*outcome == ParseOutcome::run) return std::nullopt;
   Output output;
-  output.write(*outcome == ParseOutcome::help ? help_text(program) : version_text(program));
+  output.write(*outcome == ParseOutcome::help ? help() : version_text(program));
   if (auto finished = output.finish(); !finished) {
     messages.say(finished.error().what);
     return ExitCode::local;

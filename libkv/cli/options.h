@@ -8,6 +8,7 @@
 // value and is given twice is an error.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -32,5 +33,9 @@ Result<ParseOutcome> parse_words(const Program& program, const std::vector<std::
 /// and returns the code to exit with, or nothing if the program shall run.
 std::optional<ExitCode> parse_command_line(const Program& program, int argc,
                                            const char* const* argv);
+/// The same, with `help` in place of help_text().
+std::optional<ExitCode> parse_command_line(const Program& program, int argc,
+                                           const char* const* argv,
+                                           const std::function<std::string()>& help);
 
 }  // namespace kv

@@ -24,8 +24,19 @@ std::string spelling(const Option& option) {
   return text;
 }
 
-// Two columns; the right one is wrapped at words.
-void append_entry(std::string& out, const std::string& left, const std::string& right) {
+std::string help_of(const Option& option) {
+  if (option.choices.empty()) return option.help;
+  std::string text = option.help + " (";
+  for (const auto& choice : option.choices) {
+    if (&choice != &option.choices.front()) text += ", ";
+    text += choice;
+  }
+  return text + ")";
+}
+
+}  // namespace
+
+void append_help_entry(const std::string& left, const std::string& right, std::string* out) {
   std::string line = "  " + left;
   line += line.size() + 2 <= kHelpColumn ? std::string(kHelpColumn - line.size(), ' ')
                                          : "\n" + std::string(kHelpColumn, ' ');
@@ -43,36 +54,24 @@ void append_entry(std::string& out, const std::string& left, const std::string& 
     column += end - begin;
     begin = end + 1;
   }
-  out += line + "\n";
+  *out += line + "\n";
 }
-
-std::string help_of(const Option& option) {
-  if (option.choices.empty()) return option.help;
-  std::string text = option.help + " (";
-  for (const auto& choice : option.choices) {
-    if (&choice != &option.choices.front()) text += ", ";
-    text += choice;
-  }
-  return text + ")";
-}
-
-}  // namespace
 
 std::string help_text(const Program& program) {
   std::string out = "usage: " + program.name + " [options]";
   for (const Argument& argument : program.arguments) out += synopsis(argument);
   out += "\n\n" + program.summary + ".\n\n";
   for (const Argument& argument : program.arguments) {
-    append_entry(out, argument.name, argument.help);
+    append_help_entry(argument.name, argument.help, &out);
   }
   if (!program.arguments.empty()) out += "\n";
   out += "options:\n";
   for (const Option& option : program.options) {
-    append_entry(out, spelling(option), help_of(option));
+    append_help_entry(spelling(option), help_of(option), &out);
   }
-  append_entry(out, "-h, --help", "print this and exit");
-  append_entry(out, "--version", "print the version and exit");
-  append_entry(out, "--", "end the options: all words after it are arguments");
+  append_help_entry("-h, --help", "print this and exit", &out);
+  append_help_entry("--version", "print the version and exit", &out);
+  append_help_entry("--", "end the options: all words after it are arguments", &out);
   if (!program.examples.empty()) out += "\nexamples:\n";
   for (const Example& example : program.examples) {
     out += "  # " + example.what + "\n  " + example.command + "\n";

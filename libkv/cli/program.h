@@ -71,6 +71,8 @@ struct Program {
 
 /// The text of `--help`.
 std::string help_text(const Program& program);
+/// Appends a line of a help text in two columns. The right one is wrapped at words.
+void append_help_entry(const std::string& left, const std::string& right, std::string* out);
 /// The text of `--version`: `kv-get 0.2.0`.
 std::string version_text(const Program& program);
 

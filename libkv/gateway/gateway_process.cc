@@ -10,6 +10,7 @@
 #include "libkv/base/planted.h"
 #include "libkv/base/posix_error.h"
 #include "libkv/base/stderr_log.h"
+#include "libkv/cli/memory_fit.h"
 #include "libkv/cli/message.h"
 #include "libkv/cli/options.h"
 #include "libkv/gateway/gateway_settings.h"
@@ -41,7 +42,7 @@ Status serve_as_gateway(const std::string& name, const std::string& section,
   if (flags.daemon.log_level)
     sources.flags.push_back({"log_level", "--log-level", *flags.daemon.log_level});
   if (flags.listen) sources.flags.push_back({section + ".listen", "--listen", *flags.listen});
-  KV_ASSIGN(const Settings settings, load_settings(sources));
+  KV_ASSIGN(Settings settings, load_settings(sources));
   KV_TRY(check_gateway_key(settings));
   // In a command, this variable overrides the client's key.
   if (!KV_PLANTED(gateway_takes_cluster_key)) ::unsetenv("KV_KEY_FILE");
@@ -54,6 +55,7 @@ Status serve_as_gateway(const std::string& name, const std::string& section,
   KV_ASSIGN(const Descriptor hangup, take_signals({SIGHUP}));
   StderrLog log;
   log.set_level(log_level_of(settings.text("log_level")));
+  apply_memory_limit(section + ".memory", &settings, log);
   const auto announce = [&](const std::vector<std::string>& endpoints) -> Status {
     for (const std::string& endpoint : endpoints)
       log.info("listening", {{"daemon", name}, {"endpoint", endpoint}, {"version", KV_VERSION}});
