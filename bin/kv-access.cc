@@ -8,7 +8,9 @@ int main(int argc, char** argv) {
   kv::Program program{
       .name = "kv-access",
       .summary = "Let clients connect over tcp, each by a key of its own",
-      .arguments = {{"ACTION", "list, add NAME, remove NAME, cluster-key or new-cluster-key",
+      .arguments = {{"ACTION",
+                     "list, add NAME, remove NAME, new-client NAME, public-key, cluster-key or "
+                     "new-cluster-key",
                      &options.words}},
       .options =
           {
@@ -16,11 +18,20 @@ int main(int argc, char** argv) {
               {"--keyspace-only", "NAME", "add: only this keyspace; may be given several times",
                &options.keyspaces},
               {"--dc", "NAME", "add: list this data centre's coordinators first", &options.dc},
+              {"--public-key", "KEY", "add: register the key of a file from new-client",
+               &options.public_key},
+              {"--if-absent", "", "add: succeed if the same client exists; no file is printed then",
+               &options.if_absent},
               {"--json", "", "list: print JSON", &options.json},
           },
       .examples = {{"kv-access new-cluster-key >cluster.key", "the key that all members have"},
                    {"kv-access add web --role write >web.toml", "a client, with its settings"},
-                   {"KV_CONFIG=web.toml kv-get greeting", "what the client then does"}},
+                   {"KV_CONFIG=web.toml kv-get greeting", "what the client then does"},
+                   {"kv-access new-client web --endpoint tcp://kv1:7003,tcp://kv2:7003 >web.toml",
+                    "a client's file, before the cluster exists"},
+                   {"kv-access add web --if-absent --public-key \"$(kv-access public-key --config "
+                    "web.toml)\"",
+                    "register it later"}},
   };
   kv::add_client_options(program, flags, false);
   if (const auto code = kv::parse_command_line(program, argc, argv)) return kv::to_int(*code);

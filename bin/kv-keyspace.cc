@@ -1,8 +1,8 @@
-// kv-keyspace: makes, changes, empties, drops, lists and shows keyspaces.
+// kv-keyspace: creates, changes, empties, drops, lists and shows keyspaces.
 #include <optional>
 #include <string>
 
-#include "libkv/cli/options.h"
+#include "libkv/cli/action_help.h"
 #include "libkv/cli/units.h"
 #include "libkv/command/admin/keyspaces.h"
 #include "libkv/command/admin/map_proposal.h"
@@ -21,7 +21,7 @@ struct Words {
   kv::WantedKeyspace keyspace;
   kv::Replicas r, w;
   std::optional<kv::Duration> ttl;
-  bool sloppy = false, no_transactions = false, yes = false;
+  bool sloppy = false, no_transactions = false, yes = false, if_absent = false;
   bool read_only = false, read_write = false, protect = false, unprotect = false;
 };
 
@@ -36,12 +36,13 @@ kv::Status check(const Words& words) {
   const bool is_known =
       removes || action == "create" || action == "alter" || action == "list" || action == "show";
   if (!is_known)
-    return usage("there is no action " + action + ": create, alter, empty, drop, list or show");
+    return usage("there is no action " + action + ": use create, alter, empty, drop, list or show");
   if (action == "list" && words.name) return usage("list takes no NAME");
   if (action != "list" && !words.name) return usage(action + " needs a NAME");
   const bool for_both = wanted.n || wanted.r || wanted.w || wanted.strict || words.ttl;
   if (action != "create" && (wanted.last_write_wins || words.kind))
-    return usage("--kind and --lww are create's");
+    return usage("--kind and --lww work only with create");
+  if (action != "create" && words.if_absent) return usage("--if-absent works only with create");
   if (action != "create" && (words.group_by || words.group_fields))
     return usage("key groups are fixed at creation: copy the keys into a new keyspace instead");
   if (words.group_by.value_or("").empty() && (words.group_by || words.group_fields))
@@ -52,13 +53,13 @@ kv::Status check(const Words& words) {
     return usage("--group-by needs a separator, as in --group-by /, but is followed by " +
                  separator);
   if (action != "create" && action != "alter" && words.placement)
-    return usage("--placement is for create and alter");
+    return usage("--placement works only with create and alter");
   if (action != "create" && action != "alter" && words.bytes_max)
     return usage("--bytes-max works only with create and alter");
   if (action != "create" && action != "alter" && for_both)
-    return usage("--n, --r, --w, --strict and --ttl are for create and alter");
+    return usage("--n, --r, --w, --strict and --ttl work only with create and alter");
   if (words.sloppy && (action != "alter" || wanted.strict))
-    return usage("--sloppy is alter's, and takes --strict back");
+    return usage("--sloppy works only with alter, and without --strict");
   if (action != "alter" &&
       (words.read_only || words.read_write || words.protect || words.unprotect))
     return usage("--read-only, --read-write, --protect and --unprotect work only with alter");
@@ -70,9 +71,9 @@ kv::Status check(const Words& words) {
     return usage("--transactions works only with create and alter");
   if (words.no_transactions && (action != "alter" || wanted.has_transactions))
     return usage("--no-transactions works only with alter, and without --transactions");
-  if (words.yes && !removes) return usage("--yes is for empty and drop");
+  if (words.yes && !removes) return usage("--yes works only with empty and drop");
   if (words.kind && words.kind != "ap" && words.kind != "cp")
-    return usage("--kind " + *words.kind + ": not a kind; there are ap and cp");
+    return usage("--kind " + *words.kind + " is not a kind: use ap or cp");
   return {};
 }
 
@@ -94,9 +95,9 @@ kv::Result<kv::Report> alter(kv::Session& session, const Words& words,
   if (words.no_transactions) change.transactions = kv::TransactionMode::off;
   if (change.is_empty())
     return kv::fail(kv::ErrorKind::invalid,
-                    "alter: nothing to change; there are --n, --placement, --r, --w, --strict, "
+                    "alter needs something to change: use --n, --placement, --r, --w, --strict, "
                     "--sloppy, --ttl, --bytes-max, --transactions, --no-transactions, --read-only, "
-                    "--read-write, --protect and --unprotect");
+                    "--read-write, --protect or --unprotect");
   KV_ASSIGN(const kv::HeldMap before, kv::held_map(session));
   KV_ASSIGN(kv::Report changed, kv::change_keyspace(session, *words.name, change, messages));
   const kv::Keyspace* own = before.map.keyspace(*words.name);
@@ -108,8 +109,8 @@ kv::Result<kv::Report> alter(kv::Session& session, const Words& words,
     const bool is_fresh = r + kv::number_at(changed, {"w"}) > n;
     if (is_fresh && (r + own->final_w() <= n || (change.strict == true && !own->strict)))
       messages.say(
-          "gets may miss puts from before this change until the copies are equal: kv-wait "
-          "--settled");
+          "gets may miss puts from before this change until the replicas are equal: kv-wait "
+          "--settled waits for that");
     return changed;
   }
   for (const kv::Keyspace& other : before.map.keyspaces)
@@ -138,8 +139,7 @@ kv::ExitCode remove_keys(kv::Session& session, const Words& words, const kv::Mes
                               " is protected: to remove its keys, first run kv-keyspace alter " +
                               *words.name + " --unprotect");
   if (!words.yes && !kv::can_ask())
-    return kv::tell_usage(messages,
-                          words.action + " asks first, and here is no terminal: --yes agrees");
+    return kv::tell_usage(messages, words.action + " needs confirmation: pass --yes");
   const bool drops = words.action == "drop";
   const std::string question = drops ? "drop keyspace " + *words.name + " with all its keys?"
                                      : "remove all keys of keyspace " + *words.name + "?";
@@ -155,7 +155,7 @@ kv::ExitCode remove_keys(kv::Session& session, const Words& words, const kv::Mes
   if (!late) return kv::tell_failure(messages, late.error());
   if (!late->empty())
     messages.say("no answer from member " + kv::listed(*late) +
-                 ": keys put through it until it hears of this are removed, too");
+                 ": until it learns of this change, keys that are put through it are removed, too");
   return kv::ExitCode::done;
 }
 
@@ -169,6 +169,7 @@ kv::Result<kv::Report> perform(kv::Session& session, Words& words, const kv::Mes
     if (words.placement) {
       KV_ASSIGN(words.keyspace.counts, kv::parse_copies_by_dc(*words.placement));
     }
+    if (words.if_absent) return kv::create_keyspace_if_absent(session, words.keyspace, messages);
     return kv::create_keyspace(session.client(), session.clock(), words.keyspace, timeout,
                                messages);
   }
@@ -178,6 +179,77 @@ kv::Result<kv::Report> perform(kv::Session& session, Words& words, const kv::Mes
   KV_ASSIGN(kv::Report one, kv::keyspace_of(all, *words.name));
   kv::add_what_waits(session, &one);
   return one;
+}
+
+std::vector<kv::ActionHelp> keyspace_actions() {
+  const auto with_common = [](std::vector<std::string> options) {
+    options.insert(
+        options.end(),
+        {"--placement: the number of replicas in each data centre",
+         "--r: a get waits for a number of replicas, quorum (the default), all or local-quorum",
+         "--w: the same for a put, which may also wait for each-quorum",
+         "--strict: count only a key's own replicas, and no fallbacks",
+         "--ttl: values expire after this time, unless their put has its own",
+         "--bytes-max: refuse to grow beyond this size of one replica; 0 means no limit",
+         "--transactions: allow kv-txn and kv-get --snapshot; the kind must be cp"});
+    return options;
+  };
+  const std::string yes = "--yes: do not ask for confirmation; required without a terminal";
+  return {
+      {"create",
+       "NAME",
+       "Create a keyspace",
+       "The kind, --lww and the key groups cannot be changed later.",
+       with_common(
+           {"--kind: ap (the default) keeps concurrent writes as siblings; cp is linearizable",
+            "--n: the number of replicas (3, or the number of members if that is less)",
+            "--lww: keep only the write with the highest timestamp, in place of siblings",
+            "--group-by: keys that are equal up to SEPARATOR share a partition",
+            "--group-fields: a group ends with the N-th separator (1)",
+            "--if-absent: succeed if the keyspace exists with these settings"}),
+       {{"kv-keyspace create sessions --strict --ttl 1h", "values are never stale, and expire"},
+        {"kv-keyspace create accounts --kind cp --transactions --if-absent",
+         "for a script that may run twice"}}},
+      {"alter",
+       "NAME",
+       "Change a keyspace's settings",
+       "Settings that are left out stay as they are. N changes for all keyspaces that have the "
+       "same N\nand placement.",
+       with_common(
+           {"--n: raise the number of replicas, or lower it by giving up those of dead members",
+            "--sloppy: count fallbacks again",
+            "--no-transactions: refuse transactions, and wait for the last ones to end",
+            "--read-only: refuse all puts and deletes",
+            "--read-write: accept puts and deletes again",
+            "--protect: refuse to drop or empty the keyspace",
+            "--unprotect: allow dropping and emptying again"}),
+       {{"kv-keyspace alter default --n 3", "after growing from one member to three"},
+        {"kv-keyspace alter logs --bytes-max 10GiB", "keep it from filling the disks"}}},
+      {"empty",
+       "NAME",
+       "Remove all keys of a keyspace, and keep its settings",
+       "This cannot be undone.",
+       {yes},
+       {{"kv-keyspace empty scratch --yes", "in a script"}}},
+      {"drop",
+       "NAME",
+       "Remove a keyspace with all its keys",
+       "This cannot be undone.",
+       {yes},
+       {{"kv-keyspace drop scratch", "asks first"}}},
+      {"list",
+       "",
+       "Print the settings of all keyspaces",
+       "",
+       {},
+       {{"kv-keyspace list --json", "for a script"}}},
+      {"show",
+       "NAME",
+       "Print one keyspace's settings, and how much of its size limit is used",
+       "",
+       {},
+       {{"kv-keyspace show logs", "see how full it is"}}},
+  };
 }
 
 }  // namespace
@@ -190,62 +262,52 @@ int main(int argc, char** argv) {
       .name = "kv-keyspace",
       .summary = "Create, change, empty, drop, list and show keyspaces",
       .arguments = {{"ACTION", "create, alter, empty, drop, list or show", &words.action},
-                    {"NAME", "of the keyspace, for all but list", &words.name}},
-      .options =
-          {{"--kind", "KIND",
-            "create: ap (any replica takes writes; the default) or cp (linearizable: a majority "
-            "agrees)",
-            &words.kind},
-           {"--n", "N",
-            "create: copies (min(3, members)); alter: more copies, which are made while it serves, "
-            "or fewer, by giving up the copies of dead members",
-            &words.keyspace.n},
-           {"--placement", "DC=N,…", "create, alter: so many copies in each data centre",
-            &words.placement},
-           {"--r", "R",
-            "create, alter: replicas a read waits for: a number, one, quorum (a majority of N; the "
-            "default), all, local-quorum or each-quorum",
-            &words.r},
-           {"--w", "W", "create, alter: the same for a write", &words.w},
-           {"--strict", "", "create, alter: count only a key's own replicas, not fallbacks",
-            &words.keyspace.strict},
-           {"--lww", "", "create: the last write wins; no siblings, and concurrent writes are lost",
-            &words.keyspace.last_write_wins},
-           {"--ttl", "DURATION",
-            "create, alter: values expire after this time, unless a put says another", &words.ttl},
-           {"--bytes-max", "SIZE",
-            "create, alter: refuse writes that add data once one replica of all records has this "
-            "size, such as 10GiB; 0 removes the limit",
-            &words.bytes_max},
-           {"--group-by", "SEPARATOR",
-            "create: keys that are equal up to SEPARATOR share a partition, and are scanned "
-            "quickly",
-            &words.group_by},
-           {"--group-fields", "N", "create: a group ends with the N-th separator (1)",
-            &words.group_fields},
-           {"--transactions", "",
-            "create, alter: allow kv-txn and kv-get --snapshot in a cp keyspace",
-            &words.keyspace.has_transactions},
-           {"--no-transactions", "", "alter: refuse them again, and wait for the last ones to end",
-            &words.no_transactions},
-           {"--sloppy", "", "alter: count fallbacks again", &words.sloppy},
-           {"--read-only", "", "alter: refuse all puts and deletes", &words.read_only},
-           {"--read-write", "", "alter: accept them again", &words.read_write},
-           {"--protect", "", "alter: refuse to drop or empty the keyspace", &words.protect},
-           {"--unprotect", "", "alter: allow that again", &words.unprotect},
-           {"--yes", "", "empty, drop: do not ask", &words.yes},
-           {"--json", "", "print JSON: an array for list, else an object", &json}},
-      .examples = {{"kv-keyspace create carts --n 3 --w 1", "writes wait for one replica"},
-                   {"kv-keyspace alter carts --w 2", "from now on for two"},
-                   {"kv-keyspace alter default --n 3", "begun on one member; now there are three"},
+                    {"NAME", "the keyspace, for every action but list", &words.name}},
+      .options = {{"--kind", "KIND", "create: ap (the default) or cp (linearizable)", &words.kind},
+                  {"--n", "N", "create, alter: the number of replicas", &words.keyspace.n},
+                  {"--placement", "DC=N,…", "create, alter: the replicas in each data centre",
+                   &words.placement},
+                  {"--r", "R", "create, alter: the replicas that a get waits for", &words.r},
+                  {"--w", "W", "create, alter: the replicas that a put waits for", &words.w},
+                  {"--strict", "", "create, alter: count only a key's own replicas, not fallbacks",
+                   &words.keyspace.strict},
+                  {"--lww", "", "create: the last write wins, and concurrent writes are lost",
+                   &words.keyspace.last_write_wins},
+                  {"--ttl", "DURATION", "create, alter: the default time to live of values",
+                   &words.ttl},
+                  {"--bytes-max", "SIZE", "create, alter: the size limit, such as 10GiB",
+                   &words.bytes_max},
+                  {"--group-by", "SEPARATOR", "create: keys with the same prefix share a partition",
+                   &words.group_by},
+                  {"--group-fields", "N", "create: that prefix ends with the N-th separator (1)",
+                   &words.group_fields},
+                  {"--transactions", "", "create, alter: allow transactions in a cp keyspace",
+                   &words.keyspace.has_transactions},
+                  {"--if-absent", "", "create: succeed if the keyspace exists with these settings",
+                   &words.if_absent},
+                  {"--no-transactions", "", "alter: refuse transactions again",
+                   &words.no_transactions},
+                  {"--sloppy", "", "alter: count fallbacks again", &words.sloppy},
+                  {"--read-only", "", "alter: refuse all puts and deletes", &words.read_only},
+                  {"--read-write", "", "alter: accept puts and deletes again", &words.read_write},
+                  {"--protect", "", "alter: refuse to drop or empty the keyspace", &words.protect},
+                  {"--unprotect", "", "alter: allow dropping and emptying again", &words.unprotect},
+                  {"--yes", "", "empty, drop: do not ask for confirmation", &words.yes},
+                  {"--json", "", "print the keyspace, or the list, as JSON", &json}},
+      .examples = {{"kv-keyspace create carts --n 3 --w 1", "puts wait for one of three replicas"},
+                   {"kv-keyspace alter carts --w 2", "from now on they wait for two"},
                    {"kv-keyspace create bills --placement dc1=2,dc2=1",
-                    "two copies in one data centre, and one in another"},
-                   {"kv-keyspace create events --group-by /", "ann/1 and ann/2 lie together"},
-                   {"kv-keyspace alter logs --bytes-max 10GiB", "logs cannot fill the disks"},
-                   {"kv-keyspace list", "all of them"}},
+                    "two replicas in one data centre, and one in another"},
+                   {"kv-keyspace create events --group-by /", "ann/1 and ann/2 share a partition"},
+                   {"kv-keyspace list", "print all keyspaces"}},
+      .notes =
+          "Exit: 0 done; 1 no such keyspace, or not confirmed; 2 bad input, or the change was "
+          "refused;\n"
+          "3 unavailable, and nothing was changed; 4 unknown: the change may have been made.",
   };
   kv::add_client_options(program, flags, false);
-  if (const auto code = kv::parse_command_line(program, argc, argv)) return kv::to_int(*code);
+  if (const auto code = kv::parse_command_line(program, keyspace_actions(), argc, argv))
+    return kv::to_int(*code);
   if (words.r.count != 0) words.keyspace.r = words.r.count;
   if (words.w.count != 0) words.keyspace.w = words.w.count;
   // The cluster counts microseconds, and none of them would mean that nothing expires.

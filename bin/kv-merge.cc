@@ -20,7 +20,7 @@ int main(int argc, char** argv) {
                &options.files},
               {"--r", "N", "wait for N replicas of a get instead of the keyspace's R", &options.r},
               {"--w", "N", "wait for N replicas of a put instead of the keyspace's W", &options.w},
-              {"--strict", "", "count only the key's own slots, no hints", &options.strict},
+              {"--strict", "", "count only the key's own replicas, not fallbacks", &options.strict},
           },
       .examples = {{"kv-merge cart:7 --with 'jq -s \"add | unique\"'",
                     "JSON arrays, each item once"},

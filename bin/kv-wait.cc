@@ -38,6 +38,7 @@ int main(int argc, char** argv) {
   bool settled = false;
   bool idle = false;
   bool json = false;
+  std::optional<uint64_t> member;
   kv::ClientFlags flags;
   kv::Program program{
       .name = "kv-wait",
@@ -49,9 +50,12 @@ int main(int argc, char** argv) {
                    &settled},
                   {"--idle", "",
                    "until it is settled, and no flush, compaction or purge runs or is due", &idle},
+                  {"--member", "N", "ask only about this member; the goal is --ready by default",
+                   &member},
                   {"--json", "", "print one JSON object, also after a timeout", &json}},
       .examples = {{"kv-wait --ready --timeout 30s", "after starting a cluster"},
                    {"kv-wait --settled && kv-status", "after a member has come back"},
+                   {"kv-wait --member 2 --timeout 2s", "as the readiness probe of a container"},
                    {"kv-wait --idle && du -s /var/lib/kv", "after many deletes"}},
   };
   kv::add_client_options(program, flags, false);
@@ -61,6 +65,9 @@ int main(int argc, char** argv) {
   if (const auto code = kv::parse_command_line(program, argc, argv)) return kv::to_int(*code);
 
   const kv::Messages messages(program.name);
+  if (member && (*member == 0 || *member > UINT16_MAX))
+    return kv::to_int(kv::tell_usage(messages, "--member takes a number from 1 to 65535"));
+  ready = ready || (member && !settled && !idle);
   if (ready + settled + idle != 1)
     return kv::to_int(
         kv::tell_usage(messages, "it needs exactly one of --ready, --settled and --idle"));
@@ -70,9 +77,12 @@ int main(int argc, char** argv) {
   kv::WaitGoal goal = ready ? kv::WaitGoal::ready : kv::WaitGoal::settled;
   if (idle) goal = kv::WaitGoal::idle;
   const auto say_blocker = [&messages](const std::string& why) { messages.say("blocked: " + why); };
-  const kv::Waited waited = kv::wait_for_cluster(
-      session->client(), session->clock(),
-      {.goal = goal, .timeout = session->settings().timeout, .on_blocked = say_blocker});
+  const kv::Waited waited =
+      kv::wait_for_cluster(session->client(), session->clock(),
+                           {.goal = goal,
+                            .timeout = session->settings().timeout,
+                            .member = static_cast<kv::MemberNumber>(member.value_or(0)),
+                            .on_blocked = say_blocker});
   if (json) {
     const kv::ExitCode printed = kv::print(messages, json_of(waited));
     if (printed != kv::ExitCode::done) return kv::to_int(printed);

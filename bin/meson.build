@@ -40,5 +40,5 @@ foreach group : [
       install: true, build_by_default: ships)
   endforeach
 endforeach
-programs += executable('kv-import-redis', 'kv-import-redis.cc', dependencies: libkv_dep,
+programs += executable('kv-import-redis', 'kv-import-redis.cc', dependencies: libkv_dep, link_args: ['-Wl,--gc-sections'],
   override_options: cold_options, install: true, build_by_default: ships)

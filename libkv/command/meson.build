@@ -44,6 +44,7 @@ cold_sources += files(
   'admin/access_command.cc',
   'admin/admin_word.cc',
   'admin/ask_gossip.cc',
+  'admin/differences.cc',
   'admin/disk_reading.cc',
   'admin/init_command.cc',
   'admin/keyspaces.cc',

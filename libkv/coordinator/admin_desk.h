@@ -21,7 +21,8 @@ namespace kv {
 
 inline constexpr const char* kNoMapYet =
     "this coordinator has no cluster map yet: check that its kv-gossip runs; a new cluster needs "
-    "kv-init, a new member kv-member add, and a member with an empty disk gossip.seeds";
+    "all its founders or kv-init, a new member --join or kv-member add, and a member with an empty "
+    "disk a seed that runs";
 
 class AdminDesk {
  public:

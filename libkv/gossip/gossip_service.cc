@@ -192,6 +192,9 @@ struct GossipService::Receiver {
     refuse_malformed(request, from, service.outbox_);
   }
   void on(msg::Ask&& ask) { service.on_ask(from, ask, now); }
+  void on(msg::Told&& told) {
+    if (told.answer == Answer::ok) service.on_known_members(told.report);
+  }
 };
 
 void GossipService::on_frame(PeerId from, Frame frame, Instant now) {
@@ -271,10 +274,31 @@ void GossipService::on_tick(Instant now) {
     show_own_start(now, actions);
     name_own_store(now, actions);
     confirm_addresses(now, actions);
+    ask_for_known_members(now);
   }
   perform(std::exchange(actions, {}), now);
   look_at_capabilities(now, actions);
   perform(std::move(actions), now);
+}
+
+/// After its start it asks each member twice in quick succession, and later one member a minute.
+void GossipService::ask_for_known_members(Instant now) {
+  if (!settings_.learns_former_members || !spread_.held() || now < next_members_question_) return;
+  const std::vector<MemberInfo>& members = spread_.held()->members;
+  const MemberNumber asked = members[members_questions_++ % members.size()].number;
+  if (members_questions_ >= 2 * members.size()) next_members_question_ = now + 1min;
+  if (asked != self_.number)
+    outbox_.add(peers_.peer(asked, DaemonKind::gossip), msg::Ask{1, 1s, "known-members", {}});
+}
+
+void GossipService::on_known_members(const Report& members) {
+  std::set<MemberNumber> numbers;
+  for (const Report& member : members.elements())
+    if (const uint64_t number = member.as_unsigned().value_or(0);
+        number != 0 && number <= UINT16_MAX)
+      numbers.insert(static_cast<MemberNumber>(number));
+  // After a failure, a later answer is stored.
+  if (!store_failed_) (void)store_.add_known_members(numbers);
 }
 
 void GossipService::look_at_capabilities(Instant now, GossipActions& actions) {
@@ -491,10 +515,10 @@ void GossipService::tell_if_given_up(const ClusterMap& map) {
   const MemberInfo* mapped = map.member(self_.number);
   const bool is_given_up = mapped == nullptr || mapped->state == MemberState::dead;
   if (!is_given_up || std::exchange(told_given_up_, true)) return;
-  environment_.log.warning("no_member_any_more",
-                           {{"next",
-                             "stop its daemons; to join again it needs an empty data directory, "
-                             "and kv-member add"}});
+  environment_.log.warning(
+      "no_member_any_more",
+      {{"next",
+        "stop its daemons; to join again it needs an empty data directory and a new number"}});
 }
 
 /// Warns about settings that were changed in kv.toml alone, as they have no effect.
@@ -699,9 +723,19 @@ void GossipService::on_ask(PeerId from, const msg::Ask& ask, Instant now) {
        [](GossipService& service, Instant) { return Result<Report>(service.members()); }},
       {"map-history", [](GossipService& service, Instant) { return service.map_history(); },
        Answer::io},
+      {"known-members", [](GossipService& service, Instant) { return service.known_members(); },
+       Answer::io},
+      {"founder",
+       [](GossipService& service, Instant) {
+         Report report = Report::object().set("partitions", service.founders_partitions_);
+         for (const Endpoint& seed : service.settings_.seeds) report["seeds"].append(seed);
+         return Result<Report>(std::move(report));
+       }},
       {"vouch", [](GossipService& service,
                    Instant at) { return service.vouch(at).map([] { return Report(); }); }},
   };
+  if (const Report* wanted = ask.verb == "founder" ? ask.arguments.find("partitions") : nullptr)
+    founders_partitions_ = wanted->as_unsigned().value_or(0);
   const Verb* verb = find_verb(kVerbs, ask.verb);
   if (verb == nullptr) return outbox_.add(from, unknown_verb("kv-gossip", ask));
   Result<Report> report = verb->handler(*this, now);
@@ -751,6 +785,13 @@ Report GossipService::members() const {
     }
     all.append(one.set("suspected_by", suspecters));
   }
+  return all;
+}
+
+Result<Report> GossipService::known_members() {
+  KV_ASSIGN(const std::set<MemberNumber> members, store_.known_members());
+  Report all = Report::array();
+  for (const MemberNumber member : members) all.append(member);
   return all;
 }
 

@@ -42,6 +42,8 @@ namespace kv {
 struct GossipSettings {
   std::vector<Endpoint> seeds;             ///< kv-gossips of other members, by the configuration.
   uint64_t (*resident_bytes)() = nullptr;  ///< Measures the process for its status, if set.
+  /// It asks the others which members they have known, so that a new store remembers them, too.
+  bool learns_former_members = false;
 };
 
 class GossipService final : public LoopHandler {
@@ -100,6 +102,8 @@ class GossipService final : public LoopHandler {
   void look_at_capabilities(Instant now, GossipActions& actions);
   void stop_voting();
   void name_own_store(Instant now, GossipActions& actions);
+  void ask_for_known_members(Instant now);
+  void on_known_members(const Report& members);
   void confirm_addresses(Instant now, GossipActions& actions);
   void tell_own_cluster(PeerId from, const Frame& frame);
   Addressee peer_of(const Send& send);
@@ -113,6 +117,7 @@ class GossipService final : public LoopHandler {
   void report_links(Report* status) const;
   Report members() const;
   Result<Report> map_history();
+  Result<Report> known_members();
 
   Environment& environment_;
   Transport& transport_;
@@ -137,6 +142,9 @@ class GossipService final : public LoopHandler {
   static constexpr Duration kNamingInterval = 2s;
   Instant next_naming_{};
   Instant next_confirming_{};
+  Instant next_members_question_{};
+  size_t members_questions_ = 0;
+  uint64_t founders_partitions_ = 0;  ///< As its own `kv-init --founder` has announced them.
 
   FailureDetector detector_;
   LinkCheck links_;

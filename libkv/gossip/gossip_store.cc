@@ -1,5 +1,6 @@
 #include "libkv/gossip/gossip_store.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "libkv/codec/map_codec.h"
@@ -221,6 +222,41 @@ Status GossipStore::stage(const DecidedRow& row, WallTime wall, MetaTransaction*
   for (size_t i = 0; i + kHistoryMax <= rows.size(); ++i) {
     transaction->remove(kHistory, rows[i].key);
   }
+  std::set<MemberNumber> members;
+  for (const MemberInfo& member : row.map->members) members.insert(member.number);
+  return stage_known_members(members, transaction);
+}
+
+Status GossipStore::add_known_members(const std::set<MemberNumber>& members) {
+  KV_ASSIGN(const std::set<MemberNumber> known, known_members());
+  if (std::ranges::includes(known, members)) return {};
+  MetaTransaction transaction;
+  KV_TRY(stage_known_members(members, &transaction));
+  return meta_.commit(transaction);
+}
+
+Result<std::set<MemberNumber>> GossipStore::known_members() {
+  std::set<MemberNumber> members;
+  const auto bytes = meta_.get(kTable, "known_members");
+  if (!bytes && is_missing(bytes.error())) return members;
+  if (!bytes) return fail(bytes.error());
+  MsgpackReader reader(*bytes);
+  for (size_t left = reader.array(); left > 0 && reader.ok(); --left)
+    members.insert(static_cast<MemberNumber>(reader.unsigned_integer(UINT16_MAX)));
+  KV_TRY(reader.finish("metadata: the known members"));
+  return members;
+}
+
+Status GossipStore::stage_known_members(const std::set<MemberNumber>& added,
+                                        MetaTransaction* transaction) {
+  KV_ASSIGN(std::set<MemberNumber> members, known_members());
+  const size_t before = members.size();
+  members.insert(added.begin(), added.end());
+  if (members.size() == before) return {};
+  MsgpackWriter writer;
+  writer.array(members.size());
+  for (const MemberNumber member : members) writer.unsigned_integer(member);
+  transaction->put(kTable, "known_members", writer.take());
   return {};
 }
 

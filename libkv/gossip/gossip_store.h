@@ -6,6 +6,7 @@
 //              map            the newest decided map (codec/map_codec.h)
 //              acceptor       [epoch, promised counter, member, accepted counter, member, map|nil]
 //              capabilities   [member, bits, …]
+//              known_members  [member, …] of all maps that this store has had or heard of
 //   history    epoch, 20 digits   [microseconds since 1970 here, reason]; the last kHistoryMax
 //   starts     member, 5 digits   [incarnation, start number, [retired incarnation, …],
 //                             run, knew, behind]
@@ -17,6 +18,7 @@
 // On disk: never change. Not thread-safe.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -54,6 +56,10 @@ class GossipStore {
   Status commit(const Persist& persist, WallTime wall);
   /// The last epochs, the oldest first.
   Result<std::vector<MapHistoryRow>> history();
+  /// Returns the members of all maps that this store has had, including those that have left.
+  Result<std::set<MemberNumber>> known_members();
+  /// Adds members that another kv-gossip has known. Durable when it returns.
+  Status add_known_members(const std::set<MemberNumber>& members);
   /// Adds the removal of all that a vote rests on.
   Status forget_votes(MetaTransaction* transaction);
 
@@ -70,6 +76,7 @@ class GossipStore {
   static Status stage(const CapabilitiesRow& row, WallTime wall, MetaTransaction* transaction);
   static Status stage(const Lineage& lineage, WallTime wall, MetaTransaction* transaction);
   Result<uint64_t> read_start_number();
+  Status stage_known_members(const std::set<MemberNumber>& added, MetaTransaction* transaction);
   Status stage(const StartsForgotten& forgotten, WallTime wall, MetaTransaction* transaction);
   static Status stage(const AcceptorRow& row, WallTime wall, MetaTransaction* transaction);
   static Status stage(const StartRow& row, WallTime wall, MetaTransaction* transaction);

@@ -110,7 +110,8 @@ Status check_copies(const KeyspaceChange& change, uint64_t n, const Placement& p
   if (n < 1 || n > limits::copies_max)
     return refusal("N must be between 1 and " + std::to_string(limits::copies_max));
   if (n != placement.final_n() && change.counts.empty() && !after_raise(placement).counts.empty())
-    return refusal("its copies are counted by data centre: change them with --placement");
+    return refusal(
+        "the keyspace's replicas are counted by data centre: change them with --placement");
   // A raise that lacks hosts never ends by itself.
   if (n < placement.n && (placement.target_n != 0 || placement.grows) &&
       (shortages(after_raise(placement), map.active_members()).empty() ||
@@ -275,8 +276,8 @@ Status add_keyspace(const WantedKeyspace& wanted, ClusterMap* map,
   if (wanted.kind == KeyspaceKind::cp &&
       (wanted.r || wanted.w || wanted.strict || wanted.last_write_wins))
     return refusal(
-        "a linearizable keyspace has no R, W, strict or last-write-wins: a majority "
-        "always agrees");
+        "--r, --w, --strict and --lww cannot be set in a cp keyspace: its requests always need a "
+        "majority");
   if (wanted.has_transactions && wanted.kind != KeyspaceKind::cp)
     return refusal("transactions need a linearizable keyspace: add --kind cp");
   KV_TRY(check_ttl(wanted.ttl));
@@ -324,7 +325,8 @@ Result<ClusterMap> with_changed_keyspace(const ClusterMap& map, const std::strin
                                      [&name](const Keyspace& each) { return each.name == name; });
   if (keyspace == next.keyspaces.end()) return refusal("there is no keyspace " + name);
   if (keyspace->kind == KeyspaceKind::cp && (change.r || change.w || change.strict))
-    return refusal("keyspace " + name + " is linearizable: a majority always agrees");
+    return refusal("keyspace " + name +
+                   " is cp, so R, W and strict cannot be set: its requests always need a majority");
   const Placement& placement = *map.placement(keyspace->placement);
   const uint64_t before = placement.final_n();
   const uint64_t n = change.copies(before);
@@ -458,7 +460,8 @@ Result<ClusterMap> with_client(const ClusterMap& map, const ClientAccess& client
   for (const ClientAccess& other : map.clients)
     if (other.name == client.name) return refusal("there is a client " + client.name + " already");
   if (client.role == ClientRole::admin && !client.keyspaces.empty())
-    return refusal("an admin cannot be limited to keyspaces: he could lift that himself");
+    return refusal(
+        "an admin cannot be limited to keyspaces, because an admin can change the access list");
   next.clients.push_back(client);
   KV_TRY(check(next));
   return next;

@@ -44,7 +44,7 @@ Status check_last_copies(const ClusterMap& map, MemberNumber member,
   std::set<PartitionKey> last = last_copies_at(map, member);
   std::erase_if(last, [&given_up](const PartitionKey& key) { return given_up.contains(key); });
   if (!last.empty())
-    return fail(ErrorKind::invalid, "nobody but member " + number + " has some of the keys in " +
+    return fail(ErrorKind::invalid, "only member " + number + " has some of the keys in " +
                                         keyspaces_in(map, last) +
                                         ": start it again, or give them up with --last-copies; "
                                         "while it runs, kv-member remove " +
@@ -77,9 +77,10 @@ Status check_as_planned(const ClusterMap& map, MemberNumber member, const DeadPl
   std::set<PartitionKey> more = puts_at_risk(map, member);
   std::erase_if(more, [&plan](const PartitionKey& key) { return plan.at_risk.contains(key); });
   if (!more.empty())
-    return fail(ErrorKind::invalid,
-                "another member is dead, too, and puts in " + keyspaces_in(map, more) +
-                    " may be at these alone: run the command again to see the new plan");
+    return fail(
+        ErrorKind::invalid,
+        "another member is dead, too, and puts in " + keyspaces_in(map, more) +
+            " may be stored only on dead members: run the command again to see the new plan");
   return check_voters_remain(map, member);
 }
 

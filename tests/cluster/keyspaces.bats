@@ -106,7 +106,7 @@ has_hints() {
   assert_exit 2 kv-keyspace create x --w 0
   assert_exit 2 kv-keyspace create 'a b'
   assert_exit 2 kv-keyspace create x --kind cp --w 1
-  assert_message 'a majority always agrees'
+  assert_message 'its requests always need a majority'
   assert_exit 2 kv-keyspace create x --kind oracle
   assert_exit 2 kv-keyspace create
   assert_message 'create needs a NAME'
@@ -115,7 +115,7 @@ has_hints() {
   assert_exit 2 kv-keyspace rename default
   assert_message 'there is no action rename'
   assert_exit 2 kv-keyspace drop default
-  assert_message '--yes agrees'
+  assert_message 'pass --yes'
   assert_exit 1 kv-keyspace drop carts --yes
   assert_exit 2 kv-keyspace alter default
   assert_exit 2 kv-keyspace alter default --r 4

@@ -65,7 +65,7 @@ load members
   # Only with member 4 all of them can be read.
   assert_exit 1 kv-can-stop 4
   assert_exit 2 kv-member dead 4 --yes
-  assert_message 'nobody but member 4 has some of the keys in solo'
+  assert_message 'only member 4 has some of the keys in solo'
   assert_exit 2 kv-member dead 4 --last-copies --yes --timeout 3s
   assert_message 'member 4 is alive'
   kv-cluster kill 4
@@ -85,12 +85,12 @@ load members
   kv-cluster kill 3
   await 30 kv-member dead 3 --yes
   kv-cluster kill 2 kv-repair
-  await_reason 3 'N was not lowered: member 2 is away' kv-keyspace alter default --n 2 --timeout 3s
+  await_reason 3 'N was not lowered: member 2 is down' kv-keyspace alter default --n 2 --timeout 3s
   assert_message 'N was not lowered'
 
   kv-keyspace alter default --n 2 --timeout 200s --json >altered 2>progress 3>&- &
   local alter=$!
-  await 100 grep -q 'waiting: member 2 is away' progress
+  await 100 grep -q 'waiting: member 2 is down' progress
   kv-cluster start 2 kv-repair
   wait "$alter"
   assert_equal "$(jq .n altered)" 2
@@ -149,7 +149,7 @@ load members
   kv-cluster stop 2
   cut -f 1 pairs | kv-get --tsv - | cmp - pairs
   kv-scan --tsv --r 1 | cmp - pairs
-  await 30 sh -c 'kv-status 2>&1 | grep -q "trouble: member 1 cannot finish its refill while member 2 is away"'
+  await 30 sh -c 'kv-status 2>&1 | grep -q "trouble: member 1 cannot finish its refill while member 2 is down"'
   # The empty copy alone is no answer.
   kv-cluster stop 3 kv-node
   kv-cluster stop 4 kv-node

@@ -35,12 +35,12 @@ assert_refused() {
   assert_refused 'there is no member 9' kv-member remove 9 --yes
   assert_refused 'there is no action grow' kv-member grow 4
   assert_refused 'not NUMBER=ENDPOINT' kv-member add 4
-  assert_refused '--weight is for add' kv-member remove 1 --weight 2
+  assert_refused '--weight works only with add' kv-member remove 1 --weight 2
   assert_refused 'remove needs a MEMBER' kv-member remove
-  assert_refused 'for one member at a time' kv-member remove 1 2
+  assert_refused 'takes only one member' kv-member remove 1 2
   assert_refused 'there is nothing to undo' kv-member undo 1 --yes
   run kv-member plan dead 1
-  assert_output --partial 'one alone decides on the cluster map'
+  assert_output --partial 'there is only one voter'
   assert_output --partial 'note: this is refused now: member 1 is alive'
   assert_refused 'no terminal' kv-member weight 1=2
   assert_refused 'belongs to cluster' kv-member add "2=ipc://$(kv-cluster dir 2)/gossip" --yes

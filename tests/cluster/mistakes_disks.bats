@@ -191,7 +191,7 @@ lose_one_of_two_holders() {
 @test "kv-member vouch is refused while the voters run" {
   start_cluster 3 --partitions 4
   assert_exit 2 kv-member vouch 3 --yes
-  assert_message 'member 3 counts already'
+  assert_message "member 3's start is confirmed already"
   assert_exit 2 kv-member vouch 9 --yes
   assert_message 'there is no member 9'
   # Without its kv-gossip's socket, member 3's kv-node cannot reach the voters.

@@ -287,7 +287,7 @@ EOF
     kv-keyspace create "$carts"
     kv-put --keyspace "$carts" key value
     agree_and_expect 2
-    grep "nothing was removed: keyspace $carts was emptied or made anew" terminal
+    grep "nothing was removed: keyspace $carts was emptied or recreated" terminal
     assert_equal "$(kv-get --keyspace "$carts" key)" value
   done
   run_until_question "kv-keyspace drop $carts"

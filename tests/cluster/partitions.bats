@@ -35,7 +35,7 @@ sees_down() {
   assert_exit 3 on 3 kv-put --keyspace sold --timeout 2s k minority
   assert_equal "$(on 3 kv-get --r 1 k)" before
   await 60 has_trouble 'the network is split .*[(]members 1 and 2; member 3[)]: repair the network'
-  status_is '.verdict.next == "recipe \"The network is split\" in operations.md"'
+  status_is '.verdict.next == "recipe \"The network is split\" in troubleshooting.md"'
   assert_exit 2 on 1 kv-member dead 3 --yes
   assert_message 'member 3 runs, although the others do not hear it'
   kv-cluster heal

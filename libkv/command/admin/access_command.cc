@@ -6,6 +6,7 @@
 
 #include <sys/stat.h>
 
+#include "libkv/command/admin/differences.h"
 #include "libkv/command/admin/map_proposal.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/report_path.h"
@@ -131,14 +132,23 @@ std::vector<Endpoint> rotated_coordinators(const ClusterMap& map, const std::str
   return active;
 }
 
-/// The settings' file of a client.
-std::string settings_text(const ClusterMap& map, const std::vector<std::string>& dcs,
-                          const ClientAccess& client, const CurveKeys& keys, const KeyPair& own) {
-  std::string endpoints;
+Result<std::vector<Endpoint>> coordinators_for(const ClusterMap& map, const ClientAccess& client,
+                                               const std::optional<std::string>& first_dc) {
+  KV_ASSIGN(const auto dcs, ordered_data_centres(map, first_dc));
+  std::vector<Endpoint> endpoints;
   for (const std::string& dc : dcs)
-    for (const Endpoint& endpoint : rotated_coordinators(map, dc, turn_of(client.key)))
-      endpoints += (endpoints.empty() ? "\"" : ", \"") + endpoint + "\"";
-  return "# What client " + client.name +
+    for (Endpoint& endpoint : rotated_coordinators(map, dc, turn_of(client.key)))
+      endpoints.push_back(std::move(endpoint));
+  return endpoints;
+}
+
+/// Returns a client's settings file.
+std::string settings_text(const std::string& name, const std::vector<Endpoint>& coordinators,
+                          const CurveKeys& keys, const KeyPair& own) {
+  std::string endpoints;
+  for (const Endpoint& endpoint : coordinators)
+    endpoints.append(endpoints.empty() ? "\"" : ", \"").append(endpoint).append("\"");
+  return "# What client " + name +
          " needs to connect. It holds a secret: keep its mode 600, and name it in KV_CONFIG.\n"
          "[client]\nendpoint = [" +
          endpoints + "]\n" + cluster_key_line(keys) + "secret_key = \"" + key_text(own.secret_key) +
@@ -155,19 +165,20 @@ ExitCode print_secret(const Messages& messages, const std::string& text) {
   return print(messages, text);
 }
 
-Result<ExitCode> add(Session& session, const AccessOptions& options, const Messages& messages) {
-  ClientAccess client;
-  client.name = options.words[1];
-  client.keyspaces = options.keyspaces;
-  KV_ASSIGN(client.role, role_of(options.role));
-  KV_TRY(need_cluster_key(session));
-  KV_ASSIGN(const HeldMap held, held_map(session));
+const ClientAccess* client_named(const ClusterMap& map, const std::string& name) {
+  const auto found = std::ranges::find(map.clients, name, &ClientAccess::name);
+  return found != map.clients.end() ? &*found : nullptr;
+}
+
+/// Makes the client's keys, adds it, and prints its file.
+Result<ExitCode> add_with_new_key(Session& session, const HeldMap& held, ClientAccess client,
+                                  const AccessOptions& options, const Messages& messages) {
   const KeyPair own = new_key_pair_with_turn(next_turn(held.map));
   client.key = own.public_key;
   std::string text;
   const auto change = [&](const ClusterMap& map) -> Result<ClusterMap> {
-    KV_ASSIGN(const auto dcs, ordered_data_centres(map, options.dc));
-    text = settings_text(map, dcs, client, session.client().keys(), own);
+    KV_ASSIGN(const auto coordinators, coordinators_for(map, client, options.dc));
+    text = settings_text(client.name, coordinators, session.client().keys(), own);
     return with_client(map, client);
   };
   // The secret exists nowhere else, so it is printed before a wait that may be interrupted.
@@ -179,20 +190,103 @@ Result<ExitCode> add(Session& session, const AccessOptions& options, const Messa
   return printed;
 }
 
+Result<ExitCode> add(Session& session, const AccessOptions& options, const Messages& messages) {
+  ClientAccess client;
+  client.name = options.words[1];
+  client.keyspaces = options.keyspaces;
+  KV_ASSIGN(client.role, role_of(options.role));
+  if (options.public_key) {
+    const Result<std::string> key = parse_key(*options.public_key);
+    if (!key) return fail(ErrorKind::invalid, "--public-key: " + key.error().what);
+    client.key = *key;
+  } else {
+    KV_TRY(need_cluster_key(session));
+  }
+  KV_ASSIGN(HeldMap held, held_map(session));
+  if (const ClientAccess* owner = held.map.client(client.key);
+      owner != nullptr && owner->name != client.name)
+    return fail(
+        ErrorKind::invalid,
+        "client " + owner->name + " has this key already: make another with kv-access new-client");
+  if (!options.if_absent || client_named(held.map, client.name) == nullptr) {
+    const auto change = [&client](const ClusterMap& map) { return with_client(map, client); };
+    Result<ExitCode> added = options.public_key
+                                 ? change_map(session, held, messages, change).map([](const auto&) {
+                                     return ExitCode::done;
+                                   })
+                                 : add_with_new_key(session, held, client, options, messages);
+    if (added || !options.if_absent || added.error().kind != ErrorKind::invalid) return added;
+    // Another command may have added it at the same time.
+    KV_ASSIGN(held, held_map(session));
+    if (client_named(held.map, client.name) == nullptr) return added;
+  }
+  KV_TRY(check_same_client(*client_named(held.map, client.name), client));
+  if (!options.public_key)
+    messages.say("client " + client.name +
+                 " exists, so no file is printed: its secret key cannot be recovered; if its file "
+                 "is lost, remove the client and add it again");
+  return ExitCode::done;
+}
+
+/// Makes a client's file without asking the cluster, which need not exist yet.
+Result<ExitCode> new_client(const std::string& name, const ClientFlags& flags,
+                            const Messages& messages) {
+  if (std::ranges::any_of(name, [](unsigned char byte) { return byte < ' ' || byte > '~'; }))
+    return fail(ErrorKind::invalid, "a client's name must be printable ASCII");
+  KV_ASSIGN(const Settings settings, load_settings(setting_sources(flags)));
+  if (!settings.has("client.endpoint"))
+    return fail(ErrorKind::invalid,
+                "new-client needs the coordinators for the file: name them with --endpoint");
+  KV_ASSIGN(Session session, Session::open(flags));
+  KV_TRY(need_cluster_key(session));
+  std::vector<Endpoint> endpoints = session.settings().endpoints;
+  for (const Endpoint& endpoint : endpoints)
+    if (!endpoint.starts_with("tcp:"))
+      return fail(ErrorKind::invalid,
+                  endpoint +
+                      " is not a tcp endpoint, so the client's key would not apply: "
+                      "name the coordinators with --endpoint");
+  const KeyPair own = new_key_pair();
+  std::rotate(
+      endpoints.begin(),
+      endpoints.begin() + static_cast<ptrdiff_t>(turn_of(own.public_key) % endpoints.size()),
+      endpoints.end());
+  return print_secret(messages, settings_text(name, endpoints, session.client().keys(), own));
+}
+
+Result<ExitCode> print_public_key(const ClientFlags& flags, const Messages& messages) {
+  KV_ASSIGN(const Settings settings, load_settings(setting_sources(flags)));
+  if (!settings.has("client.secret_key"))
+    return fail(ErrorKind::invalid,
+                "the settings have no client.secret_key: name a client's file with --config");
+  KV_ASSIGN(const KeyPair own, parse_secret_key(settings.text("client.secret_key")));
+  return print(messages, key_text(own.public_key) + '\n');
+}
+
 Result<ExitCode> run(const AccessOptions& options, const ClientFlags& flags,
                      const Messages& messages) {
   const std::string action = options.words.empty() ? "list" : options.words[0];
-  const bool is_named = action == "add" || action == "remove";
-  const bool is_known =
-      is_named || action == "list" || action == "new-cluster-key" || action == "cluster-key";
+  const bool is_named = action == "add" || action == "remove" || action == "new-client";
+  const bool is_known = is_named || action == "list" || action == "new-cluster-key" ||
+                        action == "cluster-key" || action == "public-key";
   if (!is_known)
-    return fail(ErrorKind::invalid, "there is no action " + action +
-                                        ": list, add, remove, cluster-key or new-cluster-key");
+    return fail(
+        ErrorKind::invalid,
+        "there is no action " + action +
+            ": use list, add, remove, new-client, public-key, cluster-key or new-cluster-key");
   if (options.words.size() > (is_named ? 2u : 1u) || (is_named && options.words.size() < 2))
     return fail(ErrorKind::invalid,
-                is_named ? action + " needs one NAME" : action + " stands alone");
-  if (options.dc && action != "add") return fail(ErrorKind::invalid, "--dc applies only to add");
+                is_named ? action + " needs one NAME" : action + " takes no argument");
+  if (options.dc && (action != "add" || options.public_key))
+    return fail(ErrorKind::invalid, "--dc applies only to add, and without --public-key");
+  if ((options.public_key || options.if_absent) && action != "add")
+    return fail(ErrorKind::invalid, "--public-key and --if-absent apply only to add");
+  if (action == "new-client" && (options.role != "read" || !options.keyspaces.empty()))
+    return fail(ErrorKind::invalid,
+                "a client's file has no role or keyspaces: give them to kv-access add");
   if (action == "new-cluster-key") return print_secret(messages, key_file_text(new_key_pair()));
+  if (action == "new-client") return new_client(options.words[1], flags, messages);
+  if (action == "public-key") return print_public_key(flags, messages);
   KV_ASSIGN(Session session, Session::open(flags));
   if (action == "add") return add(session, options, messages);
   if (action == "cluster-key") {

@@ -12,10 +12,12 @@
 namespace kv {
 
 struct AccessOptions {
-  std::vector<std::string> words;  ///< `list`, `add NAME`, `remove NAME`, `new-cluster-key`.
+  std::vector<std::string> words;  ///< The action, and a client's name if it needs one.
   std::string role = "read";
-  std::vector<std::string> keyspaces;  ///< Empty: all.
-  std::optional<std::string> dc;       ///< The data centre whose coordinators come first.
+  std::vector<std::string> keyspaces;     ///< Empty: all.
+  std::optional<std::string> dc;          ///< The data centre whose coordinators come first.
+  std::optional<std::string> public_key;  ///< Of a client whose file was made in advance.
+  bool if_absent = false;
   bool json = false;
 };
 

@@ -82,7 +82,7 @@ Status check_holders_run(const ClusterSurvey& found, const KnownLosses& losses) 
                                               "start them, or declare it dead");
     if (!flag_at(*member->status, {"node", "start_judged"}))
       return fail(ErrorKind::unavailable,
-                  name + " has no verdict on its start yet: kv-status says what it waits for");
+                  name + "'s start is not confirmed by the voters yet: kv-status says why");
   }
   return {};
 }
@@ -150,7 +150,8 @@ Status check_needs_vouching(const ClusterSurvey& found, MemberNumber number) {
   const bool votes =
       flag_at(status, {"gossip", "voter"}) && flag_at(status, {"gossip", "start_judged"});
   if (flag_at(status, {"node", "start_judged"}) && (votes || !is_voter))
-    return fail(ErrorKind::invalid, name + " counts already: there is nothing to vouch for");
+    return fail(ErrorKind::invalid,
+                name + "'s start is confirmed already, so there is nothing to vouch for");
   size_t judges = 0;
   for (const MemberSurvey& other : found.members) {
     if (!other.status) continue;

@@ -12,7 +12,7 @@ Result<std::pair<MemberNumber, Endpoint>> parse_member(const std::string& text) 
   const bool is_whole =
       equals != std::string::npos && parsed.ec == std::errc() && parsed.ptr == text.data() + equals;
   if (!is_whole || number < 1 || number > 65535)
-    return fail(ErrorKind::invalid, text + ": not NUMBER=ENDPOINT, NUMBER from 1 to 65535");
+    return fail(ErrorKind::invalid, text + " is not NUMBER=ENDPOINT with a NUMBER from 1 to 65535");
   return std::pair(static_cast<MemberNumber>(number), text.substr(equals + 1));
 }
 
@@ -22,7 +22,7 @@ Result<msg::Introduced> check_introduced(const Result<msg::Introduced>& asked, M
                                          const Endpoint& endpoint, const ClusterId& of) {
   if (!asked && asked.error().kind == ErrorKind::denied)
     return fail(ErrorKind::denied, asked.error().what +
-                                       "; a kv-gossip lets in who has the cluster's key: name its "
+                                       "; kv-gossip requires the cluster's key: name its "
                                        "file in KV_KEY_FILE");
   if (!asked) return fail(asked.error());
   const msg::Introduced& answer = *asked;
@@ -41,8 +41,8 @@ Result<msg::Introduced> check_introduced(const Result<msg::Introduced>& asked, M
             "; nothing was done" +
             (is_of_none || !of.is_none()
                  ? ""
-                 : " (one that was a member once joins with an empty data directory, and one that "
-                   "is declared dead under a new number)"));
+                 : " (a former member needs an empty data directory to join, and a dead one also "
+                   "needs a new number)"));
   return answer;
 }
 

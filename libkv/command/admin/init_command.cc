@@ -8,9 +8,11 @@
 #include "libkv/base/limits.h"
 #include "libkv/base/posix_environment.h"
 #include "libkv/cli/output.h"
+#include "libkv/cli/units.h"
 #include "libkv/command/admin/ask_gossip.h"
 #include "libkv/command/admin/map_wait.h"
 #include "libkv/command/answers.h"
+#include "libkv/command/report_path.h"
 #include "libkv/command/session.h"
 #include "libkv/protocol/first_map.h"
 
@@ -19,8 +21,11 @@ namespace kv {
 namespace {
 
 constexpr Duration kInitPause = 100ms;
-/// With --if-absent, a silent member must not keep it from asking the others.
+/// If an existing cluster is accepted, a silent member must not keep kv-init from asking the
+/// others.
 constexpr Duration kLookTime = 2s, kVoteTime = 5s;
+constexpr Duration kFirstProgress = 2s, kProgressInterval = 10s, kTurnTime = 500ms;
+constexpr uint64_t kDefaultPartitions = 256;
 
 Result<std::map<MemberNumber, Endpoint>> parse_members(const std::vector<std::string>& texts) {
   std::map<MemberNumber, Endpoint> members;
@@ -43,13 +48,42 @@ Status check_partitions(uint64_t partitions) {
                                       ": not a power of 2 up to " + std::to_string(kPartitionsMax));
 }
 
+/// `report` is the answer of another founder's kv-gossip. One that cannot reach itself has
+/// announced no partitions.
+Status check_founder(const Endpoint& other, const Report& report, const std::string& wanted_seeds,
+                     uint64_t partitions) {
+  std::string seeds;
+  for (const Report& seed : elements_at(report, {"seeds"}))
+    seeds.append(seeds.empty() ? "" : ", ").append(seed.as_text().value_or(""));
+  if (seeds != wanted_seeds)
+    return fail(ErrorKind::invalid,
+                "no cluster is created, because the founders' lists differ: " + other +
+                    " has the seeds [" + seeds + "], and this founder has [" + wanted_seeds +
+                    "]; give all the same --founders, and no --seed");
+  const uint64_t theirs = number_at(report, {"partitions"});
+  if (theirs == 0 || theirs == partitions) return {};
+  return fail(ErrorKind::invalid, "no cluster is created, because " + other + " wants " +
+                                      std::to_string(theirs) + " partitions, and this founder " +
+                                      std::to_string(partitions) +
+                                      ": give all the same --partitions");
+}
+
+tl::unexpected<Error> differs(const ClusterMap& map, const std::string& how) {
+  return fail(ErrorKind::invalid, "cluster " + map.cluster.to_hex() + " exists, but " + how);
+}
+
 class Init {
  public:
-  explicit Init(const InitOptions& options) : options_(options) {}
+  explicit Init(const InitOptions& options)
+      : options_(options),
+        partitions_(options.partitions.value_or(kDefaultPartitions)),
+        accepts_cluster_(options.if_absent || options.founder) {}
 
   Result<FirstMap> run(const Messages& messages) {
     KV_ASSIGN(const auto members, parse_members(options_.members));
-    KV_TRY(check_partitions(options_.partitions));
+    KV_TRY(check_partitions(partitions_));
+    if (options_.founder && (*options_.founder > UINT16_MAX || !members.contains(founder())))
+      return fail(ErrorKind::invalid, "--founder must be the number of one --member");
     // Over ipc the settings are not read, so that a broken file does not matter.
     const bool has_tcp = std::any_of(members.begin(), members.end(), [](const auto& member) {
       return member.second.starts_with("tcp:");
@@ -57,10 +91,17 @@ class Init {
     if (has_tcp) {
       KV_ASSIGN(keys_, member_keys());
     }
-    const Instant deadline = clock_.now() + options_.timeout;
-    for (;;) {
-      Result<FirstMap> made = try_once(members, deadline, messages);
-      if (!made && may_pass(made.error().kind) && clock_.now() + kInitPause < deadline) {
+    if (options_.only_waits && !options_.founder)
+      return fail(ErrorKind::invalid, "--no-create works only with --founder");
+    deadline_ = clock_.now() + options_.timeout;
+    for (Instant next_report = clock_.now() + kFirstProgress;;) {
+      Result<FirstMap> made = try_once(members, deadline_, messages);
+      if (!made && may_pass(made.error().kind) && clock_.now() + kInitPause < deadline_) {
+        if (options_.founder && listeners_.empty() && made.error().kind == ErrorKind::unavailable &&
+            clock_.now() >= next_report) {
+          report_waiting(members, made.error(), messages);
+          next_report = clock_.now() + kProgressInterval;
+        }
         std::this_thread::sleep_for(kInitPause);
         continue;
       }
@@ -72,35 +113,134 @@ class Init {
  private:
   using Members = std::map<MemberNumber, Endpoint>;
 
-  /// Another kv-init can make a try end in a conflict, or without an answer.
+  /// An attempt can end in a conflict, or without an answer, if another kv-init runs.
   bool may_pass(ErrorKind kind) const {
     return kind == ErrorKind::unavailable ||
-           (options_.if_absent && (kind == ErrorKind::conflict || kind == ErrorKind::unknown));
+           (accepts_cluster_ && (kind == ErrorKind::conflict || kind == ErrorKind::unknown));
   }
 
   Result<FirstMap> try_once(const Members& members, Instant deadline, const Messages& messages) {
-    if (const MapPointer map = options_.if_absent ? find_cluster(members, deadline) : nullptr) {
+    if (options_.founder) {
+      if (const MapPointer map = find_founders_cluster(members)) {
+        KV_TRY(check_has_founder(*map));
+        messages.say("the cluster exists already");
+        return FirstMap{*map, {}};
+      }
+      if (options_.only_waits)
+        return fail(ErrorKind::unavailable, "no founder has heard of the cluster yet");
+      announce_partitions(members);
+    } else if (const MapPointer map =
+                   options_.if_absent ? find_cluster(members, deadline) : nullptr) {
       KV_TRY(check_is_the_same(members, *map));
       return FirstMap{*map, {}};
     }
     std::vector<msg::Introduced> introduced;
     for (const auto& [number, endpoint] : members) {
       const Instant until =
-          options_.if_absent ? std::min(deadline, clock_.now() + kLookTime) : deadline;
+          accepts_cluster_ ? std::min(deadline, clock_.now() + kLookTime) : deadline;
       Result<msg::Introduced> answer = introduce(keys_, number, endpoint, clock_, until);
-      // Another kv-init may have succeeded since the search.
-      if (!answer && options_.if_absent && find_cluster({{number, endpoint}}, deadline))
+      // The member may have got a map since the search, or have been too busy to send it.
+      if (!answer && accepts_cluster_ &&
+          answer.error().what.find(" belongs to cluster ") != std::string::npos)
         answer.error().kind = ErrorKind::conflict;
+      if (!answer) listeners_.clear();
       KV_TRY(answer);
       introduced.push_back(std::move(*answer));
     }
     FirstMapOptions first;
     first.cluster = {system_entropy(), system_entropy()};
-    first.partitions = static_cast<uint32_t>(options_.partitions);
+    first.partitions = static_cast<uint32_t>(partitions_);
     KV_ASSIGN(FirstMap made, first_map(introduced, first));
+    if (options_.founder) KV_TRY(listen(members, introduced, messages));
     KV_TRY(propose(members, made.map));
-    wait_for_first_map(keys_, clock_, made.map, options_.timeout, messages);
+    wait_for_first_map(keys_, clock_, made.map, options_.founder ? kVoteTime : options_.timeout,
+                       messages);
     return made;
+  }
+
+  MemberNumber founder() const { return static_cast<MemberNumber>(*options_.founder); }
+
+  /// Fails until the same processes have been without a map for the whole time. A member with seeds
+  /// takes the map of any cluster that has it and speaks to it.
+  Status listen(const Members& members, const std::vector<msg::Introduced>& introduced,
+                const Messages& messages) {
+    std::vector<uint64_t> processes(introduced.size());
+    std::ranges::transform(introduced, processes.begin(), &msg::Introduced::process);
+    if (processes != listeners_) {
+      listeners_ = std::move(processes);
+      // The founders take turns, so that their proposals seldom meet.
+      listen_until_ = clock_.now() + options_.listen_time +
+                      kTurnTime * std::distance(members.begin(), members.find(founder()));
+      deadline_ = std::max(deadline_, listen_until_ + 4 * kVoteTime);
+      messages.say(
+          "all founders answer, and none has a cluster: listening for an existing one for " +
+          format_duration(options_.listen_time));
+    }
+    if (clock_.now() < listen_until_)
+      return fail(ErrorKind::unavailable, "the founders are listening");
+    return check_founders_agree(members);
+  }
+
+  /// Tells the founder's kv-gossip which number of partitions it wants, for the others to compare.
+  void announce_partitions(const Members& members) {
+    const Question question{members.at(founder()), "founder",
+                            Report::object().set("partitions", partitions_)};
+    ask_each(keys_, {question}, kLookTime);
+  }
+
+  /// Founders with different lists could each create a cluster. A difference is reported even if
+  /// other founders are silent.
+  Status check_founders_agree(const Members& members) {
+    std::string wanted;
+    std::vector<Question> questions;
+    for (const auto& [number, endpoint] : members) {
+      wanted.append(wanted.empty() ? "" : ", ").append(endpoint);
+      questions.push_back({endpoint, "founder", Report()});
+    }
+    const std::vector<Result<Report>> answers = ask_each(keys_, questions, kLookTime);
+    Status answered;
+    for (size_t i = 0; i < answers.size(); ++i) {
+      answered = answers[i] ? answered : fail(answers[i].error());
+      if (answers[i])
+        KV_TRY(check_founder(questions[i].endpoint, *answers[i], wanted, partitions_));
+    }
+    return answered;
+  }
+
+  void report_waiting(const Members& members, const Error& why, const Messages& messages) {
+    if (options_.only_waits) return messages.say("waiting: " + why.what);
+    const Status agree = check_founders_agree(members);
+    if (!agree && agree.error().kind == ErrorKind::invalid) return messages.say(agree.error().what);
+    const bool may_have_other_key = why.what.ends_with("this key");
+    messages.say("the cluster is created when all founders answer: " + why.what +
+                 (may_have_other_key ? "; give all founders the same key file" : ""));
+  }
+
+  Status check_has_founder(const ClusterMap& map) const {
+    if (map.member(founder()) == nullptr || map.is_dead(founder()))
+      return differs(
+          map,
+          "member " + std::to_string(founder()) +
+              " is not in it or was declared dead: join with a new number and an empty directory");
+    return options_.partitions ? check_has_partitions(map) : Status();
+  }
+
+  Status check_has_partitions(const ClusterMap& map) const {
+    if (map.partitions() == partitions_) return {};
+    return differs(map, "has " + std::to_string(map.partitions()) + " partitions, not " +
+                            std::to_string(partitions_));
+  }
+
+  /// Returns the newest map that a founder has, or null. The founder's own decides the cluster.
+  MapPointer find_founders_cluster(const Members& members) {
+    MapPointer newest = find_cluster({*members.find(founder())}, Instant::max());
+    for (const auto& member : members) {
+      const MapPointer map =
+          member.first != founder() ? find_cluster({member}, Instant::max()) : nullptr;
+      if (map && (!newest || (map->cluster == newest->cluster && map->epoch > newest->epoch)))
+        newest = map;
+    }
+    return newest;
   }
 
   Result<msg::Introduced> look_at(const Endpoint& endpoint, Instant deadline) {
@@ -122,22 +262,17 @@ class Init {
 
   /// A member that is silent, or has lost its disk, is no difference.
   Status check_is_the_same(const Members& members, const ClusterMap& map) {
-    const auto differs = [&map](const std::string& how) {
-      return fail(ErrorKind::invalid, "cluster " + map.cluster.to_hex() + " exists, but " + how);
-    };
-    if (map.partitions() != options_.partitions)
-      return differs("has " + std::to_string(map.partitions()) + " partitions, not " +
-                     std::to_string(options_.partitions));
+    KV_TRY(check_has_partitions(map));
     for (const auto& [number, endpoint] : members) {
       const std::string name = "member " + std::to_string(number);
       const Result<msg::Introduced> answer = look_at(endpoint, Instant::max());
       if (answer && answer->member.number != number)
-        return differs(endpoint + " is member " + std::to_string(answer->member.number) + ", not " +
-                       std::to_string(number));
+        return differs(map, endpoint + " is member " + std::to_string(answer->member.number) +
+                                ", not " + std::to_string(number));
       if (answer && answer->epoch != 0 && answer->cluster != map.cluster)
-        return differs(name + " belongs to cluster " + answer->cluster.to_hex());
+        return differs(map, name + " belongs to cluster " + answer->cluster.to_hex());
       if (map.member(number) == nullptr || map.is_dead(number))
-        return differs(name + " is not in it: see kv-member");
+        return differs(map, name + " is not in it: see kv-member");
     }
     return {};
   }
@@ -145,7 +280,7 @@ class Init {
   Status propose(const Members& members, const ClusterMap& map) {
     // The wait for the members must not use up the time of the vote.
     const Duration time =
-        options_.if_absent ? std::min(options_.timeout, kVoteTime) : options_.timeout;
+        accepts_cluster_ ? std::min(options_.timeout, kVoteTime) : options_.timeout;
     const Instant deadline = clock_.now() + time;
     msg::Propose propose;
     propose.id = system_entropy();
@@ -162,8 +297,13 @@ class Init {
   }
 
   const InitOptions& options_;
+  const uint64_t partitions_;
+  const bool accepts_cluster_;
   CurveKeys keys_;
   SystemClock clock_;
+  std::vector<uint64_t> listeners_;  // The founders' processes, as long as all answer.
+  Instant listen_until_{};
+  Instant deadline_{};
 };
 
 std::string shown(const ClusterMap& map) {

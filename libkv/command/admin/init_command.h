@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,10 +15,17 @@ namespace kv {
 
 struct InitOptions {
   std::vector<std::string> members;  ///< `NUMBER=ENDPOINT` of each member's kv-gossip.
-  uint64_t partitions = 256;
+  std::optional<uint64_t> partitions;
   Duration timeout = 10s;
   bool json = false;
   bool if_absent = false;  ///< A cluster that has these members already is no error.
+  /// The member on whose behalf it runs. Any cluster that has this member is then no error, and a
+  /// new one is created only after all members have been without a map for `listen_time`.
+  std::optional<uint64_t> founder;
+  /// Surviving members try those that are down about once a second, and may first have to look up
+  /// their names again, which they do at least every ten seconds.
+  Duration listen_time = 15s;
+  bool only_waits = false;  ///< The founder never creates a cluster.
 };
 
 ExitCode run_init(const InitOptions& options, const Messages& messages);

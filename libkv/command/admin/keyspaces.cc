@@ -6,6 +6,7 @@
 #include "libkv/base/limits.h"
 #include "libkv/cli/setting_text.h"
 #include "libkv/cli/units.h"
+#include "libkv/command/admin/differences.h"
 #include "libkv/command/admin/long_wait.h"
 #include "libkv/command/admin/map_proposal.h"
 #include "libkv/command/admin/map_wait.h"
@@ -158,7 +159,7 @@ Result<Report> create_keyspace(Client& client, Clock& clock, const WantedKeyspac
                         allowance_for_map(number_at(first.report, {"partitions"}));
   const Result<msg::Told> told = client.ask(first.endpoint, "keyspace-create", arguments, left);
   if (!told)
-    return fail(ErrorKind::unknown, "the keyspace may have been made: " + told.error().what);
+    return fail(ErrorKind::unknown, "the keyspace may have been created: " + told.error().what);
   if (told->answer != Answer::ok) return fail(error_of_change(told->answer, told->detail));
   const uint64_t epoch = number_at(told->report, {"epoch"});
   wait_for_map(client, clock, first, epoch, timeout, messages);
@@ -167,6 +168,25 @@ Result<Report> create_keyspace(Client& client, Clock& clock, const WantedKeyspac
   KV_TRY(check_made(made, keyspace));
   warn_of_small_transactions(made, messages);
   return made;
+}
+
+Result<Report> create_keyspace_if_absent(Session& session, const WantedKeyspace& keyspace,
+                                         const Messages& messages) {
+  const Duration timeout = session.settings().timeout;
+  KV_ASSIGN(HeldMap held, held_map(session));
+  if (held.map.keyspace(keyspace.name) == nullptr) {
+    Result<Report> made =
+        create_keyspace(session.client(), session.clock(), keyspace, timeout, messages);
+    if (made || !made.error().what.ends_with(" already")) return made;
+    // Another command has created it at the same time.
+    KV_ASSIGN(held, held_map(session));
+    if (held.map.keyspace(keyspace.name) == nullptr) return made;
+  }
+  KV_TRY(check_same_keyspace(held.map, keyspace));
+  wait_for_map(session.client(), session.clock(), {held.endpoint, view_of(held.map)},
+               held.map.keyspace(keyspace.name)->created, timeout, messages);
+  return keyspace_after_change(session.client(), session.clock(), held.endpoint, keyspace.name,
+                               timeout);
 }
 
 namespace {
@@ -212,8 +232,8 @@ Result<ClusterMap> map_for_proof(Session& session, const std::string& name,
               survey(session.client(), session.clock(), {.timeout = timeout}));
     const MemberNumber member = first_unready_member(found, held.map);
     if (member == 0) return std::move(held.map);
-    const std::string why =
-        "member " + std::to_string(member) + " is away, refills or lacks the newest map";
+    const std::string why = "member " + std::to_string(member) +
+                            " is down, is refilling, or lacks the newest cluster map";
     if (session.clock().now() >= deadline)
       return fail(ErrorKind::unavailable,
                   "N was not lowered: " + why + "; see kv-status, and try again");
@@ -344,7 +364,7 @@ Status check_is_the_same(const ClusterMap& map, const std::string& name, Keyspac
   const Keyspace* keyspace = map.keyspace(name);
   if (keyspace == nullptr || keyspace->id == id) return {};
   return fail(ErrorKind::invalid, "nothing was removed: keyspace " + name +
-                                      " was emptied or made anew meanwhile, and may have new keys");
+                                      " was emptied or recreated meanwhile, and may have new keys");
 }
 
 }  // namespace

@@ -19,6 +19,10 @@ namespace kv {
 Result<Report> create_keyspace(Client& client, Clock& clock, const WantedKeyspace& keyspace,
                                Duration timeout, const Messages& messages);
 
+/// The same, but an equal keyspace that exists is returned, too (differences.h).
+Result<Report> create_keyspace_if_absent(Session& session, const WantedKeyspace& keyspace,
+                                         const Messages& messages);
+
 /// Changes its settings, and waits as create_keyspace() does. Errors: the same; unknown, too, if
 /// a coordinator has not confirmed that the keyspace is read-only.
 Result<Report> change_keyspace(Session& session, const std::string& name,

@@ -35,7 +35,7 @@ tl::unexpected<Error> refusal(std::string what) {
 Result<MemberNumber> member_of(const std::string& text) {
   const Result<uint64_t> number = parse_number(text);
   if (!number || *number < 1 || *number > UINT16_MAX)
-    return refusal(text + ": not a member's number");
+    return refusal(text + " is not a member's number, from 1 to 65535");
   return static_cast<MemberNumber>(*number);
 }
 
@@ -44,14 +44,14 @@ Status parse_weight(const std::string& text, MemberChange* change) {
   const Result<uint64_t> weight =
       parse_number(equals == std::string::npos ? "" : text.substr(equals + 1));
   if (!weight || *weight > kWeightMax)
-    return refusal(text + ": not MEMBER=WEIGHT, WEIGHT up to " + std::to_string(kWeightMax));
+    return refusal(text + " is not MEMBER=WEIGHT with a WEIGHT up to " +
+                   std::to_string(kWeightMax));
   KV_ASSIGN(change->member, member_of(text.substr(0, equals)));
   change->weight = static_cast<uint32_t>(*weight);
   return {};
 }
 
-constexpr const char* kLabelUsage =
-    "label: a MEMBER, and dc=NAME, rack=NAME or host=NAME are needed";
+constexpr const char* kLabelUsage = "label needs a MEMBER, and dc=NAME, rack=NAME or host=NAME";
 
 bool is_number(const std::string& word) {
   return parse_number(word).has_value();
@@ -74,7 +74,7 @@ Status parse_labels(const std::vector<std::string>& words, MemberChange* change)
                          : name == "host" ? &change->labels.host
                                           : nullptr;
     if (equals == std::string::npos || equals + 1 == words[i].size() || label == nullptr)
-      return refusal(words[i] + ": not dc=NAME, rack=NAME or host=NAME");
+      return refusal(words[i] + " is not dc=NAME, rack=NAME or host=NAME");
     *label = words[i].substr(equals + 1);
   }
   return {};
@@ -116,10 +116,11 @@ Result<MemberChange> parse_member_change(const std::vector<std::string>& words) 
   const bool is_alone = action->second == Action::pause || action->second == Action::resume;
   const bool is_label = action->second == Action::label;
   if (is_label && words.size() < 3) return refusal(kLabelUsage);
-  if (is_alone && words.size() != 1) return refusal(words[0] + " is for all members");
+  if (is_alone && words.size() != 1)
+    return refusal(words[0] + " takes no argument, because it applies to all members");
   if (!is_alone && words.size() < 2) return refusal(words[0] + " needs a MEMBER");
   if (!is_alone && !is_label && words.size() > 2)
-    return refusal(words[0] + " is for one member at a time");
+    return refusal(words[0] + " takes only one member");
   MemberChange change;
   change.action = action->second;
   if (change.action == Action::weight) {
@@ -195,9 +196,9 @@ Result<ClusterMap> label_one(MemberNumber number, const Labels& labels, const Cl
   wanted.update(labels);
   if (!has_copies_beside(map, number, wanted)) return next;
   const std::string member = std::to_string(number);
-  return refusal("member " + member + " has copies of what is on host " + wanted.host +
-                 " already. Move them first: kv-member standby " + member +
-                 " --wait; then the label; then kv-member active " + member);
+  return refusal("member " + member + " has replicas of the same keys as host " + wanted.host +
+                 ": first run kv-member standby " + member +
+                 " --wait, then change the label, and then run kv-member active " + member);
 }
 
 Result<ClusterMap> label(const MemberChange& change, const ClusterMap& map) {

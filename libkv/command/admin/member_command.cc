@@ -5,6 +5,7 @@
 
 #include "libkv/command/admin/admin_word.h"
 #include "libkv/command/admin/ask_gossip.h"
+#include "libkv/command/admin/differences.h"
 #include "libkv/command/admin/long_wait.h"
 #include "libkv/command/admin/map_proposal.h"
 #include "libkv/command/admin/member_change.h"
@@ -23,6 +24,7 @@
 #include "libkv/ring/proposal_check.h"
 #include "libkv/ring/ring_report.h"
 #include "libkv/ring/shortage.h"
+#include "libkv/transport/endpoint.h"
 
 namespace kv {
 
@@ -47,8 +49,8 @@ size_t unfilled(const ClusterMap& map, const std::optional<ClusterSurvey>& found
 }
 
 constexpr const char* kAloneWarning =
-    "with fewer than three members one alone decides on the cluster map: if its disk is lost, "
-    "the map cannot change until an admin vouches for it";
+    "with fewer than three members there is only one voter: if its disk is lost, the cluster map "
+    "cannot change until you run kv-member vouch";
 
 size_t staying(const ClusterMap& map) {
   return static_cast<size_t>(
@@ -80,7 +82,8 @@ class MemberCommand {
     KV_ASSIGN(const Informed told, ask_first(session_.client(), session_.clock(), "cluster",
                                              Report(), session_.settings().timeout));
     const Report* members = told.report.find("members");
-    if (members == nullptr) return fail(ErrorKind::unavailable, "no members were told");
+    if (members == nullptr)
+      return fail(ErrorKind::unavailable, "the coordinator's response lists no members");
     if (flag_at(told.report, {"moves_paused"})) messages_.say("moves are paused: kv-member resume");
     if (options_.json) return print(messages_, json_line(*members));
     TextTable table({"MEMBER", "STATE", "SEEN", "DC", "RACK", "HOST", "WEIGHT", "COPIES"});
@@ -94,6 +97,9 @@ class MemberCommand {
   Result<ExitCode> change(MemberChange wanted) {
     const Instant deadline = session_.clock().now() + session_.settings().timeout;
     KV_ASSIGN(HeldMap held, held_map(session_));
+    if (options_.if_absent && held.map.member(wanted.member) != nullptr)
+      return accept_present(wanted, held.map);
+    if (options_.if_absent) KV_TRY(check_never_was_member(session_, held.map, wanted.member));
     if (!wanted.endpoint.empty()) KV_TRY(meet(&wanted, held.map.cluster, deadline));
     if (wanted.action == MemberChange::Action::undo) KV_TRY(check_leaves(wanted.member, held.map));
     const bool gives_up = wanted.action == MemberChange::Action::dead;
@@ -114,7 +120,7 @@ class MemberCommand {
     if (!dead_plan_.at_risk.empty())
       plan["warnings"].append("other members are dead, too: the latest puts in " +
                               keyspaces_in(held.map, dead_plan_.at_risk) +
-                              " may be at dead members alone, and are then lost");
+                              " may be stored only on dead members, and are then lost");
     if (!dead_plan_.given_up.empty())
       plan["warnings"].append("keys of " + keyspaces_in(held.map, dead_plan_.given_up) +
                               " may be lost in " + std::to_string(dead_plan_.given_up.size()) +
@@ -142,13 +148,33 @@ class MemberCommand {
     return ExitCode::done;
   }
 
+  /// With --if-absent, another command may add the member at the same time.
+  Result<ExitCode> add_if_absent(const MemberChange& wanted) {
+    KV_TRY(parse_endpoint(wanted.endpoint));
+    Result<ExitCode> code = change(wanted);
+    if (code || code.error().kind != ErrorKind::invalid) return code;
+    const Result<HeldMap> held = held_map(session_);
+    return held && held->map.member(wanted.member) != nullptr ? accept_present(wanted, held->map)
+                                                              : code;
+  }
+
  private:
+  Result<ExitCode> accept_present(const MemberChange& wanted, const ClusterMap& map) {
+    KV_TRY(check_same_member(*map.member(wanted.member),
+                             {wanted.endpoint, options_.weight, options_.standby}));
+    // It must be able to restart while its replicas move away.
+    if (map.member(wanted.member)->state == MemberState::leaving)
+      messages_.say("member " + std::to_string(wanted.member) + " exists, but is being removed");
+    if (options_.wait && !options_.dry_run) wait_until_moved(map.epoch);
+    return ExitCode::done;
+  }
+
   /// Refuses to undo what was not begun. Only at first: an undo may be made anew on another map.
   static Status check_leaves(MemberNumber member, const ClusterMap& map) {
     const MemberInfo* info = map.member(member);
     if (info == nullptr || info->state != MemberState::active) return {};
-    return fail(ErrorKind::invalid,
-                "member " + std::to_string(member) + " does not leave: there is nothing to undo");
+    return fail(ErrorKind::invalid, "member " + std::to_string(member) +
+                                        " is not leaving, so there is nothing to undo");
   }
 
   /// Runs the checks that the change needs beside those of apply().
@@ -234,7 +260,7 @@ class MemberCommand {
     if (plan && is_alone) (*plan)["warnings"].append(kAloneWarning);
     if (plan) return plan;
     Report warnings = Report::array().append(plan.error().what);
-    warnings.append("copies move once there are enough members: kv-member add");
+    warnings.append("replicas move once there are enough members: run kv-member add");
     if (is_alone) warnings.append(kAloneWarning);
     return Report::object()
         .set("epoch", map.epoch)
@@ -282,8 +308,8 @@ class MemberCommand {
         is_to_go ? member != nullptr
                  : is_to_stand_by && member != nullptr && member->state != MemberState::standby;
     if (!stays) return {};
-    return fail(ErrorKind::conflict, "undone meanwhile: member " + std::to_string(wanted.member) +
-                                         " keeps its partitions");
+    return fail(ErrorKind::conflict, "another command has undone the change: member " +
+                                         std::to_string(wanted.member) + " keeps its partitions");
   }
 
   std::string remaining_in(const ClusterMap& map, MoveProgress* progress) {
@@ -294,7 +320,7 @@ class MemberCommand {
       for (const MemberInfo& member : map.members)
         if (!map.is_dead(member.number) && !is_heard(*found, member.number, "kv-node"))
           causes += "; member " + std::to_string(member.number) +
-                    " is down, and what it is to give or to take waits for it: start it, or, if it "
+                    " is down, and the moves from and to it wait: start it, or, if it "
                     "is lost, " +
                     remedy_for_loss(*found, member.number);
       for (const std::string& awaited : repairs_awaited(*found)) causes += "; " + awaited;
@@ -304,7 +330,7 @@ class MemberCommand {
     std::string text = progress->tell(left, found ? copy_size(*found) : std::nullopt,
                                       session_.clock().now(), !causes.empty());
     if (const size_t leaving = moves_left(map).leaving; left == 0 && leaving > 0)
-      text += "; " + std::to_string(leaving) + " stand-ins still hold hints";
+      text += "; " + std::to_string(leaving) + " fallbacks still hold hints";
     return text + causes;
   }
 
@@ -325,7 +351,7 @@ Result<ExitCode> run_on_word(const MemberOptions& options, const OpenSession& op
                 vouches ? "vouch needs one MEMBER" : "accept-loss takes no argument");
   if (options.standby || options.weight || options.svg || options.last_copies)
     return fail(ErrorKind::invalid,
-                "--standby, --weight, --svg and --last-copies do not go with " + words[0]);
+                "--standby, --weight, --svg and --last-copies do not work with " + words[0]);
   MemberNumber member = 0;
   if (vouches) {
     KV_ASSIGN(member, parse_member_number(words[1]));
@@ -341,6 +367,8 @@ Result<ExitCode> run(MemberOptions options, const OpenSession& open, const Messa
     options.words.erase(options.words.begin());
   }
   const bool lists = options.words.empty() || options.words == std::vector<std::string>{"list"};
+  if (options.if_absent && (lists || options.words[0] != "add"))
+    return fail(ErrorKind::invalid, "--if-absent works only with add");
   if (!lists && (options.words[0] == "accept-loss" || options.words[0] == "vouch"))
     return run_on_word(options, open, messages);
   MemberChange change;
@@ -348,15 +376,17 @@ Result<ExitCode> run(MemberOptions options, const OpenSession& open, const Messa
     KV_ASSIGN(change, parse_member_change(options.words));
   }
   if (options.standby && change.endpoint.empty())
-    return fail(ErrorKind::invalid, "--standby is for add and replace");
+    return fail(ErrorKind::invalid, "--standby works only with add and replace");
   const bool joins = !change.endpoint.empty() && change.action != MemberChange::Action::endpoint;
-  if (options.weight && !joins) return fail(ErrorKind::invalid, "--weight is for add and replace");
+  if (options.weight && !joins)
+    return fail(ErrorKind::invalid, "--weight works only with add and replace");
   if (options.weight > kWeightMax)
-    return fail(ErrorKind::invalid, "--weight: at most " + std::to_string(kWeightMax));
+    return fail(ErrorKind::invalid, "--weight must be at most " + std::to_string(kWeightMax));
   if (options.svg && (lists || !options.dry_run || options.json))
-    return fail(ErrorKind::invalid, "--svg draws a plan: kv-member plan CHANGE --svg");
+    return fail(ErrorKind::invalid, "--svg works only with plan, and without --json");
   KV_ASSIGN(Session session, open());
   MemberCommand command(session, options, messages);
+  if (options.if_absent) return command.add_if_absent(change);
   return lists ? command.list() : command.change(std::move(change));
 }
 

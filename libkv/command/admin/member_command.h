@@ -24,6 +24,7 @@ struct MemberOptions {
   bool standby = false;            ///< add: it gets no partitions yet.
   std::optional<uint64_t> weight;  ///< add: in place of that in its settings.
   bool last_copies = false;        ///< dead: although keys may have no other copy.
+  bool if_absent = false;          ///< add: the same member is no error, and a former one is.
   bool json = false, svg = false;
 };
 

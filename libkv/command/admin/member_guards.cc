@@ -92,7 +92,7 @@ Status check_is_off(Session& session, const ClusterMap& map, MemberNumber member
   KV_TRY(check_refills(session, map, member, given_up));
   const std::string refusal =
       "member " + number +
-      " is alive: stop it first, or let it hand on what it has (kv-member remove " + number + ")";
+      " is alive: stop it first, or move its data away with kv-member remove " + number;
   // One that was stopped just now is still held to be alive.
   bool has_waited = false;
   for (; is_alive(session, member); has_waited = true) {
@@ -114,10 +114,34 @@ Status check_has_moved(Session& session, const ClusterMap& map, const msg::Intro
   const auto there =
       introduce(session.client(), mapped->number, old, session.clock(), deadline, map.cluster);
   if (!there || (there->process == moved.process && there->member == moved.member)) return {};
-  return fail(
-      ErrorKind::invalid,
-      "another process still answers as member " + std::to_string(mapped->number) + " at " + old +
-          ": stop it first. A copy of a member must not take the original's place while that runs");
+  return fail(ErrorKind::invalid,
+              "another process still answers as member " + std::to_string(mapped->number) + " at " +
+                  old + ": stop it first, because a clone must not replace a running member");
+}
+
+Status check_never_was_member(Session& session, const ClusterMap& map, MemberNumber member) {
+  std::vector<Question> questions;
+  questions.reserve(map.voters.size());
+  for (const MemberNumber voter : map.voters)
+    questions.push_back(
+        {map.member(voter)->endpoint(DaemonKind::gossip), "known-members", Report()});
+  size_t answers = 0;
+  Status silence;
+  for (const Result<Report>& known :
+       ask_each(session.client(), questions, session.settings().timeout / 4)) {
+    if (known && std::ranges::count(known->elements(), Report(member)) > 0)
+      return fail(
+          ErrorKind::invalid,
+          "member " + std::to_string(member) +
+              " was removed or declared dead: join with a new number and an empty directory");
+    // A member before version 0.5.0 does not know the question.
+    if (known || known.error().kind == ErrorKind::invalid) {
+      ++answers;
+    } else {
+      silence = fail(known.error());
+    }
+  }
+  return 2 * answers > questions.size() ? Status() : silence;
 }
 
 Status check_version(Session& session, const ClusterMap& map, const Endpoint& gossip) {

@@ -29,4 +29,8 @@ Status check_has_moved(Session& session, const ClusterMap& map, const msg::Intro
 /// Refuses a new member whose version would misread the map.
 Status check_version(Session& session, const ClusterMap& map, const Endpoint& gossip);
 
+/// Refuses a number that a voter remembers from an earlier map. Errors: invalid; unavailable or
+/// denied unless most voters answer. REQUIRES: `map` does not have the member.
+Status check_never_was_member(Session& session, const ClusterMap& map, MemberNumber member);
+
 }  // namespace kv

@@ -94,6 +94,7 @@ Result<ClusterSurvey> survey(Client& client, Clock& clock, const SurveyOptions& 
   KV_ASSIGN(Informed first, ask_for_ring(client, clock, views, options));
   ClusterSurvey found{std::move(first.report), {}, {}};
   for (const Report& row : elements_at(found.ring, {"members"})) {
+    if (options.only_member != 0 && number_at(row, {"member"}) != options.only_member) continue;
     MemberSurvey& member = found.members.emplace_back();
     member.member = static_cast<MemberNumber>(number_at(row, {"member"}));
     member.endpoint = text_at(row, {"endpoint"});

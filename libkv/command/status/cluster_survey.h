@@ -51,6 +51,7 @@ struct SurveyOptions {
   bool with_traffic = false;  ///< See cluster_traffic.h.
   /// If it is not zero, a member that the others do not hear gets only this long to answer.
   Duration unheard_timeout{};
+  MemberNumber only_member = 0;  ///< If it is not 0, the survey has no row for any other member.
 };
 
 /// Errors: as ask_first(). A member that does not answer is a row.

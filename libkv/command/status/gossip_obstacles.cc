@@ -6,13 +6,13 @@
 #include <utility>
 
 #include "libkv/command/status/cluster_status.h"
+#include "libkv/command/status/remedies.h"
 
 namespace kv {
 
 namespace {
 
-constexpr const char* kLinkRecipe = "recipe \"Members cannot reach each other\" in operations.md";
-constexpr const char* kTimeRecipe = "recipe \"The time is disputed\" in operations.md";
+constexpr const char* kLinkRecipe = "Members cannot reach each other";
 
 /// A member, and another one that does not answer it.
 using Link = std::pair<MemberNumber, MemberNumber>;
@@ -41,7 +41,7 @@ void add_broken_links(const ClusterSurvey& survey, std::vector<Obstacle>* found)
              (others.size() == 1 ? "member " : "members ") + listed(others) +
              " directly, although gossip arrives by other ways: hints and repairs between them "
              "cannot finish; check the firewalls and routes in both directions",
-         kLinkRecipe, true});
+         recipe(kLinkRecipe), true});
   }
 }
 
@@ -54,7 +54,7 @@ void add_silent_seeds(const MemberSurvey& member, std::vector<Obstacle>* found) 
                         " has no cluster map, and none of its seeds answers (" + seeds +
                         "): check the network, or set gossip.seeds in its kv.toml to the "
                         "kv-gossip of a running member, and restart its kv-gossip",
-                    kLinkRecipe, false, true});
+                    recipe(kLinkRecipe), false, true});
 }
 
 /// True while the member waits for the others' clocks. Its own may be about to end a dispute.
@@ -65,7 +65,9 @@ bool has_just_started(const MemberSurvey& member) {
 void add_disputed_time(const ClusterSurvey& survey, std::vector<Obstacle>* found) {
   std::vector<MemberNumber> members;
   for (const MemberSurvey& member : survey.members)
-    if (has_disputed_time(member) && !is_declared_dead(survey, member.member))
+    // A displaced member hears no clocks, and is reported for that.
+    if (has_disputed_time(member) && !is_declared_dead(survey, member.member) &&
+        !member.gossip().displaced)
       members.push_back(member.member);
   if (members.empty() || std::ranges::any_of(survey.members, has_just_started)) return;
   found->push_back({std::string("the time is disputed at ") +
@@ -73,7 +75,7 @@ void add_disputed_time(const ClusterSurvey& survey, std::vector<Obstacle>* found
                         ", as no two clocks in reach agree: nothing expires there, and writes "
                         "with a ttl, writes to lww keyspaces and requests for cp values with a "
                         "ttl fail; start or reconnect another member, or correct the wrong clock",
-                    kTimeRecipe, false, true});
+                    recipe("The time is disputed"), false, true});
 }
 
 }  // namespace

@@ -27,7 +27,7 @@ std::string start_command(const Report& row) {
   if (units.empty()) return "";
   const std::string otherwise =
       flag_at(row, {"elsewhere"}) ? ", or kv-member endpoint if its address has changed" : "";
-  if (is_throwaway()) return "kv-cluster start " + member + otherwise;
+  if (is_throwaway() || uses_kv_serve()) return daemon_command("start", row, {}) + otherwise;
   return on_its_host(row) + "systemctl start" + units + otherwise;
 }
 

@@ -18,12 +18,20 @@ namespace kv {
 
 namespace {
 
+/// A daemon sends its first probe at once, so one that has only just started does not count.
+bool cannot_reach_itself(const MemberSurvey& member) {
+  return member.gossip().displaced.value_or("").find(
+             " does not lead to it: correct the host name") != std::string::npos &&
+         member.node().uptime_seconds >= 2U;
+}
+
 class ObstacleSearch {
  public:
   explicit ObstacleSearch(const ClusterSurvey& survey) : survey_(survey) {}
 
   std::vector<Obstacle> run() {
     find_changed_addresses();
+    find_translated_addresses();
     find_other_keys();
     find_strangers();
     find_old_versions();
@@ -76,6 +84,18 @@ class ObstacleSearch {
                           " is not at its address in the cluster map, and no majority of the "
                           "voters answers at theirs: if the addresses have changed, use kv-recover",
                       recipe("All addresses have changed"), true});
+  }
+
+  /// The survey has reached these members at their addresses in the map, so they are no clones.
+  void find_translated_addresses() {
+    for (const MemberSurvey& member : survey_.members) {
+      if (is_dead(member.member) || !cannot_reach_itself(member)) continue;
+      found_.push_back({"member " + std::to_string(member.member) +
+                            " runs, but serves nothing: its address is reachable from here, but "
+                            "does not lead to it from its own host, as behind NAT; give its name "
+                            "the host's own address in /etc/hosts there",
+                        recipe("A member cannot reach itself"), true});
+    }
   }
 
   void find_other_keys() {
@@ -216,6 +236,11 @@ bool is_throwaway() {
   return std::getenv("KV_CLUSTER_DIR") != nullptr;
 }
 
+bool uses_kv_serve() {
+  const char* settings = std::getenv("KV_CONFIG");
+  return settings != nullptr && std::string_view(settings).ends_with("kv-serve.toml");
+}
+
 std::string on_its_host(const Report& row) {
   const std::string host = text_at(row, {"host"});
   return host.empty() ? "" : "on " + host + ": ";
@@ -227,6 +252,8 @@ std::string daemon_command(const char* verb, const Report& row,
   if (is_throwaway())
     return std::string("kv-cluster ") + verb + " " + member +
            (daemons.size() == 1 ? std::string(" ") + daemons[0] : "");
+  if (uses_kv_serve())
+    return on_its_host(row) + verb + " the kv-serve or container of member " + member;
   std::string command = on_its_host(row) + "systemctl " + verb;
   for (const char* daemon : daemons) command += std::string(" ") + daemon + "@" + member;
   return daemons.empty() ? command + " 'kv-*@" + member + "'" : command;

@@ -91,7 +91,7 @@ bool can_take_data_of(const ClusterSurvey& survey, const ClusterMap& map, Member
 }  // namespace
 
 std::string recipe(const char* name) {
-  return std::string("recipe \"") + name + "\" in operations.md";
+  return std::string("recipe \"") + name + "\" in troubleshooting.md";
 }
 
 bool has_full_disk(const ClusterSurvey& survey, MemberNumber member) {

@@ -10,7 +10,7 @@
 
 namespace kv {
 
-/// Returns `recipe "NAME" in operations.md`.
+/// Returns `recipe "NAME" in troubleshooting.md`.
 std::string recipe(const char* name);
 
 /// Returns true if the member's kv-node finds too little free space, or its writes fail for lack of

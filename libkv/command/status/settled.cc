@@ -24,7 +24,7 @@ std::string seen_by(MemberNumber member, const std::string& subject, const std::
   return subject + state + " to " + member_text(member);
 }
 
-void missing_of_member(const MemberSurvey& member, std::vector<std::string>* missing) {
+void missing_of_daemons(const MemberSurvey& member, std::vector<std::string>* missing) {
   if (!member.cluster || !member.status) {
     missing->push_back(member_text(member.member) + " does not answer: " + member.why);
     return;
@@ -38,6 +38,11 @@ void missing_of_member(const MemberSurvey& member, std::vector<std::string>* mis
   if (member.gossip().start_judged == false)
     missing->push_back(member_text(member.member) +
                        "'s kv-gossip has not yet heard from the voters about its start");
+}
+
+void missing_of_member(const MemberSurvey& member, std::vector<std::string>* missing) {
+  missing_of_daemons(member, missing);
+  if (!member.cluster || !member.status) return;
   for (const SeenMember& row : member.view().members) {
     const std::string subject = member_text(row.member);
     if (row.state == "dead") continue;
@@ -293,6 +298,23 @@ std::vector<std::string> missing_for_idle(const ClusterSurvey& survey) {
       all.push_back("a purge waits for member " + std::to_string(member));
   all.insert(all.end(), missing.begin(), missing.end());
   return with_causes(survey, std::move(all), true);
+}
+
+std::vector<std::string> missing_for_member(const ClusterSurvey& survey, MemberNumber member,
+                                            bool is_to_settle, bool is_to_idle) {
+  const MemberSurvey& found = surveyed(survey, member);
+  if (found.member == 0) return {member_text(member) + " is not in the cluster"};
+  if (is_declared_dead(survey, member)) return {member_text(member) + " was declared dead"};
+  std::vector<std::string> missing;
+  for (const auto& [name, daemon] : found.report().daemons()) {
+    if (daemon->displaced) missing.push_back(*daemon->displaced);
+    if (daemon->epoch == 0U)
+      missing.push_back(member_text(member) + "'s " + name + " has no cluster map");
+  }
+  missing_of_daemons(found, &missing);
+  if (is_to_settle) owed_by_member(found, &missing);
+  if (is_to_idle) add_pending_work(found, &missing);
+  return missing;
 }
 
 Status check_reports_pending_work(const ClusterSurvey& survey) {

@@ -25,6 +25,10 @@ std::vector<std::string> missing_for_ready(const ClusterSurvey& survey);
 std::vector<std::string> missing_for_settled(const ClusterSurvey& survey, Duration waited = {});
 /// The same for idle. REQUIRES: the survey was made with roots.
 std::vector<std::string> missing_for_idle(const ClusterSurvey& survey);
+/// The same conditions, as far as they concern one member and its own reports show them. So other
+/// members may be down.
+std::vector<std::string> missing_for_member(const ClusterSurvey& survey, MemberNumber member,
+                                            bool is_to_settle, bool is_to_idle);
 /// Errors: invalid (a member runs a version that does not report its background work).
 Status check_reports_pending_work(const ClusterSurvey& survey);
 

@@ -45,9 +45,13 @@ std::vector<std::string> not_heard_in(const Result<ClusterSurvey>& found, bool w
   return missing;
 }
 
-std::vector<std::string> missing_in(const Result<ClusterSurvey>& found, WaitGoal goal,
+std::vector<std::string> missing_in(const Result<ClusterSurvey>& found, const WaitOptions& options,
                                     Duration waited) {
   if (!found) return {found.error().what};
+  const WaitGoal goal = options.goal;
+  if (options.member != 0)
+    return missing_for_member(*found, options.member, goal != WaitGoal::ready,
+                              goal == WaitGoal::idle);
   if (goal == WaitGoal::idle) return missing_for_idle(*found);
   return goal == WaitGoal::settled ? missing_for_settled(*found, waited)
                                    : missing_for_ready(*found);
@@ -87,7 +91,8 @@ Waited wait_for_cluster(const MakeSurvey& make_survey, Clock& clock, const WaitO
   Duration reported_at{};
   for (;;) {
     SurveyOptions how;
-    how.with_roots = options.goal != WaitGoal::ready;
+    how.with_roots = options.goal != WaitGoal::ready && options.member == 0;
+    how.only_member = options.member;
     how.timeout = std::max<Duration>(deadline - clock.now(), 1ms);
     const Duration before = clock.now() - begin;
     const auto found = make_survey(how);
@@ -102,7 +107,7 @@ Waited wait_for_cluster(const MakeSurvey& make_survey, Clock& clock, const WaitO
         how.timeout < how.member_timeout && !everybody_answered(found, how.with_roots);
     if (!was_cut_off) {
       one_ended = true;
-      waited.missing = missing_in(found, options.goal, before);
+      waited.missing = missing_in(found, options, before);
       waited.nobody_answered = !found;
     } else if (!one_ended && (found || waited.missing.empty())) {
       // One that reached nobody in what was left of the time takes nothing back.
@@ -116,7 +121,8 @@ Waited wait_for_cluster(const MakeSurvey& make_survey, Clock& clock, const WaitO
     }
     const Duration pause = std::min(options.interval, deadline - clock.now());
     if (waited.missing.empty() || pause <= Duration::zero()) return waited;
-    if (found && options.on_blocked && waited.took - reported_at >= kReportInterval) {
+    if (found && options.on_blocked && options.member == 0 &&
+        waited.took - reported_at >= kReportInterval) {
       reported_at = waited.took;
       for (const std::string& blocker : blockers(*found)) options.on_blocked(blocker);
     }

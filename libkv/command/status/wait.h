@@ -18,6 +18,7 @@ enum class WaitGoal { ready, settled, idle };
 struct WaitOptions {
   WaitGoal goal = WaitGoal::ready;
   Duration timeout{};
+  MemberNumber member = 0;    ///< If it is not 0, only this member must reach the goal.
   Duration interval = 100ms;  ///< Between two surveys.
   /// Is called every ten seconds with each cause that waiting cannot remove.
   std::function<void(const std::string&)> on_blocked = {};

@@ -61,5 +61,14 @@ TEST_F(GossipStoreTest, TheHistoryHasTheLastEpochs) {
   EXPECT_EQ(history.back().epoch, last);
 }
 
+TEST_F(GossipStoreTest, AMemberStaysKnownAfterItHasLeftTheMap) {
+  ClusterMap larger = *map_of(1);
+  larger.members.push_back(larger.members[0]);
+  larger.members.back().number = 7;
+  keep(DecidedRow{std::make_shared<const ClusterMap>(larger)});
+  keep(DecidedRow{map_of(2)});
+  EXPECT_EQ(GossipStore(*meta_).known_members().value(), (std::set<MemberNumber>{1, 7}));
+}
+
 }  // namespace
 }  // namespace kv

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "libkv/command/status/cluster_status.h"
+#include "libkv/protocol/endpoint_check.h"
 #include "tests/unit/command/status/survey_sample.h"
 
 namespace kv {
@@ -16,7 +17,7 @@ class GossipObstaclesTest : public ::testing::Test {
     ASSERT_EQ(found.size(), 1u);
     EXPECT_TRUE(found[0].starts_with(beginning)) << found[0];
     EXPECT_EQ(text_at(status_of(survey_), {"verdict", "next"}),
-              "recipe \"" + recipe + "\" in operations.md");
+              "recipe \"" + recipe + "\" in troubleshooting.md");
   }
 
   ClusterSurvey survey_ = sample_survey();
@@ -27,6 +28,19 @@ TEST_F(GossipObstaclesTest, NamesABrokenLinkWhileBothMembersAreAlive) {
   expect_trouble("member 2 cannot reach member 3 directly", "Members cannot reach each other");
   for (const size_t observer : {1, 2, 3}) set_liveness(survey_, observer, 3, "down");
   EXPECT_TRUE(gossip_obstacles(survey_).empty());
+}
+
+TEST_F(GossipObstaclesTest, AMemberThatCannotReachItselfGetsNoAdviceAboutClocks) {
+  EndpointCheck check(3, "tcp://kv3:7001", 1);
+  check.note_named_elsewhere();
+  check.on_map("tcp://kv3:7001");
+  gossip_of(3)->set("displaced", check.why_displaced({}));
+  edit(survey_.members[2].status, "node")->set("uptime_seconds", 5);
+  edit(survey_.members[2].cluster)->set("time_is_disputed", true);
+  for (const size_t observer : {1, 2}) set_liveness(survey_, observer, 3, "down");
+  EXPECT_TRUE(gossip_obstacles(survey_).empty());
+  EXPECT_EQ(text_at(status_of(survey_), {"verdict", "next"}),
+            "recipe \"A member cannot reach itself\" in troubleshooting.md");
 }
 
 TEST_F(GossipObstaclesTest, NamesSilentSeeds) {

@@ -33,8 +33,9 @@ TEST(Obstacles, AnOutdatedKeyComesBeforeTheAdviceToStartTheMember) {
   ClusterSurvey survey = sample_survey();
   silence(survey, 3);
   daemon_of(survey, 1, "gossip")->set("other_key", Report::array().append(3));
-  EXPECT_TRUE(verdict_text(status_of(survey))
-                  .ends_with("next: recipe \"A member has an outdated key\" in operations.md"));
+  EXPECT_TRUE(
+      verdict_text(status_of(survey))
+          .ends_with("next: recipe \"A member has an outdated key\" in troubleshooting.md"));
   EXPECT_TRUE(
       begins_a_line(missing_for_ready(survey), "member 3 listens, and refuses the cluster"));
 }
@@ -86,7 +87,8 @@ TEST(Obstacles, LostBlocksThatCannotBeDroppedNeedAnEmptyDirectory) {
   daemon_of(survey, 2, "repair")->set("copies_beyond_repair", copies);
   EXPECT_TRUE(verdict_text(status_of(survey)).ends_with("next: kv-member accept-loss"));
   daemon_of(survey, 2, "node")->set("copies_not_mended", copies);
-  EXPECT_TRUE(verdict_text(status_of(survey)).ends_with("\"Data is corrupt\" in operations.md"));
+  EXPECT_TRUE(
+      verdict_text(status_of(survey)).ends_with("\"Data is corrupt\" in troubleshooting.md"));
 }
 
 TEST(Obstacles, EachSilentVoterMayBeCutOff) {
@@ -123,7 +125,7 @@ TEST(Obstacles, TheGroupsOfASplitNetworkAreNamed) {
   silence(survey, 2);
   EXPECT_EQ(troubles(survey), std::vector{text});
   EXPECT_TRUE(verdict_text(status_of(survey))
-                  .ends_with("next: recipe \"The network is split\" in operations.md"));
+                  .ends_with("next: recipe \"The network is split\" in troubleshooting.md"));
 }
 
 TEST(Obstacles, AMemberThatWasPausedOrHasAnOldViewIsNoGroup) {
@@ -138,9 +140,10 @@ TEST(Obstacles, AMemberThatWasPausedOrHasAnOldViewIsNoGroup) {
 TEST(Obstacles, AMemberThatIsSilentMayBeCutOff) {
   ClusterSurvey survey = split_survey();
   silence(survey, 3);
-  EXPECT_TRUE(verdict_text(status_of(survey))
-                  .ends_with(", or, if it runs, recipe \"The network is split\" in operations.md, "
-                             "or, if it is lost, kv-member dead 3"));
+  EXPECT_TRUE(
+      verdict_text(status_of(survey))
+          .ends_with(", or, if it runs, recipe \"The network is split\" in troubleshooting.md, "
+                     "or, if it is lost, kv-member dead 3"));
 }
 
 /// Member 1's coordinator has had this many answers of each member, member 2's in `mean_us`.

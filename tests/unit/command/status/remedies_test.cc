@@ -262,7 +262,7 @@ TEST(Remedies, OnlyFreeSpaceHelpsTheSuccessorOfADeadMember) {
   Cluster cluster{.map = map_with(5, {.n = 3}), .lost = {5}, .full = {1}};
   ASSERT_TRUE(cluster.run("kv-member dead 5"));
   cluster.rest();
-  EXPECT_TRUE(cluster.advice().ends_with("\"A disk is full\" in operations.md"))
+  EXPECT_TRUE(cluster.advice().ends_with("\"A disk is full\" in troubleshooting.md"))
       << cluster.advice();
 }
 
@@ -270,7 +270,7 @@ TEST(Remedies, VotersAreStartedBeforeAMemberIsDeclaredDead) {
   ::setenv("KV_CLUSTER_DIR", "/tmp/throwaway", 1);
   EXPECT_EQ((Cluster{.map = map_with(3, {.n = 3}), .lost = {2, 3}}.advice()),
             "kv-cluster start 2, or, if it is lost, kv-cluster start 3, or, if it is lost, recipe "
-            "\"The voters have lost their majority\" in operations.md");
+            "\"The voters have lost their majority\" in troubleshooting.md");
   ClusterSurvey survey = Cluster{.map = map_with(3, {.n = 3}), .lost = {2}}.survey();
   edit(survey.members[2].status, "gossip")->set("store_failed", true);
   EXPECT_EQ(text_at(status_of(survey), {"verdict", "next"}), "kv-cluster restart 3 kv-gossip");
@@ -294,10 +294,10 @@ TEST(Remedies, WritesThatFindNoSpaceAreTreatedAsAFullDisk) {
     ClusterSurvey survey = Cluster{map_with(4, {.n = 3})}.survey();
     const auto node = [&] { return edit(survey.members[3].status, "node"); };
     node()["storage"].set("refusing", error);
-    EXPECT_EQ(
-        text_at(status_of(survey), {"verdict", "next"}),
-        "df -h, df -i and quota, as the writes of member 4 find no disk space; then recipe "
-        "\"A disk is full\" in operations.md, or, if no space can be freed, kv-member remove 4");
+    EXPECT_EQ(text_at(status_of(survey), {"verdict", "next"}),
+              "df -h, df -i and quota, as the writes of member 4 find no disk space; then recipe "
+              "\"A disk is full\" in troubleshooting.md, or, if no space can be freed, kv-member "
+              "remove 4");
     EXPECT_EQ(blockers(survey).size(), 1u);
     node()->set("log_failed", true);
     EXPECT_NE(text_at(status_of(survey), {"verdict", "next"}).find("restart"), std::string::npos);

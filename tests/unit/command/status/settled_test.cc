@@ -25,6 +25,24 @@ TEST(Settled, ReadyNeedsEveryMembersAnswer) {
   EXPECT_EQ(missing_for_ready(survey), Texts({"member 3 does not answer: no answer in 2 s"}));
 }
 
+TEST(Settled, OneMemberIsJudgedByItsOwnReports) {
+  ClusterSurvey survey = sample_survey();
+  silence(survey, 2);
+  set_liveness(survey, 1, 2, "down");
+  edit(survey.members[0].status, "node")->set("refilling", 4);
+  EXPECT_TRUE(missing_for_member(survey, 1, false, false).empty());
+  EXPECT_EQ(missing_for_member(survey, 1, true, false).at(0),
+            "member 1 has 4 partitions refilling");
+  EXPECT_TRUE(
+      missing_for_member(survey, 2, false, false).at(0).starts_with("member 2 does not answer"));
+  EXPECT_EQ(missing_for_member(survey, 9, false, false).at(0), "member 9 is not in the cluster");
+  edit(survey.members[0].status, "node")->set("epoch", 0);
+  EXPECT_EQ(missing_for_member(survey, 1, false, false).at(0),
+            "member 1's kv-node has no cluster map");
+  edit(survey.members[2].status, "repair")->set("displaced", "it is a clone");
+  EXPECT_EQ(missing_for_member(survey, 3, false, false).at(0), "it is a clone");
+}
+
 TEST(Settled, ReadyNeedsEveryDaemon) {
   ClusterSurvey survey = sample_survey();
   edit(survey.members[1].status)->set("repair", Report::object().set("error", "unavailable"));
