@@ -1,6 +1,9 @@
 # shellcheck shell=bash
 # What every script sources, after `set -euo pipefail`: where the project is, one `die`, and where
 # the programs are. The script's name stands in $script for messages.
+#
+# Tests run some scripts thousands of times, and each $(…) forks. So a function with a result often takes the name
+# of a variable for it as its first argument. Its own variables begin with _, so that they do not hide that one.
 
 # $library is scripts/ in a checkout, and PREFIX/libexec/kv in an installation.
 library=${BASH_SOURCE[0]%/*}
@@ -39,40 +42,41 @@ print_help() {
   sed -n '2,/^[^#]/ { s/^# \{0,1\}//p }' "$0"
 }
 
-# locate_program NAME: sets $program to its path, or fails. It looks in $KV_BIN, then in the build
-# directory or the installation, and then in PATH.
+# locate_program VARIABLE NAME: sets the variable to the program's path, or fails. It looks in $KV_BIN, then in
+# the build directory or the installation, and then in PATH.
 locate_program() {
-  local base own=${project%/*}/bin
+  local _base _path _own=${project%/*}/bin
   if is_checkout; then
-    own=$project/build
+    _own=$project/build
   fi
-  for base in ${KV_BIN:+"$KV_BIN"} "$own"; do
-    for program in "$base/$1" "$base/bin/$1" "$base/daemons/$1"; do
-      if [[ -f $program && -x $program ]]; then
+  for _base in ${KV_BIN:+"$KV_BIN"} "$_own"; do
+    for _path in "$_base/$2" "$_base/bin/$2" "$_base/daemons/$2"; do
+      if [[ -f $_path && -x $_path ]]; then
+        printf -v "$1" '%s' "$_path"
         return 0
       fi
     done
   done
-  program=$(type -P "$1")
+  _path=$(type -P "$2") && printf -v "$1" '%s' "$_path"
 }
 
-# require_program NAME: sets $program to its path, or exits.
+# require_program VARIABLE NAME: sets the variable to the program's path, or exits.
 require_program() {
-  locate_program "$1" && return
-  is_checkout || die "$1 is not installed: put its directory in PATH or in KV_BIN"
-  die "$1 is not built: run scripts/build, or name its directory in KV_BIN"
+  locate_program "$1" "$2" && return
+  is_checkout || die "$2 is not installed: put its directory in PATH or in KV_BIN"
+  die "$2 is not built: run scripts/build, or name its directory in KV_BIN"
 }
 
 # find_program NAME: prints its path, or fails.
 find_program() {
   local program
-  locate_program "$1" && printf '%s\n' "$program"
+  locate_program program "$1" && printf '%s\n' "$program"
 }
 
 # need_program NAME: prints its path, or exits.
 need_program() {
   local program
-  require_program "$1"
+  require_program program "$1"
   printf '%s\n' "$program"
 }
 

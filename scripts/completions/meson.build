@@ -8,7 +8,7 @@ foreach shell : [['kv.bash', data / 'bash-completion' / 'completions', ''],
   foreach program : programs
     install_symlink(program.name() + shell[2], install_dir: shell[1], pointing_to: shell[0])
   endforeach
-  foreach name : ['kv-cluster', 'kv-rolling-restart', 'kv-setup']
+  foreach name : ['kv-cluster', 'kv-rolling-restart', 'kv-serve', 'kv-setup']
     install_symlink(name + shell[2], install_dir: shell[1], pointing_to: shell[0])
   endforeach
 endforeach

@@ -312,7 +312,7 @@ unused_port() {
 
 @test "an installed kv-cluster finds its library and the programs beside it" {
   mkdir -p prefix/libexec/kv
-  cp "$project"/scripts/{kv-cluster,lib.sh,cluster_network.sh} prefix/libexec/kv
+  cp -r "$project"/scripts/{kv-cluster,lib.sh,member.sh,cluster} prefix/libexec/kv
   mv "$KV_BIN" prefix/bin
   cp prefix/bin/kv-wait prefix/bin/kv-get
   ln -s ../libexec/kv/kv-cluster prefix/bin

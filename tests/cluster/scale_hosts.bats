@@ -1,70 +1,18 @@
 #!/usr/bin/env bats
-# The recipe "Scale with the load" of operations.md, with the example hooks, over TCP with keys. Each host is a
-# loopback address with its own /etc/kv and /var/lib/kv. Only ssh and systemctl are mocks.
+# The recipe "Scale with the load" of operations.md, with the example hooks, over TCP with keys.
 # bats file_tags=faults
 
-load networks
+load machines
 
 unset STATE_DIRECTORY XDG_STATE_HOME
-
-teardown() {
-  [[ -n ${BATS_TEST_COMPLETED-} ]] || tail -n 20 scale.log scale.err || true
-  kill "${helpers[@]}" 2>/dev/null || true
-  cat machines/*/lib/*.pid | xargs -r kill -KILL || true
-  rmdir "$KV_CLUSTER_DIR"
-}
-
-write_mocks() {
-  mkdir mocks
-  cat >mocks/ssh <<'END'
-#!/bin/sh
-# ssh -F FILE ADDRESS COMMAND
-[ -r "$2" ] && [ -d "machines/$3" ] && [ ! -e "machines/$3/unreachable" ] || exit 255
-exec unshare --mount --uts sh -ec 'mount --bind "machines/$1/etc" /etc/kv; mount --bind "machines/$1/lib" /var/lib/kv
-  hostname "host${1##*.}"; exec sh -c "$2"' sh "$3" "$4"
-END
-  cat >mocks/systemctl <<'END'
-#!/bin/bash
-for unit in "$@"; do
-  case $1:$unit in
-    enable:*@*)
-      # The units have Type=notify, so systemctl returns only when their daemons listen.
-      mkfifo "/var/lib/kv/$unit.ready"
-      "${unit%@*}" --config "/etc/kv/member-${unit#*@}.toml" --ready-fd 3 </dev/null &>"/var/lib/kv/$unit.log" \
-        3>"/var/lib/kv/$unit.ready" &
-      echo $! >"/var/lib/kv/$unit.pid"
-      read -r <"/var/lib/kv/$unit.ready" || exit 1
-      ;;
-    disable:*@*)
-      pid=$(<"/var/lib/kv/$unit.pid")
-      kill "$pid"
-      while [[ -e /proc/$pid/exe ]]; do sleep 0.05; done
-      rm "/var/lib/kv/$unit".*
-      ;;
-  esac
-done
-END
-  chmod +x mocks/*
-}
-
-# on N COMMAND: runs a shell command on the host 127.0.0.N.
-on() {
-  "${ssh[@]}" "127.0.0.$1" "$2"
-}
 
 has_members() {
   [[ $(on 1 'kv-member --json' | jq -r '[.[] | select(.slots > 0) | .member] | join(" ")') == "$1" ]]
 }
 
 @test "the example hooks take a spare host under load, and give it back afterwards" {
-  local path=$PWD/mocks:$PATH member
-  own_host
-  own_etc
-  mount -t tmpfs none /var/lib
-  nsenter -t "$host" -m mkdir -p /etc/kv /var/lib/kv /var/lib/kv-scale /run/systemd/system
-  write_mocks
-  ssh=(env "PATH=$path" nsenter -t "$host" -n -m --wd=. sh -c 'cd "$0" && exec mocks/ssh -F /dev/null "$@"' "$PWD")
-  mkdir -p machines/127.0.0.{1..4}/{etc,lib}
+  local member
+  make_machines
   on 1 'kv-setup --member 1 --address 127.0.0.1'
   for member in 2 3; do
     cp -p machines/127.0.0.1/etc/cluster.key "machines/127.0.0.$member/etc"

@@ -6,17 +6,17 @@
 #   member 2  10.x.y.2 ─┼─ bridge 10.x.y.254 ─ here
 #   member 3  10.x.y.3 ─┘
 #
-# What one member sends to another is lost once its neighbour table names a station that nobody has:
-# that needs no packet filter, and no sender is told. Loss by chance needs nftables.
-#
-# It uses die of lib.sh. All names come from the cluster's directory, so that clusters
-# side by side do not meet.
+# A link is cut by a neighbour entry with a MAC address that nobody has. That needs no packet filter, and the sender
+# gets no error. Random loss needs nftables. All names come from the cluster's directory, so that clusters side by
+# side do not meet.
+# shellcheck disable=SC2154 # kv-cluster sets $command.
 
 readonly nobodys_station=02:00:00:00:00:01
 
-# name_network CHECKSUM: sets $network_name and $network_prefix from a checksum of the cluster's directory.
+# Call it before the other functions.
 name_network() {
-  local sum=$1
+  local sum
+  cluster_checksum sum
   network_name=kv$((sum % 1000000))
   network_prefix=10.$((64 + sum / 256 % 64)).$((sum % 256))
 }
@@ -116,4 +116,37 @@ table inet kv_loss {
   }
 }
 EOF
+}
+
+need_namespaces() {
+  need_cluster
+  is_in_namespaces || die 2 "$command works only on a cluster that was made with --netns"
+}
+
+cut_command() {
+  need_namespaces
+  [[ $# == 2 || ($# == 3 && $3 == --one-way) ]] || usage_error "cut takes two MEMBERs, and --one-way"
+  need_member "$1"
+  need_member "$2"
+  [[ $1 != "$2" ]] || usage_error "cut takes two different members"
+  lose_way "$1" "$2"
+  [[ $# == 3 ]] || lose_way "$2" "$1"
+}
+
+loss_command() {
+  local members member
+  need_namespaces
+  [[ $# == 1 && $1 =~ ^([0-9]|[1-9][0-9])$ ]] || usage_error "loss takes a PERCENT from 0 to 99"
+  command -v nft >/dev/null || die 2 "loss needs nft (package nftables)"
+  list_members members
+  for member in "${members[@]}"; do
+    lose_by_chance "$member" "$1" || die 2 "this kernel's nftables cannot drop packets at random"
+  done
+}
+
+heal_command() {
+  local members
+  need_namespaces
+  list_members members
+  heal_network "${members[@]}"
 }

@@ -1,0 +1,62 @@
+#!/usr/bin/env bats
+# kv-setup as Ansible or cloud-init run it: one command on each host, at any time, and repeatedly.
+
+load machines
+
+founders='kv-setup --founders 127.0.0.1,127.0.0.2,127.0.0.3 --partitions 4'
+export KV_LISTEN_TIME=500ms
+
+share_key() {
+  local machine
+  kv-access new-cluster-key >key
+  for machine in machines/*; do cp key "$machine/etc/cluster.key"; done
+}
+
+@test "three founders run kv-setup at once and twice, and a fourth host joins" {
+  local member run runs=()
+  make_machines
+  assert_exit 2 on 1 "$founders --member 1"
+  assert_message 'cluster.key is missing'
+  share_key
+  for member in 1 2 3; do
+    on "$member" "$founders --member $member --timeout 2m && $founders --member $member" >"$member.log" 3>&- &
+    runs+=($!)
+  done
+  for run in "${runs[@]}"; do wait "$run"; done
+  assert_equal "$(grep -h '^cluster ' {1,2,3}.log | uniq -c | awk '{ print $1 }')" 6
+  for run in 1 2; do
+    on 4 'kv-setup --member 4 --address 127.0.0.4 --seed 127.0.0.1 --join --timeout 2m'
+  done
+  on 4 'kv-wait --settled && kv-put --w all key value'
+  assert_equal "$(on 2 'kv-member list --json' | jq -c 'map(.host)')" '["host1","host2","host3","host4"]'
+
+  sed -i '/^\[node\]/a memory = "100MiB"' machines/127.0.0.2/etc/member-2.toml
+  on 2 "$founders --member 2"
+  on 2 "$founders --member 2 --seed 127.0.0.4"
+  assert_exit 2 on 2 "$founders --member 2 --weight 3"
+  assert_message 'weight is 1, not 3'
+  assert_exit 2 on 4 'kv-setup --member 4 --address 127.0.0.4 --seed 127.0.0.1'
+  on 4 'kv-setup --member 4 --address 127.0.0.4 --seed 127.0.0.1 --if-absent'
+}
+
+@test "a founder finds its number by its host's name, unless that is ambiguous" {
+  make_machines
+  share_key
+  on 2 'kv-setup --no-start --founders host2.west,host2,host3'
+  assert_file_exist machines/127.0.0.2/etc/member-2.toml
+  on 3 'kv-setup --no-start --founders host1.example.com,host2.example.com,host3.example.com'
+  assert_file_exist machines/127.0.0.3/etc/member-3.toml
+  assert_exit 2 on 1 'kv-setup --no-start --founders host1.west,host1.east'
+  assert_message 'with --member'
+}
+
+@test "founders may run kv-setup one after the other: the last one creates the cluster" {
+  make_machines
+  share_key
+  assert_exit 3 on 3 "$founders --address 127.0.0.3 --timeout 1s"
+  assert_exit 0 on 1 "$founders --member 1"
+  grep -q 'the cluster does not exist yet' err
+  # The timeout is for the other founders to answer, and does not cut the listening short.
+  KV_LISTEN_TIME=12s on 2 "$founders --member 2"
+  on 3 'kv-wait --ready'
+}
