@@ -10,6 +10,8 @@ kv-access - let clients connect over tcp, each by a key of its own
 *kv-access* *new-cluster-key*++
 *kv-access* *cluster-key*++
 *kv-access* [options] *add* _NAME_ [*--role* _ROLE_] [*--dc* _DC_] [*--keyspace-only* _KEYSPACE_]...++
+*kv-access* [options] *new-client* _NAME_++
+*kv-access* [options] *public-key*++
 *kv-access* [options] *remove* _NAME_
 
 # DESCRIPTION
@@ -22,13 +24,16 @@ tcp connections, and members authenticate each other with it. Anyone who has thi
 *add* creates a key for a client, and prints that client's settings: the coordinators, the cluster's public key and the client's
 secret key. The secret key is stored nowhere else. *add* needs an encrypted cluster; start a throwaway one with *kv-cluster up --encrypted*.
 
+*new-client* makes such a file without a cluster, from the key in *KV_KEY_FILE* and the coordinators in *--endpoint*. *public-key* prints the public key of the client's file
+in *--config*. The client can connect once *add --public-key* has registered that.
+
 A single command uses the first listed coordinator that answers. So *add* groups the coordinators by data centre, and rotates each group by one member
 for each new client. Members that are not active come last in their group. The first group is the data centre of *--dc*, or else that of the
 lowest member. All data centres share one rotation, so add the clients of one data centre in a row.
 
 A running gateway or bulk command learns the other members by itself (routing). The list in the file does not follow changes of members. To avoid editing it, replace it with one DNS name for each data centre (*kv-network*(7)).
 
-If the output of *add* or *new-cluster-key* goes to a file, that file gets mode 600, because kv refuses a key that other users may
+If the output of *add*, *new-client* or *new-cluster-key* goes to a file, that file gets mode 600, because kv refuses a key that other users may
 read. On a host with other users, also set *umask 077* first, or they could open the file before its mode is changed.
 
 *remove* revokes a client's key. That also applies to connections that are already open. A coordinator enforces a change as soon as it
@@ -65,6 +70,13 @@ needs no key, and only the daemon's own user can connect to it.
 	With *add*, list this data centre's coordinators first. Name the one in which the client runs, because _local-quorum_ means the
 	coordinator's data centre. If no member is in _DC_, nothing is changed, and the exit status is 2.
 
+*--public-key* _KEY_
+	With *add*, register this key in place of a new one. Nothing is printed.
+
+*--if-absent*
+	With *add*, succeed if the client exists with this role, these keyspaces and, if it is given, this key. Its file cannot be printed again, so a script that
+	runs twice should use *--public-key*, and must not redirect the output into the client's file.
+
 *--json*
 	Print JSON: an array of clients, each with _name_, _role_, _public\_key_, _keyspaces_.
 
@@ -97,29 +109,20 @@ needs no key, and only the daemon's own user can connect to it.
 
 # EXAMPLES
 
-A cluster of three hosts. The key is made once and copied to each:
-
-```
-host1$ (umask 077; kv-access new-cluster-key >/etc/kv/cluster.key)
-host1$ cat /etc/kv/member-1.toml
-member = 1
-directory = "/var/lib/kv/member-1"
-key_file = "/etc/kv/cluster.key"
-
-[gossip]
-endpoint = "tcp://10.0.0.1:7001"
-seeds = ["tcp://10.0.0.2:7001", "tcp://10.0.0.3:7001"]
-...
-host1$ export KV_KEY_FILE=/etc/kv/cluster.key
-host1$ kv-init --member 1=tcp://10.0.0.1:7001 --member 2=tcp://10.0.0.2:7001 \\
-        --member 3=tcp://10.0.0.3:7001
-```
-
 A web server that writes sessions only:
 
 ```
 host1$ (umask 077; kv-access add web --role write --keyspace-only sessions >web.toml)
 web$ KV_CONFIG=web.toml kv-get --keyspace sessions 4711
+```
+
+A client's file before the cluster exists, and its registration afterwards:
+
+```
+$ KV_KEY_FILE=cluster.key kv-access new-client shop \\
+        --endpoint tcp://kv1:7003,tcp://kv2:7003 >shop.toml
+$ key=$(kv-access public-key --config shop.toml)
+host1$ kv-access add shop --role write --public-key "$key" --if-absent
 ```
 
 # BUGS

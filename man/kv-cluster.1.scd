@@ -18,14 +18,14 @@ kv-cluster - run a throwaway cluster on this machine, without root
 
 # DESCRIPTION
 
-Runs the daemons of a cluster as the calling user, for development and for trying out failures. Nothing restarts them after a
-crash or a reboot. For a cluster that keeps real data, see *kv-install*(7).
+*kv-cluster* runs the daemons of a cluster as the calling user, for development and for trying out failures. Nothing restarts them
+after a crash or a reboot. For a cluster that keeps real data, see *kv-install*(7).
 
-The cluster does not use _~/.config/kv/kv.toml_, _/etc/kv/kv.toml_, *KV_CONFIG*, *KV_ENDPOINT*, *KV_KEY_FILE* or *KV_KEYSPACE*, so it can run
-beside a real cluster.
+It ignores your kv.toml, *KV_CONFIG*, *KV_ENDPOINT*, *KV_KEY_FILE* and *KV_KEYSPACE*, so it can run beside a real cluster.
 
-Members are numbered from 1. _DAEMON_ is kv-node, kv-gossip, kv-coordinator or kv-repair; without it, an action applies to all four.
-In place of _M_, the word *redis* or *http* names that gateway for *kill*, *stop*, *start*, *restart*, *pause*, *resume*, *dir* and *log*; it takes no _DAEMON_.
+Members are numbered from 1. _DAEMON_ is kv-node, kv-gossip, kv-coordinator or kv-repair; without it, an action applies to all
+four. In place of _M_, the word *redis* or *http* names that gateway for *kill*, *stop*, *start*, *restart*, *pause*, *resume*,
+*dir* and *log*; it takes no _DAEMON_.
 
 *up* _N_
 	Creates a cluster of _N_ members and waits until it serves. If the cluster exists, starts it again with its data and its
@@ -35,17 +35,16 @@ In place of _M_, the word *redis* or *http* names that gateway for *kill*, *stop
 	Stops all daemons.
 
 *env*
-	Prints the variables that the commands need. Use it as *eval "$(kv-cluster env)"*. They hide the settings of any other
-	cluster from that shell. *KV_KEY_FILE* names this cluster's key, or is unset. *KV_KEYSPACE* is unset if *KV_ENDPOINT* named another cluster.
-	If the user's kv.toml has another cluster's endpoint or key, *KV_CONFIG* names _/dev/null_; with *--netns* it always names a client's file.
-	Use another shell for the other cluster. Since *KV_ENDPOINT* is set, commands use one coordinator unless you set *KV_ROUTING* to _true_
-	(*kv-network*(7)).
+	Prints the variables that point a shell at this cluster, for *eval "$(kv-cluster env)"*. They replace or unset the
+	*KV_ENDPOINT*, *KV_KEY_FILE*, *KV_KEYSPACE* and *KV_CONFIG* of any other cluster, so use another shell for that. Commands then
+	use one coordinator, unless *KV_ROUTING* is _true_ (*kv-network*(7)).
 
 *status*, *pids*
 	Show the daemons. *status* exits 0 only if all run. The state _lost_ means that a daemon runs but its socket is gone.
 
 *kill*, *stop*, *start*, *restart*, *pause*, *resume*
-	*kill* sends SIGKILL, *stop* SIGTERM, *pause* SIGSTOP and *resume* SIGCONT. *kill*, *stop*, *pause* and *start* wait until they are done.
+	*kill* sends SIGKILL, *stop* SIGTERM, *pause* SIGSTOP and *resume* SIGCONT. *kill*, *stop*, *pause* and *start* wait until
+	they are done.
 
 *add*, *remove*
 	_N_ members (default 1) join, or member _M_ leaves. Both return when the data has moved. A member that *kv-member*(1) has
@@ -64,23 +63,25 @@ In place of _M_, the word *redis* or *http* names that gateway for *kill*, *stop
 # OPTIONS
 
 *--port* _P_
-	*up*: member 1 serves clients on TCP port _P_ of 127.0.0.1, member 2 on _P_+1, and so on. Without *--encrypted*, every user
-	of this machine can connect and has full access. If the default directory already has a cluster without this port, the new cluster
-	gets a directory beside it, _kv-cluster-port-P_.
+	*up*: member 1 serves clients on TCP port _P_ of 127.0.0.1, member 2 on _P_+1, and so on. Without *--encrypted*, every local
+	user has full access. If the default directory already has a cluster without this port, the new cluster gets a directory
+	beside it, _kv-cluster-port-P_.
 
 	With any other command, the option selects the cluster that was made with this port.
 
 *--default*
-	Select the cluster that *up* without *--port* uses. While there is a second cluster beside it, *down --purge* needs one of these two
-	options. If only the second one exists, the commands use it without an option.
+	Select the cluster that *up* without *--port* uses. While there is a second cluster beside it, *down --purge* needs one of
+	these two options. If only the second one exists, the commands use it without an option.
 
 *--redis* _PORT_
-	*up*: create the cp keyspaces _redis_ and _redis1_ with transactions, and start *kv-redis*(8) on this port of 127.0.0.1 with them as databases 0 and 1. It also adds the
-	gateway to a cluster that exists, and later *up* commands start it again. Every user of this machine can connect, unless a password is set.
+	*up*: start *kv-redis*(8) on this port of 127.0.0.1, with the cp keyspaces _redis_ and _redis1_, which have transactions, as
+	databases 0 and 1.
 
 *--http* _PORT_
-	*up*: start *kv-http*(8) on this port of 127.0.0.1; its console is at _http://127.0.0.1:PORT/_. Like *--redis*, it also works on a cluster that
-	exists. Every user of this machine can connect, unless a token is set.
+	*up*: start *kv-http*(8) and its console on this port of 127.0.0.1.
+
+	Both options also add the gateway to a cluster that exists, and later *up* commands start it again. Every local user can
+	connect, unless a password or token is set.
 
 *--partitions* _Q_
 	*up*: the number of partitions. Default: 64.
@@ -92,16 +93,15 @@ In place of _M_, the word *redis* or *http* names that gateway for *kill*, *stop
 	*up*: _S_ more members stand by, without partitions. With *add* it takes no number, and the new members stand by.
 
 *--set* _NAME_=_VALUE_
-	*up*: write a setting of *kv.toml*(5) for all members, such as _value\_bytes\_max=64MiB_ or _node.memory=1GiB_. It may be repeated.
-	The members' settings apply only when the cluster is created. A name such as _redis.scripts_ or _http.origins_ sets a setting of that
-	gateway. This also works on a cluster that exists, and restarts the gateway.
+	*up*: write a setting of *kv.toml*(5) for all members, such as _value\_bytes\_max=64MiB_ or _node.memory=1GiB_. It may be
+	repeated. Members' settings apply only when the cluster is created. A gateway's, such as _redis.scripts_, also apply later,
+	and restart it.
 
 *--tcp*
 	*up*: all daemons listen on free loopback ports in place of Unix sockets.
 
 *--encrypted*
 	*up*: like *--tcp*, with a cluster key. A _cluster.key_ that is already in the cluster's directory is used.
-
 
 *--address* _A_
 	*up*: with *--encrypted*, listen at address _A_ in place of 127.0.0.1.
@@ -130,8 +130,8 @@ In place of _M_, the word *redis* or *http* names that gateway for *kill*, *stop
 	Bad usage; there is no such cluster or member; the cluster is up already; a port is in use.
 
 *3*
-	A daemon did not start or stop in time. The message shows the end of its log.
-	*add* also exits 3 if the join was not confirmed; it may still take effect.
+	A daemon did not start or stop in time. The message shows the end of its log. *add* also exits 3 if the join was not
+	confirmed; it may still take effect.
 
 *8*
 	A program is not installed.
@@ -153,8 +153,8 @@ _KV\_CLUSTER\_DIR/member-M/_
 	The member's kv.toml, _data/_, a log and a pid file for each daemon, and the sockets.
 
 _KV\_CLUSTER\_DIR/gateway-redis/_, _KV\_CLUSTER\_DIR/gateway-http/_
-	The gateway's log and pid file, and its kv.toml, which each *up* writes anew. With *--encrypted*, _client.toml_ keeps the key of the
-	gateway's client, _gateway-redis_ or _gateway-http_, which has the role _admin_.
+	The gateway's log and pid file, and its kv.toml, which each *up* writes anew. With *--encrypted*, _client.toml_ keeps the key
+	of the gateway's client, _gateway-redis_ or _gateway-http_, which has the role _admin_.
 
 The default cluster has its sockets in *$XDG_RUNTIME_DIR*. A logout removes them while the daemons keep running; *up* then
 restarts the daemons.
@@ -165,34 +165,17 @@ One member on a fixed port, for an application under development:
 
 ```
 $ kv-cluster up 1 --port 7003
-$ eval "$(kv-cluster env --port 7003)"   # sets KV_ENDPOINT=tcp://127.0.0.1:7003
-$ kv-put greeting hello
+$ eval "$(kv-cluster env --port 7003)"
 $ kv-cluster down --port 7003
 ```
 
-Three members, of which one is killed:
+Three members with both gateways, and a failure:
 
 ```
-$ kv-cluster up 3 && eval "$(kv-cluster env)"
+$ kv-cluster up 3 --http 7080 --redis 6379 --set redis.idle_timeout=24h
 $ kv-cluster kill 2
-$ kv-status
-$ kv-cluster down --purge
-```
-
-One member for an application that uses Redis:
-
-```
-$ kv-cluster up 1 --redis 6379 --set redis.idle_timeout=24h
-$ redis-cli set greeting hello
 $ kv-cluster log redis
-```
-
-Three members with the HTTP gateway and its console:
-
-```
-$ kv-cluster up 3 --http 7080
-$ curl localhost:7080/health
-$ kv-cluster up 3 --set http.origins=http://localhost:3000
+$ kv-cluster down --purge
 ```
 
 # SEE ALSO

@@ -41,7 +41,7 @@ These files are in a member's _directory_ (*kv.toml*(5)):
 [[ *File*
 :[ *Contents*
 |  node/reserve, node/reserve.new, node/N.reserve
-:  Zeros that reserve space for deletes and log segments on a full disk
+:  Zeros or random bytes that reserve space for deletes and log segments on a full disk
 |  node/LOCK, gossip/LOCK
 :  Empty. A running daemon holds an exclusive *flock*(2) on it, and readers may take a shared one
 |  node/meta.sqlite, gossip/meta.sqlite
@@ -155,6 +155,9 @@ Other tables and rows are absent until they are first written. Numbers in values
 |  gossip
 :  capabilities
 :  msgpack: [member, bits, ...], as each member last reported them
+|  gossip
+:  known\_members
+:  msgpack: [member, ...] of all maps that this kv-gossip or its peers have had, from 0.5.0 on
 |  history
 :  epoch, 20 decimal digits
 :  msgpack: [microseconds since 1970, reason as bin]. The last 256 epochs are kept

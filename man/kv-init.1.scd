@@ -42,6 +42,16 @@ Nothing is created if a member belongs to a cluster already, or does not answer 
 	Succeed, and print the cluster as it is now, if it exists with all of these members and this number of partitions. It may have gained members, and some may be down or
 	have lost their disks. Any other cluster is an error that names the difference. So every host may run the same command, at the same time and repeatedly.
 
+*--founder* _NUMBER_
+	Act for this member, as *kv-serve*(8) and *kv-setup*(8) do; see FOUNDERS there. It succeeds if any cluster has the member. It creates one only if the
+	_gossip.seeds_ of every member are exactly the endpoints of *--member*, in the order of their numbers.
+
+*--listen-time* _DURATION_
+	With *--founder*, how long all members must stay without a cluster before one is created. The default is _15s_.
+
+*--no-create*
+	With *--founder*, only wait until one of the members has a cluster.
+
 *--json*
 	Print one line of JSON: _cluster_, _epoch_, _members_, _partitions_.
 
@@ -83,7 +93,7 @@ $ kv-init --member 1=tcp://127.0.0.1:7001 --member 2=tcp://127.0.0.1:7011 \\
 $ KV_ENDPOINT=tcp://127.0.0.1:7003 kv-wait --ready
 ```
 
-*kv-cluster up* does all this for a throwaway cluster on one machine.
+*kv-cluster up*, *kv-setup --founders* and *kv-serve --founders* run it for you.
 
 # SEE ALSO
 

@@ -15,36 +15,150 @@ kv-keyspace - create, change, empty, drop, list and show keyspaces
 
 # DESCRIPTION
 
-A keyspace is a set of keys with its own settings: its kind, its number of replicas (N), and the number of replicas that a read (R) and a write (W)
-wait for. Every cluster starts with the keyspace *default*.
+A keyspace is a set of keys with its own settings: its kind, its number of replicas (N), and the number of replicas that a read
+(R) and a write (W) wait for. Every cluster starts with the keyspace *default*.
 
 *create*
 	Creates a keyspace. Its name has 1 to 64 of the characters A-Z a-z 0-9 \_ . - and must not begin with . or -.
 
 *alter*
-	Changes the settings of a keyspace while it is in use. The kind and the key groups cannot be changed. A new time to live applies only to
-	later puts. After a change of R, W or strictness, gets may miss earlier puts until the replicas are in sync (*kv-wait --settled*).
+	Changes the settings of a keyspace while it is in use. The kind and the key groups cannot be changed. A new time to live
+	applies only to later puts. After a change of R, W or strictness, gets may miss earlier puts until the replicas are in sync
+	(*kv-wait --settled*).
 
 *empty*
-	Removes all keys at once, and keeps the settings and the clients' permissions. It may also remove a concurrent put. If a member does not
-	respond, *empty* names it: keys that are put through that member are lost until it learns of the change.
+	Removes all keys at once, and keeps the settings and the clients' permissions. It may also remove a concurrent put. If a
+	member does not respond, *empty* names it: keys that are put through that member are lost until it learns of the change.
 
 *drop*
 	Removes the keyspace with all its keys. A new keyspace of the same name is empty.
 
 *list*, *show*
-	Print a row for each keyspace, or for one. *create* and *alter* also print the row. The columns TTL, LWW, PLACEMENT, GROUP-BY (the separator, in
-	quotes), FIELDS, READ-ONLY, PROTECTED, TRANSACTIONS and BYTES-MAX appear only if a keyspace has that setting. With a size limit, *show* adds USED. It warns on stderr if deleted and expired
-	records cannot be purged because a member is down.
+	Print a row for each keyspace, or for one. *create* and *alter* also print the row. The columns TTL, LWW, PLACEMENT, GROUP-BY
+	(the separator, in quotes), FIELDS, READ-ONLY, PROTECTED, TRANSACTIONS and BYTES-MAX appear only if a keyspace has that
+	setting. *show* adds USED for a size limit, and warns on stderr if a member that is down blocks purges.
 
-On a terminal, *empty* and *drop* ask for confirmation. If somebody else empties or recreates the keyspace before you answer, nothing is removed. Each
-member deletes the data and its hints in the background; a member that is down does so when it returns. This cannot be undone, so use *kv-dump*(1)
-first if you may need the data.
+*empty* and *drop* cannot be undone, so use *kv-dump*(1) first if you may need the data. On a terminal they ask for confirmation,
+and remove nothing if somebody else empties or recreates the keyspace before you answer. Each member deletes the data in the
+background, or when it returns.
 
-The first four actions change the cluster map, which needs a majority of the voters. They return when all running members have the change, so a put right after
-*create* finds the keyspace at any member. For a large map, the voters get more time than *--timeout* (*kv-member*(1)).
+A change needs a majority of the voters. The command returns when all running members have it, as *kv-member*(1) describes, so a
+put right after *create* finds the keyspace at any member.
 
-A change is refused if a member's version would misread it, and the message names that member (*kv-member*(1), *MIXED VERSIONS*).
+# CHANGING THE REPLICAS
+
+Keyspaces with the same N and placement share their partitions. A change of either setting therefore applies to all of them, and
+*alter* names them. An R or W that was a majority remains a majority. If R + W was greater than N, it remains greater.
+
+*Raising N.* The cluster adds one replica at a time in the background, and resumes after a crash. Each step waits until all
+members that hold the partitions are running and no partition is moving. *kv-ring*(1) shows the progress: 1,1>2,1 is a partition
+whose second replica is being copied to member 2. Until that ends, member 1 counts twice. Fewer than W members may then hold a
+write, and the partition may be unavailable while that member is down.
+
+During the steps, R and W may be higher than their final values, so that reads still see acknowledged writes. *show* prints the
+final values, and *--json* has the current ones in _now_. A lower R or W takes effect after the last step. To cancel the remaining
+steps, run *alter --n* with the N in _now_.
+
+*Lowering N.* You can only give up replicas that are on dead members and are not moving to another member, which happens when too
+few hosts are left. *alter* first brings the remaining replicas in sync, so all other members must be running, and none may be
+refilling. It waits up to *--timeout* for that, or longer while it makes progress. N, R and W then change in one step. N cannot be
+lowered during a raise, unless too few hosts are left to finish the raise. Lowering N then cancels it.
+
+*Placement.* *alter --placement* sets the number of replicas in each data centre. A data centre that it does not name gets none.
+If the sum stays the same, replicas move in the background. Otherwise N is raised or lowered as described above. In a keyspace
+that has a placement, *--n* alone cannot change N.
+
+# TRANSACTIONS
+
+*--transactions* allows *kv-txn*(1) and *kv-get --snapshot* in a cp keyspace. Gets and puts cost the same as before. After each
+start, a kv-node reads its part of the keyspace once in the background, to find the locks of unfinished transactions.
+
+*alter --no-transactions* first refuses new transactions, which *show* prints as _ending_. It then waits until no member has a
+lock left, and clears the flag. If a member is down, it exits 3; run it again when the member is back.
+
+# READ-ONLY AND PROTECTED KEYSPACES
+
+*alter --read-only* makes the coordinators refuse every put and delete, including the renewals of *kv-lock*(1). Commands then exit
+7, kv-http answers 403, and kv-redis answers NOPERM. A write that is being retried during the change may exit 4. The keyspace
+cannot be emptied, but it can be dropped. Values still expire, and replicas are still repaired.
+
+The command exits 0 when every coordinator refuses writes, and has answered those that it had accepted. After *kv-wait --settled*,
+a dump or backup then has every acknowledged write. If a member that is not declared dead does not confirm, the keyspace is
+read-only but the command exits 4; repeat it when the member answers.
+
+*alter --protect* makes the cluster refuse *drop* and *empty*, also from older commands, but not deletes such as
+*kv-del --prefix*. kv-redis refuses FLUSHDB and FLUSHALL once it has seen the flag, which takes about two seconds.
+
+# SIZE LIMITS
+
+*--bytes-max* keeps one keyspace from filling the disks. At the limit, a write that would create a key or make its value longer is
+refused, and so is a whole transaction with such a write. Nothing is stored: commands exit 7, kv-http answers 507, and kv-redis
+_OOM_. Gets, deletes and other overwrites still work. In a cp keyspace with a limit, a write that makes a value longer always
+takes two round trips.
+
+The limit counts each record once, before compression: its key, its value, and about 60 bytes. A delete frees its share at once,
+and an expired value some seconds later. Tombstones are not counted, but a keyspace is also full when its records and tombstones
+together take twice the limit. The disks need space for N replicas and their garbage (_/usr/share/doc/kv/sizing.md_).
+
+Each member enforces its own share: one that holds half of the partitions accepts half of the limit. USED is the percentage for
+the member that is nearest to its share. The metric _kv\_keyspace\_bytes_ has the live size of every keyspace, also without a
+limit. The limit is not exact:
+
+- If the data is uneven, as with large key groups or a few large values, some keys are refused before the whole keyspace has
+  reached the limit.
+- Writes in flight may exceed it.
+- Deletes are always accepted, also of keys that do not exist.
+- While all replicas of an ap key are down, fallbacks accept its puts as hints, up to 1 GiB each.
+- A member still accepts records that another replica has accepted, including hints and repairs.
+- After a restart, a kv-node counts too little until it has read the keyspace again.
+
+# KEY GROUPS
+
+By default, the hash of the whole key chooses its partition, so even a short scan must search every partition. With *--group-by*,
+in an ap or cp keyspace, the hash of the key's *group* chooses it. A scan, count, prefix delete or watch within one group then
+involves only one partition, however large the cluster is.
+
+The group is the beginning of the key, up to and including the first separator, or the _N_-th with *--group-fields* _N_. A key
+that has too few separators is a group of its own.
+
+```
+options                          key            group
+--group-by /                     cart:7/bread   cart:7/
+--group-by /                     cart:7         cart:7
+--group-by / --group-fields 2    eu/ann/42      eu/ann/
+```
+
+A prefix selects one group only if it includes the group's last separator: use *--prefix cart:7/*, not *--prefix cart:7*. Other
+ranges return correct results, too, but search every partition (*kv-scan*(1)). *kv-explain*(1) shows a key's group.
+
+The keys of a group remain separate records, and a scan of them is not a snapshot. To change the grouping, create another keyspace
+and copy the keys while nobody writes:
+
+```
+$ kv-keyspace create events2 --group-by /
+$ kv-dump --keyspace events | kv-restore --keyspace events2
+```
+
+## Choosing groups
+
+Begin each key with the thing that the application lists by, such as a user or a device, and put the sort order after the
+separator, as in _ann/2027-01-31T12:00:00_. Choose a separator that cannot occur in the group's name. Aim for many more groups
+than partitions, each with a small share of the data and requests; a date or a country alone makes a poor group.
+
+kv never limits or splits a group. A very large or very busy one has these costs:
+
+- Only the N members of its partition serve it, and their other keys wait behind its requests. More members do not help.
+- Each of those members needs disk space for all of it. The disks fill unevenly, because kv balances the number of partitions and
+  not their sizes.
+- The parts of *kv-scan --segment* differ in size, and the sampled key counts and sizes in the metrics and the console become
+  rough.
+
+If a group can grow without bound, add a field that divides it. With *--group-fields 2* and keys such as
+_sensor7/2027-01/31T12:00_, each month of each sensor is a group.
+
+# OLDER VERSIONS
+
+A change is refused if a member's version would misread it (*kv-member*(1), *MIXED VERSIONS*).
 
 [[ *Change*
 :[ *Version that all members need*
@@ -57,148 +171,34 @@ A change is refused if a member's version would misread it, and the message name
 |  *--bytes-max*
 :  0.5.0
 
-# CHANGING THE REPLICAS
+All members must be up when the first keyspace gets key groups or transactions. From then on, daemons that lack the feature refuse
+the cluster map, and with key groups so do older admin commands that read it. Older clients can still use the keys.
 
-Keyspaces with the same N and placement share their partitions. A change of either setting therefore applies to all of them, and *alter*
-names them. An R or W that was a majority remains a majority. If R + W was greater than N, it remains greater.
+*You cannot downgrade a member* below 0.3.0 while a keyspace has key groups, or below 0.4.0 while one has transactions. Also clear
+*--read-only* and *--protect* first, because versions before 0.4.0 ignore them.
 
-*Raising N.* The cluster adds one replica at a time in the background, and resumes after a crash. Each step waits until all members that hold
-the partitions are running and no partition is moving. *kv-ring*(1) shows the progress: 1,1>2,1 is a partition whose second replica is being copied
-to member 2. Until that ends, member 1 counts twice. Fewer than W members may then hold a write, and the partition may be
-unavailable while that member is down.
-
-During the steps, R and W may be higher than their final values, so that reads still see acknowledged writes. *show* prints the final values, and *--json*
-has the current ones in _now_. A lower R or W takes effect after the last step. To cancel the remaining steps, run *alter --n* with the N in _now_.
-
-*Lowering N.* You can only give up replicas that are on dead members and are not moving to another member, which happens when too few hosts are left.
-*alter* first brings the remaining replicas in sync, so all other members must be running, and none may be refilling. It waits up to *--timeout* for that.
-The comparison continues for as long as it makes progress, and is repeated if partitions move meanwhile. N, R and W then change
-in one step. N cannot be lowered during a raise, unless too few hosts are left to finish the raise. Lowering N then cancels it.
-
-*Placement.* *alter --placement* sets the number of replicas in each data centre. A data centre that it does not name gets none. If the sum
-stays the same, replicas move in the background. Otherwise N is raised or lowered as described above. In a keyspace that has a placement,
-*--n* alone cannot change N.
-
-# TRANSACTIONS
-
-*--transactions* allows *kv-txn*(1) and *kv-get --snapshot* in a cp keyspace. Gets and puts cost the same as before, and the commands and clients of older
-versions can still use the keyspace. After each start, a kv-node reads its part of the keyspace once in the background, to find the locks of unfinished
-transactions. *kv-wait --settled* waits for that.
-
-All members must be up when the first keyspace gets the flag. From then on, daemons before 0.4.0 refuse the cluster map.
-
-A transaction has up to 1,024 keys if all members ran 0.5.0 when *--transactions* was last given. *--json* then shows _large\_transactions_, and daemons of 0.4.0 refuse the cluster map, too. Otherwise the limit
-is 128 keys, and the command warns. After an upgrade, run *alter --transactions* once more for each keyspace that has the flag, while all members are up.
-
-*alter --no-transactions* first refuses new transactions, which *show* prints as _ending_. It then waits until no member has a lock left, and clears
-the flag. If a member is down, it exits 3; run it again when the member is back. *You cannot downgrade a member until no keyspace has the flag.*
-
-# READ-ONLY AND PROTECTED KEYSPACES
-
-*alter --read-only* makes the coordinators refuse every put and delete of the keyspace. Commands then exit 7, *kv-http* answers 403, and
-*kv-redis* answers NOPERM. The keyspace cannot be emptied, but it can be dropped. Values still expire, and replicas are still repaired. A
-holder of *kv-lock*(1) cannot renew its lock in such a keyspace. A write that is being retried during the change may exit 4.
-
-The command exits 0 when every member's coordinator refuses writes, and has answered those that it had accepted before. If a member that is not
-declared dead does not confirm that, the command exits 4, because that member may only be cut off. The keyspace is read-only all the
-same; repeat the command when the member answers. After *kv-wait --settled*, a dump or backup then has every acknowledged write.
-
-*alter --protect* makes the cluster refuse *drop* and *empty* for the keyspace, also from the commands of older versions. It does not prevent
-deletes of keys, such as *kv-del --prefix*. *kv-redis* refuses FLUSHDB and FLUSHALL once it has seen the flag, which takes about two seconds.
-
-Versions before 0.4.0 ignore both flags, so clear them before you downgrade a member. *--json* shows them as _read\_only_ and _protected_, if
-they are set.
-
-# SIZE LIMITS
-
-*--bytes-max* keeps one keyspace from filling the disks. At the limit, a write that would create a key or make its value longer is refused, and nothing is stored. Commands
-exit 7, kv-http answers 507, and kv-redis _OOM_. Gets, deletes and other overwrites go on. In a cp keyspace with a limit, a write that makes a value longer takes two round trips, even on a busy key. A transaction is refused whole if one of its keys would grow.
-
-The limit counts each record once, before compression: its key, its value, and about 60 bytes. A limit of 1 GB holds about 930,000 values of 1,000 bytes. A delete makes room at once, and an expired value some seconds
-later. Each leaves a small tombstone until its purge, which may wait for a member that is down. Tombstones are not counted, except that a keyspace is also at its limit when all its records take twice as much. The disks need N times that, and room for garbage (*kv-node*(8), *DISK SPACE*).
-
-Each member enforces its own share: one that holds half of the partitions accepts half of the limit. USED is the percentage for the member that is nearest to its share.
-The metric _kv\_keyspace\_bytes_ has the live size of every keyspace, also without a limit. The alert
-_KvKeyspaceNearLimit_ fires at 80 %, and *kv-status*(1) reports a keyspace at its limit. The limit has this slack:
-
-- If the data is uneven, as with large key groups or a few large values, some keys are refused before the whole keyspace has reached the limit, while others are still accepted.
-- Writes in flight may exceed it.
-- Deletes are always accepted, also of keys that do not exist.
-- While all replicas of an ap key are down, fallbacks accept its puts as hints, up to 1 GiB each.
-- A member still accepts records that another replica has accepted, including hints and repairs.
-- A kv-node that has restarted counts the keyspace again, at the speed of its disk. Until then it counts too little.
-
-# KEY GROUPS
-
-By default, the hash of the whole key chooses its partition. Neighbouring keys are therefore spread over the cluster, and even a
-short scan must search every partition. In a keyspace that is created with *--group-by*, the hash of the key's *group* chooses the
-partition. A scan, count, prefix delete or watch within one group then involves only that partition's replicas and fallbacks, however large the
-cluster is. Both ap and cp keyspaces can have groups.
-
-The group is the beginning of the key, up to and including the first separator, or the _N_-th with *--group-fields* _N_. A key that has
-too few separators is a group of its own.
-
-```
-options                          key            group
---group-by /                     cart:7/bread   cart:7/
---group-by /                     cart:7         cart:7
---group-by / --group-fields 2    eu/ann/42      eu/ann/
-```
-
-A prefix selects one group only if it includes the group's last separator: use *--prefix cart:7/*, not *--prefix cart:7*. Other ranges
-return correct results, too, but search every partition (*kv-scan*(1)). *kv-explain*(1) shows a key's group.
-
-The keys of a group remain separate records. A scan of a group is not a snapshot.
-
-## Choosing groups
-
-Begin each key with the thing that the application lists by, such as a user, a cart or a device. Put the sort order after the separator, as in
-_ann/2027-01-31T12:00:00_. Choose a separator that cannot occur in the group's name. Aim for many more groups than partitions, each
-with a small share of the data and of the requests. A date or a country alone makes a poor group, because few groups then take all the load.
-
-kv does not limit the size of a group, and never splits one. A very large or very busy group has these costs:
-
-- Only the N members of its partition serve it, each with one event loop in its kv-node. More members do not make that group faster, and other
-  keys on those members wait behind its requests.
-- Its partition moves and refills as a whole, so each of the N members needs disk space for all of it.
-- The members' disks fill unevenly, because kv balances the number of partitions and not their sizes.
-- The parts of *kv-scan --segment* differ in size.
-- The keyspace's key count and size in the metrics and the console become rough, because they are estimated from a sample of partitions.
-
-If a group can grow without bound, add a field that divides it. With *--group-fields 2* and keys such as _sensor7/2027-01/31T12:00_, each month of
-each sensor is a group.
-
-## Changing groups, and older versions
-
-The separator and the number of fields are fixed at creation. To change them, create another keyspace and copy the keys while nobody writes:
-
-```
-$ kv-keyspace create events2 --group-by /
-$ kv-dump --keyspace events | kv-restore --keyspace events2
-```
-
-*--group-by* is refused until all members run version 0.3.0. The first such keyspace also needs every member to be up. While a keyspace with groups exists, the cluster map has format 2. Older
-daemons, and older admin commands that read the map, refuse that format. *You cannot downgrade a member until all such keyspaces are dropped.*
-Older clients can still get, put and scan the keys.
+A transaction has up to 1,024 keys if all members ran 0.5.0 when *--transactions* was last given; daemons of 0.4.0 then refuse the
+map, too. Otherwise the limit is 128 keys, and the command warns. After an upgrade, repeat *alter --transactions* for each such
+keyspace while all members are up.
 
 # OPTIONS
 
 *--kind* _KIND_
-	*create*: *ap* (the default) or *cp*. An ap keyspace accepts a write whenever W replicas can be reached, or fallbacks if it is sloppy, and keeps
-	concurrent writes as siblings. In a cp keyspace each key is linearizable: a majority of its replicas agrees on every change, and the key is
-	unavailable without one. It has no R, W or siblings, and supports conditions (*kv-put --if-absent*, *kv-update*(1)).
-	*kv-consistency*(7) compares the two.
+	*create*: *ap* (the default) or *cp*. An ap keyspace accepts a write whenever W replicas (or fallbacks, if it is sloppy) can
+	be reached, and keeps concurrent writes as siblings. In a cp keyspace each key is linearizable, needs a majority of its
+	replicas, and supports conditions such as *kv-put --if-absent*. *kv-consistency*(7) compares the two.
 
 *--n* _N_
-	*create*, *alter*: the number of replicas of each key, from 1 to 7. The default is 3, or the number of members if that is less.
+	*create*, *alter*: the number of replicas of each key, from 1 to 7. The default is 3, or the number of members if that is
+	less.
 
 *--placement* _DC_=_N_,...
-	*create*, *alter*: the number of replicas in each data centre. N is their sum. By default, the replicas are spread over as many data
-	centres as possible.
+	*create*, *alter*: the number of replicas in each data centre. N is their sum. By default, the replicas are spread over as
+	many data centres as possible.
 
 *--r* _R_
-	*create*, *alter*: the number of replicas that a read waits for. It can also be *one*, *quorum* (a majority of N; the default), *all*,
-	*local-quorum* (a majority in the coordinator's data centre), or *each-quorum* (a majority in each data
+	*create*, *alter*: the number of replicas that a read waits for. It can also be *one*, *quorum* (a majority of N; the
+	default), *all*, *local-quorum* (a majority in the coordinator's data centre), or *each-quorum* (a majority in each data
 	centre). *kv-consistency*(7) says what each guarantees.
 
 *--w* _W_
@@ -224,7 +224,7 @@ Older clients can still get, put and scan the keys.
 	*create*, *alter*: allow transactions in a cp keyspace. *alter*: refuse them again. See *TRANSACTIONS*.
 
 *--group-by* _SEPARATOR_
-	*create*: keys that are equal up to and including _SEPARATOR_ share a partition. The separator has 1 to 8 bytes of UTF-8. See *KEY GROUPS*.
+	*create*: the separator of *KEY GROUPS*, which has 1 to 8 bytes of UTF-8.
 
 *--group-fields* _N_
 	*create*, with *--group-by*: a group ends with the _N_-th separator. _N_ is from 1 to 8, and 1 by default.
@@ -235,15 +235,21 @@ Older clients can still get, put and scan the keys.
 *--protect*, *--unprotect*
 	*alter*: refuse to drop or empty the keyspace, or allow that again.
 
+*--if-absent*
+	*create*: succeed if the keyspace exists with these settings, and otherwise name the differences. N, R, W and the placement
+	are compared only if they are given.
+
 *--yes*
 	*empty*, *drop*: do not ask for confirmation.
 
 *--json*
-	Print an array for *list*, and an object for *create*, *alter* and *show*. While N is being raised, _now_ has the current _n_, _r_ and _w_.
-	_group\_by_, _group\_fields_, _bytes\_max_, _transactions_, _large\_transactions_ and _transactions\_ending_ are present only where they apply.
+	Print an array for *list*, and an object for *create*, *alter* and *show*. _now_ (the current _n_, _r_ and _w_ while N rises),
+	_group\_by_, _group\_fields_, _bytes\_max_, _read\_only_, _protected_, _transactions_, _large\_transactions_ (the limit is
+	1,024 keys) and _transactions\_ending_ are present only where they apply.
 
-	*show* adds _dead\_records_, which estimates how many deleted and expired records wait to be purged from the keyspaces that share these partitions. A
-	small number can wait for up to a day (*kv-consistency*(7)). _purges\_wait\_for_ lists the members that hold up a purge, and _limit\_used\_ratio_ is USED as a fraction.
+	*show* adds _dead\_records_, which estimates how many deleted and expired records wait to be purged from the keyspaces that
+	share these partitions. _purges\_wait\_for_ lists the members that hold up a purge, and _limit\_used\_ratio_ is USED as a
+	fraction.
 
 ; include endpoint
 
@@ -262,16 +268,17 @@ Older clients can still get, put and scan the keys.
 	*show*, *empty*, *drop*: the keyspace does not exist, or you did not confirm.
 
 *2*
-	Invalid usage or settings, or a member's version would misread the change. *create*: the name is invalid or taken, N exceeds the number
-	of members, R or W exceeds N, or an option does not fit the kind. *alter*: too few replicas are on
-	dead members to lower N. *empty*, *drop*: the keyspace is protected. *empty*: it is read-only.
+	Invalid usage or settings, or a member's version would misread the change. *create*: the name is invalid or taken, N exceeds
+	the number of members, R or W exceeds N, or an option does not fit the kind. *alter*: too few replicas are on dead members to
+	lower N. *empty*, *drop*: the keyspace is protected. *empty*: it is read-only.
 
 *3*
-	No coordinator or no majority of the voters responded, and nothing was changed. This code also means that the change needs a member that is down or
-	refilling, or that N was not lowered because partitions kept moving.
+	No coordinator or no majority of the voters responded, and nothing was changed. This code also means that the change needs a
+	member that is down or refilling, or that N was not lowered because partitions kept moving.
 
 *4*
-	There was no response in time, and the change may have been made; check with *show*. *alter --read-only*: a coordinator has not confirmed the change.
+	There was no response in time, and the change may have been made; check with *show*. *alter --read-only*: a coordinator has
+	not confirmed the change.
 
 ; include exit-denied
 
@@ -284,11 +291,8 @@ Older clients can still get, put and scan the keys.
 $ kv-keyspace create carts --n 3 --w 1
 $ kv-keyspace create accounts --kind cp --transactions
 $ kv-keyspace create bills --placement dc1=2,dc2=1
-$ kv-keyspace create events --group-by /
-$ kv-keyspace alter carts --w 2
 $ kv-keyspace alter default --n 3
 $ kv-keyspace alter bills --placement dc1=2,dc3=1
-$ kv-keyspace list
 $ kv-keyspace show carts --json | jq .w
 ```
 

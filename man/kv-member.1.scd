@@ -24,18 +24,17 @@ kv-member - add, remove and replace members while the cluster serves
 
 # DESCRIPTION
 
-kv-member changes the members of a cluster. It first prints a plan: how many replicas move, an estimate of their size and of the time, and how many replicas
-each member has before and after. The plan calls replicas _copies_, and counts only those that a keyspace uses. After you confirm, the voters agree on the change.
-The replicas then move in the background while reads and writes continue. *kv-ring*(1) shows the moves.
+kv-member changes the members of a cluster. It first prints a plan: how many replicas (_copies_) move, their estimated size and
+time, and how many each member has before and after. It counts only replicas that a keyspace uses. After you confirm, the voters
+agree on the change, and the replicas move in the background while reads and writes continue. If another change has made the plan
+unsafe meanwhile, nothing is changed (exit 2). The voters get *--timeout* plus a millisecond for each partition.
 
-The safety checks run again on the cluster map that the change replaces. If another change has made the plan unsafe in the
-meantime, nothing is changed (exit 2). A large map takes time to cross a slow link, so the voters get *--timeout* plus a millisecond for each partition.
+Like every command that changes the cluster map, kv-member returns when all daemons of all running members have the change. After
+*--timeout* it names those that lack it on stderr, and still exits 0, because they get it when they return. It asks each member's
+coordinator at its endpoint in the map, so it skips a member whose coordinator is down, and waits for the whole timeout if a
+firewall blocks one.
 
-Like every command that changes the cluster map, kv-member returns when all daemons of all running members have the change. It waits for a daemon
-that answers with an older map, and for a silent one until the others have noticed that it is down. After *--timeout* it names
-those daemons on stderr. The exit status is still 0, because a member that is down or paused gets the change when it
-returns. The daemons of a member whose kv-coordinator is down cannot be asked, and are not waited for. The command asks each
-coordinator at its endpoint in the map, so it waits for the whole timeout if a firewall blocks one.
+*kv-member* _ACTION_ *--help* summarises one action.
 
 # ACTIONS
 
@@ -43,92 +42,95 @@ coordinator at its endpoint in the map, so it waits for the whole timeout if a f
 	Prints a row for each member. This is the default.
 
 *add* _N_=_ENDPOINT_
-	Adds a member, which takes its share of replicas from the others. Its four daemons must be running with their own *kv.toml*(5), and must not belong to a
-	cluster. _ENDPOINT_ is that of its kv-gossip. It may use the addresses of a dead member, but not the number of one that is still listed.
+	Adds a member, which takes its share of replicas from the others. Its four daemons must be running with their own
+	*kv.toml*(5), and must not belong to a cluster. _ENDPOINT_ is that of its kv-gossip. It may use the addresses of a dead
+	member, but not the number of one that is still listed.
 
-	If a keyspace still lacks hosts afterwards, the new member takes over what it can, and dead members keep the remaining slots until more members join.
-	The plans of *add* and *active* warn if a member would hold replicas of fewer than 7 partitions, because the load is then uneven.
+	If a keyspace still lacks hosts afterwards, the new member takes over what it can, and dead members keep the remaining slots
+	until more members join. The plans of *add* and *active* warn if a member would hold replicas of fewer than 7 partitions,
+	because the load is then uneven.
 
 *remove* _N_
-	Moves the member's replicas to the others. The member then disappears from the list, and its daemons can be stopped. This is refused if a
-	keyspace would have fewer hosts than replicas.
+	Moves the member's replicas to the others. The member then disappears from the list, and its daemons can be stopped. This is
+	refused if a keyspace would have fewer hosts than replicas.
 
 *replace* _N_=_ENDPOINT_
 	Removes member _N_, which must still be running, and adds the one at _ENDPOINT_.
 
 *weight* _N_=_W_
-	Gives the member _W_ times as many replicas as a member of weight 1, or none if _W_ is 0. Set the same *weight* in its kv.toml, or *kv-status*(1) reports the difference.
+	Gives the member _W_ times as many replicas as a member of weight 1, or none if _W_ is 0. Set the same *weight* in its
+	kv.toml, or *kv-status*(1) reports the difference.
 
 *dead* _N_
-	Declares that the member will never return. A dead member counts towards no quorum, and its replicas are rebuilt from the others. If its daemons
-	run again, they serve nothing once they have the new map. Make sure that the machine is off: while it is merely cut off,
-	it still serves requests with R = 1 or W = 1 through its own coordinator.
+	Declares that the member will never return. A dead member counts towards no quorum, and its replicas are rebuilt from the
+	others. If its daemons run again, they serve nothing once they have the new map. Make sure that the machine is off: while it
+	is merely cut off, it still serves requests with R = 1 or W = 1 through its own coordinator.
 
-	Data that only this member had is lost. That includes puts with W = 1, keyspaces with N = 1, and puts whose other replica is still
-	refilling, or has refilled but does not count for cp keys yet. The last two cases need *--last-copies*, which covers only the loss that the plan shows. If W replicas of a partition
-	would be dead, the plan warns that the latest puts may be lost. Until the replicas are rebuilt, the loss of another disk can cost a write quorum, and then needs *accept-loss*.
+	Data that only this member had is lost, such as puts with W = 1. If a keyspace has N = 1, or the other replica is refilling or
+	does not count for cp keys yet, you must give *--last-copies*. If W replicas of a partition would be dead, the plan warns that
+	the latest puts may be lost. Until the replicas are rebuilt, the loss of another disk may need *accept-loss*.
 
-	The change is refused if the member is alive, even if only this command can reach it, or if no majority of the voters would be left. *plan* shows the reason.
+	The change is refused if the member is alive, even if only this command can reach it, or if no majority of the voters would be
+	left.
 
 *standby* _N_, *active* _N_
-	A standby gives its replicas to the others, but stays a member. *active* gives it its share again. *kv-scale*(1) does both according to the load.
+	A standby gives its replicas to the others, but stays a member. *active* gives it its share again.
 
 *undo* _N_
 	Cancels the removal of a member, which keeps the replicas that have not moved yet. To undo an *add*, use *remove*.
 
 *label* _N_… [*dc*=_NAME_] [*rack*=_NAME_] [*host*=_NAME_]
-	Changes the location of members, and moves replicas where that is needed to keep them apart. Change the labels in each *kv.toml*(5), too. A member cannot
-	move to a host that has replicas of the same keys; make it a *standby* first, and *active* afterwards. A host's name is local to its data
-	centre, so all members of a host must change their data centre in one command.
+	Changes the location of members, and moves replicas where that is needed to keep them apart. Change the labels in each
+	*kv.toml*(5), too. A member cannot move to a host that has replicas of the same keys; make it a *standby* first, and *active*
+	afterwards. A host's name is local to its data centre, so all members of a host must change their data centre in one command.
 
 *endpoint* _N_=_ENDPOINT_
-	Changes the member's addresses. First change its *kv.toml*(5) and restart its daemons. _ENDPOINT_ is the new endpoint of its kv-gossip, which reports the other three.
-	Until the change is made, the daemons are displaced and serve no data (*kv-gossip*(8)).
+	Changes the member's addresses. First change its *kv.toml*(5) and restart its daemons. _ENDPOINT_ is the new endpoint of its
+	kv-gossip, which reports the other three. The daemons serve no data until the change is made.
 
-	The change is refused while another process answers as member _N_ at the old endpoint, or if a new endpoint belongs to another member that is not dead.
-	A majority of the voters must still be at their addresses; otherwise use *kv-recover*(1).
+	The change is refused while another process answers as member _N_ at the old endpoint, or if a new endpoint belongs to another
+	member that is not dead. A majority of the voters must still be at their addresses; otherwise use *kv-recover*(1).
 
 *pause*, *resume*
-	While moves are paused, none begins, and no data is copied for those that have begun. Writes still go to both members of each move.
+	While moves are paused, none begins, and no data is copied for those that have begun. Writes still go to both members of each
+	move.
 
-In an encrypted cluster, *add*, *replace* and *endpoint* need the cluster's key, because kv-gossip admits no other. Run
-them on a member's host, or name the key's file in *KV_KEY_FILE*.
+In an encrypted cluster, *add*, *replace* and *endpoint* need the cluster's key. Run them on a member's host, or name the key's
+file in *KV_KEY_FILE*.
 
 # RECOVERY
 
 Both actions override a safety check. They print what is at risk and ask first. *kv-status*(1) says when one is needed.
 
-*accept-loss* applies to partitions in which every replica has lost data, or a write quorum of a cp or strict keyspace has.
-The replica of a dead member counts as lost, and so does one that has not finished its refill. Strict and cp
-requests to them fail until the loss is accepted. The command lists the partitions and keyspaces, merges what their replicas
-hold, and waits until the result counts as whole. Keys that all replicas lack are given up. It also gives up the keys of damaged
-blocks that no replica can read (*kv-node*(8), *DAMAGED DATA*). Every member that holds such a replica
-must run and have the voters' verdict on its start, or be declared dead.
+*accept-loss* ends the refill of partitions in which every replica has lost data, or a write quorum of a cp or strict keyspace has
+(*kv-consistency*(7), *Known losses*). It lists the partitions and keyspaces, merges what their replicas hold, and waits until the
+result counts as whole. It gives up the keys that all replicas lack, and those of damaged blocks that no replica can read. Every
+member that holds such a replica must run with a confirmed start, or be declared dead.
 
-The consent covers only the loss that was shown. If another replica of these partitions loses data, or the kv-node of a shown
-replica restarts, before the replicas count again, the command fails, and *kv-status*(1) reports the loss that is left to accept.
+Your consent covers only the loss that was shown. The command fails if another replica of these partitions loses data, or the
+kv-node of a shown replica restarts, before it ends. Run it again in that case.
 
-*accept-loss* also adopts an old directory where no whole replica is left. If a member has run without its volume, the volume counts as old when it returns,
-although with N = 1 it has the only data. Stop the member, mount the volume, start the member, and then accept the loss. Writes
-that only the temporary directory had are lost, so keys may have old values or return after a delete. If the other replicas have damaged blocks,
-those are reported next, and need a second *accept-loss*.
+If a member has run without its volume, the volume counts as old when it returns, even if it has the only data. Stop the member,
+mount the volume, start the member, and run *accept-loss*, which adopts the old directory where no whole replica is left. Writes
+that only the temporary directory had are lost, so keys may have old values or return after a delete. Damaged blocks of other
+replicas need a second *accept-loss*.
 
-*vouch*: member _N_ counts and votes without the voters' verdict on its start. Use it only if a majority of the voters is lost.
-It also restores the vote of a voter whose kv-gossip directory was lost. If the member's directory is not the one that it
-last ran with, strict and cp gets may return old values. If an absent voter has a newer cluster map, that voter must never run
-again. The command is refused if the member counts already, if a majority of the voters runs, or if another member has a newer
-map. An empty directory still has to refill.
+*vouch* lets member _N_ count and vote without the voters' verdict on its start, even if its kv-gossip's directory was lost. Use
+it only if a majority of the voters is lost. If the member's directory is not the one that it last ran with, strict and cp gets
+may return old values. If an absent voter has a newer cluster map, that voter must never run again. The command is refused if the
+member counts already, if a majority of the voters runs, or if another member has a newer map. An empty directory still has to
+refill.
 
-Vouching does not replace lost members. Without a majority of the voters the cluster map cannot change, and requests that need
-more replicas than are running still fail. To give the cluster new voters, use *kv-recover*(1).
+Vouching does not replace lost members. Requests that need more replicas than are running still fail, and the cluster map cannot
+change. To get new voters, use *kv-recover*(1).
 
 # MIXED VERSIONS
 
-Each member announces what its version supports. A change that some member would misread is refused (exit 2), and the message
-names that member. A member that has never reported its version counts as too old; one that is down keeps the version that it
-last reported. *dead*, *remove* and *replace* are never refused for the sake of a present member. *add* refuses a new member whose
-version would misread the cluster map, and so does *replace* while N rises. While N rises, a voter that was downgraded cannot change
-the map: upgrade it again, or the raise may not end.
+A change that some member's version would misread is refused (exit 2), and the message names that member. A member that has never
+reported its version counts as too old; one that is down keeps the version that it last reported. *dead*, *remove* and *replace*
+are never refused for the sake of a present member. *add* refuses a new member whose version would misread the cluster map, and so
+does *replace* while N rises. While N rises, a voter that was downgraded cannot change the map: upgrade it again, or the raise may
+not end.
 
 # HOW A PARTITION MOVES
 
@@ -139,12 +141,9 @@ the map: upgrade it again, or the raise may not end.
    4          2 drops its replica
 ```
 
-The new owner's kv-repair copies the data straight into tables, and slows down if clients are delayed (*kv-repair*(8)).
-_/usr/share/doc/kv/sizing.md_ estimates how long that takes.
-
-The kv-repair of the lowest running member combines all steps that are due into one change of the cluster map, so moves survive its failure. A move
-waits while its old or its new owner is down, or a kv-repair that must fill the replica or deliver hints for it. *--wait* and *kv-status*(1) name that daemon.
-It also waits while the new owner checks or repairs its data after it has found damage.
+*kv-ring*(1) shows these steps, *kv-repair*(8) carries them out, and _/usr/share/doc/kv/sizing.md_ estimates their time. A move
+waits while its old or new owner is down, or a kv-repair that must fill the replica or deliver hints for it. It also waits while
+the new owner repairs damaged data.
 
 # OPTIONS
 
@@ -155,13 +154,17 @@ It also waits while the new owner checks or repairs its data after it has found 
 	Show the plan and change nothing, as *plan* does.
 
 *--wait*
-	Return when all replicas have moved. Every ten seconds, report the progress, the rate and the remaining time on stderr, along with the members or kv-repairs
-	that are down. Causes that waiting cannot remove, such as a full disk, are named as by *kv-status*(1). No time is given while the moves are blocked or
-	stalled. If the remaining moves need more hosts, the command says so and exits 0. Interrupting it does not stop the moves.
+	Return when all replicas have moved. Every ten seconds, report on stderr the progress, the rate, and the remaining time or
+	what blocks the moves. If the remaining moves need more hosts, the command says so and exits 0. Interrupting it does not stop
+	the moves.
+
+*--if-absent*
+	With *add*, succeed if the member exists with this endpoint, and with the *--weight* or *--standby* that is given. Any
+	difference is an error. So is the number of a member that was removed or declared dead, which only a plain *add* may reuse.
 
 *--last-copies*
-	With *dead*, proceed although some keys may have no other replica. They are lost. The plan names their keyspaces,
-	and the command accepts the loss in those partitions, as *accept-loss* does.
+	With *dead*, proceed although some keys may have no other replica. They are lost. The plan names their keyspaces, and the
+	command accepts the loss that the plan shows, as *accept-loss* does.
 
 *--weight* _W_
 	With *add* and *replace*, override the weight in the new member's kv.toml.
@@ -170,9 +173,9 @@ It also waits while the new owner checks or repairs its data after it has found 
 	With *add* and *replace*, give the new member no replicas until it is made active.
 
 *--json*
-	Print JSON. *list* prints an array. A plan has _epoch_, _change_, _slots_, _slots\_moved_,
-	_bytes\_moved_ and _seconds_ (null if unknown), _warnings_, and _members_ (each with _member_, _slots_ and
-	_slots\_after_). *accept-loss* prints _partitions_ (each with _placement_ and _partition_), and *vouch* prints _member_.
+	Print JSON. *list* prints an array. A plan has _epoch_, _change_, _slots_, _slots\_moved_, _bytes\_moved_ and _seconds_ (null
+	if unknown), _warnings_, and _members_ (each with _member_, _slots_ and _slots\_after_). *accept-loss* prints _partitions_
+	(each with _placement_ and _partition_), and *vouch* prints _member_.
 
 *--svg*
 	With *plan*, draw the ring with each partition's present and next owners, as *kv-ring*(1) does.
@@ -194,16 +197,16 @@ It also waits while the new owner checks or repairs its data after it has found 
 	The change was not confirmed, and was not made.
 
 *2*
-	The usage or a setting is wrong, the member is unknown or exists already, the new member belongs
-	to a cluster, too few members would remain, or a safety or version check has refused the change.
+	The usage or a setting is wrong, the member is unknown or exists already, the new member belongs to a cluster, too few members
+	would remain, or a safety or version check has refused the change.
 
 *3*
-	Nothing was changed, because the coordinators, the new member or a majority of the voters could not be reached. For *accept-loss* and *vouch*, a member that is needed
-	does not answer or is not ready, or the loss has grown since it was shown.
+	Nothing was changed, because the coordinators, the new member or a majority of the voters could not be reached. For
+	*accept-loss* and *vouch*, a member that is needed does not answer or is not ready, or the loss has grown since it was shown.
 
 *4*
-	No answer came in time, and *list* shows whether the change was made. For *accept-loss*, the replicas are still being merged, or more
-	was lost meanwhile. In that case, or if a kv-node restarts before the merge ends, run the command again.
+	No answer came in time, and *list* shows whether the change was made. For *accept-loss*, the replicas are still being merged,
+	or more was lost meanwhile. See *RECOVERY*.
 
 *5*
 	While *remove*, *replace* or *standby* waited, another change undid it.
@@ -227,12 +230,7 @@ MEMBER  COPIES  AFTER
 4       0       48
 ```
 
-Member 3's machine has burnt down; member 4 takes its place:
-
-```
-$ kv-member dead 3
-$ kv-member add 4=ipc:///run/kv/4/gossip
-```
+_/usr/share/doc/kv/operations.md_ and _troubleshooting.md_ have the recipes for replacing members.
 
 # SEE ALSO
 

@@ -603,6 +603,8 @@ The coordinator forwards *roots*, *proofs*, *repair*, *verify*, *purge*, *compac
 kv-repair. It returns member, epoch, and that daemon's report under the verb's name. If a daemon fails or does not respond, the
 answer is still _ok_, and _error_ and _detail_ replace the daemon's report. This also applies to *status*, *explain* and *vouch*.
 
+A kv-gossip itself answers *founder* with its _seeds_ and the _partitions_ that such a question last named, and *known-members* with the members of all maps that it or its peers have had.
+
 # MESSAGES BETWEEN DAEMONS
 
 Clients do not need these messages, which are listed to help with reading traces. The headers in libkv/protocol/messages document

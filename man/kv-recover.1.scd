@@ -38,7 +38,7 @@ owner of the member's directory. The files are text, and hold no secret keys (*k
 # KINDS OF RECOVERY
 
 *plan* chooses the kind from the states and the options. Each member whose state is given gets the endpoints of its kv.toml.
-The package's _operations.md_ has a full recipe for each kind.
+The package's _troubleshooting.md_ has full recipes for the first two kinds, and _operations.md_ for a copy.
 
 ## New addresses
 

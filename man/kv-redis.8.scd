@@ -11,53 +11,54 @@ kv-redis - let Redis clients use a kv cluster
 # DESCRIPTION
 
 kv-redis is a *gateway*: it accepts the Redis protocol (RESP2, RESP3 and inline commands), and carries out each command as a
-client of a kv cluster. It has strings, hashes, sets, sorted sets, lists, expiry, transactions and Lua scripts, with the replies of Redis 7.0.
-It is made for sessions, caches, locks and rate limits. It is no job queue or message broker.
+client of a kv cluster. It has strings, hashes, sets, sorted sets, lists, expiry, transactions and Lua scripts, with the replies
+of Redis 7.0. It is made for sessions, caches, locks and rate limits. It is no job queue or message broker.
 
-It keeps no data, so any number of gateways may serve the same keys. Run one on each host of the application. It spreads its requests over the
-members (ROUTING in *kv-network*(7)). When a coordinator fails, the gateway switches to another, and the application's connections stay open.
+It keeps no data, so any number of gateways may serve the same keys. Run one on each host of the application. It spreads its
+requests over the members (ROUTING in *kv-network*(7)). When a coordinator fails, the gateway switches to another, and the
+application's connections stay open.
 
-Each Redis database is a cp keyspace, which has no default time to live unless it is a cache (see *CACHES*). Every command on one key is therefore linearizable, also across
-gateways, and a write is acknowledged only when a majority of the key's replicas has synced it. *kv-get*(1) and *kv-put*(1) see the same
-strings and expiry times; *kv-format*(5), REDIS VALUES, describes how the other types are stored.
+Each Redis database is a cp keyspace, which has no default time to live unless it is a cache (see *CACHES*). Every command on one
+key is therefore linearizable, also across gateways, and a write is acknowledged only when a majority of the key's replicas has
+synced it. *kv-get*(1) and *kv-put*(1) see the same strings and expiry times; *kv-format*(5), REDIS VALUES, describes how the
+other types are stored.
 
-_/usr/share/doc/kv/applications.md_ has settings for web frameworks.
+_/usr/share/doc/kv/applications.md_ has the set-up, and settings for web frameworks.
 
 # SETTINGS
 
-kv-redis reads the sections _[client]_ and _[redis]_ of one file (*kv.toml*(5)). Start with the file that *kv-access add* prints: the role
-and keyspaces of that client apply to everyone who uses the gateway. Without a section _[redis]_, it listens on 127.0.0.1:6379, asks
-for no password, and serves the keyspace _redis_ as database 0.
+kv-redis reads the sections _[client]_ and _[redis]_ of one file (*kv.toml*(5)). Start with the file that *kv-access add* prints:
+the role and keyspaces of that client apply to everyone who uses the gateway. By default it listens on 127.0.0.1:6379 without a
+password, and serves the keyspace _redis_ as database 0. It does not encrypt its clients' connections; see GATEWAYS in
+*kv-security*(7).
 
-_client.timeout_ must be at least 10ms, and _redis.databases_ may not name a keyspace twice. If a keyspace's kind, default time to live or flag for transactions
-changes, the gateway notices that within two seconds.
-
-kv-redis does not encrypt its clients' connections. It listens beyond the loopback only if both _password\_file_ and _plaintext = true_
-are set. A Unix socket has mode 0660, so the daemon's user and group can connect. See *kv-security*(7), GATEWAYS.
+The gateway notices a change of a keyspace's kind, default time to live or transactions within two seconds.
 
 # COMMANDS
 
 *Strings*
-	GET, MGET, SET, MSET, MSETNX, SETEX, PSETEX, SETNX, GETSET, GETDEL, GETEX, APPEND, STRLEN, GETRANGE, SUBSTR, SETRANGE, INCR, INCRBY,
-	INCRBYFLOAT, DECR, DECRBY.
+	GET, MGET, SET, MSET, MSETNX, SETEX, PSETEX, SETNX, GETSET, GETDEL, GETEX, APPEND, STRLEN, GETRANGE, SUBSTR, SETRANGE, INCR,
+	INCRBY, INCRBYFLOAT, DECR, DECRBY.
 
 *Hashes*
-	HSET, HSETNX, HMSET, HGET, HMGET, HGETALL, HDEL, HEXISTS, HLEN, HKEYS, HVALS, HSTRLEN, HINCRBY, HINCRBYFLOAT, HSCAN, HRANDFIELD.
+	HSET, HSETNX, HMSET, HGET, HMGET, HGETALL, HDEL, HEXISTS, HLEN, HKEYS, HVALS, HSTRLEN, HINCRBY, HINCRBYFLOAT, HSCAN,
+	HRANDFIELD.
 
 *Sets*
-	SADD, SREM, SCARD, SMEMBERS, SISMEMBER, SMISMEMBER, SPOP, SRANDMEMBER, SSCAN, SMOVE, SUNION, SINTER, SDIFF, SINTERCARD, SUNIONSTORE, SINTERSTORE, SDIFFSTORE.
+	SADD, SREM, SCARD, SMEMBERS, SISMEMBER, SMISMEMBER, SPOP, SRANDMEMBER, SSCAN, SMOVE, SUNION, SINTER, SDIFF, SINTERCARD,
+	SUNIONSTORE, SINTERSTORE, SDIFFSTORE.
 
 *Sorted sets*
-	ZADD, ZINCRBY, ZREM, ZCARD, ZSCORE, ZMSCORE, ZRANK, ZREVRANK, ZCOUNT, ZLEXCOUNT, ZRANGE, ZREVRANGE, ZRANGEBYSCORE, ZREVRANGEBYSCORE, ZRANGEBYLEX,
-	ZREVRANGEBYLEX, ZRANGESTORE, ZREMRANGEBYRANK, ZREMRANGEBYSCORE, ZREMRANGEBYLEX, ZPOPMIN, ZPOPMAX, ZMPOP, ZRANDMEMBER, ZSCAN, ZUNION, ZINTER, ZDIFF, ZINTERCARD,
-	ZUNIONSTORE, ZINTERSTORE, ZDIFFSTORE.
+	ZADD, ZINCRBY, ZREM, ZCARD, ZSCORE, ZMSCORE, ZRANK, ZREVRANK, ZCOUNT, ZLEXCOUNT, ZRANGE, ZREVRANGE, ZRANGEBYSCORE,
+	ZREVRANGEBYSCORE, ZRANGEBYLEX, ZREVRANGEBYLEX, ZRANGESTORE, ZREMRANGEBYRANK, ZREMRANGEBYSCORE, ZREMRANGEBYLEX, ZPOPMIN,
+	ZPOPMAX, ZMPOP, ZRANDMEMBER, ZSCAN, ZUNION, ZINTER, ZDIFF, ZINTERCARD, ZUNIONSTORE, ZINTERSTORE, ZDIFFSTORE.
 
 *Lists*
 	LPUSH, RPUSH, LPUSHX, RPUSHX, LPOP, RPOP, LMPOP, LLEN, LINDEX, LRANGE, LPOS, LSET, LINSERT, LREM, LTRIM, LMOVE, RPOPLPUSH.
 
 *Keys*
-	DEL, UNLINK, EXISTS, TYPE, TOUCH, EXPIRE, PEXPIRE, EXPIREAT, PEXPIREAT, TTL, PTTL, EXPIRETIME, PEXPIRETIME, PERSIST, RENAME, RENAMENX, COPY
-	(within the selected database, and without DB in scripts), MEMORY USAGE.
+	DEL, UNLINK, EXISTS, TYPE, TOUCH, EXPIRE, PEXPIRE, EXPIREAT, PEXPIREAT, TTL, PTTL, EXPIRETIME, PEXPIRETIME, PERSIST, RENAME,
+	RENAMENX, COPY (within the selected database, and without DB in scripts), MEMORY USAGE.
 
 *Whole databases*
 	SCAN, KEYS, DBSIZE, FLUSHDB, FLUSHALL. See *SCANS*.
@@ -66,72 +67,71 @@ are set. A Unix socket has mode 0660, so the daemon's user and group can connect
 	MULTI, EXEC, DISCARD, WATCH, UNWATCH, EVAL, EVALSHA, EVAL\_RO, EVALSHA\_RO, SCRIPT (LOAD, EXISTS, FLUSH, KILL).
 
 *Connection and server*
-	HELLO, AUTH, SELECT, RESET, QUIT, PING, ECHO, TIME, INFO, COMMAND, CONFIG GET, CLIENT (ID, GETNAME, SETNAME, INFO, LIST).
-	The only user is _default_. CLIENT LIST shows only the caller's connection.
+	HELLO, AUTH, SELECT, RESET, QUIT, PING, ECHO, TIME, INFO, COMMAND, CONFIG GET, CLIENT (ID, GETNAME, SETNAME, INFO, LIST). The
+	only user is _default_. CLIENT LIST shows only the caller's connection.
 
-CLIENT SETINFO, NO-EVICT and NO-TOUCH, FUNCTION FLUSH and LIST, and CONFIG SET of Redis's encoding thresholds are accepted and have no
-effect. Any other command gets an error, and the connection stays open. In particular, there are no blocking commands, streams,
-pub/sub or keyspace notifications, no bit operations, HyperLogLogs, geo commands, expiry of fields, functions, ACLs or client-side caching, and no MOVE, SORT, LCS, RANDOMKEY,
-OBJECT, DUMP or WAIT.
+CLIENT SETINFO, NO-EVICT and NO-TOUCH, FUNCTION FLUSH and LIST, and CONFIG SET of Redis's encoding thresholds are accepted and
+have no effect. Any other command gets an error, and the connection stays open. In particular, there are no blocking commands,
+streams, pub/sub or keyspace notifications, no bit operations, HyperLogLogs, geo commands, expiry of fields, functions, ACLs or
+client-side caching, and no MOVE, SORT, LCS, RANDOMKEY, OBJECT, DUMP or WAIT.
 
-A hash, set, sorted set or list is stored as one value. Each command reads all of it, and each change rewrites all of it, so its commands get slower as it grows. A command that would
-make it exceed the limit of a value fails, and changes nothing. The gateway keeps large collections decoded while they do not change, in up to an eighth of _redis.memory_. HSCAN, SSCAN and ZSCAN return all matches in one page. Sets are listed in the order of their members' bytes. A score of -0 is returned as 0.
+A hash, set, sorted set or list is stored as one value. Each command reads all of it, and each change rewrites all of it, so its
+commands get slower as it grows. A command that would make it exceed the limit of a value fails, and changes nothing. Up to an
+eighth of _redis.memory_ caches large collections. HSCAN, SSCAN and ZSCAN return all matches in one page. Sets are listed in the
+order of their members' bytes. A score of -0 is returned as 0.
 
 # ATOMICITY
 
-A command, a MULTI or a script on one key is always atomic. For several keys, the keyspace needs transactions:
+A command, a MULTI or a script on one key is always atomic. In a keyspace with transactions (*kv-keyspace alter --transactions*),
+these are also atomic and strictly serializable on up to 1,024 keys: MULTI, MSET, MSETNX, RENAME, RENAMENX, COPY, the commands on
+several sets, sorted sets or lists, and scripts.
 
-```
-kv-keyspace alter redis --transactions
-```
+The gateway commits them only if none of their keys has changed. Otherwise it locks the keys, so that other writers cannot starve
+it, and retries for at most _client.timeout_. Other connections' reads do not wait for a transaction at the gateway, and their
+writes wait at most a quarter of a second for each one before them. A keyspace that got its transactions from version 0.4.0 has a
+limit of 128 keys, no such locks, and writes that wait, until you repeat *alter --transactions*.
 
-These are then atomic and strictly serializable, on up to 1,024 keys:
+Without transactions, WATCH and scripts on several keys get CROSSSLOT, and the other commands _ERR unknown command_, which lets
+some libraries do without them. A script that fails on an undeclared key, SCAN or KEYS gets LIMIT, and changes nothing. The
+gateway then logs _transactions\_needed_.
 
-- MULTI and MSET;
-- RENAME, RENAMENX, COPY, MSETNX, and the commands on several sets, sorted sets or lists;
-- scripts.
+If an MSET or MULTI exceeds a limit of a transaction, or its keyspace has no transactions, it *is atomic only for each key*.
+Another client can then see some keys changed before the others, and a failure can leave only some of them changed. The gateway
+counts this, and logs _not\_atomic_. _redis.atomic\_multi = false_ always runs them in this way, which is faster. A MULTI that
+follows a WATCH, or has a script on several keys or a command such as RENAME, is never split: it is atomic, or fails.
 
-The gateway runs them on a snapshot, and commits only if none of the keys that they have used has changed. Otherwise it runs them again, for at most _client.timeout_, and now locks
-the keys first, so that busy keys cannot starve them. Other connections' reads do not wait for a transaction at the gateway, and their writes wait at most a quarter of a second for each one before them.
-A keyspace that got its transactions from version 0.4.0 has a limit of 128 keys, no such locks, and writes that wait, until the command above is repeated.
-*kv-backup*(1) saves each transaction wholly or not at all.
+MGET, DEL, UNLINK, EXISTS and TOUCH are atomic only for each key, because libraries use them for bulk work. _redis.always\_atomic_
+makes them and every MSET and MULTI a transaction, and refuses those that cannot be one.
 
-Without transactions, WATCH and scripts on several keys get CROSSSLOT, and the other commands _ERR unknown command_, which lets some libraries do without them. A script that fails on an undeclared key, SCAN or KEYS gets LIMIT, and changes nothing.
-These errors name the flag, and the gateway logs the warning _transactions\_needed_ at most once a minute.
+A script that fails on the size limit of a key or value changes nothing, because applications do not expect that error. Neither
+does a MULTI that is atomic on several keys: EXEC replies with that error for each command, or with EXECABORT if the command was
+refused when it was queued. Any other MULTI can have the error among its replies, and its remaining commands have then taken
+effect.
 
-If an MSET or MULTI exceeds a limit of a transaction, or its keyspace has no transactions, it *is atomic only for each key*. Another client can then see some keys changed before the others, and a failure can
-leave only some of them changed. The gateway counts this, and logs the warning _not\_atomic_ at most once a minute. _redis.atomic\_multi = false_ always runs them in this way, which is faster.
-A MULTI that follows a WATCH, or has a script on several keys or a command such as RENAME, is never split: it is atomic, or fails.
-
-MGET, DEL, UNLINK, EXISTS and TOUCH are atomic only for each key, because libraries use them for bulk work on any number of keys. The setting _redis.always\_atomic_ makes them
-and every MSET and MULTI atomic, or refuses them.
-
-Redis has no comparable limits on the size of keys and values, so applications do not expect a command to fail on them. A script that ends with such an error therefore changes
-nothing. Neither does a MULTI that is atomic on several keys: EXEC replies with that error for each command, or with EXECABORT if the command was refused when it was queued. Any other MULTI
-can have the error among its replies, and its remaining commands have then taken effect.
-
-A write that changes nothing, such as an LTRIM that keeps all elements, may not abort a WATCH. SELECT, AUTH, HELLO and the commands on whole
-databases are not allowed between MULTI and EXEC.
+A write that changes nothing, such as an LTRIM that keeps all elements, may not abort a WATCH. SELECT, AUTH, HELLO and the
+commands on whole databases are not allowed between MULTI and EXEC.
 
 # ORDER
 
-Replies always come in the order of the commands. *A pipeline keeps its order for each key, but not across keys*: after _SET a 1_ and
-_SET b 1_ in one pipeline, another client may see _b_ before _a_. If the order matters, wait for the first reply. WATCH, SCAN, KEYS, DBSIZE,
-FLUSHDB, FLUSHALL, HELLO, RESET, and a command or MULTI with over 1,024 arguments wait for all earlier commands of their connection, and later commands wait for them.
+Replies always come in the order of the commands. *A pipeline keeps its order for each key, but not across
+keys*: after _SET a 1_ and _SET b 1_ in one pipeline, another client may see _b_ before _a_. If the order matters, wait for the
+first reply. WATCH, SCAN, KEYS, DBSIZE, FLUSHDB, FLUSHALL, HELLO, RESET, and a command or MULTI with over 1,024 arguments wait for
+all earlier commands of their connection, and later commands wait for them.
 
-In a keyspace with transactions, a script that *may use undeclared keys* also runs alone on its connection. The gateway judges that from the script's text. To let a script overlap with other commands, write
-each command's name as a literal, and each key as _KEYS[i]_ or as a variable that is set to nothing else.
+In a keyspace with transactions, a script that *may use undeclared keys* also runs alone on its connection. The gateway judges
+that from the script's text. To let a script overlap with other commands, write each command's name as a literal, and each key as
+_KEYS[i]_ or as a variable that is set to nothing else.
 
 # SCANS
 
-SCAN examines at least 100 keys for a page, if that many remain, even with a lower COUNT. MATCH and TYPE then filter the page. If a
-pattern begins with literal text, as _session:\*_ does, only keys with that prefix are read.
+SCAN examines at least 100 keys for a page, if that many remain, even with a lower COUNT. MATCH and TYPE then filter the page. If
+a pattern begins with literal text, as _session:\*_ does, only keys with that prefix are read.
 
-A cursor is valid on every connection to the gateway that returned it. The gateway keeps the newest 16 MiB of cursors in memory. A cursor
-that is older, or that comes from another gateway or from before a restart, gets an error; start again with 0.
+A cursor is valid on every connection to the gateway that returned it. The gateway keeps the newest 16 MiB of cursors in memory. A
+cursor that is older, or that comes from another gateway or from before a restart, gets an error; start again with 0.
 
-KEYS, DBSIZE, FLUSHDB and FLUSHALL go through the keys page by page, so they are slow in a large database and are not atomic. ASYNC
-has no effect.
+KEYS, DBSIZE, FLUSHDB and FLUSHALL go through the keys page by page, so they are slow in a large database and are not atomic.
+ASYNC has no effect.
 
 # CACHES
 
@@ -155,45 +155,53 @@ In a cache, a script outside a MULTI may delete more keys than a transaction has
 still finds the tag. After such a commit the keys are deleted once more, because an entry may have been stored again in between. Other clients can see these steps, and a failure among them is UNKNOWN.
 Such a script takes twice as long as DEL of all these keys, so raise the library's timeout for flushes.
 
-The gateway keeps the list of these keys in the cache until it has finished. If it dies, any gateway of the cache takes over after about five seconds. A command or script that lists the members of
-a set or sorted set first finishes the flushes of that key, which costs one more read. The list's keys begin with the byte 0xFF and _kv-redis:flush:_, and SCAN, KEYS and DBSIZE leave them out.
+The gateway keeps the list of these keys in the cache until it has finished. If it dies, any gateway of the cache takes over after about five seconds. A command that lists or counts the members of
+a set or sorted set first finishes the flushes of that key, and so do EXISTS and TYPE in a script. That costs a read of one more key, which must be available. The list's keys begin with the byte 0xFF and _kv-redis:flush:_, and SCAN, KEYS and DBSIZE leave them out.
 If the cache is still at its size limit after the first deletes, the list does not fit. The script then ends with UNKNOWN, and its tags remain for a retry.
 
 # SCRIPTS
 
-A script can call all commands that name their keys, and PING, ECHO and TIME. With transactions it can also call SCAN and KEYS. *Their result is no snapshot*: it has the script's own changes and
-every key that exists throughout, but a key that another client adds meanwhile may be missing. If another gateway changes one of its keys at
-the same time, the script runs again on the new values; only the last run takes effect.
+A script can call all commands that name their keys, and PING, ECHO and TIME. With transactions it can also call SCAN and KEYS.
+*Their result is no snapshot*: it has the script's own changes and every key that exists throughout, but a key that another client
+adds meanwhile may be missing. If another gateway changes one of its keys at the same time, the script runs again on the new
+values; only the last run takes effect.
 
-Without transactions, a script can use only the one key that it declares. With them, it may also use keys that it has not declared: the gateway reads those, and runs the script
-again. Declared keys are faster. An unread key looks absent, so a script that fails on absent keys needs one run for each.
-A script that exceeds the limits of a transaction fails, and changes nothing; but see *CACHES*. Values that it deletes or replaces unread do not count. The other exception is a call of the form
-_pcall(redis.call, ...)_ on an undeclared key: if that does not fit, only this call fails, as one for another node's key does in a Redis Cluster. Symfony's cache tags rely on that.
+Without transactions, a script can use only the one key that it declares. With them, it may also use undeclared keys, which is
+slower: they look absent until the gateway has read them and runs the script again. A script that fails on absent keys thus needs
+one run for each.
 
-In a script, PUBLISH and SPUBLISH do nothing and return 0, because Redisson publishes a message when it releases a lock. Outside scripts they are refused, so that an
-application which relies on its messages finds out.
+A script that exceeds the limits of a transaction fails, and changes nothing; but see *CACHES*. Values that it deletes or replaces
+unread do not count. If _pcall(redis.call, ...)_ on an undeclared key exceeds them, only that call fails, which Symfony's cache
+tags rely on.
 
-The language is Lua 5.4, where Redis has 5.1. Scripts have the libraries _string_, _table_, _math_, _cjson_, _cmsgpack_, _struct_ and _bit_, which are adapted to give the results of
-Redis, and these functions of _redis_: _call_, _pcall_, _error\_reply_, _status\_reply_, _sha1hex_, and _log_ and _replicate\_commands_, which do
-nothing. These differences are known:
+In a script, PUBLISH and SPUBLISH do nothing and return 0, so that Redisson can release its locks. Outside scripts they are
+refused.
 
-- Integers are exact in 64 bits and wrap around beyond that, and _n % 0_ is an error. Redis rounds numbers above 2^53, so a hash that a script computes
-  can differ. Redis also writes only 14 digits of a number as text; _string.format('%d', n)_ writes all of them on both servers.
-- Division, powers, functions such as _math.sqrt_ and numbers with a decimal point or an exponent give floats. So does a _for_ loop whose step is a string.
-  The operator _.._, and most functions that expect a string, write a whole float as _3.0_ where Redis writes _3_. A key, field or value that is built from it
-  then differs. *tostring*, _table.concat_ and *redis.call* write _3_. Use _'page:' .. tostring(n / 10)_ to get the same text on both servers.
+The language is Lua 5.4, where Redis has 5.1. Scripts have the libraries _string_, _table_, _math_, _cjson_, _cmsgpack_, _struct_
+and _bit_, which are adapted to give the results of Redis, and these functions of _redis_: _call_, _pcall_, _error\_reply_,
+_status\_reply_, _sha1hex_, and _log_ and _replicate\_commands_, which do nothing. These differences are known:
+
+- Integers are exact in 64 bits and wrap around beyond that, and _n % 0_ is an error. Redis rounds numbers above 2^53, so a hash
+  that a script computes can differ. Redis also writes only 14 digits of a number as text; _string.format('%d', n)_ writes all of
+  them on both servers.
+- Division, powers, functions such as _math.sqrt_ and numbers with a decimal point or an exponent give floats. So does a _for_
+  loop whose step is a string. The operator _.._, and most functions that expect a string, write a whole float as _3.0_ where
+  Redis writes _3_. A key, field or value that is built from it then differs. *tostring*, _table.concat_ and *redis.call* write
+  _3_. Use _'page:' .. tostring(n / 10)_ to get the same text on both servers.
 - Only _string.format_, _string.sub_, _string.rep_ and _math.random_ take a fraction in place of an integer.
-- A seed gives other random numbers than in Redis, and Lua's own error messages differ. Errors of commands and libraries do not name the script or its line.
-- An unknown escape in a string and a variable named _goto_ do not compile. _table.insert_ and _table.remove_ refuse a position outside the list.
+- A seed gives other random numbers than in Redis, and Lua's own error messages differ. Errors of commands and libraries do not
+  name the script or its line.
+- An unknown escape in a string and a variable named _goto_ do not compile. _table.insert_ and _table.remove_ refuse a position
+  outside the list.
 - The flags in a line _#!lua flags=..._ are ignored, except _no-writes_.
-- The order of _pairs_ changes from run to run. _cjson_ and _cmsgpack_ sort a table's keys. Their settings last for one run. Their work counts towards the limits below,
-  which by default allow a script to decode and encode roughly 300 kB of small JSON objects.
+- The order of _pairs_ changes from run to run. _cjson_ and _cmsgpack_ sort a table's keys. Their settings last for one run. Their
+  work counts towards the limits below, which by default allow a script to decode and encode roughly 300 kB of small JSON objects.
 - There is no _coroutine_, _loadstring_, _setfenv_, _collectgarbage_, _table.foreach_, implicit _arg_, _redis.acl\_check\_cmd_,
   _redis.setresp_, _redis.set\_repl_ or _redis.REDIS\_VERSION_.
 
-A script that reaches one of its *LIMITS* is stopped, and its writes are undone. A
-script that raises an error keeps its earlier writes, as in Redis, except as *ATOMICITY* says. Once the scripts of a transaction have taken one second, its remaining
-scripts fail.
+A script that reaches one of its *LIMITS* is stopped, and its writes are undone. A script that raises an error keeps its earlier
+writes, as in Redis, except as *ATOMICITY* says. Once the scripts of a transaction have taken one second, its remaining scripts
+fail.
 
 Each gateway caches the newest 16 MiB of scripts in memory. For any other script, EVALSHA replies NOSCRIPT.
 
@@ -202,49 +210,58 @@ Each gateway caches the newest 16 MiB of scripts in memory. For any other script
 Besides Redis's usual errors, a client can get these:
 
 *TRYAGAIN*
-	The command was not carried out and nothing was stored, for example because no majority of the key's replicas answered. It is safe to retry.
+	The command was not carried out and nothing was stored, for example because no majority of the key's replicas answered. It is
+	safe to retry.
 
 *UNAVAILABLE*
-	The same, for a command that others follow in a pipeline. Those may have been carried out, so retry only this one. It has a code of its
-	own because go-redis resends a whole pipeline whose first reply is TRYAGAIN.
+	The same, for a command that others follow in a pipeline. Those may have been carried out, so retry only this one. The code
+	differs because go-redis resends a whole pipeline after TRYAGAIN.
 
 *UNKNOWN*
-	The write may or may not have been stored, or only some of several keys were written. The gateway does not repeat it. Read the key before you retry
-	a command such as INCR.
+	The write may or may not have been stored, or only some of several keys were written. The gateway does not repeat it. Read the
+	key before you retry a command such as INCR.
 
 *NOPERM*
 	The role or the keyspaces of the gateway's client do not allow the command (*kv-access*(1)).
 
 *OOM*
-	The keyspace has reached its size limit (*kv-keyspace*(1)), and the command would create a key or make a value longer. Nothing was stored. An MSET that is
-	atomic only for each key answers UNKNOWN if only some of its keys were refused.
+	The keyspace has reached its size limit (*kv-keyspace*(1)), and the command would create a key or make a value longer. Nothing
+	was stored. An MSET that is atomic only for each key answers UNKNOWN if only some of its keys were refused.
 
 *LIMIT*
-	The command has met a limit that Redis does not have, and a retry would meet it again. Nothing was stored, unless only the reply was too large. The code is not ERR, because phpredis returns
-	_false_ for that, which frameworks take for a miss or for success. See *LIMITS*. phpredis 5.3.7 still returns _false_ for a command whose reply is an array, such as MGET or SCAN.
+	The command has met one of the *LIMITS* that Redis does not have, and a retry would meet it again. Nothing was stored, unless
+	only the reply was too large. phpredis throws an exception for this code, whereas it returns _false_ for ERR. Version 5.3.7
+	still returns _false_ where the reply is an array, as for MGET or SCAN.
 
 *MISCONF*
-	The command was not carried out, because its database is missing or unfit, a SELECT has failed, or scripts are turned off. The gateway logs the warning _misconfigured_ at most once a minute.
+	The command was not carried out, because its database is missing or unfit, a SELECT has failed, or scripts are turned off. The
+	gateway logs _misconfigured_.
 
 *CROSSSLOT*
 	Several keys would have to be used atomically, but the keyspace has no transactions, or they are in different databases.
 
-If a MULTI fails as a whole, EXEC repeats the error for each command, because phpredis does not report an error in place of the replies. EXECABORT, CROSSSLOT and MISCONF are EXEC's only reply.
-After WATCH, so are TRYAGAIN, NOPERM and OOM: nothing was changed then, which is how applications read phpredis's _false_.
+If a MULTI fails as a whole, EXEC repeats the error for each command, because phpredis does not report an error in place of the
+replies. EXECABORT, CROSSSLOT and MISCONF are EXEC's only reply. After WATCH, so are TRYAGAIN, NOPERM and OOM: nothing was changed
+then, which is how applications read phpredis's _false_.
 
-Without a majority, a command fails only after _client.timeout_, which is 5 seconds by default. A command that has not got its turn by then fails with TRYAGAIN.
-Even under overload, a command ends within 1.5 times _client.timeout_. A write that is in doubt may wait one more second for its result, and a value over 1 MiB or
-a slow link gets the time that it needs. In a pipeline, this time starts when the gateway takes up the command, which may be after the previous reply.
-Commands on whole databases have it for each page, and a command on over 1,024 keys for each key, until the first TRYAGAIN or UNKNOWN; the remaining keys then share it. Commands on one key share a write, and all get UNKNOWN if it is in doubt when the oldest runs out of time.
+After a SELECT has failed, commands on keys fail until one succeeds, because some libraries ignore that error and would use the
+wrong database.
 
-Give the Redis library a socket timeout of at least 10 seconds, or of twice _client.timeout_ if that is more.
-Otherwise it gives up before it learns whether the write was stored. go-redis, redis-py, ioredis and Lettuce can also resend commands by themselves
+After a WATCH has failed, the next EXEC replies EXECABORT if its transaction uses one of those keys, was pipelined with the WATCH,
+or had watched another key before. Any other transaction runs, so an application must not ignore an error of WATCH.
+
+## Timeouts
+
+Without a majority, a command fails only after _client.timeout_, which is 5 seconds by default. One that has not got its turn by
+then fails with TRYAGAIN. Even under overload, a command ends within 1.5 times that timeout. A write that is in doubt may wait one
+more second, and a value over 1 MiB or a slow link gets the time that it needs. In a pipeline, the time may start only after the
+previous reply. Commands on whole databases have it for each page. A command on over 1,024 keys has it for each key until the
+first TRYAGAIN or UNKNOWN, and the remaining keys then share it. Commands on one key share a write, and all get UNKNOWN if it is
+in doubt when the oldest times out.
+
+Give the Redis library a socket timeout of at least 10 seconds, or of twice _client.timeout_ if that is more. Otherwise it gives
+up before it learns whether the write was stored. go-redis, redis-py, ioredis and Lettuce can also resend commands by themselves
 after a timeout or a lost connection, as they do with Redis. Turn that off where a write must not be repeated.
-
-After a SELECT has failed, commands on keys fail until one succeeds. Some libraries ignore that error, and would otherwise use the wrong database.
-
-After a WATCH has failed, the next EXEC replies EXECABORT if its transaction uses one of those keys, was pipelined with the WATCH, or had watched
-another key before. Any other transaction runs, because libraries reuse such a connection without UNWATCH. So an application must not ignore an error of WATCH.
 
 # LIMITS
 
@@ -282,40 +299,40 @@ another key before. Any other transaction runs, because libraries reuse such a c
 :  see *SCANS*
 :  nothing
 
-Each refusal has the code LIMIT. The metric _kv\_redis\_limit\_refusals\_total_ counts it by the name above, which raises the alert _KvRedisLimitReached_. The warning _limit\_reached_ names the cure, at most once a minute for each limit.
+The metric _kv\_redis\_limit\_refusals\_total_ counts the errors LIMIT by these names, and the warning _limit\_reached_ names the
+cure.
 
-Raise _value\_bytes\_max_ on all members first, and then in the gateway's file. Its maximum is 64 MiB. An expiry after the start of the year 2200 is cut to that.
+Raise _value\_bytes\_max_ on all members first, and then in the gateway's file. Its maximum is 64 MiB. An expiry after the start
+of the year 2200 is cut to that.
 
-kv-redis closes a connection that breaks the protocol, exceeds the limits of a request, or sends HTTP. It also closes one that gives five wrong
-passwords, has not authenticated after ten seconds, stops reading its replies while it keeps sending, or is idle for _redis.idle\_timeout_. If all
-connections together hold more than _redis.memory_, it closes the one that holds the most. Commands that are under way take at most half of that
-memory, also after their connection has closed: three eighths for their arguments, and one eighth for the stored values that they rewrite.
-Further commands wait for their turn, for at most _client.timeout_, and one that is larger runs alone. A small reserve lets one short command of each connection pass them.
+kv-redis closes a connection that breaks the protocol, exceeds the limits of a request, sends HTTP, fails to authenticate
+(*kv-security*(7)), keeps sending without reading its replies, or is idle for _redis.idle\_timeout_.
 
-The requests in flight have a window for each keyspace; see OVERLOAD in *kv-coordinator*(8). A small request leaves it as soon as a coordinator reports that the key's replicas are down, so commands on other keys go on.
+If all connections together hold more than _redis.memory_, kv-redis closes the one that holds the most. Running commands take at
+most half of that memory; further ones wait for up to _client.timeout_, and a larger one runs alone. A reply that does not fit
+while it waits for other keys is replaced by an error, although its command was carried out. _redis.memory_ does not count the
+running script, cached collections, listed keys or the program itself, so allow a container 1.5 times that size, and 64 MiB more.
 
-Replies that wait for other keys of their command or transaction also count against _redis.memory_. A reply that does not fit is replaced by an error, although
-its command was carried out.
-
-_redis.memory_ counts these bytes. It does not count the running script, decoded collections, listed keys, or the overhead of the program and its allocator. In a container, allow 1.5 times _redis.memory_, and 64 MiB more.
+Requests in flight have a window for each keyspace (OVERLOAD in *kv-coordinator*(8)). Small requests for keys whose replicas are
+down do not hold up other commands.
 
 # OPERATION
 
 ; include daemon-readiness
 
-It also starts if the cluster does not answer or a keyspace does not exist yet. It then logs _database\_not\_served_, and commands on keys fail until the
-keyspace is available. PING does not ask the cluster; use GET for a health check.
+It also starts if the cluster does not answer or a keyspace does not exist yet. It then logs _database\_not\_served_, and commands
+on keys fail until the keyspace is available. PING does not ask the cluster; use GET for a health check.
 
-On SIGTERM or SIGINT it stops accepting connections and commands, finishes the commands that it has begun, and exits. It waits for them at most
-one second longer than _client.timeout_.
+On SIGTERM or SIGINT it accepts no more commands, finishes those that it has begun, for at most _client.timeout_ plus one second,
+and exits.
 
-The log goes to stderr in the format of *kv-node*(8). The warning _connection\_dropped_ says why a client was disconnected, at most once a second.
+The log goes to stderr in the format of *kv-node*(8). The warning _connection\_dropped_ says why a client was disconnected, at
+most once a second. _transactions\_needed_, _not\_atomic_, _misconfigured_ and each limit's _limit\_reached_ appear at most once a
+minute.
 
-INFO shows the gateway's counters, and an estimate of the number of keys in each database. It makes the members sample their keys for the next ten minutes. The estimate is a few seconds old, or
-minutes in a large database. If the members do not answer within half a second, INFO shows the previous estimate, if any. _avg\_ttl_ is always 0. DBSIZE counts exactly.
-
-If _redis.metrics_ is set, kv-redis also serves Prometheus metrics at _/metrics_ on that endpoint, without a
-password. _/usr/share/doc/kv/metrics.md_ lists them.
+INFO shows the gateway's counters, and an estimate of each database's keys, which the members then keep sampling for ten minutes.
+The estimate is a few seconds old, or older if the database is large or the members do not answer within half a second. _avg\_ttl_
+is always 0. DBSIZE counts exactly. _/usr/share/doc/kv/metrics.md_ lists the metrics at _redis.metrics_.
 
 # OPTIONS
 
@@ -334,14 +351,16 @@ password. _/usr/share/doc/kv/metrics.md_ lists them.
 	It stopped cleanly after SIGTERM or SIGINT.
 
 *2*
-	The usage or a setting is wrong. An endpoint is in use, or it is beyond the loopback without _password\_file_ and _plaintext_. A database's
-	keyspace is not cp, or has a default time to live and is not in _redis.caches_. The password's file cannot be read.
+	The usage or a setting is wrong. An endpoint is in use, or it is beyond the loopback without _password\_file_ and _plaintext_.
+	A database's keyspace is not cp, or has a default time to live and is not in _redis.caches_. The password's file cannot be
+	read.
 
 *3*
 	An endpoint's address is on no interface, or its name is not known.
 
 *7*
-	The system did not allow it to listen on an endpoint. A file with a key is not readable, or other users may read a file with a password or key.
+	The system did not allow it to listen on an endpoint. A file with a key is not readable, or other users may read a file with a
+	password or key.
 
 *8*
 	A file or network operation failed on this host.
@@ -354,8 +373,7 @@ The systemd unit restarts the daemon after every exit status except 0, 2 and 7.
 	They override the file; see *kv.toml*(5).
 
 *KV_KEY_FILE*
-	A gateway never uses the cluster's key. It ignores this variable and the setting _key\_file_ if its file has a client's key, and
-	otherwise exits 2. See GATEWAYS in *kv-security*(7).
+	A gateway never uses the cluster's key; see GATEWAYS in *kv-security*(7).
 
 ; include daemon-environment
 
@@ -369,18 +387,7 @@ _/run/kv-redis-NAME/_
 
 # EXAMPLES
 
-A gateway for the client _shop_, on a member's host:
-
-```
-# kv-keyspace create redis --kind cp --transactions
-# (umask 077; kv-access add shop --role write --keyspace-only redis >shop.toml)
-# install -o kv -m 600 shop.toml /etc/kv/redis-shop.toml
-# systemctl enable --now kv-redis@shop
-$ redis-cli incr visits
-(integer) 1
-```
-
-A section for two databases, on a Unix socket and with metrics:
+This section serves two databases on a Unix socket, with metrics:
 
 ```
 [redis]

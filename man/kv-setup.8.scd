@@ -2,50 +2,39 @@ kv-setup(8)
 
 # NAME
 
-kv-setup - make this host a member of a cluster across hosts
+kv-setup - make this host a member of a cluster
 
 # SYNOPSIS
 
-*kv-setup* *--member* _N_ *--address* _ADDRESS_ [options]
+*kv-setup* *--founders* _LIST_ [*--member* _N_] [options]++
+*kv-setup* *--member* _N_ *--address* _ADDRESS_ [*--seed* _ADDRESS_] [*--join*] [options]
 
 # DESCRIPTION
 
-Writes the settings of a member (*kv.toml*(5)), and starts its daemons by their systemd units. It is run as root, on
-each host once. The recipe "Install a cluster" in _/usr/share/doc/kv/operations.md_ has all the steps.
+*kv-setup* writes a member's settings, starts its systemd units, and founds or joins a cluster. Run it as root. It never overwrites a file.
+_/usr/share/doc/kv/installation.md_ has all steps.
 
-On the first member, without *--seed*, it also makes the cluster's key. On all others the key must have been copied
-there before.
+Founders may run it in any order, and again; see FOUNDERS in *kv-serve*(8). If another founder does not answer within ten seconds, it says so and exits 0,
+because the last founder creates the cluster. Only *kv-setup* founds or joins a cluster; a reboot does not.
 
-Nothing that exists is written over. A member that has its settings already is refused. An existing
-_/etc/kv/cluster.key_ or _/etc/kv/kv.toml_ is not changed.
+Without *--founders* and *--join*, run *kv-init*(1) or *kv-member add* afterwards. The cluster's key must be in place, except that a member without *--founders* and *--seed* creates it.
 
 # OPTIONS
 
-*--member* _N_
-	The member's number, from 1 to 65,535, which no other member has.
-
-*--address* _ADDRESS_
-	This host's IP address or name, by which the other hosts reach it.
-
-*--seed* _ADDRESS_
-	The address of another member. It may be given several times. A member whose disk was wiped asks its seeds for
-	the cluster.
-
-*--port* _PORT_
-	The first of four ports, those of kv-gossip, kv-node, kv-coordinator and kv-repair; _7001_ if it is not given.
-	The seeds must have the same.
-
-*--dc* _NAME_, *--rack* _NAME_
-	The data centre and the rack. The copies of each value are put in different ones, as far as possible.
+; include host-options
 
 *--host* _NAME_
-	The machine; its own name if it is not given. No two copies of a key are put on members with one _host_.
+	The machine. No two replicas of a key are put on members with the same one. The default is this host's name.
 
-*--weight* _W_
-	The member's share of the data, relative to the others'; _1_ if it is not given.
+*--if-absent*
+	If the member's file exists with the labels, weight, endpoints and seeds of these options, go on with it. Otherwise name the difference. Further settings in
+	the file do not count, nor do the seeds of a founder with *--seed*. *--founders* and *--join* imply this option.
+
+*--timeout* _TIME_
+	Wait this long for the other founders or for the seeds, as in _90s_ or _10m_. If they do not answer, exit 3. The default is 10s.
 
 *--no-start*
-	Write the files, and do not start the units.
+	Only write the files.
 
 *--help*
 	Print a summary with examples.
@@ -56,10 +45,10 @@ _/etc/kv/cluster.key_ or _/etc/kv/kv.toml_ is not changed.
 	The member runs, or its files are written.
 
 *2*
-	Bad usage; the member has settings already; the cluster's key is missing.
+	The usage is wrong, the member has other settings, the cluster's key is missing, the founders disagree, or the member may not join.
 
-*3*
-	The units did not start.
+*3*, *4*
+	The units did not start, or the other members did not answer in time. Repeat the command.
 
 *7*
 	_/etc/kv_ cannot be written.
@@ -67,21 +56,21 @@ _/etc/kv/cluster.key_ or _/etc/kv/kv.toml_ is not changed.
 # FILES
 
 _/etc/kv/member-N.toml_
-	The member's settings.
+	The member's settings (*kv.toml*(5)).
 
 _/etc/kv/cluster.key_
-	The cluster's key, readable for the daemons' user alone.
+	The cluster's key. It is made readable only for the daemons' user.
 
 _/etc/kv/kv.toml_
-	What the commands on this host use.
+	The settings of the commands on this host.
 
 # EXAMPLES
 
 ```
-host1# kv-setup --member 1 --address 10.0.0.1 --dc dc1
-host2# kv-setup --member 2 --address 10.0.0.2 --dc dc1 --seed 10.0.0.1
+host2# kv-setup --member 2 --founders 10.0.0.1,10.0.0.2,10.0.0.3 --dc dc1
+host4# kv-setup --member 4 --address 10.0.0.4 --seed 10.0.0.1 --join --dc dc1
 ```
 
 # SEE ALSO
 
-*kv-install*(7), *kv.toml*(5), *kv-init*(1), *kv-access*(1), *kv-security*(7)
+*kv-install*(7), *kv-serve*(8), *kv.toml*(5), *kv-access*(1), *kv-security*(7)

@@ -19,7 +19,7 @@ settings. It does not count dead members or, for strict and cp keyspaces, member
 disputed time prevents (*kv-consistency*(7)) count as failing.
 
 If there is something to do, the advice follows _next:_. It is a command, or the
-name of a recipe in _/usr/share/doc/kv/operations.md_. Follow it, and run *kv-status* again until there is no more advice.
+name of a recipe in _/usr/share/doc/kv/troubleshooting.md_. Follow it, and run *kv-status* again until there is no more advice.
 A change of members or of N is advised only after it was tried on a copy of the cluster map. Where the step depends on something
 that only you know, alternatives follow as _, or, if CONDITION, COMMAND_. The conditions are _it runs_ (the member may only be cut
 off), _it is lost_ (its machine is gone for good), _no space can be freed_ and _there is no spare host_.

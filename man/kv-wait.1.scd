@@ -8,7 +8,8 @@ kv-wait - wait until the cluster is ready, settled or idle
 
 *kv-wait* *--ready* [options]++
 *kv-wait* *--settled* [options]++
-*kv-wait* *--idle* [options]
+*kv-wait* *--idle* [options]++
+*kv-wait* *--member* _N_ [options]
 
 # DESCRIPTION
 
@@ -62,6 +63,10 @@ the voters or more have lost their directories.
 
 *--idle*
 	Wait until the cluster is idle.
+
+*--member* _N_
+	Ask only about this member, as a readiness probe must. It is ready when it is in the cluster, its four daemons serve, and the voters have confirmed its
+	start. Other members may then go down. With *--settled* it must also have no hints, owed repairs or refills, and with *--idle* no background work.
 
 *--json*
 	Print one JSON object, also after a timeout, with _reached_, _seconds_ and _missing_.

@@ -6,23 +6,22 @@ kv.toml - settings of a member's daemons and of the commands
 
 # DESCRIPTION
 
-The four daemons of a member share one TOML file. Commands can use the same file or another one.
-Each program reads only one file, which is the first of these:
+The four daemons of a member share one TOML file. Commands can use the same file or another one. Each program reads only one file,
+which is the first of these:
 
 . The file that *--config* names.
 . The file that *KV_CONFIG* names.
-. _$XDG\_CONFIG\_HOME/kv/kv.toml_, if it exists. If XDG\_CONFIG\_HOME is not set to an absolute path,
-  _~/.config/kv/kv.toml_ is used instead.
+. _$XDG\_CONFIG\_HOME/kv/kv.toml_, if it exists. If that variable is not an absolute path, _~/.config_ replaces it.
 . _/etc/kv/kv.toml_, if it exists.
 
-A flag overrides the environment, the environment overrides the file, and the file overrides the default.
-An empty environment variable is ignored. *kv-config*(1) shows each value and its source.
+A flag overrides the environment, the environment overrides the file, and the file overrides the default. An empty environment
+variable is ignored. *kv-config*(1) shows each value and its source.
 
-If the file has a syntax error, an unknown setting or section, or a value of the wrong type, the program
-reports the file's name and the line, and exits 2. It also exits 2 if an environment variable is malformed.
+A program exits 2 for a syntax error, an unknown setting or section, a value of the wrong type, or a malformed variable. For an
+error in the file, it names the line.
 
-In this page, a name such as _node.memory_ means the setting _memory_ in the section _[node]_.
-Settings without a dot belong at the top of the file, before the first section.
+In this page, a name such as _node.memory_ means the setting _memory_ in the section _[node]_. Settings without a dot belong at
+the top of the file, before the first section.
 
 # SETTINGS OF A MEMBER
 
@@ -32,15 +31,14 @@ Only daemons need the settings that are marked as required.
 	The number of this member, from 1 to 65,535. It must be unique in the cluster.
 
 *directory* = text; required
-	The directory for the member's persistent data. It is created if it does not exist. kv-node uses the subdirectory
-	_node_, and kv-gossip uses _gossip_; kv-coordinator and kv-repair store nothing. The systemd units can write only
-	below _/var/lib/kv/member-N_. To use another directory, add *ReadWritePaths=* to them with *systemctl edit*.
+	The directory for the member's persistent data. It is created if it does not exist. The systemd units can write only below
+	_/var/lib/kv/member-N_. To use another directory, add *ReadWritePaths=* to them with *systemctl edit*.
 
 *labels* = a table of labels such as {dc="dc1", host="h1"}
-	The location of the member. kv uses three labels to place replicas: _dc_ (data centre), _rack_ and _host_.
-	It never puts two replicas of a key on the same host, and spreads them over as many data centres as possible,
-	and then over as many racks. A member without the label _host_ counts as a separate host.
-	Names and values may contain letters, digits, underscores, hyphens and dots.
+	The location of the member. kv uses three labels to place replicas: _dc_ (data centre), _rack_ and _host_. It never puts two
+	replicas of a key on the same host, and spreads them over as many data centres as possible, and then over as many racks. A
+	member without the label _host_ counts as a separate host. Names and values may contain letters, digits, underscores, hyphens
+	and dots.
 
 *weight* = a whole number; default *1*
 	The member's share of the data, relative to the weights of the other members. The minimum is 1.
@@ -49,79 +47,65 @@ Only daemons need the settings that are marked as required.
 	The lowest severity that a daemon logs.
 
 *value_bytes_max* = a size such as "64MiB"; default *1MiB*; environment *KV_VALUE_BYTES_MAX*
-	The maximum size of a value, which can be raised to 64 MiB. kv-coordinator and kv-node refuse larger values.
-	When *kv-put*(1) reads a stream, it refuses them before it sends them. Use the same limit for all members and
-	commands. Lowering the limit does not remove values that are already stored.
+	The maximum size of a value, which can be raised to 64 MiB. Use the same limit for all members and commands. Lowering the
+	limit does not remove values that are already stored.
 
-	kv-node holds up to six copies of a value in memory while it writes the value. If large values are common, set
-	_node.memory_ to ten times the size of the largest.
+	kv-node holds up to six copies of a value in memory while it writes the value. If large values are common, set _node.memory_
+	to ten times the size of the largest.
 
 *key_file* = text; environment *KV_KEY_FILE*
 	The file that contains the cluster's key, which *kv-access*(1) creates. All members need the same key, and commands on a
-	member's host use it too. With a key, all TCP traffic of the cluster is encrypted, and daemons may listen on addresses other than
-	the loopback. The file must be readable only by its owner. If that is root, the service's group may read it, too, which is how Kubernetes mounts a secret.
+	member's host use it too. With a key, all TCP traffic of the cluster is encrypted, and daemons may listen on addresses other
+	than the loopback. The file must be readable only by its owner. If that is root, the service's group may read it, too, which
+	is how Kubernetes mounts a secret.
 
 *timer_speedup* = a whole number; default *1*; environment *KV_TIMER_SPEEDUP*
-	This setting is meant for tests. It makes background work run sooner, by dividing the following times by a number from 1 to 100.
+	For tests: divides the timers of background work by a number from 1 to 100, which may differ between members. It shortens
+	kv-node's waits before idle flushes, compactions, purges, counts and checks after damage, and kv-repair's intervals down to
+	100 ms. It does not affect timeouts, times to live, failure detection, the daily sweep, the routine check of partitions, or
+	the safety of data.
 
-	In kv-node, it shortens the idle time before a flush and a compaction, the age at which a deleted record can be purged, and the
-	count of the records after a restart. It also shortens the intervals between the checks that follow damage, and between
-	the counts of each keyspace's keys.
-
-	In kv-repair, it shortens the intervals of anti-entropy, hint replay, moves and purges, but not below 100 ms.
-
-	It does not affect timeouts, times to live, the failure detector, the daily sweep, the routine check of partitions, or anything
-	that the safety of data depends on. Members may use different values. *kv-wait --idle* waits until the background work is done.
-
-*kv-init*(1) records each member's labels, weight and endpoints in the cluster map. If you change an endpoint, run
-*kv-member endpoint*, because a daemon serves no requests until the endpoint in the map leads to it.
-If half of the voters or more have new endpoints, use *kv-recover*(1).
+The cluster map records each member's labels, weight and endpoints. If you change them here, also run *kv-member label*, *weight*
+or *endpoint*. A daemon serves no requests until the endpoint in the map leads to it.
 
 *gossip.endpoint* = an endpoint such as "ipc:///run/kv/node" or "tcp://127.0.0.1:7001"; required
 	The endpoint on which *kv-gossip*(8) listens.
 
 *gossip.seeds* = an endpoint or a list of endpoints; optional
-	The gossip endpoints of other members. kv-gossip contacts them while it has no cluster map, for example after its disk
-	was wiped, and when it has not heard from any member for a while.
+	The gossip endpoints of other members. kv-gossip contacts them while it has no cluster map, for example after its disk was
+	wiped, and when it has not heard from any member for a while.
 
 *node.endpoint* = an endpoint such as "ipc:///run/kv/node" or "tcp://127.0.0.1:7001"; required
 	The endpoint on which *kv-node*(8) listens.
 
 *node.memory* = a size such as "64MiB"; default *384MiB*; environment *KV_NODE_MEMORY*
-	The memory limit of the whole kv-node process, measured as its resident set size (RSS). The minimum is 64 MiB. The storage
-	engine gets the memory that the rest of the process does not need; see MEMORY in *kv-node*(8). You can change the limit at any restart.
+	The limit on kv-node's resident memory, at least 64 MiB. You can change it at any restart. See MEMORY in *kv-node*(8).
 
 *node.compression* = one of lz4, zstd; default *lz4*; environment *KV_NODE_COMPRESSION*
-	The compression algorithm for the lowest level of kv-node's tables, which holds most of the data. With _zstd_, text and numbers
-	need about a third less disk space, but a get takes a few microseconds longer if neither the value nor its neighbours are in
-	kv-node's cache. kv-node still uses lz4 for data on which zstd saves little.
-
-	You can change the algorithm at any restart. The change applies to tables that are written afterwards. After a change back to lz4,
+	The compression of the lowest level of kv-node's tables, which holds most of the data. With _zstd_, text and numbers need
+	about a third less disk space, but a get that misses the cache takes a few microseconds longer. kv-node still uses lz4 where
+	zstd saves little. You can change it at any restart, for the tables that are written afterwards. After a change back to lz4,
 	the data can grow by up to 50 %.
 
 *coordinator.endpoint* = an endpoint such as "ipc:///run/kv/node" or "tcp://127.0.0.1:7001"; required
-	The endpoint on which *kv-coordinator*(8) listens. Clients use it as their KV\_ENDPOINT.
+	The endpoint on which *kv-coordinator*(8) listens for clients.
 
 *coordinator.memory* = a size such as "64MiB"; default *512MiB*; environment *KV_COORDINATOR_MEMORY*
 	The memory that kv-coordinator may use under load, at least 128 MiB. If 16 times _value\_bytes\_max_ is more, that applies.
 	See MEMORY in *kv-coordinator*(8).
 
 *coordinator.patience* = a duration such as "5s"; default *1s*; environment *KV_COORDINATOR_PATIENCE*
-	How long kv-coordinator waits for a replica to respond before it may count a fallback instead, or starts another round for a cp key (*kv-consistency*(7)).
-	The range is 100ms to 1m. Each attempt of a request gets a third of the client's timeout, and waits for the replica for at most two
-	thirds of that time. If you raise this setting, raise _client.timeout_ too. Regardless of this setting, kv-gossip reports a
-	kv-node as down after 1.2 seconds without a response, and requests then stop waiting for it.
+	How long kv-coordinator waits for a silent replica before it gives it up, from 100ms to 1m. If you raise it, raise
+	_client.timeout_ too, because a request waits for at most two ninths of that. See *Slow replicas* in *kv-consistency*(7).
 
 *repair.endpoint* = an endpoint such as "ipc:///run/kv/node" or "tcp://127.0.0.1:7001"; required
 	The endpoint on which *kv-repair*(8) listens.
 
 # SETTINGS OF COMMANDS
 
-These settings belong in the section _[client]_.
-
 *client.endpoint* = an endpoint or a list of endpoints; environment *KV_ENDPOINT*
-	The coordinators that a command tries, in order. In the file, write a string or an array of strings. In the environment and in
-	*--endpoint*, separate the endpoints with commas or spaces.
+	The coordinators that a command tries, in order. In the environment and in *--endpoint*, separate the endpoints with commas or
+	spaces.
 
 *client.routing* = true or false; environment *KV_ROUTING*
 	Whether clients learn the ring, and spread their requests over the members of their data centre. If it is not set, they do so
@@ -131,8 +115,8 @@ These settings belong in the section _[client]_.
 	The keyspace that commands use.
 
 *client.cluster_key* = text
-	The cluster's public key, with which the client authenticates the cluster over TCP. While you change the cluster's key,
-	list several keys, separated by commas (*kv-security*(7)).
+	The cluster's public key, with which the client authenticates the cluster over TCP. While you change the cluster's key, list
+	several keys, separated by commas.
 
 *client.secret_key* = a secret text
 	The client's secret key. *kv-access*(1) prints a file that contains this setting and _cluster\_key_. A file with a secret key
@@ -145,19 +129,19 @@ These settings belong in the section _[client]_.
 
 # SETTINGS OF KV-REDIS
 
-These settings belong in the section _[redis]_. *kv-redis*(8) also uses _log\_level_, _value\_bytes\_max_, and the endpoints, routing, keys and timeout in _[client]_.
+Both gateways also use _log\_level_, _value\_bytes\_max_, and the settings in _[client]_ except _keyspace_.
 
 *redis.listen* = an endpoint or a list of endpoints; default *tcp://127.0.0.1:6379*
-	The endpoints on which kv-redis listens. A Unix socket gets mode 0660. Any address other than the loopback, including the wildcard _0.0.0.0_, needs both
-	_password\_file_ and _plaintext_.
+	The endpoints on which kv-redis listens. A Unix socket gets mode 0660. Any address other than the loopback, including the
+	wildcard _0.0.0.0_, needs both _password\_file_ and _plaintext_.
 
 *redis.databases* = a name or a list of names; default *redis*
-	The keyspaces that are served as the databases 0, 1, and so on. Each must be of the kind cp, and have no default time to live unless it is in _redis.caches_.
-	No keyspace may be named twice. *kv-import-redis*(1) uses this list, too.
+	The keyspaces that are served as the databases 0, 1, and so on. Each must be of the kind cp, and have no default time to live
+	unless it is in _redis.caches_. No keyspace may be named twice. *kv-import-redis*(1) uses this list, too.
 
 *redis.password_file* = text
-	A file that contains, on one line, the password that clients must send with AUTH or HELLO. It must be readable only by its owner.
-	kv-redis reads it at startup. If this is not set, clients need no password.
+	A file that contains, on one line, the password that clients must send with AUTH or HELLO. It must be readable only by its
+	owner. kv-redis reads it at startup. If this is not set, clients need no password.
 
 *redis.plaintext* = true or false; default *false*
 	Allows kv-redis to listen beyond the loopback, although the password and the data then cross the network unencrypted.
@@ -166,72 +150,91 @@ These settings belong in the section _[redis]_. *kv-redis*(8) also uses _log\_le
 	Whether clients may run Lua scripts. Most libraries for locks and rate limits need them.
 
 *redis.always\_atomic* = true or false; default *false*
-	Whether MGET, MSET, DEL, UNLINK, EXISTS, TOUCH and every MULTI are atomic over all their keys, or else refused. They then have the limits of a transaction, and need a
-	keyspace with transactions for more than one key. See ATOMICITY in *kv-redis*(8).
+	Whether MGET, MSET, DEL, UNLINK, EXISTS, TOUCH and every MULTI are atomic over all their keys, or else refused. See ATOMICITY
+	in *kv-redis*(8).
 
 *redis.atomic\_multi* = true or false; default *true*
-	Whether MULTI and MSET are atomic over all their keys where they can be. With _false_ they are faster, but a MULTI without WATCH can release a lock before its other writes are stored.
+	Whether MULTI and MSET are atomic over all their keys where they can be. With _false_ they are faster, but a MULTI without
+	WATCH can release a lock before its other writes are stored.
 
 *redis.caches* = a name or a list of names
-	Those keyspaces in _redis.databases_ that are caches. All keys of each expire within its default time to live, which must be at least 2s. Without one, it is served as an ordinary database, with a warning. See CACHES in *kv-redis*(8).
+	The keyspaces in _redis.databases_ that are caches. Each needs a default time to live of at least 2s; one that has none is
+	served as an ordinary database, with a warning. See CACHES in *kv-redis*(8).
 
 *redis.script\_time* = a duration such as "5s"; default *2s*
-	The processor time after which one run of a script is stopped, from 10ms to 60s. It also allows 10 million instructions for each second. The gateway serves nobody else during a run.
+	The processor time after which one run of a script is stopped, from 10ms to 60s. It also allows 10 million instructions for
+	each second. Other clients wait during a run.
 
 *redis.metrics* = an endpoint such as "ipc:///run/kv/node" or "tcp://127.0.0.1:7001"
-	The endpoint on which kv-redis serves Prometheus metrics over HTTP, at _/metrics_ and without a password. By default it does not serve them.
+	The endpoint on which kv-redis serves Prometheus metrics over HTTP, at _/metrics_ and without a password. By default it does
+	not serve them.
 
 *redis.connections_max* = a whole number; default *10000*
-	The maximum number of client connections. Further clients get an error. kv-redis lowers this number if its limit on open files is too low.
+	The maximum number of client connections. Further clients get an error. kv-redis lowers this number if its limit on open files
+	is too low.
 
 *redis.memory* = a size such as "64MiB"; default *256MiB*
-	The memory limit for the requests and replies of all connections together. The minimum is 1 MiB, and kv-redis raises the limit to four times
-	_value\_bytes\_max_ if it is lower. LIMITS in *kv-redis*(8) explains what counts against the limit, and what happens when it is reached.
+	The memory limit for the requests and replies of all connections together. The minimum is 1 MiB, and kv-redis raises the limit
+	to four times _value\_bytes\_max_ if it is lower. See LIMITS in *kv-redis*(8).
 
 *redis.idle_timeout* = a duration such as "5s"; default *1h*
 	kv-redis closes a connection that has been idle for this long. The minimum is 1s.
 
 # SETTINGS OF KV-HTTP
 
-These settings belong in the section _[http]_. *kv-http*(8) also uses _log\_level_, _value\_bytes\_max_, and the endpoints, routing, keys and timeout in _[client]_. It reads
-the files that are named here at its start.
+kv-http reads the files that are named here at its start, and again on SIGHUP.
 
 *http.listen* = an endpoint or a list of endpoints; default *tcp://127.0.0.1:7080*
-	The endpoints on which kv-http listens. A Unix socket gets mode 0660. Any address other than the loopback, including the wildcard _0.0.0.0_, needs
-	_token\_file_, _certificate\_file_ and _private\_key\_file_.
+	The endpoints on which kv-http listens. A Unix socket gets mode 0660. Any address other than the loopback, including the
+	wildcard _0.0.0.0_, needs _token\_file_, _certificate\_file_ and _private\_key\_file_.
 
 *http.token_file* = text
-	A file that contains, on one line, the token that clients must send as _Authorization: Bearer TOKEN_. It must be readable only by its owner.
-	If this is not set, clients need no token. kv-http reads this file and the next two again on SIGHUP.
+	A file that contains, on one line, the token that clients must send as _Authorization: Bearer TOKEN_. It must be readable only
+	by its owner. If this is not set, clients need no token.
 
 *http.certificate_file* = text
-	A PEM file that contains the TLS certificate and its chain. If this is set, all endpoints accept only HTTPS, and _private\_key\_file_ is required.
+	A PEM file that contains the TLS certificate and its chain. If this is set, all endpoints accept only HTTPS, and
+	_private\_key\_file_ is required.
 
 *http.private_key_file* = text
 	A PEM file that contains the certificate's unencrypted private key. It must be readable only by its owner.
 
 *http.origins* = a name or a list of names
-	The origins of the web pages that may use the gateway (CORS), such as _https://shop.example:8443_. Write each in lower case and without
-	a path. By default, kv-http refuses requests from pages of any origin but its own.
+	The origins of the web pages that may use the gateway (CORS), such as _https://shop.example:8443_. Write each in lower case
+	and without a path. By default, kv-http refuses requests from pages of any origin but its own.
 
 *http.connections_max* = a whole number; default *2000*
-	The maximum number of client connections. At the limit, kv-http closes an idle connection to accept a new one, or refuses the new one if none
-	is idle. It lowers this number if its limit on open files is too low.
+	The maximum number of client connections. kv-http lowers it if its limit on open files is too low.
 
 *http.memory* = a size such as "64MiB"; default *256MiB*
-	The memory limit for the requests and unread responses of all connections together. The minimum is 1 MiB. A bulk load may have a quarter
-	of this size. *kv-http*(8), LIMITS, says what happens at the limit.
+	The memory limit for the requests and unread responses of all connections together. The minimum is 1 MiB. See LIMITS in
+	*kv-http*(8) for this setting and the previous one.
 
 *http.idle_timeout* = a duration such as "5s"; default *2m*
 	kv-http closes a connection that has been idle for this long. A watch that waits for changes is not idle. The minimum is 1s.
 
+# MEMORY LIMITS
+
+If a daemon's control group has a memory limit, as in a container or with systemd's *MemoryMax*, the daemon lowers its default
+_memory_ at its start, and logs _memory\_fitted_. *kv-config*(1) does not show that.
+
+- A kv-node or kv-coordinator with a limit of its own takes three quarters of it.
+- If the limit also covers their parent process or other groups, as under *kv-serve*(8) or in a slice, the two share all but 64
+  MiB of it. kv-node gets about three fifths.
+- A gateway takes a third.
+
+A setting that you have given is never changed. If it exceeds the limit, or the settings of kv-node and kv-coordinator and those
+64 MiB exceed a shared one, the daemon logs the warning _memory\_exceeds\_limit_. Several members or gateways that share one limit
+need explicit settings.
+
 # VALUES
 
-An *endpoint* is either _ipc:///absolute/path_, with at most 107 bytes, or _tcp://host:port_, with a port from 1 to 65535.
-Write an IPv6 address in brackets. The host may be a name; *kv-network*(7) explains how names are resolved.
+An *endpoint* is either _ipc:///absolute/path_, with at most 107 bytes, or _tcp://host:port_, with a port from 1 to 65535. The
+host is a name, an IPv4 address, or an IPv6 address in brackets (*kv-network*(7)).
 
 A member's daemon listens on its endpoint, and other programs connect to the same endpoint, so it cannot be a wildcard address.
-Without a _key\_file_, traffic is not encrypted, and the daemon exits 2 unless the host is the loopback: 127.0.0.0/8, ::1 or localhost.
+Without a _key\_file_, traffic is not encrypted, and the daemon exits 2 unless the host is the loopback: 127.0.0.0/8, ::1 or
+localhost.
 
 A *duration* is a quoted whole number with one of the units ns, us, ms, s, m, h and d. You can combine units, as in "1h30m".
 
@@ -239,14 +242,11 @@ A *size* is a whole number of bytes, or a quoted whole number with the unit KiB,
 
 # FILES
 
-_/etc/kv/kv.toml_, _~/.config/kv/kv.toml_
-	The default files of daemons and commands.
-
 _/etc/kv/member-N.toml_
-	The settings that the systemd units kv-node@N, kv-gossip@N, kv-coordinator@N and kv-repair@N read.
+	The settings of member N's systemd units, such as kv-node@N.
 
 _/etc/kv/redis-NAME.toml_, _/etc/kv/http-NAME.toml_
-	The settings that the systemd units kv-redis@NAME and kv-http@NAME read.
+	The settings of the units kv-redis@NAME and kv-http@NAME.
 
 # EXAMPLES
 
@@ -259,7 +259,7 @@ labels = {dc = "dc1", rack = "r1", host = "h1"}
 
 [gossip]
 endpoint = "tcp://127.0.0.1:7001"
-seeds = ["tcp://127.0.0.1:7011", "tcp://127.0.0.1:7021"]   # the other members' kv-gossips
+seeds = ["tcp://127.0.0.1:7011", "tcp://127.0.0.1:7021"]
 
 [node]
 endpoint = "tcp://127.0.0.1:7002"
@@ -275,8 +275,8 @@ endpoint = ["tcp://127.0.0.1:7003", "tcp://127.0.0.1:7013"]
 timeout = "2s"
 ```
 
-The example has no _key\_file_, so every user of the host can connect to these ports without authentication.
-Only the daemon's own user can connect to an ipc endpoint.
+The example has no _key\_file_, so every user of the host can connect to these ports without authentication. Only the daemon's own
+user can connect to an ipc endpoint.
 
 # SEE ALSO
 

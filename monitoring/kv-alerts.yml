@@ -14,7 +14,7 @@ groups:
           severity: critical
         annotations:
           summary: No kv coordinator answers, or no exporter does.
-          runbook_url: file:///usr/share/doc/kv/operations.md#a-member-is-down
+          runbook_url: file:///usr/share/doc/kv/troubleshooting.md#a-member-is-down
 
       - alert: KvReadsFail
         expr: max by (job) (kv_cluster_partitions_unreadable) > 0
@@ -23,7 +23,7 @@ groups:
           severity: critical
         annotations:
           summary: Reads fail in {{ $value }} partitions.
-          runbook_url: file:///usr/share/doc/kv/operations.md#a-member-is-down
+          runbook_url: file:///usr/share/doc/kv/troubleshooting.md#a-member-is-down
 
       - alert: KvWritesFail
         expr: max by (job) (kv_cluster_partitions_unwritable) > 0
@@ -32,7 +32,7 @@ groups:
           severity: critical
         annotations:
           summary: Writes fail in {{ $value }} partitions.
-          runbook_url: file:///usr/share/doc/kv/operations.md#a-member-is-down
+          runbook_url: file:///usr/share/doc/kv/troubleshooting.md#a-member-is-down
 
       - alert: KvVotersLackMajority
         expr: 2 * max by (job) (kv_cluster_voters_able) <= max by (job) (kv_cluster_voters)
@@ -41,7 +41,7 @@ groups:
           severity: critical
         annotations:
           summary: No majority of the voters can vote, so no member can start and the cluster map cannot change.
-          runbook_url: file:///usr/share/doc/kv/operations.md#a-member-is-down
+          runbook_url: file:///usr/share/doc/kv/troubleshooting.md#a-member-is-down
 
       - alert: KvRequestsFail
         expr: |-
@@ -52,7 +52,7 @@ groups:
           severity: critical
         annotations:
           summary: More than 2 % of the tries of requests fail.
-          runbook_url: file:///usr/share/doc/kv/operations.md#requests-fail
+          runbook_url: file:///usr/share/doc/kv/troubleshooting.md#requests-fail
 
       - alert: KvMemberDown
         expr: |-
@@ -63,7 +63,7 @@ groups:
           severity: warning
         annotations:
           summary: Member {{ $labels.member }} does not answer.
-          runbook_url: file:///usr/share/doc/kv/operations.md#a-member-is-down
+          runbook_url: file:///usr/share/doc/kv/troubleshooting.md#a-member-is-down
 
       - alert: KvDaemonDown
         expr: |-
@@ -74,7 +74,7 @@ groups:
           severity: warning
         annotations:
           summary: The {{ $labels.daemon }} of member {{ $labels.member }} does not run.
-          runbook_url: file:///usr/share/doc/kv/operations.md#a-member-is-down
+          runbook_url: file:///usr/share/doc/kv/troubleshooting.md#a-member-is-down
 
       - alert: KvDiskFull
         expr: max by (job, member) (kv_node_disk_is_full) == 1
@@ -83,7 +83,7 @@ groups:
           severity: critical
         annotations:
           summary: Member {{ $labels.member }} refuses values, because its disk is full.
-          runbook_url: file:///usr/share/doc/kv/operations.md#a-disk-is-full
+          runbook_url: file:///usr/share/doc/kv/troubleshooting.md#a-disk-is-full
 
       - alert: KvDiskFillsUp
         expr: min by (job, member) (predict_linear(kv_node_disk_free_bytes[6h], 86400)) < 0
@@ -92,7 +92,7 @@ groups:
           severity: warning
         annotations:
           summary: At this rate the disk of member {{ $labels.member }} is full within a day.
-          runbook_url: file:///usr/share/doc/kv/operations.md#a-disk-is-full
+          runbook_url: file:///usr/share/doc/kv/troubleshooting.md#a-disk-is-full
 
       - alert: KvKeyspaceNearLimit
         expr: max by (job, keyspace) (kv_keyspace_limit_used_ratio) >= 0.8
@@ -101,7 +101,7 @@ groups:
           severity: warning
         annotations:
           summary: Keyspace {{ $labels.keyspace }} has used 80 % or more of its size limit.
-          runbook_url: file:///usr/share/doc/kv/operations.md#a-keyspace-reaches-its-size-limit
+          runbook_url: file:///usr/share/doc/kv/troubleshooting.md#a-keyspace-reaches-its-size-limit
 
       - alert: KvDiskFailed
         expr: max by (job, member) (kv_node_log_failed + kv_gossip_store_failed) > 0
@@ -110,7 +110,7 @@ groups:
           severity: critical
         annotations:
           summary: Member {{ $labels.member }} cannot write to its disk.
-          runbook_url: file:///usr/share/doc/kv/operations.md#replace-a-dead-disk
+          runbook_url: file:///usr/share/doc/kv/troubleshooting.md#replace-a-dead-disk
 
       - alert: KvDataCorrupt
         expr: max by (job, member) (kv_node_trees_unreadable + kv_node_hints_unreadable) > 0
@@ -119,7 +119,7 @@ groups:
           severity: warning
         annotations:
           summary: Member {{ $labels.member }} has damaged data that has not been repaired.
-          runbook_url: file:///usr/share/doc/kv/operations.md#data-is-corrupt
+          runbook_url: file:///usr/share/doc/kv/troubleshooting.md#data-is-corrupt
 
       - alert: KvMemberSlow
         expr: |-
@@ -130,7 +130,7 @@ groups:
           severity: warning
         annotations:
           summary: Syncs at member {{ $labels.member }} take more than 100 ms on average.
-          runbook_url: file:///usr/share/doc/kv/operations.md#a-member-is-slow
+          runbook_url: file:///usr/share/doc/kv/troubleshooting.md#a-member-is-slow
 
       - alert: KvReplicasUnproven
         expr: |-
@@ -141,7 +141,7 @@ groups:
           severity: warning
         annotations:
           summary: Some replicas have not been found equal to the others for six hours.
-          runbook_url: file:///usr/share/doc/kv/operations.md#the-cluster-stays-degraded
+          runbook_url: file:///usr/share/doc/kv/troubleshooting.md#the-cluster-stays-degraded
 
       - alert: KvDegraded
         expr: |-
@@ -152,7 +152,7 @@ groups:
           severity: warning
         annotations:
           summary: kv-status has not found the cluster healthy for an hour.
-          runbook_url: file:///usr/share/doc/kv/operations.md#the-cluster-stays-degraded
+          runbook_url: file:///usr/share/doc/kv/troubleshooting.md#the-cluster-stays-degraded
 
       - alert: KvGatewayDown
         expr: max by (job, instance) (up{job=~"kv.*"}) == 0
@@ -161,7 +161,7 @@ groups:
           severity: warning
         annotations:
           summary: The gateway or exporter at {{ $labels.instance }} does not answer.
-          runbook_url: file:///usr/share/doc/kv/operations.md#a-gateway-is-down
+          runbook_url: file:///usr/share/doc/kv/troubleshooting.md#a-gateway-is-down
 
       - alert: KvRedisLimitReached
         expr: sum by (job, instance, limit) (increase(kv_redis_limit_refusals_total[15m])) > 0
@@ -170,7 +170,7 @@ groups:
           severity: warning
         annotations:
           summary: The kv-redis at {{ $labels.instance }} refuses commands at its limit {{ $labels.limit }}.
-          runbook_url: file:///usr/share/doc/kv/operations.md#kv-redis-reaches-a-limit
+          runbook_url: file:///usr/share/doc/kv/troubleshooting.md#kv-redis-reaches-a-limit
 
       # The count stays the same if one replica starts to move as another finishes, so a completed stream
       # is also progress. Other copied records are not: anti-entropy copies them while a move is stuck, too.
@@ -184,7 +184,7 @@ groups:
           severity: warning
         annotations:
           summary: The move of {{ $value }} replicas has made no progress for an hour.
-          runbook_url: file:///usr/share/doc/kv/operations.md#a-move-is-stuck
+          runbook_url: file:///usr/share/doc/kv/troubleshooting.md#a-move-is-stuck
 
       - alert: KvOverloaded
         expr: |-
@@ -195,7 +195,7 @@ groups:
           severity: warning
         annotations:
           summary: Requests wait or are refused, because clients send more than the cluster serves.
-          runbook_url: file:///usr/share/doc/kv/operations.md#the-cluster-is-overloaded
+          runbook_url: file:///usr/share/doc/kv/troubleshooting.md#the-cluster-is-overloaded
 
       - alert: KvFramesDropped
         expr: |-
@@ -207,7 +207,7 @@ groups:
           severity: warning
         annotations:
           summary: Member {{ $labels.member }} drops messages for a peer that does not keep up.
-          runbook_url: file:///usr/share/doc/kv/operations.md#the-cluster-is-overloaded
+          runbook_url: file:///usr/share/doc/kv/troubleshooting.md#the-cluster-is-overloaded
 
       - alert: KvMemoryHigh
         expr: |-
@@ -220,7 +220,7 @@ groups:
           severity: warning
         annotations:
           summary: A daemon of member {{ $labels.member }} uses more memory than it should.
-          runbook_url: file:///usr/share/doc/kv/operations.md#the-cluster-is-overloaded
+          runbook_url: file:///usr/share/doc/kv/troubleshooting.md#the-cluster-is-overloaded
 
       - alert: KvManySiblings
         expr: |-
@@ -230,4 +230,4 @@ groups:
           severity: warning
         annotations:
           summary: A key at member {{ $labels.member }} nears the limit of siblings, at which puts are refused.
-          runbook_url: file:///usr/share/doc/kv/operations.md#requests-fail
+          runbook_url: file:///usr/share/doc/kv/troubleshooting.md#requests-fail

@@ -102,7 +102,7 @@ follow() {
   read -ra words <<<"${1%%,*}"
   case $1 in
     'recipe "'*)
-      grep -qxF "## $(cut -d '"' -f 2 <<<"$1")" "$project/docs/operations.md" || fail "no such $1"
+      grep -qxF "## $(cut -d '"' -f 2 <<<"$1")" "$project/docs/troubleshooting.md" || fail "no such $1"
       by_hand "$1"
       ;;
     'on h'* | 'set '*) by_hand "$1" ;;

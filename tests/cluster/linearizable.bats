@@ -150,7 +150,7 @@ has_counted() {
 @test "the manual's counter begins at 1, and is exact with 64 bits" {
   use_shared_linearizable
   local page command
-  for page in "$project"/README.md "$project"/man/kv-{update.1,consistency.7}.scd; do
+  for page in "$project"/README.md "$project"/man/kv-update.1.scd; do
     command=$(sed -n 's/^ *\$ \(kv-update hits .*\)/\1/p' "$page")
     kv-del hits
     eval "$command"

@@ -26,10 +26,10 @@ has_data() {
   while read -r name; do
     grep -qx " *- alertname: $name" "$BATS_TEST_DIRNAME/http/alerts_test.yml" || fail "$name has no test"
   done < <(sed -n 's/^ *- alert: //p' "$root/monitoring/kv-alerts.yml")
-  sed -n 's/^## //p' "$root/docs/operations.md" | tr 'A-Z ' a-z- >anchors
+  sed -n 's/^## //p' "$root/docs/troubleshooting.md" | tr 'A-Z ' a-z- >anchors
   while read -r name; do
-    grep -qx -- "$name" anchors || fail "operations.md has no recipe $name"
-  done < <(sed -n 's/^ *runbook_url: .*operations.md#//p' "$root/monitoring/kv-alerts.yml")
+    grep -qx -- "$name" anchors || fail "troubleshooting.md has no recipe $name"
+  done < <(sed -n 's/^ *runbook_url: .*troubleshooting.md#//p' "$root/monitoring/kv-alerts.yml")
   while read -r name; do
     grep -qE "^\| \`(${name}|${name%_*})\`" "$root/docs/metrics.md" || fail "there is no metric $name"
   done < <(grep -ohE 'kv_[a-z_]+' "$root"/monitoring/kv-* | sort -u)

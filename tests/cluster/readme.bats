@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The README's example.
+# The README's example, and the tutorial.
 
 load gateways
 
@@ -10,6 +10,17 @@ load gateways
   until redis=$(free_port) && [[ $redis != "$http" ]]; do :; done
   sed "s/7080/$http/; s/6379/$redis/; s/redis-cli /&-p $redis /" "$project/README.md" >README.md
   "$project/tests/readme_run" --readme "$PWD/README.md" Example
+}
+
+@test "the tutorial runs and prints what it shows, in at most 1,200 words" {
+  local sections tutorial=$project/docs/tutorial.md
+  mapfile -t sections < <(sed -n '/^## Next steps/d; s/^## //p' "$tutorial")
+  # The tutorial's cluster is below the test's directory, so that it can be found after a failure.
+  TMPDIR=$KV_CLUSTER_DIR "$project/tests/readme_run" --readme "$tutorial" "${sections[@]}" || {
+    KV_CLUSTER_DIR=$(echo "$KV_CLUSTER_DIR"/tmp.*/) kv-cluster down --purge
+    false
+  }
+  (($(wc -w <"$tutorial") <= 1200))
 }
 
 @test "readme_run fails if a command fails or prints something else" {

@@ -14,7 +14,7 @@ tests:
           - exp_labels: {job: kv, severity: critical}
             exp_annotations:
               summary: No kv coordinator answers, or no exporter does.
-              runbook_url: file:///usr/share/doc/kv/operations.md#a-member-is-down
+              runbook_url: file:///usr/share/doc/kv/troubleshooting.md#a-member-is-down
 
   - interval: 1m
     input_series:
@@ -27,7 +27,7 @@ tests:
           - exp_labels: {job: kv, severity: critical}
             exp_annotations:
               summary: Reads fail in 7 partitions.
-              runbook_url: file:///usr/share/doc/kv/operations.md#a-member-is-down
+              runbook_url: file:///usr/share/doc/kv/troubleshooting.md#a-member-is-down
 
   - interval: 1m
     input_series:
@@ -40,7 +40,7 @@ tests:
           - exp_labels: {job: kv, severity: critical}
             exp_annotations:
               summary: Writes fail in 7 partitions.
-              runbook_url: file:///usr/share/doc/kv/operations.md#a-member-is-down
+              runbook_url: file:///usr/share/doc/kv/troubleshooting.md#a-member-is-down
 
   - interval: 1m
     input_series:
@@ -54,7 +54,7 @@ tests:
           - exp_labels: {job: kv, severity: critical}
             exp_annotations:
               summary: No majority of the voters can vote, so no member can start and the cluster map cannot change.
-              runbook_url: file:///usr/share/doc/kv/operations.md#a-member-is-down
+              runbook_url: file:///usr/share/doc/kv/troubleshooting.md#a-member-is-down
 
   - interval: 1m
     input_series:
@@ -69,7 +69,7 @@ tests:
           - exp_labels: {job: kv, severity: critical}
             exp_annotations:
               summary: More than 2 % of the tries of requests fail.
-              runbook_url: file:///usr/share/doc/kv/operations.md#requests-fail
+              runbook_url: file:///usr/share/doc/kv/troubleshooting.md#requests-fail
 
   - interval: 1m
     input_series:
@@ -85,7 +85,7 @@ tests:
           - exp_labels: {job: kv, severity: warning, member: "2"}
             exp_annotations:
               summary: Member 2 does not answer.
-              runbook_url: file:///usr/share/doc/kv/operations.md#a-member-is-down
+              runbook_url: file:///usr/share/doc/kv/troubleshooting.md#a-member-is-down
 
   - interval: 1m
     input_series:
@@ -101,7 +101,7 @@ tests:
           - exp_labels: {job: kv, severity: warning, member: "2", daemon: "kv-node"}
             exp_annotations:
               summary: The kv-node of member 2 does not run.
-              runbook_url: file:///usr/share/doc/kv/operations.md#a-member-is-down
+              runbook_url: file:///usr/share/doc/kv/troubleshooting.md#a-member-is-down
 
   - interval: 1m
     input_series:
@@ -114,7 +114,7 @@ tests:
           - exp_labels: {job: kv, severity: critical, member: "2"}
             exp_annotations:
               summary: Member 2 refuses values, because its disk is full.
-              runbook_url: file:///usr/share/doc/kv/operations.md#a-disk-is-full
+              runbook_url: file:///usr/share/doc/kv/troubleshooting.md#a-disk-is-full
 
   - interval: 1m
     input_series:
@@ -128,7 +128,7 @@ tests:
           - exp_labels: {job: kv-redis, severity: warning, instance: "web:9708", limit: value_bytes}
             exp_annotations:
               summary: The kv-redis at web:9708 refuses commands at its limit value_bytes.
-              runbook_url: file:///usr/share/doc/kv/operations.md#kv-redis-reaches-a-limit
+              runbook_url: file:///usr/share/doc/kv/troubleshooting.md#kv-redis-reaches-a-limit
       - {alertname: KvRedisLimitReached, eval_time: 25m}
 
   - interval: 1m
@@ -143,7 +143,7 @@ tests:
           - exp_labels: {job: kv, severity: warning, keyspace: logs}
             exp_annotations:
               summary: Keyspace logs has used 80 % or more of its size limit.
-              runbook_url: file:///usr/share/doc/kv/operations.md#a-keyspace-reaches-its-size-limit
+              runbook_url: file:///usr/share/doc/kv/troubleshooting.md#a-keyspace-reaches-its-size-limit
 
   - interval: 1m
     input_series:
@@ -157,7 +157,7 @@ tests:
           - exp_labels: {job: kv, severity: warning, member: "2"}
             exp_annotations:
               summary: At this rate the disk of member 2 is full within a day.
-              runbook_url: file:///usr/share/doc/kv/operations.md#a-disk-is-full
+              runbook_url: file:///usr/share/doc/kv/troubleshooting.md#a-disk-is-full
 
   - interval: 1m
     input_series:
@@ -171,7 +171,7 @@ tests:
           - exp_labels: {job: kv, severity: critical, member: "2"}
             exp_annotations:
               summary: Member 2 cannot write to its disk.
-              runbook_url: file:///usr/share/doc/kv/operations.md#replace-a-dead-disk
+              runbook_url: file:///usr/share/doc/kv/troubleshooting.md#replace-a-dead-disk
 
   - interval: 1m
     input_series:
@@ -185,7 +185,7 @@ tests:
           - exp_labels: {job: kv, severity: warning, member: "2"}
             exp_annotations:
               summary: Member 2 has damaged data that has not been repaired.
-              runbook_url: file:///usr/share/doc/kv/operations.md#data-is-corrupt
+              runbook_url: file:///usr/share/doc/kv/troubleshooting.md#data-is-corrupt
 
   - interval: 1m
     input_series:
@@ -201,7 +201,7 @@ tests:
           - exp_labels: {job: kv, severity: warning, member: "2"}
             exp_annotations:
               summary: Syncs at member 2 take more than 100 ms on average.
-              runbook_url: file:///usr/share/doc/kv/operations.md#a-member-is-slow
+              runbook_url: file:///usr/share/doc/kv/troubleshooting.md#a-member-is-slow
 
   - interval: 1m
     input_series:
@@ -215,7 +215,7 @@ tests:
           - exp_labels: {job: kv, severity: warning}
             exp_annotations:
               summary: Some replicas have not been found equal to the others for six hours.
-              runbook_url: file:///usr/share/doc/kv/operations.md#the-cluster-stays-degraded
+              runbook_url: file:///usr/share/doc/kv/troubleshooting.md#the-cluster-stays-degraded
 
   - interval: 1m
     input_series:
@@ -231,7 +231,7 @@ tests:
           - exp_labels: {job: kv, severity: warning}
             exp_annotations:
               summary: kv-status has not found the cluster healthy for an hour.
-              runbook_url: file:///usr/share/doc/kv/operations.md#the-cluster-stays-degraded
+              runbook_url: file:///usr/share/doc/kv/troubleshooting.md#the-cluster-stays-degraded
 
   - interval: 1m
     input_series:
@@ -249,11 +249,11 @@ tests:
           - exp_labels: {job: kv, severity: warning, instance: "b:7080"}
             exp_annotations:
               summary: The gateway or exporter at b:7080 does not answer.
-              runbook_url: file:///usr/share/doc/kv/operations.md#a-gateway-is-down
+              runbook_url: file:///usr/share/doc/kv/troubleshooting.md#a-gateway-is-down
           - exp_labels: {job: kv-redis, severity: warning, instance: "b:9708"}
             exp_annotations:
               summary: The gateway or exporter at b:9708 does not answer.
-              runbook_url: file:///usr/share/doc/kv/operations.md#a-gateway-is-down
+              runbook_url: file:///usr/share/doc/kv/troubleshooting.md#a-gateway-is-down
 
   - interval: 1m
     input_series:
@@ -271,7 +271,7 @@ tests:
           - exp_labels: {job: kv, severity: warning}
             exp_annotations:
               summary: The move of 5 replicas has made no progress for an hour.
-              runbook_url: file:///usr/share/doc/kv/operations.md#a-move-is-stuck
+              runbook_url: file:///usr/share/doc/kv/troubleshooting.md#a-move-is-stuck
 
   - interval: 1m
     input_series:
@@ -284,7 +284,7 @@ tests:
           - exp_labels: {job: kv, severity: warning}
             exp_annotations:
               summary: Requests wait or are refused, because clients send more than the cluster serves.
-              runbook_url: file:///usr/share/doc/kv/operations.md#the-cluster-is-overloaded
+              runbook_url: file:///usr/share/doc/kv/troubleshooting.md#the-cluster-is-overloaded
 
   - interval: 1m
     input_series:
@@ -297,7 +297,7 @@ tests:
           - exp_labels: {job: kv, severity: warning, member: "2"}
             exp_annotations:
               summary: Member 2 drops messages for a peer that does not keep up.
-              runbook_url: file:///usr/share/doc/kv/operations.md#the-cluster-is-overloaded
+              runbook_url: file:///usr/share/doc/kv/troubleshooting.md#the-cluster-is-overloaded
 
   - interval: 1m
     input_series:
@@ -310,7 +310,7 @@ tests:
           - exp_labels: {job: kv, severity: warning, member: "2"}
             exp_annotations:
               summary: A daemon of member 2 uses more memory than it should.
-              runbook_url: file:///usr/share/doc/kv/operations.md#the-cluster-is-overloaded
+              runbook_url: file:///usr/share/doc/kv/troubleshooting.md#the-cluster-is-overloaded
 
   - interval: 1m
     input_series:
@@ -323,4 +323,4 @@ tests:
           - exp_labels: {job: kv, severity: warning, member: "2"}
             exp_annotations:
               summary: A key at member 2 nears the limit of siblings, at which puts are refused.
-              runbook_url: file:///usr/share/doc/kv/operations.md#requests-fail
+              runbook_url: file:///usr/share/doc/kv/troubleshooting.md#requests-fail

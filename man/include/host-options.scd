@@ -1,0 +1,26 @@
+*--founders* _LIST_
+	The addresses or names of a new cluster's first members, separated by commas. They have the numbers 1, 2 and so on. All must have the same list.
+
+*--partitions* _Q_
+	With *--founders*, the number of partitions, a power of two (*kv-init*(1)). The default is 256. All founders must have the same. It cannot be changed later.
+
+*--member* _N_
+	The member's number, from 1 to 65,535. A founder may leave it out if *--address* or its host's name is in the list. One of the two names may lack the domain.
+
+*--address* _ADDRESS_
+	The IP address or name by which the other hosts reach this one. A founder's is the one in the list.
+
+*--seed* _ADDRESS_
+	The address of another member, which a member asks for its cluster after it has lost its disk. It may be repeated, or be a list with commas.
+
+*--join*
+	Add the member to the cluster of its seeds, unless it is there already. It does not wait for the data to move.
+
+*--port* _PORT_
+	The first of four ports: those of kv-gossip, kv-node, kv-coordinator and kv-repair. The default is 7001. Founders and seeds must have the same.
+
+*--dc* _NAME_, *--rack* _NAME_
+	The data centre and the rack. The replicas of a key are put in different ones, as far as possible.
+
+*--weight* _W_
+	The member's share of the data, relative to the others'. The default is 1.
