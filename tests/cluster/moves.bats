@@ -64,7 +64,7 @@ load members
   kv-cluster kill 4
   timeout 200 kv-member remove 4 --yes --wait >out 2>err 3>&- &
   local waiting=$!
-  await 60 grep -q 'member 4 is down, and what it is to give' err
+  await 60 grep -q 'member 4 is down, and the moves from and to it wait' err
   kv-cluster start 4
   wait "$waiting"
   assert_equal "$(kv-member list --json | jq length)" 3
