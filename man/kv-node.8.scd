@@ -53,7 +53,7 @@ are free. They are replaced once 8 MiB are free.
 On a file system that cannot reserve space, such as ZFS, kv-node keeps no such segments, and a snapshot keeps the space of
 _reserve_ from returning. On a copy-on-write file system such as btrfs, a full disk can also cause a *FAILED SYNC*.
 
-*What to do:* run *kv-repair-now --reclaim*, free space on the file system, delete keys, or drop or empty a keyspace. Writes
+You can run *kv-repair-now --reclaim*, free space on the file system, delete keys, or drop or empty a keyspace. Writes
 resume without a restart. Never delete files in the member's directory.
 
 # FAILED SYNC
@@ -97,7 +97,7 @@ If a voter knows a start that the directory lacks, kv-node logs _data\_lost_, an
 *refilling*. A refilling replica takes writes, but does not count for strict gets, and mints a sloppy put only if no other replica
 can. *kv-repair*(8) says when a refill ends.
 
-*What to do:* wait with *kv-wait --settled*, and do not stop other members meanwhile. If too many replicas or voters are lost, see
+You should wait with *kv-wait --settled*, and do not stop other members meanwhile. If too many replicas or voters are lost, see
 *RECOVERY* in *kv-member*(1).
 
 If the directory is removed or moved while kv-node runs, it exits with 8.

@@ -550,7 +550,7 @@ _read_:
 
 *coordinator*
 	Returns only the coordinator's counters, and also takes _histograms_. _finishes\_writes_ is present while writes or
-	transactions are in flight in a keyspace that no longer allows them.
+	transactions are in flight in a keyspace that refuses new ones.
 
 *roots*
 	Returns the Merkle root of each partition at this member.
