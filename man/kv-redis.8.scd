@@ -156,7 +156,7 @@ still finds the tag. After such a commit the keys are deleted once more, because
 Such a script takes twice as long as DEL of all these keys, so raise the library's timeout for flushes.
 
 The gateway keeps the list of these keys in the cache until it has finished. If it dies, any gateway of the cache takes over after about five seconds. A command that lists or counts the members of
-a set or sorted set first finishes the flushes of that key, and so do EXISTS and TYPE in a script. That costs a read of one more key, which must be available. The list's keys begin with the byte 0xFF and _kv-redis:flush:_, and SCAN, KEYS and DBSIZE leave them out.
+a set or sorted set first finishes the flushes of that key, and so do EXISTS and TYPE. That costs a read of one more key, which must be available. The list's keys begin with the byte 0xFF and _kv-redis:flush:_, and SCAN, KEYS and DBSIZE leave them out.
 If the cache is still at its size limit after the first deletes, the list does not fit. The script then ends with UNKNOWN, and its tags remain for a retry.
 
 # SCRIPTS

@@ -59,6 +59,11 @@ def script_on_busy_keys(pool):
     return others
 
 
+def is_stored(connection, key):
+    """Asks with TTL, because EXISTS would finish the flush."""
+    return connection.call("TTL", key) != (":", b"-2")
+
+
 def stop_after_flush_commit(pid):
     """Returns false if the flush has ended before the first gateway could be stopped."""
     entries = [f"entry:{i:04}" for i in range(3000)]
@@ -67,14 +72,14 @@ def stop_after_flush_commit(pid):
     assert other.call("SET", entries[0], "old") == ("+", b"OK")
     script = "redis.call('del', unpack(redis.call('smembers', 'tag'))) redis.call('del', 'tag')"
     flusher.send(["EVAL", script, 0])
-    while other.call("EXISTS", entries[0]) == (":", b"1"):
+    while is_stored(other, entries[0]):
         pass
     os.kill(pid, signal.SIGSTOP)
     assert other.call("SET", entries[0], "recomputed") == ("+", b"OK")
-    is_in_time = other.call("EXISTS", "tag") == (":", b"1")
-    while other.call("EXISTS", "tag") == (":", b"1"):
+    is_in_time = is_stored(other, "tag")
+    while is_stored(other, "tag"):
         os.kill(pid, signal.SIGCONT)
-        other.call("EXISTS", entries[0])
+        is_stored(other, entries[0])
         os.kill(pid, signal.SIGSTOP)
     if is_in_time and other.call("KEYS", "*")[1] == [("$", entries[0].encode())]:
         return True

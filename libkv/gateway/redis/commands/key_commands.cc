@@ -110,11 +110,11 @@ bool deletes(const KeyCommand& command) {
   return command.name == "del" || command.name == "unlink";
 }
 
-bool lists_members(const KeyCommand& command) {
+bool examines_tags(const KeyCommand& command) {
   constexpr std::string_view kPrefixes[] = {
       "smembers", "sscan",  "scard", "srandmember", "spop",        "sunion", "sinter",
       "sdiff",    "rename", "zscan", "zcard",       "zrandmember", "zpop",   "zmpop",
-      "zunion",   "zinter", "zdiff", "zrange",      "zrevrange"};
+      "zunion",   "zinter", "zdiff", "zrange",      "zrevrange",   "exists", "type"};
   return std::ranges::any_of(
       kPrefixes, [&command](std::string_view prefix) { return command.name.starts_with(prefix); });
 }

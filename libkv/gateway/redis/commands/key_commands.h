@@ -79,9 +79,9 @@ std::vector<Arguments> split_by_key(const KeyCommand& command, Arguments argumen
 /// Makes one reply of those for each key. Any error wins.
 Reply join_replies(KeySpread spread, std::span<Reply> replies);
 bool deletes(const KeyCommand& command);
-/// True if it returns, counts or moves members of a set or sorted set that the caller has not
-/// named.
-bool lists_members(const KeyCommand& command);
+/// True if a client may conclude from it that a cache's tag needs no flush. Such a command asks
+/// whether a key exists, or returns, counts or moves members that the caller has not named.
+bool examines_tags(const KeyCommand& command);
 /// Returns false if the command only needs to know whether its keys exist, and when they expire.
 bool needs_value(const KeyCommand& command, const Arguments& arguments);
 /// True if it replaces the value and the expiry, whatever they were, unless it fails.

@@ -102,7 +102,7 @@ bool is_plain_step(const KeyJob& job, const SharedState& shared) {
     return false;
   const KeyStep& step = job.parts[0].steps[0];
   return step.is_plain() && (shared.queues.facts_of(job.keyspace).cache_ttl == Duration() ||
-                             !lists_members(*step.command));
+                             !examines_tags(*step.command));
 }
 
 /// The usual case, which needs no bookkeeping.

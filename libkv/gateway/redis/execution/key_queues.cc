@@ -357,7 +357,7 @@ void KeyQueues::run_operation(Queue& queue, Waiting& waiting, KeyState& state,
     *reply_bytes += reply.bytes();
     waiting.outcome.replies.push_back(std::move(reply));
     waiting.outcome.has_written = state.writes != writes;
-    if (state.cache_ttl > Duration() && lists_members(*steps[0].command))
+    if (state.cache_ttl > Duration() && examines_tags(*steps[0].command))
       waiting.outcome.listed_tags = {steps[0].arguments[1]};
     return;
   }

@@ -99,10 +99,7 @@ Reply KeySet::delete_keys(const KeyCommand& command, const Arguments& arguments)
 
 Reply KeySet::run_on_entries(const KeyCommand& command, const Arguments& arguments, Need need) {
   const bool reads_values = needs_value(command, arguments);
-  // A script may begin by asking whether its tag exists.
-  const bool lists_tags =
-      absent_.cache_ttl > Duration() &&
-      (lists_members(command) || command.name == "exists" || command.name == "type");
+  const bool lists_tags = absent_.cache_ttl > Duration() && examines_tags(command);
   std::vector<KeyState*> states;
   for (const size_t position : key_positions(command, arguments)) {
     Entry* entry = find(arguments[position], need);

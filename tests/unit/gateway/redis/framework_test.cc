@@ -277,11 +277,14 @@ TEST_F(FrameworkTest, WhoeverListsATagFirstFinishesItsCommittedFlush) {
        {std::pair{"eval \"return redis.call('smembers', 'tag')\" 0", "*0"},
         {"smembers tag", "*0"},
         {"scard tag", ":0"},
+        {"exists tag", ":0"},
+        {"exists other tag", ":0"},
+        {"type tag", "+none"},
         {"eval \"return redis.call('exists', KEYS[1])\" 1 tag", ":0"},
         {"sunion other tag", "*0"},
         {"multi\nsscan tag 0\nexec", "+OK +QUEUED *1 *2 0 *0"}}) {
     leave_flush_after_commit();
-    EXPECT_EQ(run("smembers other\nsismember tag a"), "*0 :0");
+    EXPECT_EQ(run("smembers other\nexists other\nsismember tag a"), "*0 :0 :0");
     EXPECT_TRUE(cluster_.values.contains("entry:1")) << "other commands do not wait for the flush";
     EXPECT_EQ(run(command), reply);
     EXPECT_TRUE(cluster_.values.empty()) << command;
