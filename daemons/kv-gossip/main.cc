@@ -13,11 +13,10 @@ class GossipDaemon final : public kv::Daemon {
     KV_ASSIGN(daemon->directory_,
               kv::DataDirectory::open(world.environment, world.directory + "/gossip",
                                       kv::DaemonKind::gossip, world.self.number));
-    KV_ASSIGN(daemon->service_, kv::GossipService::open(world.environment, world.transport,
-                                                        *daemon->directory_, world.self,
-                                                        {.seeds = world.gossip_seeds,
-                                                         .resident_bytes = kv::resident_bytes,
-                                                         .learns_former_members = true}));
+    KV_ASSIGN(daemon->service_,
+              kv::GossipService::open(
+                  world.environment, world.transport, *daemon->directory_, world.self,
+                  {.seeds = world.gossip_seeds, .resident_bytes = kv::resident_bytes}));
     daemon->clock_ = &world.environment.clock;
     return daemon;
   }

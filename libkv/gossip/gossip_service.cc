@@ -281,9 +281,10 @@ void GossipService::on_tick(Instant now) {
   perform(std::move(actions), now);
 }
 
+/// Asks the others which members they have known, so that a new store remembers them, too.
 /// After its start it asks each member twice in quick succession, and later one member a minute.
 void GossipService::ask_for_known_members(Instant now) {
-  if (!settings_.learns_former_members || !spread_.held() || now < next_members_question_) return;
+  if (!spread_.held() || now < next_members_question_) return;
   const std::vector<MemberInfo>& members = spread_.held()->members;
   const MemberNumber asked = members[members_questions_++ % members.size()].number;
   if (members_questions_ >= 2 * members.size()) next_members_question_ = now + 1min;

@@ -42,8 +42,6 @@ namespace kv {
 struct GossipSettings {
   std::vector<Endpoint> seeds;             ///< kv-gossips of other members, by the configuration.
   uint64_t (*resident_bytes)() = nullptr;  ///< Measures the process for its status, if set.
-  /// It asks the others which members they have known, so that a new store remembers them, too.
-  bool learns_former_members = false;
 };
 
 class GossipService final : public LoopHandler {
