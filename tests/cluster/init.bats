@@ -73,8 +73,14 @@ at_once() {
   kv-access new-client early >other.toml
   assert_exit 2 kv-access add early --role write --if-absent --public-key "$(kv-access public-key --config other.toml)"
   assert_message "public key is $key, not"
-  assert_exit 0 kv-access add early --role write --if-absent
-  assert_message 'no file is printed'
+  kv-access add late --if-absent >late.toml 2>said
+  grep -q 'a second run would empty this file' said
+  kv-access add late --if-absent >>late.toml 2>said
+  grep -q 'no file is printed' said
+  assert_equal "$(env -u KV_KEY_FILE KV_CONFIG=late.toml kv-get key)" value
+  assert_exit 2 sh -c 'kv-access add late --if-absent >late.toml'
+  assert_message 'the output file is empty'
+  assert_exit 2 sh -c 'kv-access add late --if-absent >>late.toml'
   assert_exit 2 kv-access add twin --public-key "$key"
   assert_exit 2 kv-access add zero --public-key "$(printf '0%.0s' {1..64})"
   assert_message 'not a valid Curve25519 key'

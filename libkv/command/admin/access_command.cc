@@ -4,6 +4,7 @@
 #include <bitset>
 #include <tuple>
 
+#include <fcntl.h>
 #include <sys/stat.h>
 
 #include "libkv/command/admin/differences.h"
@@ -165,6 +166,11 @@ ExitCode print_secret(const Messages& messages, const std::string& text) {
   return print(messages, text);
 }
 
+bool is_output_an_empty_file() {
+  struct stat out {};
+  return ::fstat(1, &out) == 0 && S_ISREG(out.st_mode) && out.st_size == 0;
+}
+
 const ClientAccess* client_named(const ClusterMap& map, const std::string& name) {
   const auto found = std::ranges::find(map.clients, name, &ClientAccess::name);
   return found != map.clients.end() ? &*found : nullptr;
@@ -202,6 +208,8 @@ Result<ExitCode> add(Session& session, const AccessOptions& options, const Messa
   } else {
     KV_TRY(need_cluster_key(session));
   }
+  const bool expects_file = options.if_absent && !options.public_key && is_output_an_empty_file();
+  const bool replaces_file = expects_file && (::fcntl(1, F_GETFL) & O_APPEND) == 0;
   KV_ASSIGN(HeldMap held, held_map(session));
   if (const ClientAccess* owner = held.map.client(client.key);
       owner != nullptr && owner->name != client.name)
@@ -215,16 +223,20 @@ Result<ExitCode> add(Session& session, const AccessOptions& options, const Messa
                                      return ExitCode::done;
                                    })
                                  : add_with_new_key(session, held, client, options, messages);
+    if (added && replaces_file)
+      messages.say("a second run would empty this file, and could not print it again: use >>");
     if (added || !options.if_absent || added.error().kind != ErrorKind::invalid) return added;
     // Another command may have added it at the same time.
     KV_ASSIGN(held, held_map(session));
     if (client_named(held.map, client.name) == nullptr) return added;
   }
   KV_TRY(check_same_client(*client_named(held.map, client.name), client));
-  if (!options.public_key)
-    messages.say("client " + client.name +
-                 " exists, so no file is printed: its secret key cannot be recovered; if its file "
-                 "is lost, remove the client and add it again");
+  if (options.public_key) return ExitCode::done;
+  const std::string text = "client " + client.name +
+                           " exists, so no file is printed: its secret key cannot be recovered; "
+                           "if its file is lost, remove the client and add it again";
+  if (expects_file) return fail(ErrorKind::invalid, "the output file is empty; " + text);
+  messages.say(text);
   return ExitCode::done;
 }
 
