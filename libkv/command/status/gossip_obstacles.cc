@@ -40,7 +40,8 @@ void add_broken_links(const ClusterSurvey& survey, std::vector<Obstacle>* found)
         {"member " + std::to_string(member) + " cannot reach " +
              (others.size() == 1 ? "member " : "members ") + listed(others) +
              " directly, although gossip arrives by other ways: hints and repairs between them "
-             "cannot finish; check the firewalls and routes in both directions",
+             "cannot finish; check the firewalls and routes in both directions, and restart a "
+             "member whose name has a new address",
          recipe(kLinkRecipe), true});
   }
 }

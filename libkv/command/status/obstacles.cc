@@ -192,7 +192,8 @@ class ObstacleSearch {
                           (barred.size() == 1 ? " " : "s ") + listed(barred) +
                           (barred.size() == 1 ? " has lost its" : " have lost their") +
                           " votes: members and keyspaces cannot change, "
-                          "and no start is confirmed; use kv-recover",
+                          "and no start is confirmed; use kv-recover, and expect to lose the "
+                          "writes that only the lost disks had",
                       recipe("The voters have lost their majority"), false, true});
   }
 

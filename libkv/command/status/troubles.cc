@@ -172,7 +172,7 @@ void look_at_voters(const ClusterSurvey& survey, std::vector<std::string>* found
   if (!away.empty() && 2 * away.size() >= voters.size())
     found->push_back("the voters have no majority without member " + listed(away) +
                      ": members and keyspaces cannot change; start them, or, if they are lost, use "
-                     "kv-recover");
+                     "kv-recover, and expect to lose the writes that only they had stored");
 }
 
 /// True if a row lists the member as leaving: it stays there until its hints are delivered.

@@ -459,7 +459,8 @@ TEST(ClusterStatus, VotersWithoutAMajorityAreNamed) {
   EXPECT_EQ(alive_up_to(2), Texts());
   EXPECT_EQ(alive_up_to(1),
             Texts{"the voters have no majority without member 2 and 3: members and keyspaces "
-                  "cannot change; start them, or, if they are lost, use kv-recover"});
+                  "cannot change; start them, or, if they are lost, use kv-recover, and expect to "
+                  "lose the writes that only they had stored"});
 }
 
 TEST(ClusterStatus, ARunningNodeThatCannotBeAskedMayOweRepairs) {
