@@ -72,7 +72,7 @@ Nothing is created if a member belongs to a cluster already, or does not answer 
 	The voters did not answer in time, so the cluster may have been created. Run it again with *--if-absent*.
 
 *7*
-	Access to a member was denied, because its socket belongs to another user, or it is on another host and there is no key.
+	Access to a member was denied, because its socket belongs to another user, or it is on another host and there is no key. With *--founder*, another founder has another cluster key.
 
 *8*
 	stdout could not be written.

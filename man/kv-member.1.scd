@@ -212,6 +212,7 @@ the new owner repairs damaged data.
 	While *remove*, *replace* or *standby* waited, another change undid it.
 
 ; include exit-denied
+	With *--if-absent*, it also exits 7 if the member or the coordinators have another cluster key.
 
 *8*
 	stdout cannot be written.

@@ -21,9 +21,11 @@ Without *--founders* and *--join*, a new member waits for *kv-init*(1) or *kv-me
 
 # FOUNDERS
 
-The founders create a cluster only when all of them answer, have the same list and number of partitions, and belong to none. Until then each logs whom it waits for, also if that one has another key. They first listen for 15 seconds, in which any surviving
+The founders create a cluster only when all of them answer, have the same list and number of partitions, and belong to none. Until then each logs whom it waits for. They first listen for 15 seconds, in which any surviving
 member of an earlier cluster makes contact. A founder with an empty directory takes the cluster that it hears of, and refills as any member does. A founder that
 has its data needs no other founder to start.
+
+A member with an empty directory fails with exit 7 if all other founders or seeds that answer have another cluster key.
 
 One risk remains. If all founders of a cluster that has grown lose their disks, and no other member reaches them in those seconds, or if all of them have been removed, they create a second, empty
 cluster, which clients with the cluster's key would use. So once a cluster has grown, also give its founders a *--seed*. *A founder with a seed never creates a cluster.*
@@ -63,7 +65,7 @@ Each option can come from a variable with its name: *KV_DIRECTORY*, *KV_FOUNDERS
 	Another kv-serve uses the directory, or the member's name or address is not available yet.
 
 *7*
-	The directory cannot be written, or others can read the key.
+	The directory cannot be written, others can read the key, or the other members have another key.
 
 *8*
 	A daemon was killed, or has failed. Other codes of a daemon are passed on.

@@ -11,7 +11,7 @@ kv-setup - make this host a member of a cluster
 
 # DESCRIPTION
 
-*kv-setup* writes a member's settings, starts its systemd units, and founds or joins a cluster. Run it as root. It never overwrites a file.
+*kv-setup* writes a member's settings, starts its systemd units, and founds or joins a cluster. Run it as root. It changes no existing file, except that it adds the first *--seed* options to a founder's settings.
 _/usr/share/doc/kv/installation.md_ has all steps.
 
 Founders may run it in any order, and again; see FOUNDERS in *kv-serve*(8). If another founder does not answer within ten seconds, it says so and exits 0,
@@ -51,7 +51,7 @@ Without *--founders* and *--join*, run *kv-init*(1) or *kv-member add* afterward
 	The units did not start, or the other members did not answer in time. Repeat the command.
 
 *7*
-	_/etc/kv_ cannot be written.
+	_/etc/kv_ cannot be written, or another founder or a seed has another cluster key. After you replace a key, run *systemctl restart kv.target* on that host.
 
 # FILES
 

@@ -11,4 +11,12 @@ inline bool is_key_rejection(const Error& error) {
   return error.kind == ErrorKind::denied && error.what.find(kKeyRejected) != std::string::npos;
 }
 
+/// A server cannot decrypt a HELLO that was made for another cluster key, and hangs up. So does one
+/// that is stopping, so a single such error proves nothing.
+inline constexpr char kHelloRefused[] = ", which may not know this key: check the cluster key";
+
+inline bool is_refused_hello(const Error& error) {
+  return error.what.ends_with(kHelloRefused);
+}
+
 }  // namespace kv

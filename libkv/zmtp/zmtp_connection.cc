@@ -241,7 +241,9 @@ Status ZmtpConnection::read_some() {
     std::string why = got < 0 ? std::strerror(errno) : "the connection was closed by the peer";
     // A server that does not let a client in says nothing.
     const bool was_open = stage_ == Stage::nothing || side_ == Side::router;
-    if (!was_open && endpoint_.starts_with("tcp:"))
+    if (stage_ == Stage::welcome)
+      why += kHelloRefused;
+    else if (!was_open && endpoint_.starts_with("tcp:"))
       why += curve_ ? ", which may not know this key" : ", which may want a key: see kv-access(1)";
     return broken({ErrorKind::unavailable, std::move(why)});
   }

@@ -81,6 +81,17 @@ cluster_of() {
   cat "id-$1"
 }
 
+# Puts batches of new keys until ./stop exists, and appends them to ./sent. Fails if a put does.
+write_until_stopped() {
+  local batch
+  for ((batch = 100000; ; ++batch)); do
+    [[ ! -e stop ]] || return 0
+    seq -f "$batch-%03g"$'\tvalue' 50 >batch
+    kv-put --tsv <batch || return
+    cat batch >>sent
+  done
+}
+
 @test "founders form exactly one cluster in every order, and find it again when they are restarted" {
   local order cluster
   make_hosts
@@ -164,6 +175,61 @@ cluster_of() {
   found 3
   await 60 grep -q "the founders' lists differ: tcp://kv1:7001" 3.log
   assert_exit 1 grep -e map_adopted -e 'listening for' 1.log
+}
+
+@test "a founder or a new member with another key fails, and the others wait for its correction" {
+  local keys
+  make_hosts
+  kv-access new-cluster-key >other-key
+  found 1 2
+  KV_KEY_FILE=other-key serve 3 --address kv3
+  await 60 grep -q 'when all founders answer: tcp://kv3:7001 has another cluster key' 1.log
+  # A seed with the right key outweighs one with another.
+  serve 4 --address kv4 --seed kv3 --seed kv1 --join
+  await 60 eval '(($(grep -c "no coordinator answered" 4.log) >= 2))'
+  stop 3
+  KV_KEY_FILE=other-key serve 3 --founders kv1,kv2,kv3 --partitions 4
+  assert_ends 3 7
+  grep -q 'tcp://kv2:7001 has another cluster key' 3.log
+  found 3
+  await_entry 1 2 3 4
+
+  # The members have the second key of this file, and refuse its first.
+  cat other-key key | (umask 077 && grep ^secret >both-keys)
+  for keys in other-key both-keys; do
+    KV_KEY_FILE=$keys join 5
+    assert_ends 5 7
+    grep -q 'tcp://kv2:7003 has another cluster key' 5.log
+  done
+
+  # A member that has its data starts although its only seed has another key.
+  stop 4
+  KV_KEY_FILE=other-key serve 5 --address kv5
+  await 60 grep -q '^kv-coordinator: .* listening ' 5.log
+  serve 4 --address kv4 --seed kv5 --join
+  kv-wait --member 4 --timeout 60s
+  await_entry 4
+}
+
+@test "two members join at once, while a client writes and no request fails" {
+  local writer
+  make_hosts
+  found 1 2 3
+  await_entry 1 2 3
+  kv-wait --ready
+  : >sent
+  write_until_stopped 3>&- &
+  writer=$!
+  helpers+=("$writer")
+  await 60 test -s sent
+  join 4
+  join 5
+  await_entry 4 5
+  await 120 eval 'kv-member list --json | jq -e "length == 5 and all(.slots > 0)"'
+  touch stop
+  wait "$writer"
+  kv-wait --settled
+  kv-scan --tsv --endpoint tcp://kv5:7003 | diff - sent
 }
 
 @test "--join adds a member once, and never brings back one that was removed or declared dead" {

@@ -33,7 +33,9 @@ share_key() {
   sed -i '/^\[node\]/a memory = "100MiB"' machines/127.0.0.2/etc/member-2.toml
   on 2 "$founders --member 2"
   on 2 "$founders --member 2 --seed 127.0.0.4"
-  assert_exit 2 on 2 "$founders --member 2 --weight 3"
+  assert_exit 2 on 2 "$founders --member 2"
+  grep -q 'gossip.seeds is .*127.0.0.4' err
+  assert_exit 2 on 2 "$founders --member 2 --seed 127.0.0.4 --weight 3"
   assert_message 'weight is 1, not 3'
   assert_exit 2 on 4 'kv-setup --member 4 --address 127.0.0.4 --seed 127.0.0.1'
   on 4 'kv-setup --member 4 --address 127.0.0.4 --seed 127.0.0.1 --if-absent'
@@ -59,4 +61,24 @@ share_key() {
   # The timeout is for the other founders to answer, and does not cut the listening short.
   KV_LISTEN_TIME=12s on 2 "$founders --member 2"
   on 3 'kv-wait --ready'
+}
+
+@test "kv-setup fails on a founder or a new member whose key differs" {
+  make_machines
+  share_key
+  kv-access new-cluster-key | tee machines/127.0.0.{3,4}/etc/cluster.key >/dev/null
+  assert_exit 3 on 1 "$founders --member 1 --timeout 1s"
+  assert_exit 3 on 2 "$founders --member 2 --timeout 1s"
+  assert_exit 7 on 3 "$founders --member 3"
+  grep -q 'has another cluster key' err
+  assert_exit 7 on 1 "$founders --member 1 --timeout 3s"
+  grep -q '127.0.0.3:7001 has another cluster key' err
+  assert_exit 7 on 4 'kv-setup --member 4 --address 127.0.0.4 --seed 127.0.0.1 --join'
+  # Its daemons still have the old key.
+  cp key machines/127.0.0.4/etc/cluster.key
+  assert_exit 7 on 4 'kv-setup --member 4 --address 127.0.0.4 --seed 127.0.0.1 --join'
+  grep -q '127.0.0.4:7001 has another cluster key.*restart' err
+  cp key machines/127.0.0.3/etc/cluster.key
+  assert_exit 7 on 3 "$founders --member 3"
+  grep -q '127.0.0.3:7001 has another cluster key.*restart' err
 }

@@ -1,6 +1,9 @@
 #include "libkv/command/admin/ask_gossip.h"
 
 #include <charconv>
+#include <thread>
+
+#include "libkv/zmtp/key_rejection.h"
 
 namespace kv {
 
@@ -49,7 +52,28 @@ Result<msg::Introduced> check_introduced(const Result<msg::Introduced>& asked, M
 // The answer comes on a connection of its own, so any request id will do.
 constexpr msg::Introduce kIntroduce{1};
 
+void try_key_at(const CurveKeys& keys, const Endpoint& endpoint, Clock& clock, KeyCheck* found) {
+  constexpr int kTries = 4;
+  for (int i = 0; i < kTries; ++i) {
+    if (i > 0) std::this_thread::sleep_for(100ms);
+    const auto link = ZmtpConnection::connect(endpoint, clock, clock.now() + 2s, {.curve = keys});
+    if (link) found->is_accepted = true;
+    if (link || (!is_refused_hello(link.error()) && !is_key_rejection(link.error()))) return;
+  }
+  found->refusal = {ErrorKind::denied, endpoint +
+                                           " has another cluster key: give all members the same "
+                                           "key file, and restart those whose file you change"};
+}
+
 }  // namespace
+
+KeyCheck try_cluster_key(const CurveKeys& keys, const std::vector<Endpoint>& endpoints,
+                         Clock& clock) {
+  KeyCheck found;
+  if (keys.is_none() || keys.own.public_key != keys.server_key) return found;
+  for (const Endpoint& endpoint : endpoints) try_key_at(keys, endpoint, clock, &found);
+  return found;
+}
 
 Result<msg::Introduced> introduce(const CurveKeys& keys, MemberNumber number,
                                   const Endpoint& endpoint, Clock& clock, Instant deadline,

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "libkv/base/environment.h"
 #include "libkv/base/result.h"
@@ -60,6 +61,15 @@ Result<Answered> ask_gossip(const Client& client, const Endpoint& endpoint, cons
   if (!receiver.answer) return fail(ErrorKind::unavailable, endpoint + " is not a kv-gossip");
   return std::move(*receiver.answer);
 }
+
+/// What some daemons make of a cluster key. A silent one counts neither way.
+struct KeyCheck {
+  std::optional<Error> refusal;  ///< A daemon has refused the key several times in a row.
+  bool is_accepted = false;      ///< Another one has accepted it.
+};
+/// Finds nothing unless `keys` are a member's, since a kv-gossip refuses every client.
+KeyCheck try_cluster_key(const CurveKeys& keys, const std::vector<Endpoint>& endpoints,
+                         Clock& clock);
 
 /// `4=ipc:///run/kv/4/gossip`: a member's number and the endpoint of its kv-gossip. Errors:
 /// invalid.

@@ -93,18 +93,28 @@ class Init {
     }
     if (options_.only_waits && !options_.founder)
       return fail(ErrorKind::invalid, "--no-create works only with --founder");
+    if (options_.founder) {
+      // Its daemons may still run with a key that has been replaced in the file.
+      const KeyCheck own = try_cluster_key(keys_, {members.at(founder())}, clock_);
+      if (own.refusal) return fail(*own.refusal);
+    }
     deadline_ = clock_.now() + options_.timeout;
     for (Instant next_report = clock_.now() + kFirstProgress;;) {
       Result<FirstMap> made = try_once(members, deadline_, messages);
+      const bool lacks_founder = !made && made.error().kind == ErrorKind::unavailable &&
+                                 options_.founder && listeners_.empty();
       if (!made && may_pass(made.error().kind) && clock_.now() + kInitPause < deadline_) {
-        if (options_.founder && listeners_.empty() && made.error().kind == ErrorKind::unavailable &&
-            clock_.now() >= next_report) {
-          report_waiting(members, made.error(), messages);
+        if (lacks_founder && clock_.now() >= next_report) {
+          // If another founder shares the key, this one waits for the correction of the third.
+          const KeyCheck keys = try_key_at_others(members);
+          if (keys.refusal && !keys.is_accepted) return fail(*keys.refusal);
+          report_waiting(members, keys.refusal.value_or(made.error()), messages);
           next_report = clock_.now() + kProgressInterval;
         }
         std::this_thread::sleep_for(kInitPause);
         continue;
       }
+      if (lacks_founder) made.error() = try_key_at_others(members).refusal.value_or(made.error());
       if (!made && made.error().kind == ErrorKind::conflict) made.error().kind = ErrorKind::invalid;
       return made;
     }
@@ -211,9 +221,17 @@ class Init {
     if (options_.only_waits) return messages.say("waiting: " + why.what);
     const Status agree = check_founders_agree(members);
     if (!agree && agree.error().kind == ErrorKind::invalid) return messages.say(agree.error().what);
-    const bool may_have_other_key = why.what.ends_with("this key");
-    messages.say("the cluster is created when all founders answer: " + why.what +
-                 (may_have_other_key ? "; give all founders the same key file" : ""));
+    messages.say("the cluster is created when all founders answer: " + why.what);
+  }
+
+  /// A founder that may have a map must be able to restart, whatever the others' keys are.
+  KeyCheck try_key_at_others(const Members& members) {
+    const Result<msg::Introduced> own = look_at(members.at(founder()), Instant::max());
+    if (!own || own->epoch != 0) return {};
+    std::vector<Endpoint> others;
+    for (const auto& [number, endpoint] : members)
+      if (number != founder()) others.push_back(endpoint);
+    return try_cluster_key(keys_, others, clock_);
   }
 
   Status check_has_founder(const ClusterMap& map) const {

@@ -151,7 +151,11 @@ class MemberCommand {
   /// With --if-absent, another command may add the member at the same time.
   Result<ExitCode> add_if_absent(const MemberChange& wanted) {
     KV_TRY(parse_endpoint(wanted.endpoint));
+    const KeyCheck own =
+        try_cluster_key(session_.client().keys(), {wanted.endpoint}, session_.clock());
+    if (own.refusal) return fail(*own.refusal);
     Result<ExitCode> code = change(wanted);
+    if (!code && code.error().kind == ErrorKind::unavailable) KV_TRY(check_others_have_key(wanted));
     if (code || code.error().kind != ErrorKind::invalid) return code;
     const Result<HeldMap> held = held_map(session_);
     return held && held->map.member(wanted.member) != nullptr ? accept_present(wanted, held->map)
@@ -159,6 +163,19 @@ class MemberCommand {
   }
 
  private:
+  /// Fails if the coordinators that answer have another cluster key, which no retry would cure. A
+  /// member that has a map must be able to restart, whatever their keys are.
+  Status check_others_have_key(const MemberChange& wanted) {
+    Clock& clock = session_.clock();
+    const auto newcomer = introduce(session_.client(), wanted.member, wanted.endpoint, clock,
+                                    clock.now() + session_.settings().timeout);
+    if (!newcomer) return {};
+    std::vector<Endpoint> others = session_.settings().endpoints;
+    std::erase(others, newcomer->member.endpoint(DaemonKind::coordinator));
+    const KeyCheck keys = try_cluster_key(session_.client().keys(), others, clock);
+    return keys.refusal && !keys.is_accepted ? fail(*keys.refusal) : Status();
+  }
+
   Result<ExitCode> accept_present(const MemberChange& wanted, const ClusterMap& map) {
     KV_TRY(check_same_member(*map.member(wanted.member),
                              {wanted.endpoint, options_.weight, options_.standby}));
