@@ -141,7 +141,8 @@ first_info_has_counts() {
 
 # bats test_tags=floods
 @test "bad clients get an error or are disconnected, within bounded memory" {
-  use_redis 1
+  # The client's timeout counts wall time, of which the gateway gets a small share beside the other floods.
+  use_redis 1 'script_time = "500ms"'
   run_script redis/bad_clients.py "$port"
   (($(peak_mib redis) < 256))
 }
