@@ -70,3 +70,13 @@ follow_recipes() { # SCENARIO
 @test "the recipes for copies, new addresses and lost voters run as written" {
   follow_recipes recoveries
 }
+
+# bats test_tags=heavy
+@test "the recipes for NAT and for a lost data centre run as written" {
+  follow_recipes sites
+}
+
+# bats test_tags=heavy
+@test "the recipe for scaling takes a spare host over ssh, and gives it back" {
+  follow_recipes scaling
+}
