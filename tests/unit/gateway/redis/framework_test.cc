@@ -259,6 +259,18 @@ TEST_F(FrameworkTest, AnEntryThatIsStoredAgainDuringTheDeletesDoesNotOutliveItsT
   EXPECT_TRUE(cluster_.values.empty());
 }
 
+TEST_F(FrameworkTest, AFlushThatListsNoTagAlsoDeletesItsKeysAgainBeforeItReplies) {
+  facts_.cache_ttl = 1h;
+  store_entries(2000);
+  send(
+      "eval \"for i = 1, 2000 do redis.call('del', 'entry:' .. i) end return redis.call('incr', "
+      "'flushes')\" 0");
+  ASSERT_TRUE(step_until([this] { return cluster_.values.empty(); }));
+  cluster_.store("entry:1", "recomputed");
+  EXPECT_EQ(finish(), ":1");
+  EXPECT_EQ(cluster_.values, (Values{{"flushes", "1"}}));
+}
+
 TEST_F(FrameworkTest, AnotherGatewayFinishesAFlushWhoseGatewayDiesAfterTheCommit) {
   begin_flush();
   cluster_.store("entry:1", "recomputed");
