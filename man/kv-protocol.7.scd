@@ -263,7 +263,7 @@ Treat an unlisted code as _unavailable_ for a read, and as _unknown_ for a write
 
 18 ClientGet    id u64, time_left duration, keyspace text, key bytes, r u8, strict bool
                 {, handed_on bool, takes_word bool, traced u64, until duration, clock u64,
-                queued duration}
+                queued duration, timeout duration}
 19 GetDone      id u64, answer, detail text, epoch u64, replicas u8, needed u8,
                 record record {, fallbacks u8}
 
@@ -271,7 +271,7 @@ Treat an unlisted code as _unavailable_ for a read, and as _unknown_ for a write
                 reverse bool, keys_only bool, records_max u32, r u8, strict bool
                 {, takes_word bool, outlined bool, everywhere bool, traced u64, salvage bool,
                 watch watch_ask, span span, until duration, clock u64, queued duration,
-                intents u8, reads_values_once bool}
+                intents u8, reads_values_once bool, timeout duration}
 21 ScanDone     id u64, answer, detail text, epoch u64,
                 records list of [key bytes, record record, round u64],
                 more bool, next bytes {, outlined bool, keyspace u32, doubtful u32,
@@ -283,7 +283,8 @@ Treat an unlisted code as _unavailable_ for a read, and as _unknown_ for a write
 ```
 
 _detail_ is an error message for the user, and is empty with _ok_. A response's _epoch_ is that of the coordinator's cluster map.
-_queued_ is how long the request waited in the client before its first try, and is used only in reports. _process_ is a random id
+_queued_ is how long the request waited in the client before its first try, and is used only in reports. In a retry, _timeout_ is the
+first try's _time\_left_, so that the coordinator waits as long for a paused replica as it would have then. _process_ is a random id
 of the daemon's process. *Packed* stands for the messages of a zstd-compressed frame of _frame\_bytes_ bytes, and cannot be
 nested.
 

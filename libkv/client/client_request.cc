@@ -170,6 +170,8 @@ void ClientRequest::next_try(Instant now, ClientActions* actions) {
         m.id = setting_.base + number;
         m.time_left = left;
         m.takes_word = true;
+        if constexpr (requires { m.timeout; })
+          if (number > 0) m.timeout = first_deadline_ - begun_;
       },
       message);
   auto* put = std::get_if<msg::ClientPut>(&message);

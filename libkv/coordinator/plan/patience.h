@@ -3,7 +3,7 @@
 //
 // A replica is given up when Routing reports that it is not live, or when it has been silent for
 // the patience. One that answers others but not this request, as with a stalled disk, is given up
-// after twice the patience. Neither time exceeds two thirds of the client's try, because the
+// after twice the patience. Neither time exceeds two thirds of the client's first try, because the
 // fallbacks need the rest. Pauses of this process do not count.
 //
 // A value. Pure.
@@ -23,8 +23,10 @@ class Patience {
   Patience() = default;
   Patience(Duration setting, Duration try_time) : setting_(setting), longest_(try_time * 2 / 3) {}
   /// A read has all of its client's time, but the client turns to another coordinator after a
-  /// third of it (client_request.h).
-  static Patience of_read(Duration setting, Duration time_left) { return {setting, time_left / 3}; }
+  /// third of it (client_request.h). A retry has the first try's patience while its time allows.
+  static Patience of_read(Duration setting, Duration time_left, Duration timeout) {
+    return {setting, std::min(std::max(timeout, time_left) / 3, time_left)};
+  }
 
   /// Returns true if the member is given up. Otherwise sets `asking->look_at` to the time at which
   /// to call this again. `bytes` is the size of the value that the member has to handle.

@@ -34,7 +34,7 @@ void GetMachine::start(const Moment& at, CoordinatorActions* actions) {
   const Step step{at, ids_, *actions};
   deadline_ = deadline_of(request_.time_left, at.now);
   give_up_ = deadline_ + settings_.grace;
-  patience_ = Patience::of_read(plan_.patience, request_.time_left);
+  patience_ = Patience::of_read(plan_.patience, request_.time_left, request_.timeout);
   strict_ = request_.strict || plan_.keyspace->strict;
   begin_plan(step);
   settle(step);

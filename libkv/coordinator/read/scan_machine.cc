@@ -22,7 +22,7 @@ ScanMachine::ScanMachine(const ScanSettings& settings, msg::ClientScan request, 
 void ScanMachine::start(const Moment& at, CoordinatorActions* actions) {
   const Step step{at, ids_, *actions};
   deadline_ = deadline_of(request_.time_left, at.now);
-  patience_ = Patience::of_read(plan_.patience, request_.time_left);
+  patience_ = Patience::of_read(plan_.patience, request_.time_left, request_.timeout);
   // Linearizable keys have none.
   const bool is_register = plan_.keyspace->kind == KeyspaceKind::cp;
   hints_count_ = !request_.strict && !plan_.keyspace->strict && !is_register;

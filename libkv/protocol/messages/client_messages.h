@@ -197,8 +197,9 @@ struct ClientGet {
   Duration until{};         ///< As in ClientPut.
   uint64_t clock = 0;       ///< As in ClientPut.
   Duration queued{};        ///< As in ClientPut.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l)
-  static constexpr size_t kLaterFields = 6;
+  Duration timeout{};       ///< In a retry: the time that was left at the first try.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n)
+  static constexpr size_t kLaterFields = 7;
 };
 
 /// The request needs more time, as its record is large or a link is slow: the client shall wait so
@@ -333,8 +334,9 @@ struct ClientScan {
   IntentPoll intents = IntentPoll::none;
   /// In a span of one partition, only one replica sends values, and the others their outlines.
   bool reads_values_once = false;
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, s, t, u, v, w, x)
-  static constexpr size_t kLaterFields = 12;
+  Duration timeout{};  ///< As in ClientGet.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, s, t, u, v, w, x, y)
+  static constexpr size_t kLaterFields = 13;
 };
 
 struct ScanDone {

@@ -133,6 +133,16 @@ TEST(ClientRequest, TriesTheNextCoordinatorWithTheSamePutIdAndTheNextTryNumber) 
   EXPECT_EQ(client.put_done().answer, Answer::ok);
 }
 
+TEST(ClientRequest, ALaterTryOfAGetTellsHowMuchTimeTheFirstHad) {
+  RequestDriver client(a_get());
+  const msg::ClientGet first = std::get<msg::ClientGet>(client.actions_.send->message);
+  client.tick_to_wake();
+  ASSERT_TRUE(client.actions_.send);
+  const auto& second = std::get<msg::ClientGet>(client.actions_.send->message);
+  EXPECT_LT(second.time_left, first.time_left);
+  EXPECT_EQ(second.timeout, first.time_left);
+}
+
 TEST(ClientRequest, ALaterTryOfAPutTellsOfTheEarlierOnes) {
   RequestDriver client(a_put());
   EXPECT_EQ(client.put().begun_ago, Duration::zero());

@@ -405,23 +405,42 @@ TEST_F(SloppyGetTest, AHintThatWasReadBeforeAPurgeIsNotShown) {
   EXPECT_EQ(outcome(), Answer::not_found);
 }
 
-// They died a moment ago, and gossip has not noticed.
-TEST_F(SloppyGetTest, FallbacksAreReadWhenSlotsHaveBeenSilentForThePatience) {
-  begin({});
-  const Instant begun = at_.now;
-  while (!outcome() && at_.now - begun < 2s) {
-    for (const MemberNumber member : msg::Members{1, 4, 5})
-      if (!outcome() && asked_.count(member) != 0) {
-        const msg::Read read = asked_.extract(member).mapped();
-        answer(read, record_of(1));
-        keep();
-      }
-    if (!outcome()) pass();
+/// Slots 2 and 3 died a moment ago, and gossip has not noticed.
+class SilentSlotsGetTest : public SloppyGetTest {
+ protected:
+  void expect_fallback_after(Duration patience) {
+    begin({});
+    const Instant begun = at_.now;
+    while (!outcome() && at_.now - begun < 2s) {
+      for (const MemberNumber member : msg::Members{1, 4, 5})
+        if (!outcome() && asked_.count(member) != 0) {
+          const msg::Read read = asked_.extract(member).mapped();
+          answer(read, record_of(1));
+          keep();
+        }
+      if (!outcome()) pass();
+    }
+    ASSERT_EQ(outcome(), Answer::ok);
+    EXPECT_EQ(std::get<msg::GetDone>(*actions_.reply).fallbacks, 1);
+    EXPECT_GE(at_.now - begun, patience);
+    EXPECT_LE(at_.now - begun, patience + 200ms);
   }
-  ASSERT_EQ(outcome(), Answer::ok);
-  EXPECT_EQ(std::get<msg::GetDone>(*actions_.reply).fallbacks, 1);
-  EXPECT_GE(at_.now - begun, 1s);
-  EXPECT_LE(at_.now - begun, 1200ms);
+};
+
+TEST_F(SilentSlotsGetTest, FallbacksAreReadAfterThePatience) {
+  expect_fallback_after(1s);
+}
+
+TEST_F(SilentSlotsGetTest, ARetryHasThePatienceOfTheFirstTry) {
+  get_.time_left = 1800ms;
+  get_.timeout = 3600ms;
+  expect_fallback_after(800ms);
+}
+
+TEST_F(SilentSlotsGetTest, ALateRetryLeavesAThirdOfItsTimeToTheFallbacks) {
+  get_.time_left = 600ms;
+  get_.timeout = 5s;
+  expect_fallback_after(400ms);
 }
 
 // Slow slots are no reason to begin anew.
