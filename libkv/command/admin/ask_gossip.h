@@ -62,7 +62,7 @@ Result<Answered> ask_gossip(const Client& client, const Endpoint& endpoint, cons
   return std::move(*receiver.answer);
 }
 
-/// What some daemons make of a cluster key. A silent one counts neither way.
+/// The result of trying a cluster key at some daemons. A silent one counts neither way.
 struct KeyCheck {
   std::optional<Error> refusal;  ///< A daemon has refused the key several times in a row.
   bool is_accepted = false;      ///< Another one has accepted it.
