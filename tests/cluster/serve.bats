@@ -86,9 +86,9 @@ write_until_stopped() {
   local batch
   for ((batch = 100000; ; ++batch)); do
     [[ ! -e stop ]] || return 0
-    seq -f "$batch-%03g"$'\tvalue' 50 >batch
-    kv-put --tsv <batch || return
-    cat batch >>sent
+    seq -f "$batch-%03g"$'\tvalue' 50 >batch.tsv
+    kv-put --tsv <batch.tsv || return
+    cat batch.tsv >>sent
   done
 }
 
