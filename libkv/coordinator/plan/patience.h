@@ -3,8 +3,8 @@
 //
 // A replica is given up when Routing reports that it is not live, or when it has been silent for
 // the patience. One that answers others but not this request, as with a stalled disk, is given up
-// after twice the patience. Neither time exceeds two thirds of the client's first try, because the
-// fallbacks need the rest. Pauses of this process do not count.
+// after twice the patience. Neither time exceeds two thirds of the client's first try, so that the
+// fallbacks have the rest. Pauses of this process do not count.
 //
 // A value. Pure.
 #pragma once
@@ -27,6 +27,18 @@ class Patience {
   static Patience of_read(Duration setting, Duration time_left, Duration timeout) {
     return {setting, std::min(std::max(timeout, time_left) / 3, time_left)};
   }
+  /// A put's try has a third of the time that is left, so a retry is shorter than the first try.
+  /// It has the first try's patience if that fits. Otherwise it must not wait that long for a
+  /// member that answers others, since that wait starts anew in each try and would never end. The
+  /// same goes for a silent member in an early retry, which gossip has had no time to report.
+  static Patience of_retried_put(Duration setting, Duration try_time, Duration age) {
+    const Duration first = std::min(setting, Patience(setting, try_time + age / 3).longest_);
+    Patience retry(setting, try_time);
+    const Duration extended = std::max(retry.longest_, first);
+    if (first <= try_time * 11 / 12) retry.longest_if_answering_ = retry.longest_ = extended;
+    if (age >= setting) retry.longest_ = extended;
+    return retry;
+  }
 
   /// Returns true if the member is given up. Otherwise sets `asking->look_at` to the time at which
   /// to call this again. `bytes` is the size of the value that the member has to handle.
@@ -35,10 +47,12 @@ class Patience {
     asking->look_at.reset();
     if (!member.live) return true;
     const Duration for_value = patience_for(bytes);
-    const Duration longest = std::max(longest_, 2 * for_value);
     const Duration waited = asking->waited(at);
     const Duration silence =
         at.routing != nullptr ? at.routing->silence_of(member.member, at.now) : waited;
+    const bool answers_others = silence < waited / 2;
+    const Duration longest =
+        std::max(answers_others ? longest_if_answering_ : longest_, 2 * for_value);
     const Duration silence_max = std::min(setting_ + for_value, longest);
     const Duration wait_max = std::min(2 * setting_ + for_value, longest);
     if (silence >= silence_max || waited >= wait_max) return true;
@@ -70,6 +84,7 @@ class Patience {
  private:
   Duration setting_ = limits::patience_default;
   Duration longest_ = limits::patience_default;
+  Duration longest_if_answering_ = longest_;
 };
 
 }  // namespace kv

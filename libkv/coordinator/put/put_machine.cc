@@ -17,15 +17,6 @@ bool is_final(Answer answer) {
          answer == Answer::conflict;
 }
 
-/// Returns the length of the client's first try, from which the patience derives. A pause of this
-/// process may have used up a part of that try, and each later one has only a third of the time
-/// that is left. An early retry goes by its own length, because gossip has had no time to report
-/// the members that are down.
-Duration time_for_patience(const msg::ClientPut& put, Duration patience) {
-  if (put.try_number == 0) return put.time_left + put.begun_ago;
-  return put.time_left + (put.begun_ago >= patience ? put.begun_ago / 3 : Duration());
-}
-
 /// A plain put covers what is older than itself, wherever it is found. The context covers it
 /// already.
 void drop_older(Record* record, const PutId& put) {
@@ -69,7 +60,11 @@ void PutMachine::start(const Moment& at, CoordinatorActions* actions) {
   give_up_ = deadline_ + settings_.grace;
   begun_ = at.now - request_.begun_ago;
   earlier_over_ = at.now + request_.earlier_left;
-  patience_ = Patience(plan_.patience, time_for_patience(request_, plan_.patience));
+  patience_ =
+      request_.try_number == 0
+          // A pause of this process may have used up a part of the try.
+          ? Patience(plan_.patience, request_.time_left + request_.begun_ago)
+          : Patience::of_retried_put(plan_.patience, request_.time_left, request_.begun_ago);
   try_in_doubt_ = request_.try_number > 0 && request_.in_doubt;
   begin_plan(step);
   settle(step);

@@ -37,10 +37,13 @@ class MemberSilenceTest : public ::testing::Test {
   }
   bool is_up(MemberNumber member) const { return routing_.candidate(member, at_.now).up; }
   bool gives_up(Duration try_time, Asking* asking) const {
+    return gives_up(Patience(1s, try_time), asking);
+  }
+  bool gives_up(const Patience& patience, Asking* asking) const {
     Candidate member;
     member.member = 2;
     member.live = true;
-    return Patience(1s, try_time).is_over(member, 0, at_, asking);
+    return patience.is_over(member, 0, at_, asking);
   }
 
   testing::SmallRing ring_{3, 3, 2, 2};
@@ -121,6 +124,33 @@ TEST_F(MemberSilenceTest, AMemberThatAnswersOnlyOthersIsGivenUpAfterTwiceThePati
   EXPECT_EQ(asking.look_at, at_.now + 1ms);
   pass(1ms);
   EXPECT_TRUE(gives_up(10s, &asking));
+}
+
+// The times are those of the second and third try within a timeout of 5 seconds.
+TEST_F(MemberSilenceTest, ARetriedPutGivesUpAStalledDiskBeforeItsTryEnds) {
+  const Patience second = Patience::of_retried_put(1s, 1111ms, 1667ms);
+  const Patience third = Patience::of_retried_put(1s, 741ms, 2778ms);
+  Asking asking;
+  asking.begin_wait(at_);
+  pass(493ms);
+  EXPECT_FALSE(gives_up(third, &asking));
+  pass(1ms);
+  EXPECT_TRUE(gives_up(third, &asking));
+  pass(505ms);
+  EXPECT_FALSE(gives_up(second, &asking));
+  pass(1ms);
+  EXPECT_TRUE(gives_up(second, &asking));
+}
+
+TEST_F(MemberSilenceTest, ALateRetryOfAPutHasTheWholePatienceWithAPausedMember) {
+  const Patience third = Patience::of_retried_put(1s, 741ms, 2778ms);
+  Asking asking;
+  asking.begin_wait(at_);
+  silence_.asked(2, at_.now);
+  pass(999ms);
+  EXPECT_FALSE(gives_up(third, &asking));
+  pass(1ms);
+  EXPECT_TRUE(gives_up(third, &asking));
 }
 
 }  // namespace
