@@ -76,6 +76,7 @@ needs no key, and only the daemon's own user can connect to it.
 *--if-absent*
 	With *add*, succeed if the client exists with this role, these keyspaces and, if it is given, this key. Its file cannot be printed again, so a script that
 	runs twice should use *--public-key*, or append to the client's file with *>>*. If the client exists and the output is an empty file, as after *>*, the command fails.
+	It also fails if the client is absent and the file that it would append to is not empty.
 
 *--json*
 	Print JSON: an array of clients, each with _name_, _role_, _public\_key_, _keyspaces_.

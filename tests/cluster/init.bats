@@ -78,6 +78,8 @@ at_once() {
   kv-access add late --if-absent >>late.toml 2>said
   grep -q 'no file is printed' said
   assert_equal "$(env -u KV_KEY_FILE KV_CONFIG=late.toml kv-get key)" value
+  assert_exit 2 sh -c 'kv-access add later --if-absent >>late.toml'
+  assert_message 'the output file is not empty'
   assert_exit 2 sh -c 'kv-access add late --if-absent >late.toml'
   assert_message 'the output file is empty'
   assert_exit 2 sh -c 'kv-access add late --if-absent >>late.toml'

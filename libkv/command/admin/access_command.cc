@@ -166,9 +166,11 @@ ExitCode print_secret(const Messages& messages, const std::string& text) {
   return print(messages, text);
 }
 
-bool is_output_an_empty_file() {
+/// Returns nothing unless stdout is a regular file.
+std::optional<off_t> output_file_size() {
   struct stat out {};
-  return ::fstat(1, &out) == 0 && S_ISREG(out.st_mode) && out.st_size == 0;
+  if (::fstat(1, &out) != 0 || !S_ISREG(out.st_mode)) return std::nullopt;
+  return out.st_size;
 }
 
 const ClientAccess* client_named(const ClusterMap& map, const std::string& name) {
@@ -208,8 +210,10 @@ Result<ExitCode> add(Session& session, const AccessOptions& options, const Messa
   } else {
     KV_TRY(need_cluster_key(session));
   }
-  const bool expects_file = options.if_absent && !options.public_key && is_output_an_empty_file();
-  const bool replaces_file = expects_file && (::fcntl(1, F_GETFL) & O_APPEND) == 0;
+  const bool may_print = options.if_absent && !options.public_key;
+  const off_t file_size = may_print ? output_file_size().value_or(-1) : -1;
+  const bool expects_file = file_size == 0;
+  const bool appends = (::fcntl(1, F_GETFL) & O_APPEND) != 0;
   KV_ASSIGN(HeldMap held, held_map(session));
   if (const ClientAccess* owner = held.map.client(client.key);
       owner != nullptr && owner->name != client.name)
@@ -217,13 +221,17 @@ Result<ExitCode> add(Session& session, const AccessOptions& options, const Messa
         ErrorKind::invalid,
         "client " + owner->name + " has this key already: make another with kv-access new-client");
   if (!options.if_absent || client_named(held.map, client.name) == nullptr) {
+    if (appends && file_size > 0)
+      return fail(ErrorKind::invalid,
+                  "client " + client.name +
+                      " does not exist, but the output file is not empty: remove that file first");
     const auto change = [&client](const ClusterMap& map) { return with_client(map, client); };
     Result<ExitCode> added = options.public_key
                                  ? change_map(session, held, messages, change).map([](const auto&) {
                                      return ExitCode::done;
                                    })
                                  : add_with_new_key(session, held, client, options, messages);
-    if (added && replaces_file)
+    if (added && expects_file && !appends)
       messages.say("a second run would empty this file, and could not print it again: use >>");
     if (added || !options.if_absent || added.error().kind != ErrorKind::invalid) return added;
     // Another command may have added it at the same time.
