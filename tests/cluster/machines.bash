@@ -33,6 +33,9 @@ for unit in "$@"; do
       echo $! >"/var/lib/kv/$unit.pid"
       read -r <"/var/lib/kv/$unit.ready" || exit 1
       ;;
+    try-restart:*@*)
+      [[ ! -e /var/lib/kv/$unit.pid ]] || { "$0" disable "$unit" && "$0" enable "$unit"; } || exit
+      ;;
     disable:*@*)
       pid=$(<"/var/lib/kv/$unit.pid")
       kill "$pid"

@@ -209,6 +209,16 @@ write_until_stopped() {
   serve 4 --address kv4 --seed kv5 --join
   kv-wait --member 4 --timeout 60s
   await_entry 4
+
+  # A founder with an empty directory waits if only its seed has the right key.
+  stop 4
+  wipe 1 2 3 5
+  KV_KEY_FILE=other-key serve 2 --address kv2
+  serve 5 --address kv5
+  await 60 grep -q '^kv-gossip: .* listening ' 2.log
+  await 60 grep -q '^kv-gossip: .* listening ' 5.log
+  serve 1 --founders kv1,kv2,kv3 --seed kv5
+  await 60 grep -q 'waiting: tcp://kv2:7001 has another cluster key' 1.log
 }
 
 @test "two members join at once, while a client writes and no request fails" {

@@ -13,7 +13,7 @@ share_key() {
 }
 
 @test "three founders run kv-setup at once and twice, and a fourth host joins" {
-  local member run runs=()
+  local member gossip run runs=()
   make_machines
   assert_exit 2 on 1 "$founders --member 1"
   assert_message 'cluster.key is missing'
@@ -32,7 +32,9 @@ share_key() {
 
   sed -i '/^\[node\]/a memory = "100MiB"' machines/127.0.0.2/etc/member-2.toml
   on 2 "$founders --member 2"
+  gossip=$(<machines/127.0.0.2/lib/kv-gossip@2.pid)
   on 2 "$founders --member 2 --seed 127.0.0.4"
+  kill -0 "$gossip"
   assert_exit 2 on 2 "$founders --member 2"
   grep -q 'gossip.seeds is .*127.0.0.4' err
   assert_exit 2 on 2 "$founders --member 2 --seed 127.0.0.4 --weight 3"
@@ -61,6 +63,19 @@ share_key() {
   # The timeout is for the other founders to answer, and does not cut the listening short.
   KV_LISTEN_TIME=12s on 2 "$founders --member 2"
   on 3 'kv-wait --ready'
+}
+
+@test "a founder that waits already takes part in no new cluster once it has a seed" {
+  make_machines
+  share_key
+  assert_exit 3 on 1 "$founders --member 1 --timeout 1s"
+  assert_exit 3 on 2 "$founders --member 2 --timeout 1s"
+  sed -i 's/^seeds = .*/& # The founders./' machines/127.0.0.2/etc/member-2.toml
+  assert_exit 2 on 2 "$founders --member 2 --seed 127.0.0.4"
+  assert_message 'the new seeds are not stored'
+  assert_exit 3 on 1 "$founders --member 1 --seed 127.0.0.4 --timeout 1s"
+  assert_exit 2 on 3 "$founders --member 3 --timeout 1m"
+  grep -q 'lists differ: tcp://127.0.0.1:7001 has the seeds .*127.0.0.4' err
 }
 
 @test "kv-setup fails on a founder or a new member whose key differs" {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 #include <map>
+#include <set>
 #include <thread>
 
 #include "libkv/base/limits.h"
@@ -228,10 +229,16 @@ class Init {
   KeyCheck try_key_at_others(const Members& members) {
     const Result<msg::Introduced> own = look_at(members.at(founder()), Instant::max());
     if (!own || own->epoch != 0) return {};
-    std::vector<Endpoint> others;
-    for (const auto& [number, endpoint] : members)
-      if (number != founder()) others.push_back(endpoint);
-    return try_cluster_key(keys_, others, clock_);
+    std::set<Endpoint> others;
+    for (const auto& [number, endpoint] : members) others.insert(endpoint);
+    // The founder of a cluster that has grown has further seeds, and can refill from those.
+    const Question question{members.at(founder()), "founder", Report()};
+    const Result<Report> answer = ask_each(keys_, {question}, kLookTime).front();
+    if (!answer) return {};
+    for (const Report& seed : elements_at(*answer, {"seeds"}))
+      others.emplace(seed.as_text().value_or(""));
+    others.erase(members.at(founder()));
+    return try_cluster_key(keys_, {others.begin(), others.end()}, clock_);
   }
 
   Status check_has_founder(const ClusterMap& map) const {
