@@ -67,7 +67,7 @@ back_up_times() {
   kv-backup --verify --whole-transactions backups
 }
 
-# bats test_tags=faults
+# bats test_tags=faults,heavy
 @test "fifty backups beside twenty clients, ten of them with a member down" {
   start_bank 20000
   back_up_times 40
