@@ -50,11 +50,12 @@ class Patience {
     const Duration waited = asking->waited(at);
     const Duration silence =
         at.routing != nullptr ? at.routing->silence_of(member.member, at.now) : waited;
-    const bool answers_others = silence < waited / 2;
-    const Duration longest =
-        std::max(answers_others ? longest_if_answering_ : longest_, 2 * for_value);
+    asking->longest_silence = std::max(asking->longest_silence, std::min(silence, waited));
+    const Duration longest = std::max(longest_, 2 * for_value);
     const Duration silence_max = std::min(setting_ + for_value, longest);
-    const Duration wait_max = std::min(2 * setting_ + for_value, longest);
+    const Duration answering_max = std::max(longest_if_answering_, 2 * for_value);
+    const Duration wait_max =
+        std::min({2 * setting_ + for_value, longest, asking->longest_silence + answering_max});
     if (silence >= silence_max || waited >= wait_max) return true;
     Duration left = std::min(silence_max - silence, wait_max - waited);
     if (at.routing != nullptr) left = std::min(left, MemberSilence::kLookInterval);

@@ -153,5 +153,18 @@ TEST_F(MemberSilenceTest, ALateRetryOfAPutHasTheWholePatienceWithAPausedMember) 
   EXPECT_TRUE(gives_up(third, &asking));
 }
 
+// It answers a probe at once, but needs its disk for the put.
+TEST_F(MemberSilenceTest, ALateRetryOfAPutDoesNotGiveUpAMemberThatResumes) {
+  const Patience third = Patience::of_retried_put(1s, 741ms, 2778ms);
+  Asking asking;
+  asking.begin_wait(at_);
+  silence_.asked(2, at_.now);
+  pass(600ms);
+  EXPECT_FALSE(gives_up(third, &asking));
+  silence_.heard(2);
+  pass(50ms);
+  EXPECT_FALSE(gives_up(third, &asking));
+}
+
 }  // namespace
 }  // namespace kv
