@@ -224,7 +224,8 @@ Result<ExitCode> add(Session& session, const AccessOptions& options, const Messa
     if (appends && file_size > 0)
       return fail(ErrorKind::invalid,
                   "client " + client.name +
-                      " does not exist, but the output file is not empty: remove that file first");
+                      " is not in the cluster map, but the output file is not empty: "
+                      "use another file, or move this one aside");
     const auto change = [&client](const ClusterMap& map) { return with_client(map, client); };
     Result<ExitCode> added = options.public_key
                                  ? change_map(session, held, messages, change).map([](const auto&) {
