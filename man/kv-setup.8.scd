@@ -11,7 +11,7 @@ kv-setup - make this host a member of a cluster
 
 # DESCRIPTION
 
-*kv-setup* writes a member's settings, starts its systemd units, and founds or joins a cluster. Run it as root. It changes no existing file, except that it adds the first *--seed* options to a founder's settings. It then restarts kv-gossip if that has no cluster map.
+*kv-setup* writes a member's settings, starts its systemd units, and founds or joins a cluster. Run it as root. It changes no existing file, except that it adds the first *--seed* options to a founder's settings. If a founder with *--seed* has no cluster map yet, its kv-gossip is restarted to read them.
 _/usr/share/doc/kv/installation.md_ has all steps.
 
 Founders may run it in any order, and again; see FOUNDERS in *kv-serve*(8). If another founder does not answer within ten seconds, it says so and exits 0,

@@ -34,7 +34,7 @@ share_key() {
   on 2 "$founders --member 2"
   gossip=$(<machines/127.0.0.2/lib/kv-gossip@2.pid)
   on 2 "$founders --member 2 --seed 127.0.0.4"
-  kill -0 "$gossip"
+  assert_equal "$(<machines/127.0.0.2/lib/kv-gossip@2.pid)" "$gossip"
   assert_exit 2 on 2 "$founders --member 2"
   grep -q 'gossip.seeds is .*127.0.0.4' err
   assert_exit 2 on 2 "$founders --member 2 --seed 127.0.0.4 --weight 3"
@@ -73,6 +73,7 @@ share_key() {
   sed -i 's/^seeds = .*/& # The founders./' machines/127.0.0.2/etc/member-2.toml
   assert_exit 2 on 2 "$founders --member 2 --seed 127.0.0.4"
   assert_message 'the new seeds are not stored'
+  on 1 "$founders --member 1 --seed 127.0.0.4 --no-start"
   assert_exit 3 on 1 "$founders --member 1 --seed 127.0.0.4 --timeout 1s"
   assert_exit 2 on 3 "$founders --member 3 --timeout 1m"
   grep -q 'lists differ: tcp://127.0.0.1:7001 has the seeds .*127.0.0.4' err
