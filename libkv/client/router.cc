@@ -250,8 +250,13 @@ void Router::on_failed(const ClientMessage& request, size_t coordinator, Instant
   Connection& connection = coordinators_[coordinator].connection;
   // Requests that were in flight together fail together.
   if (!connection.home || now < connection.avoided.until) return;
-  // One that serves other requests may only be busy. Avoiding it for long would overload the rest.
-  if (now > connection.avoided.until + kBackoffMax ||
+  // One that serves other requests may only be busy. If none has served since its last failure,
+  // the fault lies elsewhere. Avoiding it for long would overload the rest in both cases.
+  const Instant before_failure = connection.avoided.until - connection.avoided.pause - 1ns;
+  bool has_any_served = false;
+  for (size_t each = 0; each < size() && !has_any_served; ++each)
+    has_any_served = has_served(request, each, before_failure);
+  if (now > connection.avoided.until + kBackoffMax || !has_any_served ||
       has_served(request, coordinator, now - kBackoffMin))
     connection.avoided = {};
   connection.avoided.extend(now, kBackoffMax);

@@ -459,6 +459,18 @@ TEST(Router, ACoordinatorThatFailsWhereAnotherSucceedsIsAvoided) {
   EXPECT_LT(client.setbacks, 20U);
 }
 
+TEST(Router, CoordinatorsAreUsedAgainSoonAfterAnOutageInWhichNoneServed) {
+  RoutedClient client(routed_map(3));
+  client.load();
+  for (int i = 0; i < 100; ++i) {
+    client.pass(50ms);
+    for (const size_t coordinator : {0U, 1U})
+      client.router.on_failed(request_for<msg::ClientGet>(1), coordinator, client.now);
+  }
+  client.pass(300ms);
+  EXPECT_EQ(client.load().size(), 3U);
+}
+
 TEST(Router, AWriteHasItsDeadlineOnItsCoordinatorsClock) {
   RoutedClient client(routed_map(6));
   client.load();
