@@ -1015,6 +1015,7 @@ void CoordinatorService::on_tick(Instant now) {
 
 void CoordinatorService::end_of_turn(Instant now) {
   answering_ = 0;
+  admission_.end_of_input(now);
   do {
     serve_transactions();
     start_waiting();

@@ -37,11 +37,23 @@ bool is_write_request(const Request& request) {
 }
 
 template <typename Request>
+bool has_deadline(const Request& request) {
+  return request.until != Duration();
+}
+
+template <typename Request>
 Duration time_left_of(const Request& request) {
   return std::clamp(request.time_left, {}, limits::request_timeout_max);
 }
 
 }  // namespace
+
+bool RequestAdmission::discards_frame(PeerId connection, Instant now) {
+  input_.on_frame(now);
+  const bool discards = floods_.discards(connection, now);
+  if (discards) input_.count_frame(connection);
+  return discards;
+}
 
 template <typename Request>
 bool RequestAdmission::admit(const Origin& origin, KeyspaceId keyspace, Request& request,
@@ -59,14 +71,16 @@ bool RequestAdmission::admit(const Origin& origin, KeyspaceId keyspace, Request&
       .cost = demand.cost,
       .client_wait = std::clamp(request.queued, {}, limits::request_timeout_max),
       .arrived = now};
-  if (const auto ticket = queue_.try_start(sender, demand, now)) {
+  if (!has_deadline(request)) input_.count_frame(origin.connection);
+  if (const auto ticket =
+          input_.is_catching_up() ? std::nullopt : queue_.try_start(sender, demand, now)) {
     running_.emplace(Name(origin.connection, request.id), Running{std::move(facts), *ticket});
     return true;
   }
   // A read carries all of its client's time, but is retried after a third.
   const bool is_read = !is_write_request(request);
   const Duration time = time_left_of(request) / (is_read ? 3 : 1);
-  const bool may_wait_longer = is_read && request.takes_word && request.until == Duration();
+  const bool may_wait_longer = is_read && request.takes_word && !has_deadline(request);
   const Duration needed = 2 * queue_.latency_of(keyspace, now).value_or(Duration());
   // A short try behind a backlog would only waste its turn. Others wait even if the latency is
   // high, because that may come from a flood's large requests, or from a slow link.
@@ -109,7 +123,7 @@ void RequestAdmission::drop(Waiting waiting) {
 }
 
 auto RequestAdmission::next(Instant now) -> std::optional<Turn> {
-  while (waiting() > 0) {
+  while (waiting() > 0 && (is_stopping_ || !input_.is_catching_up())) {
     if (is_stopping_ && queue_.waiting() > 0) drop_some(now);
     if (!dropped_.empty() &&
         (is_stopping_ || dropped_.size() > kDelayedRefusalsMax || dropped_.begin()->first <= now))
@@ -119,7 +133,10 @@ auto RequestAdmission::next(Instant now) -> std::optional<Turn> {
     Waiting waiting = std::move(waiting_.extract(turn->request).mapped());
     if (turn->ticket) return start(std::move(waiting), *turn->ticket, now);
     const bool is_overloaded = is_serving(waiting, now);
-    floods_.on_expired(waiting.connection, is_overloaded, now);
+    // A client that names deadlines has a retry budget, and would wait long for a discarded frame.
+    const bool has_budget =
+        std::visit([](const auto& each) { return has_deadline(each); }, waiting.request);
+    floods_.on_expired(waiting.connection, is_overloaded && !has_budget, now);
     if (!is_overloaded) return refuse(waiting, now);
     if (waiting.may_wait_longer) return wait_longer(std::move(waiting), now);
     drop(std::move(waiting));
@@ -143,6 +160,7 @@ auto RequestAdmission::wait_longer(Waiting waiting, Instant now) -> Turn {
 }
 
 Instant RequestAdmission::next_wake() const {
+  if (input_.is_catching_up()) return input_.next_turn();
   return std::min(queue_.next_wake(), dropped_.empty() ? Instant::max() : dropped_.begin()->first);
 }
 

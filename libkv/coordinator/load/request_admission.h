@@ -7,7 +7,8 @@
 //
 // Clients before 0.5.0 have no window, and retry each refusal at once at the next coordinator. That
 // would multiply an overload. So a refusal is held back for up to a second, and such a client
-// is told to keep waiting for a read (msg::Underway).
+// is told to keep waiting for a read (msg::Underway). A backlog of its frames is moved into the
+// queue (input_backlog.h).
 //
 // Pure. Not thread-safe.
 #pragma once
@@ -17,6 +18,7 @@
 #include <unordered_map>
 
 #include "libkv/coordinator/load/flood_gate.h"
+#include "libkv/coordinator/load/input_backlog.h"
 #include "libkv/coordinator/load/traffic_stats.h"
 #include "libkv/transport/transport.h"
 #include "libkv/wire/request_cost.h"
@@ -43,8 +45,10 @@ class RequestAdmission {
   RequestAdmission(const Settings& settings, TrafficStats& traffic)
       : waiting_bytes_max_(settings.waiting_bytes_max), traffic_(traffic), queue_(settings.queue) {}
 
-  /// Returns true if the connection's next frame is to be discarded (flood_gate.h).
-  bool discards_frame(PeerId connection, Instant now) { return floods_.discards(connection, now); }
+  /// Call it for each frame. Returns true if the frame is to be discarded (flood_gate.h).
+  bool discards_frame(PeerId connection, Instant now);
+  /// Call it after a turn's last frame, and before next().
+  void end_of_input(Instant now) { input_.end_of_turn(now); }
   /// Returns true if the request may start now. Otherwise takes it over, and next() returns it.
   template <typename Request>
   bool admit(const Origin& origin, KeyspaceId keyspace, Request& request, Instant now);
@@ -92,6 +96,7 @@ class RequestAdmission {
   TrafficStats& traffic_;
   AdmissionQueue queue_;
   FloodGate floods_;
+  InputBacklog input_;
   std::pmr::unsynchronized_pool_resource pool_;
   /// A client may use one id twice. Never iterated.
   std::pmr::unordered_multimap<Name, Running, NameHash> running_{&pool_};

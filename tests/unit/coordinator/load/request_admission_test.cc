@@ -36,6 +36,25 @@ class RequestAdmissionTest : public ::testing::Test {
         std::visit([this](const auto& each) { take(each); }, turn->message);
     }
   }
+  /// Runs a turn of 10 ms that brings so many frames, each with one get. Returns the number of
+  /// requests that it has started, and serves them all.
+  size_t turn(size_t frames, Duration until = {}) {
+    for (size_t i = 0; i < frames; ++i) {
+      EXPECT_FALSE(admission_.discards_frame(kSender, now_));
+      send<msg::ClientGet>(1, until);
+    }
+    admission_.end_of_input(now_);
+    size_t started = 0;
+    for (pass(10ms, false); !running_.empty(); ++started) {
+      msg::GetDone done;
+      done.id = running_.front();
+      running_.pop_front();
+      admission_.on_reply(kSender, done, now_);
+      while (const auto next = admission_.next(now_))
+        std::visit([this](const auto& each) { take(each); }, next->message);
+    }
+    return started;
+  }
   void take(const ClientMessage& request) {
     running_.push_back(std::visit([](const auto& each) { return each.id; }, request));
   }
@@ -69,6 +88,24 @@ TEST_F(RequestAdmissionTest, AReadWithoutADeadlineIsToldToWaitButNotBeyondItsTim
   EXPECT_EQ(admission_.waiting(), 0U);
 }
 
+TEST_F(RequestAdmissionTest, AStandingBacklogWithoutDeadlinesIsReadBeforeMoreRequestsStart) {
+  for (int i = 0; i < 25; ++i) ASSERT_EQ(turn(32), 32U);
+  EXPECT_EQ(turn(32), 0U);
+  EXPECT_LE(admission_.next_wake(), now_);
+  EXPECT_EQ(turn(5), 37U);
+  EXPECT_EQ(turn(32), 32U);
+}
+
+TEST_F(RequestAdmissionTest, ABacklogThatNeverEndsHoldsRequestsForATenthOfASecond) {
+  for (int i = 0; i < 25; ++i) turn(32);
+  for (int i = 0; i < 10; ++i) ASSERT_EQ(turn(32), 0U);
+  EXPECT_EQ(turn(32), 11U * 32);
+}
+
+TEST_F(RequestAdmissionTest, RequestsWithDeadlinesAreNeverHeldForABacklog) {
+  for (int i = 0; i < 50; ++i) ASSERT_EQ(turn(32, 1h), 32U);
+}
+
 TEST_F(RequestAdmissionTest, AReadWithADeadlineIsRefusedWithinItsTry) {
   send<msg::ClientGet>(1000, 1h);
   pass(400ms);
@@ -96,6 +133,13 @@ TEST_F(RequestAdmissionTest, OnlyTheFramesOfAFloodAreDiscardedAndOnlyWhileItLast
   EXPECT_FALSE(admission_.discards_frame(PeerId{2}, now_));
   pass(1100ms);
   send<msg::ClientPut>(1000);
+  EXPECT_FALSE(admission_.discards_frame(kSender, now_));
+}
+
+TEST_F(RequestAdmissionTest, AClientWithDeadlinesIsRefusedInsteadOfDiscarded) {
+  send<msg::ClientPut>(1000, 1h);
+  pass(700ms);
+  send<msg::ClientPut>(50, 1h);
   EXPECT_FALSE(admission_.discards_frame(kSender, now_));
 }
 
