@@ -57,7 +57,7 @@ fails as _unavailable_, with the reason "not sent". Prompt retries under overloa
 limited to a tenth of the requests.
 
 Clients before 0.5.0 have no window, and their reads wait at the coordinator instead. If their frames pile up for a quarter of a
-second, it starts no request for up to 100 ms, and reads them into its queue, where they can expire. If hundreds of such a
+second, it starts no waiting request for up to 100 ms, and reads them into its queue, where they can expire. If hundreds of such a
 connection's requests expire each second, and fewer are served, the coordinator discards its excess frames unread. Those requests
 time out, and writes end as _unknown_. All users of such an old gateway share one connection.
 

@@ -283,7 +283,7 @@ Treat an unlisted code as _unavailable_ for a read, and as _unknown_ for a write
 ```
 
 _detail_ is an error message for the user, and is empty with _ok_. A response's _epoch_ is that of the coordinator's cluster map.
-_queued_ is how long the request waited in the client before its first try, and is used only in reports. In a retry, _timeout_ is the
+_queued_ is how long the request waited in the client before its first try. It shows that the client has a window. In a retry, _timeout_ is the
 first try's _time\_left_, so that the coordinator waits as long for a paused replica as it would have then. _process_ is a random id
 of the daemon's process. *Packed* stands for the messages of a zstd-compressed frame of _frame\_bytes_ bytes, and cannot be
 nested.

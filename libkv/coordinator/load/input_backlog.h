@@ -1,20 +1,20 @@
-// Decides when a coordinator should only read its input, and start no request.
+// Decides when a coordinator should read its input, and start none of the requests that wait.
 //
-// A request of a client before 0.5.0 has no deadline, so nothing shows how long it has waited in
-// the transport. If a backlog stands there, the coordinator serves tries that their clients have
-// given up, and the retries keep the backlog full. So when every turn of the loop has brought many
-// frames from such a client for a while, the coordinator *catches up*: it moves the backlog into
-// the admission queue, where the wait is measured and bounded. A client that is merely fast loses
-// one turn, because the next one then has few frames.
+// Clients before 0.5.0 have no window, and nothing shows how long their requests have waited in the
+// transport. If a backlog stands there, the coordinator serves tries that their clients have given
+// up, and the retries keep the backlog full. So when every turn of the loop has brought many frames
+// from such clients for a while, the coordinator *catches up*: it moves the backlog into the
+// admission queue, where the wait is measured and bounded. Clients that are merely fast lose one
+// turn, because the next one then has few frames.
 //
 // Pure; deterministic. Not thread-safe.
 #pragma once
 
+#include <cstddef>
 #include <optional>
-#include <unordered_map>
 #include <utility>
 
-#include "libkv/transport/transport.h"
+#include "libkv/base/time.h"
 
 namespace kv {
 
@@ -25,15 +25,11 @@ class InputBacklog {
     if (since_ && !catches_up_until_ && now - *since_ >= kAgeMax)
       catches_up_until_ = now + kCatchUpMax;
   }
-  /// Counts the present frame once. Call it if the frame is discarded, or lacks a deadline.
-  void count_frame(PeerId connection) {
-    if (!std::exchange(is_frame_counted_, true) && ++frames_[connection] >= kManyFrames)
-      has_many_ = true;
-  }
+  /// Counts the present frame once. Call it unless the frame is known to come through a window.
+  void count_frame() { frames_ += std::exchange(is_frame_counted_, true) ? 0 : 1; }
   void end_of_turn(Instant now) {
-    frames_.clear();
     turn_ = now;
-    if (!std::exchange(has_many_, false)) {
+    if (std::exchange(frames_, 0) < kManyFrames) {
       since_ = catches_up_until_ = std::nullopt;
     } else if (!since_ || now >= catches_up_until_.value_or(Instant::max())) {
       since_ = now;
@@ -50,8 +46,8 @@ class InputBacklog {
   /// The second bound lets requests start even if a flood comes faster than it can be read.
   static constexpr Duration kAgeMax = 250ms, kCatchUpMax = 100ms;
 
-  std::unordered_map<PeerId, size_t> frames_;  ///< In this turn. Never iterated.
-  bool is_frame_counted_ = false, has_many_ = false;
+  size_t frames_ = 0;  ///< In this turn.
+  bool is_frame_counted_ = false;
   std::optional<Instant> since_;  ///< Every turn since then has had many frames.
   std::optional<Instant> catches_up_until_;
   Instant turn_{};

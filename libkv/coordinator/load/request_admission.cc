@@ -36,9 +36,13 @@ bool is_write_request(const Request& request) {
   return std::is_same_v<Request, msg::ClientPut>;
 }
 
+/// Returns true if the request shows that its client has a window and a retry budget. Clients
+/// before 0.5.0 report no wait, and name a deadline only in puts and transactions.
 template <typename Request>
-bool has_deadline(const Request& request) {
-  return request.until != Duration();
+bool shows_window(const Request& request) {
+  constexpr bool kIsRead =
+      std::is_same_v<Request, msg::ClientGet> || std::is_same_v<Request, msg::ClientScan>;
+  return request.queued > Duration() || (kIsRead && request.until != Duration());
 }
 
 template <typename Request>
@@ -51,7 +55,7 @@ Duration time_left_of(const Request& request) {
 bool RequestAdmission::discards_frame(PeerId connection, Instant now) {
   input_.on_frame(now);
   const bool discards = floods_.discards(connection, now);
-  if (discards) input_.count_frame(connection);
+  if (discards) input_.count_frame();
   return discards;
 }
 
@@ -71,16 +75,17 @@ bool RequestAdmission::admit(const Origin& origin, KeyspaceId keyspace, Request&
       .cost = demand.cost,
       .client_wait = std::clamp(request.queued, {}, limits::request_timeout_max),
       .arrived = now};
-  if (!has_deadline(request)) input_.count_frame(origin.connection);
-  if (const auto ticket =
-          input_.is_catching_up() ? std::nullopt : queue_.try_start(sender, demand, now)) {
+  const bool has_window = shows_window(request);
+  if (!has_window) input_.count_frame();
+  const bool is_held = !has_window && input_.is_catching_up();
+  if (const auto ticket = is_held ? std::nullopt : queue_.try_start(sender, demand, now)) {
     running_.emplace(Name(origin.connection, request.id), Running{std::move(facts), *ticket});
     return true;
   }
   // A read carries all of its client's time, but is retried after a third.
   const bool is_read = !is_write_request(request);
   const Duration time = time_left_of(request) / (is_read ? 3 : 1);
-  const bool may_wait_longer = is_read && request.takes_word && !has_deadline(request);
+  const bool may_wait_longer = is_read && request.takes_word && request.until == Duration();
   const Duration needed = 2 * queue_.latency_of(keyspace, now).value_or(Duration());
   // A short try behind a backlog would only waste its turn. Others wait even if the latency is
   // high, because that may come from a flood's large requests, or from a slow link.
@@ -133,10 +138,10 @@ auto RequestAdmission::next(Instant now) -> std::optional<Turn> {
     Waiting waiting = std::move(waiting_.extract(turn->request).mapped());
     if (turn->ticket) return start(std::move(waiting), *turn->ticket, now);
     const bool is_overloaded = is_serving(waiting, now);
-    // A client that names deadlines has a retry budget, and would wait long for a discarded frame.
-    const bool has_budget =
-        std::visit([](const auto& each) { return has_deadline(each); }, waiting.request);
-    floods_.on_expired(waiting.connection, is_overloaded && !has_budget, now);
+    // A client with a window seldom retries, and would wait long for a discarded frame.
+    const bool has_window =
+        std::visit([](const auto& each) { return shows_window(each); }, waiting.request);
+    floods_.on_expired(waiting.connection, is_overloaded && !has_window, now);
     if (!is_overloaded) return refuse(waiting, now);
     if (waiting.may_wait_longer) return wait_longer(std::move(waiting), now);
     drop(std::move(waiting));

@@ -96,7 +96,7 @@ struct ClientPut {
   /// The ballots of the rounds that are known to have made the change.
   std::vector<kv::Ballot> made_in;
   bool has_all_rounds = false;  ///< No other round has made the change, or will.
-  Duration queued{};  ///< It has waited this long in its client's queue. Only for reports.
+  Duration queued{};            ///< It has waited this long for its client's window.
   KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, r, s, t, u, v, x, y, z, aa, ab, ac, ad)
   static constexpr size_t kLaterFields = 15;
 };

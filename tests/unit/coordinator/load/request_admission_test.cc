@@ -13,13 +13,14 @@ class RequestAdmissionTest : public ::testing::Test {
   static constexpr PeerId kSender{1}, kReplica{9};
 
   template <typename Request>
-  void send(size_t count, Duration until = {}) {
+  void send(size_t count, Duration until = {}, Duration queued = {}) {
     for (size_t i = 0; i < count; ++i) {
       Request request;
       request.id = ++last_id_;
       request.time_left = 1200ms;
       request.takes_word = true;
       request.until = until;
+      request.queued = queued;
       if (admission_.admit({kSender}, 1, request, now_)) running_.push_back(last_id_);
     }
   }
@@ -102,7 +103,7 @@ TEST_F(RequestAdmissionTest, ABacklogThatNeverEndsHoldsRequestsForATenthOfASecon
   EXPECT_EQ(turn(32), 11U * 32);
 }
 
-TEST_F(RequestAdmissionTest, RequestsWithDeadlinesAreNeverHeldForABacklog) {
+TEST_F(RequestAdmissionTest, ReadsWithDeadlinesMakeNoBacklog) {
   for (int i = 0; i < 50; ++i) ASSERT_EQ(turn(32, 1h), 32U);
 }
 
@@ -136,11 +137,19 @@ TEST_F(RequestAdmissionTest, OnlyTheFramesOfAFloodAreDiscardedAndOnlyWhileItLast
   EXPECT_FALSE(admission_.discards_frame(kSender, now_));
 }
 
-TEST_F(RequestAdmissionTest, AClientWithDeadlinesIsRefusedInsteadOfDiscarded) {
+TEST_F(RequestAdmissionTest, AClientWithAWindowIsRefusedInsteadOfDiscarded) {
+  send<msg::ClientPut>(1000, 1h, 1ms);
+  pass(700ms);
+  send<msg::ClientPut>(50, 1h, 1ms);
+  EXPECT_FALSE(admission_.discards_frame(kSender, now_));
+}
+
+// The puts of 0.4.0 name a deadline.
+TEST_F(RequestAdmissionTest, ADeadlineInAPutDoesNotShowAWindow) {
   send<msg::ClientPut>(1000, 1h);
   pass(700ms);
   send<msg::ClientPut>(50, 1h);
-  EXPECT_FALSE(admission_.discards_frame(kSender, now_));
+  EXPECT_TRUE(admission_.discards_frame(kSender, now_));
 }
 
 TEST_F(RequestAdmissionTest, RequestsForSilentReplicasAreRefusedEarlyAndAreNoFlood) {
