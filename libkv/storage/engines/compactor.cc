@@ -31,6 +31,8 @@ void Compactor::start(const VersionPtr& version) {
 bool Compactor::start_idle(const VersionPtr& version, MergeGain wanted) {
   auto plan = picker_.pick_idle(*version, wanted);
   if (!plan || (wanted == MergeGain::much && must_wait(*plan))) return false;
+  // Nobody waits for this merge, and each further attempt would fill the disk for a moment.
+  if (no_room_ && no_room_->failed_table == plan->upper.front()->info().number) return false;
   begin(std::move(*plan), version);
   return true;
 }
@@ -42,7 +44,8 @@ void Compactor::begin_sweep(Sequence through, bool disk_is_full, bool is_asked) 
 
 std::optional<CompactionPlan> Compactor::choose_due(const Version& version) {
   // A try that does not ask for room takes all of level 0, whose removals may make the merge fit.
-  const bool is_small = merges_in_parts_ && (!no_room_ || asks_for_room());
+  // Under a quota no try can ask, so every second one takes a part.
+  const bool is_small = merges_in_parts_ && (!no_room_ || asks_for_room() || no_room_->tries_part);
   auto plan = is_small ? picker_.pick_small(version) : picker_.pick(version);
   merges_in_parts_ &= plan.has_value();
   return plan;
@@ -164,6 +167,8 @@ bool Compactor::end_pause(Instant now) {
 void Compactor::stop_asking() {
   if (!no_room_) return;
   no_room_->asks_until = environment_.clock.now();
+  no_room_->tries_part = false;
+  no_room_->failed_table.reset();
   paused_until_.reset();
 }
 
@@ -236,7 +241,10 @@ void Compactor::note_no_room(const Error& error, const Compaction& ended) {
   // Who asks is told of the disk's room, and not of a quota's: there only trying helps.
   const bool is_misled =
       (no_room_ && no_room_->is_misled) || (ended.plan().asks_for_room && !ended.asked_in_vain());
-  no_room_ = {error, asks_for, now + asks_for, is_misled};
+  const bool tries_part = is_misled && !(no_room_ && no_room_->tries_part);
+  no_room_ = {error, asks_for, now + asks_for, is_misled, tries_part};
+  if (!ended.asked_in_vain() && !ended.plan().upper.empty())
+    no_room_->failed_table = ended.plan().upper.front()->info().number;
   if (!is_misled) return;
   no_room_->asks_until = now;
   paused_until_ = now + limits::merge_asks_for_room_first;

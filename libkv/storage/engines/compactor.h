@@ -40,7 +40,8 @@ class Compactor {
 
   /// Begins what the version needs, if anything, unless one runs or has just failed.
   void start(const VersionPtr& version);
-  /// The same for what is worth merging when nothing is written. False: nothing is.
+  /// The same for what is worth merging when nothing is written. Returns false if nothing is, or
+  /// if that merge has already run out of space.
   bool start_idle(const VersionPtr& version, MergeGain wanted);
   /// From now on, and whenever nothing more urgent is due, merges all tables that have a sequence
   /// up to `through` into the deepest level, which leaves none of their garbage. A merge needs room
@@ -154,7 +155,10 @@ class Compactor {
     Error error;        // As the last one said.
     Duration asks_for;  // So long the next ones ask for room before they write; then one tries.
     Instant asks_until;
-    bool is_misled;  // It was told that there is room, and there was none.
+    bool is_misled;   // It was told that there is room, and there was none.
+    bool tries_part;  // The next merge is a small one, although it does not ask for room.
+    /// The first input of the merge that ran out of space while it wrote.
+    std::optional<uint64_t> failed_table = {};
   };
   std::optional<NoRoom> no_room_;
   std::optional<Instant> paused_until_;

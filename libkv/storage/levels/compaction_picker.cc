@@ -97,9 +97,15 @@ std::optional<CompactionPlan> CompactionPicker::pick_small(const Version& versio
     if (auto found = plan_cheapest(version, level)) return found;
   }
   auto all = pick(version);
-  if (!all || all->level != 0 || all->kind != CompactionKind::merge || !all->around.empty())
-    return all;
-  return plan_of(version, 0, {all->upper.back()});
+  if (!all || all->level != 0 || all->kind != CompactionKind::merge) return all;
+  const CompactionPlan top = all->around.empty() ? plan_of(version, 0, {all->upper.back()}) : *all;
+  CompactionPlan smallest = top;
+  for (const TablePtr& table : top.lower) {
+    CompactionPlan one = plan_of(version, 1, {table});
+    if (is_readable(one) && weight(one.inputs()).bytes < weight(smallest.inputs()).bytes)
+      smallest = std::move(one);
+  }
+  return smallest;
 }
 
 std::optional<CompactionPlan> CompactionPicker::plan(const Version& version, size_t level) const {

@@ -54,7 +54,8 @@ class CompactionPicker {
   /// beneath them.
   std::optional<CompactionPlan> pick_towards_last_level(const Version& version) const;
   /// Like pick(), for a disk on which a merge of all of level 0 does not fit. The lower levels come
-  /// first, and then the oldest table of level 0 sinks alone.
+  /// first, and then the oldest table of level 0 sinks alone. That table can overlap all of level
+  /// 1, so the tables beneath it sink first while their merges are smaller.
   std::optional<CompactionPlan> pick_small(const Version& version) const;
   /// The next step of merging all tables that have a sequence up to `through` into the deepest
   /// level.

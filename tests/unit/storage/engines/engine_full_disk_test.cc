@@ -245,11 +245,13 @@ class NoRoomToMergeTest : public ::testing::Test {
 
   NoRoomToMergeTest() {
     EXPECT_EQ(run_.put_many(300, 1), 0);
-    merged_ = world_.engine->stats().compactions;
-    for (int i = 0; i < 300 && world_.log.count("storage_job_failed") == 0; ++i) {
+    // At first the merges succeed in parts, which need less room.
+    for (int i = 0; i < 1'000 && level0_tables() < limits::level0_tables_soft; ++i) {
       leave_room(kRoom);
-      run_.put_many(1, 1);
+      EXPECT_TRUE(run_.put(i));
+      wait(world_, 1);
     }
+    merged_ = world_.engine->stats().compactions;
     const std::string told = world_.log.last("storage_job_failed");
     EXPECT_NE(told.find("compaction"), std::string::npos) << told;
     world_.disk.record(true);
@@ -267,6 +269,7 @@ class NoRoomToMergeTest : public ::testing::Test {
     }
     return last;
   }
+  uint64_t level0_tables() const { return world_.engine->stats().by_level.at(0).tables; }
   uint64_t merges() const { return world_.engine->stats().compactions - merged_; }
 
   FullDiskRun run_;
@@ -313,6 +316,7 @@ TEST_F(NoRoomToMergeTest, WhatIsRemovedMakesItAtOnce) {
   leave_room(kRoom);
   wait(world_, 20);
   ASSERT_EQ(merges(), 0u);
+  world_.engine->want_room(true);  // A kv-node does this while its disk is full.
   run_.remove_all();
   leave_room(2 * kRoom);
   world_.serve(5s);
@@ -323,8 +327,10 @@ TEST_F(NoRoomToMergeTest, WhatIsRemovedMakesItAtOnce) {
 
 TEST_F(NoRoomToMergeTest, WhereAQuotaIsFullItIsTriedNowAndThenToo) {
   world_.disk.set_quota(true);
-  leave_room(kRoom);
-  wait(world_, 300);
+  for (int second = 0; second < 300; ++second) {
+    leave_room(kRoom / 3);  // Not even a part fits.
+    wait(world_, 1);
+  }
   const size_t tries = tables_begun(world_.disk);
   EXPECT_GE(tries, 10u);
   EXPECT_LE(tries, 25u);
@@ -332,6 +338,100 @@ TEST_F(NoRoomToMergeTest, WhereAQuotaIsFullItIsTriedNowAndThenToo) {
   wait(world_, 70);
   EXPECT_GT(merges(), 0u);
   run_.recover();
+}
+
+/// The disk has much free space, but less than one merge of all tables needs.
+class HalfFullDiskTest : public ::testing::Test {
+ protected:
+  HalfFullDiskTest() {
+    world_.options.memtable_bytes = 64U << 10U;
+    EXPECT_TRUE(world_.open());
+  }
+  void apply(const WriteBatch& batch) {
+    const auto written = world_.engine->apply(batch, Durability::always);
+    ASSERT_TRUE(written) << written.error().what;
+    history_.add(*written, batch);
+    world_.run_until_idle();
+  }
+  void put_random_value() {
+    std::string value(1'000, ' ');
+    for (char& byte : value) byte = static_cast<char>(random_.below(256));
+    WriteBatch batch;
+    batch.put("k" + std::to_string(1'000 + keys_++), value);
+    apply(batch);
+  }
+  void fill_level1() {
+    while (keys_ < 220) put_random_value();
+    wait(world_, 60);
+    ASSERT_EQ(stats().levels, 2U);
+    leave_room(150'000);
+  }
+  /// Writes small tables to level 0 that each span all other keys.
+  void flush_wide_tables(uint64_t count) {
+    WriteBatch batch;
+    for (const char* key : {"a", "z"}) batch.put(key, std::string(1'000, 'v'));
+    for (const char* key : {"b", "y"}) batch.remove(key);
+    batch.remove("k1000");
+    const uint64_t flushes = stats().flushes + count;
+    while (stats().flushes < flushes && !HasFailure()) apply(batch);
+  }
+  void leave_room(uint64_t bytes) {
+    world_.disk.set_capacity(world_.disk.image().used_bytes() + bytes);
+  }
+  void expect_all_data() {
+    ASSERT_TRUE(world_.open());
+    EXPECT_TRUE(*state_of(*world_.engine) == *history_.state_at(history_.last()));
+  }
+  EngineStats stats() const { return world_.engine->stats(); }
+
+  StorageWorld world_{5};
+
+ private:
+  EngineHistory history_;
+  Random random_{1};
+  int keys_ = 0;
+};
+
+TEST_F(HalfFullDiskTest, LevelOneSinksInPartsSoThatLevelZeroCanBeMerged) {
+  fill_level1();
+  flush_wide_tables(limits::level0_tables_max);
+  ASSERT_TRUE(stats().merges_lack_room);
+  wait(world_, 3);
+  EXPECT_FALSE(stats().merges_lack_room);
+  EXPECT_LT(stats().by_level[0].tables, limits::level0_tables_soft);
+  expect_all_data();
+}
+
+TEST_F(HalfFullDiskTest, AnIdleMergeThatDoesNotFitIsNotRepeated) {
+  fill_level1();
+  WriteBatch batch;
+  for (int i = 0; i < 100; ++i) batch.remove("k" + std::to_string(1'000 + 2 * i) + "-absent");
+  apply(batch);
+  wait(world_, 120);
+  ASSERT_GT(world_.log.count("storage_job_failed"), 0U);
+  world_.disk.record(true);
+  wait(world_, 300);
+  EXPECT_EQ(tables_begun(world_.disk), 0U);
+  EXPECT_FALSE(stats().compaction_pending);
+  expect_all_data();
+}
+
+// The engine cannot see a quota, so it must try both the whole merge and a part.
+TEST_F(HalfFullDiskTest, UnderAQuotaAPartIsTriedAgainAfterItHasFailed) {
+  world_.disk.set_quota(true);
+  while (world_.log.count("storage_job_failed") == 0 && !HasFailure()) {
+    leave_room(100'000);
+    put_random_value();
+  }
+  leave_room(0);
+  wait(world_, 3);
+  ASSERT_EQ(stats().compactions, 0U);
+  for (int second = 0; second < 35; ++second) {
+    leave_room(150'000);
+    wait(world_, 1);
+  }
+  EXPECT_GT(stats().compactions, 0U);
+  expect_all_data();
 }
 
 /// A memtable waits for its flush, for which there is room only without its values.

@@ -57,6 +57,23 @@ TEST_F(CompactionPickerTest, TheLevelThatIsMostOverItsSizeAndThereWhatRewritesLe
   EXPECT_EQ(picked(), "0: 7 6 5 4 with 1");
 }
 
+TEST_F(CompactionPickerTest, TheSmallMergeIsThatOfTheOldestTableOrOfOneBeneathIt) {
+  CompactionPicker picker({.level0_tables = 2, .level0_tables_lazy = 2});
+  add(0, 11, "a", "f");
+  add(0, 12, "a", "z");
+  add(1, 1, "a", "c");
+  add(1, 2, "d", "f");
+  add(1, 3, "x", "z");
+  add(2, 4, "a", "b");
+  EXPECT_EQ(shown(picker.pick_small(Version(levels_))), "1: 2 with");
+  add(2, 5, "d", "f", 0, 200);
+  EXPECT_EQ(shown(picker.pick_small(Version(levels_))), "1: 1 with 4");
+  add(2, 6, "c", "c");
+  EXPECT_EQ(shown(picker.pick_small(Version(levels_))), "0: 11 with 1 2");
+  picker.leave_out(1);
+  EXPECT_EQ(shown(picker.pick_small(Version(levels_))), "1: 3 with");
+}
+
 TEST_F(CompactionPickerTest, LevelZeroWaitsForNoOtherTableWhereItRemovesMuch) {
   add(1, 1, "a", "c");
   add(0, 2, "a", "c", 4);
