@@ -103,6 +103,15 @@ TEST_F(RequestAdmissionTest, ABacklogThatNeverEndsHoldsRequestsForATenthOfASecon
   EXPECT_EQ(turn(32), 11U * 32);
 }
 
+TEST_F(RequestAdmissionTest, ARequestThatShowsAWindowStartsWhileTheBacklogIsRead) {
+  for (int i = 0; i < 25; ++i) turn(32);
+  ASSERT_FALSE(admission_.discards_frame(kSender, now_));
+  send<msg::ClientPut>(1, 1h, 1ms);
+  EXPECT_EQ(running_.size(), 1U);
+  send<msg::ClientPut>(1, 1h);
+  EXPECT_EQ(running_.size(), 1U);
+}
+
 TEST_F(RequestAdmissionTest, ReadsWithDeadlinesMakeNoBacklog) {
   for (int i = 0; i < 50; ++i) ASSERT_EQ(turn(32, 1h), 32U);
 }
