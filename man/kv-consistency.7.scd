@@ -85,9 +85,8 @@ put waits for the other two, and the hint for the third does not count. A replic
 A moving replica is given up when its owner or its successor is.
 
 The patience is _coordinator.patience_ in each member's *kv.toml*(5), one second by default. Raise it for slow disks and networks,
-and restart the coordinators. A request waits for at most two ninths of its client's timeout, or 1.1 seconds by default. If a put's
-retry is too short for that, as its third try is by default, it waits only two thirds of its own time for a replica that answers
-other requests. For a cp key, each step waits likewise for a majority, for at most two thirds of the remaining time, and then a new round begins.
+and restart the coordinators. A request waits for at most two ninths of its client's timeout, or 1.1 seconds by default. For a cp
+key, each step waits likewise for a majority, for at most two thirds of the remaining time, and then a new round begins.
 
 Silence is measured per member and excludes the coordinator's own pauses, so only the first requests after a failure wait. If a
 request in any keyspace needs silent replicas, it is refused when the patience is over, and later ones after at most 250 ms. The
@@ -111,8 +110,8 @@ then finds acknowledged writes just as a strict request does:
   timestamp (*LIMITS*).
 
 More generally, *a pause of any process or disk that is shorter than the patience changes no result*. It changes no exit code,
-resets no watch, loses no lock and raises no alarm. The exceptions are a timeout or ttl that ends during the pause, a disk's pause
-in a put's retry that is too short for the patience, and a bounded queue that fills up. A patience above one second does not cover longer pauses of a whole daemon, because gossip reports those.
+resets no watch, loses no lock and raises no alarm. The exceptions are a timeout or ttl that ends during the pause, and a bounded
+queue that fills up. A patience above one second does not cover longer pauses of a whole daemon, because gossip reports those.
 
 This also holds for repeated pauses, and for a cp key that several coordinators write. To determine the outcome of an unanswered
 round, each kv-node remembers at least the last 32,768 rounds that began with a prepare, until it restarts.
@@ -540,6 +539,8 @@ values. To be safe, start a member with an empty directory instead of a snapshot
 
 Upgrade all members and commands to remove these limits.
 
+- With a client or coordinator before 0.5.0, a retry can give up a replica after two thirds of its own time, so a shorter pause
+  can make it count a fallback.
 - With members before 0.4.0, a short pause can make *kv-status --check* say _degraded_, and can end a put as *unknown* if several
   coordinators write its cp key. Their coordinators have no patience setting, and count a fallback as soon as a replica is late.
   Such a member uses its own clock after its start, until it hears from another.

@@ -256,7 +256,8 @@ Treat an unlisted code as _unavailable_ for a read, and as _unknown_ for a write
                 {, in_doubt bool, earlier_left duration, begun_ago duration, until duration,
                   clock u64, condition u8, version putid, handed_on bool,
                   made_over list of putid, expires_at time, traced u64, takes_word bool,
-                  made_in list of ballot, has_all_rounds bool, queued duration}
+                  made_in list of ballot, has_all_rounds bool, queued duration,
+                  timeout duration}
 17 PutDone      id u64, answer, detail text, epoch u64, slots u8, hints u8,
                 needed u8, context context {, made_over list of putid, made_in list of ballot,
                 from_rounds bool, records list of [key bytes, record record, round u64]}
@@ -284,8 +285,9 @@ Treat an unlisted code as _unavailable_ for a read, and as _unknown_ for a write
 
 _detail_ is an error message for the user, and is empty with _ok_. A response's _epoch_ is that of the coordinator's cluster map.
 _queued_ is how long the request waited in the client before its first try. It shows that the client has a window. In a retry, _timeout_ is the
-first try's _time\_left_, so that the coordinator waits as long for a paused replica as it would have then. _process_ is a random id
-of the daemon's process. *Packed* stands for the messages of a zstd-compressed frame of _frame\_bytes_ bytes, and cannot be
+client's time for all tries, so that the coordinator waits as long for a paused replica as in the first. If that uses up a put's retry,
+the client must send a longer one. Without _timeout_, the wait can end after two thirds of the try.
+_process_ is a random id of the daemon's process. *Packed* stands for the messages of a zstd-compressed frame of _frame\_bytes_ bytes, and cannot be
 nested.
 
 If the client sets _takes\_word_, the coordinator may send *Underway*, which asks it to wait for _time_ from then on. That happens

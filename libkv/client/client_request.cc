@@ -293,6 +293,8 @@ void ClientRequest::on_reply(ClientReply reply, Instant now, ClientActions* acti
     if (answer == Answer::conflict)
       for (size_t i = 0; i < number; ++i) tries_[i].may_be_received = false;
   }
+  if (const auto* done = std::get_if<msg::PutDone>(&reply); done != nullptr && number > 0)
+    allow_full_patience(*done, its_try, now);
   if (grace_until_ && !newest) return give_up(now, actions);
   if (is_write() ? !newest : (!newest && may_pass(meant))) return wake(actions);
   if (newest && awaited_ && !is_success(answer)) {
@@ -336,6 +338,14 @@ void ClientRequest::allow_longer_try(Instant now) {
   if (!is_write() || !has_waited_ || !was_too_short) return;
   slow_patience_ = std::min(3 * took, limits::request_timeout_max);
   deadline_ = std::max(deadline_, now + settings_.pause_max + slow_patience_);
+}
+
+/// A coordinator that is still waiting for a replica replies just before the try ends. A success
+/// that arrives after the end does not count, so that try was too short as well.
+void ClientRequest::allow_full_patience(const msg::PutDone& done, const Try& retry, Instant now) {
+  const bool has_waited = retry.missed_quorum || done.answer == Answer::ok;
+  if (!has_waited || done.from_rounds || now < retry.over - patience_ / 8) return;
+  slow_patience_ = std::max(slow_patience_, (first_deadline_ - begun_) / 3);
 }
 
 void ClientRequest::wait_until(Instant end) {

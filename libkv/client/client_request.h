@@ -17,6 +17,9 @@
 // over. If a coordinator has refused it, they are awaited for a second after the last try, so that
 // a pause does not turn unavailable into unknown.
 //
+// A coordinator waits as long for a slow replica in a retry as in the first try. If that uses up a
+// put's retry, the following tries are as long as the first.
+//
 // A write's tries bear one put id and rising try numbers. Each has a time of its own, and the next
 // begins when that is over, the try was refused, or its connection broke; it says whether an
 // earlier one may have been received, so that the coordinator looks before it makes the put again
@@ -135,6 +138,7 @@ class ClientRequest {
   bool keeps_waiting(Instant now);
   void wait_until(Instant end);
   void allow_longer_try(Instant now);
+  void allow_full_patience(const msg::PutDone& done, const Try& retry, Instant now);
   void try_again_later(Instant now, ClientActions* actions);
   void set_outcome(const std::string& what, std::optional<Answer> hopeless = std::nullopt);
   Outcome& last_outcome();
@@ -168,7 +172,7 @@ class ClientRequest {
   std::optional<Instant> underway_since_;  ///< When the newest try got its first Underway.
   Duration underway_for_{};                ///< The time from that to its last one.
   Instant first_deadline_{};
-  Duration slow_patience_{};  ///< The least patience, once a try has waited for a transfer.
+  Duration slow_patience_{};  ///< The least patience, once a try has been too short.
   bool over_ = false;
   bool was_refused_ = false;
   bool was_key_rejected_ = false;

@@ -1,7 +1,8 @@
 // The scripts of puts and gets:
 //
 //   ring … [dc=3:dc2,…] [host=4:h1,…] [move=1:4:read_new]      (ring_script.h has the rest)
-//   put [w=N] [mode=plain|context|sibling] [left=MS] [try=N [ago=MS] [earlier=MS] [certain]]
+//   put [w=N] [mode=plain|context|sibling] [left=MS] [try=N [ago=MS] [earlier=MS] [certain]
+//       [timeout=MS]]
 //   get [r=N]
 //   made M [kind=lww] [refused ANSWER [epoch=E]]        durable M | durable M io
 //   merged M [older | older=V] [refused ANSWER [epoch=E]]         unsent M        done M
@@ -161,6 +162,7 @@ class PutGetScript final : public RingScript {
     put.w = static_cast<uint8_t>(words.number("w", 0));
     put.time_left = std::chrono::milliseconds(words.number("left", 1600));
     put.begun_ago = std::chrono::milliseconds(words.number("ago", 0));
+    put.timeout = std::chrono::milliseconds(words.number("timeout", 0));
     put.try_number = static_cast<uint32_t>(words.number("try", 0));
     put.in_doubt = !words.has("certain");
     put.earlier_left = std::chrono::milliseconds(words.number("earlier", 0));

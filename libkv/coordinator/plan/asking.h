@@ -19,7 +19,6 @@ struct Asking {
   std::optional<Instant> look_at;
   /// The first send that is not answered, less the pauses of this process until then.
   std::optional<Instant> waits_since;
-  Duration longest_silence{};  ///< The longest part of that wait in which it answered nobody.
 
   /// The id of the request that is sent now.
   msg::RequestId ask(const Step& step) {
@@ -36,7 +35,6 @@ struct Asking {
   void begin_wait(const Moment& at) { waits_since = at.now - at.paused; }
   void end_wait() {
     waits_since.reset();
-    longest_silence = {};
     look_at.reset();
   }
   /// Returns how long the answer has been awaited while this process ran and the link was idle.

@@ -23,21 +23,21 @@ class Patience {
   Patience() = default;
   Patience(Duration setting, Duration try_time) : setting_(setting), longest_(try_time * 2 / 3) {}
   /// A read has all of its client's time, but the client turns to another coordinator after a
-  /// third of it (client_request.h). A retry has the first try's patience while its time allows.
+  /// third of it (client_request.h). `timeout` is the client's time for all tries, or 0 if the
+  /// request does not report it.
   static Patience of_read(Duration setting, Duration time_left, Duration timeout) {
-    return {setting, std::min(std::max(timeout, time_left) / 3, time_left)};
+    const Patience own(setting, std::min(std::max(timeout, time_left) / 3, time_left));
+    return own.at_least(of_first_try(setting, timeout));
   }
-  /// A put's try has a third of the time that is left, so a retry is shorter than the first try.
-  /// It has the first try's patience if that fits. Otherwise it must not wait that long for a
-  /// member that answers others, since that wait starts anew in each try and would never end. The
-  /// same goes for a silent member in an early retry, which gossip has had no time to report.
-  static Patience of_retried_put(Duration setting, Duration try_time, Duration age) {
-    const Duration first = std::min(setting, Patience(setting, try_time + age / 3).longest_);
-    Patience retry(setting, try_time);
-    const Duration extended = std::max(retry.longest_, first);
-    if (first <= try_time * 11 / 12) retry.longest_if_answering_ = retry.longest_ = extended;
-    if (age >= setting) retry.longest_ = extended;
-    return retry;
+  /// A put's retry is shorter than its first try, but has the same patience. If the retry ends
+  /// first, a client that reports its `timeout` sends a longer one. Other clients do not, so their
+  /// retry has that patience only if it fits. `age` is the time since the first try began.
+  static Patience of_retried_put(Duration setting, Duration try_time, Duration age,
+                                 Duration timeout) {
+    const Patience own(setting, try_time);
+    if (timeout > Duration::zero()) return own.at_least(of_first_try(setting, timeout));
+    const Duration first = of_first_try(setting, 3 * try_time + age);
+    return first <= try_time * 11 / 12 ? own.at_least(first) : own;
   }
 
   /// Returns true if the member is given up. Otherwise sets `asking->look_at` to the time at which
@@ -50,12 +50,9 @@ class Patience {
     const Duration waited = asking->waited(at);
     const Duration silence =
         at.routing != nullptr ? at.routing->silence_of(member.member, at.now) : waited;
-    asking->longest_silence = std::max(asking->longest_silence, std::min(silence, waited));
     const Duration longest = std::max(longest_, 2 * for_value);
     const Duration silence_max = std::min(setting_ + for_value, longest);
-    const Duration answering_max = std::max(longest_if_answering_, 2 * for_value);
-    const Duration wait_max =
-        std::min({2 * setting_ + for_value, longest, asking->longest_silence + answering_max});
+    const Duration wait_max = std::min(2 * setting_ + for_value, longest);
     if (silence >= silence_max || waited >= wait_max) return true;
     Duration left = std::min(silence_max - silence, wait_max - waited);
     if (at.routing != nullptr) left = std::min(left, MemberSilence::kLookInterval);
@@ -83,9 +80,18 @@ class Patience {
   }
 
  private:
+  /// Returns the longest pause that changes no result in the first try of a request.
+  static Duration of_first_try(Duration setting, Duration timeout) {
+    return std::min(setting, Patience(setting, timeout / 3).longest_);
+  }
+  Patience at_least(Duration longest) const {
+    Patience extended = *this;
+    extended.longest_ = std::max(longest_, longest);
+    return extended;
+  }
+
   Duration setting_ = limits::patience_default;
   Duration longest_ = limits::patience_default;
-  Duration longest_if_answering_ = longest_;
 };
 
 }  // namespace kv

@@ -60,11 +60,11 @@ void PutMachine::start(const Moment& at, CoordinatorActions* actions) {
   give_up_ = deadline_ + settings_.grace;
   begun_ = at.now - request_.begun_ago;
   earlier_over_ = at.now + request_.earlier_left;
-  patience_ =
-      request_.try_number == 0
-          // A pause of this process may have used up a part of the try.
-          ? Patience(plan_.patience, request_.time_left + request_.begun_ago)
-          : Patience::of_retried_put(plan_.patience, request_.time_left, request_.begun_ago);
+  patience_ = request_.try_number == 0
+                  // A pause of this process may have used up a part of the try.
+                  ? Patience(plan_.patience, request_.time_left + request_.begun_ago)
+                  : Patience::of_retried_put(plan_.patience, request_.time_left, request_.begun_ago,
+                                             request_.timeout);
   try_in_doubt_ = request_.try_number > 0 && request_.in_doubt;
   begin_plan(step);
   settle(step);

@@ -97,8 +97,10 @@ struct ClientPut {
   std::vector<kv::Ballot> made_in;
   bool has_all_rounds = false;  ///< No other round has made the change, or will.
   Duration queued{};            ///< It has waited this long for its client's window.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, r, s, t, u, v, x, y, z, aa, ab, ac, ad)
-  static constexpr size_t kLaterFields = 15;
+  Duration timeout{};           ///< In a retry: the client's time for all tries together.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, r, s, t, u, v, x, y, z, aa, ab, ac, ad,
+            ae)
+  static constexpr size_t kLaterFields = 16;
 };
 inline constexpr Attempt kAttemptsPerTry = 16;
 

@@ -116,6 +116,31 @@ TEST(ClientRequest, ATryThatFailsShortlyBeforeItsEndIsLengthenedOnlyAfterALongTr
   }
 }
 
+TEST(ClientRequest, ARetryThatItsCoordinatorUsesUpIsFollowedByOneAsLongAsTheFirst) {
+  for (const bool is_used_up : {false, true}) {
+    RequestDriver driver(a_put());
+    const Duration first = driver.put().time_left;
+    driver.tick_to_wake();
+    EXPECT_EQ(driver.put().timeout, 3s);
+    driver.tick(driver.put().time_left * (is_used_up ? 15 : 12) / 16);
+    driver.reply<msg::PutDone>(101, Answer::unknown);
+    driver.tick_to_wake();
+    EXPECT_EQ(driver.put().time_left, is_used_up ? first : (3s - driver.passed()) / 3);
+  }
+}
+
+TEST(ClientRequest, ARetryThatSucceedsTooLateIsFollowedByOneAsLongAsTheFirst) {
+  msg::ClientPut put = a_put();
+  put.time_left = 9s;
+  RequestDriver driver(put);
+  driver.tick_to_wake();
+  driver.tick_to_wake();
+  driver.reply<msg::PutDone>(101, Answer::ok);
+  driver.reply<msg::PutDone>(102, Answer::unavailable);
+  driver.tick_to_wake();
+  EXPECT_EQ(driver.put().time_left, 3s);
+}
+
 TEST(ClientRequest, TriesTheNextCoordinatorWithTheSamePutIdAndTheNextTryNumber) {
   RequestDriver client(a_put());
   EXPECT_EQ(client.actions_.send->endpoint, 0u);

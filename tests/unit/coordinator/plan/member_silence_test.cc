@@ -126,10 +126,34 @@ TEST_F(MemberSilenceTest, AMemberThatAnswersOnlyOthersIsGivenUpAfterTwiceThePati
   EXPECT_TRUE(gives_up(10s, &asking));
 }
 
-// The times are those of the second and third try within a timeout of 5 seconds.
-TEST_F(MemberSilenceTest, ARetriedPutGivesUpAStalledDiskBeforeItsTryEnds) {
-  const Patience second = Patience::of_retried_put(1s, 1111ms, 1667ms);
-  const Patience third = Patience::of_retried_put(1s, 741ms, 2778ms);
+// The times are those of the third try within a timeout of 5 seconds.
+TEST_F(MemberSilenceTest, AShortRetryHasTheWholePatienceWithAPausedDisk) {
+  const Patience third = Patience::of_retried_put(1s, 741ms, 2778ms, 5s);
+  Asking asking;
+  asking.begin_wait(at_);
+  pass(999ms);
+  EXPECT_FALSE(gives_up(third, &asking));
+  EXPECT_FALSE(gives_up(Patience::of_read(1s, 1200ms, 5s), &asking));
+  pass(1ms);
+  EXPECT_TRUE(gives_up(Patience::of_read(1s, 1200ms, 30s), &asking));
+  EXPECT_TRUE(gives_up(third, &asking));
+}
+
+TEST_F(MemberSilenceTest, AShortRetryOfAPutHasTheWholePatienceWithAPausedMember) {
+  const Patience third = Patience::of_retried_put(1s, 741ms, 2778ms, 5s);
+  Asking asking;
+  asking.begin_wait(at_);
+  silence_.asked(2, at_.now);
+  pass(999ms);
+  EXPECT_FALSE(gives_up(third, &asking));
+  pass(1ms);
+  EXPECT_TRUE(gives_up(third, &asking));
+}
+
+// Such a client would never send a longer try.
+TEST_F(MemberSilenceTest, ARetryWithoutATimeoutGivesUpAStalledDiskBeforeItEnds) {
+  const Patience second = Patience::of_retried_put(1s, 1111ms, 1667ms, {});
+  const Patience third = Patience::of_retried_put(1s, 741ms, 2778ms, {});
   Asking asking;
   asking.begin_wait(at_);
   pass(493ms);
@@ -140,30 +164,6 @@ TEST_F(MemberSilenceTest, ARetriedPutGivesUpAStalledDiskBeforeItsTryEnds) {
   EXPECT_FALSE(gives_up(second, &asking));
   pass(1ms);
   EXPECT_TRUE(gives_up(second, &asking));
-}
-
-TEST_F(MemberSilenceTest, ALateRetryOfAPutHasTheWholePatienceWithAPausedMember) {
-  const Patience third = Patience::of_retried_put(1s, 741ms, 2778ms);
-  Asking asking;
-  asking.begin_wait(at_);
-  silence_.asked(2, at_.now);
-  pass(999ms);
-  EXPECT_FALSE(gives_up(third, &asking));
-  pass(1ms);
-  EXPECT_TRUE(gives_up(third, &asking));
-}
-
-// It answers a probe at once, but needs its disk for the put.
-TEST_F(MemberSilenceTest, ALateRetryOfAPutDoesNotGiveUpAMemberThatResumes) {
-  const Patience third = Patience::of_retried_put(1s, 741ms, 2778ms);
-  Asking asking;
-  asking.begin_wait(at_);
-  silence_.asked(2, at_.now);
-  pass(600ms);
-  EXPECT_FALSE(gives_up(third, &asking));
-  silence_.heard(2);
-  pass(50ms);
-  EXPECT_FALSE(gives_up(third, &asking));
 }
 
 }  // namespace

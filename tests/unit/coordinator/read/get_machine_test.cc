@@ -437,10 +437,10 @@ TEST_F(SilentSlotsGetTest, ARetryHasThePatienceOfTheFirstTry) {
   expect_fallback_after(800ms);
 }
 
-TEST_F(SilentSlotsGetTest, ALateRetryLeavesAThirdOfItsTimeToTheFallbacks) {
-  get_.time_left = 600ms;
+TEST_F(SilentSlotsGetTest, ALateRetryKeepsThePatienceOfTheFirstTry) {
+  get_.time_left = 1300ms;
   get_.timeout = 5s;
-  expect_fallback_after(400ms);
+  expect_fallback_after(1s);
 }
 
 // Slow slots are no reason to begin anew.
