@@ -292,7 +292,7 @@ END
     'b a b a b b -inf a 0.5'
   assert_equal "$(cli hgetall cart | paste -sd ' ') $(cli ttl key:7)" 'apples 3 pears 4 -1'
   assert_ttl cart 7000 "$began"
-  assert_equal "$(printf '%s\n' 'GET "binary\x00"' | cli --no-raw)" '"\xffkv-redish\x01a\x01b"'
+  assert_equal "$(cli --no-raw --quoted-input get '"binary\x00"')" '"\xffkv-redish\x01a\x01b"'
   cli set key:1 newer
   assert_exit 0 kv-import-redis "$real" --password-file password --match 'key:*' --keep-existing --json
   assert_equal "$(jq .kept out) $(cli get key:1)" '2000 newer'
