@@ -31,6 +31,10 @@ void Tidier::want_room(bool wants) {
 }
 
 void Tidier::tidy_on_tick(Instant now) {
+  // Merges in parts move tables down, so the removals that made room stop above what they remove.
+  if (merges_fit_again())
+    tidy_at_ = std::min(tidy_at_.value_or(Instant::max()), now + limits::disk_full_retry_interval);
+  lacked_room_at_ = compactor_.lack_of_room() != nullptr ? std::optional(now) : std::nullopt;
   if (tidied_at_ != log_.last_sequence()) {
     tidied_at_ = log_.last_sequence();
     if (!wants_room_) tidy_at_ = now + options_.idle_after;
@@ -76,6 +80,7 @@ void Tidier::on_tick(Instant now) {
 }
 
 Instant Tidier::next_wake() const {
+  if (merges_fit_again()) return *lacked_room_at_;
   // The first tick after a write sets the time.
   if (tidied_at_ != log_.last_sequence() && !wants_room_) return Instant::max();
   return tidy_at_.value_or(Instant::max());

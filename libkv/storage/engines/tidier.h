@@ -9,7 +9,8 @@
 //     memory     that waits for the next memtable, or for log records, goes back to the system
 //
 // One step at a time, and none while other work runs. A write ends it, unless the disk is full:
-// then it goes on beside them, and less is worth a merge.
+// then it goes on beside them, and less is worth a merge. It starts sooner when merges fit again
+// after a lack of room.
 //
 // A trickle of writes, such as those of a health check, does not keep the log and the memory from
 // being tidied. Garbage in the tables is then left to reclaimer.h. Lives on the loop's thread.
@@ -61,6 +62,7 @@ class Tidier {
   void tidy_beside_trickle(Instant now);
   void tidy_on_tick(Instant now);
   bool tidy_one_thing();
+  bool merges_fit_again() const { return lacked_room_at_ && compactor_.lack_of_room() == nullptr; }
 
   Clock& clock_;
   const EngineOptions& options_;
@@ -72,6 +74,8 @@ class Tidier {
   bool wants_room_ = false;         // Values are refused until there is more.
   Sequence tidied_at_ = 0;          // What had been written when last looked.
   std::optional<Instant> tidy_at_;  // Absent: all is tidy.
+  /// The time of the last tick, if a merge lacked room then.
+  std::optional<Instant> lacked_room_at_;
   Instant trickle_checked_at_{};
   uint64_t written_at_check_ = 0;
 };

@@ -316,7 +316,6 @@ TEST_F(NoRoomToMergeTest, WhatIsRemovedMakesItAtOnce) {
   leave_room(kRoom);
   wait(world_, 20);
   ASSERT_EQ(merges(), 0u);
-  world_.engine->want_room(true);  // A kv-node does this while its disk is full.
   run_.remove_all();
   leave_room(2 * kRoom);
   world_.serve(5s);
