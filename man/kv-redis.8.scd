@@ -78,7 +78,8 @@ client-side caching, and no MOVE, SORT, LCS, RANDOMKEY, OBJECT, DUMP or WAIT.
 A hash, set, sorted set or list is stored as one value. Each command reads all of it, and each change rewrites all of it, so its
 commands get slower as it grows. A command that would make it exceed the limit of a value fails, and changes nothing. Up to an
 eighth of _redis.memory_ caches large collections. HSCAN, SSCAN and ZSCAN return all matches in one page. Sets are listed in the
-order of their members' bytes. A score of -0 is returned as 0.
+order of their members' bytes. A score of -0 is returned as 0. Scores have up to 17 digits, as in Redis 7.0, so 0.1 is
+returned as 0.10000000000000001.
 
 # ATOMICITY
 

@@ -345,12 +345,12 @@ load http
   kv-cluster status
 }
 
-# make_certificate NAME DAYS
+# make_certificate NAME DAYS: with 0 DAYS it has expired. OpenSSL 3.5 refuses a negative number.
 make_certificate() {
   openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=localhost -keyout "$1.key" |
     openssl req -out "$1.csr"
   openssl x509 -req -in "$1.csr" -signkey "$1.key" -days "$2" -out "$1.crt"
-} 2>/dev/null
+}
 
 # reload_with CERTIFICATE KEY: waits until the gateway has logged the outcome, as the only lines of its log.
 reload_with() {
@@ -362,7 +362,9 @@ reload_with() {
 
 @test "SIGHUP reloads the token and the certificate, and a faulty one is named and not used" {
   umask 077
-  make_certificate expired -1 && make_certificate first 2 && make_certificate second 2
+  make_certificate expired 0
+  make_certificate first 2
+  make_certificate second 2
   cp expired.crt used.crt && cp expired.key used.key && echo one >token
   use_http 1 "token_file = '$PWD/token'" "certificate_file = '$PWD/used.crt'" "private_key_file = '$PWD/used.key'"
   url=https://localhost:$port

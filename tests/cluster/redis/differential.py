@@ -9,6 +9,7 @@ WATCH use several keys.
 """
 
 import random
+import re
 import sys
 import time
 
@@ -210,8 +211,20 @@ def pipelines(seed, count):
         yield pipeline
 
 
+def with_scores_of_7_0(reply):
+    """Redis 7.0 and kv-redis write a score with 17 digits. Later versions write its shortest text."""
+    kind, content = reply
+    if isinstance(content, list):
+        return kind, [with_scores_of_7_0(item) for item in content]
+    if kind in "$," and re.fullmatch(rb"-?\d+(\.\d+)?(e[+-]\d+)?", content):
+        return kind, b"%.17g" % float(content)
+    return reply
+
+
 def is_same(command, ours, theirs):
     name = command[0]
+    if name.startswith("Z") or (name == "EVAL" and "withscores" in command[1]):
+        theirs = with_scores_of_7_0(theirs)
     if ours[0] == theirs[0] == ":" and name.endswith(("TTL", "EXPIRETIME")) and int(theirs[1]) > 0:
         return abs(int(ours[1]) - int(theirs[1])) <= (30000 if name.startswith("P") else 30)
     if name == "EVAL" and ours[0] == theirs[0] == "-":
