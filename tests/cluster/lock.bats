@@ -397,16 +397,20 @@ kill_the_holder() {
   sort -c -n -u fences
 }
 
+# pause_waiter PID: stops the waiter once it has the claim, and makes the claim outlast the pause, as that of a long wait.
+pause_waiter() {
+  await 30 kv-get job:waiter
+  kill -STOP "$1"
+  kv-put --ttl 10m job:waiter "$(kv-get job:waiter | sed 's/[0-9]*$/600000/')"
+}
+
 @test "a waiter gets the lock before one that comes later, even if it is slow to notice the release" {
   use_shared_locks
   stop_pauses
   hold --ttl 10m
   kv-lock --ttl 10m job -- sh -c 'echo first >>order' 3>&- &
   first=$!
-  await 30 kv-get job:waiter
-  kill -STOP "$first"
-  # The claim is to outlast the pause, as that of a long wait.
-  kv-put --ttl 10m job:waiter "$(kv-get job:waiter | sed 's/[0-9]*$/600000/')"
+  pause_waiter "$first"
   touch stop
   wait "$holder"
   run timeout 1 kv-lock job -- sh -c 'echo later >>order'
@@ -415,6 +419,21 @@ kill_the_holder() {
   kill -CONT "$first"
   wait "$first"
   assert_equal "$(xargs <order)" 'nonblock first'
+  assert_exit 1 kv-get job:waiter
+}
+
+@test "a waiter that gives up deletes its claim, even if it does not know the claim's version" {
+  use_shared_locks
+  stop_pauses
+  hold --ttl 10m
+  kv-lock --ttl 10m --wait 4s job -- true 3>&- &
+  first=$!
+  pause_waiter "$first"
+  # The first waiter's time ends before that of this one.
+  assert_exit 123 long_lock --wait 4s job -- true
+  kill -CONT "$first"
+  wait "$first" || code=$?
+  assert_equal "$code" 123
   assert_exit 1 kv-get job:waiter
 }
 

@@ -19,7 +19,7 @@ LockTurn::LockTurn(Session& session, const std::string& lock)
             ","),
       began_(session.clock().now()) {}
 
-bool LockTurn::may_take_lock() {
+std::optional<uint64_t> LockTurn::read_claim() {
   auto get = session_.request<msg::ClientGet>();
   get.key = key_;
   get.time_left = std::min(get.time_left, kClaimTimeout);
@@ -27,14 +27,20 @@ bool LockTurn::may_take_lock() {
   version_.reset();
   has_claim_ = false;
   may_write_ = got.answer == Answer::not_found;
-  if (got.answer != Answer::ok) return true;
+  if (got.answer != Answer::ok) return std::nullopt;
   const BytesView value = got.record.siblings.at(0).value.view();
   const Result<uint64_t> waited_ms = parse_number(value.substr(value.rfind(' ') + 1));
   // Any other value is not ours to replace.
-  if (!value.starts_with(kClaimPrefix) || !waited_ms) return true;
+  if (!value.starts_with(kClaimPrefix) || !waited_ms) return std::nullopt;
   version_ = version_in(got.record.context);
   may_write_ = true;
   has_claim_ = value.starts_with(name_);
+  return *waited_ms;
+}
+
+bool LockTurn::may_take_lock() {
+  const std::optional<uint64_t> waited_ms = read_claim();
+  if (!waited_ms) return true;
   // The claimant has waited longer than it says, by the time since its last renewal.
   const Duration lead = session_.clock().now() - began_ - 2 * kClaimRenewal;
   return has_claim_ || std::cmp_greater(lead / 1ms, *waited_ms);
@@ -56,6 +62,7 @@ void LockTurn::claim() {
   msg::ClientPut put = conditional_put();
   put.value = SharedBytes(name_ + " waited ms " + std::to_string((now - began_) / 1ms));
   put.ttl = kClaimTtl;
+  has_sent_claim_ = true;
   const msg::PutDone done = session_.client().put(std::move(put));
   has_claim_ = done.answer == Answer::ok;
   version_ = version_in(done.context);
@@ -63,6 +70,9 @@ void LockTurn::claim() {
 }
 
 void LockTurn::withdraw() {
+  if (!std::exchange(has_sent_claim_, false)) return;
+  // The claim may be stored although its write or the last read of it has timed out.
+  read_claim();
   if (!std::exchange(has_claim_, false)) return;
   msg::ClientPut put = conditional_put();
   put.tombstone = true;

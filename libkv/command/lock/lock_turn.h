@@ -26,6 +26,8 @@ class LockTurn {
   void withdraw();
 
  private:
+  /// Returns the milliseconds that the claimant says it has waited, if a claim could be read.
+  std::optional<uint64_t> read_claim();
   msg::ClientPut conditional_put();
 
   Session& session_;
@@ -33,7 +35,7 @@ class LockTurn {
   const std::string name_;
   const Instant began_;
   std::optional<Version> version_;  ///< Of the claim that was last read or written.
-  bool may_write_ = false, has_claim_ = false;
+  bool may_write_ = false, has_claim_ = false, has_sent_claim_ = false;
   Instant claimed_at_{};
 };
 
