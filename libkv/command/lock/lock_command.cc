@@ -58,7 +58,9 @@ class LockCommand {
 
   Result<int> run() {
     if (const Status acquired = acquire(); !acquired) {
-      turn_.withdraw();
+      // A cluster that has stopped answering is not asked for a claim that may not exist.
+      if (turn_.has_claim() || acquired.error().kind == ErrorKind::conflict)
+        turn_.withdraw(Duration::max());
       // A failed attempt may have taken the lock before it could raise the fence.
       if (lease_) static_cast<void>(lease_->release());
       return fail(acquired.error());
@@ -94,7 +96,7 @@ class LockCommand {
     const Status acquired = lease_->acquire(limit);
     if (takes_turns && !acquired && acquired.error().kind == ErrorKind::conflict) turn_.claim();
     KV_TRY(acquired);
-    turn_.withdraw();
+    turn_.withdraw((deadline().term - now()) / 4);  // Most of the lease is left for the command.
     if (now() < deadline().term) return {};
     return fail(ErrorKind::unavailable, "the cluster answers too slowly for this --ttl");
   }

@@ -22,13 +22,13 @@ class LockTurn {
   /// Takes or renews the claim. REQUIRES: may_take_lock() has just returned true.
   void claim();
   bool has_claim() const { return has_claim_; }
-  /// Deletes the own claim, if there is one.
-  void withdraw();
+  /// Deletes the own claim, if there is one. Blocks for at most `time`, and at most a second.
+  void withdraw(Duration time);
 
  private:
   /// Returns the milliseconds that the claimant says it has waited, if a claim could be read.
-  std::optional<uint64_t> read_claim();
-  msg::ClientPut conditional_put();
+  std::optional<uint64_t> read_claim(Duration time);
+  msg::ClientPut conditional_put(Duration time);
 
   Session& session_;
   const SharedBytes key_;
