@@ -84,8 +84,9 @@ bool PutGroup::on_answer(msg::MintMade& made, const Moment& at, CoordinatorActio
   if (!is_awaited || made.answer != Answer::ok || made.stops ||
       !is_of_kind(made.record, terms_.plan.keyspace->record_kind()))
     return false;
-  // The machine removes the values that stand beside a plain delete's tombstone.
-  if (is_plain_delete(put.request) && made.record.siblings.size() > 1) return false;
+  // The machine removes the siblings that a plain put or delete covers.
+  if (put.request.mode == PutMode::over_what_is_there && made.record.siblings.size() > 1)
+    return false;
   actions->notes.push_back(
       {site_.member, MemberNote::Kind::answered, at.now - terms_.begun.now, made.now});
   put.is_made = true;

@@ -18,12 +18,15 @@ bool is_final(Answer answer) {
 }
 
 /// A plain put covers what is older than itself, wherever it is found. The context covers it
-/// already.
-void drop_older(Record* record, const PutId& put) {
-  const Sibling* const own = sibling_of(*record, put);
-  if (own == nullptr) return;
+/// already. Returns true if any sibling was dropped.
+bool drop_older(Record* record, const msg::ClientPut& request, unsigned attempt) {
+  const Sibling* const own = sibling_of(*record, request.put);
+  if (own == nullptr || request.mode != PutMode::over_what_is_there) return false;
+  // A later try may have been acknowledged, and somebody may have written since.
+  if (own->attempt > attempt) return false;
   const Sibling kept = *own;
-  std::erase_if(record->siblings, [&kept](const Sibling& each) { return is_older(each, kept); });
+  const auto is_covered = [&kept](const Sibling& each) { return is_older(each, kept); };
+  return std::erase_if(record->siblings, is_covered) > 0;
 }
 
 /// Removes the values that stand beside a delete's tombstone. Returns true if there were any.
@@ -239,6 +242,10 @@ void PutMachine::made(MintAttempt& attempt, msg::MintMade answer, const Step& st
   attempt.record = std::move(answer.record);
   attempt.round = answer.round;
   attempt.provisional = answer.provisional;
+  // A site that already had the put returns its record unchanged. No merge would report the older
+  // siblings in it, because it would carry them itself.
+  if (answer.repeated && !replied_)
+    attempt.widened = drop_older(&attempt.record, request_, attempt.number);
   const auto index = static_cast<size_t>(&attempt - attempts_.data());
   if (standing() != index) return;  // Overtaken by a later attempt, which covers it.
   search_.reset();
@@ -343,7 +350,7 @@ void PutMachine::take_found(const Step& step) {
   found.state = AttemptState::made;
   found.record = search_->record();
   found.round = search_->round();
-  if (request_.mode == PutMode::over_what_is_there) drop_older(&found.record, request_.put);
+  drop_older(&found.record, request_, found.number);
   search_.reset();
   adopt(attempts_.size() - 1, step);
 }

@@ -262,6 +262,43 @@ TEST_F(PutMachineTest, APutCoversNothingMoreAfterItsDeadline) {
   EXPECT_EQ(std::get<msg::PutDone>(*actions_.reply).answer, Answer::unknown);
 }
 
+/// The site already has the put, beside a sibling with an older timestamp.
+class RepeatedMintTest : public PutMachineTest {
+ protected:
+  RepeatedMintTest() {
+    const auto mint = take<msg::Mint>();
+    answer_ = made(mint.id);
+    answer_.repeated = true;
+    answer_.record.siblings[0].attempt = mint.attempt;
+    answer_.record.siblings[0].timestamp = WallTime(2s);
+    Sibling older;
+    older.dot = {Actor(2, 5), 1};
+    older.put = {8, 1};
+    older.timestamp = WallTime(1s);
+    answer_.record.siblings.push_back(older);
+    answer_.record.context.see(older.dot);
+  }
+
+  msg::MintMade answer_;
+};
+
+TEST_F(RepeatedMintTest, APlainPutCoversTheOlderSibling) {
+  machine_->on_answer(answer_, at_, &next());
+  ASSERT_EQ(actions_.to_nodes.size(), 3U) << "the site needs the new record, too";
+  for (const ToNode& request : actions_.to_nodes) {
+    const Record& sent = std::get<msg::Merge>(request.message).record;
+    ASSERT_EQ(sent.siblings.size(), 1U);
+    EXPECT_EQ(sent.siblings[0].put, put_.put);
+    EXPECT_TRUE(sent.context.covers(answer_.record.context));
+  }
+}
+
+TEST_F(RepeatedMintTest, ATryThatALaterOneHasOvertakenCoversNothing) {
+  answer_.record.siblings[0].attempt += 16;
+  machine_->on_answer(answer_, at_, &next());
+  EXPECT_EQ(take<msg::Merge>().record.siblings.size(), 2U);
+}
+
 TEST_F(PutMachineTest, NothingIsMintedWhereTheClockIsNotKnown) {
   Routing stranger(1, {});
   stranger.on_view(ring_.publish());
