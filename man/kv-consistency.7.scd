@@ -43,8 +43,9 @@ These promises hold for every N, R and W, for sloppy and strict quorums, and for
 
 *Safe to try again*
 	A put remains one write when the client or a coordinator retries it. The coordinator first asks every replica for the put, and
-	reuses it if one has it. A paused replica or coordinator refuses the earlier attempts when it resumes. There are two
-	exceptions:
+	reuses it if one has it. A paused replica or coordinator refuses the earlier attempts when it resumes. After a broken connection, a
+	plain put or delete may wait until the earlier try's time is over, a third of the timeout, so that this try cannot remove a
+	later put. There are two exceptions:
 
 	- If no replica reports the put and some cannot be asked, a strict put ends as *unknown*, but a sloppy put is applied again. A
 	  value that was deleted meanwhile may then come back (history 7). No acknowledged put is lost that way, except in an lww

@@ -84,8 +84,10 @@ bool PutGroup::on_answer(msg::MintMade& made, const Moment& at, CoordinatorActio
   if (!is_awaited || made.answer != Answer::ok || made.stops ||
       !is_of_kind(made.record, terms_.plan.keyspace->record_kind()))
     return false;
-  // The machine removes the siblings that a plain put or delete covers.
-  if (put.request.mode == PutMode::over_what_is_there && made.record.siblings.size() > 1)
+  // The machine decides what a plain put or delete covers in a record that it has not just made.
+  const auto is_new = [](const Sibling& each) { return each.attempt <= kFirstAttempt; };
+  if (put.request.mode == PutMode::over_what_is_there &&
+      (made.record.siblings.size() > 1 || !std::ranges::all_of(made.record.siblings, is_new)))
     return false;
   actions->notes.push_back(
       {site_.member, MemberNote::Kind::answered, at.now - terms_.begun.now, made.now});

@@ -17,23 +17,6 @@ bool is_final(Answer answer) {
          answer == Answer::conflict;
 }
 
-/// A plain put covers what is older than itself, wherever it is found. The context covers it
-/// already. Returns true if any sibling was dropped.
-bool drop_older(Record* record, const msg::ClientPut& request, unsigned attempt) {
-  const Sibling* const own = sibling_of(*record, request.put);
-  if (own == nullptr || request.mode != PutMode::over_what_is_there) return false;
-  // A later try may have been acknowledged, and somebody may have written since.
-  if (own->attempt > attempt) return false;
-  const Sibling kept = *own;
-  const auto is_covered = [&kept](const Sibling& each) { return is_older(each, kept); };
-  return std::erase_if(record->siblings, is_covered) > 0;
-}
-
-/// Removes the values that stand beside a delete's tombstone. Returns true if there were any.
-bool drop_values(Record* record) {
-  return std::erase_if(record->siblings, [](const Sibling& each) { return !each.tombstone; }) > 0;
-}
-
 /// Orders the slots that answer promptly by their round trip. A mint crosses the link in both
 /// directions, and is refused if it arrives late, after which the value would be sent again.
 void put_nearest_first(const Plan& plan, MintSites* sites) {
@@ -92,6 +75,7 @@ void PutMachine::begin_plan(const Step& step) {
   sounding_ = {};
   search_.reset();
   has_searched_ = false;
+  dead_slots_ = 0;
   // Nobody is left to settle with; the client has its answer.
   if (replied_ && sites_.empty()) {
     finished_ = true;
@@ -242,10 +226,7 @@ void PutMachine::made(MintAttempt& attempt, msg::MintMade answer, const Step& st
   attempt.record = std::move(answer.record);
   attempt.round = answer.round;
   attempt.provisional = answer.provisional;
-  // A site that already had the put returns its record unchanged. No merge would report the older
-  // siblings in it, because it would carry them itself.
-  if (answer.repeated && !replied_)
-    attempt.widened = drop_older(&attempt.record, request_, attempt.number);
+  drop_replaced(attempt, step);
   const auto index = static_cast<size_t>(&attempt - attempts_.data());
   if (standing() != index) return;  // Overtaken by a later attempt, which covers it.
   search_.reset();
@@ -318,6 +299,7 @@ void PutMachine::on_answer(const msg::PutFound& found, const Moment& at,
 void PutMachine::look_at_search(const Step& step) {
   if (search_->newer_epoch() && !finished_) next_plan_.want(*search_->newer_epoch(), step);
   if (replied_ || next_plan_.is_awaited()) return;
+  dead_slots_ = search_->dead_slots();
   switch (search_->verdict(step.now())) {
     case PutSearch::Verdict::open:
       return;
@@ -350,9 +332,27 @@ void PutMachine::take_found(const Step& step) {
   found.state = AttemptState::made;
   found.record = search_->record();
   found.round = search_->round();
-  drop_older(&found.record, request_, found.number);
+  drop_replaced(found, step);
   search_.reset();
   adopt(attempts_.size() - 1, step);
+}
+
+/// Removes the siblings that a plain put or delete replaces. A replica that already had the put
+/// returns them with it, and no merge would report them, because it would carry them itself.
+void PutMachine::drop_replaced(MintAttempt& attempt, const Step& step) {
+  const Sibling* const found = sibling_of(attempt.record, request_.put);
+  if (found == nullptr || request_.mode != PutMode::over_what_is_there || replied_) return;
+  // The later try may have been acknowledged, and somebody may have written since.
+  if (found->attempt > (request_.try_number + 1) * msg::kAttemptsPerTry)
+    return reply(Answer::unknown, "a later try has made the write", step);
+  if (attempt.record.siblings.size() == 1) return;
+  const auto is_replaced = [own = *found, this](const Sibling& each) {
+    return is_older(each, own) || (is_plain_delete(request_) && !each.tombstone);
+  };
+  if (std::ranges::none_of(attempt.record.siblings, is_replaced)) return;
+  attempt.widened = step.now() < deadline_;
+  if (!attempt.widened) return fail_short(step);
+  std::erase_if(attempt.record.siblings, is_replaced);
 }
 
 // Spreading.
@@ -361,8 +361,6 @@ void PutMachine::adopt(size_t index, const Step& step) {
   MintAttempt& attempt = attempts_[index];
   const bool lives = sibling_of(attempt.record, request_.put) != nullptr;
   const bool deletes = is_plain_delete(request_) && lives && !attempt.has_covered && !replied_;
-  // A record that was found, or made by an earlier try, may have values beside the tombstone.
-  if (deletes && drop_values(&attempt.record)) attempt.widened = true;
   // Every place is to get it, but by this plan none is up. A sounding may still find one.
   const bool site_has_it = attempt.plan_number == next_plan_.number() && !attempt.widened;
   if (!site_has_it && sites_.empty()) return;
@@ -504,6 +502,7 @@ void PutMachine::abandon(Answer answer, const std::string& why, const Moment& at
 
 // After every event: is there something to reply, is it over, when to wake.
 void PutMachine::settle(const Step& step) {
+  is_reply_held_ = false;
   if (spread_) look_at_spread(step);
   if (search_) look_at_search(step);
   if (!replied_ && step.now() >= reply_by_) fail_short(step);
@@ -521,7 +520,11 @@ void PutMachine::look_at_spread(const Step& step) {
   if (spread_->newer_epoch() && !finished_) next_plan_.want(*spread_->newer_epoch(), step);
   if (replied_ || standing() != adopted_) return;
   if (spread_->quorum().met()) {
-    if (!leaves_older()) return reply(Answer::ok, "", step);
+    if (!leaves_older()) {
+      is_reply_held_ = may_earlier_try_cover(step.now());
+      if (!is_reply_held_) reply(Answer::ok, "", step);
+      return;
+    }
     // After the deadline the client may have gone on, and somebody written since.
     if (step.now() >= deadline_) return fail_short(step);
     if (!next_plan_.is_awaited()) cover_older(step);
@@ -538,6 +541,17 @@ void PutMachine::look_at_spread(const Step& step) {
   }
   if (spread_->can_be_met() || next_plan_.is_awaited() || spread_->try_not_up(step)) return;
   fail_short(step);
+}
+
+/// Returns true if an earlier try that is still running could cover a write which begins after this
+/// try's acknowledgement. A plain delete covers every value that is named to it. A plain put covers
+/// older timestamps, which a replica with a slow clock may draw as long as it lacks the put.
+bool PutMachine::may_earlier_try_cover(Instant now) const {
+  if (!try_in_doubt_ || now >= earlier_over_) return false;
+  if (request_.mode != PutMode::over_what_is_there) return false;
+  if (request_.tombstone) return true;
+  return plan_.keyspace->record_kind() != RecordKind::last_write_wins &&
+         spread_->quorum().slots() + dead_slots_ < plan_.list.slots.size();
 }
 
 // One that is itself covered already, as a search may find it, covers nothing more: its record's
@@ -576,7 +590,9 @@ std::string PutMachine::facts() const {
   const size_t reached = spread_ ? spread_->quorum().acknowledged() : 0;
   std::string facts =
       to_string(QuorumFacts{reached, rule_.needed(), "acknowledged", 'W', plan_.epoch()});
-  if (adopted_ && attempts_[*adopted_].widened) {
+  if (is_reply_held_) {
+    facts += "; an earlier try may still be running";
+  } else if (adopted_ && attempts_[*adopted_].widened) {
     facts += "; what it was to replace could not be covered in time";
   }
   if (spread_) facts += spread_->refusals();
@@ -623,6 +639,7 @@ Instant PutMachine::next_wake() const {
   if (!replied_) {
     for (const MintAttempt& attempt : attempts_) wake = earlier(wake, attempt.due);
     wake = earlier(wake, sounding_.due);
+    if (is_reply_held_) wake = std::min(wake, earlier_over_);
     if (search_) wake = earlier(wake, search_->wake_at());
   }
   if (spread_) wake = std::min(wake, spread_->wake_at());

@@ -26,6 +26,9 @@
 // - A plain put covers what is there: what its minting replica held, and the older siblings that
 //   merges find elsewhere. Those are covered by spreading the same sibling with a wider context.
 //   A plain delete covers every value that its first quorum names, whatever the timestamps say.
+// - The client may write again once any try is acknowledged. So a try covers nothing after its
+//   deadline or once it meets a later try's sibling, and a later try's reply waits while an earlier
+//   one could cover such a write.
 // - If every site has refused, a sloppy put is minted at a copy that refills or has no verdict.
 // - It says *unavailable* only if every attempt was refused: if nothing can be stored anywhere.
 // - Nothing is minted if the plan already shows that W cannot be reached. Where it can be only
@@ -139,10 +142,12 @@ class PutMachine {
   void search(const Step& step);
   void look_at_search(const Step& step);
   void take_found(const Step& step);
+  void drop_replaced(MintAttempt& attempt, const Step& step);
   void adopt(size_t index, const Step& step);
 
   void settle(const Step& step);
   void look_at_spread(const Step& step);
+  bool may_earlier_try_cover(Instant now) const;
   bool leaves_older() const;
   void cover_older(const Step& step);
   void fail(Answer if_nothing_stored, const std::string& why, const Step& step);
@@ -182,6 +187,7 @@ class PutMachine {
   Sounding sounding_;
   std::unique_ptr<PutSearch> search_;  ///< Null: none runs.
   unsigned searches_ = 0;
+  size_t dead_slots_ = 0;              ///< As the last search found them.
   bool has_searched_ = false;          ///< And nothing has come to be in doubt since.
   std::vector<MintAttempt> attempts_;  ///< In the order of their numbers.
   Attempt mints_ = 0;
@@ -190,6 +196,7 @@ class PutMachine {
   std::string last_refusal_;
 
   NextPlan next_plan_{settings_.replans_max};
+  bool is_reply_held_ = false;  ///< The quorum is met, and the reply waits for earlier_over_.
   bool replied_ = false;
   bool finished_ = false;
 };

@@ -152,7 +152,8 @@ void PutSearch::on_tick(const Step& step) {
 PutSearch::Verdict PutSearch::verdict(Instant now) const {
   if (!record_.is_empty()) return Verdict::found;
   if (count(Word::no) == places_.size()) return Verdict::nowhere;
-  // Every member that has answered refuses the earlier attempts from now on.
+  // Every member that has answered refuses the earlier attempts from now on, and a dead one will
+  // refuse them after its restart. One that is only out of reach is still awaited.
   if (!is_awaiting()) return Verdict::in_doubt;
   const bool is_over = rounds_ > 1 && now >= earliest_doubt() && !has_patience();
   return is_over ? Verdict::in_doubt : Verdict::open;
@@ -163,6 +164,13 @@ std::vector<MemberNumber> PutSearch::silent() const {
   for (const Place& place : places_)
     if (place.word == Word::none) members.push_back(place.member);
   return members;
+}
+
+size_t PutSearch::dead_slots() const {
+  const auto is_dead = [this](const Slot& slot) {
+    return std::ranges::find(places_, reader_of(slot), &Place::member)->is_dead;
+  };
+  return static_cast<size_t>(std::ranges::count_if(terms_.plan->list.slots, is_dead));
 }
 
 std::optional<Instant> PutSearch::wake_at() const {

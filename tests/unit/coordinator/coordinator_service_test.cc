@@ -303,6 +303,7 @@ TEST_F(CoordinatorServiceTest, WhatAnEarlierTryMadeIsAskedForThoughThereIsNoConn
   again.earlier_left = 1s;
   give(kClient, again);
   EXPECT_EQ(searches, 1u);
+  EXPECT_TRUE(mints.empty() && puts.empty()) << "the kv-node may still make the earlier try";
 }
 
 // Its record may have siblings of the keyspace that was emptied.

@@ -95,6 +95,8 @@ class RandomRing {
     refuse_now_and_then(&made);
     made.record = record_with({sibling_by(member, mint.put)});
     made.record.siblings[0].tombstone = mint.tombstone;
+    if (one_in(20)) made.record.siblings[0].attempt = msg::kAttemptsPerTry + 1;
+    if (one_in(2)) made.record.siblings[0].timestamp = at.wall;
     if (one_in(8)) made.record = record_with({made.record.siblings[0], sibling_by(99, {5, 5})});
     made.round = random.below(3);
     made.now = {7, 2s};

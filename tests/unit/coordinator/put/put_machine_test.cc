@@ -299,6 +299,137 @@ TEST_F(RepeatedMintTest, ATryThatALaterOneHasOvertakenCoversNothing) {
   EXPECT_EQ(take<msg::Merge>().record.siblings.size(), 2U);
 }
 
+/// A plain delete or put whose client lost its connection, and tried again at another coordinator.
+class RetriedWriteTest : public PutMachineTest {
+ protected:
+  RetriedWriteTest() {
+    put_.tombstone = true;
+    put_.value = {};
+  }
+  void begin_retry() {
+    put_.try_number = 1;
+    put_.in_doubt = true;
+    put_.earlier_left = 1500ms;
+    begin();
+  }
+  Record record_of(Attempt attempt) const {
+    Record record = made(0).record;
+    record.siblings[0].tombstone = put_.tombstone;
+    record.siblings[0].attempt = attempt;
+    return record;
+  }
+  static Record with_later_value(Record record) {
+    Sibling later;
+    later.dot = {Actor(2, 5), 1};
+    later.put = {8, 1};
+    later.timestamp = WallTime(9s);
+    record.siblings.push_back(later);
+    record.context.see(later.dot);
+    return record;
+  }
+  void find(msg::RequestId id, Record record) {
+    msg::PutFound found;
+    found.id = id;
+    found.known = msg::PutKnown::yes;
+    found.record = std::move(record);
+    machine_->on_answer(found, at_, &next());
+  }
+  /// Acknowledges the merges that were just sent, and returns the client's answer, if it has one.
+  std::optional<Answer> store_merges() {
+    const std::vector<ToNode> sent = actions_.to_nodes;
+    next();
+    for (const ToNode& request : sent) {
+      msg::Merged merged;
+      merged.id = std::get<msg::Merge>(request.message).id;
+      if (!actions_.finished) machine_->on_answer(merged, at_, &actions_);
+    }
+    return answer();
+  }
+  std::optional<Answer> answer() const {
+    if (!actions_.reply) return std::nullopt;
+    return std::get<msg::PutDone>(*actions_.reply).answer;
+  }
+  void expect_to_cover_nothing() {
+    EXPECT_EQ(answer(), Answer::unknown);
+    const auto merge = take<msg::Merge>();
+    EXPECT_EQ(merge.record.siblings.size(), 2U);
+    EXPECT_FALSE(merge.deletes);
+  }
+};
+
+TEST_F(RetriedWriteTest, ADeleteIsAcknowledgedOnlyOnceTheEarlierTryCanCoverNoMore) {
+  begin_retry();
+  const Instant earlier_over = at_.now + put_.earlier_left;
+  find(take<msg::FindPut>().id, record_of(1));
+  ASSERT_EQ(store_merges(), std::nullopt);
+  ASSERT_EQ(actions_.wake_at, earlier_over);
+  at_.now = earlier_over;
+  machine_->on_tick(at_, &next());
+  EXPECT_EQ(answer(), Answer::ok);
+}
+
+TEST_F(RetriedWriteTest, APutWaitsOnlyWhileALiveReplicaLacksIt) {
+  put_.tombstone = false;
+  for (const bool is_dead : {false, true}) {
+    next();
+    begin_retry();
+    const msg::RequestId first = take<msg::FindPut>().id;
+    const msg::RequestId last = std::get<msg::FindPut>(actions_.to_nodes.back().message).id;
+    if (is_dead) machine_->on_not_sent(last, at_, &next());
+    find(first, record_of(1));
+    ASSERT_EQ(actions_.to_nodes.size(), 3U);
+    const ToNode third = actions_.to_nodes.back();
+    actions_.to_nodes.pop_back();
+    ASSERT_EQ(store_merges().has_value(), is_dead);
+    if (!is_dead) {
+      next().to_nodes.push_back(third);
+      store_merges();
+    }
+    EXPECT_EQ(answer(), Answer::ok);
+  }
+}
+
+TEST_F(RetriedWriteTest, ADeleteDoesNotWaitIfEveryReplicaRefusesTheEarlierTry) {
+  begin_retry();
+  for (const ToNode& request : std::vector(actions_.to_nodes)) {
+    msg::PutFound no;
+    no.id = std::get<msg::FindPut>(request.message).id;
+    no.known = msg::PutKnown::no;
+    machine_->on_answer(no, at_, &next());
+  }
+  const auto mint = take<msg::Mint>();
+  msg::MintMade minted = made(mint.id);
+  minted.record = record_of(mint.attempt);
+  machine_->on_answer(minted, at_, &next());
+  EXPECT_EQ(store_merges(), Answer::ok);
+}
+
+TEST_F(RetriedWriteTest, ADeleteCoversTheValuesBesideTheTombstoneThatItFinds) {
+  begin_retry();
+  find(take<msg::FindPut>().id, with_later_value(record_of(1)));
+  const auto merge = take<msg::Merge>();
+  ASSERT_EQ(merge.record.siblings.size(), 1U);
+  EXPECT_TRUE(merge.record.siblings[0].tombstone);
+  EXPECT_TRUE(merge.deletes);
+}
+
+TEST_F(RetriedWriteTest, ATryThatFindsALaterTrysTombstoneCoversNothing) {
+  begin();
+  msg::MintMade repeated = made(take<msg::Mint>().id);
+  repeated.repeated = true;
+  repeated.record = with_later_value(record_of(msg::kAttemptsPerTry + 1));
+  machine_->on_answer(repeated, at_, &next());
+  expect_to_cover_nothing();
+}
+
+TEST_F(RetriedWriteTest, ATryThatFindsTheTombstoneAfterItsDeadlineCoversNothing) {
+  begin_retry();
+  const msg::RequestId search = take<msg::FindPut>().id;
+  at_.now += put_.time_left;
+  find(search, with_later_value(record_of(1)));
+  expect_to_cover_nothing();
+}
+
 TEST_F(PutMachineTest, NothingIsMintedWhereTheClockIsNotKnown) {
   Routing stranger(1, {});
   stranger.on_view(ring_.publish());
