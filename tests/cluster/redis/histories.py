@@ -68,6 +68,11 @@ class Client:
         except (OSError, EOFError):
             self.connection = None
             return None
+        # EXEC repeats the error of a whole transaction for each of its commands.
+        if command == ("EXEC",) and reply[0] == "*" and reply[1] != b"-1" and reply[1][0][0] == "-":
+            if len(set(reply[1])) > 1:
+                faults.append(f"EXEC has failed in part: {reply[1]}")
+            reply = reply[1][0]
         if reply[0] != "-":
             progress.write(b"\n")
         elif (not reply[1].startswith((b"UNKNOWN", b"TRYAGAIN", b"UNAVAILABLE"))
