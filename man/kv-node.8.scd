@@ -48,7 +48,8 @@ lost. Gets and deletes still work, also after a restart, because kv-node release
 
 In case another program takes that space, kv-node also keeps 16 log segments of 256 KiB. While the disk stays full, it uses one
 for each start and for about every thousand deletes, and refuses writes over 128 KiB. When all are used, deletes fail until 4 MiB
-are free. They are replaced once 8 MiB are free.
+are free. After a keyspace is dropped, all but eight give their space to the flush that frees the keyspace's. They are replaced
+once 8 MiB are free.
 
 On a file system that cannot reserve space, such as ZFS, kv-node keeps no such segments, and a snapshot keeps the space of
 _reserve_ from returning. On a copy-on-write file system such as btrfs, a full disk can also cause a *FAILED SYNC*.

@@ -12,9 +12,9 @@
 // that did not fit, neither the log nor what is deleted would ever leave the disk.
 //
 // Another program may take what the file gives up, and the commit log needs a new segment after
-// each start. So a further quarter of `bytes` is kept in small segments, which are never given up:
-// the log renames one when nothing else fits (log_segment_pool.h). Missing ones are made whenever
-// ½ × bytes are free.
+// each start. So a further quarter of `bytes` is kept in small segments. The log renames one when
+// nothing else fits (log_segment_pool.h), and the engine removes some to flush a dropped range.
+// Missing ones are made whenever ½ × bytes are free.
 //
 // Lives on the loop's thread, and looks beside it.
 #pragma once

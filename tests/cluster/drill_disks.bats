@@ -195,11 +195,17 @@ END
   kv-cluster stop 2 kv-node
   mv "$(data 2)/node" node
   mkdir "$(data 2)/node"
-  unshare -rm sh -c 'mount -t tmpfs -o size=80m,mode=700 disk "$0" && cp -r node/. "$0" &&
+  unshare -rm sh -c 'mount -t tmpfs -o size=140m,mode=700 disk "$0" && cp -r node/. "$0" &&
     kv-cluster start 2 kv-node' "$(data 2)/node" 3>&-
   kv-keyspace create big
-  put_big big 20
-  cat /dev/zero >"/proc/$(pid_of 2 kv-node)/root$(data 2)/node/other" || true
+  # A kv-node without its reserve takes values again only once 32 MiB are free.
+  put_big big 30
+  local disk
+  disk=/proc/$(pid_of 2 kv-node)/root$(data 2)/node
+  # Another program takes all space, and then also what the kv-node releases.
+  fill_disk() { ! cat /dev/zero >>"$disk/other" 2>/dev/null; }
+  await 30 eval 'fill_disk && [[ ! -s $disk/reserve ]]'
+  fill_disk
   assert_named 1 'the disk of member 2 is full'
   by_hand() { kv-keyspace drop big --yes || kv-wait --settled --timeout 1s || true; }
   follow_advice 'df -h'

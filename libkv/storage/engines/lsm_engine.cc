@@ -19,6 +19,8 @@ namespace {
 
 /// Only tests have smaller ones, which want many tables of little data.
 constexpr uint64_t kSmallMemtableBytes = 1u << 20;
+/// So many reserved segments stay for deletes when a flush gets the space of the others.
+constexpr size_t kReservedSegmentsKept = 8;
 
 CompactionOptions compaction_options(const EngineOptions& options) {
   CompactionOptions result;
@@ -252,6 +254,11 @@ void LsmEngine::flush_failed(std::shared_ptr<Flush> ended) {
       Lane::background, [ended = std::move(ended)] {}, [] {});
   // Where the log has more spares than the one that it would make again at once, it has room.
   if (error.kind == ErrorKind::no_space && log_.remove_spares(1)) return start_work();
+  // The space of a dropped range returns only after a flush, which needs a little space itself.
+  const auto has_drops = [](const auto& memtable) { return !memtable->drops().empty(); };
+  if (flush_lacks_room_ &&
+      (has_drops(view_->active) || std::ranges::any_of(view_->waiting, has_drops)))
+    log_.remove_reserved_segments(kReservedSegmentsKept);
   rest_if_undone(error);
   room_made();
 }

@@ -277,6 +277,12 @@ bool CommitLog::remove_spares(size_t keep) {
   return true;
 }
 
+void CommitLog::remove_reserved_segments(size_t keep) {
+  // On the log's lane, none of them can be on its way to becoming a segment.
+  tasks_.run(
+      Lane::log_sync, [pool = pool_, keep] { (void)pool->keep_reserved(keep); }, [] {});
+}
+
 Status CommitLog::drain() {
   end_turn();
   sync();

@@ -113,6 +113,8 @@ class CommitLog {
   void free_buffers() { forming_.free_buffers(); }
   /// Keeps so many spare segments. False: there are no more.
   bool remove_spares(size_t keep);
+  /// Gives the space of all but `keep` reserved segments (log_segment_pool.h) to the file system.
+  void remove_reserved_segments(size_t keep);
 
   /// Returns when everything appended is synced, or with the failure.
   Status drain();

@@ -53,6 +53,14 @@ Status LogSegmentPool::keep_spares(size_t count) {
   return status;
 }
 
+Status LogSegmentPool::keep_reserved(size_t count) {
+  KV_ASSIGN(std::vector<std::string> names, files_.list(directory_));
+  std::erase_if(names, [](const std::string& name) { return !numbered_file(name, ".reserve"); });
+  if (names.size() <= count) return {};
+  for (size_t i = count; i < names.size(); ++i) KV_TRY(files_.remove(directory_ + "/" + names[i]));
+  return files_.sync_directory(directory_);
+}
+
 bool LogSegmentPool::take(Spare* spare) {
   const std::lock_guard lock(mutex_);
   if (spares_.empty()) return false;

@@ -36,6 +36,8 @@ class LogSegmentPool {
   uint64_t reserve_bytes() const { return reserve_bytes_; }
   /// Removes all others. Errors: io; they are spares no longer.
   Status keep_spares(size_t count);
+  /// Removes all other reserved segments. REQUIRES: open_as() is not running. Errors: io.
+  Status keep_reserved(size_t count);
   /// Whether fresh files are written through. They are until this says otherwise.
   void prewrite(bool yes) { prewrites_.store(yes, std::memory_order_relaxed); }
   /// Makes a fresh spare and syncs it, or finds that a reserved segment can take its place.

@@ -229,6 +229,30 @@ TEST(EngineFullDiskTest, AFlushHasTheRoomOfSpareSegments) {
   run.recover();
 }
 
+TEST(EngineFullDiskTest, OnlyAFlushThatFreesADroppedRangeGetsTheSpaceOfReservedSegments) {
+  FullDiskRun run(1U << 20);
+  StorageWorld& world = run.world;
+  ASSERT_EQ(run.put_many(200, 1), 0);
+  FileSystem& files = world.environment->environment().files;
+  for (int i = 1; i <= 16; ++i)
+    ASSERT_TRUE(
+        (*files.open("data/" + std::to_string(i) + ".reserve", OpenMode::write))->reserve(4096));
+  const auto reserved_segments = [&files] {
+    return std::ranges::count_if(*files.list("data"),
+                                 [](const auto& name) { return name.ends_with(".reserve"); });
+  };
+  world.disk.set_capacity(world.disk.image().used_bytes());
+  wait(world, 10);
+  ASSERT_GT(world.log.count("storage_job_failed"), 0U);
+  EXPECT_EQ(reserved_segments(), 16);
+
+  ASSERT_TRUE(world.engine->drop_range({"k1", "l"}, Durability::always));
+  wait(world, 3);
+  EXPECT_GT(world.engine->stats().flushes, 0U);
+  EXPECT_EQ(reserved_segments(), 8);
+  EXPECT_TRUE(world.get("k0")->value);
+}
+
 /// Since the disk's record began.
 size_t tables_begun(const SimDisk& disk) {
   std::set<std::string> paths;
