@@ -43,8 +43,8 @@ These promises hold for every N, R and W, for sloppy and strict quorums, and for
 
 *Safe to try again*
 	A put remains one write when the client or a coordinator retries it. The coordinator first asks every replica for the put, and
-	reuses it if one has it. A paused replica or coordinator refuses the earlier attempts when it resumes. After a broken connection, a
-	plain put or delete may wait until the earlier try's time is over, a third of the timeout, so that this try cannot remove a
+	reuses it if one has it. A paused replica or coordinator refuses the earlier attempts when it resumes. After a try with an unknown
+	outcome, a plain put or delete may wait until that try's time is over, a third of the timeout, so that it cannot remove a
 	later put. There are two exceptions:
 
 	- If no replica reports the put and some cannot be asked, a strict put ends as *unknown*, but a sloppy put is applied again. A

@@ -48,8 +48,8 @@ lost. Gets and deletes still work, also after a restart, because kv-node release
 
 In case another program takes that space, kv-node also keeps 16 log segments of 256 KiB. While the disk stays full, it uses one
 for each start and for about every thousand deletes, and refuses writes over 128 KiB. When all are used, deletes fail until 4 MiB
-are free. After a keyspace is dropped, all but eight give their space to the flush that frees the keyspace's. They are replaced
-once 8 MiB are free.
+are free. They are replaced once 8 MiB are free. The space of a dropped keyspace or partition returns only after a flush, which
+gets the space of all but eight segments. If the rest of the memtable needs more than those 2 MiB, free space on the file system.
 
 On a file system that cannot reserve space, such as ZFS, kv-node keeps no such segments, and a snapshot keeps the space of
 _reserve_ from returning. On a copy-on-write file system such as btrfs, a full disk can also cause a *FAILED SYNC*.

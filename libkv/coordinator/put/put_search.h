@@ -58,7 +58,7 @@ class PutSearch {
   bool has_said_no(MemberNumber member) const;
   /// The members that have not answered.
   std::vector<MemberNumber> silent() const;
-  /// Returns the number of slots whose reader is dead, and not merely out of reach.
+  /// Counts the slots whose reader is dead: by the map for good, or as a process of this host.
   size_t dead_slots() const;
   std::optional<Instant> wake_at() const;
 

@@ -69,7 +69,7 @@ class Client:
             self.connection = None
             return None
         # EXEC repeats the error of a whole transaction for each of its commands.
-        if command == ("EXEC",) and reply[0] == "*" and reply[1] != b"-1" and reply[1][0][0] == "-":
+        if command == ("EXEC",) and isinstance(reply[1], list) and any(kind == "-" for kind, _ in reply[1]):
             if len(set(reply[1])) > 1:
                 faults.append(f"EXEC has failed in part: {reply[1]}")
             reply = reply[1][0]
