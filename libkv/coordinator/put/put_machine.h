@@ -187,7 +187,7 @@ class PutMachine {
   Sounding sounding_;
   std::unique_ptr<PutSearch> search_;  ///< Null: none runs.
   unsigned searches_ = 0;
-  size_t dead_slots_ = 0;              ///< Any that restart do so with this host's clock.
+  size_t dead_slots_ = 0;              ///< Slots that can restart only on this host.
   bool has_searched_ = false;          ///< And nothing has come to be in doubt since.
   std::vector<MintAttempt> attempts_;  ///< In the order of their numbers.
   Attempt mints_ = 0;

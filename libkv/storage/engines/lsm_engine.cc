@@ -19,7 +19,7 @@ namespace {
 
 /// Only tests have smaller ones, which want many tables of little data.
 constexpr uint64_t kSmallMemtableBytes = 1u << 20;
-/// So many reserved segments stay for deletes when a flush gets the space of the others.
+/// The number of reserved segments that stay for deletes when a flush takes the others' space.
 constexpr size_t kReservedSegmentsKept = 8;
 
 CompactionOptions compaction_options(const EngineOptions& options) {

@@ -278,7 +278,7 @@ bool CommitLog::remove_spares(size_t keep) {
 }
 
 void CommitLog::remove_reserved_segments(size_t keep) {
-  // On the log's lane, none of them can be on its way to becoming a segment.
+  // The removal runs on the log's lane, so that the log cannot rename one of them meanwhile.
   tasks_.run(
       Lane::log_sync, [pool = pool_, keep] { (void)pool->keep_reserved(keep); }, [] {});
 }
