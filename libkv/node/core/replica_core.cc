@@ -44,7 +44,8 @@ Leaves::Hooks ReplicaCore::leaves_hooks() {
                 environment.log.error("leaves_unreadable", {{"placement", partition.placement},
                                                             {"partition", partition.partition},
                                                             {"why", error.what}});
-              }};
+              },
+          .is_disk_full = [this] { return store.refuses_values(); }};
 }
 
 Instant ReplicaCore::remembers_since(const PartitionKey& partition) const {

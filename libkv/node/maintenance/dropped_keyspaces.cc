@@ -14,6 +14,7 @@ namespace kv {
 namespace {
 
 constexpr uint64_t kRangeDropOneIn = 8;
+constexpr int64_t kFullDiskBudgetBytes = int64_t{2} << 20U;
 constexpr size_t kRemovalPageKeys = 256;
 
 /// Returns the partition's ranges between the keyspaces that exist, up to the highest dropped id.
@@ -155,7 +156,8 @@ struct DroppedKeyspaces::Removal {
 
 void DroppedKeyspaces::begin_removal(Records found, std::function<void(const Status&)> done) {
   if (found.empty()) return done({});
-  const auto budget = static_cast<int64_t>(core_.store.engine.stats().raw_bytes / kRangeDropOneIn);
+  auto budget = static_cast<int64_t>(core_.store.engine.stats().raw_bytes / kRangeDropOneIn);
+  if (core_.store.disk_is_full) budget = std::min(budget, kFullDiskBudgetBytes);
   int64_t known = 0;
   for (const auto& [partition, ranges] : found)
     for (const auto& [keyspace, tally] : core_.partitions.tally.of(partition))
@@ -167,7 +169,8 @@ void DroppedKeyspaces::begin_removal(Records found, std::function<void(const Sta
 
 void DroppedKeyspaces::list_page(const RemovalPointer& removal) {
   if (core_.store.stopping) return;
-  if (removal->left.empty() || removal->has_failed || removal->budget_bytes <= 0) {
+  if (removal->left.empty() || removal->has_failed || removal->budget_bytes <= 0 ||
+      core_.store.engine.uses_reserved_segments()) {
     const Status dropped = drop_ranges(std::move(removal->left));
     if (dropped)
       core_.environment.log.info("dropped_keyspaces_removed",

@@ -7,7 +7,8 @@
 // A keyspace has a range in every partition, between those of the others. Dropping the ranges makes
 // the engine rewrite the tables around them, and the Merkle trees must be built again from all
 // data. That pays only if the keyspace has an eighth of the member's bytes. A smaller one is
-// removed key by key, which leaves the other keyspaces alone.
+// removed key by key, which leaves the other keyspaces alone. On a full disk, only a very small one
+// is, because a removal for each key would use up the space that is kept for deletes.
 //
 // Lives on the loop's thread, and searches on Lane::read.
 #pragma once

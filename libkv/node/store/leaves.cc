@@ -141,6 +141,13 @@ void Leaves::rebuild(const PartitionKey& partition) {
   set_partitions(partition_bits_, all);
 }
 
+void Leaves::note_drop(const KeyRange& range) {
+  const std::optional<PartitionKey> partition = partition_of_key(range.from);
+  if (!partition) return;
+  const KeyRange rows = partition_range(Space::leaf, *partition);
+  if (range.from == rows.from && range.to == rows.to) written_.erase(*partition);
+}
+
 void Leaves::add_to_trees(Partition& partition, const Change& change) {
   if (!KV_PLANTED(leaf_row_left_behind)) partition.stale.add(change.leaf);
   for (auto* tree : {&partition.tree, &partition.fresh}) {
@@ -486,10 +493,15 @@ LeafRows::Changed Leaves::Stale::take(const MerkleTree& tree) {
   return leaves;
 }
 
+bool Leaves::may_store(const PartitionKey& key, const Partition& partition) const {
+  return partition.tree && !ingests_.contains(key) &&
+         (partition.is_stored || !hooks_.is_disk_full());
+}
+
 std::shared_ptr<const FlushRows> Leaves::rows_for_flush(Sequence last) {
   auto rows = std::make_shared<LeafRows>(last);
   for (auto& [key, partition] : partitions_) {
-    if (!partition.tree || ingests_.contains(key)) continue;
+    if (!may_store(key, partition)) continue;
     rows->add(key, partition.stale.take(*partition.tree));
     partition.is_stored = true;
     written_.insert(key);
@@ -501,8 +513,7 @@ std::shared_ptr<const FlushRows> Leaves::rows_for_flush(Sequence last) {
 bool Leaves::are_worth_a_flush() const {
   uint64_t keys = 0;
   for (const auto& [key, partition] : partitions_)
-    if (partition.tree && !partition.is_stored && !ingests_.contains(key))
-      keys += partition.tree->keys();
+    if (!partition.is_stored && may_store(key, partition)) keys += partition.tree->keys();
   return keys >= limits::leaves_worth_a_flush;
 }
 

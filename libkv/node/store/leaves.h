@@ -42,6 +42,9 @@ class Leaves {
     std::function<void(const PartitionKey&, const Error&)> unreadable;
     /// The rows of its leaves could not be read, and so its data are.
     std::function<void(const PartitionKey&, const Error&)> rows_unreadable;
+    /// Returns true while the disk is full. A tree that is not stored yet then waits, because its
+    /// rows could keep the flush that frees space from fitting.
+    std::function<bool()> is_disk_full;
   };
 
   Leaves(Engine& engine, LaneTasks& tasks, Hooks hooks);
@@ -85,6 +88,10 @@ class Leaves {
   void end_ingest(const PartitionKey& partition);
   /// Computes the tree from the data again. REQUIRES: its rows have no mark.
   void rebuild(const PartitionKey& partition);
+  /// Call it when the engine has dropped a range. If those were a partition's rows, its next tree
+  /// stores only the leaves that have keys, and needs no removal for each of the others.
+  /// REQUIRES: set_partitions() has left out that partition.
+  void note_drop(const KeyRange& range);
 
   enum class State { unknown, building, ready, unreadable };
   State state(const PartitionKey& partition) const;
@@ -164,6 +171,7 @@ class Leaves {
   void became_ready(Partition* partition, const MerkleTree& scanned);
   void became_unreadable(const PartitionKey& key, Partition* partition, const Error& error);
   void strike_marks(const PartitionKey& key, Partition* partition);
+  bool may_store(const PartitionKey& key, const Partition& partition) const;
   std::shared_ptr<const FlushRows> rows_for_flush(Sequence last);
   bool are_worth_a_flush() const;
 

@@ -58,6 +58,7 @@ Status ReplicaStore::drop(const std::vector<KeyRange>& ranges) {
   for (const KeyRange& range : ranges) {
     const auto done = durable.drop_range(range, durability);
     if (!done) return fail(done.error());
+    leaves.note_drop(range);
   }
   return {};
 }

@@ -47,9 +47,11 @@ class FakeEngine final : public Engine {
   /// What the block of each damaged key may hold; absent: that key alone.
   std::optional<KeyRange> damaged_block;
   std::optional<ErrorKind> refuse_with;
+  bool is_on_reserved_segments = false;
   int syncs_asked = 0;
   int lookups_of_many = 0;
   int turns_begun = 0;
+  size_t rows_removed_by_flushes = 0;
   std::vector<std::string> iterated;  ///< Where each iterator began.
   Instant room = Instant::min();      ///< When the next write may come.
 
@@ -69,6 +71,7 @@ class FakeEngine final : public Engine {
         rows_[std::string(key)] = std::string(*value);
       } else {
         rows_.erase(std::string(key));
+        ++rows_removed_by_flushes;
       }
       return {};
     };
@@ -158,6 +161,7 @@ class FakeEngine final : public Engine {
     for (const auto& [key, value] : rows_) stats.raw_bytes += key.size() + value.size();
     return stats;
   }
+  [[nodiscard]] bool uses_reserved_segments() const override { return is_on_reserved_segments; }
   const RecoveryReport& recovery() const override { return report_; }
   Status close() override {
     sync_now();

@@ -330,6 +330,94 @@ TEST_F(LeavesTest, APartitionThatWasAwayHasThemAsItLeft) {
   EXPECT_EQ(replica->counters().keys, 50u);
 }
 
+class LeavesAfterDropTest : public LeavesTest {
+ protected:
+  /// Writes 100 keys that stay, and `count` keys of the keyspace that will be dropped.
+  void write_both_keyspaces(int count, size_t value_bytes = 1) {
+    open();
+    const std::string value(value_bytes, 'v');
+    for (int i = 0; i < 100; ++i) mint("k" + std::to_string(i), value);
+    for (int i = 0; i < count; ++i) {
+      msg::Merge other = merge_of("k" + std::to_string(i), foreign(2, 1, value));
+      other.keyspace = kOtherKeyspace;
+      merge(other);
+    }
+    engine->flush();
+  }
+  static MapPointer map_after_drop() {
+    ClusterMap map = make_map(6);
+    std::erase_if(map.keyspaces, [](const Keyspace& each) { return each.id == kOtherKeyspace; });
+    map.dropped = {kOtherKeyspace};
+    return share(std::move(map));
+  }
+  void drop_keyspace() {
+    replica->set_map(map_after_drop());
+    run();
+    ASSERT_EQ(replica->counters().keys, 100U);
+  }
+  [[nodiscard]] size_t leaf_rows() const {
+    const KeyRange range = space_range(Space::leaf);
+    const auto& rows = engine->rows();
+    return static_cast<size_t>(
+        std::distance(rows.lower_bound(range.from), rows.lower_bound(range.to)));
+  }
+  /// Drops the keyspace. Only a drop of ranges takes the stored leaves with it.
+  bool drops_as_ranges() {
+    const size_t before = leaf_rows();
+    drop_keyspace();
+    return leaf_rows() < before;
+  }
+  void expect_right_trees_after_a_crash() {
+    crash_and_open(map_after_drop());
+    EXPECT_EQ(replica->counters().keys, 100U);
+    EXPECT_EQ(told_leaves(), computed_leaves());
+  }
+};
+
+// A removal for each empty leaf would take megabytes, which a full disk does not have.
+TEST_F(LeavesAfterDropTest, OnlyLeavesWithKeysAreStored) {
+  write_both_keyspaces(100);
+  drop_keyspace();
+  engine->flush();
+  EXPECT_EQ(engine->rows_removed_by_flushes, 0U);
+  expect_right_trees_after_a_crash();
+}
+
+TEST_F(LeavesAfterDropTest, OnAFullDiskTheNewTreesAreStoredOnlyOnceThereIsRoom) {
+  write_both_keyspaces(100);
+  replica->note_full_disk(true);
+  drop_keyspace();
+  engine->flush();
+  EXPECT_EQ(leaf_rows(), 0U);
+  replica->note_full_disk(false);
+  engine->flush();
+  EXPECT_EQ(replica->counters().trees_stored, 4U);
+  expect_right_trees_after_a_crash();
+}
+
+TEST_F(LeavesAfterDropTest, AKeyspaceUnderAnEighthIsRemovedKeyByKey) {
+  write_both_keyspaces(10, 250'000);
+  EXPECT_FALSE(drops_as_ranges());
+}
+
+TEST_F(LeavesAfterDropTest, OnAFullDiskItIsDroppedAsRanges) {
+  write_both_keyspaces(10, 250'000);
+  replica->note_full_disk(true);
+  EXPECT_TRUE(drops_as_ranges());
+}
+
+TEST_F(LeavesAfterDropTest, OnAFullDiskAVerySmallKeyspaceIsStillRemovedKeyByKey) {
+  write_both_keyspaces(10);
+  replica->note_full_disk(true);
+  EXPECT_FALSE(drops_as_ranges());
+}
+
+TEST_F(LeavesAfterDropTest, NoReservedSegmentIsSpentOnRemovingKeyByKey) {
+  write_both_keyspaces(10);
+  engine->is_on_reserved_segments = true;
+  EXPECT_TRUE(drops_as_ranges());
+}
+
 TEST_F(LeavesTest, EachPartitionIsReadThroughInTime) {
   open();
   for (int i = 0; i < 20; ++i) mint("k" + std::to_string(i), "v");
