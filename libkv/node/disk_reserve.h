@@ -13,7 +13,7 @@
 //
 // Another program may take what the file gives up, and the commit log needs a new segment after
 // each start. So a further quarter of `bytes` is kept in small segments. The log renames one when
-// nothing else fits (log_segment_pool.h), and the engine removes some to flush a dropped range.
+// nothing else fits (log_segment_pool.h), and the engine removes some to free a dropped range.
 // Missing ones are made whenever ½ × bytes are free.
 //
 // Lives on the loop's thread, and looks beside it.

@@ -189,28 +189,62 @@ END
   assert_nothing_is_lost
 }
 
-@test "drill: a disk is full, and a keyspace is dropped" {
-  unshare -rm true 2>/dev/null || skip 'needs a mount namespace'
-  start_drill 3
-  kv-cluster stop 2 kv-node
-  mv "$(data 2)/node" node
-  mkdir "$(data 2)/node"
-  unshare -rm sh -c 'mount -t tmpfs -o size=140m,mode=700 disk "$0" && cp -r node/. "$0" &&
-    kv-cluster start 2 kv-node' "$(data 2)/node" 3>&-
-  kv-keyspace create big
-  # A kv-node without its reserve takes values again only once 32 MiB are free.
-  put_big big 30
+# move_to_small_disk MEMBER MEGABYTES: restarts its kv-node on a file system of that size.
+move_to_small_disk() {
+  kv-cluster stop "$1" kv-node
+  mv "$(data "$1")/node" node
+  mkdir "$(data "$1")/node"
+  unshare -rm sh -c 'mount -t tmpfs -o "size=$2m,mode=700" disk "$0" && cp -r node/. "$0" &&
+    kv-cluster start "$1" kv-node' "$(data "$1")/node" "$1" "$2" 3>&-
+}
+
+# drop_on_full_disk MEMBER: another program takes all space, and then also what the kv-node releases.
+# The operator drops the keyspace big. The drop must free 32 MiB, because the kv-node has lost its reserve.
+drop_on_full_disk() {
   local disk
-  disk=/proc/$(pid_of 2 kv-node)/root$(data 2)/node
-  # Another program takes all space, and then also what the kv-node releases.
+  disk=/proc/$(pid_of "$1" kv-node)/root$(data "$1")/node
   fill_disk() { ! cat /dev/zero >>"$disk/other" 2>/dev/null; }
   await 30 eval 'fill_disk && [[ ! -s $disk/reserve ]]'
   fill_disk
-  assert_named 1 'the disk of member 2 is full'
+  assert_named 1 "the disk of member $1 is full"
   by_hand() { kv-keyspace drop big --yes || kv-wait --settled --timeout 1s || true; }
   follow_advice 'df -h'
-  kv-put --w all --keyspace strict k001 value
   assert_nothing_is_lost
+  pairs 30 value | kv-put --tsv --w all --keyspace strict
+}
+
+@test "drill: a disk is full, and a keyspace is dropped" {
+  unshare -rm true 2>/dev/null || skip 'needs a mount namespace'
+  start_drill 3
+  move_to_small_disk 2 140
+  kv-keyspace create big
+  put_big big 30
+  drop_on_full_disk 2
+}
+
+# The keyspace big shares its tables with the others, so no table can simply be removed.
+start_with_shared_tables() {
+  unshare -rm true 2>/dev/null || skip 'needs a mount namespace'
+  start_cluster 5 --encrypted --partitions 16
+  fill_keyspaces
+  move_to_small_disk 2 220
+  kv-keyspace create big
+  put_big big 60
+  kv-wait --idle
+}
+
+@test "drill: a disk is full, and a keyspace that shares its tables is dropped" {
+  start_with_shared_tables
+  drop_on_full_disk 2
+}
+
+@test "drill: a disk is full, and a keyspace that shares its tables is dropped while a client writes" {
+  start_with_shared_tables
+  kv-keyspace create load
+  kv-bench --keyspace load --workload put --records 100 --clients 1 --rate 20 --seconds 250 >bench 2>&1 3>&- &
+  helpers+=($!)
+  drop_on_full_disk 2
+  kill -0 "${helpers[@]}"
 }
 
 @test "drill: a member joins whose disk is too small" {

@@ -39,6 +39,7 @@ Status Flush::write() {
     const auto write_row = [&](BytesView key, const std::optional<BytesView>& value) -> Status {
       KV_TRY(write_entries(entries.get(), masks.get(), key));
       while (entries->valid() && entries->entry().key == key) entries->next();
+      if (is_overwritten(key)) return {};
       const EntryKind kind = value ? EntryKind::value : EntryKind::removal;
       return output_.add({key, flushed(), kind, value.value_or(BytesView())});
     };

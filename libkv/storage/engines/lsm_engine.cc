@@ -19,7 +19,7 @@ namespace {
 
 /// Only tests have smaller ones, which want many tables of little data.
 constexpr uint64_t kSmallMemtableBytes = 1u << 20;
-/// The number of reserved segments that stay for deletes when a flush takes the others' space.
+/// The number of reserved segments that stay for deletes when a drop takes the others' space.
 constexpr size_t kReservedSegmentsKept = 8;
 
 CompactionOptions compaction_options(const EngineOptions& options) {
@@ -347,7 +347,12 @@ void LsmEngine::compaction_failed(std::shared_ptr<Compaction> ended) {
   const Error& error = ended->status().error();
   if (!ended->plan().is_of_sweep || !ended->asked_in_vain())
     job_failed("compaction", error, ended->is_in_doubt());
-  if (error.kind != ErrorKind::no_space) rest_if_undone(error);
+  if (error.kind != ErrorKind::no_space) {
+    rest_if_undone(error);
+  } else if (!ended->asked_in_vain() && !view_->version->drops().empty()) {
+    // A dropped range that shares a table returns its space only once the rest is rewritten.
+    log_.remove_reserved_segments(kReservedSegmentsKept);
+  }
   // What it wrote goes with it, which takes a file system its time.
   tasks_.run(
       Lane::background, [ended = std::move(ended)] {}, [] {});

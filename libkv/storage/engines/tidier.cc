@@ -42,7 +42,7 @@ void Tidier::tidy_on_tick(Instant now) {
   }
   if (!tidy_at_ || now < *tidy_at_) return;
   if (engine_.is_resting() || !log_.is_sound()) {
-    tidy_at_ = now + options_.idle_after;
+    tidy_at_ = now + (wants_room_ ? limits::disk_full_retry_interval : options_.idle_after);
   } else if (engine_.is_flushing() || compactor_.is_running() || tidy_one_thing()) {
     tidy_at_ = std::max(now + limits::tidy_interval, compactor_.paused_until());
   } else {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "libkv/base/planted.h"
+#include "libkv/storage/levels/drop_plans.h"
 
 namespace kv {
 
@@ -312,7 +313,8 @@ std::optional<CompactionPlan> CompactionPicker::pick_prune(const Version& versio
     for (size_t upper = 1; upper < level; ++upper)
       if (auto run = version.overlapping(upper, info.first_key, info.last_key); !run.empty())
         plan.above.push_back(std::move(run));
-    return !plan.above.empty() && is_readable(number) ? std::optional(plan) : std::nullopt;
+    const bool may_shrink = !plan.above.empty() || may_be_masked(version, info);
+    return may_shrink && is_readable(number) ? std::optional(plan) : std::nullopt;
   }
   return std::nullopt;
 }

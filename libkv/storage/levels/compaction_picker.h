@@ -60,7 +60,8 @@ class CompactionPicker {
   /// The next step of merging all tables that have a sequence up to `through` into the deepest
   /// level.
   std::optional<CompactionPlan> pick_sweep(const Version& version, Sequence through) const;
-  /// Prunes the table of this number. Returns nothing if it has gone, or nothing newer overlaps it.
+  /// Prunes the table of this number. Returns nothing if it has gone, or if neither a newer table
+  /// nor a drop overlaps it.
   std::optional<CompactionPlan> pick_prune(const Version& version, uint64_t number) const;
   /// Returns true if a merge of the two frees as much as is wanted, were each entry of `upper` a
   /// newer version of one below. Only much shorter ones can: those of deleted records are.

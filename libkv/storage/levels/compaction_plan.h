@@ -34,7 +34,7 @@ enum class CompactionKind {
   gather,   ///< `upper`, of level 0, into larger tables of level 0: they cannot sink.
   discard,  ///< `upper`, of any level, leaves unread: dropped ranges mask it. It may be empty.
   rewrite,  ///< `upper`, one table below level 0, into its own level, without what is masked.
-  prune,    ///< `upper`, one table, into its own level, without what the tables `above` replace.
+  prune,    ///< `upper`, one table, into its own level, without what is masked or replaced.
 };
 
 struct CompactionPlan {

@@ -28,6 +28,11 @@ bool may_mask(const Version& version, const RangeDrop& drop) {
                         [&](const TablePtr& table) { return may_mask_in(table->info(), drop); });
 }
 
+bool may_be_masked(const Version& version, const TableInfo& info) {
+  return std::ranges::any_of(version.drops(),
+                             [&info](const RangeDrop& drop) { return may_mask_in(info, drop); });
+}
+
 std::vector<Sequence> obsolete_drops(const Version& version, const std::vector<TablePtr>& removed,
                                      const std::vector<TableInfo>& added) {
   std::vector<Sequence> obsolete;
@@ -67,11 +72,8 @@ std::optional<CompactionPlan> plan_discard(const Version& version) {
 }
 
 bool is_level0_masked(const Version& version, const std::function<bool(uint64_t)>& has_stayed) {
-  const std::vector<TablePtr>& tables = version.level(0);
-  return std::any_of(version.drops().begin(), version.drops().end(), [&](const RangeDrop& drop) {
-    return std::any_of(tables.begin(), tables.end(), [&](const TablePtr& table) {
-      return !has_stayed(table->info().number) && may_mask_in(table->info(), drop);
-    });
+  return std::ranges::any_of(version.level(0), [&](const TablePtr& table) {
+    return !has_stayed(table->info().number) && may_be_masked(version, table->info());
   });
 }
 

@@ -17,6 +17,9 @@ namespace kv {
 /// Whether a table may hold entries that the drop masks.
 bool may_mask(const Version& version, const RangeDrop& drop);
 
+/// Returns true if one of the version's drops may mask entries of this table.
+bool may_be_masked(const Version& version, const TableInfo& info);
+
 /// Of the version's drops those that mask nothing in it any more, once it is without `removed` and
 /// with `added`, or nothing that newer ones do not mask as well. Ascending.
 std::vector<Sequence> obsolete_drops(const Version& version, const std::vector<TablePtr>& removed,

@@ -1,8 +1,10 @@
 // A disk, or a manifest, without room for a while: writes are refused, and it recovers by itself.
 // (That every other call may fail too is the proof of tests/crash/call_failures.)
 #include <algorithm>
+#include <memory>
 #include <set>
 #include <string>
+#include <utility>
 
 #include <gtest/gtest.h>
 
@@ -229,28 +231,98 @@ TEST(EngineFullDiskTest, AFlushHasTheRoomOfSpareSegments) {
   run.recover();
 }
 
-TEST(EngineFullDiskTest, OnlyAFlushThatFreesADroppedRangeGetsTheSpaceOfReservedSegments) {
-  FullDiskRun run(1U << 20);
-  StorageWorld& world = run.world;
-  ASSERT_EQ(run.put_many(200, 1), 0);
+void make_reserved_segments(StorageWorld& world) {
   FileSystem& files = world.environment->environment().files;
   for (int i = 1; i <= 16; ++i)
     ASSERT_TRUE(
         (*files.open("data/" + std::to_string(i) + ".reserve", OpenMode::write))->reserve(4096));
-  const auto reserved_segments = [&files] {
-    return std::ranges::count_if(*files.list("data"),
-                                 [](const auto& name) { return name.ends_with(".reserve"); });
-  };
+}
+
+auto reserved_segments(StorageWorld& world) {
+  return std::ranges::count_if(*world.environment->environment().files.list("data"),
+                               [](const auto& name) { return name.ends_with(".reserve"); });
+}
+
+TEST(EngineFullDiskTest, OnlyAFlushThatFreesADroppedRangeGetsTheSpaceOfReservedSegments) {
+  FullDiskRun run(1U << 20);
+  StorageWorld& world = run.world;
+  ASSERT_EQ(run.put_many(200, 1), 0);
+  make_reserved_segments(world);
   world.disk.set_capacity(world.disk.image().used_bytes());
   wait(world, 10);
   ASSERT_GT(world.log.count("storage_job_failed"), 0U);
-  EXPECT_EQ(reserved_segments(), 16);
+  EXPECT_EQ(reserved_segments(world), 16);
 
   ASSERT_TRUE(world.engine->drop_range({"k1", "l"}, Durability::always));
   wait(world, 3);
   EXPECT_GT(world.engine->stats().flushes, 0U);
-  EXPECT_EQ(reserved_segments(), 8);
+  EXPECT_EQ(reserved_segments(world), 8);
   EXPECT_TRUE(world.get("k0")->value);
+}
+
+// The flush of a drop alone writes no table, so it succeeds without space.
+TEST(EngineFullDiskTest, TheRewriteAfterADropGetsTheSpaceOfReservedSegments) {
+  FullDiskRun run(1U << 20);
+  StorageWorld& world = run.world;
+  ASSERT_EQ(run.put_many(200, 1), 0);
+  wait(world, 10);
+  ASSERT_EQ(world.engine->stats().sstables, 1U);
+  const uint64_t before = world.engine->stats().raw_bytes;
+  make_reserved_segments(world);
+  world.disk.set_capacity(world.disk.image().used_bytes());
+  ASSERT_TRUE(world.engine->drop_range({"k1", "l"}, Durability::always));
+  wait(world, 30);
+  EXPECT_EQ(reserved_segments(world), 8);
+  EXPECT_LT(world.engine->stats().raw_bytes, before / 10);
+  EXPECT_TRUE(world.get("k0")->value);
+}
+
+/// About 100 KB of rows from "r1000" on, which do not compress.
+class LargeRows final : public FlushRows {
+ public:
+  [[nodiscard]] Status visit_all(bool /*is_whole*/, const Visit& visit) const override {
+    Random random(1);
+    std::string value(1'000, ' ');
+    for (int i = 0; i < 100; ++i) {
+      for (char& byte : value) byte = static_cast<char>(random.below(256));
+      KV_TRY(visit("r" + std::to_string(1'000 + i), value));
+    }
+    return {};
+  }
+};
+
+TEST(EngineFullDiskTest, AFlushNeedsNoRoomForRowsThatWereDroppedSince) {
+  FullDiskRun run(1U << 20);
+  StorageWorld& world = run.world;
+  std::shared_ptr<const FlushRows> rows = std::make_shared<LargeRows>();
+  world.engine->on_flush({[&rows](Sequence) { return std::exchange(rows, nullptr); }, {}});
+  ASSERT_EQ(run.put_many(200, 1), 0);
+  world.disk.set_capacity(world.disk.image().used_bytes() + 40'000);
+  wait(world, 10);
+  ASSERT_GT(world.log.count("storage_job_failed"), 0U);
+  ASSERT_EQ(world.engine->stats().flushes, 0U);
+
+  ASSERT_TRUE(world.engine->drop_range({"r1001", "s"}, Durability::always));
+  wait(world, 3);
+  EXPECT_GT(world.engine->stats().flushes, 0U);
+  world.disk.set_capacity(std::nullopt);
+  run.reopen();
+  EXPECT_TRUE(world.get("k0")->value);
+  EXPECT_TRUE(world.get("r1000")->value);
+  EXPECT_FALSE(world.get("r1001")->value);
+}
+
+TEST(EngineFullDiskTest, WhileRoomIsWantedTidyingGoesOnSoonAfterAFailedFlush) {
+  FullDiskRun run(1U << 20);
+  StorageWorld& world = run.world;
+  ASSERT_EQ(run.put_many(200, 1), 0);
+  world.disk.set_capacity(world.disk.image().used_bytes());
+  world.engine->want_room(true);
+  world.serve(500ms);
+  ASSERT_GT(world.log.count("storage_job_failed"), 0U);
+  world.disk.set_capacity(std::nullopt);
+  world.serve(2s);
+  EXPECT_FALSE(world.engine->stats().tidying_pending);
 }
 
 /// Since the disk's record began.

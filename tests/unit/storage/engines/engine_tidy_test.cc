@@ -381,6 +381,30 @@ TEST_F(EngineReclaimTest, WhereNoMergeFitsEachTableIsPrunedOnItsOwn) {
   check();
 }
 
+TEST_F(EngineReclaimTest, ATableThatCannotBeRewrittenDoesNotHoldUpOtherDroppedRanges) {
+  world.options.memtable_bytes = 128U << 10U;
+  ASSERT_TRUE(world.open());
+  apply_each("k", 400, 1, 1'000);
+  engine().reclaim_now();
+  const uint64_t before = serve(5s, 0);
+  std::vector<TableInfo> sorted = tables();
+  std::ranges::sort(sorted, {}, &TableInfo::first_key);
+  const auto drop = [this](const KeyRange& range) {
+    history.add(engine().drop_range(range, Durability::always).value(), range);
+    live.erase(live.lower_bound(range.from), live.lower_bound(range.to));
+    world.run_until_idle();
+  };
+  // The first table loses one key. The others keep two, except the last, which serve() overwrites.
+  drop({sorted.front().first_key, sorted.front().first_key + "!"});
+  for (size_t i = 1; i + 1 < sorted.size(); ++i)
+    drop({sorted[i].first_key + "!", sorted[i].last_key});
+  world.disk.set_capacity(used_disk() + sorted.front().file_bytes / 4);
+  engine().want_room(true);
+  EXPECT_LT(serve(10s), before / 4);
+  world.disk.set_capacity(std::nullopt);
+  check();
+}
+
 TEST_F(EngineReclaimTest, ASweepThatDoesNotFitNeitherFillsTheDiskNorFails) {
   world.options.memtable_bytes = 128 << 10;
   ASSERT_TRUE(world.open());
