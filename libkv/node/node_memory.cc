@@ -47,7 +47,8 @@ MemoryWatch::Relief MemoryWatch::on_resident(uint64_t bytes, Instant now) {
   resident_ = bytes;
   const uint64_t wanted = bytes_max_ - std::min(bytes_max_ / 16 * kMarginShare, kMarginMax);
   const uint64_t urgent = wanted + (bytes_max_ - wanted) / 4;
-  const uint64_t growth_max = urgent - std::min(urgent, bytes);
+  // The burst of gets that fills the cache takes about as much again for its reads and answers.
+  const uint64_t growth_max = (urgent - std::min(urgent, bytes)) / 2;
   if (bytes <= wanted) {
     withheld_ -= std::min(withheld_, (wanted - bytes) / kComesBackShare);
     return {withheld_, false, growth_max};

@@ -15,8 +15,8 @@ constexpr uint8_t kAskedMax = 3;
 /// What a block takes beside itself: slots, of which up to three stand for one, its names in the
 /// queues, and what the allocator keeps for it.
 constexpr size_t kBytesBeside = 200;
-/// A smaller one is read again as quickly as it is found.
-constexpr size_t kLentBytesMin = 64u << 10;
+/// A smaller block is read again as quickly as it is found, and its memory comes from the pool.
+constexpr size_t kLargeBytesMin = 64U << 10U;
 
 uint64_t hash_of(BlockCache::Key key) {
   uint64_t mixed = (key.table * 0x9e3779b97f4a7c15u) ^ key.offset;
@@ -42,6 +42,7 @@ std::shared_ptr<const Block> BlockCache::find(Key key) {
 
 void BlockCache::limit_growth(uint64_t bytes) {
   pool_bytes_max_ = BlockPool::instance().reserved_bytes() + bytes;
+  large_bytes_ = 0;
 }
 
 void BlockCache::prefetch(Key key) {
@@ -50,13 +51,16 @@ void BlockCache::prefetch(Key key) {
 }
 
 void BlockCache::insert(Key key, std::shared_ptr<const Block> block, Source source) {
-  if (block->memory_bytes() + kBytesBeside > shard_capacity_.load() ||
-      BlockPool::instance().reserved_bytes() >= pool_bytes_max_.load()) {
-    if (block->memory_bytes() >= kLentBytesMin) lent_.insert(key, block);
+  const size_t bytes = block->memory_bytes();
+  if (bytes + kBytesBeside > shard_capacity_.load() ||
+      BlockPool::instance().reserved_bytes() + large_bytes_.load() >= pool_bytes_max_.load()) {
+    if (bytes >= kLargeBytesMin) lent_.insert(key, block);
     return;
   }
   const uint64_t hash = hash_of(key);
-  shards_[(hash >> 59) % kShards].insert(key, hash, std::move(block), source, shard_capacity_);
+  Shard& shard = shards_[(hash >> 59) % kShards];
+  if (shard.insert(key, hash, std::move(block), source, shard_capacity_) && bytes >= kLargeBytesMin)
+    large_bytes_ += bytes;
 }
 
 std::shared_ptr<const Block> BlockCache::LentBlocks::find(Key key) const {
@@ -112,23 +116,26 @@ std::shared_ptr<const Block> BlockCache::Shard::find(Key key, uint64_t hash) {
   return slot->block;
 }
 
-void BlockCache::Shard::insert(Key key, uint64_t hash, std::shared_ptr<const Block> block,
+bool BlockCache::Shard::insert(Key key, uint64_t hash, std::shared_ptr<const Block> block,
                                Source source, const std::atomic<uint64_t>& capacity) {
   const std::lock_guard lock(mutex_);
   if ((used_ + 1) * 3 > slots_.size() * 2) grow();
   Slot* slot = slot_of(key, hash);
-  if (slot->block != nullptr) return;
+  if (slot->block != nullptr) return false;
   const auto bytes = static_cast<uint32_t>(block->memory_bytes() + kBytesBeside);
   const bool came_back = gone_.recall(hash) || KV_PLANTED(scans_push_out);
   const bool needs_room = newcomer_bytes_ + main_bytes_ + bytes > capacity.load();
-  if (source == Source::page_cache && needs_room && !came_back)
-    return gone_.remember(hash, used_ + 1);
+  if (source == Source::page_cache && needs_room && !came_back) {
+    gone_.remember(hash, used_ + 1);
+    return false;
+  }
   *slot = {key, std::move(block), bytes, 0};
   ++used_;
   (came_back ? main_ : newcomers_).push_back(key);
   (came_back ? main_bytes_ : newcomer_bytes_) += bytes;
   // Read under the lock: whoever lowers it comes to this shard afterwards, or has been here.
   make_room(capacity.load());
+  return true;
 }
 
 void BlockCache::Shard::grow() {

@@ -47,8 +47,8 @@ class BlockCache {
   /// What capacity_bytes() says after resize(bytes): the same for all shards.
   static uint64_t capacity_for(uint64_t bytes) { return bytes / kShards * kShards; }
 
-  /// Admits no block once the BlockPool has grown by `bytes`. Even a full cache makes it grow, if
-  /// the evicted blocks have other sizes than the new ones.
+  /// Admits no block once new ones have taken `bytes` from the BlockPool and the heap. Even a full
+  /// cache takes more, if the evicted blocks have other sizes than the new ones.
   void limit_growth(uint64_t bytes);
 
   std::shared_ptr<const Block> find(Key key);
@@ -64,7 +64,8 @@ class BlockCache {
    public:
     void prefetch(uint64_t hash);
     std::shared_ptr<const Block> find(Key key, uint64_t hash);
-    void insert(Key key, uint64_t hash, std::shared_ptr<const Block> block, Source source,
+    /// Returns true if the block was admitted.
+    bool insert(Key key, uint64_t hash, std::shared_ptr<const Block> block, Source source,
                 const std::atomic<uint64_t>& capacity);
     void resize(uint64_t capacity);
     uint64_t memory_bytes() const;
@@ -106,6 +107,8 @@ class BlockCache {
 
   std::atomic<uint64_t> shard_capacity_;
   std::atomic<uint64_t> pool_bytes_max_{UINT64_MAX};
+  // The large blocks admitted since limit_growth(). The pool leaves such blocks to the heap.
+  std::atomic<uint64_t> large_bytes_{0};
   std::array<Shard, kShards> shards_;
   LentBlocks lent_;
 };

@@ -88,7 +88,7 @@ TEST_F(MemoryWatchTest, WhatTheAllocatorKeepsIsGivenBackNowAndThen) {
 }
 
 TEST_F(MemoryWatchTest, NearTheLimitTheCacheIsEmptiedAndMayNotGrow) {
-  EXPECT_EQ(look().growth_max, 7 * kMiB);
+  EXPECT_EQ(look().growth_max, 7 * kMiB / 2);
   process_.beside = 46 * kMiB;
   EXPECT_EQ(look().growth_max, 0u);
   EXPECT_EQ(process_.resident(), process_.beside);

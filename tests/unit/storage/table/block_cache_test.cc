@@ -43,6 +43,18 @@ TEST(BlockCacheTest, AdmitsNothingWhileItMayNotGrow) {
   }
 }
 
+TEST(BlockCacheTest, LargeBlocksCountTowardsItsGrowth) {
+  constexpr uint64_t kMiB = 1U << 20U;
+  BlockCache cache(256 * kMiB);
+  const auto block = std::make_shared<const Block>(std::string(kMiB, 'b'));
+  for (const uint64_t table : {1U, 2U}) {
+    cache.limit_growth(4 * kMiB);
+    for (uint64_t i = 0; i < 20; ++i)
+      cache.insert({table, i * kMiB}, block, BlockCache::Source::disk);
+    EXPECT_EQ(cache.memory_bytes() / kMiB, 4 * table);
+  }
+}
+
 TEST(BlockCacheTest, GivesWayAndGrowsAgain) {
   BlockCache cache(16 << 16);
   const auto block = std::make_shared<const Block>(std::string(4000, 'b'));
