@@ -37,7 +37,7 @@ fifth of the time, unless half of the data is garbage. On a full disk, 1 % of ga
 table at a time to gain space.
 
 Removing a dropped or emptied keyspace that has an eighth of the member's data or more makes kv-node read the remaining data once.
-On a full disk, so does a keyspace of 2 MiB or more, and any keyspace if no log segment fits.
+On a full disk, this also applies from 2 MiB, and to every keyspace while kv-node uses its reserved log segments.
 
 After five seconds with almost no writes, kv-node flushes a log of several segments, and removes spare segments. Without any
 write, it also merges small tables. *kv-wait --idle* waits for that.
@@ -51,7 +51,7 @@ In case another program takes that space, kv-node also keeps 16 log segments of 
 for each start and for about every thousand deletes, and refuses writes over 128 KiB. When all are used, deletes fail until 4 MiB
 are free. They are replaced once 8 MiB are free. The space of a dropped keyspace or partition returns after a flush, and after
 kv-node has rewritten each table that also holds other data. The flush and these rewrites may use the space of all but eight
-segments. If the other data of the memtable or of those tables needs more than these 2 MiB, free space on the file system.
+segments, at most 2 MiB. If the other data of the memtable, or of each such table, needs more, free space on the file system.
 
 On a file system that cannot reserve space, such as ZFS, kv-node keeps no such segments, and a snapshot keeps the space of
 _reserve_ from returning. On a copy-on-write file system such as btrfs, a full disk can also cause a *FAILED SYNC*.

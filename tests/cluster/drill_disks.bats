@@ -189,15 +189,6 @@ END
   assert_nothing_is_lost
 }
 
-# move_to_small_disk MEMBER MEGABYTES: restarts its kv-node on a file system of that size.
-move_to_small_disk() {
-  kv-cluster stop "$1" kv-node
-  mv "$(data "$1")/node" node
-  mkdir "$(data "$1")/node"
-  unshare -rm sh -c 'mount -t tmpfs -o "size=$2m,mode=700" disk "$0" && cp -r node/. "$0" &&
-    kv-cluster start "$1" kv-node' "$(data "$1")/node" "$1" "$2" 3>&-
-}
-
 # drop_on_full_disk MEMBER: another program takes all space, and then also what the kv-node releases.
 # The operator drops the keyspace big. The drop must free 32 MiB, because the kv-node has lost its reserve.
 drop_on_full_disk() {
@@ -214,9 +205,8 @@ drop_on_full_disk() {
 }
 
 @test "drill: a disk is full, and a keyspace is dropped" {
-  unshare -rm true 2>/dev/null || skip 'needs a mount namespace'
   start_drill 3
-  move_to_small_disk 2 140
+  use_small_disk 2 140m
   kv-keyspace create big
   put_big big 30
   drop_on_full_disk 2
@@ -224,10 +214,9 @@ drop_on_full_disk() {
 
 # The keyspace big shares its tables with the others, so no table can simply be removed.
 start_with_shared_tables() {
-  unshare -rm true 2>/dev/null || skip 'needs a mount namespace'
   start_cluster 5 --encrypted --partitions 16
   fill_keyspaces
-  move_to_small_disk 2 220
+  use_small_disk 2 220m
   kv-keyspace create big
   put_big big 60
   kv-wait --idle
@@ -245,6 +234,7 @@ start_with_shared_tables() {
   helpers+=($!)
   drop_on_full_disk 2
   kill -0 "${helpers[@]}"
+  assert [ "$(kv-scan --count --keyspace load)" -gt 0 ]
 }
 
 @test "drill: a member joins whose disk is too small" {

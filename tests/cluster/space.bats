@@ -37,19 +37,6 @@ metric_sum() {
   kv-metrics | awk -v name="$1{" 'index($1, name) == 1 { sum += $NF } END { printf "%.0f\n", sum }'
 }
 
-# use_small_disk MEMBER SIZE: moves the kv-node's directory to a file system that only the kv-node sees.
-use_small_disk() {
-  unshare -rm true 2>/dev/null || skip 'needs a mount namespace'
-  local directory=$KV_CLUSTER_DIR/member-$1/data/node
-  kv-cluster stop "$1" kv-node
-  mv "$directory" "node-$1"
-  mkdir "$directory"
-  # shellcheck disable=SC2016 # The inner shell expands them.
-  unshare -rm sh -c 'mount -t tmpfs -o size="$2",mode=700 disk "$0" && cp -r "node-$1/." "$0" &&
-    kv-cluster start "$1" kv-node' "$directory" "$1" "$2" 3>&-
-  kv-wait --settled --timeout 60s
-}
-
 # Stores pages until the disk of member 1 is full.
 fill() {
   local batch=0

@@ -88,7 +88,7 @@ class Leaves {
   void end_ingest(const PartitionKey& partition);
   /// Computes the tree from the data again. REQUIRES: its rows have no mark.
   void rebuild(const PartitionKey& partition);
-  /// Call it when the engine has dropped a range. If those were a partition's rows, its next tree
+  /// Call it when the engine has dropped a range. If it held a partition's rows, its next tree
   /// stores only the leaves that have keys, and needs no removal for each of the others.
   /// REQUIRES: set_partitions() has left out that partition.
   void note_drop(const KeyRange& range);

@@ -15,7 +15,7 @@ constexpr uint8_t kAskedMax = 3;
 /// What a block takes beside itself: slots, of which up to three stand for one, its names in the
 /// queues, and what the allocator keeps for it.
 constexpr size_t kBytesBeside = 200;
-/// A smaller block is read again as quickly as it is found, and its memory comes from the pool.
+/// A smaller block is read again as quickly as it is found, and hardly grows the heap.
 constexpr size_t kLargeBytesMin = 64U << 10U;
 
 uint64_t hash_of(BlockCache::Key key) {

@@ -107,7 +107,7 @@ class BlockCache {
 
   std::atomic<uint64_t> shard_capacity_;
   std::atomic<uint64_t> pool_bytes_max_{UINT64_MAX};
-  // The large blocks admitted since limit_growth(). The pool leaves such blocks to the heap.
+  // The large blocks admitted since limit_growth(). Most are too large for the pool.
   std::atomic<uint64_t> large_bytes_{0};
   std::array<Shard, kShards> shards_;
   LentBlocks lent_;

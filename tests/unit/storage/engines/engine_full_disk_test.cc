@@ -138,15 +138,18 @@ TEST(EngineFullDiskTest, OpensForReadsAndRecoversByItself) {
   run.recover();
 }
 
+void make_reserved_segments(StorageWorld& world, int count) {
+  FileSystem& files = world.environment->environment().files;
+  for (int i = 1; i <= count; ++i)
+    ASSERT_TRUE(
+        (*files.open("data/" + std::to_string(i) + ".reserve", OpenMode::write))->reserve(4096));
+}
+
 TEST(EngineFullDiskTest, EachStartOnAFullDiskWritesToAReservedSegment) {
   FullDiskRun run(1u << 20);
   ASSERT_EQ(run.put_many(60, 1), 0);
   constexpr int kSegments = 3;
-  for (int i = 1; i <= kSegments; ++i) {
-    FileSystem& files = run.world.environment->environment().files;
-    const auto file = files.open("data/" + std::to_string(i) + ".reserve", OpenMode::write);
-    ASSERT_TRUE((*file)->reserve(4096));
-  }
+  make_reserved_segments(run.world, kSegments);
   run.world.disk.set_capacity(1);
   for (int i = 0; i < kSegments; ++i) {
     run.reopen();
@@ -162,8 +165,7 @@ TEST(EngineFullDiskTest, EachStartOnAFullDiskWritesToAReservedSegment) {
 TEST(EngineFullDiskTest, ABatchThatFitsNoReservedSegmentDoesNotHoldUpDeletes) {
   FullDiskRun run(1u << 20);
   ASSERT_EQ(run.put_many(60, 1), 0);
-  FileSystem& files = run.world.environment->environment().files;
-  ASSERT_TRUE((*files.open("data/1.reserve", OpenMode::write))->reserve(4096));
+  make_reserved_segments(run.world, 1);
   run.world.disk.set_capacity(1);
   run.reopen();
   WriteBatch large;
@@ -231,23 +233,16 @@ TEST(EngineFullDiskTest, AFlushHasTheRoomOfSpareSegments) {
   run.recover();
 }
 
-void make_reserved_segments(StorageWorld& world) {
-  FileSystem& files = world.environment->environment().files;
-  for (int i = 1; i <= 16; ++i)
-    ASSERT_TRUE(
-        (*files.open("data/" + std::to_string(i) + ".reserve", OpenMode::write))->reserve(4096));
-}
-
 auto reserved_segments(StorageWorld& world) {
   return std::ranges::count_if(*world.environment->environment().files.list("data"),
                                [](const auto& name) { return name.ends_with(".reserve"); });
 }
 
-TEST(EngineFullDiskTest, OnlyAFlushThatFreesADroppedRangeGetsTheSpaceOfReservedSegments) {
+TEST(EngineFullDiskTest, AFlushGetsTheSpaceOfReservedSegmentsOnlyForADroppedRange) {
   FullDiskRun run(1U << 20);
   StorageWorld& world = run.world;
   ASSERT_EQ(run.put_many(200, 1), 0);
-  make_reserved_segments(world);
+  make_reserved_segments(world, 16);
   world.disk.set_capacity(world.disk.image().used_bytes());
   wait(world, 10);
   ASSERT_GT(world.log.count("storage_job_failed"), 0U);
@@ -268,7 +263,7 @@ TEST(EngineFullDiskTest, TheRewriteAfterADropGetsTheSpaceOfReservedSegments) {
   wait(world, 10);
   ASSERT_EQ(world.engine->stats().sstables, 1U);
   const uint64_t before = world.engine->stats().raw_bytes;
-  make_reserved_segments(world);
+  make_reserved_segments(world, 16);
   world.disk.set_capacity(world.disk.image().used_bytes());
   ASSERT_TRUE(world.engine->drop_range({"k1", "l"}, Durability::always));
   wait(world, 30);
@@ -388,6 +383,15 @@ TEST_F(NoRoomToMergeTest, NothingIsWrittenAgainAndAgain) {
   wait(world_, 2);
   EXPECT_GT(merges(), 0u);
   run_.recover();
+}
+
+TEST_F(NoRoomToMergeTest, WithoutADropTheReservedSegmentsStay) {
+  world_.disk.set_capacity(std::nullopt);
+  make_reserved_segments(world_, 16);
+  leave_room(kRoom);
+  wait(world_, 70);
+  ASSERT_GT(tables_begun(world_.disk), 0U);
+  EXPECT_EQ(reserved_segments(world_), 16);
 }
 
 // What comes of a merge may be less than what goes in.
