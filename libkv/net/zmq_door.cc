@@ -164,7 +164,7 @@ std::string ZmqDoor::key_of(zmq::message_t& message) {
   if (user == nullptr) return kNobodysKey;
   std::string_view name(user);
   name.remove_prefix(name.find(' ') + 1);
-  return name == kMember ? "" : parse_key(std::string(name)).value_or(kNobodysKey);
+  return name == kMember ? "" : decode_key(name).value_or(kNobodysKey);
 }
 
 }  // namespace kv

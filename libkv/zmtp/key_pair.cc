@@ -34,7 +34,7 @@ std::string key_text(BytesView key) {
   return text;
 }
 
-Result<std::string> parse_key(BytesView text) {
+Result<std::string> decode_key(BytesView text) {
   std::string key(kKeyBytes, '\0');
   size_t length = 0;
   const char* end = nullptr;
@@ -42,6 +42,11 @@ Result<std::string> parse_key(BytesView text) {
       sodium_hex2bin(raw(key), key.size(), text.data(), text.size(), nullptr, &length, &end);
   if (parsed != 0 || length != kKeyBytes || end != text.data() + text.size())
     return fail(ErrorKind::invalid, "a key has 64 hexadecimal digits");
+  return key;
+}
+
+Result<std::string> parse_key(BytesView text) {
+  KV_ASSIGN(std::string key, decode_key(text));
   // libsodium refuses to encrypt for a point of small order, such as zero.
   const std::string scalar(kKeyBytes, '\1');
   std::string product(kKeyBytes, '\0');

@@ -27,7 +27,10 @@ struct KeyPair {
 KeyPair new_key_pair();
 
 std::string key_text(BytesView key);
-/// invalid, without the text: it may be a secret.
+/// The inverse of key_text(). Errors: invalid, without the text, which may be a secret.
+Result<std::string> decode_key(BytesView text);
+/// Like decode_key(), but also refuses a key that no handshake can use. That costs a Curve25519
+/// multiplication, so call it only for keys that a user has supplied.
 Result<std::string> parse_key(BytesView text);
 /// The pair of a secret key as text. Errors: invalid.
 Result<KeyPair> parse_secret_key(BytesView text);
