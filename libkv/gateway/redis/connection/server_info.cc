@@ -69,7 +69,7 @@ std::vector<std::pair<std::string, Facts>> info_sections(SharedState& shared) {
             {"kv_transactions", to_string(requests.transactions)},
             {"kv_conflicts", to_string(requests.conflicts)},
             {"kv_holds", to_string(requests.holds)},
-            {"kv_decodes", to_string(requests.decodes)}}},
+            {"kv_decodes", to_string(shared.queues.decodes())}}},
           {"Replication", {{"role", "master"}, {"connected_slaves", "0"}}},
           {"Cluster", {{"cluster_enabled", "0"}}},
           {"Keyspace", database_sizes(shared)}};

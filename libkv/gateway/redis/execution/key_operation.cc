@@ -55,10 +55,11 @@ KeyOutcome run_steps(const std::vector<KeyStep>& steps, KeySet& keys, ClusterLin
   return outcome;
 }
 
-void load_state(const Record& record, KeyState* state, std::optional<Value> decoded) {
+void load_state(const Record& record, std::string_view name, DecodedValues& decoded,
+                KeyState* state) {
   if (record.siblings.empty()) return;
   const Sibling& sibling = record.siblings.back();
-  state->value = decoded ? std::move(*decoded) : decode_value(sibling.value.view());
+  state->value = decoded.decode(name, sibling.value.view());
   if (sibling.expiry) load_expiry(*sibling.expiry, state);
 }
 

@@ -12,6 +12,7 @@
 
 #include "libkv/gateway/cluster_link.h"
 #include "libkv/gateway/redis/execution/cache_expiry.h"
+#include "libkv/gateway/redis/execution/decoded_values.h"
 #include "libkv/gateway/redis/execution/key_set.h"
 #include "libkv/model/ttl.h"
 
@@ -72,7 +73,6 @@ struct DatabaseFacts {
 
 struct RequestCounters {
   uint64_t gets = 0, puts = 0, snapshots = 0, transactions = 0, conflicts = 0, holds = 0;
-  uint64_t decodes = 0;  ///< Of collections that were read with a get.
 };
 
 /// Other keys wait while a batch of operations runs, so it ends at these bounds.
@@ -119,8 +119,14 @@ class WriteSize {
 KeyOutcome run_steps(const std::vector<KeyStep>& steps, KeySet& keys, ClusterLink& link,
                      size_t* reply_bytes);
 
-/// Takes the value and the expiry of a record that was read. `decoded` is its value, if known.
-void load_state(const Record& record, KeyState* state, std::optional<Value> decoded = {});
+/// Returns the bytes of the record's value. They are empty if it has none.
+inline BytesView stored_value_of(const Record& record) {
+  return record.siblings.empty() ? BytesView() : record.siblings.back().value.view();
+}
+
+/// Takes the value and the expiry of a record that was read. `name` is its key in `decoded`.
+void load_state(const Record& record, std::string_view name, DecodedValues& decoded,
+                KeyState* state);
 
 /// True if the key has an expiry or is to get one, and the cluster's time is disputed.
 inline bool lacks_time(const KeyState& state) {

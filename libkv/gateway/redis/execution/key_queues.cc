@@ -302,7 +302,7 @@ void KeyQueues::begin(Queue& queue) {
       finish_batch(queue, known->version);
       return go_on(queue);
     }
-    decoded_.keep(queue.name, known->version, std::move(known->state.value));
+    decoded_.keep(queue.name, known->stored.view(), std::move(known->state.value));
   }
   queue.has_own_turn() ? get(queue) : go_on(queue);
 }
@@ -329,17 +329,14 @@ void KeyQueues::on_get(Queue& queue, size_t arrived, const msg::GetDone& done) {
     return go_on(queue);
   }
   KeyState state = empty_state(queue.keyspace());
-  std::optional<Value> decoded = decoded_.take(queue.name, *version);
-  const bool was_decoded = decoded.has_value();
-  load_state(done.record, &state, std::move(decoded));
-  counters_.decodes += !was_decoded && is_collection(state.value) ? 1 : 0;
+  load_state(done.record, queue.name, decoded_, &state);
   if (lacks_time(state)) {
     for (; arrived > 0 && queue.has_own_turn(); --arrived) fail_first(queue, disputed_time_error());
     return go_on(queue);
   }
   run_batch(queue, queue.waiting.size(), version, state);
   if (state.writes > 0) return put(queue, std::move(state), version);
-  decoded_.keep(queue.name, version, std::move(state.value));
+  decoded_.keep(queue.name, stored_value_of(done.record), std::move(state.value));
   // Later operations may know of a write that this get has not seen.
   if (!KV_PLANTED(answer_late_reads_from_an_earlier_get)) shorten_batch(queue, arrived);
   finish_batch(queue, *version);
@@ -416,13 +413,20 @@ void KeyQueues::put(Queue& queue, KeyState state, const std::optional<Version>& 
     size.add(queue.waiting[i].operation, queue.waiting[i].outcome);
   if (!tasks_.start_write(queue.task, size)) return go_on(queue);
   std::shared_ptr<void> share;
-  if (is_known_exactly && tasks_.take_spare_memory(decoded_bytes(state.value), &share)) {
+  if (is_known_exactly &&
+      tasks_.take_spare_memory(decoded_bytes(state.value) + request.value.size(), &share)) {
     decoded_.forget(queue.name);
-    queue.known = Known{std::move(state), {}, std::move(share)};
+    queue.known = Known{std::move(state), request.value, {}, std::move(share)};
   } else {
-    decoded_.keep(queue.name, std::nullopt, std::move(state.value));
+    decoded_.keep(queue.name, request.value.view(), std::move(state.value));
   }
   ++counters_.puts;
+  if (KV_PLANTED(redis_mislabel_decoded_values))
+    return link_.send(request, [this, &queue, stored = request.value](const ClientReply& reply) {
+      const auto& done = std::get<msg::PutDone>(reply);
+      if (done.answer == Answer::ok) decoded_.mislabel(queue.name, stored.view());
+      on_put(queue, done);
+    });
   link_.send(std::move(request), [this, &queue](const ClientReply& reply) {
     on_put(queue, std::get<msg::PutDone>(reply));
   });
@@ -444,7 +448,6 @@ void KeyQueues::on_put(Queue& queue, const msg::PutDone& done) {
       fail_batch(queue, cluster_error(done.answer, done.detail));
   } else {
     if (queue.known) queue.known->version = version.value_or(Version());
-    if (version) decoded_.set_version(queue.name, *version);
     finish_batch(queue, version.value_or(Version()));
     if (const Duration pause = queue.streak.next_pause(now, kYieldTime); pause > Duration()) {
       forget_known(queue);
@@ -506,7 +509,7 @@ void KeyQueues::fail_batch(Queue& queue, const Reply& error) {
 /// The next batch begins with a get, but need not decode the value again.
 void KeyQueues::forget_known(Queue& queue) {
   if (queue.known)
-    decoded_.keep(queue.name, queue.known->version, std::move(queue.known->state.value));
+    decoded_.keep(queue.name, queue.known->stored.view(), std::move(queue.known->state.value));
   queue.known.reset();
 }
 

@@ -78,6 +78,8 @@ class KeyQueues {
   bool is_idle() const { return queues_.empty() && reservations_.empty() && bulks_.is_idle(); }
   size_t held_bytes() const { return tasks_.held_bytes(); }
   const RequestCounters& counters() const { return counters_; }
+  /// Counts the collections that were read and had to be decoded.
+  uint64_t decodes() const { return decoded_.misses(); }
   /// The state of a key that does not exist.
   KeyState empty_state(std::string_view keyspace);
   ScanCursors& cursors() { return cursors_; }
@@ -114,6 +116,7 @@ class KeyQueues {
   };
   struct Known {
     KeyState state;
+    SharedBytes stored;  ///< The encoding of its value.
     Version version;
     std::shared_ptr<void> share;  ///< Of the memory for writes.
   };

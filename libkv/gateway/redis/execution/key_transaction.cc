@@ -124,11 +124,9 @@ std::optional<Reply> KeyTransaction::load_keys(const std::vector<msg::KeyRecord>
   for (size_t i = 0; i < keys_.size(); ++i) {
     const std::string& key = keys_[i];
     const Record& record = records[i].record;
-    const Version version = (*versions)[key] = version_in(record.context).value_or(Version());
+    (*versions)[key] = version_in(record.context).value_or(Version());
     KeyState state = keys->absent();
-    load_state(record, &state,
-               record.value_bytes() > 0 ? context_.decoded.take(keyspace_ + '\0' + key, version)
-                                        : std::nullopt);
+    load_state(record, keyspace_ + '\0' + key, context_.decoded, &state);
     if (lacks_time(state)) return disputed_time_error();
     keys->add(key, std::move(state), is_declared(key), is_probed(key));
   }
@@ -152,9 +150,10 @@ void KeyTransaction::run_on(const std::vector<msg::KeyRecord>& records) {
   KeyVersions versions;
   if (const auto error = load_keys(records, &keys, &versions)) return refuse(*error);
   run_batch(keys, versions);
-  for (const auto& [key, version] : versions)
-    if (Value value = keys.take_unchanged(key); is_collection(value))
-      context_.decoded.keep(keyspace_ + '\0' + key, version, std::move(value));
+  for (size_t i = 0; i < keys_.size(); ++i)
+    if (Value value = keys.take_unchanged(keys_[i]); is_collection(value))
+      context_.decoded.keep(keyspace_ + '\0' + keys_[i], stored_value_of(records[i].record),
+                            std::move(value));
   const bool runs_again = needs_other_keys(keys);
   first_.claims.clear();
   // A round that deletes in parts is too long for other scripts to wait for it.

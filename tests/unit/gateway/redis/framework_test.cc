@@ -473,10 +473,26 @@ TEST_F(FrameworkTest, ALargeCollectionIsDecodedOnlyWhenAnotherGatewayHasChangedI
                            "pexpire tag 99999", "scard tag"})
     run(line);
   EXPECT_EQ(run("sismember tag new"), ":1");
-  EXPECT_EQ(shared_.queues.counters().decodes, 0U);
+  EXPECT_EQ(shared_.queues.decodes(), 0U);
   cluster_.store("tag", before);
   EXPECT_EQ(run("sismember tag new"), ":0");
-  EXPECT_EQ(shared_.queues.counters().decodes, 1U);
+  EXPECT_EQ(shared_.queues.decodes(), 1U);
+}
+
+TEST_F(FrameworkTest, ASnapshotDuringAPutDoesNotHideThatPut) {
+  run("sadd tag" + entry_names(2000));
+  send("sadd tag new");
+  step();
+  auto [put, on_put] = std::exchange(cluster_.sent, {}).at(0);
+  // A script with an undeclared key does not wait in that key's queue.
+  const auto reader = start_other("eval return(redis.call('scard',ARGV[1])) 0 tag");
+  while (!cluster_.sent.empty()) step();
+  ASSERT_EQ(reader->output(), ":2000\r\n");
+  on_put(cluster_.carry_out(put));
+  EXPECT_EQ(finish(), ":1");
+  EXPECT_EQ(run("sismember tag new"), ":1");
+  EXPECT_EQ(run("sadd tag newer"), ":1");
+  EXPECT_EQ(run("scard tag"), ":2002");
 }
 
 TEST_F(FrameworkTest, AValueWhosePutHasFailedIsNotRemembered) {
