@@ -201,9 +201,7 @@ Status serve_redis(GatewayProcess& process) {
     link.hand_on_replies();
     if (shared.key_counts.is_awaited()) shared.key_counts.update(*counts.get(), link.now());
     server.serve();
-    for (const std::string& cache : settings.caches)
-      if (shared.has_transactions(cache)) shared.queues.flushes().finish_abandoned(cache);
-    shared.queues.advance();
+    shared.advance();
   }
   return {};
 }

@@ -44,6 +44,13 @@ struct SharedState {
                settings.timeout, random.next()),
         began(link.now()) {}
 
+  /// Starts the requests that are due. Call it after each round of input and replies.
+  void advance() {
+    for (const std::string& cache : settings.caches)
+      if (has_transactions(cache)) queues.flushes().finish_abandoned(cache);
+    queues.advance();
+  }
+
   const RedisSettings& settings;
   ClusterLink& link;
   /// Returns an error if the keyspace cannot be served.
