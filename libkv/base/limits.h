@@ -53,7 +53,6 @@ inline constexpr size_t reason_bytes_max = 4096;
 inline constexpr size_t frame_bytes_max = 80u << 20;
 inline constexpr size_t frame_bytes_target = 256u << 10;  ///< A batch is cut beyond this.
 inline constexpr size_t frame_messages_max = 65'536;
-inline constexpr size_t packed_frame_bytes_min = 512;  ///< A smaller frame goes as it is.
 inline constexpr size_t packed_frame_bytes_max = 512u << 10;
 inline constexpr size_t nesting_max = 16;
 inline constexpr size_t context_entries_max = 100'000;
@@ -62,8 +61,6 @@ inline constexpr size_t report_values_max = 2'000'000;
 // A daemon's queues.
 inline constexpr size_t requests_in_flight_max = 65'536;
 inline constexpr size_t operations_bytes_max = 256u << 20;  ///< Of keys and values in flight.
-/// A replica tells the size of a larger record before it sends it.
-inline constexpr uint64_t large_record_bytes = 2u << 20;
 inline constexpr size_t scan_page_records_default = 1'000;
 /// Each page seeks in every partition and table, so long scans ask for large pages.
 inline constexpr size_t scan_page_records_max = 4'000;
@@ -80,20 +77,16 @@ inline constexpr size_t disk_reads_max = 16'384;        ///< Reads that wait for
 inline constexpr size_t range_walks_max = 64;           ///< Scans, listings and checks at a time.
 inline constexpr size_t scan_pages_at_once = 8;         ///< Of these; the others wait.
 inline constexpr size_t untaken_bytes_max = 8u << 20;   ///< Of answers, by one asker.
-inline constexpr size_t walk_slice_keys = 1'024;        ///< Then the reading thread is let go.
 inline constexpr size_t map_waiters_max = 4'096;        ///< Requests that wait for a newer map.
 inline constexpr size_t fetch_bytes_max = 8u << 20;     ///< Of one answer to a repair.
-inline constexpr size_t promotions_max = 64;            ///< Hints merged into own data at a time.
-inline constexpr size_t requests_together_max = 16;     ///< Their keys are looked up at once.
 inline constexpr Duration promotion_retry_interval = 5s;
 inline constexpr size_t unreadable_hints_max = 4'096;       ///< That are known, each told of once.
 inline constexpr Duration unreadable_retry_interval = 60s;  ///< For partitions not read through.
 /// A partition's data is read through, and its leaves compared with it, so often: 256 in five days.
 inline constexpr Duration partition_check_interval = 30min;
-inline constexpr Duration partition_check_pause = 1s;     ///< Once damage was found.
-inline constexpr uint64_t leaves_worth_a_flush = 65'536;  ///< Keys under trees that are not stored.
-inline constexpr Duration purge_age = 5s;       ///< Later deletes may still be on their way.
-inline constexpr uint64_t purge_dead_min = 16;  ///< Of a partition, for a purge of its own.
+inline constexpr Duration partition_check_pause = 1s;  ///< Once damage was found.
+inline constexpr Duration purge_age = 5s;              ///< Later deletes may still be on their way.
+inline constexpr uint64_t purge_dead_min = 16;         ///< Of a partition, for a purge of its own.
 inline constexpr uint64_t purge_dead_bytes_min = 64U << 10;  ///< The same in bytes.
 inline constexpr Duration purge_sweep_interval = 24h;        ///< For what died unseen.
 inline constexpr size_t clock_pairs_max = 32;                ///< A purge trims longer clocks.
@@ -111,17 +104,13 @@ inline constexpr size_t waiting_polls_bytes_max = 8u << 20;
 inline constexpr size_t change_ring_keys = 65'536;
 inline constexpr size_t change_ring_bytes = 4u << 20;
 inline constexpr Duration change_ring_idle_time = 60s;  ///< Without a poll; then it is off.
-inline constexpr size_t changes_page_keys = 1'000;      ///< Of one kv-node's answer.
-inline constexpr size_t changes_page_bytes = 64u << 10;
-inline constexpr size_t changes_reply_keys = 4'000;  ///< Further pages wait for the next poll.
 inline constexpr Duration watch_wait_max = 10s;
 
 // The storage engine.
 inline constexpr size_t engine_key_bytes_max = 8u << 10;     ///< With the replica's prefix.
 inline constexpr size_t engine_value_bytes_max = 72u << 20;  ///< Values and their history.
 inline constexpr size_t engine_batch_bytes_max = 96u << 20;
-inline constexpr size_t log_unsynced_bytes_max = 1u << 20;   ///< Then written, though nobody waits.
-inline constexpr size_t log_shared_record_bytes = 4u << 10;  ///< Of a record of several batches.
+inline constexpr size_t log_unsynced_bytes_max = 1u << 20;  ///< Then written, though nobody waits.
 /// Then writers are answered busy; an eighth of the memory budget, if that is less.
 inline constexpr size_t log_forming_bytes_max = 32u << 20;
 /// At such a part of it writers begin to be slowed.
@@ -131,7 +120,6 @@ inline constexpr uint64_t log_groups_without_sync = 8;
 inline constexpr size_t log_spare_segments_max = 16;
 inline constexpr size_t log_spare_segments_idle = 0;  ///< When nothing is written.
 inline constexpr Duration tidy_interval = 50ms;       ///< Between two things tidied.
-inline constexpr size_t log_old_segments_max = 16;    ///< At open; more are flushed away.
 inline constexpr Duration flush_after_damage = 10s;   ///< Of the log, unless it is noted before.
 inline constexpr size_t memtables_waiting_max = 4;    ///< Then writers are answered busy.
 inline constexpr size_t level0_tables_max = 24;       ///< The same.
@@ -147,7 +135,6 @@ inline constexpr Duration write_delay_max = 10ms;        ///< Of one write.
 inline constexpr uint64_t write_rate_first = 16u << 20;  ///< A second, until flushes tell.
 inline constexpr uint64_t write_rate_min = 1u << 20;     ///< However slow the disk is.
 inline constexpr size_t paced_writes_max = 16'384;       ///< Of a kv-node, that wait for room.
-inline constexpr size_t paced_writes_a_turn = 256;       ///< That are let go together.
 inline constexpr size_t open_tables_max = 500;
 inline constexpr size_t ring_reads_max = 256;             ///< At a time; threads take the others.
 inline constexpr size_t ring_read_bytes_max = 65u << 10;  ///< Of one; threads take larger ones.

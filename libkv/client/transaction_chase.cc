@@ -4,6 +4,7 @@
 
 #include "libkv/base/contains.h"
 #include "libkv/base/planted.h"
+#include "libkv/base/thresholds.h"
 
 namespace kv {
 
@@ -12,9 +13,6 @@ namespace {
 constexpr Duration kChasePollInterval = 100ms;
 /// The same when all keys have been read, and transactions may be waiting.
 constexpr Duration kFinalPollInterval = 2ms;
-/// The chase can read this many keys within one pause.
-constexpr size_t kFewKeys = 500;
-constexpr size_t kChaseGetsMax = 128;
 constexpr uint64_t kChaseGetBytesMax = 16U << 20;
 constexpr unsigned kOutdatedPollsMax = 5;
 /// A member that is silent for so long is taken for lost.
@@ -71,7 +69,7 @@ void TransactionChase::on_reply(uint64_t number, ClientReply reply, Instant now,
 
 bool TransactionChase::may_get() const {
   const size_t gets_max = largest_value_ == 0 ? 1 : 1 + kChaseGetBytesMax / largest_value_;
-  return !gets_resume_at_ && gets_.size() < std::min(gets_max, kChaseGetsMax) &&
+  return !gets_resume_at_ && gets_.size() < std::min(gets_max, thresholds.chase_gets_at_once) &&
          (phase_ == Phase::chasing || due_.size() > settings_.due_keys_max);
 }
 
@@ -140,7 +138,8 @@ void TransactionChase::on_poll(msg::ScanDone done, Instant now, ChaseActions* ac
     return end("the keyspace was emptied or recreated meanwhile", actions);
   take_news(done);
   const size_t reported = done.watch.keys.size();
-  wants_pause_ = reported > 0 && (due_.size() <= kFewKeys || due_.size() >= due_before_);
+  wants_pause_ =
+      reported > 0 && (due_.size() <= thresholds.chase_few_keys || due_.size() >= due_before_);
   due_before_ = due_.size();
   if (reported > 0)
     obstacle_ =

@@ -4,15 +4,12 @@
 
 #include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
+#include "libkv/base/thresholds.h"
 
 namespace kv {
 
 namespace {
 
-constexpr size_t kGetsAtOnce = 32;
-constexpr uint32_t kListedKeysAtOnce = 1'000;
-/// Above this, it takes no more changes from the members.
-constexpr size_t kDueKeysMax = 4'000;
 /// A coordinator lets a poll wait for a quarter of its time.
 constexpr Duration kPollTime = 20s;
 constexpr Duration kRetryPause = 250ms;
@@ -42,11 +39,11 @@ msg::ClientScan Watcher::scan() const {
 }
 
 bool Watcher::may_poll() const {
-  return poll_.number == 0 && due_.size() < kDueKeysMax;
+  return poll_.number == 0 && due_.size() < thresholds.watch_due_keys_max;
 }
 
 bool Watcher::may_list() const {
-  return page_.number == 0 && list_from_ && listed_due_ < kListedKeysAtOnce;
+  return page_.number == 0 && list_from_ && listed_due_ < thresholds.watch_listed_keys;
 }
 
 Instant Watcher::next_wake() const {
@@ -64,7 +61,7 @@ void Watcher::on_tick(Instant now, WatcherActions* actions) {
     if (at <= now) want(key, false);
   std::erase_if(expiries_, [now](const auto& expiry) { return expiry.second <= now; });
 
-  for (; !queue_.empty() && gets_.size() < kGetsAtOnce; queue_.pop_front()) {
+  for (; !queue_.empty() && gets_.size() < thresholds.watch_gets_at_once; queue_.pop_front()) {
     msg::ClientGet get;
     get.time_left = target_.timeout;
     get.keyspace = target_.keyspace;
@@ -84,7 +81,7 @@ void Watcher::on_tick(Instant now, WatcherActions* actions) {
   if (may_list() && now >= page_.next) {
     msg::ClientScan page = scan();
     page.from = list_from_.value_or("");
-    page.records_max = kListedKeysAtOnce;
+    page.records_max = static_cast<uint32_t>(thresholds.watch_listed_keys);
     page_.number = send(std::move(page), actions);
   }
 }

@@ -13,6 +13,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "libkv/base/thresholds.h"
 #include "libkv/coordinator/plan/request_group.h"
 #include "libkv/coordinator/wake_queue.h"
 #include "libkv/transport/retry_budget.h"
@@ -132,7 +133,7 @@ auto GroupDesk<Group>::group_for(PeerId client, const Request& request, const Ma
     if (held->origin.client == client && terms.begun.now == at.now &&
         terms.plan.keyspace == &keyspace && terms.quorum == Group::quorum_of(request) &&
         terms.strict == request.strict && terms.has_members_of(list) &&
-        held->group.entries().size() < kGroupRequestsMax)
+        held->group.entries().size() < std::min(kGroupRequestsMax, thresholds.group_requests))
       return held;
   }
   // Groups use numbers up within years. The first ones have long ended by then.

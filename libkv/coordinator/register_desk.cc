@@ -1,10 +1,10 @@
 #include "libkv/coordinator/register_desk.h"
 
+#include "libkv/base/thresholds.h"
+
 namespace kv {
 
 namespace {
-constexpr size_t kLeadBytesMax = 4096;  ///< Of a value.
-constexpr size_t kAllLeadsBytesMax = 16u << 20;
 constexpr size_t kLeadOverhead = 400;  ///< About so much beside name and record.
 constexpr size_t kVersionBytes = 32;
 
@@ -28,14 +28,14 @@ std::optional<RegisterLead> RegisterDesk::begun(const std::string& name, uint64_
 
 void RegisterDesk::ended(const std::string& name, std::optional<RegisterLead> lead) {
   running_.erase(name);
-  if (!lead || lead->record.value_bytes() > kLeadBytesMax) return;
+  if (!lead || lead->record.value_bytes() > thresholds.lead_value_bytes_max) return;
   // A value may be a small part of a large message, which would be kept with it.
   for (Sibling& sibling : lead->record.siblings)
     sibling.value = SharedBytes::copy_of(sibling.value.view());
   leads_.emplace_front(name, std::move(*lead));
   places_[name] = leads_.begin();
   bytes_ += bytes_of(name, leads_.front().second);
-  while (bytes_ > kAllLeadsBytesMax) {
+  while (bytes_ > thresholds.leads_bytes_max) {
     bytes_ -= bytes_of(leads_.back().first, leads_.back().second);
     places_.erase(leads_.back().first);
     leads_.pop_back();

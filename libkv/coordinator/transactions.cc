@@ -3,14 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "libkv/base/thresholds.h"
 #include "libkv/protocol/messages/transaction_request.h"
 #include "libkv/ring/cluster_map.h"
 
 namespace kv {
-
-namespace {
-constexpr size_t kStepsAtOnceMax = 128;
-}  // namespace
 
 Transactions::Transactions(uint64_t seed, Duration patience, size_t value_bytes_max)
     : seed_(seed),
@@ -18,7 +15,7 @@ Transactions::Transactions(uint64_t seed, Duration patience, size_t value_bytes_
       bytes_max_(limits::transaction_bytes_for(value_bytes_max)),
       steps_at_once_(std::clamp<size_t>(
           limits::operations_bytes_max / 2 / std::max<size_t>(value_bytes_max, 1), 1,
-          kStepsAtOnceMax)) {}
+          thresholds.transaction_steps_at_once)) {}
 
 // Machines.
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "libkv/base/hash.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/model/token.h"
 #include "libkv/ring/slot_members.h"
 
@@ -187,8 +188,8 @@ void WatchDesk::ask(uint64_t number, Source& source, Duration wait, WatchDeskAct
 void WatchDesk::take_intents(MemberNumber member, const msg::ChangesPolled& told, Poll* poll) {
   msg::IntentNews& news = poll->reply.intents;
   if (!told.of_intents) return news.outdated.push_back(member);
-  news.has_more = news.has_more || told.keys.size() >= limits::changes_page_keys ||
-                  key_bytes_of(told.keys) >= limits::changes_page_bytes;
+  news.has_more = news.has_more || told.keys.size() >= thresholds.changes_page_keys ||
+                  key_bytes_of(told.keys) >= thresholds.changes_page_bytes;
   if (told.lost) news.reset.push_back(member);
   // A newer map may have moved the member's partitions away.
   if (told.knows_intents && told.epoch <= poll->reply.epoch) news.answered.push_back(member);
@@ -204,7 +205,7 @@ void WatchDesk::on_answer(const msg::ChangesPolled& told, Instant now, WatchDesk
   Source& source = poll.sources.at(member);
   source.is_awaited = false;
   // What finds no room keeps its cursor, and comes with a later poll.
-  const bool has_room = poll.keys.size() < limits::changes_reply_keys;
+  const bool has_room = poll.keys.size() < thresholds.changes_reply_keys;
   if (told.answer == Answer::ok && has_room && poll.is_of_intents()) {
     take_intents(member, told, &poll);
   } else if (told.answer == Answer::ok && has_room) {

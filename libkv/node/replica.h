@@ -28,6 +28,7 @@
 #include <vector>
 
 #include "libkv/base/planted.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/node/core/replica_core.h"
 #include "libkv/node/maintenance/copy_source.h"
 #include "libkv/node/maintenance/copy_target.h"
@@ -89,7 +90,7 @@ class Replica {
   template <GatheredRequest Request>
   void gather(Asker asker, Request request) {
     gathered_.emplace_back(asker, std::move(request));
-    if (gathered_.size() >= limits::requests_together_max) serve_gathered();
+    if (gathered_.size() >= thresholds.lookups_together) serve_gathered();
   }
   /// Call it at the end of each frame.
   void serve_gathered();

@@ -10,6 +10,7 @@
 #include <unordered_set>
 #include <vector>
 
+#include "libkv/base/thresholds.h"
 #include "libkv/service/peers.h"
 #include "libkv/transport/transport.h"
 #include "libkv/wire/frame_codec.h"
@@ -27,14 +28,14 @@ class Outbox {
   /// The peer has sent a frame with an envelope, so replies to it get one, too.
   void note_member(PeerId peer, MemberNumber member);
 
-  /// Adds a message for a peer; PeerId::none drops it. A batch beyond limits::frame_bytes_target
+  /// Adds a message for a peer; PeerId::none drops it. A batch beyond thresholds.frame_bytes
   /// is sent at once.
   template <typename M>
   void add(Addressee to, const M& message) {
     if (to.peer == PeerId::none) return;
     FrameBuilder& builder = builder_for(to);
     builder.add(message);
-    if (builder.bytes() >= limits::frame_bytes_target ||
+    if (builder.bytes() >= thresholds.frame_bytes ||
         builder.count() + 1 >= limits::frame_messages_max)  // One more for the envelope.
       send(to, builder);
   }

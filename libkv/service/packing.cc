@@ -4,11 +4,12 @@
 
 #include "libkv/base/compression.h"
 #include "libkv/base/limits.h"
+#include "libkv/base/thresholds.h"
 
 namespace kv {
 
 Frame pack(Frame frame, const FrameHead& head) {
-  if (frame.size() < limits::packed_frame_bytes_min ||
+  if (frame.size() < thresholds.packed_frame_bytes_min ||
       frame.size() > limits::packed_frame_bytes_max)
     return frame;
   std::string compressed = compress(frame.view(), Compression::zstd);

@@ -11,6 +11,7 @@
 
 #include "libkv/base/random.h"
 #include "tests/kit/engine_history.h"
+#include "tests/kit/filler.h"
 #include "tests/kit/storage_world.h"
 
 namespace kv {
@@ -168,7 +169,7 @@ class RecordedRun {
   }
   std::string random_value() {
     return std::to_string(random_.next()) +
-           std::string(random_.below(random_.below(12) == 0 ? 4000 : 90), 'x');
+           filler(random_.below(random_.below(12) == 0 ? 4000 : 90));
   }
   /// Until it is worth trying again: what has no room is tried by the clock.
   void wait() {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "libkv/storage/engine.h"
+#include "tests/kit/drawn_thresholds.h"
 #include "tests/kit/many_gets.h"
 #include "tests/kit/memory_engine.h"
 #include "tests/kit/traced_meta.h"
@@ -76,6 +77,7 @@ class StorageWorld {
   /// By the seed: what engines and their systems differ in, so that what is rare elsewhere happens
   /// often in some. REQUIRES: not yet open.
   void vary(uint64_t seed) {
+    thresholds_.emplace(draw_thresholds(seed));
     Random random(seed ^ 0x7a41e5);
     static constexpr uint64_t kCachePercent[] = {0, 50, 100};
     disk.set_page_cache(kCachePercent[random.below(3)]);
@@ -170,6 +172,7 @@ class StorageWorld {
     return true;
   }
 
+  std::optional<ScopedThresholds> thresholds_;
   const EngineType type_;
   const MetaType meta_type_;
   uint64_t seed_;

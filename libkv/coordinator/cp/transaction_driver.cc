@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "libkv/base/planted.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/coordinator/plan/coordinator_plan.h"
 #include "libkv/protocol/messages/transaction_request.h"
 
@@ -12,7 +13,6 @@ namespace kv {
 
 namespace {
 
-constexpr unsigned kPassesWithoutLocks = 3;
 constexpr unsigned kCommitsInDoubtMax = 12;
 constexpr Duration kAttemptPauseMax = 100ms;
 /// The transactions ahead may be waiting for an unavailable key.
@@ -145,7 +145,7 @@ void TransactionDriver::on_reads(const StepAnswers& answers, StepActions* action
   if (const auto failed = std::ranges::find_if_not(answers, is_decided); failed != answers.end())
     return abandon(Answer::unavailable, failed->detail, actions);
   if (is_same || answers.size() == 1 || KV_PLANTED(txn_read_once)) return succeed(actions);
-  passes_ < kPassesWithoutLocks ? read_all(actions) : begin_attempt(actions);
+  passes_ < thresholds.snapshot_passes ? read_all(actions) : begin_attempt(actions);
 }
 
 // Locking.

@@ -6,6 +6,7 @@
 
 #include "libkv/base/assert.h"
 #include "libkv/base/planted.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/coordinator/read/get_messages.h"
 #include "libkv/model/register.h"
 #include "libkv/ring/slot_members.h"
@@ -53,7 +54,7 @@ void GetGroup::add(Request&& request, CoordinatorActions* actions) {
     read.key = request.key;
     read.digest_only = i > 0;
     read.durable = strict_;
-    if (i == 0) read.record_bytes_max = limits::large_record_bytes;
+    if (i == 0) read.record_bytes_max = thresholds.large_record_bytes;
   }
   Entry& get = entries_.emplace_back(std::move(request));
   get.due = due_of(get);

@@ -6,6 +6,7 @@
 
 #include "libkv/base/assert.h"
 #include "libkv/base/planted.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/coordinator/plan/owe.h"
 #include "libkv/coordinator/plan/put_layout.h"
 #include "libkv/coordinator/read/get_messages.h"
@@ -165,7 +166,7 @@ void GetMachine::send_read(Source& source, bool full, const Step& step) {
   read.digest_only = !full;
   read.durable = strict_;
   // One whose size is known is asked for whatever that is.
-  if (full && source.record_bytes == 0) read.record_bytes_max = limits::large_record_bytes;
+  if (full && source.record_bytes == 0) read.record_bytes_max = thresholds.large_record_bytes;
   source.state = State::waiting;
   source.full = full;
   source.hedged = false;

@@ -5,6 +5,7 @@
 
 #include "libkv/base/assert.h"
 #include "libkv/base/planted.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/coordinator/plan/coordinator_plan.h"
 #include "libkv/coordinator/plan/quorum.h"
 #include "libkv/model/value_outline.h"
@@ -109,7 +110,7 @@ void ScanMachine::send_page(MemberNumber member, Stream& stream, const Step& ste
   page.records_max = candidate.up ? records_per_page(stream) : 1;
   page.outlined =
       request_.keys_only || request_.outlined || (value_source_ != 0 && member != value_source_);
-  if (stream.record_bytes == 0) page.record_bytes_max = limits::large_record_bytes;
+  if (stream.record_bytes == 0) page.record_bytes_max = thresholds.large_record_bytes;
   stream.waiting = true;
   // A page is much more work than a get.
   const Duration patience =

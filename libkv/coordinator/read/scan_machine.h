@@ -38,6 +38,7 @@
 #include <vector>
 
 #include "libkv/base/limits.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/coordinator/plan/asking.h"
 #include "libkv/coordinator/plan/coordinator_actions.h"
 #include "libkv/coordinator/plan/next_plan.h"
@@ -48,8 +49,8 @@ namespace kv {
 
 struct ScanSettings {
   size_t records_max = limits::scan_page_records_max;
-  size_t bytes_max = limits::scan_page_bytes_max;
-  size_t looked_at_max = 10 * limits::scan_page_records_default;
+  size_t bytes_max = thresholds.scan_page_bytes;
+  size_t looked_at_max = thresholds.scan_examined_keys;
   unsigned replans_max = 3;
   unsigned sends_max = 2;  ///< Of one page's request to one member.
 };

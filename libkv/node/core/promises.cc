@@ -5,6 +5,7 @@
 
 #include "libkv/base/hash.h"
 #include "libkv/base/planted.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/meta/decimal_row.h"
 
 namespace kv {
@@ -13,8 +14,7 @@ namespace {
 
 constexpr const char* kTable = "registers";
 constexpr const char* kCeiling = "ceiling";
-constexpr size_t kPlaces = 32;         // Of a partition.
-constexpr size_t kRecentMax = 20'000;  // Keys; as many again are those before.
+constexpr size_t kPlaces = 32;  // Of a partition.
 /// Microseconds by which the ceiling is raised ahead, and how near to it that is begun.
 constexpr uint64_t kAhead = 4'000'000;
 constexpr uint64_t kNear = 2'000'000;
@@ -54,7 +54,7 @@ void Promises::bind(const PartitionKey& partition, KeyspaceId keyspace, BytesVie
   const Name name = name_of(partition, keyspace, key);
   const Ballot promised = std::max(of(name), ballot);
   recent_[name] = promised;
-  if (recent_.size() <= kRecentMax) return;
+  if (recent_.size() <= thresholds.recent_promises) return;
   for (const auto& [old, highest] : before_) {
     std::vector<Ballot>& places = together_[old.partition];
     if (places.empty()) places.resize(kPlaces);

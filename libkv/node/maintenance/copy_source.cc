@@ -5,6 +5,7 @@
 
 #include "libkv/base/byte_coding.h"
 #include "libkv/base/hash.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/codec/record_codec.h"
 #include "libkv/node/formats/key_layout.h"
 #include "libkv/node/store/range_walk.h"
@@ -81,7 +82,7 @@ void CopySource::on(Asker asker, const msg::CopyRead& request, Instant /*deadlin
       records_between(request.partition, {request.after.keyspace, request.after.key.view()},
                       {request.last.keyspace, request.last.key.view()});
   walk.values = Values::once;
-  walk.slice_keys = limits::walk_slice_keys;
+  walk.slice_keys = thresholds.walk_slice_keys;
   walk.visit = [page](BytesView key, BytesView value) { return page->visit(key, value); };
   walk.paused = [this, asker, page](bool ended, const Status& status) {
     if (!ended) return true;

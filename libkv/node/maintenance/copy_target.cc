@@ -8,6 +8,7 @@
 #include "libkv/base/byte_coding.h"
 #include "libkv/base/hash.h"
 #include "libkv/base/planted.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/codec/record_codec.h"
 #include "libkv/model/clock_trim.h"
 #include "libkv/node/formats/key_layout.h"
@@ -19,7 +20,6 @@ namespace kv {
 namespace {
 
 constexpr size_t kOpenTablesMax = 8;
-constexpr uint64_t kCopiedTableBytesMax = 32u << 20;
 /// An open table keeps old memtables alive, and a crash loses it.
 constexpr Duration kCopiedTableAgeMax = 3s;
 
@@ -82,7 +82,7 @@ Status CopyTarget::Table::append(const ClusterMap& map, const ReplicaCore& core)
     has_long_clock |= kv::has_long_clock(stored.record, core.settings.clock_pairs_max);
   }
   request.ends |= added.size() >= core.settings.copied_table_keys ||
-                  ingest->file_bytes() >= kCopiedTableBytesMax;
+                  ingest->file_bytes() >= thresholds.copied_table_bytes;
   return request.ends ? ingest->finish() : Status();
 }
 

@@ -5,6 +5,7 @@
 
 #include "libkv/base/contains.h"
 #include "libkv/base/planted.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/codec/record_codec.h"
 #include "libkv/node/formats/key_layout.h"
 #include "libkv/node/store/range_walk.h"
@@ -15,7 +16,6 @@ namespace {
 
 constexpr uint64_t kRangeDropOneIn = 8;
 constexpr int64_t kFullDiskBudgetBytes = int64_t{2} << 20U;
-constexpr size_t kRemovalPageKeys = 256;
 
 /// Returns the partition's ranges between the keyspaces that exist, up to the highest dropped id.
 /// They also cover keyspaces that the map's bounded list has forgotten.
@@ -84,7 +84,7 @@ void DroppedKeyspaces::find_hints() {
   auto found = std::make_shared<Hints>();
   RangeWalk walk;
   walk.range = space_range(Space::hint);
-  walk.slice_keys = limits::walk_slice_keys;
+  walk.slice_keys = thresholds.walk_slice_keys;
   walk.visit = [found, map = core_.partitions.map](BytesView key, BytesView value) -> Result<bool> {
     const auto parsed = parse_record_key(key);
     if (!parsed || map->keyspace(parsed->keyspace) != nullptr) return true;
@@ -181,10 +181,10 @@ void DroppedKeyspaces::list_page(const RemovalPointer& removal) {
   RangeWalk walk;
   walk.range = removal->left.begin()->second.front();
   if (!removal->resumes_at.empty()) walk.range.from = removal->resumes_at;
-  walk.slice_keys = kRemovalPageKeys;
+  walk.slice_keys = thresholds.removal_page_keys;
   walk.visit = [keys](BytesView key, BytesView) -> Result<bool> {
     keys->emplace_back(key);
-    return keys->size() < kRemovalPageKeys;
+    return keys->size() < thresholds.removal_page_keys;
   };
   walk.paused = [this, removal, keys](bool ended, const Status& walked) {
     removal->has_failed |= !walked;
@@ -196,7 +196,7 @@ void DroppedKeyspaces::list_page(const RemovalPointer& removal) {
 
 void DroppedKeyspaces::remove_page(const RemovalPointer& removal,
                                    const std::vector<std::string>& keys) {
-  removal->resumes_at = keys.size() == kRemovalPageKeys ? key_after(keys.back()) : "";
+  removal->resumes_at = keys.size() == thresholds.removal_page_keys ? key_after(keys.back()) : "";
   removal->open_steps = keys.size() + 1;  // One is for this loop, so that the page ends only once.
   for (const std::string& key : keys) {
     const auto step = [this, removal, key](const Result<Lookup>& found) {

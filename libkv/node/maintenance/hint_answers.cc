@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "libkv/base/planted.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/node/formats/key_layout.h"
 #include "libkv/node/store/range_walk.h"
 #include "libkv/protocol/messages/answer_to.h"
@@ -33,7 +34,7 @@ struct HintAnswers::Listing {
       return true;
     }
     const bool is_full = hints.size() == records_max ||
-                         (!hints.empty() && bytes + value.size() > limits::scan_page_bytes_max);
+                         (!hints.empty() && bytes + value.size() > thresholds.scan_page_bytes);
     if (is_full) {
       more = true;
       return false;
@@ -70,11 +71,11 @@ void HintAnswers::on(Asker asker, const msg::HintList& request, Instant deadline
   auto listing = std::make_shared<Listing>();
   listing->map = core_.partitions.map;
   listing->owner = request.owner;
-  listing->records_max = limits::repair_keys_per_page;
+  listing->records_max = thresholds.hint_page_keys;
   if (request.records_max > 0) {
     listing->records_max = std::min<size_t>(listing->records_max, request.records_max);
   }
-  walk.slice_keys = limits::walk_slice_keys;
+  walk.slice_keys = thresholds.walk_slice_keys;
   walk.visit = [listing](BytesView key, BytesView value) { return listing->visit(key, value); };
   walk.damaged = [listing](const Error& error, const auto&) {
     listing->unreadable.blocks.push_back(error);

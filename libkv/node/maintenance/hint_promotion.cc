@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "libkv/base/thresholds.h"
 #include "libkv/node/formats/key_layout.h"
 #include "libkv/node/store/range_walk.h"
 
@@ -42,9 +43,9 @@ void HintPromotion::begin_page(const PartitionKey& partition, std::string from) 
   RangeWalk walk;
   walk.range = partition_range(Space::hint, partition);
   walk.range.from = std::move(from);
-  walk.slice_keys = limits::promotions_max + 1;
+  walk.slice_keys = thresholds.promoted_hints + 1;
   walk.visit = [page](BytesView key, BytesView value) -> Result<bool> {
-    page->more = page->found.size() == limits::promotions_max;
+    page->more = page->found.size() == thresholds.promoted_hints;
     if (page->more) return false;
     auto row = decode_hint_row(key, value);
     if (!row) return page->unreadable.pass_over(key, row.error());

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "libkv/base/thresholds.h"
 #include "libkv/codec/record_codec.h"
 #include "libkv/node/formats/key_layout.h"
 #include "libkv/node/store/range_walk.h"
@@ -54,7 +55,7 @@ void IntentSearch::walk_next() {
   RangeWalk walk;
   walk.range = ranges_.back();
   walk.values = Values::once;
-  walk.slice_keys = limits::walk_slice_keys;
+  walk.slice_keys = thresholds.walk_slice_keys;
   walk.visit = [found](BytesView key, BytesView value) -> Result<bool> {
     if (has_intent(value)) found->emplace_back(key);
     return true;

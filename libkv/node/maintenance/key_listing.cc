@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "libkv/base/planted.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/codec/record_codec.h"
 #include "libkv/model/clock_trim.h"
 #include "libkv/model/value_strip.h"
@@ -90,7 +91,7 @@ void describe_copy(const PartitionStates& states, const PartitionKey& partition,
 void walk_next_range(ReplicaCore& core, const std::shared_ptr<Listed>& listed, Epoch epoch) {
   RangeWalk walk;
   walk.range = listed->listing.ranges[listed->ranges_begun++];
-  walk.slice_keys = limits::walk_slice_keys;
+  walk.slice_keys = thresholds.walk_slice_keys;
   walk.visit = [listed](BytesView key, BytesView value) { return listed->visit(key, value); };
   if (listed->listing.salvages) {
     walk.damaged = [listed](const Error&, const std::optional<KeyRange>& keys) {

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "libkv/base/contains.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/codec/record_codec.h"
 #include "libkv/node/formats/key_layout.h"
 #include "libkv/node/store/range_walk.h"
@@ -115,7 +116,7 @@ void KeyspaceCensus::read_slice() {
   RangeWalk walk;
   walk.range = keyspace_range(Space::own, pass_->partitions.back(), pass_->keyspace);
   if (!pass_->from.empty()) walk.range.from = pass_->from;
-  walk.slice_keys = limits::walk_slice_keys;
+  walk.slice_keys = thresholds.walk_slice_keys;
   walk.visit = [slice, now = core_.expiry_time()](BytesView key, BytesView value) {
     return slice->visit(key, value, now);
   };

@@ -6,6 +6,7 @@
 #include "libkv/base/contains.h"
 #include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/node/formats/key_layout.h"
 #include "libkv/node/store/range_walk.h"
 #include "libkv/protocol/messages/answer_to.h"
@@ -72,7 +73,7 @@ void Mending::begin(const PartitionKey& partition, Done done) {
   auto found = std::make_shared<Found>();
   RangeWalk walk;
   walk.range = partition_range(Space::own, partition);
-  walk.slice_keys = limits::walk_slice_keys;
+  walk.slice_keys = thresholds.walk_slice_keys;
   walk.visit = [](BytesView, BytesView) -> Result<bool> { return true; };
   walk.damaged = [found](const Error&, const std::optional<KeyRange>& keys) {
     if (keys)

@@ -6,6 +6,7 @@
 
 #include "libkv/base/contains.h"
 #include "libkv/base/planted.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/codec/record_codec.h"
 #include "libkv/model/clock_trim.h"
 #include "libkv/model/register.h"
@@ -111,7 +112,7 @@ void Purges::on(Asker asker, const msg::DeadKeys& request, Instant deadline) {
   listing.id = request.id;
   listing.ranges = ranges_to_list(request);
   listing.walk_bytes_max = request.walk_bytes_max;
-  listing.keys_max = std::min<size_t>(request.keys_max, limits::purge_keys_max);
+  listing.keys_max = std::min<size_t>(request.keys_max, thresholds.purge_page_keys);
   listing.deadline = deadline;
   listing.judge = [then, pairs_max = core_.settings.clock_pairs_max,
                    expired_only = request.expired_only](KeyspaceId keyspace, const Record& record) {

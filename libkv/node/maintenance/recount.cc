@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "libkv/base/thresholds.h"
 #include "libkv/codec/record_codec.h"
 #include "libkv/model/clock_trim.h"
 #include "libkv/node/formats/key_layout.h"
@@ -71,7 +72,7 @@ void Recount::count(const Part& part) {
   walk.range = part.keyspace ? keyspace_range(Space::own, part.partition, *part.keyspace)
                              : partition_range(Space::own, part.partition);
   walk.values = Values::once;
-  walk.slice_keys = limits::walk_slice_keys;
+  walk.slice_keys = thresholds.walk_slice_keys;
   walk.visit = [walked, pairs_max = core_.settings.clock_pairs_max](
                    BytesView key, BytesView value) { return walked->visit(key, value, pairs_max); };
   walk.damaged = [walked](const Error& error, const auto&) { walked->damage = error; };

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "libkv/base/planted.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/codec/record_codec.h"
 #include "libkv/node/formats/key_layout.h"
 #include "libkv/node/maintenance/held_keys.h"
@@ -14,9 +15,6 @@
 namespace kv {
 
 namespace {
-
-/// A stream has two pages on their way, and one more is being read.
-constexpr size_t kPageBytesMax = limits::fetch_bytes_max / 4;
 
 KeyRange range_of(const msg::StreamPage& request) {
   return records_between(request.partition, {request.after.keyspace, request.after.key.view()},
@@ -47,7 +45,8 @@ struct StreamPages::Page {
       told.records.push_back(
           {parsed->keyspace, SharedBytes::copy_of(parsed->name), std::move(stored.record)});
     bytes += key.size() + value.size();
-    if (--records_left > 0 && bytes < kPageBytesMax) return true;
+    // A stream has two pages on their way, and one more is being read.
+    if (--records_left > 0 && bytes < thresholds.fetch_bytes / 4) return true;
     told.more = true;
     told.end = {parsed->keyspace, SharedBytes::copy_of(parsed->name)};
     return false;
@@ -82,7 +81,7 @@ void StreamPages::on(Asker asker, const msg::StreamPage& request, Instant) {
   if (!request.held.empty()) page->held.emplace(request.held, 0);
   RangeWalk walk;
   walk.range = range_of(request);
-  walk.slice_keys = limits::walk_slice_keys;
+  walk.slice_keys = thresholds.walk_slice_keys;
   walk.visit = [page](BytesView key, BytesView value) { return page->visit(key, value); };
   walk.paused = [this, asker, page, partition = request.partition](bool ended,
                                                                    const Status& status) {

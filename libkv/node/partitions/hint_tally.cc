@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "libkv/base/limits.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/node/formats/key_layout.h"
 #include "libkv/node/store/range_walk.h"
 
@@ -19,7 +20,7 @@ void HintTally::begin(Engine& engine, LaneTasks& tasks,
   auto found = std::make_shared<Found>();
   RangeWalk walk;
   walk.range = space_range(Space::hint);
-  walk.slice_keys = limits::walk_slice_keys;
+  walk.slice_keys = thresholds.walk_slice_keys;
   walk.visit = [found](BytesView key, BytesView value) -> Result<bool> {
     const auto partition = partition_of_key(key);
     if (!partition) return fail(ErrorKind::corrupt, "a key of a hint does not parse");

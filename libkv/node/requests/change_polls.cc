@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "libkv/base/thresholds.h"
 #include "libkv/node/formats/key_layout.h"
 #include "libkv/protocol/messages/answer_to.h"
 
@@ -48,8 +49,8 @@ msg::ChangesPolled ChangePolls::collect(const ChangeRing& ring, Poll* poll) {
   told.overflowed = poll->run == ring.run() && poll->position < ring.begin();
   told.lost = poll->run != ring.run() || told.overflowed || poll->position > ring.end();
   if (told.lost) poll->position = ring.end();
-  for (size_t bytes = 0; poll->position < ring.end() && bytes < limits::changes_page_bytes &&
-                         told.keys.size() < limits::changes_page_keys;) {
+  for (size_t bytes = 0; poll->position < ring.end() && bytes < thresholds.changes_page_bytes &&
+                         told.keys.size() < thresholds.changes_page_keys;) {
     const ChangeRing::Change& change = ring.at(poll->position++);
     if (!covers(poll->ranges, change)) continue;
     told.keys.push_back(change.key);
@@ -75,7 +76,7 @@ void ChangePolls::poll_intents(Poll poll, KeyspaceId keyspace) {
   const bool has_lost_data = has_silent_copy(keyspace);
   told.lost = told.lost || has_lost_data;
   for (const auto& [engine_key, since] : core_.intents) {
-    if (has_lost_data || told.keys.size() >= limits::changes_page_keys ||
+    if (has_lost_data || told.keys.size() >= thresholds.changes_page_keys ||
         KV_PLANTED(backup_ignore_present_intents))
       break;
     if (const auto key = parse_record_key(engine_key); key && key->keyspace == keyspace)

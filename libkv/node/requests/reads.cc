@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "libkv/base/planted.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/codec/record_codec.h"
 #include "libkv/node/formats/key_layout.h"
 #include "libkv/protocol/messages/answer_to.h"
@@ -203,7 +204,7 @@ void Reads::tell_read(ReadStep& step, Answer answer) {
     const uint64_t bytes = step.record.value_bytes();
     const uint64_t bytes_max = step.request.record_bytes_max;
     done.has_record = !step.request.digest_only && (bytes_max == 0 || bytes <= bytes_max);
-    if (!done.has_record && bytes > limits::large_record_bytes) done.record_bytes = bytes;
+    if (!done.has_record && bytes > thresholds.large_record_bytes) done.record_bytes = bytes;
     if (done.has_record) done.record = std::move(step.record);
     done.refilling = step.placed.standing.filling || core_.partitions.in_doubt ||
                      (step.placed.standing.slot &&
@@ -275,7 +276,7 @@ void Reads::on(Asker asker, const msg::Fetch& request, Instant) {
   step->answer.records.resize(count);
   step->missing = count + 1;  // One for this loop, so that it ends only once.
   for (size_t i = 0; i < count; ++i) {
-    if (i % limits::requests_together_max == 0) look_ahead(request, i);
+    if (i % thresholds.lookups_together == 0) look_ahead(request, i);
     const msg::KeyName& name = request.keys[i];
     msg::FetchedRecord& told = step->answer.records[i];
     Placed placed;
@@ -302,7 +303,7 @@ void Reads::on(Asker asker, const msg::Fetch& request, Instant) {
 
 void Reads::look_ahead(const msg::Fetch& request, size_t from) {
   core_.lookahead.clear();
-  for (size_t i = from; i < std::min(request.keys.size(), from + limits::requests_together_max);
+  for (size_t i = from; i < std::min(request.keys.size(), from + thresholds.lookups_together);
        ++i) {
     const msg::KeyName& name = request.keys[i];
     Placed placed;
@@ -323,7 +324,7 @@ void Reads::fetched_one(const std::shared_ptr<FetchStep>& step, size_t index,
     auto stored = decode_stored_record(*found->value);
     if (!stored) {
       told.answer = answer_of(stored.error());
-    } else if (step->bytes > 0 && step->bytes + bytes > limits::fetch_bytes_max) {
+    } else if (step->bytes > 0 && step->bytes + bytes > thresholds.fetch_bytes) {
       told.answer = Answer::busy;  // One answer has a bound: to be fetched again.
     } else {
       step->bytes += bytes;

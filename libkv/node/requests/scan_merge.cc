@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "libkv/base/thresholds.h"
 #include "libkv/codec/record_codec.h"
 #include "libkv/model/value_outline.h"
 #include "libkv/node/formats/stored_hint.h"
@@ -14,7 +15,6 @@ namespace {
 // What a record costs beside its key and values.
 constexpr size_t kRecordOverheadBytes = 64;
 // A page ends after so many bytes were read: outlined values take time, and no room in the answer.
-constexpr size_t kReadBytesMax = 16u << 20;
 
 BytesView name_of(const EngineIterator& iterator) {
   const auto parsed = parse_record_key(iterator.key());
@@ -110,7 +110,7 @@ Result<ScanMerge::Page> ScanMerge::take(const Bounds& bounds) {
   Page page;
   size_t bytes = 0;
   while (!heap_.empty() && page.records.size() < bounds.records_max && bytes < bounds.bytes_max &&
-         (read_bytes_ < kReadBytesMax || page.records.empty())) {
+         (read_bytes_ < thresholds.scan_read_bytes || page.records.empty())) {
     // A large one is told by its size as it lies there: to copy it takes longer than askers wait.
     EngineIterator& first = *cursors_[heap_.front()].iterator;
     // It may be packed.

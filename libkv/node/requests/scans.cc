@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "libkv/base/thresholds.h"
 #include "libkv/protocol/messages/answer_to.h"
 
 namespace kv {
@@ -99,7 +100,7 @@ void Scans::begin(const Asked& asked) {
   ++core_.counters.scan_pages;
   ++running_;
   ++core_.walks;
-  ScanMerge::Bounds bounds{limits::scan_page_records_default, limits::scan_page_bytes_max,
+  ScanMerge::Bounds bounds{limits::scan_page_records_default, thresholds.scan_page_bytes,
                            request.outlined ? 0 : request.record_bytes_max, request.outlined};
   if (request.records_max > 0)
     bounds.records_max = std::min<size_t>(limits::scan_page_records_max, request.records_max);

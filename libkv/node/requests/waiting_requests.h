@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "libkv/base/limits.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/protocol/messages/node_messages.h"
 
 namespace kv {
@@ -57,7 +58,7 @@ class WaitingRequests {
     }
     /// A value that is larger than frames are made to be has one of its own.
     void leave(SharedBytes& bytes) {
-      if (bytes.size() <= limits::frame_bytes_target) bytes = SharedBytes::copy_of(bytes.view());
+      if (bytes.size() <= thresholds.frame_bytes) bytes = SharedBytes::copy_of(bytes.view());
     }
     void leave(Record& record) {
       for (Sibling& sibling : record.siblings) leave(sibling.value);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "libkv/base/planted.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/codec/record_codec.h"
 #include "libkv/model/clock_trim.h"
 #include "libkv/node/formats/key_layout.h"
@@ -14,7 +15,6 @@
 namespace kv {
 
 namespace {
-constexpr size_t kKeptValueBytes = 16u << 10;
 
 /// True if this node's clock would set the value's expiry, or decide whether it wins.
 bool needs_time(const msg::Mint& request, RecordKind kind) {
@@ -441,7 +441,8 @@ Result<Writes::Written> Writes::write(const Place& place, const Held& before,
                                       const StoredHint& after, const msg::Members& owed) {
   const bool is_hint = place.space == Space::hint;
   WriteBatch large;  // Its room is not kept.
-  WriteBatch& batch = after.stored.record.value_bytes() <= kKeptValueBytes ? batch_ : large;
+  WriteBatch& batch =
+      after.stored.record.value_bytes() <= thresholds.reused_batch_bytes_max ? batch_ : large;
   batch.clear();
   size_t stored_bytes = 0;
   if (is_hint) {

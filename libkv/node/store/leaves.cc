@@ -7,6 +7,7 @@
 #include "libkv/base/assert.h"
 #include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/codec/record_codec.h"
 #include "libkv/node/formats/key_layout.h"
 #include "libkv/node/formats/leaf_rows.h"
@@ -277,7 +278,7 @@ void Leaves::begin_walk_over_rows(const PartitionKey& key) {
   RangeWalk walk;
   walk.range = partition_range(Space::leaf, key);
   walk.snapshot = snapshot;
-  walk.slice_keys = limits::walk_slice_keys;
+  walk.slice_keys = thresholds.walk_slice_keys;
   walk.visit = [rows](BytesView bytes, BytesView value) -> Result<bool> {
     KV_TRY(rows->read(bytes, value));
     return true;
@@ -343,7 +344,7 @@ void Leaves::end_walk_over_rows(const PartitionKey& key, uint64_t walk, StoredLe
 }
 
 void Leaves::UnflushedWalk::take_slice(unsigned partition_bits) {
-  size_t left = limits::walk_slice_keys;
+  size_t left = thresholds.walk_slice_keys;
   ended = true;
   const auto visit = [&](BytesView bytes, const std::optional<SharedBytes>& before,
                          const std::optional<BytesView>& now) -> Result<bool> {
@@ -401,7 +402,7 @@ void Leaves::begin_walk_over_data(const PartitionKey& key, std::optional<MerkleT
   auto scanned = std::make_shared<MerkleTree>(partition_bits_);
   RangeWalk walk;
   walk.range = partition_range(Space::own, key);
-  walk.slice_keys = limits::walk_slice_keys;
+  walk.slice_keys = thresholds.walk_slice_keys;
   walk.visit = [scanned, bits = partition_bits_](BytesView bytes, BytesView value) -> Result<bool> {
     const auto parsed = parse_record_key(bytes);
     if (!parsed) return fail(ErrorKind::corrupt, "a key of own data does not parse");
@@ -514,7 +515,7 @@ bool Leaves::are_worth_a_flush() const {
   uint64_t keys = 0;
   for (const auto& [key, partition] : partitions_)
     if (!partition.is_stored && may_store(key, partition)) keys += partition.tree->keys();
-  return keys >= limits::leaves_worth_a_flush;
+  return keys >= thresholds.leaves_worth_a_flush;
 }
 
 }  // namespace kv

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "libkv/base/limits.h"
+#include "libkv/base/thresholds.h"
 
 namespace kv {
 
@@ -64,7 +65,7 @@ void WriteGate::release_late(Instant now) {
 void WriteGate::release(Instant now) {
   released_at_ = now;
   engine_.begin_turn();
-  for (size_t i = 0; i < limits::paced_writes_a_turn && !waiters_.empty(); ++i) {
+  for (size_t i = 0; i < thresholds.paced_writes_at_once && !waiters_.empty(); ++i) {
     if (engine_.room_at() > now) return;
     const Waiter waiter = std::move(waiters_.front());
     waiters_.pop_front();

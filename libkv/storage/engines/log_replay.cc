@@ -4,14 +4,13 @@
 #include <utility>
 
 #include "libkv/base/planted.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/storage/write_batch.h"
 
 namespace kv {
 
 namespace {
 
-/// Below this a thread costs more than it saves.
-constexpr size_t kSegmentBytesForLane = 256 << 10;
 /// About what the memtable needs for an entry beside its key and value.
 constexpr size_t kEntryBytes = 48;
 
@@ -29,7 +28,7 @@ void LogReplay::take(std::shared_ptr<const RecoveredSegment> segment) {
   ready_blocks();
   tasks_.finish_all();
   std::swap(works_[0], works_[1]);
-  if (works_[1].segment->bytes.size() < kSegmentBytesForLane) return works_[1].add();
+  if (works_[1].segment->bytes.size() < thresholds.log_replay_lane_bytes) return works_[1].add();
   // Not the background, which gives way to others: somebody waits for this.
   tasks_.run(
       Lane::read, [this] { works_[1].add(); }, nullptr);

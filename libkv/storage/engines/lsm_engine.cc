@@ -7,6 +7,7 @@
 #include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
 #include "libkv/base/process_memory.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/storage/batch_limits.h"
 #include "libkv/storage/engines/failed_iterator.h"
 #include "libkv/storage/engines/view_iterator.h"
@@ -114,7 +115,7 @@ Status LsmEngine::start(Sequence flushed) {
   KV_TRY(log_.prepare());
   // Each start begins a new log segment. Many starts with few writes between would pile segments
   // up; a flush lets them go. Damage is not flushed away before the caller could act on it.
-  if (log_.segment_count() > limits::log_old_segments_max && report_.corruption.empty() &&
+  if (log_.segment_count() > thresholds.log_old_segments_max && report_.corruption.empty() &&
       !view_->active->empty())
     rotate_memtable();
   if (!report_.corruption.empty() && !KV_PLANTED(flush_damage_away))

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "libkv/base/thresholds.h"
+
 namespace kv {
 
 void LogRecords::add(LogRecordKind kind, Sequence first, uint32_t count, BytesView payload) {
@@ -14,7 +16,7 @@ void LogRecords::add(LogRecordKind kind, Sequence first, uint32_t count, BytesVi
 
 void LogRecords::add_batch(Sequence first, uint32_t count, BytesView payload) {
   const bool shares = open_record_ && pieces_.back().size() - *open_record_ + payload.size() <=
-                                          limits::log_shared_record_bytes;
+                                          thresholds.log_shared_record_bytes;
   if (!shares) {
     add(LogRecordKind::batch, first, count, payload);
     open_record_ = pieces_.back().size() - static_cast<size_t>(log_record_bytes(payload.size()));

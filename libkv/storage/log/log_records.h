@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "libkv/base/limits.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/storage/log/log_segment.h"
 
 namespace kv {
@@ -36,7 +37,7 @@ class LogRecords {
 
  private:
   /// A record that begins in time may be extended behind that.
-  size_t room_bytes() const { return piece_bytes_ + 2 * limits::log_shared_record_bytes; }
+  size_t room_bytes() const { return piece_bytes_ + 2 * thresholds.log_shared_record_bytes; }
   std::string& piece_for(uint64_t record_bytes);
 
   const size_t piece_bytes_;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "libkv/base/planted.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/storage/file_names.h"
 
 namespace kv {
@@ -136,7 +137,7 @@ Status LogWriter::put(BytesView bytes, bool sync_wanted, LogGroupResult* result)
 
 /// Whether they are few enough, and the page they end in is all of the file's.
 bool LogWriter::fits_pages(BytesView bytes) const {
-  return bytes.size() <= LogTail::kGroupBytesMax &&
+  return bytes.size() <= std::min(LogTail::kGroupBytesMax, thresholds.log_direct_group_bytes) &&
          whole_file_pages(offset_ + bytes.size()) <= capacity_;
 }
 

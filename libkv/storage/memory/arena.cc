@@ -3,13 +3,13 @@
 #include <cstdlib>
 
 #include "libkv/base/assert.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/storage/memory/huge_page.h"
 
 namespace kv {
 
 namespace {
 constexpr size_t kSmallBlockBytes = 64 << 10;
-constexpr size_t kSharedBytesMax = kSmallBlockBytes / 4;
 /// Every block begins at a multiple of it. So what padding costs depends on the pieces alone, not
 /// on where the system puts a block: a memtable is full after the same writes each time.
 constexpr size_t kAlignmentMax = 64;
@@ -65,7 +65,7 @@ char* Arena::allocate(size_t bytes, size_t alignment) {
   KV_ASSERT(alignment <= kAlignmentMax);
   bytes = (bytes + alignof(void*) - 1) & ~(alignof(void*) - 1);
   // A large piece gets a block of its own, so that the rest of the current one is not wasted.
-  if (bytes > kSharedBytesMax) {
+  if (bytes > thresholds.arena_shared_bytes_max) {
     used_bytes_.fetch_add(bytes, std::memory_order_relaxed);
     return new_block(bytes, kAlignmentMax);
   }

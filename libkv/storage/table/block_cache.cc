@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "libkv/base/planted.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/storage/memory/block_pool.h"
 
 namespace kv {
@@ -15,8 +16,6 @@ constexpr uint8_t kAskedMax = 3;
 /// What a block takes beside itself: slots, of which up to three stand for one, its names in the
 /// queues, and what the allocator keeps for it.
 constexpr size_t kBytesBeside = 200;
-/// A smaller block is read again as quickly as it is found, and hardly grows the heap.
-constexpr size_t kLargeBytesMin = 64U << 10U;
 
 uint64_t hash_of(BlockCache::Key key) {
   uint64_t mixed = (key.table * 0x9e3779b97f4a7c15u) ^ key.offset;
@@ -54,12 +53,13 @@ void BlockCache::insert(Key key, std::shared_ptr<const Block> block, Source sour
   const size_t bytes = block->memory_bytes();
   if (bytes + kBytesBeside > shard_capacity_.load() ||
       BlockPool::instance().reserved_bytes() + large_bytes_.load() >= pool_bytes_max_.load()) {
-    if (bytes >= kLargeBytesMin) lent_.insert(key, block);
+    if (bytes >= thresholds.cache_large_block_bytes) lent_.insert(key, block);
     return;
   }
   const uint64_t hash = hash_of(key);
   Shard& shard = shards_[(hash >> 59) % kShards];
-  if (shard.insert(key, hash, std::move(block), source, shard_capacity_) && bytes >= kLargeBytesMin)
+  if (shard.insert(key, hash, std::move(block), source, shard_capacity_) &&
+      bytes >= thresholds.cache_large_block_bytes)
     large_bytes_ += bytes;
 }
 

@@ -2,11 +2,13 @@
 
 #include <string>
 
+#include "libkv/base/thresholds.h"
+
 namespace kv {
 
 namespace {
 
-constexpr uint32_t kBlocksPerTrial = 32, kFailedTrialsMax = 8;
+constexpr uint32_t kFailedTrialsMax = 8;
 constexpr size_t kTrialBytesMax = 64 << 10;
 
 size_t bytes_left(BytesView block, Compression by) {
@@ -25,7 +27,7 @@ Compression CompressionChoice::of(BytesView block) {
     chosen_ = pays ? Compression::zstd : Compression::lz4;
     failed_trials_ = pays || by_lz4 < part.size() ? 0 : failed_trials_ + 1;
     if (failed_trials_ >= kFailedTrialsMax) chosen_ = Compression::none;
-    until_trial_ = kBlocksPerTrial;
+    until_trial_ = static_cast<uint32_t>(thresholds.compression_trial_blocks);
   }
   --until_trial_;
   return chosen_;

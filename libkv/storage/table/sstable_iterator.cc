@@ -1,11 +1,8 @@
 #include "libkv/storage/table/sstable_iterator.h"
 
-namespace kv {
+#include "libkv/base/thresholds.h"
 
-namespace {
-// A smaller block may hold several values, none of which is large (kLargeValueBytes).
-constexpr uint64_t kPutOffBytes = 64 << 10;
-}  // namespace
+namespace kv {
 
 void SstableIterator::seek(BytesView key, Sequence sequence) {
   if (!status_) return;
@@ -112,7 +109,9 @@ bool SstableIterator::step() {
 }
 
 bool SstableIterator::may_put_off() const {
-  return mode_ == ReadMode::large_when_asked && section_->payload_bytes(block_) >= kPutOffBytes &&
+  // A smaller block may hold several values, none of which is large.
+  const uint64_t bytes_min = 4 * thresholds.table_large_value_bytes;
+  return mode_ == ReadMode::large_when_asked && section_->payload_bytes(block_) >= bytes_min &&
          table_->has_large_alone();
 }
 

@@ -5,18 +5,17 @@
 
 #include "libkv/base/assert.h"
 #include "libkv/base/planted.h"
+#include "libkv/base/thresholds.h"
 
 namespace kv {
 
 namespace {
-constexpr size_t kPieceBytes = 256 << 10;
 /// Most blocks end within it, so that a piece is never copied to grow.
-constexpr size_t kPieceRoomBytes = kPieceBytes + (64 << 10);
+constexpr size_t kPieceRoomBytes = Thresholds().table_write_bytes + (64 << 10);
 
 // A section block is one read of a get that needs it, of some 16 KiB: of 256 blocks of 4 KiB, or of
 // as many keys as a filter of 10 KiB is for. Of long keys the index has more; with the last of them
 // and the filter it is still one that is read beside the loop (kReadAtOnceBytesMax).
-constexpr uint64_t kSectionKeys = 8192;
 constexpr size_t kSectionIndexBytes = 48 << 10;
 }  // namespace
 
@@ -34,7 +33,8 @@ SstableWriter::SstableWriter(std::unique_ptr<File> file, const TableOptions& opt
 Status SstableWriter::add(const Entry& entry) {
   KV_ASSERT(empty() ||
             compare_entries(info_.last_key, last_sequence_, entry.key, entry.sequence) < 0);
-  if (entry.value.size() >= kLargeValueBytes && !data_.empty()) KV_TRY(end_data_block());
+  if (entry.value.size() >= thresholds.table_large_value_bytes && !data_.empty())
+    KV_TRY(end_data_block());
   if (empty()) info_.first_key = entry.key;
   // Of a key whose versions lie in several sections, each section's filter has it.
   const bool is_first = section_keys_ == 0 && !KV_PLANTED(section_without_its_key);
@@ -66,7 +66,8 @@ Status SstableWriter::end_data_block() {
 }
 
 bool SstableWriter::section_is_full() const {
-  return section_blocks_ >= options_.section_blocks || section_keys_ >= kSectionKeys ||
+  return section_blocks_ >= options_.section_blocks ||
+         section_keys_ >= thresholds.table_section_keys ||
          index_.size_bytes() >= kSectionIndexBytes;
 }
 
@@ -82,14 +83,14 @@ Status SstableWriter::end_section() {
 
 Result<BlockHandle> SstableWriter::append_block(std::string block, Compression compression) {
   const uint64_t offset = written_ + pending_.size();
-  if (block.size() >= kPieceBytes) {
+  if (block.size() >= thresholds.table_write_bytes) {
     KV_TRY(write_pending());
     const uint64_t payload = make_stored_block(&block, compression, info_.salt, offset);
     KV_TRY(write(block));
     return BlockHandle{offset, payload};
   }
   const uint64_t payload = append_stored_block(pending_, block, compression, info_.salt, offset);
-  if (pending_.size() >= kPieceBytes) KV_TRY(write_pending());
+  if (pending_.size() >= thresholds.table_write_bytes) KV_TRY(write_pending());
   return BlockHandle{offset, payload};
 }
 
@@ -112,8 +113,8 @@ Status SstableWriter::write(BytesView bytes) {
 std::string SstableWriter::properties() const {
   BlockBuilder block;
   std::map<std::string, std::string> properties = table_properties(info_);
-  if (options_.block_bytes <= kLargeValueBytes)
-    properties.emplace(kLargeAlone, std::to_string(kLargeValueBytes));
+  if (options_.block_bytes <= thresholds.table_large_value_bytes)
+    properties.emplace(kLargeAlone, std::to_string(thresholds.table_large_value_bytes));
   for (const auto& [name, value] : properties) block.add({name, 0, EntryKind::value, value});
   return block.finish();
 }

@@ -1,5 +1,7 @@
 #include "libkv/storage/table/table_blocks.h"
 
+#include "libkv/base/thresholds.h"
+
 namespace kv {
 
 void ReadCounters::add(const LookupCounts& counts) {
@@ -41,7 +43,7 @@ Result<std::shared_ptr<const Block>> TableBlocks::read_from_file(BlockHandle han
                                 is_read_once ? BlockHome::thread : BlockHome::pool));
     block = std::make_shared<const Block>(std::move(bytes));
     if (!is_read_once) count_read(stored_bytes(handle));
-  } else if (handle.payload_bytes <= kReadAtOnceBytesMax) {
+  } else if (stored_bytes(handle) <= thresholds.table_loop_read_bytes) {
     KV_ASSIGN(auto bytes, read_cached_block(*origin_.file, origin_.path, handle, origin_.salt));
     if (bytes) block = std::make_shared<const Block>(std::move(*bytes));
   }
@@ -55,7 +57,7 @@ void TableBlocks::keep(BlockHandle handle, const std::shared_ptr<const Block>& b
 }
 
 std::shared_ptr<FileRead> TableBlocks::read_of(BlockHandle handle) const {
-  if (handle.payload_bytes > kReadAtOnceBytesMax) return nullptr;
+  if (stored_bytes(handle) > thresholds.table_loop_read_bytes) return nullptr;
   auto read = std::make_shared<FileRead>();
   read->file = origin_.file;
   read->offset = handle.offset;

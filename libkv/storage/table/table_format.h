@@ -41,9 +41,8 @@ std::string encode_table_footer(const TableFooter& footer);
 /// corrupt, or format if a newer version wrote it.
 Result<TableFooter> decode_table_footer(BytesView bytes);
 
-/// In a table with the property kLargeAlone each value of so many bytes has a data block to itself.
-/// So the index tells its key, and a get of a small neighbour does not read it.
-inline constexpr size_t kLargeValueBytes = 16 << 10;
+/// In a table with this property, each value of at least Thresholds::table_large_value_bytes has a
+/// data block to itself. So the index has its key, and a get of a small neighbour does not read it.
 inline constexpr const char* kLargeAlone = "large_alone";
 
 /// What a section block holds.

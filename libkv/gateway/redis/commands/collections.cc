@@ -5,6 +5,8 @@
 #include <cmath>
 #include <tuple>
 
+#include "libkv/base/thresholds.h"
+
 namespace kv::redis {
 
 namespace {
@@ -96,8 +98,7 @@ std::optional<size_t> SortedSet::rank(const std::string& member) const {
 
 void SortedSet::set(const Scores& scores) {
   // Each insertion moves half of the ranks, so for many members it is cheaper to sort anew.
-  constexpr size_t kInsertionsMax = 1000;
-  if (scores.size() > kInsertionsMax) {
+  if (scores.size() > thresholds.redis_rank_insertions_max) {
     for (const auto& [member, score] : scores) scores_[member] = score;
     *this = SortedSet(std::move(scores_));
     return;

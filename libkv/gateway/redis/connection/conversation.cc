@@ -3,14 +3,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "libkv/base/thresholds.h"
+
 namespace kv::redis {
 
 namespace {
 
 constexpr size_t kWindowMax = 512;
 constexpr size_t kCostlyWeight = 32;
-/// The window is such that replies like the latest one would take about this much.
-constexpr size_t kInFlightBytes = 8u << 20;
 constexpr size_t kSmallReplyBytes = 4096;
 constexpr size_t kUnreadBytesMax = 1u << 20;
 constexpr size_t kReadAheadBytes = 64u << 10;
@@ -102,7 +102,7 @@ bool Conversation::parse_next() {
 bool Conversation::may_begin(Overlap overlap) const {
   if (is_blocked_by_output()) return false;
   return slots_.empty() || (overlap != Overlap::never && weight_ < window_ &&
-                            request_bytes_ + reply_bytes_ < kInFlightBytes);
+                            request_bytes_ + reply_bytes_ < thresholds.redis_pipeline_bytes);
 }
 
 bool Conversation::has_waited_too_long() {
@@ -187,8 +187,8 @@ void Conversation::on_reply(uint64_t number, Reply reply) {
     if (has_followers && reply.text.starts_with("TRYAGAIN "))
       reply.text.replace(0, reply.text.find(' '), "UNAVAILABLE");
   }
-  window_ =
-      std::clamp<size_t>(kInFlightBytes / reply.bytes(), 1, std::min(window_ + 1, kWindowMax));
+  window_ = std::clamp<size_t>(thresholds.redis_pipeline_bytes / reply.bytes(), 1,
+                               std::min(window_ + 1, kWindowMax));
   expected_reply_bytes_ = std::max(reply.bytes(), expected_reply_bytes_ / 2);
   Slot& slot = slots_[number - first_slot_];
   slot.is_done = true;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "libkv/base/hash.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/gateway/redis/connection/server_info.h"
 #include "libkv/gateway/redis/scripts/script_commands.h"
 
@@ -63,7 +64,7 @@ size_t estimate_work(const KeyCommand* command, const Arguments& arguments) {
   constexpr size_t kCopies = 4, kBytesForKey = 1536, kBytesForUnstartedKey = 512;
   const size_t keys =
       command == nullptr || command->spread == KeySpread::one ? 1 : arguments.size();
-  const size_t started = std::min(keys, kBulkArguments);
+  const size_t started = std::min(keys, thresholds.redis_bulk_arguments);
   return kCopies * bytes_of(arguments) + started * kBytesForKey +
          (keys - started) * kBytesForUnstartedKey;
 }
@@ -140,7 +141,7 @@ Overlap Dispatcher::overlap_of(const Arguments& arguments) const {
   const size_t count = !transaction_                   ? arguments.size()
                        : is_word(arguments[0], "exec") ? transaction_->arguments
                                                        : 0;
-  if (count > kBulkArguments) return Overlap::never;
+  if (count > thresholds.redis_bulk_arguments) return Overlap::never;
   if (command == nullptr) return arguments.size() > 64 ? Overlap::costly : Overlap::freely;
   const bool runs = !transaction_ || command->in_transaction == InTransaction::runs;
   if (!runs) return Overlap::freely;

@@ -11,6 +11,7 @@
 #include <string>
 #include <utility>
 
+#include "libkv/base/thresholds.h"
 #include "libkv/gateway/redis/execution/key_operation.h"
 
 namespace kv::redis {
@@ -34,7 +35,8 @@ class BulkFeeder {
   bool feed(Instant now) {
     bool has_acted = false;
     for (auto each = running_.begin(); each != running_.end();) {
-      for (; each->started < each->bulk.count && each->open < kOpenMax; has_acted = true)
+      for (; each->started < each->bulk.count && each->open < thresholds.redis_bulk_keys_at_once;
+           has_acted = true)
         start_next(*each, now);
       if (each->open > 0) {
         ++each;
@@ -48,8 +50,6 @@ class BulkFeeder {
   }
 
  private:
-  static constexpr size_t kOpenMax = 256;
-
   struct Running {
     Bulk bulk;
     size_t started = 0, open = 0;

@@ -12,6 +12,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "libkv/base/thresholds.h"
 #include "libkv/gateway/redis/commands/stored_value.h"
 
 namespace kv::redis {
@@ -35,11 +36,10 @@ class DecodedValues {
 
   /// Replaces the key's entry. REQUIRES: `stored` is the encoding of `value`.
   void keep(const std::string& name, BytesView stored, Value&& value) {
-    constexpr size_t kSmallBytes = 16U << 10;
     forget(name);
     if (!is_collection(value)) return;
     const size_t decoded = decoded_bytes(value), bytes = decoded + stored.size();
-    if (decoded < kSmallBytes || bytes > bytes_max_) return;
+    if (decoded < thresholds.redis_decoded_bytes_min || bytes > bytes_max_) return;
     while (bytes_ + bytes > bytes_max_) forget(entries_.front().name);
     bytes_ += bytes;
     const auto entry =

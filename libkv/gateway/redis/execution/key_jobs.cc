@@ -6,6 +6,7 @@
 #include <set>
 
 #include "libkv/base/planted.h"
+#include "libkv/base/thresholds.h"
 
 namespace kv::redis {
 
@@ -187,7 +188,7 @@ KeyOperations split_by_keys(std::vector<KeyStep> steps, uint64_t connection,
 void run_for_each_key(const KeyJob& job, std::vector<KeyStep> steps,
                       const std::shared_ptr<RunningJob>& running, SharedState& shared) {
   KeyOperations operations = split_by_keys(std::move(steps), job.connection, running);
-  if (operations.size() > kBulkArguments)
+  if (operations.size() > thresholds.redis_bulk_arguments)
     return shared.queues.add_bulk(job.keyspace, std::move(operations));
   for (auto& [key, operation] : operations)
     shared.queues.add(job.keyspace, key, std::move(operation), job.waited);
@@ -225,7 +226,8 @@ void run_job(KeyJob job, SharedState& shared, Respond respond) {
   const bool has_parted_flushes = facts.cache_ttl > Duration() && has_transactions;
   const bool may_delete_in_parts = has_parted_flushes && !job.is_transaction &&
                                    !job.parts[0].steps.empty() && job.parts[0].steps[0].script;
-  if (may_delete_in_parts && shape.keys.size() > kBulkArguments) shape.keys.clear();
+  if (may_delete_in_parts && shape.keys.size() > thresholds.redis_bulk_arguments)
+    shape.keys.clear();
   const std::optional<Reply> obstacle =
       check_atomic(job, shape, facts.keys_max(), has_transactions);
   if (obstacle && shape.must_be_atomic) return respond(*obstacle);

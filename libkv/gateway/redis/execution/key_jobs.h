@@ -12,10 +12,6 @@
 
 namespace kv::redis {
 
-/// A command or MULTI with more arguments runs alone on its connection, and its keys may be started
-/// bit by bit.
-inline constexpr size_t kBulkArguments = 1024;
-
 /// One command of a job.
 struct JobPart {
   std::vector<KeyStep> steps = {};

@@ -3,13 +3,13 @@
 #include <algorithm>
 
 #include "libkv/base/limits.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/command/bulk/key_scan.h"
 
 namespace kv::redis {
 
 namespace {
 
-constexpr size_t kFirstListedKeys = 1000;
 constexpr size_t kListingsMax = 1024;
 
 }  // namespace
@@ -77,8 +77,9 @@ std::optional<Reply> KeyListings::run(const Arguments& arguments, const Writes& 
   if (listing == nullptr)
     return limit_error("a script has at most 1024 different patterns in SCAN and KEYS");
   if (!listing->is_complete && (lists_all || from == listing->next)) {
-    listing->wanted =
-        lists_all ? SIZE_MAX : std::max({listing->wanted, kFirstListedKeys, 2 * listing->examined});
+    listing->wanted = lists_all ? SIZE_MAX
+                                : std::max({listing->wanted, thresholds.redis_first_listed_keys,
+                                            2 * listing->examined});
     return std::nullopt;
   }
   const auto count = static_cast<size_t>(std::max(options.count, kScanPageKeysMin));

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "libkv/base/thresholds.h"
 #include "libkv/gateway/cluster_link.h"
 #include "libkv/gateway/redis/execution/cache_expiry.h"
 #include "libkv/gateway/redis/execution/decoded_values.h"
@@ -66,7 +67,7 @@ struct DatabaseFacts {
   Duration cache_ttl{};  ///< Zero unless it is declared a cache.
 
   size_t keys_max() const {
-    return has_large_transactions ? limits::transaction_keys_max
+    return has_large_transactions ? thresholds.redis_transaction_keys
                                   : limits::small_transaction_keys_max;
   }
 };
@@ -75,8 +76,7 @@ struct RequestCounters {
   uint64_t gets = 0, puts = 0, snapshots = 0, transactions = 0, conflicts = 0, holds = 0;
 };
 
-/// Other keys wait while a batch of operations runs, so it ends at these bounds.
-inline constexpr size_t kBatchReplyBytesMax = 4u << 20;
+/// Other keys wait while a batch of operations runs, so it ends after this time.
 inline constexpr Duration kBatchTimeMax = 5ms;
 
 /// An operation must start within the timeout. Its read may then go on until a quarter of the

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "libkv/base/planted.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/model/keyspace.h"
 
 namespace kv::redis {
@@ -381,7 +382,7 @@ void KeyQueues::run_batch(Queue& queue, size_t most, const std::optional<Version
   const Instant end = link_.now() + kBatchTimeMax;
   size_t reply_bytes = 0;
   if (link_.now() < queue.unbatched_until) most = std::min<size_t>(most, 1);
-  for (queue.batch = 0; queue.batch < most && reply_bytes < kBatchReplyBytesMax;) {
+  for (queue.batch = 0; queue.batch < most && reply_bytes < thresholds.redis_batch_reply_bytes;) {
     Waiting& next = queue.waiting[queue.batch];
     if (next.reservation != nullptr) break;
     // An operation that was overtaken while it waited for memory must not get the first one's time.

@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "libkv/base/planted.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/protocol/messages/transaction_request.h"
 
 namespace kv::redis {
@@ -203,7 +204,7 @@ void KeyTransaction::run_batch(KeySet& keys, const KeyVersions& versions) {
                          ? KeyOutcome{.is_aborted = true}
                          : run_steps(operation.steps, keys, context_.link, &reply_bytes));
     if (runs_singly_ || keys.has_guessed() || batch_.back().failure ||
-        reply_bytes >= kBatchReplyBytesMax || context_.link.now() >= end)
+        reply_bytes >= thresholds.redis_batch_reply_bytes || context_.link.now() >= end)
       break;
   }
 }

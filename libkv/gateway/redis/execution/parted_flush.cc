@@ -7,6 +7,7 @@
 
 #include "libkv/base/hash.h"
 #include "libkv/base/planted.h"
+#include "libkv/base/thresholds.h"
 
 namespace kv::redis {
 
@@ -14,8 +15,6 @@ namespace {
 
 constexpr size_t kIdDigits = 16;
 constexpr size_t kDigestDigits = 8;
-/// A part's keys are deleted in much less than kMarkedPatience.
-constexpr size_t kPartKeysMax = 500;
 constexpr Duration kSearchPause = 1s;
 constexpr Duration kMarkedPatience = 3s;
 /// A list without a mark belongs to a flush that has failed, or is about to commit.
@@ -112,7 +111,7 @@ void PartedFlushes::delete_first(const std::string& keyspace, const Keys& keys, 
   std::vector<Part> parts;
   for (size_t i = 0; i < keys->size(); ++i) {
     const size_t bytes = (*keys)[i].size() + kElementOverhead;
-    if (parts.empty() || parts.back().count == kPartKeysMax ||
+    if (parts.empty() || parts.back().count == thresholds.redis_flush_part_keys ||
         parts.back().bytes + bytes > stored_bytes_max_) {
       parts.push_back({add_part(list), i});
     }

@@ -16,6 +16,7 @@
 #include <optional>
 #include <utility>
 
+#include "libkv/base/thresholds.h"
 #include "libkv/base/time.h"
 #include "libkv/gateway/redis/execution/key_operation.h"
 #include "libkv/gateway/redis/execution/work_budget.h"
@@ -87,14 +88,14 @@ class TaskQueue {
     const bool has_turn =
         std::exchange(task.share, nullptr) || task.deadline < first_time(lacking_memory_);
     task.wanted_bytes = 0;
-    if (bytes <= kUncountedBytes) return true;
+    if (bytes <= thresholds.redis_uncounted_write_bytes) return true;
     if (has_turn && memory_.fits(bytes)) task.share = memory_.take_now(bytes);
     if (!task.share) task.wanted_bytes = bytes;
     return task.share != nullptr;
   }
   /// Takes memory for a cache, if there is plenty. It counts until `share` is destroyed.
   bool take_spare_memory(size_t bytes, std::shared_ptr<void>* share) {
-    if (bytes <= kUncountedBytes) return true;
+    if (bytes <= thresholds.redis_uncounted_write_bytes) return true;
     if (!lacking_memory_.empty() || !memory_.can_spare(bytes)) return false;
     *share = memory_.take_now(bytes);
     return true;
@@ -104,9 +105,6 @@ class TaskQueue {
   size_t held_bytes() const { return memory_.used(); }
 
  private:
-  /// Small writes never wait for memory. Their number bounds it.
-  static constexpr size_t kUncountedBytes = 4096;
-
   static Instant first_time(const Tasks& tasks) {
     return tasks.empty() ? Instant::max() : tasks.begin()->first;
   }

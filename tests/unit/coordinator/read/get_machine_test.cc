@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "libkv/base/thresholds.h"
 #include "tests/kit/small_ring.h"
 
 namespace kv {
@@ -515,7 +516,7 @@ TEST_F(LargeGet, ItsRecordIsAskedForOnceAndWithItsTime) {
   std::vector<msg::Read> whole;
   std::optional<msg::Underway> underway;
   for (const msg::Read& read : reads) {
-    EXPECT_EQ(read.record_bytes_max, read.digest_only ? 0 : limits::large_record_bytes);
+    EXPECT_EQ(read.record_bytes_max, read.digest_only ? 0 : thresholds.large_record_bytes);
     tell_size(read);
     if (actions_.underway) underway = actions_.underway;
     for (const msg::Read& again : sent<msg::Read>()) whole.push_back(again);

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "libkv/base/thresholds.h"
 #include "libkv/model/value_outline.h"
 #include "tests/unit/node/replica_fixture.h"
 
@@ -442,13 +443,13 @@ TEST_F(ReadTest, AScanOfAnOlderMapIsRefused) {
 }
 
 TEST_F(ReadTest, ALargeRecordIsToldByItsSizeUntilItIsAskedForWhole) {
-  settings.value_bytes_max = 2 * limits::large_record_bytes;
+  settings.value_bytes_max = 2 * thresholds.large_record_bytes;
   open();
-  const std::string large(limits::large_record_bytes + 1, 'v');
+  const std::string large(thresholds.large_record_bytes + 1, 'v');
   const Record made = mint("k", large).record;
   mint("small", "v");
   msg::Read request = read_of("k");
-  request.record_bytes_max = limits::large_record_bytes;
+  request.record_bytes_max = thresholds.large_record_bytes;
   replica->on({1}, request);
   EXPECT_FALSE(answers.last<msg::ReadDone>().has_record);
   EXPECT_EQ(answers.last<msg::ReadDone>().record_bytes, large.size());
@@ -457,7 +458,7 @@ TEST_F(ReadTest, ALargeRecordIsToldByItsSizeUntilItIsAskedForWhole) {
   replica->on({1}, request);
   EXPECT_EQ(values(answers.last<msg::ReadDone>().record), std::vector<std::string>{large});
   request = read_of("small");
-  request.record_bytes_max = limits::large_record_bytes;
+  request.record_bytes_max = thresholds.large_record_bytes;
   replica->on({1}, request);
   EXPECT_EQ(values(answers.last<msg::ReadDone>().record), std::vector<std::string>{"v"});
   EXPECT_EQ(answers.last<msg::ReadDone>().record_bytes, 0u);

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "libkv/base/limits.h"
+#include "libkv/base/thresholds.h"
 #include "tests/kit/hand_clock.h"
 #include "tests/unit/node/fake_engine.h"
 
@@ -81,13 +82,13 @@ TEST_F(WriteGateTest, NobodyWaitsLongerThanHisTimeNorAreThereTooMany) {
 }
 
 TEST_F(WriteGateTest, NotAllAreLetGoInOneTurn) {
-  WriteGate wide(engine, clock, 10 * limits::paced_writes_a_turn);
+  WriteGate wide(engine, clock, 10 * thresholds.paced_writes_at_once);
   engine.room = Instant::max();
   size_t through = 0;
-  for (size_t i = 0; i < 2 * limits::paced_writes_a_turn; ++i)
+  for (size_t i = 0; i < 2 * thresholds.paced_writes_at_once; ++i)
     ASSERT_TRUE(wide.wait(clock.time + 10s, [&through] { ++through; }));
   engine.make_room();
-  EXPECT_EQ(through, limits::paced_writes_a_turn);
+  EXPECT_EQ(through, thresholds.paced_writes_at_once);
   EXPECT_LE(wide.next_wake(), clock.time + 1ms);
   wide.on_time(wide.next_wake());
   EXPECT_EQ(wide.waiting(), 0u);

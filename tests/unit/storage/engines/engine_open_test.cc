@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "libkv/base/limits.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/storage/levels/manifest.h"
 #include "libkv/storage/levels/version.h"
 #include "tests/kit/engine_history.h"
@@ -136,7 +137,7 @@ TEST_P(LsmFilesTest, RestartsDoNotPileUpLogSegments) {
     ASSERT_TRUE(world_.open());
     world_.run_until_idle();
   }
-  EXPECT_LE(files(".log"), limits::log_old_segments_max + 2);
+  EXPECT_LE(files(".log"), thresholds.log_old_segments_max + 2);
   EXPECT_EQ(state_of(*world_.engine)->size(), 40u);
 }
 

@@ -1,0 +1,145 @@
+// The sizes at which a request takes another path between a client and the disk: where a cache or a
+// fast path begins, and where a page or a batch ends. None of them changes a result.
+//
+// Small tests would never reach most of these values, so the simulator and the crash tests draw
+// lower ones from their seeds (tests/kit/drawn_thresholds.h), as FoundationDB's simulation does
+// with its knobs. They are no settings: the programs never change them. The bounds that users and
+// peers rely on are in limits.h.
+#pragma once
+
+#include <cstddef>
+
+#include "libkv/base/limits.h"
+
+namespace kv {
+
+struct Thresholds {
+  // kv-redis.
+
+  /// A smaller collection is decoded again for each batch.
+  size_t redis_decoded_bytes_min = 16U << 10;
+  /// Smaller writes never wait for memory. Their number bounds it.
+  size_t redis_uncounted_write_bytes = 4096;
+  /// Other keys wait while a batch runs, so it ends when its replies have this size.
+  size_t redis_batch_reply_bytes = 4U << 20;
+  /// A connection's window is such that replies like the latest one would take about this much.
+  size_t redis_pipeline_bytes = 8U << 20;
+  /// A command or MULTI with more arguments runs alone on its connection, and its keys are started
+  /// a few at a time.
+  size_t redis_bulk_arguments = 1024;
+  /// The number of such keys that are in flight.
+  size_t redis_bulk_keys_at_once = 256;
+  /// A script in a cache that needs more keys deletes them in parts.
+  size_t redis_transaction_keys = limits::transaction_keys_max;
+  /// The keys in one part of such a flush. They must be deleted long before another gateway takes
+  /// over.
+  size_t redis_flush_part_keys = 500;
+  /// The keys that are read for a script's first SCAN.
+  size_t redis_first_listed_keys = 1000;
+  /// A sorted set is sorted anew if a command adds more members.
+  size_t redis_rank_insertions_max = 1000;
+
+  // Watches and backups.
+
+  /// The gets that a watcher has in flight.
+  size_t watch_gets_at_once = 32;
+  /// A page of a watcher's first listing.
+  size_t watch_listed_keys = 1000;
+  /// A watcher stops polling while this many keys wait for their get.
+  size_t watch_due_keys_max = 4000;
+  /// The changed keys in one kv-node's answer.
+  size_t changes_page_keys = 1000;
+  /// The size of those keys.
+  size_t changes_page_bytes = 64U << 10;
+  /// The changed keys in a coordinator's reply. Further pages wait for the next poll.
+  size_t changes_reply_keys = 4000;
+  /// A backup can read this many changed keys within one pause.
+  size_t chase_few_keys = 500;
+  /// The gets with which it does that.
+  size_t chase_gets_at_once = 128;
+
+  // Frames between daemons.
+
+  /// A frame of this size is sent without waiting for further messages.
+  size_t frame_bytes = limits::frame_bytes_target;
+  /// A smaller frame is not compressed.
+  size_t packed_frame_bytes_min = 512;
+
+  // kv-coordinator.
+
+  /// A replica first reports the size of a larger record, and is then given the time to send it.
+  size_t large_record_bytes = 2U << 20;
+  /// The gets or puts that share a plan (coordinator/plan/request_group.h).
+  size_t group_requests = 64;
+  /// A page of a scan, or of hints, ends at this size.
+  size_t scan_page_bytes = limits::scan_page_bytes_max;
+  /// A page also ends after this many keys, even if all were deleted.
+  size_t scan_examined_keys = 10 * limits::scan_page_records_default;
+  /// A coordinator remembers a cp key's value up to this size, and then skips the next prepare.
+  size_t lead_value_bytes_max = 4096;
+  /// The memory for all such keys.
+  size_t leads_bytes_max = 16U << 20;
+  /// The keys that a transaction locks or reads at a time.
+  size_t transaction_steps_at_once = 128;
+  /// A snapshot locks its keys if they keep changing for this many passes.
+  size_t snapshot_passes = 3;
+
+  // kv-node.
+
+  /// The keys that are looked up in the engine with one call.
+  size_t lookups_together = 16;
+  /// A larger value gets a write batch of its own.
+  size_t reused_batch_bytes_max = 16U << 10;
+  /// The delayed writes that resume in one turn of the loop.
+  size_t paced_writes_at_once = 256;
+  /// The cp keys whose promises are kept exactly. As many older ones are kept, too.
+  size_t recent_promises = 20'000;
+  /// A walk over many keys releases the reading thread after this many.
+  size_t walk_slice_keys = 1024;
+  /// A page of a scan ends after reading this much, even if it returns no values.
+  size_t scan_read_bytes = 16U << 20;
+  /// The records in one answer to kv-repair. A page of a stream has a quarter of this.
+  size_t fetch_bytes = limits::fetch_bytes_max;
+  /// The hints that are handed off at a time.
+  size_t hint_page_keys = limits::repair_keys_per_page;
+  /// The hints that are merged into the member's own data at a time.
+  size_t promoted_hints = 64;
+  /// The dead keys of a partition that one purge takes.
+  size_t purge_page_keys = limits::purge_keys_max;
+  /// The keys of a dropped keyspace that are removed at a time.
+  size_t removal_page_keys = 256;
+  /// A table of a copied partition ends at this size.
+  size_t copied_table_bytes = 32U << 20;
+  /// A stop flushes the memtable if the Merkle trees of this many keys are not stored.
+  size_t leaves_worth_a_flush = 65'536;
+
+  // The engine.
+
+  /// Batches share a record of the log up to this size.
+  size_t log_shared_record_bytes = 4U << 10;
+  /// A larger group of log records is written through the page cache.
+  size_t log_direct_group_bytes = 256U << 10;
+  /// If a start finds more log segments, it flushes them.
+  size_t log_old_segments_max = 16;
+  /// A smaller log segment is replayed without a second thread.
+  size_t log_replay_lane_bytes = 256U << 10;
+  /// A larger piece of a memtable gets a block of its own.
+  size_t arena_shared_bytes_max = 16U << 10;
+  /// A value of this size has a block of its own, so that a walk over keys can skip it.
+  size_t table_large_value_bytes = 16U << 10;
+  /// A table is written in pieces of this size.
+  size_t table_write_bytes = 256U << 10;
+  /// A section of a table ends after this many keys.
+  size_t table_section_keys = 8192;
+  /// A larger block is always read on another thread than the loop.
+  size_t table_loop_read_bytes = limits::ring_read_bytes_max;
+  /// A smaller block is read again as quickly as it is found, and hardly grows the heap.
+  size_t cache_large_block_bytes = 64U << 10;
+  /// The compression of a table is chosen again after this many blocks.
+  size_t compression_trial_blocks = 32;
+};
+
+/// Only tests write it, while no other thread runs, and never to a higher value.
+inline constinit Thresholds thresholds;
+
+}  // namespace kv
