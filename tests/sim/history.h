@@ -119,11 +119,12 @@ class History {
   struct Figures {
     uint64_t puts = 0, acknowledged = 0, unknown = 0, unavailable = 0, checked = 0;
     uint64_t gets_checked = 0, scans_checked = 0;
-    uint64_t made_again = 0;    ///< Sloppy puts.
-    uint64_t purged = 0;        ///< Records, at each slot.
-    uint64_t transactions = 0;  ///< Of several keys, that have succeeded.
-    uint64_t copied = 0;        ///< Records that were sent in table copies.
-    uint64_t overlaps = 0;      ///< Drops in a partition that another leader has listed meanwhile.
+    uint64_t made_again = 0;     ///< Sloppy puts.
+    uint64_t purged = 0;         ///< Records, at each slot.
+    uint64_t transactions = 0;   ///< Of several keys, that have succeeded.
+    uint64_t copied = 0;         ///< Records that were sent in table copies.
+    uint64_t redis_checked = 0;  ///< Operations of kv-redis with a known outcome.
+    uint64_t overlaps = 0;       ///< Drops in a partition that another leader has listed meanwhile.
   };
   const Figures& figures() const { return figures_; }
   const std::vector<std::string>& violations() const { return violations_; }
@@ -134,6 +135,7 @@ class History {
   void note_transaction() { ++figures_.transactions; }
   void note_copied() { ++figures_.copied; }
   void note_overlap() { ++figures_.overlaps; }
+  void checked_redis(uint64_t operations) { figures_.redis_checked += operations; }
   void checked_scan() { ++figures_.scans_checked; }
 
  private:

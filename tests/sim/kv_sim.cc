@@ -2,7 +2,7 @@
 //
 //   kv_sim --seed S [--seeds N] [--hours H] [--seconds T] [--no-faults] [--twice] [--trace]
 //          [--only CLASS,CLASS…] [--world NAME] [--moves] [--stop] [--watch KEY] [--overlaps]
-//          [--routes]
+//          [--routes] [--no-thresholds]
 //
 // Each seed is a cluster of its own; `--hours` and `--seconds` say how long each has faults.
 // `--twice` runs each seed again and compares the traces. `--only` names the classes of faults (as
@@ -10,6 +10,7 @@
 // the seed has one. `--moves` has members come and go, in any world. `--stop` ends everything at
 // the first violation. `--watch` prints every message about a key, such as `strict/1003`.
 // With `--routes`, clients learn the ring, and it is often stale or wrong (sim_routing.h).
+// With `--no-thresholds`, no seed lowers those of libkv/base/thresholds.h.
 // `--overlaps` demands that the purges of two leaders have overlapped. Prints what was violated and
 // the command that shows it again; the last line is one of figures. Exits 1 if anything was
 // violated.
@@ -30,7 +31,7 @@ struct Options {
   uint64_t seeds = 1;
   double seconds = 30;
   bool faults = true, twice = false, trace = false, stop = false, moves = false, overlaps = false;
-  bool routes = false;
+  bool routes = false, draws_thresholds = true;
   const kv::SimWorld* world = nullptr;
   std::string watched, only;
 };
@@ -62,7 +63,7 @@ int usage(const char* what) {
       "kv_sim: %s\nusage: kv_sim --seed S [--seeds N] [--hours H] [--seconds T] "
       "[--no-faults] [--twice] [--trace]\n"
       "       [--only CLASS,…] [--world NAME] [--moves] [--stop] [--watch KEY] [--overlaps]\n"
-      "       [--routes]\n",
+      "       [--routes] [--no-thresholds]\n",
       what);
   return 64;
 }
@@ -80,6 +81,8 @@ bool parse(int argc, char** argv, Options* options) {
       options->moves = true;
     } else if (name == "--routes") {
       options->routes = true;
+    } else if (name == "--no-thresholds") {
+      options->draws_thresholds = false;
     } else if (name == "--overlaps") {
       options->overlaps = true;
     } else if (name == "--stop") {
@@ -123,6 +126,7 @@ void add(const kv::SimRunResult& result, Totals* totals) {
   totals->figures.puts += result.figures.puts;
   totals->figures.made_again += result.figures.made_again;
   totals->figures.transactions += result.figures.transactions;
+  totals->figures.redis_checked += result.figures.redis_checked;
   totals->figures.copied += result.figures.copied;
   totals->figures.purged += result.figures.purged;
   totals->figures.overlaps += result.figures.overlaps;
@@ -148,6 +152,7 @@ void run_one(uint64_t seed, const Options& options, Totals* totals) {
   run.world = options.world;
   run.moves = options.moves;
   run.routes = options.routes;
+  run.draws_thresholds = options.draws_thresholds;
   run.stop = options.stop;
   kv::SimRunResult result = kv::run_seed(run);
   if (options.twice) {
@@ -166,13 +171,14 @@ void run_one(uint64_t seed, const Options& options, Totals* totals) {
                 result.violations[i].c_str());
   if (!result.violations.empty())
     std::printf(
-        "seed %llu: %zu violations; again: kv_sim --seed %llu --seconds %g%s%s%s%s%s%s%s --trace\n",
+        "seed %llu: %zu violations; again: kv_sim --seed %llu --seconds %g%s%s%s%s%s%s%s%s "
+        "--trace\n",
         static_cast<unsigned long long>(seed), result.violations.size(),
         static_cast<unsigned long long>(seed), options.seconds,
         options.faults ? "" : " --no-faults", options.only.empty() ? "" : " --only ",
         options.only.c_str(), options.world == nullptr ? "" : " --world ",
         options.world == nullptr ? "" : options.world->name, options.moves ? " --moves" : "",
-        options.routes ? " --routes" : "");
+        options.routes ? " --routes" : "", options.draws_thresholds ? "" : " --no-thresholds");
   std::fflush(stdout);
 }
 
@@ -192,6 +198,7 @@ void print(const Totals& totals) {
       static_cast<unsigned long long>(totals.figures.scans_checked),
       static_cast<unsigned long long>(totals.figures.unknown),
       static_cast<unsigned long long>(totals.figures.unavailable));
+  std::printf(" redis_checked=%llu", static_cast<unsigned long long>(totals.figures.redis_checked));
   for (size_t i = 0; i < kv::kFaultClasses; ++i)
     std::printf(" %s=%llu", to_string(static_cast<kv::FaultClass>(i)),
                 static_cast<unsigned long long>(totals.faults[i]));

@@ -1,7 +1,7 @@
 #include "tests/sim/linear_history.h"
 
 #include <algorithm>
-#include <array>
+#include <memory>
 #include <set>
 #include <utility>
 
@@ -9,24 +9,34 @@ namespace kv {
 
 namespace {
 
-constexpr size_t kOrdersMax = 100'000;
+/// Gives versions their numbers in a ModelState, where 0 means that the key is absent.
+class VersionNumbers {
+ public:
+  void add(const Version& version) { numbers_.emplace(version, numbers_.size() + 1); }
+  uint64_t of(const std::optional<Version>& version) const {
+    if (!version) return 0;
+    const auto found = numbers_.find(*version);
+    return found != numbers_.end() ? found->second : UINT64_MAX;
+  }
 
-using Held = std::array<std::optional<Version>, kSerialKeysMax>;  // Nothing: the key is absent.
+ private:
+  std::map<Version, uint64_t> numbers_;
+};
 
 /// Returns true if the operation can have had its result here, and sets `*held` to what follows.
-bool happens(const SerialOperation& operation, Held* held) {
-  const bool is_met = std::ranges::all_of(operation.accesses, [held](const KeyAccess& access) {
-    const std::optional<Version>& version = held->at(access.key);
+bool happens(const SerialOperation& operation, const VersionNumbers& numbers, ModelState* held) {
+  const bool is_met = std::ranges::all_of(operation.accesses, [&](const KeyAccess& access) {
+    const uint64_t version = held->at(access.key);
     if (access.condition == ConditionKind::none) return true;
-    if (access.condition == ConditionKind::absent) return !version;
-    return access.condition == ConditionKind::present ? version.has_value()
-                                                      : version == access.expected;
+    if (access.condition == ConditionKind::absent) return version == 0;
+    return access.condition == ConditionKind::present ? version != 0
+                                                      : version == numbers.of(access.expected);
   });
   if (operation.result == LinearOperation::Result::refused) return !is_met;
   if (!is_met) return false;
   for (const KeyAccess& access : operation.accesses) {
-    if (access.reads && access.seen != held->at(access.key)) return false;
-    if (access.writes) held->at(access.key) = access.written;
+    if (access.reads && numbers.of(access.seen) != held->at(access.key)) return false;
+    if (access.writes) held->at(access.key) = numbers.of(access.written);
   }
   return true;
 }
@@ -67,125 +77,45 @@ std::vector<SerialOperation> simplified(std::vector<SerialOperation> operations)
   return operations;
 }
 
-using Places = std::vector<size_t>;  // Of operations; sorted.
-
-bool has(const Places& places, size_t place) {
-  return std::binary_search(places.begin(), places.end(), place);
+/// Returns true if it replaces the version that it expects, as an expiry does, and that version is
+/// written only once.
+bool cannot_repeat(const SerialOperation& operation,
+                   const std::multiset<std::pair<size_t, Version>>& writers) {
+  return std::ranges::any_of(operation.accesses, [&writers](const KeyAccess& access) {
+    return access.writes && access.condition == ConditionKind::version &&
+           writers.count({access.key, access.expected}) == 1;
+  });
 }
 
-/// An order up to some moment: what the key holds, and which operations that have not ended have
-/// happened. Those that are unknown never end.
-struct Order {
-  Held held;
-  Places happened, unknown;
-};
-
-/// Orders without those that another makes needless: one that leaves more unknown operations for
-/// later can go on in each way that they can.
-class Orders {
- public:
-  /// False if it is needless.
-  bool insert(const Order& order) {
-    std::vector<Places>& others = orders_[{order.held, order.happened}];
-    const auto is_part = [](const Places& part, const Places& whole) {
-      return std::includes(whole.begin(), whole.end(), part.begin(), part.end());
+/// REQUIRES: the operations are in the order of their beginnings, and outlive the result.
+std::vector<ModelOperation> model_of(const std::vector<SerialOperation>& operations) {
+  std::multiset<std::pair<size_t, Version>> writers;
+  const auto numbers = std::make_shared<VersionNumbers>();
+  for (const SerialOperation& operation : operations)
+    for (const KeyAccess& access : operation.accesses) {
+      if (!access.written) continue;
+      writers.emplace(access.key, *access.written);
+      numbers->add(*access.written);
+    }
+  std::vector<ModelOperation> model;
+  std::vector<size_t> unknown;
+  for (const SerialOperation& operation : operations) {
+    ModelOperation& each = model.emplace_back();
+    each.begun = operation.begun;
+    each.apply = [&operation, numbers](ModelState* held) {
+      return happens(operation, *numbers, held);
     };
-    for (const Places& other : others)
-      if (is_part(other, order.unknown)) return false;
-    std::erase_if(others, [&](const Places& other) { return is_part(order.unknown, other); });
-    others.push_back(order.unknown);
-    ++inserted_;
-    return true;
+    each.only_reads = operation.result == LinearOperation::Result::refused ||
+                      std::ranges::none_of(operation.accesses, &KeyAccess::writes);
+    if (!is_unknown(operation)) each.ended = operation.ended;
+    if (!is_unknown(operation) || each.only_reads) continue;
+    each.cannot_repeat = cannot_repeat(operation, writers);
+    for (const size_t earlier : unknown)
+      if (operations[earlier].accesses == operation.accesses) each.twin = earlier;
+    unknown.push_back(model.size() - 1);
   }
-  size_t inserted() const { return inserted_; }
-  std::vector<Order> all() const {
-    std::vector<Order> all;
-    for (const auto& [key, others] : orders_)
-      for (const Places& unknown : others) all.push_back({key.first, key.second, unknown});
-    return all;
-  }
-
- private:
-  std::map<std::pair<Held, Places>, std::vector<Places>> orders_;
-  size_t inserted_ = 0;
-};
-
-class Search {
- public:
-  explicit Search(const std::vector<SerialOperation>& operations)
-      : operations_(simplified(operations)) {
-    for (const SerialOperation& operation : operations_)
-      for (const KeyAccess& access : operation.accesses)
-        if (access.written) writers_.emplace(access.key, *access.written);
-  }
-
-  /// Between its beginning and its end.
-  void begin(size_t which) {
-    if (is_unknown(operations_[which])) {
-      const auto twin = std::find_if(open_.rbegin(), open_.rend(), [&](size_t other) {
-        return is_unknown(operations_[other]) &&
-               operations_[other].accesses == operations_[which].accesses;
-      });
-      if (twin != open_.rend()) twins_[which] = *twin;
-    }
-    open_.push_back(which);
-  }
-  /// False if there are too many orders.
-  bool end(size_t which) {
-    Orders next, seen;
-    while (!orders_.empty()) {
-      const Order order = std::move(orders_.back());
-      orders_.pop_back();
-      if (has(order.happened, which)) {
-        Order without = order;
-        std::erase(without.happened, which);
-        next.insert(without);
-        continue;
-      }
-      if (!seen.insert(order)) continue;
-      if (seen.inserted() > kOrdersMax) return false;
-      for (const size_t other : open_) go_on(order, other);
-    }
-    std::erase(open_, which);
-    orders_ = next.all();
-    return true;
-  }
-  bool fits() const { return !orders_.empty(); }
-  const std::vector<SerialOperation>& operations() const { return operations_; }
-
- private:
-  /// True if it replaces the version that it expects, as an expiry does, and that version is
-  /// written only once.
-  bool cannot_repeat(const SerialOperation& operation) const {
-    return std::ranges::any_of(operation.accesses, [this](const KeyAccess& access) {
-      return access.writes && access.condition == ConditionKind::version &&
-             writers_.count({access.key, access.expected}) == 1;
-    });
-  }
-
-  void go_on(const Order& before, size_t with) {
-    const SerialOperation& operation = operations_[with];
-    Held held = before.held;
-    if (!happens(operation, &held)) return;
-    Order order{held, before.happened, before.unknown};
-    Places& places = is_unknown(operation) ? order.unknown : order.happened;
-    if (has(places, with)) return;
-    // Of those that are alike, the first comes first.
-    const auto twin = twins_.find(with);
-    if (twin != twins_.end() && !has(order.unknown, twin->second)) return;
-
-    // Orders that differ only in such an operation have the same future, so they become one.
-    if (!is_unknown(operation) || !cannot_repeat(operation))
-      places.insert(std::lower_bound(places.begin(), places.end(), with), with);
-    orders_.push_back(std::move(order));
-  }
-
-  const std::vector<SerialOperation> operations_;
-  std::multiset<std::pair<size_t, Version>> writers_;
-  std::vector<size_t> open_;
-  std::map<size_t, size_t> twins_;  ///< Of an unknown operation: the last one before it like it.
-  std::vector<Order> orders_ = {Order{}};
-};
+  return model;
+}
 
 std::string shown(const SerialOperation& operation) {
   const auto name = [](const std::optional<Version>& version) {
@@ -225,30 +155,14 @@ std::string not_linearizable(const std::vector<LinearOperation>& operations, boo
 }
 
 std::string not_serializable(const std::vector<SerialOperation>& operations, bool* judged) {
-  Search search(operations);
-  // (when, is an end, which): beginnings first, so that what touches counts as overlapping.
-  std::vector<std::tuple<Instant, bool, size_t>> events;
-  for (size_t i = 0; i < operations.size(); ++i) {
-    const SerialOperation& operation = search.operations()[i];
-    const bool says_nothing =
-        operation.result == LinearOperation::Result::nothing ||
-        (is_unknown(operation) && std::ranges::none_of(operation.accesses, &KeyAccess::writes));
-    if (says_nothing) continue;
-    events.emplace_back(operation.begun, false, i);
-    if (!is_unknown(operation)) events.emplace_back(operation.ended, true, i);
-  }
-  std::sort(events.begin(), events.end());
-  *judged = true;
-  for (const auto& [when, is_end, which] : events) {
-    if (!is_end) {
-      search.begin(which);
-      continue;
-    }
-    *judged = search.end(which);
-    if (!*judged) return "";
-    if (!search.fits()) return shown(operations[which]) + " fits no order";
-  }
-  return "";
+  std::vector<SerialOperation> all = operations;
+  std::erase_if(all,
+                [](const auto& each) { return each.result == LinearOperation::Result::nothing; });
+  std::ranges::stable_sort(all, {}, &SerialOperation::begun);
+  const std::vector<SerialOperation> simple = simplified(all);
+  const OrderVerdict verdict = search_order(model_of(simple));
+  *judged = !verdict.has_too_many_orders;
+  return verdict.misfit ? shown(all[*verdict.misfit]) + " fits no order" : "";
 }
 
 namespace {

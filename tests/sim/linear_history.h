@@ -1,7 +1,5 @@
-// What clients did with linearizable keys, and whether it can be told as one order: each operation
-// at one moment between its beginning and its end, each result as that order has it. Exact: a
-// search over all orders, as far as operations overlap (Wing and Gong, "Testing and Verifying
-// Concurrent Objects", 1993; Lowe, "Testing for Linearizability", 2017).
+// Records what clients did with linearizable keys, and checks that it fits one order
+// (order_search.h). The model has a version for each key.
 //
 // A put whose answer is *unknown* may have happened at any moment from its beginning on, or never.
 #pragma once
@@ -14,6 +12,7 @@
 
 #include "libkv/base/time.h"
 #include "libkv/model/register.h"
+#include "tests/sim/order_search.h"
 
 namespace kv {
 
@@ -29,9 +28,6 @@ struct LinearOperation {
   std::optional<Version> seen;  ///< What a get has shown; nothing: the key was absent.
   Result result = Result::unknown;
 };
-
-/// The most keys that the transactions of one history can have.
-inline constexpr size_t kSerialKeysMax = 5;
 
 /// What a transaction does with one key.
 struct KeyAccess {

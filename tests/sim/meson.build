@@ -5,6 +5,8 @@ kv_sim_world = static_library('kv_sim_world', files(
     'fault_plan.cc',
     'history.cc',
     'linear_history.cc',
+    'order_search.cc',
+    'redis_history.cc',
     'sim_bytes.cc',
     'sim_disk.cc',
     'sim_environment.cc',
@@ -14,6 +16,15 @@ kv_sim_world = static_library('kv_sim_world', files(
   ), include_directories: root, dependencies: libkv_headers,
   link_with: libkv_rooms['wire'])
 kv_sim_world_dep = declare_dependency(link_with: kv_sim_world, include_directories: root)
+
+# kv-redis and its clients. They are a library so that they compile beside the rest.
+kv_sim_redis = static_library('kv_sim_redis', files(
+    'redis_cache_workload.cc',
+    'redis_requests.cc',
+    'redis_scenario.cc',
+    'redis_workload.cc',
+    'sim_gateway.cc',
+  ), include_directories: root, dependencies: libkv_headers)
 
 # The cluster simulator.
 kv_sim = executable('kv_sim', files(
@@ -47,12 +58,13 @@ kv_sim = executable('kv_sim', files(
     'transaction_faults.cc',
     'transaction_workload.cc',
     'wait_judge.cc',
-  ), dependencies: [kv_sim_world_dep, kv_memory_engine_dep, libkv_dep])
+  ), link_with: kv_sim_redis, dependencies: [kv_sim_world_dep, kv_memory_engine_dep, libkv_dep])
 # Each row has a name, the first seed, the number of seeds in the default tier and in the stage `sweeps`, the
 # simulated seconds of each seed, and further arguments.
 runs = [
   ['mixed', 100, 12, 40, 40, []],
   ['twice', 1, 5, 20, 30, ['--twice']],
+  ['redis-twice', 1, 2, 20, 2, ['--world', 'redis', '--twice']],
   ['power', 1, 10, 30, 20, ['--only', 'power_loss,loss,slow_disk']],
   ['disks', 1, 10, 30, 20, ['--only', 'wipe,roll_back,partition,member_kill']],
   ['leaders', 1, 4, 4, 20, ['--world', 'leaders', '--overlaps']]]
@@ -65,7 +77,8 @@ foreach row : [
     ['addresses', 1, 8, 8, 8], ['group_repair', 1, 8, 8, 8], ['mishaps', 1, 25, 300, 10],
     ['dark', 1, 8, 60, 8], ['transactions', 1, 10, 200, 10], ['intents', 1, 10, 200, 10],
     ['watched_intents', 1, 3, 30, 8], ['overload', 24, 6, 120, 1], ['absences', 1, 4, 40, 30],
-    ['backups', 1, 6, 100, 10], ['backup_races', 1, 4, 60, 10]]
+    ['backups', 1, 6, 100, 10], ['backup_races', 1, 4, 60, 10],
+    ['redis', 1, 12, 200, 5], ['redis_races', 1, 24, 400, 2], ['redis_caches', 1, 12, 200, 5]]
   runs += [row + [['--world', row[0]]]]
 endforeach
 # The other worlds move partitions by themselves.

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "tests/kit/filler.h"
+
 namespace kv {
 
 namespace {
@@ -140,8 +142,7 @@ void SimClient::begin_put(const SimKeyspace& keyspace, unsigned number, Instant 
   if (!put.tombstone) {
     std::string value =
         key_ + "=" + std::to_string(put.put.client) + "/" + std::to_string(put.put.number) + ":";
-    value.resize(value.size() + random_.below(random_.chance(options_.big_values) ? 4000 : 60),
-                 'x');
+    value += filler(random_.below(random_.chance(options_.big_values) ? 4000 : 60));
     put.value = SharedBytes(std::move(value));
   }
   // Values whose key a scan must show do not expire either.

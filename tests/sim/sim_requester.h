@@ -30,7 +30,7 @@ class SimRequester : public LoopHandler {
 
   SimRequester(SimCluster& cluster, SimHost host, uint64_t seed);
 
-  /// The subclass calls it once it is constructed.
+  /// Schedules a turn. The subclass calls it once it is constructed, and when it has new input.
   void run() { process_.drive(this); }
   /// Is called when own_wake() has come, or requests have ended.
   virtual void advance(Replies replies, Instant now) = 0;

@@ -8,10 +8,12 @@
 #include "libkv/base/contains.h"
 #include "libkv/codec/record_codec.h"
 #include "libkv/node/formats/key_layout.h"
+#include "tests/kit/drawn_thresholds.h"
 #include "tests/sim/advice_follower.h"
 #include "tests/sim/mishaps.h"
 #include "tests/sim/overload_trial.h"
 #include "tests/sim/recovery_trials.h"
+#include "tests/sim/redis_scenario.h"
 #include "tests/sim/repair_trials.h"
 #include "tests/sim/sim_backup.h"
 #include "tests/sim/sim_bank.h"
@@ -90,6 +92,7 @@ class SimRun {
   std::vector<std::unique_ptr<SimWatcher>> watchers_;
   std::vector<std::unique_ptr<SimTeller>> tellers_;
   std::unique_ptr<SimBackup> backup_;
+  std::unique_ptr<RedisScenario> redis_;
   std::unique_ptr<Nemesis> nemesis_;
   unsigned keys_ = 0;
 };
@@ -419,6 +422,9 @@ SimRunResult SimRun::run() {
   make_clients();
   if (world_.watched) make_watchers();
   if (world_.backed_up) begin_backups();
+  if (world_.has_gateways)
+    redis_ = std::make_unique<RedisScenario>(
+        cluster_, RedisScenario::Options{random_.next(), world_.cache_share, options_.faults});
   nemesis_ = std::make_unique<Nemesis>(cluster_, random_.next(), world_, faults_);
   if (options_.faults && !world_.has_mishaps && !world_.goes_dark) {
     if (nemesis_->destroys()) cluster_.history().set_copies_lost(1);
@@ -437,6 +443,7 @@ SimRunResult SimRun::run() {
   if (world_.tries_recovery && !try_recovery()) return result();
   finish_clients();
   if (backup_) finish_backups();
+  if (redis_) redis_->finish();
   if (settle() && world_.watched) {
     check_mirrors();
     try_watches();
@@ -446,6 +453,7 @@ SimRunResult SimRun::run() {
   if (transactions_) transactions_->check();
   for (const std::string& what : cluster_.linear_history().violations())
     cluster_.history().violation(what);
+  if (redis_) redis_->check();
   check_leaves();
   check_moved_copies();
   if (world_.tries_repair) try_repair(cluster_);
@@ -460,6 +468,8 @@ SimRunResult SimRun::result() const {
   result.trace_hash = cluster.trace().hash();
   result.simulated = cluster.scheduler().now() - began_;
   result.shape = shape_ + (nemesis_ && options_.faults ? "; " + nemesis_->classes() : "");
+  if (redis_) result.shape += "; " + redis_->shape();
+  if (!lowered_thresholds().empty()) result.shape += ";" + lowered_thresholds();
   result.figures = cluster.history().figures();
   if (nemesis_) result.faults = nemesis_->counts();
   const SimNetwork::Counters& network = cluster.network().counters();
@@ -477,6 +487,10 @@ SimRunResult run_seed(const SimRunOptions& options) {
   sqlite3_initialize();
   sqlite3_test_control(SQLITE_TESTCTRL_PRNG_SEED, static_cast<int>(options.seed | 1),
                        static_cast<sqlite3*>(nullptr));
+  // That scenario measures throughput, which the values of production are there to provide.
+  const bool draws = options.draws_thresholds && !world_for(options).tries_overload;
+  const ScopedThresholds drawn(
+      draws ? draw_thresholds(options.seed, world_for(options).favoured_thresholds) : Thresholds());
   return SimRun(options).run();
 }
 

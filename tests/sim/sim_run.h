@@ -17,6 +17,7 @@ struct SimRunOptions {
   bool moves = false;   ///< Members come and go, whatever the world.
   bool routes = false;  ///< Clients learn the ring.
   bool faults = true;
+  bool draws_thresholds = true;  ///< If not, they have the values of production.
   bool trace = false;
   std::string only = {};            ///< Classes of faults (Nemesis), in place of the world's.
   const SimWorld* world = nullptr;  ///< Null: the seed's.

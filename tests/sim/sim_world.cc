@@ -1,6 +1,7 @@
 #include "tests/sim/sim_world.h"
 
 #include <array>
+#include <vector>
 
 namespace kv {
 
@@ -646,16 +647,50 @@ SimWorld backup_races() {
   return world;
 }
 
-const std::array<SimWorld, 43>& worlds() {
-  static const std::array<SimWorld, 43> all = {
-      any(),          hints(),        amnesia(),         strict(),    retries(),    halves(),
-      moves(),        purges(),       registers(),       rot(),       deaths(),     repair(),
-      lone(),         steps(),        graves(),          trials(),    verdicts(),   rounds(),
-      leaders(),      fills(),        layers(),          mistakes(),  restores(),   raises(),
-      clocks(),       slow_links(),   damage(),          addresses(), recoveries(), watches(),
-      groups(),       group_repair(), mishaps(),         pauses(),    dark(),       copies(),
-      transactions(), intents(),      watched_intents(), overload(),  absences(),   backups(),
-      backup_races()};
+/// Clients use several kv-redis gateways, which pause and die, through the faults of the cluster.
+SimWorld redis_gateways() {
+  SimWorld world = backups();
+  world.name = "redis";
+  world.backed_up = false;
+  world.has_gateways = true;
+  world.cache_share = 0.1;
+  world.network_share = 0.003;
+  world.favoured_thresholds = "redis_";
+  return world;
+}
+
+/// The same on a cluster that stays up, so that many requests overlap and few fail.
+SimWorld redis_races() {
+  SimWorld world = redis_gateways();
+  world.name = "redis_races";
+  world.faults = "duplication";
+  world.step_faults = 0;
+  world.outsiders = 0;
+  world.members_max = 4;
+  world.memory_engine = 1;
+  return world;
+}
+
+/// The database is a cache, whose tags are flushed in parts.
+SimWorld redis_caches() {
+  SimWorld world = redis_races();
+  world.name = "redis_caches";
+  world.faults = "loss,straggling,partition,stall,daemon_kill";
+  world.network_share = 0.002;
+  world.cache_share = 1;
+  return world;
+}
+
+const std::vector<SimWorld>& worlds() {
+  static const std::vector<SimWorld> all = {
+      any(),          hints(),          amnesia(),         strict(),      retries(),    halves(),
+      moves(),        purges(),         registers(),       rot(),         deaths(),     repair(),
+      lone(),         steps(),          graves(),          trials(),      verdicts(),   rounds(),
+      leaders(),      fills(),          layers(),          mistakes(),    restores(),   raises(),
+      clocks(),       slow_links(),     damage(),          addresses(),   recoveries(), watches(),
+      groups(),       group_repair(),   mishaps(),         pauses(),      dark(),       copies(),
+      transactions(), intents(),        watched_intents(), overload(),    absences(),   backups(),
+      backup_races(), redis_gateways(), redis_races(),     redis_caches()};
   return all;
 }
 

@@ -37,14 +37,17 @@ struct SimWorld {
   bool tries_overload = false;  ///< It ends with a burst or a pause under load (overload_trial.h).
   bool tries_recovery = false;  ///< It ends with new addresses (recovery_trials.h).
   bool tries_new_voters = false;  ///< And then with new voters. The outsiders are kept for that.
-  bool has_mishaps = false;  ///< The seed draws the faults, and an operator ends them (mishaps.h).
-  bool only_pauses = false;  ///< Stalls are shorter than the patience, and must change no result.
-  bool goes_dark = false;    ///< Some hosts fall silent at once, and no request may wait long.
-  bool grouped = false;      ///< In each keyspace the first ten keys are a key group.
-  bool watched = false;      ///< Watchers mirror each keyspace (sim_watcher.h).
-  bool backed_up = false;    ///< Backups are made beside a bank in `cp` (sim_backup.h).
-  unsigned outsiders = 0;    ///< Members that may join later.
-  double memory_engine = 0.4;  ///< The share of seeds that have it.
+  bool has_mishaps = false;   ///< The seed draws the faults, and an operator ends them (mishaps.h).
+  bool only_pauses = false;   ///< Stalls are shorter than the patience, and must change no result.
+  bool goes_dark = false;     ///< Some hosts fall silent at once, and no request may wait long.
+  bool grouped = false;       ///< In each keyspace the first ten keys are a key group.
+  bool watched = false;       ///< Watchers mirror each keyspace (sim_watcher.h).
+  bool backed_up = false;     ///< Backups are made beside a bank in `cp` (sim_backup.h).
+  bool has_gateways = false;  ///< Clients use kv-redis on `cp` (redis_scenario.h).
+  double cache_share = 0;     ///< The share of seeds in which that database is a cache.
+  const char* favoured_thresholds = nullptr;  ///< Most of those with this prefix are lowered.
+  unsigned outsiders = 0;                     ///< Members that may join later.
+  double memory_engine = 0.4;                 ///< The share of seeds that have it.
   unsigned clients_min = 2, clients_max = 5;
   unsigned keys_min = 4, keys_max = 15;
   const char* keyspace = "";  ///< To which most requests go.

@@ -1,0 +1,48 @@
+// Stores, reads and flushes tagged entries as web frameworks do, and checks the promises of CACHES
+// in kv-redis(8). A tag has more entries than a transaction has keys, so it is flushed in parts.
+//
+// - Once a client has flushed a tag, or has found it empty, nobody reads an entry from before that.
+// - When all is quiet, each entry is in its tag, also if a gateway has died during a flush.
+#pragma once
+
+#include <deque>
+#include <map>
+
+#include "tests/sim/history.h"
+#include "tests/sim/redis_pipeline.h"
+
+namespace kv {
+
+class RedisCacheWorkload {
+ public:
+  /// Violations go to `history`.
+  RedisCacheWorkload(History& history, uint64_t seed) : history_(history), random_(seed) {}
+
+  RedisPipeline next(Instant now);
+  /// Returns a pipeline that checks a tag's entries, or an empty one if all are checked.
+  RedisPipeline next_final_read();
+
+ private:
+  struct Store {
+    std::string entry;
+    Instant ended = Instant::max();  ///< The value is known to have been stored by then.
+    bool has_failed = false;
+  };
+  struct Tag {
+    /// Stores that had ended before this moment were flushed, as a reply has shown.
+    Instant flushed_before{};
+  };
+
+  RedisPipeline store(size_t tag, const std::string& entry);
+  RedisPipeline read(size_t tag, const std::string& entry);
+  RedisPipeline flush(size_t tag, Instant now);
+  RedisOutcome check_outcome(const redis::Reply& reply);
+
+  History& history_;
+  Random random_;
+  std::deque<Store> stores_;  // An entry's value is the index here.
+  std::deque<Tag> tags_{2};
+  size_t finally_read_ = 0;
+};
+
+}  // namespace kv

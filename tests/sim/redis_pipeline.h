@@ -1,0 +1,38 @@
+// The interface between a simulated Redis client and the workloads that give it commands.
+#pragma once
+
+#include <algorithm>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "libkv/gateway/redis/commands/arguments.h"
+#include "libkv/gateway/redis/commands/reply.h"
+
+namespace kv {
+
+struct TimedReply {
+  redis::Reply reply;
+  Instant at{};
+};
+
+/// Commands that are sent together on one connection.
+struct RedisPipeline {
+  std::vector<redis::Arguments> commands = {};
+  /// Gets a reply for each command, and returns the next pipeline of the same connection, or an
+  /// empty one. If the connection breaks, the missing replies are the error UNKNOWN.
+  std::function<RedisPipeline(const std::vector<TimedReply>&)> on_replies = {};
+};
+
+/// The outcome of a command, as the section ERRORS of kv-redis(8) defines it.
+enum class RedisOutcome : uint8_t { done, not_done, unknown, unexpected };
+
+inline RedisOutcome outcome_of(const redis::Reply& reply) {
+  if (!reply.is_error()) return RedisOutcome::done;
+  if (reply.text.starts_with("UNKNOWN ")) return RedisOutcome::unknown;
+  return reply.text.starts_with("TRYAGAIN ") || reply.text.starts_with("UNAVAILABLE ")
+             ? RedisOutcome::not_done
+             : RedisOutcome::unexpected;
+}
+
+}  // namespace kv
