@@ -109,8 +109,9 @@ does a MULTI that is atomic on several keys: EXEC replies with that error for ea
 refused when it was queued. Any other MULTI can have the error among its replies, and its remaining commands have then taken
 effect.
 
-A write that changes nothing, such as an LTRIM that keeps all elements, may not abort a WATCH. SELECT, AUTH, HELLO and the
-commands on whole databases are not allowed between MULTI and EXEC.
+A write that changes nothing, such as an LTRIM that keeps all elements, may not abort a WATCH. AUTH, HELLO and the
+commands on whole databases are not allowed between MULTI and EXEC. SELECT is allowed there only for the database that is already
+selected.
 
 # ORDER
 

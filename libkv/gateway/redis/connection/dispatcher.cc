@@ -109,7 +109,7 @@ std::span<const Dispatcher::Command> Dispatcher::commands() {
       {"command", -1, {}, &D::on_command},
       {"unwatch", 1, {}, &D::on_unwatch},
       {"auth", -2, {}, &D::on_auth, {}, freely, refused},
-      {"select", 2, {}, &D::on_select, {}, freely, refused},
+      {"select", 2, {}, &D::on_select},
       {"hello", -1, {}, &D::on_hello, {}, never, refused},
       {"reset", 1, {}, &D::on_reset, {}, never, runs},
       {"quit", -1, {}, &D::on_quit, {}, freely, runs},
@@ -202,6 +202,10 @@ std::optional<Reply> Dispatcher::objection(const std::string& name,
   if (!has_arity(command->arity, arguments.size())) return arity_error(name);
   if (transaction_ && command->in_transaction == InTransaction::refused)
     return Reply::error("ERR Command not allowed inside a transaction");
+  // StackExchange.Redis selects the current database again after each script.
+  if (transaction_ && name == "select" &&
+      (select_has_failed_ || arguments[1] != std::to_string(database_)))
+    return Reply::error("ERR SELECT of another database is not allowed inside a transaction");
   return std::nullopt;
 }
 

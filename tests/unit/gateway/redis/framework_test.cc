@@ -106,6 +106,17 @@ TEST_F(FrameworkTest, AMultiIsStoredByOneRequest) {
   EXPECT_EQ(finish(), "+OK +QUEUED +QUEUED *2 :1 :1");
 }
 
+TEST_F(FrameworkTest, AMultiMaySelectOnlyTheCurrentDatabase) {
+  // This is what StackExchange.Redis sends for a transaction with a script.
+  EXPECT_EQ(run("multi\neval \"return redis.call('incr', KEYS[1])\" 1 a\nselect 0\nincr b\nexec"),
+            "+OK +QUEUED +QUEUED +QUEUED *3 :1 +OK :1");
+  for (const std::string other : {"1", "00", "x"})
+    EXPECT_EQ(run("multi\nselect " + other + "\nincr b\nexec"), "+OK -ERR +QUEUED -EXECABORT");
+  // The INCR was meant for database 99, so it must not run in database 0.
+  EXPECT_EQ(run("select 99\nmulti\nincr b\nselect 0\nexec"), "-ERR +OK +QUEUED -ERR -EXECABORT");
+  EXPECT_EQ(run("select 0\nincr b"), "+OK :2");
+}
+
 TEST_F(FrameworkTest, AMultiThatFailsHasTheErrorForEachCommand) {
   send("multi\nincr a\nincr b\nexec");
   step([](ClientReply& reply) { std::get<msg::PutDone>(reply).answer = Answer::unavailable; });
