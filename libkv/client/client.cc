@@ -49,7 +49,8 @@ Client::Client(ClientOptions options, Clock& clock, uint64_t seed)
       router_(with_twins(options_.endpoints), options_.routing, client_id_, host_clock()),
       contacts_(options_.contacts ? options_.contacts
                                   : std::make_shared<ContactList>(options_.endpoints)),
-      admission_(window_settings(clock)) {
+      admission_(window_settings(clock)),
+      returned_at_(clock.now()) {
   for (size_t i = 0; i < router_.size(); ++i)
     connections_.push_back({{router_.endpoint(i), clock_, options_.keys}});
 }
@@ -82,6 +83,7 @@ size_t Client::held_bytes() const {
 
 void Client::start_in_flow(uint64_t flow, ClientMessage message,
                            std::function<void(ClientReply)> done) {
+  excuse_callers_time();
   const Instant now = clock_.now();
   if (is_watch(message)) return launch(std::move(message), std::move(done), std::nullopt, now);
   const auto [sender, demand, time] = std::visit(
@@ -94,7 +96,39 @@ void Client::start_in_flow(uint64_t flow, ClientMessage message,
     return launch(std::move(message), std::move(done), ticket, now);
   admission_.wait(sender, demand, waiting_.next_number(),
                   now + queue_time_max(time + time_for_size(message)));
-  waiting_.add(Waiting{std::move(message), std::move(done), now - transfer_time_});
+  waiting_.add(Waiting{std::move(message), std::move(done), now - excused_time_});
+}
+
+void Client::note_return_to_caller() {
+  if (options_.pauses_timeouts_between_turns) returned_at_ = clock_.now();
+}
+
+/// Nothing was sent or read while the caller had control, so that time says nothing about the
+/// cluster. A request that was gathered before still has its old deadline. The coordinator refuses
+/// it as late, and it is sent again.
+void Client::excuse_callers_time() {
+  // A shorter time is not worth a pass over all requests.
+  constexpr Duration kExcusedMin = 10ms;
+  if (!options_.pauses_timeouts_between_turns) return;
+  const Duration time = clock_.now() - returned_at_;
+  if (time < kExcusedMin) return;
+  returned_at_ += time;
+  excused_time_ += time;
+  admission_.postpone(time);
+  for (const uint64_t number : requests_.numbers()) {
+    Request& request = requests_.at(number);
+    if (request.reply) continue;
+    if (request.held) request.held->postpone(time);
+    ClientActions actions;
+    request.machine.postpone(time, &actions);
+    perform(number, std::move(actions));
+  }
+}
+
+void Client::Held::postpone(Duration time) {
+  since += time;
+  if (until != Instant::max()) until += time;
+  if (auto* put = std::get_if<msg::ClientPut>(&message)) put->begun_ago += time;
 }
 
 void Client::launch_waiting() {
@@ -110,7 +144,7 @@ void Client::launch_waiting() {
                            last_failure_.empty() ? text : text + (": " + last_failure_)));
       continue;
     }
-    const Duration waited = std::max(now - transfer_time_ - next.since, Duration());
+    const Duration waited = std::max(now - excused_time_ - next.since, Duration());
     std::visit(
         [waited](auto& each) {
           each.queued += waited;
@@ -342,6 +376,7 @@ void Client::wait(Duration limit, std::vector<pollfd>* polled) {
 }
 
 void Client::turn(Duration limit, int also) {
+  excuse_callers_time();
   const size_t before = requests_.size();
   flush();
   std::vector<pollfd> polled = std::exchange(polled_, {});
@@ -354,10 +389,12 @@ void Client::turn(Duration limit, int also) {
 }
 
 void Client::turn_after_poll(std::span<const pollfd> polled) {
+  note_return_to_caller();  // The poll must not be excused if a callback starts a request.
   receive(polled);
   tick();
   launch_waiting();
   flush();
+  note_return_to_caller();
 }
 
 /// Before a timer runs, all connections are read: this process may have been paused since the poll.
@@ -432,9 +469,10 @@ struct Client::Receiver {
   }
   void on(msg::Traced&& traced) {
     const Request* const request = client.requests_.find(traced.id >> kTryBits);
-    if (request != nullptr && client.options_.on_trace)
-      client.options_.on_trace({request->traced_key, client.router_.endpoint(endpoint),
-                                client.clock_.now() - request->begun, std::move(traced)});
+    if (request == nullptr || !client.options_.on_trace) return;
+    client.options_.on_trace({request->traced_key, client.router_.endpoint(endpoint),
+                              client.clock_.now() - request->begun, std::move(traced)});
+    client.excuse_callers_time();
   }
   void on(msg::Underway&& underway) {
     client.tell(underway.id, [&](ClientRequest& machine, Instant now, ClientActions* actions) {
@@ -474,7 +512,7 @@ void Client::measure_links(Instant now) {
     if (end <= now) continue;
     router_.on_heard(endpoint, 0);
     if (connections_[endpoint].link.is_slow() && !std::exchange(has_postponed, true)) {
-      transfer_time_ += LinkMeter::kInterval;
+      excused_time_ += LinkMeter::kInterval;
       admission_.postpone(LinkMeter::kInterval);
     }
     for (const uint64_t number : requests_.numbers()) {

@@ -62,6 +62,9 @@ struct ClientOptions {
   RouterSettings routing = {};
   /// If set, the client shares these contacts with another one.
   std::shared_ptr<ContactList> contacts = nullptr;
+  /// If true, the time between two turns and in `on_trace` does not count against any timeout. Set
+  /// it if the program may block with requests in flight, for example in a write to a pipe.
+  bool pauses_timeouts_between_turns = false;
 };
 
 class Client {
@@ -137,6 +140,8 @@ class Client {
     ClientMessage message;
     Instant since{};
     Instant until{};  ///< Then another coordinator is asked.
+
+    void postpone(Duration time);
   };
   struct Request {
     Request(const ClientRequestSettings& settings, const ClientRequest::Setting& setting,
@@ -156,7 +161,7 @@ class Client {
   struct Waiting {
     ClientMessage message;
     std::function<void(ClientReply)> done;
-    Instant since{};  ///< Less the transfer_time_ of that moment.
+    Instant since{};  ///< Less the excused_time_ of that moment.
   };
   struct Connection {
     CoordinatorLink link;
@@ -170,6 +175,8 @@ class Client {
   void launch(ClientMessage&& message, std::function<void(ClientReply)>&& done,
               const std::optional<AdmissionQueue::Ticket>& ticket, Instant now);
   void launch_waiting();
+  void note_return_to_caller();
+  void excuse_callers_time();
   void release(const AdmissionQueue::Ticket& ticket, const ClientReply& reply);
   void perform(uint64_t number, ClientActions&& actions);
   void send(uint64_t number, ClientActions::ToCoordinator&& to);
@@ -216,8 +223,10 @@ class Client {
   NumberedTable<Waiting> waiting_;
   size_t request_bytes_ = 0;  ///< Of requests_.
   std::string last_failure_;  ///< The reason of the last request that has ended, if it has failed.
-  /// The total time in which slow links have moved long frames. It does not count as waiting.
-  Duration transfer_time_{};
+  /// The total time that does not count as waiting: slow links have moved long frames, or the
+  /// timeouts were paused.
+  Duration excused_time_{};
+  Instant returned_at_{};                ///< The caller's time before this moment is accounted for.
   Instant next_wake_ = Instant::max();   ///< No request is to be woken before.
   Instant measure_at_ = Instant::max();  ///< Set while requests are in flight over TCP.
 };

@@ -154,7 +154,7 @@ void ClientRequest::next_try(Instant now, ClientActions* actions) {
   constexpr unsigned kLateTriesMax = 3;
   if (now >= first_deadline_ && ++late_tries_ > kLateTriesMax) return give_up(now, actions);
   // A write that surely has not been stored stays so: another try might end unheard.
-  const Duration too_short = std::min(settings_.patience_min, (deadline_ - begun_) / 4);
+  const Duration too_short = std::min(settings_.patience_min, time_used_at(deadline_) / 4);
   if (is_write() && !tries_.empty() && left < too_short && !may_be_stored())
     return give_up(now, actions);
   const auto number = static_cast<uint32_t>(tries_.size());
@@ -171,7 +171,7 @@ void ClientRequest::next_try(Instant now, ClientActions* actions) {
         m.time_left = left;
         m.takes_word = true;
         if constexpr (requires { m.timeout; })
-          if (number > 0) m.timeout = first_deadline_ - begun_;
+          if (number > 0) m.timeout = time_used_at(first_deadline_);
       },
       message);
   auto* put = std::get_if<msg::ClientPut>(&message);
@@ -345,7 +345,7 @@ void ClientRequest::allow_longer_try(Instant now) {
 void ClientRequest::allow_full_patience(const msg::PutDone& done, const Try& retry, Instant now) {
   const bool has_waited = retry.missed_quorum || done.answer == Answer::ok;
   if (!has_waited || done.from_rounds || now < retry.over - patience_ / 8) return;
-  slow_patience_ = std::max(slow_patience_, (first_deadline_ - begun_) / 3);
+  slow_patience_ = std::max(slow_patience_, time_used_at(first_deadline_) / 3);
 }
 
 void ClientRequest::wait_until(Instant end) {
@@ -356,10 +356,23 @@ void ClientRequest::wait_until(Instant end) {
 
 void ClientRequest::on_transfer(size_t endpoint, Instant end, ClientActions* actions) {
   if (over_ || !awaited_ || tries_.back().endpoint != endpoint) return wake(actions);
-  if (end - begun_ > limits::request_timeout_max) return wake(actions);
+  if (time_used_at(end) > limits::request_timeout_max) return wake(actions);
   // The try's time counts from when the bytes have stopped, as a write's does at the coordinator.
   if (is_write()) tries_.back().over = end + patience_;
   wait_until(end + patience_);
+  wake(actions);
+}
+
+void ClientRequest::postpone(Duration time, ClientActions* actions) {
+  // `begun_` stays, because a coordinator needs a put's true age to find its earlier tries.
+  postponed_ += time;
+  deadline_ += time;
+  first_deadline_ += time;
+  sent_ += time;
+  for (std::optional<Instant>* moment : {&due_, &grace_until_, &underway_since_})
+    if (*moment) **moment += time;
+  // The try may leave the client only now.
+  if (awaited_) tries_.back().over += time;
   wake(actions);
 }
 

@@ -95,6 +95,8 @@ class ClientRequest {
   /// The connection broke: what was sent there may have been received, and will not be answered.
   void on_disconnected(size_t endpoint, Instant now, ClientActions* actions);
   void on_tick(Instant now, ClientActions* actions);
+  /// The client has neither sent nor read anything for this time, so all waits end so much later.
+  void postpone(Duration time, ClientActions* actions);
   /// Returns true if a reply from this coordinator may still come.
   bool awaits(size_t endpoint) const;
 
@@ -127,6 +129,8 @@ class ClientRequest {
 
   bool is_transaction() const { return std::holds_alternative<msg::ClientTxn>(message_); }
   bool is_write() const;
+  /// Returns how much of the request's time has passed at `moment`.
+  Duration time_used_at(Instant moment) const { return moment - begun_ - postponed_; }
   void next_try(Instant now, ClientActions* actions);
   std::optional<size_t> untried_endpoint() const;
   size_t next_endpoint();
@@ -155,6 +159,7 @@ class ClientRequest {
   Setting setting_;
   ClientMessage message_;
   Instant begun_{};
+  Duration postponed_{};  ///< In total.
   Instant deadline_{};
 
   InlineVector<Try, 2> tries_;

@@ -46,7 +46,7 @@ WallTime Session::cluster_time() {
   return agreed ? *agreed : clock_->wall();
 }
 
-Result<Session> Session::open(const ClientFlags& flags) {
+Result<Session> Session::open(const ClientFlags& flags, bool pauses_timeouts) {
   // A page of a scan takes the place of the one before it.
   constexpr uint64_t kKeptBlockBytes = 8u << 20;
   settle_allocator(kKeptBlockBytes);
@@ -58,6 +58,7 @@ Result<Session> Session::open(const ClientFlags& flags) {
              " and its role are not used: unset KV_KEY_FILE");
   session.clock_ = std::make_unique<SystemClock>();
   KV_ASSIGN(ClientOptions options, client_options_of(session.settings_));
+  options.pauses_timeouts_between_turns = pauses_timeouts;
   if (flags.trace)
     options.on_trace = [](const RequestTrace& trace) {
       std::fputs(trace_text(trace).c_str(), stderr);

@@ -20,7 +20,10 @@ Result<CurveKeys> member_keys();
 class Session {
  public:
   /// Errors: invalid (settings), denied, io (the settings' file). Connects to nobody yet.
-  static Result<Session> open(const ClientFlags& flags);
+  /// A command may block on its input or output, so its timeouts run only during a turn.
+  static Result<Session> open(const ClientFlags& flags) { return open(flags, true); }
+  /// The same, but the timeouts always run, because a gateway's own clients rely on them.
+  static Result<Session> open_for_gateway(const ClientFlags& flags) { return open(flags, false); }
   /// A session whose admin questions go through `network`, which must outlive it.
   static Session over(AdminNetwork& network, ClientSettings settings, std::unique_ptr<Clock> clock);
 
@@ -49,6 +52,7 @@ class Session {
 
  private:
   Session() = default;
+  static Result<Session> open(const ClientFlags& flags, bool pauses_timeouts);
   ClientSettings settings_;
   std::unique_ptr<Clock> clock_;
   std::unique_ptr<Client> client_;

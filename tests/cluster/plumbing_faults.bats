@@ -3,6 +3,37 @@
 
 load commands
 
+# The stall is the subject here, so it has to last longer than the timeout.
+# bats test_tags=faults
+@test "a reader or writer that stalls for longer than the timeout fails no command" {
+  start_cluster 3 --partitions 8 --encrypted
+  seq -w 64 >keys
+  awk 'BEGIN { v = "x"; while (length(v) < 524288) v = v v } { print $1 "\t" v }' keys >pairs
+  kv-put --tsv <pairs
+  kv-keyspace create small
+  seq -w 20000 | sed 's/$/\tv/' >small-pairs
+  # stall BYTES: passes so many bytes on, stalls, and then passes on the rest.
+  stall() {
+    dd bs="$1" count=1 iflag=fullblock status=none && sleep 11 && cat
+  }
+  export KV_TIMEOUT=10s
+  set -o pipefail
+  local running=() each
+  kv-get --tsv - <keys | stall 9M | cmp - pairs &
+  running+=($!)
+  kv-scan --tsv | stall 2M | cmp - pairs &
+  running+=($!)
+  kv-scan --tsv --unordered | stall 2M | sort | cmp - pairs &
+  running+=($!)
+  kv-dump | stall 1 >dump &
+  running+=($!)
+  stall 100000 <small-pairs | kv-put --keyspace small --tsv &
+  running+=($!)
+  kv-put --keyspace small --tsv --trace <small-pairs 2>&1 | stall 100000 >/dev/null &
+  running+=($!)
+  for each in "${running[@]}"; do wait "$each"; done
+}
+
 @test "a scan that fails on its way says so to what reads it" {
   start_cluster 1 --partitions 4
   kv-put k v

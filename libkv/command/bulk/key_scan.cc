@@ -9,14 +9,6 @@
 
 namespace kv {
 
-namespace {
-
-/// A page that was asked ahead may time out while the caller is busy for longer than this. Then it
-/// is asked anew.
-constexpr Duration kBusy = 1s;
-
-}  // namespace
-
 std::string doubtful_text(uint64_t partitions) {
   return std::to_string(partitions) + (partitions == 1 ? " partition was" : " partitions were") +
          " read from replicas that have lost data or are not yet confirmed after a restart, or "
@@ -72,31 +64,14 @@ ScanCursor ScanCursor::from(std::string key) const {
 }
 
 PendingPage::PendingPage(Session& session, msg::ClientScan request)
-    : session_(&session), request_(std::move(request)) {
-  ask();
-}
-
-void PendingPage::ask() {
-  page_ = std::make_shared<std::optional<msg::ScanDone>>();
-  looked_at_ = session_->clock().now();
-  session_->client().start(request_, [page = page_](ClientReply got) {
+    : session_(&session), page_(std::make_shared<std::optional<msg::ScanDone>>()) {
+  session_->client().start(std::move(request), [page = page_](ClientReply got) {
     *page = std::get<msg::ScanDone>(std::move(got));
   });
 }
 
-bool PendingPage::is_ready() {
-  const Instant now = session_->clock().now();
-  // A request that is asked anew must not be so again, or a slow caller would never see a failure.
-  if (now - std::exchange(looked_at_, now) > kBusy && !is_repeated_) was_busy_ = true;
-  if (*page_ && (*page_)->answer != Answer::ok && std::exchange(was_busy_, false)) {
-    is_repeated_ = true;
-    ask();
-  }
-  return page_->has_value();
-}
-
 msg::ScanDone PendingPage::wait() {
-  while (!is_ready()) session_->client().turn(kBusy / 2);
+  while (!is_ready()) session_->client().turn(1s);
   return std::move(**page_);
 }
 

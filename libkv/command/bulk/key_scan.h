@@ -62,19 +62,14 @@ class PendingPage {
   /// The session must outlive it.
   PendingPage(Session& session, msg::ClientScan request);
   /// Returns true if wait() would return at once.
-  bool is_ready();
+  bool is_ready() const { return page_->has_value(); }
   /// Other requests of the session go on meanwhile. Call it once.
   msg::ScanDone wait();
 
  private:
-  void ask();
-
   Session* session_;
-  msg::ClientScan request_;
-  std::shared_ptr<std::optional<msg::ScanDone>>
-      page_;             // The client shares it until it is answered.
-  Instant looked_at_{};  // When it was asked for, or last found to be under way.
-  bool was_busy_ = false, is_repeated_ = false;
+  /// The client shares it until it is answered.
+  std::shared_ptr<std::optional<msg::ScanDone>> page_;
 };
 
 class RecordPages {

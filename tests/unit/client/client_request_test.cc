@@ -37,6 +37,10 @@ class RequestDriver {
   void transfer(size_t endpoint, Duration time) {
     request_.on_transfer(endpoint, now_ + time, &act());
   }
+  void postpone(Duration time) {
+    now_ += time;
+    request_.postpone(time, &act());
+  }
   void disconnect(size_t endpoint) { request_.on_disconnected(endpoint, now_, &act()); }
   const msg::ClientPut& put() const { return std::get<msg::ClientPut>(actions_.send->message); }
   const msg::PutDone& put_done() const { return std::get<msg::PutDone>(*actions_.reply); }
@@ -71,6 +75,18 @@ msg::ClientGet a_get() {
   msg::ClientGet get;
   get.time_left = 3s;
   return get;
+}
+
+TEST(ClientRequest, APostponedPutKeepsItsTimeoutAndReportsItsTrueAge) {
+  RequestDriver client(a_put());
+  client.postpone(2h);
+  client.tick_to_wake();
+  EXPECT_EQ(client.passed(), 2h + 1s);
+  EXPECT_EQ(client.put().begun_ago, 2h + 1s);
+  EXPECT_EQ(client.put().timeout, 3s);
+  while (!client.actions_.reply) client.tick_to_wake();
+  EXPECT_EQ(client.put_done().answer, Answer::unknown);
+  EXPECT_EQ(client.passed(), 2h + 3s);
 }
 
 TEST(ClientRequest, WaitsWhileItsOwnConnectionMovesALongFrame) {

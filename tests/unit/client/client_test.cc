@@ -29,6 +29,7 @@ struct Answers {
     msg::GetDone done;
     done.id = get.id;
     if (get.key.view() == "down") done.answer = Answer::unavailable;
+    if (get.traced != 0) told.add(msg::Traced{get.id, {}, {}});
     told.add(done);
     gets.push_back(std::move(get));
   }
@@ -240,6 +241,81 @@ TEST_F(ClientTest, ManyPutsForAClosedConnectionAreUnavailableAndNotUnknown) {
   EXPECT_TRUE(counts.empty());
   while (client->in_flight() > 0) client->turn(1s);
   EXPECT_EQ(counts[Answer::unavailable], 100);
+}
+
+/// A program that blocks for longer than its requests' timeout. Its clock jumps instead.
+class BlockedCallerTest : public ::testing::Test, public Clock {
+ protected:
+  Instant now() override { return steady.now() + blocked; }
+  WallTime wall() override { return {}; }
+  void block() { blocked += 2h; }
+
+  void start(ClientOptions options) {
+    options.endpoints = {server.endpoint()};
+    client.emplace(std::move(options), *this, 7);
+  }
+  void speak() {
+    server.serve([this](int peer) { coordinate(peer, &answers); });
+  }
+  void start_gets(int count, Duration timeout = 10min) {
+    msg::ClientGet get;
+    get.time_left = timeout;
+    for (int i = 0; i < count; ++i)
+      client->start(get, [this](const ClientReply& reply) {
+        ++counts[std::get<msg::GetDone>(reply).answer];
+      });
+  }
+  void finish() {
+    while (client->in_flight() > 0) client->turn(1s);
+  }
+
+  SteadyClock steady;
+  Duration blocked{};
+  std::map<Answer, int> counts;
+  Answers answers;
+  ScriptedServer server;
+  std::optional<Client> client;
+};
+
+TEST_F(BlockedCallerTest, RequestsSurviveWhetherTheyAreQueuedHeldOrSent) {
+  start({.endpoints = {}, .pauses_timeouts_between_turns = true});
+  start_gets(300);
+  ASSERT_GT(client->waiting(), 0U);
+  block();
+  client->turn(0s);
+  speak();
+  while (client->in_flight() > 0) {
+    block();
+    client->turn(1s);
+  }
+  EXPECT_EQ(counts, (std::map<Answer, int>{{Answer::ok, 300}}));
+}
+
+TEST_F(BlockedCallerTest, RequestsSurviveATraceThatBlocks) {
+  start({.endpoints = {},
+         .on_trace = [this](const RequestTrace&) { block(); },
+         .pauses_timeouts_between_turns = true});
+  speak();
+  start_gets(300);
+  finish();
+  EXPECT_GT(blocked, 0s);
+  EXPECT_EQ(counts, (std::map<Answer, int>{{Answer::ok, 300}}));
+}
+
+TEST_F(BlockedCallerTest, ARequestGainsNoTimeFromABlockBeforeItsStart) {
+  start({.endpoints = {}, .pauses_timeouts_between_turns = true});
+  block();
+  start_gets(1, 50ms);
+  finish();
+  EXPECT_EQ(counts[Answer::unavailable], 1);
+}
+
+TEST_F(BlockedCallerTest, ByDefaultTheTimeoutsRunBetweenTurns) {
+  start({});
+  start_gets(300);
+  block();
+  client->turn(0s);
+  EXPECT_EQ(counts[Answer::unavailable], 300);
 }
 
 }  // namespace
