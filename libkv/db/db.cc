@@ -122,7 +122,7 @@ struct Db::Shared {
 /// Sends the requests of one call of a Db.
 class Db::Call {
  public:
-  explicit Call(const Db& db) : db_(db), client_(db.shared_->client) {}
+  explicit Call(Db db) : db_(std::move(db)), client_(db_.shared_->client) {}
 
   template <typename Request>
   Request request() const {
@@ -204,7 +204,8 @@ class Db::Call {
     return fail(error_of_change(done.answer, done.detail));
   }
 
-  const Db& db_;
+  /// A copy, because exit() may destroy a global Db while another thread is in a call.
+  const Db db_;
   SharedClient& client_;
 };
 

@@ -27,7 +27,11 @@
 //
 // Threads. Any number of threads may share a Db without locking, and their calls run in parallel.
 // Copies are cheap and share their connections. A callback runs in the calling thread, and may use
-// the Db or throw. A child process may use its parent's Db if no call was running at the fork.
+// the Db or throw. A child process may use its parent's Db, and makes its own connections.
+//
+// The process. The constructors and destructors of global objects may make calls. A Db starts no
+// thread. To look up a host name it runs getent(1) as a child process, so the application may get a
+// SIGCHLD, and wait(2) may return that child. It does no harm if the application reaps it.
 #pragma once
 
 #include <chrono>

@@ -1,5 +1,6 @@
 #include "libkv/db/shared_client.h"
 
+#include <thread>
 #include <utility>
 
 #include <sys/eventfd.h>
@@ -32,13 +33,17 @@ class SharedClient::Place {
 };
 
 SharedClient::SharedClient(ClientOptions options)
-    : client_(std::move(options), clock_, system_entropy()), process_(::getpid()) {}
+    : options_(std::move(options)),
+      client_(options_, clock_, system_entropy()),
+      process_(::getpid()) {}
 
 ClientReply SharedClient::run(ClientMessage request) {
   const auto call = std::make_shared<Call>();
   call->request = std::move(request);
+  adopt_process();
   std::unique_lock lock(mutex_);
-  if (calls_.empty()) adopt_process();
+  if (calls_.empty() && !wake_.valid())
+    wake_ = Descriptor(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
   const Place place(*this, lock, call);
   if (!place.is_first() && !std::exchange(is_woken_, true)) ::eventfd_write(wake_.get(), 1);
   call->changed.wait(lock, [&] { return call->reply || place.is_first(); });
@@ -46,11 +51,32 @@ ClientReply SharedClient::run(ClientMessage request) {
   return std::move(*call->reply);
 }
 
+/// It cannot use the mutex, which may belong to a thread that exists only in the parent.
 void SharedClient::adopt_process() {
   const pid_t process = ::getpid();
-  const bool is_child = std::exchange(process_, process) != process;
-  if (is_child) client_.after_fork(system_entropy());
-  if (is_child || !wake_.valid()) wake_ = Descriptor(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
+  for (pid_t user = process_; user != process; user = process_) {
+    if (user != -process && process_.compare_exchange_strong(user, -process)) {
+      reset_after_fork(user < 0);
+      process_ = process;
+    } else {
+      std::this_thread::yield();
+    }
+  }
+}
+
+void SharedClient::reset_after_fork(bool was_adopting) {
+  const bool was_unlocked = mutex_.try_lock();
+  if (was_unlocked) mutex_.unlock();
+  if (was_unlocked && !was_adopting && calls_.empty()) {
+    client_.after_fork(system_entropy());
+  } else {
+    // A thread of the parent may have left these half changed, so their destructors must not run.
+    std::construct_at(&mutex_);
+    std::construct_at(&calls_);
+    std::construct_at(&client_, options_, clock_, system_entropy());
+  }
+  wake_ = Descriptor();
+  is_woken_ = false;
 }
 
 void SharedClient::drive(std::unique_lock<std::mutex>& lock) {

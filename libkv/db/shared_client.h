@@ -5,6 +5,7 @@
 // hands that job to another when its own reply has come. Thread-safe.
 #pragma once
 
+#include <atomic>
 #include <condition_variable>
 #include <list>
 #include <memory>
@@ -24,7 +25,7 @@ class SharedClient {
   explicit SharedClient(ClientOptions options);
 
   /// Gives a write its put id, sends the request, and waits for its reply. It may be called in a
-  /// child process if no call was running at the fork.
+  /// child process, even if other threads were in a call at the fork.
   ClientReply run(ClientMessage request);
   /// Other threads may call only its now() and sleep().
   const Client& client() const { return client_; }
@@ -38,16 +39,19 @@ class SharedClient {
   class Place;
 
   void adopt_process();
+  void reset_after_fork(bool was_adopting);
   void drive(std::unique_lock<std::mutex>& lock);
 
   SystemClock clock_;
+  const ClientOptions options_;
   Client client_;
   std::mutex mutex_;  ///< Guards the members below, and the calls.
   /// The thread of the first one drives the client.
   std::list<std::shared_ptr<Call>> calls_;
   Descriptor wake_;  ///< An eventfd, which ends the driver's poll.
   bool is_woken_ = false;
-  pid_t process_;
+  /// The process that uses the members above. It is negated while that process adopts them.
+  std::atomic<pid_t> process_;
 };
 
 }  // namespace kv

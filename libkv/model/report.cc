@@ -47,13 +47,14 @@ const Report* Report::find(std::string_view name) const {
 }
 
 const std::vector<Report>& Report::elements() const {
-  static const std::vector<Report> none;
+  // It is never destroyed, because the destructor of a global object may use the client.
+  static const auto& none = *new std::vector<Report>;
   const auto* held = std::get_if<std::vector<Report>>(&value_);
   return held == nullptr ? none : *held;
 }
 
 const std::vector<Report::Member>& Report::members() const {
-  static const std::vector<Member> none;
+  static const auto& none = *new std::vector<Member>;
   const auto* held = std::get_if<std::vector<Member>>(&value_);
   return held == nullptr ? none : *held;
 }

@@ -5,14 +5,18 @@
 #include <cerrno>
 #include <csignal>
 #include <map>
+#include <mutex>
 #include <string_view>
+#include <utility>
 
 #include <fcntl.h>
+#include <pthread.h>
 #include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "libkv/base/posix_environment.h"
+#include "libkv/base/posix_error.h"
 #include "libkv/base/random.h"
 
 namespace kv {
@@ -22,6 +26,27 @@ namespace {
 constexpr std::chrono::seconds kKnownFor{10}, kUnknownFor{1};
 /// A name service that has hung for so long is asked anew.
 constexpr std::chrono::seconds kHungAfter{60};
+
+using LookupTable = std::map<std::string, std::shared_ptr<HostLookup>>;
+
+/// Guards the table and all lookups. Neither it nor the table is ever destroyed, because a global
+/// object may connect in its destructor.
+constinit std::mutex lookups_mutex;
+constinit LookupTable* lookups = nullptr;
+
+struct LookupHooks {
+  /// A fork waits for the mutex. Otherwise the child could inherit it locked, or inherit the write
+  /// end of a new pipe, whose reader would then wait until that child ends.
+  LookupHooks() noexcept {
+    const auto unlock = [] { lookups_mutex.unlock(); };
+    ::pthread_atfork([] { lookups_mutex.lock(); }, unlock, unlock);
+  }
+  /// At exit, this ends each getent that nobody waits for.
+  ~LookupHooks() {
+    const std::lock_guard lock(lookups_mutex);
+    if (lookups != nullptr) lookups->clear();
+  }
+} const lookup_hooks;
 
 /// getent prints several lines for each address, and each begins with the address.
 std::vector<std::string> addresses_in(std::string_view text) {
@@ -48,13 +73,16 @@ void shuffle_within_families(std::vector<std::string>* addresses) {
                  [&](const std::string& address) { return is_ipv6(address) == prefers_ipv6; });
 }
 
-/// Returns the process id, or 0. The child gets none of our standard streams, as it may outlive us.
+/// Returns the process id, or 0. The child gets none of our descriptors, as it may outlive us.
 pid_t spawn_getent(const std::string& host, int output) {
   posix_spawn_file_actions_t actions;
   ::posix_spawn_file_actions_init(&actions);
   ::posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO);
   for (const int stream : {STDIN_FILENO, STDERR_FILENO})
     ::posix_spawn_file_actions_addopen(&actions, stream, "/dev/null", O_RDWR, 0);
+#if __GLIBC__ > 2 || (__GLIBC__ == 2 && __GLIBC_MINOR__ >= 34)
+  ::posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
+#endif
   std::array<std::string, 3> words = {"getent", "ahosts", host};
   const std::array<char*, 4> arguments = {words[0].data(), words[1].data(), words[2].data(),
                                           nullptr};
@@ -65,18 +93,22 @@ pid_t spawn_getent(const std::string& host, int output) {
   return code == 0 ? child : 0;
 }
 
+/// A signal of the application must not leave a zombie behind.
+void reap(pid_t child) {
+  uninterrupted([child] { return ::waitpid(child, nullptr, 0); });
+}
+
 }  // namespace
 
 std::shared_ptr<HostLookup> HostLookup::of(const std::string& host) {
-  static std::mutex mutex;
-  static std::map<std::string, std::shared_ptr<HostLookup>> all;
-  const std::lock_guard lock(mutex);
-  std::shared_ptr<HostLookup>& lookup = all[host];
+  const std::lock_guard lock(lookups_mutex);
+  if (lookups == nullptr) lookups = new LookupTable;
+  std::shared_ptr<HostLookup>& lookup = (*lookups)[host];
   if (!lookup || lookup->is_outdated()) lookup = std::make_shared<HostLookup>(host);
   return lookup;
 }
 
-HostLookup::HostLookup(const std::string& host) {
+HostLookup::HostLookup(const std::string& host) : owner_(::getpid()) {
   std::array<int, 2> ends{};
   // The getent of musl does not know "--", so a name must not look like an option.
   if (!host.starts_with('-') && ::pipe2(ends.data(), O_CLOEXEC) == 0) {
@@ -90,14 +122,15 @@ HostLookup::HostLookup(const std::string& host) {
 }
 
 HostLookup::~HostLookup() {
-  if (child_ == 0) return;
+  // If this is a child process, or the application has reaped getent, the process id is not ours.
+  if (child_ == 0 || ::waitpid(child_, nullptr, WNOHANG) != 0) return;
   ::kill(child_, SIGKILL);
-  ::waitpid(child_, nullptr, 0);
+  reap(child_);
 }
 
 /// The pipe stays open, and so readable, for others who wait on it.
 void HostLookup::finish() {
-  if (child_ != 0) ::waitpid(std::exchange(child_, 0), nullptr, 0);
+  if (child_ != 0) reap(std::exchange(child_, 0));
   addresses_ = addresses_in(text_);
   shuffle_within_families(&*addresses_);
   ended_ = Steady::now();
@@ -118,25 +151,26 @@ void HostLookup::read_output() {
 }
 
 bool HostLookup::is_outdated() {
-  const std::lock_guard lock(mutex_);
+  // A child process must not take the output that its parent waits for.
+  if (!addresses_ && owner_ != ::getpid()) return true;
   read_output();
   if (!addresses_) return Steady::now() >= begun_ + kHungAfter;
   return Steady::now() >= ended_ + (is_unreachable_ ? kUnknownFor : kKnownFor);
 }
 
 std::optional<std::vector<std::string>> HostLookup::addresses() {
-  const std::lock_guard lock(mutex_);
+  const std::lock_guard lock(lookups_mutex);
   read_output();
   return addresses_;
 }
 
 void HostLookup::note_unreachable() {
-  const std::lock_guard lock(mutex_);
+  const std::lock_guard lock(lookups_mutex);
   is_unreachable_ = true;
 }
 
 void HostLookup::prefer(const std::string& address) {
-  const std::lock_guard lock(mutex_);
+  const std::lock_guard lock(lookups_mutex);
   if (!addresses_) return;
   const auto found = std::ranges::find(*addresses_, address);
   if (found != addresses_->end()) std::rotate(addresses_->begin(), found, found + 1);

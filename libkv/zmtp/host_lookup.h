@@ -5,12 +5,14 @@
 //
 // A lookup takes as long as the resolver needs. It is shared within the process, so it goes on when
 // a caller gives up, and its result is kept for ten seconds, or for one if no address was
-// reachable. Thread-safe.
+// reachable.
+//
+// Thread-safe. It may be used in the constructors and destructors of global objects, and after a
+// fork. A child process leaves the running lookups of its parent alone, and begins its own.
 #pragma once
 
 #include <chrono>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
@@ -26,6 +28,7 @@ class HostLookup {
   /// Returns the lookup of `host` that is running or has just ended, or else begins one.
   static std::shared_ptr<HostLookup> of(const std::string& host);
 
+  /// Use of() instead.
   explicit HostLookup(const std::string& host);
   HostLookup(const HostLookup&) = delete;
   HostLookup& operator=(const HostLookup&) = delete;
@@ -49,7 +52,7 @@ class HostLookup {
   void read_output();
   void finish();
 
-  std::mutex mutex_;
+  const pid_t owner_;  ///< The process that has begun it.
   Descriptor output_;
   pid_t child_ = 0;
   bool lacks_getent_ = false;

@@ -21,7 +21,9 @@ static_assert(kKeyBytes == crypto_box_PUBLICKEYBYTES && kKeyBytes == crypto_box_
 }  // namespace
 
 KeyPair new_key_pair() {
-  KV_ASSERT(sodium_init() >= 0);
+  // Each sodium_init() takes a lock, which a fork in another thread would leave locked.
+  static const bool is_initialized = sodium_init() >= 0;
+  KV_ASSERT(is_initialized);
   KeyPair keys{std::string(kKeyBytes, '\0'), std::string(kKeyBytes, '\0')};
   KV_ASSERT(crypto_box_keypair(raw(keys.public_key), raw(keys.secret_key)) == 0);
   return keys;

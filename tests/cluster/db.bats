@@ -162,6 +162,19 @@ has_keys() {
   assert_equal "$(kv-scan --tsv)" $'m\t40\nn\t161'
 }
 
+@test "a child may use a Db that another thread was using at the fork" {
+  use_shared_cluster
+  db put k v busy_forks=20
+}
+
+@test "the destructor of a global object may make a call that has to look up a host name" {
+  start_cluster 1 --encrypted --partitions 8
+  use_cp_keyspace
+  # kv takes LOCALHOST in capitals for a name. The restart makes the last call connect again.
+  db add n 1 "endpoint=${KV_ENDPOINT/127.0.0.1/LOCALHOST}" 'at_exit=kv-cluster restart 1 kv-coordinator'
+  assert_equal "$(kv-get n)" 2
+}
+
 @test "a file of kv-access add gives a program its endpoints, keys and role over TCP" {
   start_cluster 1 --encrypted --partitions 8
   use_cp_keyspace

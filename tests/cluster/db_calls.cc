@@ -10,7 +10,10 @@
 //   threads=N      N threads share the Db, and each makes the call
 //   times=N        repeats the call
 //   fork=1         makes the call once, forks, and then continues in both processes
+//   busy_forks=N   forks N children while another thread repeats the call; each makes the call
+//   at_exit=CMD    at exit, a global object runs this shell command and makes the call again
 #include <algorithm>
+#include <atomic>
 #include <cstdlib>
 #include <future>
 #include <iostream>
@@ -124,12 +127,51 @@ Status repeat(const Db& db, const Arguments& arguments) {
   return {};
 }
 
+/// It is constructed before any static object of the library's functions, and so destroyed later.
+struct LastCall {
+  std::optional<Db> db;
+  Arguments arguments;
+
+  ~LastCall() {
+    if (!db) return;
+    if (std::system(arguments.options["at_exit"].c_str()) != 0 || !call(*db, arguments))
+      std::_Exit(1);
+  }
+} last_call;
+
+Status fork_while_busy(const Db& db, const Arguments& arguments, int children) {
+  std::atomic<bool> is_over = false;
+  auto other = std::async(std::launch::async, [&]() -> Status {
+    while (!is_over) KV_TRY(call(db, arguments));
+    return {};
+  });
+  int status = 0;
+  for (int i = 0; i < children && status == 0; ++i) {
+    const pid_t child = ::fork();
+    if (child == 0) {
+      ::alarm(100);  // A child that hangs must not outlive the test.
+      std::_Exit(call(db, arguments) ? 0 : 1);
+    }
+    if (::waitpid(child, &status, 0) != child) std::abort();
+  }
+  is_over = true;
+  KV_TRY(other.get());
+  if (status == 0) return {};
+  return fail(ErrorKind::io, "a child has ended with the status " + std::to_string(status));
+}
+
 Status run(const Arguments& arguments) {
   KV_ASSIGN(Db db, Db::open({.config = arguments.text("config"),
                              .endpoint = arguments.text("endpoint"),
                              .keyspace = arguments.text("keyspace"),
                              .timeout = arguments.number<std::chrono::milliseconds>("timeout")}));
   if (const auto keyspace = arguments.text("in")) db = db.with_keyspace(*keyspace);
+  if (arguments.options.contains("at_exit")) {
+    last_call.db = db;
+    last_call.arguments = arguments;
+  }
+  if (const auto children = arguments.number<int>("busy_forks"))
+    return fork_while_busy(db, arguments, *children);
   if (arguments.options.contains("fork")) {
     KV_TRY(call(db, arguments));
     std::cout.flush();
