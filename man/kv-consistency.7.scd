@@ -368,6 +368,11 @@ Timestamps and expiry use the *cluster's time*, the median of the members' clock
 loses no write, hides no key and frees no lock early. A member that hears too few clocks keeps its last agreed offset. If it has
 none, and the cluster has one or two members, it uses its host's clock.
 
+A member goes by its host's clock while that is within a quarter of a second of the cluster's time. It learns the other clocks from
+heartbeats, and a delayed heartbeat looks like a clock that is behind. It therefore sets its time back by more than a quarter of a
+second only after the median has been behind for five seconds, or for half a second after its start. A difference of over a minute
+counts at once. *Clocks* in *LIMITS* says how early or late a value can expire.
+
 In an lww keyspace, a replica gives a new write a later timestamp than the value that it holds, even if that lies in the future.
 The key therefore stays writable.
 
@@ -534,7 +539,14 @@ values. To be safe, start a member with an empty directory instead of a snapshot
 
 - Values can expire early or late if two members' clocks are wrong, or one in a cluster of one or two members. Correct a clock as
   soon as *kv-status*(1) reports it.
-- The members' times may differ by about half a second, so a value can expire that much early. *kv-lock*(1) allows for that.
+- The members' times may differ by about half a second, so a value can expire that much early or late. *kv-lock*(1) allows for that.
+  If all clocks are equal, the members' times are equal too, except in the next case.
+- If the heartbeats from most members are all delayed by over a quarter of a second for five seconds, or for the first half second in
+  which a member hears them, that member's time falls behind by the delay until they arrive promptly again. Values expire that much
+  late at its coordinator, and those that it mints expire that much early.
+- A ttl counts from the moment at which the value is minted, and the coordinator checks the expiry when it reads the value. A get
+  or a page of a scan can therefore deliver a value that has expired since the request began. A scan asks for pages ahead, so with a
+  slow reader they can be old.
 
 ## Older versions
 

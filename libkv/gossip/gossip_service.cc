@@ -216,7 +216,8 @@ void GossipService::on_heartbeats(const msg::Heartbeats& heartbeats, AskerId ask
     actions.push_back(ReplyTo{asker, msg::Heartbeats{self_.number, spread_.epoch(), {}}});
   detector_.on_heartbeats(heartbeats, now, actions);
   if (detector_.table().find(heartbeats.from) == nullptr) return;
-  clocks_.on_heartbeats(heartbeats, now);
+  // `now` is the beginning of the turn, and the process may have stalled since.
+  clocks_.on_heartbeats(heartbeats, environment_.clock.now());
   if (clocks_.source(now) != msg::TimeSource::agreed)
     clocks_.agree(environment_.clock.wall(), environment_.clock.now());
 }
@@ -478,7 +479,7 @@ void GossipService::transmit(Addressee to, const GossipMessage& message, Instant
     return std::visit([&](const auto& each) { outbox_.add(to, each); }, message);
   msg::Heartbeats stamped = *heartbeats;
   stamped.clock = environment_.clock.wall();
-  stamped.cluster_time = clocks_.time(now);
+  stamped.cluster_time = clocks_.time(environment_.clock.now());
   outbox_.add(to, stamped);
 }
 

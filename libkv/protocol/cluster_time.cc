@@ -11,6 +11,12 @@ namespace {
 
 using Offset = std::chrono::microseconds;
 
+/// A median that is behind by more than this is not blamed on delays.
+constexpr Duration kDelayMax = 1min;
+/// A median that is behind is ignored for so long. Requests wait for a member's first time, so the
+/// wait for that is short.
+constexpr Duration kSetBackAfter = 5s, kFirstTimeAfter = 2 * limits::heartbeat_interval;
+
 Offset offset_of(WallTime time, Instant now) {
   return time.time_since_epoch() - std::chrono::duration_cast<Offset>(now.time_since_epoch());
 }
@@ -63,17 +69,37 @@ void ClockAgreement::on_heartbeats(const msg::Heartbeats& heartbeats, Instant no
 
 void ClockAgreement::agree(WallTime own, Instant now) {
   std::erase_if(peers_, [now](const auto& entry) { return now - entry.second.heard_at > kInView; });
-  if (peers_.empty() || members_ < 2) return;
+  if (peers_.empty() || members_ < 2) return seen_behind_at_.reset();
   const Offset mine = offset_of(own, now);
   std::vector<Offset> all = {mine};
   for (const auto& [member, peer] : peers_) all.push_back(std::ranges::max(peer.offsets));
   std::sort(all.begin(), all.end());
   // Two clocks that agree are the median whatever a third one says.
   if (all.size() >= 3 || are_close(all[0], all[1])) {
-    agreed_ = std::clamp(mine, all[(all.size() - 1) / 2], all[all.size() / 2]);
-  } else if (!agreed_) {
-    agreed_ = peers_.begin()->second.agreed;
+    adopt(std::clamp(mine, all[(all.size() - 1) / 2], all[all.size() / 2]), mine, now);
+  } else if (const std::optional<Offset> theirs = peers_.begin()->second.agreed;
+             theirs && !agreed_) {
+    adopt(*theirs, mine, now);
+  } else {
+    seen_behind_at_.reset();
   }
+}
+
+void ClockAgreement::adopt(Offset median, Offset mine, Instant now) {
+  // The daemons use the host's clock while it is close, so small steps must not add up unnoticed.
+  const Offset in_use = !agreed_ || are_close(*agreed_, mine) ? mine : std::min(*agreed_, mine);
+  const bool may_be_delay = median < in_use && !are_close(median, in_use) &&
+                            in_use - median <= std::chrono::duration_cast<Offset>(kDelayMax);
+  if (may_be_delay) {
+    // A pause of this process does not count, as the heartbeats that it has delayed come first.
+    behind_for_ = seen_behind_at_
+                      ? behind_for_ + std::min(now - *seen_behind_at_, limits::heartbeat_interval)
+                      : Duration::zero();
+    seen_behind_at_ = now;
+    if (behind_for_ < (agreed_ ? kSetBackAfter : kFirstTimeAfter)) return;
+  }
+  seen_behind_at_.reset();
+  agreed_ = median;
 }
 
 msg::TimeSource ClockAgreement::source(Instant now) const {

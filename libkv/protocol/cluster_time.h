@@ -6,6 +6,9 @@
 // those in view and its own (ClockAgreement). With too few clocks in view it keeps the last agreed
 // offset. It reports the time to its member's daemons with each view (AgreedTime).
 //
+// A heartbeat that was delayed looks like a clock that is behind. So a median that would set the
+// time back is taken only once it has lasted for a while.
+//
 // A member of a cluster of three or more trusts no clock that a second one has not confirmed. Until
 // then its time is *disputed*: nothing expires there, and requests that need the time are refused.
 //
@@ -24,6 +27,7 @@ namespace kv {
 class ClockAgreement {
  public:
   void on_map(const ClusterMap& map, Instant now);
+  /// REQUIRES: `now` was read after the heartbeats had arrived, or else their clock seems ahead.
   void on_heartbeats(const msg::Heartbeats& heartbeats, Instant now);
   /// Takes the median anew. `own`: this host's clock at `now`.
   void agree(WallTime own, Instant now);
@@ -43,6 +47,8 @@ class ClockAgreement {
     Instant heard_at{};
   };
 
+  void adopt(std::chrono::microseconds median, std::chrono::microseconds mine, Instant now);
+
   std::map<MemberNumber, Peer> peers_;
   size_t members_ = 0;
   bool needs_second_clock_ = false;
@@ -50,6 +56,9 @@ class ClockAgreement {
   bool has_heard_older_version_ = false;  ///< It sends no clock, so it cannot confirm this one.
   Instant pending_until_{};
   std::optional<std::chrono::microseconds> agreed_;
+  /// While the median is behind: for how long it has been so, and when that was last seen.
+  Duration behind_for_{};
+  std::optional<Instant> seen_behind_at_;
 };
 
 /// A daemon's side.

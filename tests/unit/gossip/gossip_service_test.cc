@@ -75,6 +75,7 @@ class Questioner final : public LoopHandler {
     if (m.map) map = m.map;
     if (!m.members.empty()) members = m.members;
     liveness_version = m.liveness_version;
+    cluster_time = m.cluster_time;
   }
   void on(msg::StartJudged&& m) { judged = m; }
   void on(msg::Introduced&& m) { introduced = std::move(m); }
@@ -91,6 +92,7 @@ class Questioner final : public LoopHandler {
   MapPointer map;
   std::vector<msg::MemberSeen> members;
   uint64_t liveness_version = 0;
+  WallTime cluster_time{};
   std::optional<msg::StartJudged> judged;
   std::optional<msg::Introduced> introduced;
   std::optional<msg::Told> told;
@@ -168,6 +170,34 @@ TEST_F(GossipServiceTest, IntroducesItself) {
   EXPECT_EQ(asker_.introduced->member.number, 2);
   EXPECT_EQ(asker_.introduced->member.store_id, members_[1]->directory->store_id());
   EXPECT_TRUE(asker_.introduced->cluster.is_none());
+}
+
+/// Hands each frame on as if the process had stalled for a second since its turn began.
+class StallingLoop final : public LoopHandler {
+ public:
+  explicit StallingLoop(LoopHandler& service) : service_(service) {}
+  void on_frame(PeerId from, Frame frame, Instant now) override {
+    service_.on_frame(from, std::move(frame), now - 1s);
+  }
+  Instant next_wake() const override { return service_.next_wake(); }
+  void on_tick(Instant now) override { service_.on_tick(now); }
+  void end_of_turn(Instant now) override { service_.end_of_turn(now); }
+
+ private:
+  LoopHandler& service_;
+};
+
+TEST_F(GossipServiceTest, AStallWithinATurnDoesNotSetTheTimeAhead) {
+  ASSERT_EQ(propose(1, first_map()), Answer::ok);
+  Member& member = *members_[0];
+  StallingLoop stalling(*member.service);
+  member.process->drive(&stalling);
+  run(1s);
+  asker_.ask(1, msg::Watch{DaemonKind::coordinator, 1});
+  run(10ms);
+  const WallTime right = member.environment->environment().clock.wall();
+  EXPECT_LE(std::chrono::abs(asker_.cluster_time - right), limits::clock_tolerance);
+  member.stop();
 }
 
 TEST_F(GossipServiceTest, TheFirstMapReachesAllAndSurvivesARestart) {

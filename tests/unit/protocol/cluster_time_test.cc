@@ -25,6 +25,13 @@ class ClusterTimeTest : public ::testing::Test {
     agreement_.agree(own, now_);
     return agreement_.time(now_);
   }
+  /// After one interval, two peers report clocks that are `behind` this host's. Returns how far the
+  /// agreed time is then behind it.
+  std::chrono::microseconds lag_after_heartbeats(std::chrono::microseconds behind) {
+    pass(std::chrono::duration_cast<std::chrono::microseconds>(limits::heartbeat_interval));
+    for (const MemberNumber member : msg::Members{2, 3}) hear(member, right_ - behind);
+    return right_ - agreed_with(right_);
+  }
   msg::ViewTold told(TimeSource source, WallTime time = {}, Duration delay = {}) const {
     msg::ViewTold view;
     view.epoch = 1;
@@ -67,6 +74,42 @@ TEST_F(ClusterTimeTest, ADelayedHeartbeatDoesNotSetTheTimeBack) {
   for (const auto delay : {0s, 3s})
     for (const MemberNumber member : msg::Members{2, 3}) hear(member, right_ - delay);
   EXPECT_EQ(agreed_with(right_ - 48h), right_);
+}
+
+TEST_F(ClusterTimeTest, DelaysThatLastUnderFiveSecondsDoNotSetTheTimeBack) {
+  ASSERT_EQ(lag_after_heartbeats(0ms), 0ms);
+  for (int stall = 0; stall < 3; ++stall) {
+    // The delay grows in steps that are each within the tolerance.
+    for (auto delay = 200ms; delay <= 4s; delay += 200ms)
+      ASSERT_LE(lag_after_heartbeats(delay), limits::clock_tolerance);
+    ASSERT_EQ(lag_after_heartbeats(0ms), 0ms);
+  }
+}
+
+TEST_F(ClusterTimeTest, HeartbeatsThatWaitedDuringAPauseDoNotSetTheTimeBack) {
+  ASSERT_EQ(lag_after_heartbeats(0ms), 0ms);
+  for (int pause = 0; pause < 2; ++pause) {
+    pass(20s);
+    ASSERT_EQ(agreed_with(right_), right_);
+    EXPECT_EQ(lag_after_heartbeats(20s), 0ms);
+  }
+}
+
+TEST_F(ClusterTimeTest, AMemberThatStartsDoesNotTakeItsTimeFromDelayedHeartbeats) {
+  lag_after_heartbeats(600ms);
+  EXPECT_EQ(agreement_.source(now_), TimeSource::pending);
+  EXPECT_EQ(lag_after_heartbeats(0ms), 0ms);
+}
+
+TEST_F(ClusterTimeTest, AMemberThatStartsSlightlyAheadIsOutvotedAfterHalfASecond) {
+  for (int i = 0; i < 2; ++i) lag_after_heartbeats(2s);
+  EXPECT_EQ(lag_after_heartbeats(2s), 2s);
+}
+
+TEST_F(ClusterTimeTest, TheTimeFollowsClocksThatStayBehind) {
+  ASSERT_EQ(lag_after_heartbeats(0ms), 0ms);
+  for (const Instant end = now_ + 6s; now_ < end;) lag_after_heartbeats(2s);
+  EXPECT_EQ(lag_after_heartbeats(2s), 2s);
 }
 
 TEST_F(ClusterTimeTest, AnAbsurdReadingIsIgnored) {
