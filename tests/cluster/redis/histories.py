@@ -17,11 +17,10 @@ import collections
 import itertools
 import os
 import random
-import sys
 import threading
 import time
 
-from resp import Connection
+from failover import FailoverClient, faults
 
 COUNTERS = ["counter:0", "counter:1", "fence"]
 RELEASE = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end return 0"
@@ -36,49 +35,13 @@ histories = {key: [] for key in COUNTERS}
 holds = []  # From when to when somebody certainly had the lock.
 Transfer = collections.namedtuple("Transfer", "source target amount way is_stored")  # None: unknown.
 transfers = {}
-faults = []
-progress = open("progress", "ab", buffering=0)
 
 
-def calm_since():
-    """Returns when the present calm period began, or None if there is none."""
-    try:
-        return os.stat("calm").st_mtime_ns
-    except FileNotFoundError:
-        return None
-
-
-class Client:
+class Client(FailoverClient):
     def __init__(self, number):
-        self.addresses = itertools.islice(itertools.cycle(sys.argv[1:]), number, None)
-        self.connection = None
+        super().__init__(number)
         self.name = f"client-{number}"
         self.journal = f"journal:{number}"
-
-    def call(self, *command):
-        """Returns None if the outcome is unknown, and ("-", text) if it had no effect."""
-        calm = calm_since()
-        while self.connection is None:
-            try:
-                self.connection = Connection(next(self.addresses))
-            except OSError:
-                continue
-        try:
-            reply = self.connection.call(*command)
-        except (OSError, EOFError):
-            self.connection = None
-            return None
-        # EXEC repeats the error of a whole transaction for each of its commands.
-        if command == ("EXEC",) and isinstance(reply[1], list) and any(kind == "-" for kind, _ in reply[1]):
-            if len(set(reply[1])) > 1:
-                faults.append(f"EXEC has failed in part: {reply[1]}")
-            reply = reply[1][0]
-        if reply[0] != "-":
-            progress.write(b"\n")
-        elif (not reply[1].startswith((b"UNKNOWN", b"TRYAGAIN", b"UNAVAILABLE"))
-              or (calm and calm == calm_since())):
-            faults.append(f"{command}: {reply[1]}")
-        return None if reply[0] == "-" and reply[1].startswith(b"UNKNOWN") else reply
 
     def count(self, name, key):
         begun = time.monotonic()
