@@ -370,8 +370,8 @@ none, and the cluster has one or two members, it uses its host's clock.
 
 A member goes by its host's clock while that is within a quarter of a second of the cluster's time. It learns the other clocks from
 heartbeats, and a delayed heartbeat looks like a clock that is behind. It therefore sets its time back by more than a quarter of a
-second only after the median has been behind for five seconds, or for half a second after its start. A difference of over a minute
-counts at once. *Clocks* in *LIMITS* says how early or late a value can expire.
+second only after the median has been behind for five seconds. After its start it waits only half a second, and not at all if the
+difference is over a minute. *Clocks* in *LIMITS* says how early or late a value can expire.
 
 In an lww keyspace, a replica gives a new write a later timestamp than the value that it holds, even if that lies in the future.
 The key therefore stays writable.

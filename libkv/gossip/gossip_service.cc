@@ -479,7 +479,7 @@ void GossipService::transmit(Addressee to, const GossipMessage& message, Instant
     return std::visit([&](const auto& each) { outbox_.add(to, each); }, message);
   msg::Heartbeats stamped = *heartbeats;
   stamped.clock = environment_.clock.wall();
-  stamped.cluster_time = clocks_.time(environment_.clock.now());
+  stamped.cluster_time = clocks_.time(now);
   outbox_.add(to, stamped);
 }
 

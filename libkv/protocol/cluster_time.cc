@@ -11,7 +11,7 @@ namespace {
 
 using Offset = std::chrono::microseconds;
 
-/// A median that is behind by more than this is not blamed on delays.
+/// A first median that is behind by more than this is not blamed on delays.
 constexpr Duration kDelayMax = 1min;
 /// A median that is behind is ignored for so long. Requests wait for a member's first time, so the
 /// wait for that is short.
@@ -88,8 +88,9 @@ void ClockAgreement::agree(WallTime own, Instant now) {
 void ClockAgreement::adopt(Offset median, Offset mine, Instant now) {
   // The daemons use the host's clock while it is close, so small steps must not add up unnoticed.
   const Offset in_use = !agreed_ || are_close(*agreed_, mine) ? mine : std::min(*agreed_, mine);
-  const bool may_be_delay = median < in_use && !are_close(median, in_use) &&
-                            in_use - median <= std::chrono::duration_cast<Offset>(kDelayMax);
+  const bool may_be_delay =
+      median < in_use && !are_close(median, in_use) &&
+      (agreed_ || in_use - median <= std::chrono::duration_cast<Offset>(kDelayMax));
   if (may_be_delay) {
     // A pause of this process does not count, as the heartbeats that it has delayed come first.
     behind_for_ = seen_behind_at_

@@ -89,9 +89,9 @@ TEST_F(ClusterTimeTest, DelaysThatLastUnderFiveSecondsDoNotSetTheTimeBack) {
 TEST_F(ClusterTimeTest, HeartbeatsThatWaitedDuringAPauseDoNotSetTheTimeBack) {
   ASSERT_EQ(lag_after_heartbeats(0ms), 0ms);
   for (int pause = 0; pause < 2; ++pause) {
-    pass(20s);
+    pass(1h);
     ASSERT_EQ(agreed_with(right_), right_);
-    EXPECT_EQ(lag_after_heartbeats(20s), 0ms);
+    EXPECT_EQ(lag_after_heartbeats(1h), 0ms);
   }
 }
 
