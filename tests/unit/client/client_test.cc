@@ -283,7 +283,10 @@ TEST_F(BlockedCallerTest, RequestsSurviveWhetherTheyAreQueuedHeldOrSent) {
   ASSERT_GT(client->waiting(), 0U);
   block();
   client->turn(0s);
+  ASSERT_TRUE(counts.empty());
+  server.serve([](int) {});  // The client has given up its first attempt to connect.
   speak();
+  while (counts.empty()) client->turn(1s);
   while (client->in_flight() > 0) {
     block();
     client->turn(1s);
