@@ -44,9 +44,10 @@ void coordinate(int peer, Answers* answers, int frames = 1'000'000) {
     const auto header = parse_zmtp_frame_header(come, size_t{80} << 20);
     const bool whole = *header && come.size() >= (*header)->header_bytes + (*header)->body_bytes;
     if (!whole) {
-      const std::string byte = ScriptedServer::read_exactly(peer, 1);
-      if (byte.empty()) return;
-      come += byte;
+      const size_t end = *header ? (*header)->header_bytes + (*header)->body_bytes : 0;
+      const std::string more = ScriptedServer::read_exactly(peer, end > 0 ? end - come.size() : 1);
+      if (more.empty()) return;
+      come += more;
       continue;
     }
     --frames;
