@@ -57,7 +57,7 @@ finish_clients() {
 
 @test "large collections lose, double and hide no write while a member pauses and another dies" {
   start_clients 4
-  await_commands 600
+  await_commands 1200
   pause_member 1 100
   kill_member 2 100
   finish_clients
