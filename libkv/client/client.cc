@@ -46,12 +46,13 @@ Client::Client(ClientOptions options, Clock& clock, uint64_t seed)
       clock_(clock),
       random_(seed),
       client_id_(random_.next()),
-      router_(with_twins(options_.endpoints), options_.routing, client_id_, host_clock()),
+      router_(with_twins(options_.endpoints), options_.routing, client_id_,
+              options_.network != nullptr ? options_.network->clock_name() : host_clock()),
       contacts_(options_.contacts ? options_.contacts
                                   : std::make_shared<ContactList>(options_.endpoints)),
       admission_(window_settings(clock)) {
   for (size_t i = 0; i < router_.size(); ++i)
-    connections_.push_back({{router_.endpoint(i), clock_, options_.keys}});
+    connections_.push_back({{router_.endpoint(i), clock_, options_.keys, options_.network}});
 }
 
 Client::~Client() = default;
@@ -501,7 +502,8 @@ void Client::tick_router(Instant now) {
 }
 
 void Client::reach(size_t endpoint) {
-  while (connections_.size() <= endpoint) connections_.push_back({{"", clock_, options_.keys}});
+  while (connections_.size() <= endpoint)
+    connections_.push_back({{"", clock_, options_.keys, options_.network}});
   CoordinatorLink& link = connections_[endpoint].link;
   if (!router_.is_listed(endpoint)) link.reset(router_.endpoint(endpoint));
   if (!link.reach()) router_.on_disconnected(endpoint, clock_.now());

@@ -62,6 +62,9 @@ struct ClientOptions {
   RouterSettings routing = {};
   /// If set, the client shares these contacts with another one.
   std::shared_ptr<ContactList> contacts = nullptr;
+  /// If set, requests use it instead of sockets. It must outlive the client, whose owner must then
+  /// drive it with turn_after_poll().
+  ClientNetwork* network = nullptr;
 };
 
 class Client {

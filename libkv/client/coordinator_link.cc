@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "libkv/transport/endpoint.h"
-#include "libkv/zmtp/tcp_state.h"
 
 namespace kv {
 
@@ -20,10 +19,11 @@ Status CoordinatorLink::reach() {
   const Instant now = clock_.now();
   if (why_ && now < pause_end_) return fail(*why_);
   // A larger buffer would grow by doubling, and keep megabytes for each coordinator that stalls.
-  auto begun = ZmtpConnection::begin(endpoint_, clock_,
-                                     {.unsent_bytes_max = 2 * limits::frame_bytes_target,
-                                      .curve = keys_,
-                                      .avoided_address = avoided_address_});
+  const ZmtpOptions options{.unsent_bytes_max = 2 * limits::frame_bytes_target,
+                            .curve = keys_,
+                            .avoided_address = avoided_address_};
+  auto begun = network_ != nullptr ? network_->begin(endpoint_)
+                                   : begin_zmtp_socket(endpoint_, clock_, options);
   if (!begun) return failed(begun.error());
   link_ = std::move(*begun);
   begun_ = looked_up_at_ = now;
@@ -36,10 +36,6 @@ void CoordinatorLink::reset(Endpoint endpoint) {
   why_.reset();
   keys_tried_ = 1;
   is_slow_ = false;
-}
-
-bool CoordinatorLink::is_local() const {
-  return !link_->is_tcp() || connects_to_own_address(link_->fd());
 }
 
 Error CoordinatorLink::silence() const {
@@ -70,9 +66,7 @@ bool CoordinatorLink::may_be_slow(size_t bytes) const {
 }
 
 bool CoordinatorLink::is_hung_up() const {
-  if (!is_open_) return false;
-  pollfd end{link_->fd(), POLLRDHUP, 0};
-  return ::poll(&end, 1, 0) > 0;
+  return is_open_ && link_->has_ended();
 }
 
 size_t CoordinatorLink::unsent_bytes() const {

@@ -19,8 +19,8 @@
 #include <poll.h>
 
 #include "libkv/base/environment.h"
+#include "libkv/client/client_network.h"
 #include "libkv/wire/frame_codec.h"
-#include "libkv/zmtp/zmtp_connection.h"
 
 namespace kv {
 
@@ -29,9 +29,10 @@ class CoordinatorLink {
   /// For so long it is worth waiting for a word of one coordinator before another is asked.
   static constexpr Duration kSilence = 200ms;
 
-  /// `clock` must outlive it.
-  CoordinatorLink(Endpoint endpoint, Clock& clock, CurveKeys keys = {})
-      : endpoint_(std::move(endpoint)), clock_(clock), keys_(std::move(keys)) {}
+  /// `clock` and `network` must outlive it. Without a network, it uses real sockets.
+  CoordinatorLink(Endpoint endpoint, Clock& clock, CurveKeys keys = {},
+                  ClientNetwork* network = nullptr)
+      : endpoint_(std::move(endpoint)), clock_(clock), keys_(std::move(keys)), network_(network) {}
 
   /// Begins to connect if it is closed. Errors: why there is no connection; within the pause after
   /// a failure, that failure's.
@@ -70,7 +71,7 @@ class CoordinatorLink {
   /// Its next connections try this address of the endpoint's name last.
   void avoid(std::string address) { avoided_address_ = std::move(address); }
   /// True if both ends have the same address. REQUIRES: is_open().
-  bool is_local() const;
+  bool is_local() const { return link_->is_local(); }
   /// True if long frames have taken several tenths of a second of late.
   bool is_slow() const { return is_slow_; }
   /// True if a request of so many bytes may need longer to arrive than its try has.
@@ -93,8 +94,9 @@ class CoordinatorLink {
   std::string avoided_address_;
   Clock& clock_;
   CurveKeys keys_;
+  ClientNetwork* network_;
   size_t keys_tried_ = 1;  ///< Since it was open.
-  std::unique_ptr<ZmtpConnection> link_;
+  std::unique_ptr<ClientSocket> link_;
   Status written_;  ///< Of the last write to this connection.
   bool is_open_ = false;
   bool is_slow_ = false;      ///< By the last measurement.

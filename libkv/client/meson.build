@@ -1,5 +1,6 @@
 room_sources += files(
   'client.cc',
+  'client_network.cc',
   'client_pool.cc',
   'client_request.cc',
   'coordinator_link.cc',
