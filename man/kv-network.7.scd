@@ -37,6 +37,10 @@ serves it, that keyspace's requests stay there until they fail or the client res
 put of its client only after a request for the same keyspace has failed in the put's data centre, or after no coordinator there
 has answered. If such requests should rather fail, list only one data centre.
 
+*Idle clients.* A connection that ends while no request waits for it does not count as a failure. The next request connects again,
+so a client that was idle during a rolling restart keeps its data centre. If all its connections there have ended, a request waits
+for new ones for 0.4 seconds plus six round trips before it goes to another data centre, or for a third of a short timeout.
+
 *Failures.* If a coordinator is silent for up to a fifth of a second plus four round trips, the client prefers the others until it
 answers again. Its pending gets and puts are sent elsewhere after a third of their timeout. A transaction that writes is never
 sent twice, so it ends as _unknown_. So does a strict or cp put if the other replicas cannot rule out that the silent member has

@@ -8,6 +8,7 @@
 
 #include "libkv/base/assert.h"
 #include "libkv/base/host_clock.h"
+#include "libkv/base/planted.h"
 #include "libkv/protocol/messages/transaction_request.h"
 #include "libkv/wire/request_cost.h"
 
@@ -19,6 +20,9 @@ constexpr unsigned kTryBits = 8;
 /// Fewer requests are not worth a frame and a wake of their own.
 constexpr size_t kEarlyRequestsMin = 32;
 constexpr size_t kFramesInFlight = 4;
+/// After so long without a turn, a request first checks all connections. No coordinator restarts
+/// faster, and a busy client saves the system calls.
+constexpr Duration kAbsenceMin = 10ms;
 
 /// A host name may stand for several members, so it gets a twin (router.h).
 std::vector<Endpoint> with_twins(const std::vector<Endpoint>& listed) {
@@ -134,6 +138,7 @@ void Client::release(const AdmissionQueue::Ticket& ticket, const ClientReply& re
 
 void Client::launch(ClientMessage&& message, std::function<void(ClientReply)>&& done,
                     const std::optional<AdmissionQueue::Ticket>& ticket, Instant now) {
+  resume(now);
   const uint64_t number = requests_.next_number();
   std::string traced_key;
   if (options_.on_trace) {
@@ -225,8 +230,9 @@ void Client::gather(uint64_t number, size_t endpoint, const ClientMessage& messa
 void Client::hold(Request& request, ClientActions::ToCoordinator&& to) {
   const Instant now = clock_.now();
   // Where there is nobody else to ask, as long as the request has patience.
-  const Instant until =
-      router_.alternatives(to.endpoint).empty() ? Instant::max() : now + CoordinatorLink::kSilence;
+  const Instant until = router_.alternatives(to.endpoint).empty()
+                            ? Instant::max()
+                            : now + connections_[to.endpoint].link.patience();
   request.held = std::make_unique<Held>(Held{to.endpoint, std::move(to.message), now, until});
   next_wake_ = std::min(next_wake_, until);
 }
@@ -288,17 +294,28 @@ void Client::opened(size_t endpoint) {
 void Client::broken(size_t endpoint) {
   router_.on_disconnected(endpoint, clock_.now());
   connections_[endpoint].unanswered = 0;
-  connections_[endpoint].gathered.clear();
-  for (const uint64_t number : held_at(endpoint))
-    if (requests_.find(number) != nullptr)
-      cannot_connect(number, endpoint, {ErrorKind::unavailable, "connection closed"});
-  for (const uint64_t number : requests_.numbers()) {
+  if (KV_PLANTED(trust_old_connections)) connections_[endpoint].gathered.clear();
+  // Requests that the callbacks start from here on are not affected.
+  const std::vector<uint64_t> numbers = requests_.numbers();
+  fail_unsent(endpoint);
+  for (const uint64_t number : numbers) {
     Request* const request = requests_.find(number);
     if (request == nullptr) continue;
     ClientActions actions;
     actions.wake_at = request->wake;
     request->machine.on_disconnected(endpoint, clock_.now(), &actions);
     perform(number, std::move(actions));
+  }
+}
+
+/// The requests that are gathered or held for a connection were certainly not received.
+void Client::fail_unsent(size_t endpoint) {
+  std::vector<uint64_t> numbers = std::exchange(connections_[endpoint].gathered, {});
+  for (const uint64_t number : held_at(endpoint)) numbers.push_back(number);
+  for (const uint64_t number : numbers) {
+    const Request* const request = requests_.find(number);
+    if (request != nullptr && (!request->held || request->held->endpoint == endpoint))
+      cannot_connect(number, endpoint, {ErrorKind::unavailable, "connection closed"});
   }
 }
 
@@ -315,13 +332,48 @@ void Client::flush() {
   }
 }
 
-/// Requests that were to be written next were certainly not received. Earlier ones may have answers
-/// that nobody has read yet.
+/// Earlier requests may have replies that nobody has read yet. The gathered ones fail only when the
+/// end of the connection has been read, so that the router knows of it when it chooses their next
+/// coordinator. That may take another turn.
 void Client::hung_up(size_t endpoint) {
-  for (const uint64_t number : std::exchange(connections_[endpoint].gathered, {}))
-    if (requests_.find(number) != nullptr)
-      cannot_connect(number, endpoint, {ErrorKind::unavailable, "connection closed"});
+  if (KV_PLANTED(trust_old_connections)) fail_unsent(endpoint);
+  close_ended_connections(clock_.now());
   receive_from(endpoint);
+}
+
+void Client::resume(Instant now) {
+  if (KV_PLANTED(trust_old_connections)) return;
+  const Duration absence = now - attended_at_;
+  if (absence < kAbsenceMin && !has_ended_connection_) return;
+  close_ended_connections(now);
+  if (absence < kAbsenceMin) return;
+  attended_at_ = now;
+  for (Connection& connection : connections_) connection.link.excuse_absence(absence);
+  router_.on_resumed(now);
+}
+
+/// Calls nobody back, because it leaves the connections alone for which a request waits.
+void Client::close_ended_connections(Instant now) {
+  if (KV_PLANTED(trust_old_connections)) return;
+  has_ended_connection_ = false;
+  for (size_t endpoint = 0; endpoint < connections_.size(); ++endpoint) {
+    Connection& connection = connections_[endpoint];
+    if (!connection.link.has_ended()) continue;
+    if (is_awaited(endpoint)) {
+      has_ended_connection_ = true;
+      continue;
+    }
+    connection.link.reset(router_.endpoint(endpoint));
+    connection.gathered.clear();
+    connection.unanswered = 0;
+    router_.on_found_closed(endpoint, now);
+  }
+}
+
+bool Client::is_awaited(size_t endpoint) const {
+  return std::ranges::any_of(requests_.numbers(), [&](uint64_t number) {
+    return requests_.at(number).machine.awaits(endpoint);
+  });
 }
 
 /// A poll costs time for each descriptor. The end of an idle learned connection is noticed before
@@ -344,6 +396,7 @@ void Client::wait(Duration limit, std::vector<pollfd>* polled) {
 
 void Client::turn(Duration limit, int also) {
   const size_t before = requests_.size();
+  resume(clock_.now());
   flush();
   std::vector<pollfd> polled = std::exchange(polled_, {});
   polled.clear();
@@ -363,7 +416,8 @@ void Client::turn_after_poll(std::span<const pollfd> polled) {
 
 /// Before a timer runs, all connections are read: this process may have been paused since the poll.
 void Client::receive(std::span<const pollfd> polled) {
-  const bool reads_all = clock_.now() >= next_wake();
+  attended_at_ = clock_.now();
+  const bool reads_all = attended_at_ >= next_wake();
   for (size_t i = 0; i < connections_.size(); ++i) {
     const CoordinatorLink& link = connections_[i].link;
     const std::optional<pollfd> awaited = link.awaited();
@@ -510,8 +564,7 @@ void Client::reach(size_t endpoint) {
 }
 
 void Client::close_if_idle(size_t endpoint) {
-  for (const uint64_t number : requests_.numbers())
-    if (requests_.at(number).machine.awaits(endpoint)) return;
+  if (is_awaited(endpoint)) return;
   connections_[endpoint].link.reset(router_.endpoint(endpoint));
   broken(endpoint);
 }

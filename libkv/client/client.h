@@ -11,6 +11,9 @@
 // held until it speaks, and goes to another if it is silent for a moment (coordinator_link.h).
 // router.h says which coordinator a request goes to.
 //
+// The client need not be driven while it has no requests. A connection that has ended meanwhile is
+// no failure of its coordinator: the next request finds that out before it is routed.
+//
 // Requests beyond what the cluster serves promptly wait here, in order for each keyspace
 // (transport/admission_queue.h). One that has waited for three fifths of its time is
 // *unavailable*.
@@ -185,6 +188,10 @@ class Client {
   void opened(size_t endpoint);
   void broken(size_t endpoint);
   void hung_up(size_t endpoint);
+  void fail_unsent(size_t endpoint);
+  void resume(Instant now);
+  void close_ended_connections(Instant now);
+  bool is_awaited(size_t endpoint) const;
   void send_early(size_t endpoint);
   void wait(Duration limit, std::vector<pollfd>* polled);
   void receive(std::span<const pollfd> polled);
@@ -221,6 +228,9 @@ class Client {
   std::string last_failure_;  ///< The reason of the last request that has ended, if it has failed.
   /// The total time in which slow links have moved long frames. It does not count as waiting.
   Duration transfer_time_{};
+  Instant attended_at_{};  ///< When the connections were last read or checked.
+  /// A connection has ended, but stays until the replies that it may hold have been read.
+  bool has_ended_connection_ = false;
   Instant next_wake_ = Instant::max();   ///< No request is to be woken before.
   Instant measure_at_ = Instant::max();  ///< Set while requests are in flight over TCP.
 };

@@ -137,7 +137,9 @@ size_t ClientRequest::next_endpoint() {
 
 bool ClientRequest::waits_for_home(size_t endpoint, Instant now) {
   const Duration wait = setting_.router->wait_before(endpoint, now);
-  if (wait == Duration::zero() || 2 * wait > deadline_ - now) return false;
+  // The other data centre needs time, too. A short request waits for a third of its own.
+  const bool has_time = 2 * wait <= deadline_ - now || 3 * (now - begun_) < deadline_ - begun_;
+  if (wait == Duration::zero() || !has_time) return false;
   awaited_ = false;
   due_ = now + std::min(wait, settings_.pause_min);
   // New connections get the numbers of the ones that have failed, and must not count as tried.

@@ -12,6 +12,8 @@ constexpr Duration kConnectTimeout = 10s;
 /// Between two attempts to connect that failed; doubles.
 constexpr Duration kPauseMin = 10ms;
 constexpr Duration kPauseMax = 250ms;
+/// A longer handshake shows a pause of the coordinator rather than its distance.
+constexpr Duration kConnectTimeMax = 1s;
 }  // namespace
 
 Status CoordinatorLink::reach() {
@@ -32,6 +34,7 @@ Status CoordinatorLink::reach() {
 
 void CoordinatorLink::reset(Endpoint endpoint) {
   close();
+  if (endpoint != endpoint_) connect_time_.reset();
   endpoint_ = std::move(endpoint);
   why_.reset();
   keys_tried_ = 1;
@@ -47,7 +50,15 @@ Error CoordinatorLink::silence() const {
 bool CoordinatorLink::is_hopeful() const {
   if (is_open_) return !is_stalled_;
   const Instant now = clock_.now();
-  return link_ ? now < begun_ + kSilence : !why_ || now >= pause_end_;
+  return link_ ? now < begun_ + patience() : !why_ || now >= pause_end_;
+}
+
+void CoordinatorLink::excuse_absence(Duration absence) {
+  if (!is_connecting()) return;
+  const Instant now = clock_.now();
+  // A coordinator that was silent may have resumed during a long absence.
+  begun_ = absence >= kSilence ? now : std::min(now, begun_ + absence);
+  looked_up_at_ = std::min(now, looked_up_at_ + absence);
 }
 
 Instant CoordinatorLink::measure(Instant now) {
@@ -98,6 +109,7 @@ Result<bool> CoordinatorLink::advance() {
   if (!*done && clock_.now() >= looked_up_at_ + kConnectTimeout) return failed(silence());
   is_open_ = *done;
   if (is_open_) {
+    connect_time_ = std::min(clock_.now() - begun_, connect_time_.value_or(kConnectTimeMax));
     why_.reset();
     pause_ = Duration::zero();
     keys_tried_ = 1;

@@ -44,6 +44,13 @@ class CoordinatorLink {
   /// Returns true if the coordinator has closed an open one: nothing that is written now would be
   /// received.
   bool is_hung_up() const;
+  /// The same for a connection that is open or is being made.
+  bool has_ended() const { return link_ && link_->has_ended(); }
+  /// Returns how long a request should wait for a new connection before it goes elsewhere. That is
+  /// longer for a coordinator that is known to be far away.
+  Duration patience() const { return kSilence + connect_time_.value_or(Duration::zero()); }
+  /// A handshake cannot advance while the client takes no turns, so that time does not count.
+  void excuse_absence(Duration absence);
   /// Whether asking here may well be answered: it is open, or neither silent nor in its pause.
   bool is_hopeful() const;
   /// What is said of one that was not waited for any longer.
@@ -99,12 +106,13 @@ class CoordinatorLink {
   std::unique_ptr<ClientSocket> link_;
   Status written_;  ///< Of the last write to this connection.
   bool is_open_ = false;
-  bool is_slow_ = false;      ///< By the last measurement.
-  Instant begun_{};           ///< Connecting.
-  Instant looked_up_at_{};    ///< The resolver may take as long as the requests wait.
-  Instant pause_end_{};       ///< After a failure to connect.
-  Duration pause_{};          ///< The last one; doubles.
-  std::optional<Error> why_;  ///< The last such failure, until it is open again.
+  bool is_slow_ = false;                  ///< By the last measurement.
+  Instant begun_{};                       ///< Connecting.
+  Instant looked_up_at_{};                ///< The resolver may take as long as the requests wait.
+  Instant pause_end_{};                   ///< After a failure to connect.
+  Duration pause_{};                      ///< The last one; doubles.
+  std::optional<Error> why_;              ///< The last such failure, until it is open again.
+  std::optional<Duration> connect_time_;  ///< The shortest that a connection here has needed.
   bool is_stalled_ = false;
   Instant moves_until_{};  ///< Bytes were last known to leave, or to be on their way, until then.
   FrameBuilder gathered_;

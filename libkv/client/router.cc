@@ -21,6 +21,9 @@ constexpr size_t kHomeAlternatives = 2;
 /// The router picks its spare connections among this many members, unless none of them answers.
 constexpr size_t kSpareCandidates = 8;
 constexpr size_t kServedKeyspacesMax = 256;
+/// A new connection needs this many round trips for TCP, CURVE and its first probe.
+constexpr int kRoundTripsToConnect = 6;
+constexpr Duration kHomeRoundTripMax = 200ms;
 /// The pause between two requests for the ring grows with its size.
 constexpr Duration kPausePerRingByte = 20us;
 
@@ -63,6 +66,17 @@ void Router::start(Instant now) {
 
 bool Router::is_home(size_t coordinator) const {
   return home_ && coordinators_[coordinator].connection.home == home_;
+}
+
+/// A listed coordinator is taken to be where it was, until its new connection shows otherwise.
+bool Router::leads_home(size_t coordinator) const {
+  return is_home(coordinator) ||
+         (is_listed(coordinator) && is_routing_ && coordinators_[coordinator].last_home == home_);
+}
+
+/// Returns true if coordinators of the home answer, or new connections to them may soon.
+bool Router::expects_home(Instant now) const {
+  return is_routing_ && (!fallbacks_.empty() || now < home_awaited_until_);
 }
 
 bool Router::is_healthy(size_t coordinator, Instant now) const {
@@ -128,7 +142,8 @@ void Router::end(const ClientMessage& request) {
 }
 
 Duration Router::wait_before(size_t coordinator, Instant now) const {
-  if (!is_routing_ || !fallbacks_.empty() || endpoint(coordinator) == endpoint(home_entry_))
+  if (!is_routing_ || !fallbacks_.empty() || leads_home(coordinator) ||
+      endpoint(coordinator) == endpoint(home_entry_))
     return {};
   return std::max(home_awaited_until_ - now, Duration::zero());
 }
@@ -210,15 +225,15 @@ void Router::on_served(const ClientMessage& request, size_t coordinator, Answer 
   served_at[key] = now;
   // A late reply from elsewhere must not take a keyspace away from where its last writes went.
   const std::optional<size_t> place = places_.find(key, false, now);
-  if (key.may_be_local && place && *place != coordinator && !is_home(*place)) return;
-  const bool is_away = is_listed(coordinator) && !is_home(coordinator);
+  if (key.may_be_local && place && *place != coordinator && !leads_home(*place)) return;
+  const bool is_away = is_listed(coordinator) && !leads_home(coordinator);
   if (answer == Answer::ok || answer == Answer::not_found)
     places_.set(key, is_away ? coordinator : KeyspacePlaces::kHome, now);
   if (!is_listed(coordinator)) {
     is_routing_ = is_routing_ || is_home(coordinator);
     return;
   }
-  if (is_away && is_routing_ && !fallbacks_.empty() && places_.is_home_needed_beside(key)) return;
+  if (is_away && expects_home(now) && places_.is_home_needed_beside(key)) return;
   preferred_ = coordinator;
   has_tried_twin_ = false;
   if (!std::exchange(is_routing_, !is_away) || is_routing_) return;
@@ -268,9 +283,7 @@ void Router::on_failed(const ClientMessage& request, size_t coordinator, Instant
 /// While other coordinators of the home answer, the list is not needed, and moving on in it could
 /// lead to another data centre.
 void Router::leave(size_t coordinator, Instant now) {
-  if (coordinator != preferred_ ||
-      (is_routing_ && (!fallbacks_.empty() || now < home_awaited_until_)))
-    return;
+  if (coordinator != preferred_ || expects_home(now)) return;
   const std::optional<size_t> twin = twin_of(coordinator);
   if (twin && may_use(*twin) && !std::exchange(has_tried_twin_, true)) {
     preferred_ = *twin;
@@ -316,23 +329,41 @@ void Router::on_connected(size_t coordinator, bool is_local, Instant now) {
 }
 
 void Router::on_disconnected(size_t coordinator, Instant now) {
+  const bool was_open = coordinators_[coordinator].connection.state == Connection::State::open;
+  forget_connection(coordinator, true, now);
+  // The coordinator may be back before the next request. One that fails makes the client leave.
+  if (!was_open) leave(coordinator, now);
+}
+
+void Router::on_found_closed(size_t coordinator, Instant now) {
+  forget_connection(coordinator, false, now);
+}
+
+void Router::on_resumed(Instant now) {
+  if (!is_routing_ || !fallbacks_.empty()) return;
+  preferred_ = home_entry_;
+  await_home(now);
+}
+
+void Router::await_home(Instant now) {
+  home_awaited_until_ = now + 2 * settings_.silence + kRoundTripsToConnect * home_round_trip_;
+}
+
+void Router::forget_connection(size_t coordinator, bool has_failed, Instant now) {
   const Connection ended = std::exchange(coordinators_[coordinator].connection, {});
   ++coordinators_[coordinator].disconnects;
   const std::optional<size_t> position = position_of(ended.member);
   if (position && members_[*position].coordinator == coordinator) {
     members_[*position].coordinator.reset();
-    if (!ended.home) members_[*position].next_connect.extend(now, kBackoffMax);
+    if (has_failed && !ended.home) members_[*position].next_connect.extend(now, kBackoffMax);
     tick_soon(now);
   }
   if (ended.home) update_targets(now);
-  leave(coordinator, now);
 }
 
 void Router::forget_connections(Instant now) {
-  const size_t preferred = preferred_;
   for (size_t coordinator = 0; coordinator < size(); ++coordinator)
-    on_disconnected(coordinator, now);
-  preferred_ = preferred;
+    on_found_closed(coordinator, now);
 }
 
 void Router::on_heard(size_t coordinator, Epoch epoch) {
@@ -352,12 +383,14 @@ void Router::on_routes(size_t coordinator, msg::Routes routes, Instant now) {
   connection.home.reset();
   if (routes.answer == Answer::ok && routes.member == connection.member) {
     connection.home = Home{routes.cluster, routes.dc};
+    coordinators_[coordinator].last_home = connection.home;
     connection.epoch = routes.epoch;
     connection.is_degraded = routes.is_degraded;
     connection.offset.add({routes.clock, routes.now, asked, now});
     if (!routes.is_degraded && connection.offset.uncertainty() < settings_.silence)
       connection.next_probe = {now + settings_.probe_interval};
     if (routes.has_ring) take_ring(coordinator, std::move(routes), now);
+    if (is_home(coordinator)) home_round_trip_ = std::min(home_round_trip_, now - asked);
   }
   if (was_home != is_home(coordinator)) tick_soon(now);
   update_targets(now);
@@ -370,7 +403,10 @@ void Router::take_ring(size_t source, msg::Routes routes, Instant now) {
   std::optional<RouteTable> table = RouteTable::from(std::move(routes.ring));
   if (!table) return;
   if (!is_routing_) home_entry_ = source;
-  if (!is_home(source)) places_.forget_home();
+  if (!is_home(source)) {
+    places_.forget_home();
+    home_round_trip_ = kHomeRoundTripMax;
+  }
   home_ = coordinators_[source].connection.home;
   is_routing_ = true;
   carry_members_over(*table);
@@ -538,7 +574,7 @@ void Router::update_targets(Instant now) {
         std::ranges::count(fallbacks_, number) == 0)
       fallbacks_.push_back(number);
   }
-  if (had_fallbacks && fallbacks_.empty()) home_awaited_until_ = now + 2 * settings_.silence;
+  if (had_fallbacks && fallbacks_.empty()) await_home(now);
   if (is_routing_ && !fallbacks_.empty()) preferred_ = home_entry_;
   // The first one gets the requests for unknown keyspaces, which may be new.
   std::ranges::stable_sort(fallbacks_, {}, [&](size_t number) {

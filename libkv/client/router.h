@@ -133,6 +133,10 @@ class Router {
   std::optional<size_t> enable_twin(size_t coordinator);
   /// A connection has ended, or could not be made.
   void on_disconnected(size_t coordinator, Instant now);
+  /// A connection has ended while nobody was looking. Its coordinator may well be running again.
+  void on_found_closed(size_t coordinator, Instant now);
+  /// The client was not driven for a while, so it could not make new connections.
+  void on_resumed(Instant now);
   /// All connections have ended, through no fault of their coordinators.
   void forget_connections(Instant now);
   /// A frame has arrived with this epoch in its head, or with epoch 0, a long one is moving.
@@ -178,6 +182,7 @@ class Router {
     Connection connection = {};
     uint64_t disconnects = 0;
     bool is_unused_twin = false;
+    std::optional<Home> last_home = {};  ///< That it has reported, on any connection.
   };
   struct Member {
     std::optional<size_t> coordinator;
@@ -194,6 +199,8 @@ class Router {
   };
 
   bool is_home(size_t coordinator) const;
+  bool leads_home(size_t coordinator) const;
+  bool expects_home(Instant now) const;
   bool is_healthy(size_t coordinator, Instant now) const;
   bool is_on_own_host(size_t coordinator) const;
   std::optional<size_t> position_of(MemberNumber number) const;
@@ -203,6 +210,8 @@ class Router {
   std::optional<size_t> place_of(const ClientMessage& request, Instant now);
   void note_demand(const Route& route, Instant now);
   void leave(size_t coordinator, Instant now);
+  void await_home(Instant now);
+  void forget_connection(size_t coordinator, bool has_failed, Instant now);
   void tick_soon(Instant now);
 
   void take_ring(size_t source, msg::Routes routes, Instant now);
@@ -234,6 +243,7 @@ class Router {
   std::optional<Home> home_;
   size_t home_entry_ = 0;         ///< The listed coordinator that led to it.
   Instant home_awaited_until_{};  ///< See wait_before().
+  Duration home_round_trip_{};    ///< The shortest that was measured.
   /// False while the last request was served by a listed coordinator that is not known to be in the
   /// home. Requests stay with it until it has sent its ring.
   bool is_routing_ = false;

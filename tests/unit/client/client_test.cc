@@ -1,6 +1,7 @@
 // The client between coordinators that answer, that say nothing, and that are not there.
 #include "libkv/client/client.h"
 
+#include <array>
 #include <future>
 #include <map>
 
@@ -58,6 +59,15 @@ void coordinate(int peer, Answers* answers, int frames = 1'000'000) {
   }
 }
 
+/// A real clock that the test can set.
+struct ShiftedClock final : Clock {
+  Instant now() override { return steady.now() + shift; }
+  WallTime wall() override { return WallTime(); }
+
+  SteadyClock steady;
+  Duration shift{};
+};
+
 class ClientTest : public ::testing::Test {
  protected:
   void start(std::vector<Endpoint> endpoints) {
@@ -91,7 +101,7 @@ class ClientTest : public ::testing::Test {
   // The client goes before the servers, whose scripts end with its connections.
   ScriptedServer silent;  ///< Connects, as the kernel does for a stopped process.
   ScriptedServer other;
-  SteadyClock clock;
+  ShiftedClock clock;
   const Instant begun = clock.now();
   std::optional<Client> client;
 };
@@ -202,6 +212,48 @@ TEST_F(ClientTest, APutBehindTheEndOfAConnectionIsNotInDoubt) {
   ASSERT_EQ(answers.puts.size(), 1u);
   EXPECT_EQ(answers.puts[0].try_number, 1u);
   EXPECT_FALSE(answers.puts[0].in_doubt);
+}
+
+TEST_F(ClientTest, AnIdleClientReturnsToACoordinatorThatHasRestarted) {
+  other.serve([this](int peer) { coordinate(peer, &answers, 1); });
+  start({other.endpoint(), "ipc:///nonexistent"});
+  ASSERT_EQ(get(60s).answer, Answer::ok);
+  other.finish();
+  clock.shift += 10min;
+  speak(other);
+  EXPECT_EQ(get(60s).answer, Answer::ok);
+  client.reset();
+  // Only a busy machine makes the new connection late, and so causes a retry.
+  const bool was_prompt = passed() - clock.shift < CoordinatorLink::kSilence;
+  EXPECT_TRUE(tries().back() == 0 || !was_prompt);
+}
+
+TEST_F(ClientTest, APutThatMeetsTwoEndedConnectionsIsNotInDoubt) {
+  std::array<std::promise<int>, 2> peers;
+  other.serve([&](int peer) {
+    peers[1].set_value(peer);
+    coordinate(peer, &answers);
+  });
+  start({silent.endpoint(), other.endpoint()});
+  ASSERT_EQ(get(60s).answer, Answer::ok);
+  // Both connections are open from now on, and requests go to the second endpoint.
+  std::promise<void> greeted;
+  silent.serve([&](int peer) {
+    peers[0].set_value(peer);
+    ScriptedServer::write_all(peer, server_handshake());
+    greeted.set_value();
+    ScriptedServer::read_all(peer);
+  });
+  greeted.get_future().wait();
+  for (int i = 0; i < 3; ++i) client->turn(0s);
+
+  // The client gets no hint from the time that passes.
+  const Instant before = clock.now();
+  for (std::promise<int>& peer : peers) ::shutdown(peer.get_future().get(), SHUT_RDWR);
+  silent.finish();
+  other.finish();
+  clock.shift -= clock.now() - before;
+  EXPECT_EQ(client->put(a_put(300ms)).answer, Answer::unavailable);
 }
 
 TEST_F(ClientTest, WhatIsOverAtOnceIsToldByTheNextTurn) {

@@ -409,6 +409,36 @@ TEST(Router, ALightClientReconnectsInItsDataCentreBeforeItTriesAnother) {
   EXPECT_EQ(client.run(request_for<msg::ClientGet>(1)), 1);
 }
 
+TEST(Router, AnIdleClientGetsTimeToReconnectInItsDataCentre) {
+  RoutedClient client(routed_map(10, 2));
+  client.load(10, 200ms);
+  client.unreachable = {1, 3};
+  client.router.forget_connections(client.now);
+  client.now += 10min;
+  client.router.on_resumed(client.now);
+  auto get = request_for<msg::ClientGet>(1);
+  get.time_left = 300ms;
+  EXPECT_EQ(client.run(get) % 2, 1);
+}
+
+TEST(Router, AKeyspaceThatIsServedElsewhereDoesNotMoveAHomeThatIsBeingReconnected) {
+  const auto cp_put = request_for<msg::ClientPut>(1, "cp");
+  RoutedClient client(routed_map(6, 2));
+  client.load(10, 200ms);
+  client.minority = {1, 3, 5};
+  ASSERT_EQ(client.run(cp_put), 2);
+  client.router.forget_connections(client.now);
+  ASSERT_EQ(client.run(cp_put), 2);
+  EXPECT_EQ(client.run(request_for<msg::ClientGet>(1)) % 2, 1);
+}
+
+TEST(Router, TheEndOfAnIdleConnectionDoesNotMoveTheClientOn) {
+  Router router({"1", "2"}, {}, 0, 0);
+  router.on_connected(0, false, {});
+  router.on_disconnected(0, {});
+  EXPECT_EQ(router.begin(request_for<msg::ClientGet>(1), {}), 0U);
+}
+
 TEST(Router, TheFirstRequestDecidesTheDataCentreOfADaemonThatStartedEarly) {
   RoutedClient client(routed_map(6, 2));
   client.unreachable = {1};
