@@ -176,8 +176,9 @@ With *?watch*, a GET of a key or keyspace streams the JSON Lines of *kv-watch*(1
 If _Accept_ names _text/event-stream_, each line is a server-sent event, and a comment every 15 seconds keeps proxies from
 closing the connection. A browser's EventSource cannot send a token; use fetch for that.
 
-A watch that has begun waits silently while the cluster is unavailable. If it cannot continue, it ends as a failed scan does,
-with the line below. A new watch begins with the whole state, so treat every reconnection as a _reset_.
+A watch moves to another coordinator if its own reaches too few replicas (*kv-watch*(1)). If none reaches enough, a watch that has
+begun waits silently. If it cannot continue, it ends as a failed scan does, with the line below. A new watch begins with the whole
+state, so treat every reconnection as a _reset_.
 
 ```
 {"event":"error","reason":"kv-http is stopping"}

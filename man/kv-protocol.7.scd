@@ -395,8 +395,9 @@ at most ten seconds. *ScanDone* returns the result in _watch_, and has no record
 
 ```
 watch_ask   [watcher u64, keys list of bytes, epoch u64, keyspace u32, ring u64,
-             cursors list of cursor]
-watch_news  [is_watch bool, keys list of bytes, lost text, ring u64, cursors list of cursor]
+             cursors list of cursor {, reads_shortage bool, refuses_shortage bool}]
+watch_news  [is_watch bool, keys list of bytes, lost text, ring u64, cursors list of cursor
+             {, shortage text}]
 cursor      [member u16, run u64, position u64]
 ```
 
@@ -410,6 +411,11 @@ For the guarantee of *kv-watch*(1), the client must follow these rules:
   and get each. Repeat any get or page whose _epoch_ is lower than that response's.
 - Otherwise, get each key in the response's _keys_.
 - Use only gets that began after the poll's response, and keep at most one in flight for each key.
+
+If _shortage_ is not empty, too few members have answered this poll, so there may be changes that the coordinator cannot see
+(*kv-watch*(1), *Unreachable replicas*). The rest of the response is valid. The answer is _unavailable_ instead in three cases: no
+member has answered; the poll has _refuses\_shortage_; or there is no news and the poll lacks _reads\_shortage_. If a shortage
+lasts, set _refuses\_shortage_ and try other coordinators. A coordinator before 0.6.0 ignores both flags and reports no shortage.
 
 ## Polls for intents
 

@@ -58,6 +58,16 @@ Resets are normal, so every consumer that keeps state must handle them. They hav
 - Partitions of the watched keys have moved.
 - The keyspace was emptied or recreated.
 
+## Unreachable replicas
+
+A watch learns of changes from the members that its coordinator reaches. For each watched partition, those must include as many
+replicas as a get needs, or one replica with sloppy quorums. Unless R is _local-quorum_, they must also be at least half of the
+watched keys' replicas and fallbacks.
+
+If too few answer for more than a few seconds, as in a split network, the watch tries its other endpoints. If none is better, it
+warns that changes may be late, and goes on printing the changes that it can see. It tries the others again every 30 seconds, which
+delays those changes by up to five seconds.
+
 # OPTIONS
 
 *--prefix* _P_
@@ -122,6 +132,7 @@ Resets are normal, so every consumer that keeps state must handle them. They hav
 # LIMITS
 
 - The members and the coordinators need version 0.3.0 or newer. An older member reports no changes.
+- A coordinator before 0.6.0 does not notice that a partition's replicas are unreachable while it reaches half of the members.
 - A watch can name up to 1,000 keys. A prefix may cover any number.
 - A coordinator serves up to 1,024 watchers, with 16 MiB of requests. When it is full, clients with different names get equal
   shares. A kv-node holds up to 4,096 waiting polls, with 8 MiB together.

@@ -16,12 +16,20 @@ constexpr size_t kDueKeysMax = 4'000;
 /// A coordinator lets a poll wait for a quarter of its time.
 constexpr Duration kPollTime = 20s;
 constexpr Duration kRetryPause = 250ms;
+/// A shorter shortage may be a pause of a member.
+constexpr Duration kShortageMin = 2s;
+/// A poll that searches has this time. If it fails, it has delayed the other changes for as long.
+constexpr Duration kSearchPollTime = 5s;
+/// A search goes on for this time, lest routing lead back at once. A failed one is repeated after
+/// it.
+constexpr Duration kSearchInterval = 30s;
 
 }  // namespace
 
 Watcher::Watcher(WatchTarget target, uint64_t id) : target_(std::move(target)) {
   ask_.watcher = id;
   ask_.keys = target_.keys;
+  ask_.reads_shortage = true;
 }
 
 uint64_t Watcher::send(ClientMessage message, WatcherActions* actions) {
@@ -76,7 +84,9 @@ void Watcher::on_tick(Instant now, WatcherActions* actions) {
   }
   if (may_poll() && now >= poll_.next) {
     msg::ClientScan poll = scan();
-    if (has_begun_) poll.time_left = kPollTime;
+    ask_.refuses_shortage = now < search_until_;
+    if (has_begun_) poll.time_left = ask_.refuses_shortage ? kSearchPollTime : kPollTime;
+    polled_at_ = now;
     poll.records_max = 1;  // An older coordinator takes it for a plain scan.
     poll.watch = ask_;
     poll_.number = send(std::move(poll), actions);
@@ -99,7 +109,8 @@ void Watcher::on_reply(uint64_t number, ClientReply reply, Instant now, WallTime
     on_get(get.mapped(), std::get<msg::GetDone>(std::move(reply)), now, wall, actions);
   }
   if (actions->failure) return;
-  if (is_troubled_ && !poll_.fails && !page_.fails && retries_.empty() && gets_.empty()) {
+  const bool polls_well = !poll_.fails && !next_search_;
+  if (is_troubled_ && polls_well && !page_.fails && retries_.empty() && gets_.empty()) {
     is_troubled_ = false;
     actions->trouble = "";
   }
@@ -131,7 +142,12 @@ void Watcher::on_poll(msg::ScanDone done, Instant now, WatcherActions* actions) 
   }
   const bool fails = note_failure(done.answer, done.detail, actions);
   poll_ = {0, fails ? now + kRetryPause : now, fails};
+  if (fails && ask_.refuses_shortage) {
+    search_until_ = {};
+    next_search_ = now + kSearchInterval;
+  }
   if (fails) return;
+  note_shortage(done.watch.shortage, now);
   ask_.epoch = done.epoch;
   ask_.keyspace = done.keyspace;
   ask_.ring = done.watch.ring;
@@ -139,6 +155,12 @@ void Watcher::on_poll(msg::ScanDone done, Instant now, WatcherActions* actions) 
   if (!done.watch.lost.empty()) return begin_listing(done.watch.lost, actions);
   if (KV_PLANTED(take_cursors_after_the_listing) && !is_synced_) return;
   for (const std::string& key : done.watch.keys) want(key, false);
+}
+
+void Watcher::note_shortage(const std::string& shortage, Instant now) {
+  if (shortage.empty()) return next_search_.reset();
+  if (!next_search_) next_search_ = polled_at_ + kShortageMin;
+  if (now >= *next_search_) search_until_ = now + kSearchInterval;
 }
 
 void Watcher::begin_listing(const std::string& reason, WatcherActions* actions) {

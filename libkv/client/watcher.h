@@ -10,6 +10,11 @@
 // because every copy reports its own change, the cursors are taken before the listing, and values
 // come only from gets, of which a key has one at a time. States in between may be skipped.
 //
+// A coordinator that hears too few replicas of a watched partition reports a *shortage*. If that
+// lasts, the watcher *searches*: its polls refuse a shortage, and so fail over as a get does. If no
+// coordinator is better, it reports trouble, and takes what changes it can get until it searches
+// again.
+//
 // Its memory is bounded: it stops polling while many keys wait for their gets, and if the members'
 // rings overtake it meanwhile, it begins again with `reset`.
 //
@@ -87,6 +92,7 @@ class Watcher {
   };
 
   void on_poll(msg::ScanDone done, Instant now, WatcherActions* actions);
+  void note_shortage(const std::string& shortage, Instant now);
   void on_page(const msg::ScanDone& done, Instant now, WatcherActions* actions);
   void on_get(const std::string& key, msg::GetDone done, Instant now, WallTime wall,
               WatcherActions* actions);
@@ -106,6 +112,9 @@ class Watcher {
   bool has_begun_ = false;  // It has cursors.
   bool is_synced_ = false;
   bool is_troubled_ = false;
+  Instant polled_at_{};  // When the last poll began.
+  Instant search_until_{};
+  std::optional<Instant> next_search_;    // Set while polls have a shortage.
   Epoch listed_epoch_ = 0;                // Replies by an older map do not count.
   std::optional<std::string> list_from_;  // Set while there are pages to ask for.
   size_t listed_due_ = 0;

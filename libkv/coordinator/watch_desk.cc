@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "libkv/base/hash.h"
+#include "libkv/base/planted.h"
+#include "libkv/coordinator/plan/coordinator_plan.h"
 #include "libkv/model/token.h"
 #include "libkv/ring/slot_members.h"
 
@@ -101,15 +103,19 @@ WatchDesk::Holders WatchDesk::holders_of_keys(const ClusterMap& map, const Keysp
   if (is_of_all && holders_.contains(keyspace.id)) return holders_[keyspace.id];
   Holders holders;
   Epoch changed = 0;
-  const auto add = [&](const PartitionRow& row) {
+  const auto partitions = std::make_shared<Partitions>();
+  const std::vector<PartitionRow>& table = map.placement(keyspace.placement)->table;
+  const auto add = [&](PartitionId id) {
+    const PartitionRow& row = table[id];
+    partitions->emplace(id, row.slots);
     for (const Slot& slot : row.slots)
       for (const MemberNumber member : members_of(slot)) holders.members.insert(member);
     holders.members.insert(row.fallbacks.begin(), row.fallbacks.end());
     changed = std::max(changed, row.changed);
   };
-  const std::vector<PartitionRow>& table = map.placement(keyspace.placement)->table;
-  for (const std::string& key : keys) add(table[partition_of(keyspace, key, map.partition_bits)]);
-  for (PartitionId id = span.first; keys.empty() && id < span.end; ++id) add(table[id]);
+  for (const std::string& key : keys) add(partition_of(keyspace, key, map.partition_bits));
+  for (PartitionId id = span.first; keys.empty() && id < span.end; ++id) add(id);
+  holders.partitions = partitions;
   std::erase_if(holders.members, [&map](MemberNumber member) { return map.is_dead(member); });
   holders.ring = hash64(std::to_string(keyspace.placement), changed);
   if (is_of_all) holders_[keyspace.id] = holders;
@@ -147,6 +153,11 @@ void WatchDesk::begin(PeerId client, uint64_t owner, msg::ClientScan request, co
   Poll& poll = polls_[number];
   poll.client = client;
   poll.reply = std::move(reply);
+  poll.partitions = holders.partitions;
+  const bool is_cp = keyspace.kind == KeyspaceKind::cp;
+  poll.quorum = is_cp ? Quorum::majority : quorum_asked(keyspace, request.r, 'R');
+  poll.keyspace_r = keyspace.r;
+  poll.is_sloppy = !is_cp && !keyspace.strict && !request.strict && !is_by_dc(poll.quorum);
   // A client turns to another coordinator after a third of its time.
   const Duration longest = std::min(request.time_left / 4, limits::watch_wait_max);
   poll.until = now + std::max(longest, Duration::zero());
@@ -158,7 +169,7 @@ void WatchDesk::begin(PeerId client, uint64_t owner, msg::ClientScan request, co
     source.cursor = known != watch.cursors.end() ? *known : msg::ChangeCursor{member};
     // A member that has never answered may be of a version that has no watches.
     const Candidate candidate = routing_.candidate(member, now);
-    const bool needs_all = watch.cursors.empty() || is_of_intents;
+    const bool needs_all = watch.cursors.empty() || is_of_intents || watch.refuses_shortage;
     source.is_awaited = candidate.live && (needs_all || source.cursor.run != 0);
     const Duration patience =
         std::max(candidate.patience, needs_all ? routing_.patience() : Duration());
@@ -203,6 +214,7 @@ void WatchDesk::on_answer(const msg::ChangesPolled& told, Instant now, WatchDesk
   Poll& poll = polls_.at(number);
   Source& source = poll.sources.at(member);
   source.is_awaited = false;
+  source.is_heard = source.is_heard || told.answer == Answer::ok;
   // What finds no room keeps its cursor, and comes with a later poll.
   const bool has_room = poll.keys.size() < limits::changes_reply_keys;
   if (told.answer == Answer::ok && has_room && poll.is_of_intents()) {
@@ -235,12 +247,53 @@ void WatchDesk::go_on(uint64_t number, Instant now, WatchDeskActions* actions) {
   const bool has_news =
       poll.is_of_intents() ||
       ((!poll.keys.empty() || !poll.reply.watch.lost.empty()) && any_source(&Source::has_answered));
+  const bool is_refused = poll.request.watch.refuses_shortage && !any_source(&Source::is_awaited) &&
+                          !shortage_of(poll).empty();
   Instant wake = poll.until;
-  if (has_news) wake = any_source(&Source::is_awaited) ? std::min(wake, poll.patient_until) : now;
+  if (has_news || is_refused)
+    wake = any_source(&Source::is_awaited) ? std::min(wake, poll.patient_until) : now;
   if (wake <= now) return finish(number, actions);
   wakes_.erase({poll.wake, number});
   poll.wake = wake;
   wakes_.emplace(wake, number);
+}
+
+bool WatchDesk::has_quorum(const Poll& poll, const std::vector<Slot>& slots) const {
+  const auto is_heard = [&poll](const Slot& slot) {
+    return std::ranges::any_of(members_of(slot), [&poll](MemberNumber member) {
+      const auto source = poll.sources.find(member);
+      return source != poll.sources.end() && source->second.is_heard;
+    });
+  };
+  if (!is_by_dc(poll.quorum)) {
+    const Result<uint8_t> needed =
+        replicas_needed({static_cast<uint8_t>(poll.quorum), poll.keyspace_r, slots.size(), 'R'});
+    return std::ranges::count_if(slots, is_heard) >= (poll.is_sloppy ? 1 : needed.value_or(1));
+  }
+  // By data centre: how many more of its replicas have answered than have not.
+  std::map<uint32_t, int> margins;
+  for (const Slot& slot : slots) {
+    const Candidate reader = routing_.candidate(reader_of(slot), poll.until);
+    if (poll.quorum == Quorum::each || reader.near) margins[reader.dc] += is_heard(slot) ? 1 : -1;
+  }
+  return std::ranges::all_of(margins, [](const auto& each) { return each.second > 0; });
+}
+
+/// Returns why the poll may have missed changes, or an empty string.
+std::string WatchDesk::shortage_of(const Poll& poll) const {
+  const auto heard = static_cast<size_t>(
+      std::ranges::count_if(poll.sources, [](const auto& each) { return each.second.is_heard; }));
+  if (heard == poll.sources.size()) return {};
+  std::string members =
+      std::to_string(heard) + " of " + std::to_string(poll.sources.size()) + " members answered";
+  // Most writes are elsewhere if this coordinator is cut off from most members. A local quorum is
+  // meant to do without the other data centres.
+  if (2 * heard < poll.sources.size() && poll.quorum != Quorum::local) return members;
+  if (KV_PLANTED(watch_counts_members)) return {};
+  for (const auto& [id, slots] : *poll.partitions)
+    if (!has_quorum(poll, slots))
+      return members + ", and too few of them are replicas of partition " + std::to_string(id);
+  return {};
 }
 
 void WatchDesk::finish(uint64_t number, WatchDeskActions* actions) {
@@ -257,13 +310,14 @@ void WatchDesk::finish(uint64_t number, WatchDeskActions* actions) {
     if (source.cursor.run != 0) reply.watch.cursors.push_back(source.cursor);
   }
   reply.watch.keys.assign(poll.keys.begin(), poll.keys.end());
-  // Silence means little at a coordinator that is cut off from most members.
-  const bool has_news =
-      poll.is_of_intents() || (answered > 0 && (!poll.keys.empty() || !reply.watch.lost.empty()));
-  if (reply.answer == Answer::ok && !has_news && 2 * answered < poll.sources.size()) {
+  if (reply.answer == Answer::ok && !poll.is_of_intents()) reply.watch.shortage = shortage_of(poll);
+  // The news of some partitions must not wait for the replicas of another.
+  const msg::WatchAsk& ask = poll.request.watch;
+  const bool has_news = !poll.keys.empty() || !reply.watch.lost.empty();
+  const bool is_useful = answered > 0 && !ask.refuses_shortage && (has_news || ask.reads_shortage);
+  if (!reply.watch.shortage.empty() && !is_useful) {
     reply.answer = Answer::unavailable;
-    reply.detail = std::to_string(answered) + " of " + std::to_string(poll.sources.size()) +
-                   " members answered";
+    reply.detail = std::exchange(reply.watch.shortage, {});
   }
   actions->replies.emplace_back(poll.client, std::move(reply));
 }

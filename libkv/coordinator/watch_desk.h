@@ -10,6 +10,10 @@
 // Cursors belong to the client, so any coordinator can serve its next poll. A silent member's
 // cursor is returned unchanged.
 //
+// Silence shows that nothing has changed only if enough replicas of each watched partition have
+// answered: as many as a get needs, or one if fallbacks may serve it. Otherwise the reply reports a
+// *shortage*, and the watcher looks for a better coordinator (client/watcher.h).
+//
 // A backup's poll (msg::IntentPoll) asks each member once, and its reply names those that answered.
 //
 // When the desk is full, a client with less than its share takes the place of one with more.
@@ -54,15 +58,18 @@ class WatchDesk {
   size_t watchers() const { return polls_.size(); }
 
  private:
+  using Partitions = std::map<PartitionId, std::vector<Slot>>;
   /// The members that hold some keys, and a hash that changes when their partitions' rows do.
   struct Holders {
     std::set<MemberNumber> members;
     uint64_t ring = 0;
+    std::shared_ptr<const Partitions> partitions;
   };
   struct Source {
     msg::ChangeCursor cursor;
     msg::RequestId asked = 0;
     bool has_answered = false;
+    bool is_heard = false;  ///< It has answered, even if the reply had no room for its keys.
     bool is_awaited = false;
   };
   struct Poll {
@@ -71,6 +78,10 @@ class WatchDesk {
     msg::ClientScan request;
     msg::ScanDone reply;
     std::map<MemberNumber, Source> sources;
+    std::shared_ptr<const Partitions> partitions;
+    Quorum quorum = Quorum::keyspace;  ///< Of the watcher's gets.
+    uint8_t keyspace_r = 1;
+    bool is_sloppy = false;
     std::set<std::string> keys;
     size_t bytes = 0;
     Instant patient_until{};  ///< With the members that are awaited.
@@ -89,6 +100,8 @@ class WatchDesk {
   void ask(uint64_t number, Source& source, Duration wait, WatchDeskActions* actions);
   static void take_intents(MemberNumber member, const msg::ChangesPolled& told, Poll* poll);
   void go_on(uint64_t number, Instant now, WatchDeskActions* actions);
+  bool has_quorum(const Poll& poll, const std::vector<Slot>& slots) const;
+  std::string shortage_of(const Poll& poll) const;
   void finish(uint64_t number, WatchDeskActions* actions);
 
   const Routing& routing_;

@@ -252,7 +252,7 @@ struct ChangeCursor {
 };
 
 /// Makes a scan a long poll for the keys that have changed. It waits for a quarter of its time at
-/// most. The last four fields repeat the previous reply, and are empty at first.
+/// most. The fields from `epoch` to `cursors` repeat the previous reply, and are empty at first.
 struct WatchAsk {
   uint64_t watcher = 0;           ///< A random number of the client's. 0: it is a plain scan.
   std::vector<std::string> keys;  ///< If there are none, the scan's range is watched.
@@ -260,7 +260,11 @@ struct WatchAsk {
   KeyspaceId keyspace = 0;
   uint64_t ring = 0;
   std::vector<ChangeCursor> cursors;
-  KV_FIELDS(a, b, c, d, e, f)
+  /// The client reads WatchNews::shortage. Otherwise a shortage without news is *unavailable*.
+  bool reads_shortage = false;
+  bool refuses_shortage = false;  ///< A shortage is *unavailable* at once, even with news.
+  KV_FIELDS(a, b, c, d, e, f, g, h)
+  static constexpr size_t kLaterFields = 2;
 };
 
 struct WatchNews {
@@ -271,7 +275,10 @@ struct WatchNews {
   std::string lost;
   uint64_t ring = 0;  ///< Changes when partitions of the watched keys move.
   std::vector<ChangeCursor> cursors;
-  KV_FIELDS(a, b, c, d, e)
+  /// If not empty, it says which replicas have not answered, so that changes may be unknown here.
+  std::string shortage = {};
+  KV_FIELDS(a, b, c, d, e, f)
+  static constexpr size_t kLaterFields = 1;
 };
 
 /// Makes a watch's poll one for the keys that transactions touch (client/transaction_chase.h). On

@@ -5,4 +5,5 @@ unit_tests += {'client': files(
   'router_test.cc',
   'transaction_chase_test.cc',
   'watched_state_test.cc',
+  'watcher_test.cc',
 )}

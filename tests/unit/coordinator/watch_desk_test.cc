@@ -9,7 +9,7 @@ namespace {
 
 class WatchDeskTest : public ::testing::Test {
  protected:
-  WatchDeskTest() {
+  explicit WatchDeskTest(ClusterMap map = map_with(3, {.n = 3})) : map_(std::move(map)) {
     View view{std::make_shared<const ClusterMap>(map_), {}};
     for (const MemberInfo& member : map_.members)
       view.liveness[member.number] = {Liveness::alive, 15};
@@ -17,7 +17,7 @@ class WatchDeskTest : public ::testing::Test {
     request_.time_left = 20s;
     request_.watch.watcher = 1;
     begin();
-    for (MemberNumber member = 1; member <= 3; ++member) answer(member, {}, true);
+    for (const MemberInfo& member : map_.members) answer(member.number, {}, true);
     request_.watch = {
         1, {}, reply().epoch, reply().keyspace, reply().watch.ring, reply().watch.cursors};
     actions_ = {};
@@ -38,7 +38,7 @@ class WatchDeskTest : public ::testing::Test {
     return actions_.replies.at(actions_.replies.size() - 1).second;
   }
 
-  ClusterMap map_ = map_with(3, {.n = 3});
+  ClusterMap map_;
   Routing routing_{1, {}};
   uint64_t next_id_ = 1;
   WatchDesk desk_{routing_, next_id_};
@@ -96,6 +96,53 @@ TEST_F(WatchDeskTest, ACoordinatorThatIsCutOffSaysSo) {
   answer(1, {});
   pass(5s);
   EXPECT_EQ(reply().answer, Answer::unavailable);
+}
+
+class SplitWatchTest : public WatchDeskTest {
+ protected:
+  SplitWatchTest() : WatchDeskTest(map_with(6, {.n = 3, .strict = true})) {}
+
+  /// Polls while so many replicas of partition 0 are silent.
+  const msg::ScanDone& poll_without(size_t silent, const std::vector<std::string>& news = {}) {
+    const std::vector<Slot>& slots = map_.placements[0].table[0].slots;
+    actions_ = {};
+    begin();
+    for (const MemberInfo& member : map_.members)
+      if (std::ranges::count(std::span(slots).first(silent), member.number, &Slot::owner) == 0)
+        answer(member.number, news);
+    pass(5s);
+    return reply();
+  }
+};
+
+TEST_F(SplitWatchTest, EachPartitionNeedsTheReplicasOfAGet) {
+  EXPECT_EQ(poll_without(1).answer, Answer::ok);
+  EXPECT_EQ(poll_without(2).answer, Answer::unavailable);
+  EXPECT_EQ(reply().detail,
+            "4 of 6 members answered, and too few of them are replicas of partition 0");
+  request_.r = static_cast<uint8_t>(Quorum::all);
+  EXPECT_EQ(poll_without(1).answer, Answer::unavailable);
+  request_.r = static_cast<uint8_t>(Quorum::local);
+  EXPECT_EQ(poll_without(1).answer, Answer::ok);
+  EXPECT_EQ(poll_without(2).answer, Answer::unavailable);
+}
+
+TEST_F(SplitWatchTest, ASloppyWatchNeedsOneReplica) {
+  map_.keyspaces[0].strict = false;
+  EXPECT_EQ(poll_without(2).answer, Answer::ok);
+  EXPECT_EQ(poll_without(3).answer, Answer::unavailable);
+}
+
+TEST_F(SplitWatchTest, TheNewsOfOtherPartitionsComeWithTheShortageUnlessItIsRefused) {
+  EXPECT_EQ(poll_without(3, {"a"}).answer, Answer::ok);
+  EXPECT_EQ(reply().watch.keys.size(), 1u);
+  EXPECT_NE(reply().watch.shortage, "");
+  request_.watch.reads_shortage = true;
+  EXPECT_EQ(poll_without(3).answer, Answer::ok);
+  EXPECT_NE(reply().watch.shortage, "");
+  request_.watch.refuses_shortage = true;
+  EXPECT_EQ(poll_without(3, {"a"}).answer, Answer::unavailable);
+  EXPECT_EQ(poll_without(0, {"a"}).answer, Answer::ok);
 }
 
 TEST_F(WatchDeskTest, AChangedRingLosesChangesAndAnOlderMapServesNobody) {
