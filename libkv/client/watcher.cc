@@ -16,6 +16,7 @@ constexpr size_t kDueKeysMax = 4'000;
 /// A coordinator lets a poll wait for a quarter of its time.
 constexpr Duration kPollTime = 20s;
 constexpr Duration kRetryPause = 250ms;
+constexpr Duration kFallbackRereadPause = 5s;
 /// A shorter shortage may be a pause of a member.
 constexpr Duration kShortageMin = 2s;
 /// A poll that searches has this time. If it fails, it has delayed the other changes for as long.
@@ -211,6 +212,12 @@ void Watcher::on_get(const std::string& key, msg::GetDone done, Instant now, Wal
   }
   if (done.answer != Answer::ok) done.record.siblings.clear();
   if (!target_.keys.empty()) note_expiry(key, done.record, now, wall);
+  // The replicas may agree on a newer value than the fallbacks have, and then report no change.
+  const bool has_no_replica = done.fallbacks > 0 && done.fallbacks >= done.replicas;
+  if (has_no_replica && (expiries_.size() < limits::watched_keys_max || expiries_.contains(key))) {
+    Instant& next_get = expiries_.try_emplace(key, Instant::max()).first->second;
+    next_get = std::min(next_get, now + kFallbackRereadPause);
+  }
   if (!state_.note(key, done.record)) return;
   const auto kind =
       done.record.siblings.empty() ? WatchEvent::Kind::removed : WatchEvent::Kind::put;

@@ -122,7 +122,8 @@ class Watcher {
   std::deque<std::string> queue_;
   std::map<uint64_t, std::string> gets_;
   std::deque<std::pair<Instant, std::string>> retries_;
-  std::map<std::string, Instant> expiries_;  // Only of watched single keys.
+  // When to read keys again: single keys that expire, and those that only fallbacks have served.
+  std::map<std::string, Instant> expiries_;
   WatchedState state_;
 };
 

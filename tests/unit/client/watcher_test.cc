@@ -21,7 +21,7 @@ class WatcherTest : public ::testing::Test {
     watcher_.on_tick(now_ += 250ms, &actions_);
     for (const auto& [asked, request] : std::vector(actions_.requests))
       if (std::holds_alternative<msg::ClientGet>(request))
-        watcher_.on_reply(asked, msg::GetDone(), now_, {}, &actions_);
+        watcher_.on_reply(asked, got_, now_, {}, &actions_);
   }
   std::pair<uint64_t, msg::ClientScan> poll() const {
     std::pair<uint64_t, msg::ClientScan> last;
@@ -34,6 +34,7 @@ class WatcherTest : public ::testing::Test {
   Watcher watcher_{{"default", {"key"}, "", ""}, 1};
   Instant now_{1h};
   WatcherActions actions_;
+  msg::GetDone got_;
   bool is_first_ = true;
 };
 
@@ -70,6 +71,17 @@ TEST_F(WatcherTest, IfNoCoordinatorIsBetterItWarnsUntilTheShortageEnds) {
   EXPECT_EQ(actions_.trouble, "unavailable");
   answer(1s, Answer::ok, "");
   EXPECT_EQ(actions_.trouble, "");
+}
+
+TEST_F(WatcherTest, AValueThatOnlyFallbacksHaveGivenIsReadAgain) {
+  got_.replicas = got_.fallbacks = 2;
+  answer(1ms, Answer::ok, "");
+  got_.fallbacks = 1;
+  for (int i = 0; i < 3; ++i) answer(5s, Answer::ok, "");
+  const auto is_get = [](const auto& request) {
+    return std::holds_alternative<msg::ClientGet>(request.second);
+  };
+  EXPECT_EQ(std::ranges::count_if(actions_.requests, is_get), 2);
 }
 
 }  // namespace
