@@ -18,6 +18,9 @@ kv_sim_world_dep = declare_dependency(link_with: kv_sim_world, include_directori
 # The cluster simulator.
 kv_sim = executable('kv_sim', files(
     'advice_follower.cc',
+    'centre_checker.cc',
+    'centre_faults.cc',
+    'centre_scenario.cc',
     'clock_judge.cc',
     'cost_judge.cc',
     'kv_sim.cc',
@@ -32,6 +35,7 @@ kv_sim = executable('kv_sim', files(
     'ring_judge.cc',
     'round_judge.cc',
     'sim_admin.cc',
+    'sim_application.cc',
     'sim_client.cc',
     'sim_cluster.cc',
     'sim_daemon.cc',
@@ -39,6 +43,7 @@ kv_sim = executable('kv_sim', files(
     'sim_operator.cc',
     'sim_routing.cc',
     'sim_run.cc',
+    'sim_sockets.cc',
     'sim_backup.cc',
     'sim_bank.cc',
     'sim_requester.cc',
@@ -76,6 +81,9 @@ runs += [['routes', 1, 6, 40, 20, ['--routes', '--moves']], ['routes-twice', 1, 
 foreach world : ['retries', 'pauses', 'transactions', 'groups', 'mistakes']
   runs += [['routes-' + world, 1, 2, 15, 10, ['--world', world, '--routes']]]
 endforeach
+# Long runs have applications that are idle for minutes.
+runs += [['centres', 1, 2, 40, 60, ['--world', 'centres']], ['centres-idle', 41, 1, 8, 150, ['--world', 'centres']],
+  ['centres-twice', 51, 1, 3, 10, ['--world', 'centres', '--twice']]]
 foreach run : runs
   arguments = run[5] + ['--seed', run[1].to_string(), '--seconds', run[4].to_string(), '--seeds']
   test('kv_sim-' + run[0], kv_sim, args: arguments + run[2].to_string(), suite: 'sim', timeout: hang_seconds)

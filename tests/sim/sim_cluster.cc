@@ -45,6 +45,22 @@ MemberInfo member_info(MemberNumber number) {
   return info;
 }
 
+std::string centre_name(unsigned centre) {
+  return "dc" + std::to_string(centre);
+}
+
+/// Has three replicas in each data centre, as far as its members and the limit on N allow.
+WantedKeyspace local_keyspace(const std::string& name, const SimClusterOptions& options) {
+  constexpr auto kLocal = static_cast<uint64_t>(Quorum::local);
+  WantedKeyspace keyspace{.name = name, .r = kLocal, .w = kLocal};
+  for (unsigned centre = 0; centre < options.centres; ++centre) {
+    const unsigned members = (options.members + options.centres - 1 - centre) / options.centres;
+    const unsigned most = centre == 0 || options.centres == 2 ? 3 : 2;
+    keyspace.counts.push_back({centre_name(centre), static_cast<uint8_t>(std::min(members, most))});
+  }
+  return keyspace;
+}
+
 /// A member whose change conflicts most with what is under way: a dead one, or a successor that is
 /// read already. 0 if there is none.
 MemberNumber member_in_transit(const ClusterMap& map) {
@@ -134,6 +150,10 @@ void SimCluster::make_members(const SimClusterOptions& options) {
                          small_engine(),
                          options.hasty_purges,
                          options.all_purge};
+    if (options.centres > 1) {
+      world.self.labels.dc = centre_name(centre_of(world.self.number));
+      network_.place(world.self.number, centre_of(world.self.number));
+    }
     // With little patience, many attempts are aborted.
     if (options.transactions && options.seed % 4 != 0) world.patience = 200ms;
     if (options.full_reserve) world.disk_reserve_bytes = 4 * world.engine.log_segment_bytes;
@@ -440,6 +460,11 @@ FirstMapOptions SimCluster::first_map_options() {
     options.keyspaces.push_back({.name = "rising_cp", .n = 2, .kind = KeyspaceKind::cp});
     options.keyspaces.push_back({.name = "rising", .n = 2, .r = 2, .w = w, .strict = true});
   }
+  if (options_.centres > 1) {
+    options.keyspaces.push_back(local_keyspace("near", options_));
+    options.keyspaces.back().strict = true;
+    options.keyspaces.push_back(local_keyspace("near_sloppy", options_));
+  }
   // Keys end in 1000, 1001 and so on, so the first ten are equal up to their second 0.
   for (WantedKeyspace& keyspace : options.keyspaces)
     if (options_.grouped) keyspace.groups = {"0", 2};
@@ -461,9 +486,11 @@ Status SimCluster::form() {
                 "only " + std::to_string(introduced.size()) + " members introduced themselves");
   KV_ASSIGN(FirstMap first, first_map(introduced, first_map_options()));
   map_ = first.map;
-  for (const Keyspace& keyspace : map_.keyspaces)
+  for (const Keyspace& keyspace : map_.keyspaces) {
+    if (keyspace.r_quorum) continue;
     keyspaces_.push_back({keyspace.name, map_.placement(keyspace.placement)->n, keyspace.r,
                           keyspace.w, keyspace.strict, keyspace.kind == KeyspaceKind::cp});
+  }
   for (SimKeyspace& keyspace : keyspaces_) keyspace.grouped = options_.grouped;
   if (options_.grows) {
     keyspaces_.back().grows = true;

@@ -29,6 +29,7 @@ struct SimClusterOptions {
   unsigned members = 3;
   unsigned outsiders = 0;     ///< Run from the beginning, and may join later.
   bool tells_breaks = false;  ///< Processes learn which others have died.
+  unsigned centres = 1;       ///< With several, there are keyspaces with local quorums, too.
   unsigned partitions = 16;
   bool memory_engine = false;
   Duration clocks_apart{0};   ///< Wall clocks differ by up to this.
@@ -152,11 +153,15 @@ class SimCluster {
   WaitJudge& wait_judge() { return wait_judge_; }
   LinearHistory& linear_history() { return linear_history_; }
   std::vector<std::unique_ptr<SimMember>>& members() { return members_; }
+  /// Returns the keyspaces whose quorums are not by data centre.
   const std::vector<SimKeyspace>& keyspaces() const { return keyspaces_; }
   std::vector<Endpoint> coordinators() const;
   /// The first one.
   const ClusterMap& map() const { return map_; }
   bool has_clocks_apart() const { return options_.clocks_apart > Duration::zero(); }
+  unsigned centres() const { return options_.centres; }
+  /// Members are dealt to the data centres in turn. Those are numbered from 0.
+  unsigned centre_of(MemberNumber member) const { return (member - 1u) % options_.centres; }
   bool has_outsiders() const { return options_.outsiders > 0; }
 
  private:

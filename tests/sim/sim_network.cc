@@ -66,10 +66,13 @@ bool SimProcess::is_away(PeerId peer) const {
 /// As the real transport does, it reports a connection as busy for a while after it last moved.
 LinkState SimProcess::measure(PeerId peer, Instant now) {
   const auto to = outgoing_.find(static_cast<uint64_t>(peer));
-  if (network_.sent_until_.empty() || to == outgoing_.end()) return {};
+  if ((network_.sent_until_.empty() && network_.centres_.empty()) || to == outgoing_.end())
+    return {};
   const auto other = network_.listening_.find(network_.resolve(host_, to->second));
   if (other == network_.listening_.end()) return {};
-  LinkState link{.round_trip = 1ms, .bytes_per_second = network_.rate_between(id_, other->second)};
+  LinkState link{
+      .round_trip = 1ms + 2 * network_.distance(host_, network_.hosts_.at(other->second)),
+      .bytes_per_second = network_.rate_between(id_, other->second)};
   for (const auto& way : {std::pair(id_, other->second), std::pair(other->second, id_)}) {
     const auto sent = network_.sent_until_.find(way);
     if (sent != network_.sent_until_.end())
@@ -171,8 +174,7 @@ void SimNetwork::carry(SimProcess& from, uint64_t to_process, const Frame& frame
   const auto to = processes_.find(to_process);
   if (to == processes_.end()) return;
   const bool local = from.host_ == to->second->host_;
-  const std::pair way(from.host_, to->second->host_);
-  if (!local && (cuts_.contains(way) || broken_.contains(way))) {
+  if (is_cut(from.host_, to->second->host_)) {
     ++counters_.cut;
     return;
   }
@@ -186,6 +188,24 @@ void SimNetwork::carry(SimProcess& from, uint64_t to_process, const Frame& frame
     if (repeat_observer_) repeat_observer_(frame);
     carry_once(from.id_, to_process, frame);
   }
+}
+
+bool SimNetwork::is_cut(SimHost from, SimHost to) const {
+  const std::pair way(from, to);
+  return from != to && (cuts_.contains(way) || broken_.contains(way) || dark_.contains(from) ||
+                        dark_.contains(to));
+}
+
+Duration SimNetwork::distance(SimHost one, SimHost other) const {
+  const auto here = centres_.find(one), there = centres_.find(other);
+  const bool is_far =
+      here != centres_.end() && there != centres_.end() && here->second != there->second;
+  return is_far ? centre_distance_ : Duration();
+}
+
+const SimProcess* SimNetwork::listener(const Endpoint& endpoint) const {
+  const auto found = listening_.find(endpoint);
+  return found != listening_.end() ? processes_.at(found->second) : nullptr;
 }
 
 const Endpoint& SimNetwork::resolve(SimHost from, const Endpoint& endpoint) const {
@@ -224,6 +244,7 @@ void SimNetwork::carry_once(uint64_t from_process, uint64_t to_process, Frame fr
         std::max(until, now) + Duration(static_cast<int64_t>(frame.size() * 1'000'000'000 / rate));
     queued = until - now;
   }
+  if (!centres_.empty()) queued += distance(hosts_.at(from_process), hosts_.at(to_process));
   scheduler_.after(queued + delay(), [this, from_process, to_process, frame = std::move(frame)] {
     const auto to = processes_.find(to_process);
     if (to == processes_.end() || processes_.count(from_process) == 0) return;

@@ -72,6 +72,9 @@ class SimProcess final : public Transport {
   bool is_dead(PeerId peer) const override { return is_away(peer); }
 
   SimHost host() const { return host_; }
+  /// No other process has had this number.
+  uint64_t id() const { return id_; }
+  bool is_stalled(Instant now) const { return now < stalled_until_; }
   const Endpoint& endpoint() const { return endpoint_; }
 
  private:
@@ -113,8 +116,17 @@ class SimNetwork {
   void heal(SimHost from, SimHost to) { cuts_.erase({from, to}); }
   void heal_all() {
     cuts_.clear();
+    dark_.clear();
     rates_.clear();
   }
+  /// Cuts the host off from all others until heal_all().
+  void darken(SimHost host) { dark_.insert(host); }
+  bool is_cut(SimHost from, SimHost to) const;
+  /// Puts the host into a data centre. A host without one is near to all.
+  void place(SimHost host, unsigned centre) { centres_[host] = centre; }
+  /// Frames between data centres take so much longer.
+  void set_centre_distance(Duration one_way) { centre_distance_ = one_way; }
+  Duration distance(SimHost one, SimHost other) const;
   /// As cut(), but only mend_links() ends it.
   void break_link(SimHost from, SimHost to) { broken_.insert({from, to}); }
   void mend_links() { broken_.clear(); }
@@ -128,6 +140,8 @@ class SimNetwork {
   void lead_right() { misled_.clear(); }
   /// Whether a process listens there.
   bool is_listening(const Endpoint& endpoint) const { return listening_.count(endpoint) != 0; }
+  /// Returns that process, or null.
+  const SimProcess* listener(const Endpoint& endpoint) const;
   /// Sees every frame that is sent to a process, living or dead, before any fault.
   void observe(std::function<void(SimHost from, SimHost to, const Frame&)> observer) {
     observer_ = std::move(observer);
@@ -160,6 +174,9 @@ class SimNetwork {
   NetworkFaults faults_;
   bool tells_breaks_ = false;
   std::set<std::pair<SimHost, SimHost>> cuts_, broken_;
+  std::set<SimHost> dark_;
+  std::map<SimHost, unsigned> centres_;
+  Duration centre_distance_{};
   std::map<SimHost, uint64_t> rates_;
   /// From one process to another: when the last frame will have left.
   std::map<std::pair<uint64_t, uint64_t>, Instant> sent_until_;

@@ -9,6 +9,7 @@
 #include "libkv/codec/record_codec.h"
 #include "libkv/node/formats/key_layout.h"
 #include "tests/sim/advice_follower.h"
+#include "tests/sim/centre_scenario.h"
 #include "tests/sim/mishaps.h"
 #include "tests/sim/overload_trial.h"
 #include "tests/sim/recovery_trials.h"
@@ -109,6 +110,7 @@ SimClusterOptions SimRun::cluster_options() {
   options.outsiders = is_any && Random(options_.seed ^ 77).chance(0.5) ? 2 : world_.outsiders;
   if (options_.moves) options.outsiders = 2;
   options.tells_breaks = is_any && Random(options_.seed ^ 78).chance(0.5);
+  if (world_.has_centres) options.centres = between(2, 3);
   options.registers = world_.registers;
   options.transactions = world_.transactions;
   options.hasty_purges = world_.hasty_purges;
@@ -117,6 +119,7 @@ SimClusterOptions SimRun::cluster_options() {
   options.grouped = world_.grouped;
   options.grows = world_.grows;
   options.rises = world_.rises;
+  if (world_.has_centres) options.tells_breaks = random_.chance(0.5);
   if (world_.has_mishaps) {
     options.tells_breaks = random_.chance(0.5);
     options.full_reserve = true;
@@ -129,6 +132,7 @@ SimClusterOptions SimRun::cluster_options() {
   options.watched = options_.watched;
   shape_ = std::string(world_.name) + ": " + std::to_string(options.members) + " members, " +
            (options.outsiders > 0 ? std::to_string(options.outsiders) + " more, " : "") +
+           (options.centres > 1 ? std::to_string(options.centres) + " data centres, " : "") +
            (options.memory_engine ? "memory" : "lsm") + " engine" +
            (options.tells_breaks ? ", closed sockets" : "") +
            (options.drift_max > 0 ? ", clocks apart" : "");
@@ -419,8 +423,9 @@ SimRunResult SimRun::run() {
   make_clients();
   if (world_.watched) make_watchers();
   if (world_.backed_up) begin_backups();
-  nemesis_ = std::make_unique<Nemesis>(cluster_, random_.next(), world_, faults_);
-  if (options_.faults && !world_.has_mishaps && !world_.goes_dark) {
+  if (!world_.has_centres)
+    nemesis_ = std::make_unique<Nemesis>(cluster_, random_.next(), world_, faults_);
+  if (nemesis_ && options_.faults && !world_.has_mishaps && !world_.goes_dark) {
     if (nemesis_->destroys()) cluster_.history().set_copies_lost(1);
     if (nemesis_->beyond_budget()) cluster_.history().judge_falsehood_only();
     nemesis_->start();
@@ -429,6 +434,9 @@ SimRunResult SimRun::run() {
     if (!run_mishaps()) return result();
   } else if (options_.faults && world_.goes_dark) {
     run_darkness();
+  } else if (world_.has_centres) {
+    run_centres(cluster_, {random_.next(), options_.time, options_.faults, options_.stop});
+    if (options_.stop && !cluster_.history().violations().empty()) return result();
   } else {
     if (!run_faults()) return result();
     step_faults_.set_share(0);

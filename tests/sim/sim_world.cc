@@ -572,6 +572,20 @@ SimWorld dark() {
   return world;
 }
 
+/// Data centres split and go dark, and coordinators restart, while applications work or are idle.
+SimWorld centres() {
+  SimWorld world{.name = "centres"};
+  world.has_centres = world.registers = true;
+  world.members_min = 6;
+  world.members_max = 8;
+  world.memory_engine = 0.9;
+  world.clients_min = 1;
+  world.clients_max = 2;
+  world.big_values = 0;
+  world.client_pause_max = 500ms;
+  return world;
+}
+
 SimWorld overload() {
   SimWorld world{.name = "overload"};
   world.faults = "duplication";
@@ -646,8 +660,8 @@ SimWorld backup_races() {
   return world;
 }
 
-const std::array<SimWorld, 43>& worlds() {
-  static const std::array<SimWorld, 43> all = {
+const std::array<SimWorld, 44>& worlds() {
+  static const std::array<SimWorld, 44> all = {
       any(),          hints(),        amnesia(),         strict(),    retries(),    halves(),
       moves(),        purges(),       registers(),       rot(),       deaths(),     repair(),
       lone(),         steps(),        graves(),          trials(),    verdicts(),   rounds(),
@@ -655,7 +669,7 @@ const std::array<SimWorld, 43>& worlds() {
       clocks(),       slow_links(),   damage(),          addresses(), recoveries(), watches(),
       groups(),       group_repair(), mishaps(),         pauses(),    dark(),       copies(),
       transactions(), intents(),      watched_intents(), overload(),  absences(),   backups(),
-      backup_races()};
+      backup_races(), centres()};
   return all;
 }
 

@@ -40,6 +40,7 @@ struct SimWorld {
   bool has_mishaps = false;  ///< The seed draws the faults, and an operator ends them (mishaps.h).
   bool only_pauses = false;  ///< Stalls are shorter than the patience, and must change no result.
   bool goes_dark = false;    ///< Some hosts fall silent at once, and no request may wait long.
+  bool has_centres = false;  ///< There are two or three data centres (centre_scenario.h).
   bool grouped = false;      ///< In each keyspace the first ten keys are a key group.
   bool watched = false;      ///< Watchers mirror each keyspace (sim_watcher.h).
   bool backed_up = false;    ///< Backups are made beside a bank in `cp` (sim_backup.h).
