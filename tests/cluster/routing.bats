@@ -115,6 +115,45 @@ http_status() {
   assert_equal "$(counts puts | sed -n 'n; p' | xargs)" '0 0 0 0'
 }
 
+# bats test_tags=faults
+@test "a Db that is idle during a rolling restart stays in its data centre" {
+  start_hosts 6 --dc 2 --partitions 8
+  sed -i "s|^endpoint = .*|endpoint = \"$(cut -d , -f 1-2 <<<"$KV_ENDPOINT")\"|" client.toml
+  pairs 500 value | kv-put --tsv
+  {
+    echo 'unset KV_CONFIG'
+    kv-cluster env | grep -v PATH=
+    printf 'kv-cluster restart %s kv-coordinator\n' 1 3 5
+    echo 'kv-wait --settled --timeout 60s'
+  } >restart
+  # The scan deletes the keys one by one, and waits for the restarts before the last ones.
+  on_host "${as_client[@]}" "$project/build/tests/cluster/kv_db_calls" scan remove=1 at=k490 \
+    'during=bash -e restart >&2' >out
+  assert_equal "$(wc -l <out) $(counts puts | sed -n 'n; p' | xargs)" '500 0 0 0'
+}
+
+# bats test_tags=faults
+@test "a watch leaves a coordinator that is cut off from the key's replicas, or warns" {
+  start_hosts 6 --partitions 8
+  kv-keyspace create settings --kind cp
+  export KV_KEYSPACE=settings
+  kv-put mode old
+  local replicas others=() list='' member replica
+  mapfile -t replicas < <(kv-explain --json mode | jq '.slots[]')
+  for member in {1..6}; do [[ " ${replicas[*]} " == *" $member "* ]] || others+=("$member"); done
+  for member in "${others[@]}" "${replicas[@]}"; do list+=${list:+,}$(endpoint_of "$member" coordinator); done
+  in_background kv-watch mode --endpoint "$list" >all.out
+  in_background kv-watch mode --endpoint "${list%%,*}" >one.out 2>one.err
+  await 30 grep -q synced all.out
+  await 30 grep -q synced one.out
+  for member in "${others[@]}"; do
+    for replica in "${replicas[@]}"; do kv-cluster cut "$member" "$replica"; done
+  done
+  kv-put --endpoint "${list##*,}" mode new
+  await 60 grep -q '"new"' all.out
+  await 60 grep -q 'changes may be late.*too few of them are replicas' one.err
+}
+
 @test "a revoked key is denied although a listed member is down" {
   start_hosts 3 --partitions 4
   kv-access remove shop
