@@ -39,7 +39,8 @@ has answered. If such requests should rather fail, list only one data centre.
 
 *Idle clients.* A connection that ends while no request waits for it does not count as a failure. The next request connects again,
 so a client that was idle during a rolling restart keeps its data centre. If all its connections there have ended, a request waits
-for new ones for 0.4 seconds plus six round trips before it goes to another data centre, or for a third of a short timeout.
+for new ones before it goes to another data centre. It waits for 0.4 seconds plus six round trips, but for at most 1.6 seconds,
+and for less if its timeout is short.
 
 *Failures.* If a coordinator is silent for up to a fifth of a second plus four round trips, the client prefers the others until it
 answers again. Its pending gets and puts are sent elsewhere after a third of their timeout. A transaction that writes is never

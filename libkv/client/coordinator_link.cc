@@ -12,8 +12,8 @@ constexpr Duration kConnectTimeout = 10s;
 /// Between two attempts to connect that failed; doubles.
 constexpr Duration kPauseMin = 10ms;
 constexpr Duration kPauseMax = 250ms;
-/// A longer handshake shows a pause of the coordinator rather than its distance.
-constexpr Duration kConnectTimeMax = 1s;
+/// For TCP, the greeting, and the two exchanges of CURVE.
+constexpr int kHandshakeRoundTrips = 4;
 }  // namespace
 
 Status CoordinatorLink::reach() {
@@ -109,7 +109,8 @@ Result<bool> CoordinatorLink::advance() {
   if (!*done && clock_.now() >= looked_up_at_ + kConnectTimeout) return failed(silence());
   is_open_ = *done;
   if (is_open_) {
-    connect_time_ = std::min(clock_.now() - begun_, connect_time_.value_or(kConnectTimeMax));
+    // The kernel's round trip includes no pause of either process, unlike the handshake's time.
+    connect_time_ = kHandshakeRoundTrips * link_->measure(clock_.now()).round_trip;
     why_.reset();
     pause_ = Duration::zero();
     keys_tried_ = 1;

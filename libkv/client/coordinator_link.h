@@ -112,7 +112,7 @@ class CoordinatorLink {
   Instant pause_end_{};                   ///< After a failure to connect.
   Duration pause_{};                      ///< The last one; doubles.
   std::optional<Error> why_;              ///< The last such failure, until it is open again.
-  std::optional<Duration> connect_time_;  ///< The shortest that a connection here has needed.
+  std::optional<Duration> connect_time_;  ///< Estimated from the last connection.
   bool is_stalled_ = false;
   Instant moves_until_{};  ///< Bytes were last known to leave, or to be on their way, until then.
   FrameBuilder gathered_;

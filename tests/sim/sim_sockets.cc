@@ -52,7 +52,7 @@ class SimSockets::Socket final : public ClientSocket, public LoopHandler {
     owner_.observer_.on_read(member_, frame);
     return frame;
   }
-  LinkState measure(Instant /*now*/) override { return {}; }
+  LinkState measure(Instant /*now*/) override { return {.round_trip = round_trip()}; }
 
   int fd() const override { return descriptor_; }
   bool wants_write() const override { return false; }
