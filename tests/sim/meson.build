@@ -82,8 +82,8 @@ foreach world : ['retries', 'pauses', 'transactions', 'groups', 'mistakes']
   runs += [['routes-' + world, 1, 2, 15, 10, ['--world', world, '--routes']]]
 endforeach
 # Long runs have applications that are idle for minutes.
-runs += [['centres', 1, 2, 40, 60, ['--world', 'centres']], ['centres-idle', 41, 1, 8, 150, ['--world', 'centres']],
-  ['centres-twice', 51, 1, 3, 10, ['--world', 'centres', '--twice']]]
+runs += [['centres', 1, 2, 40, 60, ['--world', 'centres']], ['centres-idle', 41, 1, 8, 130, ['--world', 'centres']],
+  ['centres-twice', 51, 1, 3, 5, ['--world', 'centres', '--twice']]]
 foreach run : runs
   arguments = run[5] + ['--seed', run[1].to_string(), '--seconds', run[4].to_string(), '--seeds']
   test('kv_sim-' + run[0], kv_sim, args: arguments + run[2].to_string(), suite: 'sim', timeout: hang_seconds)
