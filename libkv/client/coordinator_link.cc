@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "libkv/transport/endpoint.h"
-#include "libkv/zmtp/tcp_state.h"
 
 namespace kv {
 
@@ -13,6 +12,8 @@ constexpr Duration kConnectTimeout = 10s;
 /// Between two attempts to connect that failed; doubles.
 constexpr Duration kPauseMin = 10ms;
 constexpr Duration kPauseMax = 250ms;
+/// For TCP, the greeting, and the two exchanges of CURVE.
+constexpr int kHandshakeRoundTrips = 4;
 }  // namespace
 
 Status CoordinatorLink::reach() {
@@ -20,10 +21,11 @@ Status CoordinatorLink::reach() {
   const Instant now = clock_.now();
   if (why_ && now < pause_end_) return fail(*why_);
   // A larger buffer would grow by doubling, and keep megabytes for each coordinator that stalls.
-  auto begun = ZmtpConnection::begin(endpoint_, clock_,
-                                     {.unsent_bytes_max = 2 * limits::frame_bytes_target,
-                                      .curve = keys_,
-                                      .avoided_address = avoided_address_});
+  const ZmtpOptions options{.unsent_bytes_max = 2 * limits::frame_bytes_target,
+                            .curve = keys_,
+                            .avoided_address = avoided_address_};
+  auto begun = network_ != nullptr ? network_->begin(endpoint_)
+                                   : begin_zmtp_socket(endpoint_, clock_, options);
   if (!begun) return failed(begun.error());
   link_ = std::move(*begun);
   begun_ = looked_up_at_ = now;
@@ -32,14 +34,11 @@ Status CoordinatorLink::reach() {
 
 void CoordinatorLink::reset(Endpoint endpoint) {
   close();
+  if (endpoint != endpoint_) connect_time_.reset();
   endpoint_ = std::move(endpoint);
   why_.reset();
   keys_tried_ = 1;
   is_slow_ = false;
-}
-
-bool CoordinatorLink::is_local() const {
-  return !link_->is_tcp() || connects_to_own_address(link_->fd());
 }
 
 Error CoordinatorLink::silence() const {
@@ -51,7 +50,15 @@ Error CoordinatorLink::silence() const {
 bool CoordinatorLink::is_hopeful() const {
   if (is_open_) return !is_stalled_;
   const Instant now = clock_.now();
-  return link_ ? now < begun_ + kSilence : !why_ || now >= pause_end_;
+  return link_ ? now < begun_ + patience() : !why_ || now >= pause_end_;
+}
+
+void CoordinatorLink::excuse_absence(Duration absence) {
+  if (!is_connecting()) return;
+  const Instant now = clock_.now();
+  // A coordinator that was silent may have resumed during a long absence.
+  begun_ = absence >= kSilence ? now : std::min(now, begun_ + absence);
+  looked_up_at_ = std::min(now, looked_up_at_ + absence);
 }
 
 Instant CoordinatorLink::measure(Instant now) {
@@ -70,9 +77,7 @@ bool CoordinatorLink::may_be_slow(size_t bytes) const {
 }
 
 bool CoordinatorLink::is_hung_up() const {
-  if (!is_open_) return false;
-  pollfd end{link_->fd(), POLLRDHUP, 0};
-  return ::poll(&end, 1, 0) > 0;
+  return is_open_ && link_->has_ended();
 }
 
 size_t CoordinatorLink::unsent_bytes() const {
@@ -104,6 +109,8 @@ Result<bool> CoordinatorLink::advance() {
   if (!*done && clock_.now() >= looked_up_at_ + kConnectTimeout) return failed(silence());
   is_open_ = *done;
   if (is_open_) {
+    // The kernel's round trip includes no pause of either process, unlike the handshake's time.
+    connect_time_ = kHandshakeRoundTrips * link_->measure(clock_.now()).round_trip;
     why_.reset();
     pause_ = Duration::zero();
     keys_tried_ = 1;

@@ -19,8 +19,8 @@
 #include <poll.h>
 
 #include "libkv/base/environment.h"
+#include "libkv/client/client_network.h"
 #include "libkv/wire/frame_codec.h"
-#include "libkv/zmtp/zmtp_connection.h"
 
 namespace kv {
 
@@ -29,9 +29,10 @@ class CoordinatorLink {
   /// For so long it is worth waiting for a word of one coordinator before another is asked.
   static constexpr Duration kSilence = 200ms;
 
-  /// `clock` must outlive it.
-  CoordinatorLink(Endpoint endpoint, Clock& clock, CurveKeys keys = {})
-      : endpoint_(std::move(endpoint)), clock_(clock), keys_(std::move(keys)) {}
+  /// `clock` and `network` must outlive it. Without a network, it uses real sockets.
+  CoordinatorLink(Endpoint endpoint, Clock& clock, CurveKeys keys = {},
+                  ClientNetwork* network = nullptr)
+      : endpoint_(std::move(endpoint)), clock_(clock), keys_(std::move(keys)), network_(network) {}
 
   /// Begins to connect if it is closed. Errors: why there is no connection; within the pause after
   /// a failure, that failure's.
@@ -43,6 +44,13 @@ class CoordinatorLink {
   /// Returns true if the coordinator has closed an open one: nothing that is written now would be
   /// received.
   bool is_hung_up() const;
+  /// The same for a connection that is open or is being made.
+  bool has_ended() const { return link_ && link_->has_ended(); }
+  /// Returns how long a request should wait for a new connection before it goes elsewhere. That is
+  /// longer for a coordinator that is known to be far away.
+  Duration patience() const { return kSilence + connect_time_.value_or(Duration::zero()); }
+  /// A handshake cannot advance while the client takes no turns, so that time does not count.
+  void excuse_absence(Duration absence);
   /// Whether asking here may well be answered: it is open, or neither silent nor in its pause.
   bool is_hopeful() const;
   /// What is said of one that was not waited for any longer.
@@ -70,7 +78,7 @@ class CoordinatorLink {
   /// Its next connections try this address of the endpoint's name last.
   void avoid(std::string address) { avoided_address_ = std::move(address); }
   /// True if both ends have the same address. REQUIRES: is_open().
-  bool is_local() const;
+  bool is_local() const { return link_->is_local(); }
   /// True if long frames have taken several tenths of a second of late.
   bool is_slow() const { return is_slow_; }
   /// True if a request of so many bytes may need longer to arrive than its try has.
@@ -93,16 +101,18 @@ class CoordinatorLink {
   std::string avoided_address_;
   Clock& clock_;
   CurveKeys keys_;
+  ClientNetwork* network_;
   size_t keys_tried_ = 1;  ///< Since it was open.
-  std::unique_ptr<ZmtpConnection> link_;
+  std::unique_ptr<ClientSocket> link_;
   Status written_;  ///< Of the last write to this connection.
   bool is_open_ = false;
-  bool is_slow_ = false;      ///< By the last measurement.
-  Instant begun_{};           ///< Connecting.
-  Instant looked_up_at_{};    ///< The resolver may take as long as the requests wait.
-  Instant pause_end_{};       ///< After a failure to connect.
-  Duration pause_{};          ///< The last one; doubles.
-  std::optional<Error> why_;  ///< The last such failure, until it is open again.
+  bool is_slow_ = false;                  ///< By the last measurement.
+  Instant begun_{};                       ///< Connecting.
+  Instant looked_up_at_{};                ///< The resolver may take as long as the requests wait.
+  Instant pause_end_{};                   ///< After a failure to connect.
+  Duration pause_{};                      ///< The last one; doubles.
+  std::optional<Error> why_;              ///< The last such failure, until it is open again.
+  std::optional<Duration> connect_time_;  ///< Estimated from the last connection.
   bool is_stalled_ = false;
   Instant moves_until_{};  ///< Bytes were last known to leave, or to be on their way, until then.
   FrameBuilder gathered_;
