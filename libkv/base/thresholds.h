@@ -1,5 +1,5 @@
 // The sizes at which a request takes another path between a client and the disk: where a cache or a
-// fast path begins, and where a page or a batch ends. None of them changes a result.
+// fast path begins, and where a page or a batch ends.
 //
 // Small tests would never reach most of these values, so the simulator and the crash tests draw
 // lower ones from their seeds (tests/kit/drawn_thresholds.h), as FoundationDB's simulation does
@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 
 #include "libkv/base/limits.h"
 
@@ -81,6 +82,9 @@ struct Thresholds {
   size_t leads_bytes_max = 16U << 20;
   /// The keys that a transaction locks or reads at a time.
   size_t transaction_steps_at_once = 128;
+  /// A transaction may read this much, and at most what value_bytes_max allows. Beyond that it is
+  /// refused, and kv-redis reads fewer values or splits it.
+  size_t transaction_read_bytes = SIZE_MAX;
   /// A snapshot locks its keys if they keep changing for this many passes.
   size_t snapshot_passes = 3;
 

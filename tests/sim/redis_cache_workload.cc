@@ -29,19 +29,27 @@ RedisPipeline RedisCacheWorkload::next(Instant now) {
   const size_t tag = tags_.size() - (random_.chance(0.9) ? 1 : 2);
   const std::string entry = entry_name(tag, random_.below(kEntriesOfTag));
   const double kind = random_.unit();
-  return kind < 0.55 ? store(tag, entry) : kind < 0.9 ? read(tag, entry) : flush(tag, now);
+  return kind < 0.55 ? store(tag, entry, now) : kind < 0.9 ? read(tag, entry) : flush(tag, now);
 }
 
-RedisPipeline RedisCacheWorkload::store(size_t tag, const std::string& entry) {
+RedisPipeline RedisCacheWorkload::store(size_t tag, const std::string& entry, Instant now) {
   const std::string value = std::to_string(stores_.size());
   Store& store = stores_.emplace_back(Store{entry});
   RedisPipeline pipeline{
       {{"multi"}, {"set", entry, value}, {"sadd", tag_name(tag), entry}, {"exec"}}};
   if (random_.chance(0.3)) pipeline.commands[1] = {"setex", entry, "3600", value};
-  pipeline.on_replies = [this, &store](const std::vector<TimedReply>& replies) {
+  // A MULTI could then be split, and so store an entry without its tag.
+  if (has_small_transactions())
+    pipeline.commands = {
+        {"eval", "redis.call('set', KEYS[1], ARGV[1]) return redis.call('sadd', KEYS[2], KEYS[1])",
+         "2", entry, tag_name(tag), value}};
+  pipeline.on_replies = [this, &store, now](const std::vector<TimedReply>& replies) {
     const auto& [reply, at] = replies.back();
     const RedisOutcome outcome = check_outcome(reply.items.empty() ? reply : reply.items[0]);
-    if (outcome == RedisOutcome::done) store.ended = std::min(store.ended, at);
+    if (outcome == RedisOutcome::done) {
+      store.ended = std::min(store.ended, at);
+      replaced_before_[store.entry] = std::max(replaced_before_[store.entry], now);
+    }
     store.has_failed = outcome == RedisOutcome::not_done;
     if (store.has_failed && store.ended != Instant::max())
       history_.violation(store.entry + ": a value was read whose store has failed");
@@ -51,8 +59,9 @@ RedisPipeline RedisCacheWorkload::store(size_t tag, const std::string& entry) {
 }
 
 RedisPipeline RedisCacheWorkload::read(size_t tag, const std::string& entry) {
-  const auto on_replies = [this, entry, flushed_before = tags_[tag].flushed_before](
-                              const std::vector<TimedReply>& replies) {
+  const auto on_replies = [this, entry, flushed_before = tags_[tag].flushed_before,
+                           replaced_before =
+                               replaced_before_[entry]](const std::vector<TimedReply>& replies) {
     const auto& [reply, at] = replies[0];
     if (check_outcome(reply) != RedisOutcome::done || reply.kind == redis::Reply::Kind::null)
       return RedisPipeline();
@@ -61,6 +70,8 @@ RedisPipeline RedisCacheWorkload::read(size_t tag, const std::string& entry) {
       history_.violation(entry + ": the value " + reply.text + " was never stored");
     } else if (stores_[index].ended < flushed_before) {
       history_.violation(entry + ": the value " + reply.text + " has outlived a flush of its tag");
+    } else if (stores_[index].ended < replaced_before) {
+      history_.violation(entry + ": the value " + reply.text + " had been replaced");
     } else {
       stores_[index].ended = std::min(stores_[index].ended, at);
     }

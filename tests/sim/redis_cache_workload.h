@@ -2,6 +2,7 @@
 // in kv-redis(8). A tag has more entries than a transaction has keys, so it is flushed in parts.
 //
 // - Once a client has flushed a tag, or has found it empty, nobody reads an entry from before that.
+// - Nobody reads an entry that a later store has replaced.
 // - When all is quiet, each entry is in its tag, also if a gateway has died during a flush.
 #pragma once
 
@@ -33,7 +34,7 @@ class RedisCacheWorkload {
     Instant flushed_before{};
   };
 
-  RedisPipeline store(size_t tag, const std::string& entry);
+  RedisPipeline store(size_t tag, const std::string& entry, Instant now);
   RedisPipeline read(size_t tag, const std::string& entry);
   RedisPipeline flush(size_t tag, Instant now);
   RedisOutcome check_outcome(const redis::Reply& reply);
@@ -41,6 +42,8 @@ class RedisCacheWorkload {
   History& history_;
   Random random_;
   std::deque<Store> stores_;  // An entry's value is the index here.
+  /// By entry: when the latest acknowledged store began.
+  std::map<std::string, Instant> replaced_before_;
   std::deque<Tag> tags_{2};
   size_t finally_read_ = 0;
 };

@@ -33,6 +33,9 @@ uint64_t apply_step(const RedisStep& step, ModelState* state) {
     case Verb::expire:
       if (exists != 0) held |= kTtlBit;
       return exists;
+    case Verb::lapse:
+      if ((held & kTtlBit) != 0) held = 0;
+      return 0;
     case Verb::erase:
       held = 0;
       return exists;
@@ -58,8 +61,9 @@ uint64_t apply_step(const RedisStep& step, ModelState* state) {
 }
 
 std::string text_of(const RedisStep& step) {
-  constexpr std::array kNames = {"read",   "count",  "exists", "has_ttl", "expire", "erase",
-                                 "append", "insert", "remove", "move",    "copy",   "replace"};
+  constexpr std::array kNames = {"read",  "count", "exists", "has_ttl", "expire",
+                                 "lapse", "erase", "append", "insert",  "remove",
+                                 "move",  "copy",  "replace"};
   std::string text = kNames.at(static_cast<size_t>(step.verb)) + (" " + std::to_string(step.key));
   if (step.has_target()) text += " to " + std::to_string(step.target);
   if (step.verb > Verb::erase && step.verb != Verb::copy)
@@ -100,7 +104,7 @@ void RedisHistory::add(RedisOperation operation) {
 }
 
 void RedisHistory::allow_expiry(size_t key, Instant since) {
-  add({.steps = {{.verb = Verb::erase, .key = key}}, .begun = since});
+  add({.steps = {{.verb = Verb::lapse, .key = key}}, .begun = since});
 }
 
 std::string RedisHistory::check() const {

@@ -24,10 +24,11 @@ struct RedisStep {
   enum class Verb : uint8_t {
     read,    ///< Its result is the elements.
     count,   ///< Its result is their number.
-    exists,  ///< Its result is 1 or 0, as for the next three.
+    exists,  ///< Its result is 1 or 0, as for the next two.
     has_ttl,
     expire,   ///< It sets a ttl. RedisHistory::allow_expiry() adds the effect of a short one.
-    erase,    ///< It deletes the key.
+    lapse,    ///< It is no command: it deletes the key if that has a ttl.
+    erase,    ///< It deletes the key, and its result is 1 if that existed.
     append,   ///< It adds the element to a string or list. Its result is their number.
     insert,   ///< It adds the element to another type. Its result is 1 if that was new.
     remove,   ///< Its result is 1 if the key had the element, as for the next.
@@ -63,7 +64,7 @@ class RedisHistory {
   /// Adds an operation that was, or may have been, carried out. Those of a pipeline must be added
   /// in their order.
   void add(RedisOperation operation);
-  /// The key may disappear once, at any moment from `since` on.
+  /// The key may disappear once, at any moment from `since` on at which it has a ttl.
   void allow_expiry(size_t key, Instant since);
 
   size_t size() const { return operations_.size(); }

@@ -6,7 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "libkv/base/thresholds.h"
 #include "libkv/gateway/redis/commands/arguments.h"
+#include "libkv/gateway/redis/commands/limit_errors.h"
 #include "libkv/gateway/redis/commands/reply.h"
 
 namespace kv {
@@ -24,12 +26,19 @@ struct RedisPipeline {
   std::function<RedisPipeline(const std::vector<TimedReply>&)> on_replies = {};
 };
 
+/// Returns true if the seed has lowered the size of transactions so far that some exceed it.
+inline bool has_small_transactions() {
+  return thresholds.transaction_read_bytes != SIZE_MAX;
+}
+
 /// The outcome of a command, as the section ERRORS of kv-redis(8) defines it.
 enum class RedisOutcome : uint8_t { done, not_done, unknown, unexpected };
 
 inline RedisOutcome outcome_of(const redis::Reply& reply) {
   if (!reply.is_error()) return RedisOutcome::done;
   if (reply.text.starts_with("UNKNOWN ")) return RedisOutcome::unknown;
+  if (redis::limit_of(reply) == redis::Limit::transaction_bytes && has_small_transactions())
+    return RedisOutcome::not_done;
   return reply.text.starts_with("TRYAGAIN ") || reply.text.starts_with("UNAVAILABLE ")
              ? RedisOutcome::not_done
              : RedisOutcome::unexpected;

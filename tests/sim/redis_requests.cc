@@ -59,6 +59,8 @@ redis::Arguments RedisKeys::command(const RedisStep& step) const {
       return {"pttl", key};
     case expire:
       return {"pexpire", key, std::to_string(ttl / 1ms)};
+    case lapse:
+      break;
     case erase:
       return {"del", key};
     case append:

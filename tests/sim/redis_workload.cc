@@ -123,8 +123,10 @@ void RedisWorkload::add_multi(Batch* batch, unsigned among, std::vector<RedisSte
   if ((atomicity_.is_always_atomic && !atomicity_.has_transactions) || random_.chance(0.3))
     among = 1U << draw_key(*batch->group, among);
   Request request{Request::Form::multi};
-  request.is_atomic = !watched.empty() || atomicity_.is_always_atomic ||
-                      (atomicity_.has_transactions && atomicity_.has_atomic_multi);
+  // One that exceeds the size of a transaction is split.
+  request.is_atomic =
+      !watched.empty() || atomicity_.is_always_atomic ||
+      (atomicity_.has_transactions && atomicity_.has_atomic_multi && !has_small_transactions());
   request.watched = std::move(watched);
   batch->commands.push_back({"multi"});
   for (uint64_t left = 1 + random_.below(3); left > 0; --left) {
@@ -168,8 +170,8 @@ void RedisWorkload::add_each_key(Batch* batch) {
   if (atomicity_.is_always_atomic && !atomicity_.has_transactions) keys.resize(1);
   Request request{Request::Form::each_key};
   request.is_atomic =
-      atomicity_.is_always_atomic ||
-      (verb == StepVerb::replace && atomicity_.has_transactions && atomicity_.has_atomic_multi);
+      atomicity_.is_always_atomic || (verb == StepVerb::replace && atomicity_.has_transactions &&
+                                      atomicity_.has_atomic_multi && !has_small_transactions());
   request.reply_index = batch->commands.size();
   redis::Arguments& command = batch->commands.emplace_back();
   command.emplace_back(verb == StepVerb::read ? "mget" : verb == StepVerb::erase ? "del" : "mset");
@@ -182,12 +184,13 @@ void RedisWorkload::add_each_key(Batch* batch) {
   batch->requests.push_back(std::move(request));
 }
 
-/// A listing is no snapshot, but it has each key that exists throughout. This one checks key 0.
+/// A listing is no snapshot, but it has each key that exists throughout. This one checks one key.
 void RedisWorkload::add_listing(Batch* batch) {
   const std::string pattern = batch->group->keys.prefix + "*";
-  batch->requests.push_back({.form = Request::Form::listing,
-                             .parts = {{{{.verb = StepVerb::exists}}}},
-                             .reply_index = batch->commands.size()});
+  batch->requests.push_back(
+      {.form = Request::Form::listing,
+       .parts = {{{{.verb = StepVerb::exists, .key = random_.below(kSerialKeysMax)}}}},
+       .reply_index = batch->commands.size()});
   if (!atomicity_.has_transactions || random_.chance(0.5))
     return batch->commands.push_back({"keys", pattern});
   batch->commands.push_back({"eval",
@@ -198,8 +201,8 @@ void RedisWorkload::add_listing(Batch* batch) {
                              "0", pattern});
 }
 
-void RedisWorkload::add_read(Batch* batch, size_t key) {
-  const RedisStep step{.key = key};
+void RedisWorkload::add_read(Batch* batch, size_t key, RedisStep::Verb verb) {
+  const RedisStep step{verb, key};
   batch->requests.push_back({.parts = {{{step}}}, .reply_index = batch->commands.size()});
   batch->commands.push_back(batch->group->keys.command(step));
 }
@@ -252,10 +255,13 @@ RedisPipeline RedisWorkload::next_final_read(Instant now) {
   if (finally_read_ == groups_.size()) return {};
   Batch batch{&groups_[finally_read_], now};
   for (size_t key = 0; key < kSerialKeysMax; ++key) add_read(&batch, key);
+  for (size_t key = 0; key < kSerialKeysMax; ++key) add_read(&batch, key, StepVerb::has_ttl);
   return pipeline_of(std::move(batch), [this](const Batch& reads, const auto& /*replies*/) {
     for (const Request& read : reads.requests) {
       const RedisStep& step = read.parts[0].steps[0];
       if (!step.result) return RedisPipeline();
+      if (step.verb == StepVerb::has_ttl && *step.result != 0 && reads.group->expires)
+        history_.violation(reads.group->keys.name(step.key) + ": it has outlived its ttl");
       if (*step.result != 0) final_keys_.insert(reads.group->keys.name(step.key));
     }
     ++finally_read_;
@@ -318,7 +324,9 @@ void RedisWorkload::record(Batch& batch, Request& request, const TimedReply& tim
     Request::Part& part = request.parts[i];
     RedisOutcome outcome = RedisOutcome::done;
     if (request.form == Request::Form::listing && !reply.is_error()) {
-      if (std::ranges::count(reply.items, group.keys.name(0), &redis::Reply::text) > 0) return;
+      if (std::ranges::count(reply.items, group.keys.name(part.steps[0].key), &redis::Reply::text) >
+          0)
+        return;
       part.steps[0].result = 0;
     } else if (request.form != Request::Form::each_key || first != StepVerb::erase ||
                reply.is_error()) {  // DEL replies with a sum, which says nothing about one key.
@@ -338,7 +346,8 @@ void RedisWorkload::record(Batch& batch, Request& request, const TimedReply& tim
     if (outcome == RedisOutcome::not_done) continue;
     for (const RedisStep& step : operation.steps)
       if (group.expires && step.verb == StepVerb::expire && step.result != 0U)
-        group.history.allow_expiry(step.key, batch.begun + group.keys.ttl);
+        group.history.allow_expiry(step.key,
+                                   batch.begun + group.keys.ttl - 1ms);  // A cache rounds it.
     group.history.add(std::move(operation));
   }
 }

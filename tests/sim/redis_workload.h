@@ -81,7 +81,7 @@ class RedisWorkload {
   void add_with_ttl(Batch* batch);
   void add_each_key(Batch* batch);
   void add_listing(Batch* batch);
-  static void add_read(Batch* batch, size_t key);
+  static void add_read(Batch* batch, size_t key, RedisStep::Verb verb = RedisStep::Verb::read);
   RedisPipeline watch(Batch batch);
   using Then = std::function<RedisPipeline(const Batch&, const std::vector<TimedReply>&)>;
   RedisPipeline pipeline_of(Batch batch, Then then = {});

@@ -1,6 +1,7 @@
 // A simulated kv-redis process. It runs the real code from a connection's bytes to the requests for
-// the cluster: parser, dispatcher, queues, transactions, scripts and flushes. Only the sockets and
-// the refresh of the keyspace's settings are left out. Destroying it kills the process.
+// the cluster: parser, dispatcher, queues, transactions, scripts and flushes. It leaves out the
+// sockets, the refresh of the keyspace's settings, and the client's windows and routing. Destroying
+// it kills the process.
 //
 // Single-threaded. The cluster must outlive it.
 #pragma once

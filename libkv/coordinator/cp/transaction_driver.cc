@@ -328,9 +328,10 @@ void TransactionDriver::on_aborted(const Moment& at, StepActions* actions) {
 bool TransactionDriver::refuses_size(StepActions* actions) {
   size_t bytes = 0;
   for (const Record& record : found_) bytes += record.value_bytes();
-  if (bytes <= bytes_max_) return false;
+  const size_t bytes_max = std::min(bytes_max_, thresholds.transaction_read_bytes);
+  if (bytes <= bytes_max) return false;
   abandon(Answer::invalid,
-          "the values to be read are over the limit of " + std::to_string(bytes_max_) +
+          "the values to be read are over the limit of " + std::to_string(bytes_max) +
               " bytes for a transaction: read fewer keys",
           actions);
   return true;

@@ -59,13 +59,22 @@ TEST_F(RedisHistoryTest, APipelineKeepsItsOrderOnlyForEachKey) {
   EXPECT_TRUE(fits({first, during(1, 9, {adds(1, 1)}, 7), during(2, 3, {sees(0, 0), sees(1, 2)})}));
 }
 
+TEST_F(RedisHistoryTest, AnExpiryDoesNotExcuseTheLossOfALaterValue) {
+  RedisHistory history;
+  history.allow_expiry(0, Instant(3ms));
+  history.add(during(1, 2, {adds(0, 0), {expire, 0}}));
+  history.add(during(3, 4, {{replace, 0, 0, 1}}));
+  history.add(during(5, 6, {sees(0, 0)}));
+  EXPECT_NE(history.check(), "");
+}
+
 TEST_F(RedisHistoryTest, AKeyExpiresOnceAndNotEarly) {
   const auto is_legal = [](int expiry, bool expires_again) {
     RedisHistory history;
     history.allow_expiry(0, Instant(expiry * 1ms));
-    history.add(during(1, 2, {adds(0, 0)}));
+    history.add(during(1, 2, {adds(0, 0), {expire, 0}}));
     history.add(during(5, 6, {sees(0, 0)}));
-    history.add(during(7, 8, {adds(0, 1)}));
+    history.add(during(7, 8, {adds(0, 1), {expire, 0}}));
     history.add(during(9, 10, {sees(0, expires_again ? 0 : 2)}));
     return history.check().empty();
   };
