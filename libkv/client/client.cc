@@ -131,9 +131,11 @@ void Client::excuse_callers_time() {
 }
 
 void Client::Held::postpone(Duration time) {
-  since += time;
+  auto* put = std::get_if<msg::ClientPut>(&message);
+  // The retry of a put that may be stored must not leave later than its own time allows.
+  if (put == nullptr || !put->in_doubt) since += time;
   if (until != Instant::max()) until += time;
-  if (auto* put = std::get_if<msg::ClientPut>(&message)) put->begun_ago += time;
+  if (put != nullptr) put->begun_ago += time;
 }
 
 void Client::launch_waiting() {
@@ -326,7 +328,14 @@ void Client::opened(size_t endpoint) {
 }
 
 void Client::broken(size_t endpoint) {
-  router_.on_disconnected(endpoint, clock_.now());
+  if (std::exchange(connections_[endpoint].ended_in_absence, false)) {
+    connections_[endpoint].link.reset(router_.endpoint(endpoint));
+    router_.on_found_closed(endpoint, clock_.now());
+    for (const uint64_t number : requests_.numbers())
+      requests_.at(number).machine.note_old_connection(endpoint);
+  } else {
+    router_.on_disconnected(endpoint, clock_.now());
+  }
   connections_[endpoint].unanswered = 0;
   if (KV_PLANTED(trust_old_connections)) connections_[endpoint].gathered.clear();
   // Requests that the callbacks start from here on are not affected.
@@ -355,7 +364,10 @@ void Client::fail_unsent(size_t endpoint) {
 
 void Client::flush() {
   for (size_t i = 0; i < connections_.size(); ++i) {
-    if (!connections_[i].gathered.empty() && connections_[i].link.is_hung_up()) {
+    // A write that fails would close the connection, with replies that have not been read.
+    const bool may_have_ended =
+        !connections_[i].gathered.empty() || connections_[i].ended_in_absence;
+    if (may_have_ended && connections_[i].link.is_hung_up()) {
       hung_up(i);
       // Its requests may have gone to a connection that was flushed already.
       next_wake_ = clock_.now();
@@ -382,8 +394,16 @@ void Client::resume(Instant now) {
   close_ended_connections(now);
   if (absence < kAbsenceMin) return;
   attended_at_ = now;
-  for (Connection& connection : connections_) connection.link.excuse_absence(absence);
-  router_.on_resumed(now);
+  for (Connection& connection : connections_) {
+    connection.link.excuse_absence(absence);
+    // Over TCP, the end does not show before the replies that are backed up have been read.
+    const bool may_hide_end = absence >= options_.routing.silence && connection.unanswered > 0;
+    if (connection.link.is_open() &&
+        (may_hide_end || (has_ended_connection_ && connection.link.has_ended())))
+      connection.ended_in_absence = true;
+  }
+  // A busy caller has many short absences, and they must not keep it waiting for a dead home.
+  if (absence >= options_.routing.silence) router_.on_resumed(now);
 }
 
 /// Calls nobody back, because it leaves the connections alone for which a request waits.
@@ -400,6 +420,7 @@ void Client::close_ended_connections(Instant now) {
     connection.link.reset(router_.endpoint(endpoint));
     connection.gathered.clear();
     connection.unanswered = 0;
+    connection.ended_in_absence = false;
     router_.on_found_closed(endpoint, now);
   }
 }
@@ -476,7 +497,10 @@ void Client::receive_from(size_t endpoint) {
     }
     Result<std::optional<Frame>> frame = connections_[endpoint].link.try_receive();
     if (!frame) return broken(endpoint);
-    if (!*frame) return;
+    if (!*frame) {
+      if (connections_[endpoint].unanswered == 0) connections_[endpoint].ended_in_absence = false;
+      return;
+    }
     bytes += (*frame)->size();
     take(**frame, endpoint);
     // The member may have been removed, while its name has the addresses of others.
@@ -528,6 +552,7 @@ struct Client::Receiver {
     client.options_.on_trace({request->traced_key, client.router_.endpoint(endpoint),
                               client.clock_.now() - request->begun, std::move(traced)});
     client.excuse_callers_time();
+    client.resume(client.clock_.now());
   }
   void on(msg::Underway&& underway) {
     client.tell(underway.id, [&](ClientRequest& machine, Instant now, ClientActions* actions) {

@@ -174,6 +174,8 @@ class Client {
     std::vector<uint64_t> gathered = {};  ///< The requests that were not written yet.
     size_t unanswered = 0;                ///< Requests and probes, written or not.
     bool lacks_map = false;               ///< Its last reply was no_map.
+    /// It has ended while the caller had control, and still holds replies that must be read.
+    bool ended_in_absence = false;
   };
   struct Receiver;
   class Told;

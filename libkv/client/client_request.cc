@@ -128,8 +128,10 @@ std::optional<size_t> ClientRequest::untried_endpoint() const {
 
 size_t ClientRequest::next_endpoint() {
   if (tries_.empty()) return first_endpoint_;
-  if (const Try& last = tries_.back(); last.met_overload && setting_.router->may_use(last.endpoint))
-    return last.endpoint;
+  const Try& last = tries_.back();
+  const bool stays =
+      last.met_overload || (last.met_old_connection && setting_.router->is_listed(last.endpoint));
+  if (stays && setting_.router->may_use(last.endpoint)) return last.endpoint;
   if (const std::optional<size_t> endpoint = untried_endpoint()) return *endpoint;
   round_begin_ = tries_.size();
   return setting_.router->may_use(first_endpoint_) ? first_endpoint_ : *untried_endpoint();
@@ -138,7 +140,8 @@ size_t ClientRequest::next_endpoint() {
 bool ClientRequest::waits_for_home(size_t endpoint, Instant now) {
   const Duration wait = setting_.router->wait_before(endpoint, now);
   // The other data centre needs time, too. A short request waits for a third of its own.
-  const bool has_time = 2 * wait <= deadline_ - now || 3 * (now - begun_) < deadline_ - begun_;
+  const bool has_time =
+      2 * wait <= deadline_ - now || 3 * time_used_at(now) < time_used_at(deadline_);
   if (wait == Duration::zero() || !has_time) return false;
   awaited_ = false;
   due_ = now + std::min(wait, settings_.pause_min);
@@ -153,6 +156,11 @@ void ClientRequest::next_try(Instant now, ClientActions* actions) {
     return give_up(now, actions);
   if (is_transaction() && may_be_stored() && !KV_PLANTED(txn_resend_in_doubt))
     return give_up(now, actions);
+  // Without an earlier try to find, the request is as young as its own time says.
+  if (!may_be_stored()) begun_ += std::exchange(postponed_, {});
+  // Postponed time counts here. A much later retry could bring back a value that was replaced
+  // since.
+  if (is_write() && may_be_stored() && now >= deadline_ - postponed_) return give_up(now, actions);
   constexpr unsigned kLateTriesMax = 3;
   if (now >= first_deadline_ && ++late_tries_ > kLateTriesMax) return give_up(now, actions);
   // A write that surely has not been stored stays so: another try might end unheard.
@@ -397,6 +405,7 @@ void ClientRequest::on_connect_failed(size_t endpoint, const Error& why, Instant
   tries_.back().is_unsent = true;
   was_key_rejected_ = was_key_rejected_ || is_key_rejection(why);
   expect_no_answers(endpoint);
+  if (tries_.back().met_old_connection) return on_disconnected(endpoint, now, actions);
   setting_.router->on_failed(message_, endpoint, now);
   set_outcome(without_endpoint(why.what, setting_.router->endpoint(endpoint)),
               hopeless_answer(why.kind));
@@ -409,9 +418,13 @@ void ClientRequest::on_connect_failed(size_t endpoint, const Error& why, Instant
 void ClientRequest::on_disconnected(size_t endpoint, Instant now, ClientActions* actions) {
   expect_no_answers(endpoint);
   if (over_ || !awaited_ || tries_.back().endpoint != endpoint) return wake(actions);
-  setting_.router->on_failed(message_, endpoint, now);
+  if (!tries_.back().met_old_connection) setting_.router->on_failed(message_, endpoint, now);
   set_outcome("connection lost");
   try_again_later(now, actions);
+}
+
+void ClientRequest::note_old_connection(size_t endpoint) {
+  if (awaited_ && tries_.back().endpoint == endpoint) tries_.back().met_old_connection = true;
 }
 
 bool ClientRequest::awaits(size_t endpoint) const {

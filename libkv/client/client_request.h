@@ -94,6 +94,9 @@ class ClientRequest {
   void on_connect_failed(size_t endpoint, const Error& why, Instant now, ClientActions* actions);
   /// The connection broke: what was sent there may have been received, and will not be answered.
   void on_disconnected(size_t endpoint, Instant now, ClientActions* actions);
+  /// The connection to this endpoint has ended while the client was not attending to it, so its
+  /// coordinator may be back. The failure that is reported next does not count against it.
+  void note_old_connection(size_t endpoint);
   void on_tick(Instant now, ClientActions* actions);
   /// The client has neither sent nor read anything for this time, so all waits end so much later.
   void postpone(Duration time, ClientActions* actions);
@@ -110,6 +113,7 @@ class ClientRequest {
     bool missed_quorum = false;
     bool is_unsent = false;
     bool met_overload = false;
+    bool met_old_connection = false;
     bool is_stale = false;  ///< Its endpoint's number may stand for a new connection.
   };
   /// The rounds in which the tries have reportedly made a linearizable change.

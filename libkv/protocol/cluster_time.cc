@@ -87,7 +87,7 @@ void ClockAgreement::agree(WallTime own, Instant now) {
 
 void ClockAgreement::adopt(Offset median, Offset mine, Instant now) {
   // The daemons use the host's clock while it is close, so small steps must not add up unnoticed.
-  const Offset in_use = !agreed_ || are_close(*agreed_, mine) ? mine : std::min(*agreed_, mine);
+  const Offset in_use = !agreed_ || are_close(*agreed_, mine) ? mine : *agreed_;
   const bool may_be_delay =
       median < in_use && !are_close(median, in_use) &&
       (agreed_ || in_use - median <= std::chrono::duration_cast<Offset>(kDelayMax));

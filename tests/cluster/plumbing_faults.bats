@@ -34,6 +34,24 @@ load commands
   for each in "${running[@]}"; do wait "$each"; done
 }
 
+# bats test_tags=faults
+@test "a command that was blocked while its coordinator restarted stays with it" {
+  start_cluster 2 --partitions 4 --tcp
+  head -c 32768 /dev/zero | tr '\0' v | kv-put k
+  yes k | head -n 500 >keys
+  mkfifo values
+  kv-get --trace --tsv - <keys >values 2>trace 3>&- &
+  local command=$! pipe
+  exec {pipe}<values
+  await 60 grep -q pipe_write "/proc/$command/wchan"
+  kv-cluster restart 1 kv-coordinator
+  kv-wait --settled --timeout 60s
+  assert_equal "$(wc -l <&"$pipe")" 500
+  wait "$command"
+  grep -qF "${KV_ENDPOINT%,*}" trace
+  assert_equal "$(grep -cF "${KV_ENDPOINT#*,}" trace)" 0
+}
+
 @test "a scan that fails on its way says so to what reads it" {
   start_cluster 1 --partitions 4
   kv-put k v

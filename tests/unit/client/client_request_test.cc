@@ -41,6 +41,7 @@ class RequestDriver {
     now_ += time;
     request_.postpone(time, &act());
   }
+  void note_old_connection(size_t endpoint) { request_.note_old_connection(endpoint); }
   void disconnect(size_t endpoint) { request_.on_disconnected(endpoint, now_, &act()); }
   const msg::ClientPut& put() const { return std::get<msg::ClientPut>(actions_.send->message); }
   const msg::PutDone& put_done() const { return std::get<msg::PutDone>(*actions_.reply); }
@@ -79,14 +80,32 @@ msg::ClientGet a_get() {
 
 TEST(ClientRequest, APostponedPutKeepsItsTimeoutAndReportsItsTrueAge) {
   RequestDriver client(a_put());
-  client.postpone(2h);
+  client.postpone(500ms);
   client.tick_to_wake();
-  EXPECT_EQ(client.passed(), 2h + 1s);
-  EXPECT_EQ(client.put().begun_ago, 2h + 1s);
+  EXPECT_EQ(client.passed(), 1500ms);
+  EXPECT_EQ(client.put().begun_ago, 1500ms);
   EXPECT_EQ(client.put().timeout, 3s);
-  while (!client.actions_.reply) client.tick_to_wake();
+}
+
+TEST(ClientRequest, ARetryStaysWithItsCoordinatorOnlyIfTheConnectionWasOld) {
+  for (const bool was_old : {false, true}) {
+    RequestDriver client(a_put());
+    if (was_old) client.note_old_connection(0);
+    client.disconnect(0);
+    client.tick_to_wake();
+    EXPECT_EQ(client.actions_.send->endpoint, was_old ? 0U : 1U);
+    EXPECT_TRUE(client.put().in_doubt);
+  }
+}
+
+TEST(ClientRequest, APutInDoubtIsNotRepeatedLongAfterItsTimeout) {
+  RequestDriver client(a_put());
+  client.postpone(2h);
+  while (!client.actions_.reply) {
+    client.tick_to_wake();
+    ASSERT_FALSE(client.actions_.send);
+  }
   EXPECT_EQ(client.put_done().answer, Answer::unknown);
-  EXPECT_EQ(client.passed(), 2h + 3s);
 }
 
 TEST(ClientRequest, WaitsWhileItsOwnConnectionMovesALongFrame) {

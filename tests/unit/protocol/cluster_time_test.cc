@@ -86,6 +86,14 @@ TEST_F(ClusterTimeTest, DelaysThatLastUnderFiveSecondsDoNotSetTheTimeBack) {
   }
 }
 
+TEST_F(ClusterTimeTest, DelaysDoNotSetTheTimeBackOnAHostWhoseClockIsBehind) {
+  for (int i = 0; i < 16; ++i) {
+    pass(200ms);
+    for (const MemberNumber member : msg::Members{2, 3}) hear(member, right_ - (i == 0 ? 0s : 2s));
+    ASSERT_EQ(agreed_with(right_ - 10s), right_);
+  }
+}
+
 TEST_F(ClusterTimeTest, HeartbeatsThatWaitedDuringAPauseDoNotSetTheTimeBack) {
   ASSERT_EQ(lag_after_heartbeats(0ms), 0ms);
   for (int pause = 0; pause < 2; ++pause) {
