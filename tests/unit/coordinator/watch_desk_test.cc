@@ -1,5 +1,7 @@
 #include "libkv/coordinator/watch_desk.h"
 
+#include <span>
+
 #include <gtest/gtest.h>
 
 #include "tests/unit/ring/moving_maps.h"

@@ -496,7 +496,7 @@ TEST_F(FrameworkTest, ASnapshotDuringAPutDoesNotHideThatPut) {
   step();
   auto [put, on_put] = std::exchange(cluster_.sent, {}).at(0);
   // A script with an undeclared key does not wait in that key's queue.
-  const auto reader = start_other("eval return(redis.call('scard',ARGV[1])) 0 tag");
+  const auto reader = start_other("eval \"return redis.call('scard', ARGV[1])\" 0 tag");
   while (!cluster_.sent.empty()) step();
   ASSERT_EQ(reader->output(), ":2000\r\n");
   on_put(cluster_.carry_out(put));
