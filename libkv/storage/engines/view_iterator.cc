@@ -50,6 +50,7 @@ class ViewIterator final : public EngineIterator {
     if (mode_ != ReadMode::large_when_asked) return {};
     const Status read = reverse_ ? look_value_up() : entries_->load();
     valid_ = read.has_value();
+    if (reverse_) lookup_status_ = read;
     return read;
   }
   uint64_t value_bytes() const override {
@@ -57,7 +58,8 @@ class ViewIterator final : public EngineIterator {
   }
   Status status() const override {
     start_once();
-    return valid_ ? Status{} : entries_->status();
+    if (valid_) return {};
+    return lookup_status_ ? entries_->status() : lookup_status_;
   }
   std::optional<KeyRange> unreadable() const override {
     const std::optional<UnreadableBlock> block = valid_ ? std::nullopt : entries_->unreadable();
@@ -180,6 +182,7 @@ class ViewIterator final : public EngineIterator {
   std::string key_;
   std::string value_;
   size_t put_off_bytes_ = 0;  // Backward: about what value_ is to have.
+  Status lookup_status_;      // Of look_value_up(), whose failure entries_ does not see.
 };
 
 }  // namespace

@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/kit/filler.h"
 #include "tests/unit/storage/engines/written_world.h"
 
 namespace kv {
@@ -48,6 +49,19 @@ TEST_P(LargeValuesTest, AWalkThatReadsThemWhenAskedShowsTheSame) {
     EXPECT_EQ(keys, expected);
   }
   EXPECT_GT(put_off, 20u);
+}
+
+TEST_P(LargeValuesTest, AWalkThatCannotReadOneDoesNotSeemComplete) {
+  put("a", filler(70'001));
+  put("b", "This put begins the flush.");
+  world_.run_until_idle();
+  world_.disk.rot("data/000001.sst", 1'000);
+  const auto snapshot = world_.engine->snapshot();
+  const auto walk = snapshot->iterate({"a", "b"}, GetParam(), Values::when_asked);
+  ASSERT_TRUE(walk->valid());
+  ASSERT_FALSE(walk->read_value());
+  EXPECT_FALSE(walk->valid());
+  EXPECT_FALSE(walk->status());
 }
 
 INSTANTIATE_TEST_SUITE_P(BothWays, LargeValuesTest, ::testing::Bool());
