@@ -208,6 +208,8 @@ class LogSurveyor {
   /// torn it; but then what came since begins at the sequence where it began.)
   bool was_durable_at_its_end(size_t index, const SurveyedSegment& segment) const {
     const auto& bad = segment.scan.bad_payload;
+    // A flush may run ahead of the log's sync, and a start does not sync records that are flushed.
+    if (bad && !was_never_cut(segment) && bad->last() <= options_.flushed.value_or(0)) return false;
     return bad && bad->offset >= segment.end_offset && bad->last() == durable_end_of(index);
   }
 

@@ -470,6 +470,26 @@ TEST_F(LogSurveyTest, WhatIsFlushedMayNeverHaveBeenInTheLog) {
   EXPECT_EQ(notes_, findings_.size());
 }
 
+// The process was killed between a flush and the log's sync, and the power failed after its
+// restart.
+TEST_F(LogSurveyTest, AFlushedRecordMayBeTornAfterAStartHasReadIt) {
+  options_.secret = kSecret;
+  begin(1, 1);
+  batch(1, 0);
+  damage(batch(2, 1) + 41);
+  write();
+  options_.cuts = {{1, end_}};
+  options_.flushed = options_.known_durable = 2;
+  survey();
+  EXPECT_EQ(notes_, findings_.size());
+  begin(2, 3);
+  write();
+  survey();
+  EXPECT_EQ(notes_, findings_.size());
+  options_.flushed = 1;
+  EXPECT_EQ(survey().corruption.size(), 1U);
+}
+
 // A start that took the records says nothing of what lay before them, or in their padding.
 TEST_F(LogSurveyTest, OfASegmentThatAStartTookHeaderAndPaddingMayBeTorn) {
   options_.secret = kSecret;
