@@ -10,6 +10,8 @@
 //   - what is lost is told, and told again by the next recovery;
 //   - the check of a directory offline tells of each damage to a table, and of what the engine
 //     tells of its log.
+// The same holds if a table is missing. If many blocks of a running engine are damaged or cut off,
+// dropping the ranges that walks call unreadable leaves exactly the other keys.
 // And in the log of an engine that was killed when all was durable. Its last records nobody may
 // know to have been, and damaged they look torn:
 //   - what is lost is told if a later record, the next segment or the manifest says that it was
@@ -20,6 +22,7 @@
 #include "libkv/storage/file_names.h"
 #include "libkv/storage/log/log_recovery.h"
 #include "tests/crash/proof_options.h"
+#include "tests/crash/snapshot_check.h"
 #include "tests/crash/sound_store.h"
 #include "tests/kit/file_blocks.h"
 #include "tests/kit/offline_check.h"
@@ -27,8 +30,8 @@
 namespace kv {
 namespace {
 
-enum class Damage { bit, zeros, cut, sector };
-constexpr const char* kDamageNames[] = {"bit", "zeros", "cut", "sector"};
+enum class Damage { bit, zeros, cut, sector, missing };
+constexpr const char* kDamageNames[] = {"bit", "zeros", "cut", "sector", "missing"};
 
 /// An engine on the damaged disk, and whether what it says is right.
 class DamagedStore {
@@ -47,7 +50,7 @@ class DamagedStore {
   bool told() const { return told_; }
   const std::string& problem() const { return problem_; }
 
-  void check() {
+  void check(Random& random) {
     world_.directory = SoundStore::kDirectory;
     const bool is_table = file_.ends_with(".sst"), is_log = file_.ends_with(".log");
     const bool is_found = (is_table || is_log) && is_found_offline();
@@ -58,6 +61,7 @@ class DamagedStore {
     const bool log_is_damaged = is_log && !report().corruption.empty();
     if (sound_.was_killed() && !log_is_damaged) expect_prefix();
     log_is_damaged ? check_older() : check_reads();
+    if (is_table) check_snapshot_reads(random);
     world_.run_until_idle();
     log_is_damaged ? check_older() : check_reads();
     if (log_is_damaged) expect(is_found, "the check offline does not find what the engine tells");
@@ -114,6 +118,13 @@ class DamagedStore {
       check_lookup(keys[i], many[i]);
     }
     for (const bool reverse : {false, true}) check_walk(reverse);
+  }
+
+  void check_snapshot_reads(Random& random) {
+    // A range may end just before the large value.
+    const KeyRange range{"", random.chance(0.3) ? SoundStore::key(SoundStore::kKeys) : ""};
+    const Status same = check_snapshot(*world_.engine->snapshot(), contents_.pairs, range, random);
+    if (!same) check_error(same.error());
   }
 
   void check_lookup(const std::string& key, const Result<Lookup>& lookup) {
@@ -207,6 +218,16 @@ class Sweep {
       if ((*sound_)->was_killed() && !is_log(path)) continue;
       const std::string bytes = bytes_of(path);
       for (const FileBlock& block : blocks_of(path, bytes)) sweep(path, block);
+      if (!path.ends_with(".sst")) continue;
+      ++kinds_["table"].blocks;
+      check(path, {"table", 0, bytes.size()}, Damage::missing, 0);
+    }
+    for (int round = 0; round < 20 && violations_ == 0 && !(*sound_)->was_killed(); ++round) {
+      const Status sound = check_many_damages();
+      if (sound) continue;
+      ++violations_;
+      std::printf("seed %llu, many damages: %s\n", static_cast<unsigned long long>(options_.seed),
+                  sound.error().what.c_str());
     }
     print();
     return violations_ == 0 ? 0 : 1;
@@ -285,7 +306,7 @@ class Sweep {
     world_.restore(image_, {});
     damage(path, block, how, at);
     DamagedStore damaged(**sound_, world_, path, how, vouched_for(path, block, how, at));
-    damaged.check();
+    damaged.check(random_);
     KindCounts& counts = kinds_[block.kind];
     ++counts.damages;
     if (damaged.told()) ++counts.told;
@@ -297,6 +318,39 @@ class Sweep {
                 kDamageNames[static_cast<size_t>(how)], damaged.problem().c_str());
   }
 
+  Status check_many_damages() {
+    world_.disk.mend();
+    world_.restore(image_, {});
+    KV_TRY(world_.open());
+    KV_TRY(state_of(*world_.engine));
+    for (const std::string& path : image_.paths()) {
+      if (!path.ends_with(".sst")) continue;
+      for (const FileBlock& block : table_blocks(bytes_of(path))) {
+        if (block.kind != std::string_view("data") || !random_.chance(0.15)) continue;
+        const Damage how = random_.chance(0.1) ? Damage::cut : Damage::bit;
+        damage(path, block, how, block.offset);
+        if (how == Damage::cut) break;
+      }
+    }
+    world_.engine->empty_cache();
+    EngineState left = (*sound_)->contents().pairs;
+    KV_TRY(drop_unreadable(&left));
+    return check_snapshot(*world_.engine->snapshot(), left, {}, random_);
+  }
+
+  Status drop_unreadable(EngineState* left) {
+    for (uint64_t drops = 0; drops < SoundStore::kKeys; ++drops) {
+      const auto walk = world_.engine->iterate({}, random_.chance(0.5));
+      while (walk->valid()) walk->next();
+      const std::optional<KeyRange> range = walk->unreadable();
+      if (!range) return walk->status();
+      KV_TRY(world_.engine->drop_range(*range, Durability::always));
+      EngineHistory::apply(*left, *range);
+      world_.run_until_idle();
+    }
+    return fail(ErrorKind::corrupt, "dropped blocks still stop a walk");
+  }
+
   void damage(const std::string& path, const FileBlock& block, Damage how, uint64_t at) {
     if (how == Damage::bit) {
       world_.disk.rot(path, at, static_cast<unsigned>(random_.below(8)));
@@ -304,6 +358,11 @@ class Sweep {
     }
     if (how == Damage::sector) return world_.disk.spoil(path, at);
     SimFileSystem files(world_.disk);
+    if (how == Damage::missing) {
+      const Status removed = files.remove(path);
+      KV_ASSERT(removed);
+      return;
+    }
     const auto file = std::move(*files.open(path, OpenMode::write));
     const std::string zeros(static_cast<size_t>(block.bytes), '\0');
     const Status done = how == Damage::cut ? file->truncate(at) : file->write_at(at, zeros);

@@ -7,6 +7,7 @@
 //   - it opens, and reports no damage;
 //   - everything acknowledged as durable before that moment is there;
 //   - what is there is a prefix of what was written, and no batch is cut in two;
+//   - an ingested table is there as a whole or not at all, and is there once it was acknowledged;
 //   - gets, one and many, say what walks say;
 //   - a second recovery, also after a crash during or after the first, gives the same or, where
 //     background work went on, the same pairs;
@@ -31,6 +32,7 @@ struct StateCounts {
 };
 /// It costs as much as the recovery. A prime: each policy has its turn.
 constexpr uint64_t kOfflineShare = 7;
+constexpr uint64_t kLargeRunStates = 50;
 
 /// The crash states of one recorded run.
 class CrashStates {
@@ -48,7 +50,7 @@ class CrashStates {
   std::optional<std::string> check(uint64_t states_max) {
     const auto& policies = crash_policies();
     const uint64_t all = (run_.operations() + 1) * policies.size();
-    const uint64_t wanted = std::min(all, states_max);
+    const uint64_t wanted = std::min(run_.is_large() ? kLargeRunStates : all, states_max);
     for (uint64_t i = 0; i < wanted; ++i) {
       const uint64_t state = all * i / wanted;
       const size_t at = state / policies.size();
@@ -76,9 +78,10 @@ class CrashStates {
     if (last < promised)
       return violation("acknowledged up to " + std::to_string(promised) + ", recovered up to " +
                        std::to_string(last));
-    const auto expected = run_.history().state_at(last);
-    if (!expected) return violation("a batch was cut in two at " + std::to_string(last));
-    if (first != *expected) return violation("what is there is not a prefix");
+    if (!run_.may_leave(at, last, first))
+      return violation(run_.history().state_at(last)
+                           ? "what is there is not a prefix"
+                           : "a batch was cut in two at " + std::to_string(last));
     if (last < run_.history().last()) ++counts_.cut;
     if (crashed_.engine->recovery().torn_tail) ++counts_.torn;
     return check_gets(first) && check_again(first, last) &&
@@ -215,6 +218,7 @@ void add(RunCounts& sum, const RunCounts& run) {
   sum.waits_for_room += run.waits_for_room;
   sum.commits_refused += run.commits_refused;
   sum.drops += run.drops;
+  sum.ingests += run.ingests;
 }
 
 void print(const ProofOptions& options, uint64_t runs, const RunCounts& counts,
@@ -222,12 +226,12 @@ void print(const ProofOptions& options, uint64_t runs, const RunCounts& counts,
   const auto number = [](uint64_t n) { return static_cast<unsigned long long>(n); };
   std::printf(
       "crash_states: %s: %llu states of %llu runs, %llu operations, %llu batches, %llu ranges "
-      "dropped, %llu flushes, %llu compactions, "
+      "dropped, %llu tables ingested, %llu flushes, %llu compactions, "
       "%llu checked offline, %llu next lives, %llu writes refused, "
       "%llu waits for room, %llu commits to refuse, %llu states cut, %llu torn, "
       "%d violations\n",
       to_string(options).c_str(), number(states.states), number(runs), number(counts.operations),
-      number(counts.batches), number(counts.drops), number(counts.flushes),
+      number(counts.batches), number(counts.drops), number(counts.ingests), number(counts.flushes),
       number(counts.compactions), number(states.checked_offline), number(states.next_lives),
       number(counts.refused), number(counts.waits_for_room), number(counts.commits_refused),
       number(states.cut), number(states.torn), violated ? 1 : 0);

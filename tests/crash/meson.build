@@ -16,6 +16,7 @@ foreach row : [
     ['corruption_sweep', '-seeds', ['--stride', '801', '--seed', '2', '--seeds'], '3', '12'],
     ['crash_states', '-sqlite', ['--per-run', '2000', '--meta', 'sqlite', '--states'], '4000', '16000'],
     ['crash_states', '', ['--per-run', '2000', '--states'], '6000', '20000'],
+    ['crash_states', '-runs', ['--per-run', '4', '--seed', '2', '--states'], '400', '4000'],
     ['crash_states', '-memory', ['--per-run', '2000', '--engine', 'memory', '--states'], '4000', '15000'],
     ['crash_states', '-memory-sqlite',
      ['--per-run', '2000', '--engine', 'memory', '--meta', 'sqlite', '--states'], '3000', '3000']]

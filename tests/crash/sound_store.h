@@ -12,6 +12,7 @@
 #include "libkv/base/random.h"
 #include "libkv/storage/levels/manifest.h"
 #include "tests/kit/engine_history.h"
+#include "tests/kit/filler.h"
 #include "tests/kit/storage_world.h"
 
 namespace kv {
@@ -38,6 +39,7 @@ class SoundStore {
   /// Errors: `conflict`, if chance has not brought all of it.
   Status write() {
     KV_TRY(world_.open());
+    KV_TRY(write_large_value());
     write_batches(260);
     world_.run_until_idle();
     const EngineStats stats = world_.engine->stats();
@@ -100,6 +102,17 @@ class SoundStore {
     if (!last) return world_.run_until_idle();
     history_.add(*last, batch);
     written_[one].insert(value);
+  }
+  /// A walk can defer this value. With the threshold of production, its sweep would take too long.
+  Status write_large_value() {
+    if (thresholds.table_large_value_bytes == Thresholds().table_large_value_bytes) return {};
+    const std::string value = filler(4 * thresholds.table_large_value_bytes + 1);
+    WriteBatch batch;
+    batch.put(key(kKeys), value);
+    KV_ASSIGN(const Sequence last, world_.engine->apply(batch, Durability::always));
+    history_.add(last, batch);
+    written_[key(kKeys)].insert(value);
+    return {};
   }
   Status drop(const KeyRange& range) {
     KV_ASSIGN(const Sequence last, world_.engine->drop_range(range, Durability::always));
