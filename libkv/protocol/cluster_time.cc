@@ -100,7 +100,8 @@ void ClockAgreement::adopt(Offset median, Offset mine, Instant now) {
     if (behind_for_ < (agreed_ ? kSetBackAfter : kFirstTimeAfter)) return;
   }
   seen_behind_at_.reset();
-  agreed_ = median;
+  // Without the host's clock to compare with, small steps back would add up.
+  if (may_be_delay || in_use == mine || median > in_use) agreed_ = median;
 }
 
 msg::TimeSource ClockAgreement::source(Instant now) const {

@@ -94,6 +94,16 @@ TEST_F(ClusterTimeTest, DelaysDoNotSetTheTimeBackOnAHostWhoseClockIsBehind) {
   }
 }
 
+TEST_F(ClusterTimeTest, ADelayThatGrowsInSmallStepsDoesNotSetTheTimeBackOnAHostWithAWrongClock) {
+  for (const auto error : {-10'000ms, -400ms, 3'600'000ms}) {
+    for (auto delay = 0ms; delay <= 4s; delay += 200ms) {
+      pass(200ms);
+      for (const MemberNumber member : msg::Members{2, 3}) hear(member, right_ - delay);
+      ASSERT_EQ(agreed_with(right_ + error), right_) << error.count() << " " << delay.count();
+    }
+  }
+}
+
 TEST_F(ClusterTimeTest, HeartbeatsThatWaitedDuringAPauseDoNotSetTheTimeBack) {
   ASSERT_EQ(lag_after_heartbeats(0ms), 0ms);
   for (int pause = 0; pause < 2; ++pause) {
