@@ -69,14 +69,12 @@ inline constexpr size_t repair_keys_per_page = 1'000;
 
 // What a kv-node keeps and does at a time.
 inline constexpr uint64_t hint_bytes_max_default = uint64_t{1} << 30;
-inline constexpr size_t dropped_puts_max = 196'608;  ///< Remembered at least; at most twice that.
-inline constexpr size_t refused_puts_max = 65'536;   ///< Of which earlier attempts are refused.
-inline constexpr size_t parked_steps_max = 16'384;   ///< Writes that wait for a block of their key.
+inline constexpr size_t refused_puts_max = 65'536;  ///< Of which earlier attempts are refused.
+inline constexpr size_t parked_steps_max = 16'384;  ///< Writes that wait for a block of their key.
 inline constexpr size_t waiting_bytes_max = 64u << 20;  ///< Of such writes; one may always wait.
 inline constexpr size_t disk_reads_max = 16'384;        ///< Reads that wait for a block.
 inline constexpr size_t range_walks_max = 64;           ///< Scans, listings and checks at a time.
 inline constexpr size_t scan_pages_at_once = 8;         ///< Of these; the others wait.
-inline constexpr size_t untaken_bytes_max = 8u << 20;   ///< Of answers, by one asker.
 inline constexpr size_t map_waiters_max = 4'096;        ///< Requests that wait for a newer map.
 inline constexpr size_t fetch_bytes_max = 8u << 20;     ///< Of one answer to a repair.
 inline constexpr Duration promotion_retry_interval = 5s;

@@ -48,6 +48,8 @@ struct Thresholds {
   size_t watch_listed_keys = 1000;
   /// A watcher stops polling while this many keys wait for their get.
   size_t watch_due_keys_max = 4000;
+  /// A watcher remembers what it has reported for this many keys, and then begins anew.
+  size_t watch_remembered_keys = 200'000;
   /// The changed keys in one kv-node's answer.
   size_t changes_page_keys = 1000;
   /// The size of those keys.
@@ -98,6 +100,14 @@ struct Thresholds {
   size_t paced_writes_at_once = 256;
   /// The cp keys whose promises are kept exactly. As many older ones are kept, too.
   size_t recent_promises = 20'000;
+  /// The replaced puts that are recognised if they arrive again. As many older ones are kept, too.
+  size_t dropped_puts = 196'608;
+  /// Large answers and pages of scans wait while their receiver has left this much unread.
+  size_t untaken_bytes = 8U << 20;
+  /// An answer up to this size never waits.
+  size_t small_answer_bytes = 16U << 10;
+  /// If more intents seem to be abandoned, kv-repair gets a random sample of this size.
+  size_t sampled_intents = limits::repair_keys_per_page;
   /// A walk over many keys releases the reading thread after this many.
   size_t walk_slice_keys = 1024;
   /// A page of a scan ends after reading this much, even if it returns no values.

@@ -2,13 +2,15 @@
 
 #include <utility>
 
+#include "libkv/base/thresholds.h"
+
 namespace kv {
 
 bool WatchedState::note(BytesView key, const Record& record) {
   // The context is left out, because purges change it.
   const Record values{record.kind, {}, record.siblings};
   const uint64_t digest = record.siblings.empty() ? 0 : hash64(key, digest_of(values).low) | 1;
-  if (digests_.size() >= kKeysMax) {
+  if (digests_.size() >= thresholds.watch_remembered_keys) {
     digests_.clear();
     now_.is_complete = false;
   }

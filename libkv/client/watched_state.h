@@ -15,8 +15,6 @@ namespace kv {
 
 class WatchedState {
  public:
-  static constexpr size_t kKeysMax = 200'000;
-
   /// Notes a key's visible siblings. Returns false if they are known to be what was noted last.
   bool note(BytesView key, const Record& record);
   /// All keys are about to be noted anew.

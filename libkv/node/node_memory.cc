@@ -4,6 +4,7 @@
 
 #include "libkv/base/assert.h"
 #include "libkv/base/limits.h"
+#include "libkv/base/thresholds.h"
 
 namespace kv {
 
@@ -39,7 +40,7 @@ NodeMemory divide_node_memory(uint64_t bytes, uint64_t value_bytes_max) {
   parts.waiting_bytes = std::min<uint64_t>(bytes / kWaitingShare, limits::waiting_bytes_max);
   const uint64_t for_a_page = std::max(kForAScanPage, value_bytes_max * kCopiesOfAValue);
   parts.scan_pages = std::clamp<uint64_t>(bytes / for_a_page, 1, limits::scan_pages_at_once);
-  parts.untaken_bytes = std::min<uint64_t>(bytes / kUntakenShare, limits::untaken_bytes_max);
+  parts.untaken_bytes = std::min<uint64_t>(bytes / kUntakenShare, thresholds.untaken_bytes);
   return parts;
 }
 

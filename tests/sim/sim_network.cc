@@ -105,16 +105,26 @@ std::vector<std::pair<PeerId, Frame>> SimProcess::take_arrivals() {
 
 bool SimProcess::send(PeerId peer, Frame frame) {
   charge(frame, true);
+  const auto process = process_of_peer(peer);
+  if (process) network_.carry(*this, *process, frame);
+  // Somebody may listen later. libzmq would queue the frame until then, but here it is lost.
+  return process || outgoing_.contains(static_cast<uint64_t>(peer));
+}
+
+size_t SimProcess::unsent_bytes(PeerId peer) const {
+  const auto bytes = bytes_in_flight_.find(process_of_peer(peer).value_or(0));
+  return bytes != bytes_in_flight_.end() ? bytes->second : 0;
+}
+
+std::optional<uint64_t> SimProcess::process_of_peer(PeerId peer) const {
   const auto outgoing = outgoing_.find(static_cast<uint64_t>(peer));
   if (outgoing != outgoing_.end()) {
     const auto listening = network_.listening_.find(network_.resolve(host_, outgoing->second));
-    if (listening != network_.listening_.end()) network_.carry(*this, listening->second, frame);
-    return true;  // Somebody may listen later; libzmq would queue it, we lose it.
+    if (listening != network_.listening_.end()) return listening->second;
   }
   const auto inbound = inbound_.find(static_cast<uint64_t>(peer));
-  if (inbound == inbound_.end()) return false;
-  network_.carry(*this, inbound->second, frame);
-  return true;
+  if (inbound != inbound_.end()) return inbound->second;
+  return std::nullopt;
 }
 
 PeerId SimProcess::peer_of_process(uint64_t process) {
@@ -245,10 +255,13 @@ void SimNetwork::carry_once(uint64_t from_process, uint64_t to_process, Frame fr
     queued = until - now;
   }
   if (!centres_.empty()) queued += distance(hosts_.at(from_process), hosts_.at(to_process));
+  if (const auto from = processes_.find(from_process); from != processes_.end())
+    from->second->bytes_in_flight_[to_process] += frame.size();
   scheduler_.after(queued + delay(), [this, from_process, to_process, frame = std::move(frame)] {
-    const auto to = processes_.find(to_process);
-    if (to == processes_.end() || processes_.count(from_process) == 0) return;
-    if (to->second->handler_ == nullptr) return;
+    const auto from = processes_.find(from_process), to = processes_.find(to_process);
+    if (from == processes_.end()) return;
+    from->second->bytes_in_flight_[to_process] -= frame.size();
+    if (to == processes_.end() || to->second->handler_ == nullptr) return;
     if (arrival_observer_) arrival_observer_(hosts_.at(from_process), to->second->host_, frame);
     to->second->deliver(from_process, frame);
   });

@@ -66,7 +66,8 @@ class SimProcess final : public Transport {
   PeerId connect(const Endpoint& endpoint) override;
   void disconnect(PeerId peer) override;
   bool send(PeerId peer, Frame frame) override;
-  size_t unsent_bytes(PeerId) const override { return 0; }
+  /// Counts the frames that are on their way.
+  size_t unsent_bytes(PeerId peer) const override;
   LinkState measure(PeerId peer, Instant now) override;
   bool is_away(PeerId peer) const override;
   bool is_dead(PeerId peer) const override { return is_away(peer); }
@@ -85,6 +86,7 @@ class SimProcess final : public Transport {
   std::vector<std::pair<PeerId, Frame>> take_arrivals();
   void schedule_turn(Instant at);
   PeerId peer_of_process(uint64_t process);
+  std::optional<uint64_t> process_of_peer(PeerId peer) const;
 
   SimNetwork& network_;
   const SimHost host_;
@@ -102,6 +104,7 @@ class SimProcess final : public Transport {
   std::map<Endpoint, PeerId> connected_;
   std::map<uint64_t, uint64_t> inbound_;  ///< PeerId → process.
   std::map<uint64_t, PeerId> inbound_by_process_;
+  std::map<uint64_t, size_t> bytes_in_flight_;  ///< By the receiving process.
 };
 
 class SimNetwork {

@@ -11,6 +11,7 @@
 #include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
 #include "libkv/base/random.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/node/core/client_load.h"
 #include "libkv/node/core/incarnation.h"
 #include "libkv/node/core/key_turns.h"
@@ -43,7 +44,7 @@ struct ReplicaSettings {
   /// A page of a scan has a block of each source of each partition while it is read.
   size_t scan_pages_at_once = limits::scan_pages_at_once;
   /// An asker that leaves so much untaken gets no page of a scan.
-  size_t untaken_bytes_max = limits::untaken_bytes_max;
+  size_t untaken_bytes_max = thresholds.untaken_bytes;
   size_t change_ring_keys = limits::change_ring_keys;
   /// A table of a copied partition ends at about so many keys. Each needs 64 bytes of memory until
   /// then.

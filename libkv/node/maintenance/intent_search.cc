@@ -18,7 +18,7 @@ std::vector<std::string> old_intents(ReplicaCore& core) {
   size_t count = 0;
   for (const auto& [key, since] : core.intents) {
     if (since > then) continue;
-    if (++count <= limits::repair_keys_per_page) {
+    if (++count <= thresholds.sampled_intents) {
       engine_keys.push_back(key);
     } else if (const size_t place = core.random.below(count); place < engine_keys.size()) {
       engine_keys[place] = key;

@@ -162,9 +162,8 @@ bool Reads::is_durable(const ReadStep& step) const {
 
 /// An asker that leaves answers untaken gets no more large ones: they would fill the memory.
 void Reads::tell_when_taken(const std::shared_ptr<ReadStep>& step, Answer answer) {
-  constexpr size_t kSmallBytes = 16U << 10;
   const bool is_small = answer != Answer::ok || step->search || step->request.digest_only ||
-                        step->record.value_bytes() <= kSmallBytes;
+                        step->record.value_bytes() <= thresholds.small_answer_bytes;
   if (is_small || core_.has_taken(step->asker)) return tell_read(*step, answer);
   step->record = {};  // It is read anew.
   wait_in(awaiting_asker_[step->asker.number], step);

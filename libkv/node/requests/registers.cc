@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "libkv/base/planted.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/codec/record_codec.h"
 #include "libkv/node/formats/key_layout.h"
 
@@ -111,9 +112,8 @@ void Registers::run(const AskedPointer& asked, const Result<Lookup>& found) {
     held = std::move(stored->record);
   }
   // Large answers would fill the memory if the asker reads them more slowly than it asks.
-  constexpr size_t kSmallBytes = 16U << 10;
-  if (request.verb != msg::RegisterVerb::accept && held.value_bytes() > kSmallBytes &&
-      !core_.has_taken(asked->asker)) {
+  if (request.verb != msg::RegisterVerb::accept &&
+      held.value_bytes() > thresholds.small_answer_bytes && !core_.has_taken(asked->asker)) {
     std::deque<AskedPointer>& queue = awaiting_asker_[asked->asker.number];
     return queue.size() < limits::parked_steps_max ? queue.push_back(asked)
                                                    : refuse(*asked, Answer::busy);

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "libkv/base/thresholds.h"
+
 namespace kv {
 namespace {
 
@@ -36,7 +38,8 @@ TEST(WatchedState, AListingIsComparedWithTheStateBeforeTheFirstReset) {
 TEST(WatchedState, TheDeleteOfAForgottenKeyIsReported) {
   WatchedState state;
   const Record record = record_with_value("1");
-  for (size_t i = 0; i <= WatchedState::kKeysMax; ++i) state.note(std::to_string(i), record);
+  for (size_t i = 0; i <= thresholds.watch_remembered_keys; ++i)
+    state.note(std::to_string(i), record);
   state.end_listing();
   EXPECT_TRUE(state.note("0", {}));
   state.begin_listing();

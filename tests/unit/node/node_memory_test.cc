@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "libkv/base/limits.h"
+#include "libkv/base/thresholds.h"
 
 namespace kv {
 namespace {
@@ -32,7 +33,7 @@ TEST(NodeMemory, WhereItIsShortFewPagesAreReadAtATime) {
   EXPECT_EQ(divide_node_memory(384 * kMiB, kMiB).scan_pages, 6u);
   EXPECT_EQ(divide_node_memory(16384 * kMiB, kMiB).scan_pages, limits::scan_pages_at_once);
   EXPECT_EQ(divide_node_memory(64 * kMiB, kMiB).untaken_bytes, 1 * kMiB);
-  EXPECT_EQ(divide_node_memory(16384 * kMiB, kMiB).untaken_bytes, limits::untaken_bytes_max);
+  EXPECT_EQ(divide_node_memory(16384 * kMiB, kMiB).untaken_bytes, thresholds.untaken_bytes);
 }
 
 /// A process whose storage gives back what is withheld from it, at once.
