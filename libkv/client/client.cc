@@ -114,7 +114,7 @@ void Client::note_return_to_caller() {
 void Client::excuse_callers_time() {
   // A shorter time is not worth a pass over all requests.
   constexpr Duration kExcusedMin = 10ms;
-  if (!options_.pauses_timeouts_between_turns) return;
+  if (!options_.pauses_timeouts_between_turns || KV_PLANTED(count_blocked_time)) return;
   const Duration time = clock_.now() - returned_at_;
   if (time < kExcusedMin) return;
   returned_at_ += time;
@@ -126,8 +126,20 @@ void Client::excuse_callers_time() {
     if (request.held) request.held->postpone(time);
     ClientActions actions;
     request.machine.postpone(time, &actions);
+    if (const auto endpoint = request.machine.overdue_retry(returned_at_);
+        endpoint && !request.held)
+      withdraw_unsent(*endpoint);
     perform(number, std::move(actions));
   }
+}
+
+/// A frame may be written in part, so only closing the connection takes it back. The next flush()
+/// does that, and retries the other requests.
+void Client::withdraw_unsent(size_t endpoint) {
+  Connection& connection = connections_[endpoint];
+  if (connection.link.unsent_bytes() == 0) return;
+  connection.link.stop_writing();
+  connection.ended_in_absence = true;
 }
 
 void Client::Held::postpone(Duration time) {
@@ -209,7 +221,7 @@ void Client::send_early(size_t endpoint) {
       std::max(kEarlyRequestsMin, requests_.size() / kFramesInFlight))
     return;
   // Failures are left to flush(), as start() calls nobody back.
-  if (connections_[endpoint].link.is_hung_up()) return;
+  if (connections_[endpoint].link.is_hung_up() || !connections_[endpoint].link.may_write()) return;
   connections_[endpoint].gathered.clear();
   connections_[endpoint].link.write_ahead();
 }
@@ -300,6 +312,7 @@ void Client::connect(size_t endpoint) {
   const Result<bool> has_opened = connections_[endpoint].link.advance();
   if (has_opened && *has_opened) opened(endpoint);
   if (has_opened) return;
+  if (connections_[endpoint].ended_in_absence) return broken(endpoint);
   router_.on_disconnected(endpoint, clock_.now());
   for (const uint64_t number : held_at(endpoint))
     cannot_connect(number, endpoint, has_opened.error());
@@ -321,7 +334,12 @@ void Client::opened(size_t endpoint) {
           return message.time_left > Duration::zero();
         },
         request.held->message);
-    if (!is_in_time) continue;
+    if (!is_in_time) {
+      // The coordinator has just answered, so this does not count against it.
+      request.machine.note_old_connection(endpoint);
+      cannot_connect(number, endpoint, link.silence());
+      continue;
+    }
     gather(number, endpoint, request.held->message);
     request.held.reset();
   }
@@ -373,7 +391,7 @@ void Client::flush() {
       next_wake_ = clock_.now();
       continue;
     }
-    connections_[i].gathered.clear();
+    if (connections_[i].link.may_write()) connections_[i].gathered.clear();
     if (!connections_[i].link.flush()) broken(i);
   }
 }
@@ -400,6 +418,9 @@ void Client::resume(Instant now) {
     const bool may_hide_end = absence >= options_.routing.silence && connection.unanswered > 0;
     if (connection.link.is_open() &&
         (may_hide_end || (has_ended_connection_ && connection.link.has_ended())))
+      connection.ended_in_absence = true;
+    // A coordinator closes a connection whose handshake makes no progress.
+    if (connection.link.is_connecting() && absence >= options_.routing.silence)
       connection.ended_in_absence = true;
   }
   // A busy caller has many short absences, and they must not keep it waiting for a dead home.

@@ -185,6 +185,7 @@ class Client {
   void launch_waiting();
   void note_return_to_caller();
   void excuse_callers_time();
+  void withdraw_unsent(size_t endpoint);
   void release(const AdmissionQueue::Ticket& ticket, const ClientReply& reply);
   void perform(uint64_t number, ClientActions&& actions);
   void send(uint64_t number, ClientActions::ToCoordinator&& to);

@@ -386,6 +386,12 @@ void ClientRequest::postpone(Duration time, ClientActions* actions) {
   wake(actions);
 }
 
+std::optional<size_t> ClientRequest::overdue_retry(Instant now) const {
+  const bool is_overdue = awaited_ && is_write() && now >= deadline_ - postponed_ &&
+                          std::ranges::count(tries_, true, &Try::may_be_received) > 1;
+  return is_overdue ? std::optional(tries_.back().endpoint) : std::nullopt;
+}
+
 void ClientRequest::on_underway(const msg::Underway& underway, Instant now,
                                 ClientActions* actions) {
   const bool is_newest = underway.id - setting_.base + 1 == tries_.size();

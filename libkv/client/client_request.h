@@ -100,6 +100,9 @@ class ClientRequest {
   void on_tick(Instant now, ClientActions* actions);
   /// The client has neither sent nor read anything for this time, so all waits end so much later.
   void postpone(Duration time, ClientActions* actions);
+  /// Returns the coordinator of the present try, if that retries a write in doubt and the request's
+  /// real time is over. Such a try must not leave the client any more.
+  std::optional<size_t> overdue_retry(Instant now) const;
   /// Returns true if a reply from this coordinator may still come.
   bool awaits(size_t endpoint) const;
 

@@ -68,6 +68,9 @@ class CoordinatorLink {
   Status flush();
   /// The same, but the next flush() reports a failure.
   void write_ahead();
+  /// Nothing more is written to this connection, and the next flush() fails and closes it.
+  void stop_writing() { written_ = fail(ErrorKind::unavailable, "connection given up"); }
+  bool may_write() const { return written_.has_value(); }
   Result<std::optional<Frame>> try_receive();
   /// Returns the size of all that was gathered, and that the socket has not taken.
   size_t unsent_bytes() const;

@@ -108,6 +108,16 @@ TEST(ClientRequest, APutInDoubtIsNotRepeatedLongAfterItsTimeout) {
   EXPECT_EQ(client.put_done().answer, Answer::unknown);
 }
 
+TEST(ClientRequest, APauseBeforeAPutIsInDoubtDoesNotPreventItsRetry) {
+  RequestDriver client(a_put());
+  client.postpone(2h);
+  client.no_connection(0);
+  client.tick_to_wake();
+  ASSERT_TRUE(client.actions_.send);
+  EXPECT_TRUE(client.put().in_doubt);
+  EXPECT_EQ(client.put().begun_ago, 1s);
+}
+
 TEST(ClientRequest, WaitsWhileItsOwnConnectionMovesALongFrame) {
   RequestDriver client(a_get());
   for (int seconds = 0; seconds < 20; ++seconds) {

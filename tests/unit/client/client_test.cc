@@ -7,6 +7,7 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/kit/hand_clock.h"
 #include "tests/kit/scripted_server.h"
 
 namespace kv {
@@ -372,6 +373,228 @@ TEST_F(BlockedCallerTest, ByDefaultTheTimeoutsRunBetweenTurns) {
   block();
   client->turn(0s);
   EXPECT_EQ(counts[Answer::unavailable], 300);
+}
+
+/// A coordinator without sockets. It is the only member of its data centre.
+struct FakeCoordinator : Answers {
+  enum class State { running, paused, down };
+
+  explicit FakeCoordinator(MemberNumber member) : number(member) {}
+  Endpoint endpoint() const { return "ipc:///" + std::to_string(number); }
+  /// Ends its connections, and drops the replies that the client has not read.
+  void crash() {
+    state = State::down;
+    ++crashes;
+  }
+
+  using Answers::on;
+  void on(msg::GetRoutes&& probe) {
+    msg::Routes routes;
+    routes.id = probe.id;
+    routes.member = number;
+    routes.dc = std::to_string(number);
+    routes.has_ring = probe.with_ring;
+    routes.ring.members.push_back({number, endpoint()});
+    told.add(routes);
+  }
+
+  const MemberNumber number;
+  State state = State::running;  ///< While it is paused, no handshake ends.
+  bool is_full = false;          ///< Its sockets take no bytes.
+  int crashes = 0;
+};
+
+class FakeSocket final : public ClientSocket {
+ public:
+  explicit FakeSocket(FakeCoordinator& peer) : peer_(peer), crashes_(peer.crashes) {}
+
+  Result<bool> advance() override {
+    KV_TRY(status());
+    return peer_.state == FakeCoordinator::State::running;
+  }
+  Status queue(const Frame& frame) override {
+    KV_TRY(status());
+    if (peer_.is_full) return fail(ErrorKind::busy, "the socket is full");
+    EXPECT_TRUE(FrameParser(frame).for_each(peer_));
+    replies_.push_back(peer_.told.take({}));
+    return {};
+  }
+  Status flush() override { return status(); }
+  Result<std::optional<Frame>> try_receive() override {
+    KV_TRY(status());
+    if (read_ == replies_.size()) return std::nullopt;
+    return replies_[read_++];
+  }
+  LinkState measure(Instant /*now*/) override { return {}; }
+
+  int fd() const override { return -1; }
+  bool wants_write() const override { return false; }
+  size_t unsent_bytes() const override { return 0; }
+  bool is_tcp() const override { return false; }
+  bool is_looking_up() const override { return false; }
+  const std::string& chosen_address() const override { return no_address_; }
+  bool is_local() const override { return false; }
+  bool has_ended() const override { return peer_.crashes != crashes_; }
+
+ private:
+  Status status() const {
+    if (has_ended()) return fail(ErrorKind::unavailable, "connection reset");
+    return {};
+  }
+
+  FakeCoordinator& peer_;
+  const int crashes_;
+  const std::string no_address_;
+  std::vector<Frame> replies_;
+  size_t read_ = 0;
+};
+
+/// A caller that is absent at exact moments, with a coordinator in each of two data centres.
+class AbsentCallerTest : public ::testing::Test, public ClientNetwork {
+ protected:
+  Result<std::unique_ptr<ClientSocket>> begin(const Endpoint& endpoint) override {
+    FakeCoordinator& peer = endpoint == home.endpoint() ? home : away;
+    if (peer.state == FakeCoordinator::State::down)
+      return fail(ErrorKind::unavailable, "connection refused");
+    return std::make_unique<FakeSocket>(peer);
+  }
+  uint64_t clock_name() const override { return 1; }
+
+  /// Returns when the client has learned its home.
+  void start(std::vector<Endpoint> endpoints, bool pauses_timeouts) {
+    client.emplace(ClientOptions{.endpoints = std::move(endpoints),
+                                 .routing = {.enabled = true},
+                                 .pauses_timeouts_between_turns = pauses_timeouts,
+                                 .network = this},
+                   clock, 7);
+    client->learn_ring_now();
+    run_for(10ms);
+  }
+  void run_for(Duration time) {
+    const std::array ready{pollfd{-1, POLLIN, POLLIN}};
+    for (const Instant end = clock.time + time; clock.time < end;) {
+      clock.time += 1ms;
+      client->turn_after_poll(ready);
+    }
+  }
+  /// The caller returns with a get, because turn_after_poll() would take the time for a poll.
+  void be_absent_for(Duration time) {
+    clock.time += time;
+    msg::ClientGet get;
+    get.time_left = 60s;
+    client->start(get, [](const ClientReply&) {});
+    ASSERT_EQ(client->waiting(), 0U);
+  }
+  /// The home coordinator receives a put, and crashes before the client has read its reply.
+  void leave_put_in_doubt(Duration timeout) {
+    msg::ClientPut put;
+    put.put = client->next_put_id();
+    put.time_left = timeout;
+    client->start(put, [this](const ClientReply& reply) {
+      put_answer = std::get<msg::PutDone>(reply).answer;
+    });
+    client->flush();
+    ASSERT_EQ(home.puts.size(), 1U);
+    home.crash();
+  }
+  /// The retry of a put in doubt waits for a handshake, which ends only after the absence.
+  void hold_retry_during(Duration absence) {
+    start({home.endpoint()}, /*pauses_timeouts=*/true);
+    leave_put_in_doubt(3s);
+    home.state = FakeCoordinator::State::paused;
+    run_for(50ms);
+    be_absent_for(absence);
+    home.state = FakeCoordinator::State::running;
+    run_for(3s);
+  }
+
+  HandClock clock;
+  FakeCoordinator home{1}, away{2};
+  std::optional<Answer> put_answer;
+  std::optional<Client> client;
+};
+
+TEST_F(AbsentCallerTest, ShortAbsencesDoNotProlongTheWaitForADeadHome) {
+  start({home.endpoint(), away.endpoint()}, /*pauses_timeouts=*/false);
+  home.crash();
+  run_for(1ms);
+  const auto work = [this](int absences) {
+    for (int i = 0; i < absences; ++i) {
+      be_absent_for(150ms);
+      run_for(10ms);
+    }
+  };
+  work(2);
+  EXPECT_TRUE(away.gets.empty()) << "the home has 0.4 seconds to return";
+  work(1);
+  EXPECT_FALSE(away.gets.empty());
+}
+
+TEST_F(AbsentCallerTest, AfterAPauseAShortRequestStillWaitsAThirdOfItsTimeForItsHome) {
+  start({home.endpoint(), away.endpoint()}, /*pauses_timeouts=*/true);
+  leave_put_in_doubt(450ms);
+  be_absent_for(250ms);
+  run_for(140ms);
+  EXPECT_TRUE(away.puts.empty());
+  run_for(40ms);
+  EXPECT_EQ(away.puts.size(), 1U);
+  EXPECT_EQ(put_answer, Answer::ok);
+}
+
+TEST_F(AbsentCallerTest, AHeldRetryInDoubtIsSentWithTheRestOfItsRealTime) {
+  hold_retry_during(500ms);
+  ASSERT_EQ(home.puts.size(), 2U);
+  EXPECT_TRUE(home.puts[1].in_doubt);
+  EXPECT_LT(home.puts[1].time_left, 500ms) << "the try had a second";
+  EXPECT_GE(home.puts[1].begun_ago, 500ms);
+  EXPECT_EQ(put_answer, Answer::ok);
+}
+
+// The retry could bring back a value that others have replaced meanwhile.
+TEST_F(AbsentCallerTest, AHeldRetryInDoubtIsNotSentLongAfterItsTimeout) {
+  hold_retry_during(2h);
+  EXPECT_EQ(home.gets.size(), 1U) << "the new connection works";
+  EXPECT_EQ(home.puts.size(), 1U);
+  EXPECT_EQ(put_answer, Answer::unknown);
+}
+
+TEST_F(AbsentCallerTest, ARetryInDoubtThatTheSocketHasNotTakenIsNotSentLongAfterItsTimeout) {
+  start({home.endpoint()}, /*pauses_timeouts=*/true);
+  leave_put_in_doubt(3s);
+  home.state = FakeCoordinator::State::running;
+  home.is_full = true;
+  run_for(100ms);
+  be_absent_for(2h);
+  home.is_full = false;
+  run_for(3s);
+  EXPECT_EQ(home.gets.size(), 1U);
+  EXPECT_EQ(home.puts.size(), 1U);
+  EXPECT_EQ(put_answer, Answer::unknown);
+}
+
+TEST_F(AbsentCallerTest, AHeldRetryWhoseTimeHasPassedIsFollowedByAnotherAtOnce) {
+  start({home.endpoint()}, /*pauses_timeouts=*/true);
+  leave_put_in_doubt(3s);
+  home.state = FakeCoordinator::State::paused;
+  run_for(50ms);
+  be_absent_for(2s);
+  home.state = FakeCoordinator::State::running;
+  run_for(200ms);
+  EXPECT_EQ(put_answer, Answer::ok);
+}
+
+TEST_F(AbsentCallerTest, AHandshakeThatEndsDuringAnAbsenceDoesNotCountAgainstTheCoordinator) {
+  client.emplace(ClientOptions{.endpoints = {home.endpoint(), away.endpoint()},
+                               .pauses_timeouts_between_turns = true,
+                               .network = this},
+                 clock, 7);
+  be_absent_for(0s);
+  home.crash();
+  home.state = FakeCoordinator::State::running;
+  be_absent_for(1min);
+  run_for(100ms);
+  EXPECT_EQ(home.gets.size(), 2U);
+  EXPECT_TRUE(away.gets.empty());
 }
 
 }  // namespace
