@@ -4,7 +4,9 @@
 #include <cstdlib>
 #include <cstring>
 #include <fstream>
+#include <mutex>
 
+#include <pthread.h>
 #include <sodium.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -18,12 +20,21 @@ namespace {
 
 static_assert(kKeyBytes == crypto_box_PUBLICKEYBYTES && kKeyBytes == crypto_box_SECRETKEYBYTES);
 
+/// sodium_init() takes a lock of its own. A fork waits for this mutex, so that no child inherits
+/// that lock from another thread.
+constinit std::mutex sodium_mutex;
+[[maybe_unused]] const int sodium_hooks = ::pthread_atfork(
+    [] { sodium_mutex.lock(); }, [] { sodium_mutex.unlock(); }, [] { sodium_mutex.unlock(); });
+
 }  // namespace
 
+void initialize_sodium() {
+  const std::lock_guard lock(sodium_mutex);
+  KV_ASSERT(sodium_init() >= 0);
+}
+
 KeyPair new_key_pair() {
-  // Each sodium_init() takes a lock, which a fork in another thread would leave locked.
-  static const bool is_initialized = sodium_init() >= 0;
-  KV_ASSERT(is_initialized);
+  initialize_sodium();
   KeyPair keys{std::string(kKeyBytes, '\0'), std::string(kKeyBytes, '\0')};
   KV_ASSERT(crypto_box_keypair(raw(keys.public_key), raw(keys.secret_key)) == 0);
   return keys;

@@ -24,6 +24,9 @@ struct KeyPair {
   bool is_none() const { return secret_key.empty(); }
 };
 
+/// Prepares libsodium. It may be called repeatedly, and while another thread forks.
+void initialize_sodium();
+
 KeyPair new_key_pair();
 
 std::string key_text(BytesView key);

@@ -30,7 +30,8 @@ pid_t peer_process(int socket) {
 
 KeyProof::KeyProof(int socket, Side side, std::string name, std::vector<KeyPair> keys)
     : socket_(socket), side_(side), name_(std::move(name)), keys_(std::move(keys)) {
-  KV_ASSERT(!keys_.empty() && sodium_init() >= 0);
+  KV_ASSERT(!keys_.empty());
+  initialize_sodium();
 }
 
 Result<bool> KeyProof::advance() {

@@ -1,4 +1,4 @@
-// What a lookup and its getent do to the process around them.
+// A lookup and its getent must not harm the process around them.
 #include "libkv/zmtp/host_lookup.h"
 
 #include <cstdlib>
