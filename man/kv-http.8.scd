@@ -177,8 +177,15 @@ If _Accept_ names _text/event-stream_, each line is a server-sent event, and a c
 closing the connection. A browser's EventSource cannot send a token; use fetch for that.
 
 A watch moves to another coordinator if its own reaches too few replicas (*kv-watch*(1)). If none reaches enough, a watch that has
-begun waits silently. If it cannot continue, it ends as a failed scan does, with the line below. A new watch begins with the whole
-state, so treat every reconnection as a _reset_.
+begun keeps trying, and changes may be late. With *?warnings*, it reports when that begins and when it ends:
+
+```
+{"event":"warning","reason":"..."}
+{"event":"recovered"}
+```
+
+If a watch cannot continue, it ends as a failed scan does, with the line below. A new watch begins with the whole state, so treat
+every reconnection as a _reset_.
 
 ```
 {"event":"error","reason":"kv-http is stopping"}

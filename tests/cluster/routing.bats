@@ -144,6 +144,12 @@ http_status() {
   for member in "${others[@]}" "${replicas[@]}"; do list+=${list:+,}$(endpoint_of "$member" coordinator); done
   in_background kv-watch mode --endpoint "$list" >all.out
   in_background kv-watch mode --endpoint "${list%%,*}" >one.out 2>one.err
+  in_background "${as_client[@]}" KV_ENDPOINT="${list%%,*}" kv-http --ready-fd 4 4>ready
+  await 20 test -s ready
+  in_background nsenter -t "$host" -n curl -sN 'http://127.0.0.1:7080/v1/settings/mode?watch&warnings' >http.out
+  in_background nsenter -t "$host" -n curl -sN 'http://127.0.0.1:7080/v1/settings/mode?watch' >plain.out
+  await 30 grep -q synced http.out
+  await 30 grep -q synced plain.out
   await 30 grep -q synced all.out
   await 30 grep -q synced one.out
   for member in "${others[@]}"; do
@@ -152,6 +158,11 @@ http_status() {
   kv-put --endpoint "${list##*,}" mode new
   await 60 grep -q '"new"' all.out
   await 60 grep -q 'changes may be late.*too few of them are replicas' one.err
+  await 60 grep -q '"event":"warning".*too few of them are replicas' http.out
+  kv-cluster heal
+  await 60 grep -q '"event":"recovered"' http.out
+  await 60 grep -q '"new"' plain.out
+  assert_exit 1 grep -E 'warning|recovered' plain.out
 }
 
 @test "a revoked key is denied although a listed member is down" {

@@ -114,6 +114,7 @@ Status read_read_options(Query& query, Route* route) {
   route->kind = watches ? Kind::watch : route->key ? Kind::get : Kind::scan;
   if (!route->key) route->range = {query.text("prefix"), query.text("from"), query.text("to")};
   if (route->kind != Kind::get) KV_TRY(query.flag("keys", &route->keys_only));
+  if (watches) KV_TRY(query.flag("warnings", &route->warnings));
   if (!watches) KV_TRY(query.flag("siblings", &route->siblings));
   if (route->kind != Kind::scan) return {};
   KV_TRY(query.flag("expiry", &route->expiry));

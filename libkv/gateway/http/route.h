@@ -35,7 +35,7 @@ struct Route {
   std::optional<uint64_t> limit;
   std::optional<Duration> ttl;
   uint8_t replicas = 0;  ///< R or W; 0: the keyspace's.
-  bool strict = false, keys_only = false, reverse = false, expiry = false;
+  bool strict = false, keys_only = false, reverse = false, expiry = false, warnings = false;
   bool keeps_expiry = false;
   bool siblings = false;  ///< A read lists all siblings, and a put adds one.
 };

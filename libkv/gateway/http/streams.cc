@@ -130,7 +130,8 @@ class Streams::WatchStream final : public Stream {
               const Route& route)
       : Stream(owner, id, std::move(exchange)),
         watcher_(target_for(route, owner.timeout_), owner.random_.next() | 1),
-        keys_only_(route.keys_only) {
+        keys_only_(route.keys_only),
+        sends_warnings_(route.warnings) {
     exchange_->is_endless = true;
     const std::string* accepted = exchange_->request.header("accept");
     sends_events_ = accepted != nullptr && accepted->find(kEventsType) != std::string::npos;
@@ -150,6 +151,7 @@ class Streams::WatchStream final : public Stream {
       begin(sends_events_ ? kEventsType : kJsonLinesType);
     for (const WatchEvent& event : actions.events)
       exchange_->write(framed(watch_line(event, keys_only_)));
+    if (actions.trouble && sends_warnings_) report_trouble(*actions.trouble);
     if (actions.failure) return end(error_of_read(actions.failure->first, actions.failure->second));
     if (now >= next_heartbeat_) {
       // Proxies close a quiet connection. JSON Lines has no comments that could prevent it.
@@ -180,13 +182,20 @@ class Streams::WatchStream final : public Stream {
   std::string framed(const std::string& line) const {
     return sends_events_ ? "data: " + line + "\n" : line;
   }
+  /// An empty reason means that the trouble is over.
+  void report_trouble(const std::string& reason) {
+    JsonLine line;
+    line.text("event", reason.empty() ? "recovered" : "warning");
+    if (!reason.empty()) line.text("reason", reason);
+    exchange_->write(framed(line.line()));
+  }
   bool end(const Error& error) {
     fail_with(error, framed(JsonLine().text("event", "error").text("reason", error.what).line()));
     return false;
   }
 
   Watcher watcher_;
-  const bool keys_only_;
+  const bool keys_only_, sends_warnings_;
   bool sends_events_ = false;
   Instant next_heartbeat_{};
   std::vector<std::pair<uint64_t, ClientMessage>> held_;  // Until the client reads.
